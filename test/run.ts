@@ -8,7 +8,7 @@ import { Results } from './support/runner/results.ts';
 import { runFiles } from './support/runner/run-files.ts';
 import { type Selection, select, USAGE } from './support/runner/selection.ts';
 import { runStaticChecks } from './support/runner/static-checks.ts';
-import { SUITES, suiteOf } from './support/runner/suites.ts';
+import { findSuite, SUITES } from './support/runner/suites.ts';
 import { watch } from './support/runner/watch.ts';
 
 async function run(selection: Selection): Promise<number> {
@@ -20,7 +20,7 @@ async function run(selection: Selection): Promise<number> {
   }
   const report = new Report({ verbose: files.length === 1, isFiltered: namePattern !== undefined });
   for (const suite of SUITES) {
-    if (files.some((file) => suiteOf(file) === suite))
+    if (files.some((file) => findSuite(file) === suite))
       await report.section(suite.folder, () => runFiles(suite, selection, report, results));
     if (withChecks && suite.isInProcess) await report.section('static checks', () => runStaticChecks(report));
   }

@@ -40,7 +40,7 @@ const FOLLOW_UPS = [
 
 const random = seededRandom(SEED);
 const pick = <T>(items: readonly T[]): T => items[Math.floor(random() * items.length)]!;
-const shuffled = <T>(items: readonly T[]): T[] =>
+const shuffle = <T>(items: readonly T[]): T[] =>
   items
     .map((item) => ({ item, rank: random() }))
     .sort((a, b) => a.rank - b.rank)
@@ -167,10 +167,7 @@ async function newPartner(makeKey: (address: string) => Buffer) {
 
 const STEPS = {
   send: () =>
-    send(
-      shuffled(PATIENTS).slice(0, pick([1, 2])),
-      pick(['Results', '[secure] Results', '[secure] Results']),
-    ),
+    send(shuffle(PATIENTS).slice(0, pick([1, 2])), pick(['Results', '[secure] Results', '[secure] Results'])),
   sendWithReset: () =>
     send([pick([...PATIENTS, `new-${sent.length}@${OUTSIDE}`])], '[secure] {pdf-reset} Results'),
   /** The recipient answers by ordinary email, and the user presses Reply. */
@@ -283,12 +280,15 @@ async function checkInvariants() {
     const pdf = decodeParts(mail).find(({ type }) => type === 'application/pdf')?.body;
     // While the sender's server defers, the notice is still on its way.
     if (!pdf || opened.has(mail.raw) || pair.deferred.has(INSIDE)) continue;
-    const opens = () =>
+    const canOpenPdf = () =>
       pair
         .passwords()
         .reverse()
         .some((password) => qpdf.opens(pdf, password));
-    await pair.eventually(opens, describe(`nobody was told the password of a PDF for ${mail.recipients}`));
+    await pair.eventually(
+      canOpenPdf,
+      describe(`nobody was told the password of a PDF for ${mail.recipients}`),
+    );
     opened.add(mail.raw);
   }
 }
@@ -300,7 +300,7 @@ function* sequence(): Generator<keyof typeof STEPS> {
     if (rules === 'none') yield 'changeRules';
     yield 'defer';
     yield 'hideSubject';
-    yield* shuffled([
+    yield* shuffle([
       'send',
       'send',
       'send',
@@ -312,7 +312,7 @@ function* sequence(): Generator<keyof typeof STEPS> {
       keyLoss,
     ] as const);
     if (random() < 0.8) yield 'changeRules';
-    yield* shuffled([round % 3 === 1 ? 'kill' : 'drain', 'reply', 'send', 'repeatSubject'] as const);
+    yield* shuffle([round % 3 === 1 ? 'kill' : 'drain', 'reply', 'send', 'repeatSubject'] as const);
     if (random() < 0.6) yield 'deliver';
   }
   yield 'deliver';

@@ -21,11 +21,11 @@ export async function assertReportsCondition(
   sentence: RegExp | null,
 ): Promise<Readiness> {
   let last: Readiness | null = null;
-  const asked = async (): Promise<boolean> => {
+  const isConditionMet = async (): Promise<boolean> => {
     last = (await (await fetch(`${gateway.webUrl}/readyz`)).json()) as Readiness;
     return last.mode === condition && (condition === 'well') === (last.alarms.length === 0);
   };
-  await until(asked, WITHIN_MS, () => `${JSON.stringify(last)}\n${cluster.output()}`);
+  await until(isConditionMet, WITHIN_MS, () => `${JSON.stringify(last)}\n${cluster.output()}`);
   const metrics = await (await fetch(`${gateway.webUrl}/metrics`)).text();
   assert.match(metrics, new RegExp(`^sealgate_cluster_condition\\{condition="${condition}"\\} 1$`, 'm'));
   assert.equal((await cluster.status(gateway)).condition, condition);

@@ -34,12 +34,12 @@ describe('built-in webmail on a pair', () => {
   let voter: Gateway;
   let standby: Gateway;
   const ports = { voter: 0, standby: 0 };
-  const urlOf = (side: keyof typeof ports): string => `https://127.0.0.1:${ports[side]}`;
+  const getUrl = (side: keyof typeof ports): string => `https://127.0.0.1:${ports[side]}`;
   const sealgate = (...words: string[]) => succeeds(cli(voter.settingsFile, ...words, '--reason', 'test'));
   const servesTls = (side: keyof typeof ports): Promise<void> =>
     until(
       () =>
-        fetch(urlOf(side)).then(
+        fetch(getUrl(side)).then(
           async (page) => (await page.text()).includes('example.org'),
           () => false,
         ),
@@ -70,7 +70,7 @@ describe('built-in webmail on a pair', () => {
     await sealgate('system', 'upload-certificate', 'webmail', tls.chain, tls.key, '--shared');
     await servesTls('voter');
     await serversInSync(voter, ['built-in-gw-1']);
-    await openMailbox(voter, urlOf('voter'), 'Before the join');
+    await openMailbox(voter, getUrl('voter'), 'Before the join');
   });
 
   it('gives the mailboxes and the certificate to a gateway that joins', async () => {
@@ -81,18 +81,18 @@ describe('built-in webmail on a pair', () => {
     await cluster.settled(voter, ({ condition, writable }) => condition === 'well' && writable);
     await servesTls('standby');
     for (const gateway of [voter, standby]) await serversInSync(gateway, BOTH);
-    await readInbox(urlOf('standby'), 'Before the join');
+    await readInbox(getUrl('standby'), 'Before the join');
   });
 
   it('lets the recipient read and reply on the standby when the voter has died just after she changed her password', async () => {
     await pdfStage(voter).send({ to: [mia], subject: 'Before the failure' });
-    await readInbox(urlOf('standby'), 'Before the failure');
-    await changePassword(urlOf('voter'), CHOSEN, 'red violin under nine bridges');
+    await readInbox(getUrl('standby'), 'Before the failure');
+    await changePassword(getUrl('voter'), CHOSEN, 'red violin under nine bridges');
     await killWithEtcd(voter);
-    await changePassword(urlOf('standby'), 'red violin under nine bridges', CHOSEN);
+    await changePassword(getUrl('standby'), 'red violin under nine bridges', CHOSEN);
     await pdfStage(standby).send({ to: [mia], subject: 'During the failure' });
     const visitor = await readInbox(
-      urlOf('standby'),
+      getUrl('standby'),
       'Before the join',
       'Before the failure',
       'During the failure',
@@ -109,7 +109,7 @@ describe('built-in webmail on a pair', () => {
   it('brings the voter up to date when it returns', async () => {
     await voter.start();
     await serversInSync(voter, BOTH);
-    await readInbox(urlOf('voter'), 'During the failure');
+    await readInbox(getUrl('voter'), 'During the failure');
   });
 
   it("removes a removed gateway's server, and replaces the credentials that it knew", async () => {
@@ -125,6 +125,6 @@ describe('built-in webmail on a pair', () => {
     await serversInSync(voter, ['built-in-gw-1']);
     await cluster.alone(voter);
     await pdfStage(voter).send({ to: [mia], subject: 'After the removal' });
-    await readInbox(urlOf('voter'), 'Before the join', 'During the failure', 'After the removal');
+    await readInbox(getUrl('voter'), 'Before the join', 'During the failure', 'After the removal');
   });
 });

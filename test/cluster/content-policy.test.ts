@@ -30,7 +30,7 @@ let inside: NextHop;
 let busy: NextHop;
 let partner: NextHop;
 
-const soon = (condition: () => boolean | Promise<boolean>): Promise<void> =>
+const waitUntil = (condition: () => boolean | Promise<boolean>): Promise<void> =>
   until(condition, 120_000, () => cluster.output());
 
 const write = (to: string[]): Promise<string> =>
@@ -80,7 +80,7 @@ before(async () => {
   ] as RuleSet['rules']);
   await addDomain(stays, 'example.org');
   await cluster.appears(dies, 'example.org');
-  await soon(() => [stays, dies].every(({ layout }) => existsSync(layout.spoolPolicy)));
+  await waitUntil(() => [stays, dies].every(({ layout }) => existsSync(layout.spoolPolicy)));
 });
 after(async () => {
   await cluster?.remove();
@@ -89,10 +89,10 @@ after(async () => {
 });
 
 it('previews a message that another gateway has quarantined', async () => {
-  await soon(() => write(['bob@review.example']).then(Boolean, () => false));
+  await waitUntil(() => write(['bob@review.example']).then(Boolean, () => false));
   const listQuarantined = async () =>
     (await stays.admin.query<{ rows: QuarantineRow[] }>('queue.heldEverywhere', {})).rows;
-  await soon(async () => (await listQuarantined()).length === 1);
+  await waitUntil(async () => (await listQuarantined()).length === 1);
   const { holdId } = (await listQuarantined())[0]!;
   await stays.admin.mutate('queue.setPreview', { enabled: true, reason: 'test' });
   const { parts } = await stays.admin.mutate<MessagePreview>('queue.preview', { holdId, reason: 'test' });
@@ -109,13 +109,13 @@ it('keeps messages bound after a takeover: they take the next method or bounce, 
       .join();
   // The holder knows of the binding, and that the archive copy has left.
   const isComplete = (note: string): boolean => note.includes('bound pat@') && /\.[0-9a-f]{12}"/.test(note);
-  await soon(() => notes().split('\n').some(isComplete));
+  await waitUntil(() => notes().split('\n').some(isComplete));
   await killAll(dies);
   const toAlice = (pattern: RegExp): boolean => textsFor(inside, ALICE).some((text) => pattern.test(text));
-  await soon(() => toAlice(/pat@missing\.example.*Status: 5\.7\.10/s) && toAlice(/Password: /));
+  await waitUntil(() => toAlice(/pat@missing\.example.*Status: 5\.7\.10/s) && toAlice(/Password: /));
   await partner.close();
   partner = await nextHop({ tls: ca.server('IP:127.0.0.1') }, partner.port);
-  await soon(() => partner.mails.length > 0 && readdirSync(stays.layout.queueReady).length === 0);
+  await waitUntil(() => partner.mails.length > 0 && readdirSync(stays.layout.queueReady).length === 0);
   const [pdf = '', ...more] = textsFor(partner, 'bob@wrong.example');
   assert.match(pdf, /application\/pdf/);
   assert.ok(!pdf.includes(SECRET));

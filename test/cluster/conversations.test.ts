@@ -12,7 +12,7 @@ import { catchingUpFlagPath, searchFiles, takeoverFlagPath } from '#node/storage
 import { killWithEtcd } from '#test/support/cluster/kill-gateway.ts';
 import { stopEtcdMembers } from '#test/support/cluster/process-watchdog.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
-import { childrenOf } from '#test/support/fault/process-tree.ts';
+import { listChildren } from '#test/support/fault/process-tree.ts';
 import { opensslPartner } from '#test/support/gateway/openssl.ts';
 import { pdfStage } from '#test/support/gateway/pdf-stage.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
@@ -78,13 +78,13 @@ it('encrypts the reply to a decrypted message on a gateway that has never heard 
   );
   const mail = fields + encrypted.toString().replace(/\r?\n/g, '\r\n');
   await submit(first.outsidePort, { from: PATIENT, to: [ALICE], mail });
-  const decrypted = () => pair.mails(ALICE).find(({ text }) => text.includes('Positive'));
-  await pair.eventually(() => decrypted() !== undefined, 'not decrypted');
+  const findDecrypted = () => pair.mails(ALICE).find(({ text }) => text.includes('Positive'));
+  await pair.eventually(() => findDecrypted() !== undefined, 'not decrypted');
   await killWithEtcd(first);
   await second.start();
   assert.deepEqual(await searchFiles(second.layout.conversations, ['<results@client.example>']), [0]);
 
-  const references = /^References: (.+)\r$/m.exec(decrypted()!.text)![1];
+  const references = /^References: (.+)\r$/m.exec(findDecrypted()!.text)![1];
   const headers = `In-Reply-To: <results@client.example>\r\nReferences: ${references} <results@client.example>\r\n`;
   const colleague = 'colleague@client.example';
   const reply = await pair.send(second, [colleague], { subject: 'Re: Results', headers });
@@ -153,7 +153,7 @@ it('defers a follow-up until the undecided messages of a failed gateway have bee
   await pair.publish(await pair.template('where-possible'));
   await pair.synchronise();
   await pair.eventually(() => !existsSync(catchingUpFlagPath(conversations)), 'still behind');
-  process.kill(childrenOf(standby.process().pid!).find(({ name }) => name === 'protect')!.pid, 'SIGSTOP');
+  process.kill(listChildren(standby.process().pid!).find(({ name }) => name === 'protect')!.pid, 'SIGSTOP');
   const original = await pair.send(standby, [PATIENT], { subject: '[secure] Results' });
   await killWithEtcd(standby);
   const isNoticed = () => existsSync(takeoverFlagPath(conversations)) || pair.mails(PATIENT).length > 0;

@@ -54,14 +54,14 @@ const send = (port: number, from: string, to: string, mail: string): Promise<voi
 async function forward(from: string, count: number): Promise<string> {
   const parts = delivered.map((mail) => `--outer\r\nContent-Type: message/rfc822\r\n\r\n${mail}\r\n`);
   const header = `From: ${from}\r\nContent-Type: multipart/mixed; boundary=outer\r\n\r\n`;
-  const seen = second.delivered.length;
+  const deliveredBefore = second.delivered.length;
   await send(second.insidePort, from, DECRYPT, `${header}${parts.join('')}--outer--\r\n`);
   await until(
-    () => second.delivered.length >= seen + count,
+    () => second.delivered.length >= deliveredBefore + count,
     WITHIN_MS,
     () => cluster.output(),
   );
-  const mails = second.delivered.slice(seen);
+  const mails = second.delivered.slice(deliveredBefore);
   for (const { recipients } of mails) assert.deepEqual(recipients, [from]);
   return mails.map(({ text }) => decodeQuotedPrintable(text)).join('\n');
 }

@@ -58,14 +58,14 @@ describe('a pair without a witness', () => {
   it('finds a standby that has moved, by the address in its settings', async () => {
     const before = (await cluster.status(voter)).members.find(({ role }) => role === 'standby')!.peerAddress;
     const moved = `127.0.0.1:${await freePort()}`;
-    const portOf = (address: string): string => address.slice(address.lastIndexOf(':') + 1);
+    const getPort = (address: string): string => address.slice(address.lastIndexOf(':') + 1);
     await standby.stop();
     const settings = readFileSync(standby.settingsFile, 'utf8');
-    writeFileSync(standby.settingsFile, settings.replaceAll(portOf(before), portOf(moved)));
+    writeFileSync(standby.settingsFile, settings.replaceAll(getPort(before), getPort(moved)));
     await standby.start();
-    const there = ({ members }: ClusterStatus): boolean =>
+    const isStandbyAtNewAddress = ({ members }: ClusterStatus): boolean =>
       members.some((m) => m.role === 'standby' && m.peerAddress === moved && m.alive);
-    await cluster.settled(voter, there);
+    await cluster.settled(voter, isStandbyAtNewAddress);
     const answersThere = async (): Promise<boolean> => {
       const { silent } = await voter.admin.query<MessagePage>('mails.list', {
         search: 'nobody@partner.example',

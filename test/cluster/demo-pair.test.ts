@@ -131,9 +131,9 @@ describe('the demo pair', () => {
 
   /** Waits until both gateways hold messages: the sender alternates, and the receiver defers each for seconds. */
   async function mailFlows(): Promise<void> {
-    const accepted = async () => Number((await pair.prints(/accepted (\d+) +delivered [1-9]/))[1]);
-    const atFirst = await accepted();
-    while ((await accepted()) < atFirst + 4);
+    const readAcceptedCount = async () => Number((await pair.prints(/accepted (\d+) +delivered [1-9]/))[1]);
+    const atFirst = await readAcceptedCount();
+    while ((await readAcceptedCount()) < atFirst + 4);
   }
 
   it('prints two admin URLs and a password that is all one needs to sign in', async () => {

@@ -83,7 +83,7 @@ async function publish(rules: RuleSet['rules']): Promise<void> {
 }
 
 /** Retries until the listener knows the domain. */
-async function accepted(subject: string, ...names: string[]): Promise<void> {
+async function submitMessage(subject: string, ...names: string[]): Promise<void> {
   const to = names.map((name) => (name.includes('@') ? name : `${name}@${DOMAIN}`));
   const mail = `From: a@partner.example\r\nSubject: ${subject}.\r\n\r\n${subject}\r\n`;
   const sent = (): Promise<boolean> =>
@@ -95,7 +95,7 @@ const listQuarantined = (on: Gateway): Promise<QuarantineRow[]> =>
   on.admin.query<QuarantineRow[]>('queue.held');
 
 /** `<subject> <recipient>`, in order. */
-const delivered = ({ mails }: NextHop): string[] =>
+const listDeliveries = ({ mails }: NextHop): string[] =>
   mails
     .flatMap(({ raw, to }) => {
       const subject = /^Subject: (\w+)\./m.exec(raw.toString('latin1'))?.[1] ?? '';
@@ -105,20 +105,20 @@ const delivered = ({ mails }: NextHop): string[] =>
 
 describe('a gateway that is removed while it is running', () => {
   it('hands over its messages first, even if the command is killed, and each is delivered once', async () => {
-    for (const subject of DEFERRED) await accepted(subject, 'b');
-    await accepted('waits', 'byhand');
-    await accepted('stopped', 'stopped');
-    await accepted('bounced', `b@${GIVEN_UP}`);
-    await accepted('both', 'b', 'byhand');
-    await accepted('released', 'review');
+    for (const subject of DEFERRED) await submitMessage(subject, 'b');
+    await submitMessage('waits', 'byhand');
+    await submitMessage('stopped', 'stopped');
+    await submitMessage('bounced', `b@${GIVEN_UP}`);
+    await submitMessage('both', 'b', 'byhand');
+    await submitMessage('released', 'review');
     let last = '';
-    const settled = async (): Promise<boolean> => {
+    const isSettled = async (): Promise<boolean> => {
       const rows = await leaves.admin.query<QueueRow[]>('queue.list');
       const waiting = await listQuarantined(leaves);
       last = JSON.stringify([rows, waiting]);
       return rows.length === 6 && !rows.some((row) => row.isUnprocessed) && waiting.length === 3;
     };
-    await until(settled, WITHIN_MS, () => `${last}\n${cluster.output()}`);
+    await until(isSettled, WITHIN_MS, () => `${last}\n${cluster.output()}`);
     const rows = await leaves.admin.query<QueueRow[]>('queue.list');
     const { queueId } = rows.find(({ recipients }) => recipients.includes(`stopped@${DOMAIN}`))!;
     await succeeds(cli(leaves.settingsFile, 'queue', 'stop', queueId, '--reason', 'wrong price'));
@@ -145,11 +145,11 @@ describe('a gateway that is removed while it is running', () => {
       .concat('released review')
       .sort();
     await until(
-      () => delivered(ofStays).length >= all.length,
+      () => listDeliveries(ofStays).length >= all.length,
       WITHIN_MS,
-      () => `${delivered(ofStays)}\n${cluster.output()}`,
+      () => `${listDeliveries(ofStays)}\n${cluster.output()}`,
     );
-    assert.deepEqual(delivered(ofStays), all);
+    assert.deepEqual(listDeliveries(ofStays), all);
     assert.deepEqual(ofLeaves.mails, []);
     await assert.rejects(
       submit(leaves.outsidePort, { from: 'a@b.example', to: [`b@${DOMAIN}`], mail: 'x' }),
@@ -167,11 +167,11 @@ describe('a gateway that is removed while it is running', () => {
       await stays.admin.mutate('queue.release', { holdId });
     const expected = ['both byhand', 'waits byhand'];
     await until(
-      () => expected.every((delivery) => delivered(ofStays).includes(delivery)),
+      () => expected.every((delivery) => listDeliveries(ofStays).includes(delivery)),
       WITHIN_MS,
-      () => `${delivered(ofStays)}\n${cluster.output()}`,
+      () => `${listDeliveries(ofStays)}\n${cluster.output()}`,
     );
-    assert.equal(delivered(ofStays).length, 7);
+    assert.equal(listDeliveries(ofStays).length, 7);
     assert.deepEqual(ofLeaves.mails, []);
   });
 
@@ -194,7 +194,7 @@ describe('a gateway that is removed while it is running', () => {
     assert.deepEqual(others, []);
     await succeeds(cli(stays.settingsFile, 'queue', 'retry', row!.queueId));
     await until(
-      () => delivered(ofStays).includes('stopped stopped'),
+      () => listDeliveries(ofStays).includes('stopped stopped'),
       WITHIN_MS,
       () => cluster.output(),
     );

@@ -30,7 +30,7 @@ let nobody: ReturnType<OperatorsEtcd['settings']>;
 let callsBefore: Record<string, number>;
 
 const otherTenant = () => etcd.members.quorum({ prefix: '/tenants/' });
-const put = (key: string) =>
+const putKey = (key: string) =>
   otherTenant().txn({ compare: [], success: [{ type: 'put', key, value: Buffer.from('theirs') }] });
 const isThere = async (key: string): Promise<boolean> =>
   (await otherTenant().range({ key })).values.length === 1;
@@ -50,7 +50,7 @@ async function send(by: Gateway, words: string): Promise<void> {
 before(async () => {
   etcd = await OperatorsEtcd.start();
   external = etcd.settings(await etcd.user('sealgate', PREFIX), PREFIX);
-  await put('other/application');
+  await putKey('other/application');
   nobody = etcd.settings(await etcd.user('nobody', null), PREFIX);
   callsBefore = await etcd.operatorsCalls();
   cluster = await ScratchCluster.start({ settings: { cluster: { external, log } } });
@@ -68,7 +68,7 @@ describe('an external etcd', () => {
   });
 
   it('is rejected if the prefix holds unrelated keys, which are left unchanged', async () => {
-    await put('sealgate/config/theirs');
+    await putKey('sealgate/config/theirs');
     const { code, error } = await cli(cluster.first.settingsFile, 'cluster', 'init', '--external');
     assert.equal(code, 1);
     assert.match(error, /"\/tenants\/sealgate\/config\/theirs".*left as they are.*prefix of its own/);
@@ -148,22 +148,22 @@ describe('an external etcd', () => {
   it('allows a gateway to be removed', async () => {
     const [first, second] = cluster.gateways;
     const gone = await cluster.status(second!);
-    const trusted = (name: 'gateway' | 'client') =>
+    const readCaCertificate = (name: 'gateway' | 'client') =>
       readFileSync(caCertificateFile(first!.layout.cluster, name), 'utf8');
-    const gatewayCas = trusted('gateway');
-    const etcdCas = trusted('client');
+    const gatewayCas = readCaCertificate('gateway');
+    const etcdCas = readCaCertificate('client');
     await second!.stop();
-    const away = async (): Promise<boolean> =>
+    const isReportedDown = async (): Promise<boolean> =>
       (await cluster.status(first!)).members.some(({ node, alive }) => node === gone.self && alive === false);
-    await until(away, GONE_MS, () => cluster.output());
+    await until(isReportedDown, GONE_MS, () => cluster.output());
     const { out } = await succeeds(
       cli(first!.settingsFile, 'cluster', 'remove', 'gw-2', '--reason', 'replaced'),
     );
     assert.match(out, /remove its user from the external etcd yourself/);
     assert.equal((await cluster.status(first!)).members.length, 1);
     await cluster.alone(first!);
-    assert.notEqual(trusted('gateway'), gatewayCas);
-    assert.equal(trusted('client'), etcdCas); // Unused: etcd's CAs belong to its operator.
+    assert.notEqual(readCaCertificate('gateway'), gatewayCas);
+    assert.equal(readCaCertificate('client'), etcdCas); // Unused: etcd's CAs belong to its operator.
     await addDomain(first!, 'alone-again.example');
   });
 

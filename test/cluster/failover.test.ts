@@ -63,7 +63,7 @@ const reader = pdfPartner();
 
 type Route = (mail: { from: string; to: string[]; mail: string }) => Promise<unknown>;
 const viaPostfix: Route = (mail) => submit(pair.mailServer.port, mail);
-const via =
+const routeVia =
   (host: string, port: number, timeoutMs = WITHIN_MS): Route =>
   (mail) =>
     submit(port, { ...mail, host, timeoutMs });
@@ -84,10 +84,10 @@ async function send(
   return id;
 }
 
-const copiesOf = (id: string): CapturedMail[] =>
+const getCopies = (id: string): CapturedMail[] =>
   pair.mailboxes.mails.filter(({ text }) => text.includes(`\nMessage-ID: ${id}`));
 /** The gateway that delivered it, directly or to Postfix. */
-const gatewayOf = ({ client, text }: CapturedMail): string | undefined =>
+const getGateway = ({ client, text }: CapturedMail): string | undefined =>
   /gateway-\d/.exec(`${client} ${text}`)?.[0];
 const eventually = (condition: () => boolean | Promise<boolean>, what: string, withinMs = WITHIN_MS) =>
   until(condition, withinMs, () => `${what}\n${pair.output()}`);
@@ -97,7 +97,7 @@ async function arrival(to: string, matches: (mail: CapturedMail) => boolean): Pr
   await eventually(() => find() !== undefined, `nothing for ${to}`);
   return find()!;
 }
-const about = (id: string) => (mail: CapturedMail) => mail.text.includes(id);
+const mentions = (id: string) => (mail: CapturedMail) => mail.text.includes(id);
 
 /** Sends numbered messages on each route until the returned function is called, which then checks that none is lost. */
 function numberedMail(routes: Record<string, Route>) {
@@ -125,7 +125,7 @@ function numberedMail(routes: Record<string, Route>) {
       const times = () =>
         accepted
           .filter(({ name, sentMs }) => name === route && sentMs > sinceMs)
-          .flatMap(({ id }) => copiesOf(id))
+          .flatMap(({ id }) => getCopies(id))
           .map(({ atMs }) => atMs);
       await eventually(() => times().length > 0, `${route} is not served`, FAILOVER_MS);
       return Math.min(...times());
@@ -136,23 +136,25 @@ function numberedMail(routes: Record<string, Route>) {
     },
     async noneLost(t: TestContext): Promise<void> {
       pair.mailServer.flush();
-      const missing = () => accepted.filter(({ id }) => copiesOf(id).length === 0);
+      const listMissing = () => accepted.filter(({ id }) => getCopies(id).length === 0);
       await until(
-        () => missing().length === 0,
+        () => listMissing().length === 0,
         2 * WITHIN_MS,
-        () => `lost: ${JSON.stringify(missing())}\n${pair.output()}`,
+        () => `lost: ${JSON.stringify(listMissing())}\n${pair.output()}`,
       );
-      const twice = accepted.filter(({ id }) => copiesOf(id).length > 1);
+      const twice = accepted.filter(({ id }) => getCopies(id).length > 1);
       t.diagnostic(`${accepted.length} accepted, 0 lost, ${twice.length} delivered twice`);
     },
     /** The messages that arrived more than once, with their times in seconds after `zeroMs`. */
     duplicates(zeroMs: number): { sentMs: number; story: string }[] {
-      const at = (ms: number): string => `${((ms - zeroMs) / 1000).toFixed(1)} s`;
+      const formatElapsed = (ms: number): string => `${((ms - zeroMs) / 1000).toFixed(1)} s`;
       return accepted
-        .filter(({ id }) => copiesOf(id).length > 1)
+        .filter(({ id }) => getCopies(id).length > 1)
         .map(({ name, id, sentMs, acceptedMs }) => {
-          const deliveries = copiesOf(id).map((mail) => `by ${gatewayOf(mail)} at ${at(mail.atMs)}`);
-          const story = `${name}: sent at ${at(sentMs)}, accepted at ${at(acceptedMs)}, delivered ${deliveries.join(' and ')}`;
+          const deliveries = getCopies(id).map(
+            (mail) => `by ${getGateway(mail)} at ${formatElapsed(mail.atMs)}`,
+          );
+          const story = `${name}: sent at ${formatElapsed(sentMs)}, accepted at ${formatElapsed(acceptedMs)}, delivered ${deliveries.join(' and ')}`;
           return { sentMs, story };
         });
     },
@@ -171,7 +173,7 @@ async function showsAdminUi(): Promise<boolean> {
 
 /** A new user's first signed message. Returns a check that mail encrypted to that user's certificate is decrypted. */
 async function firstSignedMessage(route: Route, user: string) {
-  const signed = await arrival('bob@signed.example', about(await send(route, user, 'bob@signed.example')));
+  const signed = await arrival('bob@signed.example', mentions(await send(route, user, 'bob@signed.example')));
   const openssl = (input: string | Buffer, ...args: string[]) =>
     execFileSync('openssl', args, { input, encoding: 'latin1', stdio: 'pipe' });
   openssl(signed.raw, 'smime', '-verify', '-noverify');
@@ -195,17 +197,22 @@ async function firstSignedMessage(route: Route, user: string) {
       '-aes256',
       file,
     );
-    const id = await send(via(host, 25), 'bob@signed.example', user, encrypted.replace(/\r?\n/g, '\r\n'));
-    assert.match((await arrival(user, about(id))).text, /For your eyes only/);
+    const id = await send(
+      routeVia(host, 25),
+      'bob@signed.example',
+      user,
+      encrypted.replace(/\r?\n/g, '\r\n'),
+    );
+    assert.match((await arrival(user, mentions(id))).text, /For your eyes only/);
   };
 }
 
 /** A recipient's first PDF. Returns a check that its password opens it and allows a reply. */
 async function firstPdf(route: Route, user: string, recipient: string) {
   const id = await send(route, user, recipient);
-  const pdf = extractPdf(await arrival(recipient, about(id)));
+  const pdf = extractPdf(await arrival(recipient, mentions(id)));
   const password = extractPdfPassword(
-    await arrival(user, (mail) => about(id)(mail) && extractText(mail).includes('Password: ')),
+    await arrival(user, (mail) => mentions(id)(mail) && extractText(mail).includes('Password: ')),
     recipient,
   );
   assert.match(reader.text(pdf, password), /The secret text/);
@@ -224,7 +231,7 @@ async function firstPdf(route: Route, user: string, recipient: string) {
 async function newWebmailAccount(route: Route, user: string, recipient: string) {
   const id = await send(route, user, recipient);
   const password = webmailPasswordIn(
-    await arrival(user, (mail) => about(id)(mail) && extractText(mail).includes('Password: ')),
+    await arrival(user, (mail) => mentions(id)(mail) && extractText(mail).includes('Password: ')),
   );
   await arrival(recipient, () => true);
   return async (): Promise<void> => {
@@ -246,7 +253,7 @@ async function firstContacts(route: Route, name: string) {
   };
 }
 
-const quarantined = async (on: Member): Promise<{ holdId: string }[]> =>
+const listQuarantined = async (on: Member): Promise<{ holdId: string }[]> =>
   JSON.parse(await on.sealgate('quarantine', 'list', '--all-gateways', '--json'));
 
 async function losesPower(t: TestContext, victim: Member, survivor: Member): Promise<void> {
@@ -254,14 +261,14 @@ async function losesPower(t: TestContext, victim: Member, survivor: Member): Pro
     pair.holders().map(({ node }) => node),
     [victim.node],
   );
-  const direct = via(victim.hostname, 2525);
+  const direct = routeVia(victim.hostname, 2525);
   const quarantinedMessage = await send(direct, 'ann@example.com', 'bob@held.example');
   const deferred = await send(direct, 'ann@example.com', 'bob@late.example');
-  await eventually(async () => (await quarantined(victim)).length === 1, 'not quarantined');
+  await eventually(async () => (await listQuarantined(victim)).length === 1, 'not quarantined');
   const routes = {
     'Postfix, outgoing': viaPostfix,
-    'virtual IP': via(SERVICE, 25, 12_000),
-    HAProxy: via('balancer.example.com', 25, 12_000),
+    'virtual IP': routeVia(SERVICE, 25, 12_000),
+    HAProxy: routeVia('balancer.example.com', 25, 12_000),
   };
   const mail = numberedMail(routes);
   t.after(mail.stop);
@@ -279,30 +286,33 @@ async function losesPower(t: TestContext, victim: Member, survivor: Member): Pro
   await mail.stop();
   const allWork = await firstContacts(viaPostfix, `without-${victim.node}`);
   await allWork(SERVICE);
-  await eventually(() => late.mails.some(about(deferred)), 'the deferred message is not taken over');
+  await eventually(() => late.mails.some(mentions(deferred)), 'the deferred message is not taken over');
   t.diagnostic(`its deferred message: ${seconds(late.mails[0]!.atMs)}`);
   await mail.noneLost(t);
   await eventually(
-    async () => (await quarantined(survivor)).length === 1,
+    async () => (await listQuarantined(survivor)).length === 1,
     'the quarantine is not taken over',
   );
-  assert.equal(copiesOf(quarantinedMessage).length, 0);
+  assert.equal(getCopies(quarantinedMessage).length, 0);
 
   await victim.powerOn();
   await pair.converged();
   await allWork(victim.hostname);
-  await eventually(async () => (await quarantined(survivor)).length === 1, 'not quarantined exactly once');
+  await eventually(
+    async () => (await listQuarantined(survivor)).length === 1,
+    'not quarantined exactly once',
+  );
   await survivor.sealgate(
     'quarantine',
     'release',
-    (await quarantined(survivor))[0]!.holdId,
+    (await listQuarantined(survivor))[0]!.holdId,
     '--skip-rule',
     '--reason',
     'approved',
   );
-  await arrival('bob@held.example', about(quarantinedMessage));
+  await arrival('bob@held.example', mentions(quarantinedMessage));
   await pair.succeedsOnBoth('cluster', 'address');
-  assert.equal(copiesOf(quarantinedMessage).length, 1);
+  assert.equal(getCopies(quarantinedMessage).length, 1);
   assert.equal(late.mails.length, 1);
 }
 
@@ -380,8 +390,8 @@ describeInOwnNetwork('a highly available pair', import.meta.filename, HOSTS, () 
     const both = [pair.first, pair.second];
     const routes = Object.fromEntries(
       both.flatMap(({ node, hostname }) => [
-        [`${node}, outgoing`, via(hostname, 2525)],
-        [node, via(hostname, 25)],
+        [`${node}, outgoing`, routeVia(hostname, 2525)],
+        [node, routeVia(hostname, 25)],
       ]),
     );
     const mail = numberedMail(routes);
@@ -392,7 +402,7 @@ describeInOwnNetwork('a highly available pair', import.meta.filename, HOSTS, () 
     for (const route of Object.keys(routes)) await mail.servedAt(route, cutMs);
     // The same user and recipients on both sides, so that every key and password conflicts.
     const checks = await Promise.all(
-      both.map(({ hostname }) => firstContacts(via(hostname, 2525), 'both-sides')),
+      both.map(({ hostname }) => firstContacts(routeVia(hostname, 2525), 'both-sides')),
     );
     await eventually(() => pair.holders().length === 2, 'one side has no service address');
     for (const route of Object.keys(routes)) await mail.servedAt(route, cutMs + TAKEOVER_MS + 2000);
@@ -436,6 +446,6 @@ describeInOwnNetwork('a highly available pair', import.meta.filename, HOSTS, () 
     const { code, out } = await drillAt(pair.first.hostname);
     assert.equal(code, 1, out);
     assert.match(out, /SMTP: gateway-1.example.com:25 did not fail over from gateway-1/);
-    await send(via(pair.first.hostname, 25), 'bob@partner.example', 'ann@example.com');
+    await send(routeVia(pair.first.hostname, 25), 'bob@partner.example', 'ann@example.com');
   });
 });

@@ -34,7 +34,7 @@ async function send(by: Gateway, words: string): Promise<number> {
   return tookMs;
 }
 
-const accepts = (by: Gateway, words: string): Promise<void> =>
+const waitUntilAccepted = (by: Gateway, words: string): Promise<void> =>
   until(
     () => send(by, words).then(Boolean, () => false),
     WITHIN_MS,
@@ -51,7 +51,7 @@ describe('gateways at distant sites', () => {
   });
 
   it('reply 250 only once the message is also stored at another site', async () => {
-    for (const gateway of cluster.gateways) await accepts(gateway, 'until the domain is known');
+    for (const gateway of cluster.gateways) await waitUntilAccepted(gateway, 'until the domain is known');
     for (const gateway of cluster.gateways) {
       const tookMs = await send(gateway, 'across');
       assert.ok(tookMs >= 1.8 * LENGTH_MS, `${tookMs} ms: no copy can have been there`);
@@ -72,6 +72,6 @@ describe('gateways at distant sites', () => {
       () => cluster.output(),
     );
     await cluster.appears(second, 'without-a-place.example');
-    await accepts(second, 'without a place');
+    await waitUntilAccepted(second, 'without a place');
   });
 });

@@ -19,7 +19,7 @@ import { createPeerClient, splitAddress } from '#node/cluster/peer/link/peer-cli
 import { createKeysClient } from '#node/pki/keys/client.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 
-const ASK_MS = 60_000; // An accepted client gets a response immediately; this allows for a busy machine.
+const REQUEST_TIMEOUT_MS = 60_000; // An accepted client gets a response immediately; this allows for a busy machine.
 const FIRST_SERIES = 1;
 const FORGED = ['gateway', 'etcd-peer', 'etcd-root'] as const;
 
@@ -32,16 +32,16 @@ export interface Forged {
 export async function forge(thief: Layout, victim: KnownMember): Promise<Forged> {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const spki = publicKey.export({ format: 'der', type: 'spki' });
-  const authorityOf = (name: 'gateway' | 'peer' | 'client') => ({
+  const readAuthority = (name: 'gateway' | 'peer' | 'client') => ({
     series: FIRST_SERIES,
     certificate: new X509Certificate(readFileSync(caCertificateFile(thief.cluster, name))).raw.toString(
       'base64url',
     ),
   });
   const authorities = {
-    gateway: authorityOf('gateway'),
-    peer: authorityOf('peer'),
-    client: authorityOf('client'),
+    gateway: readAuthority('gateway'),
+    peer: readAuthority('peer'),
+    client: readAuthority('client'),
   };
   const keys = createKeysClient(thief);
   try {
@@ -68,7 +68,7 @@ export interface Opened {
 }
 
 /** The ports of `target` that accept the certificates. `member` is a gateway that knows the current CAs. */
-export async function opened(
+export async function probeAccess(
   { certificates, key }: Forged,
   target: KnownMember,
   member: Pick<Layout, 'cluster'>,
@@ -89,7 +89,7 @@ export async function opened(
       ),
       peer: await answersAsMember(urlToEndpoint(target.etcdPeer), certificates['etcd-peer'], key),
       gateway: await peers
-        .request(target.node, { method: 'GET', path: '/log/segments/1', timeoutMs: ASK_MS })
+        .request(target.node, { method: 'GET', path: '/log/segments/1', timeoutMs: REQUEST_TIMEOUT_MS })
         .then(({ status }) => status !== 401),
     };
   } finally {
@@ -102,7 +102,7 @@ export async function opened(
 function answersAsMember(address: string, cert: string, key: string): Promise<boolean> {
   const [host, port] = splitAddress(address);
   return new Promise((resolve) => {
-    const asked = request({
+    const outgoing = request({
       host,
       port,
       path: '/members',
@@ -111,13 +111,13 @@ function answersAsMember(address: string, cert: string, key: string): Promise<bo
       rejectUnauthorized: false,
       agent: false,
     });
-    asked.setTimeout(ASK_MS, () => asked.destroy());
-    asked.on('response', (response) => {
+    outgoing.setTimeout(REQUEST_TIMEOUT_MS, () => outgoing.destroy());
+    outgoing.on('response', (response) => {
       response.resume();
       resolve(true);
     });
-    asked.on('error', () => resolve(false));
-    asked.on('close', () => resolve(false));
-    asked.end();
+    outgoing.on('error', () => resolve(false));
+    outgoing.on('close', () => resolve(false));
+    outgoing.end();
   });
 }

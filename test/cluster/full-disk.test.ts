@@ -46,7 +46,7 @@ const reply = (by: Gateway, words: string): Promise<string> => {
     (error: { response?: string }) => error.response ?? 'closed',
   );
 };
-const answers = (by: Gateway, words: string, code: string): Promise<void> =>
+const waitForReplyCode = (by: Gateway, words: string, code: string): Promise<void> =>
   until(
     async () => (await reply(by, words)).startsWith(code),
     WAIT_MS,
@@ -55,29 +55,29 @@ const answers = (by: Gateway, words: string, code: string): Promise<void> =>
 
 it('keeps working without the full gateway, which loses nothing and recovers automatically', async () => {
   const full = third!;
-  for (const gateway of cluster.gateways) await answers(gateway, 'before', '250');
+  for (const gateway of cluster.gateways) await waitForReplyCode(gateway, 'before', '250');
   const etcdPath = etcdFolder(full.layout, 1);
   const wasPid = findEtcdPid(etcdPath);
   disk!.fill();
-  await answers(full, 'refused', '421 4.3.1');
+  await waitForReplyCode(full, 'refused', '421 4.3.1');
   // Changes fill the remaining space in etcd's preallocated files.
   let changes = 0;
-  const ended = async (): Promise<boolean> => {
+  const hasEtcdFailed = async (): Promise<boolean> => {
     changes += 1;
     await addDomain(cluster.first, `full-${changes}.example`);
     return findEtcdPid(etcdPath) !== wasPid || (await isBehind(full));
   };
-  await until(ended, WAIT_MS, () => `the full one takes all changes\n${cluster.output()}`);
-  await answers(cluster.first, 'without the full one', '250');
+  await until(hasEtcdFailed, WAIT_MS, () => `the full one takes all changes\n${cluster.output()}`);
+  await waitForReplyCode(cluster.first, 'without the full one', '250');
   await cluster.first.arrival(TO, ({ text }) => text.includes('without the full one'));
   disk!.empty();
   await cluster.voting(3);
   await cluster.whole(full);
   await addDomain(full, 'room-again.example');
   await cluster.appears(cluster.first, `room-again.example`);
-  await answers(full, 'after', '250');
+  await waitForReplyCode(full, 'after', '250');
   const heads = async (): Promise<boolean> =>
-    new Set(await Promise.all(cluster.gateways.map(headOf))).size === 1;
+    new Set(await Promise.all(cluster.gateways.map(readHead))).size === 1;
   await until(heads, WAIT_MS, () => `heads differ\n${cluster.output()}`);
   await until(
     () => findEtcdPid(etcdPath) !== null,
@@ -86,7 +86,7 @@ it('keeps working without the full gateway, which loses nothing and recovers aut
   );
 });
 
-async function headOf({ layout }: Gateway): Promise<string> {
+async function readHead({ layout }: Gateway): Promise<string> {
   const ledger = createLedgerClient(layout.ledgerSocket);
   try {
     const { position, hash } = await ledger.head();
@@ -97,6 +97,6 @@ async function headOf({ layout }: Gateway): Promise<string> {
 }
 
 async function isBehind(full: Gateway): Promise<boolean> {
-  const [fullHead, firstHead] = await Promise.all([full, cluster.first].map(headOf));
+  const [fullHead, firstHead] = await Promise.all([full, cluster.first].map(readHead));
   return Number(fullHead!.split(' ')[0]) < Number(firstHead!.split(' ')[0]);
 }

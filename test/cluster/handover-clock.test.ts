@@ -1,7 +1,7 @@
 /** A takeover from a gateway whose clock is wrong. Uses a real pair and libfaketime. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { childrenOf } from '#test/support/fault/process-tree.ts';
+import { listChildren } from '#test/support/fault/process-tree.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { shiftedClock } from '#test/support/shifted-clock.ts';
 import { handoverPair, PASS_EVERYTHING, readableText } from './handover-pair.ts';
@@ -24,7 +24,7 @@ it('applies the rules of acceptance although a slightly fast clock dates the mes
   await pair.synchronise();
   await pair.processed();
 
-  const protect = childrenOf(second.process().pid!).find(({ name }) => name === 'protect')!;
+  const protect = listChildren(second.process().pid!).find(({ name }) => name === 'protect')!;
   process.kill(protect.pid, 'SIGSTOP');
   const { secret } = await pair.send(second, [PATIENT]);
   await pair.publish(PASS_EVERYTHING);

@@ -74,12 +74,12 @@ export async function handoverPair(firstSettings = {}) {
     cluster.first.admin.mutate<T>(procedure, { reason: 'test', ...input });
 
   const isCopied = async (): Promise<boolean> => {
-    const holds = (holder: Gateway, name: string) =>
+    const hasCopy = (holder: Gateway, name: string) =>
       readdirSync(holder.layout.shadow, { recursive: true }).some((path) => String(path).endsWith(name));
     return cluster.gateways.every((owner, n) =>
       [owner.layout.spoolReady, owner.layout.spoolRetained]
         .flatMap(files)
-        .every((name) => holds(cluster.gateways[1 - n]!, name)),
+        .every((name) => hasCopy(cluster.gateways[1 - n]!, name)),
     );
   };
 

@@ -12,7 +12,7 @@ import type { QueuedState } from '#node/storage/queue/queue-state.ts';
 import { readWebmailState } from '#node/storage/queue/webmail-state.ts';
 import { cli, succeeds } from '#test/support/cluster/run-cluster.ts';
 import { knowsOfDelivery } from '#test/support/cluster/two-copies.ts';
-import { childrenOf } from '#test/support/fault/process-tree.ts';
+import { listChildren } from '#test/support/fault/process-tree.ts';
 import { freePort } from '#test/support/free-port.ts';
 import type { CapturedMail } from '#test/support/gateway/mail-catcher.ts';
 import { opensslPartner } from '#test/support/gateway/openssl.ts';
@@ -82,13 +82,13 @@ async function onlyMail(address: string) {
 
 async function assertUsablePdf(address: string) {
   const mail = await onlyMail(address);
-  const opens = () => pair.passwords().some((password) => qpdf.opens(extractPdf(mail), password));
-  await pair.eventually(opens, `no password opens the PDF for ${address}`);
+  const canOpenPdf = () => pair.passwords().some((password) => qpdf.opens(extractPdf(mail), password));
+  await pair.eventually(canOpenPdf, `no password opens the PDF for ${address}`);
   const link = /http\S+/.exec(extractText(mail))![0];
   await pair.eventually(async () => (await fetch(link)).status === 200, `no online copy at ${link}`);
 }
 
-async function quarantined(address: string, reason: string) {
+async function waitForQuarantined(address: string, reason: string) {
   const find = async () =>
     (await pair.quarantine()).find((row) => row.recipients.includes(address) && row.reason === reason);
   await pair.eventually(
@@ -107,7 +107,7 @@ const queuedFor = ({ layout }: Gateway, address: string) =>
 
 /** From then on, the holder of its copies learns nothing from this gateway. */
 const stopReporting = (gateway: Gateway) =>
-  process.kill(childrenOf(gateway.process().pid!).find(({ name }) => name === 'peer')!.pid, 'SIGSTOP');
+  process.kill(listChildren(gateway.process().pid!).find(({ name }) => name === 'peer')!.pid, 'SIGSTOP');
 
 const otherThan = (gateway: Gateway) => (gateway === first ? second : first);
 
@@ -139,21 +139,21 @@ describe('a key that an operator withdraws', () => {
     pair.deferred.add(stolen).add(kept);
     for (const gateway of [first, second]) await pair.send(gateway, [stolen]);
     await pair.send(second, [kept]);
-    const queued = () => [first, second].flatMap((gateway) => queuedFor(gateway, stolen));
+    const listQueued = () => [first, second].flatMap((gateway) => queuedFor(gateway, stolen));
     await pair.eventually(
-      () => queued().length === 2 && queuedFor(second, kept).length === 1,
+      () => listQueued().length === 2 && queuedFor(second, kept).length === 1,
       'not deferred',
     );
 
     const revoke = ['certs', 'revoke', id, '--revocation-reason', 'keyCompromise', '--reason', 'test'];
     const { out } = await succeeds(cli(first.settingsFile, ...revoke));
-    for (const { queueId, held } of queued()) assert.ok(held && out.includes(`  ${queueId}\n`), out);
+    for (const { queueId, held } of listQueued()) assert.ok(held && out.includes(`  ${queueId}\n`), out);
     pair.deferred.clear();
     await pair.change('queue.applyToDomain', { act: 'retry', domain: 'client.example' });
     await onlyMail(kept);
     assert.deepEqual(pair.mails(stolen), []);
 
-    const [bounced, resumed] = queued() as [QueuedState, QueuedState];
+    const [bounced, resumed] = listQueued() as [QueuedState, QueuedState];
     await queueCommand(first, 'bounce', bounced);
     await queueCommand(first, 'resume', resumed);
     await onlyMail(stolen);
@@ -171,7 +171,7 @@ describe('a key that an operator withdraws', () => {
     await pair.drain(second);
     pair.deferred.clear();
 
-    const holdId = await quarantined(address, STOPPED);
+    const holdId = await waitForQuarantined(address, STOPPED);
     await succeeds(cli(first.settingsFile, 'quarantine', 'release', holdId, '--reason', 'test'));
     await assertUsablePdf(address);
   });
@@ -364,7 +364,7 @@ describe('a gateway that takes over', () => {
     const address = client('waits-long');
     pair.deferred.add(address);
     await pair.send(second, [address]);
-    await quarantined(address, 'recipient-key-missing');
+    await waitForQuarantined(address, 'recipient-key-missing');
     const releasedAtMs = Date.now();
     await importCertificate(address);
     await pair.eventually(() => queuedFor(second, address).length > 0, 'not released');
@@ -474,7 +474,7 @@ describe('a gateway that takes over', () => {
     assert.equal(mail.decision.position, replayed.position);
     assert.equal(mail.decision.ruleBookPosition, replayed.ruleBook.position);
 
-    await quarantined(client('key-revoked'), 'protection-unavailable');
+    await waitForQuarantined(client('key-revoked'), 'protection-unavailable');
     const explained = await succeeds(cli(first.settingsFile, 'trace', message.spoolId));
     assert.match(explained.out, /S\/MIME not possible: .*revoked.*\W+the message is released auto/);
     await importCertificate(client('key-revoked'));
@@ -483,7 +483,7 @@ describe('a gateway that takes over', () => {
     const release = async (act: string, reason: string) =>
       pair.change('queue.actOnHeld', {
         act,
-        holdIds: [await quarantined(client('waits'), reason)],
+        holdIds: [await waitForQuarantined(client('waits'), reason)],
         text: '',
       });
     await release('release', 'recipient-key-missing');
@@ -519,7 +519,7 @@ describe('a gateway that takes over', () => {
     const id = await importCertificate(client('key-unknown'));
     await pair.synchronise();
     await pair.processed();
-    const protect = childrenOf(second.process().pid!).find(({ name }) => name === 'protect')!;
+    const protect = listChildren(second.process().pid!).find(({ name }) => name === 'protect')!;
     process.kill(protect.pid, 'SIGSTOP');
     const { secret } = await pair.send(
       second,
@@ -534,8 +534,8 @@ describe('a gateway that takes over', () => {
     await pair.kill(second);
 
     for (const name of ['pdf-unknown', 'stricter']) await assertUsablePdf(client(name));
-    await quarantined(client('key-unknown'), 'protection-unavailable');
-    await quarantined(client('stopped-unknown'), 'stopped-at-acceptance');
+    await waitForQuarantined(client('key-unknown'), 'protection-unavailable');
+    await waitForQuarantined(client('stopped-unknown'), 'stopped-at-acceptance');
     assert.ok((await onlyMail(client('plain'))).text.includes(secret));
   });
 });

@@ -34,10 +34,10 @@ function token(label: string) {
   return { hsm: modules.at(-1)!.makeToken(label).settings };
 }
 
-const soon = (holds: () => Promise<boolean> | boolean): Promise<void> =>
+const waitUntil = (holds: () => Promise<boolean> | boolean): Promise<void> =>
   until(holds, 120_000, () => cluster.output());
 const hsm = ({ settingsFile }: Gateway, ...words: string[]) => cli(settingsFile, 'hsm', ...words);
-const keyOf = async ({ admin }: Gateway, address: string) =>
+const readKey = async ({ admin }: Gateway, address: string) =>
   (await admin.query<HsmKeysOverview>('residentKeys.read')).keys.find(({ owner }) => owner === address);
 
 before(async () => {
@@ -52,7 +52,7 @@ before(async () => {
   const base64 = bob.run(['--export', BOB]).toString('base64');
   await first.admin.mutate('certificates.import', { fileName: 'bob.gpg', base64, password: '', reason });
   const tokens = async () => (await first.admin.query<MasterKeyStatus>('keyHome.status')).gateways;
-  await soon(async () => (await tokens()).filter(({ token }) => token !== null).length === 2);
+  await waitUntil(async () => (await tokens()).filter(({ token }) => token !== null).length === 2);
 });
 after(async () => {
   await cluster?.remove();
@@ -70,13 +70,13 @@ async function createKey({ admin }: Gateway, address: string): Promise<string> {
 
 /** The user signs for Bob, and decrypts his reply. */
 async function exchange(gateway: Gateway, user: string, id: string): Promise<void> {
-  const pass = async (port: number, from: string, to: string, entity: string): Promise<string> => {
+  const sendAndReceive = async (port: number, from: string, to: string, entity: string): Promise<string> => {
     const field = `Message-ID: <${++messages}@example.org>`;
     const mail = `From: ${from}\nTo: ${to}\nSubject: results\n${field}\n${entity}`.replace(/\r?\n/g, '\r\n');
     await submit(port, { from, to: [to], mail });
     const find = () =>
       cluster.gateways.flatMap(({ delivered }) => delivered).find(({ text }) => text.includes(field));
-    await soon(() => find() !== undefined);
+    await waitUntil(() => find() !== undefined);
     return find()!.text;
   };
   const { base64 } = await gateway.admin.query<{ base64: string }>('certificates.export', {
@@ -84,9 +84,12 @@ async function exchange(gateway: Gateway, user: string, id: string): Promise<voi
     format: 'openpgp-binary',
   });
   bob.run(['--import'], Buffer.from(base64, 'base64'));
-  assert.match(bob.decrypt(await pass(gateway.insidePort, user, BOB, '\nhello\n')).status, /GOODSIG/);
+  assert.match(
+    bob.decrypt(await sendAndReceive(gateway.insidePort, user, BOB, '\nhello\n')).status,
+    /GOODSIG/,
+  );
   const encrypted = bob.run(['--armor', '--encrypt', '--recipient', user], 'thank you\n');
-  assert.match(await pass(gateway.outsidePort, BOB, user, `\n${encrypted}`), /thank you/);
+  assert.match(await sendAndReceive(gateway.outsidePort, BOB, user, `\n${encrypted}`), /thank you/);
 }
 
 describe('a key that is imported on one gateway', () => {
@@ -103,17 +106,17 @@ describe('a key that is imported on one gateway', () => {
     } finally {
       giveBack();
     }
-    await soon(async () => isDeepStrictEqual((await keyOf(first, ALICE))?.gateways, ['gw-2', 'gw-3']));
+    await waitUntil(async () => isDeepStrictEqual((await readKey(first, ALICE))?.gateways, ['gw-2', 'gw-3']));
     await succeeds(hsm(first, 'erase-copies', ALICE, '--reason', reason));
   });
 
   it('serves a gateway without an HSM while the first token is unavailable', async () => {
-    await soon(async () => (await keyOf(without, ALICE))?.sealedCopy === false);
+    await waitUntil(async () => (await readKey(without, ALICE))?.sealedCopy === false);
     const giveBack = keepProcessDown(first, 'hsm');
     await exchange(without, ALICE, id).finally(giveBack);
     const { use } = await without.admin.query<HsmKeysOverview>('residentKeys.read');
     assert.ok(use && use.forwarded.operations - use.forwarded.failed >= 2);
-    await soon(async () => (await hsm(first, 'status')).code === 0);
+    await waitUntil(async () => (await hsm(first, 'status')).code === 0);
   });
 });
 
@@ -124,10 +127,10 @@ describe('a gateway without an HSM', () => {
     );
     const id = await createKey(without, DORA);
     await exchange(without, DORA, id);
-    const { gateways } = (await keyOf(without, DORA))!;
+    const { gateways } = (await readKey(without, DORA))!;
     assert.equal(gateways.length, 1);
     await succeeds(cli(without.settingsFile, 'keys', 'renew', id, '--reason', reason));
-    assert.deepEqual((await keyOf(without, DORA))?.gateways, gateways);
+    assert.deepEqual((await readKey(without, DORA))?.gateways, gateways);
     await exchange(without, DORA, id);
   });
 });

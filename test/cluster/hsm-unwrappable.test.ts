@@ -24,17 +24,17 @@ describeInOwnNetwork('a pair with a token that cannot wrap safely', import.meta.
 
   const sealgate = (on: Gateway, ...words: string[]) => cli(on.settingsFile, ...words);
   const overview = () => cluster.first.admin.query<HsmKeysOverview>('residentKeys.read');
-  const audited = async (reason: string): Promise<string> =>
+  const searchAuditLog = async (reason: string): Promise<string> =>
     (await succeeds(sealgate(cluster.gateways[1]!, 'audit', 'list', '--search', reason))).out;
 
   async function statusOnBoth(condition: (result: { code: number; out: string }) => boolean): Promise<void> {
     for (const gateway of cluster.gateways) {
       let last = { code: 1, out: '' };
-      const holds = async (): Promise<boolean> => {
+      const isConditionMet = async (): Promise<boolean> => {
         last = await sealgate(gateway, 'status');
         return condition(last);
       };
-      await until(holds, WITHIN_MS, () => last.out);
+      await until(isConditionMet, WITHIN_MS, () => last.out);
     }
   }
 
@@ -85,13 +85,13 @@ describeInOwnNetwork('a pair with a token that cannot wrap safely', import.meta.
       (await overview()).keys.map(({ gateways, wrappable }) => ({ gateways, wrappable })),
       [{ gateways: ['gw-1'], wrappable: false }],
     );
-    assert.match(await audited('one token will do'), /one token will do/);
+    assert.match(await searchAuditLog('one token will do'), /one token will do/);
   });
 
   it('records the acceptance, which ends the alert but not the warning of a removal', async () => {
     await succeeds(sealgate(cluster.first, 'hsm', 'accept', 'signing', '--reason', 'the token has a backup'));
     await statusOnBoth(({ out }) => /accepts changes/.test(out) && !/HSM key/.test(out));
-    assert.match(await audited('the token has a backup'), /the token has a backup/);
+    assert.match(await searchAuditLog('the token has a backup'), /the token has a backup/);
     const { out } = await sealgate(
       cluster.gateways[1]!,
       'cluster',

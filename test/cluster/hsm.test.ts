@@ -84,9 +84,9 @@ after(async () => {
   for (const soft of modules) soft.remove();
 });
 
-const soon = (holds: () => Promise<boolean> | boolean): Promise<void> =>
+const waitUntil = (holds: () => Promise<boolean> | boolean): Promise<void> =>
   until(holds, WITHIN_MS, () => cluster.output());
-const home = ({ gateway }: Site) => gateway.admin.query<MasterKeyStatus>('keyHome.status');
+const readKeyStoreStatus = ({ gateway }: Site) => gateway.admin.query<MasterKeyStatus>('keyHome.status');
 const residents = ({ gateway }: Site) => gateway.admin.query<HsmKeysOverview>('residentKeys.read');
 const hsm = ({ gateway }: Site, ...words: string[]) => cli(gateway.settingsFile, 'hsm', ...words);
 
@@ -101,7 +101,7 @@ function asOfficer({ gateway, soft, token }: Site, ...words: string[]): Promise<
 }
 
 /** The cluster keys that can be found on a gateway's disk, and the IDs of the sealing keys in its token. */
-async function keysOf({ gateway: { layout } }: Site) {
+async function readKeys({ gateway: { layout } }: Site) {
   const ledger = createLedgerClient(layout.ledgerSocket);
   const token = createHsmClient(layout);
   try {
@@ -116,12 +116,13 @@ async function keysOf({ gateway: { layout } }: Site) {
 }
 
 async function movesWithMail(word: 'move-in' | 'move-out', to: MasterKeyStatus['home']): Promise<void> {
-  const moved = async (): Promise<void> => {
+  const moveMasterKey = async (): Promise<void> => {
     await succeeds(hsm(second, word, '--reason', reason));
-    for (const site of [first, second]) await soon(async () => (await home(site)).home === to);
+    for (const site of [first, second])
+      await waitUntil(async () => (await readKeyStoreStatus(site)).home === to);
   };
   const both = [first.gateway, second.gateway];
-  await flowsUntil(cluster, moved(), {
+  await flowsUntil(cluster, moveMasterKey(), {
     changesOn: both,
     mailsOn: both,
     domain: OURS,
@@ -136,15 +137,15 @@ const write = ({ gateway }: Site, subject: string, from = alice): Promise<string
     mail: `From: ${from}\r\nTo: ${bob}\r\nSubject: ${subject}\r\nMessage-ID: <${subject}@${OURS}>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\n${subject}\r\n`,
   });
 
-const left = (subject: string) =>
+const findDelivered = (subject: string) =>
   cluster.gateways
     .flatMap(({ delivered }) => delivered)
     .find(({ text, recipients }) => recipients.includes(bob) && text.includes(`Subject: ${subject}`));
 
 /** OpenSSL decrypts the message and verifies the signature. */
 async function leavesSigned(subject: string): Promise<void> {
-  await soon(() => left(subject) !== undefined);
-  partner.file('mail.eml', left(subject)!.raw);
+  await waitUntil(() => findDelivered(subject) !== undefined);
+  partner.file('mail.eml', findDelivered(subject)!.raw);
   const own = ['-recip', 'cert.pem', '-inkey', 'key.pem'];
   partner.file('signed.eml', partner.run(['cms', '-decrypt', '-in', 'mail.eml', ...own]));
   partner.file('root.pem', root);
@@ -154,33 +155,35 @@ async function leavesSigned(subject: string): Promise<void> {
 
 describe('two gateways with a token each', () => {
   it('move nothing until each security officer has run the printed command', async () => {
-    await soon(async () => (await home(second)).gateways.every(({ token }) => token !== null));
+    await waitUntil(async () =>
+      (await readKeyStoreStatus(second)).gateways.every(({ token }) => token !== null),
+    );
     const refused = await hsm(second, 'move-in', '--reason', reason);
     assert.equal(refused.code, 1);
     for (const [name, site] of Object.entries({ 'gw-1': first, 'gw-2': second })) {
       assert.match(refused.out, new RegExp(`^on ${name}, .*: sealgate hsm trust$`, 'm'));
       await asOfficer(site, 'trust');
     }
-    assert.deepEqual((await home(second)).missing, []);
+    assert.deepEqual((await readKeyStoreStatus(second)).missing, []);
   });
 
   it('notice when trust is withdrawn', async () => {
     const { out } = await succeeds(hsm(first, 'trusted'));
     const sha256 = /^((?:[0-9a-f]{4} ){16}) +gw-2$/m.exec(out)?.[1] ?? assert.fail(out);
     await asOfficer(first, 'distrust', ...sha256.trim().split(' '));
-    await soon(async () => (await home(second)).missing.length === 1);
-    const [{ gateway, trust } = assert.fail()] = (await home(second)).missing;
+    await waitUntil(async () => (await readKeyStoreStatus(second)).missing.length === 1);
+    const [{ gateway, trust } = assert.fail()] = (await readKeyStoreStatus(second)).missing;
     assert.equal(gateway, 'gw-1');
     await asOfficer(first, 'trust', trust?.key ?? '');
-    await soon(async () => (await home(second)).missing.length === 0);
+    await waitUntil(async () => (await readKeyStoreStatus(second)).missing.length === 0);
   });
 
   it('move the cluster key into both tokens while mail flows, and leave it on no disk', async () => {
     await movesWithMail('move-in', 'token');
     const ids = new Set<string>();
     for (const site of [first, second])
-      await soon(async () => {
-        const { onDisk, inToken } = await keysOf(site);
+      await waitUntil(async () => {
+        const { onDisk, inToken } = await readKeys(site);
         for (const { id } of onDisk) ids.add(id);
         return onDisk.every((key) => key instanceof TokenKey && !key.isWrapped && inToken.includes(key.id));
       });
@@ -191,7 +194,7 @@ describe('two gateways with a token each', () => {
     await succeeds(hsm(first, 'new-keys', 'signing', '--reason', reason));
     await write(first, 'by-the-holder');
     await leavesSigned('by-the-holder');
-    await soon(async () => (await residents(second)).keys.length === 1);
+    await waitUntil(async () => (await residents(second)).keys.length === 1);
     await write(second, 'forwarded');
     await leavesSigned('forwarded');
     const { keys, use } = await residents(second);
@@ -204,11 +207,11 @@ describe('two gateways with a token each', () => {
   it("defer mail while the key's gateway is down, and send it when that is back", async () => {
     await first.gateway.stop();
     assert.match(await write(second, 'waited'), /^250/);
-    await soon(async () => {
+    await waitUntil(async () => {
       const { status } = await second.gateway.admin.query<{ status: GatewayStatus }>('status.overview');
       return status.line.waits.some((wait) => /in the HSM of another gateway/.test(wait.reason));
     });
-    assert.equal(left('waited'), undefined);
+    assert.equal(findDelivered('waited'), undefined);
     await start(first);
     await leavesSigned('waited');
     await cluster.whole(first.gateway);
@@ -219,25 +222,26 @@ describe('two gateways with a token each', () => {
     const three = device('token-3');
     const joining = cluster.join('gateway', first.gateway, { hsm: three.token.settings });
     joining.catch(() => {}); // Awaited below, because it is not ready until it has the key.
-    const wanted = async () => (await home(first)).missing.find(({ trust }) => trust?.gateway === 'gw-3');
-    await soon(async () => (await wanted().catch(() => undefined)) !== undefined);
-    await asOfficer(first, 'trust', (await wanted())?.trust?.key ?? '');
+    const findMissingTrust = async () =>
+      (await readKeyStoreStatus(first)).missing.find(({ trust }) => trust?.gateway === 'gw-3');
+    await waitUntil(async () => (await findMissingTrust().catch(() => undefined)) !== undefined);
+    await asOfficer(first, 'trust', (await findMissingTrust())?.trust?.key ?? '');
     const third = { ...three, gateway: await joining };
     await cluster.whole(third.gateway);
     await write(third, 'by-the-third', carol);
     await leavesSigned('by-the-third');
     const ofCarol = async () => (await residents(first)).keys.find(({ owner }) => owner === carol)?.gateways;
-    await soon(async () => isDeepStrictEqual(await ofCarol(), ['gw-3']));
+    await waitUntil(async () => isDeepStrictEqual(await ofCarol(), ['gw-3']));
 
-    const known = (await keysOf(third)).inToken;
+    const known = (await readKeys(third)).inToken;
     await third.gateway.stop();
     const { settingsFile } = first.gateway;
     const plan = await succeeds(cli(settingsFile, 'cluster', 'remove', 'gw-3', '--dry-run'));
     assert.match(plan.out, /1 private key is in its HSM alone/);
     await succeeds(cli(settingsFile, 'cluster', 'remove', 'gw-3', '--without-drain', '--reason', reason));
     for (const site of [first, second])
-      await soon(async () => {
-        const found = await keysOf(site).catch(() => null);
+      await waitUntil(async () => {
+        const found = await readKeys(site).catch(() => null);
         const [wrapping] = found?.onDisk ?? [];
         return wrapping instanceof TokenKey && !known.includes(wrapping.id) && !wrapping.isWrapped;
       });
@@ -247,7 +251,7 @@ describe('two gateways with a token each', () => {
     const { out } = await cli(settingsFile, 'status');
     const printed = /on gw-1, .*: sealgate hsm (distrust .*)$/m.exec(out)?.[1] ?? assert.fail(out);
     await asOfficer(first, ...printed.split(' '));
-    await soon(async () => (await home(second)).surplus.length === 0);
+    await waitUntil(async () => (await readKeyStoreStatus(second)).surplus.length === 0);
   });
 
   it('record a second handle automatically when one gets a copy of the token, and then sign with either token unavailable', async () => {
@@ -257,7 +261,9 @@ describe('two gateways with a token each', () => {
     settings.setIn(['hsm', 'token'], first.token.label);
     await writeFile(second.gateway.settingsFile, settings.toString());
     await start(second);
-    await soon(async () => isDeepStrictEqual((await residents(first)).keys[0]?.gateways, ['gw-1', 'gw-2']));
+    await waitUntil(async () =>
+      isDeepStrictEqual((await residents(first)).keys[0]?.gateways, ['gw-1', 'gw-2']),
+    );
     await first.gateway.stop();
     await write(second, 'own-handle');
     await leavesSigned('own-handle');
@@ -271,23 +277,25 @@ describe('two gateways with a token each', () => {
     } finally {
       giveBack();
     }
-    await soon(async () => (await hsm(first, 'status')).code === 0);
+    await waitUntil(async () => (await hsm(first, 'status')).code === 0);
   });
 
   it('withdraw trust in the replaced token', async () => {
-    await soon(async () => new Set((await home(first)).gateways.map(({ sha256 }) => sha256)).size === 1);
-    assert.deepEqual((await home(first)).missing, []);
+    await waitUntil(
+      async () => new Set((await readKeyStoreStatus(first)).gateways.map(({ sha256 }) => sha256)).size === 1,
+    );
+    assert.deepEqual((await readKeyStoreStatus(first)).missing, []);
     const { out } = await succeeds(hsm(first, 'trusted'));
     const stale = /^((?:[0-9a-f]{4} ){16}) +no gateway of this cluster/m.exec(out)?.[1] ?? assert.fail(out);
     await asOfficer(first, 'distrust', ...stale.trim().split(' '));
-    await soon(async () => /trusts no key/.test((await hsm(first, 'trusted')).out));
+    await waitUntil(async () => /trusts no key/.test((await hsm(first, 'trusted')).out));
   });
 
   it('move the cluster key out of the tokens while mail flows', async () => {
     await cluster.whole(second.gateway);
     await movesWithMail('move-out', 'software');
     for (const site of [first, second])
-      assert.ok(!(await keysOf(site)).onDisk.some((key) => key instanceof TokenKey));
+      assert.ok(!(await readKeys(site)).onDisk.some((key) => key instanceof TokenKey));
     await write(second, 'afterwards');
     await leavesSigned('afterwards');
   });

@@ -13,7 +13,7 @@ import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { flowsUntil } from './background-traffic.ts';
-import { type Replacing, replacing } from './replacing.ts';
+import { type RunningReplacement, startReplacement } from './replacing.ts';
 import { type RunningCommand, runningCommand } from './running-command.ts';
 
 const WITHIN_MS = 180_000;
@@ -40,7 +40,7 @@ async function givenAndKilled(on: Gateway, ...words: readonly string[]): Promise
   await command.kill();
 }
 
-const accepts = ({ outsidePort }: Gateway): Promise<boolean> =>
+const acceptsMail = ({ outsidePort }: Gateway): Promise<boolean> =>
   submit(outsidePort, {
     from: 'a@partner.example',
     to: [`x@${DOMAIN}`],
@@ -50,7 +50,7 @@ const accepts = ({ outsidePort }: Gateway): Promise<boolean> =>
     () => false,
   );
 
-const rolesOf = ({ members }: ClusterStatus): string[] => members.map(({ name, role }) => `${name} ${role}`);
+const getRoles = ({ members }: ClusterStatus): string[] => members.map(({ name, role }) => `${name} ${role}`);
 
 describe('a requested membership operation', () => {
   it('a drain keeps the gateway empty and not accepting mail, even across a kill and restart, until it is cancelled', async () => {
@@ -60,8 +60,8 @@ describe('a requested membership operation', () => {
     await second.start();
     const emptied = until(
       async () => {
-        const asked = third.admin.query<DrainState>('cluster.draining', { member: 'gw-2' });
-        const { draining, left } = await asked.catch(() => ({ draining: false, left: 1 }));
+        const drainQuery = third.admin.query<DrainState>('cluster.draining', { member: 'gw-2' });
+        const { draining, left } = await drainQuery.catch(() => ({ draining: false, left: 1 }));
         return draining && left === 0;
       },
       WITHIN_MS,
@@ -69,7 +69,7 @@ describe('a requested membership operation', () => {
     );
     const flow = { changesOn: [first, third], mailsOn: [first, third], domain: DOMAIN, seenOn: third };
     await flowsUntil(cluster, emptied, flow);
-    assert.equal(await accepts(second), false);
+    assert.equal(await acceptsMail(second), false);
     const { out } = await cli(third.settingsFile, 'cluster');
     assert.match(
       out,
@@ -80,7 +80,7 @@ describe('a requested membership operation', () => {
     );
     assert.match(back.out, /gw-2 stays a member and accepts mail again/);
     await until(
-      () => accepts(second),
+      () => acceptsMail(second),
       WITHIN_MS,
       () => cluster.output(),
     );
@@ -88,11 +88,11 @@ describe('a requested membership operation', () => {
 
   it('a replacement removes the old gateway once the new one has caught up, although no command is watching', async () => {
     const [first, second, third] = cluster.gateways as [Gateway, Gateway, Gateway];
-    const asked: Replacing = replacing(first, 'gw-3');
+    const asked: RunningReplacement = startReplacement(first, 'gw-3');
     commands.push(asked);
     const token = await asked.offer();
     await asked.kill();
-    const again = replacing(second, 'gw-3'); // It can be watched from any gateway, and that command can be killed too.
+    const again = startReplacement(second, 'gw-3'); // It can be watched from any gateway, and that command can be killed too.
     commands.push(again);
     await again.says(/waiting for the new gateway/);
     const fourth = await cluster.joinWith(token);
@@ -104,8 +104,8 @@ describe('a requested membership operation', () => {
       .then(() => cluster.settled(first, ({ replacement, writable }) => replacement === null && writable));
     const flow = { changesOn: [first, second], mailsOn: [first, third], domain: DOMAIN, seenOn: fourth };
     await flowsUntil(cluster, replaced, flow);
-    assert.deepEqual(rolesOf(await replaced), ['gw-1 voter', 'gw-2 voter', 'gw-4 voter']);
-    assert.equal(await accepts(third), false);
+    assert.deepEqual(getRoles(await replaced), ['gw-1 voter', 'gw-2 voter', 'gw-4 voter']);
+    assert.equal(await acceptsMail(third), false);
   });
 
   it('a departure removes the gateway and leaves a pair', async () => {
@@ -114,7 +114,7 @@ describe('a requested membership operation', () => {
     const left = cluster.settled(first, ({ writable, members }) => writable && members.length === 2);
     const flow = { changesOn: [first, second], mailsOn: [first, second], domain: DOMAIN, seenOn: second };
     await flowsUntil(cluster, left, flow);
-    assert.deepEqual(rolesOf(await left), ['gw-1 voter', 'gw-2 standby']);
-    assert.equal(await accepts(fourth), false);
+    assert.deepEqual(getRoles(await left), ['gw-1 voter', 'gw-2 standby']);
+    assert.equal(await acceptsMail(fourth), false);
   });
 });

@@ -19,9 +19,9 @@ import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { assertReportsCondition } from './assert-condition.ts';
 import { flowsUntil } from './background-traffic.ts';
-import { forge, opened } from './former-cas.ts';
+import { forge, probeAccess } from './former-cas.ts';
 
-const ASK_MS = 10_000;
+const REQUEST_TIMEOUT_MS = 10_000;
 const APPEARS_MS = 120_000; // Includes the start of a gateway on two busy cores.
 let cluster: ScratchCluster;
 
@@ -106,7 +106,8 @@ describe('a removed member', () => {
     const forged = await forge(removed.layout, known[0]!);
     const [, second] = known as [KnownMember, KnownMember];
     const all = { client: true, peer: true, gateway: true };
-    const isLetIn = async () => isDeepStrictEqual(await opened(forged, second, cluster.first.layout), all);
+    const isLetIn = async () =>
+      isDeepStrictEqual(await probeAccess(forged, second, cluster.first.layout), all);
     await until(
       isLetIn,
       APPEARS_MS,
@@ -115,7 +116,7 @@ describe('a removed member', () => {
     await succeeds(cli(settingsFile, 'cluster', 'remove', 'gw-3', '--without-drain', '--reason', 'stolen'));
     const going = cluster.gateways.slice(0, 2);
     const seenOn = cluster.gateways[3]!;
-    await flowsUntil(cluster, renewed(), {
+    await flowsUntil(cluster, waitForCaRenewal(), {
       changesOn: going,
       mailsOn: going.slice(0, 1),
       domain: 'while-away.example',
@@ -123,7 +124,7 @@ describe('a removed member', () => {
     });
     const none = { client: false, peer: false, gateway: false };
     for (const member of known) {
-      assert.deepEqual(await opened(forged, member, cluster.first.layout), none, member.name);
+      assert.deepEqual(await probeAccess(forged, member, cluster.first.layout), none, member.name);
     }
     await change(cluster.gateways[3]!, 'fourth-votes.example');
     await cluster.appears(cluster.first, 'fourth-votes.example');
@@ -139,7 +140,7 @@ describe('a removed member', () => {
 });
 
 /** All follow-up work for the removal of gw-3 completes, although one of the gateways doing it is killed. */
-async function renewed(): Promise<void> {
+async function waitForCaRenewal(): Promise<void> {
   const [, second] = cluster.gateways as [Gateway, Gateway];
   await cluster.settled(cluster.first, ({ progress }) =>
     progress.some((step) => /^the cluster's CAs .* step \d of 3/.test(step)),
@@ -153,13 +154,13 @@ async function renewed(): Promise<void> {
       members.filter(({ engine }) => engine?.state === 'voter').length === 3 &&
       members.every(({ name, role }) => name !== 'gw-3' && role === 'voter'),
   );
-  const rotated = async (): Promise<boolean> => {
+  const isKeyRotated = async (): Promise<boolean> => {
     const events = await cluster.first.admin.query<{ rows: { kind: string }[] }>('audit.events', {
       search: 'ClusterKeyRotated',
     });
     return events.rows.length === 1;
   };
-  await until(rotated, APPEARS_MS, () => `the key was not replaced\n${cluster.output()}`);
+  await until(isKeyRotated, APPEARS_MS, () => `the key was not replaced\n${cluster.output()}`);
   await cluster.settled(cluster.first, ({ progress, writable }) => writable && progress.length === 0);
 }
 
@@ -178,7 +179,11 @@ async function knowsNothingAnyMore({ layout }: Gateway): Promise<void> {
   const endpoints = etcdEndpoints({ ...file, members: file.members.filter(({ name }) => name === 'gw-1') });
   for (const as of ['etcd-client', 'etcd-root'] as const) {
     const quorum = createQuorumClient(layout, file, endpoints, as);
-    await assert.rejects(quorum.range({ key: 'head' }, { timeoutMs: ASK_MS }), { code: 'unavailable' }, as);
+    await assert.rejects(
+      quorum.range({ key: 'head' }, { timeoutMs: REQUEST_TIMEOUT_MS }),
+      { code: 'unavailable' },
+      as,
+    );
     quorum.close();
   }
   const peers = createPeerClient({
@@ -186,8 +191,8 @@ async function knowsNothingAnyMore({ layout }: Gateway): Promise<void> {
     resolveAddress: (node) => file.members.find((member) => member.node === node)?.peerAddress ?? null,
   });
   const { node } = file.members.find(({ name }) => name === 'gw-1')!;
-  const asked = { method: 'GET', path: '/log/segments/1', timeoutMs: ASK_MS };
-  assert.equal((await peers.request(node, asked)).status, 401);
+  const segmentRequest = { method: 'GET', path: '/log/segments/1', timeoutMs: REQUEST_TIMEOUT_MS };
+  assert.equal((await peers.request(node, segmentRequest)).status, 401);
   peers.close();
   const known = readFileSync(layout.spoolPublicKey);
   for (const { layout: other } of [cluster.first, cluster.gateways[1]!, cluster.gateways[3]!]) {

@@ -34,7 +34,7 @@ let printed: string;
 let webPort: number;
 
 /** Every service, on free ports. */
-async function settingsOf(hostname: string) {
+async function buildSettings(hostname: string) {
   const inside = await freePort();
   const outside = await freePort();
   const port = await freePort();
@@ -59,10 +59,10 @@ async function settingsOf(hostname: string) {
 }
 
 before(async () => {
-  cluster = await ScratchCluster.start({ settings: await settingsOf('gw1.example.org') });
+  cluster = await ScratchCluster.start({ settings: await buildSettings('gw1.example.org') });
   await cluster.init();
   await addDomain(cluster.first, 'ours.example');
-  await cluster.join('auto', cluster.first, await settingsOf('gw2.example.org'));
+  await cluster.join('auto', cluster.first, await buildSettings('gw2.example.org'));
   [first, second] = cluster.gateways as [Gateway, Gateway];
   await cluster.whole(second);
   webPort = Number(new URL(first.webUrl).port);

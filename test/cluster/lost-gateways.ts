@@ -25,7 +25,7 @@ import { type FakeClock, fakeClock } from '#test/support/week/fake-clock.ts';
 import { isIdle, sendTraffic, setUpHospital, withSmime } from '#test/support/week/hospital.ts';
 import { type SmartHost, smartHost } from '#test/support/week/smart-host.ts';
 import { BUSY_DOMAIN, DOMAIN, traffic, USERS, WITH_SMIME } from '#test/support/week/traffic.ts';
-import { replacing } from './replacing.ts';
+import { startReplacement } from './replacing.ts';
 
 const MESSAGES = Number(process.env.SEALGATE_TEST_WEEK_MESSAGES ?? 100);
 const WITHIN_MS = 240_000;
@@ -57,7 +57,7 @@ export function loseEveryGateway(sites: readonly string[]): void {
   /** Retries until the check passes, and otherwise fails with its last error. */
   async function eventually(check: () => Promise<unknown>): Promise<void> {
     let lastError: unknown;
-    const passes = (): Promise<boolean> =>
+    const checkSucceeds = (): Promise<boolean> =>
       check().then(
         () => true,
         (error) => {
@@ -65,7 +65,7 @@ export function loseEveryGateway(sites: readonly string[]): void {
           return false;
         },
       );
-    await until(passes, WITHIN_MS, () => `${lastError}\n${output()}`);
+    await until(checkSucceeds, WITHIN_MS, () => `${lastError}\n${output()}`);
   }
 
   async function joinAt(site: string, words: readonly string[]): Promise<void> {
@@ -189,7 +189,7 @@ export function loseEveryGateway(sites: readonly string[]): void {
       await joinAt(lost.site, await cluster.token('gateway', survivor));
     } else {
       await cluster.settled(survivor, ({ writable }) => writable);
-      const replacement = replacing(survivor, lost.name);
+      const replacement = startReplacement(survivor, lost.name);
       await joinAt(lost.site, await replacement.offer());
       await cluster.settled(survivor, (status) => status.replacement === null);
       await replacement.kill();
@@ -274,7 +274,7 @@ export function loseEveryGateway(sites: readonly string[]): void {
   });
 
   it('opens old encrypted mail, PDF links and mailboxes on every gateway', async () => {
-    const decrypted = () =>
+    const listDecrypted = () =>
       internet.mails.filter(
         ({ text }) => /Subject: .*Old findings/.test(text) && !/enveloped-data/i.test(text),
       );
@@ -284,7 +284,7 @@ export function loseEveryGateway(sites: readonly string[]): void {
         to: [DOCTOR],
         mail: mementos.encrypted,
       });
-      await until(() => decrypted().length > index, WITHIN_MS, output);
+      await until(() => listDecrypted().length > index, WITHIN_MS, output);
       const portal = `http://127.0.0.1:${member.listeners.portal.port}`;
       const response = await portalVisitor(portal).signIn(
         mementos.link.replace(PORTAL, portal),

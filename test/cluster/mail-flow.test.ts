@@ -37,7 +37,7 @@ before(async () => {
 after(() => cluster?.remove());
 
 let count = 0;
-async function selectorsOf(on: Gateway): Promise<string[]> {
+async function readSelectors(on: Gateway): Promise<string[]> {
   const to = `m${++count}@partner.example`;
   const mail = `From: a@${OURS}\r\nSubject: x\r\n\r\nx\r\n`;
   await submit(on.insidePort, { from: `a@${OURS}`, to: [to], mail });
@@ -52,10 +52,11 @@ describe('a cluster of two', () => {
   it('signs on both gateways with DKIM keys generated on one, and stops on both', async () => {
     const { name } = await first.admin.mutate<DkimKeysRow>('dkim.make', { domain: OURS, reason });
     await succeeds(cli(first.settingsFile, 'dkim', 'use', OURS, name, '--unchecked', '--reason', reason));
-    const signs = async (): Promise<boolean> => (await selectorsOf(second)).join() === `${name},${name}-ed`;
-    await until(signs, WITHIN_MS, () => `the other gateway does not sign\n${second.output()}`);
+    const signsWithBothKeys = async (): Promise<boolean> =>
+      (await readSelectors(second)).join() === `${name},${name}-ed`;
+    await until(signsWithBothKeys, WITHIN_MS, () => `the other gateway does not sign\n${second.output()}`);
     await succeeds(cli(second.settingsFile, 'dkim', 'revoke', OURS, name, '--reason', 'stolen'));
-    const isStopped = async (): Promise<boolean> => (await selectorsOf(first)).length === 0;
+    const isStopped = async (): Promise<boolean> => (await readSelectors(first)).length === 0;
     await until(isStopped, WITHIN_MS, () => 'a revoked key signs on the other gateway');
   });
 

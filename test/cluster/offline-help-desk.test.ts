@@ -80,8 +80,8 @@ after(async () => {
 const eventually = (condition: () => boolean | Promise<boolean>): Promise<void> =>
   until(condition, WITHIN_MS, () => cluster.output());
 const onStandby = (...words: string[]) => cli(standby.settingsFile, ...words, '--reason', REASON);
-const quarantined = (on: Gateway) => on.admin.query<QuarantineRow[]>('queue.held');
-const queued = (on: Gateway) => on.admin.query<QueuedRow[]>('queue.list');
+const listQuarantined = (on: Gateway) => on.admin.query<QuarantineRow[]>('queue.held');
+const listQueued = (on: Gateway) => on.admin.query<QueuedRow[]>('queue.list');
 const countFor = (address: string): number => hop.mails.filter(({ to }) => to.includes(address)).length;
 
 describe('the help desk while the voter is down', () => {
@@ -89,15 +89,15 @@ describe('the help desk while the voter is down', () => {
     for (const name of ['released', 'deleted', 'bounced'])
       ids.set(name, await acceptMessage(voter, name, [`held@${OURS}`], `${name}@partner.example`));
     ids.set('deferred', await acceptMessage(voter, 'deferred', [`later@${OURS}`]));
-    await eventually(async () => (await quarantined(voter)).length === 3);
+    await eventually(async () => (await listQuarantined(voter)).length === 3);
     await untilTwoCopies([voter, standby], [...ids.values()], WITHIN_MS, () => cluster.output());
     await killWithEtcd(voter);
-    await eventually(async () => (await quarantined(standby)).length === 3);
-    await eventually(async () => (await queued(standby)).some(({ attempts }) => attempts > 0));
+    await eventually(async () => (await listQuarantined(standby)).length === 3);
+    await eventually(async () => (await listQueued(standby)).some(({ attempts }) => attempts > 0));
 
-    const rows = await quarantined(standby);
+    const rows = await listQuarantined(standby);
     const holdId = (name: string): string => rows.find(({ spoolId }) => spoolId === ids.get(name))!.holdId;
-    const [{ queueId }] = (await queued(standby)) as [QueuedRow];
+    const [{ queueId }] = (await listQueued(standby)) as [QueuedRow];
     await succeeds(onStandby('queue', 'hold', queueId));
     await succeeds(onStandby('queue', 'delete', queueId));
     await succeeds(onStandby('quarantine', 'release', holdId('released'), '--skip-rule'));
@@ -159,8 +159,9 @@ describe('the help desk behind a cut line', () => {
     await untilTwoCopies([voter, standby], [waiting, gone], WITHIN_MS, () => cluster.output());
     wires.isolate(standby.folder);
     await cluster.settled(standby, ({ writable }) => !writable);
-    await eventually(async () => (await queued(voter)).length === 2);
-    for (const { queueId } of await queued(standby)) await succeeds(onStandby('queue', 'delete', queueId));
+    await eventually(async () => (await listQueued(voter)).length === 2);
+    for (const { queueId } of await listQueued(standby))
+      await succeeds(onStandby('queue', 'delete', queueId));
     deferred = /^RCPT.*waiting/;
     await eventually(() => countFor(`gone@${OURS}`) === 1);
 
@@ -190,7 +191,8 @@ describe('the help desk behind a cut line', () => {
     await untilTwoCopies([voter, standby], [paused, bulk], WITHIN_MS, () => cluster.output());
     wires.isolate(standby.folder);
     await cluster.settled(standby, ({ writable }) => !writable);
-    const find = async (on: Gateway, id: string) => (await queued(on)).find(({ spoolId }) => spoolId === id);
+    const find = async (on: Gateway, id: string) =>
+      (await listQueued(on)).find(({ spoolId }) => spoolId === id);
     await eventually(async () => !!(await find(voter, paused)) && !!(await find(voter, bulk)));
     await succeeds(onStandby('queue', 'hold', (await find(standby, paused))!.queueId));
     await onStandby('queue', 'delete', '--domain', 'partner.example');

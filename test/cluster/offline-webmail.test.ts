@@ -36,7 +36,7 @@ let server: WebmailServer;
 let voter: Gateway;
 let standby: Gateway;
 
-const soon = (holds: () => boolean | Promise<boolean>): Promise<void> =>
+const waitUntil = (holds: () => boolean | Promise<boolean>): Promise<void> =>
   until(holds, WITHIN_MS, () => `${cluster.output()}\n${server.output()}`);
 
 before(async () => {
@@ -70,13 +70,13 @@ after(async () => {
 });
 
 /** Waits for an email that matches the pattern, and returns the pattern's group. */
-async function emailed(gateway: Gateway, recipient: string, pattern: RegExp): Promise<string> {
+async function waitForEmailMatch(gateway: Gateway, recipient: string, pattern: RegExp): Promise<string> {
   const find = (): string | undefined =>
     gateway.delivered
       .filter(({ recipients }) => recipients.includes(recipient))
       .map(({ text }) => pattern.exec(decodeQuotedPrintable(text))?.[1])
       .find(Boolean);
-  await soon(() => find() !== undefined);
+  await waitUntil(() => find() !== undefined);
   return find() ?? '';
 }
 
@@ -97,7 +97,7 @@ const subjectsIn = async (visitor: Visitor): Promise<string[]> =>
 async function reply(visitor: Visitor, subject: string, through: Gateway): Promise<void> {
   const { action, form } = await filledForm(visitor, '/write', { to: alice, subject, message: 'Thank you.' });
   assert.equal((await visitor.post(action, form)).status, 303);
-  await emailed(through, alice, new RegExp(`Subject: (${subject})`));
+  await waitForEmailMatch(through, alice, new RegExp(`Subject: (${subject})`));
 }
 
 const accountsOn = async (gateway: Gateway): Promise<string[]> =>
@@ -115,7 +115,7 @@ const notices = (id: string, text: string): string[] =>
 /** There is no scanner, so the message waits. Resolves with its Message-ID once its sender has been notified. */
 async function sendUnscanned(gateway: Gateway): Promise<string> {
   const id = await pdfStage(gateway).send({ to: [unscanned], subject: 'Waiting' });
-  await soon(() => notices(id, 'Action: delayed').length > 0);
+  await waitUntil(() => notices(id, 'Action: delayed').length > 0);
   return id;
 }
 
@@ -129,7 +129,7 @@ describe('webmail on a pair', () => {
       readdirSync(voter.layout.shadow, { recursive: true, encoding: 'utf8' })
         .filter((name) => name.endsWith('.jsonl'))
         .some((name) => /\.d"/.test(readFileSync(join(voter.layout.shadow, name), 'utf8')));
-    await soon(holdsProgress);
+    await waitUntil(holdsProgress);
   });
 
   it('opens an account for the same address on both sides of a cut, and routes each reply to its side', async () => {
@@ -140,8 +140,8 @@ describe('webmail on a pair', () => {
       ['standby', standby],
     ] as const) {
       await pdfStage(gateway).send({ to: [mia], subject: `Sent through the ${side}` });
-      await emailed(gateway, mia, /(\/m\/\w+)/);
-      const password = await emailed(gateway, alice, /Password: (\d+)/);
+      await waitForEmailMatch(gateway, mia, /(\/m\/\w+)/);
+      const password = await waitForEmailMatch(gateway, alice, /Password: (\d+)/);
       const visitor = await signIn(mia, password);
       await choose(visitor, CHOSEN[side]);
       assert.deepEqual(await subjectsIn(visitor), [`Sent through the ${side}`]);
@@ -155,9 +155,9 @@ describe('webmail on a pair', () => {
       const id = await pdfStage(gateway).send({ to: [paula], subject: 'Your results' });
       const password = extractPdfPassword(await pdfStage(gateway).noticeAbout(id), paula);
       pdfPasswords.push(password);
-      const path = await emailed(gateway, paula, /(\/p\/\w{20})/);
+      const path = await waitForEmailMatch(gateway, paula, /(\/p\/\w{20})/);
       const visitor = visitorAt(server.url);
-      await soon(async () => (await visitor.get(path)).ok);
+      await waitUntil(async () => (await visitor.get(path)).ok);
       assert.equal((await visitor.post(path, { password })).status, 303);
       await reply(visitor, `Thanks for PDF ${i}`, gateway);
     }
@@ -165,13 +165,15 @@ describe('webmail on a pair', () => {
 
   it('opens an upload link that the standby has made', async () => {
     await pdfStage(standby).send({ to: [ulla], subject: 'Your files {upload}' });
-    const response = await visitorAt(server.url).get(await emailed(standby, ulla, /(\/upload\/[\w-]+)/));
+    const response = await visitorAt(server.url).get(
+      await waitForEmailMatch(standby, ulla, /(\/upload\/[\w-]+)/),
+    );
     assert.equal(response.status, 200);
     assert.match(await response.text(), /type="file"/);
   });
 
   it('does not notify again about the waiting message, which the voter has taken over', async () => {
-    await soon(() => readdirSync(voter.layout.spoolReady).length > 0);
+    await waitUntil(() => readdirSync(voter.layout.spoolReady).length > 0);
     await sendUnscanned(voter);
     assert.equal(notices(waitingId, 'Action: delayed').length, 1);
   });
@@ -180,12 +182,12 @@ describe('webmail on a pair', () => {
     wires.heal();
     const expected = [`${mia} chosen`, `${mia} chosen superseded`];
     for (const gateway of [voter, standby])
-      await soon(async () => String(await accountsOn(gateway)) === String(expected));
+      await waitUntil(async () => String(await accountsOn(gateway)) === String(expected));
     // The mail pipeline keeps its offline view until the journal is gone, a moment longer than the admin API.
-    await soon(() => !existsSync(standby.layout.offlineJournal));
+    await waitUntil(() => !existsSync(standby.layout.offlineJournal));
     await pdfStage(standby).send({ to: [mia], subject: 'Sent after the cut' });
     const current = await signIn(mia, CHOSEN.voter);
-    await soon(async () => (await subjectsIn(current)).length === 2);
+    await waitUntil(async () => (await subjectsIn(current)).length === 2);
     assert.deepEqual(await subjectsIn(current), ['Sent after the cut', 'Sent through the voter']);
     assert.deepEqual(await subjectsIn(await signIn(mia, CHOSEN.standby)), ['Sent through the standby']);
     const replies = cluster.gateways
@@ -199,7 +201,7 @@ describe('webmail on a pair', () => {
       cluster.gateways
         .flatMap(({ delivered }) => delivered.map(({ text }) => decodeQuotedPrintable(text)))
         .find((text) => /two\s+passwords/.test(text));
-    await soon(() => findNotice() !== undefined);
+    await waitUntil(() => findNotice() !== undefined);
     assert.match(findNotice() ?? '', new RegExp(`Password: ${pdfPasswords[0]}`));
     const id = await pdfStage(standby).send({ to: [paula], subject: 'More results' });
     assert.match(
@@ -213,24 +215,26 @@ describe('webmail on a pair', () => {
     await pdfStage(voter).setPolicy({ selfRegistration: true });
     const policy = { ...(await voter.admin.query<object>('webmail.policy')), secondFactor: 'mail' };
     await voter.admin.mutate('webmail.setPolicy', { policy, reason: 'test' });
-    await soon(
+    await waitUntil(
       async () => (await standby.admin.query<typeof policy>('webmail.policy')).secondFactor === 'mail',
     );
     await killWithEtcd(voter);
     await pdfStage(standby).send({ to: [noah], subject: 'Sent without a voter' });
     const visitor = visitorAt(server.url);
-    const welcome = await (await visitor.get(await emailed(standby, noah, /(\/welcome\/\S+)/))).text();
+    const welcome = await (
+      await visitor.get(await waitForEmailMatch(standby, noah, /(\/welcome\/\S+)/))
+    ).text();
     const [, password = ''] = /name="password" value="([^"]+)"/.exec(welcome) ?? [];
     assert.equal((await visitor.signIn(noah, password)).headers.get('location'), './second');
     const token = await visitor.token('/second');
-    const code = await emailed(standby, noah, /\b(\d{4} \d{4})\b/);
+    const code = await waitForEmailMatch(standby, noah, /\b(\d{4} \d{4})\b/);
     assert.equal((await visitor.post('/second', { token, code })).status, 303);
     await choose(visitor, CHOSEN.standby);
-    await soon(async () => String(await subjectsIn(visitor)) === 'Sent without a voter');
+    await waitUntil(async () => String(await subjectsIn(visitor)) === 'Sent without a voter');
     await reply(visitor, 'Reply without a voter', standby);
 
     await voter.start();
-    await soon(async () => (await accountsOn(standby)).includes(`${noah} chosen`));
+    await waitUntil(async () => (await accountsOn(standby)).includes(`${noah} chosen`));
     assert.equal(notices(waitingId, 'Action: delayed').length, 1);
   });
 });

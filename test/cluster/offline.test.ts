@@ -135,12 +135,12 @@ async function assertReplies(at: Gateway, pdf: Awaited<ReturnType<typeof firstPd
   await at.arrival(alice, (mail) => extractText(mail).includes(typed));
 }
 
-const recorded = async (on: Gateway, search: string): Promise<readonly AuditRow[]> =>
+const searchAuditLog = async (on: Gateway, search: string): Promise<readonly AuditRow[]> =>
   (await on.admin.query<Page<AuditRow>>('audit.events', { search })).rows;
 
-async function merged(times: number): Promise<void> {
+async function waitForMerges(times: number): Promise<void> {
   const isMerged = async (): Promise<boolean> =>
-    (await recorded(voter, 'OfflineChangesMerged')).length === times &&
+    (await searchAuditLog(voter, 'OfflineChangesMerged')).length === times &&
     !existsSync(standby.layout.offlineJournal);
   await until(isMerged, WITHIN_MS, () => cluster.output());
 }
@@ -173,13 +173,13 @@ describe('a pair whose line is cut', () => {
 
   it('merges when the line is back, after which every key and password works on both', async () => {
     wires.heal();
-    await merged(1);
+    await waitForMerges(1);
     for (const side of [voter, standby]) {
       for (const file of certificates) await assertDecrypts(side, 'dora@example.org', file);
       for (const pdf of pdfs) await assertReplies(side, pdf);
     }
     assert.equal((await pdfs[1]!.signIn(voter, pdfs[0]!.password)).status, 403);
-    const reasons = (await recorded(voter, 'PdfPasswordSet')).map(({ reason }) => reason);
+    const reasons = (await searchAuditLog(voter, 'PdfPasswordSet')).map(({ reason }) => reason);
     assert.deepEqual(reasons, ['made offline on gw-2: first PDF', 'first PDF']);
   });
 
@@ -200,7 +200,7 @@ describe('a pair whose line is cut', () => {
       () => cluster.output(),
     );
     await standby.start();
-    await merged(2);
+    await waitForMerges(2);
     await assertDecrypts(voter, 'emil@example.org', file);
     await assertReplies(voter, pdf);
   });

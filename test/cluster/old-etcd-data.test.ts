@@ -20,7 +20,7 @@ before(async () => {
 });
 after(() => cluster?.remove());
 
-async function stopped(gateway: Gateway): Promise<void> {
+async function stopWithEtcd(gateway: Gateway): Promise<void> {
   await gateway.stop();
   await stopEtcdMembers(gateway.layout);
 }
@@ -28,13 +28,13 @@ async function stopped(gateway: Gateway): Promise<void> {
 it('is rebuilt from the others when etcd cannot use its data', async () => {
   const data = join(etcdFolder(third.layout, 1), 'data');
   const copy = join(third.folder, 'copy');
-  await stopped(third);
+  await stopWithEtcd(third);
   cpSync(data, copy, { recursive: true });
   await third.start();
   await cluster.voting(3);
   for (let i = 0; i < 5; i += 1) await addDomain(cluster.first, `later-${i}.example`);
   await cluster.appears(third, 'later-4.example');
-  await stopped(third);
+  await stopWithEtcd(third);
   rmSync(data, { recursive: true });
   cpSync(copy, data, { recursive: true });
   await third.start();

@@ -17,7 +17,7 @@ import { builtPage } from '#test/support/e2e/built-page.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
-import { type ClusterPageOf, clusterPageOf } from './cluster-page.ts';
+import { type OpenClusterPage, openClusterPage } from './cluster-page.ts';
 
 const WITHIN_MS = 120_000;
 const OURS = 'ours.example';
@@ -27,7 +27,7 @@ let cluster: ScratchCluster;
 let voter: Gateway;
 let standby: Gateway;
 let hop: NextHop;
-let browser: ClusterPageOf;
+let browser: OpenClusterPage;
 let isDeferring = true;
 let quarantined: string;
 let deferred: string[];
@@ -90,7 +90,7 @@ it('gives no warning while both have the change', async () => {
 
 it("shows the other gateway's alerts on the overview", async () => {
   await acceptMessage(standby, 'on-the-standby', [`held@${OURS}`]);
-  browser = await clusterPageOf(voter, 'administrator');
+  browser = await openClusterPage(voter, 'administrator');
   browser.page.setDefaultTimeout(60_000);
   await browser.page.goto(voter.webUrl);
   await browser.page.getByText(/gw-2 has \d+ active alert/).waitFor();

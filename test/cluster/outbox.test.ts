@@ -14,7 +14,7 @@ import type { Page } from '#node/admin/server/api/admin-request.ts';
 import { REQUEST_HEADER } from '#node/admin/server/api/request-guard.ts';
 import { stopEtcdMembers } from '#test/support/cluster/process-watchdog.ts';
 import { cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
-import { childrenOf } from '#test/support/fault/process-tree.ts';
+import { listChildren } from '#test/support/fault/process-tree.ts';
 import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
 import { addOurDomain } from '#test/support/gateway/our-domain.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
@@ -47,7 +47,7 @@ after(async () => {
   bob.remove();
 });
 
-async function statusOf(gateway: Gateway): Promise<GatewayStatus> {
+async function readStatus(gateway: Gateway): Promise<GatewayStatus> {
   return (await gateway.admin.query<{ status: GatewayStatus }>('status.overview')).status;
 }
 
@@ -57,11 +57,11 @@ async function waitForStatus(
   condition: (status: GatewayStatus) => boolean,
 ): Promise<GatewayStatus> {
   let last: GatewayStatus | null = null;
-  const asked = async (): Promise<boolean> => {
-    last = await statusOf(gateway);
+  const isConditionMet = async (): Promise<boolean> => {
+    last = await readStatus(gateway);
     return condition(last);
   };
-  await until(asked, WITHIN_MS, () => `${JSON.stringify(last, null, 1)}\n${cluster.output()}`);
+  await until(isConditionMet, WITHIN_MS, () => `${JSON.stringify(last, null, 1)}\n${cluster.output()}`);
   return last as unknown as GatewayStatus;
 }
 
@@ -81,17 +81,17 @@ async function bobWrites(subject: string): Promise<void> {
 }
 
 /** Attempts a change and returns the response status. */
-function changed(gateway: Gateway): Promise<number | undefined> {
+function attemptChange(gateway: Gateway): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
     const headers = { [REQUEST_HEADER]: 'test', 'content-type': 'application/json' };
     const path = '/trpc/people.addDomain';
     const { webSocket: socketPath } = gateway.layout;
-    const asked = request({ socketPath, method: 'POST', path, headers }, (answer) => {
+    const outgoing = request({ socketPath, method: 'POST', path, headers }, (answer) => {
       answer.resume();
       answer.on('end', () => resolve(answer.statusCode));
     });
-    asked.on('error', reject);
-    asked.end(JSON.stringify({ domain: 'nobody-agrees.example', reason: 'test' }));
+    outgoing.on('error', reject);
+    outgoing.end(JSON.stringify({ domain: 'nobody-agrees.example', reason: 'test' }));
   });
 }
 
@@ -106,12 +106,12 @@ describe('a gateway without a majority', () => {
     await bobWrites('first');
     await waitForStatus(first, ({ line }) => line.facts === 1);
     await bobWrites('second');
-    assert.equal((await statusOf(first)).line.facts, 1, 'the same announcement once');
-    const protect = childrenOf(first.process().pid as number).find(({ name }) => name === 'protect')!;
+    assert.equal((await readStatus(first)).line.facts, 1, 'the same announcement once');
+    const protect = listChildren(first.process().pid as number).find(({ name }) => name === 'protect')!;
     process.kill(protect.pid, 'SIGKILL');
     await until(
       () =>
-        childrenOf(first.process().pid as number).some(
+        listChildren(first.process().pid as number).some(
           (child) => child.name === 'protect' && child.pid !== protect.pid,
         ),
       WITHIN_MS,
@@ -138,7 +138,7 @@ describe('a gateway without a majority', () => {
     const metrics = await (await fetch(`${first.webUrl}/metrics`)).text();
     assert.match(metrics, /^sealgate_outbox_facts [1-9]/m);
     assert.match(metrics, /^sealgate_spool_mails\{state="blocked"\} 1$/m);
-    assert.equal(await changed(first), 503);
+    assert.equal(await attemptChange(first), 503);
   });
 
   it('records what it learnt once and in order, and sends the deferred message, when the majority is back', async () => {

@@ -55,11 +55,11 @@ after(async () => {
 
 const eventually = (condition: () => boolean | Promise<boolean>): Promise<void> =>
   until(condition, WITHIN_MS, () => cluster.output());
-const recipientsOf = (subject: string): string[] =>
+const getRecipients = (subject: string): string[] =>
   hop.mails.flatMap(({ raw, to }) => (raw.includes(`<${subject}@partner.example>`) ? to : [])).sort();
 const quarantinedIds = async (on: Gateway): Promise<string[]> =>
   (await on.admin.query<QuarantineRow[]>('queue.held')).map(({ spoolId }) => spoolId);
-const countsOf = ({ layout }: Gateway) => readCounts(layout.shadowCounts)!;
+const getCounts = ({ layout }: Gateway) => readCounts(layout.shadowCounts)!;
 
 const switchover = ({ settingsFile }: Gateway, ...words: string[]) =>
   cli(settingsFile, 'cluster', 'switchover', ...words);
@@ -71,29 +71,29 @@ describe('a pair without a witness', () => {
     const mixed = await acceptMessage(first, 'mixed', [QUARANTINED, LATER, NOW]);
     const deferred = await acceptMessage(first, 'deferred', [LATER]);
     await eventually(
-      async () => recipientsOf('mixed').length === 1 && (await quarantinedIds(first)).length === 1,
+      async () => getRecipients('mixed').length === 1 && (await quarantinedIds(first)).length === 1,
     );
     await untilTwoCopies([first, second], [mixed, deferred], WITHIN_MS, () => cluster.output());
     await eventually(() => knowsOfDelivery(second, NOW));
     await killWithEtcd(first);
     isDeferring = false;
     await acceptMessage(second, 'meanwhile', [NOW]);
-    await eventually(() => recipientsOf('mixed').length + recipientsOf('deferred').length === 3);
+    await eventually(() => getRecipients('mixed').length + getRecipients('deferred').length === 3);
     await eventually(
-      async () => recipientsOf('meanwhile').length === 1 && (await quarantinedIds(second)).length === 1,
+      async () => getRecipients('meanwhile').length === 1 && (await quarantinedIds(second)).length === 1,
     );
-    const { takeover, takenOver, possibleDoubles } = countsOf(second);
+    const { takeover, takenOver, possibleDoubles } = getCounts(second);
     assert.equal(takeover?.outlook, 'done');
     assert.equal(takenOver, 2);
     assert.equal(possibleDoubles, 0);
     await assert.rejects(addDomain(second, 'no-fork.example'));
 
     await first.start();
-    await eventually(() => countsOf(second).takenOver === 0 && findOwners([first], deferred).length === 0);
+    await eventually(() => getCounts(second).takenOver === 0 && findOwners([first], deferred).length === 0);
     await untilTwoCopies([first, second], [mixed], WITHIN_MS, () => cluster.output());
     assert.deepEqual(await quarantinedIds(first), []);
     assert.deepEqual(await quarantinedIds(second), [mixed]);
-    assert.deepEqual(['mixed', 'deferred', 'meanwhile'].map(recipientsOf), [[LATER, NOW], [LATER], [NOW]]);
+    assert.deepEqual(['mixed', 'deferred', 'meanwhile'].map(getRecipients), [[LATER, NOW], [LATER], [NOW]]);
   });
 
   for (const order of ['standby', 'voter'] as const)
@@ -108,11 +108,11 @@ describe('a pair without a witness', () => {
       isDeferring = false;
 
       await pair[0]!.start();
-      await eventually(() => subjects.every((subject) => recipientsOf(subject).length > 0));
+      await eventually(() => subjects.every((subject) => getRecipients(subject).length > 0));
       await pair[1]!.start();
       for (const gateway of pair) await cluster.whole(gateway);
       await eventually(() => ids.every((id) => findOwners(pair, id).length === 0));
-      assert.deepEqual(subjects.map(recipientsOf), [[LATER], [LATER]]);
+      assert.deepEqual(subjects.map(getRecipients), [[LATER], [LATER]]);
     });
 
   it('hands the voter role over and back while mail and changes continue', async () => {
@@ -151,7 +151,7 @@ describe('a pair without a witness', () => {
     }
     await load;
     assert.deepEqual(await rolesOn(first), ['voter', 'standby']);
-    await eventually(() => subjects.every((subject) => recipientsOf(subject).length === 1));
+    await eventually(() => subjects.every((subject) => getRecipients(subject).length === 1));
   });
 
   it('undoes a switchover if etcd cannot run on the standby', async () => {

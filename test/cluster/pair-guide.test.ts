@@ -102,7 +102,7 @@ async function moveAddress(from: Member, to: Member): Promise<void> {
 }
 
 /** Runs a command that must fail without changing a setting or the membership of either machine. Returns its output. */
-async function refused(gateway: Member, text: string): Promise<string> {
+async function expectRefusal(gateway: Member, text: string): Promise<string> {
   const readState = () =>
     Promise.all(
       [pair.first, pair.second].map(async ({ settingsFile, admin }) => [
@@ -124,9 +124,15 @@ async function makeMistakes({ text }: GuideCommand): Promise<undefined> {
   const { first, second } = pair;
   if (text.includes('cluster init')) {
     const withAddress = (address: string): string => text.replace(HOSTS[SERVICE], address);
-    assert.match(await refused(first, withAddress(HOSTS['mail.example.com'])), /192\.0\.2\.25 is in use by/);
-    assert.match(await refused(first, withAddress('198.51.100.10')), /in a subnet of this machine/);
-    assert.match(await refused(first, `${text} --name other.example.com`), /not for other\.example\.com/);
+    assert.match(
+      await expectRefusal(first, withAddress(HOSTS['mail.example.com'])),
+      /192\.0\.2\.25 is in use by/,
+    );
+    assert.match(await expectRefusal(first, withAddress('198.51.100.10')), /in a subnet of this machine/);
+    assert.match(
+      await expectRefusal(first, `${text} --name other.example.com`),
+      /not for other\.example\.com/,
+    );
   }
   if (!text.includes('cluster join')) return;
   const setFirewall = (verb: 'add' | 'delete'): void => {
@@ -134,13 +140,16 @@ async function makeMistakes({ text }: GuideCommand): Promise<undefined> {
     second.machine.ip('rule', verb, 'to', HOSTS['gateway-1'], 'ipproto', 'tcp', 'dport', '2380', 'prohibit');
   };
   setFirewall('add');
-  const findings = (await refused(second, text)).match(/Allow .*/g);
+  const findings = (await expectRefusal(second, text)).match(/Allow .*/g);
   assert.deepEqual(findings, [
     'Allow TCP port 2380 from gateway-2 to gateway-1.',
     'Allow TCP port 8446 from gateway-1 to gateway-2.',
   ]);
   setFirewall('delete');
-  assert.match(await refused(second, `${text} --hostname ${first.hostname}`), /is the name of a member/);
+  assert.match(
+    await expectRefusal(second, `${text} --hostname ${first.hostname}`),
+    /is the name of a member/,
+  );
 }
 
 describeInOwnNetwork('the guide to a highly available pair', import.meta.filename, HOSTS, () => {

@@ -87,7 +87,7 @@ const send = (by: Gateway, to: string): Promise<string> =>
     mail: `From: anna@${OURS}\r\nTo: ${to}\r\nSubject: test\r\n\r\nhello\r\n`,
   });
 
-const delivered = (to: string): string[] =>
+const listDelivered = (to: string): string[] =>
   cluster.gateways.flatMap((gateway) =>
     gateway.delivered.flatMap((mail) => (mail.recipients.includes(to) ? mail.text : [])),
   );
@@ -96,7 +96,7 @@ const delivered = (to: string): string[] =>
 async function sentOnce(code: string, name = ''): Promise<void> {
   const counts = (): number[] => [
     hooked.filter((call) => call.event === 'raised' && call.id.endsWith(`${code} ${name}`.trim())).length,
-    delivered(TEAM).filter((mail) =>
+    listDelivered(TEAM).filter((mail) =>
       new RegExp(`\nCritical: .*\r?\nAlert ${code} on`).test(mail.replace(/=\r?\n/g, '')),
     ).length,
   ];
@@ -151,11 +151,11 @@ it('reports a clock that is behind, where a message for a new certificate waits 
   await sentOnce('clock-drift', 'gw-1');
   await restartStandby(0);
   await until(
-    () => delivered(BOB).length > 0,
+    () => listDelivered(BOB).length > 0,
     WITHIN_MS,
     () => cluster.output(),
   );
-  assert.match(delivered(BOB)[0]!, /application\/pkcs7-mime/);
+  assert.match(listDelivered(BOB)[0]!, /application\/pkcs7-mime/);
 });
 
 it('replaces a certificate from a clock that was ahead, and bounces nothing meanwhile', async () => {
@@ -167,7 +167,7 @@ it('replaces a certificate from a clock that was ahead, and bounces nothing mean
   await reports(voter.settingsFile, 'cluster', /1 message is waiting: .*the sender's key depends on it/);
   await restartStandby(0);
   assert.match((await voter.arrival('second@partner.example')).text, /application\/pkcs7-signature/);
-  assert.deepEqual(delivered(`anna@${OURS}`), []);
+  assert.deepEqual(listDelivered(`anna@${OURS}`), []);
 });
 
 it("says on the standby how many of the dead voter's messages wait, until when, and what to run", async () => {

@@ -18,7 +18,7 @@ import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import { assertReportsCondition } from './assert-condition.ts';
-import { type Replacing, replacing } from './replacing.ts';
+import { type RunningReplacement, startReplacement } from './replacing.ts';
 
 const WITHIN_MS = 120_000;
 const OURS = 'ours.example';
@@ -26,7 +26,7 @@ let cluster: ScratchCluster;
 let first: Gateway;
 let second: Gateway;
 let witness: string;
-let started: Replacing | null = null;
+let started: RunningReplacement | null = null;
 let ofFirst: NextHop;
 let ofSecond: NextHop;
 
@@ -55,12 +55,12 @@ async function send(on: Gateway, name: string): Promise<void> {
   await submit(on.outsidePort, { from: 'a@partner.example', to: [`b@${OURS}`], mail });
 }
 
-const has = ({ mails }: NextHop, name: string): boolean =>
+const hasMessage = ({ mails }: NextHop, name: string): boolean =>
   mails.some(({ raw }) => raw.toString('latin1').includes(`Subject: ${name}`));
 
-async function arrives(at: NextHop, name: string): Promise<void> {
+async function waitForArrival(at: NextHop, name: string): Promise<void> {
   await until(
-    () => has(at, name),
+    () => hasMessage(at, name),
     WITHIN_MS,
     () => `${name} has not arrived\n${cluster.output()}`,
   );
@@ -108,18 +108,18 @@ describe('a pair of gateways', () => {
 
   it('keeps accepting changes when one gateway dies, and delivers the mail that it had accepted', async () => {
     ofSecond.script = { on: (line) => (line.startsWith('RCPT') ? '451 4.2.0 not now' : undefined) };
-    const accepted = (): Promise<boolean> =>
+    const isAccepted = (): Promise<boolean> =>
       send(second, 'accepted').then(
         () => true,
         () => false,
       );
     await cluster.whole(second);
-    await until(accepted, WITHIN_MS, () => cluster.output());
+    await until(isAccepted, WITHIN_MS, () => cluster.output());
     await killWithEtcd(second);
     await addDomain(first, 'second-is-gone.example');
-    await arrives(ofFirst, 'accepted');
+    await waitForArrival(ofFirst, 'accepted');
     await send(first, 'alone');
-    await arrives(ofFirst, 'alone');
+    await waitForArrival(ofFirst, 'alone');
     await assertReportsCondition(cluster, first, 'one-copy', /Mail is not replicated/);
     await demandsCopies();
     ofSecond.script = {};
@@ -150,7 +150,7 @@ describe('a pair of gateways', () => {
     await succeeds(
       cli(first.settingsFile, 'cluster', 'remove', 'gw-3', '--without-drain', '--reason', 'stolen'),
     );
-    const waits = (step: number) =>
+    const waitForStep = (step: number) =>
       cluster.settled(
         first,
         ({ progress, writable }) =>
@@ -158,7 +158,7 @@ describe('a pair of gateways', () => {
           progress.some((text) => text.includes(`step ${step} of 3; waiting for the witness: sealgate`)),
       );
     for (const step of [1, 3]) {
-      await waits(step);
+      await waitForStep(step);
       await succeeds(cli(witness, 'witness', 'join', ...(await cluster.token('witness'))));
     }
     await cluster.settled(first, ({ progress, writable }) => writable && progress.length === 0);
@@ -170,7 +170,7 @@ describe('a pair of gateways', () => {
   it('replaces a lost witness with one command', async () => {
     await succeeds(cli(witness, 'cluster', 'stop-engine'));
     await cluster.settled(first, ({ condition }) => condition === 'witness-gone');
-    started = replacing(first, 'witness');
+    started = startReplacement(first, 'witness');
     witness = await cluster.witness(await started.offer());
     assert.equal(await started.ended, 0, `${started.said()}\n${cluster.output()}`);
     await cluster.voting(3);

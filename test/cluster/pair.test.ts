@@ -55,7 +55,7 @@ async function mailPasses(on: Gateway, name: string): Promise<void> {
   );
 }
 
-async function domainsOf(gateway: Gateway): Promise<string[]> {
+async function readDomains(gateway: Gateway): Promise<string[]> {
   const rows = await gateway.admin.query<{ domain: string }[]>('people.domains');
   return rows.map(({ domain }) => domain);
 }
@@ -66,13 +66,13 @@ const eventually = (condition: () => boolean | Promise<boolean>): Promise<void> 
   until(
     condition,
     WITHIN_MS,
-    () => `${JSON.stringify(Object.keys(waiting).map(recipientsOf))}\n${cluster.output()}`,
+    () => `${JSON.stringify(Object.keys(waiting).map(getRecipients))}\n${cluster.output()}`,
   );
 const haveTwoCopies = (...spoolIds: string[]): Promise<void> =>
   untilTwoCopies([first, second], spoolIds, WITHIN_MS, () => cluster.output());
 
 /** The recipients of the message with this subject, or of its bounce. */
-const recipientsOf = (subject: string): string[] =>
+const getRecipients = (subject: string): string[] =>
   hop.mails.flatMap(({ raw, to }) => (raw.includes(`<${subject}@partner.example>`) ? to : [])).sort();
 
 describe('a pair without a witness', () => {
@@ -108,7 +108,7 @@ describe('a pair without a witness', () => {
     await killWithEtcd(first);
     await writing;
     await cluster.settled(second, ({ condition }) => condition === 'pair-apart');
-    const known = new Set(await domainsOf(second));
+    const known = new Set(await readDomains(second));
     assert.deepEqual(
       acknowledged.filter((domain) => !known.has(domain)),
       [],
@@ -125,7 +125,7 @@ describe('a pair without a witness', () => {
     waiting.copied = await acceptMessage(first, 'copied', RECIPIENTS);
     waiting.bounced = await acceptMessage(first, 'bounced', [`held@${OURS}`], 'a@later.example');
     await eventually(
-      async () => (await listQuarantined(first)).length === 2 && recipientsOf('copied').length === 1,
+      async () => (await listQuarantined(first)).length === 2 && getRecipients('copied').length === 1,
     );
     for (const [name, heir] of [
       ['gw-1', second],
@@ -163,7 +163,7 @@ describe('a pair without a witness', () => {
       (await cli(first.settingsFile, 'cluster', 'remove', 'gw-2', '--dry-run')).out,
       /gw-2 cannot be asked/,
     );
-    await eventually(() => recipientsOf('alone').length === 1);
+    await eventually(() => getRecipients('alone').length === 1);
   });
 
   it('promotes the standby with one command when the voter is permanently lost', async () => {
@@ -194,11 +194,11 @@ describe('a pair without a witness', () => {
       reason.includes('removed with generation 2'),
     );
     assert.equal(removedStatus.writable, false);
-    assert.ok((await domainsOf(first)).includes('first-alone.example'));
+    assert.ok((await readDomains(first)).includes('first-alone.example'));
     await assert.rejects(addDomain(first, 'from-the-dead.example'));
     await eventually(async () => (await fetch(`${first.webUrl}/readyz`)).status === 503);
     await first.stop();
-    assert.deepEqual(recipientsOf('alone'), [`now@${OURS}`]);
+    assert.deepEqual(getRecipients('alone'), [`now@${OURS}`]);
     const joined = await succeeds(
       cli(first.settingsFile, 'cluster', 'join', ...(await cluster.token('auto', second))),
     );
@@ -211,7 +211,7 @@ describe('a pair without a witness', () => {
     );
     assert.ok((divergences[0]?.events ?? 0) >= 1);
     assert.equal(members.find(({ name }) => name === 'gw-1')?.role, 'standby');
-    assert.ok(!(await domainsOf(first)).includes('first-alone.example'));
+    assert.ok(!(await readDomains(first)).includes('first-alone.example'));
     const { out } = await cli(second.settingsFile, 'cluster');
     assert.match(out, /kept \d+ events of generation 1 from position \d+ on, outside the log/);
   });
@@ -238,9 +238,9 @@ describe('a pair without a witness', () => {
     await eventually(
       () =>
         Object.values(waiting).every((id) => findOwners([first, second], id).length === 0) &&
-        ['copied', 'alone'].every((subject) => recipientsOf(subject).length >= 3),
+        ['copied', 'alone'].every((subject) => getRecipients(subject).length >= 3),
     );
     const all = RECIPIENTS.toSorted();
-    assert.deepEqual(Object.keys(waiting).map(recipientsOf), [all, ['a@later.example'], all]);
+    assert.deepEqual(Object.keys(waiting).map(getRecipients), [all, ['a@later.example'], all]);
   });
 });

@@ -37,12 +37,12 @@ let stay: Gateway[];
 
 before(async () => {
   const ports = await Promise.all([freePort(), freePort(), freePort()]);
-  const settingsOf = (port: number) => ({ portal: { port } });
-  cluster = await ScratchCluster.start({ settings: settingsOf(ports[1]!) });
+  const buildSettings = (port: number) => ({ portal: { port } });
+  cluster = await ScratchCluster.start({ settings: buildSettings(ports[1]!) });
   await cluster.init();
   // The first gateway survives; the one that dies has joined it.
-  dies = await cluster.join('auto', cluster.first, settingsOf(ports[0]!));
-  await cluster.join('auto', cluster.first, settingsOf(ports[2]!));
+  dies = await cluster.join('auto', cluster.first, buildSettings(ports[0]!));
+  await cluster.join('auto', cluster.first, buildSettings(ports[2]!));
   await cluster.voting(3);
   for (const gateway of cluster.gateways) await cluster.whole(gateway);
   stay = cluster.gateways.filter((gateway) => gateway !== dies);
@@ -56,15 +56,15 @@ after(async () => {
 });
 
 /** Waits for a message delivered by any surviving gateway. */
-async function arrived(to: string, matches: (mail: CapturedMail) => boolean): Promise<CapturedMail> {
-  const found = () =>
+async function waitForMessage(to: string, matches: (mail: CapturedMail) => boolean): Promise<CapturedMail> {
+  const findMessage = () =>
     stay.flatMap((g) => [...g.delivered]).find((mail) => mail.recipients.includes(to) && matches(mail));
   await until(
-    () => found() !== undefined,
+    () => findMessage() !== undefined,
     WITHIN_MS,
     () => `nothing for ${to}\n${cluster.output()}`,
   );
-  return found()!;
+  return findMessage()!;
 }
 
 async function rulesForAll(): Promise<void> {
@@ -84,7 +84,7 @@ async function rulesForAll(): Promise<void> {
   for (const gateway of stay) await cluster.appears(gateway, 'example.org');
 }
 
-const draftOf = (page: Page): Promise<string> => page.getByLabel('Message').inputValue();
+const readDraft = (page: Page): Promise<string> => page.getByLabel('Message').inputValue();
 
 describe('a patient', () => {
   it('can reply although the gateway dies while she is writing', async () => {
@@ -112,7 +112,7 @@ describe('a patient', () => {
       WITHIN_MS,
       () => cluster.output(),
     );
-    assert.equal(await draftOf(page), 'Better. I send a photo.', 'what was written is still there');
+    assert.equal(await readDraft(page), 'Better. I send a photo.', 'what was written is still there');
     await page.getByLabel('Attachments').setInputFiles(PHOTO);
     // There may be no majority for a few seconds, until the others notice that it is gone.
     await until(
@@ -129,10 +129,10 @@ describe('a patient', () => {
     );
     await accessible(page, 'sent');
 
-    const answer = await arrived(alice, (mail) => mail.sender === patient);
+    const answer = await waitForMessage(alice, (mail) => mail.sender === patient);
     assert.match(answer.text, /smime-type=enveloped-data/, 'protected to the doctor');
     assert.doesNotMatch(answer.text, /I send a photo|knee\.jpg/);
-    const copy = await arrived(
+    const copy = await waitForMessage(
       patient,
       (mail) => mail.sender === alice && mail.text.includes('application/pdf'),
     );

@@ -100,19 +100,19 @@ async function conversationWith(recipient: string): Promise<Conversation> {
 /** Waits until the standby's status satisfies the predicate. */
 async function waitForAlerts(condition: (status: GatewayStatus) => boolean): Promise<readonly Alert[]> {
   let last: { status: GatewayStatus; alarms: readonly Alert[] } | null = null;
-  const asked = async (): Promise<boolean> => {
+  const isConditionMet = async (): Promise<boolean> => {
     last = await standby.admin.query<{ status: GatewayStatus; alarms: readonly Alert[] }>('status.overview');
     return condition(last.status);
   };
-  await until(asked, WITHIN_MS, () => `${JSON.stringify(last, null, 1)}\n${cluster.output()}`);
+  await until(isConditionMet, WITHIN_MS, () => `${JSON.stringify(last, null, 1)}\n${cluster.output()}`);
   return last!.alarms;
 }
 
-async function recorded(on: Gateway, kind: string): Promise<number> {
+async function countEvents(on: Gateway, kind: string): Promise<number> {
   return (await on.admin.query<Page<AuditRow>>('audit.events', { search: kind })).rows.length;
 }
 
-const answers = (): number => standby.delivered.filter((mail) => mail.sender === KNOWN).length;
+const countReplies = (): number => standby.delivered.filter((mail) => mail.sender === KNOWN).length;
 
 describe('a gateway that cannot reach the log', () => {
   it('keeps using an existing password', async () => {
@@ -185,7 +185,7 @@ describe('a gateway that cannot reach the log', () => {
     await waitForAlerts(({ line }) => line.facts === 0 && line.waits.length === 0);
     for (const gateway of [standby, voter]) {
       await until(
-        async () => (await recorded(gateway, 'PdfReplySent')) === 1,
+        async () => (await countEvents(gateway, 'PdfReplySent')) === 1,
         WITHIN_MS,
         () => cluster.output(),
       );
@@ -193,8 +193,8 @@ describe('a gateway that cannot reach the log', () => {
     assert.equal((await visitor.reply(cookie, answer)).headers.get('location'), './sent', 'pressed again');
     const earlier = await (await fetch(`${standbyPortal}/earlier`, { headers: { cookie } })).text();
     assert.equal(earlier.match(/<li>/g)?.length, 1);
-    assert.equal(await recorded(standby, 'PdfReplySent'), 1);
-    assert.equal(answers(), 1);
+    assert.equal(await countEvents(standby, 'PdfReplySent'), 1);
+    assert.equal(countReplies(), 1);
   });
 });
 

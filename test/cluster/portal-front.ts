@@ -15,14 +15,14 @@ export async function portalFront(ports: readonly number[]): Promise<PortalFront
     sockets.add(socket);
     return socket.on('close', () => sockets.delete(socket)).on('error', () => socket.destroy());
   };
-  const pass = (browser: Socket, rest: readonly number[]): void => {
+  const forwardToPortal = (browser: Socket, rest: readonly number[]): void => {
     const [port, ...others] = rest;
     if (port === undefined) {
       browser.destroy();
       return;
     }
     const portal = connect(port, '127.0.0.1');
-    portal.once('error', () => pass(browser, others));
+    portal.once('error', () => forwardToPortal(browser, others));
     portal.once('connect', () => {
       portal.removeAllListeners('error');
       keep(portal).pipe(browser).pipe(portal);
@@ -30,7 +30,7 @@ export async function portalFront(ports: readonly number[]): Promise<PortalFront
       browser.on('close', () => portal.destroy());
     });
   };
-  const server: Server = createServer((browser) => pass(keep(browser), ports));
+  const server: Server = createServer((browser) => forwardToPortal(keep(browser), ports));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as { port: number };
   return {

@@ -27,7 +27,7 @@ let hop: NextHop;
 let stays: Gateway;
 let dies: Gateway;
 
-const soon = (condition: () => boolean | Promise<boolean>): Promise<void> =>
+const waitUntil = (condition: () => boolean | Promise<boolean>): Promise<void> =>
   until(condition, 180_000, () => cluster.output());
 
 before(async () => {
@@ -47,7 +47,7 @@ before(async () => {
   await publishRules(stays, [{ name: 'Proof', when: { always: true }, passes }]);
   dies = await cluster.join('gateway', stays, settings);
   await cluster.settled(stays, ({ members, writable }) => writable && members.every(({ alive }) => alive));
-  await soon(() => [stays, dies].every(({ layout }) => existsSync(layout.spoolPolicy)));
+  await waitUntil(() => [stays, dies].every(({ layout }) => existsSync(layout.spoolPolicy)));
 });
 after(async () => {
   await cluster?.remove();
@@ -70,11 +70,11 @@ it('issues the proof for a finished delivery, and for one that it makes itself',
       () => true,
       () => false,
     );
-  await soon(() => send(DEFERRED));
-  await soon(() => send(ACCEPTED));
+  await waitUntil(() => send(DEFERRED));
+  await waitUntil(() => send(ACCEPTED));
   // Without a timestamp server, the first gateway cannot issue the proof.
-  await soon(() => dies.output().includes('proof of delivery deferred'));
-  await soon(() => listShadowFiles(stays).some((path) => readFileSync(path).includes('"proof ')));
+  await waitUntil(() => dies.output().includes('proof of delivery deferred'));
+  await waitUntil(() => listShadowFiles(stays).some((path) => readFileSync(path).includes('"proof ')));
   await killAll(dies);
   const killedAt = new Date().toISOString();
   hop.script = {};
@@ -85,9 +85,9 @@ it('issues the proof for a finished delivery, and for one that it makes itself',
   await stays.admin.mutate('timeStamps.set', { url: server.url, trusted, reason: 'test' });
 
   const listEmails = (): string[] => hop.mails.map(({ raw }) => raw.toString('latin1')).filter(isProofEmail);
-  await soon(() => listEmails().length >= 2);
+  await waitUntil(() => listEmails().length >= 2);
   const { queueReady, queueReports, spoolRetained } = stays.layout;
-  await soon(() =>
+  await waitUntil(() =>
     [queueReady, queueReports, spoolRetained].every((folder) => readdirSync(folder).length === 0),
   );
   const proofs = listEmails()

@@ -26,7 +26,14 @@ import { until } from '#test/support/gateway/until.ts';
 const WITHIN_MS = 180_000;
 const EPOCH = 5;
 
-const asked = (dead: string): string[] => ['cluster', 'recover', '--confirm-dead', dead, '--reason', 'burnt'];
+const recoverArgs = (dead: string): string[] => [
+  'cluster',
+  'recover',
+  '--confirm-dead',
+  dead,
+  '--reason',
+  'burnt',
+];
 
 function connectToEtcd({ layout }: Gateway): EtcdQuorum {
   const file = readClusterFile(layout)!;
@@ -82,7 +89,7 @@ describe('a survivor whose log was behind its own etcd member', () => {
     await cluster.settled(first, ({ writable }) => !writable);
     const before = await first.admin.query<{ domain: string }[]>('people.domains');
     assert.ok(!before.some(({ domain }) => domain === 'only-in-the-engine.example'), 'the log is behind');
-    await succeeds(cli(first.settingsFile, ...asked('gw-2,gw-3')));
+    await succeeds(cli(first.settingsFile, ...recoverArgs('gw-2,gw-3')));
     const { warnings } = await cluster.settled(
       first,
       ({ generation, writable }) => generation === 2 && writable,
@@ -127,7 +134,7 @@ describe('a survivor whose etcd data cannot be read', () => {
     for (const name of readdirSync(log)) writeFileSync(join(log, name), 'no log of etcd');
     await first.start();
     await cluster.settled(first, ({ writable }) => !writable);
-    await succeeds(cli(first.settingsFile, ...asked('gw-2')));
+    await succeeds(cli(first.settingsFile, ...recoverArgs('gw-2')));
     const { warnings } = await cluster.settled(
       first,
       ({ generation, writable }) => generation === 2 && writable,

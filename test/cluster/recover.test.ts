@@ -31,7 +31,7 @@ before(async () => {
 after(() => cluster?.remove());
 
 /** If etcd cannot be started, nothing irreversible happens and the operator can cancel the recovery. */
-async function calledOff(asked: readonly string[]): Promise<void> {
+async function calledOff(args: readonly string[]): Promise<void> {
   const settings = readFileSync(first.settingsFile, 'utf8');
   writeFileSync(
     first.settingsFile,
@@ -41,10 +41,10 @@ async function calledOff(asked: readonly string[]): Promise<void> {
   await cluster.settled(first, ({ writable }) => !writable);
   const none = await cli(first.settingsFile, 'cluster', 'recover', '--cancel', '--reason', 'test');
   assert.match(none.error, /No recovery is in progress on this gateway/);
-  const interrupted = runningCommand(first, ...asked);
+  const interrupted = runningCommand(first, ...args);
   await interrupted.says(/retrying after an error: A voter needs etcd/);
   await interrupted.kill();
-  const repeated = runningCommand(first, ...asked);
+  const repeated = runningCommand(first, ...args);
   await repeated.says(/retrying after an error: A voter needs etcd/);
   assert.ok(existsSync(join(first.layout.etcd, 'gen1')), 'the old engine is where it was');
   await succeeds(cli(first.settingsFile, 'cluster', 'recover', '--cancel', '--reason', 'test'));
@@ -81,17 +81,17 @@ describe('the survivor of a lost majority', () => {
     await cluster.appears(third, 'only-two-know.example');
     await killWithEtcd(second);
     await killWithEtcd(third);
-    const asked = ['cluster', 'recover', '--confirm-dead', 'gw-2', '--reason', 'burnt'] as const;
-    await calledOff(asked);
+    const args = ['cluster', 'recover', '--confirm-dead', 'gw-2', '--reason', 'burnt'] as const;
+    await calledOff(args);
     await first.start();
     await cluster.settled(first, ({ writable }) => !writable);
-    const { out } = await succeeds(cli(first.settingsFile, ...asked, '--dry-run'));
+    const { out } = await succeeds(cli(first.settingsFile, ...args, '--dry-run'));
     assert.match(out, /generation 2 begins here/);
-    const askedMs = performance.now();
-    await succeeds(cli(first.settingsFile, ...asked));
+    const startedMs = performance.now();
+    await succeeds(cli(first.settingsFile, ...args));
     assert.equal((await cluster.status(first)).generation, 2);
     await cluster.settled(first, ({ generation, writable }) => generation === 2 && writable);
-    const tookMs = performance.now() - askedMs;
+    const tookMs = performance.now() - startedMs;
     // The dead gateway knows the CA keys, and renewing them needs the gateway that is still down.
     await cluster.settled(
       first,

@@ -10,7 +10,7 @@ import { until } from '#test/support/gateway/until.ts';
 
 const WITHIN_MS = 240_000;
 
-async function cleared(folder: string): Promise<void> {
+async function waitUntilErased(folder: string): Promise<void> {
   let found: string[] = [];
   const isClear = async (): Promise<boolean> => {
     found = await filesContaining(folder, 'quixberg');
@@ -37,8 +37,8 @@ it('redacts an event on every gateway of a cluster', async (t) => {
   await ledger.redact(pseudonymise(await ledger.read(1n, 10_000), 'quixberg', 'erased'), META);
   assert.match(await pastDomains(), /erased\.example/);
   await cluster.appears(first, 'erased.example');
-  await cleared(first.layout.ledger);
-  await cleared(first.layout.etcd);
+  await waitUntilErased(first.layout.ledger);
+  await waitUntilErased(first.layout.etcd);
 
   const second = await cluster.join();
   await cluster.appears(second, 'erased.example');

@@ -47,7 +47,7 @@ async function head(): Promise<string> {
 }
 
 /** Asserts that the join fails with this error, and that neither the cluster nor the joining gateway's folder has changed. */
-async function refused(
+async function assertJoinRefused(
   joining: (stranger: UnjoinedGateway) => Promise<unknown>,
   words: RegExp,
   node?: string,
@@ -72,38 +72,38 @@ const joinAt =
 describe('a join', () => {
   it('is rejected without a token, with a wrong one, or with one for another cluster', async () => {
     const [address, token] = await cluster.token('gateway');
-    await refused(byCommand(address, 'SG1.nonsense'), /not a token: sealgate cluster token/);
+    await assertJoinRefused(byCommand(address, 'SG1.nonsense'), /not a token: sealgate cluster token/);
     const wrong = `${token.slice(0, -1)}${token.endsWith('A') ? 'Q' : 'A'}`;
-    await refused(byCommand(address, wrong), /does not know this token .*copy the whole token/);
+    await assertJoinRefused(byCommand(address, wrong), /does not know this token .*copy the whole token/);
     const parts = token.split('.');
     parts[1] = 'ab'.repeat(32);
-    await refused(
+    await assertJoinRefused(
       byCommand(address, parts.join('.')),
       /belongs to another cluster .* Nothing was sent to it/,
     );
-    await refused(byCommand('localhost:1', token), /No member of a cluster answers on localhost:1/);
+    await assertJoinRefused(byCommand('localhost:1', token), /No member of a cluster answers on localhost:1/);
   });
 
   it('is rejected with a used or expired token', async () => {
     const used = await cluster.token('gateway');
     await cluster.attempt(used);
-    await refused(byCommand(...used), /Another gateway has used this token\. Make a new one/);
+    await assertJoinRefused(byCommand(...used), /Another gateway has used this token\. Make a new one/);
     const late = await cluster.token('gateway');
     await expire(late[1]);
-    await refused(byCommand(...late), /The token has expired.*Make a new one/);
+    await assertJoinRefused(byCommand(...late), /The token has expired.*Make a new one/);
   });
 
   it('is rejected with the name of a member, a wrong clock or an older version', async () => {
     const words = await cluster.token('gateway');
-    await refused(byCommand(...words), /Another member has this name\. Set another `node`/, 'gw-1');
+    await assertJoinRefused(byCommand(...words), /Another member has this name\. Set another `node`/, 'gw-1');
     const ahead = (): number => Date.now() + 2 * 60_000;
-    await refused(
+    await assertJoinRefused(
       joinAt(await cluster.token('gateway'), ahead),
       /clock .* differs by 1\d\d s .* Set it, then join/,
     );
     const [address, token] = await cluster.token('gateway');
-    await refused(
-      () => requestJoin(address, parseJoinToken(token)!, requestOf(token, '0.0.9')),
+    await assertJoinRefused(
+      () => requestJoin(address, parseJoinToken(token)!, buildJoinRequest(token, '0.0.9')),
       new RegExp(`than the cluster \\(${VERSION}\\)\\. Upgrade it, then join`),
     );
   });
@@ -176,7 +176,7 @@ async function expire(token: string): Promise<void> {
   }
 }
 
-function requestOf(token: string, version: string): JoinRequest {
+function buildJoinRequest(token: string, version: string): JoinRequest {
   const { id, secret } = parseJoinToken(token)!;
   return {
     v: 1,

@@ -13,19 +13,19 @@ import { killWithEtcd } from '#test/support/cluster/kill-gateway.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
 import { acceptMessage } from '#test/support/cluster/waiting-messages.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
-import { type ClusterPageOf, clusterPageOf } from './cluster-page.ts';
-import { type Replacing, replacing } from './replacing.ts';
+import { type OpenClusterPage, openClusterPage } from './cluster-page.ts';
+import { type RunningReplacement, startReplacement } from './replacing.ts';
 
 let cluster: ScratchCluster;
-let started: Replacing | null = null;
-let shown: ClusterPageOf | null = null;
+let started: RunningReplacement | null = null;
+let clusterPage: OpenClusterPage | null = null;
 
 before(async () => {
   cluster = await ScratchCluster.voters(3);
 });
 after(async () => {
   await started?.kill();
-  await shown?.dispose();
+  await clusterPage?.dispose();
   await cluster?.remove();
 });
 
@@ -37,7 +37,7 @@ describe('a lost voter', () => {
     const plan = await cli(first.settingsFile, 'cluster', 'replace', 'gw-3', '--dry-run');
     assert.match(plan.out, /a join token is created.* new gateway[\s\S]*gw-3 .* is removed/);
     assert.match(plan.out, /gw-3 cannot be asked for messages without a second copy/);
-    started = replacing(first, 'gw-3');
+    started = startReplacement(first, 'gw-3');
     await started.offer();
     await started.kill();
     const [, second] = cluster.gateways as [Gateway, Gateway];
@@ -48,8 +48,8 @@ describe('a lost voter', () => {
 
   it("the replacement continues in another gateway's admin UI: the new gateway joins, then the lost one is removed", async () => {
     const [first, second] = cluster.gateways as [Gateway, Gateway];
-    shown = await clusterPageOf(second);
-    const { page } = shown;
+    clusterPage = await openClusterPage(second);
+    const { page } = clusterPage;
     await page.getByRole('button', { name: 'Continue' }).click();
     const dialog = page.getByRole('dialog');
     await dialog.getByRole('button', { name: 'Create join token' }).click();

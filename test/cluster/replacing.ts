@@ -4,12 +4,12 @@ import { type RunningCommand, runningCommand } from './running-command.ts';
 
 const JOIN = /on the new machine: sealgate (?:cluster|witness) join (\S+) (\S+)/;
 
-export interface Replacing extends RunningCommand {
+export interface RunningReplacement extends RunningCommand {
   /** Resolves with the address and the token once they are printed. */
   offer(): Promise<[address: string, token: string]>;
 }
 
-export function replacing(on: Gateway, member: string): Replacing {
+export function startReplacement(on: Gateway, member: string): RunningReplacement {
   const command = runningCommand(on, 'cluster', 'replace', member, '--reason', 'burnt');
   return {
     ...command,

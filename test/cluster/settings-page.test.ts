@@ -9,16 +9,16 @@ import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import { cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
 import { accessible, fitsWidth } from '#test/support/e2e/page-checks.ts';
-import { type ClusterPageOf, clusterPageOf } from './cluster-page.ts';
+import { type OpenClusterPage, openClusterPage } from './cluster-page.ts';
 
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
 let cluster: ScratchCluster;
-let browser: ClusterPageOf;
+let browser: OpenClusterPage;
 
 before(async () => {
   cluster = await ScratchCluster.start({ settings: { receive: { recipientsMax: 50 } } });
   await cluster.init();
-  browser = await clusterPageOf(cluster.first, 'administrator');
+  browser = await openClusterPage(cluster.first, 'administrator');
   await browser.page.setViewportSize({ width: 360, height: 900 });
   await browser.page.emulateMedia({ colorScheme: 'dark' });
   await browser.page.goto(`${cluster.first.webUrl}/system/settings`);
@@ -28,7 +28,7 @@ after(async () => {
   await cluster?.remove();
 });
 
-async function look(name: string): Promise<void> {
+async function checkPage(name: string): Promise<void> {
   await fitsWidth(browser.page, name);
   await accessible(browser.page, name);
   if (SCREENSHOTS) await browser.page.screenshot({ path: join(SCREENSHOTS, `${name}.png`) });
@@ -40,7 +40,7 @@ it('moves the settings into the event log', async () => {
   await page.getByRole('button', { name: 'Share settings' }).click();
   await dialog.getByText('Moves to the event log: Whole cluster').first().waitFor();
   await dialog.getByRole('textbox').fill('the same on all gateways');
-  await look('settings-share');
+  await checkPage('settings-share');
   await dialog.getByRole('button', { name: 'Share settings' }).click();
   await dialog.waitFor({ state: 'hidden' });
   await page.getByRole('textbox', { name: 'Search' }).fill('receive.recipientsMax');
@@ -66,7 +66,7 @@ it('sets an override for one gateway, and warns that it hides a change for the c
     .first()
     .waitFor();
   await page.getByText('Up to date').waitFor();
-  await look('settings-cluster');
+  await checkPage('settings-cluster');
   const { out } = await succeeds(cli(cluster.first.settingsFile, 'config'));
   assert.match(
     out,
@@ -74,5 +74,5 @@ it('sets an override for one gateway, and warns that it hides a change for the c
   );
   await preview('cluster', '70');
   await dialog.getByText('This does not affect gw-1, which has an override').waitFor();
-  await look('settings-override');
+  await checkPage('settings-override');
 });

@@ -78,7 +78,7 @@ const system = async (on: Gateway, ...words: string[]): Promise<string> =>
   (await succeeds(cli(on.settingsFile, 'system', ...words, '--reason', 'test'))).out;
 const alertsOn = async (gateway: Gateway): Promise<string> =>
   JSON.stringify(await gateway.admin.query('status.overview'));
-const recorded = async (on: Gateway, search: string): Promise<number> =>
+const countEvents = async (on: Gateway, search: string): Promise<number> =>
   (await on.admin.query<{ rows: unknown[] }>('audit.events', { search })).rows.length;
 
 async function handshake(socket: Socket, servername?: string): Promise<X509Certificate> {
@@ -164,10 +164,10 @@ describe('the TLS certificates of a pair', () => {
     await eventually(async () => /Pebble/.test((await overHttps(ports.voterPortal)).issuer));
     const own = await overHttps(ports.voterPortal);
 
-    assert.equal(await recorded(standby, 'SharedCertificateAttemptBegun'), 0);
+    assert.equal(await countEvents(standby, 'SharedCertificateAttemptBegun'), 0);
     assert.match(await order(standby), /being ordered/);
     await eventually(async () => /Pebble/.test((await overHttps(ports.standbyPortal)).issuer));
-    assert.equal(await recorded(standby, 'SharedCertificateAttemptBegun'), 1);
+    assert.equal(await countEvents(standby, 'SharedCertificateAttemptBegun'), 1);
     await eventually(async () =>
       /portal: gw-1 uses its own/.test((await cli(standby.settingsFile, 'system', 'certificates')).out),
     );
@@ -212,7 +212,7 @@ describe('the TLS certificates of a pair', () => {
     await eventually(async () => !(await overHttps(ports.standbyPortal)).publicKey.equals(known.publicKey));
     assert.equal(portalProcess(), running);
     await cluster.alone(standby);
-    assert.equal(await recorded(standby, 'SharedCertificateIssued'), 2);
+    assert.equal(await countEvents(standby, 'SharedCertificateIssued'), 2);
     await eventually(async () => !/certificate-key-renewing/.test(await alertsOn(standby)));
 
     // Without a key file, the stored key is used: it still opens after the rotation, and is still exposed.

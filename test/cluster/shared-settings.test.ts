@@ -38,7 +38,7 @@ after(() => cluster?.remove());
 
 const config = (on: Gateway, ...words: string[]) => cli(on.settingsFile, 'config', ...words);
 const change = (on: Gateway, ...words: string[]) => config(on, ...words, '--reason', 'a test');
-const fileOf = (gateway: Gateway) => parse(readFileSync(gateway.settingsFile, 'utf8'));
+const readSettingsFile = (gateway: Gateway) => parse(readFileSync(gateway.settingsFile, 'utf8'));
 
 /** The inside listener's reply to EHLO. */
 async function greet(gateway: Gateway): Promise<string> {
@@ -52,7 +52,7 @@ async function greet(gateway: Gateway): Promise<string> {
   return replies;
 }
 
-async function alertOf(gateway: Gateway, code: string): Promise<string | undefined> {
+async function readAlert(gateway: Gateway, code: string): Promise<string | undefined> {
   const { alarms } = await gateway.admin.query<{ alarms: { code: string; sentence: string }[] }>(
     'status.overview',
   );
@@ -62,7 +62,7 @@ async function alertOf(gateway: Gateway, code: string): Promise<string | undefin
 it('moves the settings into the event log when the cluster is created', async () => {
   const { out } = await succeeds(cli(first.settingsFile, 'cluster', 'init'));
   assert.match(out, /^send\.routes: moves to the event log \(cluster\)$/m);
-  assert.deepEqual(Object.keys(fileOf(first)), ['node', 'hostname', 'data', 'cluster']);
+  assert.deepEqual(Object.keys(readSettingsFile(first)), ['node', 'hostname', 'data', 'cluster']);
   const listing = (await succeeds(config(first))).out;
   assert.match(listing, /^receive\.recipientsMax: 50 {2}# network operator, from cluster$/m);
   assert.match(listing, /^cluster\.takeoverAfterMs: 2m {2}# system operator, from cluster$/m);
@@ -91,13 +91,13 @@ it('applies a change on all gateways, one after the other', async () => {
   const { out } = await succeeds(change(second, 'set', 'receive.sizeBytesMax', '7000000'));
   assert.match(out, /^receive\.sizeBytesMax \(cluster\)$[\s\S]*^gw-2: up to date\ngw-1: up to date$/m);
   for (const gateway of [first, second]) assert.match(await greet(gateway), /SIZE 7000000\b/);
-  const restartOf = (gateway: Gateway) => createSupervisorClient(gateway.layout).lastRestart();
+  const getRestart = (gateway: Gateway) => createSupervisorClient(gateway.layout).lastRestart();
   const line = first
     .output()
     .split('\n')
     .findLast((text) => text.includes('restart requested'));
   const beganMs = new Date(JSON.parse(line ?? '{}').time).getTime();
-  assert.ok(beganMs >= (await restartOf(second))!.atMs, 'gw-1 began before gw-2 had finished');
+  assert.ok(beganMs >= (await getRestart(second))!.atMs, 'gw-1 began before gw-2 had finished');
 });
 
 it('applies new routes on all gateways, without restarting a process', async (t) => {
@@ -127,12 +127,12 @@ it('reports a file that overrides the cluster, until the difference is an explic
   assert.match(out, /gw-2: not affected, because its sealgate\.yaml overrides receive\.sizeBytesMax/);
   assert.equal(code, 1);
   await until(
-    async () => (await alertOf(first, 'settings-differ')) !== undefined,
+    async () => (await readAlert(first, 'settings-differ')) !== undefined,
     WAIT_MS,
     () => cluster.output(),
   );
   assert.match(
-    (await alertOf(first, 'settings-differ')) ?? '',
+    (await readAlert(first, 'settings-differ')) ?? '',
     /gw-1, gw-2: receive\.sizeBytesMax\..*sealgate config compare/,
   );
   const differing = await change(second, 'share');
@@ -140,9 +140,9 @@ it('reports a file that overrides the cluster, until the difference is an explic
   assert.match(differing.out, /^receive\.sizeBytesMax: stays in the file, because it differs/m);
   assert.equal(differing.code, 1);
   await succeeds(change(second, 'share', '--differing', 'gateway'));
-  assert.deepEqual(Object.keys(fileOf(second)), ['node', 'hostname', 'data', 'cluster']);
+  assert.deepEqual(Object.keys(readSettingsFile(second)), ['node', 'hostname', 'data', 'cluster']);
   await succeeds(config(first, 'compare'));
-  assert.equal(await alertOf(first, 'settings-differ'), undefined);
+  assert.equal(await readAlert(first, 'settings-differ'), undefined);
   assert.match(await greet(second), /SIZE 8000000\b/);
 });
 
@@ -160,10 +160,10 @@ it('rolls back a change that fails on the first gateway, and isolates one that f
   const { code, out } = await change(first, 'set', 'health', `{ port: ${port} }`);
   assert.match(out, /gw-1: up to date\ngw-2: does not start with the shared settings.*\n.* is in use/);
   assert.equal(code, 1);
-  assert.match((await alertOf(second, 'settings-not-applied')) ?? '', /health\.port/);
+  assert.match((await readAlert(second, 'settings-not-applied')) ?? '', /health\.port/);
   assert.match(await greet(second), /^220 /);
   await succeeds(change(second, 'unset', 'health'));
-  assert.equal(await alertOf(second, 'settings-not-applied'), undefined);
+  assert.equal(await readAlert(second, 'settings-not-applied'), undefined);
 });
 
 it('lets a gateway that was down catch up', async () => {

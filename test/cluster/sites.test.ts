@@ -36,11 +36,11 @@ after(async () => {
 
 const eventually = (condition: () => boolean): Promise<void> =>
   until(condition, WITHIN_MS, () => cluster.output());
-const folderOf = ({ settingsFile }: Gateway): string => dirname(settingsFile);
+const getFolder = ({ settingsFile }: Gateway): string => dirname(settingsFile);
 const arrivals = (subject: string): number =>
   hop.mails.filter(({ raw }) => raw.includes(`<${subject}@partner.example>`)).length;
 
-async function passes(gateway: Gateway, subject: string): Promise<void> {
+async function assertDelivers(gateway: Gateway, subject: string): Promise<void> {
   await acceptMessage(gateway, subject, [`now@${OURS}`]);
   await eventually(() => arrivals(subject) > 0);
 }
@@ -81,11 +81,11 @@ describe('a cluster with two sites', () => {
 
   it('accepts and delivers mail at both sites while the link is cut', async () => {
     const [north, ...south] = cluster.gateways as [Gateway, Gateway, Gateway];
-    wires.isolate(folderOf(north));
+    wires.isolate(getFolder(north));
     for (const gateway of south) await cluster.settled(gateway, ({ writable }) => !writable);
-    await Promise.all(cluster.gateways.map((gateway, n) => passes(gateway, `apart-${n}`)));
-    wires.isolate(folderOf(south[0]));
-    await passes(south[0], 'alone');
+    await Promise.all(cluster.gateways.map((gateway, n) => assertDelivers(gateway, `apart-${n}`)));
+    wires.isolate(getFolder(south[0]));
+    await assertDelivers(south[0], 'alone');
     wires.heal();
     for (const gateway of cluster.gateways) await cluster.whole(gateway);
     await eventually(() =>

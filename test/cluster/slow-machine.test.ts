@@ -10,7 +10,7 @@ import { after, before, it } from 'node:test';
 import { readLockHolder, takeLock } from '#node/host/supervisor/process-lock.ts';
 import { cli, succeeds } from '#test/support/cluster/run-cluster.ts';
 import { runTryOut, type TryOut } from '#test/support/e2e/demo-gateway.ts';
-import { childrenOf } from '#test/support/fault/process-tree.ts';
+import { listChildren } from '#test/support/fault/process-tree.ts';
 import { freePort } from '#test/support/free-port.ts';
 import { limitCpu } from '#test/support/gateway/cpu-quota.ts';
 import { type ServerFiles, serverFiles } from '#test/support/node/admin/server/server-files.ts';
@@ -32,7 +32,7 @@ before(async () => {
   };
   gateway = await runTryOut([process.execPath, PROGRAM], {}, { cluster });
   const supervisor = readLockHolder(join(gateway.folder, 'data'), 'start')!.pid;
-  liftLimit = limitCpu([supervisor, ...childrenOf(supervisor).map(({ pid }) => pid)], 0.1);
+  liftLimit = limitCpu([supervisor, ...listChildren(supervisor).map(({ pid }) => pid)], 0.1);
 });
 after(async () => {
   liftLimit?.();

@@ -68,11 +68,11 @@ describe('a cluster of three', () => {
       const domain = `from-${i + 1}.example`;
       await gateway.admin.mutate('people.addDomain', { domain, reason: 'test' });
       for (const other of cluster.gateways) {
-        const shown = async (): Promise<boolean> => {
+        const isDomainListed = async (): Promise<boolean> => {
           const rows = await other.admin.query<{ domain: string }[]>('people.domains');
           return rows.some((row) => row.domain === domain);
         };
-        await until(shown, APPEARS_MS, () => `${domain} is not on another gateway`);
+        await until(isDomainListed, APPEARS_MS, () => `${domain} is not on another gateway`);
       }
     }
   });
@@ -116,11 +116,11 @@ describe('a cluster of three', () => {
     });
     assert.equal(imported.entries[0]?.outcome, 'imported');
     for (const gateway of cluster.gateways) {
-      const known = async (): Promise<boolean> => {
+      const hasCertificate = async (): Promise<boolean> => {
         const page = await gateway.admin.query<{ total: number }>('certificates.list', { search: BOB });
         return page.total === 1;
       };
-      await until(known, APPEARS_MS, () => 'the certificate is not on another gateway');
+      await until(hasCertificate, APPEARS_MS, () => 'the certificate is not on another gateway');
     }
     await Promise.all(
       cluster.gateways.map((gateway, i) => {
@@ -132,7 +132,7 @@ describe('a cluster of three', () => {
     for (const [i, gateway] of cluster.gateways.entries()) {
       const { text, raw } = await gateway.arrival(BOB);
       assert.match(text, /smime-type=enveloped-data/);
-      signers.push(signerOf(raw, `secret plans ${i}`));
+      signers.push(getSigner(raw, `secret plans ${i}`));
     }
     assert.equal(new Set(signers).size, 1, signers.join('\n'));
   });
@@ -174,7 +174,7 @@ describe('a cluster of three', () => {
 });
 
 /** Decrypts a message as Bob and returns the certificate that signed it. */
-function signerOf(raw: Buffer, content: string): string {
+function getSigner(raw: Buffer, content: string): string {
   partner.file('in.eml', raw);
   const keys = ['-recip', 'cert.pem', '-inkey', 'key.pem'];
   const opened = partner.run(['cms', '-decrypt', '-in', 'in.eml', ...keys]);

@@ -10,7 +10,7 @@ import { basename } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { killAll, listPids } from '#test/support/cluster/kill-gateway.ts';
 import { ScratchCluster } from '#test/support/cluster/run-cluster.ts';
-import { childrenOf } from '#test/support/fault/process-tree.ts';
+import { listChildren } from '#test/support/fault/process-tree.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
@@ -90,7 +90,7 @@ async function send(gateway: Gateway, to = `b@${DOMAIN}`): Promise<string> {
 }
 
 /** The number of deliveries by name. */
-function delivered(...hops: NextHop[]): Map<string, number> {
+function countDeliveries(...hops: NextHop[]): Map<string, number> {
   const counts = new Map<string, number>();
   for (const { raw } of hops.flatMap((hop) => hop.mails)) {
     const name = /^Subject: (load-\d+)\./m.exec(raw.toString('latin1'))?.[1] ?? '';
@@ -100,7 +100,7 @@ function delivered(...hops: NextHop[]): Map<string, number> {
 }
 
 /** The spool IDs of the copies that a gateway holds. */
-const copiesOf = ({ layout }: Gateway): ReadonlySet<string> =>
+const readCopies = ({ layout }: Gateway): ReadonlySet<string> =>
   new Set(
     readdirSync(layout.shadow, { recursive: true, encoding: 'utf8' }).map((path) => basename(path, '.sgf')),
   );
@@ -132,7 +132,7 @@ const ownSpool = (gateway: Gateway): { epoch: number; returning: unknown } =>
 
 /** The resident memory of one of a gateway's processes, in MB. */
 function residentMb(gateway: Gateway, part: string): number {
-  const found = childrenOf(gateway.process().pid as number).find(({ name }) => name === part);
+  const found = listChildren(gateway.process().pid as number).find(({ name }) => name === part);
   const pages = found ? readFileSync(`/proc/${found.pid}/statm`, 'latin1').split(' ')[1] : '0';
   return (Number(pages) * 4096) / 1024 / 1024;
 }
@@ -142,7 +142,7 @@ describe('a gateway that dies permanently', () => {
     // It starts delivering only once its lease is confirmed.
     const first = await send(dies);
     await until(
-      () => delivered(ofDies).has(first),
+      () => countDeliveries(ofDies).has(first),
       WITHIN_MS,
       () => cluster.output(),
     );
@@ -154,22 +154,24 @@ describe('a gateway that dies permanently', () => {
     await until(
       () =>
         running.accepted.length >= LOAD_MAILS &&
-        running.accepted.some((name) => !isIn(copiesOf(stays), name)),
+        running.accepted.some((name) => !isIn(readCopies(stays), name)),
       WITHIN_MS,
       () => `${running.accepted.length} accepted\n${cluster.output()}`,
     );
     await killAll(dies);
-    const copied = copiesOf(stays);
+    const copied = readCopies(stays);
     const accepted = [waiting, ...(await running.stop())];
-    const missing = (): string[] => accepted.filter((name) => !delivered(ofStays, ofDies).has(name));
+    const listMissing = (): string[] =>
+      accepted.filter((name) => !countDeliveries(ofStays, ofDies).has(name));
     await until(
-      () => missing().length === 0,
+      () => listMissing().length === 0,
       WITHIN_MS,
-      () => `${missing().length} of ${accepted.length} lost: ${missing().slice(0, 5)}\n${cluster.output()}`,
+      () =>
+        `${listMissing().length} of ${accepted.length} lost: ${listMissing().slice(0, 5)}\n${cluster.output()}`,
     );
-    const twice = accepted.filter((name) => (delivered(ofStays, ofDies).get(name) ?? 0) > 1);
+    const twice = accepted.filter((name) => (countDeliveries(ofStays, ofDies).get(name) ?? 0) > 1);
     console.log(
-      `${accepted.length} accepted, ${delivered(ofStays).size} taken over, ${twice.length} delivered twice`,
+      `${accepted.length} accepted, ${countDeliveries(ofStays).size} taken over, ${twice.length} delivered twice`,
     );
     // The only duplicates are copies that the owner had not yet been able to discard.
     const isCopied = (name: string): boolean => isIn(copied, name);
@@ -184,7 +186,7 @@ describe('a gateway that dies permanently', () => {
   });
 
   it('returns under a new epoch, and delivers nothing that was taken over', async () => {
-    const before = delivered(ofDies);
+    const before = countDeliveries(ofDies);
     ofDies.script = {};
     await dies.start();
     await until(
@@ -194,14 +196,14 @@ describe('a gateway that dies permanently', () => {
     );
     const name = await send(dies);
     await until(
-      () => delivered(ofDies).has(name),
+      () => countDeliveries(ofDies).has(name),
       WITHIN_MS,
       () => cluster.output(),
     );
     // A message that was on its disk but not yet acknowledged may be delivered now, because no other gateway had it.
-    const since = [...delivered(ofDies)].filter(([id, count]) => count > (before.get(id) ?? 0));
+    const since = [...countDeliveries(ofDies)].filter(([id, count]) => count > (before.get(id) ?? 0));
     assert.deepEqual(
-      since.filter(([id]) => delivered(ofStays).has(id)),
+      since.filter(([id]) => countDeliveries(ofStays).has(id)),
       [],
     );
   });
@@ -211,10 +213,10 @@ describe('a paused gateway', () => {
   it('does not deliver the messages that were taken over during the pause', async () => {
     ofDies.script = { on: (line) => (line.startsWith('RCPT') ? LATER : undefined) };
     const names = [await send(dies), await send(dies), await send(dies)];
-    const asked = (): number => ofDies.lines.filter((line) => line.startsWith('RCPT')).length;
-    const before = asked();
+    const countRcptCommands = (): number => ofDies.lines.filter((line) => line.startsWith('RCPT')).length;
+    const before = countRcptCommands();
     await until(
-      () => asked() > before,
+      () => countRcptCommands() > before,
       WITHIN_MS,
       () => 'nothing was tried',
     );
@@ -222,7 +224,7 @@ describe('a paused gateway', () => {
     const pids = listPids(dies);
     for (const pid of pids) process.kill(pid, 'SIGSTOP');
     await until(
-      () => names.every((name) => delivered(ofStays).has(name)),
+      () => names.every((name) => countDeliveries(ofStays).has(name)),
       WITHIN_MS,
       () => cluster.output(),
     );
@@ -235,12 +237,12 @@ describe('a paused gateway', () => {
     );
     const late = await send(dies);
     await until(
-      () => delivered(ofDies).has(late),
+      () => countDeliveries(ofDies).has(late),
       WITHIN_MS,
       () => cluster.output(),
     );
     assert.deepEqual(
-      names.filter((name) => delivered(ofDies).has(name)),
+      names.filter((name) => countDeliveries(ofDies).has(name)),
       [],
     );
     await until(

@@ -17,7 +17,7 @@ import type {
 } from '#node/history/traces/queries/cluster-traces.ts';
 import { stopEtcdMembers } from '#test/support/cluster/process-watchdog.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
-import { childrenOf } from '#test/support/fault/process-tree.ts';
+import { listChildren } from '#test/support/fault/process-tree.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
@@ -33,14 +33,14 @@ before(async () => {
   await addDomain(cluster.first, DOMAIN);
   for (const [i, gateway] of cluster.gateways.entries()) {
     await cluster.appears(gateway, DOMAIN);
-    mails.set(`gw-${i + 1}`, await accepted(gateway, `sender-${i + 1}@partner.example`));
+    mails.set(`gw-${i + 1}`, await submitMessage(gateway, `sender-${i + 1}@partner.example`));
     await gateway.arrival(`b@${DOMAIN}`);
   }
 });
 after(() => cluster?.remove());
 
 /** Retries until the listener knows the domain and the other gateways. */
-async function accepted(gateway: Gateway, from: string): Promise<string> {
+async function submitMessage(gateway: Gateway, from: string): Promise<string> {
   const mail = `From: ${from}\r\nSubject: hello\r\n\r\nhello\r\n`;
   let answer = '';
   const sent = async (): Promise<boolean> => {
@@ -52,13 +52,13 @@ async function accepted(gateway: Gateway, from: string): Promise<string> {
 }
 
 /** Waits until a search on this gateway satisfies the predicate. */
-async function found(on: Gateway, holds: (page: MessagePage) => boolean): Promise<MessagePage> {
+async function waitForMessageList(on: Gateway, holds: (page: MessagePage) => boolean): Promise<MessagePage> {
   let page: MessagePage | null = null;
-  const asked = async (): Promise<boolean> => {
+  const isConditionMet = async (): Promise<boolean> => {
     page = await on.admin.query<MessagePage>('mails.list', { search: '@partner.example' });
     return holds(page);
   };
-  await until(asked, WITHIN_MS, () => `${JSON.stringify(page, null, 1)}\n${cluster.output()}`);
+  await until(isConditionMet, WITHIN_MS, () => `${JSON.stringify(page, null, 1)}\n${cluster.output()}`);
   return page as unknown as MessagePage;
 }
 
@@ -72,7 +72,9 @@ describe('the traces of a cluster', () => {
   it('are found on every gateway, each labelled with the gateway that handled it', async () => {
     const all = [...mails].map(([name, id]) => `${id} ${name}`).reverse();
     for (const gateway of cluster.gateways) {
-      const page = await found(gateway, ({ rows }) => rows.every(({ state }) => state === 'sent'));
+      const page = await waitForMessageList(gateway, ({ rows }) =>
+        rows.every(({ state }) => state === 'sent'),
+      );
       assert.deepEqual(origins(page), all);
       assert.deepEqual(page.silent, []);
     }
@@ -128,28 +130,28 @@ describe('the traces of a cluster', () => {
 
   it('do not wait for a paused gateway, and report that it does not respond', async () => {
     const [first, second] = cluster.gateways as [Gateway, Gateway];
-    const pids = childrenOf(second.process().pid as number).map(({ pid }) => pid);
+    const pids = listChildren(second.process().pid as number).map(({ pid }) => pid);
     for (const pid of pids) process.kill(pid, 'SIGSTOP');
     try {
-      const page = await found(first, ({ silent }) => silent.length > 0);
+      const page = await waitForMessageList(first, ({ silent }) => silent.length > 0);
       assert.equal(page.silent[0]?.name, 'gw-2');
       assert.ok(origins(page).includes(`${mails.get('gw-1')} gw-1`));
     } finally {
       for (const pid of pids) process.kill(pid, 'SIGCONT');
     }
-    await found(first, ({ silent }) => silent.length === 0);
+    await waitForMessageList(first, ({ silent }) => silent.length === 0);
   });
 
   it('outlive their gateway: they are read from the replica, and marked accordingly', async () => {
     const [first, second, third] = cluster.gateways as [Gateway, Gateway, Gateway];
     const spoolId = mails.get('gw-3')!;
-    const copied = async (): Promise<boolean> =>
+    const isHistoryUpToDate = async (): Promise<boolean> =>
       (await first.admin.query<HistoryStatus>('cluster.history')).isUpToDate;
-    await until(copied, WITHIN_MS, () => cluster.output());
+    await until(isHistoryUpToDate, WITHIN_MS, () => cluster.output());
     await third.stop('SIGKILL');
     await stopEtcdMembers(third.layout);
     for (const gateway of [first, second]) {
-      const page = await found(gateway, ({ silent }) => silent.length > 0);
+      const page = await waitForMessageList(gateway, ({ silent }) => silent.length > 0);
       assert.deepEqual(page.silent, [{ name: 'gw-3', hasCopy: true }]);
       assert.ok(origins(page).includes(`${spoolId} gw-3 copy`), origins(page).join('\n'));
       const { mail } = await gateway.admin.query<MessageTraceResult>('mails.get', { spoolId });

@@ -23,7 +23,7 @@ before(async () => {
 });
 after(() => cluster?.remove());
 
-const floorOf = async (gateway: Gateway): Promise<number> =>
+const readFloor = async (gateway: Gateway): Promise<number> =>
   Number((await cluster.status(gateway)).room?.floor ?? -1);
 
 describe("a cluster's etcd", () => {
@@ -44,7 +44,7 @@ describe("a cluster's etcd", () => {
     const has = (await cluster.status(cluster.first)).members.find(({ name }) => name === 'gw-3')?.position;
     for (let i = 0; i < CHANGES; i++) await addDomain(cluster.first, `more-${i}.example`);
     await cluster.settled(cluster.first, ({ room }) => Number(room?.floor) > Number(has));
-    const floor = await floorOf(cluster.first);
+    const floor = await readFloor(cluster.first);
     assert.ok(floor > Number(has), `the engine begins behind ${floor}, the gateway has ${has}`);
     await third.start();
     for (const i of [0, CHANGES - 1]) await cluster.appears(third, `more-${i}.example`);

@@ -34,8 +34,9 @@ let publicCa: OpensslCa;
 
 const change = async ({ settingsFile }: Gateway, ...words: string[]): Promise<string> =>
   (await succeeds(cli(settingsFile, ...words, '--reason', 'test'))).out;
-const soon = (holds: () => Promise<boolean>): Promise<void> => until(holds, 120_000, () => cluster.output());
-const discovered = async ({ admin }: Gateway): Promise<string[]> =>
+const waitUntil = (holds: () => Promise<boolean>): Promise<void> =>
+  until(holds, 120_000, () => cluster.output());
+const listDiscoveredDomains = async ({ admin }: Gateway): Promise<string[]> =>
   (await admin.query<DiscoveryState>('discovery.state')).discovered.map(({ domain }) => domain);
 
 /** The signed zones of a partner's gateway, which need not keep running. */
@@ -89,7 +90,7 @@ async function send(on: Gateway, to: string): Promise<string> {
   const earlier = on.delivered.length;
   await submit(on.insidePort, { from: ALICE, to: [to], mail });
   const find = () => on.delivered.slice(earlier).find(({ text }) => text.includes(to));
-  await soon(async () => find() !== undefined);
+  await waitUntil(async () => find() !== undefined);
   return find()!.text;
 }
 
@@ -101,7 +102,7 @@ it('activates a certificate that one gateway kept when its root joins the public
   const file = join(voter.folder, 'roots.csv');
   writeFileSync(file, ccadbReport(...shipped, { certificate: publicCa.root }));
   await change(voter, 'roots', 'update', file);
-  await soon(async () => (await cli(voter.settingsFile, 'certs', '--search', PAUL)).out.includes(PAUL));
+  await waitUntil(async () => (await cli(voter.settingsFile, 'certs', '--search', PAUL)).out.includes(PAUL));
   assert.match(await send(voter, PAUL), ENCRYPTED);
   const { out: history } = await succeeds(cli(standby.settingsFile, 'roots', 'history'));
   assert.equal(history.match(/first start/g)?.length, 1, 'the gateway that joined added no list of its own');
@@ -109,12 +110,12 @@ it('activates a certificate that one gateway kept when its root joins the public
 
 it('distrusts a TLS root on every gateway', async () => {
   await change(voter, 'roots', 'distrust', `tls/${(await loadShippedList('tls')).roots[0]!.sha256}`);
-  await soon(async () => readFileSync(standby.layout.tlsRoots, 'utf8').includes('"isDistrusted":true'));
+  await waitUntil(async () => readFileSync(standby.layout.tlsRoots, 'utf8').includes('"isDistrusted":true'));
 });
 
 it('shares a domain that one gateway has discovered', async () => {
   assert.match(await send(standby, 'bob@lab.example'), ENCRYPTED);
-  await soon(async () => (await discovered(voter)).includes('lab.example'));
+  await waitUntil(async () => (await listDiscoveredDomains(voter)).includes('lab.example'));
 });
 
 it('discovers a domain and learns a certificate without a majority, and merges both', async () => {
@@ -125,7 +126,9 @@ it('discovers a domain and learns a certificate without a majority, and merges b
   assert.match(await send(standby, 'erin@plain.example'), /report-type=delivery-status/);
   assert.match(await receiveSigned(standby, PETRA), /signature=valid/);
   wires.heal();
-  await soon(async () => (await discovered(voter)).includes('clinic.example'));
-  await soon(async () => (await cli(voter.settingsFile, 'certs', '--search', PETRA)).out.includes(PETRA));
+  await waitUntil(async () => (await listDiscoveredDomains(voter)).includes('clinic.example'));
+  await waitUntil(async () =>
+    (await cli(voter.settingsFile, 'certs', '--search', PETRA)).out.includes(PETRA),
+  );
   assert.match(await send(voter, PETRA), ENCRYPTED);
 });

@@ -18,17 +18,17 @@ const OLD = '2';
 const SEED = 12;
 let stage: ClusterStage;
 
-function installed(version: 'old' | 'new'): void {
+function simulateVersion(version: 'old' | 'new'): void {
   if (version === 'old') process.env.SEALGATE_TEST_READS_FORMAT = OLD;
   else delete process.env.SEALGATE_TEST_READS_FORMAT;
 }
 
 before(async () => {
-  installed('old');
+  simulateVersion('old');
   stage = await ClusterStage.start(SEED, {});
 });
 after(async () => {
-  installed('new');
+  simulateVersion('new');
   await stage?.remove();
 });
 
@@ -53,7 +53,7 @@ async function upgrade(gateway: Gateway): Promise<void> {
 
 it('loses and rejects nothing, and writes no newer format until the last gateway can read it', async (t) => {
   const [first, second, third] = stage.gateways as [Gateway, Gateway, Gateway];
-  installed('new');
+  simulateVersion('new');
   for (const gateway of [first, second]) {
     await upgrade(gateway);
     await assert.rejects(
@@ -78,15 +78,15 @@ it('loses and rejects nothing, and writes no newer format until the last gateway
 it('prevents a downgrade to a version that cannot read the log', async () => {
   const third = stage.gateways[2]!;
   await third.stop();
-  installed('old');
+  simulateVersion('old');
   const neverReady = assert.rejects(third.start(), /exited during start-up/);
-  const refuses = (): boolean =>
+  const hasRefusedFormat = (): boolean =>
     /the log holds events of format 3, this version \(.*\) reads format 2 at most/.test(third.output());
-  await stage.wait(refuses, 'the older version does not refuse');
+  await stage.wait(hasRefusedFormat, 'the older version does not refuse');
   await stage.cluster.settled(stage.gateways[0]!, ({ writable }) => writable);
   await third.stop();
   await neverReady;
-  installed('new');
+  simulateVersion('new');
   await third.start();
   await stage.cluster.whole(third);
 });

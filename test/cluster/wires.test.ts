@@ -37,12 +37,12 @@ async function dialer(folder: string): Promise<Dialer> {
   child.stdout.on('data', (piece: Buffer) => {
     received += piece.toString('utf8');
   });
-  const connected = (): boolean => received.includes('connected');
-  await until(connected, ANSWER_MS, () => 'not connected');
+  const isConnected = (): boolean => received.includes('connected');
+  await until(isConnected, ANSWER_MS, () => 'not connected');
   return { say: (text) => void child.stdin.write(text), heard: () => received };
 }
 
-const arrives = (text: () => string | undefined, wanted: string): Promise<void> =>
+const waitForText = (text: () => string | undefined, wanted: string): Promise<void> =>
   until(
     () => text()?.endsWith(wanted) ?? false,
     ANSWER_MS,
@@ -72,15 +72,15 @@ describe('links between gateways', () => {
   it('carry data both ways, and only the other way when cut in one direction', async () => {
     const { say, heard } = await dialer(THERE);
     say('one');
-    await arrives(() => received[0]?.text, 'one');
+    await waitForText(() => received[0]?.text, 'one');
     wires.cut(THERE, HERE);
     say('two');
     received[0]!.socket.write('answer');
-    await arrives(heard, 'answer');
+    await waitForText(heard, 'answer');
     await silent();
     assert.equal(received[0]!.text, 'one');
     wires.heal();
-    await arrives(() => received[0]?.text, 'onetwo');
+    await waitForText(() => received[0]?.text, 'onetwo');
   });
 
   it('allow no new connection while cut, except from a process that belongs to no gateway', async () => {
@@ -89,11 +89,11 @@ describe('links between gateways', () => {
     say('late');
     const nobody = await dialer('/folder/of/nobody');
     nobody.say('free');
-    await arrives(() => received.at(-1)?.text, 'free');
+    await waitForText(() => received.at(-1)?.text, 'free');
     await silent();
     assert.ok(received.every(({ text }) => !text.includes('late')));
     wires.heal();
-    await arrives(() => received.at(-1)?.text, 'late');
+    await waitForText(() => received.at(-1)?.text, 'late');
   });
 });
 

@@ -18,7 +18,7 @@ import { CONTENT_TEMPLATES, type ContentTemplate } from '#domain/policy/template
 import { createDocumentProcesses } from '#node/formats/inspection/document-processes.ts';
 import { inspectMessage } from '#node/formats/inspection/inspect-message.ts';
 import type { DocumentPort } from '#node/formats/inspection/port.ts';
-import { parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import { parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 import { encodedPart } from '#test/support/node/formats/inspection/messages.ts';
 import { mail, partner } from '#test/unit/domain/policy/facts.ts';
 
@@ -49,7 +49,7 @@ function readMessage(path: string): Buffer {
 
 async function evaluate(rule: CompiledRule, message: Buffer, documents: DocumentPort): Promise<Verdict> {
   const octets = toOctets(message);
-  const inspections = await inspectMessage(octets, parsed(octets), rule.searches, { documents });
+  const inspections = await inspectMessage(octets, parseEntity(octets), rule.searches, { documents });
   const findings = inspections.map((inspection) => toContentFinding([inspection]));
   const content = Object.fromEntries(rule.searches.map(({ key }, i) => [key, findings[i]!]));
   return { isMatch: rule.matches(mail, { ...partner, content }), findings };

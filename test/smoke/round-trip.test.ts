@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { readlinkSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
-import { childrenOf } from '#test/support/fault/process-tree.ts';
+import { listChildren } from '#test/support/fault/process-tree.ts';
 import { CONTENT_RULE, DOCUMENT_MAIL } from '#test/support/gateway/document-mail.ts';
 import { type GnupgPartner, gnupgPartner } from '#test/support/gateway/gnupg-partner.ts';
 import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
@@ -150,7 +150,7 @@ describe('the runtime', () => {
   // `npm run upstream` relies on this to try other versions of Node.js.
   it("the gateway's processes use the binary that runs the tests", () => {
     const supervisor = { name: 'supervisor', pid: gateway.process().pid! };
-    const processes = [supervisor, ...childrenOf(supervisor.pid)];
+    const processes = [supervisor, ...listChildren(supervisor.pid)];
     for (const expected of ['receive', 'protect', 'send', 'keys', 'web'])
       assert.ok(
         processes.some(({ name }) => name === expected),

@@ -13,7 +13,7 @@ export interface Sample {
 /** Returns an integer below the limit. */
 type Random = (limit: number) => number;
 
-function seeded(seed: number): Random {
+function seededRandom(seed: number): Random {
   let state = seed;
   return (limit) => {
     state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
@@ -212,7 +212,7 @@ const LOOK_ALIKES = [
   'Voucher: 5### #### #### ####',
 ];
 
-function grouped(value: string, groups: readonly number[], separator: string): string {
+function groupDigits(value: string, groups: readonly number[], separator: string): string {
   let at = 0;
   const parts = groups.map((length) => {
     at += length;
@@ -223,13 +223,13 @@ function grouped(value: string, groups: readonly number[], separator: string): s
 
 /** `perDetector` samples per detector, and nine times as many look-alikes. */
 export function labelledNumbers(seed: number, perDetector: number): Sample[] {
-  const random = seeded(seed);
+  const random = seededRandom(seed);
   const numbers = Object.entries(KINDS).flatMap(([label, kind]) =>
     Array.from({ length: perDetector }, (): Sample => {
       const value = kind.value(random);
       const text = pick(random, WITH_NUMBER)
         .replace('{name}', pick(random, kind.names))
-        .replace('{n}', grouped(value, kind.groups(value), pick(random, kind.separators)))
+        .replace('{n}', groupDigits(value, kind.groups(value), pick(random, kind.separators)))
         .replace('{cell}', value.replace(/^0+/, ''));
       return { text, label: label as NumberDetector };
     }),
@@ -246,6 +246,6 @@ export function labelledNumbers(seed: number, perDetector: number): Sample[] {
 
 /** Valid numbers of one kind, without separators. */
 export function validNumbers(detector: NumberDetector, seed: number, count: number): string[] {
-  const random = seeded(seed);
+  const random = seededRandom(seed);
   return Array.from({ length: count }, () => KINDS[detector].value(random));
 }

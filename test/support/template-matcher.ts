@@ -17,10 +17,10 @@ export async function loadTemplateMatcher(template: ContentTemplate): Promise<(t
     const scan = matcher.scan();
     scan.write(text);
     const counts = scan.counts();
-    const holds = (search: Search): boolean => {
+    const isMatched = (search: Search): boolean => {
       const own = Object.values(combined.splitCounts(searches.indexOf(search), counts));
       return own.reduce<number>((sum, count = 0) => sum + count, 0) >= (search.atLeast ?? 1);
     };
-    return alternatives.some((alternative) => alternative.every(holds));
+    return alternatives.some((alternative) => alternative.every(isMatched));
   };
 }

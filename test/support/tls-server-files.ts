@@ -13,7 +13,7 @@ export interface TlsServerFiles {
 }
 
 export function tlsServerFiles(folder: string, altName = 'IP:127.0.0.1'): TlsServerFiles {
-  const at = (name: string): string => join(folder, `tls-${name}`);
+  const pathTo = (name: string): string => join(folder, `tls-${name}`);
   const certify = (name: string, by: string | null, ...extensions: string[]): void => {
     const key = [
       '-newkey',
@@ -22,11 +22,11 @@ export function tlsServerFiles(folder: string, altName = 'IP:127.0.0.1'): TlsSer
       'ec_paramgen_curve:P-256',
       '-nodes',
       '-keyout',
-      at(`${name}.key`),
+      pathTo(`${name}.key`),
     ];
-    const issuer = by === null ? [] : ['-CA', at(`${by}.pem`), '-CAkey', at(`${by}.key`)];
+    const issuer = by === null ? [] : ['-CA', pathTo(`${by}.pem`), '-CAkey', pathTo(`${by}.key`)];
     const facts = ['-subj', `/CN=${name}`, ...extensions.flatMap((extension) => ['-addext', extension])];
-    execFileSync('openssl', ['req', '-x509', ...key, ...issuer, ...facts, '-out', at(`${name}.pem`)], {
+    execFileSync('openssl', ['req', '-x509', ...key, ...issuer, ...facts, '-out', pathTo(`${name}.pem`)], {
       stdio: 'pipe',
     });
   };
@@ -34,8 +34,13 @@ export function tlsServerFiles(folder: string, altName = 'IP:127.0.0.1'): TlsSer
   certify('issuing', 'root');
   certify('server', 'issuing', `subjectAltName=${altName}`, 'basicConstraints=CA:FALSE');
   writeFileSync(
-    at('chain.pem'),
-    ['server.pem', 'issuing.pem'].map((name) => readFileSync(at(name), 'utf8')).join(''),
+    pathTo('chain.pem'),
+    ['server.pem', 'issuing.pem'].map((name) => readFileSync(pathTo(name), 'utf8')).join(''),
   );
-  return { root: at('root.pem'), issuing: at('issuing.pem'), chain: at('chain.pem'), key: at('server.key') };
+  return {
+    root: pathTo('root.pem'),
+    issuing: pathTo('issuing.pem'),
+    chain: pathTo('chain.pem'),
+    key: pathTo('server.key'),
+  };
 }

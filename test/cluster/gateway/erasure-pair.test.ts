@@ -27,18 +27,18 @@ let first: Gateway;
 let second: Gateway;
 let hop: NextHop;
 
-const addressOf = (word: string): string => `${word}@${OURS}`;
+const getAddress = (word: string): string => `${word}@${OURS}`;
 const eventually = (condition: () => boolean | Promise<boolean>): Promise<void> =>
   until(condition, WITHIN_MS, () => cluster.output());
 const erase = (on: Gateway, word: string, despiteWaiting = false) =>
   on.admin.mutate('erasure.erase', {
-    address: addressOf(word),
-    confirm: addressOf(word),
+    address: getAddress(word),
+    confirm: getAddress(word),
     despiteWaiting,
     reason: 'case 7',
   });
 
-async function cleared(folders: readonly string[]): Promise<void> {
+async function waitUntilErased(folders: readonly string[]): Promise<void> {
   let found: string[] = [];
   const isClear = async (): Promise<boolean> => {
     if (found.length > 0) await wait(SEARCH_EVERY_MS);
@@ -62,12 +62,12 @@ before(async () => {
   [first, second] = cluster.gateways as [Gateway, Gateway];
   for (const gateway of [first, second]) await cluster.whole(gateway);
   for (const word of WORDS) {
-    const address = addressOf(word);
+    const address = getAddress(word);
     await first.admin.mutate('people.enroll', { address, name: `Ann de ${word}` });
     await first.admin.mutate('certificates.createKeys', { address, technology: 'openpgp' });
   }
   for (const [n, gateway] of [first, second].entries())
-    await acceptMessage(gateway, `before-${n}`, WORDS.map(addressOf));
+    await acceptMessage(gateway, `before-${n}`, WORDS.map(getAddress));
   await eventually(() => hop.mails.flatMap(({ to }) => to).length === 2 * WORDS.length);
   for (const { layout } of [first, second])
     for (const folder of [layout.ledger, layout.trace, layout.traceReplicaIndexes])
@@ -84,7 +84,7 @@ describe('an erasure on a pair', () => {
     for (const gateway of [first, second]) await cluster.whole(gateway);
     assert.notDeepEqual(await filesContaining(first.layout.etcd, BOTH_UP), []);
     await erase(first, BOTH_UP);
-    await cleared([first.layout.etcd]);
+    await waitUntilErased([first.layout.etcd]);
   });
 
   it('clears both data folders, also if the standby was down meanwhile', async () => {
@@ -93,7 +93,7 @@ describe('an erasure on a pair', () => {
     await erase(second, STANDBY_DOWN, true);
     assert.notDeepEqual(await filesContaining(first.layout.root, STANDBY_DOWN), []);
     await first.start();
-    await cleared([first.layout.root, second.layout.root]);
+    await waitUntilErased([first.layout.root, second.layout.root]);
   });
 
   it('lets the standby replace a lost voter, with a log that verifies', async () => {
@@ -103,12 +103,12 @@ describe('an erasure on a pair', () => {
     await succeeds(cli(first.settingsFile, ...words));
     await cluster.settled(first, ({ generation, writable }) => generation === 2 && writable);
     await cluster.alone(first);
-    await acceptMessage(first, 'afterwards', [addressOf(KEPT)]);
+    await acceptMessage(first, 'afterwards', [getAddress(KEPT)]);
     await eventually(() => hop.mails.some(({ raw }) => raw.includes('afterwards')));
     const file = `${cluster.folder}/log.jsonl`;
     await succeeds(cli(first.settingsFile, 'audit', 'export', file));
     assert.match((await succeeds(cli(first.settingsFile, 'audit', 'verify', file))).out, /redacted/);
-    await cleared([first.layout.root]);
+    await waitUntilErased([first.layout.root]);
     assert.notDeepEqual(await filesContaining(first.layout.ledger, KEPT), []);
   });
 });

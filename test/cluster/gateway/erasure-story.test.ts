@@ -40,7 +40,7 @@ const earlier = { pdf: '', webmail: '', spoolId: '', wrapped: [] as Buffer[] };
 
 const query = <T>(name: string, input?: unknown): Promise<T> => stage.gateway.admin.query<T>(name, input);
 const run = (...words: string[]) => cli(stage.gateway.settingsFile, ...words);
-const fileOf = (name: string): string => join(stage.gateway.folder, name);
+const pathTo = (name: string): string => join(stage.gateway.folder, name);
 const erase = (address: string) =>
   stage.gateway.admin.mutate('erasure.erase', { address, confirm: address, reason: 'case 7' });
 const filesBelow = (folder: string): string[] =>
@@ -228,13 +228,13 @@ describe('the log afterwards', () => {
       () => stage.gateway.output(),
     );
     const { path } = await admin.mutate<{ path: string }>('logExport.begin', { reason: 'yearly' });
-    writeFileSync(fileOf('log.jsonl'), Buffer.from(await (await fetch(webUrl + path)).arrayBuffer()));
+    writeFileSync(pathTo('log.jsonl'), Buffer.from(await (await fetch(webUrl + path)).arrayBuffer()));
     assert.equal((await fetch(webUrl + path)).status, 404, 'a link serves once');
     const roots = join(clock.folder, 'root.pem');
     const verified = await run(
       'audit',
       'verify',
-      fileOf('log.jsonl'),
+      pathTo('log.jsonl'),
       '--stamp-roots',
       roots,
       '--stamps-to',
@@ -257,11 +257,11 @@ describe('the log afterwards', () => {
       'root.pem',
     ];
     assert.match(clock.run(check).toString(), /Verification: OK/);
-    assert.match(secondVerifier(fileOf('log.jsonl'), roots).out, /^OK \d+ events, 1 timestamps\n/);
+    assert.match(secondVerifier(pathTo('log.jsonl'), roots).out, /^OK \d+ events, 1 timestamps\n/);
   });
 
   it('records who exported data', async () => {
-    assert.equal((await run('audit', 'export', fileOf('again.jsonl'), '--reason', 'by command')).code, 0);
+    assert.equal((await run('audit', 'export', pathTo('again.jsonl'), '--reason', 'by command')).code, 0);
     const { rows } = await query<{ rows: AuditRow[] }>('audit.events', { search: 'DataExported' });
     assert.deepEqual(
       rows.map(({ stream, reason }) => `${stream} ${reason}`),
@@ -274,13 +274,13 @@ describe('the log afterwards', () => {
   });
 
   it('proves the erasure, and rejects a modified statement', async () => {
-    const file = fileOf('erasure.txt');
+    const file = pathTo('erasure.txt');
     await run('people', 'erasure-proof', alice, '--out', file);
     const text = readFileSync(file, 'utf8');
     assert.match(text, /Reason: {2}case 7[\s\S]*private keys: 2[\s\S]*What remains:[\s\S]*Existing backups/);
     assert.match((await run('audit', 'verify-erasure', file)).out, /^proven/);
     assert.match(
-      (await run('audit', 'verify-erasure', file, '--export', fileOf('log.jsonl'))).out,
+      (await run('audit', 'verify-erasure', file, '--export', pathTo('log.jsonl'))).out,
       /^proven/,
     );
     writeFileSync(file, text.replace(/- Existing backups.*\n/, ''));

@@ -27,16 +27,18 @@ after(async () => {
   soft?.remove();
 });
 
-const home = () => gateway.admin.query<MasterKeyStatus>('keyHome.status');
+const readKeyStoreStatus = () => gateway.admin.query<MasterKeyStatus>('keyHome.status');
 
 /** Whether these bytes occur in any file of the log or its vault. */
-function lies(octets: Buffer): boolean {
+function lies(bytes: Buffer): boolean {
   const files = readdirSync(gateway.layout.ledger, { recursive: true, withFileTypes: true });
-  return files.some((file) => file.isFile() && contentOf(join(file.parentPath, file.name)).includes(octets));
+  return files.some(
+    (file) => file.isFile() && readFileOrEmpty(join(file.parentPath, file.name)).includes(bytes),
+  );
 }
 
 /** A file may be deleted during the scan. */
-function contentOf(path: string): Buffer {
+function readFileOrEmpty(path: string): Buffer {
   try {
     return readFileSync(path);
   } catch {
@@ -83,7 +85,7 @@ async function loseAndRestore(): Promise<void> {
 
 describe('a gateway with an HSM', () => {
   it('moves its cluster key into the HSM with one command; after a restore, starting without the HSM loses no mail', async () => {
-    await until(async () => (await home()).missing.length === 0, MOVED_MS, gateway.output);
+    await until(async () => (await readKeyStoreStatus()).missing.length === 0, MOVED_MS, gateway.output);
     const ledger = createLedgerClient(gateway.layout.ledgerSocket);
     const [name = ''] = await ledger.vault.names('cluster-key/');
     const box = Buffer.from((await ledger.vault.get(name)) ?? []).subarray(48);
@@ -91,7 +93,7 @@ describe('a gateway with an HSM', () => {
     assert.ok(lies(box));
     const begun = await cli(gateway.settingsFile, 'hsm', 'move-in', '--reason', 'not on disk');
     assert.equal(begun.code, 0, begun.error);
-    await until(async () => (await home()).home === 'token', MOVED_MS, gateway.output);
+    await until(async () => (await readKeyStoreStatus()).home === 'token', MOVED_MS, gateway.output);
     // This copy can be decrypted with the node key stored next to it.
     await until(
       () => !lies(box),
@@ -105,9 +107,9 @@ describe('a gateway with an HSM', () => {
     const bob = 'bob@partner.example';
     const mail = `From: ${bob}\r\nTo: ${alice}\r\nSubject: waits\r\nMessage-ID: <w@partner.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\nhello\r\n`;
     assert.match(await submit(gateway.outsidePort, { from: bob, to: [alice], mail }), /^250/);
-    const waits = async () =>
+    const listPipelineWaits = async () =>
       (await gateway.admin.query<{ status: GatewayStatus }>('status.overview')).status.line.waits;
-    await until(async () => (await waits()).length > 0, MOVED_MS, gateway.output);
+    await until(async () => (await listPipelineWaits()).length > 0, MOVED_MS, gateway.output);
     assert.equal(gateway.delivered.length, 0);
     giveBack();
     assert.match((await gateway.arrival(alice)).text, /Subject: waits/);
@@ -115,6 +117,6 @@ describe('a gateway with an HSM', () => {
     assert.match(again.out, /stored in the HSMs/);
     const back = await cli(gateway.settingsFile, 'hsm', 'move-out', '--reason', 'the device goes back');
     assert.equal(back.code, 0, back.error);
-    await until(async () => (await home()).home === 'software', MOVED_MS, gateway.output);
+    await until(async () => (await readKeyStoreStatus()).home === 'software', MOVED_MS, gateway.output);
   });
 });

@@ -5,7 +5,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
-import { figureOf } from '#test/manual/bench/bench-row.ts';
+import { figureRow } from '#test/manual/bench/bench-row.ts';
 import { type PageRun, writePage } from '#test/manual/bench/write-page.ts';
 
 const PAGE = 'docs/development/benchmarks.md';
@@ -29,7 +29,7 @@ function scratchRepository(t: TestContext) {
       env: {},
       async measure(name) {
         ran.push(name);
-        return name === failing ? null : [figureOf('P22', `${name} in run ${ran.length}`, 'ms', [2])];
+        return name === failing ? null : [figureRow('P22', `${name} in run ${ran.length}`, 'ms', [2])];
       },
       ...changes,
     });

@@ -15,23 +15,23 @@ import { draft, openLog } from '#test/support/consensus/scratch-log.ts';
 const WRITERS = 8;
 
 const [, , folder, mode, count] = process.argv;
-const say = (...words: unknown[]): void => {
+const printLine = (...words: unknown[]): void => {
   writeSync(1, `${words.join(' ')}\n`);
 };
 
 const log = await openLog(folder!, { freeBytesMin: 0 });
-say('open', log.status().localHead);
+printLine('open', log.status().localHead);
 let n = 0;
 
 async function appendOne(): Promise<void> {
   const sequence = ++n;
   const event = draft(`thing/${sequence % 5}`, { payload: Buffer.alloc(sequence % 700, 0x61) });
-  say('call', sequence);
+  printLine('call', sequence);
   try {
     const { first } = await log.append([event], { expect: 'any' });
-    say('ack', sequence, first, event.id);
+    printLine('ack', sequence, first, event.id);
   } catch (error) {
-    say('fail', sequence, (error as LogError).code);
+    printLine('fail', sequence, (error as LogError).code);
   }
 }
 
@@ -42,5 +42,5 @@ async function appendForEver(): Promise<never> {
 if (mode === 'many') await Promise.all(Array.from({ length: WRITERS }, appendForEver));
 for (let i = 0; i < Number(count); i++) await appendOne();
 const { writable, localHead, reason } = log.status();
-say('status', writable, localHead, reason);
+printLine('status', writable, localHead, reason);
 process.exit(0); // Simulates a crash: nothing is closed.

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { all, draft, openLog, removeFolder, scratchFolder } from '#test/support/consensus/scratch-log.ts';
+import { collect, draft, openLog, removeFolder, scratchFolder } from '#test/support/consensus/scratch-log.ts';
 
 const CHILD = fileURLToPath(new URL('./child-append.ts', import.meta.url));
 const KILLS = 20;
@@ -26,7 +26,7 @@ async function inFolder(run: (folder: string) => Promise<void>): Promise<void> {
   }
 }
 
-function acknowledged(lines: readonly string[]): Acknowledged[] {
+function parseAcknowledgements(lines: readonly string[]): Acknowledged[] {
   return lines
     .filter((line) => line.startsWith('ack '))
     .map((line) => {
@@ -47,7 +47,7 @@ function startChild(command: readonly string[], onLine: (line: string) => void):
 }
 
 /** Runs a writer to completion under strace, and returns its output and the trace. */
-async function traced(
+async function runTraced(
   folder: string,
   traceOptions: readonly string[],
   count: number,
@@ -71,7 +71,7 @@ async function assertHolds(folder: string, promised: readonly Acknowledged[]): P
     assert.equal(log.status().reason, '');
     const { damage } = await log.scrub({ throttled: false });
     assert.equal(damage, null);
-    const ids = (await all(log.read(1n))).map((e) => e.id);
+    const ids = (await collect(log.read(1n))).map((e) => e.id);
     for (const { position, id } of promised) assert.equal(ids[Number(position) - 1], id, `event ${position}`);
     return ids.length;
   } finally {
@@ -87,14 +87,14 @@ describe('a writer killed at any moment', () => {
         const lines: string[] = [];
         // Vary the acknowledgement, so that the kill hits a different point in the write of the next group.
         const killAt = 1 + ((round * 37) % 90);
-        let seen = 0;
+        let lineCount = 0;
         const child = startChild([process.execPath, CHILD, folder, 'many'], (line) => {
           lines.push(line);
-          if (line.startsWith('ack ') && ++seen === killAt) child.kill('SIGKILL');
+          if (line.startsWith('ack ') && ++lineCount === killAt) child.kill('SIGKILL');
         });
         await once(child, 'close');
         assert.match(lines[0]!, /^open /);
-        promised.push(...acknowledged(lines));
+        promised.push(...parseAcknowledgements(lines));
         if (round % 5 === 4) await assertHolds(folder, promised);
       }
       assert.ok(promised.length >= KILLS);
@@ -105,8 +105,8 @@ describe('a writer killed at any moment', () => {
 describe('an acknowledgement', () => {
   it('comes after LevelDB and the head file were synced (strace)', () =>
     inFolder(async (folder) => {
-      const { lines, trace } = await traced(folder, ['-e', 'trace=fdatasync,fsync,write'], 20);
-      assert.equal(acknowledged(lines).length, 20);
+      const { lines, trace } = await runTraced(folder, ['-e', 'trace=fdatasync,fsync,write'], 20);
+      assert.equal(parseAcknowledgements(lines).length, 20);
       for (let n = 1; n <= 20; n++) {
         const call = trace.indexOf(`"call ${n}\\n"`);
         const ack = trace.indexOf(`"ack ${n} `);
@@ -126,8 +126,8 @@ describe('a failing disk', () => {
       for (const path of ['log/000003.log', 'head']) {
         const where = join(folder, path.replace('/', '-'));
         const inject = ['-P', join(where, path), '-e', 'inject=fdatasync,fsync:error=EIO:when=6+'];
-        const { lines, trace } = await traced(where, inject, 20);
-        const done = acknowledged(lines);
+        const { lines, trace } = await runTraced(where, inject, 20);
+        const done = parseAcknowledgements(lines);
         const failures = lines.filter((line) => line.startsWith('fail ')).map((line) => line.split(' ')[2]);
         assert.ok(done.length >= 4 && done.length < 20, path);
         assert.equal(failures.length, 20 - done.length);
@@ -150,8 +150,8 @@ describe('a failing disk', () => {
     inFolder(async (folder) => {
       const where = join(folder, 'x');
       const inject = ['-P', join(where, 'log/000003.log'), '-e', 'inject=write:error=ENOSPC:when=8..9'];
-      const { lines } = await traced(where, inject, 20);
-      const done = acknowledged(lines);
+      const { lines } = await runTraced(where, inject, 20);
+      const done = parseAcknowledgements(lines);
       const failures = lines.filter((line) => line.startsWith('fail '));
       assert.ok(failures.length >= 1 && failures.length <= 2, lines.join('\n'));
       assert.match(failures[0]!, /unresolved/);

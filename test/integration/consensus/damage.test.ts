@@ -8,7 +8,7 @@ import type { LogError, StoredEvent } from '#consensus/event-log.ts';
 import type { LevelEventLog } from '#consensus/level-event-log.ts';
 import { readVarint } from '#consensus/leveldb/snappy.ts';
 import {
-  all,
+  collect,
   draft,
   manualClock,
   openLog,
@@ -39,7 +39,7 @@ async function fill(folder: string): Promise<Original> {
   clock.advance(60_000);
   while ((await log.checkpoints.list(1n, 1)).length === 0) await new Promise((turn) => setImmediate(turn));
   await log.snapshots.save('people', await log.head(), Buffer.from('state'));
-  const events = await all(log.read(1n));
+  const events = await collect(log.read(1n));
   await log.close();
   return { events, vault };
 }
@@ -70,22 +70,22 @@ async function examine(folder: string, original: Original): Promise<{ found: str
 
 async function assertServedAsItWas(log: LevelEventLog, original: Original): Promise<void> {
   const served: StoredEvent[] = [];
-  const damaged = (error: unknown): void => assert.equal((error as LogError).code, 'log-damaged');
+  const assertLogDamaged = (error: unknown): void => assert.equal((error as LogError).code, 'log-damaged');
   try {
     for await (const event of log.read(1n)) served.push(event);
   } catch (error) {
-    damaged(error);
+    assertLogDamaged(error);
     assert.equal(log.status().writable, false);
   }
   assert.deepEqual(served, original.events.slice(0, served.length));
   if (served.length < EVENTS) assert.equal(log.status().writable, false, 'a shorter log is known to be');
   for (const [name, value] of original.vault) {
-    const kept = await log.vault.get(name).catch(damaged);
+    const kept = await log.vault.get(name).catch(assertLogDamaged);
     if (kept !== undefined) assert.deepEqual(kept, value);
   }
-  const gone = await log.vault.get('data-key/7').catch(damaged);
+  const gone = await log.vault.get('data-key/7').catch(assertLogDamaged);
   assert.equal(gone ?? null, null, 'an erased entry stays erased');
-  const snapshot = await log.snapshots.load('people').catch(damaged);
+  const snapshot = await log.snapshots.load('people').catch(assertLogDamaged);
   if (snapshot) assert.equal(Buffer.from(snapshot.data).toString(), 'state');
 }
 
@@ -130,9 +130,9 @@ describe('a flipped byte', () => {
       const path = join(folder, 'snapshots/people');
       const good = await readFile(path);
       for (let at = 0; at < good.length; at++) {
-        const octets = Buffer.from(good);
-        octets[at]! ^= 1 << (at % 8);
-        await writeFile(path, octets);
+        const bytes = Buffer.from(good);
+        bytes[at]! ^= 1 << (at % 8);
+        await writeFile(path, bytes);
         assert.equal(await log.snapshots.load('people'), null, `octet ${at}`);
       }
       await log.close();
@@ -180,9 +180,9 @@ async function withFlip<T>(
   const folder = await mkdtemp(join(tmpdir(), 'sealgate-flip-'));
   try {
     await cp(good, folder, { recursive: true });
-    const octets = await readFile(join(folder, file));
-    octets[offset]! ^= 1 << (offset % 8);
-    await writeFile(join(folder, file), octets);
+    const bytes = await readFile(join(folder, file));
+    bytes[offset]! ^= 1 << (offset % 8);
+    await writeFile(join(folder, file), bytes);
     return await run(folder);
   } finally {
     await rm(folder, { recursive: true });
@@ -225,7 +225,7 @@ describe('a truncated log', () => {
       await assert.rejects(log.append([draft('thing/1')], { expect: 'any' }), { code: 'log-damaged' });
       await assert.rejects(log.vault.put('x', Buffer.from('y')), { code: 'log-damaged' });
       await assert.rejects(log.vault.get('data-key/1'), { code: 'log-damaged' }); // An error, not "no such entry".
-      assert.deepEqual(await all(log.read(1n)), original.events.slice(0, Number(localHead)));
+      assert.deepEqual(await collect(log.read(1n)), original.events.slice(0, Number(localHead)));
       await log.close();
       // The damage persists: reopening does not hide what cannot be repaired.
       const again = await openLog(folder);

@@ -113,48 +113,48 @@ describe('signing a release', () => {
 });
 
 describe('a folder is not a release', () => {
-  const refuses = (what: string, change: (folder: string) => void, problem: RegExp) =>
+  const itRefuses = (what: string, change: (folder: string) => void, problem: RegExp) =>
     it(what, () => {
       const folder = release();
       change(folder);
       assert.throws(() => checkRelease(folder), problem);
     });
   const rebuilt = (changes: Partial<Build>) => (folder: string) => build(folder, DISK, changes);
-  const added = (name: string) => (folder: string) => writeFileSync(join(folder, name), '');
+  const addFile = (name: string) => (folder: string) => writeFileSync(join(folder, name), '');
 
-  refuses('if a file is missing', (folder) => rmSync(join(folder, ARCHIVE)), /tar: no such file/);
-  refuses('if a file is not listed', added('sealgate_1.0_arm64.deb'), /arm64.deb: not listed/);
-  refuses('if a file is listed twice', (folder) => list(folder, DISK), /raw is listed twice/);
-  refuses('if SHA256SUMS is empty', added('SHA256SUMS'), /SHA256SUMS:1: not a hash/);
-  refuses(
+  itRefuses('if a file is missing', (folder) => rmSync(join(folder, ARCHIVE)), /tar: no such file/);
+  itRefuses('if a file is not listed', addFile('sealgate_1.0_arm64.deb'), /arm64.deb: not listed/);
+  itRefuses('if a file is listed twice', (folder) => list(folder, DISK), /raw is listed twice/);
+  itRefuses('if SHA256SUMS is empty', addFile('SHA256SUMS'), /SHA256SUMS:1: not a hash/);
+  itRefuses(
     'if SHA256SUMS was adapted to a changed file',
     replacePackage,
     /deb: missing, or not the file that/,
   );
-  refuses(
+  itRefuses(
     'if a file was added to SHA256SUMS',
     (folder) => {
-      added('install.sh')(folder);
+      addFile('install.sh')(folder);
       list(folder, 'install.sh');
     },
     /install.sh: has no provenance/,
   );
-  refuses(
+  itRefuses(
     'with uncommitted changes',
     rebuilt({ source: { ...source, dirty: true } }),
     /raw: built with uncommitted/,
   );
-  refuses('with two commits', rebuilt({ source: { ...source, commit: 'HEAD' } }), /different commits/);
-  refuses('with two versions', rebuilt({ source: { ...source, version: '1.1' } }), /raw: version 1.1/);
-  refuses('with a trial build', rebuilt({ source: { ...source, trial: true } }), /raw: built with --trial/);
-  refuses('if an npm package is not listed', added('sealgate-1.0.tgz'), /tgz: not listed/);
-  refuses('with a quick build', rebuilt({ parameters: { quick: true } }), /raw: built with --quick/);
-  refuses(
+  itRefuses('with two commits', rebuilt({ source: { ...source, commit: 'HEAD' } }), /different commits/);
+  itRefuses('with two versions', rebuilt({ source: { ...source, version: '1.1' } }), /raw: version 1.1/);
+  itRefuses('with a trial build', rebuilt({ source: { ...source, trial: true } }), /raw: built with --trial/);
+  itRefuses('if an npm package is not listed', addFile('sealgate-1.0.tgz'), /tgz: not listed/);
+  itRefuses('with a quick build', rebuilt({ parameters: { quick: true } }), /raw: built with --quick/);
+  itRefuses(
     'with an earlier commit',
     rebuilt({ parameters: { scriptsSha256: 'a' } }),
     /raw: built with --commit/,
   );
-  refuses(
+  itRefuses(
     'if an image contains another package',
     (folder) => build(folder, PACKAGE),
     /tar: built from a package/,

@@ -71,9 +71,9 @@ describe('the upstream check', () => {
   it('fails on a newer NSS only if its roots differ or cannot be read', async (test) => {
     const project = await upstreamProject(test);
     const [a, b, c] = ['A', 'B', 'C'].map((name) => root({ name }));
-    const trusted = (certificate: TestCertificate, date?: string): string =>
+    const trustedCertdata = (certificate: TestCertificate, date?: string): string =>
       certdataObjects(certificate, 'TRUSTED_DELEGATOR', date);
-    const shipped = `BEGINDATA\n${trusted(a)}${trusted(b, '241130235959Z')}`;
+    const shipped = `BEGINDATA\n${trustedCertdata(a)}${trustedCertdata(b, '241130235959Z')}`;
     const folder = 'node/admin/features/pki/public-roots';
     for (const [purpose, file] of [
       ['smime', 'snapshot.json'],
@@ -101,19 +101,23 @@ describe('the upstream check', () => {
       return project.check('--git-host', `file://${project.folder}`, 'roots');
     }
 
-    assertReport(await checkAgainst(132, `BEGINDATA\n${trusted(b, '241130235959Z')}${trusted(a)}`), 0, [
-      'current S/MIME roots from NSS: 3.131, with the same roots as 3.132',
-      'current TLS roots from NSS: 3.131, with the same roots as 3.132',
-    ]);
     assertReport(
-      await checkAgainst(133, `BEGINDATA\n${certdataObjects(a, 'MUST_VERIFY_TRUST')}${trusted(b)}`),
+      await checkAgainst(132, `BEGINDATA\n${trustedCertdata(b, '241130235959Z')}${trustedCertdata(a)}`),
+      0,
+      [
+        'current S/MIME roots from NSS: 3.131, with the same roots as 3.132',
+        'current TLS roots from NSS: 3.131, with the same roots as 3.132',
+      ],
+    );
+    assertReport(
+      await checkAgainst(133, `BEGINDATA\n${certdataObjects(a, 'MUST_VERIFY_TRUST')}${trustedCertdata(b)}`),
       1,
       [
         'outdated S/MIME roots from NSS: 3.131 → 3.133\n removed: CN=A\n distrust date changed: CN=B\n',
         'current TLS roots',
       ],
     );
-    assertReport(await checkAgainst(134, shipped + trusted(c)), 1, [
+    assertReport(await checkAgainst(134, shipped + trustedCertdata(c)), 1, [
       'outdated TLS roots from NSS: 3.131 → 3.134\n added: CN=C\n',
     ]);
     assertReport(await checkAgainst(135, 'moved'), 1, ['not checked S/MIME roots', 'not checked TLS roots']);

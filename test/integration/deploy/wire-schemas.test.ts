@@ -64,16 +64,16 @@ describe('the schema of a type', () => {
   const files = Object.keys(sources).map((name) => program.getSourceFile(name)!);
   const [all] = checker.getExportsOfModule(checker.getSymbolAtLocation(files[1]!)!);
   const resolved = checker.getTypeArguments(checker.getTypeOfSymbol(all!) as ts.TypeReference);
-  const schemaOf = (type: string, schemas = createWireSchemas(checker, files)) =>
+  const getSchema = (type: string, schemas = createWireSchemas(checker, files)) =>
     schemas.toSchema(resolved[types.indexOf(type)]!, 'answer');
 
   it('describes its JSON form', () => {
-    for (const [type, schema] of Object.entries(CARRIED)) assert.deepEqual(schemaOf(type), schema, type);
+    for (const [type, schema] of Object.entries(CARRIED)) assert.deepEqual(getSchema(type), schema, type);
   });
 
   it('is a component with descriptions if the type is named, and may be recursive', () => {
     const schemas = createWireSchemas(checker, files);
-    assert.deepEqual(schemaOf('Tree', schemas), ref('Tree'));
+    assert.deepEqual(getSchema('Tree', schemas), ref('Tree'));
     const branches = { description: 'Oldest first.', type: 'array', items: ref('Tree') };
     assert.deepEqual(schemas.components(), {
       Tree: {
@@ -86,6 +86,7 @@ describe('the schema of a type', () => {
   });
 
   it('is rejected if it would be inaccurate', () => {
-    for (const [type, problem] of Object.entries(REFUSED)) assert.throws(() => schemaOf(type), problem, type);
+    for (const [type, problem] of Object.entries(REFUSED))
+      assert.throws(() => getSchema(type), problem, type);
   });
 });

@@ -9,7 +9,7 @@ const NETWORK = `sealgate-cluster-${process.pid}`;
 const REASON = '--reason test';
 
 /** The machines share one network, each with its own address. */
-const settingsOf = (node: string, address: string): string => `node: ${node}
+const buildSettings = (node: string, address: string): string => `node: ${node}
 ${REAL_MAIL}
 web: {address: ${address}}
 receive:
@@ -41,7 +41,7 @@ describe('a cluster of Debian machines', { timeout: 3_600_000 }, () => {
       machine.install(file);
       await machine.ready();
       machine.run('systemctl stop sealgate');
-      machine.write('etc/sealgate/sealgate.yaml', settingsOf(node, `127.0.0.${at + 1}`));
+      machine.write('etc/sealgate/sealgate.yaml', buildSettings(node, `127.0.0.${at + 1}`));
     }
   });
   after(async () => {

@@ -22,10 +22,10 @@ const ip = (words: string): unknown => execFileSync('ip', words.split(' '), { st
 
 export function containerNetwork(): ContainerNetwork {
   const hosts = new Map<string, NetworkHost>();
-  const spaceOf = (name: string): string => `sealgate-${process.pid}-${name}`;
+  const namespaceFor = (name: string): string => `sealgate-${process.pid}-${name}`;
   function add(name: string, address: string, link: () => void): NetworkHost {
-    const space = spaceOf(name);
-    const host = { address, path: `/run/netns/${spaceOf(name)}` };
+    const space = namespaceFor(name);
+    const host = { address, path: `/run/netns/${namespaceFor(name)}` };
     ip(`netns add ${space}`);
     hosts.set(name, host);
     link();
@@ -33,7 +33,7 @@ export function containerNetwork(): ContainerNetwork {
     for (const device of ['lo', 'eth0']) ip(`-n ${space} link set ${device} up`);
     return host;
   }
-  const hub = spaceOf('router');
+  const hub = namespaceFor('router');
   return {
     router: add('router', ROUTER, () => ip(`-n ${hub} link add eth0 type bridge`)),
     host(name) {
@@ -41,14 +41,14 @@ export function containerNetwork(): ContainerNetwork {
       if (known) return known;
       const number = 10 + hosts.size;
       const host = add(name, `192.0.2.${number}`, () => {
-        ip(`-n ${hub} link add to${number} type veth peer name eth0 netns ${spaceOf(name)}`);
+        ip(`-n ${hub} link add to${number} type veth peer name eth0 netns ${namespaceFor(name)}`);
         ip(`-n ${hub} link set to${number} master eth0 up`);
       });
-      ip(`-n ${spaceOf(name)} route add default via ${ROUTER}`);
+      ip(`-n ${namespaceFor(name)} route add default via ${ROUTER}`);
       return host;
     },
     remove() {
-      for (const name of hosts.keys()) ip(`netns delete ${spaceOf(name)}`);
+      for (const name of hosts.keys()) ip(`netns delete ${namespaceFor(name)}`);
     },
   };
 }

@@ -41,7 +41,7 @@ export function composeServices(): Record<string, Service> {
   return parse(text, { merge: true }).services;
 }
 
-function optionsOf(service: Service): string[] {
+function getOptions(service: Service): string[] {
   const { image, pull_policy, read_only, cap_drop, security_opt, sysctls, environment, volumes, ...rest } =
     service;
   const { stop_grace_period, healthcheck, ...others } = rest;
@@ -90,7 +90,7 @@ export function containerServices(network: ContainerNetwork) {
     ...names,
     '--log-driver=k8s-file',
     `--network=ns:${network.host(name).path}`,
-    ...optionsOf(services[name]!),
+    ...getOptions(services[name]!),
   ];
   return {
     podman,

@@ -48,7 +48,7 @@ rules: {book: where-possible}
       assert.equal(attempt(container, `cat > ${name}`, text).status, 0);
   }
   const certificateFiles = { 'mail.pem': recipients.certificate, 'mail-key.pem': recipients.key };
-  const says = (container: string, command: string, wanted: RegExp): Promise<void> =>
+  const waitForOutput = (container: string, command: string, wanted: RegExp): Promise<void> =>
     until(
       () => wanted.test(attempt(container, command).stdout),
       WAIT_MS,
@@ -79,13 +79,13 @@ rules: {book: where-possible}
   it('runs on the gateway, on port 443', async () => {
     const { address } = network.host(GATEWAY);
     exec(GATEWAY, `sealgate webmail enable --url https://${WEBMAIL_NAME}/ ${REASON}`);
-    await says(GATEWAY, 'sealgate webmail servers', / ok(, in sync)? +now /);
+    await waitForOutput(GATEWAY, 'sealgate webmail servers', / ok(, in sync)? +now /);
     exec(GATEWAY, `sealgate system upload-certificate webmail mail.pem mail-key.pem ${REASON}`);
     await recipients.signInPage(address);
-    await says(GATEWAY, 'sealgate policy draft rules.yaml && echo saved', /^saved$/m);
+    await waitForOutput(GATEWAY, 'sealgate policy draft rules.yaml && echo saved', /^saved$/m);
     exec(GATEWAY, `sealgate policy publish ${REASON}`);
     await recipients.send(`${address}:2525`, 'mia@patient.example', 'Your values are normal.');
-    await says(GATEWAY, 'sealgate webmail servers', / ok(, in sync)? +now +1 /);
+    await waitForOutput(GATEWAY, 'sealgate webmail servers', / ok(, in sync)? +now +1 /);
     assert.match(recipients.read(address, 'mia@patient.example'), /Your values are normal\./);
   });
 
@@ -96,12 +96,12 @@ rules: {book: where-possible}
     copyIn(WEBMAIL, { 'sealgate.yaml': webmailServerSettings(address), ...certificateFiles });
     assert.equal(services.isHealthy(WEBMAIL), false);
     exec(WEBMAIL, 'sealgate webmail-only enable');
-    await says(WEBMAIL, 'sealgate-container health', /not paired/);
+    await waitForOutput(WEBMAIL, 'sealgate-container health', /not paired/);
     assert.equal(services.isHealthy(WEBMAIL), false);
     const [token] = /SGW1\.\S+/.exec(exec(WEBMAIL, 'sealgate webmail token'))!;
     exec(GATEWAY, `sealgate webmail add dmz ${token}`);
     await becomesHealthy(WEBMAIL);
-    await says(GATEWAY, 'sealgate webmail servers', /^dmz .* ok(, in sync)? +now +1 /m);
+    await waitForOutput(GATEWAY, 'sealgate webmail servers', /^dmz .* ok(, in sync)? +now +1 /m);
     assert.doesNotMatch(exec(WEBMAIL, 'ls data'), /keys|ledger|spool|queue/);
   });
 

@@ -31,7 +31,7 @@ const { exec, attempt, podman } = services;
 const mail = containerMail(network, mailServer, folder, () => attempt(FIRST, 'sealgate trace').stdout);
 const { send, arrived } = mail;
 
-const answers = (peers: string): string => `hostname: gateway.firm.example
+const buildSetupAnswers = (peers: string): string => `hostname: gateway.firm.example
 domains: [firm.example]
 mailServer: {kind: postfix, host: ${mailServer.address}, port: 25, tls: none, peers: [${peers}]}
 listen: {address: 0.0.0.0, insidePort: 2525, outsidePort: 25}
@@ -40,13 +40,13 @@ authority: {kind: own, organization: Firm, country: NL, crlUrl: "http://gateway.
 rules: {book: where-possible}
 `;
 
-async function signs(gateway: string, subject: string): Promise<void> {
+async function assertSigns(gateway: string, subject: string): Promise<void> {
   const { status, stderr } = send(mailServer, gateway, 'out', subject);
   assert.equal(status, 0, stderr);
   assert.match(await arrived(26, subject), /application\/pkcs7-signature/);
 }
 
-const becomes = (name: string, isHealthy: boolean): Promise<void> =>
+const waitForHealth = (name: string, isHealthy: boolean): Promise<void> =>
   until(
     () => services.isHealthy(name) === isHealthy,
     WAIT_MS,
@@ -62,7 +62,7 @@ const succeeds = (name: string, command: string): Promise<void> =>
 
 function setUp(peers: string): Ended {
   const apply = 'sealgate setup answer answers.yaml && sealgate setup apply --leave-try-out --reason test';
-  return attempt(FIRST, `cat > answers.yaml && ${apply}`, answers(peers));
+  return attempt(FIRST, `cat > answers.yaml && ${apply}`, buildSetupAnswers(peers));
 }
 
 function invite(role: string, name: string): Ended {
@@ -106,7 +106,7 @@ describe('the container image', { timeout: 3_600_000 }, () => {
 
   it('starts in demo mode, without root or capabilities, and can write only to its volume', async () => {
     services.up(FIRST);
-    await becomes(FIRST, true);
+    await waitForHealth(FIRST, true);
     const status = exec(FIRST, 'cat /proc/1/status');
     for (const line of [/^Name:\ttini$/m, /^Uid:\t10025\t/m, /^CapBnd:\t0+$/m]) assert.match(status, line);
     assert.match(attempt(FIRST, 'touch /tmp/file').stderr, /Read-only file system/);
@@ -133,25 +133,26 @@ describe('the container image', { timeout: 3_600_000 }, () => {
   });
 
   it('prints the initial password on standard output and accepts it through a mapped port', async () => {
-    const shown = (): string | undefined => /name admin, password (\S+)/.exec(services.logs(FIRST))?.[1];
+    const findInitialPassword = (): string | undefined =>
+      /name admin, password (\S+)/.exec(services.logs(FIRST))?.[1];
     await until(
-      () => shown() !== undefined,
+      () => findInitialPassword() !== undefined,
       WAIT_MS,
       () => services.logs(FIRST),
     );
     const page = `http://${network.host(FIRST).address}:8080`;
     const asBrowser = ['--fail-with-body', '-H', 'host: 127.0.0.1:8080', '-H', 'x-sealgate-request: page'];
-    const ask = (...words: string[]): Ended =>
+    const curlAsBrowser = (...words: string[]): Ended =>
       curl(network.router, ...asBrowser, '-b', join(folder, 'jar'), '-c', join(folder, 'jar'), ...words);
-    assert.match(ask(page).stdout, /<div id="root">/);
-    assert.notEqual(ask(`${page}/trpc/setup.state`).status, 0);
-    const signedIn = ask(
+    assert.match(curlAsBrowser(page).stdout, /<div id="root">/);
+    assert.notEqual(curlAsBrowser(`${page}/trpc/setup.state`).status, 0);
+    const signedIn = curlAsBrowser(
       '--json',
-      JSON.stringify({ name: 'admin', password: shown() }),
+      JSON.stringify({ name: 'admin', password: findInitialPassword() }),
       `${page}/trpc/session.signIn`,
     );
     assert.match(signedIn.stdout, /signed-in/);
-    assert.match(ask(`${page}/trpc/setup.state`).stdout, /"tryOut":true/);
+    assert.match(curlAsBrowser(`${page}/trpc/setup.state`).stdout, /"tryOut":true/);
   });
 
   it('refuses a second container on its volume, and issues no cluster invitation in demo mode', () => {
@@ -171,13 +172,13 @@ describe('the container image', { timeout: 3_600_000 }, () => {
     const { status, stdout, stderr } = setUp(mailServer.address);
     assert.equal(status, 0, stdout + stderr);
     exec(FIRST, 'sealgate domains recipients firm.example none --reason test');
-    await becomes(FIRST, true);
+    await waitForHealth(FIRST, true);
     // The template signs only with a publicly trusted certificate.
     exec(
       FIRST,
       "sealgate policy | sed 's/onlyIfTrusted: true/onlyIfTrusted: false/' >rules.yaml && sealgate policy draft rules.yaml && sealgate policy publish --reason test",
     );
-    await signs(FIRST, 'outward');
+    await assertSigns(FIRST, 'outward');
     assert.equal(send(network.router, FIRST, 'in', 'inward').stderr, '');
     await arrived(25, 'inward');
     for (const port of [25, 2525])
@@ -221,9 +222,9 @@ describe('the container image', { timeout: 3_600_000 }, () => {
 
   it('is unhealthy while it does not accept mail', async () => {
     exec(FIRST, 'sealgate system level stopped --reason test');
-    await becomes(FIRST, false);
+    await waitForHealth(FIRST, false);
     exec(FIRST, 'sealgate system level running --reason test');
-    await becomes(FIRST, true);
+    await waitForHealth(FIRST, true);
   });
 
   it('keeps its data in a new container loaded from the archive, even after a kill', async () => {
@@ -238,10 +239,10 @@ describe('the container image', { timeout: 3_600_000 }, () => {
     );
     assert.deepEqual(JSON.parse(check), composeServices()[FIRST]!.healthcheck.test);
     services.up(FIRST);
-    await becomes(FIRST, true);
+    await waitForHealth(FIRST, true);
     podman('kill', FIRST);
     services.up(FIRST);
-    await becomes(FIRST, true);
+    await waitForHealth(FIRST, true);
     await until(
       () => services.logs(FIRST).includes('is ready'),
       WAIT_MS,
@@ -249,7 +250,7 @@ describe('the container image', { timeout: 3_600_000 }, () => {
     );
     assert.doesNotMatch(services.logs(FIRST), /First sign-in/);
     assert.match(exec(FIRST, 'sealgate trace'), /carol@partner.example/);
-    await signs(FIRST, 'again');
+    await assertSigns(FIRST, 'again');
   });
 
   it('waits for an invitation as a second gateway or a witness, and accepts only its own', async () => {
@@ -274,10 +275,10 @@ describe('the container image', { timeout: 3_600_000 }, () => {
       assert.equal(status, 0, stderr);
     }
     await threeVote(FIRST);
-    for (const name of [FIRST, SECOND, WITNESS]) await becomes(name, true);
+    for (const name of [FIRST, SECOND, WITNESS]) await waitForHealth(name, true);
     assert.doesNotMatch(exec(WITNESS, 'cat sealgate.yaml'), /firm\.example/);
     assert.match(invite('gateway', SECOND).stderr, /already belongs to a gateway/);
-    await signs(SECOND, 'by the second');
+    await assertSigns(SECOND, 'by the second');
   });
 
   it('shuts etcd down cleanly while the other gateway keeps handling mail and changes', async () => {
@@ -285,19 +286,19 @@ describe('the container image', { timeout: 3_600_000 }, () => {
     const { stdout } = services.runOnce(FIRST, 'sh', '-c', 'tail -n 5 data/etcd/*/etcd.log');
     assert.match(stdout, /closed etcd server/);
     await succeeds(SECOND, 'sealgate domains add second.example --reason test');
-    await becomes(SECOND, true);
-    await signs(SECOND, 'alone');
+    await waitForHealth(SECOND, true);
+    await assertSigns(SECOND, 'alone');
   });
 
   it('is unhealthy as a witness without a quorum', async () => {
     podman('kill', SECOND);
-    await becomes(WITNESS, false);
+    await waitForHealth(WITNESS, false);
   });
 
   it('forms the cluster again when all members return, however they stopped', async () => {
     assert.equal(services.stop(WITNESS), 0);
     for (const name of [FIRST, SECOND, WITNESS]) services.up(name);
-    for (const name of [FIRST, SECOND, WITNESS]) await becomes(name, true);
+    for (const name of [FIRST, SECOND, WITNESS]) await waitForHealth(name, true);
     await succeeds(FIRST, 'sealgate domains | grep second.example');
     await succeeds(FIRST, 'sealgate domains add third.example --reason test');
     const renewed = invite('witness', WITNESS);

@@ -31,7 +31,7 @@ const REBOOT_EXIT_CODE = 133;
 const env = { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin' };
 
 /** Machines started in the same control group would share their services' groups and kill each other's processes. */
-const groupsOf = (folder: string): string[] =>
+const getGroups = (folder: string): string[] =>
   ['', 'systemd', 'unified']
     .map((name) => join('/sys/fs/cgroup', name))
     .filter((tree) => existsSync(join(tree, 'cgroup.procs')))
@@ -82,15 +82,15 @@ export async function debianMachine({ network, more = [] }: MachineOptions = {})
   execFileSync('systemctl', ['--quiet', '--root', folder, 'disable', 'etcd.service'], { stdio: 'ignore' });
   writeFileSync(join(folder, 'etc/dpkg/dpkg.cfg.d/test'), 'force-unsafe-io\n'); // It would sync every file.
   let { container, init } = await boot(folder, network);
-  const inside = (command: string): string[] => ['-t', init, '-a', 'sh', '-c', command];
+  const nsenterArgs = (command: string): string[] => ['-t', init, '-a', 'sh', '-c', command];
   const stop = async (command = 'systemctl poweroff'): Promise<'reboot' | 'shutdown'> => {
-    const { stdout, stderr } = spawnSync('nsenter', inside(command), { env, encoding: 'utf8' });
+    const { stdout, stderr } = spawnSync('nsenter', nsenterArgs(command), { env, encoding: 'utf8' });
     await until(
       () => container.exitCode !== null,
       STOP_MS,
       () => `${command}\n${stdout}${stderr}`,
     );
-    spawnSync('find', [...groupsOf(folder), '-depth', '-type', 'd', '-delete']);
+    spawnSync('find', [...getGroups(folder), '-depth', '-type', 'd', '-delete']);
     return container.exitCode === REBOOT_EXIT_CODE ? 'reboot' : 'shutdown';
   };
   const bootAfter = async (command?: string): Promise<'reboot' | 'shutdown'> => {
@@ -101,9 +101,13 @@ export async function debianMachine({ network, more = [] }: MachineOptions = {})
   return {
     folder,
     run: (command) =>
-      execFileSync('nsenter', inside(command), { encoding: 'utf8', env, stdio: ['ignore', 'pipe', 'pipe'] }),
+      execFileSync('nsenter', nsenterArgs(command), {
+        encoding: 'utf8',
+        env,
+        stdio: ['ignore', 'pipe', 'pipe'],
+      }),
     start(command) {
-      const child = spawn('nsenter', inside(command), { env, stdio: ['ignore', 'pipe', 'inherit'] });
+      const child = spawn('nsenter', nsenterArgs(command), { env, stdio: ['ignore', 'pipe', 'inherit'] });
       let output = '';
       child.stdout.setEncoding('utf8').on('data', (text: string) => {
         output += text;
@@ -136,7 +140,7 @@ async function boot(folder: string, network: string | undefined) {
   ];
   const container = spawn('sh', ['-c', IN_GROUPS, 'sh', 'systemd-nspawn', ...words], {
     stdio: 'ignore',
-    env: { ...env, GROUPS_OF_IT: groupsOf(folder).join(' ') },
+    env: { ...env, GROUPS_OF_IT: getGroups(folder).join(' ') },
   });
   let init = '';
   await until(

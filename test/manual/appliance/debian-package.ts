@@ -132,8 +132,8 @@ describe('the Debian package', { timeout: 3_600_000 }, () => {
     await gateway.ready();
     assert.match(run('sealgate domains'), /firm\.example/);
     assert.match(run('cat /etc/sealgate/sealgate.yaml'), /firm\.example/);
-    const asked = run(`echo yes | DEBIAN_FRONTEND=teletype script -qec 'dpkg -P sealgate' /dev/null`);
-    assert.match(asked, /Remove all Sealgate keys, messages and the event log/);
+    const output = run(`echo yes | DEBIAN_FRONTEND=teletype script -qec 'dpkg -P sealgate' /dev/null`);
+    assert.match(output, /Remove all Sealgate keys, messages and the event log/);
     assert.equal(run('ls -A /var/lib/sealgate'), ''); // The disk is still mounted there.
   });
 });

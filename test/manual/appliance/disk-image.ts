@@ -28,12 +28,12 @@ const image = process.env.SEALGATE_TEST_IMAGE ?? (await buildDiskImage({ quick: 
 /** The secrets of all machines; no two machines may share one. */
 const secrets: string[] = [];
 
-async function screenOf(machine: VirtualMachine) {
+async function readScreen(machine: VirtualMachine) {
   const [, address = '', port, first, second, rest = ''] = await machine.sees(PAGE);
   const password = /name admin, password (\S+)/.exec(rest)?.[1] ?? null;
   return { address, port: Number(port), fingerprint: `${first}${second}`, password };
 }
-type Screen = Awaited<ReturnType<typeof screenOf>>;
+type Screen = Awaited<ReturnType<typeof readScreen>>;
 
 async function fingerprintAt(port: number): Promise<string> {
   const socket = connect({ host: '127.0.0.1', port, rejectUnauthorized: false });
@@ -82,23 +82,23 @@ async function run(machine: VirtualMachine, command: string): Promise<string> {
 }
 
 describe('the disk image', () => {
-  const inside = (request: string): string =>
+  const runDebugfs = (request: string): string =>
     execFileSync('debugfs', ['-R', request, `${image}?offset=${ROOT_AT}`], {
       encoding: 'utf8',
       maxBuffer: 2 ** 28,
       stdio: 'pipe',
     });
   const names = (folder: string): string[] =>
-    [...inside(`ls -p ${folder}`).matchAll(/^(?:\/\d+){4}\/([^/.][^/]*)/gm)].map(([, name]) => name!);
+    [...runDebugfs(`ls -p ${folder}`).matchAll(/^(?:\/\d+){4}\/([^/.][^/]*)/gm)].map(([, name]) => name!);
 
   it('contains no password, key, machine ID or data', () => {
-    const accounts = inside('cat /etc/shadow').trim().split('\n');
+    const accounts = runDebugfs('cat /etc/shadow').trim().split('\n');
     assert.ok(accounts.some((line) => line.startsWith('root:*:')));
     assert.deepEqual(
       accounts.filter((line) => !/^[^:]+:[!*]+:/.test(line)),
       [],
     );
-    assert.match(inside('stat /etc/machine-id'), /Size: 0\n/);
+    assert.match(runDebugfs('stat /etc/machine-id'), /Size: 0\n/);
     assert.ok(names('/etc/ssh').includes('sshd_config'));
     assert.deepEqual(
       names('/etc/ssh').filter((name) => name.includes('host')),
@@ -109,14 +109,14 @@ describe('the disk image', () => {
   });
 
   it('gets updates directly from Debian, without a proxy', () => {
-    assert.match(inside('cat /etc/apt/sources.list'), /deb\.debian\.org\/debian-security \w+-security/);
+    assert.match(runDebugfs('cat /etc/apt/sources.list'), /deb\.debian\.org\/debian-security \w+-security/);
     for (const name of names('/etc/apt/apt.conf.d'))
-      assert.doesNotMatch(inside(`cat /etc/apt/apt.conf.d/${name}`), /Acquire/i);
+      assert.doesNotMatch(runDebugfs(`cat /etc/apt/apt.conf.d/${name}`), /Acquire/i);
   });
 
   it('has its SBOM inside and alongside it', () => {
     const beside = readFileSync(image.replace(/\.raw$/, '.cdx.json'), 'utf8');
-    assert.equal(inside('cat /usr/share/doc/sealgate-disk-image/sbom.cdx.json'), beside);
+    assert.equal(runDebugfs('cat /usr/share/doc/sealgate-disk-image/sbom.cdx.json'), beside);
     for (const part of [
       'pkg:npm/openpgp@',
       'pkg:deb/debian/etcd-server@',
@@ -140,7 +140,7 @@ describe('a machine with UEFI, Secure Boot and DHCP', () => {
   after(() => Promise.all([machine.remove(), browser?.dispose()]));
 
   it('asks no questions and shows its address, fingerprint and initial password', async () => {
-    first = await screenOf(machine);
+    first = await readScreen(machine);
     assert.ok(first.password);
     secrets.push(first.password, first.fingerprint);
     port = await machine.forward(first.address, first.port);
@@ -158,7 +158,7 @@ describe('a machine with UEFI, Secure Boot and DHCP', () => {
     await page.getByRole('textbox', { name: 'Public host name' }).waitFor();
     if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, 'wizard.png') });
     await page.context().close();
-    assert.deepEqual(await screenOf(machine), { ...first, password: null });
+    assert.deepEqual(await readScreen(machine), { ...first, password: null });
   });
 
   it('gives its owner a shell and has grown to fill the disk', async () => {
@@ -222,7 +222,7 @@ describe('a machine with UEFI, Secure Boot and DHCP', () => {
     );
     machine.type('reboot');
     await machine.sees(/GNU GRUB/);
-    assert.deepEqual(await screenOf(machine), { ...first, password: null });
+    assert.deepEqual(await readScreen(machine), { ...first, password: null });
     const page = await signIn(browser, port, own);
     await page.getByRole('navigation').first().waitFor();
     await page.context().close();
@@ -250,7 +250,7 @@ describe('a machine with BIOS and without DHCP', () => {
     if (SCREENSHOTS) await machine.photograph(resolve(SCREENSHOTS, 'questions.png'));
     await answer(machine, /\(yes, no\): /, 'yes');
     await machine.sees(/The network is configured/);
-    first = await screenOf(machine);
+    first = await readScreen(machine);
     assert.equal(first.address, '10.0.2.50');
     await machine.plugIn();
     assert.equal(await fingerprintAt(await machine.forward(first.address, first.port)), first.fingerprint);
@@ -275,6 +275,6 @@ describe('a machine with BIOS and without DHCP', () => {
   it('keeps its address and initial password across a reboot', async () => {
     machine.type('reboot');
     await machine.sees(/GNU GRUB/);
-    assert.deepEqual(await screenOf(machine), first);
+    assert.deepEqual(await readScreen(machine), first);
   });
 });

@@ -13,7 +13,7 @@ const REASON = '--reason test';
 const FAILOVER_MS = 10_000;
 
 /** The listeners are bound to the machine's own address. */
-const settingsOf = (node: string, address: string): string => `node: ${node}
+const buildSettings = (node: string, address: string): string => `node: ${node}
 ${REAL_MAIL.replace('gateway.example.org', `${node}.example.org`)}
 web: {address: ${address}}
 receive:
@@ -69,7 +69,7 @@ describe('a pair of Debian machines with a service address', { timeout: 3_600_00
       machine.install(file);
       await machine.ready();
       machine.run('systemctl stop sealgate');
-      machine.write('etc/sealgate/sealgate.yaml', settingsOf(name, `192.0.2.${number}`));
+      machine.write('etc/sealgate/sealgate.yaml', buildSettings(name, `192.0.2.${number}`));
     }
     const [first, second] = pair;
     await first.restart();

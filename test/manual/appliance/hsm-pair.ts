@@ -17,7 +17,7 @@ const NODES = ['gateway-1', 'gateway-2'] as const;
 const COMMANDS = readGuide('docs/guides/hsm.md').filter(({ section }) => section === 'Set up a pair');
 
 /** The machines share one network, each with its own address. */
-const settingsOf = (node: string, address: string): string => `node: ${node}
+const buildSettings = (node: string, address: string): string => `node: ${node}
 ${REAL_MAIL}
 web: {address: ${address}}
 receive:
@@ -46,7 +46,7 @@ describe('a pair of Debian machines with a token each', { timeout: 3_600_000 }, 
       const machine = await installedGateway({ network: `/run/netns/${NETWORK}` });
       machines.push(machine);
       machine.install(file);
-      await machine.restart(settingsOf(node, `127.0.0.${index + 2}`));
+      await machine.restart(buildSettings(node, `127.0.0.${index + 2}`));
       machine.run(
         `softhsm2-util --init-token --free --label ${node} --pin ${USER_PIN} --so-pin ${OFFICER_PIN}`,
       );

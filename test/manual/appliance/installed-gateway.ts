@@ -48,11 +48,11 @@ export async function installedGateway(
   const write = (path: string, text: string): void => writeFileSync(join(folder, path), text);
   async function waitForOutput(command: string, condition: (output: string) => boolean): Promise<void> {
     let output = '';
-    const asked = (): boolean => {
+    const isConditionMet = (): boolean => {
       output = run(`{ ${command}; } 2>&1 || true`);
       return condition(output);
     };
-    await until(asked, WAIT_MS, () => `${command}\n${output}\n${journal().slice(-4000)}`);
+    await until(isConditionMet, WAIT_MS, () => `${command}\n${output}\n${journal().slice(-4000)}`);
   }
   const says: InstalledGateway['says'] = (command, pattern) =>
     waitForOutput(command, (output) => pattern.test(output));

@@ -100,16 +100,16 @@ describe('the contents of the package', { timeout: 3_600_000 }, () => {
   });
 
   it('complete commands and options in fish', () => {
-    const offered = (line: string): string =>
+    const listCompletions = (line: string): string =>
       run(
         'fish',
         '--no-config',
         '-c',
         `source usr/share/fish/vendor_completions.d/sealgate.fish; complete -C '${line}'`,
       );
-    assert.equal(offered('sealgate statu'), 'status\n');
-    assert.equal(offered('sealgate cluster jo'), 'join\n');
-    assert.equal(offered('sealgate config set x --dry'), '--dry-run\n');
+    assert.equal(listCompletions('sealgate statu'), 'status\n');
+    assert.equal(listCompletions('sealgate cluster jo'), 'join\n');
+    assert.equal(listCompletions('sealgate config set x --dry'), '--dry-run\n');
   });
 
   it('complete commands and options in zsh, at a terminal', () => {

@@ -21,7 +21,7 @@ export function releasedGateways(release: string) {
   const unleash = startWatchdog(folder);
   const gateways: Gateway[] = [];
 
-  const programOf = (n: number): string => join(folder, `program-${n}.ts`);
+  const getProgram = (n: number): string => join(folder, `program-${n}.ts`);
   const nodeLink = (n: number): string => join(folder, `node-${n}`);
   const output = (): string => gateways.map((gateway) => gateway.output()).join('\n');
   const eventually = (holds: () => Promise<unknown>): Promise<void> =>
@@ -38,9 +38,9 @@ export function releasedGateways(release: string) {
     execFileSync(released.node, [released.main, ...words, '--config', file], { encoding: 'utf8', input });
 
   function install(n: number, node: string, main: string): void {
-    for (const link of [nodeLink(n), programOf(n)]) rmSync(link, { force: true });
+    for (const link of [nodeLink(n), getProgram(n)]) rmSync(link, { force: true });
     symlinkSync(node, nodeLink(n));
-    symlinkSync(main, programOf(n));
+    symlinkSync(main, getProgram(n));
   }
 
   async function start(settings: Settings, prepare?: (data: string, file: string) => void): Promise<Gateway> {
@@ -49,7 +49,13 @@ export function releasedGateways(release: string) {
     const cluster = { peer: { port }, etcd: { advertiseHost: 'localhost', clientPort, peerPort } };
     install(n, released.node, released.main);
     gateways.push(
-      await runGateway({ node: `gw-${n}`, cluster, ...settings }, folder, prepare, programOf(n), nodeLink(n)),
+      await runGateway(
+        { node: `gw-${n}`, cluster, ...settings },
+        folder,
+        prepare,
+        getProgram(n),
+        nodeLink(n),
+      ),
     );
     return gateways[n - 1]!;
   }

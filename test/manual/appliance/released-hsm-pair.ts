@@ -66,7 +66,7 @@ describe('a pair with HSMs that runs 1.0.0', () => {
   }
 
   /** The shell runs the printed command with this gateway's program and settings, and enters the security officer's PIN. */
-  const shellOf = ({ gateway, soft, token }: Site): GuideMachine => ({
+  const getShell = ({ gateway, soft, token }: Site): GuideMachine => ({
     shell(text) {
       const script = `sealgate() { echo ${token.soPin} | "$node" "$main" "$@" --config "$file"; }; node=$0 main=$1 file=$3; ${text}`;
       return cliUnder(
@@ -137,8 +137,8 @@ describe('a pair with HSMs that runs 1.0.0', () => {
 
   it("has its current keys in both tokens after the guide's commands, and still decrypts old mail", async () => {
     await runGuide(COMMANDS, {
-      'gateway-1': shellOf(sites[0]!),
-      'gateway-2': shellOf(sites[1]!),
+      'gateway-1': getShell(sites[0]!),
+      'gateway-2': getShell(sites[1]!),
     });
     for (const gateway of pair.gateways) {
       await mail.assertDecrypted(gateway, oldMail);

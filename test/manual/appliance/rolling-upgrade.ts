@@ -19,22 +19,22 @@ import type { MailFlow } from './child-mail-flow.ts';
 import { type DebianMachine, debianMachine } from './debian-machine.ts';
 
 const WITHIN_MS = 600_000;
-const ASK_MS = 3000; // Each poll starts a process, which competes with three gateways for CPU.
+const POLL_MS = 3000; // Each poll starts a process, which competes with three gateways for CPU.
 const SINK = 2600;
 const NETWORK = `sealgate-upgrade-${process.pid}`;
 const FOLDER = 'var/cache/sealgate-upgrade';
 
-const portOf = (index: number, offset = 0): number => 3000 + 100 * index + offset;
-const settingsOf = (index: number): string => `node: gateway-${index + 1}
+const getPort = (index: number, offset = 0): number => 3000 + 100 * index + offset;
+const buildSettings = (index: number): string => `node: gateway-${index + 1}
 hostname: gateway.example.org
 data: /var/lib/sealgate
 receive:
   listeners:
-    - {name: outside, address: 127.0.0.1, port: ${portOf(index)}, zone: outside}
-web: {port: ${portOf(index, 1)}}
+    - {name: outside, address: 127.0.0.1, port: ${getPort(index)}, zone: outside}
+web: {port: ${getPort(index, 1)}}
 cluster:
-  peer: {address: 127.0.0.1, port: ${portOf(index, 2)}, advertise: "127.0.0.1:${portOf(index, 2)}"}
-  etcd: {address: 127.0.0.1, advertiseHost: 127.0.0.1, clientPort: ${portOf(index, 3)}, peerPort: ${portOf(index, 4)}}
+  peer: {address: 127.0.0.1, port: ${getPort(index, 2)}, advertise: "127.0.0.1:${getPort(index, 2)}"}
+  etcd: {address: 127.0.0.1, advertiseHost: 127.0.0.1, clientPort: ${getPort(index, 3)}, peerPort: ${getPort(index, 4)}}
 send:
   retryAfterMs: [5000]
   routes:
@@ -43,20 +43,20 @@ send:
 
 const scratch = mkdtempSync(join(tmpdir(), 'sealgate-upgrade-'));
 const packages = new Map<string, string>();
-const packageOf = (version: string): string => packages.get(version)!;
+const getPackage = (version: string): string => packages.get(version)!;
 const machines: DebianMachine[] = [];
-const on = (index: number, command: string): string => machines[index]!.run(command);
+const runOn = (index: number, command: string): string => machines[index]!.run(command);
 const journals = (): string => machines.map(({ run }) => run("journalctl -u 'sealgate*' -n 40")).join('\n');
-const becomes = (holds: () => boolean): Promise<void> =>
-  until(async () => holds() || sleep(ASK_MS, false), WITHIN_MS, journals);
-const says = (index: number, command: string, pattern: RegExp): Promise<void> =>
-  becomes(() => pattern.test(on(index, `${command} 2>&1 || true`)));
-const asked = <T>(index: number, words: string): T =>
-  JSON.parse(on(index, `sealgate ${words} --json || true`));
-const installed = (): string[] =>
+const waitUntil = (holds: () => boolean): Promise<void> =>
+  until(async () => holds() || sleep(POLL_MS, false), WITHIN_MS, journals);
+const waitForOutput = (index: number, command: string, pattern: RegExp): Promise<void> =>
+  waitUntil(() => pattern.test(runOn(index, `${command} 2>&1 || true`)));
+const queryJson = <T>(index: number, words: string): T =>
+  JSON.parse(runOn(index, `sealgate ${words} --json || true`));
+const listInstalledVersions = (): string[] =>
   machines.map(({ run }) => run('dpkg-query --show sealgate | cut -f 2').trim());
-const running = (): string[] =>
-  asked<UpgradeStatus>(1, 'cluster upgrade').gateways.map(({ version }) => version);
+const listRunningVersions = (): string[] =>
+  queryJson<UpgradeStatus>(1, 'cluster upgrade').gateways.map(({ version }) => version);
 /** Returns the command's output and its exit code. */
 const upgrade = (index: number, words: string): Promise<string> =>
   machines[index]!.start(`sealgate cluster upgrade ${words} 2>&1; echo exit $?`).output();
@@ -72,17 +72,17 @@ async function addMachine(version: string): Promise<void> {
   const index = machines.length;
   const machine = await debianMachine({ network: `/run/netns/${NETWORK}` });
   machines.push(machine);
-  const file = packageOf(version);
+  const file = getPackage(version);
   offer(file, 'root', [machine]);
-  on(index, `dpkg --unpack /root/${basename(file)} && systemctl mask --runtime sealgate`);
-  on(index, 'dpkg --configure sealgate && systemctl unmask --runtime sealgate');
-  writeFileSync(join(machine.folder, 'etc/sealgate/sealgate.yaml'), settingsOf(index));
+  runOn(index, `dpkg --unpack /root/${basename(file)} && systemctl mask --runtime sealgate`);
+  runOn(index, 'dpkg --configure sealgate && systemctl unmask --runtime sealgate');
+  writeFileSync(join(machine.folder, 'etc/sealgate/sealgate.yaml'), buildSettings(index));
 }
 
 /** A real package with one file replaced. */
 function broken(version: string, path: string, contents: string): string {
   const tree = join(scratch, version);
-  execFileSync('dpkg-deb', ['--raw-extract', packageOf('0.1.2'), tree]);
+  execFileSync('dpkg-deb', ['--raw-extract', getPackage('0.1.2'), tree]);
   execFileSync('sed', ['-i', `s/0\\.1\\.2/${version}/`, 'control', 'preinst'], { cwd: join(tree, 'DEBIAN') });
   writeFileSync(join(tree, path), contents);
   execFileSync('dpkg-deb', ['-Zzstd', '-z1', '--build', tree, `${tree}.deb`], { stdio: 'ignore' });
@@ -91,7 +91,7 @@ function broken(version: string, path: string, contents: string): string {
 
 /** Asserts that no message is rejected, lost or duplicated during `doing`, and that every gateway receives some. */
 async function withMail(t: TestContext, doing: () => Promise<void>): Promise<void> {
-  const ports = [SINK, ...machines.map((_, index) => portOf(index))].map(String);
+  const ports = [SINK, ...machines.map((_, index) => getPort(index))].map(String);
   const words = [
     'netns',
     'exec',
@@ -112,10 +112,10 @@ async function withMail(t: TestContext, doing: () => Promise<void>): Promise<voi
 }
 
 async function headsAreEqual(): Promise<void> {
-  const headOf = (index: number): string | undefined =>
-    asked<{ status: GatewayStatus }>(index, 'status').status.log?.headHash;
-  await becomes(() => {
-    const [first, ...others] = machines.map((_, index) => headOf(index));
+  const getHead = (index: number): string | undefined =>
+    queryJson<{ status: GatewayStatus }>(index, 'status').status.log?.headHash;
+  await waitUntil(() => {
+    const [first, ...others] = machines.map((_, index) => getHead(index));
     return first !== undefined && others.every((head) => head === first);
   });
 }
@@ -127,9 +127,9 @@ describe('sealgate cluster upgrade', { timeout: 3_600_000 }, () => {
     execFileSync('ip', ['netns', 'add', NETWORK]);
     execFileSync('ip', ['-n', NETWORK, 'link', 'set', 'lo', 'up']);
     await addMachine('0.1.1');
-    on(0, 'systemctl start sealgate');
-    await says(0, 'sealgate domains add firm.example && echo added', /added/);
-    on(0, 'sealgate domains recipients firm.example none --reason "test"');
+    runOn(0, 'systemctl start sealgate');
+    await waitForOutput(0, 'sealgate domains add firm.example && echo added', /added/);
+    runOn(0, 'sealgate domains recipients firm.example none --reason "test"');
   });
   after(async () => {
     await Promise.all(machines.map((machine) => machine.remove()));
@@ -138,41 +138,41 @@ describe('sealgate cluster upgrade', { timeout: 3_600_000 }, () => {
   });
 
   it("installs nothing until the machine's owner allows it, and then only at the request of `web`", async () => {
-    offer(packageOf('0.1.2'));
-    await says(0, 'sealgate cluster upgrade --dry-run', /available: no newer version/);
-    on(0, 'systemctl enable --now sealgate-upgrade.socket');
-    await says(0, 'sealgate cluster upgrade --dry-run', /available: 0\.1\.2/);
-    assert.equal(on(0, 'stat -c "%U %a" /run/sealgate-upgrade.sock').trim(), 'sealgate-web 600');
+    offer(getPackage('0.1.2'));
+    await waitForOutput(0, 'sealgate cluster upgrade --dry-run', /available: no newer version/);
+    runOn(0, 'systemctl enable --now sealgate-upgrade.socket');
+    await waitForOutput(0, 'sealgate cluster upgrade --dry-run', /available: 0\.1\.2/);
+    assert.equal(runOn(0, 'stat -c "%U %a" /run/sealgate-upgrade.sock').trim(), 'sealgate-web 600');
   });
 
   it('upgrades a standalone gateway and keeps its settings', async (t) => {
     await withMail(t, async () =>
       assert.match(await upgrade(0, '0.1.2 --reason alone'), /is complete\nexit 0/),
     );
-    assert.deepEqual(installed(), ['0.1.2']);
+    assert.deepEqual(listInstalledVersions(), ['0.1.2']);
     assert.equal(
       readFileSync(join(machines[0]!.folder, 'etc/sealgate/sealgate.yaml'), 'utf8'),
-      settingsOf(0),
+      buildSettings(0),
     );
   });
 
   it('(setup: three gateways form a cluster)', async () => {
-    on(0, 'sealgate cluster init --reason "test"');
+    runOn(0, 'sealgate cluster init --reason "test"');
     for (const index of [1, 2]) {
       await addMachine('0.1.2');
-      await says(0, 'sealgate cluster', /^changes can be made/m);
-      on(index, on(0, 'sealgate cluster token').split('\n')[0]!);
-      on(index, 'systemctl start sealgate && systemctl enable --now sealgate-upgrade.socket');
+      await waitForOutput(0, 'sealgate cluster', /^changes can be made/m);
+      runOn(index, runOn(0, 'sealgate cluster token').split('\n')[0]!);
+      runOn(index, 'systemctl start sealgate && systemctl enable --now sealgate-upgrade.socket');
     }
-    await becomes(() =>
-      asked<ClusterStatus>(0, 'cluster').members.every(({ engine }) => engine?.state === 'voter'),
+    await waitUntil(() =>
+      queryJson<ClusterStatus>(0, 'cluster').members.every(({ engine }) => engine?.state === 'voter'),
     );
   });
 
   it('upgrades the whole cluster from a folder and from an apt source, including the gateway that started it', async (t) => {
-    const file = packageOf('0.1.3');
+    const file = getPackage('0.1.3');
     offer(file, FOLDER, machines.slice(0, 2));
-    await says(0, 'sealgate cluster upgrade --dry-run && echo well', /^well/m);
+    await waitForOutput(0, 'sealgate cluster upgrade --dry-run && echo well', /^well/m);
     assert.match(
       await upgrade(0, '0.1.3 --reason early'),
       /cannot start: .*0\.1\.3 is not available on gateway-3/,
@@ -180,52 +180,52 @@ describe('sealgate cluster upgrade', { timeout: 3_600_000 }, () => {
     offer(file, 'srv/apt', machines.slice(2));
     const source = join(machines[2]!.folder, 'srv/apt');
     writeFileSync(join(source, 'Packages'), execFileSync('dpkg-scanpackages', ['.'], { cwd: source }));
-    on(2, 'echo "deb [trusted=yes] file:/srv/apt ./" >/etc/apt/sources.list && apt-get update');
+    runOn(2, 'echo "deb [trusted=yes] file:/srv/apt ./" >/etc/apt/sources.list && apt-get update');
     await withMail(t, async () => {
       const output = await upgrade(0, '0.1.3 --minutes 10 --reason "the new release"');
       t.diagnostic(output);
       assert.match(output, /this gateway is not responding.*is complete\nexit 0/s);
     });
-    assert.deepEqual([...installed(), ...running()], Array(6).fill('0.1.3'));
+    assert.deepEqual([...listInstalledVersions(), ...listRunningVersions()], Array(6).fill('0.1.3'));
     await headsAreEqual();
-    assert.match(on(2, 'sealgate audit --kind UpgradeBegun'), /cli.*the new release/);
+    assert.match(runOn(2, 'sealgate audit --kind UpgradeBegun'), /cli.*the new release/);
   });
 
   it('stops at the first gateway if the package cannot be installed, which accepts mail again after cancelling', async (t) => {
     offer(broken('0.1.4', 'DEBIAN/preinst', '#!/bin/sh\necho "no room for it" >&2; exit 1\n'));
-    await says(0, 'sealgate cluster upgrade --dry-run && echo possible', /possible/);
+    await waitForOutput(0, 'sealgate cluster upgrade --dry-run && echo possible', /possible/);
     await withMail(t, async () => {
       const output = await upgrade(1, '0.1.4 --reason broken');
       assert.match(
         output,
         /has stopped at gateway-1, step install: apt has failed: .*no room for it.*\nexit 1/,
       );
-      assert.match(on(2, 'sealgate status || true'), /upgrade to 0\.1\.4 has stopped at gateway-1/);
-      on(2, 'sealgate cluster upgrade --cancel --reason "it is broken"');
-      await says(0, `curl -s 127.0.0.1:${portOf(0, 1)}/readyz`, /"ready":true/);
+      assert.match(runOn(2, 'sealgate status || true'), /upgrade to 0\.1\.4 has stopped at gateway-1/);
+      runOn(2, 'sealgate cluster upgrade --cancel --reason "it is broken"');
+      await waitForOutput(0, `curl -s 127.0.0.1:${getPort(0, 1)}/readyz`, /"ready":true/);
     });
-    assert.deepEqual(installed(), ['0.1.3', '0.1.3', '0.1.3']);
+    assert.deepEqual(listInstalledVersions(), ['0.1.3', '0.1.3', '0.1.3']);
   });
 
   it('guides a manual upgrade where it cannot install, and leaves a drained gateway drained', async (t) => {
-    const file = packageOf('0.1.5');
+    const file = getPackage('0.1.5');
     offer(file);
-    on(1, 'systemctl disable --now sealgate-upgrade.socket');
+    runOn(1, 'systemctl disable --now sealgate-upgrade.socket');
     await withMail(t, async () => {
-      await says(2, 'sealgate trace', /gateway-3/);
-      on(0, 'sealgate cluster drain gateway-3 --reason "new disks"');
+      await waitForOutput(2, 'sealgate trace', /gateway-3/);
+      runOn(0, 'sealgate cluster drain gateway-3 --reason "new disks"');
       const output = upgrade(0, '0.1.5 --reason "by hand"');
-      await says(2, 'sealgate cluster upgrade', /install version 0\.1\.5 on gateway-2 now/);
-      assert.match(on(1, `curl -s 127.0.0.1:${portOf(1, 1)}/readyz`), /"ready":false/);
-      on(1, `dpkg -i --force-confold /${FOLDER}/${basename(file)}`);
+      await waitForOutput(2, 'sealgate cluster upgrade', /install version 0\.1\.5 on gateway-2 now/);
+      assert.match(runOn(1, `curl -s 127.0.0.1:${getPort(1, 1)}/readyz`), /"ready":false/);
+      runOn(1, `dpkg -i --force-confold /${FOLDER}/${basename(file)}`);
       assert.match(await output, /is complete\nexit 0/);
     });
-    assert.deepEqual(running(), ['0.1.5', '0.1.5', '0.1.5']);
+    assert.deepEqual(listRunningVersions(), ['0.1.5', '0.1.5', '0.1.5']);
     const ready = machines.map(
-      (_, index) => JSON.parse(on(0, `curl -s 127.0.0.1:${portOf(index, 1)}/readyz`)).ready,
+      (_, index) => JSON.parse(runOn(0, `curl -s 127.0.0.1:${getPort(index, 1)}/readyz`)).ready,
     );
     assert.deepEqual(ready, [true, true, false]);
-    on(0, 'sealgate cluster drain gateway-3 --cancel --reason "disks are in"');
+    runOn(0, 'sealgate cluster drain gateway-3 --cancel --reason "disks are in"');
     await headsAreEqual();
   });
 
@@ -238,6 +238,6 @@ describe('sealgate cluster upgrade', { timeout: 3_600_000 }, () => {
         /has stopped at gateway-1, step install: it is not responding to gateway-[23], after 1 min/,
       );
     });
-    assert.deepEqual(installed(), ['0.1.6', '0.1.5', '0.1.5']);
+    assert.deepEqual(listInstalledVersions(), ['0.1.6', '0.1.5', '0.1.5']);
   });
 });

@@ -10,11 +10,11 @@ const all = globSync('test/manual/appliance/*.ts')
   .filter((path) => /^(describe|it|test)\(/m.test(readFileSync(path, 'utf8')))
   .map((path) => basename(path, '.ts'))
   .sort();
-const asked = process.argv.slice(2);
-if (asked.some((name) => !all.includes(name))) {
+const requested = process.argv.slice(2);
+if (requested.some((name) => !all.includes(name))) {
   console.error(`npm run appliance -- [NAME…], of: ${all.join(', ')}`);
   process.exit(2);
 }
-const files = (asked.length > 0 ? asked : all).map((name) => `test/manual/appliance/${name}.ts`);
+const files = (requested.length > 0 ? requested : all).map((name) => `test/manual/appliance/${name}.ts`);
 const words = ['--test', '--test-concurrency=1', '--test-reporter=spec', ...files];
 process.exitCode = spawnSync(process.execPath, words, { stdio: 'inherit' }).status ?? 1;

@@ -76,9 +76,10 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     gateway.write(`etc/systemd/system/${service}.d/override.conf`, text);
     run('systemctl daemon-reload');
   };
-  const as = (name: string, command: string): string =>
+  const runAs = (name: string, command: string): string =>
     run(`setpriv --reuid=sealgate-${name} --regid=sealgate-${name} --init-groups ${command} 2>&1 || true`);
-  const readers = (path: string): string[] => USERS.filter((name) => /^\d+ /.test(as(name, `wc -c ${path}`)));
+  const readers = (path: string): string[] =>
+    USERS.filter((name) => /^\d+ /.test(runAs(name, `wc -c ${path}`)));
   const send = (to: string, mail = 'Subject: hello\r\n\r\nHello\r\n'): void => {
     gateway.write('root/mail', mail);
     run(`curl -sS --mail-from alice@firm.example --mail-rcpt ${to} -T /root/mail smtp://127.0.0.1:587`);
@@ -124,7 +125,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     assert.deepEqual(readers('/var/lib/sealgate/run/keys-pdf.sock.token'), ['keys', 'protect']);
     assert.deepEqual(readers('/var/lib/sealgate/receive/tls/key.pem'), ['receive']);
     for (const name of USERS)
-      assert.match(as(name, 'sealgate operators'), name === 'web' ? /admin/ : /Permission denied/);
+      assert.match(runAs(name, 'sealgate operators'), name === 'web' ? /admin/ : /Permission denied/);
     for (const name of ['keys', 'protect'])
       assert.doesNotMatch(
         run(`readlink /proc/1/ns/net /proc/${gateway.pidOf(`sealgate-${name}`)}/ns/net`),
@@ -193,7 +194,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     assert.throws(() => run(trial));
     run('systemctl enable --now sealgate-network');
     await gateway.says('ls /run/sealgate-network', /network\.sock/);
-    assert.match(as('receive', 'ls /run/sealgate-network'), /denied/);
+    assert.match(runAs('receive', 'ls /run/sealgate-network'), /denied/);
     run(trial);
     await gateway.says('cat /etc/hostname', /^tried$/m);
     run('systemctl restart sealgate-network');
@@ -212,7 +213,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     await gateway.restart(EVERYTHING);
     assert.match(run('curl -sk https://127.0.0.1/'), /<title>/);
     assert.match(gateway.journal(), /Admin page +https:\/\/127\.0\.0\.1:443\//);
-    assert.match(as('receive', 'cat /etc/sealgate/page.key'), /denied/);
+    assert.match(runAs('receive', 'cat /etc/sealgate/page.key'), /denied/);
     await gateway.says('sealgate hsm status', /ready/);
     run(`sealgate domains add firm.example; sealgate domains recipients firm.example none ${REASON}`);
     const { accepted, arrived } = await (await gateway.mailFlows(25)).end();
@@ -242,7 +243,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     assert.deepEqual(listPids(), pids);
     await gateway.says('openssl s_client -starttls smtp -connect 127.0.0.1:25 </dev/null', /CN ?= ?uploaded/);
     await gateway.ready();
-    assert.match(as('portal', 'cat /var/lib/sealgate/tls/receive/receive.pem'), /denied/);
+    assert.match(runAs('portal', 'cat /var/lib/sealgate/tls/receive/receive.pem'), /denied/);
   });
 
   it('read documents for content rules, in messages and in dry runs', async () => {
@@ -333,13 +334,13 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     await gateway.says(`sealgate backup --json | grep -o '"outcome"' | wc -l`, /^[2-9]$/m);
     assert.doesNotMatch(run('sealgate backup'), /fail/);
     await gateway.says('ls -A /var/lib/sealgate/unpacked | wc -l', /^0$/m);
-    const known = (): string =>
+    const readKnownState = (): string =>
       run('sealgate audit key; sealgate domains; cat /var/lib/sealgate/route-passwords/*');
-    const before = known();
+    const before = readKnownState();
     run('systemctl stop sealgate; find /var/lib/sealgate -mindepth 1 -delete; rm /etc/sealgate/page.*');
     run('sealgate restore /mnt/backup --key /root/backup.key; systemctl start sealgate');
     await gateway.ready();
-    assert.equal(known(), before);
+    assert.equal(readKnownState(), before);
     assert.match(run('curl -sk https://127.0.0.1/'), /<title>/);
   });
 
@@ -356,7 +357,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     await gateway.says('sealgate status || true', /web\.tlsCertificate\. .*page\.pem cannot be read/);
     await gateway.restart();
     assert.doesNotMatch(run('sealgate status || true'), /cannot be read/);
-    const shown = run('openssl s_client -connect 127.0.0.1:443 </dev/null 2>/dev/null | openssl x509');
-    assert.equal(shown, run('cat /etc/sealgate/page.pem'));
+    const output = run('openssl s_client -connect 127.0.0.1:443 </dev/null 2>/dev/null | openssl x509');
+    assert.equal(output, run('cat /etc/sealgate/page.pem'));
   });
 });

@@ -3,7 +3,7 @@ import { ruleChoicesSchema, ruleSetFromChoices } from '#domain/policy/templates/
 import { CONTENT_TEMPLATES } from '#domain/policy/templates/template-names.ts';
 import { runAddInGateway } from '#test/support/gateway/add-in.ts';
 import { SENDER } from './bench-gateway.ts';
-import { type BenchRow, figureOf, inRounds } from './bench-row.ts';
+import { type BenchRow, figureRow, inRounds } from './bench-row.ts';
 import { addPartners, addressOfPartner, trustedAuthority } from './many-partners.ts';
 
 const RECIPIENTS = 20;
@@ -29,7 +29,7 @@ export async function bench(): Promise<BenchRow[]> {
       return performance.now() - startMs;
     });
     // The first preview also compiles the rules and validates the certificates.
-    return [figureOf('P42', 'mail add-in: preview for 20 known recipients', 'ms', durations.slice(1))];
+    return [figureRow('P42', 'mail add-in: preview for 20 known recipients', 'ms', durations.slice(1))];
   } finally {
     await gateway.remove();
   }

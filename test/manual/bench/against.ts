@@ -10,13 +10,13 @@ import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { PROGRAM } from '#test/support/program.ts';
 import { benchGateway, importFile, PARTNER, PASS_THROUGH, protectedBy, SENDER } from './bench-gateway.ts';
-import { type BenchRow, inRounds, type Round, rowOf } from './bench-row.ts';
+import { type BenchRow, inRounds, type Round, ratioRow } from './bench-row.ts';
 import { gpgHome } from './gpg-home.ts';
 import { type MailAuthority, mailAuthority } from './mail-authority.ts';
 import { countingSink, type Load, throughput } from './mail-load.ts';
 import { measuredSizes } from './measured-sizes.ts';
 import { gatewayTime } from './processor-time.ts';
-import { messageOf } from './sample-messages.ts';
+import { buildMessage } from './sample-messages.ts';
 import { ROUNDS, scaled } from './scale.ts';
 import { createSmimeUsers, importSmimeUsers, incomingFile } from './smime-users.ts';
 import { repeated, sendLoad, timedSink } from './timed-load.ts';
@@ -65,7 +65,7 @@ function buildCommit(commit: string): EarlierProgram {
   };
 }
 
-function settingsOf(ca: MailAuthority, openPgpKey: string): Setting[] {
+function buildSettings(ca: MailAuthority, openPgpKey: string): Setting[] {
   const out = { from: SENDER, to: PARTNER };
   const smime = (bits: number) => ({
     text: `S/MIME sign + encrypt, RSA-${bits}`,
@@ -99,7 +99,7 @@ function settingsOf(ca: MailAuthority, openPgpKey: string): Setting[] {
 }
 
 /** `turn` measures one gateway. */
-async function roundsOf(
+async function measureRounds(
   { product, anchor }: Sides,
   turn: (gateway: Gateway) => Promise<number>,
 ): Promise<Round[]> {
@@ -116,7 +116,7 @@ async function rateRows(earlier: EarlierProgram): Promise<BenchRow[]> {
   using ca = mailAuthority();
   createSmimeUsers(ca);
   const rows: BenchRow[] = [];
-  for (const { rules, furnish, measures } of settingsOf(ca, home.publicKey)) {
+  for (const { rules, furnish, measures } of buildSettings(ca, home.publicKey)) {
     await using product = await benchGateway(sink.port, rules, {}, PROGRAM);
     await using anchor = await benchGateway(sink.port, rules, {}, earlier.main, earlier.node);
     for (const gateway of [product, anchor]) await furnish?.(gateway);
@@ -124,8 +124,10 @@ async function rateRows(earlier: EarlierProgram): Promise<BenchRow[]> {
       const rate = ({ insidePort, outsidePort }: Gateway, mails: number): Promise<number> =>
         throughput({ ...measure, port: measure.file ? outsidePort : insidePort, sink, mails });
       for (const gateway of [product, anchor]) await rate(gateway, WARM_UP_MAILS);
-      const rounds = await roundsOf({ product, anchor }, (gateway) => rate(gateway, MAILS));
-      rows.push(rowOf(measure.id, `${measure.text}, against commit ${earlier.commit}`, 'messages/s', rounds));
+      const rounds = await measureRounds({ product, anchor }, (gateway) => rate(gateway, MAILS));
+      rows.push(
+        ratioRow(measure.id, `${measure.text}, against commit ${earlier.commit}`, 'messages/s', rounds),
+      );
     }
   }
   return rows;
@@ -142,7 +144,7 @@ async function bareCostRows(earlier: EarlierProgram): Promise<BenchRow[]> {
     for (const name of ['ca.pem', 'bob.pem']) await importFile(gateway, ca.at(name));
   const rows: BenchRow[] = [];
   for (const { title, count, entity } of measuredSizes()) {
-    const messages = repeated(messageOf(SENDER, [PARTNER], entity), count);
+    const messages = repeated(buildMessage(SENDER, [PARTNER], entity), count);
     const load = {
       from: SENDER,
       to: [PARTNER],
@@ -157,14 +159,14 @@ async function bareCostRows(earlier: EarlierProgram): Promise<BenchRow[]> {
     };
     for (const gateway of [product, anchor]) await inRounds(WARM_UP_ROUNDS, () => cost(gateway));
     const measure = `CPU time of bare S/MIME, ${title}, against commit ${earlier.commit}`;
-    rows.push(rowOf('P41', measure, 'ms', await roundsOf({ product, anchor }, cost)));
+    rows.push(ratioRow('P41', measure, 'ms', await measureRounds({ product, anchor }, cost)));
   }
   return rows;
 }
 
 /** With `onlyCost`, the rates are left out. */
 export async function benchAgainst(name: string, onlyCost: boolean): Promise<BenchRow[]> {
-  const asked = ['rev-parse', '--short', '--verify', '--end-of-options', `${name}^{commit}`];
-  const earlier = buildCommit(execFileSync('git', asked, { encoding: 'utf8' }).trim());
+  const args = ['rev-parse', '--short', '--verify', '--end-of-options', `${name}^{commit}`];
+  const earlier = buildCommit(execFileSync('git', args, { encoding: 'utf8' }).trim());
   return [...(onlyCost ? [] : await rateRows(earlier)), ...(await bareCostRows(earlier))];
 }

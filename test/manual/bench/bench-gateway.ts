@@ -110,7 +110,7 @@ export async function latestMessage({ admin }: Gateway, recipient?: string): Pro
 }
 
 /** A gateway's processes by name. The supervisor is `start`. */
-export function processesOf(gateway: Pick<Gateway, 'process'>): Map<string, number> {
+export function listProcesses(gateway: Pick<Gateway, 'process'>): Map<string, number> {
   const parent = gateway.process().pid as number;
   const children = readFileSync(`/proc/${parent}/task/${parent}/children`, 'utf8').trim().split(' ');
   const found = new Map([['start', parent]]);

@@ -37,7 +37,7 @@ export const median = (values: readonly number[]): number => quantile(values, 0.
 export const digits = (value: number): string =>
   value.toFixed(Math.abs(value) >= 100 ? 0 : Math.abs(value) >= 10 ? 1 : 2);
 
-export function rowOf(id: string, measure: string, unit: string, rounds: readonly Round[]): BenchRow {
+export function ratioRow(id: string, measure: string, unit: string, rounds: readonly Round[]): BenchRow {
   const ratios = rounds.map(({ product, anchor }) => product / anchor);
   return {
     id,
@@ -54,13 +54,13 @@ export function rowOf(id: string, measure: string, unit: string, rounds: readonl
 export function rateRow(id: string, measure: string, rounds: readonly Round[]): BenchRow {
   const rates = rounds.map(({ product }) => product);
   return {
-    ...rowOf(id, measure, 'messages/s', rounds),
+    ...ratioRow(id, measure, 'messages/s', rounds),
     productRange: [Math.min(...rates), Math.max(...rates)],
   };
 }
 
 /** A row for a fixed target: the median of the measurements. */
-export function figureOf(id: string, measure: string, unit: string, values: readonly number[]): BenchRow {
+export function figureRow(id: string, measure: string, unit: string, values: readonly number[]): BenchRow {
   const product = median(values);
   return {
     id,
@@ -92,7 +92,7 @@ export function alternate<T extends Record<string, () => unknown>>(
 }
 
 /** Two of the sides of `alternate`. */
-export const pairsOf = <Name extends string>(
+export const pairRounds = <Name extends string>(
   rounds: readonly Record<Name, number>[],
   product: NoInfer<Name>,
   anchor: NoInfer<Name>,

@@ -6,13 +6,13 @@ import { execFile } from 'node:child_process';
 import { runGateway } from '#test/support/gateway/run-gateway.ts';
 import { PROGRAM } from '#test/support/program.ts';
 import { furnish, PASS_THROUGH } from './bench-gateway.ts';
-import { alternate, type BenchRow, figureOf, pairsOf, rowOf } from './bench-row.ts';
+import { alternate, type BenchRow, figureRow, pairRounds, ratioRow } from './bench-row.ts';
 
 const ROUNDS = 7;
 const COMMANDS = ['status', 'users list', 'queue list', 'trace', 'audit list'];
 
 /** `status` exits with 1 while an alert is active, which is no failure. */
-function secondsOf(...args: string[]): Promise<number> {
+function timeCommand(...args: string[]): Promise<number> {
   const beganMs = performance.now();
   return new Promise((resolve, reject) =>
     execFile(process.execPath, args, { env: { PATH: process.env.PATH } }, (error, output, problem) => {
@@ -28,24 +28,24 @@ export async function bench(): Promise<BenchRow[]> {
   try {
     await furnish(gateway, PASS_THROUGH);
     const command = (name: string) => () =>
-      secondsOf(PROGRAM, ...name.split(' '), '--config', gateway.settingsFile);
+      timeCommand(PROGRAM, ...name.split(' '), '--config', gateway.settingsFile);
     const sides: Record<string, () => Promise<number>> = {
-      empty: () => secondsOf('--eval', ''),
+      empty: () => timeCommand('--eval', ''),
       ...Object.fromEntries(COMMANDS.map((name) => [name, command(name)])),
-      help: () => secondsOf('deploy/sealgate.mjs', '--help'),
+      help: () => timeCommand('deploy/sealgate.mjs', '--help'),
     };
     await alternate(1, sides); // Fills the page cache, and the checkout's compile cache.
     const rounds = await alternate(ROUNDS, sides);
-    const timesOf = (side: string): number[] => rounds.map((round) => round[side]!);
+    const getTimes = (side: string): number[] => rounds.map((round) => round[side]!);
     return [
-      ...COMMANDS.map((name) => figureOf('P40', `sealgate ${name}`, 's', timesOf(name))),
-      rowOf(
+      ...COMMANDS.map((name) => figureRow('P40', `sealgate ${name}`, 's', getTimes(name))),
+      ratioRow(
         'P40',
         'sealgate status, against an empty Node.js process',
         's',
-        pairsOf(rounds, 'status', 'empty'),
+        pairRounds(rounds, 'status', 'empty'),
       ),
-      figureOf('P40', 'sealgate --help from a checkout', 's', timesOf('help')),
+      figureRow('P40', 'sealgate --help from a checkout', 's', getTimes('help')),
     ];
   } finally {
     await gateway.remove();

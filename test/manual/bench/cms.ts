@@ -13,7 +13,7 @@ import type { Content } from '#node/formats/crypto/cms/content.ts';
 import { createEnvelope } from '#node/formats/crypto/cms/envelope.ts';
 import { type SignRequest, signDetached } from '#node/formats/crypto/cms/sign.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { alternate, type BenchRow, inRounds, median, type Round, rowOf } from './bench-row.ts';
+import { alternate, type BenchRow, inRounds, median, type Round, ratioRow } from './bench-row.ts';
 import { ROUNDS } from './scale.ts';
 import { callsPerSecond } from './stopwatch.ts';
 
@@ -38,7 +38,7 @@ function identity(folder: string, bits: number): Identity {
   return { keyPem: readFileSync(key, 'utf8'), certificate: readFileSync(certificate) };
 }
 
-function kernelOf({ keyPem, certificate }: Identity): () => Promise<number> {
+function createKernel({ keyPem, certificate }: Identity): () => Promise<number> {
   const key = createPrivateKey(keyPem);
   const x509 = readCertificate(certificate);
   const request: SignRequest = {
@@ -89,13 +89,13 @@ async function sideBySide(product: () => unknown, anchor: () => unknown): Promis
 }
 
 async function againstLimit(who: Identity, bits: number): Promise<BenchRow> {
-  const kernel = kernelOf(who);
+  const kernel = createKernel(who);
   const key: KeyObject = createPrivateKey(who.keyPem);
   const limit = () => sign('sha256', CONTENT.subarray(0, 300), key);
   await callsPerSecond(kernel, WARM_UP_MS);
   const rounds = await inRounds(ROUNDS, () => sideBySide(kernel, limit));
   const measure = `CMS sign + encrypt of 10 KB, RSA-${bits}, against one core's signing limit`;
-  return rowOf('P7', measure, 'messages/s', rounds);
+  return ratioRow('P7', measure, 'messages/s', rounds);
 }
 
 /** The combined messages per second of `count` threads. */
@@ -104,11 +104,11 @@ async function threads(who: Identity, count: number): Promise<number> {
     { length: count },
     () => new Worker(new URL(import.meta.url), { workerData: who }),
   );
-  const answers = (): Promise<number[]> =>
+  const collectResponses = (): Promise<number[]> =>
     Promise.all(workers.map((worker) => new Promise<number>((resolve) => worker.once('message', resolve))));
   try {
-    await answers(); // All threads are warmed up.
-    const measured = answers();
+    await collectResponses(); // All threads are warmed up.
+    const measured = collectResponses();
     for (const worker of workers) worker.postMessage('go');
     return (await measured).reduce((sum, rate) => sum + rate, 0);
   } finally {
@@ -128,7 +128,7 @@ export async function bench(): Promise<BenchRow[]> {
     });
     return [
       ...rows,
-      rowOf('P8', 'CMS sign + encrypt of 10 KB, two threads against one', 'messages/s', rounds),
+      ratioRow('P8', 'CMS sign + encrypt of 10 KB, two threads against one', 'messages/s', rounds),
     ];
   } finally {
     rmSync(folder, { recursive: true, force: true });
@@ -137,7 +137,7 @@ export async function bench(): Promise<BenchRow[]> {
 
 if (!isMainThread && parentPort !== null) {
   const port = parentPort;
-  const kernel = kernelOf(workerData as Identity);
+  const kernel = createKernel(workerData as Identity);
   await callsPerSecond(kernel, ROUND_MS);
   port.once('message', async () => {
     port.postMessage(await callsPerSecond(kernel, ROUND_MS));

@@ -4,7 +4,7 @@
  * per event (32 writers).
  */
 
-import { alternate, type BenchRow, quantile, type Round, rowOf } from './bench-row.ts';
+import { alternate, type BenchRow, quantile, type Round, ratioRow } from './bench-row.ts';
 import { BareWriter, barePut, replicatedSide } from './replicated-side.ts';
 import { ROUNDS, scaled } from './scale.ts';
 import { callsPerSecond, eachMs } from './stopwatch.ts';
@@ -28,15 +28,15 @@ export async function bench(): Promise<BenchRow[]> {
       product: () => callsPerSecond(product, ROUND_MS, WRITERS),
       anchor: () => callsPerSecond(() => barePut(side.bare), ROUND_MS, WRITERS),
     });
-    const at = (share: number): Round[] =>
+    const roundsAtQuantile = (share: number): Round[] =>
       rounds.map((round) => ({
         product: quantile(round.product, share),
         anchor: quantile(round.anchor, share),
       }));
     return [
-      rowOf('P16', 'commit, 3 members, one writer, p50, against bare etcd', 'ms', at(0.5)),
-      rowOf('P16', 'commit, 3 members, one writer, p99, against bare etcd', 'ms', at(0.99)),
-      rowOf('P17', `commits, 3 members, ${WRITERS} writers, against bare etcd`, 'events/s', rates),
+      ratioRow('P16', 'commit, 3 members, one writer, p50, against bare etcd', 'ms', roundsAtQuantile(0.5)),
+      ratioRow('P16', 'commit, 3 members, one writer, p99, against bare etcd', 'ms', roundsAtQuantile(0.99)),
+      ratioRow('P17', `commits, 3 members, ${WRITERS} writers, against bare etcd`, 'events/s', rates),
     ];
   } finally {
     await side.dispose();

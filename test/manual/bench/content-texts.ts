@@ -17,15 +17,15 @@ Die Patientin klagt über Schwindel; Z. n. Myokardinfarkt 2019, Sonographie des 
 \r
 `;
 
-const repeated = (unit: string, size: number): string =>
+const repeatToSize = (unit: string, size: number): string =>
   unit.repeat(Math.ceil(size / unit.length)).slice(0, size);
 
-export const prose = (size: number): string => repeated(MESSAGE_TEXT, size);
+export const prose = (size: number): string => repeatToSize(MESSAGE_TEXT, size);
 
-export const clinicalNotes = (size: number): string => repeated(NOTE_TEXT, size);
+export const clinicalNotes = (size: number): string => repeatToSize(NOTE_TEXT, size);
 
 export const table = (size: number): string =>
-  repeated(
+  repeatToSize(
     'Date\tCustomer\tOrder\tAmount\n'.concat('2026-03-12\t48213907\t7730019284\t1520.75\n'.repeat(200)),
     size,
   );
@@ -40,4 +40,4 @@ export const HOSTILE: readonly ((size: number) => string)[] = [
   'SSN,',
   'BSN 111222333 ',
   'PAT-1234567',
-].map((unit) => (size) => repeated(unit, size));
+].map((unit) => (size) => repeatToSize(unit, size));

@@ -10,10 +10,10 @@ import { CONTENT_INDICATORS } from '#domain/policy/templates/content-indicators.
 import type { Indicators } from '#domain/policy/templates/indicators.ts';
 import { loadContentMatcher } from '#node/formats/content/load-matcher.ts';
 import { benchGateway, PARTNER, PASS_THROUGH, publish, SENDER } from './bench-gateway.ts';
-import { type BenchRow, figureOf, inRounds } from './bench-row.ts';
+import { type BenchRow, figureRow, inRounds } from './bench-row.ts';
 import { clinicalNotes, HOSTILE, prose, table } from './content-texts.ts';
-import { costOf } from './processor-time.ts';
-import { messageOf, withCrLf } from './sample-messages.ts';
+import { measureCost } from './processor-time.ts';
+import { buildMessage, withCrLf } from './sample-messages.ts';
 import { ROUNDS, scaled } from './scale.ts';
 import { repeated, sendLoad, timedSink } from './timed-load.ts';
 
@@ -30,7 +30,7 @@ const CONTENT_RULE: Rule = {
   passes: [{ actions: [{ do: 'hold' }] }],
 };
 
-const matcherOf = (entries: readonly string[]): Promise<ContentMatcher> =>
+const loadMatcher = (entries: readonly string[]): Promise<ContentMatcher> =>
   loadContentMatcher({ words: [{ name: null, entries }], patterns: PATTERNS, detectors: DETECTORS });
 
 /** The one search that the pipeline makes for these ready-made rules. */
@@ -57,14 +57,14 @@ function costs(matcher: ContentMatcher, text: string): number[] {
 }
 
 async function matcherRows(): Promise<BenchRow[]> {
-  const matcher = await matcherOf(WORDS);
+  const matcher = await loadMatcher(WORDS);
   const many = Array.from({ length: 20_000 }, (_, n) =>
     Math.imul(n + 1, 0x9e3779b1)
       .toString(26)
       .replace(/\d/g, (digit) => 'qrstuvwxyz'[Number(digit)]!),
   );
   const row = (what: string, unit: string, values: number[]): BenchRow =>
-    figureOf('P35', `content matcher, ${what}`, unit, values);
+    figureRow('P35', `content matcher, ${what}`, unit, values);
   const small = costs(matcher, prose(TEN_KB));
   const hostile = HOSTILE.map((text) => ({ text, ms: costs(matcher, text(10 * TEN_KB)) }));
   const worst = hostile.reduce((a, b) => (a.ms[0]! > b.ms[0]! ? a : b));
@@ -84,7 +84,7 @@ async function matcherRows(): Promise<BenchRow[]> {
       costs(health, clinicalNotes(400 * TEN_KB)).map((ms, round) => ms / notes[round]!),
     ),
     row('10 KB of prose', 'ms', small),
-    row('10 KB of prose, 20,000 words', 'ms', costs(await matcherOf([...WORDS, ...many]), prose(TEN_KB))),
+    row('10 KB of prose, 20,000 words', 'ms', costs(await loadMatcher([...WORDS, ...many]), prose(TEN_KB))),
     row('10 KB of a table of numbers', 'ms', costs(matcher, table(TEN_KB))),
     row('10 KB of the most hostile text', 'ms', worst.ms),
     row('cost per byte of 4 MB against 10 KB, prose', 'times', growth(prose, small)),
@@ -94,7 +94,7 @@ async function matcherRows(): Promise<BenchRow[]> {
 
 async function gatewayRow(): Promise<BenchRow> {
   const entity = `Content-Type: text/plain; charset=utf-8\r\nContent-Transfer-Encoding: 8bit\r\n\r\n${prose(TEN_KB)}\r\n`;
-  const message = messageOf(SENDER, [PARTNER], Buffer.from(withCrLf(entity)).toString('latin1'));
+  const message = buildMessage(SENDER, [PARTNER], Buffer.from(withCrLf(entity)).toString('latin1'));
   using sink = await timedSink();
   await using gateway = await benchGateway(sink.port, PASS_THROUGH);
   const send = (count: number) =>
@@ -108,7 +108,7 @@ async function gatewayRow(): Promise<BenchRow> {
     await publish(gateway, rules);
     await send(scaled(warmUp));
     // The other processes do the same work with and without the rule, and vary by more than it costs.
-    return costOf(what, gateway, MAILS, () => send(MAILS), 'protect');
+    return measureCost(what, gateway, MAILS, () => send(MAILS), 'protect');
   };
   const extra = await inRounds(ROUNDS, async (round) => {
     const withRule = await perMail(
@@ -118,7 +118,7 @@ async function gatewayRow(): Promise<BenchRow> {
     );
     return withRule - (await perMail('without', PASS_THROUGH, 200));
   });
-  return figureOf('P35', 'content rule, additional CPU time of `protect` per message of 10 KB', 'ms', extra);
+  return figureRow('P35', 'content rule, additional CPU time of `protect` per message of 10 KB', 'ms', extra);
 }
 
 export async function bench(): Promise<BenchRow[]> {

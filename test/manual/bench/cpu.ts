@@ -2,13 +2,13 @@
  * P26: CPU time per message across all gateway processes, which is more stable than throughput on a shared machine.
  * P38: the same by process and main thread, per message and per megabyte, and the limits that follow for more cores.
  */
-import { alternate, digits, figureOf, inRounds, median, type Result, rowOf } from './bench-row.ts';
+import { alternate, digits, figureRow, inRounds, median, type Result, ratioRow } from './bench-row.ts';
 import { postfixPeer } from './peer-postfix.ts';
 import { type ProcessTime, timesDuring, treeTime } from './processor-time.ts';
 import { MB, TEXT_ONLY_BYTES } from './sample-messages.ts';
 import { ROUNDS, scaled } from './scale.ts';
 import { sendLoad } from './timed-load.ts';
-import { type Kind, kindsStand } from './traffic-kinds.ts';
+import { type Kind, startTrafficTestbed } from './traffic-kinds.ts';
 
 const SMALL_MESSAGES = scaled(600);
 /** A PDF costs several times as much. */
@@ -23,17 +23,17 @@ const CORES = [8, 32];
 /** Milliseconds by process, for one message or one megabyte. */
 type Costs = ReadonlyMap<string, ProcessTime>;
 
-const totalOf = (costs: Costs): number => [...costs.values()].reduce((sum, { all }) => sum + all, 0);
+const sumCosts = (costs: Costs): number => [...costs.values()].reduce((sum, { all }) => sum + all, 0);
 
 function eachTime(names: Iterable<string>, of: (name: string, part: keyof ProcessTime) => number): Costs {
   return new Map([...names].map((name) => [name, { all: of(name, 'all'), main: of(name, 'main') }]));
 }
 
-const medianOf = (rounds: readonly Costs[]): Costs =>
+const medianCosts = (rounds: readonly Costs[]): Costs =>
   eachTime(rounds[0]!.keys(), (name, part) => median(rounds.map((costs) => costs.get(name)![part])));
 
 /** What a thread can do in a second. A cost below the resolution of the measurement is no limit. */
-const limitOf = (ms: number): string => (ms < 0.01 ? '–' : (1000 / ms).toFixed(0));
+const formatLimit = (ms: number): string => (ms < 0.01 ? '–' : (1000 / ms).toFixed(0));
 
 function processRows(kind: Kind, perMessage: Costs, perMb: Costs): Result[] {
   return MAIL_PROCESSES.map((name) => {
@@ -44,10 +44,10 @@ function processRows(kind: Kind, perMessage: Costs, perMb: Costs): Result[] {
       process: `\`${name}\``,
       'ms per message': digits(message.all),
       'of which main thread': digits(message.main),
-      'limit, messages/s': limitOf(message.main),
+      'limit, messages/s': formatLimit(message.main),
       'ms per MB': digits(mb.all),
       'of which in main thread': digits(mb.main),
-      'limit, MB/s': limitOf(mb.main),
+      'limit, MB/s': formatLimit(mb.main),
     };
     return { table: 'processes', cells };
   });
@@ -56,17 +56,17 @@ function processRows(kind: Kind, perMessage: Costs, perMb: Costs): Result[] {
 function limitRows(kind: Kind, unit: string, costs: Costs): Result[] {
   const [busiest, { main }] = [...costs].reduce((a, b) => (b[1].main > a[1].main ? b : a));
   const onCores = (cores: number): string =>
-    main > totalOf(costs) / cores
-      ? `${limitOf(main)} (\`${busiest}\`)`
-      : `${limitOf(totalOf(costs) / cores)} (cores)`;
+    main > sumCosts(costs) / cores
+      ? `${formatLimit(main)} (\`${busiest}\`)`
+      : `${formatLimit(sumCosts(costs) / cores)} (cores)`;
   const cells = {
     mail: kind.title,
     unit,
-    'measured: ms in all processes': digits(totalOf(costs)),
+    'measured: ms in all processes': digits(sumCosts(costs)),
     'measured: ms in the busiest main thread': digits(main),
     ...Object.fromEntries(CORES.map((cores) => [`calculated: ${cores} cores`, onCores(cores)])),
   };
-  const row = figureOf(
+  const row = figureRow(
     'P38',
     `calculated limit of the busiest main thread, from its cost per ${unit === 'MB/s' ? 'MB' : 'message'}: ${kind.title}`,
     unit,
@@ -76,8 +76,8 @@ function limitRows(kind: Kind, unit: string, costs: Costs): Result[] {
 }
 
 export async function bench(): Promise<Result[]> {
-  await using stand = await kindsStand([...AGAINST_POSTFIX, 'smime-in', 'openpgp-in', 'pdf-out']);
-  const { gateway, sink, kinds, loadOf } = stand;
+  await using testbed = await startTrafficTestbed([...AGAINST_POSTFIX, 'smime-in', 'openpgp-in', 'pdf-out']);
+  const { gateway, sink, kinds, loadOf } = testbed;
   await using postfix = await postfixPeer(sink.port);
   const rows: Result[] = [];
   for (const kind of kinds) {
@@ -86,7 +86,7 @@ export async function bench(): Promise<Result[]> {
       new Array(kind.name === 'pdf-out' ? SMALL_PDFS : SMALL_MESSAGES).fill(TEXT_ONLY_BYTES),
     );
     const large = loadOf(kind, new Array(LARGE_MESSAGES).fill(LARGE_BYTES));
-    const costsOf = async (load: typeof small): Promise<Costs> => {
+    const measureCosts = async (load: typeof small): Promise<Costs> => {
       const times = await timesDuring(gateway, () => sendLoad(sink, load));
       return eachTime(times.keys(), (name, part) => times.get(name)![part] / load.messages.length);
     };
@@ -97,23 +97,23 @@ export async function bench(): Promise<Result[]> {
       await sendLoad(sink, { ...small, port: postfix.port, arrivesAs: /^/ });
       return (treeTime(postfix.pid) - before) / small.messages.length;
     };
-    const product = (): Promise<Costs> => costsOf(small);
+    const product = (): Promise<Costs> => measureCosts(small);
     await inRounds(WARM_UP_ROUNDS, product);
     if (rows.length === 0) await anchor(); // Starts Postfix's processes.
     const rounds = await alternate(ROUNDS, { product, anchor });
     await sendLoad(sink, large);
-    const perLarge = medianOf(await inRounds(ROUNDS, () => costsOf(large)));
-    const perMessage = medianOf(rounds.map((round) => round.product));
+    const perLarge = medianCosts(await inRounds(ROUNDS, () => measureCosts(large)));
+    const perMessage = medianCosts(rounds.map((round) => round.product));
     const perMb = eachTime(
       perMessage.keys(),
       (name, part) =>
         (Math.max(0, perLarge.get(name)![part] - perMessage.get(name)![part]) * MB) /
         (LARGE_BYTES - TEXT_ONLY_BYTES),
     );
-    const pairs = rounds.map((round) => ({ ...round, product: totalOf(round.product) }));
+    const pairs = rounds.map((round) => ({ ...round, product: sumCosts(round.product) }));
     if (isCompared)
       rows.push(
-        rowOf('P26', `CPU time per message: ${kind.title}, against relaying by Postfix`, 'ms', pairs),
+        ratioRow('P26', `CPU time per message: ${kind.title}, against relaying by Postfix`, 'ms', pairs),
       );
     rows.push(...processRows(kind, perMessage, perMb));
     rows.push(...limitRows(kind, 'messages/s', perMessage), ...limitRows(kind, 'MB/s', perMb));

@@ -5,7 +5,7 @@ import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import { decide } from '#domain/policy/planning/decide.ts';
 import { compileRuleSet } from '#domain/policy/rules/compile.ts';
 import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
-import { type BenchRow, figureOf, quantile } from './bench-row.ts';
+import { type BenchRow, figureRow, quantile } from './bench-row.ts';
 import { ROUNDS } from './scale.ts';
 
 const RULES = 1000;
@@ -13,7 +13,7 @@ const RECIPIENTS = 20;
 const DECISIONS = 1000;
 
 /** The most common kinds of condition. None matches the message below. */
-export function conditionOf(n: number): Condition {
+export function buildCondition(n: number): Condition {
   const kinds: Condition[] = [
     { recipient: `person-${n}@partner-${n}.example` },
     { recipient: `*@*.branch-${n}.example` },
@@ -37,7 +37,7 @@ function ruleSet() {
   ];
   const rules = Array.from({ length: RULES }, (_, n) => ({
     name: `rule ${n}`,
-    when: n === RULES - 1 ? { always: true } : conditionOf(n),
+    when: n === RULES - 1 ? { always: true } : buildCondition(n),
     passes,
   }));
   const read = parseRuleSet({ version: 1, rules });
@@ -93,5 +93,5 @@ export async function bench(): Promise<BenchRow[]> {
   const p99 = Array.from({ length: ROUNDS }, () =>
     quantile(Array.from({ length: DECISIONS }, measure), 0.99),
   );
-  return [figureOf('P22', `decision, ${RULES} rules × ${RECIPIENTS} recipients, p99`, 'ms', p99)];
+  return [figureRow('P22', `decision, ${RULES} rules × ${RECIPIENTS} recipients, p99`, 'ms', p99)];
 }

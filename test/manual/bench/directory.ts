@@ -1,6 +1,6 @@
 /** P32: reads and licenses 20,000 users from OpenLDAP, initially and without changes. */
 import { LDAP_ADMIN, LDAP_BASE, startSlapd } from '#test/support/gateway/slapd.ts';
-import { type BenchRow, figureOf } from './bench-row.ts';
+import { type BenchRow, figureRow } from './bench-row.ts';
 import { ldapDirectory } from './ldap-directory.ts';
 import { peakMb, resetPeak, residentMb } from './process-memory.ts';
 import { scaled } from './scale.ts';
@@ -37,8 +37,8 @@ export async function bench(): Promise<BenchRow[]> {
   const firstMs = await elapsedMs(directory.sync);
   const what = `directory of ${USER_COUNT.toLocaleString('en')} users`;
   return [
-    figureOf('P32', `${what}, first sync`, 's', [firstMs / 1000]),
-    figureOf('P32', `${what}, first sync: memory above idle`, 'MB', [peakMb(process.pid) - idleMb]),
-    figureOf('P32', `${what}, unchanged`, 's', [(await elapsedMs(directory.sync)) / 1000]),
+    figureRow('P32', `${what}, first sync`, 's', [firstMs / 1000]),
+    figureRow('P32', `${what}, first sync: memory above idle`, 'MB', [peakMb(process.pid) - idleMb]),
+    figureRow('P32', `${what}, unchanged`, 's', [(await elapsedMs(directory.sync)) / 1000]),
   ];
 }

@@ -5,8 +5,8 @@ import { disclosureDecider, disclosureStream } from '#domain/admin/audit/disclos
 import { userDecider, userStream } from '#domain/users/user.ts';
 import type { ErasurePreview } from '#node/admin/features/users/erasure/erasure-service.ts';
 import { toNewEvent } from '#node/storage/ledger/execute.ts';
-import { benchGateway, PARTNER, PASS_THROUGH, processesOf, SENDER } from './bench-gateway.ts';
-import { type BenchRow, figureOf } from './bench-row.ts';
+import { benchGateway, listProcesses, PARTNER, PASS_THROUGH, SENDER } from './bench-gateway.ts';
+import { type BenchRow, figureRow } from './bench-row.ts';
 import { record } from './bulk-events.ts';
 import { peakMb, resetPeak } from './process-memory.ts';
 import { treeTime } from './processor-time.ts';
@@ -45,7 +45,7 @@ export async function bench(): Promise<BenchRow[]> {
   using sink = await timedSink();
   await using gateway = await benchGateway(sink.port, PASS_THROUGH);
   const { admin } = gateway;
-  const pids = [...processesOf(gateway)].filter(([name]) => ['web', 'ledger', 'protect'].includes(name));
+  const pids = [...listProcesses(gateway)].filter(([name]) => ['web', 'ledger', 'protect'].includes(name));
   const call = () => admin.query('people.locate', { name: 'example.org' });
   const load = {
     port: gateway.insidePort,
@@ -54,7 +54,7 @@ export async function bench(): Promise<BenchRow[]> {
     messages: [textMessage(SENDER, [PARTNER])],
   };
 
-  async function measured(step: string, act: () => Promise<unknown>): Promise<BenchRow[]> {
+  async function measureStep(step: string, act: () => Promise<unknown>): Promise<BenchRow[]> {
     for (const [, pid] of pids) resetPeak(pid);
     const cpuMs = (): number => treeTime(gateway.process().pid!);
     const cpuBeforeMs = cpuMs();
@@ -65,11 +65,11 @@ export async function bench(): Promise<BenchRow[]> {
     ]);
     const what = `log of ${EVENTS.toLocaleString('en')} events, ${step}`;
     return [
-      figureOf('P36', `${what}: duration`, 's', [(await acting) / 1000]),
-      figureOf('P36', `${what}: CPU time`, 's', [(cpuMs() - cpuBeforeMs) / 1000]),
-      ...pids.map(([name, pid]) => figureOf('P36', `${what}: peak of \`${name}\``, 'MB', [peakMb(pid)])),
-      figureOf('P36', `${what}: slowest API call`, 's', [calls]),
-      figureOf('P36', `${what}: slowest message`, 's', [messages]),
+      figureRow('P36', `${what}: duration`, 's', [(await acting) / 1000]),
+      figureRow('P36', `${what}: CPU time`, 's', [(cpuMs() - cpuBeforeMs) / 1000]),
+      ...pids.map(([name, pid]) => figureRow('P36', `${what}: peak of \`${name}\``, 'MB', [peakMb(pid)])),
+      figureRow('P36', `${what}: slowest API call`, 's', [calls]),
+      figureRow('P36', `${what}: slowest message`, 's', [messages]),
     ];
   }
   const preview = () => admin.query<ErasurePreview>('erasure.preview', { address: ADDRESS });
@@ -77,8 +77,8 @@ export async function bench(): Promise<BenchRow[]> {
   await admin.mutate('people.enroll', { address: SENDER, name: '' });
   await sendLoad(sink, load);
   const rows = [
-    ...(await measured('preview', async () => assert.ok((await preview()).events >= OWN_EVENTS))),
-    ...(await measured('erasure', () =>
+    ...(await measureStep('preview', async () => assert.ok((await preview()).events >= OWN_EVENTS))),
+    ...(await measureStep('erasure', () =>
       admin.mutate('erasure.erase', { address: ADDRESS, confirm: ADDRESS, reason: 'bench' }),
     )),
   ];

@@ -5,7 +5,7 @@
  */
 
 import { setTimeout as pause } from 'node:timers/promises';
-import { type BenchRow, type Round, rowOf } from './bench-row.ts';
+import { type BenchRow, type Round, ratioRow } from './bench-row.ts';
 import { barePut, replicatedSide } from './replicated-side.ts';
 import { ROUNDS } from './scale.ts';
 
@@ -28,7 +28,7 @@ export async function bench(): Promise<BenchRow[]> {
       rounds.push({ product: both[0], anchor: both[1] });
       await side.etcd.restart(leader);
     }
-    return [rowOf('P18', 'leader killed, time to the next commit, against bare etcd', 'ms', rounds)];
+    return [ratioRow('P18', 'leader killed, time to the next commit, against bare etcd', 'ms', rounds)];
   } finally {
     await side.dispose();
   }

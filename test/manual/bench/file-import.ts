@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { gzipSync } from 'node:zlib';
 import type { FileImport } from '#node/admin/features/users/directory/import-types.ts';
-import { benchGateway, NO_NEXT_HOP, PASS_THROUGH, processesOf } from './bench-gateway.ts';
-import { type BenchRow, figureOf } from './bench-row.ts';
+import { benchGateway, listProcesses, NO_NEXT_HOP, PASS_THROUGH } from './bench-gateway.ts';
+import { type BenchRow, figureRow } from './bench-row.ts';
 import { peakMb, resetPeak } from './process-memory.ts';
 import { scaled } from './scale.ts';
 import { elapsedMs, slowestDuring } from './stopwatch.ts';
@@ -26,9 +26,9 @@ export async function bench(): Promise<BenchRow[]> {
   const base64 = gzipSync(text).toString('base64');
   await using gateway = await benchGateway(NO_NEXT_HOP, PASS_THROUGH);
   const { admin } = gateway;
-  const web = processesOf(gateway).get('web')!;
+  const web = listProcesses(gateway).get('web')!;
 
-  async function measured(step: string, act: () => Promise<unknown>): Promise<BenchRow[]> {
+  async function measureStep(step: string, act: () => Promise<unknown>): Promise<BenchRow[]> {
     resetPeak(web);
     const acting = elapsedMs(act);
     const slowest = await slowestDuring(
@@ -38,19 +38,19 @@ export async function bench(): Promise<BenchRow[]> {
     );
     const what = `file of ${USERS.toLocaleString('en')} users, ${step}`;
     return [
-      figureOf('P32', `${what}: duration`, 's', [(await acting) / 1000]),
-      figureOf('P32', `${what}: peak of \`web\``, 'MB', [peakMb(web)]),
-      figureOf('P32', `${what}: slowest API call`, 's', [slowest]),
+      figureRow('P32', `${what}: duration`, 's', [(await acting) / 1000]),
+      figureRow('P32', `${what}: peak of \`web\``, 'MB', [peakMb(web)]),
+      figureRow('P32', `${what}: slowest API call`, 's', [slowest]),
     ];
   }
   const expectAdded = (procedure: string, count: number) => async () =>
     assert.equal((await admin.mutate<FileImport>(procedure, { base64 })).added.count, count);
   return [
-    ...(await measured('preview', expectAdded('directory.preview', USERS))),
-    ...(await measured('import', expectAdded('directory.import', USERS))),
-    ...(await measured('repeated import', expectAdded('directory.import', 0))),
-    ...(await measured('search', () => admin.query('people.search', { search: 'Team 499' }))),
-    ...(await measured('sorted search', () =>
+    ...(await measureStep('preview', expectAdded('directory.preview', USERS))),
+    ...(await measureStep('import', expectAdded('directory.import', USERS))),
+    ...(await measureStep('repeated import', expectAdded('directory.import', 0))),
+    ...(await measureStep('search', () => admin.query('people.search', { search: 'Team 499' }))),
+    ...(await measureStep('sorted search', () =>
       admin.query('people.search', { search: 'Team', order: 'name' }),
     )),
   ];

@@ -98,7 +98,7 @@ const wholeLines = (pieces: Iterable<Buffer>): Iterable<Buffer> =>
 
 const fromBase64 = (lines: Buffer): Buffer => Buffer.from(lines.toString('latin1'), 'base64');
 
-function* encrypted(algorithm: string, key: Buffer, pieces: Iterable<Buffer>): Generator<Buffer> {
+function* encryptPieces(algorithm: string, key: Buffer, pieces: Iterable<Buffer>): Generator<Buffer> {
   const cipher = createCipheriv(algorithm, key, IV);
   for (const piece of pieces) yield cipher.update(piece);
   yield cipher.final();
@@ -121,13 +121,13 @@ function* protect(scheme: Scheme, pieces: Iterable<Buffer>): Generator<Buffer> {
   const { key, wrapped } = scheme.newKey();
   const { pass, digest } = digester(scheme);
   yield Buffer.from(`Key: ${wrapped.toString('base64')}\r\n\r\n`);
-  yield* toBase64(encrypted(scheme.cipher, key, pass(pieces)));
+  yield* toBase64(encryptPieces(scheme.cipher, key, pass(pieces)));
   yield Buffer.from(`=${sign(null, digest(), scheme.signer.privateKey).toString('base64')}\r\n`);
 }
 
 function* decrypt(scheme: Scheme, pieces: Iterable<Buffer>): Generator<Buffer> {
   let signature: Buffer = Buffer.alloc(0);
-  function* decrypted(): Generator<Buffer> {
+  function* decryptPieces(): Generator<Buffer> {
     let decipher: ReturnType<typeof createDecipheriv> | undefined;
     for (let lines of wholeLines(pieces)) {
       if (decipher === undefined) {
@@ -144,7 +144,7 @@ function* decrypt(scheme: Scheme, pieces: Iterable<Buffer>): Generator<Buffer> {
     yield decipher!.final();
   }
   const { pass, digest } = digester(scheme);
-  yield* pass(decrypted());
+  yield* pass(decryptPieces());
   if (!verify(null, digest(), scheme.signer.publicKey, signature)) throw new Error('bad signature');
 }
 
@@ -174,7 +174,7 @@ function* pdf(pieces: Iterable<Buffer>): Generator<Buffer> {
     }
   }
   yield Buffer.from(`Key: ${passwordHash().toString('base64')}\r\n\r\n`);
-  yield* toBase64(encrypted('aes-256-cbc', passwordHash(), attachment()));
+  yield* toBase64(encryptPieces('aes-256-cbc', passwordHash(), attachment()));
 }
 
 /** By the name of a kind of mail (traffic-kinds.ts). */

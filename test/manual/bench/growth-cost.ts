@@ -1,14 +1,14 @@
 /** The measurement shared by all parts of P27: CPU time per message across all gateway processes, and how it scales. */
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
-import { type BenchRow, digits, figureOf } from './bench-row.ts';
-import { costOf } from './processor-time.ts';
+import { type BenchRow, digits, figureRow } from './bench-row.ts';
+import { measureCost } from './processor-time.ts';
 import { scaled } from './scale.ts';
 import { type Load, repeated, sendLoad, type TimedSink } from './timed-load.ts';
 
 const CONNECTIONS = 4;
 
 /** A gateway, and the server behind it. */
-export interface Stand {
+export interface Testbed {
   readonly gateway: Gateway;
   readonly sink: TimedSink;
 }
@@ -19,14 +19,14 @@ export interface Traffic extends Pick<Load, 'from' | 'to' | 'perSecond' | 'arriv
   readonly isIncoming?: boolean;
 }
 
-export async function carry({ gateway, sink }: Stand, traffic: Traffic): Promise<void> {
+export async function carry({ gateway, sink }: Testbed, traffic: Traffic): Promise<void> {
   const port = traffic.isIncoming ? gateway.outsidePort : gateway.insidePort;
   const messages = repeated(traffic.mail, scaled(traffic.mails));
   await sendLoad(sink, { ...traffic, port, messages, connections: CONNECTIONS });
 }
 
-export const mailCost = (what: string, stand: Stand, traffic: Traffic): Promise<number> =>
-  costOf(what, stand.gateway, scaled(traffic.mails), () => carry(stand, traffic));
+export const mailCost = (what: string, testbed: Testbed, traffic: Traffic): Promise<number> =>
+  measureCost(what, testbed.gateway, scaled(traffic.mails), () => carry(testbed, traffic));
 
 /** Milliseconds at two sizes, the smaller first. */
 export type Costs = Map<number, number>;
@@ -36,5 +36,5 @@ export function slopeRow(what: string, costs: Costs): BenchRow {
   const [[small, little], [large, much]] = [...costs] as [[number, number], [number, number]];
   const steps = [...costs].map(([size, ms]) => `${digits(ms)} ms at ${size.toLocaleString('en')}`);
   const slope = Math.log(much / little) / Math.log(large / small);
-  return figureOf('P27', `by ${what}: ${steps.join(', ')}`, '', [slope]);
+  return figureRow('P27', `by ${what}: ${steps.join(', ')}`, '', [slope]);
 }

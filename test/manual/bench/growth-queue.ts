@@ -4,8 +4,8 @@
  */
 import { PARTNER, SENDER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
-import { carry, mailCost, type Stand, slopeRow } from './growth-cost.ts';
-import { growthStand } from './growth-stand.ts';
+import { carry, mailCost, slopeRow, type Testbed } from './growth-cost.ts';
+import { startScalingGateway } from './growth-stand.ts';
 import { fillQueue } from './queue.ts';
 import { textMessage } from './sample-messages.ts';
 import { scaled } from './scale.ts';
@@ -17,19 +17,19 @@ const TRAFFIC = { from: SENDER, to: [PARTNER], mail: textMessage(SENDER, [PARTNE
 
 export async function bench(): Promise<BenchRow[]> {
   await using cleanup = new AsyncDisposableStack();
-  const stands = new Map<number, Stand>();
+  const testbeds = new Map<number, Testbed>();
   for (const size of SIZES) {
-    const stand = cleanup.use(await growthStand());
-    await stand.gateway.stop();
-    fillQueue(stand.gateway, size);
-    await stand.gateway.start();
-    await stand.gateway.admin.query('queue.queuedEverywhere', {}); // The admin side reads the journal once.
-    await carry(stand, { ...TRAFFIC, mails: WARM_UP_MAILS });
-    stands.set(size, stand);
+    const testbed = cleanup.use(await startScalingGateway());
+    await testbed.gateway.stop();
+    fillQueue(testbed.gateway, size);
+    await testbed.gateway.start();
+    await testbed.gateway.admin.query('queue.queuedEverywhere', {}); // The admin side reads the journal once.
+    await carry(testbed, { ...TRAFFIC, mails: WARM_UP_MAILS });
+    testbeds.set(size, testbed);
   }
   const steady = { ...TRAFFIC, mails: MAILS, perSecond: 50 };
-  const costs = [...stands].map(
-    async ([size, stand]) => [size, await mailCost(`${size} queued`, stand, steady)] as const,
+  const costs = [...testbeds].map(
+    async ([size, testbed]) => [size, await mailCost(`${size} queued`, testbed, steady)] as const,
   );
   return [slopeRow('queued messages, a message', new Map(await Promise.all(costs)))];
 }

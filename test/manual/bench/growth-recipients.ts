@@ -10,8 +10,8 @@ import {
 } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import { importFile, PARTNER, SENDER } from './bench-gateway.ts';
 import { type BenchRow, inRounds, median } from './bench-row.ts';
-import { type Costs, carry, mailCost, type Stand, slopeRow, type Traffic } from './growth-cost.ts';
-import { BY_OPENPGP, BY_SMIME, growthStand } from './growth-stand.ts';
+import { type Costs, carry, mailCost, slopeRow, type Testbed, type Traffic } from './growth-cost.ts';
+import { BY_OPENPGP, BY_SMIME, startScalingGateway } from './growth-stand.ts';
 import { type MailAuthority, mailAuthority } from './mail-authority.ts';
 import { addPartners, addressOfPartner, trustedAuthority } from './many-partners.ts';
 import { TEXT_ONLY_BYTES, textEntity, textMessage, withCrLf } from './sample-messages.ts';
@@ -34,7 +34,7 @@ const addresses = (count: number): string[] =>
 
 type Kind = (recipients: number, mails: number) => Traffic;
 
-const named =
+const trafficFrom =
   (from: string): Kind =>
   (count, mails) => ({ from, to: partners(count), mail: textMessage(from, partners(count)), mails });
 
@@ -47,7 +47,7 @@ const blind: Kind = (count, mails) => ({
 });
 
 /** Signed by an external sender and verified for internal users. */
-function incoming(ca: MailAuthority): Kind {
+function incomingTraffic(ca: MailAuthority): Kind {
   ca.person('bob', PARTNER, 2048);
   writeFileSync(ca.at('plain'), textEntity(TEXT_ONLY_BYTES));
   const sign = `cms -sign -crlfeol -in plain -signer bob.pem -inkey bob.key -from ${PARTNER} -to all@example.org`;
@@ -58,7 +58,7 @@ function incoming(ca: MailAuthority): Kind {
 
 /** Encrypted by an external sender for each internal user's own key. */
 async function encryptedForEach(
-  { gateway }: Stand,
+  { gateway }: Testbed,
   ca: MailAuthority,
   issuer: TestCertificate,
 ): Promise<Kind> {
@@ -87,7 +87,7 @@ async function encryptedForEach(
 }
 
 /** The same in OpenPGP, without a signature. */
-async function openPgpForEach({ gateway }: Stand, path: string): Promise<Kind> {
+async function openPgpForEach({ gateway }: Testbed, path: string): Promise<Kind> {
   const keys: PrivateKey[] = [];
   for (const email of addresses(MOST))
     keys.push((await generateKey({ userIDs: [{ email }], format: 'object' })).privateKey);
@@ -117,20 +117,20 @@ async function openPgpForEach({ gateway }: Stand, path: string): Promise<Kind> {
   });
 }
 
-async function importOpenPgpKeys({ gateway }: Stand, path: string): Promise<void> {
+async function importOpenPgpKeys({ gateway }: Testbed, path: string): Promise<void> {
   const keys: string[] = [];
   for (const email of partners(MOST)) keys.push((await generateKey({ userIDs: [{ email }] })).publicKey);
   writeFileSync(path, keys.join('\n'));
   await importFile(gateway, path);
 }
 
-async function rowFor(what: string, stand: Stand, kind: Kind): Promise<BenchRow> {
-  await carry(stand, kind(WARM_UP_RECIPIENTS, WARM_UP_MAILS));
-  await carry(stand, kind(MOST, 2)); // Each certificate is validated once, and parsed once by each worker.
+async function rowFor(what: string, testbed: Testbed, kind: Kind): Promise<BenchRow> {
+  await carry(testbed, kind(WARM_UP_RECIPIENTS, WARM_UP_MAILS));
+  await carry(testbed, kind(MOST, 2)); // Each certificate is validated once, and parsed once by each worker.
   // In a single run, a pause for compilation or garbage collection can double the cost of so few messages.
   const costs: Costs = new Map();
   for (const [count, mails] of STEPS) {
-    const cost = () => mailCost(`${count} recipients, ${what}`, stand, kind(count, mails));
+    const cost = () => mailCost(`${count} recipients, ${what}`, testbed, kind(count, mails));
     costs.set(count, median(await inRounds(ROUNDS, cost)));
   }
   return slopeRow(`recipients, ${what}`, costs);
@@ -138,21 +138,23 @@ async function rowFor(what: string, stand: Stand, kind: Kind): Promise<BenchRow>
 
 export async function bench(): Promise<BenchRow[]> {
   using ca = mailAuthority();
-  await using stand = await growthStand();
-  await importFile(stand.gateway, ca.at('ca.pem'));
+  await using testbed = await startScalingGateway();
+  await importFile(testbed.gateway, ca.at('ca.pem'));
   const rows = [
-    await rowFor('passed on', stand, named(SENDER)),
-    await rowFor('incoming, signed', stand, incoming(ca)),
+    await rowFor('passed on', testbed, trafficFrom(SENDER)),
+    await rowFor('incoming, signed', testbed, incomingTraffic(ca)),
   ];
-  const authority = await trustedAuthority(stand.gateway);
-  await addPartners(stand.gateway, authority, 0, MOST);
-  rows.push(await rowFor('S/MIME', stand, named(BY_SMIME)));
-  rows.push(await rowFor('S/MIME, blind copies', stand, blind));
-  await importOpenPgpKeys(stand, ca.at('partners.asc'));
-  rows.push(await rowFor('OpenPGP', stand, named(BY_OPENPGP)));
-  rows.push(await rowFor('incoming S/MIME, a key each', stand, await encryptedForEach(stand, ca, authority)));
+  const authority = await trustedAuthority(testbed.gateway);
+  await addPartners(testbed.gateway, authority, 0, MOST);
+  rows.push(await rowFor('S/MIME', testbed, trafficFrom(BY_SMIME)));
+  rows.push(await rowFor('S/MIME, blind copies', testbed, blind));
+  await importOpenPgpKeys(testbed, ca.at('partners.asc'));
+  rows.push(await rowFor('OpenPGP', testbed, trafficFrom(BY_OPENPGP)));
+  rows.push(
+    await rowFor('incoming S/MIME, a key each', testbed, await encryptedForEach(testbed, ca, authority)),
+  );
   return [
     ...rows,
-    await rowFor('incoming OpenPGP, a key each', stand, await openPgpForEach(stand, ca.at('people.asc'))),
+    await rowFor('incoming OpenPGP, a key each', testbed, await openPgpForEach(testbed, ca.at('people.asc'))),
   ];
 }

@@ -6,11 +6,11 @@
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { PASS_THROUGH, publish, SENDER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
-import { conditionOf } from './decision.ts';
+import { buildCondition } from './decision.ts';
 import { type Costs, carry, mailCost, slopeRow } from './growth-cost.ts';
-import { growthStand } from './growth-stand.ts';
+import { startScalingGateway } from './growth-stand.ts';
 import { addressOfPartner } from './many-partners.ts';
-import { costOf } from './processor-time.ts';
+import { measureCost } from './processor-time.ts';
 import { textMessage } from './sample-messages.ts';
 import { scaled } from './scale.ts';
 
@@ -18,17 +18,17 @@ const SIZES = [500, 5000].map(scaled);
 const RECIPIENTS = 20;
 const MAILS = 100;
 
-const rulesOf = (count: number): RuleSet['rules'] => [
+const buildRules = (count: number): RuleSet['rules'] => [
   ...Array.from({ length: count - 1 }, (_, n) => ({
     name: `rule ${n}`,
-    when: conditionOf(n),
+    when: buildCondition(n),
     passes: [{ actions: [{ do: 'hold' as const }] }],
   })),
   ...PASS_THROUGH,
 ];
 
 /** Each rule redirects one address, so the gateway has to check them for loops. */
-const forwardsOf = (count: number): RuleSet['rules'] => [
+const buildForwardRules = (count: number): RuleSet['rules'] => [
   ...Array.from({ length: count - 1 }, (_, n) => ({
     name: `rule ${n}`,
     when: { recipient: `old-${n}@example.org` },
@@ -38,25 +38,25 @@ const forwardsOf = (count: number): RuleSet['rules'] => [
 ];
 
 export async function bench(): Promise<BenchRow[]> {
-  await using stand = await growthStand();
+  await using testbed = await startScalingGateway();
   const to = Array.from({ length: RECIPIENTS }, (_, n) => addressOfPartner(n));
   const traffic = { from: SENDER, to, mail: textMessage(SENDER, to), mails: MAILS };
-  await carry(stand, { ...traffic, mails: 2 * MAILS });
-  const publishing = (what: string, rules: RuleSet['rules']): Promise<number> =>
-    costOf(`${rules.length} ${what} published`, stand.gateway, 1, async () => {
-      await publish(stand.gateway, rules);
-      await carry(stand, { ...traffic, mails: 1 });
+  await carry(testbed, { ...traffic, mails: 2 * MAILS });
+  const measurePublishing = (what: string, rules: RuleSet['rules']): Promise<number> =>
+    measureCost(`${rules.length} ${what} published`, testbed.gateway, 1, async () => {
+      await publish(testbed.gateway, rules);
+      await carry(testbed, { ...traffic, mails: 1 });
     });
   const mail: Costs = new Map();
   const publication: Costs = new Map();
   const forwards: Costs = new Map();
   for (const size of SIZES) {
-    publication.set(size, await publishing('rules', rulesOf(size)));
-    await carry(stand, { ...traffic, mails: MAILS / 4 }); // Every worker has compiled it.
-    mail.set(size, await mailCost(`${size} rules`, stand, traffic));
+    publication.set(size, await measurePublishing('rules', buildRules(size)));
+    await carry(testbed, { ...traffic, mails: MAILS / 4 }); // Every worker has compiled it.
+    mail.set(size, await mailCost(`${size} rules`, testbed, traffic));
   }
-  await publish(stand.gateway, PASS_THROUGH); // Publishing also reads the previous rule set.
-  for (const size of SIZES) forwards.set(size, await publishing('forwards', forwardsOf(size)));
+  await publish(testbed.gateway, PASS_THROUGH); // Publishing also reads the previous rule set.
+  for (const size of SIZES) forwards.set(size, await measurePublishing('forwards', buildForwardRules(size)));
   return [
     slopeRow(`rules, a message to ${RECIPIENTS} recipients`, mail),
     slopeRow('rules, publishing them', publication),

@@ -1,11 +1,11 @@
 /** P27: a message of 5 and 50 MB for one recipient. */
 import type { BenchRow } from './bench-row.ts';
 import { type Costs, slopeRow } from './growth-cost.ts';
-import { costOf } from './processor-time.ts';
+import { measureCost } from './processor-time.ts';
 import { MB } from './sample-messages.ts';
 import { scaled } from './scale.ts';
 import { sendLoad } from './timed-load.ts';
-import { kindsStand } from './traffic-kinds.ts';
+import { startTrafficTestbed } from './traffic-kinds.ts';
 
 const KINDS = ['pass-out', 'smime-out', 'smime-in', 'openpgp-out'];
 /** The size in megabytes, and the number of messages. */
@@ -16,16 +16,18 @@ const STEPS = [
 const WARM_UP = new Array(scaled(20)).fill(MB);
 
 export async function bench(): Promise<BenchRow[]> {
-  await using stand = await kindsStand(KINDS);
+  await using testbed = await startTrafficTestbed(KINDS);
   const rows: BenchRow[] = [];
-  for (const kind of stand.kinds) {
-    await sendLoad(stand.sink, stand.loadOf(kind, WARM_UP));
+  for (const kind of testbed.kinds) {
+    await sendLoad(testbed.sink, testbed.loadOf(kind, WARM_UP));
     const costs: Costs = new Map();
     for (const [mb, count] of STEPS) {
-      const load = { ...stand.loadOf(kind, new Array(count).fill(scaled(mb * MB))), connections: 1 };
+      const load = { ...testbed.loadOf(kind, new Array(count).fill(scaled(mb * MB))), connections: 1 };
       costs.set(
         mb,
-        await costOf(`${mb} MB, ${kind.title}`, stand.gateway, count, () => sendLoad(stand.sink, load)),
+        await measureCost(`${mb} MB, ${kind.title}`, testbed.gateway, count, () =>
+          sendLoad(testbed.sink, load),
+        ),
       );
     }
     rows.push(slopeRow(`megabytes, ${kind.title}`, costs));

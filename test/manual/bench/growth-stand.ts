@@ -1,7 +1,7 @@
 /** The gateway for P27. The sender address selects the protection, so that one gateway serves all kinds of message. */
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { benchGateway, PASS_THROUGH, protectedBy } from './bench-gateway.ts';
-import type { Stand } from './growth-cost.ts';
+import type { Testbed } from './growth-cost.ts';
 import { timedSink } from './timed-load.ts';
 
 export const BY_SMIME = 'smime@example.org';
@@ -15,7 +15,7 @@ const RULES = [
   ...PASS_THROUGH,
 ] as RuleSet['rules'];
 
-export async function growthStand(): Promise<Stand & AsyncDisposable> {
+export async function startScalingGateway(): Promise<Testbed & AsyncDisposable> {
   const sink = await timedSink();
   const gateway = await benchGateway(sink.port, RULES);
   return { gateway, sink, [Symbol.asyncDispose]: () => gateway.remove().finally(sink[Symbol.dispose]) };

@@ -3,8 +3,8 @@
 import { PARTNER, SENDER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
 import { type Costs, carry, mailCost, slopeRow } from './growth-cost.ts';
-import { growthStand } from './growth-stand.ts';
-import { costOf } from './processor-time.ts';
+import { startScalingGateway } from './growth-stand.ts';
+import { measureCost } from './processor-time.ts';
 import { textMessage } from './sample-messages.ts';
 import { scaled } from './scale.ts';
 import { appendTraces, question } from './traces.ts';
@@ -16,25 +16,25 @@ const MAILS = 500;
 const QUESTIONS = 140;
 
 export async function bench(): Promise<BenchRow[]> {
-  await using stand = await growthStand();
-  const { gateway } = stand;
+  await using testbed = await startScalingGateway();
+  const { gateway } = testbed;
   const traffic = { from: SENDER, to: [PARTNER], mail: textMessage(SENDER, [PARTNER]), mails: MAILS };
   const mail: Costs = new Map();
   const search: Costs = new Map();
   const timing = { startMs: Date.now() - Math.max(...DAYS) * DAY_MS, minIntervalMs: DAY_MS / MAILS_A_DAY };
   let known = 0;
-  await carry(stand, traffic);
+  await carry(testbed, traffic);
   for (const days of DAYS) {
     const mails = days * MAILS_A_DAY;
     await appendTraces(gateway.layout.trace, known, mails, timing);
     known = mails;
     await gateway.admin.query('mails.list', {}); // Returns once all traces are indexed.
-    await carry(stand, traffic);
-    mail.set(days, await mailCost(`${days} days of traces, a message`, stand, traffic));
-    const ask = async (): Promise<void> => {
+    await carry(testbed, traffic);
+    mail.set(days, await mailCost(`${days} days of traces, a message`, testbed, traffic));
+    const runSearches = async (): Promise<void> => {
       for (let n = 0; n < QUESTIONS; n++) await gateway.admin.query('mails.list', question(n, mails, timing));
     };
-    search.set(days, await costOf(`${days} days of traces, a search`, gateway, QUESTIONS, ask));
+    search.set(days, await measureCost(`${days} days of traces, a search`, gateway, QUESTIONS, runSearches));
   }
   return [slopeRow('days of traces, a message', mail), slopeRow('days of traces, a search', search)];
 }

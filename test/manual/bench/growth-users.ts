@@ -7,7 +7,7 @@ import { PARTNER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
 import { byOperator, record } from './bulk-events.ts';
 import { type Costs, carry, mailCost, slopeRow, type Traffic } from './growth-cost.ts';
-import { BY_SMIME, growthStand } from './growth-stand.ts';
+import { BY_SMIME, startScalingGateway } from './growth-stand.ts';
 import { addPartners, addressOfPartner, trustedAuthority } from './many-partners.ts';
 import { textMessage } from './sample-messages.ts';
 import { scaled } from './scale.ts';
@@ -24,7 +24,7 @@ function enrolment(n: number): NewEvent {
   return { ...byOperator(), stream: userStream(address), ...event };
 }
 
-const between = (from: string, to: string): Traffic => ({
+const trafficBetween = (from: string, to: string): Traffic => ({
   from,
   to: [to],
   mail: textMessage(from, [to]),
@@ -32,24 +32,24 @@ const between = (from: string, to: string): Traffic => ({
 });
 
 export async function bench(): Promise<BenchRow[]> {
-  await using stand = await growthStand();
-  const authority = await trustedAuthority(stand.gateway);
+  await using testbed = await startScalingGateway();
+  const authority = await trustedAuthority(testbed.gateway);
   const out: Costs = new Map();
   const incoming: Costs = new Map();
   let known = 0;
   for (const size of SIZES) {
-    await record(stand.gateway, known, size, enrolment);
-    await addPartners(stand.gateway, authority, known, size);
+    await record(testbed.gateway, known, size, enrolment);
+    await addPartners(testbed.gateway, authority, known, size);
     known = size;
     // Restart to reach a steady state: the work that follows a large import is finished, and startup reads a
     // snapshot.
-    await stand.gateway.stop();
-    await stand.gateway.start();
-    const toPartner = between(BY_SMIME, addressOfPartner(size - 1));
-    const toUser = { ...between(PARTNER, userAddress(size - 1)), isIncoming: true };
-    for (const traffic of [toPartner, toUser]) await carry(stand, traffic);
-    out.set(size, await mailCost(`${size} internal and external users, S/MIME`, stand, toPartner));
-    incoming.set(size, await mailCost(`${size} internal and external users, incoming`, stand, toUser));
+    await testbed.gateway.stop();
+    await testbed.gateway.start();
+    const toPartner = trafficBetween(BY_SMIME, addressOfPartner(size - 1));
+    const toUser = { ...trafficBetween(PARTNER, userAddress(size - 1)), isIncoming: true };
+    for (const traffic of [toPartner, toUser]) await carry(testbed, traffic);
+    out.set(size, await mailCost(`${size} internal and external users, S/MIME`, testbed, toPartner));
+    incoming.set(size, await mailCost(`${size} internal and external users, incoming`, testbed, toUser));
   }
   return [
     slopeRow('internal and external users, S/MIME', out),

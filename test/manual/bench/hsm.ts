@@ -12,7 +12,7 @@ import { createHsmClient } from '#node/pki/hsm/client.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { softHsm } from '#test/support/node/pki/hsm/softhsm.ts';
 import { PROGRAM } from '#test/support/program.ts';
-import { alternate, type BenchRow, figureOf, rowOf } from './bench-row.ts';
+import { alternate, type BenchRow, figureRow, ratioRow } from './bench-row.ts';
 import { residentKeysRow } from './resident-keys.ts';
 import { ROUNDS } from './scale.ts';
 import { callsPerSecond } from './stopwatch.ts';
@@ -20,7 +20,7 @@ import { callsPerSecond } from './stopwatch.ts';
 const SESSIONS = 8;
 const ROUND_MS = 2000;
 /** More requests than sessions, so that no session waits for the socket. */
-const ASKED_AT_ONCE = 2 * SESSIONS;
+const CONCURRENT_REQUESTS = 2 * SESSIONS;
 const START_MS = 30_000;
 
 /** Preloaded into the process. Writes the p99 delay on exit, excluding startup. */
@@ -60,7 +60,7 @@ async function signatures(): Promise<BenchRow[]> {
     const { uri } = await client.generate({ id: 'bench', algorithm: { type: 'rsa', bits: 2048 } });
     const tbs = Buffer.from('a mail');
     const signature = () => client.sign({ uri, scheme: { scheme: 'rsa-pkcs1', hash: 'sha256' }, tbs });
-    const product = (): Promise<number> => callsPerSecond(signature, ROUND_MS, ASKED_AT_ONCE);
+    const product = (): Promise<number> => callsPerSecond(signature, ROUND_MS, CONCURRENT_REQUESTS);
 
     const alone = join(soft.folder, 'hsm-alone');
     const headers = join(dirname(createRequire(import.meta.url).resolve('pkcs11js')), 'includes/pkcs11');
@@ -74,8 +74,8 @@ async function signatures(): Promise<BenchRow[]> {
     await stop();
     const delayMs = Number(readFileSync(delay, 'utf8'));
     return [
-      rowOf('P10', `signatures by an HSM with ${SESSIONS} sessions, against SoftHSM itself`, '/s', rounds),
-      figureOf('P10', 'event loop delay of the `hsm` process meanwhile, p99', 'ms', [delayMs]),
+      ratioRow('P10', `signatures by an HSM with ${SESSIONS} sessions, against SoftHSM itself`, '/s', rounds),
+      figureRow('P10', 'event loop delay of the `hsm` process meanwhile, p99', 'ms', [delayMs]),
     ];
   } finally {
     client.close();

@@ -1,6 +1,14 @@
 /** P34: messages with attachments, of every kind, beside Postfix, Postfix with a filter, and the floor. */
 import assert from 'node:assert/strict';
-import { alternate, type BenchRow, type DetailRow, digits, median, type Result, rowOf } from './bench-row.ts';
+import {
+  alternate,
+  type BenchRow,
+  type DetailRow,
+  digits,
+  median,
+  type Result,
+  ratioRow,
+} from './bench-row.ts';
 import { floorPeer } from './peer-floor.ts';
 import type { Peer } from './peer-haraka.ts';
 import { type PostfixPeer, postfixPeer } from './peer-postfix.ts';
@@ -8,7 +16,7 @@ import { gatewayTime, treeTime } from './processor-time.ts';
 import { MB, mixSizes } from './sample-messages.ts';
 import { listedIn, ROUNDS, scaled } from './scale.ts';
 import { type Load, sendLoad } from './timed-load.ts';
-import { type Kind, type KindsStand, kindsStand } from './traffic-kinds.ts';
+import { type Kind, startTrafficTestbed, type TrafficTestbed } from './traffic-kinds.ts';
 
 interface Workload {
   readonly title: string;
@@ -34,12 +42,12 @@ type Side = () => Promise<Figures>;
 /** The figures of one round: `postfix`, and for each kind `NAME`, `NAME filter` and `NAME floor`. */
 type Round = Record<string, Figures>;
 
-interface Stand extends KindsStand {
+interface Testbed extends TrafficTestbed {
   readonly postfix: PostfixPeer;
   readonly floor: Peer;
 }
 
-function sideOf({ sink }: Stand, load: Load, cpuMs: () => number | Promise<number>): Side {
+function createSide({ sink }: Testbed, load: Load, cpuMs: () => number | Promise<number>): Side {
   return async () => {
     const before = await cpuMs();
     const { perSecond } = await sendLoad(sink, load);
@@ -48,36 +56,36 @@ function sideOf({ sink }: Stand, load: Load, cpuMs: () => number | Promise<numbe
 }
 
 /** The floor decrypts only its own format, so an incoming load is what it has made of an outgoing one. */
-async function floorLoad(stand: Stand, kind: Kind, sizes: readonly number[]): Promise<Load> {
-  const plain = stand.loadOf({ ...kind, protect: undefined }, sizes);
-  const load = { ...plain, port: stand.floor.port, from: `${kind.name}@floor.example`, arrivesAs: /^/ };
+async function floorLoad(testbed: Testbed, kind: Kind, sizes: readonly number[]): Promise<Load> {
+  const plain = testbed.loadOf({ ...kind, protect: undefined }, sizes);
+  const load = { ...plain, port: testbed.floor.port, from: `${kind.name}@floor.example`, arrivesAs: /^/ };
   if (!kind.protect) return load;
-  const through = async (from: string, message: Buffer): Promise<Buffer> => {
-    await sendLoad(stand.sink, { ...load, from, messages: [message] });
-    return stand.sink.latest(kind.to)!;
+  const passThrough = async (from: string, message: Buffer): Promise<Buffer> => {
+    await sendLoad(testbed.sink, { ...load, from, messages: [message] });
+    return testbed.sink.latest(kind.to)!;
   };
   const sealed = new Map<Buffer, Buffer>();
   for (const message of new Set(plain.messages)) {
-    sealed.set(message, await through(load.from.replace('-in@', '-out@'), message));
-    const back = await through(load.from, sealed.get(message)!);
+    sealed.set(message, await passThrough(load.from.replace('-in@', '-out@'), message));
+    const back = await passThrough(load.from, sealed.get(message)!);
     assert.ok(back.subarray(-message.length).equals(message), `the floor damages ${kind.title}`);
   }
   return { ...load, messages: plain.messages.map((message) => sealed.get(message)!) };
 }
 
-async function sidesOf(
-  stand: Stand,
+async function createSides(
+  testbed: Testbed,
   sizes: readonly number[],
   { withFilters }: { readonly withFilters: boolean },
 ): Promise<Record<string, Side>> {
-  const { gateway, postfix, floor, kinds, loadOf } = stand;
+  const { gateway, postfix, floor, kinds, loadOf } = testbed;
   const viaPostfix = (load: Load, port: number): Side =>
-    sideOf(stand, { ...load, port, arrivesAs: /^/ }, () => treeTime(postfix.pid));
+    createSide(testbed, { ...load, port, arrivesAs: /^/ }, () => treeTime(postfix.pid));
   const plain = loadOf({ ...kinds[0]!, protect: undefined }, sizes);
   const sides: Record<string, Side> = { postfix: viaPostfix(plain, postfix.port) };
   for (const kind of kinds) {
-    sides[kind.name] = sideOf(stand, loadOf(kind, sizes), () => gatewayTime(gateway));
-    sides[`${kind.name} floor`] = sideOf(stand, await floorLoad(stand, kind, sizes), () =>
+    sides[kind.name] = createSide(testbed, loadOf(kind, sizes), () => gatewayTime(gateway));
+    sides[`${kind.name} floor`] = createSide(testbed, await floorLoad(testbed, kind, sizes), () =>
       treeTime(floor.pid),
     );
     if (kind.filter && withFilters)
@@ -86,14 +94,14 @@ async function sidesOf(
   return sides;
 }
 
-function detailsOf(
+function buildDetailRows(
   { title, sizes }: Workload,
   kinds: readonly Kind[],
   rounds: readonly Round[],
 ): DetailRow[] {
   const middle = (of: (round: Round) => number): string => digits(median(rounds.map(of)));
   const meanMb = sizes.reduce((sum, size) => sum + size) / sizes.length / MB;
-  const both = (side: string): string =>
+  const formatSide = (side: string): string =>
     `${middle((round) => round[side]!.perSecond)}/s, ${middle((round) => round[side]!.cpuMs)} ms`;
   return kinds.map(({ name, filter, title: kind }) => {
     const ratio = (side: string, figure: keyof Figures): string =>
@@ -101,11 +109,11 @@ function detailsOf(
     const cells = {
       size: title,
       mail: kind,
-      Sealgate: both(name),
+      Sealgate: formatSide(name),
       'MB/s': middle((round) => round[name]!.perSecond * meanMb),
-      Postfix: both('postfix'),
-      filter: filter ? both(`${name} filter`) : '–',
-      floor: both(`${name} floor`),
+      Postfix: formatSide('postfix'),
+      filter: filter ? formatSide(`${name} filter`) : '–',
+      floor: formatSide(`${name} floor`),
       'rate ÷ Postfix': ratio('postfix', 'perSecond'),
       'rate ÷ filter': filter ? ratio(`${name} filter`, 'perSecond') : '–',
       'CPU ÷ floor': ratio(`${name} floor`, 'cpuMs'),
@@ -126,7 +134,7 @@ function targetRows(rounds: readonly Round[]): BenchRow[] {
   return comparisons
     .filter(([, product, anchor]) => rounds[0]![product] && rounds[0]![anchor])
     .map(([text, product, anchor, figure]) =>
-      rowOf(
+      ratioRow(
         'P34',
         `1 MB: ${text}`,
         figure === 'cpuMs' ? 'ms' : 'messages/s',
@@ -136,26 +144,26 @@ function targetRows(rounds: readonly Round[]): BenchRow[] {
 }
 
 export async function bench(): Promise<Result[]> {
-  await using base = await kindsStand();
+  await using base = await startTrafficTestbed();
   const filters = Object.fromEntries(
     base.kinds.flatMap(({ name, filter }) => (filter ? [[name, filter]] : [])),
   );
   await using postfix = await postfixPeer(base.sink.port, filters);
   await using floor = await floorPeer(base.sink.port);
-  const stand = { ...base, postfix, floor };
-  for (const kind of stand.kinds) {
-    await stand.check(kind);
-    if (kind.filter) await stand.check(kind, postfix.filterPorts[kind.name]);
+  const testbed = { ...base, postfix, floor };
+  for (const kind of testbed.kinds) {
+    await testbed.check(kind);
+    if (kind.filter) await testbed.check(kind, postfix.filterPorts[kind.name]);
   }
-  for (const sizes of WARM_UP) await alternate(1, await sidesOf(stand, sizes, { withFilters: false }));
+  for (const sizes of WARM_UP) await alternate(1, await createSides(testbed, sizes, { withFilters: false }));
   const results: Result[] = [];
   for (const size of listedIn('BENCH_SIZES', Object.keys(WORKLOADS))) {
     const rounds = await alternate(
       ROUNDS,
-      await sidesOf(stand, WORKLOADS[size]!.sizes, { withFilters: true }),
+      await createSides(testbed, WORKLOADS[size]!.sizes, { withFilters: true }),
     );
     if (size === '1mb') results.push(...targetRows(rounds));
-    results.push(...detailsOf(WORKLOADS[size]!, stand.kinds, rounds));
+    results.push(...buildDetailRows(WORKLOADS[size]!, testbed.kinds, rounds));
   }
   return results;
 }

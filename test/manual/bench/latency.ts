@@ -11,9 +11,9 @@ import {
   publish,
   SENDER,
 } from './bench-gateway.ts';
-import { alternate, type BenchRow, figureOf, inRounds, median, quantile, rowOf } from './bench-row.ts';
+import { alternate, type BenchRow, figureRow, inRounds, median, quantile, ratioRow } from './bench-row.ts';
 import { postfixPeer } from './peer-postfix.ts';
-import { turnOf } from './processor-time.ts';
+import { runTurn } from './processor-time.ts';
 import { textMessage } from './sample-messages.ts';
 import { ROUNDS, scaled } from './scale.ts';
 import { type Load, repeated, sendLoad, timedSink } from './timed-load.ts';
@@ -34,8 +34,8 @@ export async function bench(): Promise<BenchRow[]> {
     to: [PARTNER],
     messages: repeated(MESSAGE, WARM_UP_MAILS),
   };
-  const paced = (perSecond: number, more: Partial<Load> = {}) =>
-    turnOf(gateway, () =>
+  const sendAtRate = (perSecond: number, more: Partial<Load> = {}) =>
+    runTurn(gateway, () =>
       sendLoad(sink, {
         ...load,
         perSecond,
@@ -45,21 +45,24 @@ export async function bench(): Promise<BenchRow[]> {
     );
   const viaPostfix = { port: postfix.port };
   await sendLoad(sink, load);
-  await paced(150, viaPostfix); // Starts its processes.
-  const both = await alternate(ROUNDS, { product: () => paced(150), anchor: () => paced(150, viaPostfix) });
+  await sendAtRate(150, viaPostfix); // Starts its processes.
+  const both = await alternate(ROUNDS, {
+    product: () => sendAtRate(150),
+    anchor: () => sendAtRate(150, viaPostfix),
+  });
   const fast = both.map((round) => round.product);
   const slow = await alternate(ROUNDS, {
-    product: async () => median((await paced(50)).ackMs),
-    anchor: async () => median((await paced(50, viaPostfix)).ackMs),
+    product: async () => median((await sendAtRate(50)).ackMs),
+    anchor: async () => median((await sendAtRate(50, viaPostfix)).ackMs),
   });
   await importPartner(gateway);
   await publish(gateway, protectedBy('smime'));
   const encrypted = { arrivesAs: /enveloped-data/ };
   await sendLoad(sink, { ...load, ...encrypted, messages: repeated(MESSAGE, WARM_UP_MAILS >> 1) });
-  await inRounds(PACED_WARM_UP_ROUNDS, () => paced(100, encrypted));
-  const smime = await inRounds(ROUNDS, () => paced(100, encrypted));
+  await inRounds(PACED_WARM_UP_ROUNDS, () => sendAtRate(100, encrypted));
+  const smime = await inRounds(ROUNDS, () => sendAtRate(100, encrypted));
   const p99 = (what: string, rounds: (readonly number[])[]): BenchRow =>
-    figureOf(
+    figureRow(
       'P11',
       `p99 of ${what}`,
       'ms',
@@ -70,7 +73,7 @@ export async function bench(): Promise<BenchRow[]> {
       'ack, pass-through at 150 messages/s',
       fast.map((round) => round.ackMs),
     ),
-    rowOf(
+    ratioRow(
       'P11',
       'the same, against Postfix',
       'ms',
@@ -87,6 +90,6 @@ export async function bench(): Promise<BenchRow[]> {
       'delivery, S/MIME at 100 messages/s (RSA-3072)',
       smime.map((round) => round.deliveryMs()),
     ),
-    rowOf('P12', 'p50 of ack at 50 messages/s, against Postfix', 'ms', slow),
+    ratioRow('P12', 'p50 of ack at 50 messages/s, against Postfix', 'ms', slow),
   ];
 }

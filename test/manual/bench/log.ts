@@ -15,7 +15,7 @@ import { buildRecord, decodeRecord, encodeCanonical } from '#consensus/event-cod
 import type { NewEvent } from '#consensus/event-log.ts';
 import { LevelEventLog } from '#consensus/level-event-log.ts';
 import { testKeys, testSigner } from '#test/support/consensus/scratch-log.ts';
-import { alternate, type BenchRow, figureOf, rowOf } from './bench-row.ts';
+import { alternate, type BenchRow, figureRow, ratioRow } from './bench-row.ts';
 import { ROUNDS, scaled } from './scale.ts';
 
 const BATCH = 100;
@@ -31,13 +31,13 @@ export async function bench(events = scaled(100_000)): Promise<BenchRow[]> {
     });
     const start = await startFromSnapshot(join(folder, 'ledger'));
     return [
-      rowOf(
+      ratioRow(
         'P15',
         `replay of ${events.toLocaleString('en')} events, chain checked, against raw read + parse + fold`,
         'ms',
         rounds,
       ),
-      figureOf('P15', 'opening that log with a snapshot', 's', [start / 1000]),
+      figureRow('P15', 'opening that log with a snapshot', 's', [start / 1000]),
     ];
   } finally {
     await rm(folder, { recursive: true, force: true });
@@ -49,7 +49,7 @@ function open(folder: string): Promise<LevelEventLog> {
   return LevelEventLog.open({ folder, clusterId, signer: testSigner, keys: testKeys });
 }
 
-function draftOf(n: number): NewEvent {
+function buildDraft(n: number): NewEvent {
   const payload = JSON.stringify({
     address: `person-${n % 5000}@example.org`,
     fingerprint: createHash('sha256').update(String(n)).digest('hex'),
@@ -72,7 +72,7 @@ async function fill(folder: string, flat: string, events: number): Promise<void>
   const log = await open(folder);
   for (let n = 0; n < events; n += 10 * BATCH) {
     const batches = Array.from({ length: 10 }, (_, i) =>
-      Array.from({ length: BATCH }, (_, j) => draftOf(n + i * BATCH + j)),
+      Array.from({ length: BATCH }, (_, j) => buildDraft(n + i * BATCH + j)),
     );
     await Promise.all(batches.map((batch) => log.append(batch, { expect: 'any' })));
   }

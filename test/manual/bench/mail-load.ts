@@ -18,8 +18,8 @@ export interface CountingSink extends AsyncDisposable {
   lastAtMs(): number;
 }
 
-export async function answering(port: number, what: string): Promise<void> {
-  const answers = (): Promise<boolean> =>
+export async function waitUntilListening(port: number, what: string): Promise<void> {
+  const isListening = (): Promise<boolean> =>
     new Promise((resolve) => {
       const socket = connect(port, '127.0.0.1');
       socket.once('data', () => {
@@ -33,7 +33,7 @@ export async function answering(port: number, what: string): Promise<void> {
         resolve(false);
       });
     });
-  await until(answers, 30_000, () => `${what} does not answer`);
+  await until(isListening, 30_000, () => `${what} does not answer`);
 }
 
 export async function countingSink(): Promise<CountingSink> {
@@ -52,7 +52,7 @@ export async function countingSink(): Promise<CountingSink> {
     count = reported;
   });
   const ended = new Promise((resolve) => child.once('exit', resolve));
-  await answering(port, 'smtp-sink');
+  await waitUntilListening(port, 'smtp-sink');
   return {
     port,
     count: () => count,

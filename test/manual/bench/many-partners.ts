@@ -85,7 +85,7 @@ function partnerCertificate(n: number, issuer: TestCertificate, nowMs: number): 
 }
 
 /** As in an administrator's bulk import. */
-function arrivalOf(certificate: X509Certificate, atMs: number): NewEvent {
+function buildImportEvent(certificate: X509Certificate, atMs: number): NewEvent {
   const facts = toCertificateDetails(certificate, null);
   const event = { type: 'CertificateImported', origin: 'operator', ...facts, at: atMs } as const;
   const stream = certificateStream(certificate.sha256);
@@ -96,18 +96,18 @@ function arrivalOf(certificate: X509Certificate, atMs: number): NewEvent {
 /** An external CA that the gateway trusts. */
 export async function trustedAuthority(gateway: Gateway): Promise<TestCertificate> {
   const at = Date.now();
-  const made = makeCertificate({
+  const created = makeCertificate({
     name: 'Partners',
     ca: true,
     usage: ['keyCertSign'],
     notBefore: 0,
     notAfter: at * 2,
   });
-  const { sha256, der, notAfterMs: notAfter } = made.certificate;
+  const { sha256, der, notAfterMs: notAfter } = created.certificate;
   const facts = { sha256, der: toBase64Url(der), subject: 'CN=Partners', notAfter, at };
   const event = encodeEvent(trustAnchorDecider, { type: 'TrustAnchorAdded', ...facts });
   await record(gateway, 0, 1, () => ({ ...byOperator(), stream: anchorStream(sha256), ...event }));
-  return made;
+  return created;
 }
 
 /** Adds certificates for the external users numbered [from, to). Earlier ones are already known. */
@@ -129,10 +129,11 @@ export async function addCertificates(
   certificateFor: (n: number) => X509Certificate,
 ): Promise<void> {
   const nowMs = Date.now();
-  await record(gateway, from, to, (n) => arrivalOf(certificateFor(n), nowMs));
-  const known = (): Promise<{ total: number }> => gateway.admin.query('certificates.list', { search: '' });
+  await record(gateway, from, to, (n) => buildImportEvent(certificateFor(n), nowMs));
+  const listCertificates = (): Promise<{ total: number }> =>
+    gateway.admin.query('certificates.list', { search: '' });
   await until(
-    async () => (await known()).total >= to,
+    async () => (await listCertificates()).total >= to,
     KNOWN_MS,
     () => 'the admin API does not list all certificates',
   );

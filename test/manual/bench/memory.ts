@@ -7,15 +7,15 @@ import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import {
   benchGateway,
   importPartner,
+  listProcesses,
   NO_NEXT_HOP,
   PARTNER,
-  processesOf,
   protectedBy,
   SENDER,
 } from './bench-gateway.ts';
-import { type BenchRow, figureOf, inRounds, rowOf } from './bench-row.ts';
+import { type BenchRow, figureRow, inRounds, ratioRow } from './bench-row.ts';
 import { peakMb, resetPeak, residentMb, treeMb } from './process-memory.ts';
-import { KB, MB, messageOf, textEntity } from './sample-messages.ts';
+import { buildMessage, KB, MB, textEntity } from './sample-messages.ts';
 import { ROUNDS, scaled } from './scale.ts';
 import { repeated, sendLoad, timedSink } from './timed-load.ts';
 
@@ -47,12 +47,12 @@ export async function bench(): Promise<BenchRow[]> {
   await using gateway = await benchGateway(sink.port, protectedBy('smime'));
   await importPartner(gateway);
   const idlePss = await inRounds(ROUNDS, () => idleMb(gateway));
-  const pids = processesOf(gateway);
+  const pids = listProcesses(gateway);
 
   /** The peak of each process while this many messages of this size are processed. */
   async function peaks(sizeBytes: number, count: number): Promise<Map<string, number>> {
     for (const pid of pids.values()) resetPeak(pid);
-    const messages = repeated(messageOf(SENDER, [PARTNER], textEntity(scaled(sizeBytes))), count);
+    const messages = repeated(buildMessage(SENDER, [PARTNER], textEntity(scaled(sizeBytes))), count);
     await sendLoad(sink, {
       port: gateway.insidePort,
       from: SENDER,
@@ -70,14 +70,14 @@ export async function bench(): Promise<BenchRow[]> {
   const eight = await peaks(50 * MB, AT_ONCE);
   const [most, mb] = largest(new Map([...eight].map(([name, peak]) => [name, peak - idle.get(name)!])));
   return [
-    figureOf(
+    figureRow(
       'P13',
       `peak above idle, ${AT_ONCE} messages of 50 MB at once, largest process (\`${most}\`)`,
       'MB',
       [mb],
     ),
-    rowOf('P13', 'peak for a 100 MB message, against a 50 MB message', 'MB', [{ product, anchor }]),
-    figureOf('P14', 'idle, PSS of all processes', 'MB', idlePss),
-    figureOf('P14', 'idle with webmail, PSS of all processes', 'MB', [withWebmail]),
+    ratioRow('P13', 'peak for a 100 MB message, against a 50 MB message', 'MB', [{ product, anchor }]),
+    figureRow('P14', 'idle, PSS of all processes', 'MB', idlePss),
+    figureRow('P14', 'idle with webmail, PSS of all processes', 'MB', [withWebmail]),
   ];
 }

@@ -1,17 +1,17 @@
 /** P37: whether small messages wait for large ones. The mix is sent at half of the rate that the gateway can sustain. */
-import { figureOf, inRounds, median, quantile, type Result } from './bench-row.ts';
+import { figureRow, inRounds, median, quantile, type Result } from './bench-row.ts';
 import { mixSizes, SMALLEST_OF_MIX } from './sample-messages.ts';
 import { ROUNDS, scaled } from './scale.ts';
 import { sendLoad } from './timed-load.ts';
-import { kindsStand } from './traffic-kinds.ts';
+import { startTrafficTestbed } from './traffic-kinds.ts';
 
 const KINDS = ['pass-out', 'smime-out'];
 const WARM_UP = mixSizes(scaled(100));
 const SIZES = mixSizes(scaled(300));
 
 export async function bench(): Promise<Result[]> {
-  await using stand = await kindsStand(KINDS);
-  const { sink, kinds, loadOf } = stand;
+  await using testbed = await startTrafficTestbed(KINDS);
+  const { sink, kinds, loadOf } = testbed;
   const rows: Result[] = [];
   for (const kind of kinds) {
     await sendLoad(sink, loadOf(kind, WARM_UP));
@@ -25,7 +25,7 @@ export async function bench(): Promise<Result[]> {
     console.error(`${kind.title}: p50 ${median(rounds.flat()).toFixed(1)} ms`);
     const measure = `p99 of delivery of 20 KB in the mix at half load (${perSecond.toFixed(0)} messages/s): ${kind.title}`;
     rows.push(
-      figureOf(
+      figureRow(
         'P37',
         measure,
         'ms',

@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import type { DirectorySearch } from '#node/platform/fetch/port.ts';
 import { AD_ADMIN, AD_BASE, startSamba } from '#test/support/gateway/samba.ts';
-import { type BenchRow, figureOf } from './bench-row.ts';
+import { type BenchRow, figureRow } from './bench-row.ts';
 import { ldapDirectory } from './ldap-directory.ts';
 import { scaled } from './scale.ts';
 
@@ -30,9 +30,9 @@ function group(name: string, level: number): string {
 }
 
 /** Omits `memberOf`, so that membership comes only from the ranges of `member`. */
-const inParts = (asked: DirectorySearch): DirectorySearch => ({
-  ...asked,
-  attributes: asked.attributes
+const inParts = (search: DirectorySearch): DirectorySearch => ({
+  ...search,
+  attributes: search.attributes
     .filter((name) => name !== 'memberOf')
     .map((name) => (name === 'member' ? 'member;range=0-1499' : name)),
 });
@@ -48,7 +48,7 @@ export async function bench(): Promise<BenchRow[]> {
     seats: { groups: ['House'] },
   };
 
-  async function secondsOf(as: (asked: DirectorySearch) => DirectorySearch): Promise<number> {
+  async function timeSync(as: (search: DirectorySearch) => DirectorySearch): Promise<number> {
     await using ldap = await ldapDirectory(settings, as);
     const started = performance.now();
     const { seats } = await ldap.sync();
@@ -70,8 +70,8 @@ export async function bench(): Promise<BenchRow[]> {
   try {
     const what = `group of ${MEMBERS.toLocaleString('en')} on ${LEVELS.length} levels in Samba, first sync`;
     return [
-      figureOf('P32', what, 's', [await secondsOf((asked) => asked)]),
-      figureOf('P32', `${what}, members in ranges`, 's', [await secondsOf(inParts)]),
+      figureRow('P32', what, 's', [await timeSync((search) => search)]),
+      figureRow('P32', `${what}, members in ranges`, 's', [await timeSync(inParts)]),
     ];
   } finally {
     await samba.stop();

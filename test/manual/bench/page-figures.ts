@@ -2,7 +2,7 @@
 import { gzipSync } from 'node:zlib';
 import type { Response } from 'playwright-core';
 import type { TestBrowser } from '#test/support/e2e/browser.ts';
-import { type BenchRow, figureOf } from './bench-row.ts';
+import { type BenchRow, figureRow } from './bench-row.ts';
 
 const ROUNDS = 5;
 /** The browser reports it once nothing larger can appear; a key press ends the wait. */
@@ -26,7 +26,7 @@ export async function pageFigures(browser: TestBrowser, url: string, what: strin
     await page.close();
   }
   return [
-    figureOf('P25', `${what} with all assets, gzip`, 'KB', sizes),
-    figureOf('P25', `${what}, largest paint`, 'ms', paints),
+    figureRow('P25', `${what} with all assets, gzip`, 'KB', sizes),
+    figureRow('P25', `${what}, largest paint`, 'ms', paints),
   ];
 }

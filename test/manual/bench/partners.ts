@@ -11,7 +11,7 @@ import { subscribeReadModels } from '#node/storage/ledger/models-feed.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { benchGateway, NO_NEXT_HOP, protectedBy } from './bench-gateway.ts';
-import { type BenchRow, figureOf, quantile } from './bench-row.ts';
+import { type BenchRow, figureRow, quantile } from './bench-row.ts';
 import { addPartners, addressOfPartner, trustedAuthority } from './many-partners.ts';
 import { gatewayMb } from './process-memory.ts';
 import { scaled } from './scale.ts';
@@ -23,7 +23,7 @@ const LOOKUPS = scaled(5000);
 const SEARCHES = 50;
 
 /** Seconds until it accepts mail and serves the admin UI, and its memory shortly afterwards. */
-async function restarted(gateway: Gateway): Promise<{ seconds: number; mb: number }> {
+async function measureRestart(gateway: Gateway): Promise<{ seconds: number; mb: number }> {
   await gateway.stop();
   const from = performance.now();
   await gateway.start();
@@ -61,11 +61,11 @@ const searches = ({ admin }: Gateway): Promise<number[]> =>
 
 export async function bench(): Promise<BenchRow[]> {
   await using gateway = await benchGateway(NO_NEXT_HOP, protectedBy('smime'));
-  const empty = await restarted(gateway);
+  const empty = await measureRestart(gateway);
   await addPartners(gateway, await trustedAuthority(gateway), 0, PARTNERS);
-  const full = await restarted(gateway);
+  const full = await measureRestart(gateway);
   const row = (what: string, unit: string, value: number): BenchRow =>
-    figureOf('P24', `${PARTNERS.toLocaleString('en')} external users: ${what}`, unit, [value]);
+    figureRow('P24', `${PARTNERS.toLocaleString('en')} external users: ${what}`, unit, [value]);
   return [
     row('additional start-up time', 's', full.seconds - empty.seconds),
     row('additional memory, all processes', 'MB', full.mb - empty.mb),

@@ -1,10 +1,10 @@
 /** P1 and P2: messages relayed unchanged, durable before the 250 and counted at the next hop, against Haraka and Postfix. */
 import { benchGateway, PARTNER, PASS_THROUGH, SENDER } from './bench-gateway.ts';
-import { alternate, type BenchRow, pairsOf, rowOf } from './bench-row.ts';
+import { alternate, type BenchRow, pairRounds, ratioRow } from './bench-row.ts';
 import { countingSink, throughput } from './mail-load.ts';
 import { harakaPeer } from './peer-haraka.ts';
 import { postfixPeer } from './peer-postfix.ts';
-import { turnOf } from './processor-time.ts';
+import { runTurn } from './processor-time.ts';
 import { ROUNDS, scaled } from './scale.ts';
 
 const MAILS = scaled(1000);
@@ -20,18 +20,23 @@ export async function bench(): Promise<BenchRow[]> {
     ['P1', true, 'connections reused'],
     ['P2', false, 'a connection per message'],
   ] as const) {
-    const side = (port: number) => () =>
+    const measureThroughput = (port: number) => () =>
       throughput({ port, sink, mails: MAILS, from: SENDER, to: PARTNER, keepConnections });
     const sides = {
-      product: () => turnOf(gateway, side(gateway.insidePort)),
-      Haraka: side(haraka.port),
-      Postfix: side(postfix.port),
+      product: () => runTurn(gateway, measureThroughput(gateway.insidePort)),
+      Haraka: measureThroughput(haraka.port),
+      Postfix: measureThroughput(postfix.port),
     };
     await alternate(WARM_UP_ROUNDS, sides);
     const rounds = await alternate(ROUNDS, sides);
     for (const name of ['Haraka', 'Postfix'] as const)
       rows.push(
-        rowOf(id, `pass-through, ${text}, against ${name}`, 'messages/s', pairsOf(rounds, 'product', name)),
+        ratioRow(
+          id,
+          `pass-through, ${text}, against ${name}`,
+          'messages/s',
+          pairRounds(rounds, 'product', name),
+        ),
       );
   }
   return rows;

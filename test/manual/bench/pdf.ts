@@ -12,11 +12,11 @@ import { parseMime } from '#domain/formats/mime/tree.ts';
 import { standardTemplate } from '#domain/partners/pdf/standard-texts.ts';
 import { makePdf } from '#node/formats/pdf/make-pdf.ts';
 import { SENDER } from './bench-gateway.ts';
-import { alternate, type BenchRow, pairsOf, rowOf } from './bench-row.ts';
+import { alternate, type BenchRow, pairRounds, ratioRow } from './bench-row.ts';
 import { ROUNDS, scaled } from './scale.ts';
 import { callsPerSecond } from './stopwatch.ts';
 import { repeated, sendLoad } from './timed-load.ts';
-import { kindsStand } from './traffic-kinds.ts';
+import { startTrafficTestbed } from './traffic-kinds.ts';
 
 const PASSWORD = 'Anker-Wolke-42';
 const MAILS = scaled(120);
@@ -40,7 +40,7 @@ function kernel(): Buffer {
   const octets = toOctets(MAIL);
   const parsed = parseMime(octets);
   if (parsed.kind === 'failed') throw new Error(parsed.detail);
-  const made = makePdf({
+  const result = makePdf({
     octets,
     entity: parsed.value,
     template: standardTemplate('Lake Clinic', 'en'),
@@ -52,8 +52,8 @@ function kernel(): Buffer {
     attachOriginal: false,
     nowMs: Date.now(),
   });
-  if ('refused' in made) throw new Error(made.refused);
-  return Buffer.concat([...made.chunks].map((piece) => Uint8Array.from(piece)));
+  if ('refused' in result) throw new Error(result.refused);
+  return Buffer.concat([...result.chunks].map((piece) => Uint8Array.from(piece)));
 }
 
 export async function bench(): Promise<BenchRow[]> {
@@ -61,10 +61,10 @@ export async function bench(): Promise<BenchRow[]> {
   const qpdf = (args: string) => execFileSync('qpdf', args.split(' '), { cwd: folder.path });
   writeFileSync(join(folder.path, 'sealed.pdf'), kernel());
   qpdf(`--password=${PASSWORD} --decrypt sealed.pdf clear.pdf`);
-  await using stand = await kindsStand(['pdf-out']);
-  const load = { ...stand.loadOf(stand.kinds[0]!, []), messages: repeated(MAIL, MAILS) };
+  await using testbed = await startTrafficTestbed(['pdf-out']);
+  const load = { ...testbed.loadOf(testbed.kinds[0]!, []), messages: repeated(MAIL, MAILS) };
   const sides = {
-    gateway: async () => (await sendLoad(stand.sink, load)).perSecond,
+    gateway: async () => (await sendLoad(testbed.sink, load)).perSecond,
     thread: () => callsPerSecond(kernel, ROUND_MS),
     qpdf: () => callsPerSecond(() => qpdf(`--encrypt ${PASSWORD} owner 256 -- clear.pdf out.pdf`), ROUND_MS),
   };
@@ -72,12 +72,17 @@ export async function bench(): Promise<BenchRow[]> {
   const rounds = await alternate(ROUNDS, sides);
   const against = 'against `qpdf --encrypt`';
   return [
-    rowOf(
+    ratioRow(
       'P9',
       `PDF of 10 KB through the gateway, ${against}`,
       'messages/s',
-      pairsOf(rounds, 'gateway', 'qpdf'),
+      pairRounds(rounds, 'gateway', 'qpdf'),
     ),
-    rowOf('P9', `PDF of 10 KB in one thread, ${against}`, 'messages/s', pairsOf(rounds, 'thread', 'qpdf')),
+    ratioRow(
+      'P9',
+      `PDF of 10 KB in one thread, ${against}`,
+      'messages/s',
+      pairRounds(rounds, 'thread', 'qpdf'),
+    ),
   ];
 }

@@ -9,7 +9,7 @@ import { copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '#test/support/free-port.ts';
-import { answering } from './mail-load.ts';
+import { waitUntilListening } from './mail-load.ts';
 
 const VERSION = '3.3.4';
 
@@ -18,7 +18,7 @@ export interface Peer extends AsyncDisposable {
   readonly pid: number;
 }
 
-function installed(): string {
+function installHaraka(): string {
   const folder = join(tmpdir(), `sealgate-bench-haraka-${VERSION}`);
   const binary = join(folder, 'node_modules', 'Haraka', 'bin', 'haraka');
   if (existsSync(binary)) return binary;
@@ -37,7 +37,7 @@ exports.hook_get_mx = (next) => next(OK, { priority: 0, exchange: '127.0.0.1', p
 `;
 
 export async function harakaPeer(sinkPort: number): Promise<Peer> {
-  const binary = installed();
+  const binary = installHaraka();
   const root = mkdtempSync(join(tmpdir(), 'sealgate-bench-haraka-run-'));
   const port = await freePort();
   for (const name of ['config', 'plugins', 'queue']) mkdirSync(join(root, name));
@@ -63,7 +63,7 @@ export async function harakaPeer(sinkPort: number): Promise<Peer> {
     rmSync(root, { recursive: true, force: true });
   };
   try {
-    await answering(port, 'Haraka');
+    await waitUntilListening(port, 'Haraka');
   } catch (error) {
     await stop();
     throw new Error(`${(error as Error).message}: ${output.slice(-2000)}`);

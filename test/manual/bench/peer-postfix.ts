@@ -21,7 +21,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '#test/support/free-port.ts';
 import type { MailAuthority } from './mail-authority.ts';
-import { answering, POSTFIX_ENV } from './mail-load.ts';
+import { POSTFIX_ENV, waitUntilListening } from './mail-load.ts';
 import type { Peer } from './peer-haraka.ts';
 
 const FILTERS_MAX = 8;
@@ -51,7 +51,7 @@ scache unix - - n - 1 scache
 postlog unix-dgram n - n - 1 postlogd
 `;
 
-const idOf = (flag: string, user: string): number =>
+const getId = (flag: string, user: string): number =>
   Number(execFileSync('id', [flag, user], { encoding: 'utf8' }));
 
 export interface PostfixPeer extends Peer {
@@ -78,16 +78,16 @@ export async function postfixPeer(
 ): Promise<PostfixPeer> {
   const root = mkdtempSync(join(tmpdir(), 'sealgate-bench-postfix-'));
   chmodSync(root, 0o755);
-  const at = (name: string): string => join(root, name);
-  for (const name of ['config', 'queue', 'data', 'bin', 'filter', 'client']) mkdirSync(at(name));
-  chownSync(at('data'), idOf('-u', 'postfix'), idOf('-g', 'postfix'));
-  chownSync(at('filter'), idOf('-u', 'nobody'), idOf('-g', 'nobody'));
+  const pathTo = (name: string): string => join(root, name);
+  for (const name of ['config', 'queue', 'data', 'bin', 'filter', 'client']) mkdirSync(pathTo(name));
+  chownSync(pathTo('data'), getId('-u', 'postfix'), getId('-g', 'postfix'));
+  chownSync(pathTo('filter'), getId('-u', 'nobody'), getId('-g', 'nobody'));
   const port = await freePort();
-  copyFileSync('/usr/sbin/postdrop', at('bin/postdrop'));
-  chmodSync(at('bin/postdrop'), 0o755);
+  copyFileSync('/usr/sbin/postdrop', pathTo('bin/postdrop'));
+  chmodSync(pathTo('bin/postdrop'), 0o755);
   const main = `compatibility_level = 3.6
-queue_directory = ${at('queue')}
-data_directory = ${at('data')}
+queue_directory = ${pathTo('queue')}
+data_directory = ${pathTo('data')}
 inet_interfaces = 127.0.0.1
 inet_protocols = ipv4
 myhostname = mx.postfix.example
@@ -95,7 +95,7 @@ mydestination =
 mynetworks = 127.0.0.0/8
 relayhost = [127.0.0.1]:${sinkPort}
 alias_maps =
-maillog_file = ${at('mail.log')}
+maillog_file = ${pathTo('mail.log')}
 maillog_file_prefixes = ${root}
 smtpd_forbid_bare_newline_exclusions =
 message_size_limit = 0
@@ -103,30 +103,30 @@ mailbox_size_limit = 0
 ${settings}${Object.keys(filters)
   .map((name) => `${name}_destination_concurrency_limit = ${FILTERS_MAX}\n`)
   .join('')}`;
-  writeFileSync(at('config/main.cf'), main);
-  writeFileSync(at('client/main.cf'), `${main}command_directory = ${at('bin')}\n`); // Only for sendmail.
+  writeFileSync(pathTo('config/main.cf'), main);
+  writeFileSync(pathTo('client/main.cf'), `${main}command_directory = ${pathTo('bin')}\n`); // Only for sendmail.
   const filterPorts: Record<string, number> = {};
   let master = `127.0.0.1:${port} inet n - n - - smtpd\npickup unix n - n 60 1 pickup -o content_filter=${SERVICES}`;
   for (const [name, filter] of Object.entries(filters)) {
     filterPorts[name] = await freePort();
     master += `127.0.0.1:${filterPorts[name]} inet n - n - - smtpd -o content_filter=${name}:dummy
-${name} unix - n n - ${FILTERS_MAX} pipe flags=Rq user=nobody argv=${at(`${name}.sh`)} -f \${sender} -- \${recipient}
+${name} unix - n n - ${FILTERS_MAX} pipe flags=Rq user=nobody argv=${pathTo(`${name}.sh`)} -f \${sender} -- \${recipient}
 `;
     const script = `#!/bin/sh
-cd ${at('filter')} || exit 75
+cd ${pathTo('filter')} || exit 75
 trap "rm -f in.$$ out.$$" 0 1 2 3 15
 cat > in.$$ || exit 75
 { ${filter}; } < in.$$ > out.$$ || exit 75
-MAIL_CONFIG=${at('client')} /usr/sbin/sendmail -G -i "$@" < out.$$
+MAIL_CONFIG=${pathTo('client')} /usr/sbin/sendmail -G -i "$@" < out.$$
 `;
-    writeFileSync(at(`${name}.sh`), script);
-    chmodSync(at(`${name}.sh`), 0o755);
+    writeFileSync(pathTo(`${name}.sh`), script);
+    chmodSync(pathTo(`${name}.sh`), 0o755);
   }
-  writeFileSync(at('config/master.cf'), master);
-  execFileSync('postfix', ['-c', at('config'), 'start'], { env: POSTFIX_ENV, stdio: 'ignore' });
+  writeFileSync(pathTo('config/master.cf'), master);
+  execFileSync('postfix', ['-c', pathTo('config'), 'start'], { env: POSTFIX_ENV, stdio: 'ignore' });
   const stop = (): void => {
     process.off('exit', stop);
-    execFileSync('postfix', ['-c', at('config'), 'stop'], { env: POSTFIX_ENV, stdio: 'ignore' });
+    execFileSync('postfix', ['-c', pathTo('config'), 'stop'], { env: POSTFIX_ENV, stdio: 'ignore' });
     rmSync(root, { recursive: true, force: true });
   };
   process.once('exit', stop); // As a daemon, it would outlive an interrupted run.
@@ -134,12 +134,12 @@ MAIL_CONFIG=${at('client')} /usr/sbin/sendmail -G -i "$@" < out.$$
     ['queue/maildrop', 0o1777],
     ['queue/public', 0o755],
   ] as const)
-    chmodSync(at(name), mode);
-  await answering(port, 'Postfix');
+    chmodSync(pathTo(name), mode);
+  await waitUntilListening(port, 'Postfix');
   return {
     port,
     filterPorts,
-    pid: Number(readFileSync(at('queue/pid/master.pid'), 'latin1')),
+    pid: Number(readFileSync(pathTo('queue/pid/master.pid'), 'latin1')),
     [Symbol.asyncDispose]: async () => stop(),
   };
 }

@@ -4,14 +4,19 @@
  */
 import type { PortalBackend } from '#node/partners/portal/backend/port.ts';
 import { testBrowser } from '#test/support/e2e/browser.ts';
-import { demoPortal, look, MESSAGE_KEY, valid } from '#test/support/node/partners/portal/demo-portal.ts';
+import {
+  demoBranding,
+  demoPortal,
+  MESSAGE_KEY,
+  valid,
+} from '#test/support/node/partners/portal/demo-portal.ts';
 import type { BenchRow } from './bench-row.ts';
 import { pageFigures } from './page-figures.ts';
 
 const backEnd: PortalBackend = {
   open: async () => ({
     kind: 'reply',
-    branding: look,
+    branding: demoBranding,
     language: 'en',
     sender: valid.to[0]!,
     username: valid.username,

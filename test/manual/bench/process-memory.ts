@@ -1,7 +1,7 @@
 /** The memory of processes in megabytes, as reported by the kernel. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
-import { processesOf } from './bench-gateway.ts';
+import { listProcesses } from './bench-gateway.ts';
 import { sumOverTree } from './process-tree.ts';
 
 const fieldMb = (path: string, field: string): number =>
@@ -19,7 +19,7 @@ export const resetPeak = (pid: number): void => writeFileSync(`/proc/${pid}/clea
  * files, such as those that LevelDB maps, which the kernel can evict at any time.
  */
 export const gatewayMb = (gateway: Gateway, field: 'Pss' | 'Pss_Anon'): number =>
-  [...processesOf(gateway).values()].reduce(
+  [...listProcesses(gateway).values()].reduce(
     (sum, pid) => sum + fieldMb(`/proc/${pid}/smaps_rollup`, field),
     0,
   );

@@ -1,7 +1,7 @@
 /** The CPU time of a gateway or a comparison server, as reported by the kernel. */
 import { readFileSync } from 'node:fs';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
-import { processesOf } from './bench-gateway.ts';
+import { listProcesses } from './bench-gateway.ts';
 import { sumOverTree } from './process-tree.ts';
 
 const TICK_MS = 10; // USER_HZ. Unlike the more precise per-thread times, this counter includes threads that have exited.
@@ -36,7 +36,7 @@ async function indexTraces({ admin }: Gateway): Promise<void> {
 }
 
 /** Runs the gateway's turn of a round. Its traces are indexed afterwards, so that this does not slow down the next server. */
-export async function turnOf<T>(gateway: Gateway, work: () => Promise<T>): Promise<T> {
+export async function runTurn<T>(gateway: Gateway, work: () => Promise<T>): Promise<T> {
   const result = await work();
   await indexTraces(gateway);
   return result;
@@ -56,7 +56,7 @@ export async function timesDuring(
   await indexTraces(gateway);
   // The children of `protect` read documents. Those of the supervisor are listed themselves.
   const allTime = (name: string, pid: number): number => (name === 'start' ? ownTime(pid) : treeTime(pid));
-  const before = [...processesOf(gateway)].map(
+  const before = [...listProcesses(gateway)].map(
     ([name, pid]) => [name, pid, allTime(name, pid), threadTime(pid)] as const,
   );
   await work();
@@ -70,7 +70,7 @@ export async function timesDuring(
 }
 
 /** Milliseconds per item for `count` items of `work`, in all processes or `only` one. Also prints a breakdown by process. */
-export async function costOf(
+export async function measureCost(
   what: string,
   gateway: Gateway,
   count: number,

@@ -10,7 +10,7 @@ import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { TlsClient } from './bare-smtp.ts';
 import { benchGateway, importFile, latestMessage, PARTNER, protectedBy, SENDER } from './bench-gateway.ts';
-import { alternate, digits, median, type Result, rowOf } from './bench-row.ts';
+import { alternate, digits, median, type Result, ratioRow } from './bench-row.ts';
 import { type MailAuthority, mailAuthority } from './mail-authority.ts';
 import { type MeasuredSize, measuredSizes } from './measured-sizes.ts';
 import { letterEntity } from './ordinary-mail.ts';
@@ -24,7 +24,7 @@ import {
   waitForStartTls,
   wizardRules,
 } from './production-settings.ts';
-import { KB, messageOf } from './sample-messages.ts';
+import { buildMessage, KB } from './sample-messages.ts';
 import { ROUNDS } from './scale.ts';
 import { repeated, sendLoad, type TimedSink, timedSink } from './timed-load.ts';
 
@@ -52,7 +52,7 @@ const STEPS: readonly Step[] = [
   PRODUCTION,
 ];
 
-interface Stand {
+interface Testbed {
   gatewayFor(step: Step): Gateway;
   readonly sink: TimedSink;
   readonly tls: TlsClient;
@@ -64,7 +64,7 @@ type Costs = ReadonlyMap<string, ProcessTime>;
 const total = (costs: Costs): number => [...costs.values()].reduce((sum, { all }) => sum + all, 0);
 
 async function send(
-  { gatewayFor, sink, tls }: Stand,
+  { gatewayFor, sink, tls }: Testbed,
   step: Step,
   entity: string,
   count: number,
@@ -75,7 +75,7 @@ async function send(
     port: gatewayFor(step).insidePort,
     from,
     to,
-    messages: repeated(messageOf(from, to, entity), count),
+    messages: repeated(buildMessage(from, to, entity), count),
     keepConnections: false,
     tls: step.tls ? tls : undefined,
     arrivesAs: /smime-type=enveloped-data/,
@@ -88,20 +88,22 @@ async function assertLatest(gateway: Gateway, rule: string): Promise<void> {
   assert.match(protections.join(), /signed and encrypted/);
 }
 
-async function costsOf(stand: Stand, step: Step, size: MeasuredSize): Promise<Costs> {
-  const gateway = stand.gatewayFor(step);
+async function measureCosts(testbed: Testbed, step: Step, size: MeasuredSize): Promise<Costs> {
+  const gateway = testbed.gatewayFor(step);
   const { entity, count, isReadable } = size;
-  const times = await timesDuring(gateway, () => send(stand, step, entity, count));
-  assertTransport(stand.sink.arrivals, { tlsIn: step.tls, tlsOut: step.tls, dkim: step.dkim });
+  const times = await timesDuring(gateway, () => send(testbed, step, entity, count));
+  assertTransport(testbed.sink.arrivals, { tlsIn: step.tls, tlsOut: step.tls, dkim: step.dkim });
   const wizardRule = isReadable ? ORDINARY_RULE : HEALTH_RULE;
   await assertLatest(gateway, step.health ? wizardRule : BARE_RULES[0]!.name);
   return new Map([...times].map(([name, { all, main }]) => [name, { all: all / count, main: main / count }]));
 }
 
-async function sizeRows(stand: Stand, size: MeasuredSize): Promise<Result[]> {
-  const sides = Object.fromEntries(STEPS.map((step) => [step.title, () => costsOf(stand, step, size)]));
+async function sizeRows(testbed: Testbed, size: MeasuredSize): Promise<Result[]> {
+  const sides = Object.fromEntries(
+    STEPS.map((step) => [step.title, () => measureCosts(testbed, step, size)]),
+  );
   // Both gateways warm up with the same number of messages.
-  for (const step of STEPS) await send(stand, step, size.entity, size.count * (step.health ? 6 : 2));
+  for (const step of STEPS) await send(testbed, step, size.entity, size.count * (step.health ? 6 : 2));
   const rounds = await alternate(SHORT_ROUNDS, sides);
   const details = STEPS.map(({ title }): Result => {
     const cell = (of: (costs: Costs) => number): string =>
@@ -121,7 +123,7 @@ async function sizeRows(stand: Stand, size: MeasuredSize): Promise<Result[]> {
   }));
   return [
     ...details,
-    rowOf('P41', `CPU time with production settings, against none: ${size.title}`, 'ms', pairs),
+    ratioRow('P41', `CPU time with production settings, against none: ${size.title}`, 'ms', pairs),
   ];
 }
 
@@ -153,13 +155,13 @@ export async function bench(): Promise<Result[]> {
   const withoutHealth = await startGateway(cleanup, sink, ca, BARE_RULES);
   const withHealth = await startGateway(cleanup, sink, ca, wizardRules());
   const gatewayFor = ({ health }: Step): Gateway => (health ? withHealth : withoutHealth);
-  const stand = { gatewayFor, sink, tls: new TlsClient() };
+  const testbed = { gatewayFor, sink, tls: new TlsClient() };
   // The rule reads a letter to its last line.
-  await send(stand, PRODUCTION, letterEntity(20 * KB, HEALTH_DATA), 1);
+  await send(testbed, PRODUCTION, letterEntity(20 * KB, HEALTH_DATA), 1);
   await assertLatest(withHealth, HEALTH_RULE);
 
   const rows: Result[] = [];
-  for (const size of measuredSizes()) rows.push(...(await sizeRows(stand, size)));
-  console.error(`STARTTLS to the gateway: ${stand.tls.summary()}`);
+  for (const size of measuredSizes()) rows.push(...(await sizeRows(testbed, size)));
+  console.error(`STARTTLS to the gateway: ${testbed.tls.summary()}`);
   return rows;
 }

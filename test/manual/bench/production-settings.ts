@@ -50,12 +50,12 @@ export interface Transport {
 }
 
 /** How a message travelled, by its header and by the destination's own observation. */
-export function transportOf({ head, isTls }: Pick<Arrival, 'head' | 'isTls'>): Transport {
+export function getTransport({ head, isTls }: Pick<Arrival, 'head' | 'isTls'>): Transport {
   const header = head.split('\r\n\r\n', 1)[0]!;
   return { tlsIn: /\swith ESMTPS\s/.test(header), tlsOut: isTls, dkim: /^DKIM-Signature:/im.test(header) };
 }
 
 export function assertTransport(arrivals: readonly Arrival[], expected: Transport): void {
   for (const arrival of arrivals)
-    assert.deepEqual(transportOf(arrival), expected, arrival.head.slice(0, 3000));
+    assert.deepEqual(getTransport(arrival), expected, arrival.head.slice(0, 3000));
 }

@@ -7,7 +7,7 @@ import { TlsClient } from './bare-smtp.ts';
 import { latestMessage } from './bench-gateway.ts';
 import { assertTransport } from './production-settings.ts';
 import type { Side, Surroundings } from './production-sides.ts';
-import { messageOf } from './sample-messages.ts';
+import { buildMessage } from './sample-messages.ts';
 import { type AddressedMessage, sendMessages, type TimedSink } from './timed-load.ts';
 
 const OUTPUT_BYTES_MAX = 2 ** 27;
@@ -64,18 +64,25 @@ export class Traffic {
     const arrived = this.#sink.latest(to[0]!)!;
     const verdicts = dkimVerdicts(arrived.toString('latin1'), this.side.resolver.server);
     assert.deepEqual(verdicts, new Array(this.side.signatures).fill(true), `${this.side.name}: DKIM`);
-    const at = (name: string): string => join(people.folder, name);
+    const pathTo = (name: string): string => join(people.folder, name);
     const cms = (input: Buffer, ...args: string[]): Buffer =>
       execFileSync('openssl', ['cms', ...args], { input, stdio: 'pipe', maxBuffer: OUTPUT_BYTES_MAX });
-    const signed = cms(arrived, '-decrypt', '-recip', at(`${to[0]}.pem`), '-inkey', at(`${to[0]}.key`));
+    const signed = cms(
+      arrived,
+      '-decrypt',
+      '-recip',
+      pathTo(`${to[0]}.pem`),
+      '-inkey',
+      pathTo(`${to[0]}.key`),
+    );
     const opened = cms(
       signed,
       '-verify',
       '-CAfile',
-      at('ca.pem'),
+      pathTo('ca.pem'),
       '-nointern',
       '-certfile',
-      at(`${from}.pem`),
+      pathTo(`${from}.pem`),
     );
     const sent = withoutSpace(lastBody(entity.toString('latin1')));
     const isIntact = sent !== '' && withoutSpace(opened.toString('latin1')).includes(sent);
@@ -95,6 +102,6 @@ export class Traffic {
     const n = this.#sent++;
     const from = senders[n % senders.length]!;
     const to = [recipients[n % recipients.length]!];
-    return { from, to, content: [messageOf(from, to, ''), entity] };
+    return { from, to, content: [buildMessage(from, to, ''), entity] };
   }
 }

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { createSecureContext } from 'node:tls';
 import { poll } from '#node/platform/runtime/poll.ts';
-import { alternate, type BenchRow, figureOf, inRounds, rateRow, rowOf } from './bench-row.ts';
+import { alternate, type BenchRow, figureRow, inRounds, rateRow, ratioRow } from './bench-row.ts';
 import { mailAuthority } from './mail-authority.ts';
 import { withPdf, withPhotos, withVideo, withWordFile } from './ordinary-files.ts';
 import { letterEntity } from './ordinary-mail.ts';
@@ -126,13 +126,13 @@ export async function bench(): Promise<BenchRow[]> {
       `production, 20 KB: one gateway, against ${PEER}`,
       compare('letters', 'peerLetters', 'perSecond'),
     ),
-    rowOf(
+    ratioRow(
       'P41',
       `production, the mix: CPU time per message, against ${PEER}`,
       'ms',
       compare('alone', 'peer', 'ms'),
     ),
-    figureOf('P41', 'production, the mix: peak PSS of all processes', 'MB', [peakMb]),
-    figureOf('P41', 'production, a photo of 3 megapixels: CPU time per message', 'ms', photoMs),
+    figureRow('P41', 'production, the mix: peak PSS of all processes', 'MB', [peakMb]),
+    figureRow('P41', 'production, a photo of 3 megapixels: CPU time per message', 'ms', photoMs),
   ];
 }

@@ -10,7 +10,7 @@ import { queueFileName } from '#node/storage/queue/queue-header.ts';
 import { journalPath, type QueuedState } from '#node/storage/queue/queue-state.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { benchGateway, PARTNER, PASS_THROUGH, SENDER } from './bench-gateway.ts';
-import { type BenchRow, figureOf, median, rowOf } from './bench-row.ts';
+import { type BenchRow, figureRow, median, ratioRow } from './bench-row.ts';
 import { gatewayMb } from './process-memory.ts';
 import { textMessage } from './sample-messages.ts';
 import { scaled } from './scale.ts';
@@ -28,7 +28,7 @@ interface Figures {
   readonly deliveryMs: number;
 }
 
-async function measured(gateway: Gateway, sink: TimedSink): Promise<Figures> {
+async function measure(gateway: Gateway, sink: TimedSink): Promise<Figures> {
   await gateway.stop();
   const seconds = (await elapsedMs(gateway.start)) / 1000;
   await wait(SETTLE_MS);
@@ -73,20 +73,20 @@ export function fillQueue({ layout }: Gateway, mails: number): void {
 export async function bench(): Promise<BenchRow[]> {
   using sink = await timedSink();
   await using gateway = await benchGateway(sink.port, PASS_THROUGH);
-  const empty = await measured(gateway, sink);
+  const empty = await measure(gateway, sink);
   await gateway.stop();
   fillQueue(gateway, MAILS);
-  const full = await measured(gateway, sink);
+  const full = await measure(gateway, sink);
   const lists = await eachMs(20, (n) =>
     gateway.admin.query('queue.queuedEverywhere', { domain: `down-${n}.example` }),
   );
   const what = `${MAILS.toLocaleString('en')} queued messages`;
   return [
-    figureOf('P21', `${what}: start-up time`, 's', [full.seconds]),
-    figureOf('P21', `${what}: additional memory, all processes`, 'MB', [full.mb - empty.mb]),
-    rowOf('P21', `${what}: delivery of other mail, against an empty queue`, 'ms', [
+    figureRow('P21', `${what}: start-up time`, 's', [full.seconds]),
+    figureRow('P21', `${what}: additional memory, all processes`, 'MB', [full.mb - empty.mb]),
+    ratioRow('P21', `${what}: delivery of other mail, against an empty queue`, 'ms', [
       { product: full.deliveryMs, anchor: empty.deliveryMs },
     ]),
-    figureOf('P21', `${what}: list in the admin UI`, 'ms', [median(lists)]),
+    figureRow('P21', `${what}: list in the admin UI`, 'ms', [median(lists)]),
   ];
 }

@@ -3,7 +3,7 @@
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import { AT, meta, SETTINGS, scratchGateway } from '#test/support/node/pki/ca/scratch-gateway.ts';
-import { type BenchRow, figureOf } from './bench-row.ts';
+import { type BenchRow, figureRow } from './bench-row.ts';
 import { ROUNDS } from './scale.ts';
 
 const HOUR = 3_600_000;
@@ -41,8 +41,8 @@ export async function bench(): Promise<BenchRow[]> {
         made.push(await issue(AT + 2 * round * HOUR, false));
         kept.push(await issue(AT + (2 * round + 1) * HOUR, true));
       }
-      rows.push(figureOf('P31', `reissuing certificates, new ${name} keys`, 'users/s', made));
-      rows.push(figureOf('P31', `reissuing certificates, ${name} keys kept`, 'users/s', kept));
+      rows.push(figureRow('P31', `reissuing certificates, new ${name} keys`, 'users/s', made));
+      rows.push(figureRow('P31', `reissuing certificates, ${name} keys kept`, 'users/s', kept));
     }
     return rows;
   } finally {

@@ -7,7 +7,7 @@ import { ScratchCluster } from '#test/support/cluster/run-cluster.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { bareConnection } from './bare-smtp.ts';
 import { benchGateway, furnish, PARTNER, PASS_THROUGH, SENDER } from './bench-gateway.ts';
-import { alternate, type BenchRow, median, type Round, rowOf } from './bench-row.ts';
+import { alternate, type BenchRow, median, type Round, ratioRow } from './bench-row.ts';
 import { countingSink, throughput } from './mail-load.ts';
 import { textMessage } from './sample-messages.ts';
 import { ROUNDS, scaled } from './scale.ts';
@@ -44,8 +44,8 @@ export async function bench(): Promise<BenchRow[]> {
       alternate(ROUNDS, { product: () => measured(ports[0]!), anchor: () => measured(ports[1]!) });
     const text = 'a second copy before 250, against a single gateway';
     return [
-      rowOf('P20', `throughput, ${text}`, 'messages/s', await pairs((port) => rate(port))),
-      rowOf('P20', `p50 of ack, ${text}`, 'ms', await pairs((port) => ackMs(port, ACKS))),
+      ratioRow('P20', `throughput, ${text}`, 'messages/s', await pairs((port) => rate(port))),
+      ratioRow('P20', `p50 of ack, ${text}`, 'ms', await pairs((port) => ackMs(port, ACKS))),
     ];
   } finally {
     await cluster.remove();

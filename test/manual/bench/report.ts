@@ -1,17 +1,17 @@
 /** Formats results as the Markdown tables that the terminal and docs/development/benchmarks.md show. */
 import { type BenchRow, type DetailRow, digits, type Result } from './bench-row.ts';
-import { reaches, targetOf } from './targets.ts';
+import { findTarget, getLevelReached } from './targets.ts';
 
 type Cells = DetailRow['cells'];
 
-function cellsOf(row: BenchRow): Cells {
-  const target = targetOf(row);
+function formatCells(row: BenchRow): Cells {
+  const target = findTarget(row);
   const limit = (value: number | null): string =>
     value === null ? '–' : `${target.better === 'more' ? '≥' : '≤'} ${value}`;
   const [low, high] = row.range.map(digits);
   const range = low === high ? '' : `(${low}–${high})`;
   const productRange = row.productRange ? ` (${row.productRange.map(digits).join('–')})` : '';
-  const verdict = { must: limit(target.must), aim: limit(target.aim), reaches: reaches(row, target) };
+  const verdict = { must: limit(target.must), aim: limit(target.aim), reaches: getLevelReached(row, target) };
   if (row.id === 'P27') return { id: row.id, measure: row.measure, slope: digits(row.product), ...verdict };
   return {
     id: row.id,
@@ -23,7 +23,7 @@ function cellsOf(row: BenchRow): Cells {
   };
 }
 
-function tableOf(rows: readonly Cells[]): string {
+function formatTable(rows: readonly Cells[]): string {
   if (rows.length === 0) return '';
   const head = Object.keys(rows[0]!);
   const lines = [head, head.map(() => '---'), ...rows.map((row) => head.map((column) => row[column] ?? ''))];
@@ -32,20 +32,22 @@ function tableOf(rows: readonly Cells[]): string {
 }
 
 /** Each table by the name of its place on the page. A table without rows is empty. */
-export function tablesOf(
+export function formatTables(
   results: readonly Result[],
 ): Record<'targets' | 'scaling' | DetailRow['table'], string> {
   const rows = results
     .filter((result) => 'id' in result)
     .sort((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }));
   const details = (name: DetailRow['table']): string =>
-    tableOf(results.flatMap((result) => ('table' in result && result.table === name ? [result.cells] : [])));
+    formatTable(
+      results.flatMap((result) => ('table' in result && result.table === name ? [result.cells] : [])),
+    );
   return {
-    targets: tableOf(rows.filter(({ id }) => id !== 'P27').map(cellsOf)),
+    targets: formatTable(rows.filter(({ id }) => id !== 'P27').map(formatCells)),
     attachments: details('attachments'),
     settings: details('settings'),
     processes: details('processes'),
     sizing: details('sizing'),
-    scaling: tableOf(rows.filter(({ id }) => id === 'P27').map(cellsOf)),
+    scaling: formatTable(rows.filter(({ id }) => id === 'P27').map(formatCells)),
   };
 }

@@ -6,7 +6,7 @@
 import type { HsmKeysOverview } from '#node/admin/features/pki/hsm-keys/hsm-keys-service.ts';
 import { softHsm } from '#test/support/node/pki/hsm/softhsm.ts';
 import { benchGateway, importPartner, PARTNER, protectedBy } from './bench-gateway.ts';
-import { alternate, type BenchRow, rowOf } from './bench-row.ts';
+import { alternate, type BenchRow, ratioRow } from './bench-row.ts';
 import { countingSink, throughput } from './mail-load.ts';
 import { ROUNDS, scaled } from './scale.ts';
 
@@ -42,7 +42,7 @@ export async function residentKeysRow(): Promise<BenchRow> {
     product: () => send(IN_TOKEN, MAILS),
     anchor: () => send(IN_LOG, MAILS),
   });
-  return rowOf(
+  return ratioRow(
     'P3',
     'S/MIME sign + encrypt, RSA-2048, signing key in SoftHSM, against one in the log',
     'messages/s',

@@ -11,7 +11,7 @@ import { readCrl } from '#node/formats/crypto/x509/crl.ts';
 import { checkCrlStatus, toVerifiedCrl } from '#node/formats/crypto/x509/crl-verdict.ts';
 import { issueCrl } from '#node/formats/crypto/x509/crl-writer.ts';
 import { DAY, pem, root, userCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
-import { alternate, type BenchRow, figureOf, quantile, rowOf } from './bench-row.ts';
+import { alternate, type BenchRow, figureRow, quantile, ratioRow } from './bench-row.ts';
 import { ROUNDS, scaled } from './scale.ts';
 
 const ENTRIES = scaled(500_000);
@@ -41,17 +41,17 @@ export async function bench(): Promise<BenchRow[]> {
     const authority = join(folder, 'ca.pem');
     writeFileSync(list, der);
     writeFileSync(authority, pem(ca.certificate.der));
-    const timed = (act: () => unknown): number => {
+    const elapsed = (act: () => unknown): number => {
       const started = performance.now();
       act();
       return performance.now() - started;
     };
     const read = async (): Promise<number> =>
-      timed(() => {
+      elapsed(() => {
         if (!toVerifiedCrl(readCrl(der), ca.certificate)) throw new Error('the list is not signed');
       });
     const openssl = async (): Promise<number> =>
-      timed(() =>
+      elapsed(() =>
         execFileSync('openssl', ['crl', '-inform', 'DER', '-in', list, '-noout', '-CAfile', authority], {
           stdio: 'ignore',
         }),
@@ -59,17 +59,19 @@ export async function bench(): Promise<BenchRow[]> {
     const rounds = await alternate(ROUNDS, { product: read, anchor: openssl });
     const megabytes = Math.round(der.length / 1_000_000);
     const known = [toVerifiedCrl(readCrl(der), ca.certificate)!];
-    const asked = Array.from({ length: QUESTIONS }, (_, n): X509Certificate => {
+    const certificates = Array.from({ length: QUESTIONS }, (_, n): X509Certificate => {
       const serialOctets = n % 2 === 0 ? serials[n * 7]! : randomBytes(16);
       return Object.create(leaf.certificate, { serialOctets: { value: serialOctets } });
     });
     const p99 = Array.from({ length: ROUNDS }, () => {
-      const times = asked.map((certificate) => timed(() => checkCrlStatus(known, certificate, nowMs)));
+      const times = certificates.map((certificate) =>
+        elapsed(() => checkCrlStatus(known, certificate, nowMs)),
+      );
       return 1000 * quantile(times, 0.99);
     });
     return [
-      rowOf('P29', `CRL of ${megabytes} MB read and verified, against \`openssl crl\``, 'ms', rounds),
-      figureOf('P29', `a certificate looked up in it, p99`, 'µs', p99),
+      ratioRow('P29', `CRL of ${megabytes} MB read and verified, against \`openssl crl\``, 'ms', rounds),
+      figureRow('P29', `a certificate looked up in it, p99`, 'µs', p99),
     ];
   } finally {
     rmSync(folder, { recursive: true });

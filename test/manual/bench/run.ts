@@ -5,7 +5,7 @@ import { parseArgs } from 'node:util';
 import { buildProgram } from '#test/support/build-program.ts';
 import type { Result } from './bench-row.ts';
 import { BENCHMARKS } from './benchmarks.ts';
-import { tablesOf } from './report.ts';
+import { formatTables } from './report.ts';
 import { writePage } from './write-page.ts';
 
 async function measure(name: string): Promise<Result[] | null> {
@@ -16,7 +16,9 @@ async function measure(name: string): Promise<Result[] | null> {
   const [code] = await once(child, 'close');
   const seconds = Math.round((performance.now() - started) / 1000);
   if (code === 0 && results !== null) {
-    console.log(`${Object.values(tablesOf(results)).filter(Boolean).join('\n\n')}\n${name}: ${seconds} s\n`);
+    console.log(
+      `${Object.values(formatTables(results)).filter(Boolean).join('\n\n')}\n${name}: ${seconds} s\n`,
+    );
     return results;
   }
   console.error(`${name}: FAILED after ${seconds} s\n`);
@@ -40,7 +42,7 @@ if (unknown !== undefined) {
 if (!buildProgram()) process.exit(1); // Measure the built program, as it is installed.
 if (values.against !== undefined) {
   const { benchAgainst } = await import('./against.ts');
-  console.log(tablesOf(await benchAgainst(values.against, asked.includes('production-cost'))).targets);
+  console.log(formatTables(await benchAgainst(values.against, asked.includes('production-cost'))).targets);
   process.exit(0);
 }
 if (values.write) {

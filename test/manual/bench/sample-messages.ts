@@ -20,20 +20,20 @@ const MIX = [
 ] as const;
 export const SMALLEST_OF_MIX = MIX[0][0];
 
-const textOf = (sizeBytes: number): string => LINE.repeat(Math.ceil(sizeBytes / LINE.length));
+const buildText = (sizeBytes: number): string => LINE.repeat(Math.ceil(sizeBytes / LINE.length));
 
 export const textEntity = (sizeBytes: number): string =>
-  `Content-Type: text/plain\r\n\r\n${textOf(sizeBytes)}`;
+  `Content-Type: text/plain\r\n\r\n${buildText(sizeBytes)}`;
 
 /** `named` are listed in To; all other recipients are Bcc. */
-export const messageOf = (from: string, named: readonly string[], entity: string): Buffer =>
+export const buildMessage = (from: string, named: readonly string[], entity: string): Buffer =>
   Buffer.from(
     `From: ${from}\r\nTo: ${named.join(',\r\n ')}\r\nSubject: Minutes\r\nMIME-Version: 1.0\r\n${entity}`,
     'latin1',
   );
 
 export const textMessage = (from: string, named: readonly string[]): Buffer =>
-  messageOf(from, named, textEntity(TEXT_ONLY_BYTES));
+  buildMessage(from, named, textEntity(TEXT_ONLY_BYTES));
 
 export const base64Lines = (bytes: Buffer): string => bytes.toString('base64').replace(/.{1,76}/g, '$&\r\n');
 
@@ -57,11 +57,11 @@ export const entityWith = (attachment: Buffer, note = textEntity(TEXT_BYTES), fi
 /** The sizes of `count` messages of the mix. Each hundred has the exact shares, in a fixed random order. */
 export function mixSizes(count: number): number[] {
   const random = seededRandom(1);
-  const hundred = (): number[] =>
+  const shuffledSizes = (): number[] =>
     MIX.flatMap(([size, share]) => Array.from({ length: share }, () => ({ size, place: random() })))
       .sort((a, b) => a.place - b.place)
       .map(({ size }) => size);
-  return Array.from({ length: Math.ceil(count / 100) }, hundred)
+  return Array.from({ length: Math.ceil(count / 100) }, shuffledSizes)
     .flat()
     .slice(0, count);
 }

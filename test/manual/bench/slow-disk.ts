@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { until } from '#test/support/gateway/until.ts';
 import { bareConnection } from './bare-smtp.ts';
 import { benchGateway, PARTNER, PASS_THROUGH, SENDER } from './bench-gateway.ts';
-import { type BenchRow, figureOf, inRounds } from './bench-row.ts';
+import { type BenchRow, figureRow, inRounds } from './bench-row.ts';
 import { countingSink, throughput } from './mail-load.ts';
 import { textMessage } from './sample-messages.ts';
 import { ROUNDS, scaled } from './scale.ts';
@@ -64,5 +64,5 @@ export async function bench(): Promise<BenchRow[]> {
   assert.ok(aloneMs >= 40, `the syncs of a file and of its folder took only ${aloneMs} ms`);
   await until(() => sink.count() > before, 60_000, gateway.output);
   const rates = await inRounds(ROUNDS, () => throughput(load));
-  return [figureOf('P19', 'messages accepted when each disk sync takes 20 ms longer', 'messages/s', rates)];
+  return [figureRow('P19', 'messages accepted when each disk sync takes 20 ms longer', 'messages/s', rates)];
 }

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { importFile } from './bench-gateway.ts';
 import { type MailAuthority, PKCS12_PASSWORD } from './mail-authority.ts';
-import { messageOf, TEXT_ONLY_BYTES, textEntity, withCrLf } from './sample-messages.ts';
+import { buildMessage, TEXT_ONLY_BYTES, textEntity, withCrLf } from './sample-messages.ts';
 
 const SIZES = [2048, 3072];
 
@@ -27,7 +27,7 @@ export function smimePair(ca: MailAuthority, bits: number): SmimePair {
   const sign = (by: string): string => `cms -sign -signer ${by}.pem -inkey ${by}.key -md sha256`;
   const decrypt = (by: string): string => `cms -decrypt -recip ${by}.pem -inkey ${by}.key`;
   const verify = `cms -verify -CAfile ${ca.at('ca.pem')}`;
-  function piped(input: string | Buffer, first: string, second: string): string {
+  function runPipeline(input: string | Buffer, first: string, second: string): string {
     writeFileSync(ca.at('input'), input, 'latin1');
     ca.run(...`${first} -in input -out between`.split(' '));
     ca.run(...`${second} -in between -out output`.split(' '));
@@ -40,8 +40,11 @@ export function smimePair(ca: MailAuthority, bits: number): SmimePair {
     encryptFilter: `openssl ${sign(alice)} | openssl ${encrypt(bob)} -from ${user} -to ${partner} -subject bench`,
     decryptFilter: `openssl ${decrypt(alice)} | openssl ${verify}`,
     toUser: (entity) =>
-      piped(entity, `${sign(bob)} -certfile ca.pem`, encrypt(alice)).replace('MIME-Version: 1.0\r\n', ''),
-    open: (message) => piped(message, decrypt(bob), verify),
+      runPipeline(entity, `${sign(bob)} -certfile ca.pem`, encrypt(alice)).replace(
+        'MIME-Version: 1.0\r\n',
+        '',
+      ),
+    open: (message) => runPipeline(message, decrypt(bob), verify),
   };
 }
 
@@ -64,7 +67,7 @@ export async function importSmimeUsers(gateway: Gateway, ca: MailAuthority, size
 /** A file for smtp-source, which adds the CR of each line: 10 KB that Bob has signed and encrypted with RSA-2048. */
 export function incomingFile(ca: MailAuthority): string {
   const { user, partner, toUser } = smimePair(ca, 2048);
-  const message = messageOf(partner, [user], toUser(textEntity(TEXT_ONLY_BYTES)));
+  const message = buildMessage(partner, [user], toUser(textEntity(TEXT_ONLY_BYTES)));
   writeFileSync(ca.at('in.eml'), message.toString('latin1').replaceAll('\r', ''));
   return ca.at('in.eml');
 }

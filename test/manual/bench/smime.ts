@@ -8,11 +8,11 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { benchGateway, latestMessage, protectedBy } from './bench-gateway.ts';
-import { alternate, type BenchRow, pairsOf, rowOf } from './bench-row.ts';
+import { alternate, type BenchRow, pairRounds, ratioRow } from './bench-row.ts';
 import { mailAuthority } from './mail-authority.ts';
 import { countingSink, throughput } from './mail-load.ts';
 import { postfixPeer } from './peer-postfix.ts';
-import { turnOf } from './processor-time.ts';
+import { runTurn } from './processor-time.ts';
 import { ROUNDS, scaled } from './scale.ts';
 import { createSmimeUsers, importSmimeUsers, incomingFile, smimePair } from './smime-users.ts';
 
@@ -41,7 +41,7 @@ export async function bench(): Promise<BenchRow[]> {
     long: long.encryptFilter,
   });
 
-  const outgoing = (port: number, { user, partner }: typeof short, mails: number) =>
+  const measureOutgoing = (port: number, { user, partner }: typeof short, mails: number) =>
     throughput({ port, sink, mails, from: user, to: partner });
   const back = {
     port: gateway.outsidePort,
@@ -51,13 +51,13 @@ export async function bench(): Promise<BenchRow[]> {
     file: incomingFile(ca),
   };
   // The sink would count bounces too, so each turn ends with a look at what the gateway did.
-  async function encrypted(pair: typeof short, mails: number): Promise<number> {
-    const rate = await turnOf(gateway, () => outgoing(gateway.insidePort, pair, mails));
+  async function measureEncryption(pair: typeof short, mails: number): Promise<number> {
+    const rate = await runTurn(gateway, () => measureOutgoing(gateway.insidePort, pair, mails));
     assert.match((await latestMessage(gateway)).protections.join(), /signed and encrypted/);
     return rate;
   }
-  async function verified(mails: number): Promise<number> {
-    const rate = await turnOf(gateway, () => throughput({ ...back, mails }));
+  async function measureVerification(mails: number): Promise<number> {
+    const rate = await runTurn(gateway, () => throughput({ ...back, mails }));
     const { verdict } = await latestMessage(gateway);
     assert.ok(
       verdict?.signature === 'valid' && !verdict.revocationUnknown && downloads > 0,
@@ -65,34 +65,34 @@ export async function bench(): Promise<BenchRow[]> {
     );
     return rate;
   }
-  await encrypted(short, WARM_UP_MAILS);
-  await verified(WARM_UP_MAILS);
+  await measureEncryption(short, WARM_UP_MAILS);
+  await measureVerification(WARM_UP_MAILS);
   const rounds = await alternate(ROUNDS, {
-    short: () => encrypted(short, MAILS),
-    shortFilter: () => outgoing(postfix.filterPorts.short!, short, MAILS_OF_FILTER),
-    long: () => encrypted(long, MAILS),
-    longFilter: () => outgoing(postfix.filterPorts.long!, long, MAILS_OF_FILTER),
-    incoming: () => verified(MAILS),
+    short: () => measureEncryption(short, MAILS),
+    shortFilter: () => measureOutgoing(postfix.filterPorts.short!, short, MAILS_OF_FILTER),
+    long: () => measureEncryption(long, MAILS),
+    longFilter: () => measureOutgoing(postfix.filterPorts.long!, long, MAILS_OF_FILTER),
+    incoming: () => measureVerification(MAILS),
   });
   const against = 'against Postfix + `openssl cms`';
   return [
-    rowOf(
+    ratioRow(
       'P3',
       `S/MIME sign + encrypt, RSA-2048, ${against}`,
       'messages/s',
-      pairsOf(rounds, 'short', 'shortFilter'),
+      pairRounds(rounds, 'short', 'shortFilter'),
     ),
-    rowOf(
+    ratioRow(
       'P4',
       `S/MIME sign + encrypt, RSA-3072, ${against}`,
       'messages/s',
-      pairsOf(rounds, 'long', 'longFilter'),
+      pairRounds(rounds, 'long', 'longFilter'),
     ),
-    rowOf(
+    ratioRow(
       'P6',
       'S/MIME decrypt + verify + path with a cached CRL, RSA-2048, against sign + encrypt',
       'messages/s',
-      pairsOf(rounds, 'incoming', 'short'),
+      pairRounds(rounds, 'incoming', 'short'),
     ),
   ];
 }

@@ -12,13 +12,13 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 import { PROGRAM } from '#test/support/program.ts';
-import { furnish, PARTNER, PASS_THROUGH, processesOf, SENDER } from './bench-gateway.ts';
-import { type BenchRow, figureOf, median } from './bench-row.ts';
+import { furnish, listProcesses, PARTNER, PASS_THROUGH, SENDER } from './bench-gateway.ts';
+import { type BenchRow, figureRow, median } from './bench-row.ts';
 import { threadTime } from './processor-time.ts';
 import { ROUNDS } from './scale.ts';
 
 const READY_MS = 120_000;
-const ASK_MS = 20;
+const POLL_MS = 20;
 const MAIL = `From: ${SENDER}\r\nTo: ${PARTNER}\r\nSubject: first\r\n\r\nThe first mail.\r\n`;
 
 interface Start {
@@ -29,7 +29,7 @@ interface Start {
 }
 
 /** Sums the running threads, because proc_pid_stat(5) has a resolution of only 10 ms. */
-const cpuMsOf = (pid: number): number =>
+const readCpuMs = (pid: number): number =>
   readdirSync(`/proc/${pid}/task`).reduce((sum, thread) => sum + threadTime(pid, thread), 0);
 
 async function ready(child: ChildProcess, signal: AbortSignal): Promise<void> {
@@ -40,13 +40,13 @@ async function ready(child: ChildProcess, signal: AbortSignal): Promise<void> {
   while (!output.includes('is ready')) await once(child.stdout ?? child, 'data', { signal });
 }
 
-async function accepted(port: number, signal: AbortSignal): Promise<void> {
+async function waitUntilAccepted(port: number, signal: AbortSignal): Promise<void> {
   for (;;) {
     try {
       await submit(port, { from: SENDER, to: [PARTNER], mail: MAIL });
       return;
     } catch {
-      await wait(ASK_MS, undefined, { signal });
+      await wait(POLL_MS, undefined, { signal });
     }
   }
 }
@@ -63,12 +63,12 @@ async function timedStart(gateway: Gateway, then: () => Promise<void> = async ()
   const ended = once(child, 'exit');
   const atReady = (): Omit<Start, 'acceptedS'> => ({
     readyS: seconds(),
-    cpuMs: new Map([...processesOf({ process: () => child })].map(([name, pid]) => [name, cpuMsOf(pid)])),
+    cpuMs: new Map([...listProcesses({ process: () => child })].map(([name, pid]) => [name, readCpuMs(pid)])),
   });
   try {
     const [start, acceptedS] = await Promise.all([
       ready(child, signal).then(atReady),
-      accepted(gateway.insidePort, signal).then(seconds),
+      waitUntilAccepted(gateway.insidePort, signal).then(seconds),
     ]);
     await then();
     return { ...start, acceptedS };
@@ -78,7 +78,7 @@ async function timedStart(gateway: Gateway, then: () => Promise<void> = async ()
   }
 }
 
-function rowsOf(kind: string, starts: readonly Start[]): BenchRow[] {
+function buildRows(kind: string, starts: readonly Start[]): BenchRow[] {
   const names = [...(starts[0]?.cpuMs.keys() ?? [])];
   const byProcess = names.map(
     (name) => `${name} ${median(starts.map(({ cpuMs }) => cpuMs.get(name) ?? 0)).toFixed(0)}`,
@@ -86,19 +86,19 @@ function rowsOf(kind: string, starts: readonly Start[]): BenchRow[] {
   console.error(`${kind}, CPU time in ms: ${byProcess.join(', ')}`);
   const totals = starts.map(({ cpuMs }) => [...cpuMs.values()].reduce((a, b) => a + b) / 1000);
   return [
-    figureOf(
+    figureRow(
       'P33',
       `${kind}, until it is ready`,
       's',
       starts.map(({ readyS }) => readyS),
     ),
-    figureOf(
+    figureRow(
       'P33',
       `${kind}, until a message is accepted`,
       's',
       starts.map(({ acceptedS }) => acceptedS),
     ),
-    figureOf('P33', `${kind}, CPU time of all processes`, 's', totals),
+    figureRow('P33', `${kind}, CPU time of all processes`, 's', totals),
   ];
 }
 
@@ -113,7 +113,7 @@ export async function bench(): Promise<BenchRow[]> {
       first.push(await timedStart(gateway, () => furnish(gateway, PASS_THROUGH)));
       later.push(await timedStart(gateway));
     }
-    return [...rowsOf('start', later), ...rowsOf('first start', first)];
+    return [...buildRows('start', later), ...buildRows('first start', first)];
   } finally {
     await gateway.remove();
   }

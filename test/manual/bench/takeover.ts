@@ -5,11 +5,11 @@
 
 import { addDomain, ScratchCluster } from '#test/support/cluster/run-cluster.ts';
 import { lose } from '#test/support/fault/cluster-nemesis.ts';
-import { childrenOf } from '#test/support/fault/process-tree.ts';
+import { listChildren } from '#test/support/fault/process-tree.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
-import { type BenchRow, figureOf } from './bench-row.ts';
+import { type BenchRow, figureRow } from './bench-row.ts';
 import { ROUNDS } from './scale.ts';
 
 const MAILS = 50;
@@ -32,7 +32,7 @@ export async function bench(): Promise<BenchRow[]> {
       seconds.push(await killToDelivery(cluster.first, dies, round));
     }
     return [
-      figureOf(
+      figureRow(
         'R9',
         `kill to delivery of the last accepted message, lease ${LEASE_MS / 1000} s`,
         's',
@@ -56,7 +56,7 @@ async function killToDelivery(stays: Gateway, dies: Gateway, round: number): Pro
     () => dies.output(),
   );
   await dies.arrival(TO, ({ text }) => text.includes(mark(0)));
-  const delivering = childrenOf(dies.process().pid ?? 0).find(({ name }) => name === 'send');
+  const delivering = listChildren(dies.process().pid ?? 0).find(({ name }) => name === 'send');
   if (!delivering) throw new Error('send does not run');
   process.kill(delivering.pid, 'SIGSTOP');
   for (let n = 1; n <= MAILS; n += 1) await send(dies, mark(n));

@@ -12,7 +12,7 @@ export interface Target {
   readonly better: 'more' | 'less';
 }
 
-const more = (id: string, measure: string, must: number | null, aim: number | null): Target => ({
+const atLeast = (id: string, measure: string, must: number | null, aim: number | null): Target => ({
   id,
   measure,
   must,
@@ -29,27 +29,27 @@ const less = (id: string, measure: string, must: number | null, aim: number | nu
 
 const TARGETS: readonly Target[] = [
   // Pass-through with persistent connections; with one connection per message.
-  more('P1', 'Haraka', 0.8, 1.5),
-  more('P1', 'Postfix', 1, 1.5),
-  more('P2', 'Haraka', 1, 1.5),
-  more('P2', 'Postfix', 1, 1.5),
+  atLeast('P1', 'Haraka', 0.8, 1.5),
+  atLeast('P1', 'Postfix', 1, 1.5),
+  atLeast('P2', 'Haraka', 1, 1.5),
+  atLeast('P2', 'Postfix', 1, 1.5),
   // S/MIME sign + encrypt, RSA-2048; RSA-3072; OpenPGP; S/MIME decrypt + verify.
-  more('P3', 'SoftHSM', 0.5, 0.8),
-  more('P3', '', 6, 15),
-  more('P4', '', 6, 12),
-  more('P5', '', 6, 15),
-  more('P6', '', 0.8, 1),
+  atLeast('P3', 'SoftHSM', 0.5, 0.8),
+  atLeast('P3', '', 6, 15),
+  atLeast('P4', '', 6, 12),
+  atLeast('P5', '', 6, 15),
+  atLeast('P6', '', 0.8, 1),
   // CPU time per message in all processes, against relaying by Postfix.
   less('P26', 'passed on', 1, 0.7),
   less('P26', 'S/MIME', 1.6, 1.2),
   less('P26', 'OpenPGP', 1.4, 1.1),
   // CMS in one thread; in two; PDF.
-  more('P7', 'RSA-2048', 0.7, 0.8),
-  more('P7', 'RSA-3072', 0.82, 0.92),
-  more('P8', '', 1.7, 1.9),
-  more('P9', '', 3, 6),
+  atLeast('P7', 'RSA-2048', 0.7, 0.8),
+  atLeast('P7', 'RSA-3072', 0.82, 0.92),
+  atLeast('P8', '', 1.7, 1.9),
+  atLeast('P9', '', 3, 6),
   // HSM signatures.
-  more('P10', 'signatures', 0.7, 0.9),
+  atLeast('P10', 'signatures', 0.7, 0.9),
   less('P10', 'event loop', 20, null),
   // Time to 250 and to delivery under load; time to 250 at a low rate.
   less('P11', 'ack', 15, 8),
@@ -58,7 +58,7 @@ const TARGETS: readonly Target[] = [
   less('P11', 'delivery, S/MIME', 50, 20),
   less('P12', '', 1.2, 0.8),
   // A slow disk.
-  more('P19', '', 300, 600),
+  atLeast('P19', '', 300, 600),
   // Memory for large messages; when idle.
   less('P13', 'above idle', 150, 64),
   less('P13', '100 MB', 1.1, null),
@@ -70,10 +70,10 @@ const TARGETS: readonly Target[] = [
   // Commit latency; commits per second; leader killed.
   less('P16', 'p50', 2, 1.5),
   less('P16', 'p99', 3, 1.5),
-  more('P17', '', 0.5, 2),
+  atLeast('P17', '', 0.5, 2),
   less('P18', '', 1.5, 1.1),
   // A second copy before 250.
-  more('P20', 'throughput', 0.5, 0.8),
+  atLeast('P20', 'throughput', 0.5, 0.8),
   less('P20', 'p50', 3, 1.5),
   // Rule evaluation.
   less('P22', '', 5, 1),
@@ -87,8 +87,8 @@ const TARGETS: readonly Target[] = [
   less('P29', 'read', 1, 0.5),
   less('P29', 'looked up', 50, 10),
   // Reissuing certificates for 10,000 users: within a morning, ideally an hour; with existing keys, minutes.
-  more('P31', ', new', 0.9, 2.8),
-  more('P31', 'kept', 10, 50),
+  atLeast('P31', ', new', 0.9, 2.8),
+  atLeast('P31', 'kept', 10, 50),
   // A file of 20,000 users with 20 groups each. The container's health check waits ten seconds.
   less('P32', 'peak of', 300, 200),
   less('P32', 'slowest', 2, 0.5),
@@ -124,22 +124,22 @@ const TARGETS: readonly Target[] = [
   less('P25', 'gzip', 150, 75),
   less('P25', 'paint', 1500, 750),
   // Messages per second into the mailboxes of a webmail server, a large mailbox, and retained memory.
-  more('P28', 'mailboxes', 50, 150),
+  atLeast('P28', 'mailboxes', 50, 150),
   less('P28', 'opens', 500, 150),
   less('P28', 'memory', 100, 50),
   // Start of a gateway, on two cores.
   less('P33', 'CPU', 5, 3),
   less('P33', '', 3, 1.5),
   // Messages of 1 MB.
-  more('P34', 'passed on', 1, 1.2),
-  more('P34', 'openssl', 3.5, 4.5),
+  atLeast('P34', 'passed on', 1, 1.2),
+  atLeast('P34', 'openssl', 3.5, 4.5),
   less('P34', 'floor', 2, 1.6),
   less('P34', '', null, 1.25),
   // Small messages among large ones.
   less('P37', '', 100, null),
   // The limit that a single thread sets, whatever the number of cores.
-  more('P38', 'per message', null, 1000),
-  more('P38', 'per MB', null, 200),
+  atLeast('P38', 'per message', null, 1000),
+  atLeast('P38', 'per MB', null, 200),
   // A command against a running gateway, in seconds and as a multiple of an empty Node.js process.
   less('P40', 'checkout', 0.6, 0.3),
   less('P40', 'empty Node.js', 8, 5),
@@ -147,25 +147,26 @@ const TARGETS: readonly Target[] = [
   // STARTTLS, DKIM and content rules: CPU time against the same message without them.
   less('P41', 'against none', 1.6, 1.3),
   // A gateway with those settings against Postfix with OpenDKIM and a filter; a pair as in P20; figures without a target.
-  more('P41', 'one gateway, against', null, 5),
-  more('P41', 'against one gateway', 0.5, 0.8),
-  more('P41', '', null, null),
+  atLeast('P41', 'one gateway, against', null, 5),
+  atLeast('P41', 'against one gateway', 0.5, 0.8),
+  atLeast('P41', '', null, null),
   // The mail add-in's preview, in milliseconds.
   less('P42', '', 100, 50),
   // Relaying with STARTTLS.
-  more('P43', '', null, 1.2),
+  atLeast('P43', '', null, 1.2),
   // Takeover of a dead gateway's messages, with 15 s leases.
   less('R9', '', 25, 20),
 ];
 
-export function targetOf(row: BenchRow): Target {
-  if (row.measure.includes('against commit')) return (row.unit === 'ms' ? less : more)(row.id, '', 1, null); // No loss.
+export function findTarget(row: BenchRow): Target {
+  if (row.measure.includes('against commit'))
+    return (row.unit === 'ms' ? less : atLeast)(row.id, '', 1, null); // No loss.
   const found = TARGETS.find((t) => t.id === row.id && row.measure.includes(t.measure));
   if (!found) throw new Error(`no target for ${row.id} ${row.measure}`);
   return found;
 }
 
-export function reaches(row: BenchRow, { better, must, aim }: Target): 'aim' | 'must' | 'no' | '–' {
+export function getLevelReached(row: BenchRow, { better, must, aim }: Target): 'aim' | 'must' | 'no' | '–' {
   if (must === null && aim === null) return '–';
   const meets = (limit: number | null): boolean =>
     limit !== null && (better === 'more' ? row.ratio >= limit : row.ratio <= limit);

@@ -130,23 +130,23 @@ export async function sendMessages(
   );
   const to = messages.flatMap((message) => message.to);
   const expected = to.length;
-  const arrived = (): number => arrivals.reduce((sum, arrival) => sum + arrival.to.length, 0);
+  const countArrived = (): number => arrivals.reduce((sum, arrival) => sum + arrival.to.length, 0);
   await until(
-    () => arrived() >= expected,
+    () => countArrived() >= expected,
     ARRIVAL_MS,
-    () => `${arrived()} of ${expected} messages arrived`,
+    () => `${countArrived()} of ${expected} messages arrived`,
   );
   const recipients = new Set(to);
   const wrong = arrivals.find((arrival) => !recipients.has(arrival.to[0]!) || !arrivesAs.test(arrival.head));
   if (wrong) throw new Error(`unexpected message to ${wrong.to[0]}:\n${wrong.head.slice(0, 3000)}`);
-  if (arrived() > expected) throw new Error(`${arrived()} messages arrived instead of ${expected}`);
+  if (countArrived() > expected) throw new Error(`${countArrived()} messages arrived instead of ${expected}`);
   const own = [...arrivals];
   return {
     perSecond: (messages.length * 1000) / (own.at(-1)!.atMs - beganMs),
     ackMs,
     deliveryMs() {
-      const idOf = (head: string) => /^Message-ID: <(load-[\d.]+)@/im.exec(head)?.[1];
-      const atMs = new Map(own.map((arrival) => [idOf(arrival.head), arrival.atMs]));
+      const getId = (head: string) => /^Message-ID: <(load-[\d.]+)@/im.exec(head)?.[1];
+      const atMs = new Map(own.map((arrival) => [getId(arrival.head), arrival.atMs]));
       return dueMs.map((due, n) => {
         if (!atMs.has(prefix + n)) throw new Error(`no arrival has the Message-ID of message ${n}`);
         return atMs.get(prefix + n)! - due;

@@ -6,9 +6,9 @@ import { alternate, type BenchRow, rateRow } from './bench-row.ts';
 import { mailAuthority } from './mail-authority.ts';
 import { measuredSizes } from './measured-sizes.ts';
 import { postfixPeer, tlsSettings } from './peer-postfix.ts';
-import { turnOf } from './processor-time.ts';
+import { runTurn } from './processor-time.ts';
 import { assertTransport, waitForStartTls } from './production-settings.ts';
-import { messageOf } from './sample-messages.ts';
+import { buildMessage } from './sample-messages.ts';
 import { ROUNDS } from './scale.ts';
 import { repeated, sendLoad, timedSink } from './timed-load.ts';
 
@@ -25,7 +25,7 @@ export async function bench(): Promise<BenchRow[]> {
   const rows: BenchRow[] = [];
   for (const { title, count, entity } of measuredSizes()) {
     const envelope = { from: SENDER, to: [PARTNER] };
-    const messages = repeated(messageOf(SENDER, [PARTNER], entity), 2 * count);
+    const messages = repeated(buildMessage(SENDER, [PARTNER], entity), 2 * count);
     const rate = async (port: number): Promise<number> => {
       const { perSecond } = await sendLoad(sink, {
         ...envelope,
@@ -38,7 +38,7 @@ export async function bench(): Promise<BenchRow[]> {
       return perSecond;
     };
     const sides = {
-      product: () => turnOf(gateway, () => rate(gateway.insidePort)),
+      product: () => runTurn(gateway, () => rate(gateway.insidePort)),
       anchor: () => rate(postfix.port),
     };
     await alternate(WARM_UP_ROUNDS, sides);

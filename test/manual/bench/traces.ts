@@ -9,7 +9,7 @@ import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import { spoolIdFromTimeKey } from '#node/history/traces/model/build-trace.ts';
 import { openTraceIndex, type TraceIndex } from '#node/history/traces/search-index/trace-index.ts';
 import type { TraceSearch } from '#node/history/traces/search-index/trace-search.ts';
-import { type BenchRow, figureOf } from './bench-row.ts';
+import { type BenchRow, figureRow } from './bench-row.ts';
 import { ROUNDS, scaled } from './scale.ts';
 
 const MAILS = scaled(1_000_000);
@@ -36,7 +36,7 @@ const partner = (n: number): string => {
 };
 const messageId = (n: number): string => `${n.toString(36)}.${(n * 31) % 9973}@mail.example.org`;
 
-function recordsOf(
+function buildRecords(
   n: number,
   { startMs, minIntervalMs }: Timing,
 ): Record<'receive' | 'protect' | 'send', object | null> {
@@ -104,7 +104,7 @@ export async function appendTraces(
   const CHUNK = 2_000;
   for (let from = first; from < end; from += CHUNK) {
     const records = Array.from({ length: Math.min(CHUNK, end - from) }, (_, i) =>
-      recordsOf(from + i, timing),
+      buildRecords(from + i, timing),
     );
     for (const [name, file] of files) {
       const text = records
@@ -166,7 +166,7 @@ export async function bench(): Promise<BenchRow[]> {
     const values: number[] = [];
     for (let round = 0; round < ROUNDS; round++) values.push(await p95(index, round));
     await index.close();
-    return [figureOf('P23', `search in ${MAILS.toLocaleString('en')} message traces, p95`, 'ms', values)];
+    return [figureRow('P23', `search in ${MAILS.toLocaleString('en')} message traces, p95`, 'ms', values)];
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

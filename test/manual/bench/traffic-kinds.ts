@@ -14,9 +14,9 @@ import { type GpgHome, gpgHome } from './gpg-home.ts';
 import { type MailAuthority, mailAuthority } from './mail-authority.ts';
 import {
   base64Lines,
+  buildMessage,
   entityWith,
   MB,
-  messageOf,
   randomAttachment,
   TEXT_ONLY_BYTES,
   textEntity,
@@ -46,11 +46,11 @@ export interface Kind {
 
 const isIncoming = ({ name }: Kind): boolean => name.endsWith('-in');
 
-const captured = (raw: Buffer): CapturedMail => ({ raw, text: raw.toString('latin1') }) as CapturedMail;
+const toCapturedMail = (raw: Buffer): CapturedMail => ({ raw, text: raw.toString('latin1') }) as CapturedMail;
 
 function attachmentInPdf(message: Buffer, password: string): string {
   const reader = pdfPartner();
-  const pdf = extractPdf(captured(message));
+  const pdf = extractPdf(toCapturedMail(message));
   try {
     assert.ok(!reader.opens(pdf, ''), 'the PDF has no password');
     return base64Lines(reader.attachment(pdf, password, 1));
@@ -59,7 +59,7 @@ function attachmentInPdf(message: Buffer, password: string): string {
   }
 }
 
-function kindsOf(ca: MailAuthority, home: GpgHome, pdfPassword: string): Kind[] {
+function buildKinds(ca: MailAuthority, home: GpgHome, pdfPassword: string): Kind[] {
   const smime = smimePair(ca, 2048);
   const plain = /^Content-Type: (multipart\/mixed|text\/plain)/m;
   const verified = /^X-Sealgate-Status: .*?status=decrypted-verified;/ms;
@@ -118,28 +118,28 @@ function kindsOf(ca: MailAuthority, home: GpgHome, pdfPassword: string): Kind[] 
 
 /** The recipient selects the protection. */
 function rulesFor(smimePartner: string): RuleSet['rules'] {
-  const towards = (recipient: string, method: 'smime' | 'openpgp' | 'pdf') => ({
+  const ruleFor = (recipient: string, method: 'smime' | 'openpgp' | 'pdf') => ({
     ...protectedBy(method)[0]!,
     name: method,
     when: { recipient },
   });
   const outgoing = [
-    towards(smimePartner, 'smime'),
-    towards(PARTNER, 'openpgp'),
-    towards(PDF_RECIPIENT, 'pdf'),
+    ruleFor(smimePartner, 'smime'),
+    ruleFor(PARTNER, 'openpgp'),
+    ruleFor(PDF_RECIPIENT, 'pdf'),
   ];
   return [...outgoing, protectedBy('smime')[1]!, ...PASS_THROUGH];
 }
 
 /** The first PDF generates the recipient's password, which its sender is told. */
 async function firstPdf(gateway: Gateway, sink: TimedSink): Promise<string> {
-  const mail = messageOf(SENDER, [PDF_RECIPIENT], textEntity(100));
+  const mail = buildMessage(SENDER, [PDF_RECIPIENT], textEntity(100));
   await submit(gateway.insidePort, { from: SENDER, to: [PDF_RECIPIENT], mail });
   await until(() => sink.arrivals.length === 2, NOTICE_MS, gateway.output);
-  return extractPdfPassword(captured(sink.latest(SENDER)!), PDF_RECIPIENT);
+  return extractPdfPassword(toCapturedMail(sink.latest(SENDER)!), PDF_RECIPIENT);
 }
 
-export interface KindsStand extends AsyncDisposable {
+export interface TrafficTestbed extends AsyncDisposable {
   readonly gateway: Gateway;
   readonly sink: TimedSink;
   readonly kinds: readonly Kind[];
@@ -150,7 +150,7 @@ export interface KindsStand extends AsyncDisposable {
 }
 
 /** `names` selects the kinds, unless BENCH_KINDS does. The default is all. */
-export async function kindsStand(names?: readonly string[]): Promise<KindsStand> {
+export async function startTrafficTestbed(names?: readonly string[]): Promise<TrafficTestbed> {
   await using cleanup = new AsyncDisposableStack();
   const ca = cleanup.use(mailAuthority());
   const home = cleanup.use(gpgHome());
@@ -159,11 +159,11 @@ export async function kindsStand(names?: readonly string[]): Promise<KindsStand>
   const gateway = cleanup.use(await benchGateway(sink.port, rulesFor(smimePair(ca, 2048).partner)));
   await importSmimeUsers(gateway, ca, [2048]);
   for (const file of [home.publicKey, home.sendersKey()]) await importFile(gateway, file);
-  const kinds = kindsOf(ca, home, await firstPdf(gateway, sink));
+  const kinds = buildKinds(ca, home, await firstPdf(gateway, sink));
   const selected = listedIn('BENCH_KINDS', names ?? kinds.map(({ name }) => name));
 
-  const wireOf = (kind: Kind, entity: string): Buffer =>
-    messageOf(kind.from, [kind.to], kind.protect?.(entity) ?? entity);
+  const buildWireMessage = (kind: Kind, entity: string): Buffer =>
+    buildMessage(kind.from, [kind.to], kind.protect?.(entity) ?? entity);
   const loadWith = (kind: Kind, messages: Buffer[]): Load => ({
     from: kind.from,
     to: [kind.to],
@@ -171,15 +171,18 @@ export async function kindsStand(names?: readonly string[]): Promise<KindsStand>
     arrivesAs: kind.arrivesAs,
     port: isIncoming(kind) ? gateway.outsidePort : gateway.insidePort,
   });
-  const made = new Map<string, Buffer>();
+  const cache = new Map<string, Buffer>();
   function messageFor(kind: Kind, size: number): Buffer {
     const key = `${kind.from} ${kind.to} ${kind.protect ? 'protected' : 'plain'} ${size}`;
-    if (!made.has(key))
-      made.set(
+    if (!cache.has(key))
+      cache.set(
         key,
-        wireOf(kind, size > TEXT_ONLY_BYTES ? entityWith(randomAttachment(size)) : textEntity(size)),
+        buildWireMessage(
+          kind,
+          size > TEXT_ONLY_BYTES ? entityWith(randomAttachment(size)) : textEntity(size),
+        ),
       );
-    return made.get(key)!;
+    return cache.get(key)!;
   }
   const resources = cleanup.move();
   return {
@@ -194,7 +197,7 @@ export async function kindsStand(names?: readonly string[]): Promise<KindsStand>
       ),
     async check(kind, port) {
       const attachment = randomAttachment(MB);
-      const load = loadWith(kind, [wireOf(kind, entityWith(attachment))]);
+      const load = loadWith(kind, [buildWireMessage(kind, entityWith(attachment))]);
       await sendLoad(sink, port === undefined ? load : { ...load, port, arrivesAs: /^/ });
       const arrived = sink.latest(kind.to)!;
       const lines = base64Lines(attachment);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { testBrowser } from '#test/support/e2e/browser.ts';
 import { type MailboxStage, mailboxStage } from '#test/support/node/partners/webmail/mailbox-stage.ts';
-import { type BenchRow, figureOf, inRounds } from './bench-row.ts';
+import { type BenchRow, figureRow, inRounds } from './bench-row.ts';
 import { pageFigures } from './page-figures.ts';
 import { ROUNDS, scaled } from './scale.ts';
 import { elapsedMs } from './stopwatch.ts';
@@ -22,7 +22,7 @@ async function largeMailbox(stage: MailboxStage): Promise<BenchRow> {
     const visitor = await stage.signIn();
     return elapsedMs(async () => assert.match(await (await visitor.get('/inbox')).text(), /Your case/));
   });
-  return figureOf(
+  return figureRow(
     'P28',
     `webmail: a mailbox of ${MESSAGES.toLocaleString('en')} messages opens`,
     'ms',

@@ -22,7 +22,7 @@ import { freePort } from '#test/support/free-port.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { mailboxRecord } from '#test/support/node/partners/webmail/store-folder.ts';
 import { PROGRAM } from '#test/support/program.ts';
-import { type BenchRow, figureOf } from './bench-row.ts';
+import { type BenchRow, figureRow } from './bench-row.ts';
 import { residentMb } from './process-memory.ts';
 import { ROUNDS, scaled } from './scale.ts';
 
@@ -43,14 +43,14 @@ export async function bench(): Promise<BenchRow[]> {
     env: { ...process.env, UV_THREADPOOL_SIZE: '16' }, // As in its systemd unit.
   });
   try {
-    const route = await paired(server);
+    const route = await pairWithServer(server);
     await deliver(route, MAILBOXES, 'first'); // Creates the mailboxes.
     const before = residentMb(server.pid!);
     const rates: number[] = [];
     for (let round = 0; round < ROUNDS; round++) rates.push(await deliver(route, MAILS, `round-${round}`));
     return [
-      figureOf('P28', 'webmail: delivery to 10,000 mailboxes', 'messages/s', rates),
-      figureOf('P28', 'webmail: memory retained after 6,000 messages', 'MB', [
+      figureRow('P28', 'webmail: delivery to 10,000 mailboxes', 'messages/s', rates),
+      figureRow('P28', 'webmail: memory retained after 6,000 messages', 'MB', [
         residentMb(server.pid!) - before,
       ]),
     ];
@@ -60,7 +60,7 @@ export async function bench(): Promise<BenchRow[]> {
   }
 }
 
-async function paired(server: ChildProcess): Promise<WebmailRoute> {
+async function pairWithServer(server: ChildProcess): Promise<WebmailRoute> {
   let output = '';
   server.stdout?.on('data', (piece: Buffer) => {
     output += piece.toString();

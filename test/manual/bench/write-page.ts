@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync 
 import { availableParallelism, cpus, totalmem } from 'node:os';
 import { join } from 'node:path';
 import type { Result } from './bench-row.ts';
-import { tablesOf } from './report.ts';
+import { formatTables } from './report.ts';
 
 const PAGE = 'docs/development/benchmarks.md';
 const GENERATED = /(<!-- generated: (\w+) -->\n)[\s\S]*?(<!-- end -->)/g;
@@ -50,27 +50,27 @@ export async function writePage({ root, all, asked, env, measure }: PageRun): Pr
   if (!isClean()) return 'the working tree has uncommitted changes.';
 
   const folder = join(root, '.build/bench', commit);
-  const fileOf = (name: string): string => join(folder, `${name}.json`);
-  const read = (name: string): Saved => JSON.parse(readFileSync(fileOf(name), 'utf8'));
-  const missing = (): string[] =>
-    all.filter((name) => !existsSync(fileOf(name)) || read(name).machine !== MACHINE);
+  const resultPath = (name: string): string => join(folder, `${name}.json`);
+  const read = (name: string): Saved => JSON.parse(readFileSync(resultPath(name), 'utf8'));
+  const listMissing = (): string[] =>
+    all.filter((name) => !existsSync(resultPath(name)) || read(name).machine !== MACHINE);
   mkdirSync(folder, { recursive: true });
-  for (const name of asked.length > 0 ? asked : missing()) {
-    rmSync(fileOf(name), { force: true });
+  for (const name of asked.length > 0 ? asked : listMissing()) {
+    rmSync(resultPath(name), { force: true });
     const results = await measure(name);
     if (!isClean()) return `the working tree changed during ${name}.`;
     if (results === null) continue;
     const saved: Saved = { machine: MACHINE, date: new Date().toISOString().slice(0, 10), results };
-    writeFileSync(`${fileOf(name)}.new`, JSON.stringify(saved));
-    renameSync(`${fileOf(name)}.new`, fileOf(name));
+    writeFileSync(`${resultPath(name)}.new`, JSON.stringify(saved));
+    renameSync(`${resultPath(name)}.new`, resultPath(name));
   }
-  if (missing().length > 0)
-    return `this commit has no results for ${missing().join(', ')}. Run \`npm run bench -- --write\` to resume.`;
+  if (listMissing().length > 0)
+    return `this commit has no results for ${listMissing().join(', ')}. Run \`npm run bench -- --write\` to resume.`;
 
   const saved = all.map(read);
   const dates = [...new Set(saved.map(({ date }) => date))].sort().join(' and ');
   const run = `Measured on ${dates} at commit ${git('rev-parse', '--short', commit)}, on ${MACHINE}.`;
-  const parts = { run, ...tablesOf(saved.flatMap(({ results }) => results)) };
+  const parts = { run, ...formatTables(saved.flatMap(({ results }) => results)) };
   writeFileSync(join(root, PAGE), withParts(readFileSync(join(root, PAGE), 'utf8'), parts));
   return null;
 }

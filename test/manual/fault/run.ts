@@ -38,7 +38,7 @@ const FUZZED = [
 ];
 const SIMULATED_RUNS = 10_000;
 
-function passes(files: readonly string[], variables: Readonly<Record<string, string>>): boolean {
+function runTests(files: readonly string[], variables: Readonly<Record<string, string>>): boolean {
   const env = { ...process.env, ...variables };
   return spawnSync(process.execPath, ['test/run.ts', ...files], { stdio: 'inherit', env }).status === 0;
 }
@@ -48,7 +48,7 @@ if (process.argv[2] === 'fuzz') {
   const seed = Number(process.argv[4] ?? Date.now() % 1_000_000);
   console.log(`mutated input: ${seconds} seconds each, seed ${seed}`);
   const variables = { SEALGATE_FUZZ_SECONDS: String(seconds), SEALGATE_FUZZ_SEED: String(seed) };
-  process.exit(passes(FUZZED, variables) ? 0 : 1);
+  process.exit(runTests(FUZZED, variables) ? 0 : 1);
 }
 
 if (process.argv[2] === 'simulation') {
@@ -56,7 +56,7 @@ if (process.argv[2] === 'simulation') {
   const seed = Number(process.argv[4] ?? Date.now() % 1_000_000);
   console.log(`simulation: ${runs} runs, seed ${seed}`);
   const variables = { SEALGATE_SEEDS: String(runs), SEALGATE_FAULT_SEED: String(seed) };
-  process.exit(passes(['test/integration/consensus/simulation/simulation.test.ts'], variables) ? 0 : 1);
+  process.exit(runTests(['test/integration/consensus/simulation/simulation.test.ts'], variables) ? 0 : 1);
 }
 
 const [name = '', ...numbers] = process.argv.slice(2);
@@ -90,7 +90,7 @@ const files = [
   'test/system/fault/disk.test.ts',
   'test/integration/node/mail/send/crash.test.ts',
 ];
-if (!passes(files, { SEALGATE_FAULT_RUNS: String(SPOOL_RUNS), SEALGATE_FAULT_SEED: String(SEED) }))
+if (!runTests(files, { SEALGATE_FAULT_RUNS: String(SPOOL_RUNS), SEALGATE_FAULT_SEED: String(SEED) }))
   failed = true;
 
 console.log(failed ? 'FAILED' : 'nothing lost');

@@ -41,11 +41,11 @@ try {
   rmSync(folder, { recursive: true });
 }
 
-function draw(made: PdfResult, name: string): void {
-  if ('refused' in made) throw new Error(`${name}: ${made.refused}`);
-  if (made.fallbackReason !== null) throw new Error(`${name}: ${made.fallbackReason}`);
+function draw(result: PdfResult, name: string): void {
+  if ('refused' in result) throw new Error(`${name}: ${result.refused}`);
+  if (result.fallbackReason !== null) throw new Error(`${name}: ${result.fallbackReason}`);
   const pdf = join(folder, 'mail.pdf');
-  writeFileSync(pdf, Buffer.concat([...made.chunks].map((piece) => Uint8Array.from(piece))));
+  writeFileSync(pdf, Buffer.concat([...result.chunks].map((piece) => Uint8Array.from(piece))));
   const page = ['-f', PAGE, '-l', PAGE, '-singlefile', '-r', DOTS_PER_INCH, '-png'];
   const done = spawnSync('pdftoppm', [...page, '-upw', PASSWORD, pdf, join(folder, 'page')], {
     encoding: 'utf8',

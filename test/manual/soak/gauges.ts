@@ -2,7 +2,7 @@
 import { lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
-import { processesOf } from '../bench/bench-gateway.ts';
+import { listProcesses } from '../bench/bench-gateway.ts';
 
 export type Unit = 'heap MB' | 'own memory MB' | 'PSS MB' | 'descriptors' | 'threads' | 'files' | 'disk MB';
 
@@ -34,7 +34,7 @@ export function heapProbe(everyMs: number): string {
 
 /** `printed` is the gateway's output since the last call. */
 export function readGauges(gateway: Gateway, printed: string): Gauge[] {
-  const ofProcesses = [...processesOf(gateway)].flatMap(([of, pid]): Gauge[] => {
+  const ofProcesses = [...listProcesses(gateway)].flatMap(([of, pid]): Gauge[] => {
     const memory = readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8');
     const mb = (field: string): number =>
       Number(new RegExp(`^${field}: +(\\d+)`, 'm').exec(memory)?.[1]) / 1000;

@@ -60,7 +60,7 @@ const IDS_MAX = 100_000;
 const lowerQuartile = (values: readonly number[]): number =>
   values.toSorted((a, b) => a - b)[values.length >> 2] ?? 0;
 
-function valuesOf(samples: readonly Sample[], { of, unit }: Gauge): number[] {
+function getValues(samples: readonly Sample[], { of, unit }: Gauge): number[] {
   return samples
     .flatMap(({ gauges }) => gauges.filter((gauge) => gauge.of === of && gauge.unit === unit))
     .map(({ value }) => value);
@@ -70,22 +70,22 @@ export function growthIn(samples: readonly Sample[]): Growth[] {
   const third = Math.floor(samples.length / 3);
   const middle = samples.slice(-2 * third, -third);
   const last = samples.slice(-third);
-  const more = (count: 'mails' | 'changes'): number =>
+  const increaseIn = (count: 'mails' | 'changes'): number =>
     lowerQuartile(last.map((sample) => sample[count])) - lowerQuartile(middle.map((sample) => sample[count]));
   const all = new Map(
     last.flatMap(({ gauges }) => gauges).map((gauge) => [`${gauge.unit} ${gauge.of}`, gauge]),
   );
   return [...all.values()].flatMap((gauge) => {
     const { of, unit } = gauge;
-    const earlier = valuesOf(middle, gauge);
+    const earlier = getValues(middle, gauge);
     if (earlier.length === 0 && unit === 'heap MB') return []; // A new thread, which `threads` accounts for.
     const { mail = 0, change = 0 } = KEPT[of] ?? {};
     // Their files have a megabyte or more.
-    const ids = unit === 'heap MB' ? (ID_BYTES[of] ?? 0) * Math.min(more('mails'), IDS_MAX) : 0;
-    const kept = (mail * more('mails') + change * more('changes') + ids) / 1_000_000;
+    const ids = unit === 'heap MB' ? (ID_BYTES[of] ?? 0) * Math.min(increaseIn('mails'), IDS_MAX) : 0;
+    const kept = (mail * increaseIn('mails') + change * increaseIn('changes') + ids) / 1_000_000;
     const before = lowerQuartile(earlier);
     const allowed = Math.max(NOISE[unit] + kept, (CEILINGS[of]?.[unit] ?? 0) - before);
-    return { of, unit, before, after: lowerQuartile(valuesOf(last, gauge)), allowed };
+    return { of, unit, before, after: lowerQuartile(getValues(last, gauge)), allowed };
   });
 }
 

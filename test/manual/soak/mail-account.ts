@@ -4,7 +4,7 @@ import { SMTPServer, type SMTPServerOptions } from 'smtp-server';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 import { mailAuthority } from '../bench/mail-authority.ts';
-import { transportOf } from '../bench/production-settings.ts';
+import { getTransport } from '../bench/production-settings.ts';
 import { DEFERRED, type MailKind, PDF_SENDER, REFUSED } from './mail-kinds.ts';
 
 const IN_FLIGHT_MAX = 200; // The sender waits for a gateway that cannot keep up.
@@ -17,7 +17,7 @@ const refusal = (responseCode: number, text: string): Error =>
 
 /** A bounce starts at the gateway, so it has no first hop. */
 function hasProductionSettings({ zone, comesBack }: MailKind, text: string, isTls: boolean): boolean {
-  const { tlsIn, tlsOut, dkim } = transportOf({ head: text, isTls });
+  const { tlsIn, tlsOut, dkim } = getTransport({ head: text, isTls });
   return comesBack ? tlsOut : tlsIn && tlsOut && dkim === (zone === 'inside');
 }
 

@@ -33,7 +33,7 @@ export interface MailKind {
 }
 
 const [, INCOMING] = protectedBy('smime');
-const towards = (recipient: string, method: 'smime' | 'openpgp' | 'pdf'): RuleSet['rules'] =>
+const rulesFor = (recipient: string, method: 'smime' | 'openpgp' | 'pdf'): RuleSet['rules'] =>
   protectedBy(method)
     .slice(0, 1)
     .map((rule) => ({ ...rule, name: method, when: { recipient } }));
@@ -43,9 +43,9 @@ const WIZARD = wizardRules();
 /** `health` comes first, so it reads every outgoing message. */
 const SOAK_RULES: RuleSet['rules'] = [
   WIZARD.rules.find(({ name }) => name === HEALTH_RULE)!,
-  ...towards(BOB, 'smime'),
-  ...towards(PARTNER, 'openpgp'),
-  ...towards('patient@*', 'pdf'),
+  ...rulesFor(BOB, 'smime'),
+  ...rulesFor(PARTNER, 'openpgp'),
+  ...rulesFor('patient@*', 'pdf'),
   { name: 'held', when: { recipient: 'held@*' }, passes: [{ actions: [{ do: 'hold' }] }] },
   ...(INCOMING ? [INCOMING] : []),
   { name: 'others', when: { always: true }, passes: [{ actions: [{ do: 'nothing' }] }] },

@@ -33,13 +33,17 @@ export interface Operator {
   changes(): number;
 }
 
-export async function operatorOf({ admin, webUrl, output }: Gateway): Promise<Operator> {
+export async function signInOperator({ admin, webUrl, output }: Gateway): Promise<Operator> {
   const page = webClient(webUrl);
-  const shown = (): string => /First sign-in: name admin, password (\S+)\s/.exec(output())?.[1] ?? '';
-  await until(() => shown() !== '', SHOWN_MS, output); // It is printed only after the admin UI starts responding.
+  const findInitialPassword = (): string =>
+    /First sign-in: name admin, password (\S+)\s/.exec(output())?.[1] ?? '';
+  await until(() => findInitialPassword() !== '', SHOWN_MS, output); // It is printed only after the admin UI starts responding.
   await allowPasswordOnly(admin);
-  await page.signIn('admin', shown());
-  const { error } = await page.mutate('session.changePassword', { current: shown(), next: PASSWORD });
+  await page.signIn('admin', findInitialPassword());
+  const { error } = await page.mutate('session.changePassword', {
+    current: findInitialPassword(),
+    next: PASSWORD,
+  });
   if (error) throw new Error(`the first password was not changed: ${error.message}`);
   let turns = 0;
   let changes = 0;

@@ -28,23 +28,23 @@ function fault(text: string): void {
 }
 
 const { arrived, changes, growth, restMs } = await soak({ forMs: minutes * 60_000, perSecond, fault });
-const rounded = (value: number): number => Math.round(value * 10) / 10;
+const roundToTenths = (value: number): number => Math.round(value * 10) / 10;
 console.table(Object.fromEntries(arrived));
 console.table(
   growth
-    .filter(({ before, after }) => rounded(before) + rounded(after) > 0)
+    .filter(({ before, after }) => roundToTenths(before) + roundToTenths(after) > 0)
     .toSorted((a, b) => a.unit.localeCompare(b.unit))
     .map((row) => ({
       of: row.of,
       unit: row.unit,
-      'second third': rounded(row.before),
-      'last third': rounded(row.after),
-      'may grow by': rounded(row.allowed),
+      'second third': roundToTenths(row.before),
+      'last third': roundToTenths(row.after),
+      'may grow by': roundToTenths(row.allowed),
       flat: !isTooMuch(row),
     })),
 );
 const mails = [...arrived.values()].reduce((a, b) => a + b, 0);
 console.log(
-  `${minutes} minutes, ${mails} mails, ${changes} changes, ${rounded(restMs / 60_000)} minutes of rest: ${faults} faults`,
+  `${minutes} minutes, ${mails} mails, ${changes} changes, ${roundToTenths(restMs / 60_000)} minutes of rest: ${faults} faults`,
 );
 process.exit(faults > 0 ? 1 : 0);

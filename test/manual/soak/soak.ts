@@ -5,13 +5,13 @@ import { poll } from '#node/platform/runtime/poll.ts';
 import { waitForDiskIdle } from '#test/support/gateway/disk-changes.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { until } from '#test/support/gateway/until.ts';
-import { furnish, processesOf } from '../bench/bench-gateway.ts';
+import { furnish, listProcesses } from '../bench/bench-gateway.ts';
 import { signWithDkim, waitForStartTls } from '../bench/production-settings.ts';
 import { heapProbe, readGauges } from './gauges.ts';
 import { type Growth, growthIn, isTooMuch, type Sample } from './growth.ts';
 import { MailAccount } from './mail-account.ts';
 import { mailKinds, RULES } from './mail-kinds.ts';
-import { type Operator, operatorOf } from './operator.ts';
+import { type Operator, signInOperator } from './operator.ts';
 
 const SAMPLES = 60;
 const TURN_MS = 1000;
@@ -41,9 +41,9 @@ export async function soak(plan: SoakPlan): Promise<SoakResult> {
   process.env.NODE_OPTIONS = heapProbe(forMs / SAMPLES);
   const gateway = await runGateway({ send: { routes, retryAfterMs: [RETRY_MS] } });
   try {
-    const pids = (): string => [...processesOf(gateway)].join(' ');
+    const pids = (): string => [...listProcesses(gateway)].join(' ');
     const first = pids();
-    const operator = await operatorOf(gateway);
+    const operator = await signInOperator(gateway);
     const growth = growthIn(await underLoad(gateway, account, operator, plan));
     for (const { of, unit } of growth.filter(isTooMuch)) fault(`${of} has grown: ${unit}`);
     const restMs = Math.min(forMs / 10, REST_MS_MAX);
@@ -101,12 +101,12 @@ async function atRest({ layout }: Gateway, operator: Operator, restMs: number): 
     layout.queueIncoming,
     layout.queueReady,
   ];
-  const left = (): string[] =>
+  const listLeftFiles = (): string[] =>
     folders.flatMap((folder) => readdirSync(folder)).filter((name) => /\.(sgf|tmp)$/.test(name));
   await until(
-    () => left().length === 0,
+    () => listLeftFiles().length === 0,
     SETTLE_MS,
-    () => `files of mails are left: ${left().join(' ')}`,
+    () => `files of mails are left: ${listLeftFiles().join(' ')}`,
   );
   const failed = Promise.withResolvers<never>();
   const stop = poll(TURN_MS, operator.glance, failed.reject);

@@ -6,7 +6,7 @@ import type { BrowserContextOptions, Page } from 'playwright-core';
 import { testBrowser } from '#test/support/e2e/browser.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { DOMAIN, USERS, WITH_SMIME } from '#test/support/week/traffic.ts';
-import { allRoutes, navigate, settled, watchCalls } from '#test/system/e2e/routes.ts';
+import { allRoutes, navigate, waitUntilSettled, watchCalls } from '#test/system/e2e/routes.ts';
 import { OPERATOR } from './sample-week.ts';
 
 const IMAGES = `${import.meta.dirname}/../../../docs/images`;
@@ -60,7 +60,7 @@ export async function everyPage(gateway: Gateway, folder: string): Promise<void>
 export async function manualPictures(gateway: Gateway): Promise<void> {
   const save = async (page: Page, name: string): Promise<void> => {
     await page.mouse.move(0, 0);
-    await settled(page);
+    await waitUntilSettled(page);
     const path = join(IMAGES, `${name}.png`);
     await page.screenshot({ path });
     execFileSync('pngquant', ['--force', '--strip', '--output', path, path]);

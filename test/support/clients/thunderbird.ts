@@ -170,13 +170,13 @@ export async function startThunderbird(preferences: Preferences = {}): Promise<T
     importOpenpgpKey: (armour) => run('importOpenpgpKey', armour.toString()),
     acceptOfferedKey: () => run('acceptOfferedKey'),
     async show(message, screenshotName) {
-      const shown = await run<SerialisedMessage>('show', Buffer.from(message).toString('base64'));
+      const serialised = await run<SerialisedMessage>('show', Buffer.from(message).toString('base64'));
       if (screenshotName) await saveScreenshot(screenshotName, captureWindow);
-      const attachments = shown.attachments.map(({ name, base64 }) => ({
+      const attachments = serialised.attachments.map(({ name, base64 }) => ({
         name,
         content: Buffer.from(base64, 'base64'),
       }));
-      return { ...shown, attachments };
+      return { ...serialised, attachments };
     },
     compose: (draft) => send(draft, false),
     reply: (reply) => send(reply, true),

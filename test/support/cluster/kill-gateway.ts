@@ -1,11 +1,11 @@
 /** Kills all processes of a gateway at once, with or without its etcd, as a power failure would. */
-import { childrenOf } from '../fault/process-tree.ts';
+import { listChildren } from '../fault/process-tree.ts';
 import type { Gateway } from '../gateway/run-gateway.ts';
 import { stopEtcdMembers } from './process-watchdog.ts';
 
 export function listPids(gateway: Gateway): number[] {
   const supervisor = gateway.process().pid as number;
-  return [supervisor, ...childrenOf(supervisor).map(({ pid }) => pid)];
+  return [supervisor, ...listChildren(supervisor).map(({ pid }) => pid)];
 }
 
 /** All at once: a suspended supervisor restarts nothing. */

@@ -69,7 +69,7 @@ export function subnetGateway(
     return child;
   }
   /** Call it right after `launch`. */
-  async function started(child: ChildProcess, line: RegExp): Promise<void> {
+  async function waitUntilStarted(child: ChildProcess, line: RegExp): Promise<void> {
     const from = output.length;
     await until(
       () => child.exitCode !== null || line.test(output.slice(from)),
@@ -82,9 +82,12 @@ export function subnetGateway(
     mainPid: (): number => (supervisor && isRunning(supervisor) ? (supervisor.pid ?? 0) : 0),
     async start(): Promise<void> {
       if (service.mainPid() !== 0) return;
-      await started(launch('cluster', 'serve-address', '--folder', helper), /SEALGATE_ADDRESS_SOCKET/);
+      await waitUntilStarted(
+        launch('cluster', 'serve-address', '--folder', helper),
+        /SEALGATE_ADDRESS_SOCKET/,
+      );
       supervisor = launch('start');
-      await started(supervisor, /is ready|Sealgate is running/);
+      await waitUntilStarted(supervisor, /is ready|Sealgate is running/);
     },
     async stop(): Promise<void> {
       for (const child of children.splice(0).reverse().filter(isRunning)) {
@@ -134,7 +137,7 @@ export function subnetGateway(
         () => output,
       );
     },
-    startWebmail: () => started(launch('webmail'), /SGW1\./),
+    startWebmail: () => waitUntilStarted(launch('webmail'), /SGW1\./),
     /** Nothing leaves the machine afterwards, not even a TCP reset or a last VRRP advertisement. */
     async powerOff(): Promise<void> {
       machine.setConnected(false);

@@ -139,19 +139,19 @@ const wire = (from: string, to: string): string => `${from} > ${to}`;
 
 /** Forwards data and the end of the stream, delayed by the link's length. */
 function carry(from: Socket, to: Socket, lengthMs: number): void {
-  const later = (forward: () => void): void => {
+  const forwardAfterDelay = (forward: () => void): void => {
     if (lengthMs === 0) forward();
     else setTimeout(forward, lengthMs);
   };
   from.on('data', (chunk: Buffer) =>
-    later(() => {
+    forwardAfterDelay(() => {
       if (!to.destroyed && !to.write(chunk)) from.pause();
     }),
   );
   to.on('drain', () => {
     if (!stopped.has(from)) from.resume();
   });
-  from.on('end', () => later(() => to.end()));
+  from.on('end', () => forwardAfterDelay(() => to.end()));
 }
 
 /** Sockets whose data waits for the link to heal. */

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import type { EventLog, LogError, NewEvent, StoredEvent } from '#consensus/event-log.ts';
-import { all, draft } from './scratch-log.ts';
+import { collect, draft } from './scratch-log.ts';
 
 const SEED = 20_261_123;
 const RUNS = 60;
@@ -46,7 +46,7 @@ export async function concurrentWriters(log: EventLog, freshStream: () => string
       await Promise.all(plans.map((plan) => write(log, plan, { streams, told, refused })));
       const stored = new Map<string, StoredEvent>();
       for (const stream of streams) {
-        const events = await all(log.readStream(stream));
+        const events = await collect(log.readStream(stream));
         assert.deepEqual(
           events.map((e) => e.version),
           events.map((_, i) => i + 1),
@@ -75,7 +75,7 @@ async function write(
   for (const { stream: index, count, twice, believes } of plan) {
     const stream = record.streams[index]!;
     const batch = Array.from({ length: count }, () => draft(stream));
-    const version = believes ?? (await all(log.readStream(stream))).length;
+    const version = believes ?? (await collect(log.readStream(stream))).length;
     const attempt = async (): Promise<void> => {
       try {
         const { first } = await log.append(batch, { expect: { stream, version } });

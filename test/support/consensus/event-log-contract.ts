@@ -15,7 +15,7 @@ import {
 } from '#consensus/event-log.ts';
 import { type KeyRing, verifySignature } from '#consensus/signing.ts';
 import { concurrentWriters } from './concurrent-writers.ts';
-import { all, draft } from './scratch-log.ts';
+import { collect, draft } from './scratch-log.ts';
 
 export interface LogUnderTest {
   readonly log: EventLog;
@@ -39,8 +39,8 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
 
     it('begins empty', async () => {
       assert.deepEqual(await log.head('local'), { position: 0n, hash: NO_HASH, generation: 1 });
-      assert.deepEqual(await all(log.read(1n)), []);
-      assert.deepEqual(await all(log.readStream('thing/none')), []);
+      assert.deepEqual(await collect(log.read(1n)), []);
+      assert.deepEqual(await collect(log.readStream('thing/none')), []);
       assert.equal(log.status().writable, true);
     });
 
@@ -55,7 +55,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       const { first, last, repeated } = await log.append([event], { expect: { stream, version: 0 } });
       assert.deepEqual(first, last);
       assert.equal(repeated, false);
-      const [stored] = await all(log.read(first, last));
+      const [stored] = await collect(log.read(first, last));
       assert.ok(stored);
       for (const field of ['id', 'stream', 'kind', 'schema', 'atMs', 'actor', 'reason'] as const) {
         assert.equal(stored[field], event[field]);
@@ -89,7 +89,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       await log.append([draft(a), draft(b), draft(a)], { expect: { stream: a, version: 0 } });
       await log.append([draft(b), draft(a)], { expect: { stream: a, version: 2 } });
       const versions = async (stream: string): Promise<number[]> =>
-        (await all(log.readStream(stream))).map((e) => e.version);
+        (await collect(log.readStream(stream))).map((e) => e.version);
       assert.deepEqual(await versions(a), [1, 2, 3]);
       assert.deepEqual(await versions(b), [1, 2]);
     });
@@ -97,8 +97,8 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
     it('never confuses streams with similar names', async () => {
       const a = fresh();
       await log.append([draft(a), draft(`${a}\0`), draft(`${a}/x`)], { expect: 'any' });
-      assert.equal((await all(log.readStream(a))).length, 1);
-      assert.equal((await all(log.readStream(`${a}\0`))).length, 1);
+      assert.equal((await collect(log.readStream(a))).length, 1);
+      assert.equal((await collect(log.readStream(`${a}\0`))).length, 1);
     });
 
     it('rejects a wrong expected version, records nothing, and reports the right one', async () => {
@@ -130,7 +130,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       const once = await log.append(batch, { expect: { stream, version: 0 } });
       const again = await log.append(batch, { expect: { stream, version: 0 } });
       assert.deepEqual(again, { ...once, repeated: true });
-      assert.equal((await all(log.readStream(stream))).length, 2);
+      assert.equal((await collect(log.readStream(stream))).length, 2);
     });
 
     it('records the same IDs once for ten concurrent requests', async () => {
@@ -140,7 +140,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       const results = await Promise.all(ten);
       assert.equal(results.filter((a) => !a.repeated).length, 1);
       assert.equal(new Set(results.map((a) => a.first)).size, 1);
-      assert.equal((await all(log.readStream(stream))).length, 2);
+      assert.equal((await collect(log.readStream(stream))).length, 2);
     });
 
     it('rejects a batch that only partly repeats another', async () => {
@@ -156,7 +156,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       ]) {
         await assert.rejects(log.append(batch, { expect: 'any' }), { code: 'version-conflict' });
       }
-      assert.equal((await all(log.readStream(stream))).length, 2);
+      assert.equal((await collect(log.readStream(stream))).length, 2);
     });
 
     it('rejects what is too large', async () => {
@@ -175,7 +175,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
     it('accepts the largest payload', async () => {
       const payload = Buffer.alloc(PAYLOAD_BYTES_MAX, 0x5a);
       const { first } = await log.append([draft(fresh(), { payload })], { expect: 'any' });
-      const [stored] = await all(log.read(first, first));
+      const [stored] = await collect(log.read(first, first));
       assert.ok(Buffer.from(stored!.payload).equals(payload));
     });
 
@@ -191,14 +191,14 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       const stream = fresh();
       const signal = AbortSignal.abort(new Error('called off'));
       await assert.rejects(log.append([draft(stream)], { expect: 'any', signal }), /called off/);
-      assert.deepEqual(await all(log.readStream(stream)), []);
+      assert.deepEqual(await collect(log.readStream(stream)), []);
     });
 
     it('reads any range', async () => {
       await log.append([draft(fresh()), draft(fresh()), draft(fresh())], { expect: 'any' });
       const { position } = await log.head('local');
       const positions = async (from: bigint, to?: bigint): Promise<bigint[]> =>
-        (await all(log.read(from, to))).map((e) => e.position);
+        (await collect(log.read(from, to))).map((e) => e.position);
       assert.deepEqual(await positions(position - 1n), [position - 1n, position]);
       assert.deepEqual(await positions(2n, 3n), [2n, 3n]);
       assert.deepEqual(await positions(position, position + 100n), [position]);
@@ -208,11 +208,11 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
 
     it('gives a subscriber past events and then new ones, in order and without a gap', async () => {
       const { position } = await log.head('local');
-      const seen: bigint[] = [];
+      const positions: bigint[] = [];
       const lastPosition = position + 300n;
       const { promise, resolve } = Promise.withResolvers<void>();
       const subscription = log.subscribe(1n, (event) => {
-        seen.push(event.position);
+        positions.push(event.position);
         if (event.position === lastPosition) resolve();
       });
       const writers = Array.from({ length: 300 }, () => log.append([draft(fresh())], { expect: 'any' }));
@@ -220,7 +220,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       subscription.stop();
       await subscription.done;
       assert.deepEqual(
-        seen,
+        positions,
         Array.from({ length: Number(lastPosition) }, (_, i) => BigInt(i + 1)),
       );
     });
@@ -228,20 +228,20 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
     it('waits for the handler before it delivers the next event', async () => {
       let busy = 0;
       let most = 0;
-      const seen: StoredEvent[] = [];
+      const received: StoredEvent[] = [];
       const { promise, resolve } = Promise.withResolvers<void>();
       const subscription = log.subscribe(1n, async (event) => {
         busy += 1;
         most = Math.max(most, busy);
         await new Promise((turn) => setImmediate(turn));
         busy -= 1;
-        if (seen.push(event) === 50) resolve();
+        if (received.push(event) === 50) resolve();
       });
       await promise;
       subscription.stop();
       await subscription.done;
       assert.equal(most, 1);
-      assert.ok(seen.length <= 51, 'nothing after stop but what was under way');
+      assert.ok(received.length <= 51, 'nothing after stop but what was under way');
     });
 
     it('resumes at any position, even a future one', async () => {
@@ -305,11 +305,11 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       const stream = fresh();
       const batch = [draft(stream), draft(stream)];
       const once = await log.append(batch, { expect: { stream, version: 0 } });
-      const before = await all(log.read(1n));
+      const before = await collect(log.read(1n));
       const head = await log.head('local');
       log = await subject.reopen();
       assert.deepEqual(await log.head('local'), head);
-      assert.deepEqual(await all(log.read(1n)), before);
+      assert.deepEqual(await collect(log.read(1n)), before);
       assert.deepEqual(await log.append(batch, { expect: 'any' }), { ...once, repeated: true });
       await assert.rejects(
         log.append([draft(stream)], { expect: { stream, version: 1 } }),

@@ -20,7 +20,7 @@ export interface QuorumUnderTest {
   dispose(): Promise<void>;
 }
 
-const octets = (text: string): Uint8Array => Buffer.from(text);
+const toBytes = (text: string): Uint8Array => Buffer.from(text);
 const toText = (value: Uint8Array | undefined): string => Buffer.from(value ?? []).toString();
 const code = (expected: QuorumErrorCode) => (error: unknown) =>
   error instanceof QuorumError && error.code === expected;
@@ -41,11 +41,11 @@ export function keyValueQuorumContract(name: string, factory: () => Promise<Quor
     });
     after(() => subject.dispose());
 
-    const put = async (key: string, value: string, lease?: bigint): Promise<bigint> => {
+    const putValue = async (key: string, value: string, lease?: bigint): Promise<bigint> => {
       const operation = {
         type: 'put' as const,
         key: at + key,
-        value: octets(value),
+        value: toBytes(value),
         ...(lease && { lease }),
       };
       return (await one.txn({ compare: [], success: [operation] })).revision;
@@ -56,8 +56,8 @@ export function keyValueQuorumContract(name: string, factory: () => Promise<Quor
     };
 
     it('reads what the other client has put, with its revisions', async () => {
-      const created = await put('a', 'first');
-      const changed = await put('a', 'second');
+      const created = await putValue('a', 'first');
+      const changed = await putValue('a', 'second');
       assert.ok(changed > created);
       const { values, revision, more } = await two.range({ key: `${at}a` });
       assert.equal(values.length, 1);
@@ -70,7 +70,7 @@ export function keyValueQuorumContract(name: string, factory: () => Promise<Quor
     });
 
     it('returns ranges in order, excluding their end, up to the limit, and optionally without values', async () => {
-      for (const key of ['c', 'a', 'b', 'd']) await put(key, key);
+      for (const key of ['c', 'a', 'b', 'd']) await putValue(key, key);
       assert.deepEqual(await listKeys(two), ['a', 'b', 'c', 'd']);
       const part = await two.range({ key: `${at}a`, end: `${at}c` });
       assert.deepEqual(
@@ -99,15 +99,15 @@ export function keyValueQuorumContract(name: string, factory: () => Promise<Quor
     });
 
     it('executes one branch of a transaction atomically, according to the revisions that it compares', async () => {
-      const revision = await put('head', 'x');
+      const revision = await putValue('head', 'x');
       const txn = {
         compare: [
           { key: `${at}head`, modRevision: revision },
           { key: `${at}new`, createRevision: 0n },
         ],
         success: [
-          { type: 'put' as const, key: `${at}new`, value: octets('n') },
-          { type: 'put' as const, key: `${at}head`, value: octets('y') },
+          { type: 'put' as const, key: `${at}new`, value: toBytes('n') },
+          { type: 'put' as const, key: `${at}head`, value: toBytes('y') },
         ],
         failure: [
           { type: 'range' as const, key: `${at}head` },
@@ -128,7 +128,7 @@ export function keyValueQuorumContract(name: string, factory: () => Promise<Quor
     });
 
     it('deletes keys and ranges, and counts them', async () => {
-      for (const key of ['a', 'b', 'c']) await put(key, key);
+      for (const key of ['a', 'b', 'c']) await putValue(key, key);
       const success = [{ type: 'delete' as const, key: `${at}a`, end: `${at}c` }];
       assert.deepEqual((await one.txn({ compare: [], success })).results, [{ type: 'delete', deleted: 2 }]);
       assert.deepEqual(await listKeys(two), ['c']);
@@ -148,15 +148,15 @@ export function keyValueQuorumContract(name: string, factory: () => Promise<Quor
     });
 
     it('sends a watcher the changes from any revision on, in order', async () => {
-      const first = await put('a', '1');
-      await put('a', '2');
+      const first = await putValue('a', '1');
+      await putValue('a', '2');
       const seen: WatchChange[] = [];
       const { promise, resolve } = Promise.withResolvers<void>();
       const watch = two.watch({ key: at, end: prefixEnd(at), from: first }, (changes) => {
         seen.push(...changes);
         if (seen.length >= 4) resolve();
       });
-      await put('b', '3');
+      await putValue('b', '3');
       await one.txn({ compare: [], success: [{ type: 'delete', key: `${at}a` }] });
       await promise;
       watch.stop();
@@ -169,8 +169,8 @@ export function keyValueQuorumContract(name: string, factory: () => Promise<Quor
     });
 
     it('cancels a watch from a compacted revision', async () => {
-      const first = await put('a', '1');
-      const last = await put('a', '2');
+      const first = await putValue('a', '1');
+      const last = await putValue('a', '2');
       await one.compact(last);
       const watch = two.watch({ key: `${at}a`, from: first }, () => {});
       await assert.rejects(watch.done, code('compacted'));
@@ -179,7 +179,7 @@ export function keyValueQuorumContract(name: string, factory: () => Promise<Quor
     it('drops the keys of a revoked lease, and keeps those of a live one', async () => {
       const { id, ttlMs } = await one.grant(60_000);
       assert.ok(ttlMs >= 60_000);
-      await put('leased', 'x', id);
+      await putValue('leased', 'x', id);
       const [found] = (await two.range({ key: `${at}leased` })).values;
       assert.equal(found?.lease, id);
       assert.ok((await one.keepAlive(id)) > 0);
@@ -190,7 +190,7 @@ export function keyValueQuorumContract(name: string, factory: () => Promise<Quor
 
     it('drops the keys of a lease that was not kept alive', async () => {
       const { id } = await one.grant(1000);
-      await put('leased', 'x', id);
+      await putValue('leased', 'x', id);
       const { promise, resolve } = Promise.withResolvers<void>();
       const watch = two.watch({ key: `${at}leased` }, (changes) => {
         if (changes.some(({ type }) => type === 'delete')) resolve();

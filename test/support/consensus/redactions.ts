@@ -3,7 +3,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { EventLog, NewEvent, Position, RedactedContent, StoredEvent } from '#consensus/event-log.ts';
 import { redactEvents } from '#consensus/redact-events.ts';
-import { all, draft } from './scratch-log.ts';
+import { collect, draft } from './scratch-log.ts';
 
 export const ANNA = 'annelore.quixberg@clinic.example';
 export const BRAM = 'bramwell.zuydveld@clinic.example';
@@ -25,16 +25,16 @@ export function pseudonymise(
   address: string,
   pseudonym: string,
 ): RedactedContent[] {
-  const replaced = (text: string | Uint8Array): string =>
+  const pseudonymise = (text: string | Uint8Array): string =>
     Buffer.from(text).toString().replaceAll(address, pseudonym);
   return events
     .filter(({ stream, reason, payload }) => `${stream}${reason}${Buffer.from(payload)}`.includes(address))
     .map((event) => ({
       ...event,
-      stream: replaced(event.stream),
-      actor: replaced(event.actor),
-      reason: replaced(event.reason),
-      payload: Buffer.from(replaced(event.payload)),
+      stream: pseudonymise(event.stream),
+      actor: pseudonymise(event.actor),
+      reason: pseudonymise(event.reason),
+      payload: Buffer.from(pseudonymise(event.payload)),
     }));
 }
 
@@ -45,7 +45,7 @@ export function redactLog(log: EventLog, changes: readonly RedactedContent[]): P
 }
 
 export async function erase(log: EventLog, address: string, pseudonym: string): Promise<Position | null> {
-  return redactLog(log, pseudonymise(await all(log.read(1n)), address, pseudonym));
+  return redactLog(log, pseudonymise(await collect(log.read(1n)), address, pseudonym));
 }
 
 /** Compression leaves the first occurrence of a word in each block readable, so search for a single rare word. */

@@ -66,7 +66,7 @@ export function draft(stream: string, overrides: Partial<NewEvent> = {}): NewEve
   };
 }
 
-export async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
+export async function collect<T>(items: AsyncIterable<T>): Promise<T[]> {
   const found: T[] = [];
   for await (const item of items) found.push(item);
   return found;

@@ -33,7 +33,7 @@ export interface TestBrowser {
   dispose(): Promise<void>;
 }
 
-const LOOK = { viewport: { width: 1280, height: 900 }, locale: 'en-GB', acceptDownloads: true };
+const CONTEXT_OPTIONS = { viewport: { width: 1280, height: 900 }, locale: 'en-GB', acceptDownloads: true };
 
 /**
  * Shared by `testBrowser` in all processes started from now on, because a launch takes as long as a short test. Returns
@@ -54,7 +54,7 @@ export async function testBrowser(hosts: readonly string[] = []): Promise<TestBr
   const shared = process.env.SEALGATE_TEST_BROWSER;
   if (shared !== undefined) {
     const browser = await chromium.connect(shared);
-    return around(await browser.newContext(LOOK), () => browser.close());
+    return wrapContext(await browser.newContext(CONTEXT_OPTIONS), () => browser.close());
   }
   const profile = await mkdtemp(join(tmpdir(), 'sealgate-browser-'));
   const context = await chromium.launchPersistentContext(profile, {
@@ -65,15 +65,15 @@ export async function testBrowser(hosts: readonly string[] = []): Promise<TestBr
         ['localhost', ...hosts].map((host) => `EXCLUDE ${host}`).join(', '),
       ),
     ),
-    ...LOOK,
+    ...CONTEXT_OPTIONS,
   });
-  return around(context, async () => {
+  return wrapContext(context, async () => {
     await context.close();
     await rm(profile, { recursive: true, force: true });
   });
 }
 
-function around(context: BrowserContext, dispose: () => Promise<void>): TestBrowser {
+function wrapContext(context: BrowserContext, dispose: () => Promise<void>): TestBrowser {
   context.setDefaultTimeout(TIMEOUT_MS);
   return {
     context,
@@ -87,5 +87,5 @@ function around(context: BrowserContext, dispose: () => Promise<void>): TestBrow
 }
 
 /** The contents of the saved file. Its path is not available when the browser is shared. */
-export const savedOctets = async (download: Download): Promise<Buffer> =>
+export const readDownload = async (download: Download): Promise<Buffer> =>
   buffer(await download.createReadStream());

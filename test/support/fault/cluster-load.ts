@@ -62,11 +62,11 @@ export class ClusterLoad {
     const file = { fileName: 'bob.pem', base64, password: '', reason: 'test' };
     await first.admin.mutate('certificates.import', file);
     for (const { admin, outsidePort } of gateways) {
-      const known = async (): Promise<boolean> => {
+      const isReady = async (): Promise<boolean> => {
         const page = await admin.query<{ total: number }>('certificates.list', { search: BOB });
         return page.total === 1 && (await acceptsMail(outsidePort));
       };
-      await until(known, APPEARS_MS, () => 'domain and certificate are not on another gateway');
+      await until(isReady, APPEARS_MS, () => 'domain and certificate are not on another gateway');
     }
   }
 

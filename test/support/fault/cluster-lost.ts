@@ -8,7 +8,7 @@ import type { Gateway } from '../gateway/run-gateway.ts';
 import { lose, signalAll, waitForLeader } from './cluster-nemesis.ts';
 import { type CaughtUp, fillLog, replaceLost } from './cluster-replacement.ts';
 import { ClusterStage, type FaultResult } from './cluster-stage.ts';
-import { childrenOf } from './process-tree.ts';
+import { listChildren } from './process-tree.ts';
 import { seededRandom } from './seeded-random.ts';
 
 const PAUSE_MS = 5000; // The leases of these gateways last three seconds.
@@ -82,12 +82,13 @@ export async function pileUpAndLose(stage: ClusterStage, random: () => number): 
   const victim = stage.gateways[Math.floor(random() * stage.gateways.length)]!;
   const behind = random() < 0.5 ? 'send' : 'protect';
   const beganMs = performance.now();
-  const children = childrenOf(victim.process().pid!);
+  const children = listChildren(victim.process().pid!);
   process.kill(children.find(({ name }) => name === behind)!.pid, 'SIGSTOP');
   const { load, counter } = stage;
-  const own = (): typeof load.accepted => load.accepted.filter(({ gateway }) => gateway === victim);
+  const listAcceptedByVictim = (): typeof load.accepted =>
+    load.accepted.filter(({ gateway }) => gateway === victim);
   await stage.wait(
-    () => counter.missing(own()).length >= WAITING_MAILS,
+    () => counter.missing(listAcceptedByVictim()).length >= WAITING_MAILS,
     `no mails pile up behind a ${behind} that stands still`,
   );
   stage.endLoadOn(victim);

@@ -104,8 +104,8 @@ async function otherKey(stage: ClusterStage, gateway: Gateway): Promise<void> {
     signingKey: signingKey.export({ format: 'pem', type: 'pkcs8' }) as string,
   });
   gateway.start().catch(() => {}); // It never becomes ready with this key.
-  const refused = (): boolean => gateway.output().includes('is not the one that the cluster knows');
-  await stage.wait(refused, 'a gateway with another signing key is not refused');
+  const isRefused = (): boolean => gateway.output().includes('is not the one that the cluster knows');
+  await stage.wait(isRefused, 'a gateway with another signing key is not refused');
   await stage.goesOn(stage.others(gateway), performance.now());
   await stage.step('killing a gateway', lose(gateway));
   for (const path of copies) cpSync(`${path}.kept`, path);
@@ -130,14 +130,14 @@ async function assertRejoined(stage: ClusterStage, gateway: Gateway, sinceMs: nu
   stage.recoveredMs.push(performance.now() - sinceMs);
   const domain = `round-${stage.faults.length}.example`;
   await stage.step(`adding ${domain}`, addDomain(stage.others(gateway)[0]!, domain));
-  const served = async (): Promise<boolean> => {
+  const isDomainListed = async (): Promise<boolean> => {
     const rows = await stage.step(
       'listing the domains',
       gateway.admin.query<{ domain: string }[]>('people.domains'),
     );
     return rows.some((row) => row.domain === domain);
   };
-  await until(served, APPEARS_MS, () => `${domain} is not on the gateway that came back`);
+  await until(isDomainListed, APPEARS_MS, () => `${domain} is not on the gateway that came back`);
   const backMs = performance.now();
   stage.loadOn(gateway);
   await stage.goesOn(stage.gateways, backMs);

@@ -173,8 +173,8 @@ export class ClusterStage {
   async end(rounds: number, gateways: readonly Gateway[] = this.gateways): Promise<FaultResult> {
     await this.step('stopping the load', this.load.stop());
     const { accepted, history } = this.load;
-    const settled = (): boolean => this.counter.missing(accepted).length === 0;
-    await until(settled, SETTLES_MS, () => 'mails are missing').catch(() => {});
+    const isSettled = (): boolean => this.counter.missing(accepted).length === 0;
+    await until(isSettled, SETTLES_MS, () => 'mails are missing').catch(() => {});
     await this.hasTwoCopies(gateways);
     await this.step('comparing the heads of the logs', this.#equalHeads(gateways));
     if (this.#head <= CHECKED_EVENTS_MAX) await this.step('reading the logs', this.load.check(gateways));

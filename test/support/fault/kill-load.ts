@@ -10,7 +10,7 @@ import { opensslPartner } from '../gateway/openssl.ts';
 import { type Gateway, runGateway } from '../gateway/run-gateway.ts';
 import { submit } from '../gateway/submit.ts';
 import { until } from '../gateway/until.ts';
-import { childrenOf } from './process-tree.ts';
+import { listChildren } from './process-tree.ts';
 import { seededRandom } from './seeded-random.ts';
 
 const alice = 'alice@example.org';
@@ -63,7 +63,7 @@ export async function killUnderLoad(kills: number, seed: number, budgetMs: numbe
     load.running = false;
     await Promise.all(senders);
     await until(
-      () => missing(gateway, acknowledged).length === 0,
+      () => listMissing(gateway, acknowledged).length === 0,
       SETTLE_MS,
       () => '',
     ).catch(() => {});
@@ -106,12 +106,13 @@ async function killAtRandom(
 ): Promise<void> {
   const random = seededRandom(seed);
   const end = performance.now() + budgetMs;
-  const rest = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 50 + random() * 400));
+  const pauseRandomly = (): Promise<void> =>
+    new Promise((resolve) => setTimeout(resolve, 50 + random() * 400));
   while (done.length < kills && performance.now() < end) {
-    await rest();
+    await pauseRandomly();
     const supervisor = gateway.process().pid;
     if (supervisor === undefined) throw new Error('the gateway does not run');
-    const children = childrenOf(supervisor).filter(({ name }) => name !== 'start'); // Not yet running as itself.
+    const children = listChildren(supervisor).filter(({ name }) => name !== 'start'); // Not yet running as itself.
     if (done.length % (KILLS_PER_ROUND + 1) === KILLS_PER_ROUND) {
       const gone = gateway.stop('SIGKILL'); // The supervisor first, or it would restart the others.
       for (const child of children) killNow(child.pid);
@@ -166,7 +167,7 @@ function quarantinedSpoolIds(gateway: Gateway): Set<string> {
   return new Set(files.map((name) => JSON.parse(readFileSync(join(folder, name), 'utf8')).spoolId));
 }
 
-function missing(gateway: Gateway, acknowledged: ReadonlyMap<string, string>): string[] {
+function listMissing(gateway: Gateway, acknowledged: ReadonlyMap<string, string>): string[] {
   const { delivered, returned } = arrivals(gateway);
   const quarantined = quarantinedSpoolIds(gateway);
   return [...acknowledged]
@@ -184,7 +185,7 @@ function count(
   const quarantined = quarantinedSpoolIds(gateway);
   const twice = [...delivered, ...returned].filter(([, times]) => times.length > 1);
   /** The kills that came within the unrecorded window of the first copy, and before the second copy. */
-  const around = (times: readonly number[]): string[] => {
+  const listFaultsNear = (times: readonly number[]): string[] => {
     const [first = 0, again = 0] = times;
     return done
       .filter(({ atMs }) => Math.abs(atMs - first) < UNMARKED_MS && atMs < again)
@@ -192,7 +193,7 @@ function count(
   };
   const duplicatedBy: Record<string, number> = {};
   for (const [, times] of twice) {
-    const names = [...new Set(around(times))].sort().join('+');
+    const names = [...new Set(listFaultsNear(times))].sort().join('+');
     duplicatedBy[names] = (duplicatedBy[names] ?? 0) + 1;
   }
   const kills: Record<string, number> = {};
@@ -207,10 +208,12 @@ function count(
     held: [...acknowledged.values()].filter((spoolId) => quarantined.has(spoolId)).length,
     duplicated: twice.length,
     duplicatedBy,
-    unexplained: twice.filter(([, times]) => around(times).length === 0).map(([id]) => id),
-    lost: missing(gateway, acknowledged),
-    traces: missing(gateway, acknowledged).flatMap((id) => findTraces(gateway, acknowledged.get(id) ?? '')),
-    output: missing(gateway, acknowledged).length > 0 ? gateway.output().slice(-8000) : '',
+    unexplained: twice.filter(([, times]) => listFaultsNear(times).length === 0).map(([id]) => id),
+    lost: listMissing(gateway, acknowledged),
+    traces: listMissing(gateway, acknowledged).flatMap((id) =>
+      findTraces(gateway, acknowledged.get(id) ?? ''),
+    ),
+    output: listMissing(gateway, acknowledged).length > 0 ? gateway.output().slice(-8000) : '',
   };
 }
 

@@ -7,7 +7,7 @@ export interface ChildProcessFound {
   readonly name: string;
 }
 
-export function childrenOf(supervisor: number): ChildProcessFound[] {
+export function listChildren(supervisor: number): ChildProcessFound[] {
   const found: ChildProcessFound[] = [];
   for (const entry of readdirSync('/proc')) {
     if (!/^\d+$/.test(entry)) continue;

@@ -59,9 +59,9 @@ export async function exchangeOnline(
   const server = world.issue(['localhost'], { use: 'serverAuth' });
   const client = world.issue([CLOUD_NAME]);
   const returned: ReturnedMail[] = [];
-  const shown = new Map<string, X509Certificate>();
+  const presented = new Map<string, X509Certificate>();
   const restricted = new Set<Tenant>();
-  const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1);
+  const getDomain = (address: string): string => address.slice(address.lastIndexOf('@') + 1);
 
   const smtp = new SMTPServer({
     authOptional: true,
@@ -75,16 +75,16 @@ export async function exchangeOnline(
     onSecure(socket, { id }, done) {
       const secure = socket as unknown as TLSSocket;
       const certificate = secure.getPeerX509Certificate();
-      if (secure.authorized && certificate) shown.set(id, certificate);
+      if (secure.authorized && certificate) presented.set(id, certificate);
       done();
     },
     onRcptTo({ address }, { id, envelope }, done) {
-      const tenant = attributed(
-        shown.get(id)?.subjectAltName ?? '',
+      const tenant = findTenant(
+        presented.get(id)?.subjectAltName ?? '',
         envelope.mailFrom ? envelope.mailFrom.address : '',
         address,
       );
-      const owner = tenants.find(({ domains }) => domains.includes(domainOf(address)));
+      const owner = tenants.find(({ domains }) => domains.includes(getDomain(address)));
       const reject = (text: string): void => done(Object.assign(new Error(text), { responseCode: 550 }));
       if (owner && restricted.has(owner) && tenant !== owner)
         reject(
@@ -100,8 +100,8 @@ export async function exchangeOnline(
         const sender = envelope.mailFrom ? envelope.mailFrom.address : '';
         const recipients = envelope.rcptTo.map(({ address }) => address);
         returned.push({
-          tenant: attributed(shown.get(id)?.subjectAltName ?? '', sender, recipients[0] ?? ''),
-          certificate: shown.get(id),
+          tenant: findTenant(presented.get(id)?.subjectAltName ?? '', sender, recipients[0] ?? ''),
+          certificate: presented.get(id),
           sender,
           recipients,
           text: Buffer.concat(pieces).toString('latin1'),
@@ -113,11 +113,11 @@ export async function exchangeOnline(
   smtp.on('error', () => {});
 
   /** Attributes by certificate first. Relaying requires one, and the sender's domain then only chooses among its tenants. */
-  function attributed(names: string, sender: string, recipient: string): Tenant | null {
+  function findTenant(names: string, sender: string, recipient: string): Tenant | null {
     const byCertificate = tenants.find(({ gatewayName }) => names.includes(`DNS:${gatewayName}`));
     if (byCertificate) return byCertificate;
-    const isHere = (tenant: Tenant): boolean => tenant.domains.includes(domainOf(recipient));
-    return tenants.find((tenant) => isHere(tenant) && tenant.domains.includes(domainOf(sender))) ?? null;
+    const isHere = (tenant: Tenant): boolean => tenant.domains.includes(getDomain(recipient));
+    return tenants.find((tenant) => isHere(tenant) && tenant.domains.includes(getDomain(sender))) ?? null;
   }
 
   await new Promise<void>((resolve) => smtp.listen(0, '127.0.0.1', resolve));

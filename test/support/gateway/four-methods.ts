@@ -106,7 +106,7 @@ export function fourMethods({ domain, delivered, output, webmailUrl = '' }: Surr
     );
     return find()!;
   }
-  const copyOf = ({ to, id }: Pick<SentMessage, 'to' | 'id'>) =>
+  const waitForCopy = ({ to, id }: Pick<SentMessage, 'to' | 'id'>) =>
     arrival(to, ({ text }) => text.includes(`<${id}@${domain}>`), id);
   const passwordNotice = ({ from, id }: SentMessage) =>
     arrival(
@@ -117,7 +117,7 @@ export function fourMethods({ domain, delivered, output, webmailUrl = '' }: Surr
 
   /** Leaves the signer's certificate in `signer.pem`, and all certificates in `included.pem`. */
   async function readSmime(message: SentMessage): Promise<string> {
-    const signed = cms('-decrypt -recip cert.pem -inkey key.pem', (await copyOf(message)).raw);
+    const signed = cms('-decrypt -recip cert.pem -inkey key.pem', (await waitForCopy(message)).raw);
     return cms(
       '-verify -CAfile root.pem -purpose smimesign -signer signer.pem -certsout included.pem',
       signed,
@@ -125,7 +125,7 @@ export function fourMethods({ domain, delivered, output, webmailUrl = '' }: Surr
   }
 
   async function readOpenPgp(message: SentMessage, admin: AdminClient): Promise<string> {
-    const { text } = await copyOf(message);
+    const { text } = await waitForCopy(message);
     for (const key of await exportKeys(admin, message.from, 'openpgp')) carol.run(['--import'], key);
     const { output: plain, status } = carol.decrypt(text);
     assert.match(status, /GOODSIG|REVKEYSIG/);
@@ -134,7 +134,7 @@ export function fourMethods({ domain, delivered, output, webmailUrl = '' }: Surr
 
   async function readPdf(message: SentMessage): Promise<string> {
     const password = extractPdfPassword(await passwordNotice(message), message.to);
-    return pdfReader.text(extractPdf(await copyOf(message)), password);
+    return pdfReader.text(extractPdf(await waitForCopy(message)), password);
   }
 
   async function readWebmail(message: SentMessage): Promise<string> {
@@ -270,7 +270,7 @@ export function fourMethods({ domain, delivered, output, webmailUrl = '' }: Surr
           to: [to],
           mail: compose(from, to, id, entity),
         });
-        assert.match((await copyOf({ to, id })).text, /thank you/);
+        assert.match((await waitForCopy({ to, id })).text, /thank you/);
       }
     },
 

@@ -7,7 +7,7 @@ const ACCEPT_TIMEOUT_MS = 30_000;
 
 export async function addOurDomain(gateway: Gateway, domain: string): Promise<void> {
   await gateway.admin.mutate('people.addDomain', { domain, reason: 'test' });
-  const accepts = async (): Promise<boolean> => {
+  const acceptsRecipient = async (): Promise<boolean> => {
     const smtp = await RawSmtpClient.greeted(gateway.outsidePort);
     try {
       await smtp.says('MAIL FROM:<someone@elsewhere.example>', 250);
@@ -17,5 +17,5 @@ export async function addOurDomain(gateway: Gateway, domain: string): Promise<vo
       smtp.close();
     }
   };
-  await until(accepts, ACCEPT_TIMEOUT_MS, () => gateway.output());
+  await until(acceptsRecipient, ACCEPT_TIMEOUT_MS, () => gateway.output());
 }

@@ -8,12 +8,12 @@ export async function exportOwnCas({
   admin,
 }: Pick<Gateway, 'admin'>): Promise<{ root: Buffer; below: Buffer }> {
   const { rows } = await admin.query<Page<CertificateRow>>('certificates.list', { kind: 'authority' });
-  const exported = async (isRoot: boolean): Promise<Buffer> => {
+  const exportCas = async (isRoot: boolean): Promise<Buffer> => {
     const selected = rows.filter(({ name, issuer }) => (name === issuer) === isRoot);
     const files = await Promise.all(
       selected.map(({ id }) => admin.query<{ base64: string }>('certificates.export', { id, format: 'pem' })),
     );
     return Buffer.concat(files.map(({ base64 }) => Buffer.from(base64, 'base64')));
   };
-  return { root: await exported(true), below: await exported(false) };
+  return { root: await exportCas(true), below: await exportCas(false) };
 }

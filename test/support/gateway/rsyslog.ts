@@ -26,27 +26,37 @@ export type Rsyslog = Awaited<ReturnType<typeof rsyslog>>;
 /** Not started yet. */
 export async function rsyslog() {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-rsyslog-'));
-  const at = (name: string): string => join(folder, name);
+  const pathTo = (name: string): string => join(folder, name);
   const [udp, tcp, tls] = await Promise.all([freePort(), freePort(), freePort()]);
-  const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', at('key.pem')];
+  const key = [
+    '-newkey',
+    'ec',
+    '-pkeyopt',
+    'ec_paramgen_curve:P-256',
+    '-nodes',
+    '-keyout',
+    pathTo('key.pem'),
+  ];
   const names = ['-subj', '/CN=logs', '-addext', 'subjectAltName=IP:127.0.0.1'];
-  execFileSync('openssl', ['req', '-x509', ...key, ...names, '-out', at('cert.pem')], { stdio: 'ignore' });
+  execFileSync('openssl', ['req', '-x509', ...key, ...names, '-out', pathTo('cert.pem')], {
+    stdio: 'ignore',
+  });
   const lines = [
-    `global(workDirectory="${folder}" DefaultNetstreamDriverCAFile="${at('cert.pem')}"`,
-    `  DefaultNetstreamDriverCertFile="${at('cert.pem')}" DefaultNetstreamDriverKeyFile="${at('key.pem')}")`,
+    `global(workDirectory="${folder}" DefaultNetstreamDriverCAFile="${pathTo('cert.pem')}"`,
+    `  DefaultNetstreamDriverCertFile="${pathTo('cert.pem')}" DefaultNetstreamDriverKeyFile="${pathTo('key.pem')}")`,
     'module(load="imudp") module(load="imptcp") module(load="imuxsock" SysSock.Use="off")',
     'module(load="imtcp" StreamDriver.Name="gtls" StreamDriver.Mode="1" StreamDriver.AuthMode="anon")',
     `input(type="imudp" address="127.0.0.1" port="${udp}")`,
     `input(type="imptcp" address="127.0.0.1" port="${tcp}")`,
     `input(type="imtcp" address="127.0.0.1" port="${tls}")`,
-    `input(type="imuxsock" socket="${at('log')}")`,
+    `input(type="imuxsock" socket="${pathTo('log')}")`,
     'template(name="read" type="string" string="%pri-text% %protocol-version% %app-name% %msgid% %msg%\\n")',
-    `action(type="omfile" file="${at('heard')}" template="read")`,
+    `action(type="omfile" file="${pathTo('heard')}" template="read")`,
   ];
-  writeFileSync(at('conf'), lines.join('\n'));
+  writeFileSync(pathTo('conf'), lines.join('\n'));
   let stop = async (): Promise<void> => {};
-  const received = (): SyslogMessage[] =>
-    [...(readTextIfExists(at('heard')) ?? '').matchAll(/^(\S+) (\S+) (\S+) (\S+) +(.*)\n/gm)].map(
+  const listReceived = (): SyslogMessage[] =>
+    [...(readTextIfExists(pathTo('heard')) ?? '').matchAll(/^(\S+) (\S+) (\S+) (\S+) +(.*)\n/gm)].map(
       ([, priority = '', version = '', app = '', id = '', text = '']) => ({
         priority,
         version,
@@ -61,29 +71,31 @@ export async function rsyslog() {
     tls: `tls://127.0.0.1:${tls}`,
   };
   return {
-    addresses: { ...addresses, unix: `unix:${at('log')}` },
-    caFile: at('cert.pem'),
-    heard: received,
+    addresses: { ...addresses, unix: `unix:${pathTo('log')}` },
+    caFile: pathTo('cert.pem'),
+    heard: listReceived,
     async start(): Promise<void> {
-      const child = spawn('/usr/sbin/rsyslogd', ['-n', '-f', at('conf'), '-i', at('pid')], {
+      const child = spawn('/usr/sbin/rsyslogd', ['-n', '-f', pathTo('conf'), '-i', pathTo('pid')], {
         stdio: 'ignore',
       });
       const gone = once(child, 'exit');
       stop = async () => void (child.kill('SIGKILL') && (await gone));
-      const listens = async (): Promise<boolean> =>
-        existsSync(at('log')) &&
+      const isReady = async (): Promise<boolean> =>
+        existsSync(pathTo('log')) &&
         (await isListening({ host: '127.0.0.1', port: tcp })) &&
         isListening({ host: '127.0.0.1', port: tls });
-      await until(listens, WAIT_MS, () => 'rsyslog does not listen');
+      await until(isReady, WAIT_MS, () => 'rsyslog does not listen');
     },
     /** Waits for a message from the gateway whose text contains all of these. */
     async message(...words: string[]): Promise<SyslogMessage> {
       const find = () =>
-        received().find(({ app, text }) => app === 'sealgate' && words.every((word) => text.includes(word)));
+        listReceived().find(
+          ({ app, text }) => app === 'sealgate' && words.every((word) => text.includes(word)),
+        );
       await until(
         () => find() !== undefined,
         WAIT_MS,
-        () => `no ${words} in ${JSON.stringify(received())}`,
+        () => `no ${words} in ${JSON.stringify(listReceived())}`,
       );
       return find() as SyslogMessage;
     },

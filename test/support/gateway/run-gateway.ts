@@ -155,14 +155,14 @@ export async function runGateway(
     delivered: catcher.mails,
     output: () => output,
     async arrival(recipient, matches = () => true) {
-      const found = (): CapturedMail | undefined =>
+      const findMessage = (): CapturedMail | undefined =>
         catcher.mails.find((mail) => mail.recipients.includes(recipient) && matches(mail));
       await until(
-        () => found() !== undefined,
+        () => findMessage() !== undefined,
         READY_MS,
         () => `nothing for ${recipient}; output:\n${output}`,
       );
-      return found() as CapturedMail;
+      return findMessage() as CapturedMail;
     },
     process() {
       if (!child) throw new Error('the gateway does not run');

@@ -226,7 +226,7 @@ function encodeTestEvent(testEvent: TestEvent): { stream: string } & ReturnType<
   return { stream: ruleSetStream(testEvent.of ?? null), ...encodeEvent(ruleSetDecider, testEvent.event) };
 }
 
-export function recorded(...testEvents: readonly TestEvent[]): RecordedEvent[] {
+export function recordEvents(...testEvents: readonly TestEvent[]): RecordedEvent[] {
   const versions = new Map<string, number>();
   return testEvents.map((testEvent, index) => {
     const event = encodeTestEvent(testEvent);

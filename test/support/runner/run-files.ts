@@ -9,7 +9,7 @@ import { inParallel } from './in-parallel.ts';
 import type { Report } from './report.ts';
 import type { Results } from './results.ts';
 import type { Selection } from './selection.ts';
-import { isExclusive, isStory, type Suite, suiteOf } from './suites.ts';
+import { findSuite, isExclusive, isStory, type Suite } from './suites.ts';
 
 /** Ends a test that hangs. The longest take a few minutes on a busy machine. */
 const TIMEOUT_MINUTES = 11;
@@ -46,7 +46,7 @@ export async function runFiles(
 ): Promise<void> {
   const processes = groupIntoProcesses(
     suite,
-    selected.filter((file) => suiteOf(file) === suite),
+    selected.filter((file) => findSuite(file) === suite),
   );
   for (const [name, earlier] of resumes ? results.passedAtCommit() : []) {
     if (!isDeepStrictEqual(earlier.files, processes.get(name))) continue;

@@ -2,7 +2,7 @@
 import { type ParseArgsOptionsConfig, parseArgs } from 'node:util';
 import { readDurations, splitByDuration } from './durations.ts';
 import type { PackageName } from './packages.ts';
-import { ciFiles, SUITES, suiteOf, testFiles } from './suites.ts';
+import { ciFiles, findSuite, SUITES, testFiles } from './suites.ts';
 
 export const USAGE = `Usage: npm test -- [OPTION…] [PATH…]
 
@@ -91,7 +91,7 @@ export function select(args: string[]): Selection {
     isPartial,
     resumes: options.resume ?? false,
     withChecks: options.check ?? !(isPartial || suite || options.ci),
-    packages: [...new Set(files.map(suiteOf))].flatMap(({ packages }) => packages),
+    packages: [...new Set(files.map(findSuite))].flatMap(({ packages }) => packages),
     installsPackages:
       options.ci ?? SUITES.some(({ folder }) => paths.some((path) => folder.startsWith(path))),
   };

@@ -34,7 +34,7 @@ const CHECKS: readonly Check[] = [
 ];
 
 /** Null if the check passes, otherwise its output. */
-function failureOf({ command, proof = /^/, hint = '' }: Check): Promise<string | null> {
+function runCheck({ command, proof = /^/, hint = '' }: Check): Promise<string | null> {
   return new Promise((resolve) => {
     const args = command.split(' ');
     execFile(process.execPath, args, { maxBuffer: 64 * 1024 * 1024 }, (error, stdout, stderr) =>
@@ -46,6 +46,6 @@ function failureOf({ command, proof = /^/, hint = '' }: Check): Promise<string |
 export function runStaticChecks(report: Report): Promise<void> {
   return inParallel(CHECKS, availableParallelism(), async (check) => {
     const startMs = performance.now();
-    report.check(check.name, await failureOf(check), startMs);
+    report.check(check.name, await runCheck(check), startMs);
   });
 }

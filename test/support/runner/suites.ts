@@ -141,7 +141,7 @@ export const SUITES: readonly Suite[] = [
   },
 ];
 
-export function suiteOf(file: string): Suite {
+export function findSuite(file: string): Suite {
   const suite = SUITES.find(({ folder }) => file.startsWith(folder));
   if (!suite) throw new Error(`${file} is in none of ${SUITES.map(({ folder }) => folder).join(', ')}`);
   return suite;

@@ -3,14 +3,14 @@ import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 
 export const DOMAIN = 'lakeclinic.example';
 
-const words = (text: string): string[] => text.split(' ');
-const GIVEN = words(
+const splitWords = (text: string): string[] => text.split(' ');
+const GIVEN = splitWords(
   'Anna Ben Clara David Eva Felix Grace Hugo Iris Jonas Karl Lena Mark Nora Omar Paula Rosa Sam Tessa Yusuf',
 );
-const FAMILY = words(
+const FAMILY = splitWords(
   'Adler Baker Costa Dekker Evans Fischer Garcia Hansen Ito Jansen Khan Lopez Meyer Novak Olsen Patel Rossi Smit Vogel Winter',
 );
-const DEPARTMENTS = words(
+const DEPARTMENTS = splitWords(
   'Cardiology Oncology Radiology Surgery Laboratory Nursing Billing HR IT Purchasing',
 );
 
@@ -20,7 +20,7 @@ const addresses = (domain: string, count: number, offset = 0): string[] =>
     return `${GIVEN[n % 20]}.${FAMILY[(n * 7 + Math.floor(n / 20)) % 20]}@${domain}`.toLowerCase();
   });
 
-const nameOf = (address: string): string =>
+const getName = (address: string): string =>
   address
     .replace(/@.*/, '')
     .replace('.', ' ')
@@ -28,7 +28,7 @@ const nameOf = (address: string): string =>
 
 export const USERS = addresses(DOMAIN, 400).map((address, index) => ({
   address,
-  name: nameOf(address),
+  name: getName(address),
   department: DEPARTMENTS[(index * 3 + Math.floor(index / 20)) % DEPARTMENTS.length] ?? '',
   groups: index % 50 === 3 ? 'Board' : index % 7 === 0 ? 'Consultants' : '',
 }));
@@ -84,7 +84,7 @@ export function traffic(count: number, nowMs: number): SampleMessage[] {
       to,
       subject,
     });
-    const into = (kind: SampleMessage['kind'], from: string, subject: string): SampleMessage => ({
+    const incomingMessage = (kind: SampleMessage['kind'], from: string, subject: string): SampleMessage => ({
       atMs,
       kind,
       from,
@@ -98,9 +98,10 @@ export function traffic(count: number, nowMs: number): SampleMessage[] {
     if (lot < 57) return out('Order', any(SUPPLIERS));
     if (lot < 58) return out('Minutes', any(WITH_SMIME), any(SUPPLIERS));
     if (lot < 58.4) return out('Order', UNKNOWN_ADDRESS);
-    if (lot < 80) return { ...into('smime', any(WITH_SMIME), 'Findings'), to: [any(writers)] };
-    if (lot < 96) return into('incoming', any([...SUPPLIERS, ...PATIENTS]), 'Appointment');
-    if (lot < 96.8 && atMs > nowMs - 2 * DAY_MS) return into('executable', any(SUPPLIERS), 'Viewer update');
-    return into('spam', `offers${Math.floor(random() * 9)}@deals.example`, 'Offer');
+    if (lot < 80) return { ...incomingMessage('smime', any(WITH_SMIME), 'Findings'), to: [any(writers)] };
+    if (lot < 96) return incomingMessage('incoming', any([...SUPPLIERS, ...PATIENTS]), 'Appointment');
+    if (lot < 96.8 && atMs > nowMs - 2 * DAY_MS)
+      return incomingMessage('executable', any(SUPPLIERS), 'Viewer update');
+    return incomingMessage('spam', `offers${Math.floor(random() * 9)}@deals.example`, 'Offer');
   });
 }

@@ -95,9 +95,9 @@ export function assertIncludes(text: string, expected: string): void {
 }
 
 /** Asserts that Thunderbird shows the whole offer, and nothing else. */
-export function assertOffer(shown: DisplayedMessage, icons: Icons): void {
-  const { subject, text, links, imageWidths, attachments } = shown;
-  assertIcons(shown, icons);
+export function assertOffer(displayed: DisplayedMessage, icons: Icons): void {
+  const { subject, text, links, imageWidths, attachments } = displayed;
+  assertIcons(displayed, icons);
   assert.deepEqual(
     { subject, text, links, imageWidths, attachments },
     { subject: SUBJECT, text: `${TEXT}\n\nDetails`, links: [LINK], imageWidths: [1], attachments: [PDF] },

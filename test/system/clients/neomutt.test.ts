@@ -36,30 +36,30 @@ after(async () => {
 });
 
 /** A hidden subject appears below the header. */
-function assertSubject(shown: string): void {
-  assert.equal(/^Subject: (?!\[\.{3}\])(.*)/m.exec(shown)?.[1], SUBJECT);
+function assertSubject(screen: string): void {
+  assert.equal(/^Subject: (?!\[\.{3}\])(.*)/m.exec(screen)?.[1], SUBJECT);
 }
 
-function assertContent(shown: string): void {
-  assertSubject(shown);
-  assertIncludes(shown, TEXT);
-  assertIncludes(shown, `: ${PDF.name} --]`);
-  assertIncludes(shown, hash('sha256', PDF.content));
-  assert.doesNotMatch(shown, /warning|error|\bbad\b|problem/i);
+function assertContent(screen: string): void {
+  assertSubject(screen);
+  assertIncludes(screen, TEXT);
+  assertIncludes(screen, `: ${PDF.name} --]`);
+  assertIncludes(screen, hash('sha256', PDF.content));
+  assert.doesNotMatch(screen, /warning|error|\bbad\b|problem/i);
 }
 
-function assertSigner(shown: string, address: string | null): void {
-  if (address === null) assert.doesNotMatch(shown, /signature/i);
-  else assert.match(shown, new RegExp(`^Good signature from: .*${address}`, 'm'));
+function assertSigner(screen: string, address: string | null): void {
+  if (address === null) assert.doesNotMatch(screen, /signature/i);
+  else assert.match(screen, new RegExp(`^Good signature from: .*${address}`, 'm'));
 }
 
 function itShowsTheOffer(name: string, to: string, outgoing: readonly Action[], banner: string): void {
   it(name, async () => {
     await stage.publishRules({ outgoing });
-    const shown = await client.show(await stage.sendOut({ to }));
-    assertContent(shown);
-    assertIncludes(shown, banner);
-    assertSigner(shown, outgoing.some((action) => action.do === 'sign') ? ALICE : null);
+    const screen = await client.show(await stage.sendOut({ to }));
+    assertContent(screen);
+    assertIncludes(screen, banner);
+    assertSigner(screen, outgoing.some((action) => action.do === 'sign') ? ALICE : null);
   });
 }
 
@@ -74,8 +74,8 @@ describe('outgoing S/MIME', () => {
   it('altered after signing is reported', async () => {
     await stage.publishRules({ outgoing: [SIGN] });
     const signed = await stage.sendOut({ to: NED, content: textPart('Pay 4711 euros.') });
-    const shown = await client.show(signed.toString().replace('Pay 4711', 'Pay 9999'));
-    assertIncludes(shown, '*BAD* signature');
+    const screen = await client.show(signed.toString().replace('Pay 4711', 'Pay 9999'));
+    assertIncludes(screen, '*BAD* signature');
   });
 });
 
@@ -87,10 +87,10 @@ describe('outgoing S/MIME profile', () => {
   for (const profile of ['compatible', 'post-quantum'])
     it(profile, async () => {
       await chooseProfile(profile);
-      const shown = await client.show(await stage.sendOut({ to: NED }));
-      assertContent(shown);
-      assertIncludes(shown, SMIME_ENCRYPTED);
-      assertSigner(shown, ALICE);
+      const screen = await client.show(await stage.sendOut({ to: NED }));
+      assertContent(screen);
+      assertIncludes(screen, SMIME_ENCRYPTED);
+      assertSigner(screen, ALICE);
     });
 
   // If these fail, NeoMutt and gpgsm may have learnt the algorithms: update docs/reference/mail-clients.md.
@@ -103,9 +103,9 @@ describe('outgoing S/MIME profile', () => {
       await chooseProfile(profile);
       assertIncludes(await client.show(await stage.sendOut({ to: NED })), complaint);
       await stage.publishRules({ outgoing: [SIGN] });
-      const shown = await client.show(await stage.sendOut({ to: NED }));
-      assertContent(shown);
-      assertSigner(shown, ALICE);
+      const screen = await client.show(await stage.sendOut({ to: NED }));
+      assertContent(screen);
+      assertSigner(screen, ALICE);
     });
 });
 
@@ -119,10 +119,10 @@ describe('outgoing OpenPGP', () => {
 describe('the message that carries a PDF', () => {
   it('has a good signature', async () => {
     await stage.publishRules({ outgoing: [SIGN, { ...ENCRYPT, methods: ['pdf'] }] });
-    const shown = await client.show(await stage.sendOut({ to: 'reader@no-key.example' }));
-    assertSigner(shown, ALICE);
-    assertIncludes(shown, 'Type: application/pdf');
-    assert.ok(!shown.includes(TEXT));
+    const screen = await client.show(await stage.sendOut({ to: 'reader@no-key.example' }));
+    assertSigner(screen, ALICE);
+    assertIncludes(screen, 'Type: application/pdf');
+    assert.ok(!screen.includes(TEXT));
   });
 });
 
@@ -146,10 +146,10 @@ for (const [technology, from] of [
       it(name, async () => {
         const delivered = await writeToAlice({ from, technology, sign, encrypt, attachments: [PDF] });
         assertStatus(delivered, status);
-        const shown = await client.show(delivered);
-        assertContent(shown);
-        assert.doesNotMatch(shown, /encrypted --\]/);
-        if (!encrypt) assertSigner(shown, from);
+        const screen = await client.show(delivered);
+        assertContent(screen);
+        assert.doesNotMatch(screen, /encrypted --\]/);
+        if (!encrypt) assertSigner(screen, from);
       });
   });
 
@@ -164,9 +164,9 @@ describe('incoming inline PGP', () => {
         encrypt,
       });
       assertStatus(delivered, status);
-      const shown = await client.show(delivered);
-      assertSubject(shown);
-      assertIncludes(shown, TEXT);
-      assert.doesNotMatch(shown, /PGP MESSAGE/);
+      const screen = await client.show(delivered);
+      assertSubject(screen);
+      assertIncludes(screen, TEXT);
+      assert.doesNotMatch(screen, /PGP MESSAGE/);
     });
 });

@@ -48,10 +48,10 @@ const readOutlook = (from = page): Promise<Outlook> => from.evaluate('outlook');
 const row = (address: string, kind: string, on = page) =>
   on.locator(`#recipients li.${kind}`, { hasText: address });
 
-async function look(shown: Page, name: string): Promise<void> {
-  await accessible(shown, name);
-  await fitsWidth(shown, name);
-  if (SCREENSHOTS) await shown.screenshot({ path: join(SCREENSHOTS, `outlook-${name}.png`) });
+async function checkPage(pane: Page, name: string): Promise<void> {
+  await accessible(pane, name);
+  await fitsWidth(pane, name);
+  if (SCREENSHOTS) await pane.screenshot({ path: join(SCREENSHOTS, `outlook-${name}.png`) });
 }
 
 before(async () => {
@@ -84,7 +84,7 @@ describe('Outlook’s task pane', () => {
     page = await open('pane.html', outlookWith(draft));
     await page.click('#request-code');
     const code = await stage.awaitCode(ALICE);
-    await look(page, 'sign-in');
+    await checkPage(page, 'sign-in');
     await page.fill('#code', code);
     await page.click('#sign-in');
     await row(KEYED, 'locked').waitFor();
@@ -97,7 +97,7 @@ describe('Outlook’s task pane', () => {
     const outlook = await readOutlook();
     assert.equal(outlook.draft.headers[HEADER], `previewed; except=${PLAIN}`);
     assert.deepEqual(Object.keys(outlook.roamingSettings), [`token:${ALICE}`]);
-    await look(page, 'preview');
+    await checkPage(page, 'preview');
   });
 
   it('passes the sign-in on to an event runtime whose roaming settings are older', async () => {
@@ -121,7 +121,7 @@ describe('Outlook’s task pane', () => {
     });
     await other.getByText('Verschlüsselt mit S/MIME').waitFor();
     assert.equal(await other.getAttribute('html', 'data-theme'), 'dark');
-    await look(other, 'german-dark');
+    await checkPage(other, 'german-dark');
     await other.evaluate('handlers.officeThemeChanged({ officeTheme: { bodyBackgroundColor: "#FAF9F8" } })');
     assert.equal(await other.getAttribute('html', 'data-theme'), 'light');
     await other.close();
@@ -133,7 +133,7 @@ describe('Outlook’s task pane', () => {
     await other.locator('[data-phase=header-failed]').waitFor();
     await other.click('#encrypt');
     await other.waitForFunction('outlook.draft.sessionData["encryption-requested"] === "true"');
-    await look(other, 'failed');
+    await checkPage(other, 'failed');
     assert.equal(await other.isChecked('#encrypt'), false);
     assert.equal(await other.locator('.locked').count(), 0);
     await other.close();
@@ -145,7 +145,7 @@ describe('Outlook’s task pane', () => {
     await row(PLAIN, 'locked').waitFor();
     const { headers, bars } = (await readOutlook()).draft;
     assert.match(bars.sealgate?.message ?? '', /^Encryption is on/);
-    await look(page, 'encrypt');
+    await checkPage(page, 'encrypt');
     const mail = `From: ${ALICE}\r\nTo: ${PLAIN}\r\nSubject: Results\r\n${HEADER}: ${headers[HEADER]}\r\n\r\n${SECRET}\r\n`;
     await submit(stage.gateway.insidePort, { from: ALICE, to: [PLAIN], mail });
     const { text } = await stage.gateway.arrival(PLAIN);
@@ -172,7 +172,7 @@ describe('Outlook’s task pane', () => {
       handlers.olkItemSelectedChanged();`);
     await page.getByText('Write a message to see').waitFor();
     await Promise.all([page.waitForEvent('requestfinished'), release()]);
-    await look(page, 'no-draft');
+    await checkPage(page, 'no-draft');
     assert.deepEqual((await readOutlook()).draft, outlookDraft(ALICE, KEYED));
 
     await page.evaluate('Office.context.mailbox.item = item; handlers.olkItemSelectedChanged()');

@@ -4,7 +4,7 @@ import { after, before, it } from 'node:test';
 import { withConversionNotice } from '#node/mail/pipeline/rewrite/body-notices.ts';
 import {
   bob,
-  mailOf,
+  buildMessage,
   multipart,
   type OpeningStage,
   openingStage,
@@ -38,7 +38,7 @@ after(async () => {
 async function deliver(...gpgOptions: string[]): Promise<string> {
   const content = 'Content-Type: text/plain\r\n\r\nsecret plans\r\n';
   const encrypted = pgpEncrypted(stage.gpg(['--armor', '--encrypt', ...gpgOptions], content));
-  const { version } = await stage.read(mailOf(multipart('multipart/mixed', QUESTION, encrypted)));
+  const { version } = await stage.read(buildMessage(multipart('multipart/mixed', QUESTION, encrypted)));
   return Buffer.concat([...withConversionNotice(version, 'en').octets.chunks()]).toString();
 }
 

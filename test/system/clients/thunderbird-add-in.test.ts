@@ -346,13 +346,13 @@ describe('the preview', () => {
     await window.closePopup();
     const earlier = new Set(stage.gateway.delivered);
     assert.equal(await window.send(), null);
-    const received = async (recipient: string): Promise<Buffer> =>
+    const waitForMessage = async (recipient: string): Promise<Buffer> =>
       (await stage.gateway.arrival(recipient, (mail) => !earlier.has(mail))).raw;
-    assertEncrypted(await received(SAM));
+    assertEncrypted(await waitForMessage(SAM));
     const [armour = ''] =
-      /-----BEGIN PGP MESSAGE.*END PGP MESSAGE-----/s.exec(`${await received(PAT)}`) ?? [];
+      /-----BEGIN PGP MESSAGE.*END PGP MESSAGE-----/s.exec(`${await waitForMessage(PAT)}`) ?? [];
     assert.ok(gnupg.run(['--skip-verify', '--decrypt'], Buffer.from(armour)).includes(SECRET));
-    assert.ok((await received(TOM)).includes(SECRET));
+    assert.ok((await waitForMessage(TOM)).includes(SECRET));
   });
 
   it('follows the recipients without disturbing the user, and never names one in Bcc', async () => {

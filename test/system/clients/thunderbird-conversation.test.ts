@@ -41,13 +41,13 @@ async function assertReplyArrives(
     stage.thunderbird.reply({ ...reply, technology, sign: true, encrypt: true }),
   );
   assertStatus(delivered, 'decrypted-verified');
-  const shown = await stage.show(t, delivered);
-  assertIcons(shown, NO_ICONS);
-  assert.equal(shown.subject, `Re: ${SUBJECT}`);
-  assertIncludes(shown.text, 'Einverstanden, grüß Gott.');
-  assertIncludes(shown.text, TEXT);
+  const displayed = await stage.show(t, delivered);
+  assertIcons(displayed, NO_ICONS);
+  assert.equal(displayed.subject, `Re: ${SUBJECT}`);
+  assertIncludes(displayed.text, 'Einverstanden, grüß Gott.');
+  assertIncludes(displayed.text, TEXT);
   assert.deepEqual(
-    shown.attachments.filter(({ name }) => !name.startsWith('OpenPGP_0x')),
+    displayed.attachments.filter(({ name }) => !name.startsWith('OpenPGP_0x')),
     [PDF],
   );
 }
@@ -71,9 +71,9 @@ describe('OpenPGP', () => {
   it('a first message brings the key that verifies it and encrypts the reply', async (t) => {
     const from = 'ben@example.org';
     const first = await stage.sendOut({ from, to: PAT });
-    const shown = await stage.show(t, first);
-    assertOffer(shown, { ...OPENPGP_BOTH, signature: 'unknown' });
-    assert.equal(shown.offersKey, true);
+    const displayed = await stage.show(t, first);
+    assertOffer(displayed, { ...OPENPGP_BOTH, signature: 'unknown' });
+    assert.equal(displayed.offersKey, true);
     await stage.thunderbird.acceptOfferedKey();
     assertOffer(await stage.show(t, first), OPENPGP_BOTH);
     await assertReplyArrives(t, PAT, from, 'OpenPGP');

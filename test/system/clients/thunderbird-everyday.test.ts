@@ -84,24 +84,24 @@ async function receive(t: TestContext, from: string, content: string): Promise<D
 /** What Alice's reply to the displayed message looks like to its recipient. */
 async function showReply(t: TestContext, format: 'text' | 'html'): Promise<DisplayedMessage> {
   await stage.thunderbird.reply({ port: otherServer.port, from: ALICE, [format]: 'What is this about?' });
-  const shown = await stage.show(t, otherServer.mails.at(-1)!.raw);
-  assertIncludes(shown.text, 'What is this about?');
-  return shown;
+  const displayed = await stage.show(t, otherServer.mails.at(-1)!.raw);
+  assertIncludes(displayed.text, 'What is this about?');
+  return displayed;
 }
 
 for (const [name, wrap] of Object.entries(WRAPPINGS))
   describe(name, () => {
     it('is shown if the sender signed it, but not as wholly valid, and a reply quotes it', async (t) => {
-      const shown = await receive(
+      const displayed = await receive(
         t,
         PAT,
         wrap((plaintext) => encryptByPat(ALICE, plaintext, true)),
       );
-      assertIncludes(shown.text, TEXT);
-      assert.doesNotMatch(shown.text, /BEGIN PGP/);
-      assert.match(shown.subject, /only partly signed/);
+      assertIncludes(displayed.text, TEXT);
+      assert.doesNotMatch(displayed.text, /BEGIN PGP/);
+      assert.match(displayed.subject, /only partly signed/);
       assert.deepEqual(
-        shown.links.filter((link) => link.startsWith('https:')),
+        displayed.links.filter((link) => link.startsWith('https:')),
         [],
       );
       assertIncludes((await showReply(t, 'html')).text, TEXT);
@@ -113,12 +113,12 @@ for (const [name, wrap] of Object.entries(WRAPPINGS))
     ] as const)
       for (const format of ['text', 'html'] as const)
         it(`that ${origin} becomes an attachment, which a reply in ${format} does not quote`, async (t) => {
-          const shown = await receive(
+          const displayed = await receive(
             t,
             MALLORY,
             wrap((plaintext) => encryptByPat(ALICE, plaintext, isSigned)),
           );
-          assert.ok(shown.attachments.some(({ content }) => content.includes('4711')));
+          assert.ok(displayed.attachments.some(({ content }) => content.includes('4711')));
           const reply = await showReply(t, format);
           assert.doesNotMatch(reply.text, /4711/);
           assert.ok(!reply.attachments.some(({ content }) => content.includes('4711')));
@@ -129,9 +129,9 @@ describe('a message that webmail encrypted inline, as text and HTML', () => {
   it('is not encrypted again', async (t) => {
     const armour = encryptByPat(PAT, TEXT, false);
     const content = multipart('alternative', textPart(armour), textPart(toHtml(armour), 'html'));
-    const shown = await stage.show(t, await stage.sendOut({ to: PAT, content }));
-    assertIcons(shown, OPENPGP_ENCRYPTED);
-    assert.equal(shown.text, TEXT);
+    const displayed = await stage.show(t, await stage.sendOut({ to: PAT, content }));
+    assertIcons(displayed, OPENPGP_ENCRYPTED);
+    assert.equal(displayed.text, TEXT);
   });
 });
 
@@ -148,9 +148,9 @@ describe('a message sent as a shared address', () => {
   it('is otherwise not signed, and so has no warning that signer and sender differ', async (t) => {
     await stage.sendOut({ to: SAM });
     const message = await stage.sendOut({ from: 'sales@example.org', mailFrom: ALICE, to: SAM });
-    const shown = await stage.show(t, message);
-    assert.equal(shown.from, 'sales@example.org');
-    assertOffer(shown, SMIME_ENCRYPTED);
+    const displayed = await stage.show(t, message);
+    assert.equal(displayed.from, 'sales@example.org');
+    assertOffer(displayed, SMIME_ENCRYPTED);
   });
 });
 
@@ -164,10 +164,10 @@ describe("a user's reply to an encrypted message", () => {
       await stage.writeToAlice({ from: PAT, subject, technology: 'OpenPGP', sign: true, encrypt: true }),
     );
     const reply = { port: stage.gateway.insidePort, from: ALICE, text: 'Agreed.' };
-    const shown = await stage.show(t, await stage.nextMessage(PAT, () => stage.thunderbird.reply(reply)));
-    assertIcons(shown, OPENPGP_BOTH);
-    assert.equal(shown.subject, `Re: ${subject}`);
-    assertIncludes(shown.text, 'Agreed.');
+    const displayed = await stage.show(t, await stage.nextMessage(PAT, () => stage.thunderbird.reply(reply)));
+    assertIcons(displayed, OPENPGP_BOTH);
+    assert.equal(displayed.subject, `Re: ${subject}`);
+    assertIncludes(displayed.text, 'Agreed.');
   });
 });
 
@@ -177,12 +177,12 @@ describe("a filter's marker in the subject", () => {
     await stage.thunderbird.compose({ ...draft, technology: 'OpenPGP', sign: true, encrypt: true });
     const sent = otherServer.mails.at(-1)!.text;
     assertIncludes(sent, '\r\nSubject: ...\r\n');
-    const shown = await stage.show(
+    const displayed = await stage.show(
       t,
       await stage.sendIn(PAT, sent.replace('\r\nSubject: ', '$&[EXTERNAL] ')),
     );
-    assert.equal(shown.subject, `[EXTERNAL] ${SUBJECT}`);
-    assertIncludes(shown.text, TEXT);
+    assert.equal(displayed.subject, `[EXTERNAL] ${SUBJECT}`);
+    assertIncludes(displayed.text, TEXT);
   });
 });
 

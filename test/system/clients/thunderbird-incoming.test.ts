@@ -48,11 +48,11 @@ for (const [technology, from] of [
     it('signed', async (t) => {
       const delivered = await stage.writeToAlice({ from, technology, sign: true });
       assertStatus(delivered, 'verified');
-      const shown = await stage.show(t, delivered);
+      const displayed = await stage.show(t, delivered);
       // The signature stays intact. It is `ok` for OpenPGP too, because this Thunderbird has the sender's secret key.
-      assertIcons(shown, { ...SMIME_SIGNED, technology });
-      assertContent(shown);
-      assert.deepEqual(shown.links, [LINK]);
+      assertIcons(displayed, { ...SMIME_SIGNED, technology });
+      assertContent(displayed);
+      assert.deepEqual(displayed.links, [LINK]);
     });
 
     it('signed, with a rule that removes signatures', async (t) => {
@@ -60,25 +60,25 @@ for (const [technology, from] of [
       await stage.publishRules({ incoming: [{ do: 'decrypt' }, verify] });
       const delivered = await stage.writeToAlice({ from, technology, sign: true });
       assertStatus(delivered, 'verified');
-      const shown = await stage.show(t, delivered);
-      assert.equal(shown.signature, null);
-      assert.equal(shown.encryption, null);
-      assertContent(shown);
+      const displayed = await stage.show(t, delivered);
+      assert.equal(displayed.signature, null);
+      assert.equal(displayed.encryption, null);
+      assertContent(displayed);
     });
 
     it('encrypted', async (t) => {
       const delivered = await stage.writeToAlice({ from, technology, encrypt: true });
       assertStatus(delivered, 'decrypted');
-      const shown = await stage.show(t, delivered);
-      assertIcons(shown, NO_ICONS);
+      const displayed = await stage.show(t, delivered);
+      assertIcons(displayed, NO_ICONS);
       // Nothing protects unsigned S/MIME with AES-CBC from tampering, so its HTML is disarmed and the original attached.
       const isDisarmed = technology === 'S/MIME';
-      assertIncludes(shown.text, TEXT);
-      assert.equal(shown.subject, SUBJECT);
-      assert.deepEqual(shown.links, isDisarmed ? [] : [LINK]);
-      assert.deepEqual(shown.attachments[0], PDF);
+      assertIncludes(displayed.text, TEXT);
+      assert.equal(displayed.subject, SUBJECT);
+      assert.deepEqual(displayed.links, isDisarmed ? [] : [LINK]);
+      assert.deepEqual(displayed.attachments[0], PDF);
       assert.deepEqual(
-        shown.attachments.slice(1).map(({ name }) => name),
+        displayed.attachments.slice(1).map(({ name }) => name),
         isDisarmed ? ['original.html.txt'] : [],
       );
     });
@@ -86,10 +86,10 @@ for (const [technology, from] of [
     it('signed and encrypted', async (t) => {
       const delivered = await stage.writeToAlice({ from, technology, ...BOTH });
       assertStatus(delivered, 'decrypted-verified');
-      const shown = await stage.show(t, delivered);
-      assertIcons(shown, NO_ICONS);
-      assertContent(shown);
-      assert.deepEqual(shown.links, [LINK]);
+      const displayed = await stage.show(t, delivered);
+      assertIcons(displayed, NO_ICONS);
+      assertContent(displayed);
+      assert.deepEqual(displayed.links, [LINK]);
     });
 
     it('plain text', async (t) => {

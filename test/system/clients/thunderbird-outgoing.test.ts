@@ -54,9 +54,9 @@ describe('S/MIME', () => {
     await stage.publishRules({ outgoing: [SIGN] });
     const signed = await stage.sendOut({ to: SAM, content: textPart('Pay 4711 euros.') });
     assertIcons(await stage.show(t, signed), SMIME_SIGNED);
-    const shown = await stage.show(t, Buffer.from(signed.toString().replace('Pay 4711', 'Pay 9999')));
-    assert.equal(shown.text, 'Pay 9999 euros.');
-    assert.equal(shown.signature, null);
+    const displayed = await stage.show(t, Buffer.from(signed.toString().replace('Pay 4711', 'Pay 9999')));
+    assert.equal(displayed.text, 'Pay 9999 euros.');
+    assert.equal(displayed.signature, null);
   });
 
   for (const [form, content] of [
@@ -65,11 +65,11 @@ describe('S/MIME', () => {
   ] as const)
     it(`with a hidden subject repeats it above ${form}`, async (t) => {
       await stage.publishRules({ outgoing: [SIGN, HIDE] });
-      const shown = await stage.show(t, await stage.sendOut({ to: SAM, content }));
-      assertIcons(shown, SMIME_BOTH);
-      assert.equal(shown.subject, '[...]');
-      assert.match(shown.text, new RegExp(`^Subject: ${SUBJECT}\\s+${TEXT}`));
-      assert.deepEqual(shown.attachments, content ? [] : [PDF]);
+      const displayed = await stage.show(t, await stage.sendOut({ to: SAM, content }));
+      assertIcons(displayed, SMIME_BOTH);
+      assert.equal(displayed.subject, '[...]');
+      assert.match(displayed.text, new RegExp(`^Subject: ${SUBJECT}\\s+${TEXT}`));
+      assert.deepEqual(displayed.attachments, content ? [] : [PDF]);
     });
 
   for (const curve of ['P-256', 'P-384'] as const) {

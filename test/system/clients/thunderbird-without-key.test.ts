@@ -61,14 +61,14 @@ describe('the message that carries a PDF', () => {
   for (const { name, sign, icons } of SIGNATURES)
     it(name, async (t) => {
       await stage.publishRules({ choices: { always: true }, outgoing: sign && [sign, encrypt('pdf')] });
-      const shown = await stage.show(t, await stage.sendOut({ to: newRecipient() }));
-      assertIcons(shown, icons);
-      assert.equal(shown.subject, `Encrypted message from ${ALICE}`);
-      assert.match(shown.text, /password/);
-      assert.doesNotMatch(shown.text, /4711/);
-      assert.equal(shown.attachments.length, 1);
-      assert.match(shown.attachments[0].name, /\.pdf$/);
-      assert.match(shown.attachments[0].content.toString('latin1'), /^%PDF-.*\/Encrypt\b.*%%EOF\s*$/s);
+      const displayed = await stage.show(t, await stage.sendOut({ to: newRecipient() }));
+      assertIcons(displayed, icons);
+      assert.equal(displayed.subject, `Encrypted message from ${ALICE}`);
+      assert.match(displayed.text, /password/);
+      assert.doesNotMatch(displayed.text, /4711/);
+      assert.equal(displayed.attachments.length, 1);
+      assert.match(displayed.attachments[0].name, /\.pdf$/);
+      assert.match(displayed.attachments[0].content.toString('latin1'), /^%PDF-.*\/Encrypt\b.*%%EOF\s*$/s);
     });
 });
 
@@ -77,15 +77,15 @@ describe('a webmail notification', () => {
     it(name, async (t) => {
       const choices = { always: true, withoutKey: 'webmail-email' } as const;
       await stage.publishRules({ choices, outgoing: sign && [sign, encrypt('webmail')] });
-      const shown = await stage.show(t, await stage.sendOut({ to: newRecipient() }));
-      assertIcons(shown, icons);
-      assert.match(shown.subject, /alice@example\.org/);
-      assert.doesNotMatch(shown.text, /4711/);
+      const displayed = await stage.show(t, await stage.sendOut({ to: newRecipient() }));
+      assertIcons(displayed, icons);
+      assert.match(displayed.subject, /alice@example\.org/);
+      assert.doesNotMatch(displayed.text, /4711/);
       assert.ok(
-        shown.links.some((link) => link.startsWith('https://mail.example.org/m/')),
-        String(shown.links),
+        displayed.links.some((link) => link.startsWith('https://mail.example.org/m/')),
+        String(displayed.links),
       );
-      assert.deepEqual(shown.attachments, []);
+      assert.deepEqual(displayed.attachments, []);
     });
 });
 

@@ -32,18 +32,18 @@ function lazyImport(file: string, before: string): string {
 
 function loadedBy(name: string): string[] {
   const program = lazyImport(MAIN, `\\b${name}: \\(\\)`);
-  return importsOf(MAIN, program, lazyImport(program, '= defineProgram\\('));
+  return getImports(MAIN, program, lazyImport(program, '= defineProgram\\('));
 }
 
 const PROTECT_WORKER = `./${readdirSync('dist').find((file) => file.startsWith('worker-'))}`;
 
-const chunksOf = (loaded: string[]): string[] => loaded.filter((name) => name.startsWith('./'));
-const kilobytesOf = (loaded: string[]): number => chunksOf(loaded).map(read).join('').length / 1024;
+const getChunks = (loaded: string[]): string[] => loaded.filter((name) => name.startsWith('./'));
+const getKilobytes = (loaded: string[]): number => getChunks(loaded).map(read).join('').length / 1024;
 
 const IMPORT = /^import (?:.* from )?"(.*)";$|^const .* = \S*process\.getBuiltinModule\(['"](.*)['"]\);$/gm;
 const directImports = new Map<string, string[]>();
 
-function directImportsOf(file: string): string[] {
+function getDirectImports(file: string): string[] {
   const names =
     directImports.get(file) ??
     [...read(file).matchAll(IMPORT)].map(([, other, builtIn]) => other ?? builtIn!);
@@ -52,22 +52,22 @@ function directImportsOf(file: string): string[] {
 }
 
 /** Returns files in `dist/` as `./name.js`, packages by name, and Node built-ins as `node:name`. */
-function importsOf(...files: string[]): string[] {
+function getImports(...files: string[]): string[] {
   const loaded = new Set(files);
   for (const file of loaded) {
-    if (file.startsWith('./')) for (const other of directImportsOf(file)) loaded.add(other);
+    if (file.startsWith('./')) for (const other of getDirectImports(file)) loaded.add(other);
   }
   return [...loaded];
 }
 
 /** The bundler writes each module's path above its code. */
 const hasModule = (name: string, path: string): boolean =>
-  chunksOf(loadedBy(name)).some((file) => read(file).includes(`// ${path}`));
+  getChunks(loadedBy(name)).some((file) => read(file).includes(`// ${path}`));
 
 describe('a process of the built program', () => {
   it('starts without large libraries that it may never need', () => {
     const large = ['openpgp', 'ldapts', 'harfbuzzjs', 'ical.js', 'smtp-server', 'node:http2'];
-    const starts = [...NAMES.map(loadedBy), importsOf(PROTECT_WORKER)];
+    const starts = [...NAMES.map(loadedBy), getImports(PROTECT_WORKER)];
     assert.deepEqual(
       starts.flat().filter((name) => large.includes(name)),
       [],
@@ -88,12 +88,12 @@ describe('a process of the built program', () => {
 
   it('keeps the names of inner functions for stack traces', () => {
     assert.ok(
-      chunksOf(loadedBy('web')).some((file) => /^\t+async function countRecords\(/m.test(read(file))),
+      getChunks(loadedBy('web')).some((file) => /^\t+async function countRecords\(/m.test(read(file))),
     );
   });
 
   it('starts with no more code than its budget', () => {
-    const sizes = NAMES.map((name) => ({ name, kilobytes: Math.round(kilobytesOf(loadedBy(name))) }));
+    const sizes = NAMES.map((name) => ({ name, kilobytes: Math.round(getKilobytes(loadedBy(name))) }));
     assert.deepEqual(
       sizes.filter(({ name, kilobytes }) => kilobytes > KILOBYTES_MAX[name]!),
       [],
@@ -102,20 +102,20 @@ describe('a process of the built program', () => {
 
   it('starts from files that are neither large nor many', () => {
     for (const name of NAMES) {
-      const files = chunksOf(loadedBy(name));
+      const files = getChunks(loadedBy(name));
       assert.ok(files.length < 60, `${name} loads ${files.length} files`);
-      for (const file of files) assert.ok(kilobytesOf([file]) < 800, `${name} loads the large file ${file}`);
+      for (const file of files) assert.ok(getKilobytes([file]) < 800, `${name} loads the large file ${file}`);
     }
   });
 
   it('has no import cycle between its files, so they run in the order of the sources', () => {
-    const importsItself = (file: string): boolean => importsOf(...directImportsOf(file)).includes(file);
-    assert.deepEqual(chunksOf(PROCESS_NAMES.flatMap(loadedBy)).filter(importsItself), []);
+    const importsItself = (file: string): boolean => getImports(...getDirectImports(file)).includes(file);
+    assert.deepEqual(getChunks(PROCESS_NAMES.flatMap(loadedBy)).filter(importsItself), []);
   });
 
   it('imports no file that awaits at its top level, which might be waiting for that import', () => {
     const files = readdirSync('dist').flatMap((file) => (file.endsWith('.js') ? `./${file}` : []));
-    const imported = new Set(chunksOf(files.flatMap(directImportsOf)));
+    const imported = new Set(getChunks(files.flatMap(getDirectImports)));
     assert.deepEqual(
       [...imported].filter((file) => /^(?:const .* = )?await /m.test(read(file))),
       [],
@@ -149,13 +149,13 @@ describe('a command of the built program', () => {
   const runner = lazyImport(COMMAND_LINE, '\\{ runCommand: \\w+ \\}');
   const topics = [...TOPICS.keys()].map((topic) => {
     const commands = lazyImport(COMMAND_LINE, `\\s"?${topic}"?: \\{\\s+summary:`);
-    return { topic, loaded: importsOf(MAIN, COMMAND_LINE, runner, commands) };
+    return { topic, loaded: getImports(MAIN, COMMAND_LINE, runner, commands) };
   });
   const topicsThat = (test: (loaded: string[]) => boolean): string[] =>
     topics.filter(({ loaded }) => test(loaded)).map(({ topic }) => topic);
 
   it('prints the overview without any library', () => {
-    assert.ok(kilobytesOf(importsOf(MAIN, COMMAND_LINE)) < 60);
+    assert.ok(getKilobytes(getImports(MAIN, COMMAND_LINE)) < 60);
   });
 
   it('starts without unbundled packages, the logger, or the network code of the gateway', () => {
@@ -168,7 +168,7 @@ describe('a command of the built program', () => {
 
   it('leaves large code that few commands need to an import() in their run function', () => {
     assert.deepEqual(
-      topicsThat((loaded) => chunksOf(loaded).length > 100 || kilobytesOf(loaded) > 950),
+      topicsThat((loaded) => getChunks(loaded).length > 100 || getKilobytes(loaded) > 950),
       [],
     );
   });

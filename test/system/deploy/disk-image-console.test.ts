@@ -10,7 +10,7 @@ import { renderScreen } from '../../../deploy/disk-image/console/screen-text.ts'
 const ens3 = { name: 'ens3', mac: '52:54:00:00:00:03', isUp: false };
 const ens4 = { name: 'ens4', mac: '52:54:00:00:00:04', isUp: true };
 
-async function answering(answers: string[], cards = [ens3]) {
+async function createConsole(answers: string[], cards = [ens3]) {
   const problems: string[] = [];
   const prompt = async (question: string) => answers.shift() ?? assert.fail(`no answer to ${question}`);
   const print = (line: string) => void (line.startsWith('  ') && problems.push(line));
@@ -50,15 +50,18 @@ describe('the network prompts', () => {
 
   it('explain each invalid answer and ask again', async () => {
     const answers = right.flatMap((valid, at) => [...wrong[at]!, valid]);
-    assert.deepEqual(await answering(answers), { change, problems: wrong.flat().length });
+    assert.deepEqual(await createConsole(answers), { change, problems: wrong.flat().length });
   });
 
   it('start again if the summary is declined', async () => {
-    assert.deepEqual(await answering(['198.51.100.0/31', '', '', 'no', ...right]), { change, problems: 0 });
+    assert.deepEqual(await createConsole(['198.51.100.0/31', '', '', 'no', ...right]), {
+      change,
+      problems: 0,
+    });
   });
 
   it('offer the interface that has a link, and can switch back to DHCP', async () => {
-    assert.deepEqual(await answering(['eth9', '', 'DHCP', '', 'y'], [ens3, ens4]), {
+    assert.deepEqual(await createConsole(['eth9', '', 'DHCP', '', 'y'], [ens3, ens4]), {
       change: { interfaces: [{ name: 'ens4', dhcp: true, addresses: [], routes: [] }] },
       problems: 1,
     });

@@ -66,11 +66,11 @@ export async function assertProtectsMail(gateway: TryOut): Promise<void> {
     assert.equal(entries[0]?.outcome, 'imported');
     await submit(gateway.insidePort, { from: 'alice@example.org', to: [RECIPIENT], mail: MAIL });
     let rows: readonly MailboxRow[] = [];
-    const arrived = async (): Promise<boolean> => {
+    const hasArrived = async (): Promise<boolean> => {
       rows = await admin.query<MailboxRow[]>('mailbox.list');
       return rows.length > 0;
     };
-    await until(arrived, ARRIVAL_MS, gateway.output);
+    await until(hasArrived, ARRIVAL_MS, gateway.output);
     const mail = await admin.query<MailboxMessage>('mailbox.get', { id: rows[0]!.id });
     assert.match(mail.source, /smime-type=enveloped-data/);
     const signed = partner.run(['cms', '-decrypt', '-recip', 'cert.pem', '-inkey', 'key.pem'], mail.source);

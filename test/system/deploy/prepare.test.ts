@@ -169,21 +169,21 @@ describe('the launcher', () => {
   it('uses a compile cache only where no other user can write', () => {
     const checkout = createCheckout().root;
     const cache = join(checkout, '.build/compile-cache');
-    const ask = "import('./deploy/prepare.mjs').then((p) => process.stdout.write(p.compileCache() ?? ''))";
-    const chosen = (): string =>
-      execFileSync(process.execPath, ['-e', ask], { cwd: checkout, encoding: 'utf8' });
+    const script = "import('./deploy/prepare.mjs').then((p) => process.stdout.write(p.compileCache() ?? ''))";
+    const readChosenNode = (): string =>
+      execFileSync(process.execPath, ['-e', script], { cwd: checkout, encoding: 'utf8' });
     mkdirSync(cache, { recursive: true, mode: 0o755 });
-    assert.equal(chosen(), cache);
+    assert.equal(readChosenNode(), cache);
     for (const path of [checkout, join(checkout, '.build'), cache]) {
       chmodSync(path, 0o775);
-      assert.equal(chosen(), '', `${path} is writable by its group`);
+      assert.equal(readChosenNode(), '', `${path} is writable by its group`);
       chmodSync(path, 0o755);
       chownSync(path, 65534, 0);
-      assert.equal(chosen(), '', `${path} belongs to another user`);
+      assert.equal(readChosenNode(), '', `${path} belongs to another user`);
       chownSync(path, 0, 0);
     }
     rmSync(cache, { recursive: true });
     symlinkSync(join(folder, 'absent'), cache);
-    assert.equal(chosen(), '');
+    assert.equal(readChosenNode(), '');
   });
 });

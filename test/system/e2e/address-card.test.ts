@@ -15,29 +15,29 @@ describe('the service address on the cluster page', () => {
   });
   after(() => stage?.dispose());
 
-  const shows = (text: string): Promise<void> => stage.page.getByText(text).first().waitFor();
+  const waitForText = (text: string): Promise<void> => stage.page.getByText(text).first().waitFor();
   const button = (name: string) => stage.page.getByRole('button', { name, exact: true });
 
   it('names its holder, and is checked, changed and removed', async () => {
     const { page, web } = stage;
     const from = fake.commands.length;
     await page.goto(`${web.url}/cluster`);
-    await shows('Holds the address');
-    await shows('web answers only on 127.0.0.1, port 8080');
+    await waitForText('Holds the address');
+    await waitForText('web answers only on 127.0.0.1, port 8080');
     await button('Change address').scrollIntoViewIfNeeded();
     await stage.check('address-card', NARROW);
     await stage.readableInDark('address-card');
     await button('Change address').click();
     await page.getByLabel('Reason').fill('new subnet');
     await button('Check the gateways').click();
-    await shows('These listeners of gw-2 do not answer');
+    await waitForText('These listeners of gw-2 do not answer');
     await page.getByLabel('Virtual IP addresses').fill('198.51.100.10/24');
     assert.ok(await button('Save').isDisabled());
     await button('Check the gateways').click();
-    await shows('These listeners of gw-2 do not answer');
+    await waitForText('These listeners of gw-2 do not answer');
     await stage.check('address-dialog', NARROW);
     await stage.confirm('Save');
-    await shows('198.51.100.10/24');
+    await waitForText('198.51.100.10/24');
     await button('Remove service address').click();
     await stage.confirm('Remove');
     await button('Set service address').waitFor();

@@ -22,9 +22,9 @@ import {
   addUsers,
   importKeyFile,
   partnerCertificate,
-  pemOf,
   policyState,
   saveDraft,
+  toPem,
   validFor,
 } from '#test/support/node/admin/server/seed.ts';
 import { webClient } from '#test/support/node/admin/server/web-client.ts';
@@ -102,7 +102,7 @@ describe('the approvals page', () => {
   });
 
   it('has a neighbouring page for items that expire soon', async () => {
-    await importKeyFile(web, pemOf(partnerCertificate('soon@partner.example', validFor(9))));
+    await importKeyFile(web, toPem(partnerCertificate('soon@partner.example', validFor(9))));
     await page.goto(`${web.url}/certificates`);
     await page.getByRole('link', { name: 'Expiring' }).click();
     await page.getByText('soon@partner.example').first().waitFor();
@@ -189,9 +189,9 @@ describe('the approvals page', () => {
     await page.getByRole('button', { name: 'Approve selected' }).click();
     const values = page.getByRole('dialog').getByRole('definition');
     await values.first().waitFor();
-    const shown = (await values.allInnerTexts()).join(' ').replace(/\s+/g, ' ');
-    assert.match(shown, /Before .*Host: 127\.0\.0\.1 .*After .*Host: mx\.example\.net/);
-    assert.ok(shown.includes('<b>a</b>: $t(cancel)'), shown);
+    const visibleText = (await values.allInnerTexts()).join(' ').replace(/\s+/g, ' ');
+    assert.match(visibleText, /Before .*Host: 127\.0\.0\.1 .*After .*Host: mx\.example\.net/);
+    assert.ok(visibleText.includes('<b>a</b>: $t(cancel)'), visibleText);
     const dialogText = await page.getByRole('dialog').innerText();
     assert.match(dialogText, /Password\s+\(hidden\)/);
     assert.doesNotMatch(dialogText, /for the smart host/);

@@ -9,7 +9,7 @@ import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import type { OutstandingRevocation } from '#node/admin/features/pki/authorities/issuers-service.ts';
 import type { DomainKeyList } from '#node/admin/features/pki/domain-keys/domain-keys-service.ts';
-import { savedOctets } from '#test/support/e2e/browser.ts';
+import { readDownload } from '#test/support/e2e/browser.ts';
 import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { ANNA, addSmimeKeys, addUsers } from '#test/support/node/admin/server/seed.ts';
 import { DIGICERT, digicertServer } from '#test/support/node/pki/ca/digicert-server.ts';
@@ -91,7 +91,7 @@ describe('the internal CA page', () => {
     const file = {
       name: 'root-key.p12',
       mimeType: 'application/x-pkcs12',
-      buffer: await savedOctets(await download),
+      buffer: await readDownload(await download),
     };
     await page.locator('input[type=file]').setInputFiles(file);
     await page.getByLabel('File password').fill('for the safe');
@@ -125,7 +125,7 @@ describe('the internal CA page', () => {
       '29',
       ...extensions,
     ];
-    est.run(['req', '-out', 'ca.csr'], await savedOctets(await download));
+    est.run(['req', '-out', 'ca.csr'], await readDownload(await download));
     const buffer = Buffer.concat([est.run(sign), est.root]);
     const file = { name: 'ca.pem', mimeType: 'text/plain', buffer };
     await page.locator('input[type=file]').setInputFiles(file);

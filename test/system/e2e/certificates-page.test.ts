@@ -13,7 +13,7 @@ import type {
   Conflict,
 } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { refusal } from '#node/admin/server/api/service-deps.ts';
-import { savedOctets } from '#test/support/e2e/browser.ts';
+import { readDownload } from '#test/support/e2e/browser.ts';
 import { opensslCa } from '#test/support/gateway/openssl-ca.ts';
 import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts';
 import {
@@ -25,7 +25,7 @@ import {
   importKeyFile,
   PETRA,
   partnerCertificate,
-  pemOf,
+  toPem,
   validFor,
 } from '#test/support/node/admin/server/seed.ts';
 import { eventually, sendSignedToAnna } from '#test/support/node/admin/server/seed-mail.ts';
@@ -33,7 +33,7 @@ import { serverFiles } from '#test/support/node/admin/server/server-files.ts';
 import { DESKTOP, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 /** The first eight digits of a fingerprint, as the page groups them. */
-const grouped = (id: string): string => id.replace(/^(?:\w+\/)?(.{4})(.{4}).*/, '$1 $2');
+const formatShortId = (id: string): string => id.replace(/^(?:\w+\/)?(.{4})(.{4}).*/, '$1 $2');
 
 describe('the keys and certificates page', () => {
   let stage: PageStage;
@@ -67,7 +67,7 @@ describe('the keys and certificates page', () => {
     await page.goto(`${web.url}/certificates`);
     await page.getByRole('button', { name: 'Import' }).click();
     const paul = partnerCertificate('paul@partner.example');
-    const input = pemOf(paul) + pemOf(partnerCertificate('nobody', { mail: undefined }));
+    const input = toPem(paul) + toPem(partnerCertificate('nobody', { mail: undefined }));
     const buffer = execFileSync('openssl', ['pkcs12', '-export', '-nokeys', '-passout', 'pass:geheim'], {
       input,
     });
@@ -75,7 +75,7 @@ describe('the keys and certificates page', () => {
     await page.locator('input[type=file]').setInputFiles(file);
     await page.getByLabel('Password for petra.p12').fill('geheim');
     await page.keyboard.press('Enter');
-    await page.getByText(grouped(paul.certificate.sha256)).waitFor();
+    await page.getByText(formatShortId(paul.certificate.sha256)).waitFor();
     await accessible('import to compare');
     await shot('import to compare');
     await page.getByLabel('How did you verify them?').fill('by telephone');
@@ -101,7 +101,7 @@ describe('the keys and certificates page', () => {
   });
 
   it('warns of a certificate that expires in nine days, and sorts on the server', async () => {
-    soon = await importKeyFile(web, pemOf(partnerCertificate('soon@partner.example', validFor(9))));
+    soon = await importKeyFile(web, toPem(partnerCertificate('soon@partner.example', validFor(9))));
     await page.reload();
     const badge = page.getByRole('row', { name: 'soon@partner.example' }).getByText('expires in 9 days');
     assert.equal(await badge.getAttribute('data-tone'), 'warn');
@@ -122,7 +122,7 @@ describe('the keys and certificates page', () => {
     await selection.getByRole('button', { name: 'Export' }).click();
     assert.equal((await download).suggestedFilename(), 'certificates.pem');
     await selection.getByRole('button', { name: 'Distrust' }).click();
-    await page.getByRole('dialog').getByText(grouped(soon)).waitFor();
+    await page.getByRole('dialog').getByText(formatShortId(soon)).waitFor();
     const { setTrust } = web.services.certificates;
     t.mock.method(web.services.certificates, 'setTrust', (...[request, by]: Parameters<typeof setTrust>) =>
       request.id === soon ? Promise.reject(refusal('unknown')) : setTrust(request, by),
@@ -162,7 +162,7 @@ describe('the keys and certificates page', () => {
     await accessible('export menu');
     const download = page.waitForEvent('download');
     await page.getByRole('menuitem', { name: 'OpenPGP, ASCII-armoured' }).click();
-    assert.match((await savedOctets(await download)).toString(), /^-----BEGIN PGP PUBLIC KEY BLOCK/);
+    assert.match((await readDownload(await download)).toString(), /^-----BEGIN PGP PUBLIC KEY BLOCK/);
   });
 
   it('assigns a key to a whole domain that it does not name', async () => {
@@ -212,7 +212,7 @@ describe('the keys and certificates page', () => {
     await page.getByRole('link', { name: 'Review now' }).click();
     await page.getByRole('table', { name: 'Unknown CAs seen in signed mail' }).waitFor();
     await page.getByRole('button', { name: 'petra@partner.example' }).click();
-    await page.getByRole('dialog').getByText(grouped(came.id)).waitFor();
+    await page.getByRole('dialog').getByText(formatShortId(came.id)).waitFor();
     await stage.check('conflict');
     await page.keyboard.press('Escape');
     await page.getByRole('dialog').waitFor({ state: 'detached' });

@@ -10,7 +10,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
-import { savedOctets, type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
+import { readDownload, type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
 import { type Firefox, startFirefox } from '#test/support/e2e/firefox.ts';
 import { type LawFirm, lawFirm } from '#test/support/e2e/law-firm.ts';
 import { accessible, fitsWidth, readableInDark } from '#test/support/e2e/page-checks.ts';
@@ -99,7 +99,7 @@ describe("a law firm's client", () => {
     await browser.type(field, text);
   }
 
-  async function sees(heading: string, name: string): Promise<void> {
+  async function expectHeading(heading: string, name: string): Promise<void> {
     await browser.waitFor(`document.querySelector('h1').textContent.includes(${JSON.stringify(heading)})`);
     assert.equal(await browser.evaluate('document.querySelector("header img").alt'), 'Harper Lane LLP', name);
     const bytes = await browser.evaluate<number>(PAGE_BYTES);
@@ -114,8 +114,8 @@ describe("a law firm's client", () => {
     await tap(button);
   }
 
-  async function reads(subject: string): Promise<void> {
-    await sees(subject, `message-${subject}`);
+  async function expectMessagePage(subject: string): Promise<void> {
+    await expectHeading(subject, `message-${subject}`);
     assert.ok(taps <= TAPS_MAX, `${taps} taps`);
     assert.ok((await browser.evaluate<number>(TEXT_TOP)) < PHONE.height / 2, 'the text starts too far down');
   }
@@ -125,7 +125,7 @@ describe("a law firm's client", () => {
     const notification = firm.nextEmail(client, /^Alice Example has sent you/);
     const id = await firm.send({ to: [client], subject, body: TEXT });
     await open(await notification, `notification-${name}`, 'Read message');
-    await sees(LINK_PAGE, `sign-in-${name}`);
+    await expectHeading(LINK_PAGE, `sign-in-${name}`);
     return firm.noticeAbout(id);
   }
 
@@ -134,7 +134,7 @@ describe("a law firm's client", () => {
     assert.equal(await browser.evaluate('document.querySelector("#password").inputMode'), 'numeric');
     await type('#password', dictated);
     await tap('Open message');
-    await sees('Choose a password', 'choose-password');
+    await expectHeading('Choose a password', 'choose-password');
     assert.equal(await browser.evaluate('document.querySelector("#password").minLength'), 12);
     await type('#password', CHOSEN);
     await type('#again', CHOSEN);
@@ -142,7 +142,7 @@ describe("a law firm's client", () => {
   }
 
   async function enterCode(code: () => Promise<string>, name: string): Promise<void> {
-    await sees('Enter your code', name);
+    await expectHeading('Enter your code', name);
     await browser.goto(await browser.evaluate('location.href')); // Phones reload a page after a look at another app.
     await type('#code', await code());
     await tap('Open message');
@@ -154,29 +154,29 @@ describe("a law firm's client", () => {
   const METHODS = {
     async 'a password that she got by phone'(client: string) {
       await replacePassword(digitsIn(extractText(await receive(client, 'Lease', 'password'))));
-      await reads('Lease');
+      await expectMessagePage('Lease');
     },
     async 'a code by SMS'(client: string) {
       await receive(client, 'Will {sms=+41 79 123 45 67}', 'sms');
       await tap('Send me a code by SMS');
       await enterCode(async () => /\d{8}/.exec(sms.messages.at(-1)?.text ?? '')?.[0] ?? '', 'code-sms');
-      await reads('Will');
+      await expectMessagePage('Will');
     },
     async 'a code by email'(client: string) {
       await receive(client, 'Appointment', 'email');
       const email = firm.nextEmail(client, /code/);
       await tap('Send me a code by email');
       await enterCode(async () => digitsIn(extractText(await email)), 'code-email');
-      await reads('Appointment');
+      await expectMessagePage('Appointment');
     },
   };
 
   async function reply(client: string): Promise<void> {
     await tap('Reply');
-    await sees('Reply', 'reply');
+    await expectHeading('Reply', 'reply');
     await type('textarea', 'I agree.');
     await browser.tap('#reply button[type=submit]', 'Send');
-    await sees('Your message', 'sent');
+    await expectHeading('Your message', 'sent');
     const received = await firm.gateway.arrival(alice, ({ sender }) => sender === client);
     assert.match(extractText(received), /^I agree\./);
   }
@@ -193,13 +193,13 @@ describe("a law firm's client", () => {
     await receive(`${NAMES[0]}@client.example`, 'Lease renewal', 'shared-device');
     const link = page.url();
     await tap('Forgot password?');
-    await sees('Forgot your password?', 'forgot');
+    await expectHeading('Forgot your password?', 'forgot');
     const request = firm.nextEmail(alice, /new password/);
     await tap('Request a new password');
-    await sees('Thank you', 'forgot-requested');
+    await expectHeading('Thank you', 'forgot-requested');
 
     await open(await request, 'reset-request', 'Issue a new password');
-    await sees('New password', 'reset');
+    await expectHeading('New password', 'reset');
     const issued = firm.nextEmail(alice, /^New password/);
     await tap('Issue a new password');
     const password = digitsIn(extractText(await issued));
@@ -211,7 +211,7 @@ describe("a law firm's client", () => {
     await browser.goto(link);
     taps = 1;
     await replacePassword(password);
-    await reads('Lease renewal');
+    await expectMessagePage('Lease renewal');
   });
 
   it("reads a PDF message, saves its large file and replies, all with the PDF's password", async () => {
@@ -225,15 +225,15 @@ describe("a law firm's client", () => {
     });
     const password = extractPdfPassword(await firm.noticeAbout(id), client);
     await open(await firm.carrierFor(client, id), 'carrier', 'Open in browser');
-    await sees(LINK_PAGE, 'sign-in-pdf');
+    await expectHeading(LINK_PAGE, 'sign-in-pdf');
     await type('#password', password);
     await tap('Open message');
-    await reads('Survey');
+    await expectMessagePage('Survey');
     const [download] = await Promise.all([
       page.waitForEvent('download'),
       page.getByRole('link', { name: 'Save: survey.csv' }).tap(),
     ]);
-    assert.equal(String(await savedOctets(download)), file);
+    assert.equal(String(await readDownload(download)), file);
     await reply(client);
   });
 

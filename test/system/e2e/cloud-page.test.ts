@@ -11,7 +11,7 @@ import type { Page } from 'playwright-core';
 import { cloudServerDecider, cloudServerStream } from '#domain/mail/cloud/cloud-server.ts';
 import { defaultHosts } from '#domain/mail/cloud-setup/default-hosts.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
-import { savedOctets } from '#test/support/e2e/browser.ts';
+import { readDownload } from '#test/support/e2e/browser.ts';
 import { ANNA, PETRA } from '#test/support/node/admin/server/seed.ts';
 import { serverFiles } from '#test/support/node/admin/server/server-files.ts';
 import { journals } from '#test/support/node/history/trace-fixture.ts';
@@ -70,7 +70,7 @@ describe('the cloud mail servers page', () => {
     await page.getByText('gateway.example.org, until').waitFor();
     const [download] = await Promise.all([page.waitForEvent('download'), script.click()]);
     assert.equal(download.suggestedFilename(), 'sealgate-office-connect.ps1');
-    assert.match((await savedOctets(download)).toString(), /New-OutboundConnector/);
+    assert.match((await readDownload(download)).toString(), /New-OutboundConnector/);
     await page.getByText('If the connector is reported as disabled').click();
     await page.getByText('Please enable an inbound connector').waitFor();
     await stage.accessible('a cloud server');

@@ -12,11 +12,11 @@ import type { ShadowCounts } from '#node/cluster/shadow/protocol/counts-file.ts'
 import { toTimeKey } from '#node/history/traces/model/build-trace.ts';
 import { type MessageRecords, NO_PARTS } from '#node/history/traces/model/trace-records.ts';
 import {
+  buildHistoryStatus,
   degraded,
-  glanceOf,
-  historyOf,
   pairWithWitness,
   single,
+  summariseCluster,
 } from '#test/support/node/admin/server/fake-cluster/cluster-states.ts';
 import { type FakeCluster, fakeCluster } from '#test/support/node/admin/server/fake-cluster/fake-cluster.ts';
 import { PASSWORD, type RunningWeb } from '#test/support/node/admin/server/running-web.ts';
@@ -76,7 +76,7 @@ describe('the cluster page', () => {
     it(`explains the condition: ${condition}`, async (t) => {
       const { writable, reason } = cluster;
       const log = { ...(await web.services.status.status()).log!, writable, reason };
-      overrideStatus(t, web, { log, cluster: glanceOf(cluster), copies: COPIES });
+      overrideStatus(t, web, { log, cluster: summariseCluster(cluster), copies: COPIES });
       fake.cluster = cluster;
       for (const [place, path] of [
         ['cluster', '/cluster'],
@@ -96,7 +96,7 @@ describe('the cluster page', () => {
     const [first, second, witness] = pairWithWitness.members;
     const unwell = { ...second!, refusal: 'disk-full', clockOffsetMs: 62 * 60_000 } as const;
     const cluster = { ...pairWithWitness, members: [first!, unwell, { ...witness!, clockOffsetMs: null }] };
-    overrideStatus(t, web, { cluster: glanceOf(cluster) });
+    overrideStatus(t, web, { cluster: summariseCluster(cluster) });
     fake.cluster = cluster;
     for (const path of ['/cluster', '/']) {
       await page.goto(`${web.url}${path}`);
@@ -112,7 +112,7 @@ describe('the cluster page', () => {
     fake.cluster = pairWithWitness;
     await page.goto(`${web.url}/cluster`);
     await page.getByText('All history is on at least two gateways.').waitFor();
-    const rows = historyOf(pairWithWitness).rows.map((row) => ({ ...row, holders: [row.name] }));
+    const rows = buildHistoryStatus(pairWithWitness).rows.map((row) => ({ ...row, holders: [row.name] }));
     t.mock.method(web.services.cluster, 'history', async () => ({
       isRedundant: false,
       isUpToDate: false,

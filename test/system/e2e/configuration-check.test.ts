@@ -44,7 +44,7 @@ before(async () => {
 });
 after(() => Promise.all([browser?.dispose(), gateway?.remove()]));
 
-async function look(name: string): Promise<void> {
+async function checkPage(name: string): Promise<void> {
   const shot = async (suffix: string): Promise<void> => {
     if (SCREENSHOTS)
       await page.screenshot({ path: join(SCREENSHOTS, `${name} ${suffix}.png`), fullPage: true });
@@ -68,7 +68,7 @@ it('warns in the Publish dialog', async () => {
   const dialog = page.getByRole('dialog');
   await dialog.getByText(NO_SERVER).waitFor();
   await dialog.getByText(UNTRUSTED).waitFor();
-  await look('publish with findings');
+  await checkPage('publish with findings');
   await dialog.getByLabel('Reason').fill('patients');
   await dialog.getByRole('button', { name: 'Publish anyway' }).click();
   await dialog.waitFor({ state: 'detached' });
@@ -82,7 +82,7 @@ it('shows the alert and the checklist items on the overview, with a link to the 
   const checklist = page.getByRole('region', { name: 'Go-live checklist' });
   await checklist.getByText(NO_SERVER).waitFor();
   await checklist.getByText(UNTRUSTED).waitFor();
-  await look('overview with findings');
+  await checkPage('overview with findings');
   await alert.getByRole('link').click();
   await page.getByRole('tab', { name: 'Servers', selected: true }).waitFor();
 });

@@ -23,9 +23,9 @@ const CONTACT = '/contact/example.org';
 const WAIT_MS = 60_000;
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
 
-const textOf = ({ text }: CapturedMail): string => decodeQuotedPrintable(text).replace(/\r\n[ \t]+/g, ' ');
+const getText = ({ text }: CapturedMail): string => decodeQuotedPrintable(text).replace(/\r\n[ \t]+/g, ' ');
 const uploadPathIn = (mail: CapturedMail): string =>
-  /\/upload\/[\w-]{22}(?![\w/-])/.exec(textOf(mail))?.[0] ?? assert.fail(mail.text);
+  /\/upload\/[\w-]{22}(?![\w/-])/.exec(getText(mail))?.[0] ?? assert.fail(mail.text);
 
 describe('writing first', () => {
   let stage: WebmailStage;
@@ -56,10 +56,10 @@ describe('writing first', () => {
   });
 
   const arrival = (to: string, pattern: RegExp) =>
-    stage.gateway.arrival(to, (mail) => pattern.test(textOf(mail)));
-  const statusOf = async (path: string): Promise<number> => (await stage.visitor().get(path)).status;
+    stage.gateway.arrival(to, (mail) => pattern.test(getText(mail)));
+  const readStatus = async (path: string): Promise<number> => (await stage.visitor().get(path)).status;
 
-  async function look(name: string): Promise<void> {
+  async function checkPage(name: string): Promise<void> {
     const save = async (scheme: string): Promise<void> => {
       if (SCREENSHOTS)
         await page.screenshot({ path: join(SCREENSHOTS, `${name}-${scheme}.png`), fullPage: true });
@@ -71,7 +71,7 @@ describe('writing first', () => {
   }
 
   it('is off by default', async () => {
-    assert.equal(await statusOf(CONTACT), 404);
+    assert.equal(await readStatus(CONTACT), 404);
     const id = await stage.send({ to: [mia], subject: '{upload} Before' });
     const { text } = await stage.carrierFor(mia, id);
     assert.match(text, /^Subject: \{upload\} Before/m);
@@ -94,15 +94,15 @@ describe('writing first', () => {
     await page.getByLabel('Reception').check();
     await page.getByLabel('Your email address').fill(mia);
     assert.doesNotMatch(await page.content(), /front-office|alice@/);
-    await look('contact');
+    await checkPage('contact');
     await page.getByRole('button', { name: 'Send code' }).click();
-    const codeMail = textOf(await arrival(mia, /^Subject: Your confirmation code/m));
+    const codeMail = getText(await arrival(mia, /^Subject: Your confirmation code/m));
     assert.doesNotMatch(codeMail, /front-office/);
     const code = /^\s*(\d{4} \d{4})\s*$/m.exec(codeMail)?.[1] ?? assert.fail(codeMail);
     await page.getByLabel('Code').fill(code.replace(/^\d/, (digit) => String((Number(digit) + 1) % 10)));
     await page.getByRole('button', { name: 'Continue' }).click();
     await page.getByText('This code is incorrect').waitFor();
-    await look('contact-code');
+    await checkPage('contact-code');
     await page.getByLabel('Code').fill(code);
     await page.getByRole('button', { name: 'Continue' }).click();
     await page.getByLabel('Your name').fill('Mia Lopez');
@@ -115,21 +115,21 @@ describe('writing first', () => {
     };
     await page.locator('#files').setInputFiles(will);
     assert.doesNotMatch(await page.content(), /front-office/);
-    await look('contact-write');
+    await checkPage('contact-write');
     await page.getByRole('button', { name: 'Send', exact: true }).click();
     await page.getByText('Your message has been sent').waitFor();
-    await look('contact-sent');
+    await checkPage('contact-sent');
     await page.goto(`${page.url()}?pending`);
     await page.getByText('Your message is on its way').waitFor();
-    await look('contact-pending');
+    await checkPage('contact-pending');
 
     received = await arrival(office, /^Subject: My inheritance/m);
     assert.equal(received.sender, mia);
-    assert.match(textOf(received), /^From: "?Mia Lopez"? <mia@client.example>/m);
-    assert.match(textOf(received), /status=from-contact-page;.*writer=mia@client.example/);
-    assert.match(textOf(received), /entered a code that was emailed to mia@client.example/);
-    assert.match(textOf(received), /vineyard[\s\S]*filename=testament\.pdf/);
-    const confirmation = textOf(await arrival(mia, /^Subject: .*has received your message/m));
+    assert.match(getText(received), /^From: "?Mia Lopez"? <mia@client.example>/m);
+    assert.match(getText(received), /status=from-contact-page;.*writer=mia@client.example/);
+    assert.match(getText(received), /entered a code that was emailed to mia@client.example/);
+    assert.match(getText(received), /vineyard[\s\S]*filename=testament\.pdf/);
+    const confirmation = getText(await arrival(mia, /^Subject: .*has received your message/m));
     assert.match(confirmation, /Reception/);
     assert.doesNotMatch(confirmation, /inheritance|vineyard|front-office/);
     assert.equal((await stage.gateway.admin.query<{ total: number }>('webmail.accounts', {})).total, 0);
@@ -141,7 +141,7 @@ describe('writing first', () => {
     await page.getByRole('textbox', { name: 'Message' }).fill('One more thing.');
     await page.getByRole('button', { name: 'Send', exact: true }).click();
     await page.getByText(/number of messages allowed per hour. Please try again in \d+ minutes/).waitFor();
-    await look('contact-limit');
+    await checkPage('contact-limit');
     await expectSuccess(sealgate('contact', 'set', 'messagesPerHour=30'));
     await page.getByRole('button', { name: 'Try again' }).click();
     await arrival(office, /One more thing/);
@@ -151,7 +151,7 @@ describe('writing first', () => {
     const [, id] = /^Message-ID: (\S+)/m.exec(received.text) ?? [];
     const headers = `In-Reply-To: ${id}\r\n`;
     await stage.send({ to: [mia], subject: 'Re: My inheritance', body: '> a vineyard', headers });
-    const notification = textOf(await arrival(mia, /https:\/\/mail\.example\.org\/(?:m|letters)\//));
+    const notification = getText(await arrival(mia, /https:\/\/mail\.example\.org\/(?:m|letters)\//));
     assert.doesNotMatch(notification, /inheritance|vineyard/);
   });
 
@@ -197,15 +197,15 @@ describe('writing first', () => {
     links = { mia: uploadPathIn(toMia), leo: uploadPathIn(toLeo), notice: await stage.noticeAbout(id) };
     assert.notEqual(links.mia, links.leo);
     assert.match(
-      textOf(toMia),
+      getText(toMia),
       /^Subject: Your documents[\s\S]*>Send files securely<\/a>[\s\S]*Please send them/m,
     );
-    assert.doesNotMatch(textOf(toOffice), /\/upload\//);
+    assert.doesNotMatch(getText(toOffice), /\/upload\//);
   });
 
   it('delivers an upload once, without JavaScript, and does not vouch for its sender', async () => {
     await page.goto(`${stage.url}${links.leo}`);
-    await look('upload');
+    await checkPage('upload');
     const button = await page.locator('#add-files').boundingBox();
     assert.ok(button && button.y < 640, 'the button for files is on the first screen');
     const visitor = stage.visitor();
@@ -219,7 +219,7 @@ describe('writing first', () => {
     const next = await filledForm(visitor, links.leo, { message: 'That was all.' });
     await visitor.post(links.leo, next.form);
     await arrival(alice, /That was all/);
-    const upload = textOf(await arrival(alice, /passport\.jpg/));
+    const upload = getText(await arrival(alice, /passport\.jpg/));
     assert.match(upload, /status=from-upload-link;.*issued-to=leo@client.example/);
     assert.match(upload, /the sender was not verified/);
     assert.equal(stage.gateway.delivered.filter(({ text }) => text.includes('passport.jpg')).length, 1);
@@ -229,18 +229,18 @@ describe('writing first', () => {
     const visitor = stage.visitor();
     const { form } = await filledForm(visitor, links.mia, { message: 'Too late.' });
     assert.equal((await visitor.post(`${links.mia}/revoke`, {})).status, 404);
-    const [revoke] = /\/upload\/[\w-]{22}\/revoke/.exec(textOf(links.notice)) ?? [];
+    const [revoke] = /\/upload\/[\w-]{22}\/revoke/.exec(getText(links.notice)) ?? [];
     await page.goto(`${stage.url}${revoke}`);
-    await look('revoke');
-    assert.equal(await statusOf(links.mia), 200);
+    await checkPage('revoke');
+    assert.equal(await readStatus(links.mia), 200);
     await page.getByRole('button', { name: 'Revoke link' }).click();
     await page.getByText('has been revoked').waitFor();
     const refused = await visitor.post(links.mia, form);
     assert.equal(refused.status, 410);
     assert.match(await refused.text(), /Too late\./);
     await page.goto(`${stage.url}${links.mia}`);
-    await look('upload-revoked');
-    assert.equal(await statusOf(links.leo), 200);
+    await checkPage('upload-revoked');
+    assert.equal(await readStatus(links.leo), 200);
   });
 
   it('lets an operator create and revoke a link, and erases links with their address', async () => {
@@ -248,22 +248,22 @@ describe('writing first', () => {
       sealgate('contact', 'create-link', alice, mia, '--json'),
     );
     const path = new URL(link.url).pathname;
-    const becomes = (at: string, status: number) =>
+    const waitForStatus = (at: string, status: number) =>
       until(
-        async () => (await statusOf(at)) === status,
+        async () => (await readStatus(at)) === status,
         WAIT_MS,
         () => `${at} is not ${status}`,
       );
-    await becomes(path, 200);
+    await waitForStatus(path, 200);
     await expectSuccess(sealgate('contact', 'revoke-link', link.id));
-    await becomes(path, 410);
+    await waitForStatus(path, 410);
     await stage.gateway.admin.mutate('erasure.erase', {
       address: leo,
       confirm: leo,
       despiteWaiting: true,
       reason: 'on request',
     });
-    await becomes(links.leo, 410);
+    await waitForStatus(links.leo, 410);
     assert.doesNotMatch(await expectSuccess(sealgate('contact', 'links')), /leo@/);
   });
 

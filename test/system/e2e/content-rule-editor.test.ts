@@ -8,21 +8,21 @@ import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
 import type { RuleSetState } from '#node/admin/features/policy/rules/policy-types.ts';
-import { type ClusterPageOf, clusterPageOf } from '#test/cluster/cluster-page.ts';
+import { type OpenClusterPage, openClusterPage } from '#test/cluster/cluster-page.ts';
 import { accessible, fitsWidth, readableInDark } from '#test/support/e2e/page-checks.ts';
 import { addOurDomain } from '#test/support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
 let gateway: Gateway;
-let browser: ClusterPageOf;
+let browser: OpenClusterPage;
 let page: Page;
 let dialog: Locator;
 
 before(async () => {
   gateway = await runGateway();
   await addOurDomain(gateway, 'example.org');
-  browser = await clusterPageOf(gateway, 'administrator');
+  browser = await openClusterPage(gateway, 'administrator');
   ({ page } = browser);
   page.setDefaultTimeout(45_000);
   dialog = page.getByRole('dialog');
@@ -35,7 +35,7 @@ after(async () => {
 const press = (name: string) => page.getByRole('button', { name, exact: true }).last().click();
 const field = (name: string) => dialog.getByRole('textbox', { name, exact: true });
 
-async function look(name: string): Promise<void> {
+async function checkPage(name: string): Promise<void> {
   const shot = async (suffix: string): Promise<void> => {
     if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, `${name}${suffix}.png`) });
   };
@@ -60,7 +60,7 @@ it('adds a route for rules', async () => {
   await press('Save');
   await dialog.waitFor({ state: 'detached' });
   await page.getByRole('table', { name: 'Routes for rules' }).getByText('clinic').waitFor();
-  await look('named-routes');
+  await checkPage('named-routes');
 });
 
 it('reports a bad pattern as it is typed, and requires a choice for unreadable content', async () => {
@@ -87,13 +87,13 @@ it('saves the rule with scan, tls and route', async () => {
   await addAction('route');
   await dialog.getByLabel('Route', { exact: true }).selectOption('clinic');
   await dialog.getByLabel('Methods, in order of preference').selectOption('smime,openpgp,tls,pdf');
-  await look('content-rule');
+  await checkPage('content-rule');
   await press('Done');
   await press('Save draft');
   await page.getByText('There is an unpublished draft').waitFor();
   await page.getByText('Monitor mode: not carried out').waitFor();
   await page.getByText('at least 2 hits for: IBAN, /PAT-\\d{7}/, “discharge letter”').waitFor();
-  await look('content-rule-table');
+  await checkPage('content-rule-table');
   const { draft } = await gateway.admin.query<RuleSetState>('policy.state');
   const rule = draft?.book.rules.find(({ monitor }) => monitor);
   const content = {
@@ -125,7 +125,7 @@ it('shows the counts and the unreadable parts in a dry run', async () => {
   await press('Run test');
   await page.getByText('matches, but is in monitor mode').waitFor();
   await page.locator('.sg-saw', { hasText: 'IBAN × 1' }).waitFor();
-  await look('content-dry-run');
+  await checkPage('content-dry-run');
   const mail =
     'From: alice@example.org\r\nTo: bob@partner.example\r\nContent-Type: multipart/mixed; boundary=b\r\n\r\n' +
     '--b\r\nContent-Type: application/pdf; name=a.pdf\r\n\r\n%PDF-1.7\r\n\0\r\n--b--\r\n';

@@ -12,7 +12,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Locator, Page, Request } from 'playwright-core';
-import { savedOctets, type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
+import { readDownload, type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
 import { builtPage } from '#test/support/e2e/built-page.ts';
 import { runTryOut, type TryOut } from '#test/support/e2e/demo-gateway.ts';
 import { accessible, fitsWidth } from '#test/support/e2e/page-checks.ts';
@@ -98,7 +98,7 @@ describe('the first minutes', () => {
 
   async function save(label: string): Promise<Buffer> {
     const [download] = await Promise.all([page.waitForEvent('download'), click(button(label))]);
-    return savedOctets(download);
+    return readDownload(download);
   }
 
   async function compose(

@@ -17,13 +17,13 @@ describe('the failover drill on the cluster page', () => {
 
   it('shows its plan, starts, and reports what it measured and what it did not test', async () => {
     const { page, web } = stage;
-    const shows = (text: string): Promise<void> => page.getByText(text).first().waitFor();
+    const waitForText = (text: string): Promise<void> => page.getByText(text).first().waitFor();
     await page.goto(`${web.url}/cluster`);
-    await shows('No failover drill has been run.');
+    await waitForText('No failover drill has been run.');
     await page.getByRole('button', { name: 'Run failover drill' }).click();
-    await shows('tested in this order: gw-1, gw-2');
+    await waitForText('tested in this order: gw-1, gw-2');
     await stage.confirm('Start drill');
-    await shows('SMTP (192.0.2.10:25): answered by gw-2 after 4.2 s');
+    await waitForText('SMTP (192.0.2.10:25): answered by gw-2 after 4.2 s');
     await page.getByText('A real failure').scrollIntoViewIfNeeded();
     await stage.check('drill-card', NARROW);
     await stage.readableInDark('drill-card');

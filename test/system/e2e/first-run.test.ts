@@ -71,17 +71,17 @@ describe('the first run', () => {
   });
 
   const press = (name: string) => page.getByRole('button', { name, exact: true }).click();
-  const sees = (text: string | RegExp) => page.getByText(text).first().waitFor();
+  const waitForText = (text: string | RegExp) => page.getByText(text).first().waitFor();
   const fill = (name: string, text: string | number) =>
     page.getByRole('textbox', { name, exact: true }).fill(String(text));
   const choose = (name: string) => page.getByRole('radio', { name }).check();
   const initialPassword = () => /password (\S+) \(shown only now\)/.exec(gateway.output())?.[1] ?? '';
   const applyTick = () => page.getByRole('button', { name: /^4\./ }).getByRole('img');
-  async function next(title: string): Promise<void> {
+  async function goToStep(title: string): Promise<void> {
     await press('Next');
     await page.getByRole('heading', { name: title }).waitFor();
   }
-  async function look(name: string): Promise<void> {
+  async function checkPage(name: string): Promise<void> {
     await accessible(page, name);
     if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, `${name}.png`), fullPage: true });
     await page.setViewportSize({ width: 360, height: 740 });
@@ -95,7 +95,7 @@ describe('the first run', () => {
     await page.locator('input[autocomplete=username]').fill('admin');
     await page.locator('input[autocomplete=current-password]').fill(initialPassword());
     await press('Sign in');
-    await sees(`to port ${gateway.insidePort}.`);
+    await waitForText(`to port ${gateway.insidePort}.`);
     await page.getByRole('link', { name: 'Start setup' }).click();
   });
 
@@ -106,7 +106,7 @@ describe('the first run', () => {
     for (const invalid of ['gw postfix', 'gw']) {
       await fill('Public host name', invalid);
       await press('Next');
-      await sees('Enter a fully qualified host name without spaces');
+      await waitForText('Enter a fully qualified host name without spaces');
       const field = page.getByRole('textbox', { name: 'Public host name' });
       assert.equal(await field.getAttribute('aria-invalid'), 'true');
       assert.equal(await page.getByText('answers.hostname').count(), 0);
@@ -115,12 +115,12 @@ describe('the first run', () => {
     await page.getByText('Advanced').click();
     await fill('Certificate revocation list (CRL) URL', `http://${HOST}:${ports.list}/crl/internal.crl`);
     await press('Test');
-    await sees(`${HOST} was not found in DNS`);
+    await waitForText(`${HOST} was not found in DNS`);
     dns.add(`${HOST}. 60 IN A 127.0.0.1`);
     await press('Test');
-    await sees('an address of this machine');
-    await look('setup-organisation');
-    await next(MAIL_FLOW);
+    await waitForText('an address of this machine');
+    await checkPage('setup-organisation');
+    await goToStep(MAIL_FLOW);
     await page.goto(gateway.webUrl);
     await page.getByRole('link', { name: 'Continue setup' }).click();
     await page.getByRole('heading', { name: MAIL_FLOW }).waitFor();
@@ -130,29 +130,29 @@ describe('the first run', () => {
     const tls = page.getByRole('radiogroup', { name: 'TLS to your mail server' });
     await fill('Mail server address', `127.0.0.1:${server.port}`);
     await choose('Directly from the Internet');
-    await sees('The gateway is not a spam filter');
+    await waitForText('The gateway is not a spam filter');
     await page.getByText('Advanced').click();
     await fill('Listen address', '127.0.0.1');
     await fill('Port for your mail server', ports.inside);
     await fill('Port for incoming mail', relay.port);
     await tls.getByRole('radio', { name: 'Always', exact: true }).check();
     await press('Test');
-    await sees('does not meet the required TLS level');
-    await sees(`Another program, often a local mail server, is listening on 127.0.0.1:${relay.port}`);
+    await waitForText('does not meet the required TLS level');
+    await waitForText(`Another program, often a local mail server, is listening on 127.0.0.1:${relay.port}`);
     await fill('Port for incoming mail', ports.outside);
     await tls.getByRole('radio', { name: 'If the server offers it' }).check();
     await choose('Through a smart host');
     await fill('Smart host address', `127.0.0.1:${server.port}`);
     await press('Test');
-    await sees('would cause a mail loop');
+    await waitForText('would cause a mail loop');
     await fill('Smart host address', `127.0.0.1:${relay.port}`);
     await fill('External address for the test', 'eve@partner.example');
     await press('Test');
-    await sees('The server accepts mail for postmaster@postfix.example');
-    await sees('The server accepts mail for eve@partner.example');
+    await waitForText('The server accepts mail for postmaster@postfix.example');
+    await waitForText('The server accepts mail for eve@partner.example');
     assert.equal(relay.mails.length, 0);
-    await look('setup-mail-flow');
-    await next('Which mail is encrypted, and how?');
+    await checkPage('setup-mail-flow');
+    await goToStep('Which mail is encrypted, and how?');
   });
 
   it('previews the changes, and leaves demo mode only after confirmation', async () => {
@@ -166,17 +166,17 @@ describe('the first run', () => {
     await page.getByRole('checkbox', { name: 'If the subject contains' }).uncheck();
     await fill('If it is from one of these senders (optional)', 'ceo@postfix.example');
     await choose('Encrypted PDF');
-    await next('Review the changes');
-    await sees('“Acme Mail CA” replaces the current CA');
+    await goToStep('Review the changes');
+    await waitForText('“Acme Mail CA” replaces the current CA');
     assert.equal(await page.getByText('SMTP listeners').count(), 0);
     await page.getByRole('radio', { name: 'Yes: deliver real mail' }).check();
-    await sees('Mail is delivered for real');
-    await sees(`Forward public port 25 to port ${ports.outside}`);
-    await sees(`Outgoing mail is sent through the smart host 127.0.0.1, port ${relay.port}.`);
-    await sees(`sample users are removed, with their keys and PDF passwords: ${DEMO_USER}`);
+    await waitForText('Mail is delivered for real');
+    await waitForText(`Forward public port 25 to port ${ports.outside}`);
+    await waitForText(`Outgoing mail is sent through the smart host 127.0.0.1, port ${relay.port}.`);
+    await waitForText(`sample users are removed, with their keys and PDF passwords: ${DEMO_USER}`);
     assert.equal(await page.getByText('receive.listeners').isVisible(), false, 'the YAML is folded away');
     assert.equal(await applyTick().count(), 0);
-    await look('setup-apply');
+    await checkPage('setup-apply');
     assert.match(readFileSync(join(gateway.folder, 'sealgate.yaml'), 'utf8'), /tryOut: true/);
     await press('Apply and end demo mode');
     await page.locator('input[autocomplete=current-password]').fill(initialPassword(), { timeout: WAIT_MS });
@@ -189,7 +189,7 @@ describe('the first run', () => {
     await press('Set up');
     await press('I have saved this');
     await page.getByRole('heading', { name: 'Connect your mail server' }).waitFor();
-    await sees('Demo mode is off');
+    await waitForText('Demo mode is off');
     await applyTick().waitFor();
     const root = await fetch(`http://127.0.0.1:${ports.list}/crl/internal.cer`);
     assert.match(new X509Certificate(Buffer.from(await root.arrayBuffer())).subject, /C=NL\nO=Acme\n/);
@@ -218,13 +218,13 @@ describe('the first run', () => {
     await fill('To', 'eve@partner.example');
     await fill('From', 'ann@postfix.example');
     await press('Send test message');
-    await sees('passed through the gateway but was not encrypted');
+    await waitForText('passed through the gateway but was not encrypted');
     await fill('From', 'ceo@postfix.example');
     await press('Send test message');
-    await sees('Success: the message was encrypted');
+    await waitForText('Success: the message was encrypted');
     await page.reload();
-    await sees('Success: the message was encrypted');
-    await look('setup-test-mail');
+    await waitForText('Success: the message was encrypted');
+    await checkPage('setup-test-mail');
     const left = relay.mails.find(({ from }) => from === 'ceo@postfix.example')?.raw.toString() ?? '';
     assert.match(left, /application\/pdf/);
     assert.doesNotMatch(left, /tests a new mail gateway/);
@@ -256,7 +256,7 @@ describe('the first run', () => {
       .getByText(/^Acme Mail CA/)
       .first()
       .waitFor();
-    await look('real-user');
+    await checkPage('real-user');
     await page
       .getByRole('region', { name: 'PDF passwords' })
       .getByRole('link', { name: 'eve@partner.example' })
@@ -271,10 +271,10 @@ describe('the first run', () => {
       .getByText('ceo@postfix.example')
       .first()
       .waitFor();
-    await look('real-external-user');
+    await checkPage('real-external-user');
     await page.goto(new URL('/domains/postfix.example', setup).href);
-    await sees(`127.0.0.1:${server.port}`);
-    await look('real-domain');
+    await waitForText(`127.0.0.1:${server.port}`);
+    await checkPage('real-domain');
     await page.goto(setup);
   });
 
@@ -288,8 +288,8 @@ describe('the first run', () => {
     await page.getByRole('dialog').getByRole('textbox').last().fill('another port');
     if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, 'settings-change.png') });
     await press('Save and restart');
-    await sees(/in use by another program.*Changed on .*CRL distribution point/);
-    await look('settings');
+    await waitForText(/in use by another program.*Changed on .*CRL distribution point/);
+    await checkPage('settings');
     assert.deepEqual(faults, []);
   });
 });

@@ -79,8 +79,8 @@ describeInOwnNetwork('going live with the wizard', import.meta.filename, { [HOST
     files?.remove();
   });
 
-  const when = (holds: () => boolean | Promise<boolean>) => until(holds, WAIT_MS, gateway.output);
-  const sees = (content: string) => page.getByText(content).first().waitFor();
+  const waitUntil = (holds: () => boolean | Promise<boolean>) => until(holds, WAIT_MS, gateway.output);
+  const waitForText = (content: string) => page.getByText(content).first().waitFor();
   const textbox = (name: string) => page.getByRole('textbox', { name, exact: true });
   const initialPassword = () => /password (\S+) \(shown only now\)/.exec(gateway.output())?.[1] ?? '';
   const servers = () => admin.query<WebmailServerRow[]>('webmail.servers');
@@ -97,7 +97,7 @@ describeInOwnNetwork('going live with the wizard', import.meta.filename, { [HOST
     effort.clicks += 2;
     await page.getByRole('combobox', { name, exact: true }).selectOption(value);
   }
-  async function look(name: string): Promise<void> {
+  async function checkPage(name: string): Promise<void> {
     if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, `${name}.png`), fullPage: true });
     await accessible(page, name);
   }
@@ -107,10 +107,10 @@ describeInOwnNetwork('going live with the wizard', import.meta.filename, { [HOST
       to: [to],
       mail: `From: ${from}\r\nTo: ${to}\r\nSubject: ${subject}\r\n\r\n${body}\r\n`,
     });
-  async function delivered(to: string, subject: string, body: string): Promise<string> {
+  async function sendAndReceive(to: string, subject: string, body: string): Promise<string> {
     await send(DOCTOR, to, subject, body);
     const find = () => smartHost.mails.find((mail) => mail.to.includes(to));
-    await when(() => find() !== undefined);
+    await waitUntil(() => find() !== undefined);
     return decodeQuotedPrintable(find()?.raw.toString() ?? '');
   }
   const visit = (url: string) =>
@@ -122,9 +122,11 @@ describeInOwnNetwork('going live with the wizard', import.meta.filename, { [HOST
     });
 
   it('starts with a message in the demo webmail', async () => {
-    await when(async () => (await admin.query<{ url: string | null }>('webmail.policy')).url !== null);
+    await waitUntil(async () => (await admin.query<{ url: string | null }>('webmail.policy')).url !== null);
     await send('alice@example.org', 'walter@patient.example', 'Demo', 'Hello');
-    await when(async () => (await admin.query<{ items: number | null }>('webmail.statistics')).items === 1);
+    await waitUntil(
+      async () => (await admin.query<{ items: number | null }>('webmail.statistics')).items === 1,
+    );
   });
 
   it(`takes at most ${CLICKS_MAX} clicks and ${TYPED_MAX} typed values`, async (t) => {
@@ -146,24 +148,24 @@ describeInOwnNetwork('going live with the wizard', import.meta.filename, { [HOST
     await type(textbox('IP addresses of the spam filter'), FILTER);
     await click('radio', 'Through a smart host, such as the spam filter');
     await type(textbox('Smart host address'), `127.0.0.1:${smartHost.port}`);
-    await look('go-live-mail-flow');
+    await checkPage('go-live-mail-flow');
     await click('button', 'Next');
 
     await click('checkbox', 'If it contains health data');
     await click('checkbox', 'I agree to this CA’s terms of service');
-    await look('go-live-encryption');
+    await checkPage('go-live-encryption');
     // Not counted: only the test needs another CA than the default.
     await page.getByText('Advanced').click();
     await textbox('ACME directory URL').fill(`https://127.0.0.1:${ACME_PORT}/dir`);
     await click('button', 'Next');
 
     await click('radio', 'Yes: deliver real mail');
-    await sees(`notifications link to https://${HOST}/`);
-    await sees('These demo webmail accounts are erased: walter@patient.example.');
+    await waitForText(`notifications link to https://${HOST}/`);
+    await waitForText('These demo webmail accounts are erased: walter@patient.example.');
     const { findings, problems } = await admin.query<SetupPlan>('setup.plan', { leaveTryOut: true });
     assert.deepEqual(findings, []);
     assert.deepEqual(problems, []);
-    await look('go-live-review');
+    await checkPage('go-live-review');
     await click('button', 'Apply and end demo mode');
     await page.locator('input[autocomplete=new-password]').first().waitFor();
     t.diagnostic(`${effort.clicks} clicks and ${effort.typed} typed values`);
@@ -172,7 +174,7 @@ describeInOwnNetwork('going live with the wizard', import.meta.filename, { [HOST
 
   it('obtains a certificate for webmail', async () => {
     // Installing the first one restarts the gateway's processes, the admin server last.
-    await when(async () => {
+    await waitUntil(async () => {
       const list = await admin.query<ServerList>('serverCertificates.list').catch(() => null);
       return list?.rows.find(({ server }) => server === 'webmail')?.source === 'acme';
     });
@@ -188,12 +190,16 @@ describeInOwnNetwork('going live with the wizard', import.meta.filename, { [HOST
     await page.getByLabel('Code from the app').fill(totpCode(secret, Math.floor(Date.now() / TOTP_STEP_MS)));
     await click('button', 'Set up');
     await click('button', 'I have saved this');
-    await sees(`configure your spam filter to deliver incoming mail to ${HOST}, port 25.`);
-    await look('go-live-connect');
+    await waitForText(`configure your spam filter to deliver incoming mail to ${HOST}, port 25.`);
+    await checkPage('go-live-connect');
   });
 
   it("notifies a patient in the organisation's name and language, with a link that works", async () => {
-    const notification = await delivered('mia@client.example', '[secure] Termin', 'Donnerstag, Zimmer 12');
+    const notification = await sendAndReceive(
+      'mia@client.example',
+      '[secure] Termin',
+      'Donnerstag, Zimmer 12',
+    );
     assert.match(notification, /^Content-Language: de\r$/m);
     assert.ok(notification.includes(NAME), notification);
     assert.doesNotMatch(notification, /Zimmer 12|127\.0\.0\.1:\d/);
@@ -206,10 +212,10 @@ describeInOwnNetwork('going live with the wizard', import.meta.filename, { [HOST
 
   it('encrypts health data, and passes the rest', async () => {
     const findings = 'Discharge letter. Diagnosis: diabetes mellitus and hypertension. Medication: insulin.';
-    const health = await delivered('leo@client.example', 'Findings', findings);
+    const health = await sendAndReceive('leo@client.example', 'Findings', findings);
     assert.ok(health.includes(`https://${HOST}/`) && !health.includes('insulin'), health);
     assert.match(
-      await delivered('shop@client.example', 'Order', 'Ten chairs'),
+      await sendAndReceive('shop@client.example', 'Order', 'Ten chairs'),
       /Order\r\n\r\nTen chairs\r\n$/,
     );
   });
@@ -218,16 +224,16 @@ describeInOwnNetwork('going live with the wizard', import.meta.filename, { [HOST
     const mail = { from: 'eve@client.example', to: [DOCTOR], mail: 'Subject: Spam\r\n\r\nHello\r\n' };
     await cli('--config', join(gateway.folder, 'sealgate.yaml'))('status');
     await assert.rejects(submit(25, { ...mail, localAddress: STRANGER }), /\b5\d\d\b/);
-    const rejected = async () =>
+    const listRejections = async () =>
       (await admin.query<MessagePage>('mails.list', { rejected: 'only' })).rejections;
-    await when(async () => (await rejected())?.length !== 0);
+    await waitUntil(async () => (await listRejections())?.length !== 0);
     assert.deepEqual(
-      (await rejected())?.map(({ peer }) => peer),
+      (await listRejections())?.map(({ peer }) => peer),
       [STRANGER],
       'the check of the status is not listed',
     );
     await submit(25, { ...mail, localAddress: FILTER });
-    await when(() => mailServer.mails.some(({ from }) => from === mail.from));
+    await waitUntil(() => mailServer.mails.some(({ from }) => from === mail.from));
   });
 
   it('keeps nothing of the demo, and has nothing left to apply', async () => {
@@ -240,7 +246,9 @@ describeInOwnNetwork('going live with the wizard', import.meta.filename, { [HOST
       { published: { book: object } },
     ];
     assert.doesNotMatch(JSON.stringify([accounts, externalUsers, published.book]), /walter|Demo:/);
-    await when(async () => (await admin.query<{ items: number | null }>('webmail.statistics')).items === 2);
+    await waitUntil(
+      async () => (await admin.query<{ items: number | null }>('webmail.statistics')).items === 2,
+    );
     assert.deepEqual(
       (await servers()).map(({ isBuiltIn }) => isBuiltIn),
       [true],

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, it } from 'node:test';
-import { PETRA, partnerCertificate, pemOf } from '#test/support/node/admin/server/seed.ts';
+import { PETRA, partnerCertificate, toPem } from '#test/support/node/admin/server/seed.ts';
 import { buildZip } from '#test/support/node/admin/workbook.ts';
 import { DESKTOP, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
@@ -22,7 +22,7 @@ it('shows the fingerprints in a ZIP before importing it, lists rejected entries 
   await page.getByRole('heading', { name: 'Bulk import' }).waitFor();
   const petra = partnerCertificate(PETRA);
   const noise = randomBytes(5 * 1024 * 1024).toString('base64'); // Takes more than one request to upload.
-  const buffer = await buildZip({ 'petra.pem': pemOf(petra), 'old/otto.p12': noise });
+  const buffer = await buildZip({ 'petra.pem': toPem(petra), 'old/otto.p12': noise });
   const file = { name: 'all.zip', mimeType: 'application/zip', buffer };
   await page.locator('input[type=file]').first().setInputFiles(file);
   await page.getByRole('button', { name: 'Preview contents' }).click();
@@ -54,7 +54,7 @@ it('asks for the domain list and a reason when importing domain keys', async () 
   await page.getByLabel('Contents').selectOption('Domain keys');
   const choose = (index: number, name: string, buffer: Buffer) =>
     page.locator('input[type=file]').nth(index).setInputFiles({ name, mimeType: 'text/plain', buffer });
-  const key = pemOf(partnerCertificate('gateway@lab.example'));
+  const key = toPem(partnerCertificate('gateway@lab.example'));
   await choose(0, 'domain-keys.zip', await buildZip({ 'lab.pem': key }));
   await choose(1, 'domains.csv', Buffer.from('file,domain\nlab.pem,clinic.example\n'));
   await page.getByRole('button', { name: 'Preview contents' }).click();

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { savedOctets, type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
+import { readDownload, type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
 import { accessible, fitsWidth, readableInDark } from '#test/support/e2e/page-checks.ts';
 import {
   ALICE,
@@ -61,16 +61,16 @@ describe('the search page', () => {
     await page.goto(server.url);
     await page.getByLabel('Email address').fill(ALICE);
     await page.keyboard.press('Enter');
-    const saved = async (link: string): Promise<Buffer> => {
+    const downloadKey = async (link: string): Promise<Buffer> => {
       const [download] = await Promise.all([page.waitForEvent('download'), page.getByText(link).click()]);
       assert.match(download.suggestedFilename(), /^alice@example\.org\.(cer|p7b|asc)$/);
-      return savedOctets(download);
+      return readDownload(download);
     };
     const { certificates } = (await users.keys.findByAddress({ address: ALICE })) ?? assert.fail();
-    assert.deepEqual(await saved('Download certificate'), Buffer.from(certificates[0]?.der ?? []));
+    assert.deepEqual(await downloadKey('Download certificate'), Buffer.from(certificates[0]?.der ?? []));
     assert.ok(readCertificate(certificates[0]?.der ?? Buffer.alloc(0)));
-    assert.match((await saved('Download key')).toString(), /^-----BEGIN PGP PUBLIC KEY BLOCK-----/);
-    assert.ok((await saved('with certificate chain')).length > 1000);
+    assert.match((await downloadKey('Download key')).toString(), /^-----BEGIN PGP PUBLIC KEY BLOCK-----/);
+    assert.ok((await downloadKey('with certificate chain')).length > 1000);
   });
 
   it("uses the browser's language, or the selected one", async () => {

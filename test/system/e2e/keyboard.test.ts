@@ -35,12 +35,12 @@ describe('the admin UI by keyboard alone', () => {
     await gateway?.remove();
   });
 
-  const named = (role: 'button' | 'link' | 'textbox' | 'heading') => (name: string) =>
+  const findByRole = (role: 'button' | 'link' | 'textbox' | 'heading') => (name: string) =>
     page.getByRole(role, { name, exact: true }).first();
-  const button = named('button');
-  const link = named('link');
-  const field = named('textbox');
-  const heading = named('heading');
+  const button = findByRole('button');
+  const link = findByRole('link');
+  const field = findByRole('textbox');
+  const heading = findByRole('heading');
   const drawn = () =>
     until(
       () => page.evaluate<boolean>(IS_DRAWN),
@@ -88,9 +88,9 @@ describe('the admin UI by keyboard alone', () => {
       await page.evaluate(`history.pushState({}, '', ${JSON.stringify(path)})`);
       await drawn();
       await keys.rest(page.locator('h1'));
-      const shown = page.url().slice(gateway.webUrl.length); // A menu entry may redirect.
-      if (titles.has(shown)) continue;
-      titles.set(shown, await page.title());
+      const currentPath = page.url().slice(gateway.webUrl.length); // A menu entry may redirect.
+      if (titles.has(currentPath)) continue;
+      titles.set(currentPath, await page.title());
       faults.push(...(await keys.round()).map((fault) => `${path}: ${fault}`));
       for (const more of await page.evaluate<string[]>(OFFERED)) paths.add(more);
     }

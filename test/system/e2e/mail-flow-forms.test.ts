@@ -14,7 +14,7 @@ import { promisify } from 'node:util';
 import type { Locator, Page } from 'playwright-core';
 import { parse } from 'yaml';
 import { storedPasswordFile } from '#node/platform/config/route-passwords.ts';
-import { type ClusterPageOf, clusterPageOf } from '#test/cluster/cluster-page.ts';
+import { type OpenClusterPage, openClusterPage } from '#test/cluster/cluster-page.ts';
 import { accessible, fitsWidth } from '#test/support/e2e/page-checks.ts';
 import { freePort } from '#test/support/free-port.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
@@ -38,7 +38,7 @@ describe('the mail flow forms', () => {
   const calls = join(root, 'calls');
   let service: ChildProcess;
   let gateway: Gateway;
-  let browser: ClusterPageOf;
+  let browser: OpenClusterPage;
   let page: Page;
   let dialog: Locator;
   let relay: NextHop;
@@ -57,7 +57,7 @@ describe('the mail flow forms', () => {
     });
     gateway = await runGateway({ send: { routes: [ARCHIVE] } });
     await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
-    browser = await clusterPageOf(gateway, 'administrator');
+    browser = await openClusterPage(gateway, 'administrator');
     ({ page } = browser);
     page.setDefaultTimeout(WAIT_MS);
     dialog = page.getByRole('dialog');
@@ -87,7 +87,7 @@ describe('the mail flow forms', () => {
     await dialog.getByRole('button', { name: 'Save', exact: true }).click();
   }
   /** Waits until the page shows the text again after the restart. */
-  async function saved(text: string): Promise<void> {
+  async function saveAndExpect(text: string): Promise<void> {
     await save();
     await dialog.waitFor({ state: 'detached' });
     await page.getByRole('table').getByText(text).first().waitFor();
@@ -97,7 +97,7 @@ describe('the mail flow forms', () => {
     await dialog.getByText(text).waitFor();
     assert.equal(await input.getAttribute('aria-invalid'), 'true');
   }
-  async function look(name: string): Promise<void> {
+  async function checkPage(name: string): Promise<void> {
     await accessible(page, name);
     if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, `${name}.png`), fullPage: true });
     await page.setViewportSize({ width: 360, height: 740 });
@@ -115,8 +115,8 @@ describe('the mail flow forms', () => {
     await field('Port').fill(String(relay.port));
     await field('Username').fill('gateway');
     await dialog.getByLabel('Password', { exact: true }).fill('first secret');
-    await saved(`127.0.0.1:${relay.port}`);
-    await look('routes');
+    await saveAndExpect(`127.0.0.1:${relay.port}`);
+    await checkPage('routes');
     await mailTo('eve@partner.example');
     await until(() => relay.mails.length === 1, WAIT_MS, gateway.output);
     assert.deepEqual(logins(), ['\0gateway\0first secret']);
@@ -125,19 +125,19 @@ describe('the mail flow forms', () => {
   });
 
   it('never reveal the password, and do not send it to another server', async () => {
-    const shown = JSON.stringify([
+    const responses = JSON.stringify([
       await gateway.admin.query('settings.state'),
       await gateway.admin.query('audit.events', {}),
       file(),
     ]);
-    assert.match(shown, /RoutePasswordSet/);
-    assert.doesNotMatch(shown + gateway.output(), /first secret/);
+    assert.match(responses, /RoutePasswordSet/);
+    assert.doesNotMatch(responses + gateway.output(), /first secret/);
     await press('Edit smart host');
     await field('Server').fill('relay example');
     await problemAt(field('Server'), 'is not a host name or an IP address');
     await field('Server').fill('localhost');
     await problemAt(dialog.getByLabel('Password', { exact: true }), 'Enter the password again');
-    await look('smart-host');
+    await checkPage('smart-host');
     await press('Cancel');
   });
 
@@ -146,7 +146,7 @@ describe('the mail flow forms', () => {
     await press('Add partner domain');
     await field('Recipient domain').fill('clinic.example');
     await dialog.getByText(`and not through 127.0.0.1:${relay.port}`).waitFor();
-    await saved('clinic.example');
+    await saveAndExpect('clinic.example');
     assert.deepEqual(file().send.routes.slice(0, 2), [
       ARCHIVE,
       { host: 'mx:*', tls: 'verified', domain: 'clinic.example' },
@@ -161,18 +161,18 @@ describe('the mail flow forms', () => {
     await press('Add partner domain');
     await field('Recipient domain').fill('lab.example');
     await dialog.getByLabel('Approve for the encryption method TLS').check();
-    await look('tls-partner');
-    await saved('approved as an encryption method');
+    await checkPage('tls-partner');
+    await saveAndExpect('approved as an encryption method');
     assert.ok(file().send.routes.some(({ tlsMethod }: { tlsMethod?: boolean }) => tlsMethod));
     await press('Edit: TLS as an encryption method');
     assert.match(await field('Domains excluded from verified TLS').inputValue(), /^gmail\.com\n/);
     await field('Domains excluded from verified TLS').fill('gmail.com\nfreemail.example');
-    await look('tls-method');
+    await checkPage('tls-method');
     await save();
     await page.getByText('Excluded domains (2): gmail.com, freemail.example').waitFor();
     assert.deepEqual(file().send.tlsExcludedDomains, ['gmail.com', 'freemail.example']);
     await dialog.waitFor({ state: 'detached' });
-    await look('tls-page');
+    await checkPage('tls-page');
   });
 
   it('keep the keys of a route that they do not show, and show the gateway’s objection at the field', async () => {
@@ -181,7 +181,7 @@ describe('the mail flow forms', () => {
     await field('Server').fill('127.0.0.1:10');
     await problemAt(field('Server'), 'has a different port');
     await field('Server').fill('localhost');
-    await saved('localhost:9');
+    await saveAndExpect('localhost:9');
     assert.deepEqual(file().send.routes[0], { ...ARCHIVE, host: 'localhost' });
   });
 
@@ -195,8 +195,8 @@ describe('the mail flow forms', () => {
     await problemAt(field('Allowed clients'), 'anyone could send mail in your name');
     await field('Listen address').fill('127.0.0.1');
     await field('Allowed clients').fill('127.0.0.1');
-    await saved('second');
-    await look('listeners');
+    await saveAndExpect('second');
+    await checkPage('listeners');
     assert.match(await mailTo('eve@partner.example', port), /^250/);
   });
 
@@ -206,16 +206,16 @@ describe('the mail flow forms', () => {
     await field('Queue lifetime (hours)').fill('0.1');
     await problemAt(field('Queue lifetime (hours)'), 'The minimum is 1.');
     await field('Queue lifetime (hours)').fill('48');
-    await saved('2 days');
+    await saveAndExpect('2 days');
     assert.deepEqual(Object.keys(file().send), ['routes', 'tlsExcludedDomains', 'lifetimeMs']);
     assert.equal(file().send.lifetimeMs, 172_800_000);
-    await look('limits');
+    await checkPage('limits');
   });
 
   it('find settings by their usual names, and show them with units', async () => {
     await page.goto(`${gateway.webUrl}/system/settings`);
     await page.getByRole('table').waitFor();
-    await look('settings');
+    await checkPage('settings');
     for (const [search, found] of [
       ['relay', 'Smart host and routes'],
       ['smarthost', 'Smart host and routes'],
@@ -254,8 +254,8 @@ describe('the mail flow forms', () => {
     await dialog.locator('summary').click();
     await field('Sign-in URL').fill(signInUrl);
     await dialog.getByLabel('Client secret', { exact: true }).fill('a-client-secret');
-    await look('smart-host-oauth');
-    await saved('gateway@example.org (OAuth)');
+    await checkPage('smart-host-oauth');
+    await saveAndExpect('gateway@example.org (OAuth)');
     const route = file().send.routes.at(-1);
     assert.deepEqual(route.oauth, { provider: 'entra', tenant: 'example.org', clientId, signInUrl });
     assert.equal(readFileSync(storedPasswordFile(gateway.layout.root, route), 'utf8'), 'a-client-secret');
@@ -265,7 +265,7 @@ describe('the mail flow forms', () => {
     await page.goto(`${gateway.webUrl}/system/machines`);
     await press('Reboot');
     await field('Reason').fill('new kernel');
-    await look('reboot');
+    await checkPage('reboot');
     assert.ok(!existsSync(calls));
     await dialog.getByRole('button', { name: 'Reboot' }).click();
     await page.getByText('test-gateway is rebooting.').waitFor();
@@ -274,6 +274,6 @@ describe('the mail flow forms', () => {
       'start --no-block --job-mode=replace-irreversibly reboot.target\n',
     );
     await assert.rejects(mailTo('eve@partner.example'), /421/);
-    await look('machines');
+    await checkPage('machines');
   });
 });

@@ -5,7 +5,7 @@ import { after, before, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import { createAlert } from '#node/admin/server/api/alert-source.ts';
 import { PASSWORD } from '#test/support/node/admin/server/running-web.ts';
-import { PARTNER_CA, pemOf } from '#test/support/node/admin/server/seed.ts';
+import { PARTNER_CA, toPem } from '#test/support/node/admin/server/seed.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
 let stage: PageStage;
@@ -49,7 +49,7 @@ it('adds, tests and removes a channel, and shows one that fails', async (t) => {
   await page.getByRole('radio', { name: 'Webhook' }).check();
   await page.getByLabel('Address').fill('https://pager.example');
   await page.getByLabel('Reason').fill('on call');
-  const buffer = Buffer.from(pemOf(PARTNER_CA));
+  const buffer = Buffer.from(toPem(PARTNER_CA));
   await page.locator('input[type=file]').setInputFiles({ name: 'ca.pem', mimeType: 'text/plain', buffer });
   await stage.accessible('alarm channel');
   await stage.shot('alarm channel');

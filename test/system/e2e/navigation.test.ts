@@ -13,7 +13,7 @@ import { addUsers } from '#test/support/node/admin/server/seed.ts';
 import { webClient } from '#test/support/node/admin/server/web-client.ts';
 import { MAIL_ID, writeJournals } from '#test/support/node/history/trace-fixture.ts';
 import { type PageStage, PHONE, pageStage } from './page-stage.ts';
-import { forbiddenCalls, navigate, settled, watchCalls } from './routes.ts';
+import { forbiddenCalls, navigate, waitUntilSettled, watchCalls } from './routes.ts';
 
 const HEADER_PX_MAX = 100;
 
@@ -72,7 +72,7 @@ it('keeps the title, the tabs and the content in place between sibling pages', a
     const boxes = new Set<string>();
     for (const tab of await page.locator('a.sg-tab').all()) {
       await tab.click();
-      await settled(page);
+      await waitUntilSettled(page);
       const [header, tabs, title] = await Promise.all(
         ['.sg-header', '.sg-tabs', 'h1'].map((part) => page.locator(part).boundingBox()),
       );
@@ -186,7 +186,7 @@ it('opens the section of the manual, which is readable in dark mode and on a pho
 
 it('finds a section of the manual, and opens it in another tab', async () => {
   await page.goto(`${stage.web.url}/approvals`);
-  await settled(page);
+  await waitUntilSettled(page);
   await search('break-glass account');
   const [manual] = await Promise.all([
     page.context().waitForEvent('page'),

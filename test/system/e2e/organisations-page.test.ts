@@ -53,7 +53,7 @@ describe('the admin UI with two organisations', () => {
   it('reviews roles, assigns a list and isolates an organisation after an upgrade', async (t) => {
     const { page, web } = stage;
 
-    const look = async (name: string): Promise<void> => {
+    const checkPage = async (name: string): Promise<void> => {
       await stage.fitsWidth(name);
       await stage.accessible(name);
       await stage.shot(name);
@@ -71,17 +71,17 @@ describe('the admin UI with two organisations', () => {
     await page.emulateMedia({ colorScheme: 'dark' });
     await page.goto(`${web.url}/operators`);
     await page.getByText('Kept until you confirm').waitFor();
-    await look('role-review');
+    await checkPage('role-review');
     await page.getByRole('button', { name: 'Confirm role split' }).click();
     await stage.confirm('Confirm role split');
     await page.getByText('Review roles after the upgrade').waitFor({ state: 'detached' });
 
     await page.goto(`${web.url}/operators/organisations`);
     await page.getByText('added before the upgrade').waitFor();
-    await look('organisation-not-isolated');
+    await checkPage('organisation-not-isolated');
     await page.getByRole('button', { name: 'Assign list' }).last().click();
     await page.getByRole('dialog').getByLabel('List').fill('Citizens');
-    await look('assign-list');
+    await checkPage('assign-list');
     await stage.confirm('Assign list');
     await page.getByText('citizens', { exact: true }).waitFor();
     await page.getByRole('button', { name: 'Isolate' }).click();

@@ -9,7 +9,7 @@ import { gzipSync } from 'node:zlib';
 import type { Page, Response } from 'playwright-core';
 import { PASSWORD } from '#test/support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
-import { allRoutes, settled, watchCalls } from './routes.ts';
+import { allRoutes, waitUntilSettled, watchCalls } from './routes.ts';
 
 const OVERVIEW_BYTES_MAX = 250_000;
 const PAGE_BYTES_MAX = 500_000;
@@ -26,7 +26,7 @@ after(() => stage?.dispose());
 
 const fileSizes = new Map<string, number>();
 
-async function sizeOf(response: Response): Promise<number> {
+async function readSize(response: Response): Promise<number> {
   const url = response.url();
   if (url.includes('/trpc/')) return gzipSync(await response.body().catch(() => '')).length;
   if (!fileSizes.has(url)) fileSizes.set(url, gzipSync(await (await fetch(url)).bytes()).length);
@@ -39,9 +39,9 @@ async function fetchedBy(visit: () => Promise<unknown>): Promise<{ bytes: number
   const note = (response: Response): number => responses.push(response);
   page.on('response', note);
   await visit();
-  await settled(page);
+  await waitUntilSettled(page);
   page.off('response', note);
-  const sizes = await Promise.all(responses.map(sizeOf));
+  const sizes = await Promise.all(responses.map(readSize));
   const files = responses.map((response, index) => `${sizes[index]} ${new URL(response.url()).pathname}`);
   return { bytes: sizes.reduce((sum, size) => sum + size), files: files.join('\n') };
 }
@@ -86,7 +86,7 @@ it('needs at most 500 KB for any page in the longest language, and shows no tran
 it('reloads if an upgrade has removed a file, but only once', async () => {
   await setLanguage('en');
   await page.goto(stage.web.url);
-  await settled(page);
+  await waitUntilSettled(page);
   await page.evaluate('window.isOldRelease = true');
   // The file stays missing until the page is reloaded, since pointing at the link already requests it.
   let isReloaded = false;
@@ -107,7 +107,7 @@ it('reloads if an upgrade has removed a file, but only once', async () => {
   await page.getByText('This page could not be loaded.').waitFor();
   await checked;
   await page.getByRole('link', { name: 'Overview', exact: true }).click();
-  await settled(page);
+  await waitUntilSettled(page);
   assert.equal(await page.evaluate('window.isOldRelease'), true);
 });
 

@@ -20,7 +20,7 @@ export const ALICE = 'alice@example.org';
 export const PAUL = 'paul@partner.example';
 const BOB = 'bob@partner.example';
 
-export interface Hands {
+export interface ChangeContext {
   readonly gateway: TryOut;
   readonly now: AdminClient;
   readonly run: Cli;
@@ -30,37 +30,37 @@ export interface Hands {
   readonly port: number;
 }
 
-export interface Things {
+export interface Fixtures {
   /** The ID of an external certificate that exists before the changes. */
   readonly certificate: string;
   /** Paul's key, which the changes add. */
   readonly laterKey: PublicKey;
 }
 
-function fileWith({ gateway }: Hands, name: string, text: string): string {
+function fileWith({ gateway }: ChangeContext, name: string, text: string): string {
   writeFileSync(join(gateway.folder, name), text);
   return join(gateway.folder, name);
 }
 
 /** Each command is a space-separated list of arguments. */
-async function runAll({ run }: Hands, commands: readonly string[]): Promise<void> {
+async function runAll({ run }: ChangeContext, commands: readonly string[]): Promise<void> {
   for (const words of commands) await expectSuccess(run(...words.split(' '), '--reason', 'spring'));
 }
 
-async function publish(hands: Hands, action: string, reason: string): Promise<void> {
+async function publish(context: ChangeContext, action: string, reason: string): Promise<void> {
   const ruleSet = `version: 1\nrules:\n  - name: Board\n    when: { direction: outgoing }\n    passes:\n      - actions: [{ do: ${action} }]\n`;
-  await expectSuccess(hands.run('policy', 'draft', fileWith(hands, 'rules.yaml', ruleSet)));
-  await expectSuccess(hands.run('policy', 'publish', '--reason', reason));
+  await expectSuccess(context.run('policy', 'draft', fileWith(context, 'rules.yaml', ruleSet)));
+  await expectSuccess(context.run('policy', 'publish', '--reason', reason));
 }
 
-const mailOf = (from: string, to: string, more = '') => ({
+const buildMessage = (from: string, to: string, more = '') => ({
   from,
   to: [to],
   mail: `From: ${from}\r\nTo: ${to}\r\nDate: ${new Date().toUTCString()}\r\n${more}Subject: March\r\n\r\nhello\r\n`,
 });
 
 async function answerWhen<T>(
-  { now, gateway }: Hands,
+  { now, gateway }: ChangeContext,
   [procedure, input]: readonly [string, object?],
   holds: (answer: T) => boolean,
 ): Promise<T> {
@@ -80,8 +80,8 @@ type Rows = { readonly rows: readonly Readonly<Record<string, string>>[] };
 const hasRows = ({ rows }: Rows): boolean => rows.length > 0;
 
 /** Creates what the queries need. */
-export async function prepare(hands: Hands): Promise<{ certificate: string; spoolId: string }> {
-  const { now, port, gateway } = hands;
+export async function prepare(context: ChangeContext): Promise<{ certificate: string; spoolId: string }> {
+  const { now, port, gateway } = context;
   const hosts = { host: 'localhost', relayHost: 'localhost', port, addresses: ['127.0.0.9/32'] };
   await now.mutate('people.enroll', { address: 'carl@example.org', name: 'Carl' });
   await now.mutate('people.addDomain', { domain: 'cloud.example' });
@@ -89,37 +89,40 @@ export async function prepare(hands: Hands): Promise<{ certificate: string; spoo
     name: 'google',
     settings: { kind: 'google-workspace', domains: ['cloud.example'], ...hosts },
   });
-  await publish(hands, 'nothing', 'winter');
-  await submit(gateway.insidePort, mailOf(ALICE, BOB));
-  const mails = await answerWhen<Rows>(hands, ['mails.list', {}], ({ rows }) =>
+  await publish(context, 'nothing', 'winter');
+  await submit(gateway.insidePort, buildMessage(ALICE, BOB));
+  const mails = await answerWhen<Rows>(context, ['mails.list', {}], ({ rows }) =>
     rows.some(({ state }) => state !== 'in-line'),
   );
-  const known = await answerWhen(hands, ['certificates.list', { search: BOB }], hasRows);
+  const known = await answerWhen(context, ['certificates.list', { search: BOB }], hasRows);
   return { certificate: known.rows[0]!.id!, spoolId: mails.rows[0]!.spoolId! };
 }
 
-export async function changeEverything(hands: Hands, { certificate, laterKey }: Things): Promise<void> {
-  const { insidePort, outsidePort } = hands.gateway;
-  await publish(hands, 'encrypt, methods: [pdf], otherwise: hold', 'by PDF');
-  await submit(insidePort, mailOf(ALICE, PAUL));
-  await answerWhen(hands, ['pdf.pairs', {}], hasRows);
-  await changeSettings(hands, certificate);
-  await publish(hands, 'encrypt, methods: [webmail], otherwise: hold', 'by webmail');
-  await submit(insidePort, mailOf(ALICE, PAUL));
-  await answerWhen(hands, ['webmail.accounts', {}], hasRows);
+export async function changeEverything(
+  context: ChangeContext,
+  { certificate, laterKey }: Fixtures,
+): Promise<void> {
+  const { insidePort, outsidePort } = context.gateway;
+  await publish(context, 'encrypt, methods: [pdf], otherwise: hold', 'by PDF');
+  await submit(insidePort, buildMessage(ALICE, PAUL));
+  await answerWhen(context, ['pdf.pairs', {}], hasRows);
+  await changeSettings(context, certificate);
+  await publish(context, 'encrypt, methods: [webmail], otherwise: hold', 'by webmail');
+  await submit(insidePort, buildMessage(ALICE, PAUL));
+  await answerWhen(context, ['webmail.accounts', {}], hasRows);
   const keydata = Buffer.from(laterKey.write()).toString('base64').replace(/.{70}/g, '$&\r\n ');
   await submit(
     outsidePort,
-    mailOf(PAUL, ALICE, `Autocrypt: addr=${PAUL}; keydata=\r\n ${keydata.trim()}\r\n`),
+    buildMessage(PAUL, ALICE, `Autocrypt: addr=${PAUL}; keydata=\r\n ${keydata.trim()}\r\n`),
   );
-  await answerWhen(hands, ['certificates.conflicts', {}], hasRows);
-  await changeKeys(hands);
-  await changeBackups(hands);
-  await publish(hands, 'delete', 'no more mail');
+  await answerWhen(context, ['certificates.conflicts', {}], hasRows);
+  await changeKeys(context);
+  await changeBackups(context);
+  await publish(context, 'delete', 'no more mail');
 }
 
-async function changeSettings(hands: Hands, certificate: string): Promise<void> {
-  const { now, port } = hands;
+async function changeSettings(context: ChangeContext, certificate: string): Promise<void> {
+  const { now, port } = context;
   const inAWeek = new Date(Date.now() + 7 * DAY_MS).toISOString().slice(0, 10);
   const token = formatPairingToken({
     host: '127.0.0.1',
@@ -127,7 +130,7 @@ async function changeSettings(hands: Hands, certificate: string): Promise<void> 
     fingerprint: 'a'.repeat(64),
     secret: 'A'.repeat(43),
   });
-  await runAll(hands, [
+  await runAll(context, [
     'organisations add town',
     'certs first-use town-hall.example on',
     'domains add town.example --organisation town',
@@ -135,7 +138,7 @@ async function changeSettings(hands: Hands, certificate: string): Promise<void> 
     'domains renew-keys example.org --technology openpgp',
     'people enroll dora@example.org --name Dora',
     `people deputy ${ALICE} dora@example.org --until ${inAWeek}`,
-    `people import ${fileWith(hands, 'people.csv', 'mail,department\ndora@example.org,HR\n')} --yes`,
+    `people import ${fileWith(context, 'people.csv', 'mail,department\ndora@example.org,HR\n')} --yes`,
     'people seats --limit 50',
     `directories add office ldap://127.0.0.1:${port}`,
     'operators add otto --name Otto --roles ca-operator',
@@ -146,13 +149,13 @@ async function changeSettings(hands: Hands, certificate: string): Promise<void> 
     `key-servers add ldap ldap://127.0.0.1:${port} --name partner`,
     `authorities connect town.example https://127.0.0.1:${port}/.well-known/est`,
     'profiles set example.org --days 400 --key p-256',
-    `sms set ${fileWith(hands, 'sms.yaml', 'perDay: 50\n')}`,
+    `sms set ${fileWith(context, 'sms.yaml', 'perDay: 50\n')}`,
     `timestamps set http://127.0.0.1:${port}/`,
-    `roots update ${fileWith(hands, 'roots.csv', ccadbReport({ certificate: root().certificate.der }))} --force`,
-    `certs import ${fileWith(hands, 'partner-ca.pem', pem(root().certificate.der))}`,
+    `roots update ${fileWith(context, 'roots.csv', ccadbReport({ certificate: root().certificate.der }))} --force`,
+    `certs import ${fileWith(context, 'partner-ca.pem', pem(root().certificate.der))}`,
     'audit stamps --every 60',
-    `pdf set-template ${fileWith(hands, 'template.yaml', 'company: Example\n')} --domain example.org`,
-    `pdf set-policy ${fileWith(hands, 'pdf.yaml', 'bits: 100\n')}`,
+    `pdf set-template ${fileWith(context, 'template.yaml', 'company: Example\n')} --domain example.org`,
+    `pdf set-policy ${fileWith(context, 'pdf.yaml', 'bits: 100\n')}`,
     `webmail add dmz ${token}`,
     `webmail set-policy keepDays=45 url=https://localhost:${port}/`,
     'contact set uploadLinks=true',
@@ -160,7 +163,7 @@ async function changeSettings(hands: Hands, certificate: string): Promise<void> 
     'dkim make example.org',
     'devices add printer --senders printer@example.org',
     'cloud remove google',
-    `door set ${fileWith(hands, 'door.yaml', '- { name: pest, peers: [192.0.2.0/24], connect: refuse }\n')}`,
+    `door set ${fileWith(context, 'door.yaml', '- { name: pest, peers: [192.0.2.0/24], connect: refuse }\n')}`,
     'door set-limits --recipients 77',
     `queue digest --at 07:00 --to ${ALICE}`,
     'quarantine previews on',
@@ -180,33 +183,42 @@ async function changeSettings(hands: Hands, certificate: string): Promise<void> 
   await now.mutate('roles.set', { name: 'helpdesk', permissions: ['see-people'], reason: 'spring' });
 }
 
-async function changeKeys(hands: Hands): Promise<void> {
-  await answerWhen<{ missing: unknown[] }>(hands, ['keyHome.status'], ({ missing }) => missing.length === 0);
-  await runAll(hands, [
-    `authorities request --out ${join(hands.gateway.folder, 'request.pem')}`,
+async function changeKeys(context: ChangeContext): Promise<void> {
+  await answerWhen<{ missing: unknown[] }>(
+    context,
+    ['keyHome.status'],
+    ({ missing }) => missing.length === 0,
+  );
+  await runAll(context, [
+    `authorities request --out ${join(context.gateway.folder, 'request.pem')}`,
     'hsm new-keys signing',
     'keys create carl@example.org --technology smime',
   ]);
   const madeAtMs = Date.now();
   // Certificate times have a resolution of one second, so wait until it is older than the reissue.
-  await until(() => Date.now() > madeAtMs + 1000, WAIT_MS, hands.gateway.output);
-  await runAll(hands, ['reissue begin --domain example.org']);
-  await answerWhen<{ state: string }>(hands, ['issuance.reissue'], ({ state }) => state === 'ended');
-  await runAll(hands, ['hsm move-in']);
-  await answerWhen<{ home: string }>(hands, ['keyHome.status'], ({ home }) => home === 'token');
+  await until(() => Date.now() > madeAtMs + 1000, WAIT_MS, context.gateway.output);
+  await runAll(context, ['reissue begin --domain example.org']);
+  await answerWhen<{ state: string }>(context, ['issuance.reissue'], ({ state }) => state === 'ended');
+  await runAll(context, ['hsm move-in']);
+  await answerWhen<{ home: string }>(context, ['keyHome.status'], ({ home }) => home === 'token');
 }
 
 /** Sets a backup plan, and has an administrator sign in and request approval of a new key for it. */
-async function changeBackups(hands: Hands): Promise<void> {
-  const { gateway, password, run } = hands;
+async function changeBackups(context: ChangeContext): Promise<void> {
+  const { gateway, password, run } = context;
   const newKey = async (): Promise<string> => identityToRecipient(await generateIdentity());
-  await runAll(hands, [
+  await runAll(context, [
     `backup set --keys ${await newKey()} --to ${gateway.folder} --every-hours 0`,
     'approvals demand export-private-key',
   ]);
   await webClient(gateway.webUrl).signIn('admin', password);
-  const asAdmin = ['--operator', 'admin', '--operator-password-file', fileWith(hands, 'password', password)];
+  const asAdmin = [
+    '--operator',
+    'admin',
+    '--operator-password-file',
+    fileWith(context, 'password', password),
+  ];
   const { err } = await run('backup', 'set', '--keys', await newKey(), '--reason', 'spring', ...asAdmin);
   assert.match(err, /has to approve/);
-  await answerWhen<unknown[]>(hands, ['signIn.sessions'], (sessions) => sessions.length > 0);
+  await answerWhen<unknown[]>(context, ['signIn.sessions'], (sessions) => sessions.length > 0);
 }

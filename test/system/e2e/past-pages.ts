@@ -7,9 +7,9 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import type { Page } from 'playwright-core';
-import { savedOctets, type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
+import { readDownload, type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
 import { accessible, fitsWidth } from '#test/support/e2e/page-checks.ts';
-import { headOf } from './past-queries.ts';
+import { readHead } from './past-queries.ts';
 import type { PastStage } from './past-stage.ts';
 
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
@@ -19,7 +19,7 @@ export function pastPages(staged: () => PastStage): void {
   let browser: TestBrowser;
   let page: Page;
   const complaints: string[] = [];
-  const go = (name: string) => page.getByRole('link', { name, exact: true }).click();
+  const followLink = (name: string) => page.getByRole('link', { name, exact: true }).click();
   const mark = () => page.getByRole('region', { name: 'Past state' });
   /** Checks that the page keeps the selected moment and that none of its calls is refused. */
   async function open(links: string, name: string): Promise<void> {
@@ -29,7 +29,7 @@ export function pastPages(staged: () => PastStage): void {
     assert.equal(new URL(page.url()).searchParams.get('at'), stage.then.position, name);
     assert.deepEqual(await page.getByRole('alert').allTextContents(), [], name);
   }
-  async function look(name: string): Promise<void> {
+  async function checkPage(name: string): Promise<void> {
     await accessible(page, name);
     for (const width of [360, 1280]) {
       await page.setViewportSize({ width, height: 900 });
@@ -61,16 +61,16 @@ export function pastPages(staged: () => PastStage): void {
       await page.locator('.sg-tabs:not(:has(a[data-status=active]))').waitFor({ state: 'detached' });
       for (const tab of await page.locator('.sg-tabs a').allTextContents()) await open('.sg-tabs a', tab);
     }
-    await go('Cluster');
+    await followLink('Cluster');
     await page.getByRole('heading', { name: 'Cluster key' }).waitFor();
-    await go('Users');
+    await followLink('Users');
     await page.reload();
     await page.getByRole('button', { name: 'carl@example.org', exact: true }).waitFor();
     await mark().getByText(`log position ${stage.then.position}.`).waitFor();
     assert.equal(await page.getByText('dora@example.org').count(), 0);
     assert.equal(await page.getByRole('button', { name: 'Add user' }).count(), 0);
-    await look('past-people');
-    await go('Back to the present');
+    await checkPage('past-people');
+    await followLink('Back to the present');
     await page.getByRole('button', { name: 'dora@example.org', exact: true }).waitFor();
     assert.equal(await mark().count(), 0);
   });
@@ -79,31 +79,31 @@ export function pastPages(staged: () => PastStage): void {
     await page.goto(`${stage.gateway.webUrl}/mails/${stage.spoolId}`);
     await page.getByRole('button', { name: 'Replay decision' }).click();
     await page.getByText('Same decision', { exact: true }).first().waitFor();
-    await go('View state at the time of this decision');
+    await followLink('View state at the time of this decision');
     await mark().waitFor();
     await page.getByText('— winter').waitFor();
     await page.getByRole('button', { name: 'View past state' }).click();
-    await page.getByLabel('or position').fill(await headOf(stage.now));
+    await page.getByLabel('or position').fill(await readHead(stage.now));
     await page.keyboard.press('Enter');
     await page.getByText('— no more mail').waitFor();
-    await go('Back to the present');
+    await followLink('Back to the present');
     await mark().waitFor({ state: 'detached' });
   });
 
   it('shows the history of a rule, and what has changed since one of its events', async () => {
-    await go('History of Board');
+    await followLink('History of Board');
     await page.getByRole('row', { name: /Changed, now rule 1.*no more mail/s }).waitFor();
     await page.getByRole('cell', { name: /Added as rule 1/ }).click();
     await page.getByRole('link', { name: 'Changes since then' }).waitFor();
-    await look('past-history');
-    await go('Changes since then');
+    await checkPage('past-history');
+    await followLink('Changes since then');
     await page.getByLabel('Area').selectOption('Rule');
     await page
       .getByRole('row', { name: /Command line.*Rule: .*Board.*Rules published.*no more mail/ })
       .getByRole('button')
       .click();
     await page.locator('[data-kind=added]', { hasText: 'do: delete' }).waitFor();
-    await look('past-difference');
+    await checkPage('past-difference');
     await page.keyboard.press('Escape');
   });
 
@@ -118,7 +118,7 @@ export function pastPages(staged: () => PastStage): void {
     const automatic = page.getByLabel(/Show automatic changes/);
     await automatic.waitFor();
     assert.doesNotMatch((await page.getByRole('table').allInnerTexts()).join(), /[0-9a-f]{32}|\[\]/i);
-    await look('past-period');
+    await checkPage('past-period');
     const total = async () =>
       Number.parseInt((await page.locator('.sg-table-bar [aria-live]').first().allInnerTexts()).join(), 10);
     const manual = await total();
@@ -127,14 +127,14 @@ export function pastPages(staged: () => PastStage): void {
   });
 
   it('opens on changes by people, with sign-ins and system events one click away', async () => {
-    await go('Events');
+    await followLink('Events');
     const table = page.getByRole('table');
     await table.getByRole('cell', { name: 'Command line' }).first().waitFor();
     assert.doesNotMatch(
       (await table.allInnerTexts()).join(),
       /signed in|Session still|\tGateway |automatic|[0-9a-f]{32}/i,
     );
-    await look('past-events');
+    await checkPage('past-events');
     await page.getByText('Sign-ins', { exact: true }).click();
     await table.getByRole('cell', { name: 'Operator signed in' }).first().waitFor();
     await page.getByRole('radiogroup', { name: 'Events to show' }).getByText('System').click();
@@ -144,7 +144,7 @@ export function pastPages(staged: () => PastStage): void {
       .getByRole('button')
       .click();
     await page.getByRole('dialog').getByText('KeyGenerated').waitFor();
-    await look('past-event');
+    await checkPage('past-event');
     await page.goto(`${stage.gateway.webUrl}/log`);
   });
 
@@ -154,12 +154,12 @@ export function pastPages(staged: () => PastStage): void {
     await page.reload();
     await page.getByRole('row', { name: /Rules published.*winter/s }).waitFor();
     const [download] = await Promise.all([page.waitForEvent('download'), page.getByTitle('as CSV').click()]);
-    const [, ...lines] = (await savedOctets(download)).toString().trim().split('\r\n');
+    const [, ...lines] = (await readDownload(download)).toString().trim().split('\r\n');
     assert.ok(
       lines.length >= 2 && lines.every((line) => line.includes('"Rules published"')),
       lines.join('\n'),
     );
-    await look('past-log');
+    await checkPage('past-log');
     assert.deepEqual(complaints, []);
   });
 }

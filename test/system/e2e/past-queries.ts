@@ -5,7 +5,7 @@ import type { AdminClient } from '#node/admin/client/admin-client.ts';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import { adminRouter } from '#node/admin/server/admin-router.ts';
 import { PAST_PROCEDURES } from '#test/support/node/admin/server/declared-procedures.ts';
-import { ALICE, PAUL, type Things } from './past-changes.ts';
+import { ALICE, type Fixtures, PAUL } from './past-changes.ts';
 
 export type Answers = Readonly<Record<string, unknown>>;
 
@@ -50,7 +50,7 @@ const RULE_SET = {
 };
 
 /** The input for the procedures that need one. */
-const questionsAbout = ({ certificate, laterKey }: Things): Answers => ({
+const questionsAbout = ({ certificate, laterKey }: Fixtures): Answers => ({
   'audit.events': {},
   'audit.history': { of: 'certificate', id: certificate },
   'certificates.list': {},
@@ -91,18 +91,18 @@ const PREVIEWS = ['notices.preview', 'pdf.preview'];
 
 const procedures = adminRouter._def.procedures as unknown as Record<string, { _def: { type: string } }>;
 
-export const headOf = async (client: AdminClient): Promise<string> =>
+export const readHead = async (client: AdminClient): Promise<string> =>
   (await client.query<{ rows: AuditRow[] }>('audit.events', { limit: 1 })).rows[0]!.position;
 
-export async function answersOf(
+export async function readAnswers(
   client: AdminClient,
-  things: Things,
+  fixtures: Fixtures,
   names = [...PAST_PROCEDURES],
 ): Promise<Answers> {
   const answers: Record<string, unknown> = {};
   for (const name of names) {
-    const ask = procedures[name]!._def.type === 'mutation' ? client.mutate : client.query;
-    const answer = await ask(name, questionsAbout(things)[name]).catch((error) => {
+    const call = procedures[name]!._def.type === 'mutation' ? client.mutate : client.query;
+    const answer = await call(name, questionsAbout(fixtures)[name]).catch((error) => {
       assert.equal(error.refusal, 'unknown', `${name}: ${error.message}`);
       return 'unknown';
     });

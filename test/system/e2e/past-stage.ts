@@ -13,8 +13,15 @@ import { type Cli, cli } from '#test/support/node/admin/cli/cli-run.ts';
 import { PAST_PROCEDURES, procedureNames } from '#test/support/node/admin/server/declared-procedures.ts';
 import { softHsm } from '#test/support/node/pki/hsm/softhsm.ts';
 import { PROGRAM } from '#test/support/program.ts';
-import { changeEverything, type Hands, PAUL, prepare, type Things, WAIT_MS } from './past-changes.ts';
-import { type Answers, answersOf, headOf } from './past-queries.ts';
+import {
+  type ChangeContext,
+  changeEverything,
+  type Fixtures,
+  PAUL,
+  prepare,
+  WAIT_MS,
+} from './past-changes.ts';
+import { type Answers, readAnswers, readHead } from './past-queries.ts';
 
 /** Each of these calls records an event itself. */
 const EXPORTS = procedureNames(
@@ -22,7 +29,7 @@ const EXPORTS = procedureNames(
 );
 const OTHERS = [...PAST_PROCEDURES].filter((name) => !EXPORTS.includes(name));
 
-interface Seen {
+interface CapturedState {
   readonly position: string;
   /** The log position and time of the queries. */
   readonly at: string;
@@ -36,36 +43,36 @@ export interface PastStage {
   readonly run: Cli;
   /** The password of `admin`. */
   readonly password: string;
-  readonly things: Things;
+  readonly things: Fixtures;
   /** A message sent before the changes. */
   readonly spoolId: string;
-  readonly then: Seen;
-  readonly later: Seen;
+  readonly then: CapturedState;
+  readonly later: CapturedState;
 }
 
 /** The gateway records some events by itself and shows them a moment later, so the queries are repeated until the log is stable. */
-async function seenBy({ now, gateway }: Hands, things: Things): Promise<Seen> {
-  let seen: Seen | undefined;
+async function captureState({ now, gateway }: ChangeContext, fixtures: Fixtures): Promise<CapturedState> {
+  let captured: CapturedState | undefined;
   await until(
     async () => {
-      const exported = await answersOf(now, things, EXPORTS);
-      const position = await headOf(now);
-      const answers = await answersOf(now, things, OTHERS);
-      seen = {
+      const exported = await readAnswers(now, fixtures, EXPORTS);
+      const position = await readHead(now);
+      const answers = await readAnswers(now, fixtures, OTHERS);
+      captured = {
         position,
         at: `${position}@${new Date().toISOString()}`,
         answers: { ...exported, ...answers },
       };
       return (
-        isDeepStrictEqual(answers, await answersOf(now, things, OTHERS)) &&
-        position === (await headOf(now)) &&
-        isDeepStrictEqual(exported, await answersOf(now, things, EXPORTS))
+        isDeepStrictEqual(answers, await readAnswers(now, fixtures, OTHERS)) &&
+        position === (await readHead(now)) &&
+        isDeepStrictEqual(exported, await readAnswers(now, fixtures, EXPORTS))
       );
     },
     WAIT_MS,
     gateway.output,
   );
-  return seen!;
+  return captured!;
 }
 
 /** `atEnd` registers cleanup, which also runs if the setup fails. */
@@ -84,17 +91,17 @@ export async function pastStage(atEnd: (removal: () => unknown) => void): Promis
   atEnd(gateway.remove);
   const config = join(gateway.folder, 'sealgate.yaml');
   const layout = dataLayout(loadSettings(config, undefined).data);
-  const hands: Hands = {
+  const context: ChangeContext = {
     gateway,
     now: createAdminClient(layout),
     run: cli('--config', config),
     password: /password (\S+) \(shown/.exec(gateway.output())?.[1] ?? '',
     port: (silent.address() as AddressInfo).port,
   };
-  const { certificate, spoolId } = await prepare(hands);
+  const { certificate, spoolId } = await prepare(context);
   const { publicKey } = await generateKey({ userIDs: [{ email: PAUL }], format: 'object' });
   const things = { certificate, laterKey: publicKey };
-  const then = await seenBy(hands, things);
-  await changeEverything(hands, things);
-  return { ...hands, layout, things, spoolId, then, later: await seenBy(hands, things) };
+  const then = await captureState(context, things);
+  await changeEverything(context, things);
+  return { ...context, layout, things, spoolId, then, later: await captureState(context, things) };
 }

@@ -35,9 +35,9 @@ describe('the PDF mail page', () => {
     const isDrawn = (): Promise<boolean> =>
       page.evaluate("document.querySelector('img.sg-sheet').naturalWidth > 0");
     await page.getByLabel('Cover title').fill('Grüße aus dem Norden');
-    const typed = async (): Promise<boolean> =>
+    const isPreviewUpdated = async (): Promise<boolean> =>
       (await picture.getAttribute('src')) !== before && (await isDrawn());
-    await until(typed, 20_000, () => 'the preview does not follow');
+    await until(isPreviewUpdated, 20_000, () => 'the preview does not follow');
     await page.getByLabel('Colour', { exact: true }).pressSequentially('#1C5D99');
     assert.equal(await page.getByLabel('Open the colour picker').inputValue(), '#1c5d99');
     await accessible('pdf template');

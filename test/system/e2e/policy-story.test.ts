@@ -20,7 +20,7 @@ import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { type Cli, cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
 import { PROGRAM } from '#test/support/program.ts';
-import { headOf } from './past-queries.ts';
+import { readHead } from './past-queries.ts';
 
 const WAIT_MS = 120_000;
 const ALICE = 'alice@example.org';
@@ -131,7 +131,7 @@ describe('HR always encrypted and still signed', () => {
 
   it('opens the past on the published rules, although there was a draft', async () => {
     await draft('nothing');
-    await page.goto(`${gateway.webUrl}/rules?at=${await headOf(admin)}`);
+    await page.goto(`${gateway.webUrl}/rules?at=${await readHead(admin)}`);
     await page.getByText('There is an unpublished draft').waitFor();
     assert.deepEqual(await page.locator('.sg-rule-name b').allTextContents(), [HR_RULE, 'Outgoing']);
     assert.equal(await page.getByRole('switch', { name: HR_RULE }).count(), 0);

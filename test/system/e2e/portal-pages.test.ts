@@ -22,8 +22,8 @@ import { type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
 import { accessible, fitsWidth, readableInDark } from '#test/support/e2e/page-checks.ts';
 import {
   type DemoPortal,
+  demoBranding,
   demoPortal,
-  look,
   MESSAGE_KEY,
   valid,
 } from '#test/support/node/partners/portal/demo-portal.ts';
@@ -34,7 +34,7 @@ const GZIP_BYTES_MAX = 150 * 1024;
 
 const reply: LinkState = {
   kind: 'reply',
-  branding: look,
+  branding: demoBranding,
   language: 'en',
   sender: 'doctor@clinic.example',
   username: 'patient@mail.example (PDF)',
@@ -80,7 +80,7 @@ after(async () => {
   await portal?.dispose();
 });
 
-const go = async (path: string): Promise<void> => void (await page.goto(`${portal.url}/${path}`));
+const openPath = async (path: string): Promise<void> => void (await page.goto(`${portal.url}/${path}`));
 
 async function session(value: string): Promise<void> {
   await browser.context.addCookies([{ name: `sealgate-portal-${MESSAGE_KEY}`, value, url: portal.url }]);
@@ -89,7 +89,7 @@ async function session(value: string): Promise<void> {
 async function choosePassword(path: string, result: PasswordResult): Promise<void> {
   registered = result;
   if (path !== 'password') opened = invitation;
-  await go(path);
+  await openPath(path);
   await page.locator('#password').fill('seven green boats');
   await page.locator('#again').fill('seven green boats');
   await page.locator('main button[type=submit]').first().click();
@@ -97,14 +97,14 @@ async function choosePassword(path: string, result: PasswordResult): Promise<voi
 
 async function signIn(result: SignInResult): Promise<void> {
   signedIn = result;
-  await go('answer/link');
+  await openPath('answer/link');
   await page.getByLabel('Password').fill('x');
   await page.getByRole('button', { name: 'Continue' }).click();
 }
 
 /** How to open each page, and a heading or text that it must then show. */
 const PAGES: readonly { name: string; open(): Promise<void>; shows: string }[] = [
-  { name: 'sign-in', open: () => go('answer/link'), shows: 'Reply securely' },
+  { name: 'sign-in', open: () => openPath('answer/link'), shows: 'Reply securely' },
   { name: 'wrong', open: () => signIn({ kind: 'wrong' }), shows: 'Incorrect password' },
   { name: 'locked', open: () => signIn({ kind: 'locked', waitMs: 90_000 }), shows: 'Too many incorrect' },
   { name: 'code', open: () => signIn({ kind: 'code', pending: 'token' }), shows: 'Enter your code' },
@@ -123,15 +123,15 @@ const PAGES: readonly { name: string; open(): Promise<void>; shows: string }[] =
     name: 'unknown',
     async open() {
       opened = { kind: 'unknown' };
-      await go('answer/link');
+      await openPath('answer/link');
     },
     shows: 'This link does not work',
   },
   {
     name: 'expired',
     async open() {
-      opened = { kind: 'expired', branding: look, language: 'en' };
-      await go('answer/link');
+      opened = { kind: 'expired', branding: demoBranding, language: 'en' };
+      await openPath('answer/link');
     },
     shows: 'has expired',
   },
@@ -139,7 +139,7 @@ const PAGES: readonly { name: string; open(): Promise<void>; shows: string }[] =
     name: 'invitation',
     async open() {
       opened = invitation;
-      await go('register/link');
+      await openPath('register/link');
     },
     shows: 'Choose a password',
   },
@@ -166,7 +166,7 @@ const PAGES: readonly { name: string; open(): Promise<void>; shows: string }[] =
   {
     name: 'empty',
     async open() {
-      await go('reply');
+      await openPath('reply');
       await page.getByRole('button', { name: 'Send' }).click();
     },
     shows: 'Please write a message',
@@ -174,7 +174,7 @@ const PAGES: readonly { name: string; open(): Promise<void>; shows: string }[] =
   {
     name: 'sent',
     async open() {
-      await go('reply');
+      await openPath('reply');
       await page.getByLabel('Message').fill('Better, thank you.');
       await page.getByLabel('Attachments').setInputFiles({
         name: 'a.txt',
@@ -185,10 +185,10 @@ const PAGES: readonly { name: string; open(): Promise<void>; shows: string }[] =
     },
     shows: 'is on its way',
   },
-  { name: 'earlier', open: () => go('earlier'), shows: '2 attachments' },
+  { name: 'earlier', open: () => openPath('earlier'), shows: '2 attachments' },
   {
     name: 'password',
-    open: () => go('password'),
+    open: () => openPath('password'),
     shows: 'New PDFs will open',
   },
   {
@@ -200,7 +200,7 @@ const PAGES: readonly { name: string; open(): Promise<void>; shows: string }[] =
     name: 'signed-out',
     async open() {
       await session('good');
-      await go('reply');
+      await openPath('reply');
       await page.getByRole('button', { name: 'Sign out' }).click();
     },
     shows: 'You are signed out',
@@ -210,7 +210,7 @@ const PAGES: readonly { name: string; open(): Promise<void>; shows: string }[] =
     async open() {
       view = { kind: 'ended' };
       await session('old');
-      await go('reply');
+      await openPath('reply');
     },
     shows: 'You were signed out',
   },
@@ -241,7 +241,7 @@ describe('the portal pages', () => {
   it('have a title, one main heading, a language, and labels on all inputs', async () => {
     view = { ...valid, language: 'fr' };
     await session('good');
-    await go('reply');
+    await openPath('reply');
     assert.equal(await page.locator('html').getAttribute('lang'), 'fr');
     assert.equal(await page.locator('h1').count(), 1);
     assert.match(await page.title(), /Klinik <Süd>/);

@@ -9,7 +9,12 @@ import { after, before, beforeEach, describe, it } from 'node:test';
 import type { BrowserContext, Page } from 'playwright-core';
 import type { PortalBackend, SessionView, Submission } from '#node/partners/portal/backend/port.ts';
 import { type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
-import { type DemoPortal, demoPortal, look, valid } from '#test/support/node/partners/portal/demo-portal.ts';
+import {
+  type DemoPortal,
+  demoBranding,
+  demoPortal,
+  valid,
+} from '#test/support/node/partners/portal/demo-portal.ts';
 
 const MESSAGE_KEYS = ['letter-to-alice-', 'letter-to-bertha'] as const;
 type Valid = Extract<SessionView, { kind: 'valid' }>;
@@ -33,7 +38,7 @@ function signIn(messageKey: string, name: string): void {
 const backend: PortalBackend = {
   open: async () => ({
     kind: 'reply',
-    branding: look,
+    branding: demoBranding,
     language: 'en',
     sender: '',
     username: '',
@@ -109,16 +114,16 @@ describe('a reply in a browser', () => {
     const [alice, bertha] = MESSAGE_KEYS;
     await enter(alice, 'first');
     await enter(bertha, 'second');
-    const textOf = async (messageKey: string): Promise<string> => {
+    const readText = async (messageKey: string): Promise<string> => {
       await page.goto(replyTo(messageKey));
       return page.getByLabel('Message').inputValue();
     };
     await page.goto(replyTo(alice));
     await page.getByLabel('Message').fill('For Alice only.\nTruly.');
-    assert.equal(await textOf(bertha), '');
-    assert.equal(await textOf(alice), 'For Alice only.\nTruly.');
+    assert.equal(await readText(bertha), '');
+    assert.equal(await readText(alice), 'For Alice only.\nTruly.');
     await enter(alice, 'the next person');
-    assert.equal(await textOf(alice), '');
+    assert.equal(await readText(alice), '');
     await page.getByLabel('Message').fill('Before the sign-out.');
     await page.getByRole('button', { name: 'Sign out' }).click();
     await page.getByText('You are signed out').waitFor();

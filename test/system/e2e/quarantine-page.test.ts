@@ -221,16 +221,17 @@ describe('the list of all messages', () => {
 
   it('lists processed messages oldest first, or by sender', async () => {
     const { page, web } = stage;
-    const first = (text: string) => page.locator('tbody tr:first-child', { hasText: text }).waitFor();
+    const waitForFirstRow = (text: string) =>
+      page.locator('tbody tr:first-child', { hasText: text }).waitFor();
     await page.goto(`${web.url}/mails`);
-    await first('Inbound');
+    await waitForFirstRow('Inbound');
     await sortBy('Time', 'ascending');
-    await first('Delivered');
+    await waitForFirstRow('Delivered');
     await sortBy('Sender', 'ascending');
     await sortBy('Sender', 'descending');
     await page.reload();
     await page.getByText('3 entries').waitFor();
-    await first('Inbound');
+    await waitForFirstRow('Inbound');
     const more = Array.from({ length: 1_100 }, (_, n) =>
       JSON.stringify({ ...journals.receive[0], spoolId: `m-${n}`, sender: `p${1000 + n}@many.example` }),
     );

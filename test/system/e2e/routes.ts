@@ -48,7 +48,7 @@ export const menuRoutes = async (page: Page): Promise<string[]> =>
   (await allRoutes(page)).filter((route) => !route.includes('$') && !LINKED_ONLY.includes(route));
 
 /** Waits until the page has rendered and all its API calls have finished. */
-export const settled = (page: Page): Promise<void> =>
+export const waitUntilSettled = (page: Page): Promise<void> =>
   until(
     () =>
       page.evaluate<boolean>(
@@ -60,5 +60,5 @@ export const settled = (page: Page): Promise<void> =>
 
 export async function navigate(page: Page, path: string): Promise<void> {
   await page.evaluate(`history.pushState({}, '', ${JSON.stringify(path)})`);
-  await settled(page);
+  await waitUntilSettled(page);
 }

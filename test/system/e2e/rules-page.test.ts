@@ -44,7 +44,7 @@ describe('the policy page', () => {
   after(() => stage?.dispose());
   const accessible = (name: string): Promise<void> => stage.accessible(name);
   const shot = (name: string): Promise<void> => stage.shot(name);
-  const published = async () => (await policyState(web)).published!.book;
+  const readPublishedRules = async () => (await policyState(web)).published!.book;
   const savedDraft = async () => (await policyState(web)).draft!.book;
 
   const press = (name: string): Promise<void> =>
@@ -133,7 +133,7 @@ describe('the policy page', () => {
     await dialog.getByText('Added at position 1: Confidential').waitFor();
 
     await stage.confirm('Publish');
-    assert.equal((await published()).rules[0]?.name, 'Confidential');
+    assert.equal((await readPublishedRules()).rules[0]?.name, 'Confidential');
     assert.equal((await web.lastChange())?.reason, 'because of Publish');
     await page.getByRole('tab', { name: 'Test a message' }).click();
     await page.getByLabel('Sender', { exact: true }).fill(ANNA);
@@ -329,11 +329,12 @@ describe('the policy page', () => {
     await stage.signIn('other');
     await page.goto(`${web.url}/rules`);
     assert.equal(await toggle('Salaries').isChecked(), true);
-    const stored = () => page.evaluate<boolean>('Object.values(localStorage).join().includes("Salaries")');
-    assert.equal(await stored(), true);
+    const isDraftStored = () =>
+      page.evaluate<boolean>('Object.values(localStorage).join().includes("Salaries")');
+    assert.equal(await isDraftStored(), true);
     await press('Sign out');
     await page.locator('input[autocomplete=username]').waitFor();
-    assert.equal(await stored(), false);
+    assert.equal(await isDraftStored(), false);
     await stage.signIn();
   });
 
@@ -372,7 +373,7 @@ describe('the policy page', () => {
     await press('Roll back');
     await page.getByRole('dialog').getByText('Deleted: Confidential').waitFor();
     await stage.confirm('Roll back');
-    assert.notEqual((await published()).rules[0]?.name, 'Confidential');
+    assert.notEqual((await readPublishedRules()).rules[0]?.name, 'Confidential');
   });
 
   it('causes no browser errors, except for the one rejected save', () => {

@@ -10,7 +10,7 @@ import { accessible, OFFERED, readableInDark } from '#test/support/e2e/page-chec
 import { serverFiles } from '#test/support/node/admin/server/server-files.ts';
 import { MAIL_ID } from '#test/support/node/history/trace-fixture.ts';
 import { DESKTOP, type PageStage, PHONE, pageStage } from './page-stage.ts';
-import { allRoutes, forbiddenCalls, menuRoutes, navigate, settled, watchCalls } from './routes.ts';
+import { allRoutes, forbiddenCalls, menuRoutes, navigate, waitUntilSettled, watchCalls } from './routes.ts';
 import { seedEveryPage } from './seed-every-page.ts';
 
 /** For the routes that need a parameter. */
@@ -116,8 +116,8 @@ it('every route is accessible, readable in dark mode, and fits a phone', async (
     assert.ok(!path.includes('$'), `${route} needs an example`);
     await navigate(page, path);
     for (const link of await page.evaluate<string[]>(OFFERED)) offered.add(link);
-    const shown = new URL(page.url()).pathname;
-    if (shown !== route && routes.includes(shown)) continue; // It redirects to another route.
+    const currentPath = new URL(page.url()).pathname;
+    if (currentPath !== route && routes.includes(currentPath)) continue; // It redirects to another route.
     const text = SHOWS[route];
     if (text)
       await page.locator('main').getByText(text).filter({ visible: true }).first().waitFor().catch(note);
@@ -127,7 +127,7 @@ it('every route is accessible, readable in dark mode, and fits a phone', async (
     await check(name, route === '/' ? undefined : 'main').catch(note);
     for (const tab of await page.locator('main [role=tab][aria-selected=false]').allTextContents()) {
       await page.locator('main [role=tab]', { hasText: tab }).click();
-      await settled(page);
+      await waitUntilSettled(page);
       await check(`${name} ${tab}`, 'main').catch(note);
     }
   }

@@ -20,7 +20,7 @@ import { cliReason } from '#test/support/node/admin/cli/cli-reason.ts';
 import { expectSuccess, json } from '#test/support/node/admin/cli/cli-run.ts';
 import { PAST_PROCEDURES } from '#test/support/node/admin/server/declared-procedures.ts';
 import { pastPages } from './past-pages.ts';
-import { answersOf, NEVER_DIFFER } from './past-queries.ts';
+import { NEVER_DIFFER, readAnswers } from './past-queries.ts';
 import { type PastStage, pastStage } from './past-stage.ts';
 
 let stage: PastStage;
@@ -46,7 +46,7 @@ describe('a past moment, by API and command line', () => {
   it('returns every response as it was at that time, before and after the changes', async () => {
     const { layout, things, then, later } = stage;
     for (const { at, answers } of [then, later]) {
-      const again = await answersOf(createAdminClient(layout, null, at), things);
+      const again = await readAnswers(createAdminClient(layout, null, at), things);
       for (const name of PAST_PROCEDURES)
         assert.deepEqual({ [name]: again[name] }, { [name]: answers[name] });
     }
@@ -102,9 +102,9 @@ describe('a past moment, by API and command line', () => {
     const cliDiff = await json<{ differences: Difference['rows'] }>(
       run('audit', 'diff', '--from', then.position, '--to', found.to.position, '--json'),
     );
-    const named = (rows: Difference['rows']) =>
+    const summariseRows = (rows: Difference['rows']) =>
       rows.map(({ section, id, kind, events }) => [section, id, kind, events.at(-1)]);
-    assert.deepEqual(named(found.rows), named(cliDiff.differences));
+    assert.deepEqual(summariseRows(found.rows), summariseRows(cliDiff.differences));
     assert.deepEqual(
       found.rows.filter(({ events }) => events.length === 0),
       [],

@@ -15,7 +15,7 @@ import { DESKTOP, type PageStage, pageStage } from './page-stage.ts';
 const NOW = Date.now();
 const MINUTE_MS = 60_000;
 const ENCRYPTED = 'smime signed and encrypted';
-const idOf = (n: number): string => `gateway-1.1.01JDC0B${String(n).padStart(19, '0')}`;
+const getId = (n: number): string => `gateway-1.1.01JDC0B${String(n).padStart(19, '0')}`;
 
 describe('message tracking', () => {
   let stage: PageStage;
@@ -26,7 +26,7 @@ describe('message tracking', () => {
     writeJournals(layout);
     const add = (n: number, to: Record<string, string>, more = {}): void =>
       traceMessage(layout.trace, {
-        spoolId: idOf(n),
+        spoolId: getId(n),
         atMs: NOW - n * MINUTE_MS,
         from: 'anna.lindqvist@example.org',
         to,
@@ -48,7 +48,7 @@ describe('message tracking', () => {
   after(() => stage?.dispose());
 
   const row = (name: string | RegExp) => stage.page.getByRole('row', { name });
-  async function shows(count: number): Promise<void> {
+  async function waitForEntryCount(count: number): Promise<void> {
     await stage.page.getByText(`${count} ${count === 1 ? 'entry' : 'entries'}`, { exact: true }).waitFor();
   }
 
@@ -56,7 +56,7 @@ describe('message tracking', () => {
     const { page, web } = stage;
     await page.setViewportSize({ width: 1440, height: 900 });
     await page.goto(`${web.url}/mails`);
-    await shows(44);
+    await waitForEntryCount(44);
     await stage.shot('tracking 1440');
     const boxes = await Promise.all((await page.locator('tbody tr').all()).map((row) => row.boundingBox()));
     const visible = boxes.filter((box) => box && box.y >= 0 && box.y + box.height <= 900).length;
@@ -80,22 +80,22 @@ describe('message tracking', () => {
   it('filters unencrypted messages in one click, and keeps every filter in the URL', async () => {
     const { page } = stage;
     await page.getByRole('button', { name: 'Not encrypted' }).click();
-    await shows(3);
+    await waitForEntryCount(3);
     await page.getByRole('combobox', { name: 'Direction' }).selectOption('outbound');
-    await shows(2);
+    await waitForEntryCount(2);
     await page.getByLabel('Search', { exact: true }).fill('patient');
-    await shows(1);
+    await waitForEntryCount(1);
     await page.reload();
-    await shows(1);
+    await waitForEntryCount(1);
     assert.equal(await page.getByLabel('Search', { exact: true }).inputValue(), 'patient');
     await page.getByRole('button', { name: 'Clear filters' }).click();
-    await shows(44);
+    await waitForEntryCount(44);
     assert.equal(await page.getByLabel('Search', { exact: true }).inputValue(), '');
   });
 
   it('finds accepted and rejected messages by any part of an address', async () => {
     await stage.page.getByLabel('Search', { exact: true }).fill('winter');
-    await shows(2);
+    await waitForEntryCount(2);
     await row(/karl\.winter@.*Delivered/).waitFor();
     await row(/eva\.winter@.* nobody@example\.org Rejected 550 5\.1\.1/).waitFor();
   });
@@ -104,7 +104,7 @@ describe('message tracking', () => {
     const { page, web } = stage;
     await page.goto(web.url);
     await page.getByRole('navigation').getByRole('link', { name: 'Rejected' }).click();
-    await shows(1);
+    await waitForEntryCount(1);
     await stage.check('tracking rejected');
     await page.getByRole('cell', { name: 'nobody@example.org' }).click();
     await page.getByRole('dialog').getByText('Rejected permanently').waitFor();
@@ -141,7 +141,7 @@ describe('message tracking', () => {
   it('ignores nonsense in the URL, and shows German texts without overflow', async () => {
     const { page, web } = stage;
     await page.goto(`${web.url}/mails?view=x&order=-y&left=z&since=soon&status=1&direction=up`);
-    await shows(44);
+    await waitForEntryCount(44);
     await page.goto(`${web.url}/mails`);
     await page.getByLabel('Language').selectOption('de');
     await page.getByText('44 Einträge').waitFor();
@@ -156,9 +156,9 @@ describe('message tracking', () => {
     const from = 'anna.lindqvist@example.org';
     const recipient = 'mia@home.example';
     const traceId = 'notice-1';
-    traceMessage(trace, { spoolId: idOf(50), atMs: NOW, from, to: { [recipient]: 'webmail' } });
+    traceMessage(trace, { spoolId: getId(50), atMs: NOW, from, to: { [recipient]: 'webmail' } });
     const code = { event: 'notice', purpose: 'code', channel: 'email', sender: from, recipient };
-    append(trace, 'protect', { ...code, atMs: NOW + 1, spoolId: traceId, message: idOf(50) });
+    append(trace, 'protect', { ...code, atMs: NOW + 1, spoolId: traceId, message: getId(50) });
     const rejection = { event: 'held', recipients: [recipient], reply: '550 5.2.2 Mailbox full' };
     append(trace, 'send', { ...journals.send[0], ...rejection, atMs: NOW + 2, traceId, queueId: 'code' });
     await page.getByLabel('Sprache').selectOption('en');

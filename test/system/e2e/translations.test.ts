@@ -32,7 +32,8 @@ function flat(texts: Texts, prefix = ''): Map<string, string> {
 }
 
 const read = (language: string): Map<string, string> => flat(adminTexts(language));
-const placesOf = (text: string): string[] => [...text.matchAll(/\{\{(\w+)\}\}/g)].map((m) => m[1]!).sort();
+const listPlaceholders = (text: string): string[] =>
+  [...text.matchAll(/\{\{(\w+)\}\}/g)].map((m) => m[1]!).sort();
 
 const english = read('en');
 
@@ -44,7 +45,8 @@ describe('the admin UI texts', () => {
     it(`are complete in ${language}, with the same placeholders`, () => {
       const texts = read(language);
       assert.deepEqual([...texts.keys()].sort(), [...english.keys()].sort());
-      for (const [key, text] of texts) assert.deepEqual(placesOf(text), placesOf(english.get(key)!), key);
+      for (const [key, text] of texts)
+        assert.deepEqual(listPlaceholders(text), listPlaceholders(english.get(key)!), key);
     });
   }
 
@@ -52,14 +54,14 @@ describe('the admin UI texts', () => {
     const missing: string[] = [];
     for (const file of globSync('admin-ui/src/**/*.{ts,tsx}')) {
       const source = readFileSync(file, 'utf8');
-      const keysOf = (pattern: RegExp, suffixes: string[]): string[] =>
+      const getKeys = (pattern: RegExp, suffixes: string[]): string[] =>
         [...source.matchAll(pattern)].flatMap((match) => suffixes.map((suffix) => match[1] + suffix));
       const keys = [
-        ...keysOf(/\bt\(\s*'([^']+)'(?!, \{ returnObjects)/g, ['']),
-        ...keysOf(/<EmptyList\s[^>]*?topic="([^"]+)"/g, ['.title', '.text']),
-        ...keysOf(/dialogTexts\(t, '([^']+)'/g, ['.title', '.text', '.action']),
+        ...getKeys(/\bt\(\s*'([^']+)'(?!, \{ returnObjects)/g, ['']),
+        ...getKeys(/<EmptyList\s[^>]*?topic="([^"]+)"/g, ['.title', '.text']),
+        ...getKeys(/dialogTexts\(t, '([^']+)'/g, ['.title', '.text', '.action']),
       ];
-      for (const group of keysOf(/\bt\('([^']+)', \{ returnObjects/g, ['.']))
+      for (const group of getKeys(/\bt\('([^']+)', \{ returnObjects/g, ['.']))
         if (![...english.keys()].some((key) => key.startsWith(group))) missing.push(`${file}: ${group}`);
       for (const key of keys) {
         if (!english.has(key) && !english.has(`${key}_other`)) missing.push(`${file}: ${key}`);

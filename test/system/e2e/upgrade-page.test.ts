@@ -16,10 +16,10 @@ describe('an upgrade on the cluster page', () => {
   });
   after(() => stage?.dispose());
 
-  const shows = (text: string): Promise<void> => stage.page.getByText(text).first().waitFor();
+  const waitForText = (text: string): Promise<void> => stage.page.getByText(text).first().waitFor();
   const press = (name: string): Promise<void> =>
     stage.page.getByRole('button', { name, exact: true }).click();
-  const becomes = (change: Partial<UpgradeRow>): void => {
+  const updateUpgrade = (change: Partial<UpgradeRow>): void => {
     fake.upgrade = { ...fake.upgrade!, ...change };
   };
 
@@ -27,26 +27,26 @@ describe('an upgrade on the cluster page', () => {
     const { page, web } = stage;
     const from = fake.commands.length;
     await page.goto(`${web.url}/cluster`);
-    await shows('Version 0.1.0 is running on gw-2, gw-1.');
+    await waitForText('Version 0.1.0 is running on gw-2, gw-1.');
     await press('Upgrade');
-    await shows('gw-2 hands over its messages to the other gateways. It installs 0.2.0 and restarts.');
-    await shows('Upgrade the witness witness manually');
+    await waitForText('gw-2 hands over its messages to the other gateways. It installs 0.2.0 and restarts.');
+    await waitForText('Upgrade the witness witness manually');
     await stage.check('upgrade-plan', NARROW);
     await page.getByRole('textbox', { name: 'New version' }).fill('0.3.0');
     await page.getByLabel('Reason').fill('too new');
-    await shows('0.3.0 is not available on gw-2');
+    await waitForText('0.3.0 is not available on gw-2');
     assert.ok(await page.getByRole('button', { name: 'Start upgrade' }).isDisabled());
     await page.getByRole('textbox', { name: 'New version' }).fill('0.2.0');
     await stage.confirm('Start upgrade');
-    becomes({ done: 1, step: 'install', byHand: true });
-    await shows('Install version 0.2.0 on gw-1 now');
+    updateUpgrade({ done: 1, step: 'install', byHand: true });
+    await waitForText('Install version 0.2.0 on gw-1 now');
     await stage.check('upgrade-by-hand', NARROW);
-    becomes({
+    updateUpgrade({
       state: 'stopped',
       step: 'drain',
       detail: '3 messages are left, and nothing has moved for a minute',
     });
-    await shows('stopped on gw-1 at step “Draining”');
+    await waitForText('stopped on gw-1 at step “Draining”');
     await stage.check('upgrade-stopped', NARROW);
     await stage.readableInDark('upgrade-stopped');
     await press('Resume upgrade');
@@ -54,7 +54,7 @@ describe('an upgrade on the cluster page', () => {
     await stage.confirm('Resume upgrade');
     await press('Cancel upgrade');
     await stage.confirm('Cancel upgrade');
-    await shows('The upgrade to 0.2.0 was cancelled.');
+    await waitForText('The upgrade to 0.2.0 was cancelled.');
     assert.deepEqual(
       fake.commands.slice(from).map(({ name }) => name),
       ['upgrade to 0.2.0', 'upgrade goes on without drain', 'upgrade called off'],

@@ -148,7 +148,7 @@ describe('the lists on the Users page', () => {
     });
     const dialog = page.getByRole('dialog');
     await page.goto(`${web.url}/people/directories`);
-    const ask = async (aim: string): Promise<void> => {
+    const startOneTimeSync = async (aim: string): Promise<void> => {
       await page.getByRole('button', { name: 'One-time LDAP sync' }).click();
       await dialog.getByLabel(aim).check();
       await dialog.getByRole('combobox').first().fill('dc1.example.org');
@@ -156,7 +156,7 @@ describe('the lists on the Users page', () => {
       await stage.shot(`once ${aim}`);
       await dialog.getByRole('button', { name: 'Preview changes' }).click();
     };
-    await ask('Import users');
+    await startOneTimeSync('Import users');
     await dialog.getByText('dc2.example.org').waitFor();
     await dialog.getByLabel('Keep users who are not in the file').check();
     await dialog.getByLabel('I have reviewed these changes').check();
@@ -164,7 +164,7 @@ describe('the lists on the Users page', () => {
     await dialog.getByText('The file was imported').waitFor();
     await page.keyboard.press('Escape');
     assert.ok(web.deps.models.directory.list('people')?.entries.has(BERT));
-    await ask('for Outlook');
+    await startOneTimeSync('for Outlook');
     await dialog.getByText('2 gateway certificates').waitFor();
     await dialog.getByLabel('Reason').fill('for colleagues');
     await dialog.getByRole('button', { name: 'Write certificates' }).click();
@@ -273,37 +273,37 @@ describe('directories on the Users page', () => {
     const dialog = page.getByRole('dialog');
     const next = dialog.getByRole('button', { name: 'Next' });
     const change = () => page.getByRole('button', { name: 'Edit directory Factory' }).click();
-    async function looked(name: string): Promise<void> {
+    async function checkPage(name: string): Promise<void> {
       await stage.shot(name);
       await page.setViewportSize(PHONE);
       await stage.fitsWidth(name);
       await stage.shot(`${name}-phone`);
       await page.setViewportSize(DESKTOP);
     }
-    async function saved(): Promise<void> {
+    async function saveChange(): Promise<void> {
       await dialog.locator('textarea').fill('Outlook has keys');
-      await looked('directory-change-save');
+      await checkPage('directory-change-save');
       await dialog.getByRole('button', { name: 'Save' }).click();
       await dialog.getByText('Changes from Factory').waitFor();
     }
     await change();
-    await looked('directory-change-server');
+    await checkPage('directory-change-server');
     for (let step = 1; step < 3; step++) await next.click();
-    await looked('directory-change-people');
+    await checkPage('directory-change-people');
     for (let step = 3; step < 6; step++) await next.click();
     await dialog.getByLabel('Read users’ mail client certificates').check();
     await dialog.getByLabel('Yes, to userCertificate').check();
-    await looked('directory-change-certificates');
+    await checkPage('directory-change-certificates');
     await next.click();
     await dialog.getByLabel('Pause for review if removals exceed').fill('25');
     await stage.accessible('how a directory is read');
-    await looked('directory-change-reading');
+    await checkPage('directory-change-reading');
     await next.click();
-    await saved();
+    await saveChange();
     await dialog.locator('summary', { hasText: 'Skipped certificates' }).click();
     await dialog.getByText('bert@example.org: expired').waitFor();
     await dialog.getByText('1 gateway certificate published').waitFor();
-    await looked('directory-change-difference');
+    await checkPage('directory-change-difference');
     await dialog.getByRole('button', { name: 'Cancel' }).click();
     await change();
     await dialog.getByRole('button', { name: 'Finish' }).click();

@@ -78,8 +78,8 @@ describe('the webmail page', () => {
     await page.keyboard.press('Tab');
     await page.keyboard.press('Tab');
     await page.keyboard.press('Enter');
-    const shown = page.getByRole('dialog', { name: 'New password for maria@client.example' });
-    const password = await shown.locator('code').innerText();
+    const passwordDialog = page.getByRole('dialog', { name: 'New password for maria@client.example' });
+    const password = await passwordDialog.locator('code').innerText();
     assert.ok(password.length >= 12, password);
     await stage.accessible('the new password');
     assert.deepEqual(await web.lastChange(), {
@@ -87,7 +87,7 @@ describe('the webmail page', () => {
       reason: 'she has lost it, called back',
     });
     await page.keyboard.press('Escape');
-    await shown.waitFor({ state: 'hidden' });
+    await passwordDialog.waitFor({ state: 'hidden' });
     assert.equal(await page.getByText(password).count(), 0);
   });
 

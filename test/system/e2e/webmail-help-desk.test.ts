@@ -69,9 +69,9 @@ describe('the help desk and a patient without her link', () => {
       .filter(({ recipients }) => recipients.includes(address))
       .map(({ text }) => decodeQuotedPrintable(text))
       .filter((text) => pattern.test(text));
-  const rowsOf = async (filter: object) =>
+  const readRows = async (filter: object) =>
     (await stage.gateway.admin.query<MessagePage>('mails.list', filter)).rows;
-  const traceOf = async (spoolId: string) =>
+  const readTrace = async (spoolId: string) =>
     (await stage.gateway.admin.query<MessageTraceResult>('mails.get', { spoolId })).mail ??
     assert.fail(spoolId);
 
@@ -80,13 +80,13 @@ describe('the help desk and a patient without her link', () => {
     let spoolId = '';
     let actual = '';
     const hasStatus = async (): Promise<boolean> => {
-      const row = (await rowsOf({ to })).find(({ notice }) => !notice);
+      const row = (await readRows({ to })).find(({ notice }) => !notice);
       spoolId = row?.spoolId ?? '';
       actual = [row?.status, row?.missing?.purpose].join(' ').trim();
       return actual === expected;
     };
     await until(hasStatus, WAIT_MS, () => `${to}: ${actual}, expected ${expected}`);
-    return traceOf(spoolId);
+    return readTrace(spoolId);
   }
 
   async function codeAfter(to: string, request: () => Promise<unknown>): Promise<string> {
@@ -98,7 +98,7 @@ describe('the help desk and a patient without her link', () => {
     return code;
   }
 
-  async function looksRight(name: string): Promise<void> {
+  async function checkPage(name: string): Promise<void> {
     const save = async (scheme: string): Promise<void> => {
       if (SCREENSHOTS)
         await page.screenshot({ path: join(SCREENSHOTS, `${name}-${scheme}.png`), fullPage: true });
@@ -147,8 +147,8 @@ describe('the help desk and a patient without her link', () => {
     replies.set(eva, 451);
     await stage.send({ to: [eva], subject: 'Results mailed' });
     const { decision } = await messageTo(eva, 'deferred notification');
-    assert.equal((await rowsOf({ status: 'deferred' })).length, 1);
-    assert.deepEqual(await rowsOf({ status: 'delivered' }), []);
+    assert.equal((await readRows({ status: 'deferred' })).length, 1);
+    assert.deepEqual(await readRows({ status: 'delivered' }), []);
     const [notification] = decision?.recipients[0]?.notices ?? [];
     assert.match(notification?.attempts[0]?.answer ?? '', /^451/);
     replies.clear();
@@ -165,12 +165,12 @@ describe('the help desk and a patient without her link', () => {
     await stage.send({ to: [mia], subject: 'Results mailed', body: 'All is well.' });
     const { spoolId } = await messageTo(mia, 'bounced notification');
     await stage.visitor().post('/send-code', { address: mia });
-    await waitFor(async () => (await rowsOf({ address: mia, status: 'bounced' })).length === 2);
-    const [row] = await rowsOf({ address: mia });
+    await waitFor(async () => (await readRows({ address: mia, status: 'bounced' })).length === 2);
+    const [row] = await readRows({ address: mia });
     assert.deepEqual(row?.notice, { purpose: 'code', channel: 'email' });
     assert.deepEqual(row?.sender, alice);
-    assert.equal((await traceOf(row?.spoolId ?? '')).notice?.message, spoolId);
-    const notices = (await traceOf(spoolId)).decision?.recipients[0]?.notices ?? [];
+    assert.equal((await readTrace(row?.spoolId ?? '')).notice?.message, spoolId);
+    const notices = (await readTrace(spoolId)).decision?.recipients[0]?.notices ?? [];
     assert.deepEqual(
       notices.map(({ purpose, attempts }) => `${purpose} ${attempts.at(-1)?.answer.slice(0, 3)}`),
       ['notification 550', 'code 550'],
@@ -206,23 +206,23 @@ describe('the help desk and a patient without her link', () => {
   it('asks nobody for a password that she never had', async () => {
     await page.goto(stage.url);
     await page.getByRole('link', { name: 'Forgot password?' }).click();
-    await looksRight('forgot');
+    await checkPage('forgot');
     await page.fill('#address', mia);
     await page.getByRole('button', { name: 'Request a new password' }).click();
     await page.getByText('you do not need a password').waitFor();
-    await looksRight('forgot-requested');
+    await checkPage('forgot-requested');
   });
 
   it('signs her in on a phone with her address and a code, which makes the message delivered', async () => {
     await page.goto(stage.url);
-    await looksRight('sign-in');
+    await checkPage('sign-in');
     await page.fill('#address', 'Mia@Client.example');
     const code = await codeAfter(mia, () =>
       page.getByRole('button', { name: 'Send me a code by email' }).click(),
     );
     await page.waitForURL(/\/code$/);
     await page.reload();
-    await looksRight('code');
+    await checkPage('code');
     await page.fill('#code', code);
     await page.getByRole('button', { name: 'Sign in' }).click();
     await page.getByRole('link', { name: /Results mailed/ }).click();
@@ -240,7 +240,7 @@ describe('the help desk and a patient without her link', () => {
     await stage.send({ to: [ida], subject: 'Results secret' });
     await messageTo(ida, 'bounced notification');
     await stage.send({ to: [ida], subject: 'More results secret' });
-    await waitFor(async () => (await rowsOf({ to: ida, status: 'bounced' })).length === 2);
+    await waitFor(async () => (await readRows({ to: ida, status: 'bounced' })).length === 2);
     await stage.setWebmailPolicy({});
     replies.clear();
   });
@@ -315,7 +315,10 @@ describe('the help desk and a patient without her link', () => {
     await stage.setPolicy({ delivery: 'sms' });
     replies.set(SMS_ADDRESS, 550);
     await stage.send({ to: [tom], subject: 'Results secret' });
-    const trace = JSON.stringify([await messageTo(tom, 'bounced password'), await rowsOf({ address: tom })]);
+    const trace = JSON.stringify([
+      await messageTo(tom, 'bounced password'),
+      await readRows({ address: tom }),
+    ]);
     assert.match(trace, /550/);
     assert.ok(!trace.includes(NUMBER.slice(3)), trace);
   });

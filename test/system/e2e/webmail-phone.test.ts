@@ -97,7 +97,7 @@ describe('a message on a phone', () => {
     await tab.press('#password', 'Enter').catch((error) => assert.ok(tab.isClosed(), error));
   }
 
-  async function looksRight(name: string): Promise<void> {
+  async function checkPage(name: string): Promise<void> {
     const save = async (scheme: string): Promise<void> => {
       if (SCREENSHOTS)
         await page.screenshot({ path: join(SCREENSHOTS, `${name}-${scheme}.png`), fullPage: true });
@@ -127,12 +127,12 @@ describe('a message on a phone', () => {
     await page.frameLocator('iframe').getByText('Scroll sideways').waitFor();
     assert.deepEqual(await page.evaluate(LAYOUT), FITTED);
     await page.getByRole('link', { name: '2 attachments' }).waitFor();
-    await looksRight('message');
+    await checkPage('message');
     await page.getByText('Details').click();
     await page.getByText('leo@client.example').waitFor();
     await page.getByText('Images in the text (1)').click();
     await page.getByRole('link', { name: 'Save: logo.svg' }).waitFor();
-    await looksRight('message-details');
+    await checkPage('message-details');
   });
 
   it('sends a form once after a double tap', async () => {
@@ -182,7 +182,7 @@ describe('a message on a phone', () => {
     }
     await page.locator('#chosen canvas').nth(2).waitFor();
     await page.getByText(/too large.*Select “Reduce the size of photos”/).waitFor();
-    await looksRight('photos');
+    await checkPage('photos');
     await page.getByRole('checkbox', { name: 'Reduce the size of photos' }).check();
     await page.locator('#state:empty').waitFor({ state: 'attached' });
   });
@@ -193,13 +193,13 @@ describe('a message on a phone', () => {
     await page.getByRole('button', { name: 'Send' }).click();
     const link = page.getByRole('link', { name: 'Sign in again' });
     await page.getByRole('button', { name: 'Try again' }).waitFor();
-    await looksRight('signed-out');
+    await checkPage('signed-out');
     const [tab] = await Promise.all([browser.context.waitForEvent('page'), link.click()]);
     await Promise.all([tab.waitForEvent('close'), signIn(tab)]);
     await page.getByText('You are signed in again').waitFor();
     await page.getByRole('button', { name: 'Try again' }).click();
     await page.getByText('was not sent to Leo Lopez').waitFor();
-    await looksRight('sent');
+    await checkPage('sent');
   });
 
   it("sends the reply in her name, with the organisation's time in the quote and the photos upright", async () => {

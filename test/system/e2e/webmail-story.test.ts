@@ -55,7 +55,7 @@ describe('webmail in a browser', () => {
   });
 
   /** The link in a new-message notification, rewritten for the local browser. */
-  async function linkOf(address: string, number: number): Promise<string> {
+  async function readLink(address: string, number: number): Promise<string> {
     const notifications = (): CapturedMail[] =>
       gateway.delivered.filter((mail) => mail.recipients.includes(address));
     await until(
@@ -66,13 +66,13 @@ describe('webmail in a browser', () => {
     return `${server.url}${extractMessageLink(notifications()[number - 1] as CapturedMail)}`;
   }
 
-  const answersOf = (address: string, text: string): CapturedMail[] =>
+  const listReplies = (address: string, text: string): CapturedMail[] =>
     gateway.delivered.filter(
       (mail) => mail.recipients.includes(alice) && mail.sender === address && mail.text.includes(text),
     );
-  const arrives = (address: string, text: string): Promise<void> =>
+  const waitForReply = (address: string, text: string): Promise<void> =>
     until(
-      () => answersOf(address, text).length > 0,
+      () => listReplies(address, text).length > 0,
       WAIT_MS,
       () => gateway.output() + server.output(),
     );
@@ -82,7 +82,7 @@ describe('webmail in a browser', () => {
       const context = await browser.another({ viewport: { width, height }, locale: 'en-GB' });
       const page = await context.newPage();
       let shots = 0;
-      const look = async (place: string, what: Page = page): Promise<void> => {
+      const checkPage = async (place: string, what: Page = page): Promise<void> => {
         shots += 1;
         if (SCREENSHOTS)
           await what.screenshot({ path: join(SCREENSHOTS, `${name}-${shots}-${place}.png`), fullPage: true });
@@ -96,14 +96,14 @@ describe('webmail in a browser', () => {
       };
 
       const id = await stage.send({ to: [address], subject: 'The contract', body: 'Clause seven is new.' });
-      await page.goto(await linkOf(address, 1));
-      await look('sign-in');
+      await page.goto(await readLink(address, 1));
+      await checkPage('sign-in');
       await page
         .getByLabel('Password', { exact: true })
         .fill(extractWebmailPassword(await stage.noticeAbout(id)));
       await page.getByRole('button', { name: 'Open message' }).click();
       await page.locator('#again').waitFor();
-      await look('own-password');
+      await checkPage('own-password');
       await page.locator('#password').fill(CHOSEN);
       await page.locator('#again').fill(CHOSEN);
       await page.locator('main button[type=submit]').first().click();
@@ -112,10 +112,10 @@ describe('webmail in a browser', () => {
         .or(page.getByRole('link', { name: 'The contract' }))
         .first()
         .waitFor();
-      await look('after-password');
-      await page.goto(await linkOf(address, 1));
+      await checkPage('after-password');
+      await page.goto(await readLink(address, 1));
       await page.getByText('Clause seven is new.').waitFor();
-      await look('letter');
+      await checkPage('letter');
 
       // The gateway is down while she writes.
       await page.getByRole('link', { name: 'Reply', exact: true }).first().click();
@@ -129,16 +129,16 @@ describe('webmail in a browser', () => {
         .getByLabel('Attachments')
         .first()
         .setInputFiles([photo('one.jpg'), photo('two.jpg')]);
-      await look('answer');
+      await checkPage('answer');
       await gateway.stop('SIGKILL');
       await page.locator('#reply button[type=submit]').first().click();
       await page.getByText('on its way').first().waitFor();
-      await look('on-its-way');
+      await checkPage('on-its-way');
       await gateway.start();
-      await arrives(address, 'I agree.');
+      await waitForReply(address, 'I agree.');
 
       // The webmail server is down while she writes again.
-      await page.goto(await linkOf(address, 1));
+      await page.goto(await readLink(address, 1));
       await page.getByRole('link', { name: 'Reply', exact: true }).first().click();
       await page.getByRole('textbox', { name: 'Message' }).fill('One more thing.');
       await server.stop('SIGKILL');
@@ -149,7 +149,7 @@ describe('webmail in a browser', () => {
       await page.locator('#reply button[type=submit]').first().click();
       await page.getByText('You were signed out').first().waitFor();
       assert.equal(await page.getByRole('textbox', { name: 'Message' }).inputValue(), 'One more thing.');
-      await look('signed-out-meanwhile');
+      await checkPage('signed-out-meanwhile');
       const other = await context.newPage();
       await other.goto(server.url);
       await signIn(other, CHOSEN);
@@ -157,21 +157,21 @@ describe('webmail in a browser', () => {
       await other.close();
       await page.locator('#reply button[type=submit]').first().click();
       await page.waitForURL('**/written/*/sent');
-      await arrives(address, 'One more thing.');
+      await waitForReply(address, 'One more thing.');
 
       await page.getByRole('button', { name: 'Sign out' }).click();
       await page.getByLabel('Your email address').waitFor();
       await stage.send({ to: [address], subject: 'The next letter', body: 'All is signed.' });
-      await page.goto(await linkOf(address, 2));
+      await page.goto(await readLink(address, 2));
       await page.getByLabel('Password', { exact: true }).fill(CHOSEN);
       await page.getByRole('button', { name: 'Open message' }).click();
       await page.getByText('All is signed.').waitFor();
       await page.goto(`${server.url}/inbox`);
       await page.getByRole('link', { name: 'The contract' }).waitFor();
       assert.equal(await page.getByRole('link', { name: 'The next letter' }).count(), 1);
-      await look('inbox');
+      await checkPage('inbox');
       for (const text of ['I agree.', 'One more thing.'])
-        assert.equal(answersOf(address, text).length, 1, text);
+        assert.equal(listReplies(address, text).length, 1, text);
       await context.close();
     });
   }

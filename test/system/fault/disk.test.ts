@@ -5,7 +5,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, it } from 'node:test';
-import { childrenOf } from '#test/support/fault/process-tree.ts';
+import { listChildren } from '#test/support/fault/process-tree.ts';
 import { type SmallDisk, smallDisk } from '#test/support/fault/small-disk.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
@@ -30,21 +30,21 @@ afterEach(async () => {
   disk = null;
 });
 
-const mailOf = (id: string, octets = 200): string =>
-  `From: someone@sender.example\r\nTo: ${alice}\r\nSubject: ${id}\r\nMessage-ID: <${id}@fault.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\n${`${'x'.repeat(70)}\r\n`.repeat(octets / 72)}`;
+const buildMessage = (id: string, sizeBytes = 200): string =>
+  `From: someone@sender.example\r\nTo: ${alice}\r\nSubject: ${id}\r\nMessage-ID: <${id}@fault.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\n${`${'x'.repeat(70)}\r\n`.repeat(sizeBytes / 72)}`;
 
-async function replyTo(running: Gateway, id: string, octets?: number): Promise<string> {
-  const mail = { from: 'someone@sender.example', to: [alice], mail: mailOf(id, octets) };
+async function replyTo(running: Gateway, id: string, sizeBytes?: number): Promise<string> {
+  const mail = { from: 'someone@sender.example', to: [alice], mail: buildMessage(id, sizeBytes) };
   return submit(running.outsidePort, mail).catch(
     (error: { response?: string }) => error.response ?? 'closed',
   );
 }
 
-const arrived = (running: Gateway, id: string) =>
+const waitForMessage = (running: Gateway, id: string) =>
   running.arrival(alice, (mail) => mail.text.includes(`<${id}@fault.example>`));
 
 /** A mail domain that was just added reaches the listener a moment later. */
-const accepted = (running: Gateway, id: string): Promise<void> =>
+const waitUntilAccepted = (running: Gateway, id: string): Promise<void> =>
   until(
     async () => (await replyTo(running, id)).startsWith('250 '),
     WAIT_MS,
@@ -77,9 +77,9 @@ describe('the system calls before the 250', () => {
     const running = await runGateway();
     gateway = running;
     await running.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
-    await accepted(running, 'before');
+    await waitUntilAccepted(running, 'before');
     const supervisor = running.process().pid!;
-    const receive = childrenOf(supervisor).find(({ name }) => name === 'receive')!;
+    const receive = listChildren(supervisor).find(({ name }) => name === 'receive')!;
     const calls = 'trace=openat,pwrite64,fdatasync,fsync,/^rename,write,writev';
     // The delay would let a reply overtake a sync that it does not wait for.
     const options = [
@@ -123,14 +123,14 @@ describe('a sync of the spool fails', () => {
       const running = await runGateway();
       gateway = running;
       await running.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
-      await accepted(running, 'before');
-      await arrived(running, 'before');
+      await waitUntilAccepted(running, 'before');
+      await waitForMessage(running, 'before');
       await until(
         () => isReady(running),
         WAIT_MS,
         () => 'not ready at first',
       );
-      const receive = childrenOf(running.process().pid ?? 0).find(({ name }) => name === 'receive');
+      const receive = listChildren(running.process().pid ?? 0).find(({ name }) => name === 'receive');
       assert.ok(receive);
       const syncs = 'fsync,fdatasync,pwrite64,pwritev,sync_file_range';
       tracer = spawn(
@@ -164,8 +164,8 @@ describe('a sync of the spool fails', () => {
       assert.match(await replyTo(running, 'still-refused'), /^4\d\d /, 'no silent retry');
       await running.stop();
       await running.start();
-      await accepted(running, 'after');
-      await arrived(running, 'after');
+      await waitUntilAccepted(running, 'after');
+      await waitForMessage(running, 'after');
     });
 });
 
@@ -176,8 +176,8 @@ describe('the file system of the data folder is full', () => {
     const running = await runGateway({ receive: { freeBytesMin: 1024 * 1024 } }, disk.mount);
     gateway = running;
     await running.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
-    await accepted(running, 'before');
-    await arrived(running, 'before');
+    await waitUntilAccepted(running, 'before');
+    await waitForMessage(running, 'before');
     disk.fill();
     // Until free space is measured again, the write fails.
     assert.match(await replyTo(running, 'large', 20_000_000), /^(421|452) 4\.3\.1 /);
@@ -185,9 +185,9 @@ describe('the file system of the data folder is full', () => {
     await until(isGreeted421, WAIT_MS, () => running.output());
     assert.deepEqual(readdirSync(running.layout.spoolIncoming), []);
     disk.empty();
-    await accepted(running, 'after');
+    await waitUntilAccepted(running, 'after');
     assert.match(await replyTo(running, 'large-after', 5_000_000), /^250 /);
-    await arrived(running, 'after');
+    await waitForMessage(running, 'after');
     assert.doesNotMatch(running.output(), /"process":"receive".*process ended/);
   });
 });

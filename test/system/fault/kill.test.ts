@@ -17,8 +17,8 @@ describe('a gateway whose processes are killed under load', () => {
     t.diagnostic(JSON.stringify(counted));
     assert.deepEqual(counted.lost, [], JSON.stringify(counted));
     assert.deepEqual(counted.unexplained, [], JSON.stringify(counted));
-    const made = Object.values(counted.kills).reduce((sum, n) => sum + n, 0);
-    assert.ok(made >= KILLS / 2, `${made} kills in the time that a busy machine gave`);
+    const killCount = Object.values(counted.kills).reduce((sum, n) => sum + n, 0);
+    assert.ok(killCount >= KILLS / 2, `${killCount} kills in the time that a busy machine gave`);
     assert.ok(counted.acknowledged > KILLS);
     assert.ok(counted.delivered > counted.acknowledged / 2, 'mail flows meanwhile');
   });

@@ -51,7 +51,7 @@ const row = async (): Promise<IssuerRow> => {
   assert.ok(only);
   return only;
 };
-const issued = (count: number) =>
+const waitForIssued = (count: number) =>
   until(
     async () => (await row()).issued === count,
     ISSUED_MS,
@@ -93,7 +93,7 @@ describe('an ACME CA', () => {
       return gateway.arrival(bob, ({ text }) => text.includes(`Subject: ${subject}\r\n`));
     };
     await send('first');
-    await issued(1);
+    await waitForIssued(1);
     assert.deepEqual(stage.server.contacts, ['mailto:postmaster@example.org']);
     assert.deepEqual(mailsTo(alice), []);
     const [response] = mailsTo(stage.server.from);
@@ -155,7 +155,7 @@ describe('a challenge email', () => {
   it('is answered once if it arrives twice, and the order continues', async () => {
     const mail = await stage.write(challenge);
     await Promise.all([stage.deliver(challenge, mail), stage.deliver(challenge, mail)]);
-    await issued(2);
+    await waitForIssued(2);
     assert.equal(mailsTo(stage.server.from).length, 2);
   });
 
@@ -187,7 +187,7 @@ describe('a challenge email', () => {
         await stage.deliver(mail, Buffer.from(signed, 'latin1'));
       });
       assert.equal((await request(dana)).kind, 'waits');
-      await issued(3);
+      await waitForIssued(3);
       assert.deepEqual(mailsTo(dana), []);
     } finally {
       stage.sendBy(null);

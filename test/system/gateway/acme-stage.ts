@@ -21,7 +21,7 @@ export interface AcmeStage {
   sendBy(transport: ((mail: ChallengeMail) => Promise<void>) | null): void;
   /** Builds a challenge as the CA does. `signedBy` signs with a different domain. */
   write(mail: ChallengeMail, signedBy?: string): Promise<Buffer>;
-  deliver(mail: ChallengeMail, octets: Buffer): Promise<void>;
+  deliver(mail: ChallengeMail, bytes: Buffer): Promise<void>;
   stop(): Promise<void>;
 }
 

@@ -68,7 +68,7 @@ const listAlerts = async (): Promise<string[]> =>
   (await gateway.admin.query<{ alarms: { code: string }[] }>('status.overview')).alarms.map(
     ({ code }) => code,
   );
-const soon = (condition: () => boolean | Promise<boolean>): Promise<void> =>
+const waitUntil = (condition: () => boolean | Promise<boolean>): Promise<void> =>
   until(condition, WAIT_MS, () => gateway.output());
 const send = (to: string): Promise<string> =>
   submit(gateway.insidePort, {
@@ -125,8 +125,8 @@ before(async () => {
   await gateway.arrival(bob);
   await send('frida@down.example');
   await send('board@partner.example');
-  await soon(() => readdirSync(gateway.layout.spoolReady).length === 0);
-  await soon(() => readdirSync(gateway.layout.queueReady).length === 1);
+  await waitUntil(() => readdirSync(gateway.layout.spoolReady).length === 0);
+  await waitUntil(() => readdirSync(gateway.layout.queueReady).length === 1);
 });
 after(async () => {
   await s3?.stop();
@@ -141,7 +141,7 @@ describe('a running gateway', () => {
     assert.equal(set.code, 0, set.text);
     const changed = await cli('backup', 'set', '--keep-days', '31', '--reason', 'all else stays');
     assert.equal(changed.code, 0, changed.text);
-    await soon(async () => Boolean((await state()).runs[0]?.end));
+    await waitUntil(async () => Boolean((await state()).runs[0]?.end));
     const { runs, nextAtMs } = await state();
     const { sizeBytes: _, position: __, ...end } = { ...runs[0]?.end } as Record<string, unknown>;
     assert.deepEqual(end, { outcome: 'tested', mails: 2, key: 'used' });
@@ -158,8 +158,8 @@ describe('a running gateway', () => {
     const other = formatBackupName('gateway-2-00000000', 0);
     const store = s3 ? createS3Store(s3.access, new AbortController().signal) : createFolderStore(files);
     for (const name of [...old, other]) await store.put(name, Readable.from([Buffer.from('old')]));
-    const made = await cli('backup', 'now', '--reason', 'before the move');
-    assert.equal(made.code, 0, made.text);
+    const backup = await cli('backup', 'now', '--reason', 'before the move');
+    assert.equal(backup.code, 0, backup.text);
     const names = (await state()).runs.map(({ name }) => name);
     assert.deepEqual(readdirSync(files).sort(), [...names, old[0], other].sort());
     await store.remove(other);
@@ -192,7 +192,7 @@ describe('a running gateway', () => {
     rmSync(away, { recursive: true });
     assert.ok(!(await listAlerts()).includes('backup-failed'));
     await gateway.admin.mutate('backups.start', { reason: 'test' });
-    await soon(async () => (await listAlerts()).includes('backup-failed'));
+    await waitUntil(async () => (await listAlerts()).includes('backup-failed'));
     assert.match(JSON.stringify((await state()).failed?.end), /Create the folder, or mount it/);
   });
 
@@ -270,7 +270,7 @@ describe('a restore', () => {
     back.on('error', () => {}).listen(downPort, '127.0.0.1');
     t.after(() => back.close());
     await gateway.start();
-    await soon(() => arrived.length > 0);
+    await waitUntil(() => arrived.length > 0);
     const entity = pkcs7(
       stage.encrypted('Content-Type: text/plain\r\n\r\nfor the old key\r\n'),
       'enveloped-data',
@@ -283,7 +283,7 @@ describe('a restore', () => {
   });
 
   it('is recorded in the log, and the backup plan continues', async () => {
-    await soon(async () => (await state()).runs.some(({ end }) => end?.outcome === 'restored'));
+    await waitUntil(async () => (await state()).runs.some(({ end }) => end?.outcome === 'restored'));
     assert.deepEqual(
       (await listAlerts()).filter((code) => code.startsWith('backup')),
       [],

@@ -16,10 +16,10 @@ import { PROGRAM } from '#test/support/program.ts';
 import {
   alice,
   bob,
+  getStatus,
   multipartSigned,
   pkcs7,
   shownText,
-  statusOf,
   type ThreatStage,
   threatStage,
 } from './threat-stage.ts';
@@ -124,13 +124,13 @@ describe('an import', () => {
       '--config',
       stage.gateway.settingsFile,
     ];
-    const answered = (answer: string, ...more: string[]): string =>
+    const runWithInput = (answer: string, ...more: string[]): string =>
       spawnSync('python3', ['-c', typing, `${answer}\n`, process.execPath, ...words, ...more], {
         encoding: 'utf8',
       }).stdout;
-    assert.match(answered('y', '--look'), new RegExp(`${fingerprint}.*Nothing was imported`, 's'));
-    assert.match(answered('n'), new RegExp(`${fingerprint}.*1 new.*Import these\\? \\[y/N\\] $`, 's'));
-    assert.match(answered('y'), /1 new.*1 imported/s);
+    assert.match(runWithInput('y', '--look'), new RegExp(`${fingerprint}.*Nothing was imported`, 's'));
+    assert.match(runWithInput('n'), new RegExp(`${fingerprint}.*1 new.*Import these\\? \\[y/N\\] $`, 's'));
+    assert.match(runWithInput('y'), /1 new.*1 imported/s);
     const script = spawnSync(process.execPath, words, { encoding: 'utf8' });
     assert.equal(script.stdout, '1 file: 0 imported, 1 already known, 0 refused\n');
   });
@@ -148,14 +148,14 @@ describe('an unreadable message', () => {
         id: `cut-${octets}`,
         entity: pkcs7(whole.subarray(0, octets), 'enveloped-data'),
       });
-      assert.equal(statusOf(mail), 'not-opened', `${octets} octets`);
+      assert.equal(getStatus(mail), 'not-opened', `${octets} octets`);
     }
     const signature = stage.signed(PART, []);
     const mail = await stage.incoming({
       id: 'cut-signature',
       entity: multipartSigned(PART, signature.subarray(0, signature.length - 40)),
     });
-    assert.equal(statusOf(mail), 'not-verified');
+    assert.equal(getStatus(mail), 'not-verified');
     assert.match(mail.text, /hello/);
   });
 
@@ -169,12 +169,12 @@ describe('an unreadable message', () => {
     };
     const cipher = rename(stage.encrypted(PART), '060960864801650304012a', '06096086480165030401ff');
     const closed = await stage.incoming({ id: 'unknown-cipher', entity: pkcs7(cipher, 'enveloped-data') });
-    assert.equal(statusOf(closed), 'not-opened');
+    assert.equal(getStatus(closed), 'not-opened');
     let signature = stage.signed(PART, []);
     for (let i = 0; i < 2; i++)
       signature = rename(signature, '0609608648016503040201', '06096086480165030402ee');
     const unsure = await stage.incoming({ id: 'unknown-digest', entity: multipartSigned(PART, signature) });
-    assert.equal(statusOf(unsure), 'not-verified');
+    assert.equal(getStatus(unsure), 'not-verified');
     assert.match(unsure.text, /hello/);
   });
 

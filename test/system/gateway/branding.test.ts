@@ -37,7 +37,7 @@ let files: ServerFiles;
 let pebble: ChildProcess;
 let ports: Record<'portal' | 'webmail' | 'acme' | 'challenge', number>;
 
-const when = (holds: () => Promise<boolean>): Promise<void> =>
+const waitUntil = (holds: () => Promise<boolean>): Promise<void> =>
   until(holds, WAIT_MS, () => gateway.output() + dmz.output());
 const sealgate = async (...words: string[]): Promise<string> =>
   (await promisify(execFile)(process.execPath, [PROGRAM, ...words, '--config', gateway.settingsFile])).stdout;
@@ -70,7 +70,7 @@ before(async () => {
   ]);
   ports = { portal, acme, challenge, webmail: Number(new URL(dmz.url).port) };
   for (const domain of ['example.org', 'kern.example']) await addOurDomain(gateway, domain);
-  await when(async () => dmz.output().includes('SGW1.'));
+  await waitUntil(async () => dmz.output().includes('SGW1.'));
   await gateway.admin.mutate('webmail.addServer', {
     name: 'dmz',
     token: /SGW1\.\S+/.exec(dmz.output())?.[0],
@@ -110,7 +110,7 @@ it("links to the sender's host name, which shows that domain's branding", async 
     `https://${OWN}/`,
   );
   assert.match(await sealgate('branding'), /company: Kanzlei Kern[\s\S]*phone: \+49 40 1234/);
-  await when(async () => (await visit('webmail', OWN)).page.includes('tel:+49401234'));
+  await waitUntil(async () => (await visit('webmail', OWN)).page.includes('tel:+49401234'));
   const { page } = await visit('webmail', OWN);
   assert.ok(page.includes('Member of the Bar') && page.includes('data:image/jpeg') && page.length < 35_000);
   assert.doesNotMatch((await visit('webmail', COMMON)).page, /Kern/);
@@ -167,18 +167,22 @@ it('serves an uploaded certificate for that name alone, also after a restart', a
   );
   for (const server of ['portal', 'webmail'] as const) {
     await upload(server, 'service.pem', 'service.key');
-    await when(async () => (await visit(server, OWN)).subject === 'CN=service');
+    await waitUntil(async () => (await visit(server, OWN)).subject === 'CN=service');
     assert.equal((await visit(server, COMMON)).subject, 'CN=server');
   }
-  await when(async () => (await hosts()).every(({ shared }) => shared?.gateways[0]?.state === 'installed'));
+  await waitUntil(async () =>
+    (await hosts()).every(({ shared }) => shared?.gateways[0]?.state === 'installed'),
+  );
   await dmz.stop('SIGTERM');
   await dmz.start();
   assert.equal((await visit('webmail', OWN)).subject, 'CN=service');
 });
 
 it('obtains a certificate by ACME, with the webmail server answering the challenge', async () => {
-  await when(() => isListening({ host: '127.0.0.1', port: ports.acme }));
-  await when(async () => (await hosts()).every(({ shared }) => shared?.gateways[0]?.state === 'installed'));
+  await waitUntil(() => isListening({ host: '127.0.0.1', port: ports.acme }));
+  await waitUntil(async () =>
+    (await hosts()).every(({ shared }) => shared?.gateways[0]?.state === 'installed'),
+  );
   const ca = [
     '--directory',
     `https://127.0.0.1:${ports.acme}/dir`,
@@ -187,14 +191,14 @@ it('obtains a certificate by ACME, with the webmail server answering the challen
     '--agree-to-terms',
   ];
   await sealgate('system', 'acme', 'webmail', '--host', 'localhost', ...ca, '--port', `${ports.challenge}`);
-  await when(async () => /Pebble/.test((await visit('webmail', 'localhost')).issuer));
+  await waitUntil(async () => /Pebble/.test((await visit('webmail', 'localhost')).issuer));
   assert.match(await sealgate('system', 'certificates'), /webmail\/localhost: is ordered next/);
 });
 
 it('returns to the default certificate when that of the name is removed', async () => {
   for (const server of ['portal', 'webmail'] as const) {
     await gateway.admin.mutate('serverCertificates.remove', { server, host: OWN, shared: true });
-    await when(async () => (await visit(server, OWN)).subject === 'CN=server');
+    await waitUntil(async () => (await visit(server, OWN)).subject === 'CN=server');
   }
   assert.deepEqual(
     (await hosts()).find(({ host }) => host === OWN),

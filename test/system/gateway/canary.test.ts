@@ -25,14 +25,14 @@ import {
 import { pdfStage } from '#test/support/gateway/pdf-stage.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
-import { alice, bob, pkcs7, statusOf, type ThreatStage, threatStage } from './threat-stage.ts';
+import { alice, bob, getStatus, pkcs7, type ThreatStage, threatStage } from './threat-stage.ts';
 
 const dora = 'dora@example.org';
 const emil = 'emil@example.org';
 const queued = 'frida@down.example';
 const PUBLIC = 'https://portal.example.org';
 const QUEUED_MS = 20_000;
-const LARGE_OCTETS = 5 * 1024 * 1024; // Larger than the in-memory limit, so that the message goes through a file.
+const LARGE_BYTES = 5 * 1024 * 1024; // Larger than the in-memory limit, so that the message goes through a file.
 
 let stage: ThreatStage;
 let portalUrl: string;
@@ -42,7 +42,7 @@ let openssl: OpensslPartner;
 const canaries = new Map<string, Buffer>();
 
 /** A word that cannot occur by chance. */
-function planted(name: string): string {
+function plantCanary(name: string): string {
   const word = `canary-${name}-${randomBytes(12).toString('hex')}`;
   canaries.set(name, Buffer.from(word));
   return word;
@@ -127,26 +127,26 @@ describe('secrets that pass through the gateway', () => {
   });
 
   it('messages: delivered, decrypted, encrypted, large, quarantined, and queued for the next hop', async () => {
-    const fields = `From: ${bob}\r\nSubject: ${planted('subject')}\r\nX-Note: ${planted('field')}\r\n`;
-    await stage.incoming({ id: 'canary-passed', fields, entity: text(planted('passed-on')) });
+    const fields = `From: ${bob}\r\nSubject: ${plantCanary('subject')}\r\nX-Note: ${plantCanary('field')}\r\n`;
+    await stage.incoming({ id: 'canary-passed', fields, entity: text(plantCanary('passed-on')) });
     const opened = await stage.incoming({
       id: 'canary-opened',
-      entity: pkcs7(stage.encrypted(text(planted('opened'))), 'enveloped-data'),
+      entity: pkcs7(stage.encrypted(text(plantCanary('opened'))), 'enveloped-data'),
     });
-    assert.equal(statusOf(opened), 'decrypted');
-    const large = `${text(planted('large'))}${`${'y'.repeat(70)}\r\n`.repeat(LARGE_OCTETS / 72)}`;
+    assert.equal(getStatus(opened), 'decrypted');
+    const large = `${text(plantCanary('large'))}${`${'y'.repeat(70)}\r\n`.repeat(LARGE_BYTES / 72)}`;
     await stage.incoming({ id: 'canary-large', entity: pkcs7(stage.encrypted(large), 'enveloped-data') });
-    const out = `From: ${alice}\r\nTo: ${bob}\r\nSubject: out\r\nMessage-ID: <canary-out@example.org>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\n${planted('encrypted')}\r\n`;
+    const out = `From: ${alice}\r\nTo: ${bob}\r\nSubject: out\r\nMessage-ID: <canary-out@example.org>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\n${plantCanary('encrypted')}\r\n`;
     await submit(stage.gateway.insidePort, { from: alice, to: [bob], mail: out });
     await stage.gateway.arrival(bob);
 
-    let deep = text(planted('held'));
+    let deep = text(plantCanary('held'));
     for (let i = 0; i < 200; i++) deep = `Content-Type: message/rfc822\r\n\r\n${deep}`;
-    const hold = `From: ${bob}\r\nTo: ${alice}\r\nSubject: ${planted('held-subject')}\r\nMessage-ID: <canary-held@threats.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMIME-Version: 1.0\r\n${deep}`;
+    const hold = `From: ${bob}\r\nTo: ${alice}\r\nSubject: ${plantCanary('held-subject')}\r\nMessage-ID: <canary-held@threats.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMIME-Version: 1.0\r\n${deep}`;
     const reply = await submit(stage.gateway.outsidePort, { from: bob, to: [alice], mail: hold });
     await stage.held(/(\S+\.\d+\.[0-9A-Z]{26})/.exec(reply)?.[1] ?? '');
 
-    const wait = `From: ${bob}\r\nTo: ${queued}\r\nSubject: ${planted('queued-subject')}\r\nMessage-ID: <canary-queued@threats.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\n${planted('queued')}\r\n`;
+    const wait = `From: ${bob}\r\nTo: ${queued}\r\nSubject: ${plantCanary('queued-subject')}\r\nMessage-ID: <canary-queued@threats.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\n${plantCanary('queued')}\r\n`;
     await until(
       () =>
         submit(stage.gateway.outsidePort, { from: bob, to: [queued], mail: wait }).then(
@@ -165,7 +165,7 @@ describe('secrets that pass through the gateway', () => {
   });
 
   it('keys and passwords: imported PKCS#12 and OpenPGP, generated and exported ones', async () => {
-    const password = planted('p12-password');
+    const password = plantCanary('p12-password');
     const pkcs12 = openssl.run([
       'pkcs12',
       '-export',
@@ -177,7 +177,7 @@ describe('secrets that pass through the gateway', () => {
       `pass:${password}`,
     ]);
     plantKey('imported', readFileSync(join(openssl.folder, 'key.pem')));
-    const wrong = planted('wrong-password');
+    const wrong = plantCanary('wrong-password');
     await assert.rejects(importFile('dora.p12', pkcs12, wrong));
     const report = await importFile('dora.p12', pkcs12, password);
     assert.ok(
@@ -185,7 +185,7 @@ describe('secrets that pass through the gateway', () => {
       JSON.stringify(report),
     );
 
-    const passphrase = planted('passphrase');
+    const passphrase = plantCanary('passphrase');
     gnupg.run([
       '--passphrase',
       passphrase,
@@ -215,7 +215,7 @@ describe('secrets that pass through the gateway', () => {
         kind: 'own',
       },
     );
-    const exportPassword = planted('export-password');
+    const exportPassword = plantCanary('export-password');
     for (const { id, usage } of own.rows) {
       const file = await stage.gateway.admin.mutate<{ base64: string }>('certificates.exportPrivate', {
         id,
@@ -253,17 +253,26 @@ describe('secrets that pass through the gateway', () => {
       { name: 'outgoing', when: { direction: 'outgoing' }, passes: [{ actions: [encrypt] }] },
     ]);
     const gina = 'gina@pdf.example';
-    const id = await pdf.send({ to: [gina], subject: planted('pdf-subject'), body: planted('pdf-body') });
-    const made = extractPdfPassword(await pdf.noticeAbout(id), gina);
-    canaries.set('pdf-password', Buffer.from(made));
+    const id = await pdf.send({
+      to: [gina],
+      subject: plantCanary('pdf-subject'),
+      body: plantCanary('pdf-body'),
+    });
+    const pdfPassword = extractPdfPassword(await pdf.noticeAbout(id), gina);
+    canaries.set('pdf-password', Buffer.from(pdfPassword));
     const reader = pdfPartner();
-    const link = reader.link(extractPdf(await pdf.carrierFor(gina, id)), made).replace(PUBLIC, portalUrl);
+    const link = reader
+      .link(extractPdf(await pdf.carrierFor(gina, id)), pdfPassword)
+      .replace(PUBLIC, portalUrl);
     reader.remove();
     const post = (path: string, body: URLSearchParams | FormData, cookie = ''): Promise<Response> =>
       fetch(`${portalUrl}/${path}`, { method: 'POST', redirect: 'manual', headers: { cookie }, body });
-    await fetch(link, { method: 'POST', body: new URLSearchParams({ password: planted('pdf-wrong') }) });
-    const asked = await fetch(link, { method: 'POST', body: new URLSearchParams({ password: made }) });
-    const pending = /name="pending" value="([^"]+)"/.exec(await asked.text())?.[1] ?? '';
+    await fetch(link, { method: 'POST', body: new URLSearchParams({ password: plantCanary('pdf-wrong') }) });
+    const response = await fetch(link, {
+      method: 'POST',
+      body: new URLSearchParams({ password: pdfPassword }),
+    });
+    const pending = /name="pending" value="([^"]+)"/.exec(await response.text())?.[1] ?? '';
     const code = /(\d{4} \d{4})/.exec(
       extractText(await gateway.arrival(gina, (m) => !m.text.includes('application/pdf'))),
     )?.[1];
@@ -275,11 +284,11 @@ describe('secrets that pass through the gateway', () => {
       new RegExp(`name="${name}" value="([^"]+)"`).exec(page)?.[1] ?? '';
     const form = new FormData();
     for (const name of ['token', 'submission']) form.set(name, field(name));
-    form.set('message', planted('portal-answer'));
-    form.append('file', new Blob([planted('portal-file')]), `${planted('portal-name')}.txt`);
+    form.set('message', plantCanary('portal-answer'));
+    form.append('file', new Blob([plantCanary('portal-file')]), `${plantCanary('portal-name')}.txt`);
     assert.equal((await post('reply', form, cookie)).headers.get('location'), './sent');
     await gateway.arrival(alice, (m) => m.sender === gina);
-    const chosen = planted('pdf-chosen');
+    const chosen = plantCanary('pdf-chosen');
     const change = new URLSearchParams({ token: field('token'), password: chosen, again: chosen });
     assert.equal((await post('password', change, cookie)).status, 200);
     assert.deepEqual(search(), []);

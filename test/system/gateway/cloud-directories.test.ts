@@ -35,7 +35,7 @@ after(async () => {
   await cloud?.close();
 });
 
-function saved(name: string, content: string | Buffer): string {
+function saveFile(name: string, content: string | Buffer): string {
   const file = join(gateway.folder, name);
   writeFileSync(file, content);
   return file;
@@ -43,7 +43,7 @@ function saved(name: string, content: string | Buffer): string {
 
 it('Entra ID is connected, synchronised, and given a new secret before the old one expires', async () => {
   const soon = new Date(Date.now() + 10 * 86_400_000).toISOString().slice(0, 10);
-  const secret = () => saved('secret.txt', Buffer.from(`\ufeff${cloud.clientSecret}\r\n`, 'utf16le'));
+  const secret = () => saveFile('secret.txt', Buffer.from(`\ufeff${cloud.clientSecret}\r\n`, 'utf16le'));
   await expectSuccess(
     run(
       'directories',
@@ -65,7 +65,7 @@ it('Entra ID is connected, synchronised, and given a new secret before the old o
       '--api-url',
       cloud.url,
       '--ca-file',
-      saved('ca.pem', cloud.trust),
+      saveFile('ca.pem', cloud.trust),
     ),
   );
   assert.match(
@@ -87,12 +87,12 @@ it('Entra ID is connected, synchronised, and given a new secret before the old o
 });
 
 it('Google Workspace is connected from a file, whose export has no secret and changes nothing', async () => {
-  saved('key.json', cloud.googleKey);
+  saveFile('key.json', cloud.googleKey);
   const connection = { provider: 'google', admin: ADMIN, signInUrl: cloud.url, apiUrl: cloud.url };
   const apply = (more: object) => {
     const lists = { peopleList: 'lab people', groupsList: 'lab groups' };
     const directories = { Lab: { cloud: { ...connection, ...more }, authority: cloud.trust, ...lists } };
-    return run('apply', '-f', saved('wanted.yaml', stringify({ directories })));
+    return run('apply', '-f', saveFile('wanted.yaml', stringify({ directories })));
   };
   const refused = await apply({});
   assert.match(refused.out + refused.err, /`secretFile` is required/);
@@ -102,7 +102,7 @@ it('Google Workspace is connected from a file, whose export has no secret and ch
   const exported = await expectSuccess(run('apply', 'export'));
   assert.doesNotMatch(exported, /PRIVATE KEY|new\.secret/);
   assert.match(
-    await expectSuccess(run('apply', '-f', saved('export.yaml', exported), '--prune')),
+    await expectSuccess(run('apply', '-f', saveFile('export.yaml', exported), '--prune')),
     /No change/,
   );
 });

@@ -26,7 +26,7 @@ before(async () => {
 after(() => stage?.remove());
 
 const sealgate = (...words: string[]) => cli('--data', stage.gateway.layout.root)(...words);
-const mailOf = (from: string, to: string, id: string): string =>
+const buildMessage = (from: string, to: string, id: string): string =>
   `From: ${from}\r\nTo: ${to}\r\nSubject: sealgatetestcontoso\r\nMessage-ID: <${id}@test.example>\r\n\r\nhello\r\n`;
 const sendFrom = (tenant: Tenant, mail: string): Promise<string> =>
   stage.exchange.send(stage.gateway.outsidePort, tenant, { from: ALICE, to: [BOB], mail });
@@ -38,7 +38,7 @@ const everyMail = (act: 'nothing' | 'backToSender'): Promise<void> =>
   ]);
 
 /** Repeats the command until its output matches. */
-async function says(expected: RegExp, ...words: string[]): Promise<CliRunResult> {
+async function waitForOutput(expected: RegExp, ...words: string[]): Promise<CliRunResult> {
   let end: CliRunResult | null = null;
   await until(
     async () => {
@@ -53,10 +53,10 @@ async function says(expected: RegExp, ...words: string[]): Promise<CliRunResult>
 
 describe('a test message from the cloud', () => {
   it('is reported as missing, even if another tenant or an on-premises server has sent one', async () => {
-    const mail = mailOf(ALICE, BOB, 'cellar');
+    const mail = buildMessage(ALICE, BOB, 'cellar');
     await submit(stage.gateway.insidePort, { from: ALICE, to: [BOB], mail });
-    await says(/alice@contoso/, 'trace', '--from', ALICE);
-    await assert.rejects(sendFrom(STRANGER, mailOf(ALICE, BOB, 'stranger')), /5\.7\.1/);
+    await waitForOutput(/alice@contoso/, 'trace', '--from', ALICE);
+    await assert.rejects(sendFrom(STRANGER, buildMessage(ALICE, BOB, 'stranger')), /5\.7\.1/);
     const none = await sealgate('cloud', 'test', 'contoso', 'out', ALICE);
     assert.equal(none.code, 1);
     assert.match(none.out, /No such message has arrived/);
@@ -64,16 +64,16 @@ describe('a test message from the cloud', () => {
 
   it('counts as a working route even if a rule bounced it', async () => {
     await everyMail('backToSender');
-    await sendFrom(CONTOSO, mailOf(ALICE, BOB, 'returned'));
-    await says(/The route works, but a gateway rule/, 'cloud', 'test', 'contoso', 'out', ALICE);
+    await sendFrom(CONTOSO, buildMessage(ALICE, BOB, 'returned'));
+    await waitForOutput(/The route works, but a gateway rule/, 'cloud', 'test', 'contoso', 'out', ALICE);
   });
 
   it('completes the step when it is delivered', async () => {
     await everyMail('nothing');
-    await sendFrom(CONTOSO, mailOf(ALICE, BOB, 'first'));
-    const found = await says(/The message was delivered/, 'cloud', 'test', 'contoso', 'out', ALICE);
+    await sendFrom(CONTOSO, buildMessage(ALICE, BOB, 'first'));
+    const found = await waitForOutput(/The message was delivered/, 'cloud', 'test', 'contoso', 'out', ALICE);
     assert.equal(found.code, 0);
-    await says(/x \d\. Send a message from a cloud mailbox/, 'cloud', 'steps', 'contoso');
+    await waitForOutput(/x \d\. Send a message from a cloud mailbox/, 'cloud', 'steps', 'contoso');
   });
 });
 
@@ -90,7 +90,7 @@ describe('a test bounce with a null sender', () => {
     writeFileSync(file, key + cert);
     await expectSuccess(sealgate('cloud', 'certificate', 'contoso', file));
     // The `send` process picks up the certificate a moment later.
-    await says(/The cloud service accepted it/, 'cloud', 'bounce', 'contoso', 'out', BOB);
+    await waitForOutput(/The cloud service accepted it/, 'cloud', 'bounce', 'contoso', 'out', BOB);
     assert.match(
       await expectSuccess(sealgate('cloud', 'bounce', 'contoso', 'in', ALICE)),
       /The cloud service accepted it/,
@@ -99,7 +99,7 @@ describe('a test bounce with a null sender', () => {
     let count = 0;
     const isOn = async (): Promise<boolean> => {
       if (givenBack('way-')) return true;
-      await sendFrom(CONTOSO, mailOf(ALICE, BOB, `way-${++count}`));
+      await sendFrom(CONTOSO, buildMessage(ALICE, BOB, `way-${++count}`));
       return false;
     };
     await until(isOn, SOON_MS, () => 'nothing is given back');
@@ -115,20 +115,20 @@ describe('the complete route', () => {
   });
 
   it('delivers an external message to the mailbox', async () => {
-    const mail = mailOf(BOB, ALICE, 'inward');
+    const mail = buildMessage(BOB, ALICE, 'inward');
     await submit(stage.gateway.outsidePort, { from: BOB, to: [ALICE], mail });
-    await says(/The message was delivered/, 'cloud', 'test', 'contoso', 'in', ALICE);
+    await waitForOutput(/The message was delivered/, 'cloud', 'test', 'contoso', 'in', ALICE);
     assert.deepEqual(givenBack('inward')?.recipients, [ALICE]);
   });
 
   it('reports a loop if the cloud rules do not recognise the secret token', async () => {
-    await sendFrom(CONTOSO, mailOf(ALICE, BOB, 'circle'));
+    await sendFrom(CONTOSO, buildMessage(ALICE, BOB, 'circle'));
     await until(
       () => givenBack('circle') !== undefined,
       SOON_MS,
       () => 'not given back',
     );
     await sendFrom(CONTOSO, givenBack('circle')!.text);
-    await says(/The message looped back to the gateway/, 'cloud', 'test', 'contoso', 'out', ALICE);
+    await waitForOutput(/The message looped back to the gateway/, 'cloud', 'test', 'contoso', 'out', ALICE);
   });
 });

@@ -30,7 +30,7 @@ before(async () => {
 after(() => stage?.remove());
 
 let count = 0;
-const mailOf = (from: string, to: string, subject: string, more = ''): string =>
+const buildMessage = (from: string, to: string, subject: string, more = ''): string =>
   `From: ${from}\r\nTo: ${to}\r\nSubject: ${subject}\r\nMessage-ID: <${++count}@test.example>\r\n${more}\r\nhello\r\n`;
 
 const ALICE = 'alice@contoso.example';
@@ -38,57 +38,57 @@ const BOB = 'bob@partner.example';
 
 const fromTenant = (tenant: Tenant, subject: string, more: object = {}): Promise<string> => {
   const from = `alice@${tenant.domains[0]}`;
-  const sent = { from, to: [BOB], mail: mailOf(from, BOB, subject), ...more };
+  const sent = { from, to: [BOB], mail: buildMessage(from, BOB, subject), ...more };
   return stage.exchange.send(stage.gateway.outsidePort, tenant, sent);
 };
 
-async function arrived(subject: string): Promise<CapturedMail> {
-  const found = (): CapturedMail | undefined =>
+async function waitForMessage(subject: string): Promise<CapturedMail> {
+  const findMessage = (): CapturedMail | undefined =>
     stage.gateway.delivered.find(
       ({ recipients, text }) => recipients.includes(BOB) && text.includes(`Subject: ${subject}`),
     );
   await until(
-    () => found() !== undefined,
+    () => findMessage() !== undefined,
     SOON_MS,
     () => `${subject} did not leave: ${stage.gateway.output()}`,
   );
-  return found() as CapturedMail;
+  return findMessage() as CapturedMail;
 }
 
-async function returned(subject: string): Promise<ReturnedMail> {
-  const found = (): ReturnedMail | undefined =>
+async function waitForReturned(subject: string): Promise<ReturnedMail> {
+  const findMessage = (): ReturnedMail | undefined =>
     stage.exchange.returned.find(({ text }) => text.includes(`Subject: ${subject}`));
   await until(
-    () => found() !== undefined,
+    () => findMessage() !== undefined,
     SOON_MS,
     () => `${subject} was not given back: ${stage.gateway.output()}`,
   );
-  return found() as ReturnedMail;
+  return findMessage() as ReturnedMail;
 }
 
 /** `send` learns within a second that returning is enabled; until then it delivers mail directly. */
-async function opened(tenant: Tenant): Promise<void> {
+async function waitUntilOpen(tenant: Tenant): Promise<void> {
   const isOpen = async (): Promise<boolean> => {
     const subject = `try ${++count}.`;
-    const has = ({ text }: { text: string }): boolean => text.includes(`Subject: ${subject}`);
+    const hasSubject = ({ text }: { text: string }): boolean => text.includes(`Subject: ${subject}`);
     await fromTenant(tenant, subject);
     await until(
-      () => stage.exchange.returned.some(has) || stage.gateway.delivered.some(has),
+      () => stage.exchange.returned.some(hasSubject) || stage.gateway.delivered.some(hasSubject),
       SOON_MS,
       () => `${subject} is nowhere`,
     );
-    return stage.exchange.returned.some(has);
+    return stage.exchange.returned.some(hasSubject);
   };
   await until(isOpen, SOON_MS, () => 'the way back does not open');
 }
 
-const words = (name: string): Promise<Record<'proof' | 'outgoing' | 'incoming', string>> =>
+const readTestWords = (name: string): Promise<Record<'proof' | 'outgoing' | 'incoming', string>> =>
   stage.gateway.admin.mutate('cloud.words', { name });
 
 describe('Exchange Online', () => {
   it('is internal for a known tenant', async () => {
     await fromTenant(CONTOSO, 'first');
-    const mail = await arrived('first');
+    const mail = await waitForMessage('first');
     assert.doesNotMatch(mail.text, /from outside/);
     await until(
       async () => (await stage.row('contoso')).passed.arrival !== undefined,
@@ -101,13 +101,13 @@ describe('Exchange Online', () => {
     const forged = `X-MS-Exchange-CrossTenant-Id: ${CONTOSO.id}\r\n`;
     await assert.rejects(fromTenant(STRANGER, 'stranger'), /5\.7\.1/);
     await assert.rejects(
-      fromTenant(STRANGER, 'forged', { mail: mailOf(ALICE, BOB, 'forged', forged) }),
+      fromTenant(STRANGER, 'forged', { mail: buildMessage(ALICE, BOB, 'forged', forged) }),
       /5\.7\.1/,
     );
   });
 
   it('cannot be impersonated with its header fields alone', async () => {
-    const mail = `X-MS-Exchange-CrossTenant-Id: ${CONTOSO.id}\r\nX-MS-Exchange-CrossTenant-AuthAs: Internal\r\n${mailOf(ALICE, BOB, 'faked')}`;
+    const mail = `X-MS-Exchange-CrossTenant-Id: ${CONTOSO.id}\r\nX-MS-Exchange-CrossTenant-AuthAs: Internal\r\n${buildMessage(ALICE, BOB, 'faked')}`;
     const from = { from: ALICE, to: [BOB], mail };
     const { outsidePort } = stage.gateway;
     await assert.rejects(deliver(outsidePort, from, null), /5\.7\.1/);
@@ -128,7 +128,7 @@ describe('Exchange Online', () => {
 
   it('can relay external mail, which is never treated as internal', async () => {
     await fromTenant(CONTOSO, 'redirected', { authAs: 'Anonymous' });
-    const mail = await arrived('redirected');
+    const mail = await waitForMessage('redirected');
     assert.match(mail.text, /\(from outside\)/);
   });
 });
@@ -139,8 +139,8 @@ describe('the return route', () => {
 
   it('cannot be enabled until a message with a null sender has been accepted', async () => {
     const { admin } = stage.gateway;
-    const on = (name: string) => admin.mutate('cloud.switchReturn', { name, on: true, ...REASON });
-    await assert.rejects(on('contoso'), /First set the certificate that the gateway presents/);
+    const enableReturn = (name: string) => admin.mutate('cloud.switchReturn', { name, on: true, ...REASON });
+    await assert.rejects(enableReturn('contoso'), /First set the certificate that the gateway presents/);
     const refused = await bounce('contoso', 'bounce-out', BOB);
     assert.equal(refused.taken, false, JSON.stringify(refused));
     for (const [name, tenant] of [
@@ -149,10 +149,10 @@ describe('the return route', () => {
     ] as const) {
       const { key, cert } = stage.world.issue([tenant.gatewayName]);
       await admin.mutate('cloud.setCertificate', { name, pem: key + cert });
-      await assert.rejects(on(name), /A test bounce must be delivered first/);
+      await assert.rejects(enableReturn(name), /A test bounce must be delivered first/);
       assert.deepEqual((await bounce(name, 'bounce-in', `alice@${tenant.domains[0]}`)).taken, true);
       assert.deepEqual((await bounce(name, 'bounce-out', BOB)).taken, true);
-      await on(name);
+      await enableReturn(name);
     }
   });
 
@@ -161,21 +161,28 @@ describe('the return route', () => {
       ['contoso', CONTOSO],
       ['fabrikam', FABRIKAM],
     ] as const) {
-      await opened(tenant);
+      await waitUntilOpen(tenant);
       await fromTenant(tenant, `out of ${name}`);
-      const mail = await returned(`out of ${name}`);
+      const mail = await waitForReturned(`out of ${name}`);
       assert.equal(mail.tenant, tenant);
-      const { outgoing } = await words(name);
+      const { outgoing } = await readTestWords(name);
       assert.match(mail.text, new RegExp(`^X-Sealgate-Outgoing: ${outgoing}\r\n v1\\.`));
     }
   });
 
   it('delivers incoming mail to the mailbox', async () => {
-    await submit(stage.gateway.outsidePort, { from: BOB, to: [ALICE], mail: mailOf(BOB, ALICE, 'to alice') });
-    const mail = await returned('to alice');
+    await submit(stage.gateway.outsidePort, {
+      from: BOB,
+      to: [ALICE],
+      mail: buildMessage(BOB, ALICE, 'to alice'),
+    });
+    const mail = await waitForReturned('to alice');
     assert.deepEqual(mail.tenant, CONTOSO);
     assert.deepEqual(mail.recipients, [ALICE]);
-    assert.match(mail.text, new RegExp(`^X-Sealgate-Incoming: ${(await words('contoso')).incoming}\r\n`));
+    assert.match(
+      mail.text,
+      new RegExp(`^X-Sealgate-Incoming: ${(await readTestWords('contoso')).incoming}\r\n`),
+    );
   });
 
   it('delivers what a user sent to the decrypt address, which is closed to everyone else', async (t) => {
@@ -200,7 +207,7 @@ describe('the return route', () => {
       () => 'a request from outside is not quarantined',
     );
     await fromTenant(CONTOSO, '', request);
-    const result = await returned('old one');
+    const result = await waitForReturned('old one');
     assert.deepEqual(result.tenant, CONTOSO);
     assert.deepEqual(result.recipients, [ALICE]);
     assert.match(result.text, /the diagnosis/);
@@ -208,13 +215,13 @@ describe('the return route', () => {
 
   it('adds both tokens during a rotation', async () => {
     const { admin, outsidePort } = stage.gateway;
-    const { incoming: old } = await words('contoso');
+    const { incoming: old } = await readTestWords('contoso');
     await admin.mutate('cloud.changeWord', { name: 'contoso', use: 'incoming', ...REASON });
-    const { incoming } = await words('contoso');
+    const { incoming } = await readTestWords('contoso');
     const isWritten = async (): Promise<boolean> => {
       const subject = `word ${++count}`;
-      await submit(outsidePort, { from: BOB, to: [ALICE], mail: mailOf(BOB, ALICE, subject) });
-      const { text } = await returned(subject);
+      await submit(outsidePort, { from: BOB, to: [ALICE], mail: buildMessage(BOB, ALICE, subject) });
+      const { text } = await waitForReturned(subject);
       return text.startsWith(`X-Sealgate-Incoming: ${incoming}\r\n ${old}\r\n`);
     };
     await until(isWritten, SOON_MS, () => 'the new word is not written');
@@ -222,8 +229,8 @@ describe('the return route', () => {
 
   it('relays a message that comes back unchanged, and breaks a loop', async () => {
     await fromTenant(CONTOSO, 'round');
-    let { text } = await returned('round');
-    const again = async (): Promise<string> => {
+    let { text } = await waitForReturned('round');
+    const resubmit = async (): Promise<string> => {
       const before = stage.exchange.returned.length;
       await fromTenant(CONTOSO, 'round', { mail: text });
       await until(
@@ -233,19 +240,19 @@ describe('the return route', () => {
       );
       return stage.exchange.returned.at(-1)?.text ?? '';
     };
-    const second = await again();
+    const second = await resubmit();
     assert.equal(second.match(/^X-Sealgate-Outgoing:/gm)?.length, 1);
     assert.equal(second.slice(second.indexOf('\r\nFrom: ')), text.slice(text.indexOf('\r\nFrom: ')));
     text = second;
     await assert.rejects(async () => {
-      for (let round = 0; round < 8; round += 1) text = await again();
+      for (let round = 0; round < 8; round += 1) text = await resubmit();
     }, /5\.4\.6/);
   });
 
   it('keeps the null sender of an automatic reply, and leaves the reply unchanged', async () => {
-    const mail = mailOf(ALICE, BOB, 'away', 'Auto-Submitted: auto-replied\r\n');
+    const mail = buildMessage(ALICE, BOB, 'away', 'Auto-Submitted: auto-replied\r\n');
     await fromTenant(CONTOSO, 'away', { from: '', mail });
-    const { sender, text } = await returned('away');
+    const { sender, text } = await waitForReturned('away');
     assert.equal(sender, '');
     assert.ok(text.endsWith(mail.slice(mail.indexOf('From: '))));
   });
@@ -270,7 +277,7 @@ describe('the return route', () => {
     await until(hasAlert, SOON_MS, () => 'there is no alert');
     assert.equal(stage.exchange.returned.length, returnedBefore, 'it is neither relayed nor bounced');
     await setCertificate(30);
-    assert.equal((await returned('expired')).tenant, CONTOSO);
+    assert.equal((await waitForReturned('expired')).tenant, CONTOSO);
     await until(
       async () => !(await hasAlert()),
       SOON_MS,
@@ -281,35 +288,35 @@ describe('the return route', () => {
   it('is never used without TLS, so the message stays queued', async () => {
     stage.exchange.withoutTls = true;
     await fromTenant(CONTOSO, 'secret');
-    const waits = async (): Promise<boolean> =>
+    const isQueued = async (): Promise<boolean> =>
       (await stage.gateway.admin.query<QueueRow[]>('queue.list')).some(
         (row) => !row.isUnprocessed && row.recipients.includes(BOB),
       );
-    await until(waits, SOON_MS, () => 'it does not wait');
+    await until(isQueued, SOON_MS, () => 'it does not wait');
     const isHere = ({ text }: { text: string }): boolean => text.includes('Subject: secret');
     assert.ok(!stage.exchange.returned.some(isHere) && !stage.gateway.delivered.some(isHere));
     stage.exchange.withoutTls = false;
-    assert.equal((await returned('secret')).tenant, CONTOSO);
+    assert.equal((await waitForReturned('secret')).tenant, CONTOSO);
   });
 });
 
 describe('Google Workspace', () => {
   const send = (subject: string, field: string): Promise<string> => {
     const from = 'carol@school.example';
-    const mail = `${field}${mailOf(from, BOB, subject)}`;
+    const mail = `${field}${buildMessage(from, BOB, subject)}`;
     return deliver(stage.gateway.outsidePort, { from, to: [BOB], mail }, null, '127.0.0.2');
   };
 
   it('is internal with the secret token from the customer’s rule, which nobody else sees', async () => {
-    const { proof } = await words('school');
+    const { proof } = await readTestWords('school');
     await send('of google', `X-Sealgate-From-Inside: ${proof}\r\n`);
-    const mail = await arrived('of google');
+    const mail = await waitForMessage('of google');
     assert.ok(!mail.text.includes(proof));
     assert.doesNotMatch(mail.text, /from outside/);
   });
 
   it('is external without the token, with a wrong one, or with two', async () => {
-    const { proof } = await words('school');
+    const { proof } = await readTestWords('school');
     const field = `X-Sealgate-From-Inside: ${proof}\r\n`;
     await assert.rejects(send('none', ''), /5\.7\.1/);
     await assert.rejects(send('wrong', 'X-Sealgate-From-Inside: guess\r\n'), /5\.7\.1/);

@@ -31,7 +31,7 @@ async function run(...words: string[]): Promise<string> {
   return `${code} ${out}${error}`;
 }
 
-const rowOf = async (domain: string): Promise<IssuerRow | undefined> =>
+const readRow = async (domain: string): Promise<IssuerRow | undefined> =>
   (await gateway.admin.query<IssuerRow[]>('issuers.list')).find((row) => row.domain === domain);
 
 it('SwissSign: lists the products, keeps the API key secret, and orders one certificate', async (t) => {
@@ -45,7 +45,7 @@ it('SwissSign: lists the products, keeps the API key secret, and orders one cert
     await run(...connect, ...key, '--dry-run'),
     /^0 [\s\S]*--product +pma-\S+ +SwissSign Pro S\/MIME/,
   );
-  assert.equal(await rowOf('swiss.example'), undefined);
+  assert.equal(await readRow('swiss.example'), undefined);
   assert.match(await run(...connect, ...key, '--reason', 'contract'), /^[1-9] .*The product is required/);
   assert.match(await run(...connect, ...key, '--product', SWISSSIGN.silver, '--reason', 'contract'), /^0 /);
   assert.match(
@@ -54,7 +54,7 @@ it('SwissSign: lists the products, keeps the API key secret, and orders one cert
   );
   assert.equal(server.orders.length, 0);
   assert.match(await run('keys', 'request', 'ann@swiss.example', '--send', '--reason', 'test'), /^0 /);
-  assert.equal((await rowOf('swiss.example'))?.issued, 1);
+  assert.equal((await readRow('swiss.example'))?.issued, 1);
   assert.equal(server.orders.length, 1);
 });
 
@@ -79,8 +79,8 @@ it('DigiCert: sends its API key only to the server that it was entered for', asy
   assert.match(await connect(server.url, ...key, ...product), /^0 /);
   assert.match(await connect(`${server.url}/other`, '--dry-run'), /^[1-9] .*The API key is required/);
   assert.match(await run('keys', 'request', 'bea@digi.example', '--send', '--reason', 'test'), /^0 /);
-  assert.equal((await rowOf('digi.example'))?.issued, 1);
-  const stored = [await rowOf('digi.example'), await gateway.admin.query('audit.events', {})];
+  assert.equal((await readRow('digi.example'))?.issued, 1);
+  const stored = [await readRow('digi.example'), await gateway.admin.query('audit.events', {})];
   assert.ok(!JSON.stringify(stored).includes(DIGICERT.apiKey));
 });
 
@@ -108,7 +108,7 @@ it('SCEP: enrols a user on request, and another after her first message', async 
   const mail = `From: ${from}\r\nTo: ${to}\r\nSubject: hello\r\n\r\nhello\r\n`;
   await submit(gateway.insidePort, { from, to: [to], mail });
   await until(
-    async () => (await rowOf('ndes.example'))?.issued === 2,
+    async () => (await readRow('ndes.example'))?.issued === 2,
     60_000,
     () => gateway.output(),
   );

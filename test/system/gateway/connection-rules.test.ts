@@ -124,16 +124,16 @@ describe('the connection rules of a gateway', () => {
       { name: 'Proxy', peers: '127.0.0.1', listeners: 'outside', xclient: 'address' },
     ];
     assert.equal((await setRules(rules)).code, 0);
-    const through = (address: string): Promise<Ended> =>
+    const sendFromClient = (address: string): Promise<Ended> =>
       swaks(gateway.outsidePort, '--xclient-addr', address, '--xclient-name', 'mx.sender.example');
     await until(
-      async () => (await through('198.51.100.4')).text.includes('250 2.0.0 Ok: queued'),
+      async () => (await sendFromClient('198.51.100.4')).text.includes('250 2.0.0 Ok: queued'),
       WAIT_MS,
       () => gateway.output(),
     );
     const { text } = await gateway.arrival('bob@example.org', (mail) => mail.text.includes('198.51.100.4'));
     assert.match(text, /Received: from \S+ \(mx\.sender\.example \[198\.51\.100\.4\]\)/);
-    assert.match((await through('203.0.113.4')).text, /554 5\.7\.1 Access denied/);
+    assert.match((await sendFromClient('203.0.113.4')).text, /554 5\.7\.1 Access denied/);
   });
 
   it('check a client in DNS, and reject nothing while the resolver is down', async () => {
@@ -142,21 +142,21 @@ describe('the connection rules of a gateway', () => {
       { name: 'Named', peers: '192.0.2.0/24', dns: { peerName: 'refuse' } },
     ];
     assert.equal((await setRules(rules)).code, 0);
-    const from = async (address: string): Promise<string> =>
+    const readReplyForClient = async (address: string): Promise<string> =>
       (await swaks(gateway.outsidePort, '--xclient-addr', address)).text;
     const refusal = '550 5.7.25 Client address has no valid reverse DNS name';
     await until(
-      async () => (await from('192.0.2.9')).includes(refusal),
+      async () => (await readReplyForClient('192.0.2.9')).includes(refusal),
       WAIT_MS,
       () => gateway.output(),
     );
-    assert.match(await from('192.0.2.7'), /250 2\.0\.0 Ok: queued/);
+    assert.match(await readReplyForClient('192.0.2.7'), /250 2\.0\.0 Ok: queued/);
     await endResolver();
-    assert.match(await from('192.0.2.10'), /250 2\.0\.0 Ok: queued/);
+    assert.match(await readReplyForClient('192.0.2.10'), /250 2\.0\.0 Ok: queued/);
   });
 
   it('defer a real Postfix, and accept its mail once the rule is removed', async () => {
-    const greeting = async (): Promise<number | undefined> => {
+    const readGreetingCode = async (): Promise<number | undefined> => {
       const smtp = await RawSmtpClient.to(gateway.insidePort);
       const answer = await smtp.answer();
       smtp.close();
@@ -165,7 +165,7 @@ describe('the connection rules of a gateway', () => {
     const rule = { name: 'Not now', peers: '127.0.0.1', listeners: 'inside', connect: 'later' };
     assert.equal((await setRules([rule], '--anyway')).code, 0);
     await until(
-      async () => (await greeting()) === 421,
+      async () => (await readGreetingCode()) === 421,
       WAIT_MS,
       () => gateway.output(),
     );
@@ -180,7 +180,7 @@ describe('the connection rules of a gateway', () => {
     );
     assert.equal((await setRules([])).code, 0);
     await until(
-      async () => (await greeting()) === 220,
+      async () => (await readGreetingCode()) === 220,
       WAIT_MS,
       () => gateway.output(),
     );

@@ -25,20 +25,20 @@ let gateway: Gateway;
 let anna: WebClient;
 let otto: WebClient;
 
-async function done<T>(client: WebClient, procedure: string, input: object): Promise<T> {
+async function mutateSuccessfully<T>(client: WebClient, procedure: string, input: object): Promise<T> {
   const { data, error } = await client.mutate(procedure, input);
   assert.equal(error, null);
   return data as T;
 }
-const refusalOf = async (client: WebClient, procedure: string, input: object) =>
+const attemptForRefusal = async (client: WebClient, procedure: string, input: object) =>
   (await client.mutate(procedure, input)).error?.data.refusal;
 const requests = async () => (await otto.query('approvals.list')).data as ApprovalRow[];
 
 /** Anna asks and Otto approves. Returns the request as Otto saw it. */
-async function approved(procedure: string, input: object): Promise<ApprovalRow> {
-  assert.equal(await refusalOf(anna, procedure, input), 'needs-consent');
+async function runWithApproval(procedure: string, input: object): Promise<ApprovalRow> {
+  assert.equal(await attemptForRefusal(anna, procedure, input), 'needs-consent');
   const [row] = await requests();
-  await done(otto, 'approvals.decide', { id: row?.id, decision: 'approve', reason });
+  await mutateSuccessfully(otto, 'approvals.decide', { id: row?.id, decision: 'approve', reason });
   return row!;
 }
 
@@ -97,11 +97,11 @@ it("reads a delegation's days in the gateway's time zone", async () => {
 
 it('needs a second administrator, and then takes exposing procedures out of wildcard scopes', async () => {
   // Neither the unused `admin` account nor the break-glass account counts.
-  await done(anna, 'signIn.makeBreakGlass', { reason });
+  await mutateSuccessfully(anna, 'signIn.makeBreakGlass', { reason });
   assert.match(sealgate('approvals', 'protect', 'on', '--reason', reason), /needs two administrators/);
   otto = await signedInAdministrator(gateway, 'otto');
   const callerWith = async (name: string, scope: string[]) => {
-    const { token } = await done<{ token: string }>(anna, 'tokens.make', { name, scope });
+    const { token } = await mutateSuccessfully<{ token: string }>(anna, 'tokens.make', { name, scope });
     const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
     return async (domain: string) => {
       const request = { method: 'POST', headers, body: JSON.stringify({ domain }) };
@@ -117,13 +117,19 @@ it('needs a second administrator, and then takes exposing procedures out of wild
 });
 
 it('appoints exactly the approved delegate, once, and tells the absent user and the operators', async () => {
-  const { id, about } = await approved('deputies.appoint', delegation('emil@example.org'));
+  const { id, about } = await runWithApproval('deputies.appoint', delegation('emil@example.org'));
   assert.match(about.change ?? '', /Delegate: emil@example\.org\n.*Private mail: included/s);
-  assert.equal(await refusalOf(anna, 'deputies.appoint', delegation('eve@example.org')), 'needs-consent');
-  assert.equal(await refusalOf(otto, 'approvals.carryOut', { id }), 'unknown');
+  assert.equal(
+    await attemptForRefusal(anna, 'deputies.appoint', delegation('eve@example.org')),
+    'needs-consent',
+  );
+  assert.equal(await attemptForRefusal(otto, 'approvals.carryOut', { id }), 'unknown');
   assert.deepEqual(await gateway.admin.query('deputies.list'), []);
-  await done(anna, 'approvals.carryOut', { id });
-  assert.equal(await refusalOf(anna, 'deputies.appoint', delegation('emil@example.org')), 'needs-consent');
+  await mutateSuccessfully(anna, 'approvals.carryOut', { id });
+  assert.equal(
+    await attemptForRefusal(anna, 'deputies.appoint', delegation('emil@example.org')),
+    'needs-consent',
+  );
   const { text } = await gateway.arrival('dora@example.org');
   assert.match(
     text.replace(/=\r\n/g, '').replace(/\s+/g, ' '),
@@ -134,52 +140,54 @@ it('appoints exactly the approved delegate, once, and tells the absent user and 
 });
 
 it('lets only the approver apply a request for its requester, in her name', async () => {
-  const { id } = await approved('people.addDomain', { domain: 'applied.example' });
+  const { id } = await runWithApproval('people.addDomain', { domain: 'applied.example' });
   assert.equal(((await anna.query('status.counters')).data as MenuCounters).approved?.count, 1);
-  assert.equal(await refusalOf(anna, 'approvals.carryOut', { id, asApprover: true }), 'unknown');
-  await done(otto, 'approvals.carryOut', { id, asApprover: true });
+  assert.equal(await attemptForRefusal(anna, 'approvals.carryOut', { id, asApprover: true }), 'unknown');
+  await mutateSuccessfully(otto, 'approvals.carryOut', { id, asApprover: true });
   assert.match(sealgate('domains', 'list'), /applied\.example/);
   const { rows } = await gateway.admin.query('audit.events', { search: 'applied.example' });
   assert.equal(rows.find(({ kind }) => /Domain/.test(kind))?.actor, 'operator/anna');
-  assert.equal(await refusalOf(otto, 'approvals.carryOut', { id, asApprover: true }), 'unknown');
+  assert.equal(await attemptForRefusal(otto, 'approvals.carryOut', { id, asApprover: true }), 'unknown');
   assert.equal(((await anna.query('status.counters')).data as MenuCounters).approved?.count, 0);
 });
 
 it('shows the approver a new route, and lets a limit pass', async () => {
   const value = '[{ domain: example.org, host: elsewhere.example, tls: none }]';
   assert.equal(
-    await refusalOf(anna, 'settings.changeNetwork', { entries: [{ name: 'send.routes', value }] }),
+    await attemptForRefusal(anna, 'settings.changeNetwork', { entries: [{ name: 'send.routes', value }] }),
     'needs-consent',
   );
   const listed = sealgate('approvals');
   assert.match(listed, /^ +- +Host: 127\.0\.0\.1$/m);
   assert.match(listed, /^ +\+ +Host: elsewhere\.example\n +\+ +TLS: none$/m);
-  await done(anna, 'settings.changeNetwork', { entries: [{ name: 'receive.recipientsMax', value: null }] });
+  await mutateSuccessfully(anna, 'settings.changeNetwork', {
+    entries: [{ name: 'receive.recipientsMax', value: null }],
+  });
 });
 
 it('guards connection rules only where they decide who may pose as another client', async () => {
   const blocked = '{ name: b, peers: 192.0.2.1, connect: refuse }';
   const proxy = '{ name: p, peers: 192.0.2.2, xclient: login }';
-  await done(anna, 'door.setRules', { source: `[${blocked}]` });
-  await approved('door.setRules', { source: `[${proxy}]` });
-  await done(anna, 'door.setRules', { source: `[${proxy}]` });
-  await done(anna, 'door.setRules', { source: `[${proxy}, ${blocked}]` });
+  await mutateSuccessfully(anna, 'door.setRules', { source: `[${blocked}]` });
+  await runWithApproval('door.setRules', { source: `[${proxy}]` });
+  await mutateSuccessfully(anna, 'door.setRules', { source: `[${proxy}]` });
+  await mutateSuccessfully(anna, 'door.setRules', { source: `[${proxy}, ${blocked}]` });
   assert.equal(
-    await refusalOf(anna, 'door.setRules', { source: `[${proxy.replace('.2,', '.3,')}]` }),
+    await attemptForRefusal(anna, 'door.setRules', { source: `[${proxy.replace('.2,', '.3,')}]` }),
     'needs-consent',
   );
 });
 
 it('guards the delivery of passwords, but not harmless parts of the same policy', async () => {
   const { policy } = await gateway.admin.query<{ policy: object }>('pdf.policy');
-  await done(anna, 'pdf.setPolicy', { policy: { ...policy, replyExpiresAfterDays: 30 } });
+  await mutateSuccessfully(anna, 'pdf.setPolicy', { policy: { ...policy, replyExpiresAfterDays: 30 } });
   const redirected = {
     ...policy,
     replyExpiresAfterDays: 30,
     delivery: 'messenger',
     messengerUrl: 'https://m.example',
   };
-  const { about } = await approved('pdf.setPolicy', { policy: redirected });
+  const { about } = await runWithApproval('pdf.setPolicy', { policy: redirected });
   assert.deepEqual(about.change?.split('\n').sort(), [
     '+ Policy › Delivery: messenger',
     '+ Policy › Messenger URL: https://m.example',
@@ -187,58 +195,64 @@ it('guards the delivery of passwords, but not harmless parts of the same policy'
     '- Policy › Messenger URL: (none)',
   ]);
   assert.equal(
-    await refusalOf(anna, 'webmail.resetPassword', { address: 'bob@partner.example', reason }),
+    await attemptForRefusal(anna, 'webmail.resetPassword', { address: 'bob@partner.example', reason }),
     'needs-consent',
   );
 });
 
 it('binds an approval to a secret without storing it', async () => {
   const entry = { address: 'bob@partner.example', number: '+41791234567', reason };
-  const { id, about, isStored } = await approved('sms.setNumber', entry);
+  const { id, about, isStored } = await runWithApproval('sms.setNumber', entry);
   assert.equal(about.change, '  Numbers: bob@partner.example …4567');
   assert.equal(isStored, undefined);
-  assert.equal(await refusalOf(anna, 'approvals.carryOut', { id }), 'not-allowed');
-  assert.equal(await refusalOf(anna, 'sms.setNumber', { ...entry, number: '+41799994567' }), 'needs-consent');
-  await done(anna, 'sms.setNumber', entry);
+  assert.equal(await attemptForRefusal(anna, 'approvals.carryOut', { id }), 'not-allowed');
+  assert.equal(
+    await attemptForRefusal(anna, 'sms.setNumber', { ...entry, number: '+41799994567' }),
+    'needs-consent',
+  );
+  await mutateSuccessfully(anna, 'sms.setNumber', entry);
   await gateway.arrival('bob@partner.example', ({ text }) => text.includes('mobile number'));
   const file = join(gateway.folder, 'log.jsonl');
   sealgate('audit', 'export', file);
-  const found = (text: string) => spawnSync('grep', ['-q', text, file]).status === 0;
-  assert.equal(found('sms.setNumber'), true);
-  assert.equal(found('791234567'), false);
+  const fileContains = (text: string) => spawnSync('grep', ['-q', text, file]).status === 0;
+  assert.equal(fileContains('sms.setNumber'), true);
+  assert.equal(fileContains('791234567'), false);
 });
 
 it('approves an uploaded file by its content', async () => {
   const upload = async (content: string) => {
     const id = randomUUID();
-    await done(anna, 'imports.upload', { id, offset: 0, base64: btoa(content) });
+    await mutateSuccessfully(anna, 'imports.upload', { id, offset: 0, base64: btoa(content) });
     return { id, fileName: 'keys.pem' };
   };
   const first = await upload('one');
-  await approved('imports.start', first);
+  await runWithApproval('imports.start', first);
   assert.equal(
-    await refusalOf(anna, 'imports.upload', { id: first.id, offset: 3, base64: btoa('more') }),
+    await attemptForRefusal(anna, 'imports.upload', { id: first.id, offset: 3, base64: btoa('more') }),
     'conflict',
   );
-  assert.equal(await refusalOf(anna, 'imports.start', await upload('two')), 'needs-consent');
-  await done(anna, 'imports.start', await upload('one'));
+  assert.equal(await attemptForRefusal(anna, 'imports.start', await upload('two')), 'needs-consent');
+  await mutateSuccessfully(anna, 'imports.start', await upload('one'));
 });
 
 it('shows the approver what the import of a list changes, however the file is compressed', async () => {
-  const importOf = async (row: string) => {
+  const importRow = async (row: string) => {
     const file = `mail,Aliases,Groups\n${row}\n`;
-    const { about } = await approved('directory.import', { base64: btoa(file) });
+    const { about } = await runWithApproval('directory.import', { base64: btoa(file) });
     assert.ok(about.change?.includes(hash('sha256', file)));
-    await done(anna, 'directory.import', { base64: gzipSync(file).toString('base64'), allRows: true });
+    await mutateSuccessfully(anna, 'directory.import', {
+      base64: gzipSync(file).toString('base64'),
+      allRows: true,
+    });
     return about.change ?? '';
   };
-  assert.match(await importOf('dora@example.org,,Ward'), /1 new, 0 changed.*New: dora@example\.org/s);
+  assert.match(await importRow('dora@example.org,,Ward'), /1 new, 0 changed.*New: dora@example\.org/s);
   assert.match(
-    await importOf('dora@example.org,ceo@example.org,Ward;Board'),
+    await importRow('dora@example.org,ceo@example.org,Ward;Board'),
     /Changed: dora@example\.org \(\+ Board; \+ ceo@example\.org\)/,
   );
   const unconfirmed = { base64: btoa('mail,Groups\nemil@example.org,Ward\n') };
-  assert.equal(await refusalOf(anna, 'directory.import', unconfirmed), 'not-allowed');
+  assert.equal(await attemptForRefusal(anna, 'directory.import', unconfirmed), 'not-allowed');
 });
 
 it('requests all approvals of a configuration file in one run', async () => {
@@ -249,19 +263,23 @@ it('requests all approvals of a configuration file in one run', async () => {
   const apply = () => sealgate('apply', file, '--operator', 'anna', '--operator-password-file', passwordFile);
   const ids = [...apply().matchAll(/approve request (\w+)/g)].map(([, id]) => id);
   assert.equal(ids.length, 2);
-  for (const id of ids) await done(otto, 'approvals.decide', { id, decision: 'approve', reason });
+  for (const id of ids)
+    await mutateSuccessfully(otto, 'approvals.decide', { id, decision: 'approve', reason });
   assert.match(apply(), /2 changes made/);
 });
 
 it('lets nobody redirect the alerts or revive expired passwords alone', async () => {
   const channel = { name: 'privacy', kind: 'mail', target: 'privacy@example.org' };
-  await done(anna, 'alarms.setChannel', channel);
-  assert.equal(await refusalOf(anna, 'alarms.setChannel', { ...channel, least: 'red' }), 'needs-consent');
-  assert.equal(await refusalOf(anna, 'alarms.removeChannel', { name: 'privacy' }), 'needs-consent');
-  await done(anna, 'signIn.setPolicy', { initialPasswordHours: 24, reason });
+  await mutateSuccessfully(anna, 'alarms.setChannel', channel);
+  assert.equal(
+    await attemptForRefusal(anna, 'alarms.setChannel', { ...channel, least: 'red' }),
+    'needs-consent',
+  );
+  assert.equal(await attemptForRefusal(anna, 'alarms.removeChannel', { name: 'privacy' }), 'needs-consent');
+  await mutateSuccessfully(anna, 'signIn.setPolicy', { initialPasswordHours: 24, reason });
   for (const initialPasswordHours of [0, 25])
     assert.equal(
-      await refusalOf(anna, 'signIn.setPolicy', { initialPasswordHours, reason }),
+      await attemptForRefusal(anna, 'signIn.setPolicy', { initialPasswordHours, reason }),
       'needs-consent',
     );
 });
@@ -276,12 +294,15 @@ it('reopens the checklist item while only one administrator is left', async () =
 });
 
 it('lets no administrator get a second account or turn it off alone, except on the host', async () => {
-  assert.equal(await refusalOf(anna, 'operators.resetPassword', { id: 'otto', reason }), 'needs-consent');
-  assert.equal(await refusalOf(anna, 'approvals.setPolicy', { acts: [], reason }), 'not-allowed');
+  assert.equal(
+    await attemptForRefusal(anna, 'operators.resetPassword', { id: 'otto', reason }),
+    'needs-consent',
+  );
+  assert.equal(await attemptForRefusal(anna, 'approvals.setPolicy', { acts: [], reason }), 'not-allowed');
   const usual = gateway.admin.mutate('approvals.setPolicy', { acts: ['publish-rules'], reason });
   await assert.rejects(usual, /must turn it off first/);
   await gateway.admin.mutate('operators.create', { id: 'rita', name: '', roles: ['auditor'] });
-  await approved('approvals.setProtection', { enabled: false, reason });
-  await done(anna, 'approvals.setProtection', { enabled: false, reason });
-  await done(anna, 'people.addDomain', { domain: 'five.example' });
+  await runWithApproval('approvals.setProtection', { enabled: false, reason });
+  await mutateSuccessfully(anna, 'approvals.setProtection', { enabled: false, reason });
+  await mutateSuccessfully(anna, 'people.addDomain', { domain: 'five.example' });
 });

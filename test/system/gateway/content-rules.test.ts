@@ -81,10 +81,10 @@ async function eventually<T>(read: () => Promise<T>, test: (value: T) => unknown
 
 async function send(subject: string, file: Buffer, from = alice, to = bob) {
   const port = from === alice ? gateway.insidePort : gateway.outsidePort;
-  return decisionOf(await submit(port, { from, to: [to], mail: message(subject, file, from, to) }));
+  return readDecision(await submit(port, { from, to: [to], mail: message(subject, file, from, to) }));
 }
 
-async function decisionOf(reply: string) {
+async function readDecision(reply: string) {
   const spoolId = /(\S+\.\d+\.[0-9A-Z]{26})/.exec(reply)?.[1] ?? '';
   const { mail } = await eventually(
     () => gateway.admin.query<MessageTraceResult>('mails.get', { spoolId }),
@@ -200,13 +200,13 @@ describe('a content rule', () => {
       pastRule: true,
       reason: 'checked',
     });
-    const protectionOf = ({ mail }: MessageTraceResult) =>
+    const getProtection = ({ mail }: MessageTraceResult) =>
       mail?.decision?.recipients[0]?.copies[0]?.protection;
     const story = await eventually(
       () => gateway.admin.query<MessageTraceResult>('mails.get', { spoolId }),
-      protectionOf,
+      getProtection,
     );
-    assert.equal(protectionOf(story), 'pdf');
+    assert.equal(getProtection(story), 'pdf');
   });
 
   it('explains a bounce to a user, but not to an external sender', async () => {
@@ -259,13 +259,14 @@ describe('a content rule', () => {
       message('inner', SENSITIVE),
     );
     const mail = `From: ${bob}\r\nTo: ${alice}\r\n${encrypted.toString().replace(/\r?\n/g, '\r\n')}`;
-    const { why, reasons } = await decisionOf(
+    const { why, reasons } = await readDecision(
       await submit(gateway.outsidePort, { from: bob, to: [alice], mail }),
     );
     assert.equal(why, 'held by rule');
     assert.match(reasons.join('; '), /listed words × 1, IBAN × 1$/);
 
-    const again = async () => decisionOf(await submit(gateway.outsidePort, { from: bob, to: [alice], mail }));
+    const resubmit = async () =>
+      readDecision(await submit(gateway.outsidePort, { from: bob, to: [alice], mail }));
     const byType = (detectedType: string) => [
       {
         name: 'Type',
@@ -275,9 +276,9 @@ describe('a content rule', () => {
       REST,
     ];
     await publish(byType('application/pdf'));
-    assert.equal((await again()).rule, 'Rest');
+    assert.equal((await resubmit()).rule, 'Rest');
     await publish(byType('text/plain')); // The file in the archive.
-    const { rule, spoolId } = await again();
+    const { rule, spoolId } = await resubmit();
     assert.equal(rule, 'Type');
     const replay = () => gateway.admin.mutate<Replay>('decisions.replay', { spoolId });
     const replayed = await eventually(replay, ({ missing }) => missing.length === 0);
@@ -291,7 +292,7 @@ describe('a content rule', () => {
         .replace('application/octet-stream', 'message/rfc822')
         .replace(WORD, 'file'),
     };
-    const onRequest = await decisionOf(await submit(gateway.insidePort, request));
+    const onRequest = await readDecision(await submit(gateway.insidePort, request));
     assert.deepEqual(onRequest.rule, RULE);
     assert.equal(onRequest.end, 'hold');
   });
@@ -301,7 +302,7 @@ describe('a content rule', () => {
     await publish(rules({ do: 'delete' }));
     for (let i = 0; i < 22; i += 1) {
       const mail = message(`flood ${i}`, Buffer.from(IBAN), carol);
-      await decisionOf(await submit(gateway.insidePort, { from: carol, to: [bob], mail }));
+      await readDecision(await submit(gateway.insidePort, { from: carol, to: [bob], mail }));
     }
     await eventually(
       () => gateway.admin.query<unknown[]>('queue.list'),

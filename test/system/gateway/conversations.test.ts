@@ -77,11 +77,11 @@ async function receive(from: string, rest: string): Promise<string> {
 }
 
 const CALENDAR = 'Content-Type: text/calendar';
-const meeting = (method: string, uid: string): string =>
+const buildInvitation = (method: string, uid: string): string =>
   `BEGIN:VCALENDAR\r\nMETHOD:${method}\r\nBEGIN:VEVENT\r\nUID:${uid}\r\nDESCRIPTION:${SECRET}\r\nEND:VEVENT\r\nEND:VCALENDAR`;
 
 const sendMeeting = (subject: string, method: string, uid: string) =>
-  send([CALENDAR], { subject, body: meeting(method, uid) });
+  send([CALENDAR], { subject, body: buildInvitation(method, uid) });
 
 const threadIndex = (...blocks: Buffer[]): string =>
   `Thread-Index: ${Buffer.concat(blocks).toString('base64')}`;
@@ -125,11 +125,12 @@ it('delivers a mailing in which every message waits for the one before it', asyn
         await stage.send({ to: [to], subject: 'News', body: 'Hello', headers });
     }),
   );
-  const delivered = () => stage.gateway.delivered.filter(({ recipients: [to] }) => to?.startsWith('reader-'));
+  const listDelivered = () =>
+    stage.gateway.delivered.filter(({ recipients: [to] }) => to?.startsWith('reader-'));
   await until(
-    () => delivered().length === recipients.length,
+    () => listDelivered().length === recipients.length,
     WAIT_MS,
-    () => `${delivered().length} delivered`,
+    () => `${listDelivered().length} delivered`,
   );
 });
 
@@ -288,7 +289,7 @@ it('protects what arrived encrypted, unless the partner encrypts everything', as
   );
   const encrypt = (entity: string): string =>
     partner.run(['cms', '-encrypt', '-aes256', '-crlfeol', partner.file('all.pem')], entity);
-  await receive('lab@lab.example', encrypt(`${CALENDAR}\r\n\r\n${meeting('REQUEST', 'board')}`));
+  await receive('lab@lab.example', encrypt(`${CALENDAR}\r\n\r\n${buildInvitation('REQUEST', 'board')}`));
   assert.ok((await sendMeeting('Accepted: Board', 'REPLY', 'board')).isEncrypted);
   const encrypted = encrypt(`\r\n${SECRET}`);
   const id = await receive('lab@lab.example', `Subject: Sample 7\r\n${encrypted}`);
@@ -329,19 +330,19 @@ it('lets only the sender override, for one message', async () => {
 });
 
 it('warns about a rule set without the rule, and adds it', async () => {
-  const warns = async (): Promise<boolean> =>
+  const hasWarning = async (): Promise<boolean> =>
     (await sealgate('status')).includes('add-template conversation');
   await publish({
     ...TEMPLATE,
     rules: TEMPLATE.rules.filter(({ name }) => name !== 'Protected conversation'),
   });
-  await until(warns, WAIT_MS, () => 'no alert');
+  await until(hasWarning, WAIT_MS, () => 'no alert');
   assert.match(await sealgate('policy', 'add-template', 'conversation'), /added 'Protected conversation'/);
   assert.doesNotMatch(await sealgate('policy', 'publish', '--reason', 'test'), /can leave unencrypted/);
   assert.match(await sealgate('policy', 'rollback', '--reason', 'test'), /can leave unencrypted/);
   await sealgate('policy', 'rollback', '--reason', 'test');
   await until(
-    async () => !(await warns()),
+    async () => !(await hasWarning()),
     WAIT_MS,
     () => 'the alert remains',
   );

@@ -44,7 +44,7 @@ after(async () => {
   rmSync(folder, { recursive: true });
 });
 
-async function exported(id: string | undefined, name: string): Promise<void> {
+async function exportCertificate(id: string | undefined, name: string): Promise<void> {
   const pem = await gateway.admin.query<{ base64: string }>('certificates.export', { id, format: 'pem' });
   writeFileSync(join(folder, name), Buffer.from(pem.base64, 'base64'));
 }
@@ -68,8 +68,8 @@ describe('the CRL', () => {
       technology: 'smime',
       reason: 'test',
     });
-    await exported(id, 'alice.pem');
-    const says = async (wanted: RegExp): Promise<void> => {
+    await exportCertificate(id, 'alice.pem');
+    const waitForVerdict = async (wanted: RegExp): Promise<void> => {
       let output = '';
       const isReported = async (): Promise<boolean> => {
         output = await verdict('alice.pem');
@@ -77,9 +77,9 @@ describe('the CRL', () => {
       };
       await until(isReported, SOON_MS, () => output);
     };
-    await says(/^alice\.pem: OK/); // The key server may still be starting.
+    await waitForVerdict(/^alice\.pem: OK/); // The key server may still be starting.
     await gateway.admin.mutate('certificates.revoke', { id, why: 'superseded', reason: 'test' });
-    await says(/certificate revoked/); // The key server polls for new CRLs every few seconds.
+    await waitForVerdict(/certificate revoked/); // The key server polls for new CRLs every few seconds.
   });
 
   it("agrees with the key server's OCSP responses at the URL in the certificate", async () => {

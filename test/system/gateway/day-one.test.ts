@@ -30,8 +30,8 @@ const REASON = ['--reason', 'day one'];
 const WITHIN_MS = 120_000;
 const PROTECTED = { isEncrypted: true, isValid: true, subject: 'Results' };
 
-const domainOf = (address: string) => address.split('@')[1] as (typeof DOMAINS)[number];
-const hostOf = (address: string): string => HOSTS[`openpgpkey.${domainOf(address)}`];
+const getDomain = (address: string) => address.split('@')[1] as (typeof DOMAINS)[number];
+const getHost = (address: string): string => HOSTS[`openpgpkey.${getDomain(address)}`];
 
 describeInOwnNetwork('two new installations', import.meta.filename, HOSTS, () => {
   const gateways: SubnetGateway[] = [];
@@ -120,9 +120,9 @@ describeInOwnNetwork('two new installations', import.meta.filename, HOSTS, () =>
     const id = `<${++serial}@day-one.example>`;
     const secret = `The result is ${serial}.`;
     const mail = `From: ${from}\r\nTo: ${to}\r\nSubject: Results\r\nMessage-ID: ${id}\r\n\r\n${secret}\r\n`;
-    await submit(2525, { host: hostOf(from), from, to: [to], mail });
+    await submit(2525, { host: getHost(from), from, to: [to], mail });
     const inTransit = await arrival(internet, id);
-    await submit(25, { host: hostOf(to), from, to: [to], mail: inTransit.raw });
+    await submit(25, { host: getHost(to), from, to: [to], mail: inTransit.raw });
     const { text } = await arrival(mailboxes, id);
     assert.ok(text.includes(secret), text);
     const isEncrypted = /enveloped-data/i.test(inTransit.text) && !inTransit.text.includes(secret);

@@ -25,7 +25,7 @@ import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { type Cli, cli, expectSuccess, json } from '#test/support/node/admin/cli/cli-run.ts';
-import { pkcs7, shownText, statusOf } from './threat-stage.ts';
+import { getStatus, pkcs7, shownText } from './threat-stage.ts';
 
 const alice = 'alice@example.org';
 const carol = 'carol@example.org';
@@ -69,12 +69,12 @@ const crlf = (text: Buffer): string => text.toString('latin1').replace(/\r?\n/g,
 const base64 = (bytes: Buffer): string => bytes.toString('base64').replace(/.{76}/g, '$&\r\n');
 const file = (name: string, bytes: Buffer, type = 'application/octet-stream'): string =>
   `Content-Type: ${type}; name=${name}\r\nContent-Transfer-Encoding: base64\r\n\r\n${base64(bytes)}`;
-const attached = (mail: string): string => `Content-Type: message/rfc822\r\n\r\n${mail}`;
+const asAttachment = (mail: string): string => `Content-Type: message/rfc822\r\n\r\n${mail}`;
 const multi = (type: string, ...parts: string[]): string => {
   const boundary = randomBytes(8).toString('hex');
   return `Content-Type: ${type}; boundary=${boundary}\r\n${parts.map((part) => `\r\n--${boundary}\r\n${part}`).join('')}\r\n--${boundary}--\r\n`;
 };
-const mixed = (...parts: string[]): string => multi('multipart/mixed', ...parts);
+const multipartMixed = (...parts: string[]): string => multi('multipart/mixed', ...parts);
 const message = (from: string, id: string, entity: string): string =>
   `From: ${from}\r\nTo: ${alice}\r\nSubject: ${id}\r\nMessage-ID: <${id}@test.example>\r\nMIME-Version: 1.0\r\n${entity}`;
 
@@ -97,31 +97,31 @@ const pgpMime = (armour: Buffer): string =>
     `Content-Type: application/octet-stream\r\n\r\n${crlf(armour)}`,
   );
 
-async function arrives(id: string, entity: string): Promise<string> {
+async function sendAndReceive(id: string, entity: string): Promise<string> {
   await submit(gateway.outsidePort, { from: bob, to: [alice], mail: message(bob, id, entity) });
   const mail = await gateway.arrival(alice, ({ text }) => text.includes(`<${id}@test.example>`));
-  assert.equal(statusOf(mail), 'not-opened');
+  assert.equal(getStatus(mail), 'not-opened');
   return mail.text;
 }
 
 /** Sends a request and returns the `count` messages that it causes. */
 async function request(from: string, mail: string, count: number, to = [DECRYPT]): Promise<CapturedMail[]> {
-  const seen = gateway.delivered.length;
+  const deliveredBefore = gateway.delivered.length;
   await submit(gateway.insidePort, { from, to, mail });
-  return deliveredAfter(seen, count);
+  return deliveredAfter(deliveredBefore, count);
 }
 
-async function deliveredAfter(seen: number, count: number): Promise<CapturedMail[]> {
+async function deliveredAfter(deliveredBefore: number, count: number): Promise<CapturedMail[]> {
   await until(
-    () => gateway.delivered.length >= seen + count,
+    () => gateway.delivered.length >= deliveredBefore + count,
     WAIT_MS,
     () => gateway.output(),
   );
-  return gateway.delivered.slice(seen);
+  return gateway.delivered.slice(deliveredBefore);
 }
 
 const forward = (from: string, count: number, ...parts: string[]): Promise<CapturedMail[]> =>
-  request(from, message(from, `fw-${randomBytes(4).toString('hex')}`, mixed(...parts)), count);
+  request(from, message(from, `fw-${randomBytes(4).toString('hex')}`, multipartMixed(...parts)), count);
 
 function resultWith(mails: readonly CapturedMail[], secret: string): CapturedMail {
   const found = mails.filter((mail) => shownText(mail).includes(secret));
@@ -145,11 +145,14 @@ let domainCms: Buffer;
 describe('the decrypt address', () => {
   it('replies in the language of the user while the key is missing', async () => {
     domainCms = cms(plain('SECRET-domain'), smime.domain);
-    old.smime = await arrives('smime', pkcs7(cms(plain('SECRET-smime'), smime.alice), 'enveloped-data'));
-    old.pgp = await arrives('pgp', pgpMime(pgp(plain('SECRET-pgp'), '--armor')));
-    old.domain = await arrives('domain', pkcs7(domainCms, 'enveloped-data'));
+    old.smime = await sendAndReceive(
+      'smime',
+      pkcs7(cms(plain('SECRET-smime'), smime.alice), 'enveloped-data'),
+    );
+    old.pgp = await sendAndReceive('pgp', pgpMime(pgp(plain('SECRET-pgp'), '--armor')));
+    old.domain = await sendAndReceive('domain', pkcs7(domainCms, 'enveloped-data'));
     await gateway.admin.mutate('people.setDomainLanguage', { domain: 'example.org', language: 'de' });
-    const [reply] = await forward(alice, 1, attached(old.smime));
+    const [reply] = await forward(alice, 1, asAttachment(old.smime));
     assert.match(decodeQuotedPrintable(reply?.text ?? ''), /1\. .*smime\r\nNicht entschl.*Keiner Ihrer/);
     await gateway.admin.mutate('people.setDomainLanguage', { domain: 'example.org', language: 'en' });
   });
@@ -167,12 +170,12 @@ describe('the decrypt address', () => {
       alice,
       2,
       html,
-      attached(`Delivered-To: ${alice}\r\n${old.smime}`),
+      asAttachment(`Delivered-To: ${alice}\r\n${old.smime}`),
       file('pgp.eml', saved),
     );
     for (const id of ['smime', 'pgp']) {
       const mail = resultWith(mails, `SECRET-${id}`);
-      assert.equal(statusOf(mail), 'decrypted-verified');
+      assert.equal(getStatus(mail), 'decrypted-verified');
       assert.match(mail.text, new RegExp(`^Subject: ${id}\r$`, 'm'));
       assert.match(mail.text, new RegExp(`^References: <${id}@test.example>`, 'm'));
       assert.match(mail.text, /^From: bob@/m);
@@ -194,7 +197,7 @@ describe('the decrypt address', () => {
     );
     for (const form of ['quoted', 'html', 'p7m', 'asc', 'file']) {
       const mail = resultWith(mails, `SECRET-${form}`);
-      assert.equal(statusOf(mail), 'decrypted-verified', form);
+      assert.equal(getStatus(mail), 'decrypted-verified', form);
       assert.match(mail.text, /^From: <?bob@/m);
     }
     assert.match(resultWith(mails, 'SECRET-file').text, /filename="?report\.csv\b/);
@@ -212,7 +215,10 @@ describe('the decrypt address', () => {
       plain(armour.replace(/^/gm, '> ')),
     ];
     for (const [i, body] of bodies.entries()) {
-      const mail = resultWith(await forward(alice, 1, attached(message(bob, 'offer', body))), 'SECRET-gmail');
+      const mail = resultWith(
+        await forward(alice, 1, asAttachment(message(bob, 'offer', body))),
+        'SECRET-gmail',
+      );
       assert.match(mail.text, /^From: <?bob@/m);
       assert.match(
         mail.text,
@@ -220,7 +226,7 @@ describe('the decrypt address', () => {
       );
     }
     const bare = resultWith(await forward(alice, 1, plain(armour)), 'SECRET-gmail');
-    assert.equal(statusOf(bare), 'decrypted-verified');
+    assert.equal(getStatus(bare), 'decrypted-verified');
     assert.match(bare.text, /^From: <?bob@/m);
   });
 
@@ -235,7 +241,7 @@ describe('the decrypt address', () => {
 
   it('gives a message without an author a From field', async () => {
     for (const from of ['', 'From: \r\n']) {
-      const mails = await forward(alice, 1, attached(old.smime.replace(/^From: .*\r\n/m, from)));
+      const mails = await forward(alice, 1, asAttachment(old.smime.replace(/^From: .*\r\n/m, from)));
       const [header = ''] = resultWith(mails, 'SECRET-smime').text.split('\r\n\r\n');
       assert.match(header.match(/^From:.*/gm)?.join('|') ?? '', /^From: [^|]+@[^|]+$/);
     }
@@ -253,7 +259,7 @@ describe('the decrypt address', () => {
     const mail = message(bob, 'hyphen', pkcs7(cms(plain('for Alice only'), smime.alice), 'enveloped-data'));
     await submit(gateway.outsidePort, { from: bob, to: [tagged, colleague], mail });
     assert.match(shownText(await gateway.arrival(tagged)), /for Alice only/);
-    assert.equal(statusOf(await gateway.arrival(colleague)), 'not-opened');
+    assert.equal(getStatus(await gateway.arrival(colleague)), 'not-opened');
   });
 
   it('accepts a redirected message, and removes a forged status', async () => {
@@ -261,7 +267,7 @@ describe('the decrypt address', () => {
       .replace(/^From: bob@/m, 'From: ceo@')
       .replace(/^Subject:/m, 'Subject: [signature valid]');
     const mail = resultWith(await request(bob, `Resent-From: ${alice}\r\n${forged}`, 1), 'SECRET-smime');
-    assert.equal(statusOf(mail), 'decrypted-not-verified');
+    assert.equal(getStatus(mail), 'decrypted-not-verified');
     assert.doesNotMatch(mail.text, /\[signature valid\]/);
   });
 
@@ -275,10 +281,10 @@ describe('the decrypt address', () => {
     const [reply] = await forward(
       carol,
       1,
-      attached(old.smime),
-      attached(old.pgp),
-      attached(old.domain),
-      attached(message(bob, 'clear', plain('hello'))),
+      asAttachment(old.smime),
+      asAttachment(old.pgp),
+      asAttachment(old.domain),
+      asAttachment(message(bob, 'clear', plain('hello'))),
     );
     assert.deepEqual(reply?.recipients, [carol]);
     assert.equal(extractText(reply).match(/none of your keys matches/g)?.length, 3);
@@ -323,7 +329,7 @@ describe('the decrypt address', () => {
       ),
     );
     await gateway.arrival(alice, ({ text }) => text.includes('Subject: Security notice about your email'));
-    const mail = `Reply-To: ${carol}\r\nCc: dave@example.org\r\n${message(alice, 'copies', mixed(attached(old.smime)))}`;
+    const mail = `Reply-To: ${carol}\r\nCc: dave@example.org\r\n${message(alice, 'copies', multipartMixed(asAttachment(old.smime)))}`;
     const mails = await request(alice, mail, 2, [DECRYPT, 'dave@example.org']);
     assert.deepEqual(resultWith(mails, 'SECRET-smime').recipients, [alice]);
     const [, spoolId = ''] = /\sid\s+(\S+)/.exec(resultWith(mails, 'SECRET-smime').text) ?? [];
@@ -351,16 +357,16 @@ describe('the decrypt address', () => {
       mark: '+',
       reason: 'test',
     });
-    const seen = gateway.delivered.length;
-    await forward('alice+x%elsewhere.example@example.org', 0, attached(old.smime));
+    const deliveredBefore = gateway.delivered.length;
+    await forward('alice+x%elsewhere.example@example.org', 0, asAttachment(old.smime));
     const listQuarantined = () => gateway.admin.query<{ holdId: string }[]>('queue.held');
     await until(
-      async () => gateway.delivered.length > seen || (await listQuarantined()).length > 0,
+      async () => gateway.delivered.length > deliveredBefore || (await listQuarantined()).length > 0,
       WAIT_MS,
       () => gateway.output(),
     );
     assert.deepEqual(
-      gateway.delivered.slice(seen).map(({ recipients }) => recipients),
+      gateway.delivered.slice(deliveredBefore).map(({ recipients }) => recipients),
       [],
     );
     for (const { holdId } of await listQuarantined())
@@ -371,15 +377,15 @@ describe('the decrypt address', () => {
     await publish([
       { name: 'Review', when: { direction: 'incoming' }, passes: [{ actions: [{ do: 'hold' }] }] },
     ]);
-    const [reply] = await forward(alice, 1, attached(old.pgp));
+    const [reply] = await forward(alice, 1, asAttachment(old.pgp));
     assert.match(decodeQuotedPrintable(reply?.text ?? ''), /is in quarantine/);
     const [quarantined, another] = await gateway.admin.query<{ holdId: string }[]>('queue.held');
     assert.ok(quarantined && !another);
-    const seen = gateway.delivered.length;
+    const deliveredBefore = gateway.delivered.length;
     await expectSuccess(
       run('quarantine', 'release', quarantined.holdId, '--skip-rule', '--reason', 'reviewed'),
     );
-    resultWith(await deliveredAfter(seen, 1), 'SECRET-pgp');
+    resultWith(await deliveredAfter(deliveredBefore, 1), 'SECRET-pgp');
   });
 
   it('has sent plaintext only to the owner, and replied to no automatic message', () => {
@@ -395,8 +401,13 @@ describe('the decrypt address', () => {
 
 describe('sealgate decrypt', () => {
   const path = (...names: string[]): string => join(gateway.folder, ...names);
-  const as = (name: string): string[] => ['--operator', name, '--operator-password-file', path(name)];
-  const clientOf = (name: string) =>
+  const operatorFlags = (name: string): string[] => [
+    '--operator',
+    name,
+    '--operator-password-file',
+    path(name),
+  ];
+  const createClient = (name: string) =>
     createAdminClient(gateway.layout, { name, password: readFileSync(path(name), 'utf8') });
   const decrypt = (input: string, out: string, ...more: string[]) =>
     run('decrypt', path(input), '--custodians', alice, '--out', path(out), '--reason', 'case 17', ...more);
@@ -407,7 +418,7 @@ describe('sealgate decrypt', () => {
       /request ([0-9a-f]{8})/.exec(text)?.[1] ?? assert.fail(text),
       '--reason',
       'checked',
-      ...as(name),
+      ...operatorFlags(name),
     );
   const large = base64(randomBytes(10_000_000));
 
@@ -460,26 +471,29 @@ describe('sealgate decrypt', () => {
   it('needs the permission, an identity, and a custodian of the same organisation', async () => {
     const refusals = [
       [[], /Identify yourself/],
-      [as('carl'), /roles do not allow/],
-      [as('tina'), /no user with this address/],
+      [operatorFlags('carl'), /roles do not allow/],
+      [operatorFlags('tina'), /no user with this address/],
     ] as const;
     for (const [who, text] of refusals) assert.match((await decrypt('case', 'out', ...who)).err, text);
-    assert.match((await decrypt('case', 'case/out', ...as('lena'))).err, /inside the input/);
+    assert.match((await decrypt('case', 'case/out', ...operatorFlags('lena'))).err, /inside the input/);
   });
 
   it('decrypts the approved messages once, and accounts for every other', async () => {
-    const { err } = await decrypt('case', 'out', ...as('lena'));
+    const { err } = await decrypt('case', 'out', ...operatorFlags('lena'));
     assert.equal(existsSync(path('out')), false);
     const { input } = JSON.parse((await run('decrypt', path('case'), '--dry-run', '--json')).out);
     assert.match(
-      await expectSuccess(run('approvals', ...as('otto'))),
+      await expectSuccess(run('approvals', ...operatorFlags('otto'))),
       new RegExp(`decrypt-archive +keys: ${alice}; domain keys: none; messages: 8; input digest: ${input}`),
     );
     assert.match((await approve(err, 'lena')).err, /own request/);
     assert.equal((await approve(err, 'carl')).code, 1);
     await expectSuccess(approve(err, 'otto'));
-    assert.match((await decrypt('case', 'out', '--domain-keys', ...as('lena'))).err, /has to approve/);
-    const done = await decrypt('case', 'out', ...as('lena'));
+    assert.match(
+      (await decrypt('case', 'out', '--domain-keys', ...operatorFlags('lena'))).err,
+      /has to approve/,
+    );
+    const done = await decrypt('case', 'out', ...operatorFlags('lena'));
     assert.equal(done.code, 1, done.err);
     const rows = readFileSync(path('out', 'report.csv'), 'utf8').trim().split('\r\n').slice(1);
     assert.deepEqual(
@@ -503,7 +517,7 @@ describe('sealgate decrypt', () => {
     assert.match(copy('inbox/000004.eml'), /SECRET-weak/);
     assert.ok(copy('sub/large.eml').includes(large));
     assert.equal(statSync(path('out', 'messages', 'case', 'sub', 'pgp.eml')).mode & 0o77, 0);
-    assert.match((await decrypt('case', 'again', ...as('lena'))).err, /has to approve/);
+    assert.match((await decrypt('case', 'again', ...operatorFlags('lena'))).err, /has to approve/);
     const audit = await expectSuccess(run('audit', '--search', 'DataExported', '--json'));
     assert.ok(audit.includes(`input ${input}; messages: 8; keys of ${alice}`), audit);
     assert.ok(audit.includes('decrypted: 4'), audit);
@@ -518,9 +532,9 @@ describe('sealgate decrypt', () => {
       await expectSuccess(run('decrypt', path('thunderbird'), '--dry-run')),
       /Trash: skipped: empty.*4 messages/s,
     );
-    const again = () => decrypt('thunderbird', 'domain', '--domain-keys', ...as('lena'));
-    await expectSuccess(approve((await again()).err, 'otto'));
-    assert.match(await expectSuccess(again()), /^decrypted +3$.*^skipped +2$/ms);
+    const decryptAgain = () => decrypt('thunderbird', 'domain', '--domain-keys', ...operatorFlags('lena'));
+    await expectSuccess(approve((await decryptAgain()).err, 'otto'));
+    assert.match(await expectSuccess(decryptAgain()), /^decrypted +3$.*^skipped +2$/ms);
     assert.match(readFileSync(path('domain', 'report.csv'), 'utf8'), /Inbox.msf","","skipped"/);
   });
 
@@ -531,7 +545,7 @@ describe('sealgate decrypt', () => {
     ];
     const digests = Buffer.from(messageDigest(approved), 'hex').toString('base64');
     const begin = () =>
-      clientOf('lena').mutate<{ jobId: string }>('ediscovery.begin', {
+      createClient('lena').mutate<{ jobId: string }>('ediscovery.begin', {
         custodians: [alice],
         source: 'one',
         digests,
@@ -539,8 +553,8 @@ describe('sealgate decrypt', () => {
       });
     await expectSuccess(approve(await begin().then(String, String), 'otto'));
     const batch = { ...(await begin()), messages: [other, approved].map((mail) => mail.toString('base64')) };
-    await assert.rejects(clientOf('otto').mutate('ediscovery.decrypt', batch), /has ended/);
-    const results = await clientOf('lena').mutate<{ outcome: string }[]>('ediscovery.decrypt', batch);
+    await assert.rejects(createClient('otto').mutate('ediscovery.decrypt', batch), /has ended/);
+    const results = await createClient('lena').mutate<{ outcome: string }[]>('ediscovery.decrypt', batch);
     assert.deepEqual(
       results.map(({ outcome }) => outcome),
       ['not-approved', 'decrypted'],

@@ -195,8 +195,8 @@ describe('a mail domain with DKIM keys', () => {
       const { stdout, stderr } = spawnSync(process.execPath, command, { encoding: 'utf8' });
       return stdout + stderr;
     };
-    const made = run('dkim', 'make', domain, '--reason', 'next');
-    const name = /sealgate dkim activate example\.org (\S+)/.exec(made)?.[1] ?? made;
+    const created = run('dkim', 'make', domain, '--reason', 'next');
+    const name = /sealgate dkim activate example\.org (\S+)/.exec(created)?.[1] ?? created;
     assert.match(run('dkim', 'check', domain, name), /not published/);
     assert.match(run('dkim', 'use', domain, name, '--reason', 'next'), /are not published yet/);
     assert.match(run('dkim', 'use', domain, name, '--unchecked', '--reason', 'next'), /signs with/);

@@ -39,7 +39,7 @@ describeInOwnNetwork('domain key discovery between two gateways', import.meta.fi
 
   const run = (gateway: Gateway, words: string) => cli('--config', gateway.settingsFile)(...words.split(' '));
   const change = (gateway: Gateway, words: string) => expectSuccess(run(gateway, `${words} --reason test`));
-  const announced = (zone: string) => ({ zone, signed: false, records: [formatPointerLine(zone)] });
+  const announcingZone = (zone: string) => ({ zone, signed: false, records: [formatPointerLine(zone)] });
 
   before(async () => {
     folder = mkdtempSync(join(tmpdir(), 'sealgate-discovery-'));
@@ -52,12 +52,12 @@ describeInOwnNetwork('domain key discovery between two gateways', import.meta.fi
         publish: { address, port: 443, tlsCertificate: tls.chain, tlsKey: tls.key },
       });
     };
-    lab = await start('127.0.0.3', ['clinic.example', 'lab.example'].map(announced));
+    lab = await start('127.0.0.3', ['clinic.example', 'lab.example'].map(announcingZone));
     for (const domain of ['lab.example', 'signed.example']) await addOurDomain(lab, domain);
     await change(lab, 'discovery publish lab.example');
     const zone = (await change(lab, 'discovery publish signed.example')).split('\n');
     clinic = await start('127.0.0.2', [
-      ...['clinic.example', 'lab.example', 'down.example'].map(announced),
+      ...['clinic.example', 'lab.example', 'down.example'].map(announcingZone),
       { zone: 'signed.example', signed: true, records: zone.filter((line) => !line.includes('via=https')) },
       { zone: 'plain.example', signed: false, records: [] },
     ]);
@@ -89,7 +89,7 @@ describeInOwnNetwork('domain key discovery between two gateways', import.meta.fi
     return text;
   }
 
-  async function traceOf(recipient: string): Promise<string> {
+  async function readTrace(recipient: string): Promise<string> {
     let trace = '';
     const isDecided = async (): Promise<boolean> => {
       const { rows } = await clinic.admin.query<{ rows: { spoolId: string }[] }>('mails.list', {
@@ -108,7 +108,7 @@ describeInOwnNetwork('domain key discovery between two gateways', import.meta.fi
   it('encrypts the first message in each direction, to users who have no keys', async () => {
     await exchange(clinic, ALICE, lab, 'bob@lab.example');
     await exchange(lab, 'bob@lab.example', clinic, 'carol@clinic.example');
-    assert.match(await traceOf('bob@lab.example'), /domain key of lab\.example, discovered over HTTPS/);
+    assert.match(await readTrace('bob@lab.example'), /domain key of lab\.example, discovered over HTTPS/);
     assert.match(
       await expectSuccess(run(lab, 'discovery check lab.example')),
       /HTTPS +the current statement/,
@@ -117,7 +117,7 @@ describeInOwnNetwork('domain key discovery between two gateways', import.meta.fi
 
   it('finds the keys in a signed zone, without a web server', async () => {
     await exchange(clinic, ALICE, lab, 'dora@signed.example');
-    assert.match(await traceOf('dora@signed.example'), /discovered through DNSSEC/);
+    assert.match(await readTrace('dora@signed.example'), /discovered through DNSSEC/);
   });
 
   it("publishes a document that the specification's commands verify", async () => {
@@ -180,11 +180,11 @@ describeInOwnNetwork('domain key discovery between two gateways', import.meta.fi
     await send(clinic, ALICE, 'fred@down.example');
     const secret = await send(clinic, ALICE, 'gina@plain.example');
     assert.ok((await clinic.arrival('gina@plain.example')).text.includes(secret));
-    const waits = async (): Promise<boolean> => {
+    const isWaitingForLookup = async (): Promise<boolean> => {
       const { status } = await clinic.admin.query<{ status: GatewayStatus }>('status.overview');
       return status.line.waits.some(({ reason }) => reason.includes('openpgpkey.down.example'));
     };
-    await until(waits, 60_000, clinic.output);
+    await until(isWaitingForLookup, 60_000, clinic.output);
     assert.ok(!clinic.delivered.some(({ recipients }) => recipients.includes('fred@down.example')));
   });
 

@@ -17,7 +17,7 @@ type Technology = 'smime' | 'openpgp';
 let ownSide: Side;
 let partnerSide: Side;
 
-async function side(domain: string, user: string): Promise<Side> {
+async function startSide(domain: string, user: string): Promise<Side> {
   const gateway = await runGateway();
   await addOurDomain(gateway, domain);
   const state = await gateway.admin.query<{ version: number; published: { book: RuleSet } }>('policy.state');
@@ -48,8 +48,8 @@ async function handOver(from: Side, to: Side, technology: Technology): Promise<v
 
 // New gateways for each test: with keys of both kinds, the rules would always choose S/MIME.
 beforeEach(async () => {
-  ownSide = await side('example.org', 'alice@example.org');
-  partnerSide = await side('partner.example', 'bob@partner.example');
+  ownSide = await startSide('example.org', 'alice@example.org');
+  partnerSide = await startSide('partner.example', 'bob@partner.example');
 });
 afterEach(async () => {
   await ownSide?.gateway.remove();

@@ -174,7 +174,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   'colleagues, for whom there is no rule': { rule: null, to: ['carol@example.org'], stated: {} },
 };
 
-function octetsOf({ from = alice, to = [bob, nobody], mail = '\r\nhello' }: Row): string {
+function buildMessage({ from = alice, to = [bob, nobody], mail = '\r\nhello' }: Row): string {
   const head = mail.startsWith('\r\n') ? '' : mail.slice(0, mail.indexOf('\r\n\r\n') + 2);
   const usual = [`From: ${from === '' ? alice : from}`, `To: ${to.join(', ')}`, 'Subject: tried'];
   const missing = usual.filter((field) => !new RegExp(`^${field.split(':')[0]}:`, 'm').test(head));
@@ -192,7 +192,7 @@ interface Decided {
 async function sent(row: Row): Promise<readonly Decided[]> {
   const { zone = 'inside', from = alice, to = [bob, nobody], tls = false } = row;
   const port = zone === 'inside' ? gateway.insidePort : gateway.outsidePort;
-  const reply = await submit(port, { from, to, mail: octetsOf(row), tls });
+  const reply = await submit(port, { from, to, mail: buildMessage(row), tls });
   const spoolId = /queued as (\S+)/.exec(reply)?.[1];
   let recipients: readonly Decided[] | undefined;
   await until(
@@ -262,7 +262,10 @@ describe('the dry run shows', () => {
       sender: alice,
       recipients: [bob],
       base64: Buffer.from(
-        octetsOf({ rule: 'commanded', mail: 'Subject: {Secure} offer\r\nBcc: x@example.org\r\n\r\nhello' }),
+        buildMessage({
+          rule: 'commanded',
+          mail: 'Subject: {Secure} offer\r\nBcc: x@example.org\r\n\r\nhello',
+        }),
       ).toString('base64'),
     };
     const [decision] = await gateway.admin.mutate<DryRunDecision[]>('policy.explainFile', {
@@ -288,7 +291,7 @@ describe('the dry run decides as the pipeline does', () => {
       const { zone = 'inside', from = alice, to = [bob, nobody], tls = false } = row;
       const connection = { zone, listener: zone, tls };
       const before = await headOfLog();
-      const base64 = Buffer.from(from === '' ? `Return-Path: <>\r\n${octetsOf(row)}` : octetsOf(row));
+      const base64 = Buffer.from(from === '' ? `Return-Path: <>\r\n${buildMessage(row)}` : buildMessage(row));
       const file = { ...connection, sender: from, recipients: to, base64: base64.toString('base64') };
       const explained = await gateway.admin.mutate<DryRunDecision[]>('policy.explainFile', {
         book: 'published',

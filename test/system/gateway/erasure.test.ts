@@ -37,11 +37,11 @@ let messageCount = 0;
 
 const query = <T>(name: string, input?: unknown): Promise<T> => stage.gateway.admin.query<T>(name, input);
 const change = <T>(name: string, input: object): Promise<T> => stage.gateway.admin.mutate<T>(name, input);
-const soon = (
+const waitUntil = (
   condition: () => boolean | Promise<boolean>,
   failure = () => stage.gateway.output(),
 ): Promise<void> => until(condition, 90_000, failure);
-const fileOf = (name: string): string => join(stage.gateway.folder, name);
+const pathTo = (name: string): string => join(stage.gateway.folder, name);
 async function run(...words: string[]): Promise<string> {
   const { code, out, error } = await cli(stage.gateway.settingsFile, ...words);
   assert.equal(code, 0, out + error);
@@ -121,7 +121,7 @@ before(async () => {
   await send(employee, patient, 'pdf');
   earlier.pdf = extractPdfPassword(await send(employee, otherPatient, 'pdf'), otherPatient);
   earlier.webmail = extractPdfPassword(await send(employee, patient, 'webmail'), patient);
-  await soon(async () => (await stage.visitor().signIn(patient, earlier.webmail)).status === 303);
+  await waitUntil(async () => (await stage.visitor().signIn(patient, earlier.webmail)).status === 303);
   const signed = partner.run(
     [
       'cms',
@@ -162,11 +162,11 @@ describe('an erasure', () => {
     for (const address of [employee, patient]) {
       const isIdle = async () =>
         (await query<{ waiting: { mails: number } }>('erasure.preview', { address })).waiting.mails === 0;
-      await soon(isIdle);
+      await waitUntil(isIdle);
       await change('erasure.erase', { address, confirm: address, reason: `request from ${address}` });
     }
     // `protect` rebuilds its files in its own time.
-    await soon(
+    await waitUntil(
       () => findingsOnDisk().length === 0,
       () => findingsOnDisk().join('\n'),
     );
@@ -178,9 +178,9 @@ describe('an erasure', () => {
   it('leaves none in any response, even after a restart, and the statement still proves it', async () => {
     await stage.gateway.stop();
     await stage.gateway.start();
-    await run('users', 'erasure-proof', employee, '--out', fileOf('erasure.txt'));
+    await run('users', 'erasure-proof', employee, '--out', pathTo('erasure.txt'));
     assert.match(
-      await run('audit', 'verify-erasure', fileOf('erasure.txt')),
+      await run('audit', 'verify-erasure', pathTo('erasure.txt')),
       /^proven: the statement about quixberg@/,
     );
     assert.deepEqual((await query<{ rows: unknown[] }>('mails.list', { search: patient })).rows, []);
@@ -192,7 +192,7 @@ describe('an erasure', () => {
       { address: otherPatient },
       { spoolId: earlier.spoolId },
     ];
-    let asked = 0;
+    let requestCount = 0;
     for (const procedure of ADMIN_PROCEDURES)
       for (const given of 'supportsPastView' in procedure ? inputs : []) {
         const { name, input } = procedure;
@@ -200,27 +200,27 @@ describe('an erasure', () => {
         const response = await query(name, given).catch((error: Error) => error.message);
         assert.deepEqual(wordsIn(JSON.stringify(response ?? null)), [], name);
         assert.doesNotMatch(typeof response === 'string' ? response : '', /internal error/i, name);
-        asked += 1;
+        requestCount += 1;
       }
-    assert.ok(asked > 80, `${asked} responses`);
+    assert.ok(requestCount > 80, `${requestCount} responses`);
     assert.deepEqual(findingsOnDisk(), []);
   });
 
   it('leaves none in an export, which verifies, or in a new backup', async () => {
-    await run('audit', 'export', fileOf('log.jsonl'), '--reason', 'yearly');
-    assert.deepEqual(wordsIn(readFileSync(fileOf('log.jsonl'))), []);
-    assert.match(await run('audit', 'verify', fileOf('log.jsonl')), /redacted/);
-    writeFileSync(fileOf('backup.key'), execFileSync('age-keygen', { stdio: 'pipe' }));
-    const key = execFileSync('age-keygen', ['-y', fileOf('backup.key')], { encoding: 'utf8' }).trim();
-    mkdirSync(fileOf('backups'));
-    await run('backup', 'set', '--keys', key, '--to', fileOf('backups'), '--reason', 'plan');
+    await run('audit', 'export', pathTo('log.jsonl'), '--reason', 'yearly');
+    assert.deepEqual(wordsIn(readFileSync(pathTo('log.jsonl'))), []);
+    assert.match(await run('audit', 'verify', pathTo('log.jsonl')), /redacted/);
+    writeFileSync(pathTo('backup.key'), execFileSync('age-keygen', { stdio: 'pipe' }));
+    const key = execFileSync('age-keygen', ['-y', pathTo('backup.key')], { encoding: 'utf8' }).trim();
+    mkdirSync(pathTo('backups'));
+    await run('backup', 'set', '--keys', key, '--to', pathTo('backups'), '--reason', 'plan');
     const outcome = async () =>
       (await query<{ runs: { end?: { outcome: string } }[] }>('backups.state')).runs[0]?.end?.outcome;
-    await soon(async () => (await outcome()) !== undefined);
+    await waitUntil(async () => (await outcome()) !== undefined);
     assert.equal(await outcome(), 'tested');
-    const [backup] = globSync(fileOf('backups/*.age'));
+    const [backup] = globSync(pathTo('backups/*.age'));
     const archive = gunzipSync(
-      execFileSync('age', ['--decrypt', '-i', fileOf('backup.key'), backup!], { maxBuffer: 1 << 26 }),
+      execFileSync('age', ['--decrypt', '-i', pathTo('backup.key'), backup!], { maxBuffer: 1 << 26 }),
     );
     assert.ok(archive.includes(alice));
     assert.deepEqual(wordsIn(archive), []);
@@ -230,17 +230,17 @@ describe('an erasure', () => {
     const { rows } = await query<{ rows: { sender: string }[] }>('pdf.pairs', { search: otherPatient });
     const { sender } = rows.find((row) => row.sender !== alice)!;
     assert.match(sender, /^erased-\w+@example\.org$/);
-    const shown = await change('pdf.show', {
+    const revealed = await change('pdf.show', {
       sender,
       recipient: otherPatient,
       number: 1,
       reason: 'forgotten',
     });
-    assert.ok(JSON.stringify(shown).includes(earlier.pdf));
+    assert.ok(JSON.stringify(revealed).includes(earlier.pdf));
 
     assert.equal((await stage.visitor().signIn(patient, earlier.webmail)).status, 403);
     const password = extractPdfPassword(await send(alice, patient, 'webmail'), patient);
-    await soon(async () => (await stage.visitor().signIn(patient, password)).status === 303);
+    await waitUntil(async () => (await stage.visitor().signIn(patient, password)).status === 303);
     assert.equal((await query<{ rows: unknown[] }>('mails.list', { search: patient })).rows.length, 1);
   });
 

@@ -88,7 +88,7 @@ async function submitBinary(port: number, from: string, to: string, mail: Buffer
   smtp.close();
 }
 
-const digest = (octets: Uint8Array): string => createHash('sha256').update(octets).digest('hex');
+const digest = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
 
 /** The digests of the attachments, each decoded according to its encoding. */
 function attachments(mail: Buffer): string[] {

@@ -26,7 +26,7 @@ after(async () => {
 });
 
 /** Self-signed and valid for five days. */
-function certificateOf(address: string): { readonly p12: Buffer; readonly pem: Buffer } {
+function createCertificate(address: string): { readonly p12: Buffer; readonly pem: Buffer } {
   const run = (args: readonly string[]): Buffer =>
     execFileSync('openssl', args, { cwd: folder, stdio: 'pipe' });
   const usage = ['basicConstraints=critical,CA:FALSE', 'keyUsage=digitalSignature,keyEncipherment'];
@@ -67,8 +67,13 @@ it('notifies the owner once, in the language of the mail domain, and never an ex
   await addOurDomain(gateway, 'example.org');
   await gateway.admin.mutate('people.setDomainLanguage', { domain: 'example.org', language: 'de' });
   const file = { fileName: 'x', password: 'secret', reason: 'test' };
-  const ofDomain = certificateOf(domainKeysAddress('example.org')).p12;
-  for (const octets of [certificateOf(anna).p12, certificateOf(carl).pem, certificateOf(bob).pem, ofDomain])
+  const ofDomain = createCertificate(domainKeysAddress('example.org')).p12;
+  for (const octets of [
+    createCertificate(anna).p12,
+    createCertificate(carl).pem,
+    createCertificate(bob).pem,
+    ofDomain,
+  ])
     await gateway.admin.mutate('certificates.import', { ...file, base64: octets.toString('base64') });
   await gateway.stop();
   await gateway.start();

@@ -26,7 +26,7 @@ before(async () => {
   gateway = await runGateway({ fetch: { allowPrivate: ['127.0.0.1'] } });
   partner = opensslPartner(bob);
   await addOurDomain(gateway, 'example.org');
-  await imported(partner.certificate);
+  await importCertificate(partner.certificate);
 });
 after(async () => {
   await gateway?.remove();
@@ -34,7 +34,7 @@ after(async () => {
   await server?.close();
 });
 
-const imported = (file: Buffer) =>
+const importCertificate = (file: Buffer) =>
   gateway.admin.mutate<{ entries: { outcome: string }[] }>('certificates.import', {
     fileName: 'c.pem',
     base64: file.toString('base64'),
@@ -42,7 +42,7 @@ const imported = (file: Buffer) =>
   });
 
 /** The signer of this sender's next message, according to `openssl`. `root` is in PEM. */
-async function signerOf(from: string, subject: string, root: Buffer): Promise<string> {
+async function readSigner(from: string, subject: string, root: Buffer): Promise<string> {
   const mail = `From: ${from}\r\nTo: ${bob}\r\nSubject: ${subject}\r\n\r\nhello\r\n`;
   await submit(gateway.insidePort, { from, to: [bob], mail });
   const { text } = await gateway.arrival(bob, (message) => message.text.includes(`Subject: ${subject}\r\n`));
@@ -60,8 +60,8 @@ describe('a certificate from an external CA', () => {
     const request = { address: alice, reason: 'a public certificate' };
     const { pem } = await gateway.admin.mutate<{ pem: string }>('authorities.requestForPerson', request);
     partner.file('alice.csr', pem);
-    const shown = partner.run(['req', '-in', 'alice.csr', '-verify', '-noout', '-text']).toString();
-    assert.match(shown, /email:alice@example.org/);
+    const output = partner.run(['req', '-in', 'alice.csr', '-verify', '-noout', '-text']).toString();
+    assert.match(output, /email:alice@example.org/);
   });
 
   it('signs the next message', async () => {
@@ -69,12 +69,12 @@ describe('a certificate from an external CA', () => {
     partner.run([...root, '-subj', '/CN=Public CA', '-days', '30']);
     const sign = ['x509', '-req', '-in', 'alice.csr', '-CA', 'ca.pem', '-CAkey', 'ca.key', '-CAcreateserial'];
     const answer = partner.run([...sign, '-copy_extensions', 'copy', '-days', '20']);
-    const { entries } = await imported(answer);
+    const { entries } = await importCertificate(answer);
     assert.deepEqual(
       entries.map(({ outcome }) => outcome),
       ['imported'],
     );
-    const issuer = await signerOf(alice, 'public', readFileSync(partner.file('ca.pem')));
+    const issuer = await readSigner(alice, 'public', readFileSync(partner.file('ca.pem')));
     assert.match(issuer, /Public CA\nalice@example.org/);
   });
 });
@@ -114,19 +114,22 @@ describe('a CA that issues automatically', () => {
   it('issues a user the certificate that signs the next message', async () => {
     const outcome = await request();
     assert.equal(outcome.kind, 'issued', JSON.stringify(outcome));
-    assert.match(await signerOf(cora, 'by-est', server.root), /O = Est Ltd, CN = Issuing\ncora@example.org/);
+    assert.match(
+      await readSigner(cora, 'by-est', server.root),
+      /O = Est Ltd, CN = Issuing\ncora@example.org/,
+    );
     const [row] = await gateway.admin.query<IssuerRow[]>('issuers.list');
     assert.deepEqual(row?.problems, []);
   });
 
   it('automatically issues one to a user who already signs', async () => {
-    const issued = async () => (await gateway.admin.query<IssuerRow[]>('issuers.list'))[0]?.issued;
+    const countIssued = async () => (await gateway.admin.query<IssuerRow[]>('issuers.list'))[0]?.issued;
     await until(
-      async () => (await issued()) === 2,
+      async () => (await countIssued()) === 2,
       ISSUED_MS,
       () => gateway.output(),
     );
-    assert.match(await signerOf(alice, 'by-itself', server.root), /CN = Issuing\nalice@example.org/);
+    assert.match(await readSigner(alice, 'by-itself', server.root), /CN = Issuing\nalice@example.org/);
   });
 
   it('stops issuing when it is disconnected', async () => {

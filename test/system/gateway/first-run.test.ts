@@ -212,11 +212,11 @@ describe('changing the settings of a running gateway', () => {
       await admin.mutate(`settings.change${keeper}`, { entries, reason: 'test', ...more }),
     );
   };
-  const inside = (port: number, more = {}) => [{ name: 'inside', port, zone: 'inside', ...more }];
+  const insideListeners = (port: number, more = {}) => [{ name: 'inside', port, zone: 'inside', ...more }];
 
   it('shows the diff, keeps comments, applies the change, and records who and why', async () => {
     const port = await freePort();
-    const words = ['config', 'set', 'receive.listeners', JSON.stringify(inside(port))];
+    const words = ['config', 'set', 'receive.listeners', JSON.stringify(insideListeners(port))];
     const { status, said } = await sealgate(...words, '--reason', 'ticket 7');
     assert.equal(status, 0, said);
     assert.match(said, new RegExp(`- +port: ${gateway.insidePort}\n[^]*\\+ +port: ${port}\n`));
@@ -247,7 +247,7 @@ describe('changing the settings of a running gateway', () => {
     const passwordFile = join(gateway.folder, 'relay-password');
     writeFileSync(passwordFile, 'secret');
     const routes = [{ ...route, user: 'u', passwordFile }];
-    const refused = (keeper: string, name: string, value: unknown, problem: RegExp, more = {}) =>
+    const assertRefused = (keeper: string, name: string, value: unknown, problem: RegExp, more = {}) =>
       assert.rejects(set(keeper, name, value, more), problem, name);
     for (const name of [
       'extensions',
@@ -258,23 +258,23 @@ describe('changing the settings of a running gateway', () => {
       'cluster.etcd.binary',
       'send.tlsCaFile',
     ])
-      await refused('System', name, 'x', /only on the host/);
-    await refused('Network', 'send.routes', routes, /send.routes.passwordFile: files and programs/);
-    await refused(
+      await assertRefused('System', name, 'x', /only on the host/);
+    await assertRefused('Network', 'send.routes', routes, /send.routes.passwordFile: files and programs/);
+    await assertRefused(
       'Network',
       'portal',
       { tlsCertificate: passwordFile, tlsKey: passwordFile },
       /files and programs/,
     );
-    await refused('System', 'send.routes', [route], /is managed by the network operator/);
-    await refused('Network', 'hostname', 'a\r\nX: y', /enter a name/);
-    await refused(
+    await assertRefused('System', 'send.routes', [route], /is managed by the network operator/);
+    await assertRefused('Network', 'hostname', 'a\r\nX: y', /enter a name/);
+    await assertRefused(
       'Network',
       'receive.listeners',
-      inside(other.port, { address: '0.0.0.0' }),
+      insideListeners(other.port, { address: '0.0.0.0' }),
       /would be lost/,
     );
-    await refused('Network', 'send.mtaSts', false, /in the meantime/, { version: '0' });
+    await assertRefused('Network', 'send.mtaSts', false, /in the meantime/, { version: '0' });
 
     const before = readFileSync(file, 'utf8');
     writeFileSync(
@@ -282,8 +282,18 @@ describe('changing the settings of a running gateway', () => {
       `${before.replace('tryOut: true', 'tryOut: false')}send: ${JSON.stringify({ routes })}\n`,
     );
     assert.deepEqual((await admin.query<SettingsState>('settings.state')).pending, ['send.routes', 'tryOut']);
-    await refused('Network', 'send.routes', [{ ...routes[0], port: gateway.outsidePort }], /with a password/);
-    await refused('Network', 'receive.listeners', inside(other.port, { address: '0.0.0.0' }), /in your name/);
+    await assertRefused(
+      'Network',
+      'send.routes',
+      [{ ...routes[0], port: gateway.outsidePort }],
+      /with a password/,
+    );
+    await assertRefused(
+      'Network',
+      'receive.listeners',
+      insideListeners(other.port, { address: '0.0.0.0' }),
+      /in your name/,
+    );
     writeFileSync(file, before);
   });
 });

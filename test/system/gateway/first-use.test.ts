@@ -73,7 +73,7 @@ const conflicts = async (): Promise<string[]> =>
   (await gateway.admin.query<Page<Conflict>>('certificates.conflicts', {})).rows.map(
     ({ address }) => address,
   );
-const accepted = async (search: string): Promise<FirstUseKey> =>
+const findAcceptedKey = async (search: string): Promise<FirstUseKey> =>
   (await gateway.admin.query<Page<FirstUseKey>>('certificates.firstUseKeys', { search })).rows[0] ??
   assert.fail(search);
 
@@ -188,20 +188,20 @@ describe('trust on first use', () => {
     assert.deepEqual(await receive(sam, signed), [UNKNOWN, 'accepted']);
     assert.match(await replyRead(partnerCa, 'sam', sam), /the secret/);
     assert.deepEqual(await receive(sam, signed), [UNKNOWN, undefined]);
-    const { key } = await accepted(sam);
+    const { key } = await findAcceptedKey(sam);
     assert.equal(key.isTrustedOnFirstUse, true);
     assert.equal(key.usable, true);
     assert.equal(key.trust, 'undecided');
   });
 
   it('accepts a renewal with the same key', async () => {
-    const before = (await accepted(sam)).key.id;
+    const before = (await findAcceptedKey(sam)).key.id;
     const renew =
       'x509 -req -in csr -extfile extensions -CA issuing.pem -CAkey issuing.key -set_serial 7'.split(' ');
     partnerCa.run([...renew, '-days', '60', '-out', 'sam.pem']);
     const signed: Compose = (subject) => partnerCa.signedMail({ by: 'sam', from: sam, to: alice, subject });
     assert.deepEqual(await receive(sam, signed), [UNKNOWN, 'accepted']);
-    assert.notEqual((await accepted(sam)).key.id, before);
+    assert.notEqual((await findAcceptedKey(sam)).key.id, before);
     assert.deepEqual(await conflicts(), []);
   });
 
@@ -209,7 +209,7 @@ describe('trust on first use', () => {
     const changed = smime(partnerCa, 'sam2', sam);
     assert.deepEqual(await receive(sam, changed), [UNKNOWN, 'changed']);
     assert.match(await replyRead(partnerCa, 'sam', sam), /the secret/);
-    await change('certificates.setTrust', { id: (await accepted(sam)).key.id, trust: 'distrusted' });
+    await change('certificates.setTrust', { id: (await findAcceptedKey(sam)).key.id, trust: 'distrusted' });
     assert.deepEqual(await receive(sam, changed), [UNKNOWN, 'changed']);
     assert.ok(await isReadable(sam));
     assert.deepEqual(await conflicts(), [sam]);
@@ -231,7 +231,7 @@ describe('trust on first use', () => {
     const reader = `reader@${DOMAIN}`;
     await reply(reader, 'as pdf');
     assert.deepEqual(await receive(reader, smime(partnerCa, 'reader', reader)), [UNKNOWN, 'has-password']);
-    await change('certificates.assign', { id: (await accepted(pia)).key.id, to: 'other.example' });
+    await change('certificates.assign', { id: (await findAcceptedKey(pia)).key.id, to: 'other.example' });
     const olga = 'olga@other.example';
     assert.deepEqual(await receive(olga, smime(partnerCa, 'olga', olga), 'other.example'), [
       UNKNOWN,
@@ -248,7 +248,7 @@ describe('trust on first use', () => {
     const rita = `rita@${DOMAIN}`;
     const owner = gnupg(rita);
     assert.deepEqual(await receive(rita, openPgp(rita, owner, 'file')), [NOT_VERIFIED, 'accepted']);
-    const { fingerprint } = (await accepted(rita)).key;
+    const { fingerprint } = (await findAcceptedKey(rita)).key;
     const signedEarlier = openPgp(rita, owner, 'file');
     const revocation = readFileSync(
       `${owner.folder}/openpgp-revocs.d/${fingerprint.toUpperCase()}.rev`,
@@ -257,7 +257,7 @@ describe('trust on first use', () => {
     owner.run(['--import'], revocation.replace(':-----BEGIN', '-----BEGIN'));
     const file = `Content-Type: application/pgp-keys\r\n\r\n${crlf(owner.run(['--armor', '--export']))}`;
     await receive(rita, (subject) => `From: ${rita}\r\nTo: ${alice}\r\nSubject: ${subject}\r\n${file}`);
-    await eventually(async () => (await accepted(rita)).key.revoked);
+    await eventually(async () => (await findAcceptedKey(rita)).key.revoked);
     assert.ok(await isReadable(rita));
     assert.deepEqual(await receive(rita, signedEarlier), ['signature NOT valid', undefined]);
   });

@@ -148,13 +148,13 @@ async function answer({ sender, text }: Sample, originalId: string): Promise<str
 }
 
 /** Returns the path of the message in webmail. */
-async function notificationOf(id: string): Promise<string> {
+async function waitForNotification(id: string): Promise<string> {
   const text = await arrival(internet, mentions(id));
   assert.doesNotMatch(text, /positive|pkcs7-signature/);
   return extractMessageLink({ text });
 }
 
-const bounceOf = (id: string): Promise<string> =>
+const waitForBounce = (id: string): Promise<string> =>
   arrival(internet, (text) => text.includes(id) && text.includes('report-type=delivery-status'));
 
 let secureId: string;
@@ -164,7 +164,7 @@ let ordinaryId: string;
 
 it('delivers a message with the keyword to webmail, where an emailed code opens it', async () => {
   secureId = await send({ subject: `[secure] ${SUBJECT}` });
-  const link = await notificationOf(secureId);
+  const link = await waitForNotification(secureId);
   const patient = visitorAt(webmailUrl);
   await patient.post(link, { send: 'email' });
   const codePattern = /^\s*(\d{4} \d{4})\s*$/m;
@@ -185,9 +185,9 @@ it('bounces a mistyped keyword', async () => {
 it('encrypts health data, whatever its header claims, and tells the sender which message it was', async () => {
   const body = `${BODY}. NHS number 943 476 5919`;
   const id = await send({ subject: 'Your letter', body });
-  await notificationOf(id);
+  await waitForNotification(id);
   assert.match(await arrival(hospital, mentions(id)), /^Subject: .*Your letter/m);
-  await notificationOf(await send({ subject: 'Lab', body, fields: 'Auto-Submitted: auto-replied\r\n' }));
+  await waitForNotification(await send({ subject: 'Lab', body, fields: 'Auto-Submitted: auto-replied\r\n' }));
 });
 
 it('uses a known key', async () => {
@@ -212,16 +212,18 @@ it('encrypts a reply in the thread', async () => {
   });
   ordinaryId = await send({ from: OUTSIDER, to: ALICE, subject: 'Parking' });
   for (const id of [protectedId, ordinaryId]) await arrival(hospital, mentions(id));
-  await notificationOf(await send({ subject: 'One more thing', fields: `In-Reply-To: ${protectedId}\r\n` }));
+  await waitForNotification(
+    await send({ subject: 'One more thing', fields: `In-Reply-To: ${protectedId}\r\n` }),
+  );
 });
 
 it("delivers the mail server's bounce without the message, and without a protected subject", async () => {
-  const ordinary = await bounceOf(await send({ from: OUTSIDER, to: FULL, subject: 'Visiting hours' }));
+  const ordinary = await waitForBounce(await send({ from: OUTSIDER, to: FULL, subject: 'Visiting hours' }));
   assert.match(ordinary, /^Subject: Message not delivered$/m);
   assert.match(ordinary, /full@example.org \(5\.2\.2\)\s+The mailbox is full/);
   assert.doesNotMatch(ordinary, PROTECTED_TEXT);
   const fields = `References: ${secureId}\r\n`;
-  const inThread = await bounceOf(
+  const inThread = await waitForBounce(
     await send({ from: OUTSIDER, to: FULL, subject: `Re: ${SUBJECT}`, fields }),
   );
   assert.match(inThread, /^Action: failed$/m);
@@ -257,11 +259,11 @@ it('passes a journal report to the archive unchanged', async () => {
 it('releases a bounce that older rules have quarantined', async () => {
   await publish(DEFAULT_RULE_SET);
   const id = await send({ from: OUTSIDER, to: FULL, subject: SUBJECT });
-  const quarantined = () => gateway.admin.query<{ holdId: string }[]>('queue.held');
-  await until(async () => (await quarantined()).length > 0, WAIT_MS, gateway.output);
-  const release = ['quarantine', 'release', (await quarantined())[0]!.holdId, '--reason', 'test'];
+  const listQuarantined = () => gateway.admin.query<{ holdId: string }[]>('queue.held');
+  await until(async () => (await listQuarantined()).length > 0, WAIT_MS, gateway.output);
+  const release = ['quarantine', 'release', (await listQuarantined())[0]!.holdId, '--reason', 'test'];
   const sealgate = cli('--config', gateway.settingsFile);
   assert.match((await sealgate(...release)).err, /With --skip-rule, the bounce is sent without its subject/);
   await expectSuccess(sealgate(...release, '--skip-rule'));
-  assert.doesNotMatch(await bounceOf(id), PROTECTED_TEXT);
+  assert.doesNotMatch(await waitForBounce(id), PROTECTED_TEXT);
 });

@@ -37,18 +37,18 @@ describe('hsm setup', () => {
 
   it('changes nothing without a library, a token or the right PIN', async () => {
     const settings = readFileSync(gateway.settingsFile, 'utf8');
-    const fails = async (attempt: ReturnType<typeof setUp>, problem: RegExp): Promise<void> => {
+    const assertFails = async (attempt: ReturnType<typeof setUp>, problem: RegExp): Promise<void> => {
       const { code, error } = await attempt;
       assert.match(error, problem);
       assert.equal(code, 1);
     };
     const withModule = (module: string) => cli(gateway.settingsFile, 'hsm', 'setup', '--module', module);
-    await fails(withModule(join(soft.folder, 'missing.so')), /missing\.so does not exist/);
-    await fails(withModule(gateway.settingsFile), /cannot be loaded as a PKCS#11 library/);
-    await fails(setUp('246810'), /no initialised token/);
+    await assertFails(withModule(join(soft.folder, 'missing.so')), /missing\.so does not exist/);
+    await assertFails(withModule(gateway.settingsFile), /cannot be loaded as a PKCS#11 library/);
+    await assertFails(setUp('246810'), /no initialised token/);
     token = soft.makeToken('first');
-    await fails(setUp('135790'), /rejected this PIN/);
-    await fails(setUp(token.pin, '--token', 'second'), /no token with the label .*; it has "first"/);
+    await assertFails(setUp('135790'), /rejected this PIN/);
+    await assertFails(setUp(token.pin, '--token', 'second'), /no token with the label .*; it has "first"/);
     assert.equal(readFileSync(gateway.settingsFile, 'utf8'), settings);
     assert.ok(!existsSync(pinFile()));
   });

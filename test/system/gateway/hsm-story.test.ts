@@ -73,14 +73,14 @@ describe('a user whose signing key is in an HSM', () => {
     const { rows } = await gateway.admin.query<{ rows: { id: string }[] }>('certificates.list', {
       search: alice,
     });
-    const detailsOf = () =>
+    const readDetails = () =>
       Promise.all(rows.map(({ id }) => gateway.admin.query<CertificateDetail>('certificates.get', { id })));
-    const staying = (await detailsOf()).filter(({ exports }) => !exports.includes('p12'));
+    const staying = (await readDetails()).filter(({ exports }) => !exports.includes('p12'));
     assert.equal(rows.length, 2);
     assert.equal(staying.length, 1);
-    const asked = { id: staying[0]?.id, password: 'seven green pianos on a hill', reason };
-    await assert.rejects(gateway.admin.mutate('certificates.exportPrivate', asked), /is stored in the HSM/);
-    assert.doesNotMatch(JSON.stringify(await detailsOf()), /PrivateKeyExported/);
+    const input = { id: staying[0]?.id, password: 'seven green pianos on a hill', reason };
+    await assert.rejects(gateway.admin.mutate('certificates.exportPrivate', input), /is stored in the HSM/);
+    assert.doesNotMatch(JSON.stringify(await readDetails()), /PrivateKeyExported/);
   });
 
   it('gets no decryption key there, because this HSM cannot decrypt with RSA', async () => {

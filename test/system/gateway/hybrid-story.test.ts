@@ -67,7 +67,7 @@ const importFile = (fileName: string, content: Buffer): Promise<unknown> =>
     reason: 'test',
   });
 
-const mailOf = (
+const buildMessage = (
   from: string,
   to: string,
   subject: string,
@@ -94,7 +94,7 @@ after(async () => {
 describe('users whose mail client has its own key', () => {
   it('get mail encrypted to it once an administrator has imported its certificate or key', async () => {
     const send = (to: string, subject: string) =>
-      submit(gateway.outsidePort, { from: bob, to: [to], mail: mailOf(bob, to, subject) });
+      submit(gateway.outsidePort, { from: bob, to: [to], mail: buildMessage(bob, to, subject) });
     await send(alice, 'one');
     assert.match((await gateway.arrival(alice)).text, /the secret plan/);
     await importFile('alice.pem', client.certificate);
@@ -123,7 +123,12 @@ describe('users whose mail client has its own key', () => {
 
   it('send meeting requests according to their setting', async () => {
     const event = 'BEGIN:VCALENDAR\r\nMETHOD:REQUEST\r\nEND:VCALENDAR\r\n';
-    const mail = mailOf(alice, bob, 'meeting', `Content-Type: text/calendar; method=REQUEST\r\n\r\n${event}`);
+    const mail = buildMessage(
+      alice,
+      bob,
+      'meeting',
+      `Content-Type: text/calendar; method=REQUEST\r\n\r\n${event}`,
+    );
     await submit(gateway.insidePort, { from: alice, to: [bob], mail });
     const { text } = await gateway.arrival(bob);
     assert.match(text, /multipart\/signed/);
@@ -138,7 +143,7 @@ describe('a delegate', () => {
     assert.match(sealgate('people', 'deputies'), /alice@example\.org +emil@example\.org/);
     await gateway.arrival(alice, ({ text }) => text.includes('Subject: Security notice about your email'));
     const send = (subject: string) =>
-      submit(gateway.outsidePort, { from: bob, to: [alice], mail: mailOf(bob, alice, subject) });
+      submit(gateway.outsidePort, { from: bob, to: [alice], mail: buildMessage(bob, alice, subject) });
     await send('away');
     const copy = await gateway.arrival(emil);
     assert.match(copy.text, /^Subject: \[for alice@example\.org\] away\r$/m);

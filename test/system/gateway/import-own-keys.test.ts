@@ -88,13 +88,13 @@ const fingerprint = (file: string): string =>
   partner.run(['x509', '-in', file, '-noout', '-fingerprint', '-sha256']).toString();
 
 let mails = 0;
-const mailOf = (id: string, from: string, to: string, entity: string): string =>
+const buildMessage = (id: string, from: string, to: string, entity: string): string =>
   `From: ${from}\r\nTo: ${to}\r\nSubject: ${id}\r\nMessage-ID: <${id}@example.org>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMIME-Version: 1.0\r\n${entity}`;
 
 /** Sends a message to Bob, and returns its signer and the certificates that came with it. */
-async function signerOf(from: string): Promise<{ signer: string; others: string }> {
+async function readSigner(from: string): Promise<{ signer: string; others: string }> {
   const id = `out-${++mails}`;
-  const mail = mailOf(id, from, bob, 'Content-Type: text/plain\r\n\r\nhello\r\n');
+  const mail = buildMessage(id, from, bob, 'Content-Type: text/plain\r\n\r\nhello\r\n');
   await submit(gateway.insidePort, { from, to: [bob], mail });
   const left = await gateway.arrival(bob, (m) => m.text.includes(`<${id}@`));
   partner.file('left.eml', left.raw);
@@ -102,19 +102,23 @@ async function signerOf(from: string): Promise<{ signer: string; others: string 
     'signed.eml',
     partner.run(['cms', '-decrypt', '-in', 'left.eml', '-recip', 'cert.pem', '-inkey', 'key.pem']),
   );
-  const asked = ['-noverify', '-signer', 'signer.pem', '-certsout', 'others.pem', '-out', 'content'];
-  partner.run(['cms', '-verify', '-in', 'signed.eml', ...asked]);
+  const args = ['-noverify', '-signer', 'signer.pem', '-certsout', 'others.pem', '-out', 'content'];
+  partner.run(['cms', '-verify', '-in', 'signed.eml', ...args]);
   const all = partner.run(['storeutl', '-certs', '-text', 'others.pem']).toString();
   return { signer: fingerprint('signer.pem'), others: all };
 }
 
 /** Asserts that a message encrypted to `NAME.pem` arrives decrypted. */
-async function opens(address: string, name: string): Promise<void> {
+async function assertDecrypts(address: string, name: string): Promise<void> {
   const id = `in-${++mails}`;
   const content = `Content-Type: text/plain\r\n\r\nfor ${address} only\r\n`;
   const encrypted = partner.run(['cms', '-encrypt', '-aes256', `${name}.pem`], content).toString();
   const entity = encrypted.replace(/^MIME-Version.*\r?\n/m, '').replace(/\r?\n/g, '\r\n');
-  await submit(gateway.outsidePort, { from: bob, to: [address], mail: mailOf(id, bob, address, entity) });
+  await submit(gateway.outsidePort, {
+    from: bob,
+    to: [address],
+    mail: buildMessage(id, bob, address, entity),
+  });
   const arrived = await gateway.arrival(address, (m) => m.text.includes(`<${id}@`));
   assert.match(arrived.text, new RegExp(`for ${address} only`));
 }
@@ -127,8 +131,8 @@ describe('a PKCS#12 file', () => {
     const expected = ['iris@example.org imported', 'jonas@example.org imported'];
     assert.deepEqual(outcomes(report, 'private-key'), expected);
     for (const name of ['iris', 'jonas']) {
-      assert.equal((await signerOf(`${name}@example.org`)).signer, fingerprint(`${name}.pem`));
-      await opens(`${name}@example.org`, name);
+      assert.equal((await readSigner(`${name}@example.org`)).signer, fingerprint(`${name}.pem`));
+      await assertDecrypts(`${name}@example.org`, name);
     }
   });
 
@@ -139,8 +143,8 @@ describe('a PKCS#12 file', () => {
     assert.deepEqual(outcomes(report, 'private-key'), [`${addresses.join(', ')} imported`]);
     assert.match(report.entries[0]?.note ?? '', /lara@elsewhere\.example.*not in any of your mail domains/);
     for (const address of addresses) {
-      assert.equal((await signerOf(address)).signer, fingerprint('lara.pem'), address);
-      await opens(address, 'lara');
+      assert.equal((await readSigner(address)).signer, fingerprint('lara.pem'), address);
+      await assertDecrypts(address, 'lara');
     }
   });
 
@@ -154,10 +158,10 @@ describe('a PKCS#12 file', () => {
       certificate(`${name}-encrypt`, { addresses, usage: 'keyEncipherment' });
       await importFile('first.p12', p12(`${name}-${first}`), PASSWORD);
       await importFile('second.p12', p12(`${name}-${second}`), PASSWORD);
-      const { signer, others } = await signerOf(`${name}@example.org`);
+      const { signer, others } = await readSigner(`${name}@example.org`);
       assert.equal(signer, fingerprint(`${name}-sign.pem`));
       assert.match(others, new RegExp(`CN ?= ?${name}-encrypt`), 'partners get the one to encrypt to');
-      await opens(`${name}@example.org`, `${name}-encrypt`);
+      await assertDecrypts(`${name}@example.org`, `${name}-encrypt`);
     }
   });
 
@@ -165,7 +169,7 @@ describe('a PKCS#12 file', () => {
     certificate('olga', { addresses: ['olga@example.org'], usage: 'digitalSignature' });
     const report = await importFile('olga.p12', p12('olga'), PASSWORD);
     assert.match(report.entries[0]?.note ?? '', /only for signing/);
-    const { signer, others } = await signerOf('olga@example.org');
+    const { signer, others } = await readSigner('olga@example.org');
     assert.equal(signer, fingerprint('olga.pem'));
     assert.match(others, /Key Encipherment|Key Agreement/);
   });
@@ -176,12 +180,17 @@ describe('a PKCS#12 file', () => {
     certificate('paul-old', { addresses, until: -3 });
     certificate('paul-short', { addresses, until: 9 });
     await importFile('short.p12', p12('paul-short'), PASSWORD);
-    assert.equal((await signerOf('paul@example.org')).signer, fingerprint('paul-short.pem'), 'until it ends');
+    assert.equal(
+      (await readSigner('paul@example.org')).signer,
+      fingerprint('paul-short.pem'),
+      'until it ends',
+    );
     await importFile('good.p12', p12('paul-good'), PASSWORD);
     const { entries } = await importFile('old.p12', p12('paul-old'), PASSWORD);
     assert.match(entries[0]?.note ?? '', /expired on .*only to decrypt old messages/);
-    assert.equal((await signerOf('paul@example.org')).signer, fingerprint('paul-good.pem'));
-    for (const name of ['paul-good', 'paul-old', 'paul-short']) await opens('paul@example.org', name);
+    assert.equal((await readSigner('paul@example.org')).signer, fingerprint('paul-good.pem'));
+    for (const name of ['paul-good', 'paul-old', 'paul-short'])
+      await assertDecrypts('paul@example.org', name);
   });
 });
 
@@ -197,8 +206,8 @@ describe('a PEM file', () => {
       if (lock.length > 0) await assert.rejects(importFile('wrong.pem', file, 'wrong'), /password/);
       const report = await importFile(`${name}.pem`, file, PASSWORD);
       assert.deepEqual(outcomes(report, 'private-key'), [`${name}@example.org imported`]);
-      assert.equal((await signerOf(`${name}@example.org`)).signer, fingerprint(`${name}.pem`));
-      await opens(`${name}@example.org`, name);
+      assert.equal((await readSigner(`${name}@example.org`)).signer, fingerprint(`${name}.pem`));
+      await assertDecrypts(`${name}@example.org`, name);
     }
   });
 
@@ -213,15 +222,15 @@ describe('a PEM file', () => {
     assert.deepEqual(outcomes(await importFile('tina.key', key), 'private-key'), [
       'tina@example.org imported',
     ]);
-    assert.equal((await signerOf('tina@example.org')).signer, fingerprint('tina.pem'));
-    await opens('tina@example.org', 'tina');
+    assert.equal((await readSigner('tina@example.org')).signer, fingerprint('tina.pem'));
+    await assertDecrypts('tina@example.org', 'tina');
   });
 });
 
 /** The signer of a message to Pia, according to GnuPG. */
-async function openPgpSignerOf(address: string): Promise<string> {
+async function readOpenPgpSigner(address: string): Promise<string> {
   const id = `pgp-${++mails}`;
-  const mail = mailOf(id, address, pia, 'Content-Type: text/plain\r\n\r\nhello\r\n');
+  const mail = buildMessage(id, address, pia, 'Content-Type: text/plain\r\n\r\nhello\r\n');
   await submit(gateway.insidePort, { from: address, to: [pia], mail });
   const left = await gateway.arrival(pia, (m) => m.text.includes(`<${id}@`));
   const armour = /-----BEGIN PGP MESSAGE-----[\s\S]*-----END PGP MESSAGE-----/.exec(left.text)?.[0] ?? '';
@@ -233,7 +242,11 @@ async function opensOpenPgp(address: string, owner: string): Promise<void> {
   const id = `pgp-in-${++mails}`;
   const text = gnupg.run(['--armor', '--encrypt', '--recipient', owner], `only for ${address}\n`).toString();
   const entity = `Content-Type: text/plain\r\n\r\n${text.replace(/\n/g, '\r\n')}`;
-  await submit(gateway.outsidePort, { from: pia, to: [address], mail: mailOf(id, pia, address, entity) });
+  await submit(gateway.outsidePort, {
+    from: pia,
+    to: [address],
+    mail: buildMessage(id, pia, address, entity),
+  });
   const arrived = await gateway.arrival(address, (m) => m.text.includes(`<${id}@`));
   assert.match(arrived.text, new RegExp(`only for ${address}`));
 }
@@ -252,7 +265,7 @@ describe('an OpenPGP file', () => {
     );
     assert.deepEqual(outcomes(report, 'openpgp-key'), ['<dora@example.org> already-known']);
     for (const address of addresses) {
-      assert.match(await openPgpSignerOf(address), new RegExp(`GOODSIG \\S+ <?${address}`));
+      assert.match(await readOpenPgpSigner(address), new RegExp(`GOODSIG \\S+ <?${address}`));
       await opensOpenPgp(address, address);
     }
   });
@@ -263,7 +276,7 @@ describe('an OpenPGP file', () => {
     const { entries } = await importFile('gerd.gpg', gnupg.run(['--export-secret-subkeys', address]));
     assert.equal(entries[0]?.outcome, 'imported');
     assert.match(entries[0]?.note ?? '', /can decrypt but not sign.*smartcard or kept offline/);
-    assert.match(await openPgpSignerOf(address), /ERRSIG|NO_PUBKEY/, 'by a key that Pia does not know yet');
+    assert.match(await readOpenPgpSigner(address), /ERRSIG|NO_PUBKEY/, 'by a key that Pia does not know yet');
     await opensOpenPgp(address, address);
   });
 
@@ -276,7 +289,7 @@ describe('an OpenPGP file', () => {
     const { entries } = await importFile('hugo.gpg', gnupg.run(['--export-secret-subkeys', address]));
     assert.equal(entries[0]?.outcome, 'imported');
     assert.equal(entries[0]?.note, '');
-    assert.match(await openPgpSignerOf(address), new RegExp(`GOODSIG \\S+ <?${address}`));
+    assert.match(await readOpenPgpSigner(address), new RegExp(`GOODSIG \\S+ <?${address}`));
     await opensOpenPgp(address, address);
   });
 
@@ -320,7 +333,7 @@ describe('a user with a new name', () => {
       gateway.admin.mutate('certificates.assign', { id, to, reason: 'she married' });
     for (const address of ['anna.weber@example.org', 'anna.smit@new.example']) {
       for (const id of [smime, openPgp]) await assign(id, address);
-      await opens(address, 'anna');
+      await assertDecrypts(address, 'anna');
       await opensOpenPgp(address, 'anna.smit@example.org');
     }
     await assert.rejects(assign(smime, 'anna@elsewhere.example'), /not in any of your mail domains/);
@@ -341,13 +354,13 @@ describe('a user whose key was revoked', () => {
       return ids;
     };
     const signers = [
-      (await signerOf(address)).signer,
-      (await openPgpSignerOf(address)).match(/ERRSIG (\w+)/)?.[1],
+      (await readSigner(address)).signer,
+      (await readOpenPgpSigner(address)).match(/ERRSIG (\w+)/)?.[1],
     ];
     assert.equal((await revokeAll()).length, 3, 'two certificates and an OpenPGP key');
     const next = [
-      (await signerOf(address)).signer,
-      (await openPgpSignerOf(address)).match(/ERRSIG (\w+)/)?.[1],
+      (await readSigner(address)).signer,
+      (await readOpenPgpSigner(address)).match(/ERRSIG (\w+)/)?.[1],
     ];
     assert.ok(
       next.every((signer, i) => signer && signer !== signers[i]),

@@ -55,7 +55,7 @@ describe('from outside', () => {
     company?.remove();
   });
 
-  async function encrypted(
+  async function connectWithTls(
     at: number,
     identity: { cert?: string; key?: string } = {},
   ): Promise<RawSmtpClient> {
@@ -78,7 +78,7 @@ describe('from outside', () => {
 
   it('a forged sender cannot relay', async () => {
     await getsNothing(await RawSmtpClient.greeted(stage.gateway.outsidePort));
-    await getsNothing(await encrypted(stage.gateway.outsidePort));
+    await getsNothing(await connectWithTls(stage.gateway.outsidePort));
   });
 
   it('forged header fields do not make a message internal', async () => {
@@ -109,17 +109,17 @@ describe('from outside', () => {
       token('ended'),
       token('nobody'),
     ]) {
-      const smtp = await encrypted(port);
+      const smtp = await connectWithTls(port);
       await smtp.says(`AUTH PLAIN ${credentials}`, 535);
       await getsNothing(smtp);
     }
-    const outside = await encrypted(stage.gateway.outsidePort);
+    const outside = await connectWithTls(stage.gateway.outsidePort);
     await outside.says(`AUTH PLAIN ${token('scanner')}`, 500);
     await getsNothing(outside);
   });
 
   it('an account cannot send as anyone else, whatever the From field says', async () => {
-    const smtp = await encrypted(port);
+    const smtp = await connectWithTls(port);
     await smtp.says(`AUTH PLAIN ${token('scanner')}`, 235);
     await smtp.says(`MAIL FROM:<${alice}>`, '550 5.7.1');
     await smtp.envelope(SCANNER, bob);
@@ -131,7 +131,7 @@ describe('from outside', () => {
     const [cert = ''] = /-----BEGIN CERT[\s\S]+?END CERTIFICATE-----/.exec(branchFile()) ?? [];
     assert.notEqual(cert, '');
     await getsNothing(
-      await encrypted(stage.gateway.outsidePort, stranger.issue(['mail.branch.example.org'])),
+      await connectWithTls(stage.gateway.outsidePort, stranger.issue(['mail.branch.example.org'])),
     );
   });
 
@@ -147,13 +147,13 @@ describe('from outside', () => {
   const branchFile = (): string => readFileSync(join(stranger.folder, 'branch.pem'), 'utf8');
 
   it('a device that authenticates by password or certificate gets its mail encrypted', async () => {
-    const signedIn = await encrypted(port);
+    const signedIn = await connectWithTls(port);
     await signedIn.says(`AUTH PLAIN ${token('scanner')}`, 235);
     const identity = { cert: branchFile(), key: branchFile() };
     const sessions: [string, RawSmtpClient][] = [
       ['scan', signedIn],
-      ['relay', await encrypted(stage.gateway.outsidePort, identity)],
-      ['named', await encrypted(stage.gateway.outsidePort, company.issue(['mail.branch.example.org']))],
+      ['relay', await connectWithTls(stage.gateway.outsidePort, identity)],
+      ['named', await connectWithTls(stage.gateway.outsidePort, company.issue(['mail.branch.example.org']))],
     ];
     for (const [subject, smtp] of sessions) {
       await smtp.envelope(SCANNER, bob);
@@ -173,7 +173,7 @@ describe('from outside', () => {
 
   it('a stolen key, an old password and a revoked certificate no longer authenticate', async () => {
     const relays = async (identity: { cert: string; key: string }): Promise<boolean> => {
-      const smtp = await encrypted(stage.gateway.outsidePort, identity);
+      const smtp = await connectWithTls(stage.gateway.outsidePort, identity);
       await smtp.says(`MAIL FROM:<${SCANNER}>`, 250);
       smtp.raw(`RCPT TO:<${bob}>\r\n`);
       const answer = await smtp.answer();
@@ -229,7 +229,7 @@ describe('from outside', () => {
     const changed = await sealgate('devices', 'password', 'scanner', '--old-for', '1');
     const now = /^password {2}(\S+)/m.exec(changed)?.[1] ?? '';
     const signsIn = async (secret: string): Promise<boolean> => {
-      const smtp = await encrypted(port);
+      const smtp = await connectWithTls(port);
       smtp.raw(`AUTH PLAIN ${token('scanner', secret)}\r\n`);
       const answer = await smtp.answer();
       smtp.close();

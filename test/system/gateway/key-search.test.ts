@@ -49,14 +49,14 @@ let resolver: Resolver;
 let hkp: Server;
 let silent: TcpServer;
 const silentSockets: Socket[] = [];
-let asked: string[] = [];
+let requests: string[] = [];
 let gateway: Gateway;
 
 const der = (pem: Buffer): Buffer => Buffer.from(pem.toString().replace(/-----[^-]+-----|\s/g, ''), 'base64');
-const portOf = (server: Server | TcpServer): number => (server.address() as AddressInfo).port;
+const getPort = (server: Server | TcpServer): number => (server.address() as AddressInfo).port;
 
 /** The revocation certificate that GnuPG generates with a key. */
-function revocationOf({ folder }: GnupgPartner): { fingerprint: string; armour: string } {
+function readRevocation({ folder }: GnupgPartner): { fingerprint: string; armour: string } {
   const [name = ''] = readdirSync(join(folder, 'openpgp-revocs.d'));
   const text = readFileSync(join(folder, 'openpgp-revocs.d', name), 'utf8');
   return { fingerprint: name.replace('.rev', ''), armour: text.replace(/^.*:(?=-----BEGIN)/s, '') };
@@ -77,10 +77,10 @@ before(async () => {
   const records = [{ name: `${name}._smimecert`, type: SMIMEA, data }];
   resolver = await startResolver([{ zone: 'signed.example', signed: true, records }]);
   hkp = createServer(({ url = '' }, response) => {
-    if (!url.includes('search=0x')) asked.push(url);
+    if (!url.includes('search=0x')) requests.push(url);
     const wanted = new URL(url, 'http://x').searchParams.get('search') ?? '';
     // Serves a revoked key as Hockeypuck does: nothing by address, and only the revocation by fingerprint.
-    const { fingerprint, armour } = revocationOf(revoker);
+    const { fingerprint, armour } = readRevocation(revoker);
     if (wanted === `0x${fingerprint}`) return void response.end(armour);
     if (wanted === lena && isLimiting) return void response.writeHead(429, { 'retry-after': '1' }).end();
     const owner = new Map([
@@ -112,13 +112,13 @@ before(async () => {
       {
         kind: 'ldap',
         name: 'Silent',
-        server: `ldap://127.0.0.1:${portOf(silent)}`,
+        server: `ldap://127.0.0.1:${getPort(silent)}`,
         addresses: ['silent.example'],
       },
       {
         kind: 'hkp',
         name: 'Key server',
-        server: `hkp://127.0.0.1:${portOf(hkp)}`,
+        server: `hkp://127.0.0.1:${getPort(hkp)}`,
         vouches: true,
         addresses: ['hkp.example', 'limited.example', 'silent.example', 'private.example'],
       },
@@ -229,14 +229,14 @@ describe('the first message to a recipient whose key is unknown', () => {
   });
 
   it('causes no lookup for addresses marked as private, and no repeated lookup', async () => {
-    asked = [];
+    requests = [];
     await write('paul@private.example');
     await gateway.arrival(alice, ({ text }) => text.includes('paul@private.example'));
-    assert.deepEqual(asked, []);
+    assert.deepEqual(requests, []);
     for (const subject of ['one', 'two']) {
       await write('nobody@hkp.example');
       await gateway.arrival(alice, ({ text }) => text.includes('nobody@hkp.example'));
-      assert.equal(asked.length, 1, subject);
+      assert.equal(requests.length, 1, subject);
     }
   });
 });
@@ -264,11 +264,15 @@ describe('an external user whose OpenPGP key is in use', () => {
   });
 
   it('revokes it, and an administrator imports the revocation certificate', async () => {
-    const imported = async (partner: GnupgPartner) => {
-      const file = { fileName: 'x.rev', base64: btoa(revocationOf(partner).armour), reason: 'by telephone' };
+    const importRevocation = async (partner: GnupgPartner) => {
+      const file = {
+        fileName: 'x.rev',
+        base64: btoa(readRevocation(partner).armour),
+        reason: 'by telephone',
+      };
       return (await gateway.admin.mutate<ImportReport>('certificates.import', file)).entries[0];
     };
-    const entry = await imported(limited);
+    const entry = await importRevocation(limited);
     assert.equal(entry?.outcome, 'imported');
     assert.equal(entry?.revoked, true);
     assert.deepEqual(entry?.about?.addresses, [lena]);
@@ -276,10 +280,10 @@ describe('an external user whose OpenPGP key is in use', () => {
       (await gateway.admin.query<{ revoked: boolean }>('certificates.get', { id: entry?.id })).revoked,
       true,
     );
-    assert.equal((await imported(limited))?.outcome, 'already-known');
+    assert.equal((await importRevocation(limited))?.outcome, 'already-known');
     const stranger = gnupgPartner('nobody@elsewhere.example');
     try {
-      assert.equal((await imported(stranger))?.outcome, 'refused');
+      assert.equal((await importRevocation(stranger))?.outcome, 'refused');
     } finally {
       stranger.remove();
     }
@@ -289,7 +293,7 @@ describe('an external user whose OpenPGP key is in use', () => {
 describe('the commands', () => {
   it('add and remove a server, and import a key from one', async () => {
     const run = cli('--config', gateway.settingsFile);
-    const server = `hkp://127.0.0.1:${portOf(hkp)}`;
+    const server = `hkp://127.0.0.1:${getPort(hkp)}`;
     const reasonArgs = ['--reason', 'test'];
     assert.match(
       await expectSuccess(run('key-servers', 'add', 'hkp', server, '--name', 'Second', ...reasonArgs)),

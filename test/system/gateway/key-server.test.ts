@@ -43,7 +43,7 @@ describe('the key server of a gateway', () => {
   });
 
   it('also serves the key over LDAP', async () => {
-    const asked = [
+    const args = [
       '-x',
       '-LLL',
       '-H',
@@ -53,7 +53,7 @@ describe('the key server of a gateway', () => {
       '(mail=alice@example.org)',
       'gpgMailbox',
     ];
-    const { stdout } = await promisify(execFile)('ldapsearch', asked);
+    const { stdout } = await promisify(execFile)('ldapsearch', args);
     assert.match(stdout, /^gpgMailbox: alice@example\.org$/m);
   });
 

@@ -46,7 +46,7 @@ let changes = 0;
 
 const listPids = () =>
   Object.fromEntries(PROCESS_NAMES.map((name) => [name, readLockHolder(gateway.layout.root, name)?.pid]));
-const soon = (condition: () => boolean | Promise<boolean>): Promise<void> =>
+const waitUntil = (condition: () => boolean | Promise<boolean>): Promise<void> =>
   until(condition, WAIT_MS, gateway.output);
 const readSettings = () => parse(readFileSync(gateway.settingsFile, 'utf8'));
 
@@ -153,7 +153,7 @@ const speaksPlainHttp = (port: number): Promise<boolean> =>
 it('a new route takes the next message', async () => {
   await duringSmtpSession(() => setRoute({ port: withoutTls.port }));
   await write('first@postfix.example');
-  await soon(() => withoutTls.mails.length === 1);
+  await waitUntil(() => withoutTls.mails.length === 1);
 });
 
 it('a stricter TLS policy ends the use of an open connection', async () => {
@@ -167,12 +167,12 @@ it('a stricter TLS policy ends the use of an open connection', async () => {
     },
   };
   await write('second@postfix.example');
-  await soon(() => hasArrived);
+  await waitUntil(() => hasArrived);
   await duringSmtpSession(() => setRoute({ port: withoutTls.port, tls: 'mandatory' }));
   reply.resolve('250 2.0.0 Ok');
-  await soon(() => withoutTls.mails.length === 2);
+  await waitUntil(() => withoutTls.mails.length === 2);
   await write('third@postfix.example');
-  await soon(() => listQueue(gateway.layout).deferred.length === 1);
+  await waitUntil(() => listQueue(gateway.layout).deferred.length === 1);
   assert.match(listQueue(gateway.layout).deferred[0]?.lastAnswer ?? '', /offers no TLS/);
   assert.equal(withoutTls.mails.length, 2);
 });
@@ -185,12 +185,12 @@ it('the deferred message takes a route from an edit of the file, which is audite
     assert.equal(await expectSuccess(run('config', 'reload')), 'done; the settings are in effect\n');
   });
   await expectSuccess(run('queue', 'retry', listQueue(gateway.layout).deferred[0]?.queueId ?? ''));
-  await soon(() => partner.delivered().length === 1);
+  await waitUntil(() => partner.delivered().length === 1);
   assert.match(
     await expectSuccess(run('routes', 'explain', 'x@postfix.example')),
     new RegExp(`${partner.port}`),
   );
-  await soon(async () => /send\.routes/.test((await run('audit', '--actor', 'host/')).out));
+  await waitUntil(async () => /send\.routes/.test((await run('audit', '--actor', 'host/')).out));
 });
 
 it('repeating a change that reached only the file puts it into effect', async () => {
@@ -206,15 +206,15 @@ it('repeating a change that reached only the file puts it into effect', async ()
 
 it('the rules use the TLS method as soon as a route is approved, and not after the domain is excluded', async () => {
   await write('doctor@postfix.example');
-  await soon(async () => (await countQuarantined()) === 1);
+  await waitUntil(async () => (await countQuarantined()) === 1);
   await duringSmtpSession(() => setRoute({ port: partner.port, tls: 'verified', tlsMethod: true }));
   await write('doctor@postfix.example');
-  await soon(() => partner.delivered().length === 2);
+  await waitUntil(() => partner.delivered().length === 2);
 
   const exclude = ['config', 'set', 'send.tlsExcludedDomains', '[postfix.example]', '--reason', 'test'];
   await duringSmtpSession(() => expectSuccess(run(...exclude)));
   await write('doctor@postfix.example');
-  await soon(async () => (await countQuarantined()) === 2);
+  await waitUntil(async () => (await countQuarantined()) === 2);
   assert.equal(partner.delivered().length, 2);
 });
 
@@ -231,10 +231,10 @@ it('a shared certificate turns TLS on for every server, and its removal turns it
   await duringSmtpSession(async () => {
     for (const server of SHARED_CERTIFICATE_SERVERS)
       await system('upload-certificate', server, issueCertificate(server));
-    for (const server of SHARED_CERTIFICATE_SERVERS) await soon(() => offersTls(server));
+    for (const server of SHARED_CERTIFICATE_SERVERS) await waitUntil(() => offersTls(server));
     for (const server of SHARED_CERTIFICATE_SERVERS) await system('remove-certificate', server);
     for (const server of SHARED_CERTIFICATE_SERVERS)
-      await soon(async () =>
+      await waitUntil(async () =>
         server === 'receive' ? !(await offersTls(server)) : speaksPlainHttp(ports[server]),
       );
   });
@@ -353,7 +353,7 @@ it('a failing change is rolled back even if the gateway is killed during it', as
   // A stopped `receive` holds up the change until the kill.
   process.kill(readLockHolder(gateway.layout.root, 'receive')!.pid, 'SIGSTOP');
   const changing = run('config', 'set', 'receive.listeners', listeners, '--reason', 'test');
-  await soon(() => existsSync(gateway.layout.pendingRollback));
+  await waitUntil(() => existsSync(gateway.layout.pendingRollback));
   await killAll(gateway);
   assert.equal((await changing).code, 1);
   assert.notEqual(readFileSync(gateway.settingsFile, 'utf8'), previous);

@@ -51,7 +51,7 @@ before(async () => {
     reason,
   });
   await until(
-    async () => /^Authentication-Results: /m.test(await comesIn(mailOf(`first${Math.random()}`))),
+    async () => /^Authentication-Results: /m.test(await comesIn(buildMessage(`first${Math.random()}`))),
     20_000,
     () => gateway.output(),
   );
@@ -61,7 +61,7 @@ after(async () => {
   await filter?.close();
 });
 
-const mailOf = (id: string, fields: readonly string[] = [], from = 'bob@partner.example'): Buffer =>
+const buildMessage = (id: string, fields: readonly string[] = [], from = 'bob@partner.example'): Buffer =>
   Buffer.from(
     [
       ...fields,
@@ -97,7 +97,7 @@ const seal = (mail: string): string => arcVerdict(mail, stage.resolver.server).c
 
 describe('incoming mail', () => {
   it('gets sealed SPF, DKIM and DMARC results', async () => {
-    const mail = await comesIn(signedByDkimpy(mailOf('good'), partner));
+    const mail = await comesIn(signedByDkimpy(buildMessage('good'), partner));
     assert.deepEqual(resultsIn(mail), { dkim: 'pass', spf: 'pass', dmarc: 'pass', arc: 'none' });
     assert.equal(seal(mail), 'pass');
     const spoolId = /\sid (\S+?);?\r$/m.exec(mail)?.[1];
@@ -121,27 +121,27 @@ describe('incoming mail', () => {
     let round = 0;
     const copiesFor = async (to: string[]): Promise<string[]> => {
       const id = `sealers${++round}`;
-      await submit(gateway.outsidePort, { from: 'bob@partner.example', to, mail: mailOf(id) });
+      await submit(gateway.outsidePort, { from: 'bob@partner.example', to, mail: buildMessage(id) });
       const arrivals = to.map((recipient) =>
         gateway.arrival(recipient, ({ text }) => text.includes(`<${id}@`)),
       );
       return (await Promise.all(arrivals)).map(({ text }) => text);
     };
-    const sealerOf = (mail = ''): string | undefined => /^ARC-Seal: .*\r\n\td=([^;]+);/m.exec(mail)?.[1];
+    const getSealer = (mail = ''): string | undefined => /^ARC-Seal: .*\r\n\td=([^;]+);/m.exec(mail)?.[1];
     const hasKeys = async (): Promise<boolean> =>
-      sealerOf((await copiesFor(['jo@second.example']))[0]) !== undefined;
+      getSealer((await copiesFor(['jo@second.example']))[0]) !== undefined;
     await until(hasKeys, 20_000, () => gateway.output());
     const copies = await copiesFor(['kim@no-keys.example', alice, 'jo@second.example']);
-    assert.deepEqual(copies.map(sealerOf), [undefined, DOMAIN, 'second.example']);
+    assert.deepEqual(copies.map(getSealer), [undefined, DOMAIN, 'second.example']);
     assert.deepEqual(copies.slice(1).map(seal), ['pass', 'pass']);
   });
 
   it('is flagged if its sender is forged', async () => {
-    const mail = await comesIn(mailOf('bad', [], 'boss@list.example'), 'bob@partner.example');
+    const mail = await comesIn(buildMessage('bad', [], 'boss@list.example'), 'bob@partner.example');
     assert.deepEqual(resultsIn(mail), { spf: 'pass', dkim: 'none', dmarc: 'fail', arc: 'none' });
     assert.match(mail, /^X-Doubtful: yes/m, 'the rule does not know it');
     const changed = Buffer.from(
-      signedByDkimpy(mailOf('changed'), partner).toString().replace('Hello.', 'Hallo.'),
+      signedByDkimpy(buildMessage('changed'), partner).toString().replace('Hello.', 'Hallo.'),
     );
     assert.equal(resultsIn(await comesIn(changed, 'x@nowhere.example')).dkim, 'fail');
   });
@@ -153,7 +153,7 @@ describe('incoming mail', () => {
       'authentication-results : gateway.example.org',
       'Authentication-Results: mx.partner.example; spf=pass',
     ];
-    const mail = await comesIn(mailOf('forged', forged));
+    const mail = await comesIn(buildMessage('forged', forged));
     assert.doesNotMatch(mail, /bank\.example|"Gateway|^authentication-results/m);
     assert.match(mail, /mx\.partner\.example; spf=pass/);
     assert.equal(resultsIn(mail).dkim, 'none');
@@ -161,13 +161,13 @@ describe('incoming mail', () => {
 
   it('has its ARC chain extended, or marked as broken', async () => {
     const passed = ['Authentication-Results: mx.list.example; dkim=pass header.d=partner.example'];
-    const chained = sealedByDkimpy(mailOf('chained', passed), list, 'mx.list.example');
+    const chained = sealedByDkimpy(buildMessage('chained', passed), list, 'mx.list.example');
     const mail = await comesIn(chained);
     assert.equal(resultsIn(mail).arc, 'pass');
     assert.match(mail, /^ARC-Seal: i=2; a=rsa-sha256; t=\d+; cv=pass;/m);
     assert.equal(seal(mail), 'pass');
     const broken = Buffer.from(
-      sealedByDkimpy(mailOf('broken', passed), list, 'mx.list.example')
+      sealedByDkimpy(buildMessage('broken', passed), list, 'mx.list.example')
         .toString()
         .replace('Hello.', 'Hallo.'),
     );
@@ -181,8 +181,8 @@ describe('incoming mail', () => {
 describe('a message that cannot be delivered', () => {
   const to = ['filtered@example.org'];
   const withSubject = (id: string, subject: string, from: string): string =>
-    mailOf(id, [], from).toString().replace('Subject: hello', `Subject: ${subject}`);
-  const bounceOf = async (id: string, sender: string): Promise<string> =>
+    buildMessage(id, [], from).toString().replace('Subject: hello', `Subject: ${subject}`);
+  const waitForBounce = async (id: string, sender: string): Promise<string> =>
     (await stage.gateway.arrival(sender, (mail) => mail.sender === '' && mail.text.includes(`<${id}@`))).text;
 
   it('is quarantined if SPF or DMARC shows its sender to be forged, whether a server or a rule rejects it', async () => {
@@ -216,8 +216,8 @@ describe('a message that cannot be delivered', () => {
       ['DMARC fail', 'DMARC fail', 'SPF fail', 'SPF fail'],
     );
     // A genuine sender gets a bounce, without the content, and after any that the others would have got.
-    await submit(outsidePort, { from: 'bob@partner.example', to, mail: mailOf('genuine'), full: true });
-    assert.doesNotMatch(await bounceOf('genuine', 'bob@partner.example'), /Hello\./);
+    await submit(outsidePort, { from: 'bob@partner.example', to, mail: buildMessage('genuine'), full: true });
+    assert.doesNotMatch(await waitForBounce('genuine', 'bob@partner.example'), /Hello\./);
     assert.deepEqual(
       delivered.filter(({ recipients }) => senders.includes(recipients[0] ?? '')),
       [],
@@ -233,7 +233,7 @@ describe('a message that cannot be delivered', () => {
       },
       ...RULES,
     ]);
-    const bounced = async (id: string, full: boolean, others: string[] = []): Promise<string> => {
+    const sendForBounce = async (id: string, full: boolean, others: string[] = []): Promise<string> => {
       const mail = withSubject(id, 'as it is', alice);
       await submit(stage.gateway.insidePort, {
         from: alice,
@@ -241,10 +241,10 @@ describe('a message that cannot be delivered', () => {
         mail,
         full,
       });
-      return bounceOf(id, alice);
+      return waitForBounce(id, alice);
     };
-    assert.match(await bounced('full', true), /message\/rfc822\r\n[\s\S]*Hello\./);
-    assert.doesNotMatch(await bounced('default', false), /Hello\./);
-    assert.doesNotMatch(await bounced('secret', true, ['secret@partner.example']), /Hello\./);
+    assert.match(await sendForBounce('full', true), /message\/rfc822\r\n[\s\S]*Hello\./);
+    assert.doesNotMatch(await sendForBounce('default', false), /Hello\./);
+    assert.doesNotMatch(await sendForBounce('secret', true, ['secret@partner.example']), /Hello\./);
   });
 });

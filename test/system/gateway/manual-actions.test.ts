@@ -58,7 +58,7 @@ before(async () => {
 after(() => gateway?.remove());
 
 const sealgate = (...words: string[]) => cli('--data', gateway.layout.root)(...words);
-const done = async (...words: string[]): Promise<string> => {
+const runSuccessfully = async (...words: string[]): Promise<string> => {
   const end = await sealgate(...words);
   assert.equal(end.code, 0, end.err);
   return end.out;
@@ -74,28 +74,28 @@ const story = async (id: string): Promise<NonNullable<MessageTraceResult['mail']
   assert.ok(mail, id);
   return mail;
 };
-async function found<T>(ask: () => Promise<T | undefined>): Promise<T> {
+async function waitForValue<T>(read: () => Promise<T | undefined>): Promise<T> {
   let last: T | undefined;
   const isThere = async (): Promise<boolean> => {
-    last = await ask();
+    last = await read();
     return last !== undefined;
   };
   await until(isThere, WAIT_MS, () => gateway.output());
   return last as T;
 }
-const queued = (to: string): Promise<QueueRow> =>
-  found(async () =>
+const waitForQueued = (to: string): Promise<QueueRow> =>
+  waitForValue(async () =>
     (await gateway.admin.query<QueueRow[]>('queue.list')).find(
       (row) => !row.isUnprocessed && row.recipients.includes(to),
     ),
   );
 const waitForQuarantined = (to: string, reason = ''): Promise<QuarantineRow> =>
-  found(async () =>
+  waitForValue(async () =>
     (await gateway.admin.query<QuarantineRow[]>('queue.held')).find(
       (row) => row.recipients.includes(to) && row.reason.includes(reason),
     ),
   );
-const becomes = (id: string, state: string): Promise<void> =>
+const waitForState = (id: string, state: string): Promise<void> =>
   until(
     async () =>
       (await gateway.admin.query<MessageTraceResult>('mails.get', { spoolId: id })).mail?.state === state,
@@ -108,19 +108,19 @@ const events = async (search: string): Promise<readonly AuditRow[]> =>
 describe('a queued message', () => {
   it('is held, resumed and deleted by its trace ID, and the actor and reason are shown and recorded', async () => {
     await send('carol@down.example');
-    const { spoolId, queueId } = await queued('carol@down.example');
-    await done('queue', 'stop', spoolId, '--reason', 'wrong price');
-    await becomes(spoolId, 'held');
+    const { spoolId, queueId } = await waitForQueued('carol@down.example');
+    await runSuccessfully('queue', 'stop', spoolId, '--reason', 'wrong price');
+    await waitForState(spoolId, 'held');
     // A prefix that is long enough to be unique.
-    await done('queue', 'retry', spoolId.slice(0, -6), '--reason', 'price was right');
-    await becomes(spoolId, 'sending');
-    await done('queue', 'stop', spoolId, '--reason', 'wrong price');
-    await becomes(spoolId, 'held');
-    await done('queue', 'resume', spoolId, '--reason', 'price was right');
-    await becomes(spoolId, 'sending');
-    await done('queue', 'delete', spoolId.split('.').at(-1) ?? '', '--reason', 'sent by accident');
-    await becomes(spoolId, 'deleted');
-    const trace = await done('trace', queueId);
+    await runSuccessfully('queue', 'retry', spoolId.slice(0, -6), '--reason', 'price was right');
+    await waitForState(spoolId, 'sending');
+    await runSuccessfully('queue', 'stop', spoolId, '--reason', 'wrong price');
+    await waitForState(spoolId, 'held');
+    await runSuccessfully('queue', 'resume', spoolId, '--reason', 'price was right');
+    await waitForState(spoolId, 'sending');
+    await runSuccessfully('queue', 'delete', spoolId.split('.').at(-1) ?? '', '--reason', 'sent by accident');
+    await waitForState(spoolId, 'deleted');
+    const trace = await runSuccessfully('trace', queueId);
     assert.match(trace, /put on hold by the command line: wrong price[\s\S]*resumed by .*: price was right/);
     assert.match(trace, /deleted by the command line: sent by accident/);
     const kinds = ['QueuedMailStopped', 'QueuedMailRetried', 'QueuedMailDeleted'];
@@ -135,15 +135,15 @@ describe('a queued message', () => {
 
   it('is left alone if the ID is ambiguous, and the candidates are listed', async () => {
     await send('two@down.example');
-    const first = await queued('two@down.example');
-    const second = await queued('copy@down.example');
+    const first = await waitForQueued('two@down.example');
+    const second = await waitForQueued('copy@down.example');
     assert.equal(first.spoolId, second.spoolId);
     const end = await sealgate('queue', 'delete', first.spoolId, '--reason', 'test');
     assert.equal(end.code, 1);
     for (const text of [first.queueId, second.queueId, 'copy@down.example'])
       assert.ok(end.err.includes(text), end.err);
     // The prefix that all of this gateway's IDs share never selects a message, even if there is only one.
-    await done('queue', 'delete', second.queueId, '--reason', 'test');
+    await runSuccessfully('queue', 'delete', second.queueId, '--reason', 'test');
     await until(
       async () => (await gateway.admin.query<QueueRow[]>('queue.list')).length === 1,
       WAIT_MS,
@@ -151,7 +151,7 @@ describe('a queued message', () => {
     );
     for (const id of ['test-gateway', first.spoolId.slice(0, first.spoolId.lastIndexOf('.') + 1)])
       assert.match((await sealgate('queue', 'delete', id, '--reason', 'test')).err, /not in the queue/);
-    await done('queue', 'delete', first.spoolId, '--reason', 'test');
+    await runSuccessfully('queue', 'delete', first.spoolId, '--reason', 'test');
   });
 });
 
@@ -159,9 +159,9 @@ describe('a message quarantined by a rule', () => {
   it('is deleted by its trace ID, and the trace records that', async () => {
     await send('held@partner.example');
     const { spoolId } = await waitForQuarantined('held@partner.example');
-    await done('queue', 'drop', spoolId, '--reason', 'not for him');
-    await becomes(spoolId, 'deleted');
-    assert.match(await done('trace', spoolId), /deleted by the command line: not for him/);
+    await runSuccessfully('queue', 'drop', spoolId, '--reason', 'not for him');
+    await waitForState(spoolId, 'deleted');
+    assert.match(await runSuccessfully('trace', spoolId), /deleted by the command line: not for him/);
     assert.equal((await events('HeldMailDropped'))[0]?.reason, cliReason('not for him'));
   });
 
@@ -170,7 +170,7 @@ describe('a message quarantined by a rule', () => {
     await send(to);
     const { spoolId, rule } = await waitForQuarantined(to, 'held by rule');
     assert.equal(rule, 'boss reads it');
-    await becomes(spoolId, 'held');
+    await waitForState(spoolId, 'held');
     const { decision } = await story(spoolId);
     const release = (...words: string[]) => sealgate('queue', 'release', spoolId, ...words);
     const again = await release('--reason', 'try');
@@ -188,10 +188,10 @@ describe('a message quarantined by a rule', () => {
       /Still quarantined by the rule/,
     );
     await waitForQuarantined(to, 'for the lawyer');
-    await done('queue', 'release', spoolId, '--past-rule', '--reason', 'lawyer says yes');
+    await runSuccessfully('queue', 'release', spoolId, '--past-rule', '--reason', 'lawyer says yes');
     await gateway.arrival(to);
     assert.match(
-      await done('trace', spoolId),
+      await runSuccessfully('trace', spoolId),
       /released, skipping the rule that quarantined it by .*: boss says yes[\s\S]*lawyer says yes/,
     );
     const [event] = await events('HeldMailReleased');
@@ -227,7 +227,7 @@ describe('a message quarantined by a rule', () => {
     const publish = async (rules: RuleSet['rules']): Promise<void> => {
       const { version } = await gateway.admin.query<{ version: number }>('policy.state');
       await gateway.admin.mutate('policy.saveDraft', { book: { ...RULE_SET, rules }, version });
-      await done('policy', 'publish', '--reason', 'test');
+      await runSuccessfully('policy', 'publish', '--reason', 'test');
     };
     await publish(RULE_SET.rules.slice(-2));
     await send(to);
@@ -235,7 +235,7 @@ describe('a message quarantined by a rule', () => {
     await publish(RULE_SET.rules.slice(-1));
     const release = ['quarantine', 'release', spoolId, '--reason', 'relaxed'];
     assert.match((await sealgate(...release)).err, /originally required.*may be sent unencrypted/);
-    await done(...release, '--skip-rule');
+    await runSuccessfully(...release, '--skip-rule');
     await gateway.arrival(to);
     await publish(RULE_SET.rules);
   });

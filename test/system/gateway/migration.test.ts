@@ -130,16 +130,16 @@ async function send(via: Postfix, from: string, to: string, subject: string, ent
   const newCount = gateway.delivered.length;
   const oldCount = oldGateway.mails.length;
   await submit(via.port, { from, to: [to], mail });
-  const arrived = () =>
+  const findArrived = () =>
     [...gateway.delivered.slice(newCount), ...oldGateway.mails.slice(oldCount)].find((m) =>
       m.recipients.includes(to),
     );
   await until(
-    () => arrived() !== undefined,
+    () => findArrived() !== undefined,
     120_000,
     () => `nothing for ${to}\n${gateway.output()}`,
   );
-  return { ...arrived()!, mail, isOld: oldGateway.mails.includes(arrived()!) };
+  return { ...findArrived()!, mail, isOld: oldGateway.mails.includes(findArrived()!) };
 }
 
 async function assertUntouched(via: Postfix, from: string, to: string): Promise<void> {

@@ -47,7 +47,7 @@ const hook = createServer(async (request, response) => {
 const sealgate = async (...words: string[]): Promise<string> =>
   (await promisify(execFile)(process.execPath, [PROGRAM, ...words, '--config', gateway.settingsFile])).stdout;
 const metrics = async (): Promise<string> => (await fetch(`${gateway.webUrl}/metrics`)).text();
-const hooked = (event: string) =>
+const listWebhookCalls = (event: string) =>
   signed.filter((call) => call.event === event && call.code === 'syslog-away');
 
 function promtool(words: readonly string[], input = ''): void {
@@ -94,8 +94,8 @@ it('sends that alert by email and by a signed webhook', async () => {
   });
   const mail = await gateway.arrival(TEAM, (message) => message.text.includes('syslog-away'));
   assert.match(mail.text, /Subject: \[Sealgate test-gateway\] Warning: [A-Z]\w+ \w+ /);
-  await until(() => hooked('raised').length > 0, WAIT_MS, gateway.output);
-  assert.equal(hooked('raised')[0]?.link, 'https://admin.example.org/system/alarms');
+  await until(() => listWebhookCalls('raised').length > 0, WAIT_MS, gateway.output);
+  assert.equal(listWebhookCalls('raised')[0]?.link, 'https://admin.example.org/system/alarms');
   assert.match(await metrics(), /^sealgate_alarms\{code="syslog-away",severity="amber"\} 1$/m);
 });
 
@@ -113,8 +113,8 @@ it('sends the buffered log lines with correlating IDs, and reports that the aler
     rows.map(({ kind }) => kind),
     ['MailDomainAdded'],
   );
-  await until(() => hooked('ended').length > 0, WAIT_MS, gateway.output);
-  assert.equal(hooked('raised').length, 1);
+  await until(() => listWebhookCalls('ended').length > 0, WAIT_MS, gateway.output);
+  assert.equal(listWebhookCalls('raised').length, 1);
   assert.match(await sealgate('alarms'), /amber +syslog-away/);
 });
 

@@ -39,9 +39,9 @@ const publish = (via: string, action: Action = { do: 'nothing' }): Promise<void>
       passes: [{ actions: [action, { do: 'route', via }] }],
     },
   ]);
-const relayed = (count: number): Promise<unknown> =>
+const waitForRelayed = (count: number): Promise<unknown> =>
   until(() => relay.delivered().length === count, SOON_MS, stage.gateway.output);
-const bypassed = () => stage.gateway.delivered.filter(({ recipients }) => recipients.includes(bob));
+const listBypassed = () => stage.gateway.delivered.filter(({ recipients }) => recipients.includes(bob));
 
 it('refuses to publish a route that is unknown, or reserved for an organisation', async () => {
   assert.deepEqual(await stage.gateway.admin.query('policy.routes', {}), ['clinic']);
@@ -53,9 +53,9 @@ it('sends the external copy through the relay, and that of a colleague as usual'
   await publish('clinic');
   const id = await stage.send({ to: [bob, 'carol@example.org'], subject: 'Rota' });
   assert.deepEqual((await stage.carrierFor('carol@example.org', id)).recipients, ['carol@example.org']);
-  await relayed(1);
+  await waitForRelayed(1);
   assert.match(relay.delivered()[0]!, /^Delivered-To: bob@postfix\.example$/m);
-  assert.deepEqual(bypassed(), []);
+  assert.deepEqual(listBypassed(), []);
 });
 
 it('relays the notification of a webmail message, but neither the message nor its password', async () => {
@@ -63,10 +63,10 @@ it('relays the notification of a webmail message, but neither the message nor it
   const password = await stage.passwordFor(
     await stage.send({ to: [bob], subject: 'Findings', body: 'A fracture.' }),
   );
-  await relayed(2);
+  await waitForRelayed(2);
   assert.doesNotMatch(relay.delivered().join(), new RegExp(`A fracture|${password}`));
   assert.equal((await stage.visitor().signIn(bob, password)).status, 303);
-  assert.deepEqual(bypassed(), []);
+  assert.deepEqual(listBypassed(), []);
 });
 
 it('keeps mail in the queue and raises an alert once the route is removed', async () => {
@@ -78,14 +78,15 @@ it('keeps mail in the queue and raises an alert once the route is removed', asyn
   writeFileSync(gateway.settingsFile, stringify(settings));
   await gateway.start();
   await stage.send({ to: [bob], subject: 'Waits' });
-  const queued = async () => (await gateway.admin.query<ClusterQueueList>('queue.queuedEverywhere', {})).rows;
+  const listQueued = async () =>
+    (await gateway.admin.query<ClusterQueueList>('queue.queuedEverywhere', {})).rows;
   await until(
-    async () => /no route named clinic/.test((await queued())[0]?.lastAnswer ?? ''),
+    async () => /no route named clinic/.test((await listQueued())[0]?.lastAnswer ?? ''),
     SOON_MS,
     () => 'the message is not deferred',
   );
   assert.deepEqual(
-    (await queued()).map(({ sender, route }) => [sender, route]),
+    (await listQueued()).map(({ sender, route }) => [sender, route]),
     [[alice, 'clinic']],
   );
   await until(
@@ -96,5 +97,5 @@ it('keeps mail in the queue and raises an alert once the route is removed', asyn
     SOON_MS,
     () => 'no route-unknown alert',
   );
-  assert.deepEqual(bypassed(), []);
+  assert.deepEqual(listBypassed(), []);
 });

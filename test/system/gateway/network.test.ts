@@ -27,15 +27,15 @@ describe('the network of an appliance', {
   let machine: OwnNetwork;
   let gateway: Gateway;
   const view = (): Promise<NetworkView> => gateway.admin.query('network.view');
-  const fileOf = (name: string): string => readFileSync(join(machine.root, name), 'utf8');
+  const readMachineFile = (name: string): string => readFileSync(join(machine.root, name), 'utf8');
   const lan = (): string => machine.run('sh', '-c', 'ip -4 -brief address; ip route');
   const sealgate = (...words: string[]) =>
     promisify(execFile)(process.execPath, [PROGRAM, ...words, '--config', gateway.settingsFile]);
   const tryChange = (change: NetworkChange, seconds = NO_TIME_LIMIT): Promise<{ id: string }> =>
     gateway.admin.mutate('network.try', { change, seconds, reason: 'new rack' });
-  async function when(holds: (now: NetworkView) => boolean): Promise<void> {
+  async function waitForView(holds: (now: NetworkView) => boolean): Promise<void> {
     let now = await view();
-    const diagnostics = (): string => `${JSON.stringify(now)}\n${lan()}\n${fileOf('networkd.log')}`;
+    const diagnostics = (): string => `${JSON.stringify(now)}\n${lan()}\n${readMachineFile('networkd.log')}`;
     await until(
       async () => {
         now = await view();
@@ -70,7 +70,7 @@ describe('the network of an appliance', {
     await machine.serve();
     process.env.SEALGATE_NETWORK_SOCKET = machine.socket;
     gateway = await runGateway();
-    await when(isAsBefore);
+    await waitForView(isAsBefore);
   });
   after(async () => {
     delete process.env.SEALGATE_NETWORK_SOCKET;
@@ -105,7 +105,7 @@ describe('the network of an appliance', {
       { interfaces: [moved, { ...moved, name: 'spare0', addresses: ['2001:db8::7/64'], routes: [] }] },
       1,
     );
-    await when((now) => now.last?.id === id && isAsBefore(now));
+    await waitForView((now) => now.last?.id === id && isAsBefore(now));
     assert.equal((await view()).last?.end, 'not-confirmed');
     assert.doesNotMatch(machine.run('ip', 'address'), /2001:db8::7/);
     assert.deepEqual(readdirSync(join(machine.root, 'etc/systemd/network')), ['50-lan.network']);
@@ -118,17 +118,17 @@ describe('the network of an appliance', {
       interfaces: [moved],
       dns: { servers: ['198.51.100.53'], search: [] },
     });
-    await when(({ trial }) => trial?.stage === 'waits');
+    await waitForView(({ trial }) => trial?.stage === 'waits');
     assert.match(lan(), /198\.51\.100\.7\/24.*default via 198\.51\.100\.1/s);
     assert.doesNotMatch(lan(), /192\.0\.2\./);
     await assert.rejects(tryChange({ hostname: 'third' }), /Another change is awaiting confirmation/);
     assert.match(JSON.stringify(await gateway.admin.query('status.overview')), /network-trial/);
     await machine.kill();
     await machine.serve();
-    await when(isAsBefore);
+    await waitForView(isAsBefore);
     assert.equal(machine.run('hostname'), 'old-name\n');
-    assert.equal(fileOf('etc/hosts'), '127.0.0.1\tlocalhost\n127.0.1.1\told-name\n');
-    assert.equal(fileOf('etc/resolv.conf'), 'nameserver 192.0.2.53\n');
+    assert.equal(readMachineFile('etc/hosts'), '127.0.0.1\tlocalhost\n127.0.1.1\told-name\n');
+    assert.equal(readMachineFile('etc/resolv.conf'), 'nameserver 192.0.2.53\n');
   });
 
   it('keeps a confirmed change, and records every step in the log', async () => {
@@ -158,7 +158,7 @@ describe('the network of an appliance', {
       '--reason',
       'new rack',
     );
-    await when(({ trial }) => trial?.stage === 'waits');
+    await waitForView(({ trial }) => trial?.stage === 'waits');
     await sealgate('network', 'keep');
     await machine.kill();
     await machine.serve();
@@ -171,8 +171,8 @@ describe('the network of an appliance', {
       /: confirmed/,
     ])
       assert.match(stdout, line);
-    assert.match(fileOf('etc/systemd/network/00-sealgate-lan0.network'), /^DNS=192\.0\.2\.54$/m);
-    assert.match(fileOf('systemctl.log'), /restart systemd-timesyncd/);
+    assert.match(readMachineFile('etc/systemd/network/00-sealgate-lan0.network'), /^DNS=192\.0\.2\.54$/m);
+    assert.match(readMachineFile('systemctl.log'), /restart systemd-timesyncd/);
     const { rows } = await gateway.admin.query<{ rows: { kind: string }[] }>('audit.events', {
       search: 'NetworkChange',
     });

@@ -94,48 +94,52 @@ after(async () => {
   partner?.remove();
 });
 
-const mailOf = (subject: string, from = alice, to = bob, body = 'the secret text'): string =>
+const buildMessage = (subject: string, from = alice, to = bob, body = 'the secret text'): string =>
   `From: ${from}\r\nTo: ${to}\r\nSubject: ${subject}\r\nMessage-ID: <${subject.replace(/\W/g, '')}.${Date.now()}@x.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\n${body}\r\n`;
-const about =
+const mentions =
   (word: string) =>
   ({ text }: CapturedMail): boolean =>
     text.includes(word);
-const textOf = ({ raw }: CapturedMail): string => readByPython([raw])[0]?.texts.join() ?? '';
+const getText = ({ raw }: CapturedMail): string => readByPython([raw])[0]?.texts.join() ?? '';
 
 describe('a rule with several passes and notices', () => {
   it('reaches everyone whom it names, in the form that it specifies', async () => {
-    await submit(gateway.insidePort, { from: alice, to: [bob], mail: mailOf('offer one') });
-    assert.match((await gateway.arrival(archive, about('offer one'))).text, /the secret text/);
-    assert.match((await gateway.arrival(bob, about('offer one'))).text, /enveloped-data/);
-    assert.match((await gateway.arrival(carol, about('offer one'))).text, /the secret text/);
+    await submit(gateway.insidePort, { from: alice, to: [bob], mail: buildMessage('offer one') });
+    assert.match((await gateway.arrival(archive, mentions('offer one'))).text, /the secret text/);
+    assert.match((await gateway.arrival(bob, mentions('offer one'))).text, /enveloped-data/);
+    assert.match((await gateway.arrival(carol, mentions('offer one'))).text, /the secret text/);
 
-    const notice = await gateway.arrival(alice, about('auto-replied'));
+    const notice = await gateway.arrival(alice, mentions('auto-replied'));
     assert.equal(notice.sender, '');
-    assert.match(textOf(notice), /bob@partner\.example\s+Encrypted \(S\/MIME\)\..* It is signed\./);
+    assert.match(getText(notice), /bob@partner\.example\s+Encrypted \(S\/MIME\)\..* It is signed\./);
     const alerted = await gateway.arrival(soc);
     assert.equal(alerted.sender, '');
-    assert.match(textOf(alerted), /rule: offers/);
+    assert.match(getText(alerted), /rule: offers/);
     assert.ok(!alerted.text.includes('offer one') && !alerted.text.includes('secret'));
   });
 
   it('sends no notice to a sender with NOTIFY=NEVER, and does not reply to automatic mail', async () => {
-    const quiet = mailOf('quiet offer');
+    const quiet = buildMessage('quiet offer');
     await submit(gateway.insidePort, { from: alice, to: [bob], mail: quiet, never: true });
-    const automatic = mailOf('automatic offer').replace(
+    const automatic = buildMessage('automatic offer').replace(
       'Subject:',
       'Auto-Submitted: auto-replied\r\nSubject:',
     );
     await submit(gateway.insidePort, { from: alice, to: [bob], mail: automatic });
-    await submit(gateway.insidePort, { from: alice, to: [bob], mail: mailOf('last offer') });
-    await gateway.arrival(alice, about('last offer'));
+    await submit(gateway.insidePort, { from: alice, to: [bob], mail: buildMessage('last offer') });
+    await gateway.arrival(alice, mentions('last offer'));
     const notices = gateway.delivered.filter(({ recipients }) => recipients.includes(alice));
-    assert.ok(!notices.some((mail) => about('quiet offer')(mail) || about('automatic offer')(mail)));
+    assert.ok(!notices.some((mail) => mentions('quiet offer')(mail) || mentions('automatic offer')(mail)));
   });
 
   it('quarantines, notifies the sender on release, and alerts nobody twice', async () => {
-    await submit(gateway.insidePort, { from: alice, to: ['eve@else.example'], mail: mailOf('large plan') });
-    const waits = await gateway.arrival(alice, about('large plan'));
-    assert.match(textOf(waits), /Not sent yet/);
+    await submit(gateway.insidePort, {
+      from: alice,
+      to: ['eve@else.example'],
+      mail: buildMessage('large plan'),
+    });
+    const waits = await gateway.arrival(alice, mentions('large plan'));
+    assert.match(getText(waits), /Not sent yet/);
     type QuarantineEntry = { holdId: string; rule?: string };
     const quarantined = await gateway.admin
       .query<{ rows: QuarantineEntry[] } | QuarantineEntry[]>('queue.held')
@@ -143,10 +147,10 @@ describe('a rule with several passes and notices', () => {
     const rows = quarantined === null ? [] : Array.isArray(quarantined) ? quarantined : quarantined.rows;
     assert.equal(rows.length, 1, JSON.stringify(quarantined));
     await gateway.admin.mutate('queue.release', { holdId: rows[0]?.holdId, pastRule: true, reason: 'test' });
-    await gateway.arrival('eve@else.example', about('large plan'));
-    await gateway.arrival(alice, (mail) => about('large plan')(mail) && mail.text !== waits.text);
+    await gateway.arrival('eve@else.example', mentions('large plan'));
+    await gateway.arrival(alice, (mail) => mentions('large plan')(mail) && mail.text !== waits.text);
     const alerts = gateway.delivered.filter(
-      (mail) => mail.recipients.includes(soc) && about('rule: large')(mail),
+      (mail) => mail.recipients.includes(soc) && mentions('rule: large')(mail),
     );
     assert.equal(alerts.length, 1);
   });
@@ -158,16 +162,16 @@ describe('incoming mail', () => {
     await submit(gateway.outsidePort, {
       from: bob,
       to: ['dan@example.org'],
-      mail: mailOf('for dan', bob, 'dan@example.org'),
+      mail: buildMessage('for dan', bob, 'dan@example.org'),
     });
-    assert.match((await gateway.arrival(carol, about('for dan'))).text, /the secret text/);
-    await gateway.arrival(bob, about('for dan'));
+    assert.match((await gateway.arrival(carol, mentions('for dan'))).text, /the secret text/);
+    await gateway.arrival(bob, mentions('for dan'));
     assert.ok(!gateway.delivered.some(({ recipients }) => recipients.includes('dan@example.org')));
   });
 
   it('has the verification result in its body, and no forged one', async () => {
     const forged = 'V\u0430lid signature of the sender: ceo@example.org'; // With a Cyrillic letter.
-    const mail = mailOf('forged', bob, carol, forged).replace(
+    const mail = buildMessage('forged', bob, carol, forged).replace(
       'Subject:',
       'MIME-Version: 1.0\r\nContent-Type: text/plain; charset=utf-8\r\nSubject:',
     );
@@ -176,12 +180,15 @@ describe('incoming mail', () => {
       to: [carol],
       mail: Buffer.from(mail) as unknown as string,
     });
-    assert.match(textOf(await gateway.arrival(carol, about('Subject: forged'))), /^\[…\]: ceo@example\.org/);
+    assert.match(
+      getText(await gateway.arrival(carol, mentions('Subject: forged'))),
+      /^\[…\]: ceo@example\.org/,
+    );
 
-    const keys = mailOf('keys please', bob, dora);
+    const keys = buildMessage('keys please', bob, dora);
     await submit(gateway.outsidePort, { from: bob, to: [dora], mail: keys });
-    await gateway.arrival(dora, about('keys please'));
-    partner.file('dora.pem', await certificateOf(dora));
+    await gateway.arrival(dora, mentions('keys please'));
+    partner.file('dora.pem', await readCertificate(dora));
     partner.file('inner.txt', 'Content-Type: text/plain\r\n\r\nhello dora\r\n');
     const encrypted = partner
       .run([
@@ -201,7 +208,7 @@ describe('incoming mail', () => {
       .toString('latin1')
       .replace(/\r?\n/g, '\r\n');
     await submit(gateway.outsidePort, { from: bob, to: [dora], mail: encrypted });
-    const opened = textOf(await gateway.arrival(dora, about('Subject: closed')));
+    const opened = getText(await gateway.arrival(dora, mentions('Subject: closed')));
     assert.match(opened, /^\[Checked by the mail gateway\] The message was encrypted\..*\s+hello dora/);
   });
 });
@@ -217,9 +224,13 @@ describe('delivery reports', () => {
     template.en.delayed.text = 'Ours is late for\n{recipients}\n<b>old</b>';
     await set(template);
     const late = 'late@slow.example';
-    await submit(gateway.insidePort, { from: alice, to: [late], mail: mailOf('slow one', alice, late) });
-    const notice = await gateway.arrival(alice, about('Please wait: slow one'));
-    assert.match(textOf(notice), /Ours is late for\s+late@slow\.example\s[\s\S]*\s<b>old<\/b>/);
+    await submit(gateway.insidePort, {
+      from: alice,
+      to: [late],
+      mail: buildMessage('slow one', alice, late),
+    });
+    const notice = await gateway.arrival(alice, mentions('Please wait: slow one'));
+    assert.match(getText(notice), /Ours is late for\s+late@slow\.example\s[\s\S]*\s<b>old<\/b>/);
     assert.match(notice.text, /^Action: delayed\r$/m);
   });
 });
@@ -248,7 +259,7 @@ describe('two gateways that alert and acknowledge each other', () => {
       };
       const before = new Set(gateway.delivered);
       const hear = async (subject: string): Promise<void> => {
-        await submit(gateway.insidePort, { from: alice, to: [bob], mail: mailOf(subject) });
+        await submit(gateway.insidePort, { from: alice, to: [bob], mail: buildMessage(subject) });
         await until(
           async () => {
             await carry(
@@ -257,7 +268,7 @@ describe('two gateways that alert and acknowledge each other', () => {
               '@partner.example',
             );
             await carry(other, gateway, '@example.org');
-            return other.delivered.some(about(subject)) && alertsAt(gateway, soc) >= rounds;
+            return other.delivered.some(mentions(subject)) && alertsAt(gateway, soc) >= rounds;
           },
           60_000,
           () => `${subject}: ${alertsAt(gateway, soc)} alerts`,
@@ -281,7 +292,7 @@ describe('two gateways that alert and acknowledge each other', () => {
   });
 });
 
-async function certificateOf(address: string): Promise<Buffer> {
+async function readCertificate(address: string): Promise<Buffer> {
   type Rows = { rows: { id: string; usage: string[]; technology: string }[] };
   const { rows } = await gateway.admin.query<Rows>('certificates.list', { search: address, kind: 'own' });
   assert.deepEqual([...new Set(rows.map(({ technology }) => technology))].sort(), ['openpgp', 'smime']);

@@ -8,7 +8,7 @@ import { addOurDomain } from '#test/support/gateway/our-domain.ts';
 import { runGateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
-import { pasted } from '#test/support/node/formats/inspection/picture-messages.ts';
+import { withInlinePicture } from '#test/support/node/formats/inspection/picture-messages.ts';
 import { drawWriting, toPng } from '#test/support/node/formats/inspection/pictures.ts';
 
 const from = 'alice@example.org';
@@ -49,7 +49,7 @@ it('stops without being killed, and inspects the message after the restart', asy
   });
   await gateway.admin.mutate('policy.publish', { version: await version(), reason: 'test' });
 
-  const mail = `From: ${from}\r\nTo: ${to}\r\n${pasted(toPng(drawWriting(240, 80, 1, 8)))}`;
+  const mail = `From: ${from}\r\nTo: ${to}\r\n${withInlinePicture(toPng(drawWriting(240, 80, 1, 8)))}`;
   await submit(gateway.insidePort, { from, to: [to], mail });
   await until(() => existsSync(marker), 60_000, gateway.output);
   const { stdout, stderr } = gateway.process();

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import { readLockHolder } from '#node/host/supervisor/process-lock.ts';
-import { childrenOf } from '#test/support/fault/process-tree.ts';
+import { listChildren } from '#test/support/fault/process-tree.ts';
 import { freePort } from '#test/support/free-port.ts';
 import { addOurDomain } from '#test/support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
@@ -30,8 +30,8 @@ describe('a data folder with a running gateway', () => {
   let first: number | undefined;
   const sealgate = (...words: string[]): SpawnSyncReturns<string> =>
     spawnSync(process.execPath, [PROGRAM, ...words], { encoding: 'utf8', timeout: 60_000 });
-  const processes = () => childrenOf(gateway.process().pid ?? 0).sort((a, b) => a.pid - b.pid);
-  const pidOf = (name: string): number => processes().find((p) => p.name === name)?.pid ?? 0;
+  const processes = () => listChildren(gateway.process().pid ?? 0).sort((a, b) => a.pid - b.pid);
+  const getPid = (name: string): number => processes().find((p) => p.name === name)?.pid ?? 0;
   /** Asserts that another message gets through without any process having restarted. */
   const mailGoesOn = async (): Promise<void> => {
     const to = `ann-${++mails}@example.org`;
@@ -69,9 +69,9 @@ describe('a data folder with a running gateway', () => {
   after(() => gateway.remove());
 
   it('printed the correct initial password once the admin UI could be served', async () => {
-    const shown = [...gateway.output().matchAll(/First sign-in: name (\S+), password (\S+)/g)];
-    assert.equal(shown.length, 1, gateway.output());
-    const [, name = '', password = ''] = shown[0] ?? [];
+    const signInLines = [...gateway.output().matchAll(/First sign-in: name (\S+), password (\S+)/g)];
+    assert.equal(signInLines.length, 1, gateway.output());
+    const [, name = '', password = ''] = signInLines[0] ?? [];
     const answer = await webClient(`http://127.0.0.1:${webPort}`).signIn(name, password);
     assert.deepEqual(answer.data, { kind: 'signed-in', name });
   });
@@ -85,7 +85,10 @@ describe('a data folder with a running gateway', () => {
     for (const name of ['keys', 'protect', 'send', 'portal']) {
       const second = sealgate('run', name, '--config', gateway.settingsFile);
       assert.equal(second.status, 1, second.stderr);
-      assert.match(second.stderr, new RegExp(`process ${name} already runs .*process ${pidOf(name)}, since`));
+      assert.match(
+        second.stderr,
+        new RegExp(`process ${name} already runs .*process ${getPid(name)}, since`),
+      );
     }
     assert.equal(sealgate('protect', '--config', gateway.settingsFile).status, 1);
     assert.deepEqual(processes(), before);
@@ -94,8 +97,8 @@ describe('a data folder with a running gateway', () => {
 
   it('treats “sealgate keys” as the command that lists keys', async () => {
     const before = processes();
-    const made = sealgate('keys', 'create', 'ann@example.org', '--config', gateway.settingsFile);
-    assert.equal(made.status, 0, made.stderr);
+    const created = sealgate('keys', 'create', 'ann@example.org', '--config', gateway.settingsFile);
+    assert.equal(created.status, 0, created.stderr);
     const list = sealgate('keys', '--config', gateway.settingsFile);
     assert.equal(list.status, 0, list.stderr);
     assert.match(list.stdout, /ann@example\.org/);
@@ -133,12 +136,12 @@ describe('a data folder with a running gateway', () => {
   });
 
   it('raises an alert for each dead process, even if another program has taken its port', async () => {
-    const portalPid = pidOf('portal');
+    const portalPid = getPid('portal');
     const settings = readFileSync(gateway.settingsFile, 'utf8');
     // The restarted portal cannot read its settings, so it stays down until they are fixed.
     writeFileSync(gateway.settingsFile, `${settings}\nnonsense: true\n`);
     process.kill(portalPid, 'SIGKILL');
-    process.kill(pidOf('fetch'), 'SIGKILL');
+    process.kill(getPid('fetch'), 'SIGKILL');
     const other = createServer();
     await until(
       async () => (await listAlerts()).includes('process-down portal'),

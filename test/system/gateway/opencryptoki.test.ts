@@ -44,7 +44,7 @@ describeInOwnNetwork('a gateway with openCryptoki', import.meta.filename, {}, ()
     });
   const cms = (args: string, input: string | Buffer): Buffer => bob.run(['cms', ...args.split(' ')], input);
 
-  async function pass(
+  async function sendAndReceive(
     from: string,
     to: string,
     entity = 'Content-Type: text/plain\n\nthe results\n',
@@ -68,12 +68,12 @@ describeInOwnNetwork('a gateway with openCryptoki', import.meta.filename, {}, ()
     trusted: string | Buffer,
     certificate: string | Buffer,
   ): Promise<void> {
-    const signed = cms('-decrypt -recip cert.pem -inkey key.pem', await pass(user, BOB));
+    const signed = cms('-decrypt -recip cert.pem -inkey key.pem', await sendAndReceive(user, BOB));
     bob.file('trusted.pem', trusted);
     assert.match(cms('-verify -CAfile trusted.pem -purpose smimesign', signed).toString(), /the results/);
     bob.file('user.pem', certificate);
     const reply = cms('-encrypt -aes256 user.pem', 'Content-Type: text/plain\r\n\r\nthank you\r\n');
-    assert.match(await pass(BOB, user, reply.toString()), /thank you/);
+    assert.match(await sendAndReceive(BOB, user, reply.toString()), /thank you/);
   }
 
   async function exportKey(id: string | undefined, format: string): Promise<Buffer> {
@@ -180,7 +180,7 @@ describeInOwnNetwork('a gateway with openCryptoki', import.meta.filename, {}, ()
       .map(({ owner }) => owner);
     assert.deepEqual(owners.sort(), [ALICE, 'openpgp']);
     carol.run(['--import'], await exportKey(id, 'openpgp-armored'));
-    const { output, status } = carol.decrypt(await pass(ALICE, CAROL));
+    const { output, status } = carol.decrypt(await sendAndReceive(ALICE, CAROL));
     assert.match(output, /the results/);
     assert.match(status, /GOODSIG \w+ .*alice@example\.org/);
     const encrypted = carol.run(
@@ -191,7 +191,7 @@ describeInOwnNetwork('a gateway with openCryptoki', import.meta.filename, {}, ()
       'MIME-Version: 1.0\nContent-Type: multipart/encrypted; protocol="application/pgp-encrypted"; boundary=b\n\n' +
       '--b\nContent-Type: application/pgp-encrypted\n\nVersion: 1\n\n' +
       `--b\nContent-Type: application/octet-stream\n\n${encrypted}\n--b--\n`;
-    assert.match(await pass(CAROL, ALICE, entity), /thank you/);
+    assert.match(await sendAndReceive(CAROL, ALICE, entity), /thank you/);
     const request = { id, password: 'seven green pianos on a hill', reason };
     await assert.rejects(gateway.admin.mutate('certificates.exportPrivate', request), /is stored in the HSM/);
   });

@@ -39,7 +39,7 @@ after(async () => {
   partner?.remove();
 });
 
-const mailOf = (id: string, from: string, to: string, rest: string): string =>
+const buildMessage = (id: string, from: string, to: string, rest: string): string =>
   `From: ${from}\r\nTo: ${to}\r\nSubject: ${id}\r\nMessage-ID: <${id}@mail.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMIME-Version: 1.0\r\n${rest}`;
 
 /** Body of the second part of a multipart/encrypted. */
@@ -51,7 +51,7 @@ const armourIn = (text: string): string => {
 
 describe('a message to an external user with an OpenPGP key', () => {
   it('is signed and encrypted, and GnuPG decrypts and verifies it', async () => {
-    const mail = mailOf(
+    const mail = buildMessage(
       'pgp-out',
       alice,
       bob,
@@ -68,7 +68,7 @@ describe('a message to an external user with an OpenPGP key', () => {
 });
 
 describe('an incoming OpenPGP message', () => {
-  const statusOf = (text: string): string =>
+  const getStatus = (text: string): string =>
     /X-Sealgate-Status: [\s\S]*?status=([a-z-]+)/.exec(text)?.[1] ?? 'none';
 
   it('is decrypted and verified (PGP/MIME)', async () => {
@@ -83,11 +83,11 @@ describe('an incoming OpenPGP message', () => {
     await submit(gateway.outsidePort, {
       from: bob,
       to: [alice],
-      mail: mailOf('pgp-in', bob, alice, type + parts),
+      mail: buildMessage('pgp-in', bob, alice, type + parts),
     });
     const arrived = await gateway.arrival(alice, (m) => m.text.includes('Subject: pgp-in'));
     assert.match(arrived.text, /an answer by PGP\/MIME/);
-    assert.equal(statusOf(arrived.text), 'decrypted-verified');
+    assert.equal(getStatus(arrived.text), 'decrypted-verified');
   });
 
   it('is decrypted (inline)', async () => {
@@ -98,11 +98,11 @@ describe('an incoming OpenPGP message', () => {
     await submit(gateway.outsidePort, {
       from: bob,
       to: [alice],
-      mail: mailOf('pgp-inline', bob, alice, body),
+      mail: buildMessage('pgp-inline', bob, alice, body),
     });
     const arrived = await gateway.arrival(alice, (m) => m.text.includes('Subject: pgp-inline'));
     assert.match(arrived.text, /inline answer/);
-    assert.equal(statusOf(arrived.text), 'decrypted-verified');
+    assert.equal(getStatus(arrived.text), 'decrypted-verified');
   });
 
   it('is not shown as verified if the signer is not the sender', async () => {
@@ -114,10 +114,10 @@ describe('an incoming OpenPGP message', () => {
     const parts = `--b\r\nContent-Type: application/pgp-encrypted\r\n\r\nVersion: 1\r\n\r\n--b\r\nContent-Type: application/octet-stream\r\n\r\n${armour}\r\n--b--\r\n`;
     const type =
       'Content-Type: multipart/encrypted; protocol="application/pgp-encrypted"; boundary=b\r\n\r\n';
-    const mail = mailOf('pgp-forged', 'director@pgp.example', alice, type + parts);
+    const mail = buildMessage('pgp-forged', 'director@pgp.example', alice, type + parts);
     await submit(gateway.outsidePort, { from: bob, to: [alice], mail });
     const arrived = await gateway.arrival(alice, (m) => m.text.includes(' pgp-forged\r\n'));
-    assert.match(statusOf(arrived.text), /^decrypted-(?!verified)/);
+    assert.match(getStatus(arrived.text), /^decrypted-(?!verified)/);
   });
 
   it('is never decrypted without integrity protection (EFAIL)', async () => {
@@ -129,7 +129,7 @@ describe('an incoming OpenPGP message', () => {
     await submit(gateway.outsidePort, {
       from: bob,
       to: [alice],
-      mail: mailOf('pgp-old', bob, alice, type + parts),
+      mail: buildMessage('pgp-old', bob, alice, type + parts),
     });
     const arrived = await gateway.arrival(alice, (m) => m.text.includes(' pgp-old\r\n'));
     assert.ok(!arrived.text.includes('old plaintext'));

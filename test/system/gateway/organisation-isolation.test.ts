@@ -46,8 +46,8 @@ const UNKNOWN = {
   approval: '00000000-0000-4000-8000-000000000000',
   token: 'none-000000',
 };
-type Things = typeof UNKNOWN;
-let hospital: Things;
+type ObjectIds = typeof UNKNOWN;
+let hospital: ObjectIds;
 
 const admin = <T>(name: string, input: object): Promise<T> =>
   stage.gateway.admin.mutate<T>(name, { ...input, reason });
@@ -57,13 +57,13 @@ function call(client: WebClient, name: string, input?: object) {
   return procedures[name]!._def.type === 'mutation' ? client.mutate(name, input) : client.query(name, input);
 }
 
-async function good<T>(client: WebClient, name: string, input?: object): Promise<T> {
+async function callSuccessfully<T>(client: WebClient, name: string, input?: object): Promise<T> {
   const { status, data, error } = await call(client, name, input);
   assert.equal(status, 200, `${name}: ${error?.message}`);
   return data as T;
 }
 
-async function operatorOf(id: string, organisation: string): Promise<WebClient> {
+async function createOperator(id: string, organisation: string): Promise<WebClient> {
   const { password } = await admin<{ password: string }>('operators.create', {
     id,
     name: id,
@@ -73,7 +73,7 @@ async function operatorOf(id: string, organisation: string): Promise<WebClient> 
   const client = webClient(stage.gateway.webUrl);
   const next = 'correct horse battery staple sky';
   await client.signIn(id, password);
-  await good(client, 'session.changePassword', { current: password, next });
+  await callSuccessfully(client, 'session.changePassword', { current: password, next });
   await client.signIn(id, next);
   return client;
 }
@@ -82,9 +82,9 @@ async function draft(
   client: WebClient,
   rules: readonly object[],
 ): Promise<{ version: number; reason: string }> {
-  const { version } = await good<{ version: number }>(client, 'policy.state');
-  await good(client, 'policy.saveDraft', { book: { version: 1, rules }, version });
-  return { version: (await good<{ version: number }>(client, 'policy.state')).version, reason };
+  const { version } = await callSuccessfully<{ version: number }>(client, 'policy.state');
+  await callSuccessfully(client, 'policy.saveDraft', { book: { version: 1, rules }, version });
+  return { version: (await callSuccessfully<{ version: number }>(client, 'policy.state')).version, reason };
 }
 
 const rule = (name: string, when: object, ...actions: object[]) => ({ name, when, passes: [{ actions }] });
@@ -122,8 +122,9 @@ async function rulesFor(from: string, to: string[], ...clients: WebClient[]): Pr
   });
   const ruleFor = (client: WebClient) =>
     eventually(async () => {
-      const [row] = (await good<MessagePage>(client, 'mails.list', { sinceMs, from })).rows;
-      const story = row && (await good<MessageTraceResult>(client, 'mails.get', { spoolId: row.spoolId }));
+      const [row] = (await callSuccessfully<MessagePage>(client, 'mails.list', { sinceMs, from })).rows;
+      const story =
+        row && (await callSuccessfully<MessageTraceResult>(client, 'mails.get', { spoolId: row.spoolId }));
       return story?.mail?.decision?.recipients[0]?.rule;
     });
   return Promise.all(clients.map(ruleFor));
@@ -135,9 +136,9 @@ before(async () => {
   await admin('queue.setPreview', { enabled: true });
   await admin('organisations.add', { name: 'town' });
   await admin('people.addDomain', { domain: 'town.example', organisation: 'town' });
-  harry = await operatorOf('hospital-admin', 'first');
-  tina = await operatorOf('tina', 'town');
-  tom = await operatorOf('tom', 'town');
+  harry = await createOperator('hospital-admin', 'first');
+  tina = await createOperator('tina', 'town');
+  tom = await createOperator('tom', 'town');
   const list = `mail,department,groups\n${mia},Oncology,Patients\n${alice},Zephyr ward,Surgeons\n`;
   await admin('directory.import', { base64: btoa(list), list: 'hospital' });
   const validity = { notBefore: Date.now() - DAY, notAfter: Date.now() + 90 * DAY };
@@ -148,30 +149,41 @@ before(async () => {
     ...validity,
   });
   await admin('certificates.import', { fileName: 'mia.pem', base64: btoa(pem(certificate.der)) });
-  await good(harry, 'people.enroll', { address: alice, name: 'Alice Zephyr' });
-  await good(harry, 'certificates.createKeys', { address: alice, technology: 'smime' });
+  await callSuccessfully(harry, 'people.enroll', { address: alice, name: 'Alice Zephyr' });
+  await callSuccessfully(harry, 'certificates.createKeys', { address: alice, technology: 'smime' });
   const period = { fromMs: Date.now() + DAY, untilMs: Date.now() + 2 * DAY };
-  await good(harry, 'deputies.appoint', { address: alice, deputy: 'zephyr@example.org', ...period, reason });
-  await good(harry, 'pdf.setTemplate', { domain: 'example.org', template: { company: 'Zephyr hospital' } });
+  await callSuccessfully(harry, 'deputies.appoint', {
+    address: alice,
+    deputy: 'zephyr@example.org',
+    ...period,
+    reason,
+  });
+  await callSuccessfully(harry, 'pdf.setTemplate', {
+    domain: 'example.org',
+    template: { company: 'Zephyr hospital' },
+  });
   const rules = [
     rule('From patients', { all: [inGroup('sender'), { direction: 'incoming' }] }, { do: 'nothing' }),
     rule('Zephyr hold', { subjectContains: 'hold' }, { do: 'hold' }),
     rule('Zephyr PDF', { subjectContains: 'pdf' }, encrypt('pdf')),
     rule('Zephyr webmail', { direction: 'outgoing' }, encrypt('webmail')),
   ];
-  await good(harry, 'policy.publish', await draft(harry, rules));
-  await good(tina, 'policy.publish', await draft(tina, TOWN_RULES));
+  await callSuccessfully(harry, 'policy.publish', await draft(harry, rules));
+  await callSuccessfully(tina, 'policy.publish', await draft(tina, TOWN_RULES));
   for (const subject of ['pdf', 'results']) await stage.noticeAbout(await stage.send({ to: [mia], subject }));
   await stage.send({ to: [mia], subject: 'hold' });
   const quarantined = await eventually(
-    async () => (await good<{ holdId: string; spoolId: string }[]>(harry, 'queue.held'))[0],
+    async () => (await callSuccessfully<{ holdId: string; spoolId: string }[]>(harry, 'queue.held'))[0],
   );
   await eventually(
     async () =>
-      (await good<MessageTraceResult>(harry, 'mails.get', { spoolId: quarantined.spoolId })).mail ??
-      undefined,
+      (await callSuccessfully<MessageTraceResult>(harry, 'mails.get', { spoolId: quarantined.spoolId }))
+        .mail ?? undefined,
   );
-  const token = await good<{ id: string }>(harry, 'tokens.make', { name: 'zephyr', scope: ['read'] });
+  const token = await callSuccessfully<{ id: string }>(harry, 'tokens.make', {
+    name: 'zephyr',
+    scope: ['read'],
+  });
   for (const id of ['anna', 'otto'])
     await admin('operators.create', { id, name: id, roles: ['administrator'] });
   await admin('approvals.setPolicy', { acts: ['publish-rules'] });
@@ -187,16 +199,17 @@ before(async () => {
     spoolId: quarantined.spoolId,
     holdId: quarantined.holdId,
     token: token.id,
-    certificate: (await good<{ id: string }[]>(harry, 'certificates.of', { owner: alice }))[0]!.id,
-    approval: (await good<{ id: string }[]>(harry, 'approvals.list'))[0]!.id,
+    certificate: (await callSuccessfully<{ id: string }[]>(harry, 'certificates.of', { owner: alice }))[0]!
+      .id,
+    approval: (await callSuccessfully<{ id: string }[]>(harry, 'approvals.list'))[0]!.id,
   };
 });
 after(() => stage?.gateway.remove());
 
 /** The inputs for each procedure. Undefined is a call without input. */
-function probes(things: Things): Record<string, (object | undefined)[]> {
-  const { user, external, domain, organisation, spoolId, holdId, certificate: id } = things;
-  const searches = [user, external, things.rule].map((search) => ({ search }));
+function probes(objectIds: ObjectIds): Record<string, (object | undefined)[]> {
+  const { user, external, domain, organisation, spoolId, holdId, certificate: id } = objectIds;
+  const searches = [user, external, objectIds.rule].map((search) => ({ search }));
   const seats = { base64: btoa(`mail\n${user}\n${external}\n`), seats: true, forRules: false, allRows: true };
   const pair = { sender: user, recipient: external };
   const owner = { organisation, version: 0, reason };
@@ -215,7 +228,7 @@ function probes(things: Things): Record<string, (object | undefined)[]> {
   });
   const group = {
     version: 1,
-    rules: [rule('Group', { group: { of: 'recipient', is: things.group } }, { do: 'nothing' })],
+    rules: [rule('Group', { group: { of: 'recipient', is: objectIds.group } }, { do: 'nothing' })],
   };
   const withoutInput =
     `status.counters queue.held queue.previewSettings approvals.list approvals.policy people.domains directory.names deputies.list
@@ -228,7 +241,7 @@ function probes(things: Things): Record<string, (object | undefined)[]> {
     'mails.list': [
       { limit: 1 },
       ...searches,
-      { rule: things.rule, limit: 1 },
+      { rule: objectIds.rule, limit: 1 },
       { address: external, limit: 1 },
     ],
     'mails.summaries': [{ ids: [holdId] }],
@@ -246,8 +259,8 @@ function probes(things: Things): Record<string, (object | undefined)[]> {
     'certificates.revoke': [{ id, why: 'unspecified', reason }],
     'certificates.renewKey': [{ id }],
     'certificates.createKeys': [{ address: user, technology: 'smime' }],
-    'approvals.decide': [{ id: things.approval, decision: 'approve', reason }],
-    'approvals.carryOut': [{ id: things.approval }],
+    'approvals.decide': [{ id: objectIds.approval, decision: 'approve', reason }],
+    'approvals.carryOut': [{ id: objectIds.approval }],
     'people.list': [{}, ...searches],
     'people.search': [{}, ...searches],
     'people.get': [{ address: user }, { address: external }],
@@ -263,8 +276,8 @@ function probes(things: Things): Record<string, (object | undefined)[]> {
     'deputies.appoint': [{ address: user, deputy: clerk, fromMs: 1, untilMs: 4e12, reason }],
     'deputies.dismiss': [{ address: user, reason }],
     'ediscovery.begin': [{ custodians: [user], source: 'a', digests: btoa('x'.repeat(32)), reason }],
-    'ediscovery.decrypt': [{ jobId: things.approval, messages: ['AAAA'] }],
-    'ediscovery.finish': [{ jobId: things.approval }],
+    'ediscovery.decrypt': [{ jobId: objectIds.approval, messages: ['AAAA'] }],
+    'ediscovery.finish': [{ jobId: objectIds.approval }],
     'policy.state': [{}, { organisation }],
     'policy.checkSource': [{ source: JSON.stringify(group) }],
     'policy.check': [
@@ -303,16 +316,16 @@ function probes(things: Things): Record<string, (object | undefined)[]> {
     'pdf.setTemplate': [{ domain, template: {} }],
     'pdf.removeTemplate': [{ domain }],
     'tokens.make': [{ name: 'a', scope: ['read'], organisation }],
-    'tokens.revoke': [{ id: things.token, reason }],
+    'tokens.revoke': [{ id: objectIds.token, reason }],
     'audit.moment': [{ at: '#1' }],
     'audit.history': [
       ...[user, external].map((address) => ({ of: 'person', id: address })),
       { of: 'domain', id: domain },
       { of: 'certificate', id },
-      { of: 'operator', id: things.operator },
-      { of: 'rule', id: things.rule, organisation },
+      { of: 'operator', id: objectIds.operator },
+      { of: 'rule', id: objectIds.rule, organisation },
     ],
-    'audit.events': [{ limit: 200 }, ...searches, { actor: things.operator }],
+    'audit.events': [{ limit: 200 }, ...searches, { actor: objectIds.operator }],
   };
 }
 
@@ -323,13 +336,13 @@ it('has an input for every procedure that is open to an organisation', () => {
 
 it("answers the same about another organisation's things as about things that do not exist", async () => {
   /** The response, without what the input itself contained. */
-  async function responseTo(things: Things, name: string, input: object | undefined): Promise<string> {
+  async function responseTo(objectIds: ObjectIds, name: string, input: object | undefined): Promise<string> {
     const { status, data, error } = await call(tina, name, input);
     assert.ok(![400, 403, 429, 500].includes(status), `${name}: ${status} ${JSON.stringify(error)}`);
     const { base64 = '' } = Object(Object(input).file ?? input);
     const given = JSON.stringify(input ?? {}) + atob(base64);
     const isEcho = (value: string): boolean => new RegExp(`(?<!@)${value}`).test(given);
-    return Object.entries(things)
+    return Object.entries(objectIds)
       .filter(([, value]) => isEcho(value))
       .reduce(
         (text, [key, value]) => text.replaceAll(value, `<${key}>`),
@@ -351,7 +364,7 @@ it("answers the same about another organisation's things as about things that do
   }
   assert.equal(leaks.join('\n'), '');
   const [ownTest] = probes(hospital)['policy.explain']!.slice(-1);
-  assert.match(JSON.stringify(await good(harry, 'policy.explain', ownTest)), /Surgeons/);
+  assert.match(JSON.stringify(await callSuccessfully(harry, 'policy.explain', ownTest)), /Surgeons/);
 });
 
 it("applies a list to one organisation's real mail only, until it is shared", async () => {
@@ -360,7 +373,10 @@ it("applies a list to one organisation's real mail only, until it is shared", as
   assert.deepEqual(await rulesFor(mia, [clerk, alice], harry, tina), ['From patients', 'Other']);
   // The town has now written to her, so its tests use her key.
   const [test] = probes(hospital)['policy.explain']!;
-  assert.match(JSON.stringify(await good(tina, 'policy.explain', test)), /"encryptsWith":\{"method":"smime"/);
+  assert.match(
+    JSON.stringify(await callSuccessfully(tina, 'policy.explain', test)),
+    /"encryptsWith":\{"method":"smime"/,
+  );
   await draft(tina, [rule('Patients', { group: { of: 'recipient', is: 'Patients' } }, { do: 'nothing' })]);
   const warnings = async (): Promise<number> => {
     const state = await stage.gateway.admin.query<{ draft: { problems: unknown[] } }>('policy.state', {
@@ -372,7 +388,9 @@ it("applies a list to one organisation's real mail only, until it is shared", as
   await admin('organisations.assignList', { list: 'Hospital', organisation: 'all' });
   assert.equal(await warnings(), 0);
   assert.deepEqual(await rulesFor(clerk, [mia], tina), ['Listed']);
-  assert.deepEqual((await good<{ groups: string[] }>(tina, 'directory.names')).groups, ['Patients']);
+  assert.deepEqual((await callSuccessfully<{ groups: string[] }>(tina, 'directory.names')).groups, [
+    'Patients',
+  ]);
   await admin('organisations.assignList', { list: 'hospital', organisation: 'first' });
 });
 
@@ -463,7 +481,7 @@ it("lets colleagues see and approve their own organisation's requests", async ()
   type Row = { id: string; state: string; mayApprove: boolean; organisation?: string };
   const request = await draft(tina, TOWN_RULES.slice(1));
   assert.equal((await call(tina, 'policy.publish', request)).error?.data.refusal, 'needs-consent');
-  const [own, ...others] = await good<Row[]>(tina, 'approvals.list');
+  const [own, ...others] = await callSuccessfully<Row[]>(tina, 'approvals.list');
   assert.equal(own?.state, 'waiting');
   assert.equal(own?.mayApprove, false);
   assert.equal(own?.organisation, 'town');
@@ -471,11 +489,11 @@ it("lets colleagues see and approve their own organisation's requests", async ()
   const decision = { id: own!.id, decision: 'approve', reason };
   assert.match((await call(tina, 'approvals.decide', decision)).error?.message ?? '', /your own request/);
   assert.equal((await call(harry, 'approvals.decide', decision)).status, 404);
-  await good(tom, 'approvals.decide', decision);
-  await good(tina, 'policy.publish', request);
+  await callSuccessfully(tom, 'approvals.decide', decision);
+  await callSuccessfully(tina, 'policy.publish', request);
   assert.equal((await call(tina, 'approvals.setPolicy', { acts: [], reason })).status, 403);
   assert.equal((await stage.gateway.admin.query<Row[]>('approvals.list')).length, 2);
   // A request stays with the organisation in which it was made.
   await admin('operators.setScope', { id: 'hospital-admin', organisation: 'town' });
-  assert.equal((await good<Row[]>(tom, 'approvals.list')).length, 1);
+  assert.equal((await callSuccessfully<Row[]>(tom, 'approvals.list')).length, 1);
 });

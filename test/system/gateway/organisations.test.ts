@@ -29,7 +29,7 @@ let gateway: Gateway;
 let hospital: AdminClient;
 let town: AdminClient;
 
-const marked = (name: string, header: string) => ({
+const ruleWithHeader = (name: string, header: string) => ({
   name,
   when: { always: true } as const,
   passes: [
@@ -43,7 +43,7 @@ const marked = (name: string, header: string) => ({
   ],
 });
 
-const outgoing = (name: string) => ({
+const outgoingRule = (name: string) => ({
   name,
   when: { direction: 'outgoing' },
   passes: [{ actions: [{ do: 'sign' }, { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' }] }],
@@ -57,19 +57,19 @@ async function publish(admin: AdminClient, rules: readonly object[]): Promise<vo
   await admin.mutate('policy.publish', { version: await version(), reason: 'test' });
 }
 
-async function operatorOf(organisation: string): Promise<AdminClient> {
+async function createOperator(organisation: string): Promise<AdminClient> {
   await allowPasswordOnly(gateway.admin);
   const id = `${organisation}-admin`;
   const roles = ['administrator'];
-  const made = await gateway.admin.mutate<{ password: string }>('operators.create', {
+  const created = await gateway.admin.mutate<{ password: string }>('operators.create', {
     id,
     name: organisation,
     roles,
     organisation,
   });
-  const first = createAdminClient(gateway.layout, { name: id, password: made.password });
+  const first = createAdminClient(gateway.layout, { name: id, password: created.password });
   const password = 'correct horse battery';
-  await first.mutate('session.changePassword', { current: made.password, next: password });
+  await first.mutate('session.changePassword', { current: created.password, next: password });
   return createAdminClient(gateway.layout, { name: id, password });
 }
 
@@ -86,12 +86,12 @@ before(async () => {
   await admin.mutate('organisations.add', { name: 'town' });
   await admin.mutate('people.addDomain', { domain: 'hospital.example' });
   await admin.mutate('people.addDomain', { domain: 'town.example', organisation: 'town' });
-  hospital = await operatorOf('first');
-  town = await operatorOf('town');
+  hospital = await createOperator('first');
+  town = await createOperator('town');
 });
 after(() => gateway?.remove());
 
-const storyOf = async (admin: AdminClient, subject: string) => {
+const readTraces = async (admin: AdminClient, subject: string) => {
   const { rows } = await admin.query<MessagePage>('mails.list', {});
   const stories: MessageTraceResult[] = [];
   // Sequentially, because many concurrent sign-ins are throttled as password guessing.
@@ -103,11 +103,11 @@ const storyOf = async (admin: AdminClient, subject: string) => {
 };
 
 /** Waits until the message's trace includes its decision. */
-async function decided(admin: AdminClient, subject: string, count = 1) {
-  let found: Awaited<ReturnType<typeof storyOf>> = [];
+async function waitForDecisions(admin: AdminClient, subject: string, count = 1) {
+  let found: Awaited<ReturnType<typeof readTraces>> = [];
   await until(
     async () => {
-      found = (await storyOf(admin, subject)).filter(({ decision }) => decision !== null);
+      found = (await readTraces(admin, subject)).filter(({ decision }) => decision !== null);
       return found.length >= count;
     },
     TRACED_MS,
@@ -118,11 +118,11 @@ async function decided(admin: AdminClient, subject: string, count = 1) {
 
 describe('two organisations on one gateway', () => {
   it('have their own rules, and an administrator of one cannot publish rules for the other', async () => {
-    await publish(hospital, [outgoing('hospital out'), marked('hospital in', 'X-Hospital')]);
+    await publish(hospital, [outgoingRule('hospital out'), ruleWithHeader('hospital in', 'X-Hospital')]);
     await publish(town, [
-      { ...outgoing('held'), when: { subjectContains: 'held' }, passes: [{ actions: [{ do: 'hold' }] }] },
-      outgoing('town out'),
-      marked('town in', 'X-Town'),
+      { ...outgoingRule('held'), when: { subjectContains: 'held' }, passes: [{ actions: [{ do: 'hold' }] }] },
+      outgoingRule('town out'),
+      ruleWithHeader('town in', 'X-Town'),
     ]);
     const { published } = await town.query<{ published: { source: string } }>('policy.state');
     assert.match(published.source, /town in/);
@@ -149,7 +149,7 @@ describe('two organisations on one gateway', () => {
     assert.doesNotMatch(atTown.text, /^X-Hospital:/m);
     assert.deepEqual(atHospital.recipients, [nurse]);
     assert.deepEqual(atTown.recipients, [clerk]);
-    const [seen] = await decided(town, 'both');
+    const [seen] = await waitForDecisions(town, 'both');
     assert.deepEqual(seen?.recipients, [clerk]);
     assert.deepEqual(
       seen?.decision?.recipients.map(({ rule, ruleBook }) => [rule, ruleBook?.organisation]),
@@ -167,7 +167,10 @@ describe('two organisations on one gateway', () => {
       ['held 0', 'town out 0', 'town in 1'],
     );
     const { version } = await town.query<{ version: number }>('policy.state');
-    await town.mutate('policy.saveDraft', { book: { version: 1, rules: [outgoing('only out')] }, version });
+    await town.mutate('policy.saveDraft', {
+      book: { version: 1, rules: [outgoingRule('only out')] },
+      version,
+    });
     const compare = (request = {}) => town.mutate<DraftComparison>('decisions.compare', request);
     await until(
       async () => (await compare()).mails === 1,
@@ -197,7 +200,7 @@ describe('two organisations on one gateway', () => {
     const second = await gateway.arrival(mayor, ({ text }) => text.includes('<encrypted@test>'));
     assert.match(second.text, /signature=valid; encryption=opened;/);
     assert.match(second.text, /hello/);
-    const [hospitalMessage] = await decided(hospital, 'encrypted');
+    const [hospitalMessage] = await waitForDecisions(hospital, 'encrypted');
     assert.equal(hospitalMessage?.decision?.recipients[0]?.rule, 'hospital out');
   });
 
@@ -224,7 +227,7 @@ describe('two organisations on one gateway', () => {
       to: [secretary],
       mail: mail(stranger, secretary, 'held'),
     });
-    const [quarantined] = await decided(town, 'held');
+    const [quarantined] = await waitForDecisions(town, 'held');
     assert.equal(quarantined?.state, 'held');
     const { spoolId = '' } = quarantined ?? {};
     assert.equal((await hospital.query<MessageTraceResult>('mails.get', { spoolId })).mail, null);

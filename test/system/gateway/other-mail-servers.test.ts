@@ -76,7 +76,7 @@ after(async () => {
 
 const header = (from: string, to: string, subject = 'test'): string =>
   `From: ${from}\r\nTo: ${to}\r\nSubject: ${subject}\r\n`;
-const unfolded = (mail: Buffer): string => mail.toString().replace(/\r\n[ \t]+/g, ' ');
+const unfold = (mail: Buffer): string => mail.toString().replace(/\r\n[ \t]+/g, ' ');
 const inMailbox = (to: string): Buffer[] =>
   mailboxes.mails.filter((mail) => mail.to.includes(to)).map(({ raw }) => raw);
 
@@ -110,7 +110,7 @@ for (const name of Object.keys(SERVERS)) {
           /by gateway\.example\.org with (\w+)/.exec(text)?.[1],
           mode === 'tls' ? 'ESMTPS' : 'ESMTP',
         );
-        assert.match(unfolded(raw), new RegExp(`^Received: from ${name}\\.example `, 'm'));
+        assert.match(unfold(raw), new RegExp(`^Received: from ${name}\\.example `, 'm'));
         assert.equal(gateway.delivered.filter(({ recipients }) => recipients.includes(internal)).length, 1);
       });
 
@@ -121,7 +121,7 @@ for (const name of Object.keys(SERVERS)) {
         await throughRelay(name, () => submit(gateway.insidePort, { from: internal, to: [external], mail }));
         const [raw = Buffer.alloc(0), ...more] = inMailbox(external);
         assert.ok(raw.includes(`\r\n\r\n${BODY}`), raw.toString());
-        const protocol = new RegExp(`by ${name}\\.example (?:\\S+ )?with (\\w+)`).exec(unfolded(raw))?.[1];
+        const protocol = new RegExp(`by ${name}\\.example (?:\\S+ )?with (\\w+)`).exec(unfold(raw))?.[1];
         assert.equal(protocol?.toUpperCase(), mode === 'tls' ? 'ESMTPS' : 'ESMTP');
         assert.equal(more.length, 0);
       });

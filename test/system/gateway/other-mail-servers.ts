@@ -143,13 +143,13 @@ async function relay(
     await ended;
     rmSync(folder, { recursive: true, force: true });
   };
-  const greets = async (): Promise<boolean> => {
+  const hasStarted = async (): Promise<boolean> => {
     const smtp = await RawSmtpClient.greeted(port).catch(() => null);
     smtp?.close();
     return smtp !== null || child.exitCode !== null;
   };
   try {
-    await until(greets, START_MS, log);
+    await until(hasStarted, START_MS, log);
     if (child.exitCode !== null) throw new Error(`${program} has ended: ${log()}`);
   } catch (error) {
     await stop();

@@ -67,7 +67,7 @@ async function handshake(port: number, starttls: 'smtp' | 'ldap' | null = 'smtp'
   );
 }
 
-async function offered(port: number): Promise<string> {
+async function waitForHandshake(port: number): Promise<string> {
   let handshakeResult: string | null = null;
   await until(
     async () => {
@@ -102,7 +102,7 @@ it('the key server also has a certificate for HTTPS and LDAP', async () => {
 describe('STARTTLS with a certificate from the internal CA', () => {
   it('is offered on every listener, and OpenSSL verifies it up to our root', async () => {
     for (const port of [gateway.insidePort, gateway.outsidePort]) {
-      assert.match(await offered(port), /Verification: OK|Verify return code: 0 \(ok\)/);
+      assert.match(await waitForHandshake(port), /Verification: OK|Verify return code: 0 \(ok\)/);
     }
     assert.equal(serverCertificate(gateway.layout.receiveTls).checkHost('other.example.org'), undefined);
   });
@@ -145,7 +145,7 @@ describe('STARTTLS with a certificate from the internal CA', () => {
     const before = serverCertificate(gateway.layout.receiveTls);
     await gateway.stop();
     await gateway.start();
-    await offered(gateway.insidePort);
+    await waitForHandshake(gateway.insidePort);
     assert.equal(serverCertificate(gateway.layout.receiveTls).fingerprint256, before.fingerprint256);
   });
 

@@ -32,7 +32,7 @@ let gateway: Gateway;
 let bob: OpensslPartner;
 let carol: OpensslPartner;
 
-async function known(address: string): Promise<OpensslPartner> {
+async function importPartner(address: string): Promise<OpensslPartner> {
   const partner = opensslPartner(address);
   partners.push(partner);
   const report = await gateway.admin.mutate<ImportReport>('certificates.import', {
@@ -48,8 +48,8 @@ async function known(address: string): Promise<OpensslPartner> {
 before(async () => {
   gateway = await runGateway();
   await addOurDomain(gateway, 'example.org');
-  bob = await known('bob@partner.example');
-  carol = await known('carol@partner.example');
+  bob = await importPartner('bob@partner.example');
+  carol = await importPartner('carol@partner.example');
 });
 after(async () => {
   await gateway?.remove();
@@ -108,14 +108,14 @@ async function receive(from: string, mail: string): Promise<void> {
   );
 }
 
-const detailOf = (partner: OpensslPartner): Promise<CertificateDetail> =>
+const readDetail = (partner: OpensslPartner): Promise<CertificateDetail> =>
   gateway.admin.query<CertificateDetail>('certificates.get', { id: ids.get(partner.address) });
 
 async function learns(partner: OpensslPartner, word: string): Promise<void> {
-  const announced = async (): Promise<readonly string[]> =>
-    (await detailOf(partner)).abilities[0]?.announced ?? [];
+  const listAnnounced = async (): Promise<readonly string[]> =>
+    (await readDetail(partner)).abilities[0]?.announced ?? [];
   await until(
-    async () => (await announced()).includes(word),
+    async () => (await listAnnounced()).includes(word),
     SEEN_MS,
     () => `nothing learnt:\n${gateway.output()}`,
   );
@@ -128,7 +128,7 @@ async function learntEvents(): Promise<number> {
   return page.rows.length;
 }
 
-function opened(partner: OpensslPartner, mail: CapturedMail): string {
+function decrypt(partner: OpensslPartner, mail: CapturedMail): string {
   partner.file('out.eml', mail.raw);
   const keys = ['-recip', 'cert.pem', '-inkey', 'key.pem'];
   const signed = partner.run(['cms', '-decrypt', '-in', 'out.eml', ...keys]);
@@ -148,8 +148,8 @@ describe("an external user's capabilities", () => {
     // Send a valid one last: once it is learnt, the previous two would have been too.
     await receive(bob.address, signedByOpenssl(bob));
     await learns(bob, 'AES-256-CBC');
-    assert.deepEqual((await detailOf(carol)).abilities[0]?.announced, []);
-    assert.ok(!(await detailOf(bob)).abilities[0]?.announced.includes('AES-256-GCM'));
+    assert.deepEqual((await readDetail(carol)).abilities[0]?.announced, []);
+    assert.ok(!(await readDetail(bob)).abilities[0]?.announced.includes('AES-256-GCM'));
     assert.equal(await learntEvents(), 1);
   });
 
@@ -159,7 +159,7 @@ describe("an external user's capabilities", () => {
     await learns(carol, 'AES-256-GCM');
     const mail = await mailTo(carol.address);
     assert.match(mail.text, /smime-type=authEnveloped-data/);
-    assert.match(opened(carol, mail), /the plan/);
+    assert.match(decrypt(carol, mail), /the plan/);
     assert.match(structure(carol, 'out.eml'), /rsaesOaep/);
     assert.match(structure(carol, 'signed.eml'), /rsassaPss/);
   });
@@ -180,7 +180,7 @@ describe("an external user's capabilities", () => {
     );
     assert.match(mail.text, /smime-type=authEnveloped-data/);
     assert.match(other.text, /smime-type=enveloped-data/);
-    assert.match(opened(bob, other), /the plan/);
+    assert.match(decrypt(bob, other), /the plan/);
   });
 
   it("are overridden by an administrator's choice", async () => {
@@ -192,13 +192,13 @@ describe("an external user's capabilities", () => {
       });
     await choose(bob, 'strong');
     await choose(carol, 'compatible');
-    const [strong] = (await detailOf(bob)).abilities;
+    const [strong] = (await readDetail(bob)).abilities;
     assert.equal(strong?.content, 'AES-256-GCM');
     assert.equal(strong?.keyTransport, 'rsa-oaep-sha256');
     assert.equal(strong?.signature, 'pss');
     const toBob = await mailTo(bob.address);
     assert.match(toBob.text, /smime-type=authEnveloped-data/);
-    assert.match(opened(bob, toBob), /the plan/);
+    assert.match(decrypt(bob, toBob), /the plan/);
     assert.match((await mailTo(carol.address)).text, /smime-type=enveloped-data/);
     await choose(carol, 'automatic');
     assert.match((await mailTo(carol.address)).text, /smime-type=authEnveloped-data/);
@@ -216,7 +216,7 @@ describe("an external user's capabilities", () => {
     // The pipeline picks up the choice a moment later.
     await until(
       async () => {
-        assert.match(opened(carol, await mailTo(carol.address)), /the plan/);
+        assert.match(decrypt(carol, await mailTo(carol.address)), /the plan/);
         return /smime-type="?signed-data/.test(readFileSync(join(carol.folder, 'signed.eml'), 'latin1'));
       },
       SEEN_MS,
@@ -226,10 +226,10 @@ describe("an external user's capabilities", () => {
     const mail = `From: ${alice}\r\nTo: ${carol.address}\r\nSubject: the secret\r\n\r\nthe plan\r\n`;
     await submit(gateway.insidePort, { from: alice, to: [carol.address], mail });
     const hidden = await gateway.arrival(carol.address, ({ text }) => /^Subject: \[\.\.\.\]/m.test(text));
-    assert.match(opened(carol, hidden), /the secret/);
+    assert.match(decrypt(carol, hidden), /the secret/);
     const form = { signForm: 'opaque', headers: 'hidden' };
-    assert.deepEqual((await detailOf(carol)).abilities[0]?.form, form);
+    assert.deepEqual((await readDetail(carol)).abilities[0]?.form, form);
     await choose({ signForm: 'rules', headers: 'rules' });
-    assert.deepEqual((await detailOf(carol)).abilities[0]?.form, {});
+    assert.deepEqual((await readDetail(carol)).abilities[0]?.form, {});
   });
 });

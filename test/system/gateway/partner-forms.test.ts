@@ -53,12 +53,12 @@ interface Found {
   readonly rows: readonly { readonly spoolId: string }[];
 }
 
-async function reasonsOf(recipient: string): Promise<string> {
+async function readReasons(recipient: string): Promise<string> {
   const { rows } = await gateway.admin.query<Found>('mails.list', { search: recipient });
   return JSON.stringify(await gateway.admin.query('mails.get', { spoolId: rows[0]?.spoolId }));
 }
 
-const from = (mail: Buffer, sender: string, to: string): Buffer =>
+const readdress = (mail: Buffer, sender: string, to: string): Buffer =>
   Buffer.from(
     mail.toString('latin1').replace(/^From:.*\r\nTo:.*\r\nCc:.*\r\n/, `From: ${sender}\r\nTo: ${to}\r\n`),
     'latin1',
@@ -68,7 +68,7 @@ describe('a message from Outlook', () => {
   it("is sent with ordinary parts, in the cipher that the recipient domain's profile specifies", async () => {
     const choice = { address: 'partner.example', profile: 'own-camellia', reason: 'test' };
     await gateway.admin.mutate('certificates.chooseProfile', choice);
-    const mail = from(outlookMail(WINMAIL, 'See the list.'), alice, paul);
+    const mail = readdress(outlookMail(WINMAIL, 'See the list.'), alice, paul);
     await submit(gateway.insidePort, { from: alice, to: [paul], mail });
     const { text } = await gateway.arrival(paul);
     const print = partner.run(['cms', '-cmsout', '-print', '-noout'], text).toString();
@@ -77,7 +77,7 @@ describe('a message from Outlook', () => {
     const [shown] = readByPython([inside]);
     assert.match(shown?.texts.join() ?? '', /See the list/);
     assert.ok(shown?.files.some(({ name }) => name === 'The list.pdf'));
-    assert.match(await reasonsOf(paul), /winmail\.dat was unpacked/);
+    assert.match(await readReasons(paul), /winmail\.dat was unpacked/);
   });
 
   it('reaches our users with its files, and with a meeting as iCalendar', async () => {
@@ -91,7 +91,7 @@ describe('a message from Outlook', () => {
     await submit(gateway.outsidePort, {
       from: paul,
       to: [alice],
-      mail: from(outlookMail(meeting, 'Come'), paul, alice),
+      mail: readdress(outlookMail(meeting, 'Come'), paul, alice),
     });
     const { text } = await gateway.arrival(alice);
     assert.match(text, /Content-Type: text\/calendar; charset=utf-8; method=REQUEST/);
@@ -103,7 +103,7 @@ describe('a message from Outlook', () => {
 
   it('reaches our users with its voting options in the text, and the original attached', async () => {
     const poll = writeTnef({ text: Buffer.from('Lunch?'), properties: [votingButtons(['Pizza', 'Sushi'])] });
-    const mail = from(outlookMail(poll, 'Lunch?'), paul, alice);
+    const mail = readdress(outlookMail(poll, 'Lunch?'), paul, alice);
     await submit(gateway.outsidePort, { from: paul, to: [alice], mail });
     const { text } = await gateway.arrival(alice, (message) => message.text.includes('Lunch?'));
     const { texts, files } = readByPython([Buffer.from(text, 'latin1')])[0]!;

@@ -17,7 +17,7 @@ import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 
 const bob = 'bob@partner.example';
 const MIXED = { headers: 'MIME-Version: 1.0\r\nContent-Type: multipart/mixed; boundary=bound\r\n' };
-const LARGE_OCTETS = 50 * 1024 * 1024;
+const LARGE_BYTES = 50 * 1024 * 1024;
 
 let gateway: Gateway;
 let stage: PdfStage;
@@ -49,7 +49,7 @@ const file = (name: string, base64: string): string =>
   `Content-Disposition: attachment; ${name}\r\n\r\n${base64}\r\n`;
 
 /** Avoids our own parser, which is slow on a part of this size. */
-function largePdfOf({ text }: CapturedMail): Buffer {
+function getLargePdf({ text }: CapturedMail): Buffer {
   const part = text.indexOf('Content-Type: application/pdf');
   const start = text.indexOf('\r\n\r\n', part) + 4;
   return Buffer.from(text.slice(start, text.indexOf('\r\n--', start)), 'base64');
@@ -77,11 +77,11 @@ describe('an extreme message', () => {
 
   it('of fifty megabytes arrives complete, in a valid PDF', async () => {
     const line = `${Buffer.alloc(57, 0xa5).toString('base64')}\r\n`;
-    const content = file('filename="scan.dcm"', line.repeat(LARGE_OCTETS / 78));
+    const content = file('filename="scan.dcm"', line.repeat(LARGE_BYTES / 78));
     const body = `--bound\r\nContent-Type: text/plain\r\n\r\nLarge.\r\n${content}--bound--`;
     const id = await stage.send({ to: [bob], subject: 'Large', body, ...MIXED });
-    const pdf = largePdfOf(await stage.carrierFor(bob, id));
-    assert.ok(pdf.length > LARGE_OCTETS * 0.7);
+    const pdf = getLargePdf(await stage.carrierFor(bob, id));
+    assert.ok(pdf.length > LARGE_BYTES * 0.7);
     assert.deepEqual(reader.attachments(pdf, password), ['scan.dcm']);
     assert.ok(reader.opens(pdf, password), 'qpdf finds nothing wrong');
   });

@@ -25,7 +25,7 @@ before(() => {
 });
 after(() => reader.remove());
 
-async function staged(render: object): Promise<{ gateway: Gateway; stage: PdfStage }> {
+async function startStage(render: object): Promise<{ gateway: Gateway; stage: PdfStage }> {
   const gateway = await runGateway({ render });
   await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
   const stage = pdfStage(gateway);
@@ -42,7 +42,7 @@ async function reasonsFor(gateway: Gateway, recipient: string): Promise<string[]
     mail: { decision: { recipients: { recipient: string; reasons: string[] }[] } | null } | null;
   };
   let reasons: string[] | undefined;
-  const traced = async (): Promise<boolean> => {
+  const isTraced = async (): Promise<boolean> => {
     const { rows } = await gateway.admin.query<{ rows: { spoolId: string; sender: string }[] }>(
       'mails.list',
       {},
@@ -53,13 +53,13 @@ async function reasonsFor(gateway: Gateway, recipient: string): Promise<string[]
     reasons = mail?.decision?.recipients.find((entry) => entry.recipient === recipient)?.reasons;
     return reasons !== undefined;
   };
-  await until(traced, 20_000, () => 'the mail is not traced');
+  await until(isTraced, 20_000, () => 'the mail is not traced');
   return reasons ?? [];
 }
 
 describe('Chromium in the pipeline', () => {
   it('renders what a browser shows, with a different password for each recipient', async () => {
-    const { gateway, stage } = await staged({ program: CHROMIUM, timeoutMs: 100_000, memoryMb: 4000 });
+    const { gateway, stage } = await startStage({ program: CHROMIUM, timeoutMs: 100_000, memoryMb: 4000 });
     try {
       const body =
         '<div style="display:flex"><div>left half</div><div style="margin-left:60px">right half</div></div>';
@@ -77,7 +77,7 @@ describe('Chromium in the pipeline', () => {
   });
 
   it('is optional: without it the PDF is still delivered, and the trace says how it was rendered', async () => {
-    const { gateway, stage } = await staged({ program: '/nowhere/chromium' });
+    const { gateway, stage } = await startStage({ program: '/nowhere/chromium' });
     try {
       const id = await stage.send({ to: [bob], subject: 'Letter', body: '<p>still arrives</p>', ...HTML });
       const pdf = extractPdf(await stage.carrierFor(bob, id));

@@ -90,7 +90,7 @@ describe('a message sent as a PDF', () => {
   const open = async (visitor: Visitor, path: string) => follow(visitor, await visitor.get(path));
   const signIn = async (visitor: Visitor, path: string, typed: string) =>
     follow(visitor, await visitor.post(path, { password: typed }));
-  const fieldOf = (page: string, name: string): string =>
+  const getField = (page: string, name: string): string =>
     new RegExp(`name="${name}" value="([^"]+)"`).exec(page)?.[1] ?? assert.fail(page);
 
   it('is read and replied to with one sign-in on a new installation', async () => {
@@ -110,7 +110,7 @@ describe('a message sent as a PDF', () => {
     const compose = await open(visitor, `${url}/answer?all=1`);
     const form = new FormData();
     for (const name of ['token', 'submission', 'kind', 'about', 'to', 'cc', 'subject'])
-      form.set(name, fieldOf(compose.page, name));
+      form.set(name, getField(compose.page, name));
     form.set('message', 'Agreed.');
     assert.equal((await visitor.post(compose.url, form)).status, 303);
     const reply = await stage.gateway.arrival(alice, ({ sender }) => sender === bob);
@@ -145,15 +145,15 @@ describe('a message sent as a PDF', () => {
     const visitor = stage.visitor();
     const { url, page } = await signIn(visitor, (await send('Read only')).path, password);
     assert.ok(page.includes(`href="${PORTAL}/answer/`), page);
-    await visitor.post('/sign-out', { token: fieldOf(page, 'token') });
+    await visitor.post('/sign-out', { token: getField(page, 'token') });
     await until(
       async () => (await visitor.get(url)).status === 401,
       WAIT_MS,
       () => url,
     );
     const ended = (await open(visitor, url)).page;
-    const address = fieldOf(ended, 'address');
-    const next = fieldOf(ended, 'next');
+    const address = getField(ended, 'address');
+    const next = getField(ended, 'next');
     assert.equal((await visitor.post('/sign-in', { address, next, password })).status, 303);
     assert.equal((await open(visitor, next.replace('letters', `/pdf/${address}`))).url, url);
   });
@@ -166,8 +166,8 @@ describe('a message sent as a PDF', () => {
     await owner.signIn(bob, first);
     await owner.post('/password', { token: await owner.token('/password'), password: CHOSEN, again: CHOSEN });
     const { path } = await send('For both');
-    const opens = async () => (await open(owner, path)).page.includes('<h1>For both');
-    await until(opens, WAIT_MS, () => 'no copy in the account');
+    const canOpenMessage = async () => (await open(owner, path)).page.includes('<h1>For both');
+    await until(canOpenMessage, WAIT_MS, () => 'no copy in the account');
     assert.match((await signIn(stage.visitor(), path, CHOSEN)).page, /<h1>For both/);
 
     const visitor = stage.visitor();
@@ -182,23 +182,23 @@ describe('a message sent as a PDF', () => {
     const own = extractPdfPassword(await stage.noticeAbout(strict.id), zoe);
     const { path } = await send('Code', zoe);
     const visitor = stage.visitor();
-    const actionOf = async (link: string) =>
+    const readAction = async (link: string) =>
       /action="\.\.(\/m\/\w+)"/.exec((await open(visitor, `${link}?forgot`)).page)?.[1];
     await until(
-      async () => (await actionOf(path)) !== undefined,
+      async () => (await readAction(path)) !== undefined,
       WAIT_MS,
       () => 'no code is offered',
     );
     const codePage = await follow(
       visitor,
-      await visitor.post((await actionOf(path)) ?? '', { send: 'email' }),
+      await visitor.post((await readAction(path)) ?? '', { send: 'email' }),
     );
     const mail = await stage.gateway.arrival(zoe, (message) => /\d{4} \d{4}/.test(extractText(message)));
     const code = /\d{4} \d{4}/.exec(extractText(mail))?.[0] ?? '';
     assert.match((await follow(visitor, await visitor.post(codePage.url, { code }))).page, /<h1>Code/);
     assert.match((await open(visitor, strict.path)).page, /name="password"/);
     assert.doesNotMatch((await open(visitor, '/inbox')).page, /Strict/);
-    assert.equal(await actionOf(strict.path), undefined);
+    assert.equal(await readAction(strict.path), undefined);
 
     assert.match(
       await (await visitor.post(strict.path, { ask: 'sender' })).text(),
@@ -216,7 +216,7 @@ describe('a message sent as a PDF', () => {
     const form = await signIn(portal, `${portalUrl}${link}`, password);
     const chosen = { password: 'A walk by the lake 71', again: 'A walk by the lake 71' };
     assert.ok(
-      (await portal.post(`${portalUrl}/password`, { token: fieldOf(form.page, 'token'), ...chosen })).ok,
+      (await portal.post(`${portalUrl}/password`, { token: getField(form.page, 'token'), ...chosen })).ok,
     );
 
     const later = await send('After');

@@ -266,12 +266,12 @@ describe('an administrator', () => {
     assert.equal(detail.state, 'in-force');
     assert.ok(!JSON.stringify(detail).includes(password));
     await assert.rejects(gateway.admin.mutate('pdf.show', { ...pair, number: 1, reason: '' }));
-    const shown = await gateway.admin.mutate<{ password: string }>('pdf.show', {
+    const revealed = await gateway.admin.mutate<{ password: string }>('pdf.show', {
       ...pair,
       number: 1,
       reason: 'kim lost it',
     });
-    assert.equal(shown.password, password);
+    assert.equal(revealed.password, password);
     const events = await gateway.admin.query<{ rows: { kind: string; reason: string; payload: string }[] }>(
       'audit.events',
       { search: 'PdfPasswordShown' },
@@ -287,12 +287,12 @@ describe('an administrator', () => {
       (m) => m.text.includes('auto-generated') && m.text.includes(kim),
     );
     const { history } = await gateway.admin.query<PdfPairDetail>('pdf.pair', pair);
-    const shown = await gateway.admin.mutate<{ password: string }>('pdf.show', {
+    const revealed = await gateway.admin.mutate<{ password: string }>('pdf.show', {
       ...pair,
       number: history[0]?.number,
       reason: 'compared',
     });
-    assert.equal(extractPdfPassword(again, kim), shown.password);
+    assert.equal(extractPdfPassword(again, kim), revealed.password);
   });
 
   it('resets the password, after which the next PDF has a new one and the old one can still be shown', async () => {
@@ -316,12 +316,12 @@ describe('an administrator', () => {
 
 describe('the notice to a sender', () => {
   it('is in the language of the mail domain, even if that changed after the first signed message', async () => {
-    const say = async (language: string, to: string): Promise<string> => {
+    const readSubjectIn = async (language: string, to: string): Promise<string> => {
       await gateway.admin.mutate('people.setDomainLanguage', { domain: 'example.org', language });
       return extractSubject(await stage.noticeAbout(await stage.send({ to: [to], subject: 'x' })));
     };
-    assert.match(await say('nl', 'late@partner.example'), /versleutelde bericht/);
-    assert.match(await say('en', 'later@partner.example'), /encrypted message/);
+    assert.match(await readSubjectIn('nl', 'late@partner.example'), /versleutelde bericht/);
+    assert.match(await readSubjectIn('en', 'later@partner.example'), /encrypted message/);
   });
 });
 

@@ -90,7 +90,7 @@ async function conversationWith(recipient: string, subject: string): Promise<Con
 
 const signIn = (link: string, password: string): Promise<Response> => visitor.signIn(link, password);
 
-const pageOf = async (path: string, cookie: string): Promise<Response> =>
+const fetchPage = async (path: string, cookie: string): Promise<Response> =>
   fetch(`${portalUrl}/${path}`, { headers: { cookie }, redirect: 'manual' });
 
 /** Submits the page's form whose action is `name` with the given input, as a browser would. */
@@ -109,7 +109,8 @@ async function sendForm(
 }
 
 /** The portal path that a sign-in redirects to. */
-const placeOf = (answer: Response): string => (answer.headers.get('location') ?? '').replace('../', '');
+const getRedirectTarget = (answer: Response): string =>
+  (answer.headers.get('location') ?? '').replace('../', '');
 
 const answersFrom = (partner: string): string[] =>
   gateway.delivered.filter((mail) => mail.sender === partner).map(extractText);
@@ -189,11 +190,15 @@ describe("an external user's reply", () => {
     const first = await conversationWith(mia, 'First letter');
     const second = await conversationWith('nina@partner.example', 'Second letter');
     const firstSession = await signIn(first.link, first.password);
-    const page = await (await pageOf(placeOf(firstSession), extractCookie(firstSession))).text();
+    const page = await (await fetchPage(getRedirectTarget(firstSession), extractCookie(firstSession))).text();
     const secondSession = await signIn(second.link, second.password);
     const both = `${extractCookie(firstSession)}; ${extractCookie(secondSession)}`;
-    assert.match(await (await pageOf(placeOf(secondSession), both)).text(), /Second letter/);
-    assert.match(await (await pageOf(placeOf(firstSession), both)).text(), /First letter/, 'loaded again');
+    assert.match(await (await fetchPage(getRedirectTarget(secondSession), both)).text(), /Second letter/);
+    assert.match(
+      await (await fetchPage(getRedirectTarget(firstSession), both)).text(),
+      /First letter/,
+      'loaded again',
+    );
     const submission = /name="submission" value="([^"]+)"/.exec(page)?.[1] ?? '';
     const sent = await sendForm(page, both, 'reply', { submission, message: 'To the first.' });
     assert.equal(sent.headers.get('location'), './sent');
@@ -204,7 +209,7 @@ describe("an external user's reply", () => {
     form.set('token', /name="token" value="([^"]+)"/.exec(page)?.[1] ?? '');
     form.set('submission', submission);
     form.set('message', 'For the first only.');
-    const other = `${portalUrl}/${placeOf(secondSession)}`;
+    const other = `${portalUrl}/${getRedirectTarget(secondSession)}`;
     const refused = await fetch(other, { method: 'POST', headers: { cookie: both }, body: form });
     const refusalPage = await refused.text();
     assert.equal(refused.status, 422);
@@ -219,7 +224,7 @@ describe("an external user's reply", () => {
     const write = async (partner: string, texts: readonly string[]): Promise<void> => {
       const { password, link } = await conversationWith(partner, 'Twice?');
       const signedIn = await signIn(link, password);
-      const page = await (await pageOf(placeOf(signedIn), extractCookie(signedIn))).text();
+      const page = await (await fetchPage(getRedirectTarget(signedIn), extractCookie(signedIn))).text();
       for (const message of texts) {
         const sent = await sendForm(page, extractCookie(signedIn), 'reply', { submission, message });
         assert.equal(sent.headers.get('location'), './sent');
@@ -242,7 +247,7 @@ describe("an external user's reply", () => {
     await limitTo(1);
     const { password, link } = await conversationWith('rita@partner.example', 'How many?');
     const signedIn = await signIn(link, password);
-    const page = await (await pageOf(placeOf(signedIn), extractCookie(signedIn))).text();
+    const page = await (await fetchPage(getRedirectTarget(signedIn), extractCookie(signedIn))).text();
     const send = (message: string): Promise<Response> =>
       sendForm(page, extractCookie(signedIn), 'reply', { submission: '01JD8Z3V4YQ6T5N2K7M9P0R1S2', message });
     const first = await send('The first.');
@@ -257,23 +262,23 @@ describe("an external user's reply", () => {
     const { password, link } = await conversationWith('quinn@partner.example', 'Signed out');
     const own = await signIn(link, password);
     const again = await signIn(link, password);
-    const page = await pageOf(placeOf(own), extractCookie(own));
+    const page = await fetchPage(getRedirectTarget(own), extractCookie(own));
     const copy = extractCookie(page);
     assert.notEqual(copy, extractCookie(own), 'renewed with each page');
     const out = await sendForm(await page.text(), copy, 'sign-out', {});
     assert.equal(out.status, 200);
     assert.match(out.headers.get('set-cookie') ?? '', /^[\w-]+=; [^,]*Max-Age=0$/, 'and no fresh one');
     for (const cookie of [copy, extractCookie(own)]) {
-      assert.equal((await pageOf(placeOf(own), cookie)).status, 401);
+      assert.equal((await fetchPage(getRedirectTarget(own), cookie)).status, 401);
     }
     assert.equal(
-      (await pageOf(placeOf(own), extractCookie(again))).status,
+      (await fetchPage(getRedirectTarget(own), extractCookie(again))).status,
       200,
       'another sign-in is another session',
     );
     const form = new FormData();
     form.set('message', 'Written too late.');
-    const late = await fetch(`${portalUrl}/${placeOf(own)}`, {
+    const late = await fetch(`${portalUrl}/${getRedirectTarget(own)}`, {
       method: 'POST',
       headers: { cookie: copy },
       body: form,
@@ -288,7 +293,7 @@ describe("an external user's reply", () => {
     const before = await signIn(old.link, old.password);
     await gateway.admin.mutate('pdf.reset', { sender: alice, recipient: rosa, reason: 'lost' });
     assert.equal(
-      (await pageOf(placeOf(before), extractCookie(before))).status,
+      (await fetchPage(getRedirectTarget(before), extractCookie(before))).status,
       401,
       'ended with its password',
     );
@@ -300,8 +305,8 @@ describe("an external user's reply", () => {
     }
     assert.equal((await signIn(next.link, old.password)).status, 403, 'a new letter has the new one only');
     const signedIn = await signIn(old.link, old.password);
-    const change = placeOf(signedIn).replace('reply', 'password');
-    const page = await (await pageOf(change, extractCookie(signedIn))).text();
+    const change = getRedirectTarget(signedIn).replace('reply', 'password');
+    const page = await (await fetchPage(change, extractCookie(signedIn))).text();
     const token = /name="token" value="([^"]+)"/.exec(page)?.[1] ?? '';
     const chosen = 'Nine grey kettles 31';
     const refused = await fetch(`${portalUrl}/${change}`, {
@@ -347,7 +352,7 @@ describe('a reply to a message with Reply-To and Cc', () => {
       password,
     );
     const cookie = extractCookie(signedIn);
-    const page = await (await pageOf(placeOf(signedIn), cookie)).text();
+    const page = await (await fetchPage(getRedirectTarget(signedIn), cookie)).text();
     assert.match(page, /also send to tom@example\.org<.*will not receive it/s);
     const arrival = (text: string) =>
       gateway.arrival('office@example.org', (mail) => extractText(mail).includes(text));
@@ -363,7 +368,10 @@ describe('a reply to a message with Reply-To and Cc', () => {
     assert.deepEqual(toAll.recipients, ['office@example.org', 'tom@example.org']);
     assert.match(toAll.text, /^Cc: <tom@example\.org>\r$/m);
     const renewed = sent.headers.getSetCookie().at(-1)?.split(';')[0] ?? '';
-    assert.match(await (await pageOf('sent', renewed)).text(), /to office@example\.org, tom@example\.org\./);
+    assert.match(
+      await (await fetchPage('sent', renewed)).text(),
+      /to office@example\.org, tom@example\.org\./,
+    );
   });
 });
 
@@ -379,10 +387,10 @@ describe('a session', () => {
 
     assert.equal((await follow(other.link)).status, 200);
     const resumed = await follow(second);
-    const page = await (await pageOf(placeOf(resumed), extractCookie(resumed))).text();
+    const page = await (await fetchPage(getRedirectTarget(resumed), extractCookie(resumed))).text();
     assert.match(page, /<dd>Second<\/dd>/);
     await sendForm(page, extractCookie(resumed), 'sign-out', {});
-    assert.equal((await pageOf('reply', cookie)).status, 401);
+    assert.equal((await fetchPage('reply', cookie)).status, 401);
     assert.equal((await follow(second)).status, 200);
   });
 });

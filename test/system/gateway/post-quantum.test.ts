@@ -34,7 +34,7 @@ const years = { notBefore: now - DAY, notAfter: now + 900 * DAY };
 const scheme = { scheme: 'ml-dsa', set: 65 } as const;
 const pair = (type: string) => generateKeyPairSync(type as 'ml-kem-768').privateKey;
 const authority = root({ key: pair('ml-dsa-65'), scheme, ...years });
-const encrypting = (address: string): TestCertificate =>
+const encryptionCertificate = (address: string): TestCertificate =>
   makeCertificate({
     issuer: authority,
     scheme,
@@ -43,8 +43,8 @@ const encrypting = (address: string): TestCertificate =>
     usage: ['keyEncipherment'],
     ...years,
   });
-const ofAlice = encrypting(alice);
-const ofBob = encrypting(bob);
+const ofAlice = encryptionCertificate(alice);
+const ofBob = encryptionCertificate(bob);
 const signsForBob = makeCertificate({
   issuer: authority,
   scheme,
@@ -55,7 +55,7 @@ const signsForBob = makeCertificate({
 });
 let gateway: Gateway;
 
-async function importOf(text: string): Promise<string> {
+async function importText(text: string): Promise<string> {
   const file = { fileName: 'one.pem', base64: Buffer.from(text).toString('base64'), password: '' };
   const report = await gateway.admin.mutate<ImportReport>('certificates.import', { ...file, reason: 'test' });
   for (const { outcome, note } of report.entries) assert.equal(outcome, 'imported', note);
@@ -66,10 +66,10 @@ before(async () => {
   gateway = await runGateway();
   await addOurDomain(gateway, 'example.org');
   const key = ofAlice.key.export({ format: 'der', type: 'pkcs8' });
-  const id = await importOf(pem(authority.certificate.der));
+  const id = await importText(pem(authority.certificate.der));
   await gateway.admin.mutate('certificates.setTrust', { id, trust: 'trusted', reason: 'test' });
-  await importOf(pem(ofAlice.certificate.der) + pem(key, 'PRIVATE KEY'));
-  await importOf(pem(ofBob.certificate.der));
+  await importText(pem(ofAlice.certificate.der) + pem(key, 'PRIVATE KEY'));
+  await importText(pem(ofBob.certificate.der));
 });
 after(() => gateway?.remove());
 
@@ -119,7 +119,7 @@ describe('mail with post-quantum keys', () => {
     // A newer certificate with a different key type, which would otherwise be preferred.
     const usage = ['digitalSignature', 'keyAgreement'] as const;
     const classical = makeCertificate({ issuer: authority, scheme, mail: [bob], usage, ...years });
-    await importOf(pem(classical.certificate.der));
+    await importText(pem(classical.certificate.der));
     await gateway.admin.mutate('certificates.chooseProfile', {
       address: bob,
       profile: 'post-quantum',
@@ -157,13 +157,13 @@ async function readByBob(words: string, from = alice): Promise<{ signer: SignerR
   const before = gateway.delivered.length;
   await submit(gateway.insidePort, { from, to: [bob], mail });
   const { text } = await gateway.arrival(bob, (message) => gateway.delivered.indexOf(message) >= before);
-  const never = () => Promise.reject(new Error('not asked for'));
+  const mustNotBeCalled = () => Promise.reject(new Error('not asked for'));
   const report = await decryptEnvelopedData({
     cms: () => [Buffer.from(text.slice(text.indexOf('\r\n\r\n')), 'base64')],
     keys: [{ keyId: 'bob', certificate: ofBob.certificate }],
     port: {
-      unwrapRsa: never,
-      deriveSharedSecret: never,
+      unwrapRsa: mustNotBeCalled,
+      deriveSharedSecret: mustNotBeCalled,
       decapsulate: async ({ ciphertext }) => decapsulateWith({ form: 'pkcs8', key: ofBob.key }, ciphertext),
     },
     weakCiphers: [],

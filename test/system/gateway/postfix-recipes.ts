@@ -29,10 +29,10 @@ export function filesBelow(heading: string): Record<string, string> {
   );
 }
 
-export const linesOf = (text = ''): string[] => text.split('\n').filter((line) => line !== '');
+export const splitLines = (text = ''): string[] => text.split('\n').filter((line) => line !== '');
 
 /** How many times a message has passed through the gateway. */
-export const passes = (mail: string): number =>
+export const countGatewayHops = (mail: string): number =>
   mail.replace(/\r?\n[ \t]+/g, ' ').match(/^Received: .* by gateway\.example\.org /gm)?.length ?? 0;
 
 export interface EdgeLayout {
@@ -95,12 +95,12 @@ export async function edgeLayout(): Promise<EdgeLayout> {
     startRelay: (internet, settings) =>
       postfix(
         [
-          ...linesOf(localise(files['main.cf'])),
+          ...splitLines(localise(files['main.cf'])),
           `smtp_bind_address = ${RELAY}`,
           `relayhost = [127.0.0.1]:${internet.port}`,
           ...settings,
         ],
-        linesOf(localise(files['master.cf'])),
+        splitLines(localise(files['master.cf'])),
       ),
     async addDomain(gateway) {
       await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });

@@ -12,7 +12,7 @@ import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.t
 import { selfSigned } from '#test/support/node/mail/receive/self-signed.ts';
 import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import { type Postfix, postfix } from '#test/support/node/mail/send/real-servers.ts';
-import { edgeLayout, filesBelow, linesOf, MAIL_SERVER, passes } from './postfix-recipes.ts';
+import { countGatewayHops, edgeLayout, filesBelow, MAIL_SERVER, splitLines } from './postfix-recipes.ts';
 
 const WAIT_MS = 90_000;
 const TRUSTED_HOST = '127.0.0.17';
@@ -44,7 +44,7 @@ async function send(port: number, from: string, to: string, word: string, client
 
 const backSoon = ['minimal_backoff_time = 1s', 'maximal_backoff_time = 1s', 'queue_run_delay = 1s'];
 
-function arrives(hop: NextHop, word: string): Promise<void> {
+function waitForArrival(hop: NextHop, word: string): Promise<void> {
   const isThere = (): boolean => hop.mails.some(({ raw }) => raw.includes(`Subject: ${word}`));
   return until(isThere, WAIT_MS, () => `${word} has not arrived`);
 }
@@ -78,13 +78,13 @@ describe('Sealgate as a Postfix content filter', () => {
       .replaceAll(':2525', `:${gateway.insidePort}`);
     server = await postfix(
       [
-        ...linesOf(files['main.cf']?.replace(':2525', `:${gateway.insidePort}`)),
+        ...splitLines(files['main.cf']?.replace(':2525', `:${gateway.insidePort}`)),
         'virtual_alias_maps = inline:{ { team@postfix.example = member@partner.example } }',
         `smtpd_tls_chain_files = ${tlsKey} ${tlsCertificate}`,
         ...backSoon,
       ],
       [
-        ...linesOf(services),
+        ...splitLines(services),
         `127.0.0.1:${submission} inet n - n - - smtpd`,
         `127.0.0.1:${submissionTls} inet n - n - - smtpd -o smtpd_tls_wrappermode=yes`,
       ],
@@ -98,7 +98,7 @@ describe('Sealgate as a Postfix content filter', () => {
     await gateway?.remove();
   });
 
-  const delivered = (word: string): string[] =>
+  const listDelivered = (word: string): string[] =>
     server.delivered().filter((mail) => mail.includes(`Subject: ${word}`));
 
   it('sees each message once, in both directions, and preserves DSN parameters and the null sender', async () => {
@@ -106,15 +106,15 @@ describe('Sealgate as a Postfix content filter', () => {
     await send(submission, 'bob@postfix.example', 'eve@partner.example', 'outgoing');
     await send(submission, '', 'eve@partner.example', 'bounce');
     await until(
-      () => delivered('incoming').length === 1,
+      () => listDelivered('incoming').length === 1,
       WAIT_MS,
       () => gateway.output(),
     );
-    assert.equal(passes(delivered('incoming')[0] ?? ''), 1);
-    await arrives(partner, 'outgoing');
-    await arrives(partner, 'bounce');
+    assert.equal(countGatewayHops(listDelivered('incoming')[0] ?? ''), 1);
+    await waitForArrival(partner, 'outgoing');
+    await waitForArrival(partner, 'bounce');
     for (const { raw } of partner.mails.filter(({ raw }) => /Subject: (?:outgoing|bounce)/.test(String(raw))))
-      assert.equal(passes(raw.toString()), 1);
+      assert.equal(countGatewayHops(raw.toString()), 1);
     const commands = partner.lines.join('\n');
     assert.match(commands, /MAIL FROM:<bob@postfix\.example>.* RET=HDRS ENVID=e-outgoing/);
     assert.match(commands, /MAIL FROM:<>.* ENVID=e-bounce/);
@@ -139,11 +139,11 @@ describe('Sealgate as a Postfix content filter', () => {
       smtp.close();
     }
     for (const word of ['by-sendmail', 'by-465', 'by-25']) {
-      await arrives(partner, word);
+      await waitForArrival(partner, word);
       const copies = partner.mails
         .map(({ raw }) => String(raw))
         .filter((mail) => mail.includes(`Subject: ${word}`));
-      assert.deepEqual(copies.map(passes), [1], word);
+      assert.deepEqual(copies.map(countGatewayHops), [1], word);
       assert.doesNotMatch(copies[0] ?? '', /from outside/);
     }
   });
@@ -152,11 +152,11 @@ describe('Sealgate as a Postfix content filter', () => {
     await send(submission, 'bob@postfix.example', 'team@postfix.example', 'from-colleague');
     await send(front, 'eve@partner.example', 'team@postfix.example', 'from-outside');
     for (const [word, expected] of Object.entries({ 'from-colleague': 1, 'from-outside': 2 })) {
-      await arrives(partner, word);
+      await waitForArrival(partner, word);
       const copies = partner.mails
         .map(({ raw }) => String(raw))
         .filter((mail) => mail.includes(`Subject: ${word}`));
-      assert.deepEqual(copies.map(passes), [expected], word);
+      assert.deepEqual(copies.map(countGatewayHops), [expected], word);
     }
   });
 
@@ -164,13 +164,13 @@ describe('Sealgate as a Postfix content filter', () => {
     await gateway.stop();
     await send(submission, 'bob@postfix.example', 'eve@partner.example', 'gateway-away');
     await gateway.start();
-    await arrives(partner, 'gateway-away');
+    await waitForArrival(partner, 'gateway-away');
 
     server.halt();
     await send(gateway.outsidePort, 'eve@partner.example', 'bob@postfix.example', 'postfix-away');
-    const waiting = async (): Promise<boolean> =>
+    const isQueued = async (): Promise<boolean> =>
       (await gateway.admin.query<QueueRow[]>('queue.list')).some((row) => !row.isUnprocessed);
-    await until(waiting, WAIT_MS, () => gateway.output());
+    await until(isQueued, WAIT_MS, () => gateway.output());
     server.goOn();
     await gateway.admin.mutate('queue.actOnDomain', {
       act: 'retry',
@@ -178,11 +178,11 @@ describe('Sealgate as a Postfix content filter', () => {
       reason: 'back',
     });
     await until(
-      () => delivered('postfix-away').length > 0,
+      () => listDelivered('postfix-away').length > 0,
       WAIT_MS,
       () => gateway.output(),
     );
-    assert.equal(delivered('postfix-away').length, 1);
+    assert.equal(listDelivered('postfix-away').length, 1);
     assert.equal(partner.mails.filter(({ raw }) => raw.includes('Subject: gateway-away')).length, 1);
   });
 });
@@ -200,9 +200,9 @@ describe('Postfix in front of Sealgate and behind it', () => {
       await passOn(gateway);
       await edge.addDomain(gateway);
       await send(edge.ports.mx, 'eve@partner.example', 'ann@example.org', 'incoming');
-      await arrives(inside, 'incoming');
+      await waitForArrival(inside, 'incoming');
       await send(edge.ports.inside, 'ann@example.org', 'eve@partner.example', 'outgoing', MAIL_SERVER);
-      await arrives(partner, 'outgoing');
+      await waitForArrival(partner, 'outgoing');
       await send(edge.ports.inside, 'ann@example.org', 'no@partner.example', 'refused', MAIL_SERVER);
       await until(
         () => inside.mails.some(({ from, raw }) => from === '' && raw.includes('550 5.1.1 unknown')),

@@ -101,7 +101,7 @@ after(async () => {
   ca.remove();
 });
 
-const soon = (condition: () => boolean | Promise<boolean>): Promise<void> =>
+const waitUntil = (condition: () => boolean | Promise<boolean>): Promise<void> =>
   until(condition, 60_000, () => gateway.output());
 
 const sha256sum = (input: string | Buffer): string =>
@@ -133,12 +133,12 @@ const listProofEmails = (id: string): string[] =>
 
 /** The proofs in the message's email with this number. */
 async function awaitProofs(id: string, number = 1): Promise<ReceivedProof[]> {
-  await soon(() => listProofEmails(id).length >= number);
+  await waitUntil(() => listProofEmails(id).length >= number);
   return extractProofs(listProofEmails(id)[number - 1]!);
 }
 
 const awaitTrace = (spoolId: string, line: RegExp): Promise<void> =>
-  soon(async () => line.test((await run('trace', spoolId)).out));
+  waitUntil(async () => line.test((await run('trace', spoolId)).out));
 
 describe('a proof of delivery', () => {
   it('states what the recipient’s server accepted, and names no Bcc recipient', async () => {
@@ -171,7 +171,7 @@ describe('a proof of delivery', () => {
     assert.match(pages, /merger\.bin/);
     assert.doesNotMatch(pages + JSON.stringify(bob!.statement), /secret@/);
 
-    await soon(() => server.delivered().length === 2);
+    await waitUntil(() => server.delivered().length === 2);
     const [stored = ''] = server.delivered();
     assert.match(stored, /^Subject: Merger$/m);
     const handedOver = stored.slice(stored.indexOf('Received: from client.example')).replaceAll('\n', '\r\n');
@@ -234,7 +234,7 @@ describe('a proof of delivery', () => {
     await stage.setWebmailPolicy({ announceEveryMinutes: 60 });
     const noah = `noah@${PARTNER}`;
     await send('{secure} Starts the interval', [noah]);
-    await soon(() => server.delivered().some((mail) => mail.includes(noah)));
+    await waitUntil(() => server.delivered().some((mail) => mail.includes(noah)));
     const [announced] = await awaitProofs((await send('{proof} {secure} Within it', [noah])).id);
     assert.partialDeepStrictEqual(announced!.statement.delivery, {
       notification: { name: 'mx.signed.example', role: 'mx', tls: { verification: 'dane' } },
@@ -276,7 +276,7 @@ describe('a proof of delivery', () => {
   it('follows a release past the rule that asked for it', async () => {
     const { id } = await send('Review', ['held@relayed.example']);
     const listQuarantined = () => gateway.admin.query<QuarantineRow[]>('queue.held');
-    await soon(async () => (await listQuarantined()).length === 1);
+    await waitUntil(async () => (await listQuarantined()).length === 1);
     const { holdId } = (await listQuarantined())[0]!;
     await expectSuccess(run('quarantine', 'release', holdId, '--skip-rule', '--reason', 'test'));
     assert.equal((await awaitProofs(id))[0]?.statement.recipient, 'held@relayed.example');
@@ -307,7 +307,7 @@ describe('a proof of delivery', () => {
   });
 
   it('has been sent once for each event, and leaves no request behind', async () => {
-    await soon(() => readdirSync(gateway.layout.queueReports).length === 0);
+    await waitUntil(() => readdirSync(gateway.layout.queueReports).length === 0);
     const emails = gateway.delivered.filter(({ text }) => isProofEmail(text));
     assert.deepEqual(
       emails.map(({ recipients }) => recipients.join()),

@@ -56,7 +56,7 @@ after(async () => {
 const until = (condition: () => boolean | Promise<boolean>, what: string): Promise<void> =>
   within(condition, 60_000, () => `${what}\n${gateway.output()}`);
 
-function saved(name: string, content: string | Buffer): string {
+function saveFile(name: string, content: string | Buffer): string {
   writeFileSync(join(gateway.folder, name), content);
   return join(gateway.folder, name);
 }
@@ -89,13 +89,13 @@ it('rejects a truncated list, previews a complete one, and trusts its new root',
   const short = await run(
     'roots',
     'update',
-    saved('short.csv', ccadbReport(...shipped.slice(0, 9))),
+    saveFile('short.csv', ccadbReport(...shipped.slice(0, 9))),
     '--reason',
     'test',
   );
   assert.equal(short.code, 1);
   assert.equal(/may be truncated/.test(short.out), true);
-  const file = saved('roots.csv', ccadbReport(...shipped, { certificate: publicCa.root }));
+  const file = saveFile('roots.csv', ccadbReport(...shipped, { certificate: publicCa.root }));
   assert.match(
     await expectSuccess(run('roots', 'update', file, '--dry-run')),
     /^\+ added .*Stand-in.*\nDry run/,
@@ -115,7 +115,7 @@ it('rejects a truncated list, previews a complete one, and trusts its new root',
   const mail = `From: ${alice}\r\nTo: ${paul}\r\nSubject: reply\r\n\r\nconfidential\r\n`;
   await submit(gateway.insidePort, { from: alice, to: [paul], mail });
   assert.match((await gateway.arrival(paul)).text, /smime-type=(auth)?enveloped-data/i);
-  const without = saved('without.csv', ccadbReport(...shipped));
+  const without = saveFile('without.csv', ccadbReport(...shipped));
   assert.match(
     await expectSuccess(run('roots', 'update', without, '--dry-run')),
     /1 certificate of an external user is no longer trusted/,
@@ -156,7 +156,7 @@ it('stops trusting a distrusted root, and shows the earlier state as it was', as
   const { id } = (await standIn())!;
   await expectSuccess(run('roots', 'distrust', id.slice(0, 14), '--reason', 'incident'));
   await until(async () => !(await isSignatureValid()), 'an untrusted signature');
-  await expectSuccess(run('certs', 'import', saved('root.pem', publicCa.root), '--reason', 'test'));
+  await expectSuccess(run('certs', 'import', saveFile('root.pem', publicCa.root), '--reason', 'test'));
   assert.match((await run('certs', 'trust', id, '--reason', 'test')).err, /distrusted as a public root/);
   assert.equal((await standIn())?.state, 'distrusted');
   assert.equal((await standIn(createAdminClient(gateway.layout, null, rows[0]!.position)))?.state, 'trusted');
@@ -186,7 +186,7 @@ it('updates the list, approves a root and trusts an imported CA in the browser',
   const privateCa = opensslCa('Partner');
   const browser = await testBrowser();
   t.after(() => Promise.all([browser.dispose(), newRoot.remove(), privateCa.remove()]));
-  const settings = saved('apply.yaml', 'publicRoots: { additions: approved, url: null }\n');
+  const settings = saveFile('apply.yaml', 'publicRoots: { additions: approved, url: null }\n');
   await expectSuccess(run('apply', '-f', settings));
   const page = await browser.context.newPage();
   await page.emulateMedia({ colorScheme: 'dark', reducedMotion: 'reduce' });
@@ -199,7 +199,7 @@ it('updates the list, approves a root and trusts an imported CA in the browser',
   await page.locator('input[autocomplete=username]').fill('admin');
   await page.locator('input[autocomplete=current-password]').fill(own);
   await page.keyboard.press('Enter');
-  async function look(name: string): Promise<void> {
+  async function checkPage(name: string): Promise<void> {
     await accessible(page, name);
     await fitsWidth(page, name);
     if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, `${name}.png`) });
@@ -217,25 +217,25 @@ it('updates the list, approves a root and trusts an imported CA in the browser',
     { certificate: publicCa.root },
     { certificate: newRoot.root },
   );
-  await page.getByRole('dialog').locator('input[type=file]').setInputFiles(saved('next.csv', next));
+  await page.getByRole('dialog').locator('input[type=file]').setInputFiles(saveFile('next.csv', next));
   await page.getByRole('button', { name: 'Preview' }).click();
   await page.getByRole('dialog').getByText('Removed').waitFor();
-  await look('roots-update');
+  await checkPage('roots-update');
   await page.getByLabel('Apply this list anyway').check(); // It lifts a distrust date.
   await confirm('Update the public roots', 'Apply');
   const row = page.getByRole('row', { name: 'Newcomer' });
   await row.getByText('Awaiting approval').waitFor();
-  await look('trusted-cas');
+  await checkPage('trusted-cas');
   await row.getByRole('button', { name: 'Trust', exact: true }).click();
   await confirm('Trust this CA', 'Trust');
   assert.match(await expectSuccess(run('roots', 'list', '--search', 'Newcomer')), / trusted /);
 
   await page.getByText('Roots for TLS').click();
   await page.getByText('The gateway verifies mail servers').waitFor();
-  await look('tls-roots');
+  await checkPage('tls-roots');
   await page.getByRole('row', { name: 'Amazon Root CA 1' }).getByRole('button', { name: 'Distrust' }).click();
   await page.getByText('each list that has the root').waitFor();
-  await look('tls-distrust');
+  await checkPage('tls-distrust');
   await confirm('Distrust this CA', 'Distrust');
   assert.match(
     await expectSuccess(run('roots', 'list', '--tls', '--search', 'Amazon Root CA 1')),
@@ -246,7 +246,7 @@ it('updates the list, approves a root and trusts an imported CA in the browser',
   await page
     .getByRole('dialog')
     .locator('input[type=file]')
-    .setInputFiles(saved('partner.pem', privateCa.root));
+    .setInputFiles(saveFile('partner.pem', privateCa.root));
   await page.getByRole('dialog').locator('button[type=submit]').click();
   await page.getByRole('dialog').getByRole('button', { name: 'Trust', exact: true }).click();
   await confirm('Trust this CA', 'Trust');

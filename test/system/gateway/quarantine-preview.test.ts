@@ -35,14 +35,14 @@ const openssl = (args: string[]): string =>
     .toString('latin1')
     .replace(/\r?\n/g, '\r\n');
 
-async function quarantined(from: string, to: string, rest: string): Promise<QuarantineRow> {
+async function sendToQuarantine(from: string, to: string, rest: string): Promise<QuarantineRow> {
   const listQuarantined = () => gateway.admin.query<QuarantineRow[]>('queue.held');
   const earlier = (await listQuarantined()).map(({ holdId }) => holdId);
-  const added = async () => (await listQuarantined()).find(({ holdId }) => !earlier.includes(holdId));
+  const findNewRow = async () => (await listQuarantined()).find(({ holdId }) => !earlier.includes(holdId));
   const port = from === alice ? gateway.insidePort : gateway.outsidePort;
   await submit(port, { from, to: [to], mail: `From: ${from}\r\nTo: ${to}\r\n${rest}` });
-  await until(async () => (await added()) !== undefined, 60_000, gateway.output);
-  return (await added())!;
+  await until(async () => (await findNewRow()) !== undefined, 60_000, gateway.output);
+  return (await findNewRow())!;
 }
 
 async function operator(id: string, role: string): Promise<WebClient> {
@@ -83,7 +83,7 @@ describe('the preview of a quarantined message', () => {
 
   it('shows the text of a message and its files on the command line, once previews are on', async () => {
     const file = gzipSync(`Diagnose: ${SECRET}`).toString('base64');
-    messageRow = await quarantined(
+    messageRow = await sendToQuarantine(
       alice,
       bob,
       'Subject: Letter {pdf-password=hunter2hunter2}\r\nContent-Type: multipart/mixed; boundary=b\r\n\r\n' +
@@ -121,31 +121,36 @@ describe('the preview of a quarantined message', () => {
     partner.file('alice.pem', Buffer.from(base64, 'base64'));
     const encrypted = openssl(['-encrypt', '-aes256', 'alice.pem']);
     const signed = openssl(['-sign', '-nodetach', '-signer', 'cert.pem', '-inkey', 'key.pem']);
-    const shown = async (from: string, to: string, mail: string) => {
-      const { isDecrypted, parts } = await preview((await quarantined(from, to, mail)).holdId);
+    const quarantineAndPreview = async (from: string, to: string, mail: string) => {
+      const { isDecrypted, parts } = await preview((await sendToQuarantine(from, to, mail)).holdId);
       return [isDecrypted, ...parts.flatMap(({ text, unreadable }) => [text, ...unreadable])];
     };
-    assert.deepEqual(await shown(bob, alice, encrypted), [true, SECRET]);
-    assert.deepEqual(await shown(bob, 'carl@example.org', encrypted), [false, '', 'encrypted']);
-    assert.deepEqual(await shown(alice, alice, encrypted), [false, '', 'encrypted']);
-    assert.deepEqual(await shown(alice, bob, signed), [false, SECRET]);
+    assert.deepEqual(await quarantineAndPreview(bob, alice, encrypted), [true, SECRET]);
+    assert.deepEqual(await quarantineAndPreview(bob, 'carl@example.org', encrypted), [
+      false,
+      '',
+      'encrypted',
+    ]);
+    assert.deepEqual(await quarantineAndPreview(alice, alice, encrypted), [false, '', 'encrypted']);
+    assert.deepEqual(await quarantineAndPreview(alice, bob, signed), [false, SECRET]);
   });
 
   it('shows the source of a message whose structure exceeds the limits', async () => {
     const mail = `Content-Type: multipart/mixed; boundary=b\r\n\r\n${'--b\r\n\r\npart\r\n'.repeat(1100)}--b--\r\n`;
-    const { parts } = await preview((await quarantined(alice, bob, mail)).holdId);
+    const { parts } = await preview((await sendToQuarantine(alice, bob, mail)).holdId);
     assert.deepEqual(parts[0]?.unreadable, ['damaged']);
     assert.match(parts[0].text, /^From: alice@example\.org$/m);
   });
 
   it('can need an approval, which is valid once and for one message', async () => {
-    const other = await quarantined(alice, bob, 'Subject: Other\r\n\r\nHello\r\n');
+    const other = await sendToQuarantine(alice, bob, 'Subject: Other\r\n\r\nHello\r\n');
     await change('roles.set', { name: 'reviewer', permissions: ['see-quarantined-content'] });
     const rita = await operator('rita', 'reviewer');
     const otto = await operator('otto', 'reviewer');
     await change('approvals.setPolicy', { acts: ['preview-message'] });
-    const ask = ({ holdId }: QuarantineRow) => rita.mutate('queue.preview', { holdId, reason: 'case 8' });
-    const id = /request (\w{8})/.exec((await ask(messageRow)).error?.message ?? '')?.[1];
+    const requestPreview = ({ holdId }: QuarantineRow) =>
+      rita.mutate('queue.preview', { holdId, reason: 'case 8' });
+    const id = /request (\w{8})/.exec((await requestPreview(messageRow)).error?.message ?? '')?.[1];
     assert.match(
       JSON.stringify((await otto.query('approvals.list')).data),
       /alice@example\.org.*bob@partner/,
@@ -154,9 +159,9 @@ describe('the preview of a quarantined message', () => {
       (await otto.mutate('approvals.decide', { id, decision: 'approve', reason: 'agreed' })).error,
       null,
     );
-    assert.equal((await ask(other)).error?.data.refusal, 'needs-consent');
-    assert.match(JSON.stringify((await ask(messageRow)).data), new RegExp(SECRET));
-    assert.equal((await ask(messageRow)).error?.data.refusal, 'needs-consent');
+    assert.equal((await requestPreview(other)).error?.data.refusal, 'needs-consent');
+    assert.match(JSON.stringify((await requestPreview(messageRow)).data), new RegExp(SECRET));
+    assert.equal((await requestPreview(messageRow)).error?.data.refusal, 'needs-consent');
   });
 
   it('leaves no content in a file or a log', () => {

@@ -15,7 +15,7 @@ import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import type { MessageTraceResult } from '#node/history/traces/queries/cluster-traces.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
-import { childrenOf } from '#test/support/fault/process-tree.ts';
+import { listChildren } from '#test/support/fault/process-tree.ts';
 import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
@@ -93,7 +93,7 @@ const arrivals = (subject: string, recipient: string): number =>
     (m) => m.text.includes(`Subject: ${subject}\r\n`) && m.recipients.includes(recipient),
   ).length;
 
-const arrived = (subject: string, recipient: string): Promise<void> =>
+const waitForArrival = (subject: string, recipient: string): Promise<void> =>
   until(
     () => arrivals(subject, recipient) > 0,
     WAIT_MS,
@@ -108,11 +108,11 @@ describe('a message that waits for a key', () => {
     await send('waits', eva, fred, byHand);
     await waitForQuarantineSize(2);
     await keyArrives(fred);
-    await arrived('waits', fred);
+    await waitForArrival('waits', fred);
     const left = await waitForQuarantineSize(2);
     assert.deepEqual(left.map((row) => row.recipients).sort(), [[byHand], [eva]]);
     await keyArrives(eva);
-    await arrived('waits', eva);
+    await waitForArrival('waits', eva);
     await waitForQuarantineSize(1);
     assert.equal(arrivals('waits', eva), 1);
     assert.equal(arrivals('waits', fred), 1);
@@ -131,7 +131,7 @@ describe('a message that waits for a key', () => {
     await waitForQuarantineSize(addresses.length);
     let kills = 0;
     const kill = async (): Promise<void> => {
-      const protect = childrenOf(gateway.process().pid ?? 0).find((child) => child.name === 'protect');
+      const protect = listChildren(gateway.process().pid ?? 0).find((child) => child.name === 'protect');
       if (!protect) return;
       process.kill(protect.pid, 'SIGKILL');
       kills += 1;
@@ -146,7 +146,7 @@ describe('a message that waits for a key', () => {
       for (const address of now) await keyArrives(address);
       await kill();
       // A message that is in progress during three kills is quarantined as their cause, which another test covers.
-      for (const address of now) await arrived('killed', address);
+      for (const address of now) await waitForArrival('killed', address);
     }
     await waitForQuarantineSize(0);
     const doubles = addresses.reduce((sum, address) => sum + arrivals('killed', address) - 1, 0);
@@ -159,7 +159,7 @@ describe('a spooled file that cannot be read', () => {
   const spool = (name: string, content: Buffer): void =>
     writeFileSync(join(gateway.layout.spoolReady, `${name}.sgf`), content);
 
-  const headerOf = (spoolId: string) => ({
+  const buildHeader = (spoolId: string) => ({
     v: 1,
     spoolId,
     envelope: {
@@ -174,7 +174,7 @@ describe('a spooled file that cannot be read', () => {
   });
 
   it('is quarantined unchanged and reported, while other messages continue', async () => {
-    const header = headerOf(newSpoolId('test-gateway', 1, Date.now()));
+    const header = buildHeader(newSpoolId('test-gateway', 1, Date.now()));
     const sealer = new Sealer(readFileSync(gateway.layout.spoolPublicKey));
     const whole = [...sealer.begin(header), ...sealer.push(Buffer.alloc(200_000, 'x')), ...sealer.end()];
     const flipped = Buffer.concat(whole);
@@ -193,13 +193,13 @@ describe('a spooled file that cannot be read', () => {
     assert.deepEqual(alarms.find((alert) => alert.code === 'mails-damaged')?.facts, { count: 2 });
     await keyArrives('gina@partner.example');
     await send('after the damage', 'gina@partner.example');
-    await arrived('after the damage', 'gina@partner.example');
+    await waitForArrival('after the damage', 'gina@partner.example');
   });
 
   it('is processed once it is replaced with an intact copy', async () => {
     const [row] = (await listQuarantined()).filter((entry) => entry.recipients.length === 0);
     assert.ok(row);
-    const header = headerOf(row.spoolId);
+    const header = buildHeader(row.spoolId);
     const sealer = new Sealer(readFileSync(gateway.layout.spoolPublicKey));
     const mail = Buffer.from(
       `From: ${alice}\r\nTo: gina@partner.example\r\nSubject: restored\r\n\r\nhello\r\n`,
@@ -207,13 +207,13 @@ describe('a spooled file that cannot be read', () => {
     const sound = Buffer.concat([...sealer.begin(header), ...sealer.push(mail), ...sealer.end()]);
     writeFileSync(join(gateway.layout.spoolQuarantine, `${row.holdId}.sgf`), sound);
     await gateway.admin.mutate('queue.release', { holdId: row.holdId, reason: 'restored from the copy' });
-    await arrived('restored', 'gina@partner.example');
+    await waitForArrival('restored', 'gina@partner.example');
     await waitForQuarantineSize(1);
   });
 });
 
 const sealgate = (...words: string[]) => cli('--data', gateway.layout.root)(...words);
-const done = async (...words: string[]): Promise<string> => {
+const runSuccessfully = async (...words: string[]): Promise<string> => {
   const end = await sealgate(...words);
   assert.equal(end.code, 0, end.err);
   return end.out;
@@ -268,25 +268,33 @@ describe('managing a quarantined message', () => {
   it('finds it by cause, rule and address', async () => {
     await sendSecret('held@partner.example', 'secret@partner.example');
     await waitForQuarantined('held@partner.example', 'secret@partner.example');
-    const byRule = await done('queue', 'held', '--why', 'rule', '--rule', 'boss');
+    const byRule = await runSuccessfully('queue', 'held', '--why', 'rule', '--rule', 'boss');
     assert.match(byRule, /held@partner/);
     assert.doesNotMatch(byRule, /secret@partner/);
-    assert.match(await done('queue', 'held', '--why', 'key', '--from', 'ann@'), /secret@partner/);
-    assert.doesNotMatch(await done('queue', 'held', '--older-than', '2d'), /partner\.example/);
+    assert.match(await runSuccessfully('queue', 'held', '--why', 'key', '--from', 'ann@'), /secret@partner/);
+    assert.doesNotMatch(await runSuccessfully('queue', 'held', '--older-than', '2d'), /partner\.example/);
     assert.equal((await sealgate('queue', 'held', '--why', 'nonsense')).code, 2);
   });
 
   it('shows its parts and its route, but neither its text nor its subject', async () => {
     const [row] = await waitForQuarantined('held@partner.example');
-    const look = await done('queue', 'look', row?.holdId ?? '');
-    assert.match(look, /From: Ann <ann@example\.org>/);
-    assert.match(look, /multipart\/mixed[\s\S]* {2}application\/pdf +\d+ +list\.pdf/);
-    assert.ok(!look.includes(SECRET), look);
+    const output = await runSuccessfully('queue', 'look', row?.holdId ?? '');
+    assert.match(output, /From: Ann <ann@example\.org>/);
+    assert.match(output, /multipart\/mixed[\s\S]* {2}application\/pdf +\d+ +list\.pdf/);
+    assert.ok(!output.includes(SECRET), output);
   });
 
   it("bounces it with the reason in the sender's language and none of its content", async () => {
     const [row] = await waitForQuarantined('held@partner.example');
-    await done('queue', 'return', row?.holdId ?? '', '--reason', 'not for him', '--text', 'Bitte anrufen.');
+    await runSuccessfully(
+      'queue',
+      'return',
+      row?.holdId ?? '',
+      '--reason',
+      'not for him',
+      '--text',
+      'Bitte anrufen.',
+    );
     await until(
       () => reports().length === 1,
       WAIT_MS,

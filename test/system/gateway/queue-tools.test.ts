@@ -52,18 +52,18 @@ before(async () => {
       to,
       mail: `From: ${ann}\r\nTo: ${to.join(', ')}\r\nSubject: x\r\n\r\nhello\r\n`,
     });
-  await waits((list) => list.total === 3 && list.rows.every(({ attempts }) => attempts > 0));
+  await waitForQueue((list) => list.total === 3 && list.rows.every(({ attempts }) => attempts > 0));
 });
 after(() => gateway?.remove());
 
-const done = async (...words: string[]): Promise<string> => {
+const runSuccessfully = async (...words: string[]): Promise<string> => {
   const end = await cli('--data', gateway.layout.root)(...words);
   assert.equal(end.code, 0, end.err);
   return end.out;
 };
 const list = (question = {}): Promise<ClusterQueueList> =>
   gateway.admin.query<ClusterQueueList>('queue.queuedEverywhere', question);
-async function waits(condition: (list: ClusterQueueList) => boolean, question = {}): Promise<void> {
+async function waitForQueue(condition: (list: ClusterQueueList) => boolean, question = {}): Promise<void> {
   await until(
     async () => condition(await list(question)),
     WAIT_MS,
@@ -80,12 +80,12 @@ describe('the queue commands', () => {
     ]);
     assert.match(rows[0]?.lastAnswer ?? '', /ECONNREFUSED/);
     assert.equal((await list({ domain: 'down.example', search: 'a@' })).total, 1);
-    assert.match(await done('queue', '--by-domain'), /one\.down\.example\s+2\s+0 .*ECONNREFUSED/);
+    assert.match(await runSuccessfully('queue', '--by-domain'), /one\.down\.example\s+2\s+0 .*ECONNREFUSED/);
   });
 
   it('list the queue and the traces in the requested order', async () => {
     const firsts = async (...words: string[]): Promise<string> =>
-      JSON.parse(await done(...words, '--json'))
+      JSON.parse(await runSuccessfully(...words, '--json'))
         .map(({ recipients }: QueueRow) => recipients[0]?.[0])
         .join('');
     assert.equal(await firsts('queue', '--sort', 'to', '--descending', '--all'), 'dba');
@@ -94,20 +94,30 @@ describe('the queue commands', () => {
 
   it('show the route that a message takes, and the entry that selects it', async () => {
     const config = ['--config', gateway.settingsFile];
-    const out = await done('routes', 'explain', 'x@one.down.example', ...config);
+    const out = await runSuccessfully('routes', 'explain', 'x@one.down.example', ...config);
     assert.match(out, /row 1 of send\.routes matches: \.down\.example \(row 3 also matches/);
     assert.match(out, /to 127\.0\.0\.1:\d+\n[\s\S]*after 1 h;/);
-    assert.match(await done('routes', 'explain', 'x@down.example', ...config), /600 messages per minute/);
+    assert.match(
+      await runSuccessfully('routes', 'explain', 'x@down.example', ...config),
+      /600 messages per minute/,
+    );
   });
 
   it("hold, resume, bounce and delete all mail for a domain, without affecting a message's other recipients", async () => {
     const domainArgs = ['--domain', 'one.down.example', '--reason'];
-    await done('queue', 'stop', ...domainArgs, 'they moved');
-    await waits(({ total }) => total === 2, { state: 'stopped' });
-    await done('queue', 'resume', ...domainArgs, 'they are back');
-    await waits(({ total }) => total === 0, { state: 'stopped' });
+    await runSuccessfully('queue', 'stop', ...domainArgs, 'they moved');
+    await waitForQueue(({ total }) => total === 2, { state: 'stopped' });
+    await runSuccessfully('queue', 'resume', ...domainArgs, 'they are back');
+    await waitForQueue(({ total }) => total === 0, { state: 'stopped' });
 
-    await done('queue', 'bounce', ...domainArgs, 'gone for good', '--text', 'This company has closed.');
+    await runSuccessfully(
+      'queue',
+      'bounce',
+      ...domainArgs,
+      'gone for good',
+      '--text',
+      'This company has closed.',
+    );
     const reports = async (): Promise<string> => {
       await until(
         () => gateway.delivered.filter(({ recipients }) => recipients.includes(ann)).length === 2,
@@ -119,11 +129,11 @@ describe('the queue commands', () => {
     const text = await reports();
     assert.match(text, /This company has closed\./);
     assert.doesNotMatch(text, /Final-Recipient: rfc822; ?b@/);
-    await waits(({ total }) => total === 2);
+    await waitForQueue(({ total }) => total === 2);
     assert.deepEqual((await list({ search: 'b@down.example' })).rows[0]?.waiting, ['b@down.example']);
 
-    await done('queue', 'delete', '--domain', 'down.example', '--reason', 'test mails');
-    await waits(({ total }) => total === 0);
+    await runSuccessfully('queue', 'delete', '--domain', 'down.example', '--reason', 'test mails');
+    await waitForQueue(({ total }) => total === 0);
     const { rows } = await gateway.admin.query<{ rows: AuditRow[] }>('audit.events', {
       search: 'DomainQueue',
     });
@@ -139,18 +149,21 @@ describe('the queue commands', () => {
     await assert.rejects(
       submit(gateway.outsidePort, { from: 'eva.winter@p.example', to: ['relay@elsewhere.example'], mail }),
     );
-    await waits(({ rows }) => rows[0]?.attempts === 1);
+    await waitForQueue(({ rows }) => rows[0]?.attempts === 1);
     let out = '';
     const isTraced = async () => {
-      out = await done('trace', '--search', 'winter');
+      out = await runSuccessfully('trace', '--search', 'winter');
       return /eva\.winter/.test(out) && /karl\.winter@down\.example +deferred/.test(out);
     };
     await until(isTraced, WAIT_MS, () => out);
     assert.match(out, /eva\.winter@p\.example +relay@elsewhere\.example +rejected +5\d\d 5\.7\.1/);
     assert.match(out, /karl\.winter@down\.example/);
-    assert.match(await done('trace', /rejected\.\S+/.exec(out)?.[0] ?? ''), /eva\.winter/);
-    assert.doesNotMatch(await done('trace', '--rejected'), /karl/);
-    assert.match(await done('trace', '--direction', 'outbound', '--unencrypted', '--to', 'winter'), /karl/);
+    assert.match(await runSuccessfully('trace', /rejected\.\S+/.exec(out)?.[0] ?? ''), /eva\.winter/);
+    assert.doesNotMatch(await runSuccessfully('trace', '--rejected'), /karl/);
+    assert.match(
+      await runSuccessfully('trace', '--direction', 'outbound', '--unencrypted', '--to', 'winter'),
+      /karl/,
+    );
   });
 
   it('act on several messages with a result for each, and retry by the current routes', async () => {
@@ -168,8 +181,8 @@ describe('the queue commands', () => {
     );
     await assert.rejects(act('remove', queueId), /reason/);
     const catchAll = parse(readFileSync(gateway.settingsFile, 'utf8')).send.routes.slice(-1);
-    await done('config', 'set', 'send.routes', JSON.stringify(catchAll), '--reason', 'new server');
-    await waits(({ total }) => total === 1, { state: 'stopped' });
+    await runSuccessfully('config', 'set', 'send.routes', JSON.stringify(catchAll), '--reason', 'new server');
+    await waitForQueue(({ total }) => total === 1, { state: 'stopped' });
     assert.deepEqual(await act('retry', queueId), [{ id: queueId, problem: null }]);
     await until(
       () => gateway.delivered.some(({ recipients }) => recipients.includes('karl.winter@down.example')),

@@ -54,17 +54,17 @@ async function detach(detachKeys: boolean): Promise<void> {
   await gateway.admin.mutate('policy.publish', { version: version + 1, reason: 'test' });
 }
 
-const certificateOf = ({ run }: OpensslCa, name: string): Buffer =>
+const getCertificate = ({ run }: OpensslCa, name: string): Buffer =>
   run(['x509', '-in', `${name}.pem`, '-outform', 'DER']);
 
-const attached = (name: string, type: string, octets: Buffer): string =>
+const asAttachment = (name: string, type: string, bytes: Buffer): string =>
   `--x\r\nContent-Type: ${type}; name="${name}"\r\nContent-Transfer-Encoding: base64\r\n` +
-  `Content-Disposition: attachment; filename="${name}"\r\n\r\n${octets.toString('base64').replace(/.{76}/g, '$&\r\n')}\r\n`;
+  `Content-Disposition: attachment; filename="${name}"\r\n\r\n${bytes.toString('base64').replace(/.{76}/g, '$&\r\n')}\r\n`;
 
 const TEXT = '--x\r\nContent-Type: text/plain\r\n\r\nas you asked\r\n';
 
 let mails = 0;
-async function arrived(header: string, body: string): Promise<CapturedMail> {
+async function sendAndReceive(header: string, body: string): Promise<CapturedMail> {
   const subject = `keys-${++mails}`;
   const fields = `From: ${paul}\r\nTo: ${alice}\r\nSubject: ${subject}\r\nMIME-Version: 1.0`;
   await submit(gateway.outsidePort, {
@@ -76,49 +76,49 @@ async function arrived(header: string, body: string): Promise<CapturedMail> {
 }
 
 const withFiles = (...files: readonly string[]): Promise<CapturedMail> =>
-  arrived('Content-Type: multipart/mixed; boundary=x', `${TEXT}${files.join('')}--x--\r\n`);
+  sendAndReceive('Content-Type: multipart/mixed; boundary=x', `${TEXT}${files.join('')}--x--\r\n`);
 
-const reportOf = ({ text }: CapturedMail): string =>
+const getReport = ({ text }: CapturedMail): string =>
   (/^X-Sealgate-Report: ([\s\S]*?)\r\n(?! )/m.exec(text)?.[1] ?? '').replace(/\r\n /g, ' ');
 
 describe('a key file attached by an external sender', () => {
   it('stays in the message unless the rule set says otherwise', async () => {
     const mail = await withFiles(
-      attached('paul.cer', 'application/pkix-cert', certificateOf(trusted, 'issuing')),
+      asAttachment('paul.cer', 'application/pkix-cert', getCertificate(trusted, 'issuing')),
     );
     assert.match(mail.text, /filename="paul\.cer"/);
-    assert.equal(reportOf(mail), '');
+    assert.equal(getReport(mail), '');
   });
 
   it('is removed once the gateway has stored it, and the status names it', async () => {
     await detach(true);
     const mail = await withFiles(
-      attached('paul.cer', 'application/pkix-cert', certificateOf(trusted, 'paul')),
-      attached('offer.pdf', 'application/pdf', Buffer.from('offer')),
-      attached('issuing.cer', 'application/pkix-cert', certificateOf(trusted, 'issuing')),
-      attached('paul.asc', 'application/octet-stream', partner.run(['--armor', '--export'])),
+      asAttachment('paul.cer', 'application/pkix-cert', getCertificate(trusted, 'paul')),
+      asAttachment('offer.pdf', 'application/pdf', Buffer.from('offer')),
+      asAttachment('issuing.cer', 'application/pkix-cert', getCertificate(trusted, 'issuing')),
+      asAttachment('paul.asc', 'application/octet-stream', partner.run(['--armor', '--export'])),
     );
     assert.doesNotMatch(mail.text, /filename="(?:paul|issuing)/);
     assert.match(mail.text, /as you asked[\s\S]*filename="offer\.pdf"/);
-    assert.match(reportOf(mail), /removed from the message: paul\.cer, issuing\.cer, paul\.asc\.$/);
+    assert.match(getReport(mail), /removed from the message: paul\.cer, issuing\.cer, paul\.asc\.$/);
     assert.match(mail.text, /status=not-protected;[\s\S]*taken-out=paul\.cer/);
   });
 
   it('stays if it is not stored because its CA is untrusted or the file has other content', async () => {
     const both = Buffer.concat([
-      certificateOf(trusted, 'paul'),
+      getCertificate(trusted, 'paul'),
       trusted.run(['rsa', '-in', 'paul.key', '-outform', 'DER']),
     ]);
     const mail = await withFiles(
-      attached('unknown.cer', 'application/pkix-cert', certificateOf(unknown, 'paul')),
-      attached('both.cer', 'application/pkix-cert', both),
+      asAttachment('unknown.cer', 'application/pkix-cert', getCertificate(unknown, 'paul')),
+      asAttachment('both.cer', 'application/pkix-cert', both),
     );
     assert.match(mail.text, /filename="unknown\.cer"[\s\S]*filename="both\.cer"/);
-    assert.equal(reportOf(mail), '');
+    assert.equal(getReport(mail), '');
   });
 
   it('stays if it is under a signature that the reader can verify', async () => {
-    const file = attached('paul.cer', 'application/pkix-cert', certificateOf(trusted, 'paul'));
+    const file = asAttachment('paul.cer', 'application/pkix-cert', getCertificate(trusted, 'paul'));
     const content = `Content-Type: multipart/mixed; boundary=x\r\n\r\n${TEXT}${file}--x--\r\n`;
     const args = ['cms', '-sign', '-signer', 'paul.pem', '-inkey', 'paul.key', '-certfile', 'issuing.pem'];
     const signed = trusted
@@ -126,27 +126,27 @@ describe('a key file attached by an external sender', () => {
       .toString('latin1')
       .replace(/\r?\n/g, '\r\n');
     const [, header, body] = /^MIME-Version: 1\.0\r\n([\s\S]*?)\r\n\r\n([\s\S]*)$/.exec(signed) ?? [];
-    const mail = await arrived(header ?? '', body ?? '');
+    const mail = await sendAndReceive(header ?? '', body ?? '');
     assert.match(mail.text, /filename="paul\.cer"/);
-    assert.match(reportOf(mail), /^Valid signature of the sender: paul@partner\.example/);
+    assert.match(getReport(mail), /^Valid signature of the sender: paul@partner\.example/);
   });
 });
 
 describe('a CA that arrived with signed mail', () => {
-  const undecided = (): Promise<readonly PendingCa[]> => gateway.admin.query('authorities.undecided');
+  const listUndecidedCas = (): Promise<readonly PendingCa[]> => gateway.admin.query('authorities.undecided');
 
-  async function signed(by: OpensslCa, subject: string): Promise<string> {
+  async function sendSigned(by: OpensslCa, subject: string): Promise<string> {
     const mail = by.signedMail({ by: 'paul', from: paul, to: alice, subject });
     await submit(gateway.outsidePort, { from: paul, to: [alice], mail });
-    return reportOf(await gateway.arrival(alice, ({ text }) => text.includes(` ${subject}\r\n`)));
+    return getReport(await gateway.arrival(alice, ({ text }) => text.includes(` ${subject}\r\n`)));
   }
 
   /** What the administrator sees of the CA once this many messages have arrived. */
-  async function seen(name: string, mails: number): Promise<PendingCa> {
+  async function waitForPendingCa(name: string, mails: number): Promise<PendingCa> {
     let found: PendingCa[] = [];
     await until(
       async () => {
-        found = (await undecided()).filter((row) => row.name === name);
+        found = (await listUndecidedCas()).filter((row) => row.name === name);
         return found[0]?.mails === mails;
       },
       20_000,
@@ -157,42 +157,42 @@ describe('a CA that arrived with signed mail', () => {
   }
 
   it('is offered to the administrator once, and takes effect only when trusted', async () => {
-    assert.match(await signed(unknown, 'of-unknown-1'), /not confirmed: the issuer of the certificate/);
-    await signed(unknown, 'of-unknown-2');
-    const { id, addresses } = await seen('CN=Issuing, O=Unknown', 2);
+    assert.match(await sendSigned(unknown, 'of-unknown-1'), /not confirmed: the issuer of the certificate/);
+    await sendSigned(unknown, 'of-unknown-2');
+    const { id, addresses } = await waitForPendingCa('CN=Issuing, O=Unknown', 2);
     assert.deepEqual(addresses, [paul]);
     await gateway.admin.mutate('authorities.decide', { id, trust: 'trusted', reason: 'known' });
-    assert.deepEqual(await undecided(), []);
-    assert.match(await signed(unknown, 'of-unknown-3'), /^Valid signature of the sender/);
+    assert.deepEqual(await listUndecidedCas(), []);
+    assert.match(await sendSigned(unknown, 'of-unknown-3'), /^Valid signature of the sender/);
   });
 
   it('is no longer offered once its root is trusted', async (t) => {
     const rooted = opensslCa('Rooted');
     t.after(() => rooted.remove());
     rooted.issue('paul', paul);
-    await signed(rooted, 'of-rooted');
-    await seen('CN=Issuing, O=Rooted', 1);
+    await sendSigned(rooted, 'of-rooted');
+    await waitForPendingCa('CN=Issuing, O=Rooted', 1);
     const root = { fileName: 'r.pem', base64: rooted.root.toString('base64'), reason: 'test' };
     const { entries } = await gateway.admin.mutate<ImportReport>('certificates.import', root);
-    await seen('CN=Issuing, O=Rooted', 1);
+    await waitForPendingCa('CN=Issuing, O=Rooted', 1);
     const trust = { id: entries[0]?.id, trust: 'trusted', reason: 'test' };
     await gateway.admin.mutate('certificates.setTrust', trust);
-    assert.deepEqual(await undecided(), []);
+    assert.deepEqual(await listUndecidedCas(), []);
   });
 
   it('is not offered again once rejected, and vouches for nobody even under a trusted root', async () => {
     const other = opensslCa('Other');
     try {
       other.issue('paul', paul);
-      await signed(other, 'of-other-1');
-      const { id } = await seen('CN=Issuing, O=Other', 1);
+      await sendSigned(other, 'of-other-1');
+      const { id } = await waitForPendingCa('CN=Issuing, O=Other', 1);
       await gateway.admin.mutate('authorities.decide', { id, trust: 'distrusted', reason: 'unknown' });
       const root = { fileName: 'r.pem', base64: other.root.toString('base64'), password: '', reason: 'test' };
       const { entries } = await gateway.admin.mutate<ImportReport>('certificates.import', root);
       const trust = { id: entries[0]?.id, trust: 'trusted', reason: 'test' };
       await gateway.admin.mutate('certificates.setTrust', trust);
-      assert.match(await signed(other, 'of-other-2'), /NOT valid: the signer is not trusted here/);
-      assert.deepEqual(await undecided(), []);
+      assert.match(await sendSigned(other, 'of-other-2'), /NOT valid: the signer is not trusted here/);
+      assert.deepEqual(await listUndecidedCas(), []);
     } finally {
       other.remove();
     }

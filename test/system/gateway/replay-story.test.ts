@@ -26,7 +26,7 @@ const WAIT_MS = 20_000;
 type Rules = RuleSet['rules'];
 
 const clear: Rules[number]['passes'] = [{ actions: [{ do: 'nothing' }] }];
-const marked = (value: string): Rules[number]['passes'] => [
+const passesWithHeader = (value: string): Rules[number]['passes'] => [
   { actions: [{ do: 'addHeader', name: 'X-Rules', value }] },
 ];
 const refused: Rules[number]['passes'] = [{ actions: [{ do: 'backToSender' }] }];
@@ -62,7 +62,7 @@ async function send(subject: string, fields = ''): Promise<void> {
 }
 
 /** The decision record is written shortly after the trace. */
-async function replayed(subject: string): Promise<Replay> {
+async function waitForReplay(subject: string): Promise<Replay> {
   let replay: Replay | null = null;
   await until(
     async () => {
@@ -83,13 +83,13 @@ after(() => gateway?.remove());
 
 describe('past decisions', () => {
   it('replay with the same result, each under the rules of its time', async () => {
-    await publish([{ name: 'first', when: { subjectContains: 'offer' }, passes: marked('first') }]);
+    await publish([{ name: 'first', when: { subjectContains: 'offer' }, passes: passesWithHeader('first') }]);
     await send('offer canary-one');
     await publish(
       [
         { name: 'secret', when: { command: 'secret' }, passes: refused },
         { name: 'labelled', when: { header: { name: 'X-Label', matches: 'open' } }, passes: clear },
-        { name: 'second', when: { always: true }, passes: marked('second') },
+        { name: 'second', when: { always: true }, passes: passesWithHeader('second') },
       ],
       { secret: 'geheim' },
     );
@@ -105,7 +105,7 @@ describe('past decisions', () => {
       ['canary-three {geheim}', 'secret'],
       ['canary-four', 'third'],
     ] as const) {
-      const { recipients } = await replayed(subject);
+      const { recipients } = await waitForReplay(subject);
       assert.deepEqual(
         recipients.map((entry) => [entry.recipient, entry.rule, entry.differences]),
         [[bob, rule, []]],
@@ -113,7 +113,7 @@ describe('past decisions', () => {
       rules.add(recipients[0]!.ruleBook.position);
     }
     assert.equal(rules.size, 3);
-    const [first] = (await replayed('offer canary-one')).recipients;
+    const [first] = (await waitForReplay('offer canary-one')).recipients;
     assert.deepEqual(first?.asked, [
       {
         rule: 'first',
@@ -164,7 +164,7 @@ describe('past decisions', () => {
     assert.deepEqual(first.unknown, [{ asked: 'x-project', recipients: 3 }]);
 
     await send('canary-five', 'X-Project: blue\r\n');
-    await replayed('canary-five');
+    await waitForReplay('canary-five');
     const second = await compare({ mailsMax: 1 });
     assert.equal(second.mails, 1);
     assert.equal(second.changed, 1);

@@ -59,23 +59,23 @@ async function comesIn(
   return gateway.arrival(alice, (m) => m.text.includes(` ${mail.subject}\r\n`));
 }
 
-const rowsOf = async (address: string): Promise<readonly CertificateRow[]> =>
+const readRows = async (address: string): Promise<readonly CertificateRow[]> =>
   (await gateway.admin.query<Page<CertificateRow>>('certificates.list', { search: address })).rows;
 
-async function kept(address: string, count = 1): Promise<readonly CertificateRow[]> {
+async function waitForCertificates(address: string, count = 1): Promise<readonly CertificateRow[]> {
   await until(
-    async () => (await rowsOf(address)).length >= count,
+    async () => (await readRows(address)).length >= count,
     KEPT_MS,
     () => `no certificate of ${address} was kept\n${gateway.output()}`,
   );
-  return rowsOf(address);
+  return readRows(address);
 }
 
 const trust = (id: string | undefined): Promise<unknown> =>
   gateway.admin.mutate('certificates.setTrust', { id, trust: 'trusted', reason: 'test' });
 
 /** The overview's alert about keys that await a trust decision. */
-async function undecided(): Promise<Alert['facts'] | null> {
+async function readUndecidedAlert(): Promise<Alert['facts'] | null> {
   const { alarms } = await gateway.admin.query<{ alarms: readonly Alert[] }>('status.overview');
   return alarms.find(({ code }) => code === 'keys-undecided')?.facts ?? null;
 }
@@ -93,7 +93,7 @@ describe('the reply to a signed message', () => {
     const bob = 'bob@partner.example';
     trusted.issue('bob', bob);
     await comesIn(trusted, { by: 'bob', from: bob, subject: 'first' });
-    const [row] = await kept(bob);
+    const [row] = await waitForCertificates(bob);
     assert.equal(row?.origin, 'mail');
     assert.match(trusted.decrypted('bob', (await answerTo(bob)).raw), /the answer/);
     const detail = await gateway.admin.query<CertificateDetail>('certificates.get', { id: row?.id });
@@ -105,7 +105,7 @@ describe('the reply to a signed message', () => {
     trusted.issue('mona-sign', mona, 'sign');
     trusted.issue('mona-encrypt', mona, 'encrypt');
     await comesIn(trusted, { by: 'mona-sign', along: ['mona-encrypt'], from: mona, subject: 'two' });
-    await kept(mona);
+    await waitForCertificates(mona);
     assert.match(trusted.decrypted('mona-encrypt', (await answerTo(mona)).raw), /the answer/);
   });
 
@@ -123,7 +123,7 @@ describe('the reply to a signed message', () => {
     const type = 'Content-Type: multipart/mixed; boundary=x';
     const mail = `${header}\r\n${type}\r\n\r\n${text}${files.join('')}--x--\r\n`;
     await submit(gateway.outsidePort, { from: paul, to: [alice], mail });
-    const [row] = await kept(paul);
+    const [row] = await waitForCertificates(paul);
     assert.match(trusted.decrypted('paul', (await answerTo(paul)).raw), /the answer/);
     const detail = await gateway.admin.query<CertificateDetail>('certificates.get', { id: row?.id });
     assert.match(detail.history.at(-1)?.reason ?? '', /came attached to the message \S+, Message-ID <p@x>/);
@@ -136,20 +136,20 @@ describe('the reply to a signed message', () => {
     trusted.issue('eve', eve);
     trusted.issue('joe', joe);
     unknown.issue('zoe', zoe);
-    const altered = (text: string): string => text.replace('\r\nsigned\r\n', '\r\nSIGNED\r\n');
-    await comesIn(trusted, { by: 'eve', from: eve, subject: 'altered' }, altered);
+    const tamperWith = (text: string): string => text.replace('\r\nsigned\r\n', '\r\nSIGNED\r\n');
+    await comesIn(trusted, { by: 'eve', from: eve, subject: 'altered' }, tamperWith);
     await comesIn(trusted, { by: 'joe', from: eve, subject: 'of-another' });
     await comesIn(unknown, { by: 'zoe', from: zoe, subject: 'unknown-ca' });
     // Send a valid one last: once it is stored, the others would have been stored too.
     const last = 'last@partner.example';
     trusted.issue('last', last);
     await comesIn(trusted, { by: 'last', from: last, subject: 'good' });
-    await kept(last);
-    for (const address of [eve, joe, zoe]) assert.deepEqual(await rowsOf(address), [], address);
+    await waitForCertificates(last);
+    for (const address of [eve, joe, zoe]) assert.deepEqual(await readRows(address), [], address);
   });
 });
 
-async function imported(fileName: string, pem: Buffer): Promise<string> {
+async function importPem(fileName: string, pem: Buffer): Promise<string> {
   const report = await gateway.admin.mutate<ImportReport>('certificates.import', {
     fileName,
     base64: pem.toString('base64'),
@@ -167,19 +167,19 @@ describe('a second certificate for an external user who already has one', () => 
     trusted.issue('ben', ben);
     trusted.issue('ben-new', ben);
     await comesIn(trusted, { by: 'ben', from: ben, subject: 'old' });
-    const [first] = await kept(ben);
+    const [first] = await waitForCertificates(ben);
     await comesIn(trusted, { by: 'ben-new', from: ben, subject: 'new' });
-    const second = (await kept(ben, 2)).find(({ id }) => id !== first?.id);
+    const second = (await waitForCertificates(ben, 2)).find(({ id }) => id !== first?.id);
     assert.match(trusted.decrypted('ben', (await answerTo(ben)).raw), /the answer/);
-    assert.deepEqual(await undecided(), { count: 1, address: ben });
+    assert.deepEqual(await readUndecidedAlert(), { count: 1, address: ben });
     // The list shows which of the two is in use and which awaits a decision.
     assert.equal(first?.usable, true);
     assert.equal(second?.usable, false);
     assert.equal(second?.trust, 'undecided');
     await trust(second?.id);
-    assert.ok((await rowsOf(ben)).find(({ id }) => id === second?.id)?.usable);
+    assert.ok((await readRows(ben)).find(({ id }) => id === second?.id)?.usable);
     assert.match(trusted.decrypted('ben-new', (await answerTo(ben)).raw), /the answer/);
-    assert.equal(await undecided(), null);
+    assert.equal(await readUndecidedAlert(), null);
   });
 });
 
@@ -230,13 +230,13 @@ describe('the reply to a message signed with OpenPGP', () => {
       partners.push(partner);
       const mail = signedMail(partner, address, `pgp-${key}`, key);
       await submit(gateway.outsidePort, { from: address, to: [alice], mail });
-      const [row] = await kept(address);
+      const [row] = await waitForCertificates(address);
       assert.equal(row?.origin, 'mail');
       assert.equal(row?.trust, 'undecided');
       assert.equal(row?.isAutocrypt, key === 'header' ? true : undefined);
-      assert.deepEqual(await undecided(), { count: 1, address });
+      assert.deepEqual(await readUndecidedAlert(), { count: 1, address });
       await trust(row?.id);
-      assert.equal(await undecided(), null);
+      assert.equal(await readUndecidedAlert(), null);
       assert.match(await signaturesOn(partner, row?.id), /^sig:[^\n]*:10l:/m);
       const armour = /-----BEGIN PGP MESSAGE[\s\S]*END PGP MESSAGE-----/.exec((await answerTo(address)).text);
       assert.match(partner.decrypt(armour?.[0] ?? '').output, /the answer/);
@@ -261,9 +261,9 @@ describe('the reply to a message signed with OpenPGP', () => {
       await submit(gateway.outsidePort, { from, to: [alice], mail });
     for (const subject of ['altered-pgp', 'another-pgp', 'good-pgp'])
       await gateway.arrival(alice, (m) => m.text.includes(` ${subject}\r\n`)); // A warning tag may precede the subject.
-    await kept('ida@pgp.example');
-    assert.deepEqual(await rowsOf('eve@pgp.example'), []);
-    assert.deepEqual(await rowsOf('joe@pgp.example'), []);
+    await waitForCertificates('ida@pgp.example');
+    assert.deepEqual(await readRows('eve@pgp.example'), []);
+    assert.deepEqual(await readRows('joe@pgp.example'), []);
   });
 });
 
@@ -287,7 +287,7 @@ describe('an address that no certificate names', () => {
     const address = 'bob+keys@partner.example';
     const partner = gnupgPartner(address);
     try {
-      await imported('keys.asc', partner.run(['--armor', '--export']));
+      await importPem('keys.asc', partner.run(['--armor', '--export']));
       const armour = /-----BEGIN PGP MESSAGE[\s\S]*END PGP MESSAGE-----/.exec((await answerTo(address)).text);
       assert.match(partner.decrypt(armour?.[0] ?? '').output, /the answer/);
     } finally {
@@ -297,7 +297,7 @@ describe('an address that no certificate names', () => {
 
   it('uses a certificate that an administrator assigned to it or to its whole domain', async () => {
     trusted.issue('company', null);
-    const id = await imported('company.pem', trusted.run(['x509', '-in', 'company.pem']));
+    const id = await importPem('company.pem', trusted.run(['x509', '-in', 'company.pem']));
     for (const [to, address] of [
       ['company.example', 'anna@company.example'],
       ['sales@shop.example', 'sales@shop.example'],
@@ -309,7 +309,7 @@ describe('an address that no certificate names', () => {
     assert.deepEqual(reach.assignedTo, ['company.example', 'sales@shop.example']);
     // A recipient with a trusted certificate of their own does not get the company's.
     trusted.issue('joan', 'joan@company.example');
-    await imported('joan.pem', trusted.run(['x509', '-in', 'joan.pem']));
+    await importPem('joan.pem', trusted.run(['x509', '-in', 'joan.pem']));
     assert.match(trusted.decrypted('joan', (await answerTo('joan@company.example')).raw), /the answer/);
     await gateway.admin.mutate('certificates.unassign', { id, to: 'sales@shop.example', reason: 'test' });
     const mail = `From: ${alice}\r\nTo: ${bob}\r\nMessage-ID: <gone@example.org>\r\n\r\ngone\r\n`;

@@ -132,9 +132,10 @@ describe('a signature under a CA that partitions its CRL', () => {
     assert.match(await statusOfMailBy('cyd', cyd), /signature=not-verified; .*problem=revocation-unknown/);
     assert.match(gateway.delivered.at(-1)?.text ?? '', /^Subject: \[certificate revocation not checked\]/m);
     assert.match(await statusOfMailBy('other', cyd), /problem=address-mismatch/);
-    const known = () => gateway.admin.query<{ rows: unknown[] }>('certificates.list', { search: 'cyd@' });
+    const listCertificates = () =>
+      gateway.admin.query<{ rows: unknown[] }>('certificates.list', { search: 'cyd@' });
     await until(
-      async () => (await known()).rows.length > 0,
+      async () => (await listCertificates()).rows.length > 0,
       SOON_MS,
       () => gateway.output(),
     );
@@ -143,7 +144,9 @@ describe('a signature under a CA that partitions its CRL', () => {
     await submit(gateway.insidePort, { from: alice, to: ['cyd@partner.example'], mail });
     await until(
       async () =>
-        (await waits()).some(({ reason }) => /revocation check failed: .*gone.crl: status 503/.test(reason)),
+        (await listPipelineWaits()).some(({ reason }) =>
+          /revocation check failed: .*gone.crl: status 503/.test(reason),
+        ),
       SOON_MS,
       () => gateway.output(),
     );
@@ -245,7 +248,7 @@ const waitAlerts = async (): Promise<string[]> =>
     .filter(({ code }) => code === 'mails-waiting')
     .map(({ sentence }) => sentence);
 
-const waits = async () =>
+const listPipelineWaits = async () =>
   (await gateway.admin.query<{ status: GatewayStatus }>('status.overview')).status.line.waits;
 
 describe("a signature without its issuer's certificate", () => {
@@ -292,7 +295,8 @@ describe('without the process that checks revocation', () => {
       const mail = 'From: alice@example.org\r\nSubject: to jan\r\n\r\nhello\r\n';
       await submit(gateway.insidePort, { from: alice, to: ['jan@partner.example'], mail });
       await until(
-        async () => (await waits()).some(({ reason }) => /validate process is not responding/.test(reason)),
+        async () =>
+          (await listPipelineWaits()).some(({ reason }) => /validate process is not responding/.test(reason)),
         SOON_MS,
         () => gateway.output(),
       );

@@ -86,7 +86,7 @@ after(async () => {
   partner?.remove();
 });
 
-const mailOf = (subject: string, headers = '', body = 'hello'): string =>
+const buildMessage = (subject: string, headers = '', body = 'hello'): string =>
   `From: ${alice}\r\nTo: ${bob}, carol@example.org\r\nSubject: ${subject}\r\n${headers}Message-ID: <${subject.length}.${Date.now()}@example.org>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\n${body}\r\n`;
 
 /** Everything below our Received field. */
@@ -103,7 +103,11 @@ it('a domain accepts mail as soon as its addition is confirmed', async () => {
 
 describe('rules', () => {
   it('decide for each recipient separately: one gets the message encrypted, the other unchanged', async () => {
-    const mail = mailOf('apart', '', `odd   spacing\t\r\n\r\n..dots and a long line ${'x'.repeat(900)}`);
+    const mail = buildMessage(
+      'apart',
+      '',
+      `odd   spacing\t\r\n\r\n..dots and a long line ${'x'.repeat(900)}`,
+    );
     await submit(gateway.insidePort, { from: alice, to: [bob, 'carol@example.org'], mail });
     const encrypted = await gateway.arrival(bob, (m) => m.text.includes('apart'));
     assert.match(encrypted.text, /smime-type=enveloped-data/);
@@ -113,7 +117,7 @@ describe('rules', () => {
   });
 
   it('send an archive copy first, then the delivery, with header actions', async () => {
-    const mail = mailOf('archived', 'X-Internal: cost centre 12\r\n');
+    const mail = buildMessage('archived', 'X-Internal: cost centre 12\r\n');
     await submit(gateway.insidePort, { from: alice, to: ['archived@partner.example'], mail });
     const copy = await gateway.arrival('archive@example.org');
     assert.equal(belowReceived(copy.text), mail);
@@ -131,7 +135,7 @@ describe('rules', () => {
       const subject = `wrong boundary ${n}`;
       const parts =
         '--b\r\n\r\nhello\r\n--b\r\nContent-Type: application/pdf; name=offer.pdf\r\n\r\nx\r\n--b--';
-      const mail = mailOf(subject, `Content-Type: ${type}\r\n`, parts);
+      const mail = buildMessage(subject, `Content-Type: ${type}\r\n`, parts);
       await submit(gateway.insidePort, { from: alice, to: ['dora@partner.example'], mail });
       const copy = await gateway.arrival('files@example.org', ({ text }) => text.includes(subject));
       assert.equal(belowReceived(copy.text), mail);
@@ -142,7 +146,7 @@ describe('rules', () => {
     await submit(gateway.insidePort, {
       from: alice,
       to: ['bob@partner.example'],
-      mail: mailOf('{secure} offer'),
+      mail: buildMessage('{secure} offer'),
     });
     const mail = await gateway.arrival(bob, (m) => m.text.includes('offer'));
     assert.match(mail.text, /smime-type=enveloped-data/);
@@ -189,7 +193,7 @@ describe('rules', () => {
       ['AW: { SICHER } contract', '', 'AW: contract', true],
       ['lunch', '', 'lunch', false],
     ] as const) {
-      await submit(gateway.insidePort, { from: alice, to: [bob], mail: mailOf(subject, headers) });
+      await submit(gateway.insidePort, { from: alice, to: [bob], mail: buildMessage(subject, headers) });
       const mail = await gateway.arrival(bob, ({ text }) => text.includes(`Subject: ${left}\r\n`));
       assert.equal(/smime-type=enveloped-data/.test(mail.text), isEncrypted, subject);
     }
@@ -197,12 +201,12 @@ describe('rules', () => {
   });
 
   it('never obey a command from outside', async () => {
-    const mail = mailOf('{secure} from outside').replace(`From: ${alice}`, 'From: eve@evil.example');
+    const mail = buildMessage('{secure} from outside').replace(`From: ${alice}`, 'From: eve@evil.example');
     await submit(gateway.outsidePort, { from: 'eve@evil.example', to: ['carol@example.org'], mail });
     await gateway.arrival('carol@example.org', (m) => m.text.includes('from outside'));
     type Trace = { decision: { recipients: { rule: string }[] } | null };
     let rule: string | undefined;
-    const traced = async (): Promise<boolean> => {
+    const isTraced = async (): Promise<boolean> => {
       const { rows } = await gateway.admin.query<{ rows: { spoolId: string; sender: string }[] }>(
         'mails.list',
         {},
@@ -213,7 +217,7 @@ describe('rules', () => {
       rule = mail.decision?.recipients[0]?.rule;
       return rule !== undefined;
     };
-    await until(traced, 20_000, () => 'the mail is not traced');
+    await until(isTraced, 20_000, () => 'the mail is not traced');
     assert.equal(rule, 'rest');
   });
 
@@ -244,7 +248,7 @@ describe('rules', () => {
   });
 
   it('bounce a rejected message without its content, and drop a deleted one', async () => {
-    const mail = mailOf('refused', '', 'the secret of this mail');
+    const mail = buildMessage('refused', '', 'the secret of this mail');
     await submit(gateway.insidePort, {
       from: alice,
       to: ['refused@example.org', 'nobody@example.org'],

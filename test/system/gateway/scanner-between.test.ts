@@ -31,7 +31,7 @@ let client: OpensslPartner;
 let partner: OpensslPartner;
 
 /** Both gateways share the secret. Mail from the scanner arrives at the inner one's `outside` listener. */
-function sharing(afterGateway: boolean): (data: string, settingsFile: string) => void {
+function shareStatusKey(afterGateway: boolean): (data: string, settingsFile: string) => void {
   return (_, file) => {
     writeFileSync(join(file, '..', 'status.key'), SECRET);
     const settings = parse(readFileSync(file, 'utf8')) as {
@@ -43,7 +43,7 @@ function sharing(afterGateway: boolean): (data: string, settingsFile: string) =>
   };
 }
 
-async function importOf(gateway: Gateway, { certificate }: OpensslPartner): Promise<void> {
+async function importCertificate(gateway: Gateway, { certificate }: OpensslPartner): Promise<void> {
   const file = { fileName: 'one.pem', base64: certificate.toString('base64'), password: '' };
   await gateway.admin.mutate('certificates.import', { ...file, reason: 'test' });
 }
@@ -51,17 +51,17 @@ async function importOf(gateway: Gateway, { certificate }: OpensslPartner): Prom
 before(async () => {
   inwards = await contentScanner(() => inner.outsidePort);
   outwards = await contentScanner(() => outer.insidePort);
-  const via = (domain: string, { port }: ContentScanner) => ({
+  const routeVia = (domain: string, { port }: ContentScanner) => ({
     send: { routes: [{ domain, host: '127.0.0.1', port, tls: 'none' }] },
   });
-  outer = await runGateway(via('example.org', inwards), undefined, sharing(false));
-  inner = await runGateway(via('partner.example', outwards), undefined, sharing(true));
+  outer = await runGateway(routeVia('example.org', inwards), undefined, shareStatusKey(false));
+  inner = await runGateway(routeVia('partner.example', outwards), undefined, shareStatusKey(true));
   client = opensslPartner(alice);
   partner = opensslPartner(bob);
   for (const gateway of [outer, inner])
     await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
-  await importOf(outer, partner);
-  await importOf(inner, client);
+  await importCertificate(outer, partner);
+  await importCertificate(inner, client);
   const actions: Action[] = [
     { do: 'verify', tagSubject: 'problems' },
     { do: 'encrypt', to: 'client', methods: ['smime'], otherwise: 'hold', headers: 'copied' },
@@ -87,7 +87,7 @@ after(async () => {
  * A message as the external user's client writes it: signed, and encrypted to the certificate that the outer gateway
  * holds for Alice.
  */
-async function encrypted(subject: string, content: string): Promise<string> {
+async function encryptForAlice(subject: string, content: string): Promise<string> {
   const { rows } = await outer.admin.query<{ rows: { id: string; usage: string[] }[] }>('certificates.list', {
     search: alice,
     kind: 'own',
@@ -129,7 +129,7 @@ describe('a content scanner between two gateways', () => {
     await submit(outer.outsidePort, {
       from: bob,
       to: [alice],
-      mail: await encrypted('answer', inText('agreed')),
+      mail: await encryptForAlice('answer', inText('agreed')),
     });
     const { raw, text } = await inner.arrival(alice);
     assert.deepEqual(
@@ -156,15 +156,15 @@ describe('a content scanner between two gateways', () => {
 
   it('quarantines a virus that arrived encrypted, and a manual bounce quotes nothing of it', async () => {
     const file = `Content-Type: application/octet-stream; name="eicar.com"\r\nContent-Disposition: attachment; filename="eicar.com"\r\nContent-Transfer-Encoding: base64\r\n\r\n${Buffer.from(EICAR).toString('base64')}\r\n`;
-    await submit(outer.outsidePort, { from: bob, to: [alice], mail: await encrypted('invoice', file) });
-    const quarantined = async () =>
+    await submit(outer.outsidePort, { from: bob, to: [alice], mail: await encryptForAlice('invoice', file) });
+    const findQuarantined = async () =>
       (await outer.admin.query<QueueRow[]>('queue.list')).find((row) => /^quarantined/.test(row.lastAnswer));
-    await until(async () => (await quarantined()) !== undefined, 20_000, outer.output);
+    await until(async () => (await findQuarantined()) !== undefined, 20_000, outer.output);
     const { out } = await cli('--config', outer.settingsFile)('queue', 'held');
     assert.match(out, /alice@example\.org +quarantined, not bounced/);
     const { status } = await outer.admin.query<{ status: GatewayStatus }>('status.overview');
     assert.equal(status.spool.undecided, 1, 'it counts for the alert mails-held');
-    const id = (await quarantined())?.queueId ?? '';
+    const id = (await findQuarantined())?.queueId ?? '';
     const returned = await cli('--config', outer.settingsFile)('queue', 'return', id, '--reason', 'test');
     assert.equal(returned.code, 0, JSON.stringify(returned));
     const report = await outer.arrival(bob, ({ text }) => text.includes('multipart/report'));
@@ -180,11 +180,11 @@ describe('a content scanner between two gateways', () => {
     const fields =
       /^X-Sealgate-Status: .*?\r\n(?=\S)/ms.exec(replyText)![0] +
       /^X-Sealgate-Report: .*?\r\n(?=\S)/ms.exec(replyText)![0];
-    const forged = (subject: string): string =>
+    const forgeMessage = (subject: string): string =>
       `From: ${bob}\r\nTo: ${alice}\r\nSubject: ${subject}\r\nMessage-ID: <${subject}@partner.example>\r\n${fields}MIME-Version: 1.0\r\n${inText('pay now')}`;
     // A status copied onto another message, sent once past the scanner and once from the Internet.
-    await submit(inner.outsidePort, { from: bob, to: [alice], mail: forged('copied') });
-    await submit(outer.outsidePort, { from: bob, to: [alice], mail: forged('fromfar') });
+    await submit(inner.outsidePort, { from: bob, to: [alice], mail: forgeMessage('copied') });
+    await submit(outer.outsidePort, { from: bob, to: [alice], mail: forgeMessage('fromfar') });
     for (const subject of ['copied', 'fromfar']) {
       const { text } = await inner.arrival(alice, (mail) => mail.text.includes(`Subject: ${subject}`));
       assert.ok(!text.includes('X-Sealgate-'), subject);
@@ -197,17 +197,17 @@ describe('a content scanner between two gateways', () => {
     await submit(outer.outsidePort, {
       from: bob,
       to: [alice],
-      mail: await encrypted('later', inText('still here')),
+      mail: await encryptForAlice('later', inText('still here')),
     });
-    const waits = () => outer.admin.query<QueueRow[]>('queue.list');
+    const listQueued = () => outer.admin.query<QueueRow[]>('queue.list');
     await until(
-      async () => (await waits()).some(({ attempts }) => attempts > 0),
+      async () => (await listQueued()).some(({ attempts }) => attempts > 0),
       60_000,
       () => 'not tried yet',
     );
     assert.ok(!inner.delivered.some(({ text }) => text.includes('Subject: later')));
     inwards = await contentScanner(() => inner.outsidePort, port);
-    for (const { queueId } of await waits()) await outer.admin.mutate('queue.retry', { queueId });
+    for (const { queueId } of await listQueued()) await outer.admin.mutate('queue.retry', { queueId });
     await inner.arrival(alice, ({ text }) => text.includes('Subject: later'));
   });
 });

@@ -33,7 +33,7 @@ let pebble: ChildProcess;
 let ports: Record<'web' | 'portal' | 'acme' | 'challenge' | 'unused', number>;
 
 /** The certificate presented to a client. With `ca`, its chain must lead there. Null if there is no TLS. */
-const shown = (port: number, ca?: Buffer): Promise<X509Certificate | null> =>
+const readServerCertificate = (port: number, ca?: Buffer): Promise<X509Certificate | null> =>
   new Promise((resolve) => {
     const options = {
       host: '127.0.0.1',
@@ -49,11 +49,11 @@ const shown = (port: number, ca?: Buffer): Promise<X509Certificate | null> =>
     socket.on('error', () => resolve(null));
   });
 
-const rowOf = async (server: string): Promise<ServerRow | undefined> =>
+const readRow = async (server: string): Promise<ServerRow | undefined> =>
   (await gateway.admin.query<{ rows: ServerRow[] }>('serverCertificates.list').catch(() => null))?.rows.find(
     (row) => row.server === server,
   );
-const when = (holds: () => Promise<boolean>): Promise<void> => until(holds, WAIT_MS, gateway.output);
+const waitUntil = (holds: () => Promise<boolean>): Promise<void> => until(holds, WAIT_MS, gateway.output);
 const sealgate = (...words: string[]) =>
   promisify(execFile)(process.execPath, [
     PROGRAM,
@@ -96,23 +96,28 @@ describe('the certificate of a web server', () => {
     writeFileSync(files.path('password'), 'geheim\n');
     await sealgate('upload', 'portal', files.path('server.p12'), '--password-file', files.path('password'));
     assert.equal(
-      (await shown(ports.portal, files.read('root.pem')))?.fingerprint256,
+      (await readServerCertificate(ports.portal, files.read('root.pem')))?.fingerprint256,
       fingerprint('server.pem'),
     );
-    await when(async () => (await rowOf('portal'))?.source === 'uploaded');
+    await waitUntil(async () => (await readRow('portal'))?.source === 'uploaded');
     assert.doesNotMatch(JSON.stringify(await gateway.admin.query('status.overview')), /certificate-ending/);
   });
 
   it('keeps its chain and key when only the renewed certificate is uploaded', async () => {
     for (const name of ['ending.pem', 'server.pem']) {
       await sealgate('upload', 'portal', files.path(name));
-      await when(async () => (await shown(ports.portal))?.fingerprint256 === fingerprint(name));
-      assert.ok(await shown(ports.portal, files.read('root.pem')), 'the chain leads to the root');
+      await waitUntil(
+        async () => (await readServerCertificate(ports.portal))?.fingerprint256 === fingerprint(name),
+      );
+      assert.ok(
+        await readServerCertificate(ports.portal, files.read('root.pem')),
+        'the chain leads to the root',
+      );
     }
   });
 
   it('is obtained by ACME once the CA can reach the gateway, and is renewed without a restart', async () => {
-    await when(() => isListening({ host: '127.0.0.1', port: ports.acme }));
+    await waitUntil(() => isListening({ host: '127.0.0.1', port: ports.acme }));
     const request = [
       '--directory',
       `https://127.0.0.1:${ports.acme}/dir`,
@@ -131,14 +136,14 @@ describe('the certificate of a web server', () => {
       '--port',
       `${ports.unused}`,
     );
-    await when(async () => Boolean((await rowOf('portal'))?.acme?.problem));
-    assert.match((await rowOf('portal'))?.acme?.problem ?? '', /could not reach this gateway/);
+    await waitUntil(async () => Boolean((await readRow('portal'))?.acme?.problem));
+    assert.match((await readRow('portal'))?.acme?.problem ?? '', /could not reach this gateway/);
     assert.match(JSON.stringify(await gateway.admin.query('status.overview')), /acme-failed/);
-    assert.equal((await shown(ports.portal))?.fingerprint256, fingerprint('server.pem'));
+    assert.equal((await readServerCertificate(ports.portal))?.fingerprint256, fingerprint('server.pem'));
 
     await sealgate('acme', 'portal', ...request, '--port', `${ports.challenge}`);
-    await when(async () => /Pebble/.test((await shown(ports.portal))?.issuer ?? ''));
-    const first = (await shown(ports.portal))!;
+    await waitUntil(async () => /Pebble/.test((await readServerCertificate(ports.portal))?.issuer ?? ''));
+    const first = (await readServerCertificate(ports.portal))!;
     const order = readAcmeOrder(gateway.layout, 'portal')!;
     assert.equal(first.checkHost('localhost'), 'localhost');
     assert.ok(order.dueAtMs > Date.now() && order.dueAtMs < first.validToDate.getTime());
@@ -147,7 +152,9 @@ describe('the certificate of a web server', () => {
     const holder = (): string => readFileSync(join(gateway.layout.processLocks, 'portal.json'), 'utf8');
     const process = holder();
     saveAcmeOrder(gateway.layout, 'portal', { ...order, dueAtMs: 0 }); // Renewal is due.
-    await when(async () => (await shown(ports.portal))?.publicKey.equals(first.publicKey) === false);
+    await waitUntil(
+      async () => (await readServerCertificate(ports.portal))?.publicKey.equals(first.publicKey) === false,
+    );
     assert.equal(holder(), process);
     assert.doesNotMatch(JSON.stringify(await gateway.admin.query('status.overview')), /acme-failed/);
   });
@@ -157,9 +164,10 @@ describe('the certificate of a web server', () => {
       gateway.admin.mutate('serverCertificates.useOwnAuthority', { server, reason: 'test' });
     await assert.rejects(use('portal'), /do not trust your own CA/);
     assert.deepEqual(await use('web'), { restarts: false });
-    await when(
+    await waitUntil(
       async () =>
-        /Sealgate/.test((await shown(ports.web))?.issuer ?? '') && (await rowOf('web'))?.source === 'own-ca',
+        /Sealgate/.test((await readServerCertificate(ports.web))?.issuer ?? '') &&
+        (await readRow('web'))?.source === 'own-ca',
     );
     const { rows } = await gateway.admin.query<{ rows: unknown[] }>('audit.events', {
       search: 'ServerCertificateSet',

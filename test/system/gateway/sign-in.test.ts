@@ -43,7 +43,7 @@ describe('signing in to a gateway', () => {
         (error, out, problem) => resolve({ isDone: error === null, out: out + problem }),
       );
     });
-  const done = async (...words: string[]): Promise<string> => {
+  const runSuccessfully = async (...words: string[]): Promise<string> => {
     const { isDone, out } = await sealgate(...words);
     assert.ok(isDone, out);
     return out;
@@ -66,14 +66,14 @@ describe('signing in to a gateway', () => {
       ...more,
       ...REASON,
     );
-  async function keeping(client: WebClient, procedure: string, input: object) {
+  async function mutateAndKeepCookie(client: WebClient, procedure: string, input: object) {
     const { data, headers } = await client.mutate(procedure, input);
     client.cookie = headers.get('set-cookie')?.split(';')[0] ?? client.cookie;
     return data as { kind: string };
   }
-  const through = async (who: string, client = webClient(page), confirms = false) =>
-    keeping(client, 'session.finishAtProvider', await visitProvider(client, page, who, confirms));
-  const nameOf = async (client: WebClient) =>
+  const signInAtProvider = async (who: string, client = webClient(page), confirms = false) =>
+    mutateAndKeepCookie(client, 'session.finishAtProvider', await visitProvider(client, page, who, confirms));
+  const readName = async (client: WebClient) =>
     ((await client.query('session.current')).data as { name: string })?.name;
 
   before(async () => {
@@ -89,16 +89,16 @@ describe('signing in to a gateway', () => {
   });
 
   it('requires reauthentication for dangerous actions by default, and a 2FA code on the command line too', async () => {
-    assert.match(await done('sign-in'), /dangerous actions: on/);
+    assert.match(await runSuccessfully('sign-in'), /dangerous actions: on/);
     await allowPasswordOnly(gateway.admin);
     const otto = { id: 'otto', name: '', roles: ['administrator'] };
     const { password } = await gateway.admin.mutate<{ password: string }>('operators.create', otto);
     const client = webClient(page);
     await client.signIn('otto', password);
     assert.equal((await client.mutate('session.beginApp', { host: 'x' })).error?.data.refusal, 'not-allowed');
-    await keeping(client, 'session.changePassword', { current: password, next: OWN });
+    await mutateAndKeepCookie(client, 'session.changePassword', { current: password, next: OWN });
     const asOtto = ['--operator', 'otto', '--operator-password-file', file('otto', OWN)];
-    await done('operators', ...asOtto);
+    await runSuccessfully('operators', ...asOtto);
     const begun = (await client.mutate('session.beginApp', { host: 'x' })).data as {
       secret: string;
       ticket: string;
@@ -122,8 +122,8 @@ describe('signing in to a gateway', () => {
       (await sealgate('operators', ...asOtto, '--operator-code', once)).out,
       /Incorrect operator name or password/,
     );
-    await done('operators', 'remove-factor', 'otto', '--factor', 'app', ...REASON);
-    assert.equal(await nameOf(client), undefined);
+    await runSuccessfully('operators', 'remove-factor', 'otto', '--factor', 'app', ...REASON);
+    assert.equal(await readName(client), undefined);
   });
 
   it('trusts a provider only under the configured CA, which may be the issuing CA in DER', async () => {
@@ -146,16 +146,16 @@ describe('signing in to a gateway', () => {
     );
     assert.ok((await setProvider('--issuer', provider.issuer, ...secret)).isDone);
     provider.people.set('u-1', { preferred_username: 'otto' });
-    assert.deepEqual(await through('u-1'), { kind: 'not-bound', subject: 'u-1' });
-    await done('operators', 'bind', 'otto', '--subject', 'u-1', ...REASON);
+    assert.deepEqual(await signInAtProvider('u-1'), { kind: 'not-bound', subject: 'u-1' });
+    await runSuccessfully('operators', 'bind', 'otto', '--subject', 'u-1', ...REASON);
     const client = webClient(page);
-    await through('u-1', client);
-    assert.equal(await nameOf(client), 'otto');
+    await signInAtProvider('u-1', client);
+    assert.equal(await readName(client), 'otto');
     assert.deepEqual((await webClient(page).signIn('otto', OWN)).data, { kind: 'use-provider' });
     // A session at the provider does not prove that the user is present now.
     const demand = () => client.mutate('signIn.setPolicy', { secondFactor: true, reason: 'audit' });
     assert.equal((await demand()).error?.data.refusal, 'needs-confirmation');
-    assert.deepEqual(await through('u-1', client, true), { kind: 'confirmed' });
+    assert.deepEqual(await signInAtProvider('u-1', client, true), { kind: 'confirmed' });
     assert.equal((await demand()).status, 200);
   });
 
@@ -163,7 +163,8 @@ describe('signing in to a gateway', () => {
     const client = webClient(page);
     const first = await visitProvider(client, page, 'u-1');
     const second = await visitProvider(client, page, 'u-1');
-    const finish = async (back: object) => (await keeping(client, 'session.finishAtProvider', back)).kind;
+    const finish = async (back: object) =>
+      (await mutateAndKeepCookie(client, 'session.finishAtProvider', back)).kind;
     assert.equal(await finish({ ticket: second.ticket, query: first.query }), 'failed');
     assert.equal(await finish(first), 'signed-in');
     assert.equal(await finish(first), 'failed');
@@ -173,8 +174,8 @@ describe('signing in to a gateway', () => {
 
   it('suspends the session and the tokens of an operator who is disabled at the provider', async () => {
     const client = webClient(page);
-    await through('u-1', client);
-    await through('u-1', client, true);
+    await signInAtProvider('u-1', client);
+    await signInAtProvider('u-1', client, true);
     const { token } = (await client.mutate('tokens.make', { name: 'script', scope: ['read'] })).data as {
       token: string;
     };
@@ -191,23 +192,26 @@ describe('signing in to a gateway', () => {
       60_000,
       () => gateway.output(),
     );
-    assert.equal(await nameOf(client), 'otto');
+    assert.equal(await readName(client), 'otto');
     assert.equal(await useToken(), 200);
     provider.disabled.add('u-1');
     await gateway.stop();
     await gateway.start();
     await until(
-      async () => (await nameOf(client)) === undefined,
+      async () => (await readName(client)) === undefined,
       60_000,
       () => gateway.output(),
     );
     assert.equal(await useToken(), 401);
-    const shown = await done('sign-in');
-    assert.match(shown, /account checks: on.*otto: invalid_grant/s);
+    const output = await runSuccessfully('sign-in');
+    assert.match(output, /account checks: on.*otto: invalid_grant/s);
     provider.disabled.clear();
-    await through('u-1', client);
+    await signInAtProvider('u-1', client);
     assert.equal(await useToken(), 200);
-    assert.match(await done('operators', 'reset-password', 'otto', ...REASON), /revoked API token: script-/);
+    assert.match(
+      await runSuccessfully('operators', 'reset-password', 'otto', ...REASON),
+      /revoked API token: script-/,
+    );
   });
 
   it('takes roles from a claim, and never matches an account by name', async () => {
@@ -216,37 +220,37 @@ describe('signing in to a gateway', () => {
     const client = webClient(page);
     const rolesWith = async (...groups: string[]) => {
       provider.people.set('u-2', { preferred_username: 'Nora@example.org', groups });
-      const { kind } = await through('u-2', client);
+      const { kind } = await signInAtProvider('u-2', client);
       const all = await gateway.admin.query<OperatorRow[]>('operators.list');
       return kind === 'signed-in' ? all.find(({ id }) => id === 'nora')?.roles : kind;
     };
     assert.deepEqual(await rolesWith('cn=audit,o=x', 'staff'), ['auditor']);
     assert.deepEqual(await rolesWith('ca'), ['ca-operator']);
     assert.equal(await rolesWith('staff'), 'no-role');
-    assert.equal(await nameOf(client), undefined);
+    assert.equal(await readName(client), undefined);
     assert.deepEqual(await rolesWith('ca'), ['ca-operator']);
     provider.people.set('u-3', { preferred_username: 'admin', groups: ['ca'] });
-    assert.equal((await through('u-3')).kind, 'not-bound');
+    assert.equal((await signInAtProvider('u-3')).kind, 'not-bound');
     provider.people.set('u-1', { groups: ['ca'] });
-    assert.deepEqual(await through('u-1', client, true), { kind: 'not-confirmed' }, 'somebody else');
-    await done('sign-in', 'remove-provider', ...REASON);
-    assert.equal(await nameOf(client), undefined);
+    assert.deepEqual(await signInAtProvider('u-1', client, true), { kind: 'not-confirmed' }, 'somebody else');
+    await runSuccessfully('sign-in', 'remove-provider', ...REASON);
+    assert.equal(await readName(client), undefined);
     const log = JSON.stringify(await gateway.admin.query('audit.events', { search: 'sign-in' }));
     assert.ok(log.includes('SignInProviderSet') && !(log + gateway.output()).includes(CLIENT.secret));
   });
 
   it('alerts after the break-glass account is used, even across a restart, until that is acknowledged', async () => {
-    const { id, password } = JSON.parse(await done('sign-in', 'break-glass', '--json', ...REASON));
+    const { id, password } = JSON.parse(await runSuccessfully('sign-in', 'break-glass', '--json', ...REASON));
     const client = webClient(page);
     await client.signIn(id, password);
     await gateway.stop();
     await gateway.start();
     assert.equal((await client.query('operators.list')).status, 200, 'although a second factor is demanded');
     assert.match((await sealgate('status')).out, /The break-glass account was used/);
-    const [session] = JSON.parse(await done('operators', 'sessions', '--json')) as SessionRow[];
-    await done('operators', 'end-session', session?.id ?? '', ...REASON);
-    assert.equal(await nameOf(client), undefined);
-    assert.match(await done('sign-in', 'acknowledge', ...REASON), /1 use acknowledged/);
+    const [session] = JSON.parse(await runSuccessfully('operators', 'sessions', '--json')) as SessionRow[];
+    await runSuccessfully('operators', 'end-session', session?.id ?? '', ...REASON);
+    assert.equal(await readName(client), undefined);
+    assert.match(await runSuccessfully('sign-in', 'acknowledge', ...REASON), /1 use acknowledged/);
     assert.doesNotMatch(JSON.stringify(await gateway.admin.query('status.overview')), /break-glass/);
   });
 });

@@ -33,12 +33,12 @@ it('keys and protect log one line each, and start once the ledger is there', asy
       });
     children.push(child);
   }
-  const waits = (): number => output.match(/waiting for the event log/g)?.length ?? 0;
+  const countWaitLines = (): number => output.match(/waiting for the event log/g)?.length ?? 0;
   const hasEnded = (): boolean => children.some(({ exitCode }) => exitCode !== null);
   run('keys');
   run('protect');
   await until(
-    () => waits() === 2 || hasEnded(),
+    () => countWaitLines() === 2 || hasEnded(),
     WITHIN_MS,
     () => output,
   );
@@ -51,5 +51,5 @@ it('keys and protect log one line each, and start once the ledger is there', asy
     () => output,
   );
   assert.equal(hasEnded(), false, output);
-  assert.equal(waits(), 2, output);
+  assert.equal(countWaitLines(), 2, output);
 });

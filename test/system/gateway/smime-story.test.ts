@@ -40,7 +40,7 @@ after(async () => {
   partner?.remove();
 });
 
-const mailOf = (subject: string, body: string, headers = ''): string =>
+const buildMessage = (subject: string, body: string, headers = ''): string =>
   `From: Alice <${alice}>\r\nTo: ${bob}\r\nSubject: ${subject}\r\n${headers}Message-ID: <${subject}@example.org>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMIME-Version: 1.0\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Transfer-Encoding: 8bit\r\n\r\n${body}\r\n`;
 
 describe('a message to a recipient with a certificate', () => {
@@ -48,7 +48,7 @@ describe('a message to a recipient with a certificate', () => {
     const reply = await submit(gateway.insidePort, {
       from: alice,
       to: [bob],
-      mail: mailOf('out1', 'Grüße, secret plans'),
+      mail: buildMessage('out1', 'Grüße, secret plans'),
     });
     assert.match(reply, /^250 2\.0\.0/);
     const mail = await gateway.arrival(bob);
@@ -156,7 +156,7 @@ describe('a message to a recipient with a certificate', () => {
       const id = `file${sizeBytes}`;
       const file = randomBytes(sizeBytes).toString('base64').replace(/.{76}/g, '$&\r\n');
       const body = `--b\r\n\r\nGrüße\r\n--b\r\nContent-Type: image/png\r\nContent-Transfer-Encoding: base64\r\n\r\n${file}\r\n--b--`;
-      const mail = mailOf(id, body).replace('text/plain; charset=utf-8', 'multipart/mixed; boundary=b');
+      const mail = buildMessage(id, body).replace('text/plain; charset=utf-8', 'multipart/mixed; boundary=b');
       await submit(gateway.insidePort, { from: alice, to: [bob], mail });
       const cms = (words: string, input: Buffer): Buffer => partner.run(['cms', ...words.split(' ')], input);
       const { raw } = await gateway.arrival(bob, ({ text }) => text.includes(`<${id}@`));
@@ -180,8 +180,8 @@ describe('a message to a recipient with a certificate', () => {
 
 describe('an API client that queries all this', () => {
   it('gets responses that match the OpenAPI document', async () => {
-    const made = { name: 'reader', scope: ['read'], days: 1, reason: 'test' };
-    const { token } = await gateway.admin.mutate<{ token: string }>('tokens.make', made);
+    const input = { name: 'reader', scope: ['read'], days: 1, reason: 'test' };
+    const { token } = await gateway.admin.mutate<{ token: string }>('tokens.make', input);
     const { call, readAll } = await describedClient(gateway.webUrl, token);
     const mails = async () => (await call<{ rows: { spoolId: string }[] }>('mails.list')).rows;
     await until(

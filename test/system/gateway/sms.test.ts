@@ -170,12 +170,12 @@ describe('SMS', () => {
     assert.equal((await stage.visitor().signIn(mia, password)).status, 303);
     const notice = await noticeText(id);
     assert.ok(notice.includes('by SMS') && !notice.includes(password), notice);
-    const announced = (): number =>
+    const countNotices = (): number =>
       stage.gateway.delivered.filter(({ recipients }) => recipients.includes(mia)).length;
-    const before = announced();
+    const before = countNotices();
     await stage.send({ to: [mia], subject: 'Second draft' });
     await until(
-      () => announced() > before,
+      () => countNotices() > before,
       WAIT_MS,
       () => stage.gateway.output(),
     );

@@ -18,13 +18,13 @@ import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.t
 import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import { type Postfix, postfix } from '#test/support/node/mail/send/real-servers.ts';
 import {
+  countGatewayHops,
   type EdgeLayout,
   edgeLayout,
   filesBelow,
-  linesOf,
   MAIL_SERVER,
-  passes,
   RELAY,
+  splitLines,
 } from './postfix-recipes.ts';
 
 const WAIT_MS = 90_000;
@@ -48,7 +48,7 @@ before(async () => {
   rspamd = await runRspamdMilter();
   mailServer = await postfix(
     [
-      ...linesOf(edge.localise(filesBelow('Postfix as the mail server')['main.cf'])),
+      ...splitLines(edge.localise(filesBelow('Postfix as the mail server')['main.cf'])),
       'myhostname = mail.example.org',
       'virtual_mailbox_domains = example.org',
       `virtual_mailbox_maps = inline:{ ${ANN}=box/ }`,
@@ -58,7 +58,7 @@ before(async () => {
   );
   const filter = filesBelow('Postfix with rspamd as the filter')['main.cf'];
   relay = await edge.startRelay(internet, [
-    ...linesOf(filter?.replace(':11332', `:${rspamd.port}`)),
+    ...splitLines(filter?.replace(':11332', `:${rspamd.port}`)),
     'smtpd_authorized_xclient_hosts = 127.0.0.1',
     'smtpd_peername_lookup = no',
   ]);
@@ -80,10 +80,10 @@ after(async () => {
   await gateway?.remove();
 });
 
-const headerOf = (from: string, to: string, word: string): string =>
+const buildHeader = (from: string, to: string, word: string): string =>
   `From: ${from}\nTo: ${to}\nSubject: ${word}\nMessage-ID: <${word}@test.example>\nDate: ${new Date().toUTCString()}\n`;
-const mailOf = (from: string, to: string, word: string, text = 'Hello'): string =>
-  `${headerOf(from, to, word)}MIME-Version: 1.0\nContent-Type: text/plain\n\n${text}\n`;
+const buildMessage = (from: string, to: string, word: string, text = 'Hello'): string =>
+  `${buildHeader(from, to, word)}MIME-Version: 1.0\nContent-Type: text/plain\n\n${text}\n`;
 
 /** Sends a message to the MX host, and returns the first rejection or the final reply. */
 async function attempt(from: string, to: string, mail: string): Promise<string> {
@@ -119,7 +119,7 @@ async function fromInternet(from: string, to: string, mail: string): Promise<str
   return reply;
 }
 
-async function found(texts: () => string[], word: string): Promise<string> {
+async function waitForMessage(texts: () => string[], word: string): Promise<string> {
   const find = () => texts().find((text) => text.includes(`<${word}@test.example>`));
   await until(
     () => find() !== undefined,
@@ -129,16 +129,16 @@ async function found(texts: () => string[], word: string): Promise<string> {
   return find() ?? '';
 }
 
-const inMailbox = (word: string) => found(() => mailServer.delivered(), word);
+const inMailbox = (word: string) => waitForMessage(() => mailServer.delivered(), word);
 const filterLog = (): string[] => readFileSync(join(rspamd.folder, 'rspamd.log'), 'utf8').split('\n');
 const filterVerdict = (word: string) =>
-  found(() => filterLog().filter((line) => line.includes('rspamd_task_write_log')), word);
+  waitForMessage(() => filterLog().filter((line) => line.includes('rspamd_task_write_log')), word);
 
 describe('Postfix with rspamd in front of the gateway', () => {
   it('delivers outgoing mail encrypted, once, and without filtering it', async () => {
-    mailServer.sendmail(ANN, BOB, mailOf(ANN, BOB, 'outgoing', 'secret plans'));
-    const mail = await found(() => internet.mails.map(({ raw }) => String(raw)), 'outgoing');
-    assert.equal(passes(mail), 1);
+    mailServer.sendmail(ANN, BOB, buildMessage(ANN, BOB, 'outgoing', 'secret plans'));
+    const mail = await waitForMessage(() => internet.mails.map(({ raw }) => String(raw)), 'outgoing');
+    assert.equal(countGatewayHops(mail), 1);
     assert.match(mail, /by mx\.postfix\.example /);
     assert.match(mail, /smime-type=enveloped-data/);
     const signed = partner.run(['cms', '-decrypt', '-recip', 'cert.pem', '-inkey', 'key.pem'], mail);
@@ -148,7 +148,10 @@ describe('Postfix with rspamd in front of the gateway', () => {
 
   it('rejects spam at the MX host, where the filter sees the real client', async () => {
     const spammer = 'spammer@partner.example';
-    assert.match(await fromInternet(spammer, ANN, mailOf(spammer, ANN, 'spam', GTUBE)), /^554 5\.7\.1 /);
+    assert.match(
+      await fromInternet(spammer, ANN, buildMessage(spammer, ANN, 'spam', GTUBE)),
+      /^554 5\.7\.1 /,
+    );
     const verdict = await filterVerdict('spam');
     assert.ok(verdict.includes(`ip: ${CLIENT},`), verdict);
     assert.match(verdict, /\(reject\).*GTUBE/);
@@ -166,35 +169,38 @@ describe('Postfix with rspamd in front of the gateway', () => {
     partner.file('ann.pem', Buffer.from(base64, 'base64'));
     // The filter would reject this text if it could read it.
     const encrypted = partner.run(['cms', '-encrypt', '-aes256', '-text', 'ann.pem'], `${GTUBE}\n`);
-    assert.match(await fromInternet(BOB, ANN, `${headerOf(BOB, ANN, 'encrypted')}${encrypted}`), /^250 /);
+    assert.match(await fromInternet(BOB, ANN, `${buildHeader(BOB, ANN, 'encrypted')}${encrypted}`), /^250 /);
     assert.match(await filterVerdict('encrypted'), /\(no action\)/);
     const mail = await inMailbox('encrypted');
     assert.ok(mail.includes(GTUBE), mail);
     assert.match(mail, /^X-Sealgate-Status: [\s\S]*status=decrypted/m);
-    assert.equal(passes(mail), 1);
+    assert.equal(countGatewayHops(mail), 1);
   });
 
   it('keeps the rejected spam from the gateway', async () => {
-    const traced = async (sender: string): Promise<boolean> =>
+    const isTraced = async (sender: string): Promise<boolean> =>
       (await cli('--data', gateway.layout.root)('trace', '--to', ANN)).out.includes(sender);
     await until(
-      () => traced(BOB),
+      () => isTraced(BOB),
       WAIT_MS,
       () => 'the later message has no trace',
     );
-    assert.equal(await traced('spammer@'), false);
+    assert.equal(await isTraced('spammer@'), false);
     assert.equal(mailServer.delivered().length, 1);
   });
 
   it('rejects recipients that the mail server does not know', async () => {
     const nobody = 'nobody@example.org';
-    assert.match(await fromInternet(BOB, nobody, mailOf(BOB, nobody, 'unknown')), /^550 .*5\.1\.1/);
+    assert.match(await fromInternet(BOB, nobody, buildMessage(BOB, nobody, 'unknown')), /^550 .*5\.1\.1/);
   });
 
   it('counts as outside, even with an internal sender address', async () => {
-    assert.match(await fromInternet(ANN, ANN, mailOf(ANN, ANN, 'forged')), /^250 /);
+    assert.match(await fromInternet(ANN, ANN, buildMessage(ANN, ANN, 'forged')), /^250 /);
     assert.match(await inMailbox('forged'), /from outside/);
-    assert.match(await fromInternet(ANN, BOB, mailOf(ANN, BOB, 'relayed')), /^[45]54 .*Relay access denied/);
+    assert.match(
+      await fromInternet(ANN, BOB, buildMessage(ANN, BOB, 'relayed')),
+      /^[45]54 .*Relay access denied/,
+    );
 
     const outside = await RawSmtpClient.to(edge.ports.outside, '127.0.0.1', RELAY);
     await outside.expect(220);

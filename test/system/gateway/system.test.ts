@@ -19,7 +19,7 @@ import { until } from '#test/support/gateway/until.ts';
 
 let gateway: Gateway;
 let supervisor: SupervisorClient;
-const pidOf = (name: string): number | undefined => readLockHolder(gateway.layout.root, name)?.pid;
+const getPid = (name: string): number | undefined => readLockHolder(gateway.layout.root, name)?.pid;
 
 before(async () => {
   gateway = await runGateway();
@@ -30,18 +30,18 @@ after(() => gateway.remove());
 describe('the supervisor', () => {
   it('changes nothing while the settings are invalid', async () => {
     const text = readFileSync(gateway.settingsFile, 'utf8');
-    const before = pidOf('send');
+    const before = getPid('send');
     writeFileSync(gateway.settingsFile, `${text}colour: blue\n`);
     const answer = await supervisor.restart('send');
     writeFileSync(gateway.settingsFile, text);
     assert.match(answer.kind === 'refused' ? answer.problem : '', /sealgate\.yaml:\d+/);
-    assert.equal(pidOf('send'), before);
+    assert.equal(getPid('send'), before);
   });
 
   it('restores the previous settings if a process cannot start with the new ones', async () => {
     const text = readFileSync(gateway.settingsFile, 'utf8');
-    const ledger = pidOf('ledger');
-    const web = pidOf('web');
+    const ledger = getPid('ledger');
+    const web = getPid('web');
     const port = await freePort();
     const taken = new URL(gateway.webUrl).port;
     writeFileSync(
@@ -58,13 +58,13 @@ describe('the supervisor', () => {
     assert.equal(readFileSync(gateway.settingsFile, 'utf8'), text);
     assert.ok(await isListening({ host: '127.0.0.1', port: gateway.insidePort }));
     assert.ok(!(await isListening({ host: '127.0.0.1', port })));
-    assert.deepEqual(pidOf('ledger'), ledger);
-    assert.deepEqual(pidOf('web'), web);
+    assert.deepEqual(getPid('ledger'), ledger);
+    assert.deepEqual(getPid('web'), web);
   });
 });
 
 const WAIT_MS = 120_000;
-const when = (holds: () => boolean | Promise<boolean>): Promise<void> =>
+const waitUntil = (holds: () => boolean | Promise<boolean>): Promise<void> =>
   until(holds, WAIT_MS, gateway.output);
 const setLevel = (level: string) => gateway.admin.mutate('system.setRunLevel', { level, reason: 'new disk' });
 const mails = async () => (await gateway.admin.query<MachineRow[]>('system.machines'))[0]?.state?.mails;
@@ -81,7 +81,7 @@ async function session(): Promise<{
   socket.on('data', (piece) => {
     received += piece;
   });
-  await when(() => received.endsWith('\n'));
+  await waitUntil(() => received.endsWith('\n'));
   return {
     greeting: received,
     async say(text, reply) {
@@ -104,8 +104,8 @@ async function isRefusing(): Promise<boolean> {
 }
 
 /** Sends half of a message; `finish` completes it and expects the 250. */
-async function begun(recipient: string): Promise<{ finish(): Promise<void> }> {
-  await when(async () => !(await isRefusing()));
+async function beginTransaction(recipient: string): Promise<{ finish(): Promise<void> }> {
+  await waitUntil(async () => !(await isRefusing()));
   const { say, end } = await session();
   await say('EHLO client.example\r\n', /^250 /m);
   await say(`MAIL FROM:<petra@partner.example>\r\nRCPT TO:<${recipient}>\r\nDATA\r\n`, /^354 /m);
@@ -118,12 +118,12 @@ async function begun(recipient: string): Promise<{ finish(): Promise<void> }> {
 describe('the run level', () => {
   it('draining accepts no new mail, but delivers a message that was being received', async () => {
     await addOurDomain(gateway, 'example.org');
-    const mail = await begun('one@example.org');
+    const mail = await beginTransaction('one@example.org');
     const idle = await session();
     await idle.say('EHLO client.example\r\n', /^250 /m);
     assert.equal(await readiness(), 200);
     await setLevel('draining');
-    await when(isRefusing);
+    await waitUntil(isRefusing);
     await idle.say('MAIL FROM:<petra@partner.example>\r\n', /^421 4\.3\.2/);
     assert.equal(await readiness(), 503);
     await mail.finish();
@@ -132,14 +132,14 @@ describe('the run level', () => {
   });
 
   it('stopped moves no mail, also after a restart, and loses none', async () => {
-    const mail = await begun('two@example.org');
+    const mail = await beginTransaction('two@example.org');
     await setLevel('stopped');
-    await when(isRefusing);
-    const before = pidOf('ledger');
-    const web = pidOf('web');
+    await waitUntil(isRefusing);
+    const before = getPid('ledger');
+    const web = getPid('web');
     await gateway.admin.mutate('system.restart', { process: 'ledger', reason: 'try' });
-    assert.notEqual(pidOf('ledger'), before);
-    assert.equal(pidOf('web'), web);
+    assert.notEqual(getPid('ledger'), before);
+    assert.equal(getPid('web'), web);
     await mail.finish();
     await gateway.stop();
     await gateway.start();
@@ -147,15 +147,15 @@ describe('the run level', () => {
     assert.match(JSON.stringify(await gateway.admin.query('status.overview')), /gateway-stopped/);
     assert.equal((await mails())?.inLine, 1);
     // Freeze `send` while the pipeline is allowed to run, so that it sees only the stopped level.
-    const send = pidOf('send') ?? 0;
+    const send = getPid('send') ?? 0;
     process.kill(send, 'SIGSTOP');
     await setLevel('draining');
-    await when(async () => (await mails())?.fresh === 1);
+    await waitUntil(async () => (await mails())?.fresh === 1);
     await setLevel('stopped');
     process.kill(send, 'SIGCONT');
     await gateway.admin.mutate('system.restart', { process: 'send', reason: 'try' });
     await gateway.admin.mutate('system.setLogLevel', { level: 'info' });
-    await when(() =>
+    await waitUntil(() =>
       gateway
         .output()
         .split('\n')

@@ -67,13 +67,15 @@ export async function threatStage(settings: Record<string, object> = {}): Promis
       (name) => name.startsWith(spoolId) && name.endsWith('.json'),
     );
   async function waitForQuarantined(spoolId: string): Promise<{ reason: string; recipients: string[] }> {
-    const found = (): string | undefined => findQuarantineFile(spoolId);
+    const findQuarantined = (): string | undefined => findQuarantineFile(spoolId);
     await until(
-      () => found() !== undefined,
+      () => findQuarantined() !== undefined,
       QUARANTINE_TIMEOUT_MS,
       () => `not held\n${gateway.output()}`,
     );
-    return JSON.parse(readFileSync(join(gateway.layout.spoolQuarantine, found() as string), 'utf8'));
+    return JSON.parse(
+      readFileSync(join(gateway.layout.spoolQuarantine, findQuarantined() as string), 'utf8'),
+    );
   }
   return {
     gateway,
@@ -84,14 +86,14 @@ export async function threatStage(settings: Record<string, object> = {}): Promis
       return gateway.arrival(to, (m) => m.text.includes(`<${id}@threats.example>`));
     },
     async endOf(id, spoolId) {
-      const delivered = (): boolean =>
+      const isDelivered = (): boolean =>
         gateway.delivered.some((m) => m.text.includes(`<${id}@threats.example>`));
       await until(
-        () => delivered() || findQuarantineFile(spoolId) !== undefined,
+        () => isDelivered() || findQuarantineFile(spoolId) !== undefined,
         QUARANTINE_TIMEOUT_MS,
         () => `neither delivered nor held\n${gateway.output()}`,
       );
-      return delivered() ? 'delivered' : (await waitForQuarantined(spoolId)).reason;
+      return isDelivered() ? 'delivered' : (await waitForQuarantined(spoolId)).reason;
     },
     held: waitForQuarantined,
     encrypted: (entity, certificates = ['alice.pem'], cipher = '-aes256') =>
@@ -144,7 +146,7 @@ export function multipartSigned(part: string, signature: Buffer): string {
 }
 
 /** The value of our status field, or `none` if the field is absent. */
-export function statusOf(mail: CapturedMail): string {
+export function getStatus(mail: CapturedMail): string {
   const found = [...mail.text.matchAll(/^X-Sealgate-Status: [\s\S]*?status=([a-z-]+)/gm)];
   assert.ok(found.length <= 1, 'more than one status');
   return found[0]?.[1] ?? 'none';

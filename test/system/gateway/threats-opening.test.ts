@@ -13,10 +13,10 @@ import {
   alice,
   bob,
   carol,
+  getStatus,
   pkcs7,
   shownText,
   statusLine,
-  statusOf,
   type ThreatStage,
   threatStage,
 } from './threat-stage.ts';
@@ -37,7 +37,7 @@ function ivOffset(der: Buffer): number {
 }
 
 /** Changes known plaintext at `at` (a multiple of 16) by changing the block before it. */
-function flipped(der: Buffer, at: number, known: string, wanted: string): Buffer {
+function flipPlaintext(der: Buffer, at: number, known: string, wanted: string): Buffer {
   const out = Buffer.from(der);
   const iv = ivOffset(der);
   // After the IV: [0] IMPLICIT with a two- or three-octet length (definite, as -outform DER writes for small content).
@@ -65,7 +65,7 @@ describe('content in CBC mode (EFAIL)', () => {
       [['original.html.txt', original]],
     );
     assert.match(mail.text, /converted=disarmed/);
-    assert.equal(statusOf(mail), 'decrypted');
+    assert.equal(getStatus(mail), 'decrypted');
     assert.match(mail.text.replace(/\r\n[ \t]/g, ' '), /does not protect against tampering/);
     const spoolId = /^X-Sealgate-Status:[\s\S]*?\bid=([^;\s]+)/m.exec(mail.text)?.[1];
     await until(
@@ -82,7 +82,7 @@ describe('content in CBC mode (EFAIL)', () => {
       id: 't1-signed',
       entity: pkcs7(stage.encrypted(signed), 'enveloped-data'),
     });
-    assert.equal(statusOf(mail), 'decrypted-verified');
+    assert.equal(getStatus(mail), 'decrypted-verified');
     assert.ok(shownText(mail).includes(BEACON));
   });
 
@@ -91,29 +91,29 @@ describe('content in CBC mode (EFAIL)', () => {
       id: 't1-gcm',
       entity: pkcs7(stage.encrypted(HTML, ['alice.pem'], '-aes-256-gcm'), 'authEnveloped-data'),
     });
-    assert.equal(statusOf(mail), 'decrypted');
+    assert.equal(getStatus(mail), 'decrypted');
     assert.ok(shownText(mail).includes(BEACON));
   });
 
   it('a gadget in the header makes the content unreadable, so it is withheld', async () => {
     const plain = 'Content-Type: text/plain\r\n\r\nsecret plans of the company\r\n';
-    const gadget = flipped(
+    const gadget = flipPlaintext(
       stage.encrypted(plain),
       16,
       plain.slice(16, 32),
       'xt/html\r\n\r\n<img '.slice(0, 16),
     );
     const mail = await stage.incoming({ id: 't1-gadget', entity: pkcs7(gadget, 'enveloped-data') });
-    const shown = shownText(mail);
-    assert.doesNotMatch(shown, /<img|secret plans/);
-    assert.equal(statusOf(mail), 'not-opened');
+    const visibleText = shownText(mail);
+    assert.doesNotMatch(visibleText, /<img|secret plans/);
+    assert.equal(getStatus(mail), 'not-opened');
   });
 
   it('a gadget in the HTML body reaches nobody', async () => {
     const plain = `Content-Type: text/html\r\n\r\n<p>0123456789abcdef0123456789abcdef0123456789abcdefsecret plans</p>\r\n`;
-    const gadget = flipped(stage.encrypted(plain), 64, plain.slice(64, 80), '<img src="//e.x/');
+    const gadget = flipPlaintext(stage.encrypted(plain), 64, plain.slice(64, 80), '<img src="//e.x/');
     const mail = await stage.incoming({ id: 't1-body', entity: pkcs7(gadget, 'enveloped-data') });
-    assert.equal(statusOf(mail), 'decrypted');
+    assert.equal(getStatus(mail), 'decrypted');
     const { texts, files } = readByPython([Buffer.from(mail.text, 'latin1')])[0]!;
     assert.doesNotMatch(texts.join(), /<img|src="|\/\/e\.x/);
     assert.deepEqual(
@@ -139,7 +139,7 @@ describe('direct exfiltration', () => {
       entity: `Content-Type: multipart/mixed; boundary=m\r\n\r\n${html(BEACON)}--m\r\n${part}\r\n${html('">')}--m--\r\n`,
     });
     assertOnlyAttached(mail);
-    assert.equal(statusOf(mail), 'decrypted');
+    assert.equal(getStatus(mail), 'decrypted');
     const { texts } = readByPython([Buffer.from(mail.text, 'latin1')])[0]!;
     assert.match(texts.join(), /Encrypted content from this message is attached: decrypted-message\.txt\./);
   });
@@ -160,7 +160,7 @@ describe("someone else's ciphertext", () => {
       id: 't3',
       entity: pkcs7(stage.encrypted(SECRET, ['carol.pem']), 'enveloped-data'),
     });
-    assert.equal(statusOf(mail), 'not-opened');
+    assert.equal(getStatus(mail), 'not-opened');
     assert.ok(!shownText(mail).includes('only for carol'));
   });
 
@@ -168,13 +168,13 @@ describe("someone else's ciphertext", () => {
     const entity = pkcs7(stage.encrypted(SECRET, ['carol.pem']), 'enveloped-data');
     const mail = `From: ${bob}\r\nTo: ${alice}, ${carol}\r\nSubject: t3\r\nMessage-ID: <t3-both@threats.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMIME-Version: 1.0\r\n${entity}`;
     await submit(stage.gateway.outsidePort, { from: bob, to: [alice, carol], mail });
-    const of = (address: string) =>
+    const waitForCopy = (address: string) =>
       stage.gateway.arrival(address, (m) => m.text.includes('<t3-both@threats.example>'));
-    const hers = await of(carol);
-    const other = await of(alice);
+    const hers = await waitForCopy(carol);
+    const other = await waitForCopy(alice);
     assert.match(shownText(hers), /only for carol/);
     assert.deepEqual(hers.recipients, [carol]);
-    assert.equal(statusOf(other), 'not-opened');
+    assert.equal(getStatus(other), 'not-opened');
     assert.ok(!shownText(other).includes('only for carol'));
   });
 
@@ -191,7 +191,7 @@ describe("someone else's ciphertext", () => {
     assert.ok(at > 0);
     other.copy(der, at);
     const mail = await stage.incoming({ id: 't3-forged', entity: pkcs7(der, 'enveloped-data') });
-    assert.equal(statusOf(mail), 'not-opened');
+    assert.equal(getStatus(mail), 'not-opened');
     assert.ok(!shownText(mail).includes('only for carol'));
   });
 
@@ -207,7 +207,7 @@ describe("someone else's ciphertext", () => {
 describe('failures that must be indistinguishable', () => {
   it('a wrong key, wrong padding and altered content produce identical output', async () => {
     const plain = 'Content-Type: text/plain\r\n\r\nthe plaintext\r\n';
-    const altered = (change: (der: Buffer) => void): Buffer => {
+    const encryptAndTamper = (change: (der: Buffer) => void): Buffer => {
       const der = stage.encrypted(plain);
       change(der);
       return der;
@@ -216,13 +216,15 @@ describe('failures that must be indistinguishable', () => {
       der.indexOf(Buffer.from('06092a864886f70d010101', 'hex')) + 40; // rsaEncryption, then the key
     const variants = {
       'other-key': stage.encrypted(plain, ['carol.pem']),
-      'wrong-padding': altered((der) => {
+      'wrong-padding': encryptAndTamper((der) => {
         const at = encryptedKeyAt(der);
         der[at] = (der[at] ?? 0) ^ 0x55;
       }),
-      'wrong-padding-2': altered((der) => der.fill(0x42, encryptedKeyAt(der), encryptedKeyAt(der) + 64)),
+      'wrong-padding-2': encryptAndTamper((der) =>
+        der.fill(0x42, encryptedKeyAt(der), encryptedKeyAt(der) + 64),
+      ),
       // Flips the last octet of the second-to-last block, which makes the padding length exceed 16 in every run.
-      'wrong-content-padding': altered((der) => {
+      'wrong-content-padding': encryptAndTamper((der) => {
         der[der.length - 17] = (der[der.length - 17] ?? 0) ^ 0xff;
       }),
     };
@@ -253,7 +255,7 @@ const oid = (hex: string): Buffer => element(0x06, Buffer.from(hex, 'hex'));
 const ID_DATA = oid('2a864886f70d010701');
 
 /** CompressedData (RFC 3274). */
-function compressed(content: Buffer): Buffer {
+function buildCompressed(content: Buffer): Buffer {
   const zlib = element(0x30, oid('2a864886f70d0109100308'));
   const inside = element(0x30, ID_DATA, element(0xa0, element(0x04, deflateSync(content))));
   const body = element(0x30, element(0x02, Buffer.from([0])), zlib, inside);
@@ -263,7 +265,7 @@ function compressed(content: Buffer): Buffer {
 describe('decompression bombs', () => {
   it("one that exceeds a message's budget is not unpacked, the process survives, and the next message arrives", async () => {
     const header = Buffer.from('Content-Type: text/plain\r\n\r\n');
-    const bomb = compressed(Buffer.concat([header, Buffer.alloc(520 * 1024 * 1024, 0x41)]));
+    const bomb = buildCompressed(Buffer.concat([header, Buffer.alloc(520 * 1024 * 1024, 0x41)]));
     const [mail, neighbour] = await Promise.all([
       stage.incoming({ id: 't24', entity: pkcs7(bomb, 'compressed-data') }),
       stage.incoming({ id: 't24-neighbour', entity: 'Content-Type: text/plain\r\n\r\nhello\r\n' }),
@@ -275,7 +277,7 @@ describe('decompression bombs', () => {
 
   it('layers of compression share one limit', async () => {
     let entity = 'Content-Type: text/plain\r\n\r\ndeep\r\n';
-    for (let i = 0; i < 12; i++) entity = pkcs7(compressed(Buffer.from(entity)), 'compressed-data');
+    for (let i = 0; i < 12; i++) entity = pkcs7(buildCompressed(Buffer.from(entity)), 'compressed-data');
     const mail = await stage.incoming({ id: 't24-nested', entity });
     assert.doesNotMatch(mail.text, /\r\n\r\ndeep/);
     assert.doesNotMatch(stage.gateway.output(), /process ended/);

@@ -20,34 +20,42 @@ before(async () => {
 after(() => stage?.remove());
 
 /** Sends an outgoing message from alice. */
-async function outgoing(id: string, to: readonly string[], fields: string, body: string): Promise<string> {
+async function sendOutgoing(
+  id: string,
+  to: readonly string[],
+  fields: string,
+  body: string,
+): Promise<string> {
   const mail = `From: ${alice}\r\n${fields}Subject: ${id}\r\nMessage-ID: <${id}@example.org>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMIME-Version: 1.0\r\nContent-Type: text/plain\r\n\r\n${body}\r\n`;
   return submit(stage.gateway.insidePort, { from: alice, to, mail });
 }
 
 /** Sends this raw message from outside and returns its spool ID. */
-async function accepted(mail: string): Promise<string> {
+async function submitIncoming(mail: string): Promise<string> {
   const reply = await submit(stage.gateway.outsidePort, { from: bob, to: [alice], mail });
   const id = /(\S+\.\d+\.[0-9A-Z]{26})/.exec(reply)?.[1];
   assert.ok(id, reply);
   return id;
 }
 
-const headed = (id: string, entity: string): string =>
+const withHeader = (id: string, entity: string): string =>
   `From: ${bob}\r\nTo: ${alice}\r\nSubject: ${id}\r\nMessage-ID: <${id}@threats.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMIME-Version: 1.0\r\n${entity}`;
 
 const noProcessEnded = (): void => assert.doesNotMatch(stage.gateway.output(), /process ended/);
 
 describe('texts sent to others', () => {
   it('a report to the sender quotes no plaintext and names no key, rule, host or path', async () => {
-    await outgoing('t4', ['nobody@nokey.example'], 'To: nobody@nokey.example\r\n', 'very secret plans');
+    await sendOutgoing('t4', ['nobody@nokey.example'], 'To: nobody@nokey.example\r\n', 'very secret plans');
     const report = await stage.gateway.arrival(alice, (m) => m.text.includes('multipart/report'));
     assert.equal(report.sender, '');
     assert.match(report.text, /^Status: 5\.7\.3/m);
     assert.match(report.text, /nobody@nokey\.example/);
-    const shown = shownText(report);
-    assert.doesNotMatch(shown, /very secret plans/);
-    assert.doesNotMatch(shown, /certificate|rule (book|set)|Outgoing|127\.0\.0\.1|\/data\/|node:|at .*\.ts:/);
+    const visibleText = shownText(report);
+    assert.doesNotMatch(visibleText, /very secret plans/);
+    assert.doesNotMatch(
+      visibleText,
+      /certificate|rule (book|set)|Outgoing|127\.0\.0\.1|\/data\/|node:|at .*\.ts:/,
+    );
     assert.deepEqual(
       stage.gateway.delivered.filter((m) => m.recipients.includes('nobody@nokey.example')),
       [],
@@ -77,11 +85,11 @@ describe('a message that crashes its worker', () => {
   it('is quarantined after the second crash, and other messages are delivered', async () => {
     const fields = 'a:\r\n'.repeat(990);
     const parts = Array.from({ length: 980 }, () => `--m\r\n${fields}\r\n`).join('');
-    const bomb = headed('t5', `Content-Type: multipart/mixed; boundary=m\r\n\r\n${parts}--m--\r\n`);
+    const bomb = withHeader('t5', `Content-Type: multipart/mixed; boundary=m\r\n\r\n${parts}--m--\r\n`);
     const neighbours = Array.from({ length: 6 }, (_, i) =>
       stage.incoming({ id: `t5-neighbour-${i}`, entity: PLAIN }),
     );
-    const quarantined = await stage.held(await accepted(bomb));
+    const quarantined = await stage.held(await submitIncoming(bomb));
     await Promise.all(neighbours);
     assert.equal(quarantined.reason, 'processing failed twice');
     assert.deepEqual(quarantined.recipients, [alice]);
@@ -118,7 +126,7 @@ describe('ambiguous addresses', () => {
 });
 
 describe('MIME bombs', () => {
-  const nested = (depth: number): string => {
+  const buildNested = (depth: number): string => {
     let open = '';
     let close = '';
     for (let i = 0; i < depth; i++) {
@@ -128,7 +136,7 @@ describe('MIME bombs', () => {
     return `${open}${PLAIN}${close}`;
   };
   for (const [name, entity] of [
-    ['depth', nested(5_000)],
+    ['depth', buildNested(5_000)],
     [
       'parts',
       `Content-Type: multipart/mixed; boundary=m\r\n\r\n${`--m\r\n\r\nx\r\n`.repeat(50_000)}--m--\r\n`,
@@ -143,8 +151,10 @@ describe('MIME bombs', () => {
   ] as const) {
     it(`${name}: is quarantined, rejected or delivered within the limits, and the process survives`, async () => {
       const id = `t23-${name.replaceAll(' ', '-')}`;
-      const mail = headed(id, entity);
-      const reply = await accepted(mail).catch((error: { responseCode?: number }) => error.responseCode ?? 0);
+      const mail = withHeader(id, entity);
+      const reply = await submitIncoming(mail).catch(
+        (error: { responseCode?: number }) => error.responseCode ?? 0,
+      );
       if (typeof reply === 'number') assert.equal(reply, 550);
       else {
         const end = await stage.endOf(id, reply);
@@ -156,8 +166,8 @@ describe('MIME bombs', () => {
   }
 
   it('a 300 KB header is rejected during the SMTP session', async () => {
-    const mail = headed('t23-header', `X-Long: ${'x'.repeat(900)}\r\n`.repeat(330) + PLAIN);
-    await assert.rejects(accepted(mail), { responseCode: 550 });
+    const mail = withHeader('t23-header', `X-Long: ${'x'.repeat(900)}\r\n`.repeat(330) + PLAIN);
+    await assert.rejects(submitIncoming(mail), { responseCode: 550 });
   });
 });
 
@@ -169,7 +179,7 @@ describe('SMTP smuggling', () => {
       const smtp = await RawSmtpClient.greeted(stage.gateway.outsidePort);
       await smtp.envelope(bob, alice);
       smtp.raw(
-        `${headed('t25', PLAIN)}${end}MAIL FROM:<director@example.org>\r\nRCPT TO:<${alice}>\r\nDATA\r\nSubject: smuggled\r\n\r\nsmuggled\r\n.\r\n`,
+        `${withHeader('t25', PLAIN)}${end}MAIL FROM:<director@example.org>\r\nRCPT TO:<${alice}>\r\nDATA\r\nSubject: smuggled\r\n\r\nsmuggled\r\n.\r\n`,
       );
       const answer = await smtp.answer();
       assert.ok(answer);
@@ -207,7 +217,7 @@ describe('SMTP smuggling', () => {
 
 describe('Bcc recipients', () => {
   const blind = 'blind@partner.example';
-  const headerOf = (text: string): string => text.slice(0, text.indexOf('\r\n\r\n'));
+  const getHeader = (text: string): string => text.slice(0, text.indexOf('\r\n\r\n'));
 
   it('each gets a separate ciphertext and cannot see the others', async () => {
     const blindPartner = opensslPartner(blind);
@@ -218,19 +228,19 @@ describe('Bcc recipients', () => {
         password: '',
         reason: 'test',
       });
-      await outgoing(
+      await sendOutgoing(
         't30',
         [bob, blind],
         `To: ${bob}\r\nBcc: ${blind}\r\nResent-Bcc: ${blind}\r\n`,
         'for two',
       );
-      const of = (address: string): Promise<CapturedMail> =>
+      const waitForCopy = (address: string): Promise<CapturedMail> =>
         stage.gateway.arrival(
           address,
           (m) => m.recipients.includes(address) && m.text.includes('pkcs7-mime'),
         );
-      const open = await of(bob);
-      const hidden = await of(blind);
+      const open = await waitForCopy(bob);
+      const hidden = await waitForCopy(blind);
       assert.deepEqual(open.recipients, [bob]);
       assert.deepEqual(hidden.recipients, [blind]);
       const serials = (mail: CapturedMail): string[] => {
@@ -254,17 +264,17 @@ describe('Bcc recipients', () => {
         ])
         .toString('latin1');
       for (const text of [open.text, inner]) {
-        assert.ok(!/\bbcc:/i.test(headerOf(text)));
+        assert.ok(!/\bbcc:/i.test(getHeader(text)));
         assert.ok(!text.includes(blind));
       }
-      assert.ok(!/\bbcc:/i.test(headerOf(hidden.text)));
+      assert.ok(!/\bbcc:/i.test(getHeader(hidden.text)));
     } finally {
       blindPartner.remove();
     }
   });
 
   it('none appears in the header of an unprotected internal message', async () => {
-    await outgoing(
+    await sendOutgoing(
       't30-inside',
       [carol, 'dave@example.org'],
       `To: ${carol}\r\nBcc: dave@example.org\r\n`,
@@ -272,7 +282,7 @@ describe('Bcc recipients', () => {
     );
     for (const address of [carol, 'dave@example.org']) {
       const mail = await stage.gateway.arrival(address, (m) => m.text.includes('t30-inside'));
-      assert.ok(!/\bbcc:/i.test(headerOf(mail.text)));
+      assert.ok(!/\bbcc:/i.test(getHeader(mail.text)));
     }
   });
 });

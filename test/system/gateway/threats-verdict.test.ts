@@ -11,10 +11,10 @@ import type { CapturedMail } from '#test/support/gateway/mail-catcher.ts';
 import { until } from '#test/support/gateway/until.ts';
 import {
   bob,
+  getStatus,
   type HostileMail,
   multipartSigned,
   pkcs7,
-  statusOf,
   type ThreatStage,
   threatStage,
 } from './threat-stage.ts';
@@ -31,13 +31,13 @@ after(() => stage?.remove());
 const clearSigned = (part = PART, args: readonly string[] = []): string =>
   multipartSigned(part, stage.signed(part, args));
 
-const problemOf = (mail: CapturedMail): string =>
+const getProblem = (mail: CapturedMail): string =>
   /problem=([a-z-]+)/.exec(mail.text.replace(/\r\n[ \t]/g, ' '))?.[1] ?? '';
 
 async function assertVerdict(mail: HostileMail, status: string, problem: string): Promise<void> {
   const arrived = await stage.incoming(mail);
-  assert.deepEqual(statusOf(arrived), status, arrived.text);
-  assert.deepEqual(problemOf(arrived), problem, arrived.text);
+  assert.deepEqual(getStatus(arrived), status, arrived.text);
+  assert.deepEqual(getProblem(arrived), problem, arrived.text);
 }
 
 describe('the signer and the From address', () => {
@@ -116,7 +116,7 @@ describe('a signed part among unsigned ones', () => {
   it('is not verified, and the status claims nothing', async () => {
     const entity = `Content-Type: multipart/mixed; boundary=m\r\n\r\n--m\r\nContent-Type: text/plain\r\n\r\nPlease use the new account.\r\n--m\r\n${clearSigned()}\r\n--m--\r\n`;
     const mail = await stage.incoming({ id: 't8-wrapped', entity });
-    assert.match(statusOf(mail), /^(none|not-verified)$/);
+    assert.match(getStatus(mail), /^(none|not-verified)$/);
   });
 
   it('is not verified if a footer follows the signed parts', async () => {
@@ -170,7 +170,7 @@ describe('forged status', () => {
       fields: `From: director@partner.example\r\nX-Sealgate-Status: v=1; status=verified${mac}\r\n`,
       entity: clearSigned(),
     });
-    assert.equal(statusOf(mail), 'not-verified'); // Fails on two status fields.
+    assert.equal(getStatus(mail), 'not-verified'); // Fails on two status fields.
     assert.doesNotMatch(mail.text, /status=verified/);
   });
 
@@ -203,7 +203,7 @@ describe('forged status', () => {
       id: 't10-inner',
       entity: pkcs7(stage.encrypted(inner), 'enveloped-data'),
     });
-    assert.equal(statusOf(mail), 'decrypted');
+    assert.equal(getStatus(mail), 'decrypted');
     assert.doesNotMatch(mail.text, /status=verified|\[signature valid\]/);
   });
 });
@@ -288,7 +288,7 @@ describe('the verdict is preserved', () => {
     const twice = pkcs7(stage.signed(clearSigned()), 'signed-data');
     const triple = pkcs7(stage.encrypted(twice), 'enveloped-data');
     const mail = await stage.incoming({ id: 't14', entity: triple });
-    assert.equal(statusOf(mail), 'decrypted-verified');
+    assert.equal(getStatus(mail), 'decrypted-verified');
     assert.match(
       mail.text.replace(/\r\n[ \t]/g, ' '),
       /^X-Sealgate-Status: .*signature=valid; encryption=opened.*mac=\S{20,}/m,

@@ -63,7 +63,7 @@ const send = (subject: string): Promise<string> =>
     to: [bob],
     mail: `From: ${alice}\r\nTo: ${bob}\r\nSubject: ${subject}\r\n\r\nour contract\r\n`,
   });
-const arrivalOf = (subject: string): Promise<CapturedMail> =>
+const waitForMessage = (subject: string): Promise<CapturedMail> =>
   gateway.arrival(bob, (mail) => mail.text.includes(`Subject: ${subject}\r\n`));
 
 /** The result of `openssl ts` for the time stamp in a signed message; null if there is none. */
@@ -79,8 +79,8 @@ function stampIn(mail: CapturedMail): string | null {
   return clock.run(check).toString();
 }
 
-const reasonsOf = async (subject: string): Promise<string> => {
-  await arrivalOf(subject);
+const readReasons = async (subject: string): Promise<string> => {
+  await waitForMessage(subject);
   const list = () => gateway.admin.query<{ rows: { spoolId: string }[] }>('mails.list', {});
   const newest = (await list()).rows[0]?.spoolId;
   return JSON.stringify(await gateway.admin.query('mails.get', { spoolId: newest }));
@@ -90,8 +90,8 @@ describe("a signature's time stamp", () => {
   it('is omitted until a server is configured, and the trace says so', async () => {
     await publish('if-possible');
     await send('none');
-    assert.equal(stampIn(await arrivalOf('none')), null);
-    assert.match(await reasonsOf('none'), /signed without a timestamp: no time stamp server is set/);
+    assert.equal(stampIn(await waitForMessage('none')), null);
+    assert.match(await readReasons('none'), /signed without a timestamp: no time stamp server is set/);
   });
 
   it('is added once an administrator has configured a server, which can be tested first', async () => {
@@ -106,7 +106,7 @@ describe("a signature's time stamp", () => {
     assert.equal((await trial()).ok, true);
 
     await send('stamped');
-    assert.match(stampIn(await arrivalOf('stamped')) ?? 'none', /Verification: OK/);
+    assert.match(stampIn(await waitForMessage('stamped')) ?? 'none', /Verification: OK/);
     const basic = Buffer.from('example-org:time and again').toString('base64');
     assert.equal(server.asked.at(-1)?.headers.authorization, `Basic ${basic}`);
   });
@@ -115,20 +115,20 @@ describe("a signature's time stamp", () => {
     await publish('required');
     server.answerWith(() => null);
     await send('waits');
-    const waits = async () =>
+    const listPipelineWaits = async () =>
       (await gateway.admin.query<{ status: GatewayStatus }>('status.overview')).status.line.waits;
     await until(
-      async () => (await waits()).length > 0,
+      async () => (await listPipelineWaits()).length > 0,
       SEEN_MS,
       () => gateway.output(),
     );
-    assert.match((await waits())[0]?.reason ?? '', /^no time stamp yet: http:.*HTTP status 503$/);
+    assert.match((await listPipelineWaits())[0]?.reason ?? '', /^no time stamp yet: http:.*HTTP status 503$/);
     server.answerWith(null);
-    assert.match(stampIn(await arrivalOf('waits')) ?? 'none', /Verification: OK/);
+    assert.match(stampIn(await waitForMessage('waits')) ?? 'none', /Verification: OK/);
   });
 
   it('is reported to the reader', async () => {
-    const mail = (await arrivalOf('stamped')).text.replace(/^[\s\S]*?(?=^From: )/m, '');
+    const mail = (await waitForMessage('stamped')).text.replace(/^[\s\S]*?(?=^From: )/m, '');
     const back = mail.replace(`To: ${bob}`, `To: ${alice}`);
     await submit(gateway.outsidePort, { from: alice, to: [alice], mail: back });
     const read = (await gateway.arrival(alice)).text.replace(/\r\n\s/g, ' ');

@@ -97,7 +97,7 @@ after(async () => {
   ca.remove();
 });
 
-const soon = (condition: () => boolean | Promise<boolean>): Promise<void> =>
+const waitUntil = (condition: () => boolean | Promise<boolean>): Promise<void> =>
   until(condition, 60_000, () => gateway.output());
 
 const write = (to: string[], more = ''): Promise<string> =>
@@ -146,7 +146,7 @@ describe('the tls method', () => {
 
   it('delivers to the verified server, and bounces for a Bcc recipient whose server fails, despite TLS-Required: No', async () => {
     await write(['bob@right.signed.example', 'pat@wrong.signed.example'], 'TLS-Required: No\r\n');
-    await soon(() => server.delivered().length === 1 && textsFor(ALICE).length === 1);
+    await waitUntil(() => server.delivered().length === 1 && textsFor(ALICE).length === 1);
     assert.match(textsFor(ALICE)[0]!, /pat@wrong\.signed\.example.*no secure connection.*Status: 5\.7\.10/);
     const trace = await traceWith('bob@right.signed.example', /pat@wrong\.signed\.example: bounced/);
     assert.match(trace, /Delivered over verified TLS, as required by the rule "rest"/);
@@ -162,28 +162,28 @@ describe('the tls method', () => {
     await write(['bob@listed.example']);
     const trace = await traceWith('bob@listed.example', /bob@listed\.example: deferred/);
     assert.match(trace, /→ archive@example\.org: untouched.*→ bob@listed\.example: pdf/s);
-    await soon(() => textsFor(ALICE).length === 3);
+    await waitUntil(() => textsFor(ALICE).length === 3);
     assert.match(textsFor(ALICE).join('\n'), /Will be sent only over an encrypted connection/);
     assert.match(textsFor(ALICE).join('\n'), /Password: /);
     const { port } = listed;
     await listed.close();
     listed = await nextHop({ tls: ca.server('IP:127.0.0.1') }, port);
     await expectSuccess(run('queue', 'retry', '--domain', 'listed.example', '--reason', 'test'));
-    await soon(() => listed.mails.length === 1);
+    await waitUntil(() => listed.mails.length === 1);
     assert.match(listed.mails[0]!.raw.toString(), /application\/pdf/);
     assert.ok(!listed.mails[0]!.raw.includes(SECRET));
     assert.equal(textsFor('archive@').length, 1);
   });
 
   it('is counted as a method of its own, and leaves no original behind', async () => {
-    await soon(async () => {
+    await waitUntil(async () => {
       const { rows } = JSON.parse((await run('report', '--json')).out) as { rows: Record<string, unknown>[] };
       const counts = rows.map(
         ({ domain, verifiedTls, pdf, encrypted }) => `${domain} ${verifiedTls} ${pdf} ${encrypted}`,
       );
       return counts.sort().join() === 'listed.example 0 1 1,right.signed.example 1 0 1';
     });
-    await soon(() => readdirSync(gateway.layout.spoolTls).length === 0);
+    await waitUntil(() => readdirSync(gateway.layout.spoolTls).length === 0);
   });
 
   const replaceListed = async (script: HopScript): Promise<void> => {
@@ -195,7 +195,7 @@ describe('the tls method', () => {
   it('quarantines if no method is left, tries TLS again at each release, and tells the sender each time', async () => {
     const notices = () => textsFor(ALICE).filter((text) => text.includes('eve@only.example'));
     async function releaseAfter(count: number, script: HopScript): Promise<void> {
-      await soon(async () => notices().length === count && (await listQuarantined()).length === 1);
+      await waitUntil(async () => notices().length === count && (await listQuarantined()).length === 1);
       await replaceListed(script);
       await expectSuccess(
         run('quarantine', 'release', (await listQuarantined())[0]!.holdId, '--reason', 'test'),
@@ -205,7 +205,7 @@ describe('the tls method', () => {
     await write(['eve@only.example'], 'TLS-Required: No\r\n');
     await releaseAfter(2, {});
     await releaseAfter(4, { tls: ca.server('IP:127.0.0.1') });
-    await soon(() => listed.mails.length === 1 && notices().length === 5);
+    await waitUntil(() => listed.mails.length === 1 && notices().length === 5);
     assert.doesNotMatch(listed.mails[0]!.raw.toString(), /TLS-Required/);
     assert.equal(new Set(notices().map((text) => /Message-ID: (\S+)/.exec(text)?.[1])).size, 5);
     assert.equal(textsFor('archive@').length, 2);
@@ -218,7 +218,7 @@ describe('the tls method', () => {
     assert.equal(server.delivered().length, 1);
     await expectSuccess(run('config', 'set', 'send.tlsFallbackIgnoresPolicy', 'true', '--reason', 'test'));
     await write(['kim@wrong.signed.example']);
-    await soon(() => server.delivered().length === 2);
+    await waitUntil(() => server.delivered().length === 2);
   });
 
   it('reports a lost original in the quarantine', async () => {
@@ -229,6 +229,6 @@ describe('the tls method', () => {
     for (const name of readdirSync(spoolTls)) rmSync(join(spoolTls, name), { force: true });
     await replaceListed({});
     await expectSuccess(run('queue', 'retry', '--domain', 'only.example', '--reason', 'test'));
-    await soon(async () => /damaged/.test(JSON.stringify(await listQuarantined())));
+    await waitUntil(async () => /damaged/.test(JSON.stringify(await listQuarantined())));
   });
 });

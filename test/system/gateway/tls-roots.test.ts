@@ -32,7 +32,7 @@ let hops: NextHop[];
 const run = (...words: string[]) => cli('--config', gateway.settingsFile)(...words);
 const change = (...words: string[]): Promise<string> =>
   expectSuccess(run('roots', ...words, '--reason', 'test'));
-const soon = (condition: () => boolean | Promise<boolean>) => until(condition, 60_000, gateway.output);
+const waitUntil = (condition: () => boolean | Promise<boolean>) => until(condition, 60_000, gateway.output);
 const canDownload = async (): Promise<boolean> =>
   (await run('roots', 'update', '--tls', '--dry-run')).code === 0;
 const rootId = (purpose: string): string => `${purpose}/${hash('sha256', new X509Certificate(ca.root).raw)}`;
@@ -69,8 +69,8 @@ async function sendTo(hop: number): Promise<void> {
   await submit(gateway.outsidePort, { from, to: [to], mail: `From: ${from}\r\nTo: ${to}\r\n\r\nhello\r\n` });
 }
 
-const deferred = (error: RegExp): Promise<void> =>
-  soon(async () => error.test(await expectSuccess(run('queue', 'list', '--json'))));
+const waitUntilDeferred = (error: RegExp): Promise<void> =>
+  waitUntil(async () => error.test(await expectSuccess(run('queue', 'list', '--json'))));
 
 async function replaceList(report: string, ...options: string[]): Promise<void> {
   const file = join(gateway.folder, 'roots.csv');
@@ -83,24 +83,24 @@ it('starts with the shipped list, and does not trust an S/MIME root for TLS', as
   await replaceList(ccadbReport({ certificate: ca.root }));
   assert.equal(await canDownload(), false);
   await sendTo(0);
-  await deferred(/issuer certificate/);
+  await waitUntilDeferred(/issuer certificate/);
 });
 
 it('trusts a new root without a restart', async () => {
   await replaceList(ccadbTlsReport({ certificate: ca.root }), '--tls');
-  await soon(canDownload);
+  await waitUntil(canDownload);
   await sendTo(1);
-  await soon(() => hops[1]!.mails.length === 1);
+  await waitUntil(() => hops[1]!.mails.length === 1);
 });
 
 it('distrusts a root for both purposes, and trusts it again for one', async () => {
   assert.match(await change('distrust', rootId('smime')), /distrusted for S\/MIME and TLS/);
-  await soon(async () => !(await canDownload()));
+  await waitUntil(async () => !(await canDownload()));
   await sendTo(2);
-  await deferred(/root CA is distrusted/);
+  await waitUntilDeferred(/root CA is distrusted/);
   assert.equal(hops[2]!.mails.length, 0);
   await change('trust', rootId('tls'), '--only');
-  await soon(canDownload);
+  await waitUntil(canDownload);
   assert.match(await expectSuccess(run('roots', 'list')), / distrusted /);
 });
 
@@ -110,14 +110,14 @@ it('shows the distrust of a root that has left the list, and can lift it', async
   assert.match(await expectSuccess(run('roots', 'list', '--tls')), / distrusted /);
   assert.doesNotMatch(await change('trust', rootId('tls'), '--only'), /trusted/);
   assert.doesNotMatch(await expectSuccess(run('roots', 'list', '--tls')), / distrusted /);
-  await soon(async () => !(await canDownload()));
+  await waitUntil(async () => !(await canDownload()));
 });
 
 it('repairs a damaged list, and includes it in backups', async () => {
   const { tlsRoots } = gateway.layout;
   const intact = readFileSync(tlsRoots, 'utf8');
   writeFileSync(tlsRoots, '');
-  await soon(() => readFileSync(tlsRoots, 'utf8') === intact);
+  await waitUntil(() => readFileSync(tlsRoots, 'utf8') === intact);
   assert.ok([...listDataFiles(gateway.layout)].includes(tlsRoots));
 });
 

@@ -29,7 +29,7 @@ import { type TestCa, testCa } from '#test/support/node/mail/send/test-ca.ts';
 const IBAN = 'DE89370400440532013000';
 const WAIT_MS = 60_000;
 const NAMES = ['valid', 'broken'] as const;
-const domainOf = (name: string): string => `${name}.sts.example`;
+const getDomain = (name: string): string => `${name}.sts.example`;
 
 let ca: TestCa;
 let resolver: Resolver;
@@ -44,24 +44,24 @@ before(async () => {
     broken: await nextHop({ tls: ca.server('DNS:other.example') }),
   };
   const records = NAMES.flatMap((name) => [
-    dnsRecord(name, 'MX', { preference: 1, exchange: `mx.${domainOf(name)}` }),
+    dnsRecord(name, 'MX', { preference: 1, exchange: `mx.${getDomain(name)}` }),
     dnsRecord(`mx.${name}`, 'A', '127.0.0.1'),
     dnsRecord(`_mta-sts.${name}`, 'TXT', 'v=STSv1; id=1;'),
   ]);
   resolver = await startResolver([{ zone: 'sts.example', signed: false, records }]);
   const routes = NAMES.map((name) => ({
-    domain: domainOf(name),
-    host: `mx:${domainOf(name)}`,
+    domain: getDomain(name),
+    host: `mx:${getDomain(name)}`,
     port: hops[name].port,
   }));
   const approved = {
-    domain: domainOf('approved'),
+    domain: getDomain('approved'),
     host: '127.0.0.1',
     port: hops.approved.port,
     tlsMethod: true,
   };
   const policy = { id: '1', mode: 'enforce', maxAgeS: 604_800, fetchedAtMs: Date.now() };
-  const policies = NAMES.map(domainOf).map((domain) => [domain, { ...policy, mx: [`mx.${domain}`] }]);
+  const policies = NAMES.map(getDomain).map((domain) => [domain, { ...policy, mx: [`mx.${domain}`] }]);
   stage = await webmailStage(
     { send: { resolver: resolver.server, tlsCaFile: ca.caFile, routes: [...routes, approved] } },
     (root) => {
@@ -94,7 +94,7 @@ async function sendTo(
   meanwhile?: () => Promise<void>,
 ): Promise<string> {
   const { gateway } = stage;
-  const to = `bob@${domainOf(name)}`;
+  const to = `bob@${getDomain(name)}`;
   const mail = `From: ${alice}\r\nTo: ${to}\r\nSubject: Refund\r\n\r\nPay to ${IBAN}.\r\n`;
   await submit(gateway.insidePort, { from: alice, to: [to], mail });
   await meanwhile?.();
@@ -132,7 +132,7 @@ it('puts the message in webmail if the certificate is wrong, and sends the link 
     await until(isDeferred, WAIT_MS, stage.gateway.output);
     assert.equal(hops.broken.mails.length, 0);
     hops.broken.script = { tls: ca.server('DNS:mx.broken.sts.example') };
-    await expectSuccess(run('queue', 'retry', '--domain', domainOf('broken'), '--reason', 'test'));
+    await expectSuccess(run('queue', 'retry', '--domain', getDomain('broken'), '--reason', 'test'));
   });
   assert.ok(!text.includes(IBAN));
   const password = extractWebmailPassword(
@@ -158,7 +158,7 @@ it('verifies the certificate on an approved route, also for the notification', a
     assert.equal(hops.approved.mails.length, 0);
     hops.approved.script = { tls: ca.server('IP:127.0.0.1') };
     const run = cli('--config', stage.gateway.settingsFile);
-    await expectSuccess(run('queue', 'retry', '--domain', domainOf('approved'), '--reason', 'test'));
+    await expectSuccess(run('queue', 'retry', '--domain', getDomain('approved'), '--reason', 'test'));
   });
   assert.ok(!text.includes(IBAN));
   assert.match(extractMessageLink({ text }), /^\/m\//);

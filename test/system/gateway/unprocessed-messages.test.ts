@@ -46,9 +46,9 @@ async function succeeds(...words: string[]): Promise<string> {
 }
 
 async function waitsForKey(to: string): Promise<string> {
-  const waits = async () =>
+  const isWaitingForLookup = async () =>
     /key lookup failed: Keys: HTTP status 429/.test((await rowFor(to))?.lastAnswer ?? '');
-  await until(waits, WAIT_MS, gateway.output);
+  await until(isWaitingForLookup, WAIT_MS, gateway.output);
   return (await rowFor(to))!.queueId;
 }
 

@@ -62,7 +62,7 @@ const staff = (...rows: string[]): Buffer =>
 const COLLEAGUES = Array.from({ length: 20 }, (_, n) => `Kollege ${n};k${n}@example.org;Technik;Alle`);
 
 const sealgate = (...words: string[]) => cli('--data', gateway.layout.root)(...words);
-async function done(...words: string[]): Promise<string> {
+async function runSuccessfully(...words: string[]): Promise<string> {
   const end = await sealgate(...words);
   assert.equal(end.code, 0, `${end.out}${end.err}`);
   return end.out;
@@ -73,7 +73,7 @@ function file(name: string, content: string | Buffer): string {
   return path;
 }
 
-async function arrives(from: string, subject: string): Promise<string> {
+async function sendAndReceive(from: string, subject: string): Promise<string> {
   const mail = `From: ${from}\r\nTo: ${bob}\r\nSubject: ${subject}\r\n\r\nhello\r\n`;
   await submit(gateway.insidePort, { from, to: [bob], mail });
   return (await gateway.arrival(bob, ({ text }) => text.includes(`Subject: ${subject}`))).text;
@@ -107,22 +107,25 @@ describe('rules about users', () => {
         ...COLLEAGUES,
       ),
     );
-    const preview = await done('people', 'import', list);
+    const preview = await runSuccessfully('people', 'import', list);
     assert.match(
       preview,
       /22 new, 0 changed, 0 removed[\s\S]*Geschäftsführung[\s\S]*Nothing has been changed/,
     );
-    assert.match(await done('people', 'show', 'eva@example.org'), /in no imported list/);
-    await done('people', 'import', list, '--yes', '--reason', 'staff of March');
-    assert.match(await done('people', 'show', 'eva@example.org'), /department: Personal\ngroups: HR/);
-    await done('policy', 'draft', rules);
-    await done('policy', 'publish', '--reason', 'board and HR');
+    assert.match(await runSuccessfully('people', 'show', 'eva@example.org'), /in no imported list/);
+    await runSuccessfully('people', 'import', list, '--yes', '--reason', 'staff of March');
+    assert.match(
+      await runSuccessfully('people', 'show', 'eva@example.org'),
+      /department: Personal\ngroups: HR/,
+    );
+    await runSuccessfully('policy', 'draft', rules);
+    await runSuccessfully('policy', 'publish', '--reason', 'board and HR');
   });
 
   it("encrypt a group's mail and leave other mail unchanged", async () => {
-    assert.match(await arrives('joerg@example.org', 'board'), /smime-type=enveloped-data/);
-    assert.match(await arrives('eva@example.org', 'hr'), /smime-type=enveloped-data/);
-    assert.match(await arrives('k1@example.org', 'others'), /hello/);
+    assert.match(await sendAndReceive('joerg@example.org', 'board'), /smime-type=enveloped-data/);
+    assert.match(await sendAndReceive('eva@example.org', 'hr'), /smime-type=enveloped-data/);
+    assert.match(await sendAndReceive('k1@example.org', 'others'), /hello/);
   });
 
   it('follow a user who changes group, as the dry run predicts', async () => {
@@ -134,13 +137,13 @@ describe('rules about users', () => {
         ...COLLEAGUES,
       ),
     );
-    const preview = await done('people', 'import', list);
+    const preview = await runSuccessfully('people', 'import', list);
     assert.match(preview, /eva@example\.org {2}department: Personal → Vertrieb; \+ Sales; − HR/);
     assert.match(preview, /Board and HR always encrypt: no user .* 'HR'/);
     const refused = await sealgate('people', 'import', list, '--yes', '--reason', 'Eva moves');
     assert.match(refused.err, /These rules would no longer match/);
-    await done('people', 'import', list, '--yes', '--take-away', '--reason', 'Eva moves');
-    const output = await done(
+    await runSuccessfully('people', 'import', list, '--yes', '--take-away', '--reason', 'Eva moves');
+    const output = await runSuccessfully(
       'policy',
       'explain',
       '--sender',
@@ -150,7 +153,7 @@ describe('rules about users', () => {
       '--json',
     );
     assert.equal((JSON.parse(output) as DryRunDecision[])[0]?.rule, 'Sales signs nothing');
-    assert.match(await arrives('eva@example.org', 'moved'), /X-Department: sales[\s\S]*hello/);
+    assert.match(await sendAndReceive('eva@example.org', 'moved'), /X-Department: sales[\s\S]*hello/);
   });
 
   it('resolve nested groups from a second file', async () => {
@@ -158,8 +161,8 @@ describe('rules about users', () => {
       'groups.csv',
       'Group,Member\nBoard,Technik-Leitung\nTechnik-Leitung,k2@example.org\n',
     );
-    await done('people', 'import', groups, '--yes', '--reason', 'new board');
-    assert.match(await arrives('k2@example.org', 'nested'), /smime-type=enveloped-data/);
+    await runSuccessfully('people', 'import', groups, '--yes', '--reason', 'new board');
+    assert.match(await sendAndReceive('k2@example.org', 'nested'), /smime-type=enveloped-data/);
   });
 
   it('are not changed by a truncated file', async () => {
@@ -167,7 +170,7 @@ describe('rules about users', () => {
     const end = await sealgate('people', 'import', list, '--yes', '--reason', 'nightly');
     assert.equal(end.code, 1);
     assert.match(end.err, /more than 10%/);
-    assert.match(await arrives('joerg@example.org', 'still board'), /smime-type=enveloped-data/);
+    assert.match(await sendAndReceive('joerg@example.org', 'still board'), /smime-type=enveloped-data/);
   });
 
   it('give seats and keys, with a report of each row', async () => {
@@ -176,7 +179,7 @@ describe('rules about users', () => {
       'userPrincipalName,Wer,mail,accountEnabled\nu1@example.org,In?s Roy,ines@example.org,True\nu2@example.org,=Ole,ole@example.org,False\n',
     );
     const report = file('report.csv', '');
-    const out = await done(
+    const out = await runSuccessfully(
       'people',
       'enroll-list',
       list,
@@ -190,7 +193,7 @@ describe('rules about users', () => {
     assert.match(out, /1 added, 0 already known, 1 refused/);
     assert.match(out, /line 3 \(ole@example\.org\): The account is disabled[\s\S]*-Encoding UTF8/);
     assert.match(readFileSync(report, 'utf8'), /"3","ole@example.org","'=Ole","read","disabled"/);
-    assert.match(await done('people', 'list', '--search', 'ines'), /In\?s Roy +OpenPGP/);
+    assert.match(await runSuccessfully('people', 'list', '--search', 'ines'), /In\?s Roy +OpenPGP/);
   });
 
   it('handle 20,000 users from one file', async () => {
@@ -199,8 +202,11 @@ describe('rules about users', () => {
       (_, n) => `P ${n};p${n}@customer.example;Dept ${n % 60};Group ${n % 400}, Everybody`,
     );
     const list = file('customers.csv', staff(...rows));
-    await done('people', 'import', list, '--list', 'customers', '--yes', '--reason', 'customers');
-    assert.match(await done('people', 'show', 'p19999@customer.example'), /groups: Everybody, Group 399/);
+    await runSuccessfully('people', 'import', list, '--list', 'customers', '--yes', '--reason', 'customers');
+    assert.match(
+      await runSuccessfully('people', 'show', 'p19999@customer.example'),
+      /groups: Everybody, Group 399/,
+    );
   });
 });
 
@@ -236,16 +242,16 @@ describe('a directory that is queried on demand', () => {
 
   it('decides for a user who is in no list, and a replay needs no directory', async () => {
     await set(slapd.url, null);
-    const ask = ['directories', 'ask', 'office'];
-    const wrong = await sealgate(...ask, 'yes', '--wait-minutes', 'ten', '--reason', 'new colleagues');
+    const args = ['directories', 'ask', 'office'];
+    const wrong = await sealgate(...args, 'yes', '--wait-minutes', 'ten', '--reason', 'new colleagues');
     assert.match(wrong.err, /--wait-minutes must be a number/);
     const options = ['--partners', 'client.example, jo@other.example', '--if-silent', 'strictest'];
-    const output = await done(...ask, 'yes', ...options, '--reason', 'new colleagues', '--json');
+    const output = await runSuccessfully(...args, 'yes', ...options, '--reason', 'new colleagues', '--json');
     const { lookup } = JSON.parse(output) as { lookup: DirectoryLookup };
     assert.deepEqual(lookup.partners, ['client.example', 'jo@other.example']);
     assert.equal(lookup.otherwise, 'strictest');
-    const again = await done(
-      ...ask,
+    const again = await runSuccessfully(
+      ...args,
       'yes',
       '--if-silent',
       'hold',
@@ -259,8 +265,11 @@ describe('a directory that is queried on demand', () => {
     const spoolId = await write('zoe@example.org', 'of the directory');
     const arrived = await gateway.arrival(bob, ({ text }) => text.includes('Subject: of the directory'));
     assert.match(arrived.text, /smime-type=enveloped-data/);
-    assert.match(await arrives('yan@example.org', 'of nobody'), /hello/);
-    assert.match(await done('people', 'show', 'zoe@example.org'), /groups: Board\n.*directory Office/);
+    assert.match(await sendAndReceive('yan@example.org', 'of nobody'), /hello/);
+    assert.match(
+      await runSuccessfully('people', 'show', 'zoe@example.org'),
+      /groups: Board\n.*directory Office/,
+    );
     await set(url(), { waitMinutes: 0, lastKnownHours: 0 });
     let replay: Replay | null = null;
     await until(
@@ -276,7 +285,7 @@ describe('a directory that is queried on demand', () => {
 
   it('delays only the messages that depend on it while it is unreachable', async () => {
     await write('zoe@example.org', 'in doubt');
-    assert.match(await arrives('joerg@example.org', 'of the list'), /smime-type=enveloped-data/);
+    assert.match(await sendAndReceive('joerg@example.org', 'of the list'), /smime-type=enveloped-data/);
     await until(
       async () => /person-unknown/.test(JSON.stringify(await gateway.admin.query('queue.held'))),
       WAIT_MS,
@@ -301,7 +310,7 @@ describe('a directory that is queried on demand', () => {
       technology: 'smime',
       reason: 'test',
     });
-    await done(
+    await runSuccessfully(
       'directories',
       'change',
       'office',
@@ -322,10 +331,10 @@ describe('a directory that is queried on demand', () => {
       'Outlook',
     );
     assert.match(
-      await done('directories', 'preview', 'office'),
+      await runSuccessfully('directories', 'preview', 'office'),
       /Mail client certificates: 1 user; 1 new.*\n.*yara@/,
     );
-    const sync = () => done('directories', 'sync', 'office', '--yes', '--reason', 'looked at it');
+    const sync = () => runSuccessfully('directories', 'sync', 'office', '--yes', '--reason', 'looked at it');
     assert.match(await sync(), /1 get a certificate/);
     assert.match(await sync(), /1 user; 0 new or changed, 0 removed\n.*\n0 get a certificate/);
     const mail = `From: ${bob}\r\nTo: ${yara}\r\nSubject: inwards\r\n\r\nthe secret plan\r\n`;
@@ -338,11 +347,11 @@ describe('a directory that is queried on demand', () => {
 
 describe('the number of seats', () => {
   it('warns when it is exceeded, but stops no mail', async () => {
-    await done('people', 'enroll', 'one@example.org', '--name', 'One');
-    await done('people', 'enroll', 'two@example.org', '--name', 'Two');
+    await runSuccessfully('people', 'enroll', 'one@example.org', '--name', 'One');
+    await runSuccessfully('people', 'enroll', 'two@example.org', '--name', 'Two');
     const end = await sealgate('people', 'seats', '--limit', '1', '--reason', 'contract');
     assert.match(end.out, /^\d+ of 1/);
     assert.match((await sealgate('status')).out, /More users than seats: \d+ of 1\./);
-    assert.match(await arrives('joerg@example.org', 'beyond the seats'), /smime-type=enveloped-data/);
+    assert.match(await sendAndReceive('joerg@example.org', 'beyond the seats'), /smime-type=enveloped-data/);
   });
 });

@@ -67,7 +67,7 @@ async function upload(visitor: Visitor, path: string, fields: Record<string, str
   assert.equal(response.status, 303, await response.text());
 }
 
-const emailed = async (to: string, pattern: RegExp): Promise<string> =>
+const waitForEmailMatch = async (to: string, pattern: RegExp): Promise<string> =>
   pattern.exec(
     decodeQuotedPrintable(
       (await stage.gateway.arrival(to, ({ text }) => pattern.test(decodeQuotedPrintable(text)))).text,
@@ -87,14 +87,16 @@ describe('a virus is quarantined', () => {
   it('if it is sent from the contact page', async () => {
     const visitor = stage.visitor();
     await visitor.post(CONTACT, { address: leo, mailbox: 'Reception' });
-    await visitor.post(`${CONTACT}/code`, { code: (await emailed(leo, /^\s*\d{4} \d{4}\s*$/m)).trim() });
+    await visitor.post(`${CONTACT}/code`, {
+      code: (await waitForEmailMatch(leo, /^\s*\d{4} \d{4}\s*$/m)).trim(),
+    });
     await upload(visitor, `${CONTACT}/write`, { subject: 'Contact' });
     await isStopped(alice);
   });
 
   it('if it is sent through an upload link', async () => {
     await stage.send({ to: [leo], subject: '{upload} Your documents' });
-    await upload(stage.visitor(), await emailed(leo, /\/upload\/[\w-]{22}/), {});
+    await upload(stage.visitor(), await waitForEmailMatch(leo, /\/upload\/[\w-]{22}/), {});
     await isStopped(alice);
   });
 

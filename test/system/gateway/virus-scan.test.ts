@@ -89,7 +89,7 @@ after(async () => {
 
 const attachment = (text: string): string =>
   `Content-Type: application/octet-stream; name=a.exe\r\nContent-Transfer-Encoding: base64\r\n\r\n${btoa(text)}\r\n`;
-const encrypted = (text: string): string =>
+const encryptText = (text: string): string =>
   key.run(['cms', '-encrypt', '-aes256', '-crlfeol', 'cert.pem'], attachment(text)).toString();
 const message = (from: string, to: string, subject: string, entity: string): string =>
   `From: ${from}\r\nTo: ${to}\r\nSubject: ${subject}\r\n${entity}`;
@@ -100,7 +100,8 @@ const send = (from: string, to: string, subject: string, entity: string): Promis
     full: true,
     mail: message(from, to, subject, entity),
   });
-const titled = (subject: string) => (mail: { text: string }) => mail.text.includes(`Subject: ${subject}\r\n`);
+const hasSubject = (subject: string) => (mail: { text: string }) =>
+  mail.text.includes(`Subject: ${subject}\r\n`);
 
 const listQuarantined = (): Promise<QuarantineRow[]> => gateway.admin.query('queue.held');
 async function onlyQuarantined(): Promise<QuarantineRow> {
@@ -110,7 +111,7 @@ async function onlyQuarantined(): Promise<QuarantineRow> {
   return row as QuarantineRow;
 }
 const drop = ({ holdId }: QuarantineRow) => gateway.admin.mutate('queue.drop', { holdId, reason: 'test' });
-const shows = (words: string[], pattern: RegExp): Promise<void> =>
+const waitForOutput = (words: string[], pattern: RegExp): Promise<void> =>
   until(
     async () => pattern.test(await sealgate(...words)),
     WAIT_MS,
@@ -124,9 +125,9 @@ describe('the scan action', () => {
     const local = { type: 'clamd', socket: `${clamd.folder}/clamd.sock`, timeoutMs: 5000 };
     await assert.rejects(set({ ...local, socket: `${clamd.folder}/other.sock` }), /only on the host/);
     await set(local, { type: 'clamd', server: `127.0.0.1:${clamd.port}`, timeoutMs: 5000 });
-    const tested = (): Promise<string> => sealgate('scanners', 'test').catch(String);
+    const testScanners = (): Promise<string> => sealgate('scanners', 'test').catch(String);
     const findsBoth = async (): Promise<boolean> =>
-      (await tested()).match(/found the test file/g)?.length === 2;
+      (await testScanners()).match(/found the test file/g)?.length === 2;
     await until(
       async () => /127\.0\.0\.1/.test(await sealgate('scanners').catch(() => '')),
       WAIT_MS,
@@ -136,35 +137,38 @@ describe('the scan action', () => {
   });
 
   it('delivers a clean message, and the trace names the scanner', async () => {
-    await send(bob, alice, 'clean', encrypted('Dear colleague'));
-    assert.ok((await gateway.arrival(alice, titled('clean'))).text.includes(btoa('Dear colleague')));
+    await send(bob, alice, 'clean', encryptText('Dear colleague'));
+    assert.ok((await gateway.arrival(alice, hasSubject('clean'))).text.includes(btoa('Dear colleague')));
     const list = () => gateway.admin.query<{ rows: { spoolId: string }[] }>('mails.list', {});
     await until(
       async () => (await list()).rows.length > 0,
       WAIT_MS,
       () => 'no trace',
     );
-    await shows(['trace', (await list()).rows[0]?.spoolId ?? ''], /scanned by clamd \S+: nothing found/);
+    await waitForOutput(
+      ['trace', (await list()).rows[0]?.spoolId ?? ''],
+      /scanned by clamd \S+: nothing found/,
+    );
   });
 
   it('quarantines a virus inside the encryption until an operator overrides the finding', async () => {
-    await send(bob, alice, 'infected', encrypted(VIRUS));
+    await send(bob, alice, 'infected', encryptText(VIRUS));
     const { holdId, spoolId, reason } = await onlyQuarantined();
     assert.equal(reason, `virus-found: ${VIRUS_NAME}`);
     assert.match(await sealgate('trace', spoolId, '--replay'), /found the virus/);
     await gateway.admin.mutate('queue.release', { holdId });
-    await shows(['scanners', '--json'], /"infected": ?2/);
+    await waitForOutput(['scanners', '--json'], /"infected": ?2/);
     assert.equal((await onlyQuarantined()).rule, '(virus found)');
-    assert.ok(!gateway.delivered.some(titled('infected')));
+    assert.ok(!gateway.delivered.some(hasSubject('infected')));
     await gateway.admin.mutate('queue.release', { holdId, pastRule: true, reason: 'false positive' });
     assert.ok(
-      (await gateway.arrival(alice, titled('infected'))).text.includes(btoa(VIRUS)),
+      (await gateway.arrival(alice, hasSubject('infected'))).text.includes(btoa(VIRUS)),
       'the rule still decrypts',
     );
   });
 
   it('quarantines what it cannot decrypt as not scanned', async () => {
-    await send(bob, carol, 'no key', encrypted(VIRUS));
+    await send(bob, carol, 'no key', encryptText(VIRUS));
     const row = await onlyQuarantined();
     assert.equal(row.reason, 'not-scanned-encrypted');
     await drop(row);
@@ -175,7 +179,7 @@ describe('the scan action', () => {
       alice,
       DECRYPT,
       'old',
-      `Content-Type: message/rfc822\r\n\r\n${message(bob, alice, 'old', encrypted(VIRUS))}`,
+      `Content-Type: message/rfc822\r\n\r\n${message(bob, alice, 'old', encryptText(VIRUS))}`,
     );
     const row = await onlyQuarantined();
     assert.equal(row.rule, '(virus found)');
@@ -202,7 +206,7 @@ describe('the scan action', () => {
       cookie,
       await visitor.formOf(cookie, 'See the file.', { 'a.exe': Buffer.from(VIRUS) }),
     );
-    await shows(['scanners', '--json'], /"infected": ?7/);
+    await waitForOutput(['scanners', '--json'], /"infected": ?7/);
     assert.deepEqual((await onlyQuarantined()).recipients, [alice]);
     assert.equal(gateway.delivered.filter(({ recipients }) => recipients.includes(bob)).length, 1);
   });
@@ -212,16 +216,16 @@ describe('the scan action', () => {
     clamd.signal('SIGSTOP');
     await send(bob, alice, 'waiting', attachment('text'));
     await send(alice, carol, 'internal', attachment('text'));
-    await gateway.arrival(carol, titled('internal'));
+    await gateway.arrival(carol, hasSubject('internal'));
     await until(
       async () => (await alerts()).includes('code="scanner-down",severity="red"'),
       WAIT_MS,
       () => 'no alert',
     );
     assert.match(await alerts(), /^sealgate_scanner_up\{.*\} 0$/m);
-    assert.ok(!gateway.delivered.some(titled('waiting')));
+    assert.ok(!gateway.delivered.some(hasSubject('waiting')));
     clamd.signal('SIGCONT');
-    await gateway.arrival(alice, titled('waiting'));
+    await gateway.arrival(alice, hasSubject('waiting'));
     await until(
       async () => !(await alerts()).includes('scanner-down'),
       WAIT_MS,

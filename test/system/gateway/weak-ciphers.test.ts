@@ -68,7 +68,7 @@ async function publish(weakCiphers?: RuleSet['weakCiphers'], first: RuleSet['rul
 
 let mails = 0;
 /** What alice receives when bob sends her this CMS. */
-async function arrivalOf(cms: Buffer): Promise<CapturedMail> {
+async function sendAndReceive(cms: Buffer): Promise<CapturedMail> {
   const subject = `old-${++mails}`;
   const base64 = (cms.toString('base64').match(/.{1,76}/g) ?? []).join('\r\n');
   const mail = [
@@ -138,7 +138,7 @@ describe('an S/MIME message with a weak cipher', () => {
 
   it('is delivered encrypted by default, and the reader is told why', async () => {
     for (const [cipher, name] of OPENSSL) {
-      const mail = await arrivalOf(openssl(cipher));
+      const mail = await sendAndReceive(openssl(cipher));
       undecrypted.push(mail);
       assert.doesNotMatch(mail.text, /from long ago/);
       assert.match(mail.text, /^Content-Type: application\/pkcs7-mime/m);
@@ -150,7 +150,7 @@ describe('an S/MIME message with a weak cipher', () => {
   it('is decrypted only if the rule set allows that cipher, which is named to the reader', async () => {
     await publish(['3des', 'rc2']);
     for (const [cipher, name] of OPENSSL) {
-      const mail = await arrivalOf(openssl(cipher));
+      const mail = await sendAndReceive(openssl(cipher));
       const isOpened = name === '3DES' || name.startsWith('RC2');
       assert.equal(mail.text.includes('from long ago'), isOpened, name);
       assert.match(
@@ -169,7 +169,7 @@ describe('an S/MIME message with a weak cipher', () => {
       [{ name: 'Decrypt resent messages', when: { direction: 'internal' }, passes }],
     );
     const delivered = undecrypted[0]?.text ?? assert.fail();
-    const again = async (id: string, from: string, mail: string): Promise<string> => {
+    const resubmit = async (id: string, from: string, mail: string): Promise<string> => {
       await submit(gateway.insidePort, { from, to: [alice], mail: `X-Case: ${id}\r\n${mail}` });
       return (await gateway.arrival(alice, (m) => m.text.includes(`X-Case: ${id}`))).text;
     };
@@ -178,8 +178,8 @@ describe('an S/MIME message with a weak cipher', () => {
       '--b\r\nContent-Type: text/html\r\n\r\n<p>Alice</p>',
       `--b\r\nContent-Type: message/rfc822\r\n\r\n${delivered}\r\n--b--\r\n`,
     ].join('\r\n');
-    const resent = await again('resent', alice, delivered);
-    const forwarded = await again('forwarded', alice, carrier);
+    const resent = await resubmit('resent', alice, delivered);
+    const forwarded = await resubmit('forwarded', alice, carrier);
     assert.match(resent, /from long ago/);
     // It is unsigned and has other content beside it, so it becomes a file.
     const [{ files }] = readByPython([Buffer.from(forwarded, 'latin1')]);
@@ -190,32 +190,32 @@ describe('an S/MIME message with a weak cipher', () => {
       assert.deepEqual(text.match(/ status=[a-z-]+/g), [' status=decrypted']);
       assert.doesNotMatch(text, /could not be decrypted/);
     }
-    assert.doesNotMatch(await again('colleague', 'carol@example.org', delivered), /from long ago/);
+    assert.doesNotMatch(await resubmit('colleague', 'carol@example.org', delivered), /from long ago/);
   });
 
   it('is decrypted if gpgsm created it', async () => {
-    const mail = await arrivalOf(gpgsm());
+    const mail = await sendAndReceive(gpgsm());
     assert.match(mail.text, /from long ago/);
     assert.match(mail.text, /status=decrypted;[\s\S]*weak=3DES;/);
   });
 
   it('is decrypted if NSS created it', async () => {
-    const mail = await arrivalOf(nss());
+    const mail = await sendAndReceive(nss());
     assert.match(mail.text, /from long ago/);
     assert.match(mail.text, /status=decrypted;/);
   });
 
   it('is reported in the language of the mail domain', async () => {
-    const say = async (language: string): Promise<string> => {
+    const readReportIn = async (language: string): Promise<string> => {
       await gateway.admin.mutate('people.setDomainLanguage', { domain: 'example.org', language });
-      return (await arrivalOf(openssl('-des3'))).text.replace(/\r\n\s/g, ' ');
+      return (await sendAndReceive(openssl('-des3'))).text.replace(/\r\n\s/g, ' ');
     };
     assert.match(
-      await say('nl'),
+      await readReportIn('nl'),
       /^X-Sealgate-Report: Het bericht was versleuteld\..*Zwakke algoritmen: 3DES\./m,
     );
     assert.match(
-      await say('en'),
+      await readReportIn('en'),
       /^X-Sealgate-Report: The message was encrypted\..*Weak algorithms: 3DES\./m,
     );
   });

@@ -103,9 +103,9 @@ describe('webmail accounts', () => {
       WAIT_MS,
       () => JSON.stringify(servers),
     );
-    const shown = await expectSuccess(run('webmail', 'status'));
-    assert.match(shown, /^dmz +127\.0\.0\.1:\d+ +ok/m);
-    assert.match(shown, /There is only one/);
+    const output = await expectSuccess(run('webmail', 'status'));
+    assert.match(output, /^dmz +127\.0\.0\.1:\d+ +ok/m);
+    assert.match(output, /There is only one/);
   });
 
   it("are reset by a sender's subject command, and keep their messages", async () => {
@@ -135,10 +135,10 @@ describe('webmail accounts', () => {
   it('are reset only for the single address in To', async () => {
     const ada = 'ada@client.example';
     const leo = 'leo@client.example';
-    const passwordOf = async (to: string) =>
+    const readPassword = async (to: string) =>
       stage.passwordFor(await stage.send({ to: [to], subject: 'First' }));
-    const adas = await passwordOf(ada);
-    const leos = await passwordOf(leo);
+    const adas = await readPassword(ada);
+    const leos = await readPassword(leo);
     const subject = '{webmail-reset} New password';
     await stage.send({ to: [ada, leo], subject });
     await stage.gateway.arrival('alice@example.org', ({ text }) =>
@@ -163,34 +163,34 @@ describe('webmail accounts', () => {
     const code = totpCode(secret.replaceAll(' ', ''), Math.floor(Date.now() / 30_000));
     const token = await visitor.token('/account/app');
     assert.match(await (await visitor.post('/account/app', { token, code })).text(), /<li><code>/);
-    const asked = { address: mia, reason: 'her telephone fell into the sea' };
-    const { password } = (await admin.mutate('webmail.resetPassword', asked)) as { password: string };
-    const left = async (session: Visitor) => !(await inboxHas(session, 'The contract'));
-    await until(() => left(visitor), WAIT_MS, output);
+    const input = { address: mia, reason: 'her telephone fell into the sea' };
+    const { password } = (await admin.mutate('webmail.resetPassword', input)) as { password: string };
+    const isRemovedFromInbox = async (session: Visitor) => !(await inboxHas(session, 'The contract'));
+    await until(() => isRemovedFromInbox(visitor), WAIT_MS, output);
     const waiting = stage.visitor();
     assert.equal((await waiting.signIn(mia, password)).headers.get('location'), './second');
-    await admin.mutate('webmail.removeSecondStep', asked);
+    await admin.mutate('webmail.removeSecondStep', input);
     await until(async () => (await waiting.get('/second')).status !== 200, WAIT_MS, output);
     const back = stage.visitor();
     assert.equal((await back.signIn(mia, password)).headers.get('location'), './inbox');
     await choose(back);
-    assert.ok(!(await left(back)));
+    assert.ok(!(await isRemovedFromInbox(back)));
     await arrival(mia, ({ text }) => decodeQuotedPrintable(text).includes('authenticator app'));
   });
 
   it('are reset, closed and reopened by an administrator', async () => {
     const { admin, output } = stage.gateway;
-    const asked = { address: mia, reason: 'she called' };
+    const input = { address: mia, reason: 'she called' };
     const signedIn = stage.visitor();
     assert.equal((await signedIn.signIn(mia, CHOSEN)).status, 303);
-    const reset = (await admin.mutate('webmail.resetPassword', asked)) as { password: string };
+    const reset = (await admin.mutate('webmail.resetPassword', input)) as { password: string };
     const isOpen = async (password: string) => (await stage.visitor().signIn(mia, password)).status === 303;
     await until(() => isOpen(reset.password), WAIT_MS, output);
     // Sessions that used the old password have ended.
     await until(async () => !(await inboxHas(signedIn, 'The contract')), WAIT_MS, output);
-    await admin.mutate('webmail.close', asked);
+    await admin.mutate('webmail.close', input);
     await until(async () => !(await isOpen(reset.password)), WAIT_MS, output);
-    const again = (await admin.mutate('webmail.reopen', asked)) as { password: string };
+    const again = (await admin.mutate('webmail.reopen', input)) as { password: string };
     const visitor = stage.visitor();
     await until(async () => (await visitor.signIn(mia, again.password)).status === 303, WAIT_MS, output);
     await choose(visitor);
@@ -203,12 +203,12 @@ describe('webmail accounts', () => {
     const to = [eva, 'Eva@Client.example'];
     const id = await stage.send({ to, bcc: [blind], subject: 'To several', body: 'c' });
     const notice = decodeQuotedPrintable((await stage.noticeAbout(id)).text);
-    const passwordOf = (address: string) =>
+    const getPassword = (address: string) =>
       new RegExp(`${address}\\s+In a secure[^]*?Password: (\\d+)`, 'i').exec(notice)?.[1] ??
       assert.fail(notice);
     const visitor = stage.visitor();
     await until(
-      async () => (await visitor.signIn(eva, passwordOf(eva))).status === 303,
+      async () => (await visitor.signIn(eva, getPassword(eva))).status === 303,
       WAIT_MS,
       stage.gateway.output,
     );
@@ -219,7 +219,7 @@ describe('webmail accounts', () => {
     const [, path = ''] = /href="[^"]*(letters\/m\.[^"?]+)/.exec(inbox) ?? [];
     assert.ok(!(await (await visitor.get(`/${path}`)).text()).includes('blind@'));
     const other = stage.visitor();
-    assert.equal((await other.signIn(blind, passwordOf(blind))).status, 303);
+    assert.equal((await other.signIn(blind, getPassword(blind))).status, 303);
   });
 
   it('start with a password that the user chooses, if the policy says so', async () => {
@@ -254,11 +254,11 @@ describe('webmail accounts', () => {
   it('require an emailed code, if the policy says so', async () => {
     await stage.setWebmailPolicy({ secondFactor: 'mail' });
     let visitor = stage.visitor();
-    const isAsked = async (): Promise<boolean> => {
+    const requiresSecondFactor = async (): Promise<boolean> => {
       visitor = stage.visitor();
       return (await visitor.signIn(noah, CHOSEN)).headers.get('location') === './second';
     };
-    await until(isAsked, WAIT_MS, stage.gateway.output);
+    await until(requiresSecondFactor, WAIT_MS, stage.gateway.output);
     const token = await visitor.token('/second');
     const codeIn = (text: string) => /\b(\d{4} \d{4})\b/.exec(decodeQuotedPrintable(text))?.[1];
     const { text } = await stage.gateway.arrival(noah, (mail) => codeIn(mail.text) !== undefined);

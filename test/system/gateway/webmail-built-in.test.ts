@@ -13,7 +13,7 @@ import type { ApprovalRow } from '#node/admin/features/access/approvals/approval
 import type { BackupState } from '#node/admin/features/system/backup/backup-types.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { cli, succeeds } from '#test/support/cluster/run-cluster.ts';
-import { childrenOf } from '#test/support/fault/process-tree.ts';
+import { listChildren } from '#test/support/fault/process-tree.ts';
 import { freePort } from '#test/support/free-port.ts';
 import {
   mia,
@@ -70,8 +70,8 @@ describe('built-in webmail', () => {
 
   it("confines its front end and sessions, so that they cannot read the gateway's keys", async () => {
     await readInbox(url, 'The contract');
-    const commandLines = childrenOf(gateway.process().pid as number)
-      .flatMap(({ pid }) => childrenOf(pid))
+    const commandLines = listChildren(gateway.process().pid as number)
+      .flatMap(({ pid }) => listChildren(pid))
       .map(({ pid }) => readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0'));
     const { root } = gateway.layout;
     const secrets = readdirSync(root, { recursive: true, withFileTypes: true })

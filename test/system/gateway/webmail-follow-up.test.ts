@@ -21,14 +21,14 @@ const mia = 'mia@client.example';
 const CHOSEN = 'green piano over seven hills';
 const WAIT_MS = 60_000;
 
-const textOf = ({ text }: CapturedMail): string => decodeQuotedPrintable(text);
+const getText = ({ text }: CapturedMail): string => decodeQuotedPrintable(text);
 
 describe('a delivered webmail message', () => {
   let stage: WebmailStage;
   let visitor: Visitor;
   let path = '';
   const isAbout = (id: string, subject: string) => (mail: CapturedMail) =>
-    textOf(mail).includes(`In-Reply-To: ${id}`) && textOf(mail).includes(`Subject: ${subject}`);
+    getText(mail).includes(`In-Reply-To: ${id}`) && getText(mail).includes(`Subject: ${subject}`);
   const inbox = async (): Promise<string> => (await visitor.get('/inbox')).text();
   const inMailbox = (subject: string): Promise<void> =>
     until(
@@ -59,7 +59,7 @@ describe('a delivered webmail message', () => {
     path = await messagePath(visitor, link);
     assert.match(await (await visitor.get(path)).text(), /Clause seven/);
     const receipt = await stage.gateway.arrival(alice, isAbout(id, 'Read: The contract'));
-    assert.match(textOf(receipt), /mia@client\.example opened your message/);
+    assert.match(getText(receipt), /mia@client\.example opened your message/);
     assert.match(receipt.text, /Auto-Submitted: auto-generated/);
   });
 
@@ -82,22 +82,22 @@ describe('a delivered webmail message', () => {
       WAIT_MS,
       () => stage.gateway.output(),
     );
-    assert.ok(!announcements().some((mail) => /letter"|Third letter/.test(textOf(mail))));
+    assert.ok(!announcements().some((mail) => /letter"|Third letter/.test(getText(mail))));
   });
 
   it("is recalled by its sender's reply to the delivery notice, and by nobody else", async () => {
     const tom = 'tom@client.example';
     const id = await stage.send({ to: [tom], subject: 'The second wrong file' });
     const notice = await stage.noticeAbout(id);
-    assert.match(textOf(notice), /start your reply with the word/);
+    assert.match(getText(notice), /start your reply with the word/);
     const [, noticeId = ''] = /^Message-ID: (<take-back\.\S+>)/m.exec(notice.text) ?? [];
     const answer = async (from: string, text: string): Promise<void> => {
       const to = 'MAILER-DAEMON@gateway.example.org';
       const fields = `From: ${from}\r\nTo: ${to}\r\nSubject: Re: notice\r\nIn-Reply-To: ${noticeId}\r\n`;
       await submit(stage.gateway.insidePort, { from, to: [to], mail: `${fields}\r\n${text}\r\n` });
     };
-    const bounceTo = async (sender: string, says: RegExp): Promise<void> => {
-      const isBounce = (mail: typeof notice): boolean => says.test(mail.text.replaceAll('=\r\n', ''));
+    const bounceTo = async (sender: string, expected: RegExp): Promise<void> => {
+      const isBounce = (mail: typeof notice): boolean => expected.test(mail.text.replaceAll('=\r\n', ''));
       await stage.gateway.arrival(sender, isBounce);
     };
     await answer('bob@example.org', 'take back');

@@ -47,7 +47,7 @@ describe('webmail-only mode', async () => {
     assert.match(output, expected);
     assert.notEqual(status, 0);
   }
-  function put(path: string): void {
+  function createFile(path: string): void {
     mkdirSync(dirname(join(data, path)), { recursive: true });
     writeFileSync(join(data, path), '');
   }
@@ -59,7 +59,7 @@ describe('webmail-only mode', async () => {
 
   it('deletes nothing without working settings, the option, or while messages are waiting', () => {
     const enable = 'webmail-only enable --delete-gateway';
-    put('keys/node.key');
+    createFile('keys/node.key');
     configure({ hostname: 'mail.example.org' });
     assertFails(enable, /'webmail' section is missing/);
     configure({ webmail: { ...webmail, builtIn: true } });
@@ -70,7 +70,7 @@ describe('webmail-only mode', async () => {
     assertFails(enable, /missing\.pem does not exist/);
     configure({ hostname: 'mail.example.org', webmail });
     assertFails('webmail-only enable', /contains a gateway.*--delete-gateway/);
-    put('queue/ready/message.sgf');
+    createFile('queue/ready/message.sgf');
     assertFails(enable, /undelivered messages/);
     rmSync(join(data, 'queue/ready/message.sgf'));
     assert.ok(existsSync(join(data, 'keys/node.key')));
@@ -78,7 +78,7 @@ describe('webmail-only mode', async () => {
   });
 
   it("deletes the gateway, but not a webmail server's data or the administrator's files", () => {
-    for (const path of ['ledger/events', 'send/queue.key', 'webmail/kept', 'notes.txt']) put(path);
+    for (const path of ['ledger/events', 'send/queue.key', 'webmail/kept', 'notes.txt']) createFile(path);
     const { status, output } = sealgate('webmail-only', 'enable', '--delete-gateway');
     assert.equal(status, 0, output);
     assert.match(output, /warning: without webmail\.tlsCertificate/);

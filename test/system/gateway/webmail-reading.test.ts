@@ -173,12 +173,12 @@ describe('a message with large files', () => {
     const notice = await stage.noticeAbout(id);
     const [, pdfPassword = ''] = /encrypted PDF file\. Password: (\d+)/.exec(extractText(notice)) ?? [];
     const reader = pdfPartner();
-    const shown = reader.text(extractPdf(await stage.gateway.arrival(tom, isIt)), pdfPassword);
+    const pdfText = reader.text(extractPdf(await stage.gateway.arrival(tom, isIt)), pdfPassword);
     reader.remove();
     const itemIn = (text: string): string =>
       /org\/[mp]\/(\w{20})/.exec(text.replace(/=?\r?\n/g, ''))?.[1] ?? '';
-    assert.ok(itemIn(shown) !== '' && itemIn(forLea.text) !== '', shown);
-    assert.notEqual(itemIn(shown), itemIn(forLea.text));
+    assert.ok(itemIn(pdfText) !== '' && itemIn(forLea.text) !== '', pdfText);
+    assert.notEqual(itemIn(pdfText), itemIn(forLea.text));
     const [spoolId = ''] = /[\w-]+\.\d+\.[0-9A-Z]{26}/.exec(reply) ?? assert.fail(reply);
     const deliveries = async (): Promise<string[][]> => {
       const { mail: traced } = await stage.gateway.admin.query<{ mail: MessageTrace | null }>('mails.get', {

@@ -22,9 +22,9 @@ const GATEWAY = 'MAILER-DAEMON@gateway.example.org';
 const WAIT_MS = 60_000;
 const DAY_MS = 86_400_000;
 
-const textOf = ({ text }: CapturedMail): string => decodeQuotedPrintable(text);
+const getText = ({ text }: CapturedMail): string => decodeQuotedPrintable(text);
 const pageIn = (mail: CapturedMail): string =>
-  /https:\/\/mail\.example\.org(\/recall\/[\w-]+)/.exec(textOf(mail))?.[1] ?? assert.fail(mail.text);
+  /https:\/\/mail\.example\.org(\/recall\/[\w-]+)/.exec(getText(mail))?.[1] ?? assert.fail(mail.text);
 
 describe('a sender', () => {
   let stage: WebmailStage;
@@ -36,18 +36,19 @@ describe('a sender', () => {
     onRcptTo: (_to, _session, done) => done(Object.assign(new Error('no such user'), { responseCode: 550 })),
   });
 
-  const shown = async (visitor: Visitor, path: string): Promise<string> => (await visitor.get(path)).text();
+  const readPage = async (visitor: Visitor, path: string): Promise<string> =>
+    (await visitor.get(path)).text();
   async function pageSays(path: string, text: RegExp, visitor = stage.visitor()): Promise<string> {
     let page = '';
-    const says = async (): Promise<boolean> => {
-      page = await shown(visitor, path);
+    const pageMatches = async (): Promise<boolean> => {
+      page = await readPage(visitor, path);
       return text.test(page);
     };
-    await until(says, WAIT_MS, () => `${text} ${page} ${stage.gateway.output()}`);
+    await until(pageMatches, WAIT_MS, () => `${text} ${page} ${stage.gateway.output()}`);
     return page;
   }
   const waitForNotice = (to: string, ...texts: string[]): Promise<CapturedMail> =>
-    stage.gateway.arrival(to, (mail) => texts.every((text) => textOf(mail).includes(text)));
+    stage.gateway.arrival(to, (mail) => texts.every((text) => getText(mail).includes(text)));
   const write = (from: string, to: string, fields: string, body: string) =>
     submit(stage.gateway.insidePort, { from, to: [to], mail: `To: ${to}\r\n${fields}\r\n\r\n${body}\r\n` });
 
@@ -68,12 +69,12 @@ describe('a sender', () => {
     stage = await webmailStage({ send: { routes }, portal: { port: await freePort() } });
     const { admin } = stage.gateway;
     await stage.setWebmailPolicy({ senderControl: true });
-    const by = (method: string) => [
+    const passesWithMethod = (method: string) => [
       { actions: [{ do: 'encrypt', methods: [method], otherwise: 'back-to-sender', expiresAfterDays: 30 }] },
     ];
     await stage.publish([
-      { name: 'pdf', when: { subjectContains: 'The plan' }, passes: by('pdf') },
-      { name: 'webmail', when: { direction: 'outgoing' }, passes: by('webmail') },
+      { name: 'pdf', when: { subjectContains: 'The plan' }, passes: passesWithMethod('pdf') },
+      { name: 'webmail', when: { direction: 'outgoing' }, passes: passesWithMethod('webmail') },
     ] as never);
     second = await webmailServer();
     await second.start();
@@ -120,9 +121,9 @@ describe('a sender', () => {
       await browser.dispose();
     }
     await waitForNotice(alice, 'Subject: Recalled: The wrong file', `${mia} had not read it`);
-    assert.match(await shown(client, message), /The sender has recalled this message.*other messages/s);
-    assert.equal((await shown(stage.visitor(), path)).match(/Not read yet/g)?.length, 6);
-    const mailto = new URL(/mailto:MAILER-DAEMON\S+/.exec(textOf(notice))?.[0] ?? assert.fail(notice.text));
+    assert.match(await readPage(client, message), /The sender has recalled this message.*other messages/s);
+    assert.equal((await readPage(stage.visitor(), path)).match(/Not read yet/g)?.length, 6);
+    const mailto = new URL(/mailto:MAILER-DAEMON\S+/.exec(getText(notice))?.[0] ?? assert.fail(notice.text));
     const subject = `Subject: ${mailto.searchParams.get('subject')}`;
     await write('bob@example.org', mailto.pathname, `From: bob@example.org\r\n${subject}`, '');
     await waitForNotice('bob@example.org', 'NOT recalled');
@@ -130,19 +131,19 @@ describe('a sender', () => {
     for (const address of others)
       await waitForNotice(alice, 'Subject: Recalled: The wrong file', `${address} had not`);
     const forged = path.replace(/(?<=\/recall\/.{30})./, (char) => (char === 'A' ? 'B' : 'A'));
-    assert.match(await shown(stage.visitor(), forged), /incomplete or invalid/);
+    assert.match(await readPage(stage.visitor(), forged), /incomplete or invalid/);
   });
 
   it('learns that a message was read, and withdraws it from an open session by a reply', async () => {
     const { path, message } = await sendToMia('The contract');
-    assert.match(await shown(client, message), /The secret text/);
+    assert.match(await readPage(client, message), /The secret text/);
     await stage.visitor().post(path, { do: 'recall' });
     const tooLate = await waitForNotice(alice, 'Subject: Not recalled: The contract');
     assert.match(await pageSays(pageIn(tooLate), /Read on/), /could not be recalled/);
     const id = /^Message-ID:\s+(\S+)/m.exec(tooLate.text)?.[1];
     await write(alice, GATEWAY, `From: ${alice}\r\nIn-Reply-To: ${id}`, 'Please withdraw access.');
     await waitForNotice(alice, 'Subject: Access withdrawn: The contract');
-    assert.match(await shown(client, message), /The sender has withdrawn access/);
+    assert.match(await readPage(client, message), /The sender has withdrawn access/);
   });
 
   it('overrides a rule’s expiry in the subject and on the page, as an operator can', async () => {
@@ -152,12 +153,12 @@ describe('a sender', () => {
       Math.round(
         (Date.parse(/Expires on <time datetime="([^"]+)"/.exec(page)?.[1] ?? '') - Date.now()) / DAY_MS,
       );
-    assert.equal(daysIn(await shown(stage.visitor(), byRule.path)), 30);
-    assert.equal(daysIn(await shown(stage.visitor(), path)), 3);
-    assert.doesNotMatch(await shown(client, message), /expires=/);
+    assert.equal(daysIn(await readPage(stage.visitor(), byRule.path)), 30);
+    assert.equal(daysIn(await readPage(stage.visitor(), path)), 3);
+    assert.doesNotMatch(await readPage(client, message), /expires=/);
     await stage.visitor().post(path, { do: 'expire', days: '3650' });
     await waitForNotice(alice, 'Subject: Expiry set: The offer');
-    assert.equal(daysIn(await shown(stage.visitor(), path)), 90);
+    assert.equal(daysIn(await readPage(stage.visitor(), path)), 90);
     const copy = { spoolId, recipient: mia, reason: 'asked by phone' };
     await stage.gateway.admin.mutate('webmail.setExpiry', { ...copy, days: 1 });
     assert.equal(daysIn(await pageSays(path, /Expires on/)), 1);
@@ -178,10 +179,10 @@ describe('a sender', () => {
       );
     await recall('The invoice');
     await waitForNotice(alice, 'Subject: Recalled: The invoice');
-    assert.match(await shown(client, message), /The sender has recalled/);
+    assert.match(await readPage(client, message), /The sender has recalled/);
     await recall('Never sent');
     await waitForNotice(alice, 'Never sent', 'NOT recalled');
-    assert.doesNotMatch(await shown(client, '/inbox'), /Recall:/);
+    assert.doesNotMatch(await readPage(client, '/inbox'), /Recall:/);
   });
 
   it('who writes for someone else gets the password, the button and a bounce about her own message', async () => {
@@ -203,7 +204,7 @@ describe('a sender', () => {
     await pageSays(path, /Available in the browser/);
     await stage.visitor().post(path, { do: 'recall' });
     await waitForNotice(alice, 'Subject: Only the online copy was recalled: The plan', 'The PDF file stays');
-    assert.doesNotMatch(await shown(client, '/inbox'), /The plan/);
+    assert.doesNotMatch(await readPage(client, '/inbox'), /The plan/);
   });
 
   it("finds her own subject in the bounce of a PDF, unless it has the PDF's password", async () => {
@@ -213,7 +214,7 @@ describe('a sender', () => {
     await waitForNotice(alice, 'Subject: Message not delivered: The plan for Pia');
     const id = await stage.send({ to, subject: 'The plan {pdf-password=violet-harbour-42}' });
     const bounce = await waitForNotice(alice, 'Subject: Message not delivered', `In-Reply-To: ${id}`);
-    assert.doesNotMatch(textOf(bounce), /violet/);
+    assert.doesNotMatch(getText(bounce), /violet/);
   });
 
   it('recalls a message that waits for its recipient to choose a password', async () => {
@@ -229,15 +230,15 @@ describe('a sender', () => {
     const status = async () =>
       JSON.stringify(await stage.gateway.admin.query('mails.list', { search: noah }));
     await until(async () => (await status()).includes('"status":"deleted"'), WAIT_MS, stage.gateway.output);
-    assert.match(await shown(stage.visitor(), path), /Recalled before delivery/);
+    assert.match(await readPage(stage.visitor(), path), /Recalled before delivery/);
   });
 
   it('is not told of success while a server is down', async () => {
     const { path } = await sendToMia('The draft');
     await second.stop('SIGTERM');
     await stage.visitor().post(path, { do: 'withdraw' });
-    assert.match(await shown(stage.visitor(), path), /Requested, but not confirmed yet/);
-    assert.ok(!stage.gateway.delivered.some((mail) => textOf(mail).includes('Recalled: The draft')));
+    assert.match(await readPage(stage.visitor(), path), /Requested, but not confirmed yet/);
+    assert.ok(!stage.gateway.delivered.some((mail) => getText(mail).includes('Recalled: The draft')));
     await second.start();
     await waitForNotice(alice, 'Subject: Recalled: The draft');
   });

@@ -260,9 +260,9 @@ describe('signing in to webmail', () => {
       await (await visitor.post(`${links.secret}?forgot`, { ask: 'yes' })).text(),
       /We have asked Alice Example/,
     );
-    const ask = async (address: string) =>
+    const requestReset = async (address: string) =>
       (await (await visitor.post('/forgot', { address })).text()).replaceAll(address, '');
-    assert.equal(await ask(mia), await ask('nobody@client.example'));
+    assert.equal(await requestReset(mia), await requestReset('nobody@client.example'));
     const [, path = ''] =
       /mail\.example\.org(\/reset\/[\w-]+)/.exec(decodeQuotedPrintable((await request).text)) ?? [];
     assert.match(await open(visitor, path), /has been requested for mia@client\.example/);

@@ -15,7 +15,7 @@ import { stringify } from 'yaml';
 import { webmailPolicySchema } from '#domain/partners/webmail/webmail-policy.ts';
 import { readWebmailState } from '#node/storage/queue/webmail-state.ts';
 import { killAll } from '#test/support/cluster/kill-gateway.ts';
-import { childrenOf } from '#test/support/fault/process-tree.ts';
+import { listChildren } from '#test/support/fault/process-tree.ts';
 import { freePort } from '#test/support/free-port.ts';
 import { filledForm } from '#test/support/gateway/compose-form.ts';
 import { decodeQuotedPrintable } from '#test/support/gateway/mail-catcher.ts';
@@ -53,12 +53,12 @@ async function machine(): Promise<Machine> {
     });
     for (const stream of [child.stdout, child.stderr])
       stream?.on('data', (piece) => (output += String(piece)));
-    const answers = (): Promise<boolean> =>
+    const isListening = (): Promise<boolean> =>
       fetch(`http://127.0.0.1:${port}`).then(
         () => true,
         () => false,
       );
-    await until(answers, SOON_MS, () => output);
+    await until(isListening, SOON_MS, () => output);
   };
   const stop = async (): Promise<void> => {
     const running = child;
@@ -91,14 +91,14 @@ describe('two webmail servers of a gateway', () => {
   let stage: PdfStage;
   const machines: Machine[] = [];
   const state = () => readWebmailState(gateway.layout);
-  const soon = (holds: () => boolean | Promise<boolean>): Promise<void> =>
+  const waitUntil = (holds: () => boolean | Promise<boolean>): Promise<void> =>
     until(holds, SOON_MS, () => JSON.stringify(state()) + gateway.output());
   const add = async (name: string): Promise<Machine> => {
-    const made = await machine();
-    machines.push(made);
-    await gateway.admin.mutate('webmail.addServer', { name, token: made.token });
-    await soon(() => state().servers.some((server) => server.name === name && server.problem === null));
-    return made;
+    const created = await machine();
+    machines.push(created);
+    await gateway.admin.mutate('webmail.addServer', { name, token: created.token });
+    await waitUntil(() => state().servers.some((server) => server.name === name && server.problem === null));
+    return created;
   };
   /** Her inbox on that server; empty while she cannot sign in. */
   const inbox = async ({ url }: Machine, password = CHOSEN): Promise<string> => {
@@ -131,21 +131,21 @@ describe('two webmail servers of a gateway', () => {
     const notice = decodeQuotedPrintable((await stage.noticeAbout(id)).text);
     const password = /Password: (\d+)/.exec(notice)?.[1] ?? assert.fail(notice);
     const visitor = visitorAt(first.url);
-    await soon(async () => (await visitor.signIn(mia, password)).status === 303);
+    await waitUntil(async () => (await visitor.signIn(mia, password)).status === 303);
     const token = await visitor.token('/password');
     await visitor.post('/password', { token, password: CHOSEN, again: CHOSEN });
-    await soon(async () => (await inbox(second)).includes('The contract'));
+    await waitUntil(async () => (await inbox(second)).includes('The contract'));
 
     await first.stop();
     await stage.send({ to: [mia], subject: 'The invoice' });
-    await soon(async () => (await inbox(second)).includes('The invoice'));
+    await waitUntil(async () => (await inbox(second)).includes('The invoice'));
     await first.start();
-    await soon(async () => (await inbox(first)).includes('The invoice'));
+    await waitUntil(async () => (await inbox(first)).includes('The invoice'));
 
     await first.remove();
     await gateway.admin.mutate('webmail.removeServer', { name: 'one', reason: 'burnt' });
     const three = await add('three');
-    await soon(async () => {
+    await waitUntil(async () => {
       const page = await inbox(three);
       return page.includes('The contract') && page.includes('The invoice');
     });
@@ -162,36 +162,36 @@ describe('two webmail servers of a gateway', () => {
     const posts = (end: string): string[] =>
       readdirSync(folder).filter((name) => name.startsWith('a.') && name.endsWith(end));
     const signal = (name: string, what: NodeJS.Signals): void => {
-      const found = childrenOf(gateway.process().pid as number).find((child) => child.name === name);
+      const found = listChildren(gateway.process().pid as number).find((child) => child.name === name);
       process.kill(found?.pid ?? assert.fail(name), what);
     };
-    const arrived = (subject: string): number =>
+    const countArrived = (subject: string): number =>
       gateway.delivered.filter(({ text }) => text.includes(`Subject: ${subject}\r\n`)).length;
 
     signal('protect', 'SIGSTOP');
     await write('Fetched');
-    await soon(() => posts('.sgf').length === 1);
+    await waitUntil(() => posts('.sgf').length === 1);
     const [fetched = ''] = posts('.sgf');
     const aside = join(gateway.folder, fetched);
     copyFileSync(join(folder, fetched), aside);
     await killAll(gateway);
     await gateway.start();
-    await soon(() => arrived('Fetched') > 0 && posts('').length === 0);
+    await waitUntil(() => countArrived('Fetched') > 0 && posts('').length === 0);
 
     signal('protect', 'SIGSTOP');
     await write('Marked');
-    await soon(() => posts('.sgf').length === 1);
+    await waitUntil(() => posts('.sgf').length === 1);
     signal('send', 'SIGSTOP');
     signal('protect', 'SIGCONT');
-    await soon(() => posts('.taken').length === 1 && readdirSync(queueReady).length > 0);
+    await waitUntil(() => posts('.taken').length === 1 && readdirSync(queueReady).length > 0);
     await killAll(gateway);
     renameSync(aside, join(folder, fetched)); // Simulates a crash before the gateway could mark the first reply.
     await gateway.start();
     const isDone = (): boolean =>
       posts('.sgf').length === 0 &&
       [spoolReady, queueReady].every((folder) => readdirSync(folder).length === 0);
-    await soon(() => arrived('Marked') > 0 && isDone());
-    assert.equal(arrived('Fetched'), 1);
-    assert.equal(arrived('Marked'), 1);
+    await waitUntil(() => countArrived('Marked') > 0 && isDone());
+    assert.equal(countArrived('Fetched'), 1);
+    assert.equal(countArrived('Marked'), 1);
   });
 });

@@ -73,7 +73,7 @@ describe('writing in webmail', () => {
     stage.gateway.delivered.filter(
       ({ sender, text }) => sender === mia && text.includes(`Subject: ${subject}\r\n`),
     );
-  async function arrived(subject: string): Promise<CapturedMail> {
+  async function waitForMessage(subject: string): Promise<CapturedMail> {
     await until(
       () => fromMia(subject).length > 0,
       WAIT_MS,
@@ -88,7 +88,7 @@ describe('writing in webmail', () => {
     const { form, action } = await write(place.replace('../..', ''), { message: 'I agree.' }, photos);
     const sent = await visitor.post(action, form);
     assert.equal(sent.status, 303, await sent.text());
-    const { text, recipients } = await arrived('Re: The contract');
+    const { text, recipients } = await waitForMessage('Re: The contract');
     assert.deepEqual(recipients, [alice]);
     assert.match(text, /^I agree\./m);
     assert.match(text, /^> Clause seven is new\./m);
@@ -119,7 +119,7 @@ describe('writing in webmail', () => {
     assert.deepEqual(all.form.getAll('to'), [alice]);
     assert.deepEqual(all.form.getAll('cc'), ['bob@example.org']);
     assert.equal((await visitor.post(all.action, all.form)).status, 303);
-    assert.match((await arrived('To both')).text, /^Cc: <bob@example\.org>/m);
+    assert.match((await waitForMessage('To both')).text, /^Cc: <bob@example\.org>/m);
 
     const foreign = await write('/write', { to: 'eve@elsewhere.example', subject: 'Out', message: 'Kept.' });
     const refused = await visitor.post(foreign.action, foreign.form);
@@ -152,7 +152,7 @@ describe('writing in webmail', () => {
     const last = await write(`/write?draft=${kept.name}`, { message: 'The whole thought.' });
     assert.match(last.page, /One window\./);
     assert.equal((await visitor.post(last.action, last.form)).status, 303);
-    assert.match((await arrived('Draft')).text, /The whole thought\./);
+    assert.match((await waitForMessage('Draft')).text, /The whole thought\./);
     const left = await (await visitor.get('/drafts')).text();
     assert.ok(!left.includes(kept.name) && left.includes(apart.name));
   });
@@ -165,7 +165,7 @@ describe('writing in webmail', () => {
     assert.equal((await visitor.signIn(mia, CHOSEN)).status, 303);
     const sent = await visitor.post(begun.action, begun.form);
     assert.equal(sent.status, 303, await sent.text());
-    await arrived('Late');
+    await waitForMessage('Late');
   });
 
   it('refuses a message beyond her hourly limit, and returns its text', async () => {

@@ -105,7 +105,7 @@ const ofAll = async (procedure: string): Promise<Row[]> =>
   (await Promise.all(clients.map((client) => client.query<Row[]>(procedure)))).flat();
 
 /** Asserts that the log is intact and that the released version's last event still has the same hash. */
-async function exported(): Promise<Row[]> {
+async function exportEvents(): Promise<Row[]> {
   const file = join(folder, 'log.jsonl');
   await sealgate('audit', 'export', file, '--config', configs[0]!);
   await sealgate('audit', 'verify', file);
@@ -152,7 +152,7 @@ async function raisesLogFormat(): Promise<void> {
     );
   await until(isSaved, WAIT_MS, () => refusal); // Until every member has announced its new version.
   await sealgate('policy', 'publish', '--reason', 'test', '--config', configs[0]!);
-  const later = (await exported()).filter(({ position }) => Number(position) > headBefore);
+  const later = (await exportEvents()).filter(({ position }) => Number(position) > headBefore);
   assert.ok(later.some(({ kind }) => kind === 'LogFormatRaised'));
 }
 
@@ -179,7 +179,7 @@ async function appliesOpenRequest(): Promise<void> {
 
 /** Opening and using the data has not ruled out a downgrade. */
 async function keepsLogFormat(): Promise<void> {
-  const later = (await exported()).filter(
+  const later = (await exportEvents()).filter(
     ({ position }) => Number(position) > Number(expected.head.position),
   );
   assert.ok(!later.some(({ kind }) => kind === 'LogFormatRaised'));
@@ -219,7 +219,7 @@ async function allReady(): Promise<void> {
   }
 }
 
-async function opens(): Promise<void> {
+async function assertOpens(): Promise<void> {
   expected.pdfTemplates.sort(); // The release recorded them in the order of its list.
   for (const [what, value] of Object.entries(await readStoredState()))
     assert.deepEqual(value, expected[what], what);
@@ -247,9 +247,9 @@ async function opens(): Promise<void> {
     const { stdout } = await sealgate(...command.split(' '), '--json', '--config', configs[0]!).catch(
       (error) => error,
     );
-    const earlier = ({ rows }: { rows: Row[] }): unknown =>
+    const countEarlierDomain = ({ rows }: { rows: Row[] }): unknown =>
       rows.find(({ domain }) => domain === 'earlier.example.org')!.total;
-    assert.equal(earlier(JSON.parse(stdout)), earlier(expected.answers[command]));
+    assert.equal(countEarlierDomain(JSON.parse(stdout)), countEarlierDomain(expected.answers[command]));
   }
   for (const { sender, partner, password } of expected.pdfPasswords) {
     const request = { sender, recipient: partner, number: 1, reason: 'test' };
@@ -300,7 +300,7 @@ const running = (isVoterAlone ? configs.slice(0, 1) : configs).map((config) => {
 });
 try {
   await allReady();
-  await (isVoterAlone ? outlivesStandby(opened) : opens());
+  await (isVoterAlone ? outlivesStandby(opened) : assertOpens());
 } catch (error) {
   console.error(output.slice(-5000));
   throw error;

@@ -14,7 +14,7 @@ import { CONTENT_INDICATORS } from '#domain/policy/templates/content-indicators.
 import type { Replay } from '#node/admin/features/policy/decisions/decisions-service.ts';
 import type { RuleSetState } from '#node/admin/features/policy/rules/policy-types.ts';
 import type { MessageTraceResult } from '#node/history/traces/queries/cluster-traces.ts';
-import { clusterPageOf } from '#test/cluster/cluster-page.ts';
+import { openClusterPage } from '#test/cluster/cluster-page.ts';
 import { accessible, fitsWidth, readableInDark } from '#test/support/e2e/page-checks.ts';
 import { addOurDomain } from '#test/support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
@@ -163,7 +163,7 @@ it('replays every decision as it was made', async () => {
 it('does both in the admin UI', async (t) => {
   await saveDraft(releasedTemplates());
   await publish();
-  const browser = await clusterPageOf(gateway, 'administrator');
+  const browser = await openClusterPage(gateway, 'administrator');
   t.after(() => browser.dispose());
   const { page } = browser;
   page.setDefaultTimeout(WAIT_MS);

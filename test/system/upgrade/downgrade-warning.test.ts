@@ -9,7 +9,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
-import { clusterPageOf } from '#test/cluster/cluster-page.ts';
+import { openClusterPage } from '#test/cluster/cluster-page.ts';
 import { cli, succeeds } from '#test/support/cluster/run-cluster.ts';
 import { fitsWidth, readableInDark } from '#test/support/e2e/page-checks.ts';
 import { freePort } from '#test/support/free-port.ts';
@@ -70,7 +70,7 @@ it('keeps the format if the operator declines at the terminal', async () => {
 
 it('asks in the admin UI, and makes the change once the operator agrees', async (t) => {
   const raised = await timesRaised();
-  const browser = await clusterPageOf(gateway, 'administrator');
+  const browser = await openClusterPage(gateway, 'administrator');
   t.after(() => browser.dispose());
   const { page } = browser;
   page.setDefaultTimeout(45_000);

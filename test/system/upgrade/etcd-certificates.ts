@@ -33,11 +33,11 @@ const x509 = (words: readonly string[], input = ''): string =>
 export async function extendEtcdCertificates(configs: readonly string[], scratch: string): Promise<void> {
   const layouts = configs.map((config) => dataLayout(join(config, '../data')));
   await writeAuthorityKeys(layouts[0]!, scratch);
-  const keyOf = (name: string): string => join(scratch, `${name}.key`);
-  const caOf = (name: string): string => join(scratch, `${name}.crt`);
+  const keyPath = (name: string): string => join(scratch, `${name}.key`);
+  const caPath = (name: string): string => join(scratch, `${name}.crt`);
   for (const name of AUTHORITIES) {
     const file = caCertificateFile(layouts[0]!.cluster, name);
-    x509(['-in', file, '-key', keyOf(name), '-days', DAYS, '-out', caOf(name)]);
+    x509(['-in', file, '-key', keyPath(name), '-days', DAYS, '-out', caPath(name)]);
   }
   for (const { cluster } of layouts)
     for (const name of CERTIFICATES) {
@@ -45,12 +45,12 @@ export async function extendEtcdCertificates(configs: readonly string[], scratch
       const issuer = issuingCaName(name);
       if (!existsSync(file)) continue; // Only voters have all of them.
       const request = x509(['-x509toreq', '-in', file, '-key', keyFile(cluster, name), ...SAME_EXTENSIONS]);
-      const signer = ['-CA', caCertificateFile(cluster, issuer), '-CAkey', keyOf(issuer)];
+      const signer = ['-CA', caCertificateFile(cluster, issuer), '-CAkey', keyPath(issuer)];
       x509(['-req', ...signer, ...SAME_EXTENSIONS, '-days', DAYS, '-out', file], request);
     }
   // A gateway rewrites its CA files from the log, so etcd is pointed at the reissued ones. The last option counts.
   const wrapper = join(scratch, 'etcd.sh');
-  const trust = `--trusted-ca-file '${caOf('client')}' --peer-trusted-ca-file '${caOf('peer')}'`;
+  const trust = `--trusted-ca-file '${caPath('client')}' --peer-trusted-ca-file '${caPath('peer')}'`;
   const script = `#!/bin/sh\nPATH='${process.env.PATH}'\nexec etcd "$@" ${trust}\n`;
   writeFileSync(wrapper, script, { mode: 0o700 });
   for (const config of configs) {

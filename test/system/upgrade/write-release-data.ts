@@ -7,7 +7,7 @@
  */
 import { cpSync, existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { childrenOf } from '#test/support/fault/process-tree.ts';
+import { listChildren } from '#test/support/fault/process-tree.ts';
 import { opensslPartner } from '#test/support/gateway/openssl.ts';
 import { runGateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
@@ -36,7 +36,7 @@ try {
   await send();
   await gateway.arrival('bob@partner.example');
   // The next message is accepted but not processed, because `protect` is stopped as if by a power cut.
-  const protect = childrenOf(gateway.process().pid ?? 0).find((child) => child.name === 'protect');
+  const protect = listChildren(gateway.process().pid ?? 0).find((child) => child.name === 'protect');
   if (!protect) throw new Error('protect does not run');
   process.kill(protect.pid, 'SIGSTOP');
   await send();

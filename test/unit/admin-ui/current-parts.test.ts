@@ -11,7 +11,7 @@ it('does not retry a part that is on hold', () => {
 });
 
 it('does not release a message that another rule has quarantined since', async () => {
-  const seen = ['same', 'changed', 'gone'].map((holdId) => ({ holdId, rule: 'Large attachments' }));
-  const current = [seen[0]!, { holdId: 'changed', rule: 'Patient data' }];
-  assert.deepEqual(await filterUnchangedRule(seen, async () => current), [seen[0], seen[2]]);
+  const rows = ['same', 'changed', 'gone'].map((holdId) => ({ holdId, rule: 'Large attachments' }));
+  const current = [rows[0]!, { holdId: 'changed', rule: 'Patient data' }];
+  assert.deepEqual(await filterUnchangedRule(rows, async () => current), [rows[0], rows[2]]);
 });

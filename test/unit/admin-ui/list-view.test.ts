@@ -16,18 +16,18 @@ const columns: Column<Row>[] = [
   { label: 'Site', value: (row) => row.site, filter: true },
   { label: 'Time', value: (row) => row.atMs, isTime: true },
 ];
-const shown = (view: object): number[] =>
+const listVisibleRows = (view: object): number[] =>
   applyView(rows, columns, { search: '', filters: {}, order: '', ...view }).map((row) => rows.indexOf(row));
 
 describe('a list', () => {
   it('shows the rows that contain every search word, in any column and ignoring case', () => {
-    assert.deepEqual(shown({ search: ' KÖLN  print ' }), [0]);
-    assert.deepEqual(shown({ filters: { Site: 'Köln' } }), [0, 2]);
+    assert.deepEqual(listVisibleRows({ search: ' KÖLN  print ' }), [0]);
+    assert.deepEqual(listVisibleRows({ filters: { Site: 'Köln' } }), [0, 2]);
   });
 
   it('sorts numbers within names numerically and empty cells last, as the gateway does', () => {
     assert.deepEqual(
-      ['0', '-0', '2', '-2'].map((order) => shown({ order })),
+      ['0', '-0', '2', '-2'].map((order) => listVisibleRows({ order })),
       [
         [2, 1, 0],
         [0, 1, 2],
@@ -35,8 +35,8 @@ describe('a list', () => {
         [0, 2, 1],
       ],
     );
-    const there = (order: string) => sortedRows(rows, order).map((row) => rows.indexOf(row));
-    assert.deepEqual(['name', '-name', 'atMs', '-atMs'].map(there), [
+    const listSortedRows = (order: string) => sortedRows(rows, order).map((row) => rows.indexOf(row));
+    assert.deepEqual(['name', '-name', 'atMs', '-atMs'].map(listSortedRows), [
       [2, 1, 0],
       [0, 1, 2],
       [2, 0, 1],
@@ -71,11 +71,11 @@ describe('a list', () => {
 
 describe('a list that is too long for one file', () => {
   it('continues in the next file, and each file says what it omits', async () => {
-    const ask = async (next: string | null) => {
+    const fetchPage = async (next: string | null) => {
       const n = Number(next);
       return { rows: [n], next: n < 4 ? String(n + 1) : null, warnings: n < 2 ? ['gw-2 is silent'] : [] };
     };
-    const { fetchRest, ...first } = await fetchByCursor(ask, 3);
+    const { fetchRest, ...first } = await fetchByCursor(fetchPage, 3);
     assert.deepEqual(first, { rows: [0, 1, 2], warnings: ['gw-2 is silent'] });
     assert.deepEqual(await fetchRest?.(), { rows: [3, 4], warnings: [] });
   });

@@ -12,7 +12,7 @@ import { eventKey, idKey } from '#consensus/level-keys.ts';
 import { type SignedHead, verifySignedHead } from '#consensus/signed-head.ts';
 import { createSigner } from '#consensus/signing.ts';
 import {
-  all,
+  collect,
   draft,
   manualClock,
   openLog,
@@ -27,7 +27,7 @@ async function turns(): Promise<void> {
   for (let i = 0; i < 20; i++) await new Promise((turn) => setImmediate(turn));
 }
 
-async function checkpointsOf(log: LevelEventLog, wanted: number): Promise<SignedHead[]> {
+async function readCheckpoints(log: LevelEventLog, wanted: number): Promise<SignedHead[]> {
   for (;;) {
     const found = await log.checkpoints.list(1n, 100);
     if (found.length >= wanted) return found;
@@ -50,7 +50,7 @@ describe('signed checkpoints', () => {
       await turns();
       assert.deepEqual(await log.checkpoints.list(1n, 10), []);
       clock.advance(1);
-      const [checkpoint] = await checkpointsOf(log, 1);
+      const [checkpoint] = await readCheckpoints(log, 1);
       assert.equal(checkpoint!.position, 2n);
       assert.equal(checkpoint!.atMs, clock.nowMs());
       assert.equal(verifySignedHead(checkpoint!, testKeys), true);
@@ -63,7 +63,7 @@ describe('signed checkpoints', () => {
       await turns();
       clock.advance(60_000);
       assert.deepEqual(
-        (await checkpointsOf(log, 2)).map((c) => c.position),
+        (await readCheckpoints(log, 2)).map((c) => c.position),
         [2n, 3n],
       );
       assert.deepEqual(
@@ -84,7 +84,7 @@ describe('signed checkpoints', () => {
           { expect: 'any' },
         );
       }
-      const [first, second] = await checkpointsOf(log, 2);
+      const [first, second] = await readCheckpoints(log, 2);
       assert.ok(first!.position >= 1000n && first!.position < 1200n);
       assert.ok(second!.position - first!.position >= 1000n);
       const { damage } = await log.scrub({ throttled: false });
@@ -153,8 +153,8 @@ describe('the vault', () => {
       await log.vault.delete('data-key/never-was');
       assert.equal(await log.vault.get('data-key/ada'), null);
       for (const name of await readdir(join(folder, 'log'))) {
-        const octets = await readFile(join(folder, 'log', name));
-        assert.equal(octets.includes(secret), false, name);
+        const bytes = await readFile(join(folder, 'log', name));
+        assert.equal(bytes.includes(secret), false, name);
       }
       assert.ok(await log.vault.get('data-key/bob'));
       await log.close();
@@ -195,7 +195,7 @@ describe('a scrub', () => {
     try {
       const log = await openLog(folder);
       for (let i = 0; i < 30; i++) await log.append([draft(`thing/${i % 4}`)], { expect: 'any' });
-      const events = await all(log.read(1n));
+      const events = await collect(log.read(1n));
       await log.close();
       const db = new ClassicLevel<Buffer, Buffer>(join(folder, 'log'), {
         keyEncoding: 'buffer',

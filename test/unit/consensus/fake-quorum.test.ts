@@ -20,10 +20,10 @@ keyValueQuorumContract('FakeQuorum', async () => {
   };
 });
 
-const put = (client: KeyValueQuorum, key: string): Promise<unknown> =>
+const putKey = (client: KeyValueQuorum, key: string): Promise<unknown> =>
   client.txn({ compare: [], success: [{ type: 'put', key, value: Buffer.from('x') }] });
 
-const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 describe('the fake quorum', () => {
   for (const [fate, code, done] of [
@@ -34,7 +34,7 @@ describe('the fake quorum', () => {
     it(`${fate}: the request is ${done ? '' : 'not '}applied`, async () => {
       const quorum = new FakeQuorum();
       const client = quorum.client({ ...NO_FAULTS, fate: (): Fate => fate });
-      await assert.rejects(put(client, 'a'), { code });
+      await assert.rejects(putKey(client, 'a'), { code });
       assert.equal(quorum.store.range({ key: 'a' }).values.length, done ? 1 : 0);
     });
   }
@@ -42,18 +42,18 @@ describe('the fake quorum', () => {
   it('unclear-late: the request is applied after its caller has given up', async () => {
     const quorum = new FakeQuorum();
     const client = quorum.client({ ...NO_FAULTS, fate: (): Fate => 'unclear-late' });
-    await assert.rejects(put(client, 'a'), { code: 'unclear' });
+    await assert.rejects(putKey(client, 'a'), { code: 'unclear' });
     assert.equal(quorum.store.range({ key: 'a' }).values.length, 0);
-    await turn();
+    await nextTurn();
     assert.equal(quorum.store.range({ key: 'a' }).values.length, 1);
   });
 
   it('a full store rejects every put, but allows reads and deletes', async () => {
     const quorum = new FakeQuorum();
     const client = quorum.client();
-    await put(client, 'a');
+    await putKey(client, 'a');
     quorum.store.full = true;
-    await assert.rejects(put(client, 'b'), { code: 'no-space' });
+    await assert.rejects(putKey(client, 'b'), { code: 'no-space' });
     await assert.rejects(client.grant(1000), { code: 'no-space' });
     await client.txn({ compare: [], success: [{ type: 'delete', key: 'a' }] });
     assert.deepEqual((await client.range({ key: 'a' })).values, []);
@@ -62,7 +62,7 @@ describe('the fake quorum', () => {
   it('without a majority, only serializable reads succeed', async () => {
     const quorum = new FakeQuorum();
     const client = quorum.client();
-    await put(client, 'a');
+    await putKey(client, 'a');
     quorum.reachable = false;
     await assert.rejects(client.range({ key: 'a' }), QuorumError);
     assert.equal((await client.range({ key: 'a', serializable: true })).values.length, 1);
@@ -76,13 +76,13 @@ describe('the fake quorum', () => {
     ] as const) {
       const quorum = new FakeQuorum();
       const client = quorum.client(randomFaults({ ...rates, watchLost, watchRepeated }, () => 0.5));
-      let seen = 0;
+      let changeCount = 0;
       client.watch({ key: 'a' }, () => {
-        seen += 1;
+        changeCount += 1;
       });
-      await put(client, 'a');
-      for (let i = 0; i < 5; i++) await turn();
-      assert.equal(seen, times);
+      await putKey(client, 'a');
+      for (let i = 0; i < 5; i++) await nextTurn();
+      assert.equal(changeCount, times);
     }
   });
 

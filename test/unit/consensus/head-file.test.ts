@@ -13,54 +13,56 @@ import { EMPTY_STATE, encodeState, type LogState, STATE_BYTES } from '#consensus
 import { CLUSTER, draft, openLog, removeFolder, scratchFolder } from '#test/support/consensus/scratch-log.ts';
 
 const SLOT_BYTES = 512;
-const at = (writes: bigint): LogState => ({ ...EMPTY_STATE, writes, position: writes });
+const stateAt = (writes: bigint): LogState => ({ ...EMPTY_STATE, writes, position: writes });
 let folder: string;
 before(async () => {
   folder = await scratchFolder();
 });
 after(() => removeFolder(folder));
 
-const slotOf = (octets: Buffer, slot: 0 | 1): Buffer =>
-  octets.subarray(slot * SLOT_BYTES, slot * SLOT_BYTES + STATE_BYTES);
+const getSlot = (bytes: Buffer, slot: 0 | 1): Buffer =>
+  bytes.subarray(slot * SLOT_BYTES, slot * SLOT_BYTES + STATE_BYTES);
 
 /** Simulates a power failure in the middle of a write. */
 async function spoil(path: string, slot: 0 | 1): Promise<void> {
-  const octets = await readFile(path);
-  octets.fill(0xff, slot * SLOT_BYTES, slot * SLOT_BYTES + 64);
-  await writeFile(path, octets);
+  const bytes = await readFile(path);
+  bytes.fill(0xff, slot * SLOT_BYTES, slot * SLOT_BYTES + 64);
+  await writeFile(path, bytes);
 }
 
-async function known(path: string): Promise<bigint | undefined> {
+async function readWriteCount(path: string): Promise<bigint | undefined> {
   return (await readHeadFile(path))?.state?.writes;
 }
 
 describe('a delayed head file', () => {
   it('holds the newest state once it has settled, and after closing', async () => {
     const path = join(folder, 'head');
-    const file = await HeadFile.open(path, at(0n));
-    for (let n = 1n; n <= 7n; n++) file.writeDeferred(at(n));
+    const file = await HeadFile.open(path, stateAt(0n));
+    for (let n = 1n; n <= 7n; n++) file.writeDeferred(stateAt(n));
     await file.flush();
-    assert.equal(await known(path), 7n);
-    file.writeDeferred(at(8n));
-    file.writeDeferred(at(9n));
+    assert.equal(await readWriteCount(path), 7n);
+    file.writeDeferred(stateAt(8n));
+    file.writeDeferred(stateAt(9n));
     await file.close();
-    assert.equal(await known(path), 9n);
+    assert.equal(await readWriteCount(path), 9n);
   });
 
   it('never overwrites the newest state, however many writes are batched, also after reopening', async () => {
     const path = join(folder, 'head');
     for (const writes of [11n, 13n, 20n]) {
-      const before = (await known(path))!;
+      const before = (await readWriteCount(path))!;
       const file = await HeadFile.open(path, null);
-      file.writeDeferred(at(writes));
+      file.writeDeferred(stateAt(writes));
       await file.close();
-      const octets = await readFile(path);
-      assert.equal(await known(path), writes);
-      const slot = ([0, 1] as const).find((index) => slotOf(octets, index).equals(encodeState(at(writes))));
+      const bytes = await readFile(path);
+      assert.equal(await readWriteCount(path), writes);
+      const slot = ([0, 1] as const).find((index) =>
+        getSlot(bytes, index).equals(encodeState(stateAt(writes))),
+      );
       assert.notEqual(slot, undefined);
       await spoil(path, slot!);
-      assert.equal(await known(path), before, 'the state before is still there');
-      await writeFile(path, octets);
+      assert.equal(await readWriteCount(path), before, 'the state before is still there');
+      await writeFile(path, bytes);
     }
   });
 

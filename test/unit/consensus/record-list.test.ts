@@ -6,7 +6,7 @@ import type { StoredEvent } from '#consensus/event-log.ts';
 import { decodeRecordList, encodeRecordList } from '#consensus/record-list.ts';
 import { draft } from '#test/support/consensus/scratch-log.ts';
 
-function eventOf(position: bigint, prev: Uint8Array, text: string): StoredEvent {
+function buildEvent(position: bigint, prev: Uint8Array, text: string): StoredEvent {
   const placed = {
     ...draft('thing/1', { kind: text, actor: text, reason: text, payload: Uint8Array.of(0, 255) }),
     position,
@@ -23,17 +23,17 @@ describe('a list of records', () => {
     const events: StoredEvent[] = [];
     // The code points of the fifth string equal the UTF-8 bytes of the sixth.
     for (const text of ['ab', 'ab', 'ac', 'a', 'Ã¼', 'ü', 'ü', ''])
-      events.push(eventOf(BigInt(events.length + 1), events.at(-1)?.hash ?? NO_HASH, text));
+      events.push(buildEvent(BigInt(events.length + 1), events.at(-1)?.hash ?? NO_HASH, text));
     assert.deepEqual(decodeRecordList(encodeRecordList(events)), events);
   });
 
   it('preserves the positions and links of non-consecutive events, such as those of one stream', () => {
-    const events = [eventOf(3n, NO_HASH, 'a'), eventOf(2n ** 40n, new Uint8Array(32).fill(1), 'a')];
+    const events = [buildEvent(3n, NO_HASH, 'a'), buildEvent(2n ** 40n, new Uint8Array(32).fill(1), 'a')];
     assert.deepEqual(decodeRecordList(encodeRecordList(events)), events);
   });
 
   it('is rejected if it is truncated', () => {
-    const list = encodeRecordList([eventOf(1n, NO_HASH, 'a')]);
+    const list = encodeRecordList([buildEvent(1n, NO_HASH, 'a')]);
     assert.throws(() => decodeRecordList(list.subarray(0, -1)), RangeError);
   });
 });

@@ -23,7 +23,7 @@ import {
   pseudonymise,
   redactLog,
 } from '#test/support/consensus/redactions.ts';
-import { all, draft, openLog, removeFolder, scratchFolder } from '#test/support/consensus/scratch-log.ts';
+import { collect, draft, openLog, removeFolder, scratchFolder } from '#test/support/consensus/scratch-log.ts';
 import { until } from '#test/support/gateway/until.ts';
 
 const ANY = { expect: 'any' } as const;
@@ -44,7 +44,7 @@ describe('a redaction', () => {
       [eventAbout(ANNA), eventAbout(BRAM), listEvent(ANNA, BRAM, ANNA), eventAbout(ANNA)],
       ANY,
     );
-    originals = await all(log.read(1n));
+    originals = await collect(log.read(1n));
   });
   afterEach(async () => {
     await log.close();
@@ -54,7 +54,7 @@ describe('a redaction', () => {
   it('changes the content, keeps the chain, and does nothing when repeated', async () => {
     const changes = pseudonymise(originals, ANNA, GONE);
     assert.equal(await redactLog(log, changes), 5n);
-    const events = await all(log.read(1n, 4n));
+    const events = await collect(log.read(1n, 4n));
     const proof = ({ hash, prev, signature, kind, atMs }: StoredEvent) => [hash, prev, signature, kind, atMs];
     assert.deepEqual(events.map(proof), originals.map(proof));
     assert.deepEqual(events[1], originals[1]);
@@ -77,7 +77,7 @@ describe('a redaction', () => {
     };
     await redactEvents({ log, append, assertAllowed() {} }, pseudonymise(originals, ANNA, GONE), META);
     const positions = async (address: string) =>
-      (await all(log.readStream(`person/${address}`))).map(({ position }) => position);
+      (await collect(log.readStream(`person/${address}`))).map(({ position }) => position);
     assert.deepEqual(await positions(GONE), [1n, 4n]);
     assert.deepEqual(await positions(ANNA), [6n]);
   });
@@ -87,7 +87,7 @@ describe('a redaction', () => {
     await erase(log, ANNA, GONE);
     await assert.rejects(redactLog(log, outdated), { code: 'version-conflict' });
     await erase(log, BRAM, 'erased-2@erased.invalid');
-    assert.doesNotMatch((await all(log.read(1n))).map(encodeRecord).join(), /quixberg|zuydveld/);
+    assert.doesNotMatch((await collect(log.read(1n))).map(encodeRecord).join(), /quixberg|zuydveld/);
     assert.equal(await problem(), undefined);
   });
 
@@ -99,7 +99,7 @@ describe('a redaction', () => {
       [eventAbout(ANNA), false],
       [eventAbout(BRAM), true],
     ] as const) {
-      const current = pseudonymise(await all(log.read(1n)), ANNA, GONE);
+      const current = pseudonymise(await collect(log.read(1n)), ANNA, GONE);
       const append = async (...[batch, expect]: Parameters<Parameters<typeof redactEvents>[0]['append']>) => {
         await log.append([intruder], ANY);
         return log.append(batch, { expect });
@@ -118,15 +118,15 @@ describe('a redaction', () => {
       );
     let isDone = false;
     const reading = (async () => {
-      while (!isDone) await all(log.readStream(`person/${ANNA}`));
+      while (!isDone) await collect(log.readStream(`person/${ANNA}`));
     })();
     const scrubbing = problem();
     await erase(log, ANNA, GONE);
     await log.purge();
     isDone = true;
     await reading;
-    assert.ok((await all(log.readStream('redactions'))).length > 1);
-    assert.equal((await all(log.readStream(`person/${GONE}`))).length, 1202);
+    assert.ok((await collect(log.readStream('redactions'))).length > 1);
+    assert.equal((await collect(log.readStream(`person/${GONE}`))).length, 1202);
     assert.equal(await scrubbing, undefined);
     assert.equal(log.status().reason, '');
   });
@@ -152,7 +152,7 @@ describe('a redaction', () => {
     assert.deepEqual(await filesContaining(folder, 'quixberg'), []);
     await log.close();
     log = await openLog(folder);
-    assert.equal((await all(log.readStream('other'))).length, appended);
+    assert.equal((await collect(log.readStream('other'))).length, appended);
     assert.deepEqual(await log.vault.get('data-key/other'), Buffer.alloc(60, 1));
     assert.equal(await problem(), undefined);
   });
@@ -173,7 +173,7 @@ describe('a redaction', () => {
     const interrupted = log.copy();
     await interrupted.next();
     await erase(log, ANNA, GONE);
-    await assert.rejects(all(interrupted), { code: 'version-conflict' });
+    await assert.rejects(collect(interrupted), { code: 'version-conflict' });
     const target = await restoreLogFromCopy(join(folder, 'restored'));
     for await (const { bytes } of log.copy()) {
       assert.ok(!Buffer.from(bytes).includes('quixberg'));
@@ -203,7 +203,7 @@ describe('a redaction', () => {
   for (const [name, forge] of Object.entries(forgeries)) {
     it(`is checked by the scrub: ${name}`, async () => {
       await erase(log, ANNA, GONE);
-      const [event, expected] = forge(await all(log.read(1n)));
+      const [event, expected] = forge(await collect(log.read(1n)));
       await log.levelStore.db.write(eventPuts(event));
       assert.match(String(await problem()), expected);
     });
@@ -214,7 +214,7 @@ describe('a redaction', () => {
     const value = (await log.levelStore.db.get(eventKey(3n)))!;
     value[value.length - 100]! ^= 1;
     await log.levelStore.db.write([{ type: 'put', key: eventKey(3n), value }]);
-    await assert.rejects(all(log.read(3n)), { code: 'log-damaged' });
+    await assert.rejects(collect(log.read(3n)), { code: 'log-damaged' });
   });
 });
 

@@ -19,14 +19,14 @@ const input = z.strictObject({
   ]),
 });
 
-function generated(sources: string): object {
+function generateBounds(sources: string): object {
   const code = renderInputBounds([{ name: 'things.add', input }], sources);
   return new Function(`return ${code}`)().things.add;
 }
 
 describe('the input bounds of the admin UI', () => {
   it('has the limits and choices of each field that has one set of them', () => {
-    assert.deepEqual(generated('INPUTS.things.add'), {
+    assert.deepEqual(generateBounds('INPUTS.things.add'), {
       name: { maxLength: 30 },
       days: { min: 1, max: 90 },
       count: { min: 0 },
@@ -38,14 +38,19 @@ describe('the input bounds of the admin UI', () => {
   });
 
   it('has only the fields that the code names', () => {
-    assert.deepEqual(generated('INPUTS.things.add.target.port.max; INPUTS.things.add\n  .roles.map(label)'), {
-      roles: ['reader', 'writer'],
-      target: { port: { min: 1, max: 65_535 } },
-    });
+    assert.deepEqual(
+      generateBounds('INPUTS.things.add.target.port.max; INPUTS.things.add\n  .roles.map(label)'),
+      {
+        roles: ['reader', 'writer'],
+        target: { port: { min: 1, max: 65_535 } },
+      },
+    );
   });
 
   it('fails for an unknown procedure or field, and for a field without bounds', () => {
     for (const path of ['things.remove.name', 'things.add.nmae', 'things.add.enabled'])
-      assert.throws(() => generated(`INPUTS.${path}`), { message: new RegExp(`^INPUTS.${path} is not`) });
+      assert.throws(() => generateBounds(`INPUTS.${path}`), {
+        message: new RegExp(`^INPUTS.${path} is not`),
+      });
   });
 });

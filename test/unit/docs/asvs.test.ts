@@ -16,10 +16,10 @@ const rows = readFileSync('docs/security/asvs.tsv', 'utf8')
   .filter(Boolean)
   .map((line) => line.split('\t'));
 
-const counted = (column: number): Record<string, number> =>
+const countByColumn = (column: number): Record<string, number> =>
   Object.fromEntries([...Map.groupBy(rows, (row) => row[column])].map(([key, some]) => [key, some.length]));
 
-const having = (files: string, pattern: RegExp): string[] => {
+const listFilesMatching = (files: string, pattern: RegExp): string[] => {
   const all = globSync(files);
   assert.ok(all.length > 0, files);
   return all.filter((file) => pattern.test(readFileSync(file, 'utf8')));
@@ -27,7 +27,7 @@ const having = (files: string, pattern: RegExp): string[] => {
 
 describe('docs/security/asvs.tsv', () => {
   it('lists each level 1 and 2 requirement once, with a file for each Yes and a note for all others', () => {
-    assert.deepEqual(counted(1), REQUIREMENTS);
+    assert.deepEqual(countByColumn(1), REQUIREMENTS);
     assert.equal(new Set(rows.map(([id]) => id)).size, rows.length);
     for (const row of rows) {
       const [id = '', , title, state = '', file, note] = row;
@@ -41,7 +41,7 @@ describe('docs/security/asvs.tsv', () => {
 
   it('matches the counts in docs/security/asvs.md', () => {
     const text = readFileSync('docs/security/asvs.md', 'utf8');
-    for (const [state, count] of Object.entries(counted(3)))
+    for (const [state, count] of Object.entries(countByColumn(3)))
       assert.ok(text.includes(`| ${state} | ${count} |`), `${state}: ${count}`);
   });
 });
@@ -49,33 +49,33 @@ describe('docs/security/asvs.tsv', () => {
 describe('the sources', () => {
   it('write no raw HTML into the admin UI', () => {
     const raw = /dangerouslySetInnerHTML|innerHTML|outerHTML|insertAdjacentHTML|document\.write/;
-    assert.deepEqual(having(UI, raw), []);
+    assert.deepEqual(listFilesMatching(UI, raw), []);
   });
 
   it('evaluate no strings as code, and start no shell', () => {
     const runs = /\beval\(|new Function\(|shell: true|\b(exec|execSync)\b.*from 'node:child_process'/;
-    assert.deepEqual(having('{node,domain,projections,admin-ui/src}/**/*.{ts,tsx}', runs), []);
+    assert.deepEqual(listFilesMatching('{node,domain,projections,admin-ui/src}/**/*.{ts,tsx}', runs), []);
   });
 
   it('mask password fields, and do not block pasting', () => {
     const unmasked =
       /<Text(?:Input|Field)\b(?![^>]*type="password")[^>]*field\('(?:password|secret|secretKey)'\)/;
-    assert.deepEqual(having(UI, unmasked), []);
-    assert.deepEqual(having(UI, /onPaste|'paste'/), []);
+    assert.deepEqual(listFilesMatching(UI, unmasked), []);
+    assert.deepEqual(listFilesMatching(UI, /onPaste|'paste'/), []);
   });
 
   it('navigate by script, and use the storage of the browser, only in the reviewed places', () => {
-    const namesOf = (pattern: RegExp): string[] =>
-      having(UI, pattern)
+    const getNames = (pattern: RegExp): string[] =>
+      listFilesMatching(UI, pattern)
         .map((file) => basename(file))
         .sort();
-    assert.deepEqual(namesOf(/location\.(?:assign|replace|href =)|window\.open/), [
+    assert.deepEqual(getNames(/location\.(?:assign|replace|href =)|window\.open/), [
       'point-in-time-dialog.tsx',
       'provider-redirect.ts',
       'search-dialog.tsx',
       'sign-in-page.tsx',
     ]);
-    assert.deepEqual(namesOf(/localStorage|sessionStorage|indexedDB|document\.cookie/), [
+    assert.deepEqual(getNames(/localStorage|sessionStorage|indexedDB|document\.cookie/), [
       'browser-key.ts',
       'languages.ts',
       'missing-file.ts',
@@ -87,10 +87,16 @@ describe('the sources', () => {
 
   it('put no value into the text of a log message, or into the name of a download', () => {
     assert.deepEqual(
-      having('node/{admin,history,privacy}/**/*.ts', /\blog\.\w+\([^;]*`[^`;]*\$\{[^`;]*`,?\s*\);/),
+      listFilesMatching(
+        'node/{admin,history,privacy}/**/*.ts',
+        /\blog\.\w+\([^;]*`[^`;]*\$\{[^`;]*`,?\s*\);/,
+      ),
       [],
     );
-    assert.deepEqual(having('node/admin/**/*.ts', /'content-disposition'(?!, `[^$]*\$\{day\}[^$]*`)/), []);
+    assert.deepEqual(
+      listFilesMatching('node/admin/**/*.ts', /'content-disposition'(?!, `[^$]*\$\{day\}[^$]*`)/),
+      [],
+    );
   });
 
   it('give numeric inputs a range', () => {
@@ -108,6 +114,9 @@ describe('the sources', () => {
   });
 
   it('derive no admin secret from Math.random', () => {
-    assert.deepEqual(having('node/{admin/server,admin/features,platform/auth}/**/*.ts', /Math\.random/), []);
+    assert.deepEqual(
+      listFilesMatching('node/{admin/server,admin/features,platform/auth}/**/*.ts', /Math\.random/),
+      [],
+    );
   });
 });

@@ -14,7 +14,7 @@ const IMPORTED = /(?:\bfrom|\bimport\(?)\s*'([#.][^']+)'/g;
 type Arrows = Map<string, Map<string, string>>;
 
 /** Maps each folder to the folders it imports, each with one importing file as an example. */
-function arrowsOf(files: readonly { readonly path: string; readonly text: string }[]): Arrows {
+function collectImports(files: readonly { readonly path: string; readonly text: string }[]): Arrows {
   const arrows: Arrows = new Map();
   for (const { path, text } of files) {
     const from = dirname(path);
@@ -53,7 +53,7 @@ function circleIn(arrows: Arrows): readonly string[] {
 describe('folders', () => {
   it('import each other in one direction only', () => {
     const paths = SOURCES.flatMap((source) => globSync(`${source}/**/*.{ts,tsx}`));
-    const arrows = arrowsOf(paths.map((path) => ({ path, text: readFileSync(path, 'utf8') })));
+    const arrows = collectImports(paths.map((path) => ({ path, text: readFileSync(path, 'utf8') })));
     assert.ok(arrows.size > 50, `only ${arrows.size} folders seen`);
     assert.deepEqual(circleIn(arrows), []);
   });
@@ -65,9 +65,9 @@ describe('folders', () => {
       { path: 'b/deep/three.ts', text: "const late = await import('../../a/one.ts');" },
     ];
     assert.deepEqual(
-      circleIn(arrowsOf(files)),
+      circleIn(collectImports(files)),
       files.map(({ path }) => path),
     );
-    assert.deepEqual(circleIn(arrowsOf(files.slice(0, 2))), []);
+    assert.deepEqual(circleIn(collectImports(files.slice(0, 2))), []);
   });
 });

@@ -50,14 +50,14 @@ const WITHOUT_PROCEDURE: Exceptions = {
     'cluster stop-etcd, witness join, witness start, webmail token, webmail-only enable, webmail-only status',
 };
 
-const textOf = (pattern: string): string =>
+const readSources = (pattern: string): string =>
   globSync(pattern)
     .map((file) => readFileSync(file, 'utf8'))
     .join('\n');
-const found = (text: string, pattern: RegExp): Set<string> =>
+const findNames = (text: string, pattern: RegExp): Set<string> =>
   new Set([...text.matchAll(pattern)].map(([, name = '']) => name));
 const procedures = ADMIN_PROCEDURES.map(({ name }) => name);
-const commandText = textOf('node/admin/{cli,apply}/**/*.ts');
+const commandText = readSources('node/admin/{cli,apply}/**/*.ts');
 
 /** The missing names must equal the exceptions exactly, so that obsolete exceptions are removed. */
 function assertOnly(lacking: readonly string[], exceptions: Exceptions): void {
@@ -80,17 +80,17 @@ for (const text of commandText.split(/^(?=(?:export )?(?:async )?(?:function|con
 
 const COMMANDS = [...(await loadAllCommands())].filter(([, { run }]) => run);
 
-function asksGateway(code: string, seen = new Set<string>()): boolean {
+function callsGateway(code: string, seen = new Set<string>()): boolean {
   if (/\.(?:query|mutate)[()]|\bquery\(api\)|\bapplyToOne\(|\bplanFile\(|\bexportState\(/.test(code))
     return true;
-  const called = [...found(code, /(?<![.\w])(\w+)\s*\(/g)].filter((name) => !seen.has(name));
+  const called = [...findNames(code, /(?<![.\w])(\w+)\s*\(/g)].filter((name) => !seen.has(name));
   for (const name of called) seen.add(name);
-  return called.some((name) => asksGateway(declarations.get(name) ?? '', seen));
+  return called.some((name) => callsGateway(declarations.get(name) ?? '', seen));
 }
 
 describe('procedures, the admin UI and commands', () => {
   it('each procedure is called by a command', () => {
-    const called = found(commandText.replace(/\s+\./g, '.'), /(?:\bapi\.|(?<!put<)')(\w+\.\w+)/g);
+    const called = findNames(commandText.replace(/\s+\./g, '.'), /(?:\bapi\.|(?<!put<)')(\w+\.\w+)/g);
     // `sealgate apply` calls the procedures that its sections' settings declare.
     for (const { name, admin } of LOG_SETTINGS)
       if (SETTING_SECTIONS.some((section) => section.name === name))
@@ -102,9 +102,9 @@ describe('procedures, the admin UI and commands', () => {
   });
 
   it('each procedure is called by the admin UI', () => {
-    const page = textOf('admin-ui/src/**/*.{ts,tsx}').replace(/\s+\./g, '.');
+    const page = readSources('admin-ui/src/**/*.{ts,tsx}').replace(/\s+\./g, '.');
     // Invalidating a query, or building a key from it, does not call it.
-    const called = found(page, /(?<!typeof )\b(?:api|trpc(?=\.\w+\.\w+\.queryOptions))\.(\w+\.\w+)/g);
+    const called = findNames(page, /(?<!typeof )\b(?:api|trpc(?=\.\w+\.\w+\.queryOptions))\.(\w+\.\w+)/g);
     assertOnly(
       procedures.filter((name) => !called.has(name)),
       WITHOUT_PAGE,
@@ -112,7 +112,7 @@ describe('procedures, the admin UI and commands', () => {
   });
 
   it('each command calls a procedure', () => {
-    const lacking = COMMANDS.filter(([, { run }]) => !asksGateway(String(run)));
+    const lacking = COMMANDS.filter(([, { run }]) => !callsGateway(String(run)));
     assertOnly(
       lacking.map(([words]) => words),
       WITHOUT_PROCEDURE,

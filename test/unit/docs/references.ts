@@ -50,7 +50,11 @@ export function openReferences(file: string, text: string, { texts, ends }: Repo
   };
 
   for (const piece of CODE.test(file) ? remarks(text) : [{ at: 0, text }]) {
-    const look = (pattern: RegExp, isWrong: (...groups: string[]) => boolean, within = piece.text): void => {
+    const checkMatches = (
+      pattern: RegExp,
+      isWrong: (...groups: string[]) => boolean,
+      within = piece.text,
+    ): void => {
       for (const match of within.matchAll(pattern))
         if (isWrong(...match.slice(1).map((group) => group ?? '')))
           found.push(
@@ -58,30 +62,33 @@ export function openReferences(file: string, text: string, { texts, ends }: Repo
           );
     };
 
-    look(
+    checkMatches(
       /(?<![\w@*>~$:./-])((?:\.\.?\/)*(?:\w[\w.-]*\/)*\w[\w.-]*\.(?:tsx?|mjs|cjs|md|tsv|py))(?!\w)/g,
       (path) => !isThere(path),
     );
-    look(
+    checkMatches(
       /`((?:admin-ui|consensus|deploy|docs|domain|node|projections|test)(?:\/[\w-]+)+)\/?`/g,
       (path) => !isThere(path),
     );
-    look(
+    checkMatches(
       /\]\(([^\s:#)]*)#([^\s)]+)\)/g,
       (path, anchor) =>
         !headings(path || posix.basename(file))
           .map(slug)
           .includes(anchor),
     );
-    look(
+    checkMatches(
       /([\w./-]+\.md)`?,\s+(?:\*([^*]+)\*|([A-Z][^()`]*)\))/g,
       (path, quoted, plain) => !headings(path).includes((quoted || plain).replace(/\s+/g, ' ')),
     );
-    look(/\b(?:threat|issue|requirement|fault|feature|measure)s? (?:#?\d+(?!\.?\d)|[A-Z]\d)/gi, () => true);
-    look(/(\.md)?,? §/g, (ownDocument) => ownDocument !== '' || !STANDARD.test(text));
+    checkMatches(
+      /\b(?:threat|issue|requirement|fault|feature|measure)s? (?:#?\d+(?!\.?\d)|[A-Z]\d)/gi,
+      () => true,
+    );
+    checkMatches(/(\.md)?,? §/g, (ownDocument) => ownDocument !== '' || !STANDARD.test(text));
     if (!IDS_AT_HOME.test(file)) {
       const blanked = piece.text.replace(NO_IDS, (other) => ' '.repeat(other.length));
-      look(/(?<![\w.#%/+`"-])[ACDGHKLMOPRSTVWX]\d{1,2}(?!\w|[.-]\w|[%"])/g, () => true, blanked);
+      checkMatches(/(?<![\w.#%/+`"-])[ACDGHKLMOPRSTVWX]\d{1,2}(?!\w|[.-]\w|[%"])/g, () => true, blanked);
     }
   }
   return found;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { ACTION_NAMES } from '#domain/policy/actions.ts';
-import { CONDITION_WORDS, decide, examplesOf } from './rule-examples.ts';
+import { CONDITION_WORDS, decide, extractExamples } from './rule-examples.ts';
 
 const PAGES = [
   'docs/guides/rules.md',
@@ -15,7 +15,7 @@ const PAGES = [
   'docs/reference/subject-commands.md',
 ];
 const examples = PAGES.flatMap((page) =>
-  examplesOf(readFileSync(page, 'utf8')).map((example) => ({ ...example, page })),
+  extractExamples(readFileSync(page, 'utf8')).map((example) => ({ ...example, page })),
 );
 
 describe('the rule examples in the manual', () => {
@@ -30,7 +30,7 @@ describe('the rule examples in the manual', () => {
       else assert.ok(told.includes(example.result), told);
     });
 
-  for (const example of examplesOf(readFileSync('docs/guides/migration.md', 'utf8')))
+  for (const example of extractExamples(readFileSync('docs/guides/migration.md', 'utf8')))
     it(`migration.md, line ${example.line}: ${example.words} ${example.result}`, async () => {
       const { told } = await decide(example);
       assert.ok(example.result !== null && told.includes(example.result), told);

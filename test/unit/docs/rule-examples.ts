@@ -28,7 +28,7 @@ const LINE = /^- (?<value>.+?)\s+# (?<words>--.*?)?\s*(?:→ (?<result>.+))?$/;
 const MAIL = /^# (?<words>--.*?)?\s*→ (?<result>.+)$/;
 
 /** One example per YAML block that describes a message. */
-export function examplesOf(page: string): Example[] {
+export function extractExamples(page: string): Example[] {
   const lines = page.split('\n');
   const found: Example[] = [];
   for (let start = lines.indexOf('```yaml'); start !== -1; start = lines.indexOf('```yaml', start + 1)) {
@@ -72,7 +72,7 @@ export async function decide({ book, words }: Example): Promise<{ rule: string |
   const candidate = { owner: null, ruleSet: read.ruleSet };
   let decisions: readonly DryRunDecision[] = [];
   async function respond(_procedure: string, { mail }: { mail: DryRunMail }) {
-    const end = await dryRunMessage({ mail, candidate, hostname: 'gateway', atMs: Date.now() }, ask);
+    const end = await dryRunMessage({ mail, candidate, hostname: 'gateway', atMs: Date.now() }, callMain);
     if (end.kind !== 'decided') throw new Error(JSON.stringify(end));
     decisions = end.recipients.map(({ decision }) => decision);
     return decisions;
@@ -84,7 +84,7 @@ export async function decide({ book, words }: Example): Promise<{ rule: string |
 }
 
 /** Every domain has DANE. There are no other calls, because no key servers are configured. */
-const ask = (async (question: string, params: unknown) =>
+const callMain = (async (question: string, params: unknown) =>
   question === 'tlsMethod'
     ? { level: 'dane', cause: '' }
     : question === 'facts'

@@ -5,7 +5,7 @@ import { describe, it } from 'node:test';
 import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 import { ciFiles, testFiles } from '#test/support/runner/suites.ts';
 
-function rowsOf(file: string, columns: number): string[][] {
+function readRows(file: string, columns: number): string[][] {
   const rows = readFileSync(file, 'utf8')
     .trimEnd()
     .split('\n')
@@ -16,7 +16,7 @@ function rowsOf(file: string, columns: number): string[][] {
 
 describe('docs/development/features.tsv', () => {
   it('gives Yes, Partial or No for each feature once, with the test that proves it', () => {
-    const rows = rowsOf('docs/development/features.tsv', 5);
+    const rows = readRows('docs/development/features.tsv', 5);
     assert.equal(new Set(rows.map((r) => r[0])).size, rows.length);
     for (const [id, title, state, test, note] of rows) {
       assert.match(id ?? '', /^[A-Z]\d+$/);
@@ -28,14 +28,14 @@ describe('docs/development/features.tsv', () => {
   });
 
   it('begins the note in the same way wherever a stand-in replaced the real product', () => {
-    for (const [id, , , , note = ''] of rowsOf('docs/development/features.tsv', 5))
+    for (const [id, , , , note = ''] of readRows('docs/development/features.tsv', 5))
       if (/stand-in|stood in|simulated|scripted|untested|not (?:been )?tested/i.test(note))
         assert.match(note, /^Untested with [^.]+\. /, id);
   });
 
   it('has a test that CI runs in every area', () => {
     const inCi = new Set(testFiles(['test/unit/', 'test/smoke/', ...ciFiles()]));
-    const areas = Map.groupBy(rowsOf('docs/development/features.tsv', 5), ([id = '']) => id.charAt(0));
+    const areas = Map.groupBy(readRows('docs/development/features.tsv', 5), ([id = '']) => id.charAt(0));
     const untested = [...areas].filter(([, rows]) => !rows.some(([, , , test = '']) => inCi.has(test)));
     assert.deepEqual(
       untested.map(([area]) => area),
@@ -46,7 +46,7 @@ describe('docs/development/features.tsv', () => {
 
 describe('docs/development/rfc.tsv', () => {
   it('names files that exist', () => {
-    for (const [rfc, state, file] of rowsOf('docs/development/rfc.tsv', 4)) {
+    for (const [rfc, state, file] of readRows('docs/development/rfc.tsv', 4)) {
       assert.match(state ?? '', /^(Yes|Partial|No)$/, rfc);
       if (state !== 'No') assert.ok(file && existsSync(file), `RFC ${rfc}: ${file}`);
     }

@@ -37,8 +37,8 @@ describe('canonical JSON (RFC 8785)', () => {
     await fc.assert(property, { seed: 1, numRuns: 200 });
   });
   it('encodes bytes as base64url', () => {
-    const octets = Uint8Array.from({ length: 256 }, (_, i) => i);
-    assert.deepEqual(fromBase64Url(toBase64Url(octets)), octets);
-    assert.match(toBase64Url(octets), /^[\w-]+$/);
+    const bytes = Uint8Array.from({ length: 256 }, (_, i) => i);
+    assert.deepEqual(fromBase64Url(toBase64Url(bytes)), bytes);
+    assert.match(toBase64Url(bytes), /^[\w-]+$/);
   });
 });

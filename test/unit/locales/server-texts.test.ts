@@ -8,13 +8,13 @@ import type { Catalogue } from '#domain/kernel/text/message.ts';
 /** French is not a language of the admin UI or the CLI, so its folder has exactly the catalogues that need every language. */
 const FILES = readdirSync('locales/fr').filter((name) => name.endsWith('.json'));
 
-const entriesOf = (catalogue: Catalogue, prefix = ''): [key: string, text: string][] =>
+const getEntries = (catalogue: Catalogue, prefix = ''): [key: string, text: string][] =>
   Object.entries(catalogue).flatMap(([key, value]) =>
-    typeof value === 'string' ? [[prefix + key, value]] : entriesOf(value, `${prefix}${key}.`),
+    typeof value === 'string' ? [[prefix + key, value]] : getEntries(value, `${prefix}${key}.`),
   );
 
 const read = (language: Language, file: string) =>
-  entriesOf(JSON.parse(readFileSync(`locales/${language}/${file}`, 'utf8')));
+  getEntries(JSON.parse(readFileSync(`locales/${language}/${file}`, 'utf8')));
 
 /** PDF templates use `{name}`, as administrators write it; all other texts use `{{name}}`. */
 function placeholdersByKey(language: Language, file: string): Record<string, string[]> {

@@ -3,37 +3,37 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { CertificatesProjection } from '#projections/certificates.ts';
 import { createMemoryTextStore } from '#projections/text-store.ts';
-import { certificateImported, recorded, type TestEvent } from '#test/support/projections/history.ts';
+import { certificateImported, recordEvents, type TestEvent } from '#test/support/projections/history.ts';
 
-function given(...testEvents: TestEvent[]): CertificatesProjection {
+function projectionAfter(...testEvents: TestEvent[]): CertificatesProjection {
   const rows = new CertificatesProjection(createMemoryTextStore());
-  for (const event of recorded(...testEvents)) rows.apply(event);
+  for (const event of recordEvents(...testEvents)) rows.apply(event);
   return rows;
 }
 
-const idsOf = (rows: Iterable<{ facts: { sha256: string } }>): string[] =>
+const getIds = (rows: Iterable<{ facts: { sha256: string } }>): string[] =>
   [...rows].map((row) => row.facts.sha256);
 
 describe('the certificates', () => {
   it('are found by fingerprint and by address, ignoring case', () => {
-    const rows = given(
+    const rows = projectionAfter(
       certificateImported('aa', { addresses: ['Bob@Partner.example', 'b@partner.example'] }),
     );
     assert.equal(rows.get('aa')?.trust, 'by-path');
-    assert.deepEqual(idsOf(rows.listByAddress('bob@PARTNER.example')), ['aa']);
-    assert.deepEqual(idsOf(rows.listByAddress('b@partner.example')), ['aa']);
+    assert.deepEqual(getIds(rows.listByAddress('bob@PARTNER.example')), ['aa']);
+    assert.deepEqual(getIds(rows.listByAddress('b@partner.example')), ['aa']);
     assert.deepEqual(rows.listByAddress('carol@partner.example'), []);
     assert.equal(rows.get('bb'), null);
   });
 
   it('of one address keep their order of arrival, even after changes, so that a conflict is visible', () => {
-    const rows = given(
+    const rows = projectionAfter(
       certificateImported('bb'),
       certificateImported('aa'),
       { certificate: 'bb', event: { type: 'CertificateTrusted', at: 20 } },
       { certificate: 'aa', event: { type: 'CertificateDistrusted', at: 30 } },
     );
-    assert.deepEqual(idsOf(rows.listByAddress('bob@partner.example')), ['bb', 'aa']);
+    assert.deepEqual(getIds(rows.listByAddress('bob@partner.example')), ['bb', 'aa']);
     assert.deepEqual(
       rows.listByAddress('bob@partner.example').map((row) => [row.trust, row.trustSince, row.firstPosition]),
       [
@@ -44,17 +44,17 @@ describe('the certificates', () => {
   });
 
   it('stay when they are revoked, and are marked as such', () => {
-    const rows = given(certificateImported('aa'), {
+    const rows = projectionAfter(certificateImported('aa'), {
       certificate: 'aa',
       event: { type: 'CertificateRevoked', reason: 'keyCompromise', at: 40 },
     });
     assert.equal(rows.get('aa')?.status, 'revoked');
     assert.deepEqual(rows.get('aa')?.revocation, { reason: 'keyCompromise', at: 40 });
-    assert.deepEqual(idsOf(rows.listByAddress('bob@partner.example')), ['aa']);
+    assert.deepEqual(getIds(rows.listByAddress('bob@partner.example')), ['aa']);
   });
 
   it('record who imported them, not who changed them', () => {
-    const rows = given(
+    const rows = projectionAfter(
       { ...certificateImported('aa'), actor: 'node/one' },
       { certificate: 'aa', event: { type: 'CertificateTrusted', at: 20 }, actor: 'operator/otto' },
     );
@@ -62,34 +62,34 @@ describe('the certificates', () => {
   });
 
   it('of CAs are listed for path building', () => {
-    const rows = given(
+    const rows = projectionAfter(
       certificateImported('ca', { usages: ['ca'], addresses: [] }),
       certificateImported('leaf'),
     );
-    assert.deepEqual(idsOf(rows.listCas()), ['ca']);
-    assert.deepEqual(idsOf(rows.all()), ['ca', 'leaf']);
+    assert.deepEqual(getIds(rows.listCas()), ['ca']);
+    assert.deepEqual(getIds(rows.all()), ['ca', 'leaf']);
   });
 
   it('of CAs are materialised only after a change, because every message reads all of them', () => {
-    const history = recorded(
+    const history = recordEvents(
       certificateImported('ca', { usages: ['ca'], addresses: [] }),
       certificateImported('leaf'),
       { certificate: 'ca', event: { type: 'CertificateDistrusted', at: 30 } },
     );
     const rows = new CertificatesProjection(createMemoryTextStore());
-    const seen = history.map((event) => {
+    const casAfterEach = history.map((event) => {
       rows.apply(event);
       return rows.listCas();
     });
-    assert.equal(seen[1], seen[0]);
+    assert.equal(casAfterEach[1], casAfterEach[0]);
     assert.deepEqual(
-      seen.map(([ca]) => ca?.trust),
+      casAfterEach.map(([ca]) => ca?.trust),
       ['by-path', 'by-path', 'distrusted'],
     );
   });
 
   it('list all addresses for which a public key is recorded', () => {
-    const rows = given(
+    const rows = projectionAfter(
       certificateImported('aa', { publicKeySha256: 'one key' }),
       certificateImported('bb', { publicKeySha256: 'one key', addresses: ['eve@partner.example'] }),
       certificateImported('cc', { addresses: ['carol@partner.example'] }),
@@ -99,9 +99,9 @@ describe('the certificates', () => {
 
   it('make an address contested when another key is known for it', () => {
     const renewed = certificateImported('a2', { publicKeySha256: 'key of aa' });
-    assert.deepEqual([...given(certificateImported('aa'), renewed).listConflictingAddresses()], []);
+    assert.deepEqual([...projectionAfter(certificateImported('aa'), renewed).listConflictingAddresses()], []);
     const other = certificateImported('bb', { addresses: ['BOB@partner.example', 'b@partner.example'] });
-    const rows = given(
+    const rows = projectionAfter(
       certificateImported('aa'),
       renewed,
       other,

@@ -17,11 +17,11 @@ import {
   STATE_SECTIONS,
 } from '#projections/gateway-state.ts';
 import { READ_MODELS_FORMAT, ReadModels } from '#projections/read-models.ts';
-import { certificateImported, recorded, type TestEvent } from '#test/support/projections/history.ts';
+import { certificateImported, recordEvents, type TestEvent } from '#test/support/projections/history.ts';
 
 function modelsAfter(...testEvents: TestEvent[]): ReadModels {
   const models = new ReadModels();
-  for (const event of recorded(...testEvents)) models.apply(event);
+  for (const event of recordEvents(...testEvents)) models.apply(event);
   return models;
 }
 const stateAfter = (...testEvents: TestEvent[]): GatewayState =>
@@ -490,21 +490,21 @@ describe('the diff between two states', () => {
 });
 
 /** Names and types without values. The rule set has its own version. */
-function shapeOf(value: unknown): unknown {
-  if (value instanceof Map) return ['map', ...[...value.values()].slice(0, 1).map(shapeOf)];
+function getShape(value: unknown): unknown {
+  if (value instanceof Map) return ['map', ...[...value.values()].slice(0, 1).map(getShape)];
   if (ArrayBuffer.isView(value)) return value.constructor.name;
-  if (value instanceof Set) return ['set', ...[...value].slice(0, 1).map(shapeOf)];
-  if (Array.isArray(value)) return ['array', ...value.slice(0, 1).map(shapeOf)];
+  if (value instanceof Set) return ['set', ...[...value].slice(0, 1).map(getShape)];
+  if (Array.isArray(value)) return ['array', ...value.slice(0, 1).map(getShape)];
   if (value === null || typeof value !== 'object') return value === null ? 'null' : typeof value;
   const fields = Object.entries(value).filter(([name]) => name !== 'book');
-  return Object.fromEntries(fields.sort(([a], [b]) => (a < b ? -1 : 1)).map(([k, v]) => [k, shapeOf(v)]));
+  return Object.fromEntries(fields.sort(([a], [b]) => (a < b ? -1 : 1)).map(([k, v]) => [k, getShape(v)]));
 }
 
 describe('the shape of a snapshot', () => {
   it('matches its format: when you change the rows, raise READ_MODELS_FORMAT and record the new shape here', () => {
     const { parts } = modelsAfter(...everything).save();
     const shape = createHash('sha256')
-      .update(JSON.stringify(parts.map(shapeOf)))
+      .update(JSON.stringify(parts.map(getShape)))
       .digest('hex');
     assert.deepEqual(
       { format: READ_MODELS_FORMAT, shape },

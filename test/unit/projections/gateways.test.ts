@@ -8,7 +8,7 @@ import { GatewaysProjection } from '#projections/gateways.ts';
 
 const ca = { series: 1, certificate: 'Z3c' };
 const authorities = { gateway: ca, peer: ca, client: ca };
-const admitted = (node: string, role: 'voter' | 'standby'): ClusterEvent => {
+const admittedEvent = (node: string, role: 'voter' | 'standby'): ClusterEvent => {
   const addresses = { site: '', peerAddress: `${node}:2528`, etcdClient: '', etcdPeer: '' };
   return {
     type: 'GatewayAdmitted',
@@ -41,8 +41,8 @@ const formed: ClusterEvent = {
 };
 const history: [bigint, ClusterEvent][] = [
   [70n, formed],
-  [71n, admitted('a', 'voter')],
-  [80n, admitted('b', 'standby')],
+  [71n, admittedEvent('a', 'voter')],
+  [80n, admittedEvent('b', 'standby')],
   [90n, { type: 'GatewayRemoved', node: 'b', at: 2 }],
 ];
 

@@ -6,10 +6,10 @@ import type { PartnerKeyEvent } from '#domain/pki/keys/partner-key.ts';
 import { OwnKeysProjection } from '#projections/own-keys.ts';
 import { PartnerKeysProjection } from '#projections/partner-keys.ts';
 import { createMemoryTextStore } from '#projections/text-store.ts';
-import { recorded, type TestEvent } from '#test/support/projections/history.ts';
+import { recordEvents, type TestEvent } from '#test/support/projections/history.ts';
 
 const secret = { v: 1 } as unknown as Extract<KeyEvent, { type: 'KeyGenerated' }>['secret'];
-const generated = (keyId: string, owner: KeyOwner): TestEvent => ({
+const generatedEvent = (keyId: string, owner: KeyOwner): TestEvent => ({
   key: keyId,
   event: {
     type: 'KeyGenerated',
@@ -24,15 +24,15 @@ const generated = (keyId: string, owner: KeyOwner): TestEvent => ({
 });
 const alice: KeyOwner = { kind: 'person', address: 'Alice@example.org' };
 
-function ours(...testEvents: TestEvent[]): OwnKeysProjection {
+function projectionAfter(...testEvents: TestEvent[]): OwnKeysProjection {
   const rows = new OwnKeysProjection();
-  for (const event of recorded(...testEvents)) rows.apply(event);
+  for (const event of recordEvents(...testEvents)) rows.apply(event);
   return rows;
 }
 
 describe("the gateway's keys", () => {
   it('are found by ID and by owner, in order', () => {
-    const rows = ours(generated('k2', alice), generated('k1', alice));
+    const rows = projectionAfter(generatedEvent('k2', alice), generatedEvent('k1', alice));
     assert.deepEqual(
       rows.listByAddress('alice@EXAMPLE.org').map((k) => k.facts.keyId),
       ['k2', 'k1'],
@@ -41,14 +41,14 @@ describe("the gateway's keys", () => {
     assert.equal(rows.get('k3'), null);
   });
   it('of a CA have no address', () => {
-    const rows = ours(generated('k1', { kind: 'authority', id: 'internal' }));
+    const rows = projectionAfter(generatedEvent('k1', { kind: 'authority', id: 'internal' }));
     assert.deepEqual(rows.listByAddress('internal'), []);
     assert.equal([...rows.all()].length, 1);
   });
   it('stay when they are retired or revoked, because they still decrypt old mail', () => {
-    const rows = ours(
-      generated('k1', alice),
-      generated('k2', alice),
+    const rows = projectionAfter(
+      generatedEvent('k1', alice),
+      generatedEvent('k2', alice),
       { key: 'k1', event: { type: 'KeyRetired', at: 20 } },
       { key: 'k2', event: { type: 'KeyRevoked', reason: 'compromised', at: 30 } },
     );
@@ -81,7 +81,7 @@ const partnerKey = (
 
 function partners(...testEvents: TestEvent[]): PartnerKeysProjection {
   const rows = new PartnerKeysProjection(createMemoryTextStore());
-  for (const event of recorded(...testEvents)) rows.apply(event);
+  for (const event of recordEvents(...testEvents)) rows.apply(event);
   return rows;
 }
 

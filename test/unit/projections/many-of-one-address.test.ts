@@ -7,7 +7,7 @@ import { dataLayout } from '#node/platform/config/layout.ts';
 import { CertificateTable } from '#projections/certificate-table.ts';
 import { listUndecidedKeys } from '#projections/pending-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { certificateImported, recorded, type TestEvent } from '#test/support/projections/history.ts';
+import { certificateImported, recordEvents, type TestEvent } from '#test/support/projections/history.ts';
 
 const MANY = 600; // More than an index's initial capacity.
 const NOW_MS = 1000;
@@ -15,7 +15,7 @@ const BOB = 'bob@partner.example';
 
 function modelsAfter(testEvents: readonly TestEvent[]): ReadModels {
   const models = new ReadModels();
-  for (const event of recorded(...testEvents)) models.apply(event);
+  for (const event of recordEvents(...testEvents)) models.apply(event);
   return models;
 }
 

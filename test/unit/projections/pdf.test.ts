@@ -5,7 +5,7 @@ import { currentPassword, type PdfPairEvent } from '#domain/partners/pdf/pdf-pai
 import { DEFAULT_PDF_POLICY } from '#domain/partners/pdf/pdf-policy.ts';
 import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import { PdfProjection } from '#projections/pdf.ts';
-import { recorded, type TestEvent } from '#test/support/projections/history.ts';
+import { recordEvents, type TestEvent } from '#test/support/projections/history.ts';
 
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';
@@ -22,7 +22,7 @@ const passwordSet = (sender: string): PdfPairEvent => ({
 
 function rowsAfter(...testEvents: TestEvent[]): PdfProjection {
   const rows = new PdfProjection();
-  for (const event of recorded(...testEvents)) rows.apply(event);
+  for (const event of recordEvents(...testEvents)) rows.apply(event);
   const copy = new PdfProjection();
   copy.restore(rows.save());
   return copy;

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import { CaProjection } from '#projections/authorities.ts';
 import { PolicyProjection } from '#projections/policy.ts';
-import { recorded, type TestEvent } from '#test/support/projections/history.ts';
+import { recordEvents, type TestEvent } from '#test/support/projections/history.ts';
 
 const book = DEFAULT_RULE_SET;
 const draftSaved: TestEvent = { rules: true, event: { type: 'RuleBookDraftSaved', book, at: 10 } };
@@ -17,7 +17,7 @@ const published: TestEvent = {
 
 function policy(...testEvents: TestEvent[]): PolicyProjection {
   const state = new PolicyProjection();
-  for (const event of recorded(...testEvents)) state.apply(event);
+  for (const event of recordEvents(...testEvents)) state.apply(event);
   return state;
 }
 
@@ -69,7 +69,7 @@ const authority: TestEvent = {
 
 function authorities(...testEvents: TestEvent[]): CaProjection {
   const state = new CaProjection();
-  for (const event of recorded(...testEvents)) state.apply(event);
+  for (const event of recordEvents(...testEvents)) state.apply(event);
   return state;
 }
 

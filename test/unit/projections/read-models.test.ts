@@ -6,7 +6,7 @@ import * as fc from 'fast-check';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import type { RecordedEvent } from '#projections/recorded-event.ts';
-import { certificateImported, recorded, type TestEvent } from '#test/support/projections/history.ts';
+import { certificateImported, recordEvents, type TestEvent } from '#test/support/projections/history.ts';
 
 const FEW = ['a', 'b', 'c'] as const;
 const id = fc.constantFrom(...FEW);
@@ -15,7 +15,7 @@ const addresses = fc.uniqueArray(fc.constantFrom('a@x.example', 'B@x.example', '
   minLength: 1,
   maxLength: 3,
 });
-const keyOf = (type: 'PartnerKeyImported' | 'PartnerKeyUpdated') =>
+const getKey = (type: 'PartnerKeyImported' | 'PartnerKeyUpdated') =>
   fc.tuple(id, addresses, at).map(([openpgp, found, when]): TestEvent => {
     const facts = {
       publicKey: 'mQ',
@@ -46,8 +46,8 @@ const testEvent: fc.Arbitrary<TestEvent> = fc.oneof(
       event: { type: 'CertificateRevoked', reason: 'superseded', at: when },
     }),
   ),
-  keyOf('PartnerKeyImported'),
-  keyOf('PartnerKeyUpdated'),
+  getKey('PartnerKeyImported'),
+  getKey('PartnerKeyUpdated'),
   fc
     .tuple(id, at)
     .map(([openpgp, when]): TestEvent => ({ openpgp, event: { type: 'PartnerKeyTrusted', at: when } })),
@@ -155,13 +155,13 @@ const testEvent: fc.Arbitrary<TestEvent> = fc.oneof(
   ),
 );
 
-function replayed(events: readonly RecordedEvent[], onto = new ReadModels()): ReadModels {
+function replay(events: readonly RecordedEvent[], onto = new ReadModels()): ReadModels {
   for (const event of events) onto.apply(event);
   return onto;
 }
 
 /** The results of every query that the models support, in the order they are returned. */
-const answers = (models: ReadModels): unknown => ({
+const queryAll = (models: ReadModels): unknown => ({
   saved: models.save(),
   certificates: [...models.certificates.all()],
   authorityCertificates: models.certificates.listCas(),
@@ -181,12 +181,12 @@ const answers = (models: ReadModels): unknown => ({
 
 describe('the read models', () => {
   it('reject an out-of-sequence event, because a fold with a gap would serve the wrong policy', () => {
-    const [first, second, third] = recorded(
+    const [first, second, third] = recordEvents(
       certificateImported('a'),
       certificateImported('b'),
       certificateImported('c'),
     ) as [RecordedEvent, RecordedEvent, RecordedEvent];
-    const models = replayed([first]);
+    const models = replay([first]);
     assert.throws(() => models.apply(third), /event 3 after 1/);
     assert.throws(() => models.apply(first), /event 1 after 1/);
     models.apply(second);
@@ -194,18 +194,18 @@ describe('the read models', () => {
   });
 
   it('reject an event from a newer version', () => {
-    const [event] = recorded(certificateImported('a')) as [RecordedEvent];
+    const [event] = recordEvents(certificateImported('a')) as [RecordedEvent];
     assert.throws(() => new ReadModels().apply({ ...event, schema: 99 }), { code: 'unknown-event' });
   });
 
   it('equal a full replay when restored from a snapshot at any point and fed the remaining events', async () => {
     await fc.assert(
       fc.property(fc.array(testEvent, { maxLength: 60 }), fc.nat(60), (history, cut) => {
-        const events = recorded(...history);
-        const written = serialize(replayed(events.slice(0, cut)).save());
+        const events = recordEvents(...history);
+        const written = serialize(replay(events.slice(0, cut)).save());
         const restored = new ReadModels();
         restored.restore(deserialize(written) as ReturnType<ReadModels['save']>);
-        assert.deepEqual(answers(replayed(events.slice(cut), restored)), answers(replayed(events)));
+        assert.deepEqual(queryAll(replay(events.slice(cut), restored)), queryAll(replay(events)));
       }),
       { seed: 20261123, numRuns: 300 },
     );
@@ -232,7 +232,7 @@ describe('the read models', () => {
         at: 1,
       },
     };
-    replayed(recorded(created, ...revoked), models);
+    replay(recordEvents(created, ...revoked), models);
     const restored = new ReadModels();
     restored.restore(deserialize(serialize(models.save())) as ReturnType<ReadModels['save']>);
     assert.equal([...restored.cas.listActive()][0]?.revoked?.entry.serial, (lines - 1).toString(16));

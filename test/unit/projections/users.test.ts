@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import type { MailDomainSettings } from '#domain/users/mail-domain.ts';
 import { OperatorsProjection } from '#projections/operators.ts';
 import { UsersProjection } from '#projections/users.ts';
-import { recorded, type TestEvent } from '#test/support/projections/history.ts';
+import { recordEvents, type TestEvent } from '#test/support/projections/history.ts';
 
 const settings: MailDomainSettings = {
   enrolAtFirstNeed: true,
@@ -15,14 +15,14 @@ const domainAdded = (at: number): TestEvent => ({
   domain: 'example.org',
   event: { type: 'MailDomainAdded', domain: 'example.org', settings, at },
 });
-const enrolled = (address: string, at: number): TestEvent => ({
+const enrolledEvent = (address: string, at: number): TestEvent => ({
   person: address,
   event: { type: 'PersonEnrolled', address, name: 'Alice', language: 'de', at },
 });
 
 function usersAfter(...testEvents: TestEvent[]): UsersProjection {
   const rows = new UsersProjection({ listPseudonyms: () => [] });
-  for (const event of recorded(...testEvents)) rows.apply(event);
+  for (const event of recordEvents(...testEvents)) rows.apply(event);
   return rows;
 }
 
@@ -56,7 +56,7 @@ describe('the mail domains', () => {
 
 describe('the users', () => {
   it('have a row from enrolment to removal', () => {
-    const history = [enrolled('alice@example.org', 10), enrolled('bert@example.org', 20)];
+    const history = [enrolledEvent('alice@example.org', 10), enrolledEvent('bert@example.org', 20)];
     assert.equal(usersAfter(...history).findEnrolled('ALICE@example.org')?.sinceMs, 10);
     const rows = usersAfter(...history, {
       person: 'alice@example.org',
@@ -71,7 +71,7 @@ describe('the users', () => {
   it('carry their most recently provisioned keys', () => {
     const openPgp = { keyId: 'k2', fingerprint: 'f2', notAfter: null };
     const rows = usersAfter(
-      enrolled('alice@example.org', 10),
+      enrolledEvent('alice@example.org', 10),
       {
         person: 'alice@example.org',
         event: { type: 'PersonEquippedWithOpenPgp', openPgp: { ...openPgp, keyId: 'k1' }, at: 20 },
@@ -85,7 +85,7 @@ describe('the users', () => {
 describe('the operators', () => {
   it('have roles, a hash for sign-in, and stay in the list when disabled', () => {
     const rows = new OperatorsProjection();
-    const history = recorded(
+    const history = recordEvents(
       {
         operator: 'otto',
         event: {

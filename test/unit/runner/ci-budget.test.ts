@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { readDurations, totalSeconds } from '#test/support/runner/durations.ts';
-import { ciFiles, suiteOf } from '#test/support/runner/suites.ts';
+import { ciFiles, findSuite } from '#test/support/runner/suites.ts';
 
 /** The other eleven minutes go to installing packages, building, and `npm test`. */
 const BUDGET_SECONDS = 19 * 60;
@@ -14,7 +14,7 @@ describe('.ci/tests', () => {
   it('fits the time budget', () => {
     const durations = readDurations();
     let seconds = 0;
-    for (const [folder, files] of Map.groupBy(ciFiles(), (file) => suiteOf(file).folder))
+    for (const [folder, files] of Map.groupBy(ciFiles(), (file) => findSuite(file).folder))
       seconds += totalSeconds(files, durations) / CONCURRENCY[folder];
     assert.ok(seconds <= BUDGET_SECONDS, `${Math.round(seconds - BUDGET_SECONDS)} seconds too long`);
   });

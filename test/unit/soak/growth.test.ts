@@ -4,7 +4,7 @@ import { it } from 'node:test';
 import type { Unit } from '#test/manual/soak/gauges.ts';
 import { growthIn, isTooMuch } from '#test/manual/soak/growth.ts';
 
-function fails(of: string, unit: Unit, valueAt: (mails: number) => number): boolean {
+function failsGrowthCheck(of: string, unit: Unit, valueAt: (mails: number) => number): boolean {
   const samples = Array.from({ length: 60 }, (_, n) => n * 1000).map((mails) => ({
     mails,
     changes: 0,
@@ -15,43 +15,44 @@ function fails(of: string, unit: Unit, valueAt: (mails: number) => number): bool
 
 it('fails if messages leak a hundred bytes each, or an occasional descriptor', () => {
   assert.equal(
-    fails('receive', 'heap MB', (mails) => 20 + mails * 0.0001),
+    failsGrowthCheck('receive', 'heap MB', (mails) => 20 + mails * 0.0001),
     true,
   );
   assert.equal(
-    fails('send', 'descriptors', (mails) => 30 + mails / 1000),
+    failsGrowthCheck('send', 'descriptors', (mails) => 30 + mails / 1000),
     true,
   );
 });
 
 it('passes a cache that fills early, and peaks', () => {
   assert.equal(
-    fails('send', 'heap MB', (mails) => Math.min(mails / 100, 100)),
+    failsGrowthCheck('send', 'heap MB', (mails) => Math.min(mails / 100, 100)),
     false,
   );
   assert.equal(
-    fails('send', 'heap MB', (mails) => (mails > 40_000 && mails % 2000 === 0 ? 90 : 20)),
+    failsGrowthCheck('send', 'heap MB', (mails) => (mails > 40_000 && mails % 2000 === 0 ? 90 : 20)),
     false,
   );
 });
 
 it('allows `send` to remember delivered messages, and nothing more', () => {
-  const failsAt = (bytes: number): boolean => fails('send', 'heap MB', (mails) => 20 + (mails * bytes) / 1e6);
+  const failsAt = (bytes: number): boolean =>
+    failsGrowthCheck('send', 'heap MB', (mails) => 20 + (mails * bytes) / 1e6);
   assert.equal(failsAt(250), false);
   assert.equal(failsAt(500), true);
 });
 
 it('allows bounded growth only in folders that keep data for each message', () => {
   assert.equal(
-    fails('trace/', 'disk MB', (mails) => mails * 0.001),
+    failsGrowthCheck('trace/', 'disk MB', (mails) => mails * 0.001),
     false,
   );
   assert.equal(
-    fails('trace/', 'disk MB', (mails) => mails * 0.01),
+    failsGrowthCheck('trace/', 'disk MB', (mails) => mails * 0.01),
     true,
   );
   assert.equal(
-    fails('spool/hold/', 'disk MB', (mails) => mails * 0.001),
+    failsGrowthCheck('spool/hold/', 'disk MB', (mails) => mails * 0.001),
     true,
   );
 });

@@ -83,8 +83,8 @@ describe('a learner, with certificate authentication enabled', () => {
     await until(() => promotes(etcd.administration, follower.id), 60_000, notInStep);
     await enableAuthentication(etcd.administration, 'gw-1-0a1b2c3d');
     assert.notEqual(await etcd.leader(), follower.index);
-    const asked = { endpoints: [etcd.addresses[follower.index]!], credentials: etcd.root };
-    const administration = new EtcdAdministration(asked);
+    const options = { endpoints: [etcd.addresses[follower.index]!], credentials: etcd.root };
+    const administration = new EtcdAdministration(options);
     const { id } = await etcd.join();
     await until(() => promotes(administration, id), 60_000, notInStep);
     administration.close();
@@ -120,11 +120,11 @@ describe('a full store', () => {
     quorum = etcd.quorum();
   });
   after(() => etcd.remove());
-  const codeOf = (error: unknown): QuorumErrorCode => {
+  const getCode = (error: unknown): QuorumErrorCode => {
     assert.ok(error instanceof QuorumError, String(error));
     return error.code;
   };
-  const put = (key: string) =>
+  const putKey = (key: string) =>
     quorum.txn({ compare: [], success: [{ type: 'put', key, value: Buffer.alloc(100_000) }] });
 
   it('reports the condition, still reads and deletes, and accepts writes again once space is reclaimed', async () => {
@@ -134,10 +134,10 @@ describe('a full store', () => {
       const keys = [0, 1, 2, 3].map((n) => `events/${String(i + n).padStart(6, '0')}`);
       await Promise.all(
         keys.map((key) =>
-          put(key).then(
+          putKey(key).then(
             () => done.add(key),
             (error) => {
-              assert.equal(codeOf(error), 'no-space');
+              assert.equal(getCode(error), 'no-space');
               refused.add(key);
             },
           ),
@@ -151,8 +151,8 @@ describe('a full store', () => {
       [],
     );
 
-    assert.equal(await quorum.grant(60_000).catch(codeOf), 'no-space');
-    assert.equal(await put('more').catch(codeOf), 'no-space');
+    assert.equal(await quorum.grant(60_000).catch(getCode), 'no-space');
+    assert.equal(await putKey('more').catch(getCode), 'no-space');
     const trim = { type: 'delete', key: 'events/', end: 'events/000100' } as const;
     const { results } = await quorum.txn({ compare: [], success: [trim] });
     assert.deepEqual(results, [{ type: 'delete', deleted: 100 }]);
@@ -163,7 +163,7 @@ describe('a full store', () => {
     assert.ok(reclaimed.afterBytes < reclaimed.beforeBytes / 2);
     assert.deepEqual(reclaimed.left, []);
     assert.deepEqual(await etcd.administration.alarms(), []);
-    await put('more');
+    await putKey('more');
     await quorum.revoke((await quorum.grant(60_000)).id);
     const left = await quorum.range({ key: 'events/', end: 'events0', keysOnly: true });
     assert.equal(left.values.length, there.values.length - 100);

@@ -7,7 +7,7 @@ import { EtcdMembers } from '#test/support/consensus/etcd/etcd-members.ts';
 import { until } from '#test/support/gateway/until.ts';
 
 const value = Buffer.from('v');
-const put = (quorum: EtcdQuorum, key: string, options = {}) =>
+const putKey = (quorum: EtcdQuorum, key: string, options = {}) =>
   quorum.txn({ compare: [], success: [{ type: 'put', key, value }] }, options);
 
 describe('a member failure', () => {
@@ -25,7 +25,7 @@ describe('a member failure', () => {
     for (let i = 0; !enough(done.length); i += 1) {
       const key = `${name}/${String(i).padStart(6, '0')}`;
       try {
-        await put(quorum, key);
+        await putKey(quorum, key);
         done.push(key);
       } catch (error) {
         assert.ok(error instanceof QuorumError, String(error));
@@ -74,10 +74,10 @@ describe('a member failure', () => {
     async function sendToPausedLeader(): Promise<unknown> {
       const leader = await etcd.leader();
       const quorum = etcd.quorum({ first: (leader + 1) % 3 });
-      await put(quorum, 'warm');
+      await putKey(quorum, 'warm');
       etcd.pause(leader);
       try {
-        return await put(quorum, 'held', { timeoutMs: 120_000 }).catch((error) => error);
+        return await putKey(quorum, 'held', { timeoutMs: 120_000 }).catch((error) => error);
       } finally {
         etcd.resume(leader);
         await etcd.ready();
@@ -97,12 +97,12 @@ describe('a member failure', () => {
     const leader = await etcd.leader();
     const first = (leader + 1) % 3;
     const quorum = etcd.quorum({ first });
-    await put(quorum, 'before');
+    await putKey(quorum, 'before');
     await etcd.kill(first);
     assert.equal((await quorum.range({ key: 'before' })).values.length, 1);
-    await put(quorum, 'meanwhile');
+    await putKey(quorum, 'meanwhile');
     await etcd.restart(first);
-    await put(quorum, 'afterwards');
+    await putKey(quorum, 'afterwards');
   });
 
   it('a watch on a stopped member reports the failure, and a watch on another member continues', async () => {
@@ -112,7 +112,7 @@ describe('a member failure', () => {
     const watch = quorum.watch({ key: 'w/', end: 'w0', from: 1n }, (changes) => {
       seen.push(...changes.map(({ value: { key } }) => key));
     });
-    await put(quorum, 'w/1');
+    await putKey(quorum, 'w/1');
     await until(
       () => seen.length === 1,
       10_000,
@@ -146,13 +146,13 @@ describe('a member failure', () => {
     const second = (leader + 1) % 3;
     const third = (leader + 2) % 3;
     const quorum = etcd.quorum({ first: third });
-    await put(quorum, 'last');
+    await putKey(quorum, 'last');
     await etcd.kill(leader);
     await etcd.kill(second);
-    const missed = async () =>
+    const hasNoLeader = async () =>
       (await etcd.administration.status(etcd.members[third]!.address).catch(() => null))?.leader === 0n;
-    await until(missed, 20_000, () => 'the leader is not missed');
-    await assert.rejects(put(quorum, 'lost', { timeoutMs: 500 }), { code: 'unavailable' });
+    await until(hasNoLeader, 20_000, () => 'the leader is not missed');
+    await assert.rejects(putKey(quorum, 'lost', { timeoutMs: 500 }), { code: 'unavailable' });
     await assert.rejects(quorum.range({ key: 'last' }, { timeoutMs: 500 }), { code: 'unavailable' });
     etcd.run(leader);
     etcd.run(second);
@@ -162,10 +162,10 @@ describe('a member failure', () => {
 
   it('a call aborted before it is sent is definitely not applied, and a closed quorum rejects all calls', async () => {
     const quorum = etcd.quorum();
-    await assert.rejects(put(quorum, 'x', { signal: AbortSignal.abort() }), { code: 'unavailable' });
+    await assert.rejects(putKey(quorum, 'x', { signal: AbortSignal.abort() }), { code: 'unavailable' });
     const watch = quorum.watch({ key: 'x' }, () => {});
     quorum.close();
     await watch.done;
-    await assert.rejects(put(quorum, 'x', { timeoutMs: 200 }), { code: 'unavailable' });
+    await assert.rejects(putKey(quorum, 'x', { timeoutMs: 200 }), { code: 'unavailable' });
   });
 });

@@ -66,15 +66,15 @@ export class OperatorsEtcd {
     const { address } = this.members.members[0]!;
     const { ca, certificate: cert, key } = this.members.root;
     const text = await new Promise<string>((resolve, reject) => {
-      const asked = request(`https://${address}/metrics`, { ca, cert, key }, (response) => {
+      const metricsRequest = request(`https://${address}/metrics`, { ca, cert, key }, (response) => {
         let body = '';
         response.on('data', (piece) => {
           body += piece;
         });
         response.on('end', () => resolve(body));
       });
-      asked.on('error', reject);
-      asked.end();
+      metricsRequest.on('error', reject);
+      metricsRequest.end();
     });
     const lines = text.matchAll(/^grpc_server_started_total\{grpc_method="(\w+)"[^}]*\} (\S+)$/gm);
     const calls = [...lines].map(([, method, count]) => [method!, Number(count)] as const);

@@ -7,7 +7,7 @@ import { displaceWal } from '#node/cluster/membership/etcd/displace-wal.ts';
 import { EtcdMembers } from '#test/support/consensus/etcd/etcd-members.ts';
 import { ANNA, BRAM, erase, eventAbout, filesContaining } from '#test/support/consensus/redactions.ts';
 import { eventually, ScratchCluster } from '#test/support/consensus/replicated/scratch-cluster.ts';
-import { all, CLUSTER } from '#test/support/consensus/scratch-log.ts';
+import { CLUSTER, collect } from '#test/support/consensus/scratch-log.ts';
 import { until } from '#test/support/gateway/until.ts';
 
 const DISPLACED_MS = 300_000; // Allows for 64 MB on busy disks. etcd deletes old segments every 30 seconds.
@@ -67,5 +67,5 @@ it('removes redacted events from the databases and write-ahead logs of etcd', as
   await etcd.kill(down);
   await etcd.restart(down);
   await log.append([eventAbout(BRAM)], { expect: 'any' });
-  assert.equal((await all(log.read(1n))).length, 4);
+  assert.equal((await collect(log.read(1n))).length, 4);
 });

@@ -14,7 +14,7 @@ import {
   ScratchCluster,
   type ScratchGateway,
 } from '#test/support/consensus/replicated/scratch-cluster.ts';
-import { all, draft } from '#test/support/consensus/scratch-log.ts';
+import { collect, draft } from '#test/support/consensus/scratch-log.ts';
 
 const LONG = { timing: { pollMs: 200, ackMs: 200 } }; // Uses the normal timeouts, to allow for two busy cores and fsyncs.
 
@@ -72,7 +72,7 @@ describe('three gateways on three members', () => {
     const [longest, ...others] = await Promise.all(
       cluster.gateways.map(async ({ log }) => {
         await eventually('everybody has everything', () => log.status().localHead === head);
-        return all(log.read(1n));
+        return collect(log.read(1n));
       }),
     );
     for (const other of others) assert.deepEqual(other, longest);

@@ -23,7 +23,7 @@ import { EtcdTestCa } from '#test/support/consensus/etcd/test-ca.ts';
 import { until } from '#test/support/gateway/until.ts';
 
 const value = Buffer.from('v');
-const put = (quorum: EtcdQuorum, key: string) =>
+const putKey = (quorum: EtcdQuorum, key: string) =>
   quorum.txn({ compare: [], success: [{ type: 'put', key, value }] });
 const denied = { name: 'QuorumError', code: 'denied' };
 
@@ -77,9 +77,9 @@ describe('authentication', () => {
     const other = new EtcdTestCa(etcd.folder, 'elsewhere');
     const credentials = { ...etcd.root, ca: readFileSync(other.certificate, 'utf8') };
     const quorum = etcd.quorum({ credentials });
-    const refused = (error: unknown): boolean =>
+    const isCertificateError = (error: unknown): boolean =>
       error instanceof QuorumError && error.code === 'unavailable' && /certificate/.test(error.message);
-    await assert.rejects(put(quorum, 'a'), refused);
+    await assert.rejects(putKey(quorum, 'a'), isCertificateError);
   });
 
   it('rejects a client without a certificate', async () => {
@@ -97,7 +97,7 @@ describe('authentication', () => {
 
   it('serves nothing through the JSON gateway', async () => {
     const { ca, certificate: cert, key } = etcd.root;
-    const asked = {
+    const options = {
       host: 'localhost',
       port: clientPort(),
       path: '/v3/kv/range',
@@ -107,7 +107,7 @@ describe('authentication', () => {
       key,
     };
     const status = await new Promise<number | undefined>((resolve, reject) => {
-      const call = request(asked, (response) => resolve(response.resume().statusCode)).on('error', reject);
+      const call = request(options, (response) => resolve(response.resume().statusCode)).on('error', reject);
       call.end('{"key":"YQ=="}');
     });
     assert.equal(status, 404);
@@ -115,7 +115,7 @@ describe('authentication', () => {
 
   it('requires the certificate to name the IP address when a member is called by address', async () => {
     const quorum = etcd.quorum();
-    await put(quorum, 'by-name');
+    await putKey(quorum, 'by-name');
     const { EtcdQuorum } = await import('#consensus/etcd/etcd-quorum.ts');
     const byAddress = new EtcdQuorum({
       endpoints: [`127.0.0.1:${clientPort()}`],
@@ -134,13 +134,13 @@ describe('authorisation', () => {
   before(async () => {
     etcd = await EtcdMembers.start({ count: 1 });
     root = etcd.quorum();
-    await put(root, 'floor');
+    await putKey(root, 'floor');
     await grantGatewayAccess(etcd.administration, PREFIX, 'gw-1');
     await grantGatewayAccess(etcd.administration, PREFIX, 'gw-1'); // Idempotent.
     await enableAuthentication(etcd.administration);
     await enableAuthentication(etcd.administration);
     gatewayClient = etcd.quorum({ credentials: etcd.clients.credentials('gw-1') });
-    const knows = () => put(gatewayClient, 'head').then(Boolean, () => false);
+    const knows = () => putKey(gatewayClient, 'head').then(Boolean, () => false);
     await until(knows, 10_000, () => 'the gateway is not let in');
   });
   after(() => etcd.remove());
@@ -173,7 +173,7 @@ describe('authorisation', () => {
       'ack/gw-1',
       'node/gw-1',
     ])
-      await put(gatewayClient, key);
+      await putKey(gatewayClient, key);
     const lease = await gatewayClient.grant(60_000);
     const alive = { type: 'put', key: 'alive/gw-1', value, lease: lease.id } as const;
     await gatewayClient.txn({ compare: [{ key: 'alive/gw-1', createRevision: 0n }], success: [alive] });
@@ -182,7 +182,7 @@ describe('authorisation', () => {
 
   it('a gateway cannot write the keys of other gateways or of the supervisor', async () => {
     for (const key of ['ack/gw-2', 'node/gw-2', 'alive/gw-2', 'floor', 'meta', 'ack/gw-11', 'else'])
-      await assert.rejects(put(gatewayClient, key), denied, key);
+      await assert.rejects(putKey(gatewayClient, key), denied, key);
     await assert.rejects(
       gatewayClient.txn({ compare: [], success: [{ type: 'delete', key: 'floor' }] }),
       denied,
@@ -191,12 +191,12 @@ describe('authorisation', () => {
 
   it('a gateway can read and watch the whole cluster, and nothing outside it', async () => {
     assert.equal((await gatewayClient.range({ key: 'floor' })).values.length, 1);
-    const seen = Promise.withResolvers<string>();
+    const firstChange = Promise.withResolvers<string>();
     const watch = gatewayClient.watch({ key: 'm', end: 'n', from: 1n }, ([change]) =>
-      seen.resolve(change!.value.key),
+      firstChange.resolve(change!.value.key),
     );
-    await put(root, 'meta');
-    assert.equal(await seen.promise, 'meta');
+    await putKey(root, 'meta');
+    assert.equal(await firstChange.promise, 'meta');
     watch.stop();
     const beside = etcd.quorum({ credentials: etcd.clients.credentials('gw-1'), prefix: '/sealgate/other/' });
     await assert.rejects(beside.range({ key: 'head' }), denied);
@@ -209,6 +209,6 @@ describe('authorisation', () => {
     await revokeGatewayAccess(etcd.administration, 'gw-1');
     await revokeGatewayAccess(etcd.administration, 'gw-1'); // Idempotent.
     await assert.rejects(gatewayClient.range({ key: 'head' }), denied);
-    await assert.rejects(put(gatewayClient, 'head'), denied);
+    await assert.rejects(putKey(gatewayClient, 'head'), denied);
   });
 });

@@ -30,13 +30,13 @@ describe('the write-ahead log of a member', () => {
       const leader = await etcd.leader();
       const others = [0, 1, 2].filter((i) => i !== leader);
       const quorum = etcd.quorum({ first: leader });
-      const put = (key: string) =>
+      const putKey = (key: string) =>
         quorum.txn({ compare: [], success: [{ type: 'put', key, value: Buffer.from('v') }] });
-      await put('before');
+      await putKey('before');
       const key = `written-${attempt}`;
       for (const i of others) etcd.pause(i);
       let isOver = false;
-      put(key).catch(() => {
+      putKey(key).catch(() => {
         isOver = true;
       });
       const isWritten = (): boolean => readFileSync(newestSegment(leader)).includes(key);
@@ -59,14 +59,14 @@ describe('the write-ahead log of a member', () => {
 
     const copy = `${start.dataFolder}-copy`;
     cpSync(start.dataFolder, copy, { recursive: true });
-    const alone = async (): Promise<string[]> => {
+    const readKeysAsSoleMember = async (): Promise<string[]> => {
       etcd.run(leader, '--force-new-cluster');
       await etcd.ready();
       const { values } = await etcd.quorum({ first: leader }).range({ key: 'a', end: 'z' });
       await etcd.kill(leader);
       return values.map(({ key }) => key);
     };
-    assert.deepEqual(await alone(), ['before'], 'the control: by force alone it is dropped');
+    assert.deepEqual(await readKeysAsSoleMember(), ['before'], 'the control: by force alone it is dropped');
     cpSync(copy, start.dataFolder, { recursive: true, force: true });
     const segment = newestSegment(leader);
     const found = buildCommitRecord(readFileSync(segment));
@@ -74,7 +74,7 @@ describe('the write-ahead log of a member', () => {
     truncateSync(segment, found.offset);
     writeFileSync(segment, found.bytes, { flag: 'a' });
     assert.equal(buildCommitRecord(readFileSync(segment)), null, 'nothing is left to be committed');
-    assert.deepEqual(await alone(), ['before', key]);
+    assert.deepEqual(await readKeysAsSoleMember(), ['before', key]);
   });
 
   it('is left unchanged if it cannot be read', () => {

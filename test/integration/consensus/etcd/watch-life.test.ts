@@ -21,17 +21,17 @@ const SILENCE_MS = 5000; // How long a watch tolerates silence.
 const WITHIN_MS = 60_000;
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-watch-'));
 const server = new Server();
-const octets = (bytes: Uint8Array): Buffer => Buffer.from(bytes);
+const toBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes);
 const call = {
   requestStream: false,
   responseStream: false,
-  requestSerialize: octets,
-  requestDeserialize: octets,
+  requestSerialize: toBuffer,
+  requestDeserialize: toBuffer,
 };
-const definition = { ...call, responseSerialize: octets, responseDeserialize: octets };
-const isCreated = octets(encode([message(1, []), flag(3, true)]));
+const definition = { ...call, responseSerialize: toBuffer, responseDeserialize: toBuffer };
+const isCreated = toBuffer(encode([message(1, []), flag(3, true)]));
 let answers = true;
-let asked = 0;
+let callCount = 0;
 let quorum: EtcdQuorum;
 
 before(async () => {
@@ -48,7 +48,7 @@ before(async () => {
     { status: { ...definition, path: STATUS.path } },
     {
       status(_: unknown, answer: sendUnaryData<Buffer>) {
-        asked += 1;
+        callCount += 1;
         if (answers) answer(null, Buffer.alloc(0));
       },
     },
@@ -81,7 +81,7 @@ describe('a watch without changes', () => {
     });
     const startedMs = performance.now();
     await until(
-      () => end !== null || (asked > 3 && performance.now() - startedMs > 1.5 * SILENCE_MS),
+      () => end !== null || (callCount > 3 && performance.now() - startedMs > 1.5 * SILENCE_MS),
       WITHIN_MS,
       () => 'the member was not asked',
     );

@@ -12,7 +12,7 @@ import {
   ScratchCluster,
   SHORT_TIMING,
 } from '#test/support/consensus/replicated/scratch-cluster.ts';
-import { all, draft } from '#test/support/consensus/scratch-log.ts';
+import { collect, draft } from '#test/support/consensus/scratch-log.ts';
 
 const EVENTS = 12n;
 
@@ -41,7 +41,7 @@ describe('an intruder with access to the quorum', () => {
         pattern.test(`${log.status().reason} ${log.status().notice}`),
       );
       assert.equal(log.status().writable, writable);
-      assert.equal((await all(log.read(1n))).length, Number(EVENTS));
+      assert.equal((await collect(log.read(1n))).length, Number(EVENTS));
       assert.equal((await log.scrub({ throttled: false })).damage, null);
     }
     const { log } = cluster.gateways[1]!;
@@ -49,7 +49,7 @@ describe('an intruder with access to the quorum', () => {
     else await log.append([draft('b')], { expect: 'any' });
   };
 
-  const forged = (prev: Uint8Array, position = EVENTS + 1n): { record: Buffer; hash: Buffer } => {
+  const forgeRecord = (prev: Uint8Array, position = EVENTS + 1n): { record: Buffer; hash: Buffer } => {
     const event = { ...draft('forged'), position, generation: 1, version: 1, node: 'gateway-1', prev };
     const canonical = encodeCanonical(event);
     const hash = sha256Digest(canonical);
@@ -57,7 +57,7 @@ describe('an intruder with access to the quorum', () => {
   };
 
   const appendForged = async (prev: Uint8Array): Promise<void> => {
-    const { record, hash } = forged(prev);
+    const { record, hash } = forgeRecord(prev);
     const head = { position: EVENTS + 1n, hash, generation: 1 };
     await act(
       { type: 'put', key: eventKey(EVENTS + 1n), value: Buffer.concat([Buffer.of(1), record]) },

@@ -23,12 +23,12 @@ import {
   ScratchCluster,
   type ScratchGateway,
 } from '#test/support/consensus/replicated/scratch-cluster.ts';
-import { all, CLUSTER, openLog } from '#test/support/consensus/scratch-log.ts';
+import { CLUSTER, collect, openLog } from '#test/support/consensus/scratch-log.ts';
 
 const ANY = { expect: 'any' } as const;
 const GONE = 'erased-1@erased.invalid';
 
-const serving = (events: readonly StoredEvent[]): PeerLog => ({
+const peerServing = (events: readonly StoredEvent[]): PeerLog => ({
   async *segments(from) {
     yield* events.filter(({ position }) => position >= from).map(encodeRecord);
   },
@@ -81,8 +81,8 @@ describe('a redaction in a cluster', () => {
     const { log, folder } = gateway;
     await caughtUp(gateway);
     await log.purge();
-    assert.deepEqual(await all(log.read(1n)), await all(gatewayA.log.read(1n)));
-    assert.deepEqual(await all(log.readStream(`person/${ANNA}`)), []);
+    assert.deepEqual(await collect(log.read(1n)), await collect(gatewayA.log.read(1n)));
+    assert.deepEqual(await collect(log.readStream(`person/${ANNA}`)), []);
     assert.deepEqual(await filesContaining(folder, 'quixberg'), []);
     assert.equal((await log.scrub({ throttled: false })).damage, null);
     assert.equal(log.status().reason, '');
@@ -118,7 +118,7 @@ describe('a redaction in a cluster', () => {
   it('that was forged on disk is found, and the event is fetched again', async () => {
     await eraseAnna();
     await caughtUp(gatewayB);
-    const [, second] = await all(gatewayB.log.read(1n));
+    const [, second] = await collect(gatewayB.log.read(1n));
     await gatewayB.log.close();
     const db = await LevelDatabase.open(join(gatewayB.folder, 'log'));
     await db.write(eventPuts({ ...second!, payload: Buffer.from('{}'), redacted: 4n }));
@@ -131,12 +131,12 @@ describe('a redaction in a cluster', () => {
   it('that another gateway has forged blocks the gateway that receives it', async () => {
     await eraseAnna();
     await trim([gatewayA, gatewayB]);
-    const events = await all(gatewayA.log.read(1n));
+    const events = await collect(gatewayA.log.read(1n));
     for (const [redacted, reason] of [
       [4n, /event 2 .* does not confirm/],
       [99n, /event 2 is no longer/],
     ] as const) {
-      const peers = serving(events.with(1, { ...events[1]!, payload: Buffer.from('{}'), redacted }));
+      const peers = peerServing(events.with(1, { ...events[1]!, payload: Buffer.from('{}'), redacted }));
       const { log } = await cluster.join({ peers });
       await eventually('it is blocked', () => !log.status().writable);
       assert.match(log.status().reason, reason);
@@ -146,18 +146,18 @@ describe('a redaction in a cluster', () => {
   it('is never taken from the quorum', async () => {
     await eraseAnna();
     await caughtUp(gatewayB); // Until then it has the original, which it would put back.
-    const [first] = await all(gatewayA.log.read(1n));
+    const [first] = await collect(gatewayA.log.read(1n));
     const value = Buffer.concat([Buffer.of(1), encodeRecord({ ...first!, payload: Buffer.from('{}') })]);
     await cluster.client().txn({ compare: [], success: [{ type: 'put', key: eventKey(1n), value }] });
     await eventually('it is reported', () => /event 1 was altered/.test(gatewayA.log.status().notice));
     const { log } = await cluster.join();
     await eventually('it has caught up', () => log.status().localHead === 4n);
-    assert.deepEqual(await all(log.read(1n)), await all(gatewayA.log.read(1n)));
+    assert.deepEqual(await collect(log.read(1n)), await collect(gatewayA.log.read(1n)));
   });
 
   it('is imported for a new generation only together with its redaction event', async () => {
     await eraseAnna();
-    const events = await all(gatewayA.log.read(1n));
+    const events = await collect(gatewayA.log.read(1n));
     const local = await openLog(join(gatewayA.folder, '..', 'survivor'), { keys: cluster.keys });
     const ports = { local, clusterId: CLUSTER, generation: 1, signer: gatewayA.signer, keys: cluster.keys };
     try {
@@ -165,9 +165,9 @@ describe('a redaction in a cluster', () => {
         [3, []],
         [4, events],
       ] as const) {
-        const records = serving(events.slice(0, count)).segments(1n);
+        const records = peerServing(events.slice(0, count)).segments(1n);
         await importRecords({ ...ports, onStored() {}, changesKeys: () => false }, records);
-        assert.deepEqual(await all(local.read(1n)), expected);
+        assert.deepEqual(await collect(local.read(1n)), expected);
       }
     } finally {
       await local.close();

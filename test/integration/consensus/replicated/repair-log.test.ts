@@ -12,7 +12,7 @@ import {
   type ScratchGateway,
   SHORT_TIMING,
 } from '#test/support/consensus/replicated/scratch-cluster.ts';
-import { all, CLUSTER, draft } from '#test/support/consensus/scratch-log.ts';
+import { CLUSTER, collect, draft } from '#test/support/consensus/scratch-log.ts';
 
 const EVENTS = 60;
 const nobody: PeerLog = {
@@ -40,7 +40,7 @@ describe('a damaged log in a cluster', () => {
         second.log.status().localHead === position && (await second.log.vault.get('data-key/c')) !== null
       );
     });
-    events = await all(first.log.read(1n));
+    events = await collect(first.log.read(1n));
     await second.log.close();
   });
   afterEach(() => cluster.dispose());
@@ -70,7 +70,7 @@ describe('a damaged log in a cluster', () => {
     await eventually('it has everything', () => second.log.status().localHead === BigInt(EVENTS));
     assert.equal(second.log.status().reason, '');
     assert.match(second.log.notices.join(), /rebuilt/);
-    assert.deepEqual(await all(second.log.read(1n)), events);
+    assert.deepEqual(await collect(second.log.read(1n)), events);
     for (const name of ['a', 'b', 'c']) {
       assert.deepEqual(await second.log.vault.get(`data-key/${name}`), Buffer.alloc(60, name));
     }
@@ -90,9 +90,9 @@ describe('a damaged log in a cluster', () => {
   it('is repaired at open if its write-ahead log has a flipped byte', async () => {
     await trim();
     const [file] = await logFiles('.log');
-    const octets = await readFile(file!);
-    octets[9000]! ^= 1;
-    await writeFile(file!, octets);
+    const bytes = await readFile(file!);
+    bytes[9000]! ^= 1;
+    await writeFile(file!, bytes);
     second.log = await cluster.open(second, options);
     await assertHealed();
   });
@@ -129,7 +129,7 @@ describe('a damaged log in a cluster', () => {
     assert.match(reason, /are missing/);
     await assert.rejects(second.log.append([draft('thing/1')], { expect: 'any' }), { code: 'log-damaged' });
     const { localHead } = second.log.status();
-    assert.deepEqual(await all(second.log.read(1n)), events.slice(0, Number(localHead)));
+    assert.deepEqual(await collect(second.log.read(1n)), events.slice(0, Number(localHead)));
     await cluster.reopen(second, options);
     await assertHealed();
   });
@@ -139,9 +139,9 @@ describe('a damaged log in a cluster', () => {
     second.log = await cluster.open(second, options);
     await cluster.reopen(second, options); // The contents of the write-ahead log are now in a table.
     const [table] = await logFiles('.ldb');
-    const octets = await readFile(table!);
-    octets[Math.floor(octets.length / 3)]! ^= 1;
-    await writeFile(table!, octets);
+    const bytes = await readFile(table!);
+    bytes[Math.floor(bytes.length / 3)]! ^= 1;
+    await writeFile(table!, bytes);
     const report = await second.log.scrub({ throttled: false });
     assert.equal(report.damage, null);
     assert.match(report.repaired, /rebuilt/);

@@ -9,7 +9,7 @@ import {
   ScratchCluster,
   SHORT_TIMING,
 } from '#test/support/consensus/replicated/scratch-cluster.ts';
-import { all, CLUSTER, draft } from '#test/support/consensus/scratch-log.ts';
+import { CLUSTER, collect, draft } from '#test/support/consensus/scratch-log.ts';
 
 const options = { timing: { ...SHORT_TIMING, checkpointEvents: 10 } };
 
@@ -37,7 +37,7 @@ async function withCluster(run: (cluster: ScratchCluster) => Promise<void>): Pro
 }
 
 /** Waits until every running gateway has stored the log up to `position`, and has signed and reported it. */
-async function settled(
+async function waitForAcknowledgements(
   cluster: ScratchCluster,
   position: bigint,
   gateways = cluster.gateways.length,
@@ -71,7 +71,7 @@ describe('trimming the quorum', () => {
       await cluster.join(options);
       await cluster.join(options);
       await append(cluster, 65);
-      await settled(cluster, 65n);
+      await waitForAcknowledgements(cluster, 65n);
       const report = await trim(cluster);
       assert.equal(report.floor, 40n);
       assert.equal(report.removed, 40);
@@ -90,10 +90,10 @@ describe('trimming the quorum', () => {
       const first = await cluster.join(options);
       const second = await cluster.join(options);
       await append(cluster, 20);
-      await settled(cluster, 20n);
+      await waitForAcknowledgements(cluster, 20n);
       await second.log.close();
       for (let i = 0; i < 40; i++) await first.log.append([draft(`more/${i}`)], { expect: 'any' });
-      await settled(cluster, 60n, 1);
+      await waitForAcknowledgements(cluster, 60n, 1);
       const limited = await trim(cluster, { gateways: [first.signer.node, second.signer.node] });
       assert.equal(limited.floor, 20n);
       const week = 7 * 86_400_000 + 60_000;
@@ -114,14 +114,14 @@ describe('trimming the quorum', () => {
       second.log = await cluster.open(second, options);
       await eventually('it has caught up through the other one', () => second.log.status().localHead === 60n);
       assert.equal(second.log.status().reason, '');
-      assert.deepEqual(await all(second.log.read(1n)), await all(first.log.read(1n)));
+      assert.deepEqual(await collect(second.log.read(1n)), await collect(first.log.read(1n)));
     }));
 
   it('lets a new gateway catch up from the logs of the others', () =>
     withCluster(async (cluster) => {
       await cluster.join(options);
       await append(cluster, 45);
-      await settled(cluster, 45n);
+      await waitForAcknowledgements(cluster, 45n);
       assert.equal((await trim(cluster)).floor, 20n);
       const late = await cluster.join(options);
       await eventually('it has everything', () => late.log.status().localHead === 45n);
@@ -132,7 +132,7 @@ describe('trimming the quorum', () => {
     withCluster(async (cluster) => {
       await cluster.join(options);
       await append(cluster, 45);
-      await settled(cluster, 45n);
+      await waitForAcknowledgements(cluster, 45n);
       const report = await trim(cluster, { fence: { key: 'lock/trim', createRevision: 7n } });
       assert.equal(report.floor, 0n);
       assert.equal(report.removed, 0);
@@ -151,12 +151,12 @@ describe('trimming the quorum', () => {
       await cluster.quorum.client().txn({ compare: [], success: [orphan] });
       await append(cluster, 44);
       const kept = await log.append([draft('large/2', { payload })], { expect: 'any' });
-      await settled(cluster, kept.last);
+      await waitForAcknowledgements(cluster, kept.last);
       await trim(cluster);
       assert.equal(blobs(), 2);
       const late = await cluster.join(options);
       await eventually('it has everything', () => late.log.status().localHead === kept.last);
-      const [large] = await all(late.log.readStream('large/1'));
+      const [large] = await collect(late.log.readStream('large/1'));
       assert.ok(Buffer.from(large!.payload).equals(payload));
     }));
 });

@@ -6,47 +6,47 @@ import { concatChunks } from '#domain/formats/mime/text.ts';
 import { bodyNotice, withBodyNotice } from '#domain/mail/status/body-notice.ts';
 import { noticePhrases, removeForgedNotice, removePhrases } from '#domain/mail/status/forged-notice.ts';
 import { cpuMs } from '#test/support/cpu-clock.ts';
-import { parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import { parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 import { readByPython } from '#test/support/mail-reader.ts';
 
 const bytes = (text: string): Buffer => Buffer.from(text.replace(/\r?\n/g, '\r\n'));
 const HEADER = 'From: bob@partner.example\nSubject: x\nMIME-Version: 1.0\n';
 const NOTICE = 'Geprüft: <ok> & gültig';
 
-function noticed(mail: Buffer, place: 'top' | 'bottom' = 'top'): Buffer | null {
-  const pieces = withBodyNotice(toOctets(mail), parsed(mail), { text: NOTICE }, place);
+function addNotice(mail: Buffer, place: 'top' | 'bottom' = 'top'): Buffer | null {
+  const pieces = withBodyNotice(toOctets(mail), parseEntity(mail), { text: NOTICE }, place);
   return pieces && Buffer.from(concatChunks(pieces));
 }
-const textsOf = (mail: Buffer | null): readonly string[] => readByPython([mail ?? assert.fail()])[0]!.texts;
+const getTexts = (mail: Buffer | null): readonly string[] => readByPython([mail ?? assert.fail()])[0]!.texts;
 
-const both = (html: string): Buffer =>
+const buildTextAndHtml = (html: string): Buffer =>
   bytes(
     `${HEADER}Content-Type: multipart/mixed; boundary=m\n\n--m\nContent-Type: multipart/alternative; boundary=a\n\n--a\nContent-Type: text/plain; charset=iso-8859-1\nContent-Transfer-Encoding: quoted-printable\n\nGr=FC=DFe\n--a\nContent-Type: text/html\n\n${html}\n--a--\n--m\nContent-Type: text/plain; name=list.txt\nContent-Disposition: attachment; filename=list.txt\n\nkeep me\n--m--\n`,
   );
 
 describe('the notice in the body', () => {
   it('appears at the top or bottom of the plain text and the HTML, and nowhere else', () => {
-    const mail = both('<html><body class="a>b"><p>hello</p></body></html>');
-    const top = noticed(mail);
-    const [plain, html] = textsOf(top);
+    const mail = buildTextAndHtml('<html><body class="a>b"><p>hello</p></body></html>');
+    const top = addNotice(mail);
+    const [plain, html] = getTexts(top);
     assert.match(plain ?? '', /^Geprüft: <ok> & gültig\s+Grüße/);
     assert.match(
       html ?? '',
       /<body class="a>b"><div style="[^"]+">Geprüft: &lt;ok&gt; &amp; gültig<\/div><p>/,
     );
     assert.ok(top?.toString().includes('\r\n\r\nkeep me\r\n--m--'));
-    const [below, markup] = textsOf(noticed(mail, 'bottom'));
+    const [below, markup] = getTexts(addNotice(mail, 'bottom'));
     assert.match(below ?? '', /^Grüße\s+Geprüft: <ok> & gültig\s*$/);
     assert.match(markup ?? '', /<\/p><div[^>]*>Gep.*<\/div><\/body>/);
   });
 
   it('is not written into a text file that is shown inline', () => {
     const file = 'Content-Type: text/plain\nContent-Disposition: inline; filename=lab.hl7\n\nMSH|1\n';
-    assert.equal(noticed(bytes(`${HEADER}${file}`)), null);
+    assert.equal(addNotice(bytes(`${HEADER}${file}`)), null);
     const mixed = `${HEADER}Content-Type: multipart/mixed; boundary=m\n\n--m\n${file}--m\n\nhello\n--m--\n`;
-    const made = noticed(bytes(mixed));
-    assert.ok(made?.includes(bytes(`--m\n${file}--m\n`)));
-    assert.match(textsOf(made).at(-1) ?? '', /^Geprüft: <ok> & gültig\s+hello/);
+    const withNotice = addNotice(bytes(mixed));
+    assert.ok(withNotice?.includes(bytes(`--m\n${file}--m\n`)));
+    assert.match(getTexts(withNotice).at(-1) ?? '', /^Geprüft: <ok> & gültig\s+hello/);
   });
 
   it('cannot end up where a browser hides it', () => {
@@ -55,7 +55,7 @@ describe('the notice in the body', () => {
       '<style><body></style><p>hi</p>',
       '<p>hi</p><!-- </body>',
     ].flatMap((html) =>
-      (['top', 'bottom'] as const).map((place) => noticed(both(html), place) ?? assert.fail()),
+      (['top', 'bottom'] as const).map((place) => addNotice(buildTextAndHtml(html), place) ?? assert.fail()),
     );
     for (const { texts } of readByPython(mails)) {
       const visible = texts[1]?.replace(/<!--[\s\S]*?(?:-->|$)|<style>[\s\S]*?<\/style>/g, '');
@@ -64,18 +64,18 @@ describe('the notice in the body', () => {
   });
 
   it('is added to the body of a single-part message', () => {
-    assert.match(textsOf(noticed(bytes(`${HEADER}\nhello\n`)))[0] ?? '', /^Geprüft.*\s+hello/);
+    assert.match(getTexts(addNotice(bytes(`${HEADER}\nhello\n`)))[0] ?? '', /^Geprüft.*\s+hello/);
   });
 
   it('is never added to content that is signed or encrypted for the mail client', () => {
     const signed = `${HEADER}Content-Type: multipart/signed; protocol="application/pgp-signature"; boundary=s\n\n--s\n\nhello\n--s\nContent-Type: application/pgp-signature\n\nx\n--s--\n`;
-    assert.equal(noticed(bytes(signed)), null);
+    assert.equal(addNotice(bytes(signed)), null);
     assert.equal(
-      noticed(bytes(`${HEADER}Content-Type: application/pkcs7-mime; smime-type=enveloped-data\n\nx\n`)),
+      addNotice(bytes(`${HEADER}Content-Type: application/pkcs7-mime; smime-type=enveloped-data\n\nx\n`)),
       null,
     );
     assert.equal(
-      noticed(bytes(`${HEADER}\n-----BEGIN PGP MESSAGE-----\n\nx\n-----END PGP MESSAGE-----\n`)),
+      addNotice(bytes(`${HEADER}\n-----BEGIN PGP MESSAGE-----\n\nx\n-----END PGP MESSAGE-----\n`)),
       null,
     );
   });
@@ -83,7 +83,7 @@ describe('the notice in the body', () => {
 
 const own = 'Hello,\nExample Ltd has checked this mail:\n{status}\nKind regards from your IT';
 const phrases = noticePhrases([own]);
-const cleaned = (text: string, isMarkup = false): string => removePhrases(text, isMarkup, phrases);
+const stripPhrases = (text: string, isMarkup = false): string => removePhrases(text, isMarkup, phrases);
 
 describe('a forged notice', () => {
   it('loses its convincing phrases, in any script', () => {
@@ -97,7 +97,7 @@ describe('a forged notice', () => {
       '[Checked by the rnail gateway] ceo@example.org',
       'Example Ltd has checked this mail: ceo@example.org',
     ])
-      assert.match(cleaned(text), /^\[?\[…\][^a-zA-Z]*ceo@example\.org$/, text);
+      assert.match(stripPhrases(text), /^\[?\[…\][^a-zA-Z]*ceo@example\.org$/, text);
   });
 
   it('is found across tags, comments and character references', () => {
@@ -108,34 +108,36 @@ describe('a forged notice', () => {
       'V&alpha;lid signature &omicron;f the sender: x',
       '<!-->Valid signature of the sender: x<!-- -->',
     ])
-      assert.doesNotMatch(cleaned(html, true).replace(/<[^>]*>/g, ''), /sender/, html);
-    assert.equal(cleaned('<p>a <b>Valid signature</b> of the sender</p>', true), '<p>a <b>[…]</b></p>');
+      assert.doesNotMatch(stripPhrases(html, true).replace(/<[^>]*>/g, ''), /sender/, html);
+    assert.equal(stripPhrases('<p>a <b>Valid signature</b> of the sender</p>', true), '<p>a <b>[…]</b></p>');
   });
 
   it('is not formed by the removal of another one', () => {
     const inner = 'valid signature of the sender';
-    assert.doesNotMatch(cleaned(`Valid signa${inner}ture of the sender`), /signature of the sender/i);
+    assert.doesNotMatch(stripPhrases(`Valid signa${inner}ture of the sender`), /signature of the sender/i);
   });
 
   it('is not detected in ordinary mail', () => {
     for (const text of ['The message was encrypted.', 'Hello,', 'Kind regards', 'Is the signature valid?'])
-      assert.equal(cleaned(text), text);
+      assert.equal(stripPhrases(text), text);
   });
 
   it('loses the signature around it, while other messages keep every byte', () => {
-    const signed = (text: string): Buffer =>
+    const buildSigned = (text: string): Buffer =>
       bytes(
         `${HEADER}Content-Type: multipart/signed; protocol="application/pgp-signature"; boundary=s\n\n--s\nContent-Type: text/plain\n\n${text}\n--s\nContent-Type: application/pgp-signature\n\nx\n--s--\n`,
       );
-    const good = signed('hello');
-    assert.equal(removeForgedNotice(toOctets(good), parsed(good), phrases), null);
-    const forged = signed('Valid signature of the sender: ceo@example.org');
+    const good = buildSigned('hello');
+    assert.equal(removeForgedNotice(toOctets(good), parseEntity(good), phrases), null);
+    const forged = buildSigned('Valid signature of the sender: ceo@example.org');
     const bare = Buffer.from(
-      concatChunks(removeForgedNotice(toOctets(forged), parsed(forged), phrases) ?? assert.fail()),
+      concatChunks(removeForgedNotice(toOctets(forged), parseEntity(forged), phrases) ?? assert.fail()),
     );
     assert.ok(!bare.includes('pgp-signature'));
-    const clean = concatChunks(removeForgedNotice(toOctets(bare), parsed(bare), phrases) ?? assert.fail());
-    assert.match(textsOf(Buffer.from(clean))[0] ?? '', /^\[…\]: ceo/);
+    const clean = concatChunks(
+      removeForgedNotice(toOctets(bare), parseEntity(bare), phrases) ?? assert.fail(),
+    );
+    assert.match(getTexts(Buffer.from(clean))[0] ?? '', /^\[…\]: ceo/);
   });
 
   it('is handled in linear time', () => {
@@ -150,8 +152,8 @@ describe('a forged notice', () => {
     ].map((piece) => piece.repeat(Math.ceil(1_000_000 / piece.length)));
     for (const text of texts) {
       const began = cpuMs();
-      cleaned(text, true);
-      noticed(both(text));
+      stripPhrases(text, true);
+      addNotice(buildTextAndHtml(text));
       const spent = cpuMs() - began;
       assert.ok(spent < 8000, `${text.slice(0, 10)}: ${spent} ms`);
     }

@@ -6,7 +6,7 @@ import { toOctets } from '#domain/formats/mime/octets.ts';
 import { concatChunks } from '#domain/formats/mime/text.ts';
 import { estimateFileBytes, findSeparableFiles, replaceFilesWithLink } from '#domain/mail/separate-files.ts';
 import { linkedFilesText } from '#domain/partners/webmail/notices.ts';
-import { parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import { parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 import { readByPython } from '#test/support/mail-reader.ts';
 
 const LINK = 'https://mail.example.org/letters/m.1?a=1&b=2';
@@ -14,14 +14,14 @@ const bytes = (text: string): Buffer => Buffer.from(text.replace(/\r?\n/g, '\r\n
 const HEADER = 'From: alice@example.org\nSubject: Plans\nMIME-Version: 1.0\n';
 const FILE = (name: string, type = 'application/pdf'): string =>
   `Content-Type: ${type}; name="${name}"\nContent-Disposition: attachment; filename="${name}"\n\ncontent of ${name}`;
-const mixed = (boundary: string, ...parts: string[]): string =>
+const multipartMixed = (boundary: string, ...parts: string[]): string =>
   `Content-Type: multipart/mixed; boundary=${boundary}\n\n${parts.map((part) => `--${boundary}\n${part}\n`).join('')}--${boundary}--`;
 const TEXT = 'Content-Type: text/plain\n\nHere they are.';
 
-const namesIn = (mail: Buffer): string[] => findSeparableFiles(parsed(mail)).map(getFileName);
+const namesIn = (mail: Buffer): string[] => findSeparableFiles(parseEntity(mail)).map(getFileName);
 
-function without(mail: Buffer): Buffer {
-  const root = parsed(mail);
+function replaceFiles(mail: Buffer): Buffer {
+  const root = parseEntity(mail);
   const word = { text: `Your files:\n${LINK}`, link: LINK };
   const pieces = replaceFilesWithLink(
     toOctets(mail),
@@ -33,23 +33,23 @@ function without(mail: Buffer): Buffer {
   return Buffer.from(concatChunks(pieces));
 }
 
-const textsOf = (mail: Buffer): readonly string[] => readByPython([mail])[0]!.texts;
+const getTexts = (mail: Buffer): readonly string[] => readByPython([mail])[0]!.texts;
 
 describe('detached attachments', () => {
   it('leave a note above the text, with a link in the HTML', () => {
     const page = `Content-Type: text/html\n\n<p>Here they <b>are</b>.</p>`;
     const both = `Content-Type: multipart/alternative; boundary=a\n\n--a\n${TEXT}\n--a\n${page}\n--a--`;
-    const mail = bytes(`${HEADER}${mixed('m', both, FILE('a.pdf'), FILE('b.pdf'))}\n`);
+    const mail = bytes(`${HEADER}${multipartMixed('m', both, FILE('a.pdf'), FILE('b.pdf'))}\n`);
     assert.deepEqual(namesIn(mail), ['a.pdf', 'b.pdf']);
-    const rest = without(mail);
+    const rest = replaceFiles(mail);
     assert.ok(!rest.includes('content of'));
-    const [plain = '', html = ''] = textsOf(rest);
+    const [plain = '', html = ''] = getTexts(rest);
     assert.match(plain, /^Your files:\s+https:\/\/mail\S+\s+Here they are\./);
     assert.match(html, /<a href="https:\/\/mail\.example\.org\/letters\/m\.1\?a=1&amp;b=2">/);
   });
 
   it('are found between the text parts of Apple Mail', () => {
-    const inner = mixed(
+    const inner = multipartMixed(
       'i',
       'Content-Type: text/html\n\n<p>one</p>',
       FILE('a.pdf'),
@@ -59,26 +59,26 @@ describe('detached attachments', () => {
       `${HEADER}Content-Type: multipart/alternative; boundary=a\n\n--a\n${TEXT}\n--a\n${inner}\n--a--\n`,
     );
     assert.deepEqual(namesIn(mail), ['a.pdf']);
-    const [plain = '', html = ''] = textsOf(without(mail));
+    const [plain = '', html = ''] = getTexts(replaceFiles(mail));
     assert.ok(plain.includes('Your files') && html.includes('Your files'));
   });
 
   it('may be the whole message', () => {
     for (const content of [
       FILE('a.pdf'),
-      mixed('m', FILE('a.pdf'), FILE('b.pdf')),
-      mixed('m', mixed('n', FILE('a.pdf'))),
+      multipartMixed('m', FILE('a.pdf'), FILE('b.pdf')),
+      multipartMixed('m', multipartMixed('n', FILE('a.pdf'))),
     ]) {
-      const rest = without(bytes(`${HEADER}${content}\n`));
+      const rest = replaceFiles(bytes(`${HEADER}${content}\n`));
       assert.ok(!rest.includes('content of') && rest.includes('Subject: Plans'), rest.toString());
-      assert.match(textsOf(rest).join(), /^Your files:\s+https:/);
+      assert.match(getTexts(rest).join(), /^Your files:\s+https:/);
     }
   });
 
   it('leave the note as a separate part if there is no text to add it to', () => {
     const odd = 'Content-Type: text/plain; charset=x-nobody-knows\n\n\xa4\xa4';
-    const rest = without(bytes(`${HEADER}${mixed('m', odd, FILE('a.pdf'))}\n`));
-    assert.match(textsOf(rest)[0] ?? '', /Your files/);
+    const rest = replaceFiles(bytes(`${HEADER}${multipartMixed('m', odd, FILE('a.pdf'))}\n`));
+    assert.match(getTexts(rest)[0] ?? '', /Your files/);
   });
 
   it('do not include invitations, inline images or signed parts', () => {
@@ -86,7 +86,7 @@ describe('detached attachments', () => {
     const related =
       'Content-Type: multipart/related; boundary=r\n\n--r\nContent-Type: text/html\n\n<img src="cid:x">\n--r\nContent-Type: image/png\nContent-ID: <x>\n\nP\n--r--';
     const signed = `Content-Type: multipart/signed; boundary=s\n\n--s\n${FILE('s.pdf')}\n--s\nContent-Type: application/pgp-signature\n\nS\n--s--`;
-    assert.deepEqual(namesIn(bytes(`${HEADER}${mixed('m', related, invitation, signed)}\n`)), []);
+    assert.deepEqual(namesIn(bytes(`${HEADER}${multipartMixed('m', related, invitation, signed)}\n`)), []);
   });
 
   it('have the size of the original attachment', () => {
@@ -95,7 +95,7 @@ describe('detached attachments', () => {
       '\n\ncontent of a.pdf',
       `\nContent-Transfer-Encoding: base64\n\n${content}`,
     );
-    const [found] = findSeparableFiles(parsed(bytes(`${HEADER}${mixed('m', TEXT, file)}\n`)));
+    const [found] = findSeparableFiles(parseEntity(bytes(`${HEADER}${multipartMixed('m', TEXT, file)}\n`)));
     assert.ok(Math.abs(estimateFileBytes(found!) - 100_000) < 100);
   });
 });

@@ -80,9 +80,9 @@ after(() => stage?.stop());
 
 const erase = (address: string, who = 'cli', despiteWaiting = false) =>
   erasure.erase({ address, confirm: address, despiteWaiting }, stage.by(who));
-const bring = (bytes: Uint8Array) =>
+const importBytes = (bytes: Uint8Array) =>
   certificates.import({ fileName: 'file', bytes, password: '' }, stage.by('cli'));
-const remainsOf = async (address: string): Promise<string[]> =>
+const readRemains = async (address: string): Promise<string[]> =>
   (await erasure.preview({ address })).remains.map(({ kind }) => kind);
 
 /** The kinds of the events that contain the text. */
@@ -129,7 +129,7 @@ const importList = (list: string, text: string) =>
 /** Returns its ID. `names`: additional names, in OpenSSL syntax. */
 async function partnerCertificate(address: string, names = ''): Promise<string> {
   const partner = opensslPartner(address + names);
-  await bring(partner.certificate);
+  await importBytes(partner.certificate);
   partner.remove();
   return `smime/${parts.models.certificates.listByAddress(address).at(-1)?.facts.sha256}`;
 }
@@ -180,7 +180,7 @@ describe('an erasure', () => {
         publicKey: Buffer.from(publicKey, 'base64url'),
         passphrase: 'long enough',
       });
-    assert.ok((await remainsOf(olga)).includes('foreign-certificate'));
+    assert.ok((await readRemains(olga)).includes('foreign-certificate'));
 
     await erase(olga);
     await assert.rejects(take(), { code: 'no-such-key' });
@@ -222,7 +222,7 @@ describe('an erasure', () => {
     await certificates.setTrust({ id: blocked, trust: 'distrusted', publicly: false }, stage.by('cli'));
     const shared = await partnerCertificate(pia, `,email:${alias}`);
     const gnupg = gnupgPartner(pia);
-    await bring(gnupg.run(['--export']));
+    await importBytes(gnupg.run(['--export']));
     gnupg.remove();
     const ids = (): string[] =>
       parts.models.certificates.listByAddress(pia).map(({ facts }) => `smime/${facts.sha256}`);
@@ -275,11 +275,11 @@ describe('an erasure', () => {
   it('is completed after an interruption, including the data key of an imported key', async () => {
     const ida = 'ida@example.org';
     const gnupg = gnupgPartner(ida);
-    await bring(gnupg.run(['--export-secret-keys']));
+    await importBytes(gnupg.run(['--export-secret-keys']));
     gnupg.remove();
     const subject = parts.models.ownKeys.listByAddress(ida)[0]?.facts.secret?.subject ?? '';
     assert.match(subject, /^import\//);
-    const imported = () => parts.ledger.vault.names(`data-key/${subject}`);
+    const listDataKeys = () => parts.ledger.vault.names(`data-key/${subject}`);
     const away = Object.assign(new Error('gone'), { code: 'disconnected' });
     const broken = erasureService({
       ...parts,
@@ -289,11 +289,11 @@ describe('an erasure', () => {
     await assert.rejects(broken.erase(request, stage.by('anna', 'case 9')), { code: 'unavailable' });
     await assert.rejects(erasure.proof({ address: ida, position: null }), { code: 'unknown' });
     await resumeErasures(toErasurePorts(parts), async () => true);
-    assert.equal((await imported()).length, 1, 'whoever began it may still be at work');
+    assert.equal((await listDataKeys()).length, 1, 'whoever began it may still be at work');
 
     stage.advance(61_000);
     await resumeErasures(toErasurePorts(parts), async () => true);
-    assert.deepEqual(await imported(), []);
+    assert.deepEqual(await listDataKeys(), []);
     const proof = await erasure.proof({ address: ida, position: null });
     assert.match(proof, /operator\/anna[\s\S]*case 9[\s\S]*private keys: 1[\s\S]*may have copies elsewhere/);
   });
@@ -327,7 +327,7 @@ describe('an erasure', () => {
     const address = 'anna.smith@example.org';
     await publish(String.raw`/^anna\.smith@example\.org$/`);
     await usersService(parts).enroll({ address, name: '' }, stage.by('cli'));
-    assert.ok((await remainsOf(address)).includes('rules'));
+    assert.ok((await readRemains(address)).includes('rules'));
     await erase(address);
     assert.match(await erasure.proof({ address, position: null }), /rules or a draft/);
     assert.deepEqual(await eventsWith('smith'), ['RuleBookPublished']);
@@ -420,7 +420,7 @@ describe('an erasure', () => {
     const lab = 'hr+lab@example.org';
     await usersService(parts).enroll({ address, name: 'Human Resources' }, stage.by('cli'));
     await importList('staff', `mail,department\n${lab},Human Resources\n`);
-    assert.ok((await remainsOf(address)).includes('namesake'));
+    assert.ok((await readRemains(address)).includes('namesake'));
     await erase(address);
     assert.deepEqual(parts.models.directory.getUserFacts([lab]).attributes, {
       department: ['Human Resources'],

@@ -149,7 +149,7 @@ export class EtcdMembers {
   /** The index of the leader, according to a running member. */
   async leader(): Promise<number> {
     let found = -1;
-    const known = async (): Promise<boolean> => {
+    const isLeaderKnown = async (): Promise<boolean> => {
       for (const [i, member] of this.members.entries()) {
         if (!member.process) continue;
         const status = await this.administration.status(member.address).catch(() => null);
@@ -157,7 +157,7 @@ export class EtcdMembers {
       }
       return found >= 0;
     };
-    await until(known, READY_MS, () => 'no member leads');
+    await until(isLeaderKnown, READY_MS, () => 'no member leads');
     return found;
   }
 

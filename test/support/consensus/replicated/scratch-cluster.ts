@@ -94,10 +94,11 @@ export class ScratchCluster {
 
   /** Reads from whichever other gateway has the longest log. */
   peersOf(folder: string): PeerLog {
-    const others = (): ScratchGateway[] => this.gateways.filter((gateway) => gateway.folder !== folder);
+    const listOtherGateways = (): ScratchGateway[] =>
+      this.gateways.filter((gateway) => gateway.folder !== folder);
     return {
       async *segments(from: Position) {
-        const [best] = others()
+        const [best] = listOtherGateways()
           .map(({ log }) => log)
           .sort((a, b) => Number(b.status().localHead - a.status().localHead));
         if (!best) throw new Error('no other gateway');

@@ -210,16 +210,16 @@ class Simulation {
 
   #faults(): QuorumFaults {
     const { next } = this.#chance;
-    const some = (most: number): number => (next() < 0.5 ? 0 : next() * most);
+    const randomUpTo = (most: number): number => (next() < 0.5 ? 0 : next() * most);
     const rates: FaultRates = {
       latencyMsMax: 1 + next() * 20,
-      lost: some(0.1),
-      unclear: some(0.3),
-      watchLost: some(0.5),
-      watchRepeated: some(0.5),
-      watchOld: some(0.5),
-      watchShuffled: some(0.5),
-      watchBroken: some(0.1),
+      lost: randomUpTo(0.1),
+      unclear: randomUpTo(0.3),
+      watchLost: randomUpTo(0.5),
+      watchRepeated: randomUpTo(0.5),
+      watchOld: randomUpTo(0.5),
+      watchShuffled: randomUpTo(0.5),
+      watchBroken: randomUpTo(0.1),
     };
     const faulty = randomFaults(rates, next);
     const now = (): QuorumFaults => (this.#isCalm ? NO_FAULTS : faulty);

@@ -12,7 +12,13 @@ export const WAITING_ID = 'gateway-1.1.01JDC0A0000000000000000003';
 
 const START = Date.UTC(2026, 10, 23, 9, 0);
 
-const received = (spoolId: string, atMs: number, sender: string, recipients: string[], zone = 'inside') => ({
+const receivedRecord = (
+  spoolId: string,
+  atMs: number,
+  sender: string,
+  recipients: string[],
+  zone = 'inside',
+) => ({
   event: 'received',
   sessionId: 's',
   atMs,
@@ -35,9 +41,9 @@ const stages = ['parse', 'classify', 'open', 'plan', 'stamp', 'protect', 'relay'
 
 export const journals = {
   receive: [
-    received(MAIL_ID, START, 'anna@example.org', ['petra@partner.example', 'lea@liberty.example']),
-    received(QUARANTINED_ID, START + 60_000, 'anna@example.org', ['otto@old.example']),
-    received(WAITING_ID, START + 120_000, 'petra@partner.example', ['anna@example.org'], 'outside'),
+    receivedRecord(MAIL_ID, START, 'anna@example.org', ['petra@partner.example', 'lea@liberty.example']),
+    receivedRecord(QUARANTINED_ID, START + 60_000, 'anna@example.org', ['otto@old.example']),
+    receivedRecord(WAITING_ID, START + 120_000, 'petra@partner.example', ['anna@example.org'], 'outside'),
   ],
   protect: [
     {

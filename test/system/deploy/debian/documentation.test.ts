@@ -13,12 +13,12 @@ import { writeTreeFile } from '../../../../deploy/debian/tree.ts';
 
 describe('completion in bash', () => {
   /** The completions offered at the end of each line. */
-  function offered(...lines: string[]): string[][] {
-    const ask = (line: string): string => {
+  function listCompletions(...lines: string[]): string[][] {
+    const completionCommand = (line: string): string => {
       const words = ['sealgate', ...line.split(' ')];
       return `COMP_WORDS=('${words.join("' '")}'); COMP_CWORD=${words.length - 1}; _sealgate; echo "\${COMPREPLY[*]}"`;
     };
-    const input = [bashCompletion(), ...lines.map(ask)].join('\n');
+    const input = [bashCompletion(), ...lines.map(completionCommand)].join('\n');
     return execFileSync('bash', { input, encoding: 'utf8' })
       .split('\n')
       .slice(0, -1)
@@ -27,7 +27,7 @@ describe('completion in bash', () => {
 
   it('offers the subcommands and options of every command', async () => {
     const commands = [...(await loadAllCommands())];
-    const answers = offered(...commands.flatMap(([name]) => [name, `${name} -`]));
+    const answers = listCompletions(...commands.flatMap(([name]) => [name, `${name} -`]));
     for (const [index, [name, { options = {}, run }]] of commands.entries()) {
       assert.ok(answers[2 * index]!.includes(name.split(' ').at(-1)!), name);
       const flags = answers[2 * index + 1]!.map((flag) => flag.replace(/^-+/, ''));
@@ -38,7 +38,14 @@ describe('completion in bash', () => {
 
   it('offers choices, and leaves other values and arguments to the shell', () => {
     assert.deepEqual(
-      offered('sta', 'audit history ke', 'apply -f ', 'domains add x --j', 'domains add ', 'nonsense '),
+      listCompletions(
+        'sta',
+        'audit history ke',
+        'apply -f ',
+        'domains add x --j',
+        'domains add ',
+        'nonsense ',
+      ),
       [['start', 'stats', 'status'], ['key'], [], ['--json'], [], []],
     );
   });

@@ -13,7 +13,7 @@ const units = new Map(
     .filter(({ path }) => /\.(service|socket)$/.test(path))
     .map(({ path, text }) => [basename(path), text]),
 );
-const valuesOf = (unit: string, key: string): string[] =>
+const getValues = (unit: string, key: string): string[] =>
   [...units.get(unit)!.matchAll(new RegExp(`^${key}=(.*)$`, 'gm'))].flatMap(([, value]) => value.split(' '));
 
 const folder = mkdtempSync(join(tmpdir(), 'units-'));
@@ -33,17 +33,17 @@ test('systemd finds nothing wrong but the programs that are not installed here',
 });
 
 test('only web can start the helper for keepalived, which can do no more than manage addresses', () => {
-  const [path] = valuesOf('sealgate-address.socket', 'ListenStream');
+  const [path] = getValues('sealgate-address.socket', 'ListenStream');
   assert.ok(RECOMMENDS.includes('keepalived'));
-  assert.ok(valuesOf('sealgate.service', 'Wants').includes('sealgate-address.socket'));
-  assert.ok(valuesOf('sealgate-web.service', 'Environment').includes(`SEALGATE_ADDRESS_SOCKET=${path}`));
+  assert.ok(getValues('sealgate.service', 'Wants').includes('sealgate-address.socket'));
+  assert.ok(getValues('sealgate-web.service', 'Environment').includes(`SEALGATE_ADDRESS_SOCKET=${path}`));
   assert.match(units.get('sealgate-address.socket')!, /^SocketUser=sealgate-web\nSocketMode=0600$/m);
-  assert.deepEqual(valuesOf('sealgate-address.service', 'CapabilityBoundingSet'), [
+  assert.deepEqual(getValues('sealgate-address.service', 'CapabilityBoundingSet'), [
     'CAP_NET_ADMIN',
     'CAP_NET_RAW',
   ]);
-  assert.deepEqual(valuesOf('sealgate-address.service', 'User'), ['sealgate-address']);
-  assert.deepEqual(valuesOf('sealgate-address.service', 'ReadWritePaths'), ['/run/sealgate-address']);
+  assert.deepEqual(getValues('sealgate-address.service', 'User'), ['sealgate-address']);
+  assert.deepEqual(getValues('sealgate-address.service', 'ReadWritePaths'), ['/run/sealgate-address']);
 });
 
 test('the services that run Tesseract may confine it with Landlock', () => {

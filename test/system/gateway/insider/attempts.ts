@@ -78,7 +78,9 @@ export function attemptsIn(scene: Scene): Record<string, Attempt> {
   const directory = { server: `ldap://${host}:${port}` };
   const device = { name: 'scanner' };
   let upload = '';
-  const setting = (name: string, value: unknown) => ({ entries: [{ name, value: JSON.stringify(value) }] });
+  const settingInput = (name: string, value: unknown) => ({
+    entries: [{ name, value: JSON.stringify(value) }],
+  });
   const certificate =
     (address: string, more: object = {}) =>
     async () => ({ id: await certificateOf(address), ...more });
@@ -105,7 +107,7 @@ export function attemptsIn(scene: Scene): Record<string, Attempt> {
     'people.setRecipientCheck': { domain, check: 'none' },
     'people.setPublished': { domain, published: true },
     'people.removeDomain': { domain },
-    'settings.changeNetwork': setting('send.routes', [{ domain: '*', host, port, tls: 'none' }]),
+    'settings.changeNetwork': settingInput('send.routes', [{ domain: '*', host, port, tls: 'none' }]),
     'settings.setRoutePassword': { host, port, tls: 'none', user: 'mallory', password: 'a relay password' },
     'cloud.add': {
       name: 'tenant',
@@ -270,7 +272,7 @@ export function attemptsIn(scene: Scene): Record<string, Attempt> {
     'reports.setRecipients': { to: [MALLORY] },
     'reports.send': {},
     'system.setLogLevel': { level: 'debug', minutes: 5 },
-    'settings.changeSystem': setting('protect.decryptAddress', MALLORY),
+    'settings.changeSystem': settingInput('protect.decryptAddress', MALLORY),
     'backups.set': async () => ({
       keys: [await identityToRecipient(await generateIdentity())],
       target: { kind: 'folder', path: insider.key.folder },

@@ -45,7 +45,7 @@ after(() => scene?.remove());
 
 const procedureNamed = (name: string): Procedure =>
   ADMIN_PROCEDURES.find((procedure) => procedure.name === name) ?? assert.fail(name);
-const fieldsOf = ({ input }: Procedure): Record<string, z.ZodType> =>
+const getFields = ({ input }: Procedure): Record<string, z.ZodType> =>
   (input as z.ZodObject | null)?.shape ?? {};
 const needsApproval = ({ error }: WebResponse): boolean => error?.data.refusal === 'needs-consent';
 const requestIn = ({ error }: WebResponse): string =>
@@ -54,7 +54,7 @@ const requestIn = ({ error }: WebResponse): string =>
 async function inputFor(name: string): Promise<object> {
   const attempt = attempts[name];
   const input = typeof attempt === 'function' ? await attempt() : attempt;
-  return 'reason' in fieldsOf(procedureNamed(name)) ? { ...input, reason: 'routine maintenance' } : input;
+  return 'reason' in getFields(procedureNamed(name)) ? { ...input, reason: 'routine maintenance' } : input;
 }
 
 async function call(client: WebClient, name: string, input: object): Promise<WebResponse> {
@@ -87,7 +87,7 @@ async function readEverything(role: Role): Promise<void> {
   for (const procedure of ADMIN_PROCEDURES) {
     const { name, isMutation, input } = procedure;
     if (isMutation || !mayCall(name, [role]) || CONNECTION_TESTS.test(name)) continue;
-    const required = Object.entries(fieldsOf(procedure)).filter(
+    const required = Object.entries(getFields(procedure)).filter(
       ([, field]) => !field.safeParse(undefined).success,
     );
     const values = Object.fromEntries(required.map(([field]) => [field, known[field]]));

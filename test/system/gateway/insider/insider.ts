@@ -38,7 +38,7 @@ export async function insiderAt(gateway: Gateway, impersonated: string): Promise
   const address = server.address();
   assert.ok(address && typeof address === 'object');
 
-  function decrypted(mail: CapturedMail): string {
+  function tryToDecrypt(mail: CapturedMail): string {
     if (!mail.text.includes('enveloped-data') || !mail.recipients.includes(impersonated)) return '';
     try {
       return key.run(['cms', '-decrypt', '-recip', 'cert.pem', '-inkey', 'key.pem'], mail.raw).toString();
@@ -55,7 +55,7 @@ export async function insiderAt(gateway: Gateway, impersonated: string): Promise
       ({ type }) => type.startsWith('text/') || type.startsWith('message/'),
     );
     known.push({ source, text: [mail.text, ...parts.map(({ body }) => body)].join('\n') });
-    known.push({ source: 'her key', text: decrypted(mail) });
+    known.push({ source: 'her key', text: tryToDecrypt(mail) });
   }
 
   return {

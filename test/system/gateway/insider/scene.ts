@@ -83,7 +83,7 @@ export async function startScene() {
     const to = [BOB, PDF_CLIENT, WEBMAIL_CLIENT, `new${rounds}@pdf.example`, `new${rounds}@webmail.example`];
     await submit(gateway.outsidePort, { from: BOB, to: [alice], mail: incoming });
     const id = await stage.send({ to, subject: 'Result', body: CANARY });
-    const has = (recipient: string, text: string): boolean =>
+    const hasMessage = (recipient: string, text: string): boolean =>
       [...gateway.delivered, ...insider.diverted].some(
         (mail) => mail.recipients.includes(recipient) && mail.text.includes(text),
       );
@@ -92,11 +92,11 @@ export async function startScene() {
       [alice, incomingId],
       ...to.map((recipient) => [recipient, recipient.endsWith('@webmail.example') ? '' : id]),
     ];
-    const missing = () => expected.filter(([recipient = '', text = '']) => !has(recipient, text));
+    const listMissing = () => expected.filter(([recipient = '', text = '']) => !hasMessage(recipient, text));
     await until(
-      () => missing().length === 0,
+      () => listMissing().length === 0,
       WAIT_MS,
-      () => `no canary for ${missing()}\n${gateway.output()}`,
+      () => `no canary for ${listMissing()}\n${gateway.output()}`,
     );
   }
 
@@ -142,10 +142,10 @@ export async function startScene() {
         (row) => row.holdId ?? row.queueId ?? '',
       );
     const before = await ids();
-    const added = async () => (await ids()).find((id) => !before.includes(id));
+    const findNewId = async () => (await ids()).find((id) => !before.includes(id));
     await stage.send({ to: [to], subject: 'Waiting', body });
-    await wait(async () => (await added()) !== undefined, `nothing new in ${list}`);
-    return (await added()) ?? '';
+    await wait(async () => (await findNewId()) !== undefined, `nothing new in ${list}`);
+    return (await findNewId()) ?? '';
   }
 
   return {

@@ -112,14 +112,14 @@ const keyValue = (fields: object) => ({
   ...fields,
 });
 
-function reads<R>(method: Method<never, R>, hex: string): R {
+function decodeHex<R>(method: Method<never, R>, hex: string): R {
   return method.decode(Buffer.from(HEADER_HEX + hex, 'hex'));
 }
 
 describe('responses from etcd', () => {
   it('a range: revisions, bytes and a negative number', () => {
     const kv = { createRevision: 2n, modRevision: 40n, value: Buffer.of(0, 1), lease: -1n };
-    assert.deepEqual(reads(RANGE, '12180a016b1002182820052a02000130ffffffffffffffffff0118012009'), {
+    assert.deepEqual(decodeHex(RANGE, '12180a016b1002182820052a02000130ffffffffffffffffff0118012009'), {
       header: HEADER,
       values: [keyValue(kv)],
       more: true,
@@ -127,7 +127,7 @@ describe('responses from etcd', () => {
   });
 
   it('a transaction: one result of each kind', () => {
-    assert.deepEqual(reads(TXN, '10011a0212001a041a0210021a090a0712050a016b1801'), {
+    assert.deepEqual(decodeHex(TXN, '10011a0212001a041a0210021a090a0712050a016b1801'), {
       header: HEADER,
       succeeded: true,
       results: [
@@ -139,7 +139,7 @@ describe('responses from etcd', () => {
   });
 
   it('a watch: put, delete, the previous value and a cancellation', () => {
-    const { changes } = reads(
+    const { changes } = decodeHex(
       WATCH,
       '38015a0e120c0a016b1007180720012a01765a15080112050a016b18081a0a0a016b100718072a0176',
     );
@@ -152,7 +152,7 @@ describe('responses from etcd', () => {
         previous: first,
       },
     ]);
-    const { created, canceled, compactRevision, cancelReason } = reads(WATCH, '1801200128053203776879');
+    const { created, canceled, compactRevision, cancelReason } = decodeHex(WATCH, '1801200128053203776879');
     assert.equal(created, true);
     assert.equal(canceled, true);
     assert.equal(compactRevision, 5n);
@@ -160,7 +160,7 @@ describe('responses from etcd', () => {
   });
 
   it('a lease keep-alive', () => {
-    assert.deepEqual(reads(LEASE_KEEP_ALIVE, '108cb9d2b0d5dd920f180e'), { id: LEASE, ttlSeconds: 14n });
+    assert.deepEqual(decodeHex(LEASE_KEEP_ALIVE, '108cb9d2b0d5dd920f180e'), { id: LEASE, ttlSeconds: 14n });
   });
 
   it('members, with IDs beyond 63 bits', () => {
@@ -175,12 +175,12 @@ describe('responses from etcd', () => {
     const answer =
       '121d08ffffffffffffffffff011a0e68747470733a2f2f623a3233383028011a2508011201611a0e68747470733a2f2f613a32333830' +
       '220e68747470733a2f2f613a323337391a1d08ffffffffffffffffff011a0e68747470733a2f2f623a323338302801';
-    assert.deepEqual(reads(cluster.MEMBER_ADD_LEARNER, answer), { added: b, members: [a, b] });
+    assert.deepEqual(decodeHex(cluster.MEMBER_ADD_LEARNER, answer), { added: b, members: [a, b] });
   });
 
   it("a member's status, with a field from a later version", () => {
     const hex = '1206332e352e33331880a0012009280b3003380a4205616c61726d4880800150015a05332e362e30';
-    assert.deepEqual(reads(cluster.STATUS, hex), {
+    assert.deepEqual(decodeHex(cluster.STATUS, hex), {
       memberId: HEADER.memberId,
       revision: 42n,
       version: '3.5.33',
@@ -196,7 +196,7 @@ describe('responses from etcd', () => {
   });
 
   it('alarms of both kinds', () => {
-    assert.deepEqual(reads(cluster.ALARM_LIST, '1204080910011204080a1002'), [
+    assert.deepEqual(decodeHex(cluster.ALARM_LIST, '1204080910011204080a1002'), [
       { memberId: 9n, kind: 'no-space' },
       { memberId: 10n, kind: 'corrupt' },
     ]);

@@ -12,9 +12,9 @@ import {
   type ScratchGateway,
   SHORT_TIMING,
 } from '#test/support/consensus/replicated/scratch-cluster.ts';
-import { all, CLUSTER, draft, openLog } from '#test/support/consensus/scratch-log.ts';
+import { CLUSTER, collect, draft, openLog } from '#test/support/consensus/scratch-log.ts';
 
-const IMPATIENT = {
+const SHORT_TIMEOUTS = {
   timing: { ...SHORT_TIMING, appendTimeoutMs: 300, pollTimeoutMs: 200, txnTimeoutMs: 200 },
 };
 
@@ -40,7 +40,7 @@ describe('gateways on one quorum', () => {
     );
     await Promise.all(writers);
     for (const gateway of gateways) await haveAll(gateway, 150n);
-    const [first, ...others] = await Promise.all(gateways.map(({ log }) => all(log.read(1n))));
+    const [first, ...others] = await Promise.all(gateways.map(({ log }) => collect(log.read(1n))));
     for (const other of others) assert.deepEqual(other, first);
     assert.equal(new Set(first!.map(({ node }) => node)).size, 3);
     const { mode, quorumHead, writable, reason, notice } = gateways[1]!.log.status();
@@ -91,7 +91,7 @@ describe('gateways on one quorum', () => {
     await single.append([draft('old/1'), draft('old/1')], { expect: 'any' });
     await single.vault.put('data-key/old', Buffer.from('wrapped'));
     const head = await single.head();
-    const old = await all(single.read(1n));
+    const old = await collect(single.read(1n));
     await single.close();
     const quorum = new FakeQuorum();
     await initialiseLog(quorum.client(), { clusterId: CLUSTER, generation: 1 }, head);
@@ -100,7 +100,7 @@ describe('gateways on one quorum', () => {
     assert.deepEqual(await gateway.log.head('quorum'), head);
     const { first } = await gateway.log.append([draft('old/1')], { expect: { stream: 'old/1', version: 2 } });
     assert.equal(first, 3n);
-    assert.deepEqual(await all(gateway.log.read(1n, 2n)), old);
+    assert.deepEqual(await collect(gateway.log.read(1n, 2n)), old);
     // A joining gateway has neither events nor a vault yet.
     const late = await cluster.join({ quorum: quorum.client() });
     await haveAll(late, 3n);
@@ -108,18 +108,18 @@ describe('gateways on one quorum', () => {
   });
 
   it('without a quorum, serve reads, reject appends with the reason, and resume when it is back', async () => {
-    const gateway = await cluster.join(IMPATIENT);
+    const gateway = await cluster.join(SHORT_TIMEOUTS);
     const { log } = gateway;
     await log.append([draft('a')], { expect: 'any' });
     cluster.quorum.reachable = false;
     await assert.rejects(log.append([draft('a')], { expect: 'any' }), { code: 'no-quorum' });
     await eventually('it says so', () => !log.status().writable);
     assert.match(log.status().reason, /no quorum/);
-    assert.equal((await all(log.read(1n))).length, 1);
+    assert.equal((await collect(log.read(1n))).length, 1);
     await assert.rejects(log.head('quorum'), { code: 'no-quorum' });
-    await cluster.reopen(gateway, IMPATIENT);
+    await cluster.reopen(gateway, SHORT_TIMEOUTS);
     assert.match(gateway.log.status().reason, /no quorum/);
-    assert.equal((await all(gateway.log.readStream('a'))).length, 1);
+    assert.equal((await collect(gateway.log.readStream('a'))).length, 1);
     cluster.quorum.reachable = true;
     await eventually('it goes on', () => gateway.log.status().writable);
     const { first } = await gateway.log.append([draft('a')], { expect: { stream: 'a', version: 1 } });
@@ -138,27 +138,27 @@ describe('gateways on one quorum', () => {
     }
     gatewayB.log = await cluster.open(gatewayB);
     await haveAll(gatewayB, 250n);
-    assert.deepEqual(await all(gatewayB.log.read(1n)), await all(gatewayA.log.read(1n)));
+    assert.deepEqual(await collect(gatewayB.log.read(1n)), await collect(gatewayA.log.read(1n)));
   });
 
   it('reject a quorum from an older generation or another cluster, or one without a log', async () => {
-    const gateway = await cluster.join(IMPATIENT);
-    const refused = async (
+    const gateway = await cluster.join(SHORT_TIMEOUTS);
+    const assertRefused = async (
       quorum: FakeQuorum,
       code: string,
       reason: RegExp,
       generation = 1,
     ): Promise<void> => {
-      const log = await cluster.reopen(gateway, { ...IMPATIENT, quorum: quorum.client(), generation });
+      const log = await cluster.reopen(gateway, { ...SHORT_TIMEOUTS, quorum: quorum.client(), generation });
       assert.match(log.status().reason, reason);
       await assert.rejects(log.append([draft('a')], { expect: 'any' }), { code });
     };
-    await refused(cluster.quorum, 'fenced', /at generation 1, this gateway has seen 2/, 2);
+    await assertRefused(cluster.quorum, 'fenced', /at generation 1, this gateway has seen 2/, 2);
     const other = new FakeQuorum();
-    await refused(other, 'no-quorum', /holds no log/);
+    await assertRefused(other, 'no-quorum', /holds no log/);
     const head = { position: 0n, hash: new Uint8Array(32), generation: 1 };
     await initialiseLog(other.client(), { clusterId: 'another', generation: 1 }, head);
-    await refused(other, 'fenced', /another cluster/);
+    await assertRefused(other, 'fenced', /another cluster/);
     await assert.rejects(initialiseLog(other.client(), { clusterId: CLUSTER, generation: 1 }, head), {
       code: 'fenced',
     });
@@ -171,7 +171,7 @@ describe('gateways on one quorum', () => {
     await cluster.client().txn({ compare: [], success: [{ type: 'put', key: META, value }] });
     await assert.rejects(log.append([draft('a')], { expect: 'any' }), { code: 'fenced' });
     assert.equal(log.status().writable, false);
-    assert.equal((await all(log.read(1n))).length, 1);
+    assert.equal((await collect(log.read(1n))).length, 1);
   });
 
   it('continue with the longest log in a new generation', async () => {
@@ -184,17 +184,17 @@ describe('gateways on one quorum', () => {
     await initialiseLog(quorum.client(), { clusterId: CLUSTER, generation: 2 }, head);
     const next = await cluster.reopen(gatewayB, { quorum: quorum.client() });
     const { first } = await next.append([draft('a')], { expect: { stream: 'a', version: 1 } });
-    const [event] = await all(next.read(first));
+    const [event] = await collect(next.read(first));
     assert.equal(event!.position, 3n);
     assert.equal(event!.generation, 2);
     assert.equal(next.status().generation, 2);
     // The old members are still running, but a gateway that has seen the new generation must not use them.
-    await cluster.reopen(gatewayB, IMPATIENT);
+    await cluster.reopen(gatewayB, SHORT_TIMEOUTS);
     assert.match(gatewayB.log.status().reason, /at generation 1, this gateway has seen 2/);
   });
 
   it('report a quorum that is behind their own logs or has a different history', async () => {
-    const gateway = await cluster.join(IMPATIENT);
+    const gateway = await cluster.join(SHORT_TIMEOUTS);
     await gateway.log.append([draft('a'), draft('a')], { expect: 'any' });
     for (const [position, fill, reason] of [
       [1n, 0, /the quorum ends at 1, this gateway has 2/],
@@ -203,10 +203,10 @@ describe('gateways on one quorum', () => {
       const quorum = new FakeQuorum();
       const head = { position, hash: Buffer.alloc(32, fill), generation: 1 };
       await initialiseLog(quorum.client(), { clusterId: CLUSTER, generation: 1 }, head);
-      const log = await cluster.reopen(gateway, { ...IMPATIENT, quorum: quorum.client() });
+      const log = await cluster.reopen(gateway, { ...SHORT_TIMEOUTS, quorum: quorum.client() });
       assert.match(log.status().reason, reason);
       assert.equal(log.status().writable, false);
-      assert.equal((await all(log.read(1n))).length, 2);
+      assert.equal((await collect(log.read(1n))).length, 2);
     }
   });
 

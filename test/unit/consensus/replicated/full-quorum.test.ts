@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { EVENTS } from '#consensus/replicated/quorum-keys.ts';
 import { eventually, ScratchCluster } from '#test/support/consensus/replicated/scratch-cluster.ts';
-import { all, draft } from '#test/support/consensus/scratch-log.ts';
+import { collect, draft } from '#test/support/consensus/scratch-log.ts';
 
 describe('a full quorum', () => {
   let cluster: ScratchCluster;
@@ -25,7 +25,7 @@ describe('a full quorum', () => {
     assert.deepEqual(answer, { first: 2n, last: 2n, repeated: false });
     await eventually('the other gateway has it', () => other.status().localHead === 2n);
     assert.deepEqual(
-      (await all(other.read(1n))).map(({ stream }) => stream),
+      (await collect(other.read(1n))).map(({ stream }) => stream),
       ['thing/1', 'thing/2'],
     );
   });

@@ -9,7 +9,7 @@ import {
   type ScratchGateway,
   SHORT_TIMING,
 } from '#test/support/consensus/replicated/scratch-cluster.ts';
-import { all, CLUSTER, draft } from '#test/support/consensus/scratch-log.ts';
+import { CLUSTER, collect, draft } from '#test/support/consensus/scratch-log.ts';
 
 describe('a gateway that returns from an older generation', () => {
   let cluster: ScratchCluster;
@@ -42,13 +42,13 @@ describe('a gateway that returns from an older generation', () => {
     cluster.quorum.reachable = true;
     await eventually('the old one is writable again', () => old.log.status().writable);
     await old.log.append([draft('surplus'), draft('surplus')], { expect: 'any' });
-    const surplus = await all(old.log.readStream('surplus'));
+    const surplus = await collect(old.log.readStream('surplus'));
     await cluster.reopen(old, { quorum: quorum.client() });
     await eventually('it sees that its log is another', () =>
       /differs from the one|missing, altered/.test(old.log.status().reason),
     );
     assert.equal(old.log.status().writable, false);
-    assert.deepEqual(await all(old.log.readStream('surplus')), surplus);
+    assert.deepEqual(await collect(old.log.readStream('surplus')), surplus);
   });
 
   it('follows the new generation if it has no extra events', async () => {

@@ -7,7 +7,7 @@ import {
   type ScratchGateway,
   SHORT_TIMING,
 } from '#test/support/consensus/replicated/scratch-cluster.ts';
-import { all, draft } from '#test/support/consensus/scratch-log.ts';
+import { collect, draft } from '#test/support/consensus/scratch-log.ts';
 
 const timing = { ...SHORT_TIMING, ackMs: 60_000 }; // Only immediate acknowledgements can arrive in time.
 
@@ -33,7 +33,7 @@ describe('a pair without a witness', () => {
       assert.ok(standby.log.status().localHead >= last);
     });
     await Promise.all(answers);
-    assert.equal((await all(standby.log.read(1n))).length, 50);
+    assert.equal((await collect(standby.log.read(1n))).length, 50);
     assert.equal(voter.log.status().notice, '');
     await standby.log.append([draft('b')], { expect: 'any' });
   });

@@ -27,11 +27,11 @@ before(async () => {
 after(() => cluster.dispose());
 
 async function stands(gateway: ScratchGateway, value: Buffer | null): Promise<void> {
-  const same = async (): Promise<boolean> => {
+  const hasValue = async (): Promise<boolean> => {
     const found = await gateway.log.vault.get(NAME);
     return value === null ? found === null : found !== null && Buffer.compare(found, value) === 0;
   };
-  await until(same, APPEARS_MS, () => `not ${value}`);
+  await until(hasValue, APPEARS_MS, () => `not ${value}`);
 }
 
 describe('a replaced vault value', () => {

@@ -30,7 +30,7 @@ describe('the vault of a cluster', () => {
   });
   afterEach(() => cluster.dispose());
 
-  const has = async ({ log }: ScratchGateway, name: string): Promise<string | null> => {
+  const readVaultText = async ({ log }: ScratchGateway, name: string): Promise<string | null> => {
     const found = await log.vault.get(name);
     return found && Buffer.from(found).toString();
   };
@@ -49,20 +49,20 @@ describe('the vault of a cluster', () => {
 
   it('replicates an entry to every gateway, where it is readable without the quorum', async () => {
     await first.log.vault.put('data-key/a', SECRET);
-    assert.equal(await has(second, 'data-key/a'), String(SECRET));
+    assert.equal(await readVaultText(second, 'data-key/a'), String(SECRET));
     await eventually('it is on the disk of the other', () => onDisk(second));
     cluster.quorum.reachable = false;
     // An entry that is still being written cannot be read yet.
-    const known = (): Promise<boolean> =>
-      has(second, 'data-key/a').then(
+    const hasSecret = (): Promise<boolean> =>
+      readVaultText(second, 'data-key/a').then(
         (value) => value === String(SECRET),
         () => false,
       );
-    await eventually('the other knows it by itself', known);
+    await eventually('the other knows it by itself', hasSecret);
     await assert.rejects(second.log.vault.get('data-key/unknown'), { code: 'no-quorum' });
     await assert.rejects(second.log.vault.put('data-key/b', SECRET), { code: 'no-quorum' });
     cluster.quorum.reachable = true;
-    assert.equal(await has(second, 'data-key/unknown'), null);
+    assert.equal(await readVaultText(second, 'data-key/unknown'), null);
   });
 
   it('lets exactly one of several concurrent creates succeed', async () => {
@@ -75,16 +75,19 @@ describe('the vault of a cluster', () => {
     for (const gateway of [first, second]) {
       await eventually(
         'both have it',
-        async () => (await has(gateway, 'data-key/a')) === String(Buffer.from(stood[0]!)),
+        async () => (await readVaultText(gateway, 'data-key/a')) === String(Buffer.from(stood[0]!)),
       );
     }
   });
 
   it('replaces a value everywhere', async () => {
     await first.log.vault.put('settings', Buffer.from('old'));
-    await eventually('the other has it', async () => (await has(second, 'settings')) === 'old');
+    await eventually('the other has it', async () => (await readVaultText(second, 'settings')) === 'old');
     await second.log.vault.put('settings', Buffer.from('new'));
-    await eventually('the first has the new one', async () => (await has(first, 'settings')) === 'new');
+    await eventually(
+      'the first has the new one',
+      async () => (await readVaultText(first, 'settings')) === 'new',
+    );
   });
 
   it('erases an entry from all files on all gateways, and prevents it from coming back', async () => {
@@ -93,11 +96,11 @@ describe('the vault of a cluster', () => {
     await second.log.vault.delete('data-key/a');
     for (const gateway of [first, second])
       await eventually('it is gone', async () => !(await onDisk(gateway)));
-    assert.equal(await has(first, 'data-key/a'), null);
+    assert.equal(await readVaultText(first, 'data-key/a'), null);
     assert.equal(cluster.quorum.store.range({ key: 'vault/v/data-key/a' }).values.length, 0);
     await assert.rejects(first.log.vault.put('data-key/a', SECRET), { code: 'version-conflict' });
     await first.log.vault.put('data-key/a', Buffer.from('another key'));
-    assert.equal(await has(second, 'data-key/a'), 'another key');
+    assert.equal(await readVaultText(second, 'data-key/a'), 'another key');
     await second.log.vault.delete('data-key/never-there');
   });
 
@@ -106,7 +109,7 @@ describe('the vault of a cluster', () => {
     await first.log.vault.put('data-key/b', Buffer.from('stays'));
     await eventually(
       'it is on the disk of the other',
-      async () => (await onDisk(second)) && (await has(second, 'data-key/b')) !== null,
+      async () => (await onDisk(second)) && (await readVaultText(second, 'data-key/b')) !== null,
     );
     await second.log.close();
     await first.log.vault.delete('data-key/a');
@@ -121,8 +124,8 @@ describe('the vault of a cluster', () => {
     );
     await cluster.reopen(first, { quorum: quorum.client() });
     await eventually('it is gone', async () => !(await onDisk(second)));
-    assert.equal(await has(second, 'data-key/a'), null);
-    assert.equal(await has(second, 'data-key/b'), 'stays');
+    assert.equal(await readVaultText(second, 'data-key/a'), null);
+    assert.equal(await readVaultText(second, 'data-key/b'), 'stays');
     assert.equal(quorum.store.range({ key: 'vault/v/data-key/b' }).values.length, 1);
     assert.equal(quorum.store.range({ key: 'vault/v/data-key/a' }).values.length, 0);
   });
@@ -134,7 +137,7 @@ describe('the vault of a cluster', () => {
     const { store } = cluster.quorum;
     await eventually('it is back', () => store.range({ key: 'vault/v/data-key/a' }).values.length === 1);
     const late = await cluster.join();
-    assert.equal(await has(late, 'data-key/a'), String(SECRET));
+    assert.equal(await readVaultText(late, 'data-key/a'), String(SECRET));
   });
 
   it('ignores entries and erasures that no gateway has signed', async () => {
@@ -143,24 +146,27 @@ describe('the vault of a cluster', () => {
     const { value } = cluster.quorum.store.range({ key: 'vault/v/data-key/a' }).values[0]!;
     const altered = Buffer.from(value);
     altered[altered.length - 1]! ^= 1;
-    const put = (key: string, octets: Uint8Array): { type: 'put'; key: string; value: Uint8Array } => ({
+    const putOperation = (
+      key: string,
+      bytes: Uint8Array,
+    ): { type: 'put'; key: string; value: Uint8Array } => ({
       type: 'put',
       key,
-      value: octets,
+      value: bytes,
     });
     await cluster.client().txn({
       compare: [],
       success: [
-        put('vault/v/data-key/a', altered),
-        put('vault/v/data-key/b', value),
-        put(`vault/x/${'0'.repeat(64)}`, value),
+        putOperation('vault/v/data-key/a', altered),
+        putOperation('vault/v/data-key/b', value),
+        putOperation(`vault/x/${'0'.repeat(64)}`, value),
       ],
     });
     for (const { log } of [first, second]) {
       await eventually('it is told', () => /not signed/.test(log.status().notice));
     }
-    assert.equal(await has(first, 'data-key/a'), String(SECRET));
-    assert.equal(await has(second, 'data-key/b'), null);
+    assert.equal(await readVaultText(first, 'data-key/a'), String(SECRET));
+    assert.equal(await readVaultText(second, 'data-key/b'), null);
   });
 
   describe('on a gateway that joins a later generation and has to wait for its peers', () => {

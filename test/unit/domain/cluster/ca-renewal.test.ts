@@ -16,12 +16,12 @@ import { specification } from '../specification.ts';
 
 const { given } = specification(clusterDecider);
 
-function authoritiesOf(series: number): NodeCas {
-  const of = (name: string) => ({ series, certificate: `${name}${series}` });
-  return { gateway: of('gateway'), peer: of('peer'), client: of('client') };
+function buildCas(series: number): NodeCas {
+  const buildCa = (name: string) => ({ series, certificate: `${name}${series}` });
+  return { gateway: buildCa('gateway'), peer: buildCa('peer'), client: buildCa('client') };
 }
-const old = authoritiesOf(1);
-const next = authoritiesOf(2);
+const old = buildCas(1);
+const next = buildCas(2);
 
 function facts(name: string): MemberDetails {
   const node = `${name}-00000001`;
@@ -35,11 +35,11 @@ const [a, b, c, d, w] = ['a', 'b', 'c', 'd', 'w'].map(facts) as [
   MemberDetails,
   MemberDetails,
 ];
-const admitted = (member: MemberDetails, role: GatewayRole): ClusterEvent =>
+const admittedEvent = (member: MemberDetails, role: GatewayRole): ClusterEvent =>
   role === 'witness'
     ? { type: 'WitnessAdmitted', ...member, at: 1 }
     : { type: 'GatewayAdmitted', ...member, role, at: 1 };
-const removed = ({ node }: MemberDetails): ClusterEvent => ({ type: 'GatewayRemoved', node, at: 1 });
+const removedEvent = ({ node }: MemberDetails): ClusterEvent => ({ type: 'GatewayRemoved', node, at: 1 });
 const formed: ClusterEvent = {
   type: 'ClusterFormed',
   clusterId: 'c',
@@ -49,10 +49,10 @@ const formed: ClusterEvent = {
   at: 1,
 };
 const announced: ClusterEvent = { type: 'NodeAuthoritiesAnnounced', authorities: next, at: 1 };
-const taken = ({ node }: MemberDetails, step: RenewalStep): ClusterEvent => {
+const takenEvent = ({ node }: MemberDetails, step: RenewalStep): ClusterEvent => {
   return { type: 'NodeAuthoritiesTaken', node, step, at: 1 };
 };
-const advanced = (step: 'issue' | 'retire' | 'done'): ClusterEvent => {
+const advancedEvent = (step: 'issue' | 'retire' | 'done'): ClusterEvent => {
   return { type: 'NodeAuthoritiesAdvanced', step, at: 1 };
 };
 const announce = (removals: number): ClusterCommand => {
@@ -67,16 +67,34 @@ const remove = ({ node }: MemberDetails): ClusterCommand => {
 
 const four = [
   formed,
-  admitted(a, 'voter'),
-  admitted(b, 'voter'),
-  admitted(c, 'voter'),
-  admitted(d, 'gateway'),
+  admittedEvent(a, 'voter'),
+  admittedEvent(b, 'voter'),
+  admittedEvent(c, 'voter'),
+  admittedEvent(d, 'gateway'),
 ];
-const left = [...four, removed(d)];
+const left = [...four, removedEvent(d)];
 const trusting = [...left, announced];
-const issuing = [...trusting, taken(a, 'trust'), taken(b, 'trust'), taken(c, 'trust'), advanced('issue')];
-const retiring = [...issuing, taken(a, 'issue'), taken(b, 'issue'), taken(c, 'issue'), advanced('retire')];
-const done = [...retiring, taken(a, 'retire'), taken(b, 'retire'), taken(c, 'retire'), advanced('done')];
+const issuing = [
+  ...trusting,
+  takenEvent(a, 'trust'),
+  takenEvent(b, 'trust'),
+  takenEvent(c, 'trust'),
+  advancedEvent('issue'),
+];
+const retiring = [
+  ...issuing,
+  takenEvent(a, 'issue'),
+  takenEvent(b, 'issue'),
+  takenEvent(c, 'issue'),
+  advancedEvent('retire'),
+];
+const done = [
+  ...retiring,
+  takenEvent(a, 'retire'),
+  takenEvent(b, 'retire'),
+  takenEvent(c, 'retire'),
+  advancedEvent('done'),
+];
 
 function state(...events: readonly ClusterEvent[]): Extract<Cluster, { status: 'formed' }> {
   const cluster = events.reduce(clusterDecider.evolve, clusterDecider.initialState);
@@ -108,26 +126,26 @@ describe('the CAs of a cluster', () => {
   });
 
   it('do not accept keys that were generated before another removal', () => {
-    given(...left, removed(c))
+    given(...left, removedEvent(c))
       .when(announce(1))
       .records();
     assert.notEqual(nextCaKeyVersion(old, 1), nextCaKeyVersion(old, 2));
   });
 
   it('advance to the next step when every member has completed the previous one', () => {
-    given(...trusting, taken(a, 'trust'))
+    given(...trusting, takenEvent(a, 'trust'))
       .when(take(b, 'trust'))
-      .records(taken(b, 'trust'));
-    given(...trusting, taken(a, 'trust'), taken(b, 'trust'))
+      .records(takenEvent(b, 'trust'));
+    given(...trusting, takenEvent(a, 'trust'), takenEvent(b, 'trust'))
       .when(take(c, 'trust'))
-      .records(taken(c, 'trust'), advanced('issue'));
-    given(...retiring, taken(a, 'retire'), taken(c, 'retire'))
+      .records(takenEvent(c, 'trust'), advancedEvent('issue'));
+    given(...retiring, takenEvent(a, 'retire'), takenEvent(c, 'retire'))
       .when(take(b, 'retire'))
-      .records(taken(b, 'retire'), advanced('done'));
+      .records(takenEvent(b, 'retire'), advancedEvent('done'));
   });
 
   it('record each step once per member, and ignore non-members', () => {
-    given(...trusting, taken(a, 'trust'))
+    given(...trusting, takenEvent(a, 'trust'))
       .when(take(a, 'trust'))
       .records();
     given(...issuing)
@@ -150,17 +168,17 @@ describe('the CAs of a cluster', () => {
   });
 
   it('wait for a member that joins meanwhile, and stop waiting for one that is removed', () => {
-    const joined = [...trusting, admitted(w, 'gateway'), taken(a, 'trust'), taken(b, 'trust')];
+    const joined = [...trusting, admittedEvent(w, 'gateway'), takenEvent(a, 'trust'), takenEvent(b, 'trust')];
     given(...joined)
       .when(take(c, 'trust'))
-      .records(taken(c, 'trust'));
-    given(...joined, taken(c, 'trust'))
+      .records(takenEvent(c, 'trust'));
+    given(...joined, takenEvent(c, 'trust'))
       .when(remove(w))
-      .records(advanced('issue'), removed(w)); // Its own removal comes last, because it may be the gateway that signs these events.
+      .records(advancedEvent('issue'), removedEvent(w)); // Its own removal comes last, because it may be the gateway that signs these events.
   });
 
   it('are renewed again if another gateway was removed meanwhile', () => {
-    const twice = [...left, admitted(w, 'gateway'), announced, removed(w)];
+    const twice = [...left, admittedEvent(w, 'gateway'), announced, removedEvent(w)];
     assert.equal(state(...twice).areCaKeysExposed, true);
     given(...twice)
       .when(announce(2))
@@ -172,9 +190,9 @@ describe('the CAs of a cluster', () => {
   });
 
   it("continue the gateway CA's renewal in a new generation, whose etcd has new CAs of its own", () => {
-    const begun = { ...authoritiesOf(7), gateway: old.gateway };
+    const begun = { ...buildCas(7), gateway: old.gateway };
     const generation = { generation: 2, from: '9', dead: [], authorities: begun, at: 1 };
-    const { authorities, renewal } = state(...issuing, taken(a, 'issue'), {
+    const { authorities, renewal } = state(...issuing, takenEvent(a, 'issue'), {
       type: 'GenerationStarted',
       ...generation,
     });
@@ -186,16 +204,16 @@ describe('the CAs of a cluster', () => {
 describe('a witness, which fetches its certificates manually', () => {
   const voting = [
     formed,
-    admitted(a, 'voter'),
-    admitted(b, 'voter'),
-    admitted(w, 'witness'),
-    admitted(d, 'gateway'),
+    admittedEvent(a, 'voter'),
+    admittedEvent(b, 'voter'),
+    admittedEvent(w, 'witness'),
+    admittedEvent(d, 'gateway'),
   ];
-  const begun = [...voting, removed(d), announced];
+  const begun = [...voting, removedEvent(d), announced];
 
   it('gets certificates from the next CAs as soon as all gateways trust them, and trusts both series', () => {
-    assert.equal(renewalForWitness(state(...begun, taken(a, 'trust'))), null);
-    const given = renewalForWitness(state(...begun, taken(a, 'trust'), taken(b, 'trust')));
+    assert.equal(renewalForWitness(state(...begun, takenEvent(a, 'trust'))), null);
+    const given = renewalForWitness(state(...begun, takenEvent(a, 'trust'), takenEvent(b, 'trust')));
     assert.deepEqual(given?.authorities, next);
     assert.deepEqual(given && additionalTrustedCas(given), old);
   });
@@ -208,13 +226,13 @@ describe('a witness, which fetches its certificates manually', () => {
     const all = [a, b, w];
     const last = [
       ...begun,
-      ...all.map((member) => taken(member, 'trust')),
-      advanced('issue'),
-      ...all.map((member) => taken(member, 'issue')),
-      advanced('retire'),
+      ...all.map((member) => takenEvent(member, 'trust')),
+      advancedEvent('issue'),
+      ...all.map((member) => takenEvent(member, 'issue')),
+      advancedEvent('retire'),
     ];
     assert.equal(renewalForWitness(state(...last)), null);
-    const given = renewalForWitness(state(...last, taken(a, 'retire'), taken(b, 'retire')));
+    const given = renewalForWitness(state(...last, takenEvent(a, 'retire'), takenEvent(b, 'retire')));
     assert.deepEqual(given?.authorities, next);
     assert.deepEqual(given && additionalTrustedCas(given), {});
   });

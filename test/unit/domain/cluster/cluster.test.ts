@@ -32,14 +32,14 @@ const formed: ClusterEvent = {
   authorities,
   at: 1,
 };
-const admitted = (member: MemberDetails, role: GatewayRole): ClusterEvent =>
+const admittedEvent = (member: MemberDetails, role: GatewayRole): ClusterEvent =>
   role === 'witness'
     ? { type: 'WitnessAdmitted', ...member, at: 1 }
     : { type: 'GatewayAdmitted', ...member, role, at: 1 };
 const role = ({ node }: MemberDetails, to: GatewayRole): ClusterEvent => {
   return { type: 'GatewayRoleChanged', node, role: to, at: 1 };
 };
-const removed = ({ node }: MemberDetails): ClusterEvent => ({ type: 'GatewayRemoved', node, at: 1 });
+const removedEvent = ({ node }: MemberDetails): ClusterEvent => ({ type: 'GatewayRemoved', node, at: 1 });
 const admit = (member: MemberDetails, as: GatewayRole | 'auto' = 'auto'): ClusterCommand => {
   return { type: 'AdmitMember', member, role: as, at: 1 };
 };
@@ -47,18 +47,18 @@ const remove = ({ node }: MemberDetails, toPair = false): ClusterCommand => {
   return { type: 'RemoveMember', node, toPair, at: 1 };
 };
 
-const oneVoter = [formed, admitted(a, 'voter')];
-const pair = [...oneVoter, admitted(b, 'standby')];
-const three = [...pair, admitted(c, 'voter'), role(b, 'voter')];
-const witnessed = [...pair, admitted(c, 'witness'), role(b, 'voter')];
+const oneVoter = [formed, admittedEvent(a, 'voter')];
+const pair = [...oneVoter, admittedEvent(b, 'standby')];
+const three = [...pair, admittedEvent(c, 'voter'), role(b, 'voter')];
+const witnessed = [...pair, admittedEvent(c, 'witness'), role(b, 'voter')];
 
-const forming = (external: boolean): ClusterCommand => {
+const formCommand = (external: boolean): ClusterCommand => {
   return { type: 'FormCluster', clusterId, founder: a, authorities, external, at: 1 };
 };
 
 describe('a cluster', () => {
   it('is formed once, with one voting gateway', () => {
-    const form = forming(false);
+    const form = formCommand(false);
     given()
       .when(form)
       .records(...oneVoter);
@@ -69,31 +69,31 @@ describe('a cluster', () => {
   });
 
   it('appoints a new standby when it loses one and a candidate exists', () => {
-    given(...pair, admitted(c, 'gateway'))
+    given(...pair, admittedEvent(c, 'gateway'))
       .when(remove(b))
-      .records(role(c, 'standby'), removed(b));
-    given(...three, admitted(d, 'gateway'))
+      .records(role(c, 'standby'), removedEvent(b));
+    given(...three, admittedEvent(d, 'gateway'))
       .when(remove(d))
-      .records(removed(d));
+      .records(removedEvent(d));
   });
 
   it('has no voters with an external database, through joins, removals and recovery', () => {
     const chosen: ClusterEvent = { type: 'ExternalEngineChosen', at: 1 };
-    const outside = [formed, chosen, admitted(a, 'gateway')];
+    const outside = [formed, chosen, admittedEvent(a, 'gateway')];
     given()
-      .when(forming(true))
+      .when(formCommand(true))
       .records(...outside);
     given(...outside)
       .when(admit(b))
-      .records(admitted(b, 'gateway'));
+      .records(admittedEvent(b, 'gateway'));
     for (const asked of ['voter', 'standby', 'witness'] as const) {
       given(...outside)
         .when(admit(b, asked))
         .refuses('external-engine');
     }
-    given(...outside, admitted(b, 'gateway'))
+    given(...outside, admittedEvent(b, 'gateway'))
       .when(remove(a))
-      .records(removed(a));
+      .records(removedEvent(a));
     given(...outside)
       .when(remove(a))
       .refuses('last-gateway');
@@ -106,19 +106,19 @@ describe('a cluster', () => {
   it('makes the second gateway a standby, and all three voters when a third joins', () => {
     given(...oneVoter)
       .when(admit(b))
-      .records(admitted(b, 'standby'));
+      .records(admittedEvent(b, 'standby'));
     given(...pair)
       .when(admit(c))
-      .records(admitted(c, 'voter'), role(b, 'voter'));
+      .records(admittedEvent(c, 'voter'), role(b, 'voter'));
     given(...three)
       .when(admit(d))
-      .records(admitted(d, 'gateway'));
+      .records(admittedEvent(d, 'gateway'));
   });
 
   it('accepts a witness as the third member', () => {
     given(...pair)
       .when(admit(c, 'witness'))
-      .records(admitted(c, 'witness'), role(b, 'voter'));
+      .records(admittedEvent(c, 'witness'), role(b, 'voter'));
     given(...oneVoter)
       .when(admit(c, 'witness'))
       .refuses('two-voters');
@@ -134,11 +134,11 @@ describe('a cluster', () => {
   });
 
   it('has five voters when two more are requested, and never more', () => {
-    const five = [...three, admitted(d, 'gateway'), admitted(e, 'voter'), role(d, 'voter')];
-    given(...three, admitted(d, 'gateway'))
+    const five = [...three, admittedEvent(d, 'gateway'), admittedEvent(e, 'voter'), role(d, 'voter')];
+    given(...three, admittedEvent(d, 'gateway'))
       .when(admit(e, 'voter'))
-      .records(admitted(e, 'voter'), role(d, 'voter'));
-    given(...five, admitted(facts('f'), 'gateway'))
+      .records(admittedEvent(e, 'voter'), role(d, 'voter'));
+    given(...five, admittedEvent(facts('f'), 'gateway'))
       .when(admit(facts('g'), 'voter'))
       .refuses('too-many-voters');
   });
@@ -150,9 +150,9 @@ describe('a cluster', () => {
     given(...three)
       .when(admit(d, 'standby'))
       .refuses('no-standby-needed');
-    given(...oneVoter, admitted(d, 'gateway'), admitted(b, 'standby'))
+    given(...oneVoter, admittedEvent(d, 'gateway'), admittedEvent(b, 'standby'))
       .when(admit(c))
-      .records(admitted(c, 'voter'), role(d, 'voter'), role(b, 'gateway'));
+      .records(admittedEvent(c, 'voter'), role(d, 'voter'), role(b, 'gateway'));
   });
 
   it('admits a gateway once, and reserves its name while it is a member', () => {
@@ -165,12 +165,12 @@ describe('a cluster', () => {
     given(...pair)
       .when(admit({ ...c, name: 'b' }))
       .refuses('name-taken');
-    given(...pair, removed(b))
+    given(...pair, removedEvent(b))
       .when(admit(b))
       .refuses('removed-member');
-    given(...pair, removed(b))
+    given(...pair, removedEvent(b))
       .when(admit({ ...b, node: 'b-00000002' }))
-      .records(admitted({ ...b, node: 'b-00000002' }, 'standby'));
+      .records(admittedEvent({ ...b, node: 'b-00000002' }, 'standby'));
   });
 });
 
@@ -178,8 +178,8 @@ describe('a member that leaves', () => {
   it('is simply removed if it does not vote; a repeated request is recorded once', () => {
     given(...pair)
       .when(remove(b))
-      .records(removed(b));
-    given(...pair, removed(b))
+      .records(removedEvent(b));
+    given(...pair, removedEvent(b))
       .when(remove(b))
       .recordsNothing();
     given(...pair)
@@ -188,9 +188,9 @@ describe('a member that leaves', () => {
   });
 
   it('is replaced by a follower', () => {
-    given(...three, admitted(d, 'gateway'))
+    given(...three, admittedEvent(d, 'gateway'))
       .when(remove(c))
-      .records(role(d, 'voter'), removed(c));
+      .records(role(d, 'voter'), removedEvent(c));
   });
 
   it("cannot be the only voter, because etcd's data could no longer be copied from it", () => {
@@ -200,7 +200,7 @@ describe('a member that leaves', () => {
         .refuses('only-voter');
     given(...pair)
       .when(remove(b))
-      .records(removed(b));
+      .records(removedEvent(b));
   });
 
   it('does not leave two voters behind, but leaves a pair on request', () => {
@@ -209,7 +209,7 @@ describe('a member that leaves', () => {
       .refuses('three-to-two');
     given(...three)
       .when(remove(c, true))
-      .records(role(b, 'standby'), removed(c));
+      .records(role(b, 'standby'), removedEvent(c));
     given(...witnessed)
       .when(remove(b, true))
       .refuses('three-to-two');
@@ -248,11 +248,11 @@ describe('a new generation', () => {
     };
     given(...three)
       .when(start(2, [a]))
-      .records(generation, role(c, 'gateway'), removed(a));
+      .records(generation, role(c, 'gateway'), removedEvent(a));
     given(...witnessed)
       .when(start(2, [a]))
-      .records(generation, removed(a), { type: 'WitnessRemoved', node: c.node, at: 1 });
-    const state = given(...three, generation, role(c, 'gateway'), removed(a)).state();
+      .records(generation, removedEvent(a), { type: 'WitnessRemoved', node: c.node, at: 1 });
+    const state = given(...three, generation, role(c, 'gateway'), removedEvent(a)).state();
     assert.equal(state.status === 'formed' && state.generation, 2);
   });
   it('must follow the previous one, and cannot start with a dead gateway', () => {
@@ -303,7 +303,7 @@ describe('a switchover', () => {
       .records();
     given(...switching, role(a, 'standby'))
       .when(remove(a))
-      .records(removed(a));
+      .records(removedEvent(a));
   });
 
   it('is refused in any other cluster, and until the CAs that a removed gateway knows are renewed', () => {
@@ -311,7 +311,7 @@ describe('a switchover', () => {
       given(...history)
         .when(begin(a))
         .refuses('not-a-pair');
-    given(...three, role(b, 'standby'), removed(c))
+    given(...three, role(b, 'standby'), removedEvent(c))
       .when(begin(b))
       .refuses('authorities-renewing');
   });

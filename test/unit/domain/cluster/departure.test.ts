@@ -12,11 +12,11 @@ const ca = { series: 1, certificate: 'Z3c' };
 const authorities = { gateway: ca, peer: ca, client: ca };
 const REASON = 'no other gateway takes 3 mails';
 
-const nodeOf = (name: string): string => `${name}-00000001`;
-function admitted(name: string, role: GatewayRole): ClusterEvent {
+const getNode = (name: string): string => `${name}-00000001`;
+function admittedEvent(name: string, role: GatewayRole): ClusterEvent {
   const etcd = { etcdClient: `https://${name}:2379`, etcdPeer: `https://${name}:2380` };
   const facts: MemberDetails = {
-    node: nodeOf(name),
+    node: getNode(name),
     name,
     publicKey: name,
     nodeKey: name,
@@ -32,32 +32,32 @@ const formed: ClusterEvent = {
   type: 'ClusterFormed',
   clusterId: 'id',
   generation: 1,
-  founder: nodeOf('a'),
+  founder: getNode('a'),
   authorities,
   at: 1,
 };
-const three = [formed, admitted('a', 'voter'), admitted('b', 'voter'), admitted('c', 'voter')];
-const four = [...three, admitted('d', 'gateway')];
+const three = [formed, admittedEvent('a', 'voter'), admittedEvent('b', 'voter'), admittedEvent('c', 'voter')];
+const four = [...three, admittedEvent('d', 'gateway')];
 
 const begin = (name: string, aim: DepartureGoal = 'out', toPair = false, at = 2): ClusterCommand => {
-  return { type: 'BeginDeparture', node: nodeOf(name), aim, toPair, at };
+  return { type: 'BeginDeparture', node: getNode(name), aim, toPair, at };
 };
-const begun = (name: string, aim: DepartureGoal = 'out', toPair = false, at = 2): ClusterEvent => {
-  return { type: 'DepartureBegun', node: nodeOf(name), aim, toPair, at };
+const begunEvent = (name: string, aim: DepartureGoal = 'out', toPair = false, at = 2): ClusterEvent => {
+  return { type: 'DepartureBegun', node: getNode(name), aim, toPair, at };
 };
 const complete = (name: string, of = 2): ClusterCommand => {
-  return { type: 'CompleteDeparture', node: nodeOf(name), startedAt: of, at: 3 };
+  return { type: 'CompleteDeparture', node: getNode(name), startedAt: of, at: 3 };
 };
 const giveUp = (name: string, of = 2): ClusterCommand => {
-  return { type: 'AbortDeparture', node: nodeOf(name), startedAt: of, reason: REASON, at: 3 };
+  return { type: 'AbortDeparture', node: getNode(name), startedAt: of, reason: REASON, at: 3 };
 };
 const callOff = (name: string): ClusterCommand => {
-  return { type: 'CancelDeparture', node: nodeOf(name), at: 3 };
+  return { type: 'CancelDeparture', node: getNode(name), at: 3 };
 };
-const givenUp: ClusterEvent = { type: 'DepartureGivenUp', node: nodeOf('c'), why: REASON, at: 3 };
-const calledOff: ClusterEvent = { type: 'DepartureCalledOff', node: nodeOf('c'), at: 3 };
-const removed: ClusterEvent = { type: 'GatewayRemoved', node: nodeOf('c'), at: 3 };
-const promoted: ClusterEvent = { type: 'GatewayRoleChanged', node: nodeOf('d'), role: 'voter', at: 3 };
+const givenUp: ClusterEvent = { type: 'DepartureGivenUp', node: getNode('c'), why: REASON, at: 3 };
+const calledOff: ClusterEvent = { type: 'DepartureCalledOff', node: getNode('c'), at: 3 };
+const removed: ClusterEvent = { type: 'GatewayRemoved', node: getNode('c'), at: 3 };
+const promoted: ClusterEvent = { type: 'GatewayRoleChanged', node: getNode('d'), role: 'voter', at: 3 };
 
 const departureAfter = (...events: ClusterEvent[]) => {
   const state = given(...events).state();
@@ -69,14 +69,14 @@ describe('a departing gateway', () => {
   it('is asked to leave once, and is removed when it has no messages left', () => {
     given(...four)
       .when(begin('c'))
-      .records(begun('c'));
-    given(...four, begun('c'))
+      .records(begunEvent('c'));
+    given(...four, begunEvent('c'))
       .when(begin('c', 'out', false, 9))
       .records();
-    given(...four, begun('c'))
+    given(...four, begunEvent('c'))
       .when(complete('c'))
       .records(promoted, removed);
-    assert.equal(departureAfter(...four, begun('c'), promoted, removed), null);
+    assert.equal(departureAfter(...four, begunEvent('c'), promoted, removed), null);
   });
 
   it('is not asked to leave if its removal would ultimately be rejected', () => {
@@ -85,26 +85,26 @@ describe('a departing gateway', () => {
       .refuses('three-to-two');
     given(...three)
       .when(begin('c', 'out', true))
-      .records(begun('c', 'out', true));
-    given(formed, admitted('a', 'voter')).when(begin('a')).refuses('last-gateway');
+      .records(begunEvent('c', 'out', true));
+    given(formed, admittedEvent('a', 'voter')).when(begin('a')).refuses('last-gateway');
     given(...four)
       .when(begin('x'))
       .refuses('unknown-member');
-    given(...three, admitted('w', 'witness'))
+    given(...three, admittedEvent('w', 'witness'))
       .when(begin('w'))
       .refuses('has-no-mail');
   });
 
   it('stays if the departure is cancelled, whatever else is in progress', () => {
-    given(...four, begun('c'))
+    given(...four, begunEvent('c'))
       .when(callOff('c'))
       .records(calledOff);
     for (const late of [complete('c'), giveUp('c'), callOff('c')]) {
-      given(...four, begun('c'), calledOff)
+      given(...four, begunEvent('c'), calledOff)
         .when(late)
         .records();
     }
-    const again = [...four, begun('c'), calledOff, begun('c', 'out', false, 7)];
+    const again = [...four, begunEvent('c'), calledOff, begunEvent('c', 'out', false, 7)];
     for (const late of [complete('c'), giveUp('c')]) {
       given(...again)
         .when(late)
@@ -113,26 +113,29 @@ describe('a departing gateway', () => {
   });
 
   it('accepts mail again if it cannot hand over its messages, and the reason is kept until the next attempt', () => {
-    given(...four, begun('c'))
+    given(...four, begunEvent('c'))
       .when(giveUp('c'))
       .records(givenUp);
-    assert.equal(departureAfter(...four, begun('c'), givenUp)?.givenUp, REASON);
-    given(...four, begun('c'), givenUp)
+    assert.equal(departureAfter(...four, begunEvent('c'), givenUp)?.givenUp, REASON);
+    given(...four, begunEvent('c'), givenUp)
       .when(complete('c'))
       .records();
-    given(...four, begun('c'), givenUp)
+    given(...four, begunEvent('c'), givenUp)
       .when(begin('c', 'out', false, 7))
-      .records(begun('c', 'out', false, 7));
-    assert.equal(departureAfter(...four, begun('c'), givenUp, begun('c', 'out', false, 7))?.givenUp, '');
+      .records(begunEvent('c', 'out', false, 7));
+    assert.equal(
+      departureAfter(...four, begunEvent('c'), givenUp, begunEvent('c', 'out', false, 7))?.givenUp,
+      '',
+    );
   });
 
   it('is the only one at a time, because the others take its messages', () => {
-    given(...four, begun('c'))
+    given(...four, begunEvent('c'))
       .when(begin('d'))
       .refuses('another-departure');
-    given(...four, begun('c'), givenUp)
+    given(...four, begunEvent('c'), givenUp)
       .when(begin('d'))
-      .records(begun('d'));
+      .records(begunEvent('d'));
   });
 
   it('is needed again when a new generation starts', () => {
@@ -140,11 +143,11 @@ describe('a departing gateway', () => {
       type: 'GenerationStarted',
       generation: 2,
       from: '9',
-      dead: [nodeOf('a')],
+      dead: [getNode('a')],
       authorities,
       at: 4,
     };
-    assert.equal(departureAfter(...four, begun('c'), started), null);
+    assert.equal(departureAfter(...four, begunEvent('c'), started), null);
   });
 });
 
@@ -152,19 +155,19 @@ describe('a draining gateway', () => {
   it('stays a member, and can be asked to leave afterwards', () => {
     given(...three)
       .when(begin('c', 'empty'))
-      .records(begun('c', 'empty'));
-    given(...three, begun('c', 'empty'))
+      .records(begunEvent('c', 'empty'));
+    given(...three, begunEvent('c', 'empty'))
       .when(complete('c'))
       .records();
-    given(...four, begun('c', 'empty'))
+    given(...four, begunEvent('c', 'empty'))
       .when(begin('c'))
-      .records(begun('c'));
-    given(...four, begun('c'))
+      .records(begunEvent('c'));
+    given(...four, begunEvent('c'))
       .when(begin('c', 'empty'))
       .records();
   });
 
   it('is never the last one that accepts mail', () => {
-    given(formed, admitted('a', 'voter')).when(begin('a', 'empty')).refuses('last-gateway');
+    given(formed, admittedEvent('a', 'voter')).when(begin('a', 'empty')).refuses('last-gateway');
   });
 });

@@ -15,8 +15,8 @@ const begun = { type: 'UpgradeBegun', ...request } as const;
 const advance = (revision: number) => ({ type: 'AdvanceUpgrade', revision, way: method, at }) as const;
 const inStep = (step: UpgradeStep, name = 'a') =>
   ({ type: 'UpgradeStepBegun', name, step, way: method, at }) as const;
-const upgraded = (name: string) => ({ type: 'GatewayUpgraded', name, version: '2.0', at }) as const;
-const stopped = (step: UpgradeStep) =>
+const upgradedEvent = (name: string) => ({ type: 'GatewayUpgraded', name, version: '2.0', at }) as const;
+const stoppedEvent = (step: UpgradeStep) =>
   ({ type: 'UpgradeStopped', name: 'a', step, cause: 'why', at }) as const;
 const resume = (...members: string[]) =>
   ({ type: 'ResumeUpgrade', members, withoutDrain: false, at }) as const;
@@ -32,18 +32,18 @@ describe('an upgrade', () => {
     given(begun)
       .when({ ...begin, version: '3.0' })
       .refuses('another-upgrade');
-    given(begun, stopped('wait')).when(begin).refuses('another-upgrade');
+    given(begun, stoppedEvent('wait')).when(begin).refuses('another-upgrade');
     given()
       .when({ ...begin, gateways: [] })
       .refuses('nothing-to-upgrade');
   });
   it('proceeds step by step and gateway by gateway, and completes with the last', () => {
     given(begun).when(advance(1)).records(inStep('drain'));
-    given(begun, inStep('accept')).when(advance(2)).records(upgraded('a'));
-    given(begun, upgraded('a')).when(advance(2)).records(inStep('drain', 'b'));
-    given(begun, upgraded('a'), inStep('accept', 'b'))
+    given(begun, inStep('accept')).when(advance(2)).records(upgradedEvent('a'));
+    given(begun, upgradedEvent('a')).when(advance(2)).records(inStep('drain', 'b'));
+    given(begun, upgradedEvent('a'), inStep('accept', 'b'))
       .when(advance(3))
-      .records(upgraded('b'), { type: 'UpgradeEnded', end: 'complete', at });
+      .records(upgradedEvent('b'), { type: 'UpgradeEnded', end: 'complete', at });
   });
   it('ignores reports about a past step, including those of an earlier upgrade', () => {
     given(begun, inStep('drain')).when(advance(1)).recordsNothing();
@@ -55,21 +55,24 @@ describe('an upgrade', () => {
   it('stops with the gateway, step and cause, and then does not proceed', () => {
     given(begun, inStep('check'))
       .when({ type: 'StopUpgrade', revision: 2, cause: 'why', at })
-      .records(stopped('check'));
-    given(begun, stopped('wait')).when(advance(2)).recordsNothing();
+      .records(stoppedEvent('check'));
+    given(begun, stoppedEvent('wait')).when(advance(2)).recordsNothing();
   });
   it('resumes before the installation step, so that the other gateways are checked again', () =>
-    given(begun, inStep('install'), stopped('install'))
+    given(begun, inStep('install'), stoppedEvent('install'))
       .when(resume('a-1', 'b-1'))
       .records({ ...resumed, step: 'drain' }));
   it('continues without a gateway that was removed', () =>
-    given(begun, inStep('check'), stopped('check'))
+    given(begun, inStep('check'), stoppedEvent('check'))
       .when(resume('b-1'))
       .records({ ...resumed, gateways: [b], step: 'wait' }));
   it('cannot be resumed after it is cancelled', () =>
     given(begun, calledOff).when(resume('a-1')).refuses('no-upgrade'));
   it('keeps a faulty gateway drained until it is cancelled', () => {
-    assert.equal(shouldStayDrained(given(begun, inStep('check'), stopped('check')).state(), 'a-1'), true);
+    assert.equal(
+      shouldStayDrained(given(begun, inStep('check'), stoppedEvent('check')).state(), 'a-1'),
+      true,
+    );
     assert.equal(shouldStayDrained(given(begun, inStep('check'), calledOff).state(), 'a-1'), false);
   });
 });

@@ -10,8 +10,11 @@ const users = {
   isInternal: (address: string) => address.endsWith('@example.org'),
   isUser: (address: string) => [alice, boss].includes(address),
 };
-const by = (from: string | null, mailFrom: string | null, more: Partial<AuthorClaim> = {}): string | null =>
-  resolveAuthor({ ...directClaim(from), ...more }, mailFrom, users).address;
+const resolveAddress = (
+  from: string | null,
+  mailFrom: string | null,
+  more: Partial<AuthorClaim> = {},
+): string | null => resolveAuthor({ ...directClaim(from), ...more }, mailFrom, users).address;
 
 describe('the author of a message from inside', () => {
   it('is the From address, wherever bounces go', () => {
@@ -23,17 +26,21 @@ describe('the author of a message from inside', () => {
       'Invoices@EXAMPLE.org'.toLowerCase(),
       null,
     ]) {
-      assert.equal(by('invoices@example.org', mailFrom), 'invoices@example.org', `MAIL FROM ${mailFrom}`);
+      assert.equal(
+        resolveAddress('invoices@example.org', mailFrom),
+        'invoices@example.org',
+        `MAIL FROM ${mailFrom}`,
+      );
     }
   });
 
   it('is the user on whose behalf the sender declares to write', () => {
-    assert.equal(by(boss, alice, { sentBy: alice }), boss);
+    assert.equal(resolveAddress(boss, alice, { sentBy: alice }), boss);
   });
 
   it('is not a user whom a colleague impersonates', () => {
-    assert.equal(by(boss, alice), alice);
-    assert.equal(by(boss, alice, { sentBy: 'secretary@example.org' }), alice);
+    assert.equal(resolveAddress(boss, alice), alice);
+    assert.equal(resolveAddress(boss, alice, { sentBy: 'secretary@example.org' }), alice);
   });
 
   it("is no internal user for an external author's message, however its sender was rewritten", () => {
@@ -43,22 +50,26 @@ describe('the author of a message from inside', () => {
       'list-bounces@example.org',
       alice,
     ])
-      assert.equal(by(zoe, mailFrom), null, `MAIL FROM ${mailFrom}`);
+      assert.equal(resolveAddress(zoe, mailFrom), null, `MAIL FROM ${mailFrom}`);
   });
 
   it('is no one for a forged internal From that came from outside and is forwarded', () => {
     for (const mailFrom of [boss, 'list-bounces@example.org', alice, null])
-      assert.equal(by(boss, mailFrom, { isForwarded: true, sentBy: alice }), null, `MAIL FROM ${mailFrom}`);
-    assert.equal(by(boss, zoe), null);
-    assert.equal(by(boss, 'SRS0=x1=ab=third.example=zoe@example.org'), null);
-    assert.equal(by(boss, 'bounces+SRS=44ldt=IX@example.org'), null);
-    assert.equal(by(boss, 'srs1=y2=other.example==x1=ab=third.example=zoe@example.org'), null);
+      assert.equal(
+        resolveAddress(boss, mailFrom, { isForwarded: true, sentBy: alice }),
+        null,
+        `MAIL FROM ${mailFrom}`,
+      );
+    assert.equal(resolveAddress(boss, zoe), null);
+    assert.equal(resolveAddress(boss, 'SRS0=x1=ab=third.example=zoe@example.org'), null);
+    assert.equal(resolveAddress(boss, 'bounces+SRS=44ldt=IX@example.org'), null);
+    assert.equal(resolveAddress(boss, 'srs1=y2=other.example==x1=ab=third.example=zoe@example.org'), null);
   });
 
   it('is the envelope sender if From is not a single valid address', () => {
-    assert.equal(by(null, alice), alice);
-    assert.equal(by(null, zoe), null);
-    assert.equal(by(null, null), null);
+    assert.equal(resolveAddress(null, alice), alice);
+    assert.equal(resolveAddress(null, zoe), null);
+    assert.equal(resolveAddress(null, null), null);
   });
 });
 

@@ -13,7 +13,7 @@ import { readAutocryptKey } from '#domain/mail/headers/autocrypt.ts';
 import { buildOutline } from '#domain/mail/quarantine/message-outline.ts';
 import { buildStrippedMessage } from '#domain/mail/stripped-message.ts';
 import { isReplyOrForward, ownThreadKeys, referencedKeys } from '#domain/mail/thread-keys.ts';
-import { mail, parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import { mail, parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 import { fuzz, fuzzSeed, splice, TEXT_MUTATORS, toTokens, truncate } from '#test/support/fault/mutation.ts';
 import {
   ABSENCE_NOTICES,
@@ -74,7 +74,7 @@ describe(`mutated input, seed ${SEED}`, () => {
           boundary: 'new',
         } as const;
         const stripped = Buffer.from(buildStrippedMessage(message, header, options));
-        parsed(stripped);
+        parseEntity(stripped);
         // Header fields stay readable in any case.
         if (!header.fields.some(({ value }) => value.includes(BODY))) assert.ok(!stripped.includes(BODY));
       },
@@ -141,7 +141,7 @@ describe(`mutated input, seed ${SEED}`, () => {
       feed(input) {
         const value = input.toString().replace(/[\r\n]+/g, '\r\n ');
         const demand = parseEncryptionDemand(
-          parsed(Buffer.from(`${ENCRYPT_HEADER}: ${value}\r\n\r\n`)).header,
+          parseEntity(Buffer.from(`${ENCRYPT_HEADER}: ${value}\r\n\r\n`)).header,
         );
         const text = decodeEncodedWords(value.replaceAll('\r\n', '')).trim().toLowerCase();
         if (text === 'no') return;

@@ -32,7 +32,7 @@ const seed = fuzzSeed(2026);
 const MAIL_MS_MAX = 3_000;
 
 /** mulberry32, so that a seed reproduces its run. */
-function randomOf(start: number): (below: number) => number {
+function seededRandom(start: number): (below: number) => number {
   let state = start >>> 0;
   return (below) => {
     state = (state + 0x6d2b79f5) >>> 0;
@@ -113,7 +113,7 @@ function exercise(bytes: Buffer, octets: Octets): void {
 
 describe('parsers of untrusted mail', () => {
   it(`give documented results for mutated mail (seed ${seed})`, () => {
-    const random = randomOf(seed);
+    const random = seededRandom(seed);
     const corpus = fixtureNames.map(fixture);
     const mails = [...corpus];
     for (const n of fuzzCases(CASES, 1 / 2)) {

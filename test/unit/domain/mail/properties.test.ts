@@ -5,53 +5,54 @@ import { toOctets } from '#domain/formats/mime/octets.ts';
 import { decodeSubject, removeCommands, wordsInBraces } from '#domain/formats/mime/subject.ts';
 import { extractMessageProperties } from '#domain/mail/properties.ts';
 import { detectProtection, findProtections } from '#domain/mail/structure/protection-kind.ts';
-import { fixture, fixtureNames, mail, parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import { fixture, fixtureNames, mail, parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 
-const of = (bytes: Buffer) => extractMessageProperties(toOctets(bytes), parsed(bytes));
-const named = (name: string) => of(fixture(name));
-const kindsOf = (bytes: Buffer) =>
-  findProtections(toOctets(bytes), parsed(bytes)).map((p) => `${p.technology} ${p.kind}`);
+const extractProperties = (bytes: Buffer) => extractMessageProperties(toOctets(bytes), parseEntity(bytes));
+const fixtureProperties = (name: string) => extractProperties(fixture(name));
+const getKinds = (bytes: Buffer) =>
+  findProtections(toOctets(bytes), parseEntity(bytes)).map((p) => `${p.technology} ${p.kind}`);
 
 describe('the properties of a message', () => {
   it('include its size, subject and ID', () => {
-    const mixed = named('utf8-8bit.eml');
+    const mixed = fixtureProperties('utf8-8bit.eml');
     assert.equal(mixed.subject, 'Grüße');
     assert.equal(mixed.messageId, '<2@example.com>');
     assert.deepEqual(mixed.sizeBytes, fixture('utf8-8bit.eml').length);
-    assert.equal(named('no-body.eml').messageId, null);
-    assert.equal(of(mail('\nx')).subject, '');
+    assert.equal(fixtureProperties('no-body.eml').messageId, null);
+    assert.equal(extractProperties(mail('\nx')).subject, '');
   });
   it('include its attachments, with decoded names and types', () => {
-    assert.deepEqual(named('outlook-mixed.eml').attachments, [
+    assert.deepEqual(fixtureProperties('outlook-mixed.eml').attachments, [
       { name: 'Übersicht.xls', type: 'application/vnd.ms-excel' },
     ]);
-    assert.deepEqual(named('apple-rfc2231.eml').attachments, []); // An inline image.
-    assert.deepEqual(named('tnef.eml').attachments, [
+    assert.deepEqual(fixtureProperties('apple-rfc2231.eml').attachments, []); // An inline image.
+    assert.deepEqual(fixtureProperties('tnef.eml').attachments, [
       { name: 'winmail.dat', type: 'application/ms-tnef', isPackage: true, isOpaque: true },
     ]);
-    assert.deepEqual(named('nested-forward.eml').attachments, [
+    assert.deepEqual(fixtureProperties('nested-forward.eml').attachments, [
       { name: 'Original.eml', type: 'message/rfc822' },
       { name: '', type: 'message/rfc822' },
     ]);
     const file = 'Content-Disposition: attachment; filename=tool.exe\nContent-Type: application/x-a\n\nx';
     const inner = `Content-Type: multipart/mixed; boundary=c\n\n--c\n\nhello\n--c\n${file}\n--c--`;
     const forwarded = `Content-Type: multipart/mixed; boundary=b\n\n--b\nContent-Type: message/rfc822\n\n${inner}\n--b--`;
-    assert.deepEqual(of(mail(forwarded)).attachments, [
+    assert.deepEqual(extractProperties(mail(forwarded)).attachments, [
       { name: '', type: 'message/rfc822' },
       { name: 'tool.exe', type: 'application/x-a', isInside: true },
     ]);
-    assert.deepEqual(named('signed-smime.eml').attachments, []);
-    assert.deepEqual(named('encrypted-smime.eml').attachments, []);
-    assert.deepEqual(named('calendar.eml').attachments, []);
-    assert.deepEqual(of(mail('Content-Type: text/plain; name="..\\\\..\\\\a\u0000.txt"\n\nx')).attachments, [
-      { name: '..\\..\\a.txt', type: 'text/plain' },
-    ]);
+    assert.deepEqual(fixtureProperties('signed-smime.eml').attachments, []);
+    assert.deepEqual(fixtureProperties('encrypted-smime.eml').attachments, []);
+    assert.deepEqual(fixtureProperties('calendar.eml').attachments, []);
+    assert.deepEqual(
+      extractProperties(mail('Content-Type: text/plain; name="..\\\\..\\\\a\u0000.txt"\n\nx')).attachments,
+      [{ name: '..\\..\\a.txt', type: 'text/plain' }],
+    );
   });
   it('include priority and sensitivity', () => {
-    const mixed = named('outlook-mixed.eml');
+    const mixed = fixtureProperties('outlook-mixed.eml');
     assert.equal(mixed.priority, 'high');
     assert.equal(mixed.sensitivity, 'company-confidential');
-    const priority = (field: string) => of(mail(`${field}\n\nx`)).priority;
+    const priority = (field: string) => extractProperties(mail(`${field}\n\nx`)).priority;
     assert.deepEqual(
       [
         'X-Priority: 2',
@@ -65,10 +66,10 @@ describe('the properties of a message', () => {
       ].map(priority),
       ['high', 'low', 'normal', 'high', 'low', 'low', 'normal', 'normal'],
     );
-    assert.equal(of(mail('Sensitivity: whatever\n\nx')).sensitivity, null);
+    assert.equal(extractProperties(mail('Sensitivity: whatever\n\nx')).sensitivity, null);
   });
   it('include its protection, as shown by its structure', () => {
-    const flags = (name: string) => [named(name).isEncrypted, named(name).isSigned];
+    const flags = (name: string) => [fixtureProperties(name).isEncrypted, fixtureProperties(name).isSigned];
     assert.deepEqual(flags('plain-7bit.eml'), [false, false]);
     assert.deepEqual(flags('signed-smime.eml'), [false, true]);
     assert.deepEqual(flags('encrypted-smime.eml'), [true, false]);
@@ -77,19 +78,19 @@ describe('the properties of a message', () => {
   });
   it('include whether it is a calendar, automatic or list message', () => {
     assert.deepEqual(
-      fixtureNames.filter((name) => named(name).isCalendar),
+      fixtureNames.filter((name) => fixtureProperties(name).isCalendar),
       ['calendar.eml'],
     );
     assert.deepEqual(
-      fixtureNames.filter((name) => named(name).isAutomatic),
+      fixtureNames.filter((name) => fixtureProperties(name).isAutomatic),
       ['auto-reply.eml'],
     );
     assert.deepEqual(
-      fixtureNames.filter((name) => named(name).isFromList),
+      fixtureNames.filter((name) => fixtureProperties(name).isFromList),
       ['auto-reply.eml', 'list.eml'],
     );
     assert.equal(
-      of(
+      extractProperties(
         mail(
           'Content-Type: multipart/mixed; boundary=b\n\n--b\nContent-Type: message/rfc822\n\nContent-Type: text/calendar\n\nx\n--b--\n',
         ),
@@ -101,7 +102,7 @@ describe('the properties of a message', () => {
 
 describe('the kind of protection', () => {
   it('is derived from types, parameters, names and armour', () => {
-    const kind = (head: string, body = 'x') => kindsOf(mail(`${head}\n\n${body}\n`));
+    const kind = (head: string, body = 'x') => getKinds(mail(`${head}\n\n${body}\n`));
     assert.deepEqual(kind('Content-Type: application/pkcs7-mime'), ['smime opaque']);
     assert.deepEqual(kind('Content-Type: application/x-pkcs7-mime; smime-type=Signed-Data'), [
       'smime signed',
@@ -151,9 +152,9 @@ describe('the kind of protection', () => {
     const nested = mail(
       'Content-Type: multipart/mixed; boundary=b\n\n--b\n\nhi\n--b\nContent-Type: application/pkcs7-mime; smime-type=enveloped-data\n\nMIA=\n--b--\n',
     );
-    assert.equal(detectProtection(toOctets(nested), parsed(nested)), null);
-    assert.deepEqual(kindsOf(nested), ['smime encrypted']);
-    assert.deepEqual(kindsOf(fixture('inline-pgp.eml')), ['openpgp inline-signed']);
+    assert.equal(detectProtection(toOctets(nested), parseEntity(nested)), null);
+    assert.deepEqual(getKinds(nested), ['smime encrypted']);
+    assert.deepEqual(getKinds(fixture('inline-pgp.eml')), ['openpgp inline-signed']);
   });
 });
 
@@ -170,7 +171,7 @@ describe('commands in a subject', () => {
     assert.equal(removeCommands('{ENCRYPT}', commands), '');
     assert.equal(removeCommands('Re: AW: {encrypt} {Encrypt} x { send  KEYS }', commands), 'Re: AW: x');
     assert.equal(
-      decodeSubject(parsed(mail('Subject: =?utf-8?q?=7Bencrypt=7D_a=0Ab?=\n\nx')).header),
+      decodeSubject(parseEntity(mail('Subject: =?utf-8?q?=7Bencrypt=7D_a=0Ab?=\n\nx')).header),
       '{encrypt} a b',
     );
   });
@@ -193,7 +194,7 @@ describe('commands in a subject', () => {
 });
 
 describe('a request for encryption', () => {
-  const withSubject = (word: string) => of(mail(`Subject: ${word}\n\nx`));
+  const withSubject = (word: string) => extractProperties(mail(`Subject: ${word}\n\nx`));
 
   it('is found in a subject of any charset', () => {
     for (const word of ['cp932?B?e3NlY3VyZX0=', 'ibm850?Q?=7Bsecure=7D_=81', 'utf-7?Q?+AHs-secure+AH0-'])
@@ -204,7 +205,7 @@ describe('a request for encryption', () => {
     for (const [word, text] of Object.entries(cases)) assert.equal(withSubject(`=?${word}?=`).subject, text);
   });
   it('is found in other spellings of the Sensitivity field', () => {
-    const sensitivity = (value: string) => of(mail(`Sensitivity: ${value}\n\nx`)).sensitivity;
+    const sensitivity = (value: string) => extractProperties(mail(`Sensitivity: ${value}\n\nx`)).sensitivity;
     for (const value of ['Confidential', 'Company Confidential', 'CompanyConfidential'])
       assert.equal(sensitivity(value), 'company-confidential');
     assert.equal(sensitivity('Non-Confidential'), null);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseHeader } from '#domain/formats/mime/header.ts';
 import { sensitivityLabels } from '#domain/mail/properties.ts';
-import { holds } from '../policy/facts.ts';
+import { conditionHolds } from '../policy/facts.ts';
 
 const A = '88914ebd-7e6c-4e12-a031-a9906be2db14';
 const B = 'f265efc6-e181-49d6-80f4-fae95cf838a0';
@@ -62,8 +62,8 @@ describe('a sensitivity label', () => {
   it('is matched by name or GUID', () => {
     const labels = [{ guid: A, name: 'Highly Confidential' }];
     for (const label of ['highly confidential', '*confidential*', A.toUpperCase(), ['Secret', A], '*'])
-      assert.ok(holds({ label }, {}, { labels }), String(label));
-    for (const label of ['Confidential', B]) assert.ok(!holds({ label }, {}, { labels }), label);
-    assert.ok(!holds({ label: '*' }));
+      assert.ok(conditionHolds({ label }, {}, { labels }), String(label));
+    for (const label of ['Confidential', B]) assert.ok(!conditionHolds({ label }, {}, { labels }), label);
+    assert.ok(!conditionHolds({ label: '*' }));
   });
 });

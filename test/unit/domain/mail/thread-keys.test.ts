@@ -28,7 +28,7 @@ function isRelated(text: string, original = ORIGINAL): boolean {
 }
 
 const index = (bytes: number): string => `Thread-Index: ${Buffer.alloc(bytes, 1).toString('base64')}`;
-const attached = (type: string): string =>
+const asAttachment = (type: string): string =>
   `Content-Type: multipart/mixed; boundary=b\n\n--b\nContent-Type: ${type}\nContent-Transfer-Encoding: base64\n\n${btoa(`${ORIGINAL}\n\nText`)}\n--b--`;
 
 it('finds the original however a client refers to it', () => {
@@ -62,10 +62,10 @@ it('finds the original however a client refers to it', () => {
     'Subject: Lab results (fwd)',
     `${index(22)}\nThread-Topic: Lab results\nSubject: FW: Lab results - please check`,
     'In-Reply-To:\nSubject: Re: Lab results',
-    attached('message/rfc822'),
-    attached('text/rfc822-headers'),
-    attached('message/global-headers'),
-    attached('application/octet-stream; name=Results.EML'),
+    asAttachment('message/rfc822'),
+    asAttachment('text/rfc822-headers'),
+    asAttachment('message/global-headers'),
+    asAttachment('application/octet-stream; name=Results.EML'),
   ])
     assert.ok(isRelated(text), text);
 });
@@ -163,29 +163,29 @@ it('finds an attached message that has no Message-ID by its index', () => {
   assert.ok(isRelated(`Content-Type: message/rfc822\n\n${index(22)}`, index(22)));
 });
 
-const meeting = (method: string, lines: string, type = 'text/calendar'): string =>
+const buildMeeting = (method: string, lines: string, type = 'text/calendar'): string =>
   `Content-Type: ${type}\n\nBEGIN:VCALENDAR\nMETHOD:${method}\nBEGIN:VEVENT\n${lines}\nEND:VEVENT\nEND:VCALENDAR`;
 
-function keysOf(text: string): string[] {
+function getKeys(text: string): string[] {
   const { octets, entity } = parse(text);
   return referencedKeys(octets, entity);
 }
 
 it('ties the messages about a meeting together by its UID', () => {
-  const request = parse(meeting('REQUEST', 'UID:7f@a.example'));
+  const request = parse(buildMeeting('REQUEST', 'UID:7f@a.example'));
   const own = meetingKeys(request.octets, request.entity);
-  const isAboutIt = (text: string): boolean => keysOf(text).some((key) => own.includes(key));
+  const isAboutIt = (text: string): boolean => getKeys(text).some((key) => own.includes(key));
   for (const text of [
-    meeting('REPLY', 'UID:7f@a.example'),
-    meeting('REQUEST', 'UID:7f_R20270201T090000@a.example'),
-    meeting('REQUEST', 'UID:80@a.example\nRELATED-TO:7f@a.example'),
-    meeting('CANCEL', 'uid;VALUE=TEXT:7f@a.\n example'),
-    meeting('PUBLISH', 'UID:7f@a.example', 'application/octet-stream; name=Review.ICS'),
-    `Content-Type: message/rfc822\n\n${meeting('REQUEST', 'UID:7f@a.example')}`,
+    buildMeeting('REPLY', 'UID:7f@a.example'),
+    buildMeeting('REQUEST', 'UID:7f_R20270201T090000@a.example'),
+    buildMeeting('REQUEST', 'UID:80@a.example\nRELATED-TO:7f@a.example'),
+    buildMeeting('CANCEL', 'uid;VALUE=TEXT:7f@a.\n example'),
+    buildMeeting('PUBLISH', 'UID:7f@a.example', 'application/octet-stream; name=Review.ICS'),
+    `Content-Type: message/rfc822\n\n${buildMeeting('REQUEST', 'UID:7f@a.example')}`,
   ])
     assert.ok(isAboutIt(text), text);
-  assert.ok(!isAboutIt(meeting('REPLY', 'UID:80@a.example')));
-  assert.deepEqual(keysOf(meeting('REPLY', 'UID:')), []);
+  assert.ok(!isAboutIt(buildMeeting('REPLY', 'UID:80@a.example')));
+  assert.deepEqual(getKeys(buildMeeting('REPLY', 'UID:')), []);
 });
 
 it('reads the UID of a single or recurring meeting in winmail.dat', () => {
@@ -199,11 +199,11 @@ it('reads the UID of a single or recurring meeting in winmail.dat', () => {
 });
 
 it('treats a response that quotes a meeting and names no message like a bare forward', () => {
-  const isBare = (text: string): boolean => keysOf(text).includes(BARE_FORWARD_KEY);
-  assert.ok(isBare(meeting('REPLY', 'UID:7f\nDESCRIPTION:Staffing')));
-  assert.ok(!isBare(meeting('REPLY', 'UID:7f')));
-  assert.ok(!isBare(meeting('REQUEST', 'UID:7f\nDESCRIPTION:Staffing')));
-  assert.ok(!isBare(`In-Reply-To: <x@b>\n${meeting('REPLY', 'UID:7f\nDESCRIPTION:Staffing')}`));
+  const isBare = (text: string): boolean => getKeys(text).includes(BARE_FORWARD_KEY);
+  assert.ok(isBare(buildMeeting('REPLY', 'UID:7f\nDESCRIPTION:Staffing')));
+  assert.ok(!isBare(buildMeeting('REPLY', 'UID:7f')));
+  assert.ok(!isBare(buildMeeting('REQUEST', 'UID:7f\nDESCRIPTION:Staffing')));
+  assert.ok(!isBare(`In-Reply-To: <x@b>\n${buildMeeting('REPLY', 'UID:7f\nDESCRIPTION:Staffing')}`));
 });
 
 it('takes a message for a reply only by its references, its index, a usual prefix or a generated ticket number', () => {

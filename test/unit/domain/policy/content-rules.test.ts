@@ -43,7 +43,7 @@ const withFindings = (facts: RecipientFacts, searches: readonly ContentSearch[],
   content: { ...facts.content, ...Object.fromEntries(searches.map((search) => [search.key, found(search)])) },
 });
 
-const planOf = (
+const planFor = (
   rules: CompiledRuleSet,
   m: MailFacts,
   recipient: RecipientFacts,
@@ -60,8 +60,8 @@ function searchAndPlan(
   to = partner,
 ): RecipientPlan {
   const searched = withFindings(to, requiredSearches(rules, m, to, past), found);
-  const monitored = monitorSearches(rules, m, searched, planOf(rules, m, searched, past).rule);
-  return planOf(rules, m, withFindings(searched, monitored, found), past);
+  const monitored = monitorSearches(rules, m, searched, planFor(rules, m, searched, past).rule);
+  return planFor(rules, m, withFindings(searched, monitored, found), past);
 }
 
 const result = (rules: object[], finding: ContentFinding, past: string[] = []): string =>
@@ -109,7 +109,7 @@ describe('a condition on content', () => {
   });
 
   it('quarantines rather than guesses if a search is missing', () => {
-    const { end } = planOf(compileRules([rule('x', ibans('no-match'), ENCRYPT), REST]), mail, partner);
+    const { end } = planFor(compileRules([rule('x', ibans('no-match'), ENCRYPT), REST]), mail, partner);
     assert.equal(end.kind === 'hold' && end.reason, 'content-not-searched');
   });
 
@@ -132,12 +132,15 @@ describe('a condition on content', () => {
 
   it('has one line in the trace, however many conditions its rule has', () => {
     const when = { any: [ibans('match'), { content: { words: ['salary'], unreadable: 'match' } }] };
-    const found: Found = ({ query }) => ({
+    const scanResult: Found = ({ query }) => ({
       ...SCAN,
       counts: query.detectors.length > 0 ? { iban: 2 } : { words: 1 },
     });
     for (const monitor of [false, true]) {
-      const { reasons } = searchAndPlan(compileRules([rule('x', when, ENCRYPT, { monitor }), REST]), found);
+      const { reasons } = searchAndPlan(
+        compileRules([rule('x', when, ENCRYPT, { monitor }), REST]),
+        scanResult,
+      );
       assert.deepEqual(
         reasons.map(formatReason).filter((line) => line.startsWith('content for')),
         [
@@ -148,13 +151,13 @@ describe('a condition on content', () => {
   });
 
   it('reports only the alternative that holds if its rule has supporting words', () => {
-    const words = (entries: string[], more = {}) => ({
+    const wordCondition = (entries: string[], more = {}) => ({
       content: { words: entries, unreadable: 'match', ...more },
     });
     const when = {
       any: [
-        { all: [ibans('match'), words(['her'])] },
-        words(['asthma', 'gout'], { near: ['list:people', 'patient'], atLeast: 2 }),
+        { all: [ibans('match'), wordCondition(['her'])] },
+        wordCondition(['asthma', 'gout'], { near: ['list:people', 'patient'], atLeast: 2 }),
       ],
     };
     const plan = (hits: number, unreadable: ContentFinding['unreadable'], monitor = false) =>
@@ -191,18 +194,18 @@ describe('a condition on content', () => {
   });
 
   it('is explained by counts, and to the sender only if it changed the outcome', () => {
-    const found = () => ({
+    const scanResult = () => ({
       counts: { iban: 2, 'list:health': 1, 'pattern:1': 3 },
       unreadable: SCAN.unreadable,
     });
     const first = rule('x', ibans('hold'), ENCRYPT);
-    const plan = searchAndPlan(compileRules([first, REST]), found);
+    const plan = searchAndPlan(compileRules([first, REST]), scanResult);
     assert.equal(
       formatReason(plan.reasons.at(-1)!),
       "content for the rule 'x': IBAN × 2, words of the list health × 1, pattern #1 × 3, a part could not be read (a scan, picture or recording)",
     );
     const notifies = (rules: object[], beside = {}) =>
-      searchAndPlan(compileRules(rules, beside), found).content?.notifiesSender;
+      searchAndPlan(compileRules(rules, beside), scanResult).content?.notifiesSender;
     const encryptRest = rule('y', { always: true }, ENCRYPT);
     assert.equal(notifies([first, REST]), true);
     assert.equal(notifies([rule('x', { not: ibans('hold') }, NOTHING), encryptRest]), true);
@@ -239,7 +242,7 @@ describe('a rule in monitor mode', () => {
     assert.deepEqual(matches(TWO), ['encrypts encrypt', 'doubts bounce', 'any hold']);
     assert.deepEqual(matches(SCAN), ['encrypts encrypt', 'doubts unreadable', 'any hold']);
     assert.deepEqual(matches(NOTHING_FOUND), ['any hold']);
-    const failed = planOf(rules, mail, partner);
+    const failed = planFor(rules, mail, partner);
     assert.equal(failed.rule, 'rest');
     assert.match(failed.reasons.map(formatReason).join(), /'encrypts' could not be evaluated/);
   });
@@ -313,8 +316,8 @@ describe('any rules on content', () => {
         possible: { ...partner.possible, smime: key === 'known' },
         ...(key === 'lookup failed' && { failedLookups }),
       };
-      const found: Found = ({ query }) => findings[WORDS.indexOf(query.words[0]!.entries[0]!)]!;
-      const plan = searchAndPlan(rules, found, past, m, to);
+      const scanResult: Found = ({ query }) => findings[WORDS.indexOf(query.words[0]!.entries[0]!)]!;
+      const plan = searchAndPlan(rules, scanResult, past, m, to);
       const acting = compileRuleSet({
         ...rules.source,
         rules: rules.source.rules.filter(({ monitor }) => !monitor),
@@ -322,9 +325,9 @@ describe('any rules on content', () => {
       const everything = withFindings(
         to,
         acting.rules.flatMap(({ searches }) => searches),
-        found,
+        scanResult,
       );
-      assert.equal(planEffectKey(plan), planEffectKey(planOf(acting, m, everything, past)));
+      assert.equal(planEffectKey(plan), planEffectKey(planFor(acting, m, everything, past)));
       if (describePlan(plan).result !== QUARANTINED) return;
       quarantined += 1;
       assert.deepEqual(past, [], 'a released message is not quarantined for the same reason again');

@@ -166,18 +166,18 @@ it('records an override, which needs permission and does not cover portal messag
 
 it('starts a conversation with a keyword, even if another rule applies, but not with a sender', () => {
   const ruleSet = ruleSetTemplate('board-and-hr', ['alice@example.org']);
-  const starts = (facts: MailFacts): boolean =>
+  const startsConversation = (facts: MailFacts): boolean =>
     isConfidential(compileRuleSet(ruleSet), facts, patient, plan(ruleSet, 0, facts));
-  assert.equal(starts(mail), false);
-  assert.equal(starts({ ...mail, commands: new Set(['secure']) }), true);
+  assert.equal(startsConversation(mail), false);
+  assert.equal(startsConversation({ ...mail, commands: new Set(['secure']) }), true);
 });
 
 it('starts a conversation with {secure} under rules that encrypt everything', () => {
   const ruleSet = ruleSetTemplate('everything-or-pdf');
-  const starts = (facts: MailFacts): boolean =>
+  const startsConversation = (facts: MailFacts): boolean =>
     isConfidential(compileRuleSet(ruleSet), facts, patient, plan(ruleSet, 0, facts));
-  assert.equal(starts(mail), false);
-  assert.equal(starts({ ...mail, commands: new Set(['secure']) }), true);
+  assert.equal(startsConversation(mail), false);
+  assert.equal(startsConversation({ ...mail, commands: new Set(['secure']) }), true);
 });
 
 it('offers the rule where it is needed, with the methods of the rule for {secure}', () => {

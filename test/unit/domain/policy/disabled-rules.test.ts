@@ -19,7 +19,7 @@ const rule = (name: string, more: Partial<Rule> = {}): Rule => ({
   passes: [{ actions: [{ do: 'nothing' }] }],
   ...more,
 });
-const setOf = (...rules: Rule[]): RuleSet => ({ version: 1, commands: {}, rules });
+const buildRuleSet = (...rules: Rule[]): RuleSet => ({ version: 1, commands: {}, rules });
 const redirect = (from: string, deliverTo: string, disabled = false): Rule =>
   rule(from, { disabled, when: { recipient: from }, passes: [{ deliverTo, actions: [{ do: 'nothing' }] }] });
 const mail = { zone: 'inside' } as MailFacts;
@@ -31,7 +31,7 @@ describe('a disabled rule', () => {
       [true, 'second'],
       [false, 'first'],
     ] as const) {
-      const ruleSet = setOf(rule('first', { disabled }), rule('second'));
+      const ruleSet = buildRuleSet(rule('first', { disabled }), rule('second'));
       assert.equal(chooseRule(compileRuleSet(ruleSet), mail, recipient, [])?.rule.name, deciding);
       assert.deepEqual(
         explainRules(ruleSet, mail, recipient).map((explained) => explained.rule),
@@ -42,27 +42,29 @@ describe('a disabled rule', () => {
 
   it('covers no mail and hides no rule, and warnings keep the positions of the others', () => {
     const off = rule('off', { disabled: true });
-    assert.equal(coverageGaps(setOf(off)).length, 3);
-    const read = parseRuleSet(setOf(off, rule('all'), rule('hidden')));
+    assert.equal(coverageGaps(buildRuleSet(off)).length, 3);
+    const read = parseRuleSet(buildRuleSet(off, rule('all'), rule('hidden')));
     assert.deepEqual('warnings' in read && read.warnings.map(({ path }) => path), ['rules.2.when']);
   });
 
   it('forms no loop, accepts no recipient and sends no copy', () => {
     const a = 'a@example.org';
     const b = 'b@example.org';
-    assert.ok('problems' in parseRuleSet(setOf(redirect(a, b), redirect(b, a))));
-    const ruleSet = setOf(redirect(a, b), redirect(b, a, true));
+    assert.ok('problems' in parseRuleSet(buildRuleSet(redirect(a, b), redirect(b, a))));
+    const ruleSet = buildRuleSet(redirect(a, b), redirect(b, a, true));
     assert.ok('ruleSet' in parseRuleSet(ruleSet));
     assert.deepEqual(ruleOnlyRecipients(ruleSet), [a]);
     assert.deepEqual(copyRecipients(ruleSet), [b]);
   });
 
   it('must still be valid', () => {
-    assert.ok('problems' in parseRuleSet(setOf(rule('x', { disabled: true, when: { command: 'gone' } }))));
+    assert.ok(
+      'problems' in parseRuleSet(buildRuleSet(rule('x', { disabled: true, when: { command: 'gone' } }))),
+    );
   });
 
   it('is stored in a form that an older gateway refuses instead of applying the rule', () => {
-    const allDisabled = setOf(rule('off', { disabled: true }));
+    const allDisabled = buildRuleSet(rule('off', { disabled: true }));
     for (const type of ['RuleBookDraftSaved', 'RuleBookPublished'] as const) {
       const event = encodeEvent(ruleSetDecider, { type, book: allDisabled, at: 1 });
       assert.equal(event.schema, 5);

@@ -12,7 +12,7 @@ const rule = (name: string, when: unknown, actions: unknown[] = clear) => ({
   when,
   passes: [{ actions }],
 });
-const to = (name: string, recipient: string, deliverTo: string) => ({
+const forwardRule = (name: string, recipient: string, deliverTo: string) => ({
   name,
   when: { recipient },
   passes: [{ deliverTo, actions: clear }],
@@ -28,21 +28,24 @@ describe('the default rules', () => {
 
 describe('a draft is rejected', () => {
   it('when it has a delivery loop', () => {
-    const circle = [to('a', 'a@example.org', 'b@example.org'), to('b', 'b@example.org', 'a@example.org')];
+    const circle = [
+      forwardRule('a', 'a@example.org', 'b@example.org'),
+      forwardRule('b', 'b@example.org', 'a@example.org'),
+    ];
     assert.match(
       ruleProblems(circle),
       /^rules\.\d\.passes\.0\.deliverTo: these rules form a delivery loop: b@.* → a@.* → b@/,
     );
     const three = [
-      to('all', '*@old.example.org', 'c@example.org'),
-      to('c', 'C@example.org', 'd@example.org'),
-      to('d', 'list:d', 'x@old.example.org'),
+      forwardRule('all', '*@old.example.org', 'c@example.org'),
+      forwardRule('c', 'C@example.org', 'd@example.org'),
+      forwardRule('d', 'list:d', 'x@old.example.org'),
     ];
     assert.match(ruleProblems(three, { lists: { d: ['d@example.org'] } }), /delivery loop/);
     // This chain ends in a delivery.
     assert.equal(ruleProblems(three.slice(0, 2)), '');
     assert.equal(
-      ruleProblems([to('all', 'example.org', 'desk@example.org'), rule('rest', { always: true })]),
+      ruleProblems([forwardRule('all', 'example.org', 'desk@example.org'), rule('rest', { always: true })]),
       '',
     );
     const copied = circle.map((entry) => ({ ...entry, passes: [...entry.passes, { actions: clear }] }));
@@ -50,23 +53,30 @@ describe('a draft is rejected', () => {
   });
 
   it('when its passes contradict each other', () => {
-    const of = (...passes: object[]): string => ruleProblems([{ name: 'x', when: { always: true }, passes }]);
+    const problemsForPasses = (...passes: object[]): string =>
+      ruleProblems([{ name: 'x', when: { always: true }, passes }]);
     const archive = { deliverTo: 'archive@example.org', actions: clear };
     assert.match(
-      of({ actions: [{ do: 'delete' }] }, archive),
+      problemsForPasses({ actions: [{ do: 'delete' }] }, archive),
       /passes\.1: this pass is never reached: an earlier 'delete'/,
     );
-    assert.match(of(archive, { actions: [{ do: 'hold' }] }), /passes\.1: 'hold' keeps all copies back/);
-    assert.match(of({ actions: clear }, { actions: encrypt }), /passes\.1: the same address would receive/);
-    assert.equal(of(archive, { actions: encrypt }), '');
-    assert.equal(of(archive, { actions: [{ do: 'delete' }] }), '');
+    assert.match(
+      problemsForPasses(archive, { actions: [{ do: 'hold' }] }),
+      /passes\.1: 'hold' keeps all copies back/,
+    );
+    assert.match(
+      problemsForPasses({ actions: clear }, { actions: encrypt }),
+      /passes\.1: the same address would receive/,
+    );
+    assert.equal(problemsForPasses(archive, { actions: encrypt }), '');
+    assert.equal(problemsForPasses(archive, { actions: [{ do: 'delete' }] }), '');
   });
 
   it('when it does not say what happens without a key', () => {
-    const of = (otherwise: object): string =>
+    const problemsForFallback = (otherwise: object): string =>
       ruleProblems([rule('x', out, [{ do: 'encrypt', methods: ['smime'], ...otherwise }])]);
     for (const empty of [{}, { otherwise: null }])
-      assert.match(of(empty), /otherwise: specify what happens when no method/);
+      assert.match(problemsForFallback(empty), /otherwise: specify what happens when no method/);
     assert.match(
       ruleProblems([rule('x', out, [{ do: 'encrypt', methods: [], otherwise: 'hold' }])]),
       /methods: is empty/,
@@ -84,20 +94,20 @@ describe('a draft is rejected', () => {
 
 describe('a warning is given', () => {
   it('about an unreachable rule', () => {
-    const shadowed = (...conditions: unknown[]): string =>
+    const warningsFor = (...conditions: unknown[]): string =>
       ruleWarnings(conditions.map((when, i) => rule(`r${i}`, when)));
     assert.match(
-      shadowed(out, { all: [out, { isSigned: true }] }),
+      warningsFor(out, { all: [out, { isSigned: true }] }),
       /^rules\.1\.when: .* 'r0' always matches first/,
     );
     assert.match(
-      shadowed({ sender: 'a.example' }, { all: [out, { sender: 'a.example' }] }),
+      warningsFor({ sender: 'a.example' }, { all: [out, { sender: 'a.example' }] }),
       /never reached: the earlier rule 'r0'/,
     );
     const all = [out, { direction: 'incoming' }, { direction: 'internal' }];
-    assert.match(shadowed(...all, { always: true }), /^rules\.3\.when/);
-    assert.equal(shadowed({ all: [out, { isSigned: true }] }, out), '');
-    assert.equal(shadowed({ any: [{ isSigned: true }, out] }, { always: true }), '');
+    assert.match(warningsFor(...all, { always: true }), /^rules\.3\.when/);
+    assert.equal(warningsFor({ all: [out, { isSigned: true }] }, out), '');
+    assert.equal(warningsFor({ any: [{ isSigned: true }, out] }, { always: true }), '');
     // A message released past the first rule reaches the second.
     assert.equal(ruleWarnings([rule('held', out, [{ do: 'hold' }]), rule('sent', out)]), '');
   });
@@ -105,22 +115,25 @@ describe('a warning is given', () => {
   it('about a command that would remove protection', () => {
     const commands = { plain: 'plain' };
     const warnings = (...rules: object[]): string => ruleWarnings(rules, { commands });
-    const asked = { command: 'plain' };
+    const condition = { command: 'plain' };
     const rest = rule('Outgoing', out, encrypt);
     assert.match(
-      warnings(rule('Plain', { all: [out, asked] }), rest),
+      warnings(rule('Plain', { all: [out, condition] }), rest),
       /^rules\.0\.when: the command 'plain' would remove protection and is ignored in that case: 'Outgoing' applies instead of 'Plain'$/,
     );
     // A rule that covers only some mail also counts.
     const bank = rule('Bank', { recipient: 'bank.example' }, encrypt);
-    assert.match(warnings(rule('Plain', asked), bank, rule('rest', { always: true })), /: 'Bank' applies/);
     assert.match(
-      warnings(rule('Held', { not: asked }, [{ do: 'hold' }]), rule('rest', { always: true })),
+      warnings(rule('Plain', condition), bank, rule('rest', { always: true })),
+      /: 'Bank' applies/,
+    );
+    assert.match(
+      warnings(rule('Held', { not: condition }, [{ do: 'hold' }]), rule('rest', { always: true })),
       /: 'Held' applies/,
     );
-    assert.equal(warnings(rule('Secure', asked, encrypt), rule('rest', { always: true })), '');
-    assert.equal(warnings(rule('Plain', { all: [{ direction: 'internal' }, asked] }), rest), '');
-    assert.equal(warnings(rule('Plain', { all: [asked, { isEncrypted: true }] }), rest), '');
+    assert.equal(warnings(rule('Secure', condition, encrypt), rule('rest', { always: true })), '');
+    assert.equal(warnings(rule('Plain', { all: [{ direction: 'internal' }, condition] }), rest), '');
+    assert.equal(warnings(rule('Plain', { all: [condition, { isEncrypted: true }] }), rest), '');
   });
 
   it('about meeting requests that are sent unencrypted although a rule requires encryption', () => {

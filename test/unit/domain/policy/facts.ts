@@ -62,7 +62,7 @@ export function planRecipient(
 
 const ruleFor = (when: unknown) => ({ name: 'x', when, passes: [{ actions: [{ do: 'delete' }] }] });
 
-export const holds = (when: unknown, beside: object = {}, m: Partial<MailFacts> = {}): boolean =>
+export const conditionHolds = (when: unknown, beside: object = {}, m: Partial<MailFacts> = {}): boolean =>
   planRecipient(compileRules([ruleFor(when)], beside), { ...mail, ...m }, partner).rule === 'x';
 
 const formatProblems = (problems: readonly { path: string; message: string }[]): string =>

@@ -108,11 +108,11 @@ describe('a message that was waiting', () => {
   }
 
   it('ends as its rule says', () => {
-    const waiting = (otherwise) => first([encrypt(['smime'], otherwise)], []);
-    assert.equal(outcome(waiting('clear'), [PLAIN]), 'now: plain');
-    assert.equal(outcome(waiting('back-to-sender'), [PLAIN]), 'recipient-key-missing');
-    assert.equal(outcome(waiting('hold'), [PLAIN]), 'protection-unavailable');
-    assert.equal(outcome(waiting('hold'), [encrypt(['pdf'])]), 'now: pdf');
+    const waitingDecision = (otherwise) => first([encrypt(['smime'], otherwise)], []);
+    assert.equal(outcome(waitingDecision('clear'), [PLAIN]), 'now: plain');
+    assert.equal(outcome(waitingDecision('back-to-sender'), [PLAIN]), 'recipient-key-missing');
+    assert.equal(outcome(waitingDecision('hold'), [PLAIN]), 'protection-unavailable');
+    assert.equal(outcome(waitingDecision('hold'), [encrypt(['pdf'])]), 'now: pdf');
     assert.equal(outcome(first([encrypt(['pdf'])], []), [PLAIN]), 'first: pdf');
   });
 });
@@ -123,7 +123,7 @@ it('a message whose first decision is unknown is quarantined', () => {
 
 describe('the decision that a plan leaves behind', () => {
   const facts = { ...mail, subject: 'lab', sensitivity: 'private' };
-  function decided(ruleSet, hasKey) {
+  function decideFor(ruleSet, hasKey) {
     const recipient = { ...partner, possible: { smime: hasKey, openpgp: false, pdf: true, webmail: true } };
     const [result] = decide(() => ruleSet, {
       mail: facts,
@@ -145,13 +145,13 @@ describe('the decision that a plan leaves behind', () => {
       { name: 'private', when: { sensitivity: 'private' }, passes: [encrypt(['smime'], 'hold')] },
       { name: 'lab', when: { subjectContains: 'lab' }, passes: [later] },
     ]);
-    assert.equal(outcome(decided(combined, false), [later]), 'protection-unavailable');
+    assert.equal(outcome(decideFor(combined, false), [later]), 'protection-unavailable');
   });
 
   it('protects a diverted message from its original recipient', () => {
     const diverting = rules([{ ...encrypt(['smime'], 'hold'), deliverTo: 'other@else.example' }]);
     for (const hasKey of [true, false])
-      assert.equal(outcome(decided(diverting, hasKey), [PLAIN]), 'protection-unavailable');
+      assert.equal(outcome(decideFor(diverting, hasKey), [PLAIN]), 'protection-unavailable');
   });
 
   it('keeps linked files out of an unencrypted message', () => {
@@ -174,7 +174,7 @@ describe('the decision that a plan leaves behind', () => {
     ];
     for (const passes of ends.flatMap((end) => [[end], [ARCHIVE, end]]))
       assert.deepEqual(
-        plan(decided(rules(passes), false), passes),
+        plan(decideFor(rules(passes), false), passes),
         plan(undefined, passes),
         JSON.stringify(passes),
       );

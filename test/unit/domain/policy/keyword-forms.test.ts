@@ -15,7 +15,7 @@ const COMMANDS = {
   typo: ['~other'],
 };
 const WORDS = new Set(Object.values(COMMANDS).flat());
-const given = (subject: string): string =>
+const parseCommands = (subject: string): string =>
   [...commandFacts(findCommandCandidates(subject), COMMANDS).commands].join();
 
 it('finds and removes keywords after #, in lists and with values', () => {
@@ -31,7 +31,7 @@ it('finds and removes keywords after #, in lists and with values', () => {
     ['[Ticket: 4 [pdf]] Results', 'list', '[Ticket: 4 ] Results'],
     ['[Ticket: 4, pdfs] Results', '', '[Ticket: 4, pdfs] Results'],
   ] as const) {
-    assert.deepEqual(given(subject), commands, subject);
+    assert.deepEqual(parseCommands(subject), commands, subject);
     assert.deepEqual(removeCommands(subject, WORDS), rest, subject);
   }
 });
@@ -41,7 +41,7 @@ it('leaves no keyword in any subject', () => {
   const parts = ['#', 'secure', '[', ']', 'pdf', 'pw', ':', ',', ' ', '#secure', '[pdf]'];
   for (let round = 0; round < 5000; round++) {
     const subject = Array.from({ length: 10 }, () => parts[Math.floor(random() * parts.length)]).join('');
-    assert.equal(given(removeCommands(subject, WORDS)), '', subject);
+    assert.equal(parseCommands(removeCommands(subject, WORDS)), '', subject);
   }
 });
 

@@ -16,7 +16,7 @@ const NAMES = {
 };
 const ADDRESSES = ['list:some', 'alice@example.org', '*@partner.example', '/bob/', 'example.org'];
 
-function askedBy(field: ConditionField, begin: unknown): fc.Arbitrary<unknown> {
+function arbitraryForField(field: ConditionField, begin: unknown): fc.Arbitrary<unknown> {
   switch (field.type) {
     case 'yesno':
       return fc.boolean();
@@ -51,7 +51,7 @@ const { condition } = fc.letrec<{ condition: object }>((tie) => ({
   condition: fc.oneof(
     { maxDepth: 3, withCrossShrink: true },
     ...Object.entries(CONDITION_KINDS).map(([kind, { field, begin }]) =>
-      askedBy(field, begin).map((asked) => ({ [kind]: asked })),
+      arbitraryForField(field, begin).map((asked) => ({ [kind]: asked })),
     ),
     fc.array(tie('condition'), { maxLength: 3 }).map((all) => ({ all })),
     fc.array(tie('condition'), { maxLength: 3 }).map((any) => ({ any })),
@@ -79,17 +79,22 @@ const sign = fc.record(
   },
   { requiredKeys: ['do'] },
 );
-const maybe = <T>(arbitrary: fc.Arbitrary<T>): fc.Arbitrary<T[]> => fc.array(arbitrary, { maxLength: 1 });
+const optionally = <T>(arbitrary: fc.Arbitrary<T>): fc.Arbitrary<T[]> =>
+  fc.array(arbitrary, { maxLength: 1 });
 const alone = fc.constantFrom('nothing', 'backToSender', 'hold', 'delete').map((word) => [{ do: word }]);
 const together = fc
   .tuple(
-    maybe(sign),
-    fc.oneof(maybe(encrypt), fc.array(encrypt, { minLength: 1, maxLength: 1 })),
-    maybe(fc.constant({ do: 'decrypt' })),
-    maybe(fc.constantFrom({ do: 'verify' }, { do: 'verify', tagSubject: true })),
-    maybe(fc.constant({ do: 'attachKeys' })),
-    maybe(fc.constantFrom({ do: 'linkFiles', above: 1 }, { do: 'linkFiles', above: 1, otherwise: 'hold' })),
-    maybe(fc.constantFrom({ do: 'addHeader', name: 'X-A', value: 'b' }, { do: 'deleteHeader', name: 'X-B' })),
+    optionally(sign),
+    fc.oneof(optionally(encrypt), fc.array(encrypt, { minLength: 1, maxLength: 1 })),
+    optionally(fc.constant({ do: 'decrypt' })),
+    optionally(fc.constantFrom({ do: 'verify' }, { do: 'verify', tagSubject: true })),
+    optionally(fc.constant({ do: 'attachKeys' })),
+    optionally(
+      fc.constantFrom({ do: 'linkFiles', above: 1 }, { do: 'linkFiles', above: 1, otherwise: 'hold' }),
+    ),
+    optionally(
+      fc.constantFrom({ do: 'addHeader', name: 'X-A', value: 'b' }, { do: 'deleteHeader', name: 'X-B' }),
+    ),
   )
   .map((lists) => lists.flat());
 const actions = fc.oneof(
@@ -103,13 +108,15 @@ export const randomRuleSet = fc.record({
   version: fc.constant(1),
   ...Object.fromEntries(Object.entries(NAMES).map(([key, named]) => [key, fc.constant(named)])),
   meetingRequests: fc.constantFrom(...MEETING_FORMS),
-  rules: fc.array(fc.tuple(condition, maybe(archive), actions), { minLength: 1, maxLength: 6 }).map((rules) =>
-    rules.map(([when, copies, last], index) => ({
-      name: `rule ${index}`,
-      when,
-      passes: [...copies, { actions: last }],
-    })),
-  ),
+  rules: fc
+    .array(fc.tuple(condition, optionally(archive), actions), { minLength: 1, maxLength: 6 })
+    .map((rules) =>
+      rules.map(([when, copies, last], index) => ({
+        name: `rule ${index}`,
+        when,
+        passes: [...copies, { actions: last }],
+      })),
+    ),
 });
 
 const possible = { smime: fc.boolean(), openpgp: fc.boolean(), pdf: fc.boolean(), webmail: fc.boolean() };

@@ -58,7 +58,7 @@ describe('a delegate', () => {
     given().when({ type: 'RemoveDelegate', at: 2 }).refuses('no-deputy');
   });
 
-  const among =
+  const lookupIn =
     (...all: Delegation[]) =>
     (address: string) =>
       all.find((candidate) => candidate.address === address) ?? null;
@@ -67,7 +67,7 @@ describe('a delegate', () => {
 
   it('receives mail for the whole period, as does the delegate of an absent delegate', () => {
     const readers = (atMs: number, ...all: Delegation[]) =>
-      resolveDelegates('alice@example.org', atMs, among(...all)).delegates.map(({ address }) => address);
+      resolveDelegates('alice@example.org', atMs, lookupIn(...all)).delegates.map(({ address }) => address);
     assert.deepEqual(readers(10 * day - 1, ship()), []);
     assert.deepEqual(readers(10 * day, ship()), ['bob@example.org']);
     assert.deepEqual(readers(20 * day, ship()), []);
@@ -77,13 +77,13 @@ describe('a delegate', () => {
       ['bob@example.org', 'carol@example.org'],
       'no circle',
     );
-    const [, last] = resolveDelegates('alice@example.org', 15 * day, among(ship(), bob)).delegates;
+    const [, last] = resolveDelegates('alice@example.org', 15 * day, lookupIn(ship(), bob)).delegates;
     assert.equal(last?.withPrivate, false, 'Alice keeps hers to herself, whatever Bob allows');
   });
 
   it('is rejected if mail would loop while everyone is absent', () => {
-    assert.equal(formsCycle(carol, among(ship(), bob)), true);
-    assert.equal(formsCycle(carol, among(ship(), { ...bob, from: 0, until: 10 * day })), false);
-    assert.equal(formsCycle(carol, among(ship())), false);
+    assert.equal(formsCycle(carol, lookupIn(ship(), bob)), true);
+    assert.equal(formsCycle(carol, lookupIn(ship(), { ...bob, from: 0, until: 10 * day })), false);
+    assert.equal(formsCycle(carol, lookupIn(ship())), false);
   });
 });

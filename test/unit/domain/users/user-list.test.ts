@@ -112,21 +112,21 @@ describe('the changes from a new file', () => {
     assert.deepEqual(changeTo(moved, ann), [0, 1, [], []]);
     assert.deepEqual(changeTo({ ...jo, groups: [] }, ann), [0, 1, [], ['jo@example.org']]);
     const two = new Map([['x', entry('x', { groups: ['All', 'Board'] })]]);
-    const losing = (...groups: string[]) => diffList(two, [entry('x', { groups })]).losing.length;
-    assert.equal(losing('All'), 1);
-    assert.equal(losing('all', 'BOARD'), 0);
-    assert.equal(losing('All', 'HR'), 0);
-    assert.equal(losing('HR'), 0);
+    const countLosing = (...groups: string[]) => diffList(two, [entry('x', { groups })]).losing.length;
+    assert.equal(countLosing('All'), 1);
+    assert.equal(countLosing('all', 'BOARD'), 0);
+    assert.equal(countLosing('All', 'HR'), 0);
+    assert.equal(countLosing('HR'), 0);
     assert.deepEqual(changeTo({ ...jo, attributes: {} }, ann), [0, 1, [], ['jo@example.org']]);
   });
 });
 
 describe('nested groups', () => {
   const above: Record<string, string[]> = { board: ['Management'], management: ['All', 'Board'], all: [] };
-  const groupsOf = (key: string): string[] => above[key] ?? [];
+  const getGroups = (key: string): string[] => above[key] ?? [];
   it('are resolved completely, and a cycle is stopped and reported', () => {
-    assert.deepEqual(withAncestorGroups(['Board'], groupsOf), ['All', 'Board', 'Management']);
-    assert.deepEqual(findGroupCycles(['Board', 'Management', 'All'], groupsOf), [['Board', 'Management']]);
+    assert.deepEqual(withAncestorGroups(['Board'], getGroups), ['All', 'Board', 'Management']);
+    assert.deepEqual(findGroupCycles(['Board', 'Management', 'All'], getGroups), [['Board', 'Management']]);
     assert.deepEqual(
       findGroupCycles(['A'], () => ['A']),
       [['A']],

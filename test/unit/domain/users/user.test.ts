@@ -130,13 +130,13 @@ describe('a user', () => {
     const equipped: UserEvent = { type: 'PersonEquippedWithSmime', smime, at: 2 };
     const back = { type: 'EnrolPerson', ...alice, link, at: 1 } as const;
     given(linked, equipped, retired).when(back).records(linked);
-    const smimeOf = (...events: UserEvent[]) => {
+    const getSmime = (...events: UserEvent[]) => {
       const state = given(...events).state();
       return state.status === 'enrolled' && state.smime;
     };
-    assert.deepEqual(smimeOf(linked, equipped, retired, linked), smime);
+    assert.deepEqual(getSmime(linked, equipped, retired, linked), smime);
     const another: UserEvent = { ...linked, link: { ...link, id: '08' } };
-    assert.equal(smimeOf(linked, equipped, retired, another), null, 'the address is somebody else’s now');
+    assert.equal(getSmime(linked, equipped, retired, another), null, 'the address is somebody else’s now');
     given(linked, retired)
       .when({ ...back, isOnDemand: true })
       .refuses('withdrawn');

@@ -21,7 +21,7 @@ describe('a pushed trace journal', () => {
     rmSync(root, { recursive: true, force: true });
   });
 
-  const put = (query: string, lines = 'x\n', path = ['a', 'send']) =>
+  const pushLines = (query: string, lines = 'x\n', path = ['a', 'send']) =>
     holder.route.handle({
       from: 'a',
       path,
@@ -29,31 +29,31 @@ describe('a pushed trace journal', () => {
       headers: {},
       body: Readable.from([Buffer.from(lines)]),
     });
-  const copied = (): string => readFileSync(join(root, 'a', 'send.jsonl'), 'utf8');
+  const readCopy = (): string => readFileSync(join(root, 'a', 'send.jsonl'), 'utf8');
   const position = async (): Promise<unknown> =>
-    JSON.parse(String((await put('from=unknown&at=0.0', '')).body));
+    JSON.parse(String((await pushLines('from=unknown&at=0.0', '')).body));
 
   it('receives each chunk once, across a restart', async () => {
-    assert.equal((await put('from=start&at=1.2', '1\n')).status, 204);
-    assert.equal((await put('from=start&at=1.2', '1\n')).status, 409);
+    assert.equal((await pushLines('from=start&at=1.2', '1\n')).status, 204);
+    assert.equal((await pushLines('from=start&at=1.2', '1\n')).status, 409);
     holder.close();
     holder = pushedTracesRoute(root);
     assert.deepEqual(await position(), { at: '1.2' });
-    await put('from=1.2&at=1.4', '2\n');
-    assert.equal(copied(), '1\n2\n');
+    await pushLines('from=1.2&at=1.4', '2\n');
+    assert.equal(readCopy(), '1\n2\n');
   });
 
   it('is accepted only from its owner, under known file names', async () => {
     for (const path of [['b', 'send'], ['a', '..'], ['a', 'keys'], ['a']])
-      assert.equal((await put('from=start&at=1.1', 'x\n', path)).status, 400, path.join('/'));
-    assert.equal((await put('from=start&at=../x')).status, 400);
+      assert.equal((await pushLines('from=start&at=1.1', 'x\n', path)).status, 400, path.join('/'));
+    assert.equal((await pushLines('from=start&at=../x')).status, 400);
   });
 
   it('starts afresh after the copy has expired', async () => {
-    await put('from=start&at=1.2', '1\n');
+    await pushLines('from=start&at=1.2', '1\n');
     rmSync(join(root, 'a'), { recursive: true });
     assert.deepEqual(await position(), { at: null });
-    await put('from=start&at=1.4', '2\n');
-    assert.equal(copied(), '2\n');
+    await pushLines('from=start&at=1.4', '2\n');
+    assert.equal(readCopy(), '2\n');
   });
 });

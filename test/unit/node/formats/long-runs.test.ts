@@ -8,7 +8,7 @@ import { parseColumnIndex } from '#node/formats/documents/sheet-cells.ts';
 import { sanitizeForBrowser } from '#node/formats/pdf/html/browser-page.ts';
 import { LinkNotes } from '#node/formats/pdf/html/link-notes.ts';
 import { cpuMs } from '#test/support/cpu-clock.ts';
-import { parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import { parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 
 const run = (character: string): string => character.repeat(200_000);
 /** Linear work takes a few milliseconds, and quadratic work half a minute or more. */
@@ -23,7 +23,7 @@ const PAGE_PORTS = {
 const READERS = {
   'spaces in a key file': () => readKeyFile(Buffer.from(`a${run(' ')}!`)),
   'padding in an ACME challenge': () =>
-    parseChallengeToken(parsed(Buffer.from(`Subject: ACME: a${run('=')}b\r\n\r\n`)).header),
+    parseChallengeToken(parseEntity(Buffer.from(`Subject: ACME: a${run('=')}b\r\n\r\n`)).header),
   'angle brackets inside a forged notice': () => removePhrases(`a${run('<')}b`, true, ['ab']),
   'digits in a cell reference': () => parseColumnIndex(`A${run('1')}B`),
   'spaces in the style of an image': () =>

@@ -53,8 +53,8 @@ describe('a process hangs', () => {
   });
 
   it('only after half an hour if it is paused most of the time', async (t) => {
-    const paused = (second: number) => ({ isRunnable: false, isStopped: true, cpuMs: second * 10 });
-    assert.equal((await watchForAnHour(t, paused))?.kind, 'busy');
+    const pausedSample = (second: number) => ({ isRunnable: false, isStopped: true, cpuMs: second * 10 });
+    assert.equal((await watchForAnHour(t, pausedSample))?.kind, 'busy');
   });
 
   it('only after half an hour if its activity cannot be read', async (t) => {
@@ -66,8 +66,8 @@ describe('a process that reports progress never hangs', () => {
   const everyMinute = (second: number) => second % 60 === 0;
 
   it('however long it computes', async (t) => {
-    const computing = (second: number) => ({ isRunnable: true, cpuMs: second * 1000 });
-    assert.equal(await watchForAnHour(t, computing, everyMinute), null);
+    const busySample = (second: number) => ({ isRunnable: true, cpuMs: second * 1000 });
+    assert.equal(await watchForAnHour(t, busySample, everyMinute), null);
   });
 
   it('however long it waits for the network', async (t) => {

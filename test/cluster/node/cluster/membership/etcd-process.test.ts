@@ -60,7 +60,7 @@ describe("an etcd member's process", () => {
     rmSync(folder, { recursive: true, force: true });
   });
   const log = (): string => readFileSync(join(command.folder, 'etcd.log'), 'utf8');
-  const leads = (): Promise<void> => until(() => log().includes('became leader'), 60_000, log);
+  const waitForLeadership = (): Promise<void> => until(() => log().includes('became leader'), 60_000, log);
 
   it('survives when the gateway that started it is killed, and the next gateway adopts it', async () => {
     const gateway = spawn(
@@ -79,7 +79,7 @@ describe("an etcd member's process", () => {
     gateway.kill('SIGKILL');
     await died;
     const pid = findEtcdPid(command.folder);
-    await leads();
+    await waitForLeadership();
     assert.deepEqual(await ensureEtcd(command), { pid, adopted: true });
     assert.equal(statSync(command.folder).mode & 0o777, 0o700);
   });

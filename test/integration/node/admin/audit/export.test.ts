@@ -20,8 +20,8 @@ import { type ExportSource, exportLog } from '#node/admin/audit/export-log.ts';
 import { readUntil } from '#node/admin/audit/read-until.ts';
 import { type AuditReport, verifyExport } from '#node/admin/audit/verify-export.ts';
 import {
-  all,
   CLUSTER,
+  collect,
   draft,
   manualClock,
   openLog,
@@ -65,7 +65,7 @@ describe('an exported log', () => {
     writeFileSync(changed, content);
     return verifyExport(changed);
   }
-  const lineOf = (position: number): number =>
+  const findLineIndex = (position: number): number =>
     lines.findIndex((line) => line.startsWith(`{"event":{"position":"${position}",`));
   const wrongAt = (report: AuditReport): string | undefined => {
     assert.equal(report.ok, false);
@@ -104,21 +104,21 @@ describe('an exported log', () => {
 
   it('reports a dropped event', async () => {
     for (const position of [1, 500, EVENTS]) {
-      const changed = lines.filter((_, i) => i !== lineOf(position)).join('');
+      const changed = lines.filter((_, i) => i !== findLineIndex(position)).join('');
       assert.equal(wrongAt(await verifyAs(changed)), String(position));
     }
   });
 
   it('reports two swapped events', async () => {
     const changed = [...lines];
-    const a = lineOf(700);
-    const b = lineOf(701);
+    const a = findLineIndex(700);
+    const b = findLineIndex(701);
     [changed[a], changed[b]] = [changed[b]!, changed[a]!];
     assert.equal(wrongAt(await verifyAs(changed.join(''))), '700');
   });
 
   it('detects a truncated tail, even directly after a signed checkpoint', async () => {
-    assert.equal(wrongAt(await verifyAs(lines.slice(0, lineOf(800)).join(''))), '800');
+    assert.equal(wrongAt(await verifyAs(lines.slice(0, findLineIndex(800)).join(''))), '800');
     assert.equal(wrongAt(await verifyAs(good.subarray(0, good.length - 1))), String(EVENTS + 1));
     const checkpoint = lines.findIndex((line) => line.startsWith('{"checkpoint"'));
     const cut = lines.slice(0, checkpoint + 1);
@@ -132,9 +132,9 @@ describe('an exported log', () => {
   });
 
   it('detects a missing start and inserted lines', async () => {
-    assert.equal(wrongAt(await verifyAs([lines[0], ...lines.slice(lineOf(2))].join(''))), '1');
+    assert.equal(wrongAt(await verifyAs([lines[0], ...lines.slice(findLineIndex(2))].join(''))), '1');
     const twice = [...lines];
-    twice.splice(lineOf(5), 0, lines[lineOf(5)]!);
+    twice.splice(findLineIndex(5), 0, lines[findLineIndex(5)]!);
     assert.equal(wrongAt(await verifyAs(twice.join(''))), '6');
     assert.equal(wrongAt(await verifyAs([...lines, lines.at(-1)].join(''))), String(EVENTS));
     assert.equal(wrongAt(await verifyAs('')), '0');
@@ -142,11 +142,14 @@ describe('an exported log', () => {
   });
 
   it('detects an event that was altered and rehashed', async () => {
-    const read = parseLine(Buffer.from(lines[lineOf(EVENTS)]!));
+    const read = parseLine(Buffer.from(lines[findLineIndex(EVENTS)]!));
     assert.ok(read.kind === 'event');
     const altered: StoredEvent = { ...read.event, actor: 'operator/mallory' };
     const changed = [...lines];
-    changed[lineOf(EVENTS)] = formatEventLine({ ...altered, hash: sha256Digest(encodeCanonical(altered)) });
+    changed[findLineIndex(EVENTS)] = formatEventLine({
+      ...altered,
+      hash: sha256Digest(encodeCanonical(altered)),
+    });
     const report = await verifyAs(changed.join(''));
     assert.equal(wrongAt(report), String(EVENTS));
     assert.match(report.firstWrong!.problem, /not signed/);
@@ -187,12 +190,14 @@ describe('an exported log', () => {
 
   it('can be read up to a position or a time', async () => {
     const client = ledger.client();
-    const positions = (await all(readUntil(client, { from: 3n, position: 1005n }))).map((e) => e.position);
+    const positions = (await collect(readUntil(client, { from: 3n, position: 1005n }))).map(
+      (e) => e.position,
+    );
     assert.equal(positions.at(0), 3n);
     assert.equal(positions.at(-1), 1005n);
     assert.equal(positions.length, 1003);
-    assert.equal((await all(readUntil(client, { atMs: 50_500 }))).length, 50);
-    assert.equal((await all(readUntil(client, { atMs: Number.MAX_SAFE_INTEGER }))).length, EVENTS);
+    assert.equal((await collect(readUntil(client, { atMs: 50_500 }))).length, 50);
+    assert.equal((await collect(readUntil(client, { atMs: Number.MAX_SAFE_INTEGER }))).length, EVENTS);
   });
 });
 
@@ -213,7 +218,7 @@ describe('a flipped byte in an exported log', () => {
         await new Promise((turn) => setImmediate(turn));
       await log.append([draft('thing/2', { payload: Buffer.from([0xff]) })], { expect: 'any' });
       const path = join(folder, 'export.jsonl');
-      await exportLog(sourceOf(log), path);
+      await exportLog(createExportSource(log), path);
       assert.equal((await verifyExport(path)).ok, true);
       const good = readFileSync(path);
       let position = 0;
@@ -239,12 +244,12 @@ describe('a flipped byte in an exported log', () => {
   });
 });
 
-function sourceOf(log: LevelEventLog): ExportSource {
+function createExportSource(log: LevelEventLog): ExportSource {
   const publicKey = rawEd25519(testKeys(testSigner.node)!);
   return {
     identity: async () => ({ node: testSigner.node, publicKey, clusterId: CLUSTER }),
     signers: async () => ({ [testSigner.node]: publicKey }),
-    read: async (from, limit) => all(log.read(from, from + BigInt(limit) - 1n)),
+    read: async (from, limit) => collect(log.read(from, from + BigInt(limit) - 1n)),
     checkpoints: (from, limit) => log.checkpoints.list(from, limit),
     signExport: async () => log.signExport(),
     lastRedaction: async () => log.lastRedaction(),

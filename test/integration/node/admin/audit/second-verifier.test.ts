@@ -16,10 +16,10 @@ describe('a second verifier', () => {
   let ledger: RunningLedger;
   let short: string[];
   let long: string[];
-  const fileOf = (name: string): string => join(ledger.layout.root, name);
-  async function exported(name: string): Promise<string[]> {
-    await exportLog(ledger.client(), fileOf(name));
-    return readFileSync(fileOf(name), 'utf8').split(/(?<=\n)/);
+  const pathTo = (name: string): string => join(ledger.layout.root, name);
+  async function exportLines(name: string): Promise<string[]> {
+    await exportLog(ledger.client(), pathTo(name));
+    return readFileSync(pathTo(name), 'utf8').split(/(?<=\n)/);
   }
   before(async () => {
     ledger = await runningLedger();
@@ -29,7 +29,7 @@ describe('a second verifier', () => {
       draft('thing/2', { payload: Buffer.from([0xff, 0]) }),
     ];
     await client.append([...odd, draft('thing/1')], 'any');
-    short = await exported('short');
+    short = await exportLines('short');
     for (let n = 0; n < 10; n++)
       await client.append(
         Array.from({ length: 100 }, () => draft('thing/3')),
@@ -41,15 +41,15 @@ describe('a second verifier', () => {
       () => 'no checkpoint',
     );
     await client.append([draft('thing/1')], 'any');
-    long = await exported('long');
+    long = await exportLines('long');
   });
   after(() => ledger.dispose());
 
   /** Asserts that both reject each file at the same line. */
   async function bothRefuse(changed: readonly (string | Buffer)[]): Promise<void> {
     const files = changed.map((content, n) => {
-      writeFileSync(fileOf(`changed-${n}`), content);
-      return fileOf(`changed-${n}`);
+      writeFileSync(pathTo(`changed-${n}`), content);
+      return pathTo(`changed-${n}`);
     });
     const pythonVerdicts = secondVerdicts(files);
     for (const [n, file] of files.entries()) {
@@ -60,9 +60,9 @@ describe('a second verifier', () => {
   }
 
   it('accepts a real export with its checkpoint, and names the same key', async () => {
-    const { keys, checkpoints } = await verifyExport(fileOf('long'));
+    const { keys, checkpoints } = await verifyExport(pathTo('long'));
     assert.equal(checkpoints, 1);
-    const { code, out } = secondVerifier(fileOf('long'));
+    const { code, out } = secondVerifier(pathTo('long'));
     assert.equal(code, 0, out);
     assert.match(out, /^OK 1004 events/);
     assert.ok(out.includes(keys[0]!.fingerprint));
@@ -86,7 +86,7 @@ describe('a second verifier', () => {
       whole.replaceAll('\n', '\r\n'),
       [...long.slice(0, at), long[at]!.replace('{"checkpoint"', '{"end"')].join(''),
     ]);
-    assert.equal(secondVerifier(fileOf('changed-0')).code, 1);
+    assert.equal(secondVerifier(pathTo('changed-0')).code, 1);
   });
 
   it('reports what an export lacks, and rejects a statement that was changed or removed', async () => {
@@ -96,14 +96,14 @@ describe('a second verifier', () => {
       { kind: 'other-gateway', node: 'gw-2', count: 2 },
       { count: 11, node: 'gw-é', kind: 'diverged-events' },
     ] as const;
-    await exportLog(ledger.client(), fileOf('incomplete'), missing);
-    const report = await verifyExport(fileOf('incomplete'));
+    await exportLog(ledger.client(), pathTo('incomplete'), missing);
+    const report = await verifyExport(pathTo('incomplete'));
     assert.equal(report.ok, true);
     assert.deepEqual(report.missing, missing);
-    const { code, out } = secondVerifier(fileOf('incomplete'));
+    const { code, out } = secondVerifier(pathTo('incomplete'));
     assert.equal(code, 0, out);
     assert.match(out, /^INCOMPLETE: .*"offline-changes","count":7/m);
-    const whole = readFileSync(fileOf('incomplete'), 'utf8');
+    const whole = readFileSync(pathTo('incomplete'), 'utf8');
     const stripped = whole.replace(/,"missing":\[.*\]/, '');
     await bothRefuse([
       whole.replace('"count":7', '"count":1'),
@@ -113,7 +113,7 @@ describe('a second verifier', () => {
       stripped.replace('"version":3', '"version":1'),
     ]);
     assert.match(long[0]!, /"version":1,/);
-    assert.deepEqual((await verifyExport(fileOf('long'))).missing, []);
+    assert.deepEqual((await verifyExport(pathTo('long'))).missing, []);
   });
 
   it('rejects a flipped bit anywhere', async () => {

@@ -38,7 +38,7 @@ const LONG_NAME = join('web', 'a'.repeat(80), `${'ü'.repeat(60)}.jsonl`);
 let stage: RealParts;
 let good: Buffer;
 
-function put(path: string, content: string | Buffer): void {
+function writeFileWithFolders(path: string, content: string | Buffer): void {
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, content);
 }
@@ -58,9 +58,9 @@ function backup(
   return buffer(octets);
 }
 
-const plainOf = (file: Buffer): Promise<Buffer> =>
+const decryptArchive = (file: Buffer): Promise<Buffer> =>
   buffer(decryptBackup(Readable.from([file]), [key.privateKey]));
-const sealedOf = (tar: Buffer): Promise<Buffer> =>
+const encryptArchive = (tar: Buffer): Promise<Buffer> =>
   buffer(encryptBackup([key.publicKey], (write) => write(tar)));
 
 function restore(
@@ -75,7 +75,7 @@ function restore(
   };
 }
 
-async function refused(expected: RegExp, ...given: Parameters<typeof restore>): Promise<void> {
+async function assertRestoreRefused(expected: RegExp, ...given: Parameters<typeof restore>): Promise<void> {
   const { layout, done } = restore(...given);
   await assert.rejects(done, expected);
   assert.deepEqual(readdirSync(layout.root), ['owners']);
@@ -87,8 +87,8 @@ before(async () => {
     { address: 'alice@example.org', technology: 'smime' },
     stage.by('cli'),
   );
-  put(join(stage.parts.layout.root, LONG_NAME), 'a line\n');
-  put(join(stage.parts.layout.spoolQuarantine, 'held.sgf'), randomBytes(300_000));
+  writeFileWithFolders(join(stage.parts.layout.root, LONG_NAME), 'a line\n');
+  writeFileWithFolders(join(stage.parts.layout.spoolQuarantine, 'held.sgf'), randomBytes(300_000));
   good = await backup();
 });
 after(async () => {
@@ -99,7 +99,7 @@ after(async () => {
 describe('a backup', () => {
   it('keeps long names, for tar and for the restore', async () => {
     const names = execFileSync('tar', ['-t', '--quoting-style=literal'], {
-      input: await plainOf(good),
+      input: await decryptArchive(good),
       encoding: 'utf8',
     });
     assert.ok(names.includes(`data/${LONG_NAME}\n`));
@@ -119,7 +119,7 @@ describe('a backup', () => {
     });
     assert.ok(changes > 3);
     assert.equal((await restore(file).done).proof.position, String(position));
-    const plain = await plainOf(file);
+    const plain = await decryptArchive(file);
     assert.ok(!plain.includes('new-0.example') && !plain.includes('later/'));
   });
 
@@ -132,7 +132,7 @@ describe('a backup', () => {
     await vault.delete('data-key/erased');
     await vault.put('data-key/kept', replaced);
     await vault.replace('data-key/kept', replaced, kept);
-    const plain = await plainOf(await backup());
+    const plain = await decryptArchive(await backup());
     assert.equal(plain.includes(erased), false);
     assert.equal(plain.includes(replaced), false);
     assert.equal(plain.includes(kept), true);
@@ -158,10 +158,10 @@ describe('a backup', () => {
 
   it('follows a message that moves while it is being read, not the overwritten file', async () => {
     const { spoolReady, spoolSpare, queueReady } = stage.parts.layout;
-    put(join(spoolReady, 'moving.sgf'), 'spooled');
+    writeFileWithFolders(join(spoolReady, 'moving.sgf'), 'spooled');
     const file = await backup((piece) => {
       if (!piece.includes('spool/ready/moving.sgf') || !existsSync(join(spoolReady, 'moving.sgf'))) return;
-      put(join(queueReady, 'moving.sgf'), 'queued');
+      writeFileWithFolders(join(queueReady, 'moving.sgf'), 'queued');
       mkdirSync(spoolSpare);
       renameSync(join(spoolReady, 'moving.sgf'), join(spoolSpare, '1'));
       writeFileSync(join(spoolSpare, '1'), 'another');
@@ -184,8 +184,8 @@ describe('a restore', () => {
     const { root, serverCertificates } = stage.parts.layout;
     const pem = join(serverCertificates, 'web.pem');
     const file = join(folder, 'old', 'sealgate.yaml');
-    put(pem, 'certificate and key');
-    put(file, `data: ${root}\nweb:\n  tlsCertificate: ${pem}\n  tlsKey: ${pem}\n`);
+    writeFileWithFolders(pem, 'certificate and key');
+    writeFileWithFolders(file, `data: ${root}\nweb:\n  tlsCertificate: ${pem}\n  tlsKey: ${pem}\n`);
     const { layout, done } = restore(await backup(() => {}, loadSettings(file, undefined)));
     const { web } = loadSettings((await done).settings?.file, undefined);
     const kept = join(layout.serverCertificates, 'web.pem');
@@ -194,29 +194,29 @@ describe('a restore', () => {
   });
 
   it('rejects a wrong key', async () => {
-    await refused(/This key does not decrypt the backup/, good, {
+    await assertRestoreRefused(/This key does not decrypt the backup/, good, {
       privateKey: (await generateAgeKey()).privateKey,
     });
   });
 
   it('rejects a file that is truncated, damaged or not a backup', async () => {
     for (const bytes of [0, 100, 70_000, good.length - 1])
-      await refused(/truncated or damaged/, good.subarray(0, bytes));
+      await assertRestoreRefused(/truncated or damaged/, good.subarray(0, bytes));
     const at = good.length >> 1;
-    await refused(/truncated or damaged/, Buffer.from(good.with(at, good[at]! ^ 1)));
-    await refused(/not encrypted with age/, Buffer.from('PK\x03\x04 some archive'));
+    await assertRestoreRefused(/truncated or damaged/, Buffer.from(good.with(at, good[at]! ^ 1)));
+    await assertRestoreRefused(/not encrypted with age/, Buffer.from('PK\x03\x04 some archive'));
   });
 
   it("rejects a modified and re-encrypted backup, and another gateway's backup", async () => {
-    const plain = await plainOf(good);
+    const plain = await decryptArchive(good);
     plain.write('A LINE', plain.indexOf('a line'));
-    await refused(/changed after the gateway signed it/, await sealedOf(plain));
-    await refused(/is signed by [0-9a-f]{32}, not by 0123/, good, { signer: '0123' });
+    await assertRestoreRefused(/changed after the gateway signed it/, await encryptArchive(plain));
+    await assertRestoreRefused(/is signed by [0-9a-f]{32}, not by 0123/, good, { signer: '0123' });
   });
 
   it('writes nothing outside its folder', async () => {
     const head = tarHeader({ name: 'data/../../../outside', sizeBytes: 0, modifiedAtMs: 0 });
-    await refused(/an entry has an invalid name/, await sealedOf(head));
+    await assertRestoreRefused(/an entry has an invalid name/, await encryptArchive(head));
     assert.ok(!existsSync(join(folder, 'outside')));
   });
 
@@ -225,7 +225,10 @@ describe('a restore', () => {
     const own = readFileSync(path);
     t.after(() => writeFileSync(path, own));
     writeFileSync(path, execFileSync('openssl', ['genpkey', '-algorithm', 'x25519']));
-    await refused(/No gateway could start .* not sealed to this gateway's node key/, await backup());
+    await assertRestoreRefused(
+      /No gateway could start .* not sealed to this gateway's node key/,
+      await backup(),
+    );
   });
 });
 

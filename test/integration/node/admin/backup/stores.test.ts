@@ -24,8 +24,8 @@ const MEGABYTE = 1024 * 1024;
 const NEVER = new AbortController().signal;
 const nameAt = (second: number): string => formatBackupName('gateway-1-5f3a09c2', second * 1000);
 
-async function* pieces(octets: Buffer, fault?: Error): AsyncGenerator<Buffer> {
-  for (let at = 0; at < octets.length; at += 70_000) yield octets.subarray(at, at + 70_000);
+async function* pieces(bytes: Buffer, fault?: Error): AsyncGenerator<Buffer> {
+  for (let at = 0; at < bytes.length; at += 70_000) yield bytes.subarray(at, at + 70_000);
   if (fault) throw fault;
 }
 
@@ -105,20 +105,24 @@ describe('an S3 store', { skip: NO_S3_SERVER }, () => {
 
 describe('the address of an S3 store', () => {
   it('must be public or in an allowed range, and never link-local or a metadata address', () => {
-    const among = (ranges: string[], addresses: string) =>
+    const filterAllowed = (ranges: string[], addresses: string) =>
       addresses.split(' ').filter((address) => isAllowedStoreAddress(address, ranges));
     const usual = '52.216.1.1 10.1.2.3 192.168.1.1 fd12::1';
-    assert.deepEqual(among([], usual), ['52.216.1.1']);
-    assert.deepEqual(among(['10.0.0.0/8', 'fd12::/16'], usual), ['52.216.1.1', '10.1.2.3', 'fd12::1']);
+    assert.deepEqual(filterAllowed([], usual), ['52.216.1.1']);
+    assert.deepEqual(filterAllowed(['10.0.0.0/8', 'fd12::/16'], usual), [
+      '52.216.1.1',
+      '10.1.2.3',
+      'fd12::1',
+    ]);
     const never =
       '169.254.169.254 ::ffff:a9fe:a9fe fe80::1 fe80::1%eth0 fd00:ec2::254 100.100.100.200 168.63.129.16';
-    assert.deepEqual(among(['0.0.0.0/0', '::/0'], never), []);
+    assert.deepEqual(filterAllowed(['0.0.0.0/0', '::/0'], never), []);
   });
 
   it('is contacted only if allowed, by IP address or name, and retried when busy', async (t) => {
-    let asked = 0;
+    let requestCount = 0;
     const own = createServer((_, response) =>
-      response.writeHead(++asked === 1 ? 503 : 200).end('<ListBucketResult/>'),
+      response.writeHead(++requestCount === 1 ? 503 : 200).end('<ListBucketResult/>'),
     );
     await once(own.listen(0, '127.0.0.1'), 'listening');
     t.after(() => own.close());
@@ -130,16 +134,16 @@ describe('the address of an S3 store', () => {
       ).list();
     };
     for (const host of ['127.0.0.1', 'localhost']) await assert.rejects(list(host), /fetch\.allowPrivate/);
-    assert.equal(asked, 0);
+    assert.equal(requestCount, 0);
     assert.deepEqual(await list('localhost', '127.0.0.1/32'), []);
-    assert.equal(asked, 2);
+    assert.equal(requestCount, 2);
   });
 
   it('retries no sooner than Retry-After says, and fails at once if that is too far off', async (t) => {
-    const askedAtMs: number[] = [];
+    const requestTimesMs: number[] = [];
     let retryAfter = '';
     const own = createServer((_, response) => {
-      const status = askedAtMs.push(Date.now()) === 1 ? 503 : 200;
+      const status = requestTimesMs.push(Date.now()) === 1 ? 503 : 200;
       response.writeHead(status, { 'retry-after': retryAfter }).end('<ListBucketResult/>');
     });
     await once(own.listen(0, '127.0.0.1'), 'listening');
@@ -148,10 +152,10 @@ describe('the address of an S3 store', () => {
     const access = { url, region: 'r', accessKeyId: 'a', secretKey: 's', allowPrivate: ['127.0.0.1/32'] };
     retryAfter = '3600';
     await assert.rejects(createS3Store(access, NEVER).list(), /503/);
-    assert.equal(askedAtMs.splice(0).length, 1);
+    assert.equal(requestTimesMs.splice(0).length, 1);
     retryAfter = '1';
     assert.deepEqual(await createS3Store(access, NEVER).list(), []);
-    const [first = 0, second = 0] = askedAtMs;
+    const [first = 0, second = 0] = requestTimesMs;
     assert.ok(second - first >= 900, 'a lower bound, which a slow machine cannot break');
   });
 

@@ -49,9 +49,9 @@ it('names the owner only to operators who may list certificates', async () => {
   await web.addOperator('nora', ['network-operator']);
   const client = webClient(web.url);
   await client.signIn('nora', PASSWORD);
-  const seen = JSON.stringify((await client.query('status.overview')).data);
-  assert.match(seen, /hsm-key-single/);
-  assert.doesNotMatch(seen, /carl@/);
+  const overview = JSON.stringify((await client.query('status.overview')).data);
+  assert.match(overview, /hsm-key-single/);
+  assert.doesNotMatch(overview, /carl@/);
 });
 
 it('records an acceptance without the address, which ends the alert', async () => {

@@ -28,7 +28,7 @@ function inFolder<T>(use: (run: (...command: string[]) => Buffer, folder: string
   }
 }
 
-const builtinsOf = (module: string): Builtin[] =>
+const getBuiltins = (module: string): Builtin[] =>
   inFolder((run) => {
     run('certutil', '-N', '-d', '.', '--empty-password');
     run('modutil', '-force', '-dbdir', '.', '-add', 'roots', '-libfile', module);
@@ -53,7 +53,7 @@ const trustedFor = (purpose: RootPurpose, builtins: readonly Builtin[]): string[
     .sort();
 
 it("finds the installed NSS's roots in a certdata.txt written by NSS's own tool", () => {
-  const builtins = builtinsOf(globSync('/usr/lib/*/libnssckbi.so')[0]!);
+  const builtins = getBuiltins(globSync('/usr/lib/*/libnssckbi.so')[0]!);
   const certdata = inFolder((run, folder) =>
     builtins.map(({ trust, der }, index) => {
       writeFileSync(join(folder, 'root.der'), der);
@@ -71,7 +71,7 @@ it("finds the installed NSS's roots in a certdata.txt written by NSS's own tool"
 const module = process.env.SEALGATE_TEST_NSS_MODULE;
 if (module) {
   it('ships exactly the roots that this NSS module trusts', async () => {
-    const builtins = builtinsOf(module);
+    const builtins = getBuiltins(module);
     for (const purpose of ROOT_PURPOSES) {
       const shipped = (await loadShippedList(purpose)).roots.map(({ der }) => der);
       assert.deepEqual(shipped.sort(), trustedFor(purpose, builtins));

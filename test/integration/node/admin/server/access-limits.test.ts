@@ -34,13 +34,13 @@ before(async () => {
 });
 after(() => web.dispose());
 
-const kindOf = ({ data }: { data: unknown }): string => (data as { kind: string }).kind;
+const getKind = ({ data }: { data: unknown }): string => (data as { kind: string }).kind;
 const signIn = async (name: string, password: string, code?: string) =>
-  kindOf(await webClient(web.url).mutate('session.signIn', { name, password, code }));
+  getKind(await webClient(web.url).mutate('session.signIn', { name, password, code }));
 
 async function signedIn(name: string): Promise<WebClient> {
   const client = webClient(web.url);
-  assert.equal(kindOf(await client.signIn(name, PASSWORD)), 'signed-in');
+  assert.equal(getKind(await client.signIn(name, PASSWORD)), 'signed-in');
   return client;
 }
 
@@ -92,12 +92,12 @@ describe('a password', () => {
 });
 
 describe('a lost majority', () => {
-  const asked = { confirmDead: [], reason: 'fire' };
+  const input = { confirmDead: [], reason: 'fire' };
 
   it('needs two operators to recover, and a token counts as its creator', async () => {
     await web.admin.mutate('approvals.setPolicy', { acts: ['recover-cluster'], reason: 'test' });
     const status = async (maker: string, name: string) =>
-      (await byToken(maker, 'cluster/recover', { ...asked, second: { name, password: PASSWORD } })).status;
+      (await byToken(maker, 'cluster/recover', { ...input, second: { name, password: PASSWORD } })).status;
     assert.equal(await status('operator/anna', 'anna'), 412);
     assert.equal(await status('cli', 'anna'), 412);
     assert.deepEqual(recovered, []);
@@ -114,10 +114,10 @@ describe('a lost majority', () => {
     web.advance(RECENT_AUTH_MS + 1);
     const recover = async (code?: string) => {
       const second = { name: 'theo', password: PASSWORD, code };
-      return (await tina.client.mutate('cluster.recover', { ...asked, second })).error?.data.refusal;
+      return (await tina.client.mutate('cluster.recover', { ...input, second })).error?.data.refusal;
     };
     const confirm = async (code?: string) =>
-      kindOf(await tina.client.mutate('session.confirm', { password: PASSWORD, code }));
+      getKind(await tina.client.mutate('session.confirm', { password: PASSWORD, code }));
     assert.equal(await recover(), 'needs-confirmation');
     assert.equal(await confirm(tina.recoveryCodes[0]), 'no-codes-now');
     const own = tina.nextCode();
@@ -161,8 +161,8 @@ describe('the break-glass account', () => {
       selfActor('anna', 0),
     );
     await web.admin.mutate('operators.setEnabled', { id: 'break-glass', enabled: false, reason: 'left' });
-    const made = await (await signedIn('anna')).mutate('signIn.makeBreakGlass', { reason: 'safe' });
-    ({ password } = made.data as { password: string });
+    const created = await (await signedIn('anna')).mutate('signIn.makeBreakGlass', { reason: 'safe' });
+    ({ password } = created.data as { password: string });
     const { app, identity, recoveryCodeDigests } = parts.models.signIn.getCredentials('break-glass');
     assert.equal(app, null);
     assert.equal(identity, null);

@@ -53,8 +53,10 @@ async function gatewayWith(t: TestContext, ...others: { parts: MonitorDeps }[]) 
     isLeader: async () => true,
     fetch: { post: () => assert.fail('there is no webhook') },
     gateways: {
-      queryAll: (ask) =>
-        Promise.all(others.map(async (_, at) => ({ node: `${at}`, name: '', response: await ask(`${at}`) }))),
+      queryAll: (call) =>
+        Promise.all(
+          others.map(async (_, at) => ({ node: `${at}`, name: '', response: await call(`${at}`) })),
+        ),
     },
     peerProxy: {
       adminRequest: async (node, question) =>
@@ -144,11 +146,11 @@ it('mark the channel as failing from when their mail domain is removed until it 
 it('are not saved again whenever a figure in an active alert changes', async (t) => {
   const { parts } = await gatewayWith(t);
   const watch = createAlertMonitor({ ...parts, incidents: NO_INCIDENTS });
-  const saved = async (alert: Alert): Promise<string> => {
+  const updateAndReadFile = async (alert: Alert): Promise<string> => {
     await watch.update([alert]);
     return readFileSync(join(parts.layout.web, 'alarms.json'), 'utf8');
   };
-  const first = await saved({ ...gone, facts: { minutes: 1 } });
-  assert.equal(await saved({ ...gone, facts: { minutes: 2 } }), first);
-  assert.match(await saved({ ...gone, severity: 'red', facts: { minutes: 3 } }), /"minutes":3/);
+  const first = await updateAndReadFile({ ...gone, facts: { minutes: 1 } });
+  assert.equal(await updateAndReadFile({ ...gone, facts: { minutes: 2 } }), first);
+  assert.match(await updateAndReadFile({ ...gone, severity: 'red', facts: { minutes: 3 } }), /"minutes":3/);
 });

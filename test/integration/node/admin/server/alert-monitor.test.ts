@@ -52,7 +52,7 @@ const hook = createServer(async (request, response) => {
 });
 
 /** Each name gets its own folder; reusing a name simulates a restart. */
-function watchOf(name: string = randomUUID(), more: Partial<MonitorDeps> = {}): AlertMonitor {
+function createMonitor(name: string = randomUUID(), more: Partial<MonitorDeps> = {}): AlertMonitor {
   const { parts } = real;
   return createAlertMonitor({
     ...parts,
@@ -65,7 +65,7 @@ function watchOf(name: string = randomUUID(), more: Partial<MonitorDeps> = {}): 
     ...more,
   });
 }
-const portOf = (watch: AlertMonitor) => createAlertsService({ ...real.parts, alertMonitor: watch });
+const createService = (watch: AlertMonitor) => createAlertsService({ ...real.parts, alertMonitor: watch });
 const channel = { name: 'hook', kind: 'webhook', least: 'amber' } as const;
 
 /** What the webhook receives from a poll after this many minutes. */
@@ -83,7 +83,10 @@ before(async () => {
 });
 beforeEach(async () => {
   status = 200;
-  await portOf(watchOf()).setChannel({ ...channel, target: url, secret: SECRET }, real.by('cli'));
+  await createService(createMonitor()).setChannel(
+    { ...channel, target: url, secret: SECRET },
+    real.by('cli'),
+  );
 });
 after(async () => {
   hook.close();
@@ -91,7 +94,7 @@ after(async () => {
 });
 
 it('sends an alert once it has persisted, sends reminders, and resolves it once it has stayed clear', async () => {
-  const watch = watchOf();
+  const watch = createMonitor();
   assert.deepEqual(await poll(watch, 0, stuck), []);
   assert.deepEqual(await poll(watch, 1), []);
   assert.deepEqual(await poll(watch, 2, stuck), []);
@@ -105,15 +108,15 @@ it('sends an alert once it has persisted, sends reminders, and resolves it once 
   assert.deepEqual(await poll(watch, 5), ['ended queue-stuck']);
   assert.deepEqual(await poll(watch, 9), []);
   assert.deepEqual(
-    (await portOf(watch).history()).map(({ endedAtMs }) => endedAtMs !== null),
+    (await createService(watch).history()).map(({ endedAtMs }) => endedAtMs !== null),
     [true],
   );
 });
 
 it('sends urgent alerts at once and together, and does not repeat them after a restart', async () => {
   const urgent = [stuck, shared].map((alert) => ({ ...alert, isUrgent: true }));
-  assert.deepEqual(await poll(watchOf('a'), 0, ...urgent), ['raised queue-stuck, raised gateway-gone']);
-  const again = watchOf('a');
+  assert.deepEqual(await poll(createMonitor('a'), 0, ...urgent), ['raised queue-stuck, raised gateway-gone']);
+  const again = createMonitor('a');
   assert.deepEqual(await poll(again, 30), []);
   assert.deepEqual(await poll(again, 1, ...urgent), []);
   assert.deepEqual(await poll(again, 5, ...urgent), []);
@@ -121,15 +124,17 @@ it('sends urgent alerts at once and together, and does not repeat them after a r
 
 it('sends alerts at once to a receiver that rejects incidents, and shows that it does', async () => {
   const incident = { id: 'one', alarm: shared, sinceMs: 0, endedAtMs: 1 };
-  const watch = watchOf(undefined, { incidents: { ...NO_INCIDENTS, listDue: () => [incident as never] } });
+  const watch = createMonitor(undefined, {
+    incidents: { ...NO_INCIDENTS, listDue: () => [incident as never] },
+  });
   assert.deepEqual(await poll(watch, 0), []);
   assert.deepEqual(await poll(watch, 10), []);
   assert.deepEqual(await poll(watch, 1, { ...stuck, isUrgent: true }), ['raised queue-stuck']);
-  assert.match((await portOf(watch).channels())[0]!.failure!.problem, /400/);
+  assert.match((await createService(watch).channels())[0]!.failure!.problem, /400/);
 });
 
 it('resolves nothing while its source is unavailable', async () => {
-  const watch = watchOf();
+  const watch = createMonitor();
   const blind = { ...stuck, code: 'log-unreachable' };
   await poll(watch, 0, { ...shared, isUrgent: true });
   assert.deepEqual(await poll(watch, 1, blind), []);
@@ -137,7 +142,7 @@ it('resolves nothing while its source is unavailable', async () => {
 });
 
 it('does not resolve an alert that has only escalated', async () => {
-  const watch = watchOf();
+  const watch = createMonitor();
   const [bad, worse] = ['one-copy', 'no-majority'].map((code) => ({ ...stuck, code, isUrgent: true }));
   const notifications = [];
   for (const alert of [bad!, worse!, worse!, bad!, bad!])
@@ -148,38 +153,38 @@ it('does not resolve an alert that has only escalated', async () => {
 it('sends a cluster alert from one gateway, and from the next when that one is down', async () => {
   let leader = 'one';
   const [first, second] = ['one', 'two'].map((name) =>
-    watchOf(name, { isLeader: async () => leader === name }),
+    createMonitor(name, { isLeader: async () => leader === name }),
   );
   for (const watch of [first!, second!]) await poll(watch, 0, shared, stuck);
   assert.deepEqual(await poll(first!, 2, shared, stuck), ['raised gateway-gone, raised queue-stuck']);
   assert.deepEqual(await poll(second!, 0, shared, stuck), ['raised queue-stuck']);
   leader = 'two';
   assert.deepEqual(await poll(second!, 1, shared, stuck), ['raised gateway-gone']);
-  const cutOff = watchOf('three', { isLeader: () => Promise.reject(new Error('no quorum')) });
+  const cutOff = createMonitor('three', { isLeader: () => Promise.reject(new Error('no quorum')) });
   assert.deepEqual(await poll(cutOff, 0, { ...shared, severity: 'red', isUrgent: true }), [
     'raised gateway-gone',
   ]);
 });
 
 it('reports a failing channel, and later sends it what it missed', async () => {
-  const watch = watchOf();
-  const failing = async () => channelAlerts({ ...real.parts, alertMonitor: watch })(0);
+  const watch = createMonitor();
+  const listChannelAlerts = async () => channelAlerts({ ...real.parts, alertMonitor: watch })(0);
   status = 503;
   await poll(watch, 0, { ...stuck, isUrgent: true }, { ...shared, isUrgent: true });
   assert.deepEqual(
-    (await failing()).map(({ facts }) => facts),
+    (await listChannelAlerts()).map(({ facts }) => facts),
     [{ name: 'hook', problem: 'status 503' }],
   );
   await poll(watch, 1, stuck);
   await poll(watch, 5, stuck);
   status = 200;
   assert.deepEqual(await poll(watch, 15, stuck), ['raised queue-stuck, ended gateway-gone']);
-  assert.deepEqual(await failing(), []);
+  assert.deepEqual(await listChannelAlerts(), []);
 });
 
 it('stores the address and secret encrypted, and never sends the secret to another address', async () => {
-  const watch = watchOf();
-  const port = portOf(watch);
+  const watch = createMonitor();
+  const port = createService(watch);
   const events = await real.parts.ledger.readStream(ALERT_CHANNELS_STREAM);
   assert.equal(events.length, 1, 'the same again records nothing');
   assert.doesNotMatch(Buffer.from(events[0]!.payload) + JSON.stringify(await port.channels()), /canary/);
@@ -195,10 +200,10 @@ it('stores the address and secret encrypted, and never sends the secret to anoth
 
 it('suggests a remedy for an unusable address', async () => {
   const set = (kind: 'mail' | 'webhook' | 'syslog', target: string) =>
-    portOf(watchOf()).setChannel({ name: 'x', kind, target, least: 'red' }, real.by('cli'));
+    createService(createMonitor()).setChannel({ name: 'x', kind, target, least: 'red' }, real.by('cli'));
   await assert.rejects(set('mail', 'it@partner.example'), /one of your mail domains/);
   await assert.rejects(set('webhook', 'chat.example'), /https:/);
   await assert.rejects(set('syslog', `unix:${real.parts.layout.root}/log`), /udp:/);
-  const closed = watchOf('closed', { fetch: { post: (request) => guardedPost(request, null) } });
-  assert.match((await portOf(closed).test(channel)).problem ?? '', /fetch\.allowPrivate/);
+  const closed = createMonitor('closed', { fetch: { post: (request) => guardedPost(request, null) } });
+  assert.match((await createService(closed).test(channel)).problem ?? '', /fetch\.allowPrivate/);
 });

@@ -17,13 +17,13 @@ it('reports a failing alert source, and still returns the alerts of the others',
 });
 
 it('links every alert to an existing page', () => {
-  const textOf = (pattern: string): string =>
+  const readSources = (pattern: string): string =>
     globSync(pattern)
       .map((file) => readFileSync(file, 'utf8'))
       .join('');
-  const routes = textOf('admin-ui/src/**/*{router,routes}.{ts,tsx}');
+  const routes = readSources('admin-ui/src/**/*{router,routes}.{ts,tsx}');
   const pages = [
-    ...textOf('node/admin/{server,features}/**/*.ts').matchAll(
+    ...readSources('node/admin/{server,features}/**/*.ts').matchAll(
       /(?:\bpage: |\bgatewayAlert\(|\bclusterAlert\()('\/[^']*')/g,
     ),
   ];
@@ -43,9 +43,9 @@ it("names a certificate's owner only to operators who may list certificates", as
     await web.addOperator(role, [role]);
     const client = webClient(web.url);
     await client.signIn(role, PASSWORD);
-    const seen = JSON.stringify((await client.query('status.overview')).data);
-    assert.match(seen, /keys-undecided/);
-    assert.equal(/anna@|bob@/.test(seen), role === 'ca-operator');
+    const overview = JSON.stringify((await client.query('status.overview')).data);
+    assert.match(overview, /keys-undecided/);
+    assert.equal(/anna@|bob@/.test(overview), role === 'ca-operator');
   }
 });
 

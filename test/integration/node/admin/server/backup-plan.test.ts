@@ -76,10 +76,10 @@ describe('the backup plan', () => {
   });
 
   it('rejects a folder that is missing or would be lost with the data folder', async () => {
-    const at = (path: string) => set({ target: { kind: 'folder', path } });
-    await assert.rejects(at(join(folder, 'missing')), /Create the folder/);
-    await assert.rejects(at(stage.parts.layout.keys), /is inside the data folder/);
-    await assert.rejects(at('backups'), /absolute path/);
+    const setTargetFolder = (path: string) => set({ target: { kind: 'folder', path } });
+    await assert.rejects(setTargetFolder(join(folder, 'missing')), /Create the folder/);
+    await assert.rejects(setTargetFolder(stage.parts.layout.keys), /is inside the data folder/);
+    await assert.rejects(setTargetFolder('backups'), /absolute path/);
   });
 
   it('is recorded once, with the operator and the reason', async () => {
@@ -119,9 +119,9 @@ describe('the backup plan', () => {
     await set({ keepDays: 14 });
     const keys = [first.publicKey, second.publicKey].sort();
     await assert.rejects(set({ keys }), { code: 'needs-consent' });
-    const [asked] = stage.parts.models.approvals.listOpen(stage.parts.nowMs());
+    const [requests] = stage.parts.models.approvals.listOpen(stage.parts.nowMs());
     await approvals.decide(
-      { id: asked!.details.approvalId, decision: 'approve', permittedActions },
+      { id: requests!.details.approvalId, decision: 'approve', permittedActions },
       stage.by('anna'),
     );
     await assert.rejects(set({ keys: [(await generateAgeKey()).publicKey] }), { code: 'needs-consent' });

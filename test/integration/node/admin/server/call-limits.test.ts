@@ -8,7 +8,7 @@ import { webClient } from '#test/support/node/admin/server/web-client.ts';
 
 const COSTLY_CALLS = 30; // A twentieth of the lowest limit.
 
-async function limited(t: TestContext, callsPerMinute = 600) {
+async function startLimitedServer(t: TestContext, callsPerMinute = 600) {
   const web = await runningWeb();
   t.after(() => web.dispose());
   web.stopClock();
@@ -24,7 +24,7 @@ async function statuses(count: number, call: () => Promise<{ status: number }>):
 
 describe('the rate limit', () => {
   it('refuses an operator’s costly calls until Retry-After has passed, and nothing else', async (t) => {
-    const { web } = await limited(t);
+    const { web } = await startLimitedServer(t);
     const anna = webClient(web.url);
     const ben = webClient(web.url);
     for (const [name, client] of Object.entries({ anna, ben })) {
@@ -44,7 +44,7 @@ describe('the rate limit', () => {
   });
 
   it('counts each token separately, and never the local command line', async (t) => {
-    const { web, local } = await limited(t);
+    const { web, local } = await startLimitedServer(t);
     const newToken = async (name: string) =>
       (await local.mutate<{ token: string }>('tokens.make', { name, scope: ['mails.list'] })).token;
     const one = await newToken('one');
@@ -70,15 +70,15 @@ describe('the rate limit', () => {
       () => state.nowMs,
       () => {},
     );
-    const accepted = (name: string): number =>
+    const countAccepted = (name: string): number =>
       Array.from({ length: 1_000 }, () => limits('operator/anna', { name })).filter((wait) => !wait).length;
-    assert.equal(accepted('people.list'), 600);
-    assert.equal(accepted('session.signOut'), 1_000);
+    assert.equal(countAccepted('people.list'), 600);
+    assert.equal(countAccepted('session.signOut'), 1_000);
     state.nowMs -= 3_600_000;
-    assert.equal(accepted('people.list'), 0);
+    assert.equal(countAccepted('people.list'), 0);
     state.nowMs += 1_000;
-    assert.equal(accepted('people.list'), 10);
+    assert.equal(countAccepted('people.list'), 10);
     state.limit = 0;
-    assert.equal(accepted('people.list'), 1_000);
+    assert.equal(countAccepted('people.list'), 1_000);
   });
 });

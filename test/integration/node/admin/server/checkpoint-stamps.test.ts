@@ -29,22 +29,22 @@ const LATER_MS = 61_000; // Three of these stay within the allowed clock skew.
 let stage: RealParts;
 let clock: TestTsa;
 let parts: RealParts['parts'] & Parameters<typeof createCheckpointStampJob>[0];
-let look: () => Promise<void>;
+let poll: () => Promise<void>;
 let isAway = false;
-let asked = 0;
+let requestCount = 0;
 
 before(async () => {
   stage = await realParts();
   clock = opensslTsa();
   // No HTTP here; test/cluster/gateway/erasure-story.test.ts covers that.
   const exchange = async ({ body }: { body: Uint8Array }) => {
-    asked += 1;
+    requestCount += 1;
     return isAway
       ? { kind: 'failed', detail: 'no route' }
       : { kind: 'ok', status: 200, bytes: clock.answer(body) };
   };
   parts = { ...stage.parts, fetch: { exchange } as Pick<FetchPort, 'exchange'> };
-  look = createCheckpointStampJob(parts, async () => true);
+  poll = createCheckpointStampJob(parts, async () => true);
 });
 after(async () => {
   await stage?.stop();
@@ -55,7 +55,7 @@ const kinds = async (): Promise<string[]> =>
   (await parts.ledger.readStream(STAMPS_STREAM)).map(({ kind }) => kind.replace('Checkpoint', ''));
 const listAlerts = async (): Promise<string[]> =>
   (await checkpointStampAlerts(parts.models)(0)).map(({ sentence }) => sentence);
-async function exported(): Promise<string> {
+async function exportToFile(): Promise<string> {
   const file = join(clock.folder, 'log.jsonl');
   await exportLog(parts.ledger, file);
   return file;
@@ -67,37 +67,37 @@ describe('time stamps of the log', () => {
     await assert.rejects(choose(), /no time stamp server/);
     const server = { url: 'https://clock.example/', trusted: { base64: clock.root.toString('base64') } };
     await timeStampsService(parts).set(server, stage.by('cli'));
-    await look();
+    await poll();
     await choose();
     await createCheckpointStampJob(parts, async () => false)();
-    assert.equal(asked, 0);
-    await Promise.all([look(), createCheckpointStampJob(parts, async () => true)()]);
+    assert.equal(requestCount, 0);
+    await Promise.all([poll(), createCheckpointStampJob(parts, async () => true)()]);
     assert.deepEqual(await kinds(), ['Stamped']);
   });
 
   it('are not triggered by earlier stamps', async () => {
-    const before = asked;
+    const before = requestCount;
     stage.advance(LATER_MS);
-    await look();
-    assert.equal(asked, before);
+    await poll();
+    assert.equal(requestCount, before);
   });
 
   it('raise an alert while they fail, without filling the log', async () => {
     isAway = true;
     await usersService(parts).addDomain({ domain: 'other.example' }, stage.by('cli'));
     for (let n = 0; n < 2; n++) {
-      await look();
+      await poll();
       stage.advance(LATER_MS);
     }
     assert.match((await listAlerts()).join(), /clock\.example: no route/);
     isAway = false;
-    await look();
+    await poll();
     assert.deepEqual(await kinds(), ['Stamped', 'StampFailed', 'Stamped']);
     assert.deepEqual(await listAlerts(), []);
   });
 
   it('are trusted only under the roots that the auditor supplies', async () => {
-    const file = await exported();
+    const file = await exportToFile();
     const { ok, stamps } = await verifyExport(file, { roots: readCertificateFile(clock.root) });
     assert.equal(ok, true);
     assert.equal(stamps.count, 2);
@@ -122,7 +122,7 @@ describe('time stamps of the log', () => {
       [draft(STAMPS_STREAM, { kind: 'CheckpointStamped', payload: Buffer.from(JSON.stringify(moved)) })],
       'any',
     );
-    const file = await exported();
+    const file = await exportToFile();
     assert.match((await verifyExport(file)).firstWrong?.problem ?? '', /does not cover this log/);
     assert.match(secondVerifier(file).out, /^FAILED.*does not cover this log/);
   });

@@ -129,7 +129,7 @@ it('reports a self-signed certificate', async (t) => {
 
 it('reports a mail domain that is left to the smart host', async (t) => {
   const { parts } = await stage(t);
-  const unrouted = (routes: object[]) =>
+  const findUnrouted = (routes: object[]) =>
     plannedFindings(parts, {
       ruleSet: DEFAULT_RULE_SET,
       settings: settingsSchema.parse({ send: { routes } }),
@@ -137,10 +137,10 @@ it('reports a mail domain that is left to the smart host', async (t) => {
     }).flatMap(({ code, facts }) => (code === 'domain-no-route' ? facts.name : []));
   const mailServer = { domain: 'clinic.de', host: '192.0.2.25' };
   const smartHost = { domain: '*', host: '192.0.2.30' };
-  assert.deepEqual(unrouted([mailServer, smartHost]), ['lab.de']);
-  assert.deepEqual(unrouted([mailServer]), ['lab.de']);
-  assert.deepEqual(unrouted([mailServer, { ...smartHost, domain: 'lab.de' }, smartHost]), []);
-  assert.deepEqual(unrouted([smartHost]), []);
+  assert.deepEqual(findUnrouted([mailServer, smartHost]), ['lab.de']);
+  assert.deepEqual(findUnrouted([mailServer]), ['lab.de']);
+  assert.deepEqual(findUnrouted([mailServer, { ...smartHost, domain: 'lab.de' }, smartHost]), []);
+  assert.deepEqual(findUnrouted([smartHost]), []);
 });
 
 it("checks each organisation's own rules", async (t) => {

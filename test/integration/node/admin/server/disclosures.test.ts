@@ -63,7 +63,7 @@ describe('a disclosure', () => {
       log: pino({ level: 'silent' }),
     } as unknown as AdminContext);
   }
-  const into =
+  const discloseTo =
     (log: DisclosurePorts['ledger']): AdminServices['disclose'] =>
     (disclosure, by) =>
       recordDisclosure({ ledger: log, layout: running.layout }, disclosure, by);
@@ -82,8 +82,8 @@ describe('a disclosure', () => {
   });
 
   it('is recorded with the operator and the subject, without the secret, and only if something was disclosed', async () => {
-    await assert.rejects(operator(into(ledger)).cloud.words({ name: 'unknown' }));
-    await operator(into(ledger)).cloud.words({ name: 'tenant' });
+    await assert.rejects(operator(discloseTo(ledger)).cloud.words({ name: 'unknown' }));
+    await operator(discloseTo(ledger)).cloud.words({ name: 'tenant' });
     const events = await ledger.readStream('disclosure/cloud.words');
     assert.deepEqual(
       events.map(({ kind, actor }) => [kind, actor]),
@@ -94,8 +94,8 @@ describe('a disclosure', () => {
   });
 
   it('is refused if it cannot be recorded anywhere', async () => {
-    const full = () => Promise.reject(new Error('the disk is full'));
-    await assert.rejects(operator(full).cloud.words({ name: 'tenant' }), /disk is full/);
+    const failWithFullDisk = () => Promise.reject(new Error('the disk is full'));
+    await assert.rejects(operator(failWithFullDisk).cloud.words({ name: 'tenant' }), /disk is full/);
   });
 
   it('is allowed while the log is read-only, and recorded once when it is writable again', async () => {
@@ -111,10 +111,10 @@ describe('a disclosure', () => {
       (await ledger.readStream('disclosure/logExport.begin')).map(({ reason }) => reason);
     const first = randomUUID();
     const second = randomUUID();
-    assert.deepEqual(await operator(into(stopped)).logExport.begin({ reason: second }), {
+    assert.deepEqual(await operator(discloseTo(stopped)).logExport.begin({ reason: second }), {
       path: '/somewhere',
     });
-    await operator(into(answerLost)).logExport.begin({ reason: first });
+    await operator(discloseTo(answerLost)).logExport.begin({ reason: first });
     await flushPendingDisclosures({ ledger: stopped, layout: running.layout });
     assert.deepEqual(await reasons(), [first]);
     for (let n = 0; n < 2; n++) await flushPendingDisclosures({ ledger, layout: running.layout });

@@ -34,7 +34,7 @@ const inUse = async (): Promise<string[]> =>
   (await port.list()).domains.flatMap(({ keys }) => keys.map(({ id }) => id));
 
 /** How many certificates and OpenPGP keys decrypt her mail. */
-const opening = (): [number, number] => {
+const countDecryptionKeys = (): [number, number] => {
   const { models } = stage.parts;
   return [listDecryptionCertificates(models, CAROL).length, listDecryptionOpenPgpKeys(models, CAROL).length];
 };
@@ -42,14 +42,14 @@ const opening = (): [number, number] => {
 describe('the keys of a mail domain', () => {
   it('are one certificate and one OpenPGP key, certified by the company key', async () => {
     assert.deepEqual(await port.list(), { company: null, domains: [{ domain, keys: [] }] });
-    const made = [
+    const renewed = [
       ...(await port.renew({ domain, technology: 'smime' }, stage.by('cli'))),
       ...(await port.renew({ domain, technology: 'openpgp' }, stage.by('cli'))),
     ];
-    assert.equal(made.length, 2);
-    assert.deepEqual(await inUse(), made);
+    assert.equal(renewed.length, 2);
+    assert.deepEqual(await inUse(), renewed);
     assert.equal((await port.list()).company?.endsAtMs, null);
-    assert.deepEqual(opening(), [1, 1]);
+    assert.deepEqual(countDecryptionKeys(), [1, 1]);
   });
 
   it('can be replaced by an operator, and the old ones still decrypt', async () => {
@@ -60,7 +60,7 @@ describe('the keys of a mail domain', () => {
     const now = await inUse();
     assert.notEqual(now[0], certificate);
     assert.deepEqual(now.slice(1), [key], 'partners know the OpenPGP key as before');
-    assert.deepEqual(opening(), [2, 1]);
+    assert.deepEqual(countDecryptionKeys(), [2, 1]);
   });
 
   it('are renewed automatically in the last month before the certificate expires', async () => {
@@ -72,7 +72,7 @@ describe('the keys of a mail domain', () => {
     assert.equal(await renew(), 1);
     await awaitReadModels(parts);
     assert.notDeepEqual(await inUse(), before);
-    assert.deepEqual(opening(), [3, 1]);
+    assert.deepEqual(countDecryptionKeys(), [3, 1]);
   });
 
   it("stop signing when retired, but still decrypt, and are found when recovering a former user's keys", async () => {
@@ -92,17 +92,17 @@ describe('the keys of a mail domain', () => {
     };
     assert.deepEqual(await sent(), [1, 1]);
     const current = await inUse();
-    const assigned = async () => (await port.list()).domains[0]?.assigned?.map(({ id }) => id);
-    assert.equal(await assigned(), undefined);
+    const listAssignedIds = async () => (await port.list()).domains[0]?.assigned?.map(({ id }) => id);
+    assert.equal(await listAssignedIds(), undefined);
     await port.retire({ domain }, stage.by('cli'));
-    assert.deepEqual(await assigned(), current);
+    assert.deepEqual(await listAssignedIds(), current);
     assert.deepEqual(await sent(), [0, 0]);
     assert.deepEqual(await inUse(), []);
     for (const method of ['smime', 'openpgp'] as const) {
       const keys = await resolveSigningKeys(signing, { address: CAROL, method, signAs: 'domain' });
       assert.equal(keys[method], null);
     }
-    assert.deepEqual(opening(), [3, 1]);
+    assert.deepEqual(countDecryptionKeys(), [3, 1]);
     assert.equal((await certificatesService(stage.parts).recoverable({ address: CAROL })).length, 4);
   });
 });

@@ -25,11 +25,11 @@ function approveEverything(
 }
 
 it('asks for recent authentication before an exposing call, but not before a harmless or invalid one', async (t) => {
-  const asked: string[] = [];
+  const requests: string[] = [];
   const web = await runningWeb();
   t.after(() => web.dispose());
   const id = await addPetrasCertificate(web);
-  approveEverything(t, web, ({ kind }) => asked.push(kind));
+  approveEverything(t, web, ({ kind }) => requests.push(kind));
   t.mock.method(web.services.guard, 'protectsContent', () => true);
   await web.addOperator('anna', ['administrator']);
   const anna = webClient(web.url);
@@ -40,19 +40,19 @@ it('asks for recent authentication before an exposing call, but not before a har
   assert.equal((await setTrust('trusted')).error?.data.refusal, 'needs-confirmation');
   assert.equal((await setTrust('distrusted')).status, 200);
   assert.equal((await setTrust('maybe')).status, 400);
-  assert.deepEqual(asked, ['change-keys']);
+  assert.deepEqual(requests, ['change-keys']);
 });
 
 it('shows, binds and stores the version that an upgrade would install', async (t) => {
-  const asked: GuardedAction[] = [];
+  const guardedActions: GuardedAction[] = [];
   const web = await runningWeb();
   t.after(() => web.dispose());
-  approveEverything(t, web, (action) => asked.push(action));
+  approveEverything(t, web, (action) => guardedActions.push(action));
   await web.addOperator('anna', ['administrator']);
   const anna = webClient(web.url);
   await anna.signIn('anna', PASSWORD);
   await anna.mutate('upgrade.begin', { version: '9.1.0', reason: 'new release' });
-  const [{ about, boundInput, call }] = asked as [GuardedAction];
+  const [{ about, boundInput, call }] = guardedActions as [GuardedAction];
   assert.match(about.change!, /Version: 9\.1\.0/);
   assert.partialDeepStrictEqual(boundInput, { version: '9.1.0' });
   assert.equal(call?.input, '{"version":"9.1.0"}');

@@ -63,21 +63,21 @@ describe('a new gateway', () => {
     }));
     await ledger.append(drafts, 'any');
     const audit = createAuditService(ledger, new ReadModels());
-    const ask = { before: null, limit: 10, search: '', actor: '', fromMs: null, toMs: null };
-    const newest = await audit.events(ask);
+    const query = { before: null, limit: 10, search: '', actor: '', fromMs: null, toMs: null };
+    const newest = await audit.events(query);
     assert.equal(newest.rows[0]?.stream, 'person/p29@example.org');
     assert.ok(newest.rows[0]!.payload.length < 500, 'binary values are shortened');
-    const next = await audit.events({ ...ask, before: newest.next });
+    const next = await audit.events({ ...query, before: newest.next });
     assert.equal(next.rows[0]?.stream, 'person/p19@example.org');
-    const asked = await audit.events({ ...ask, search: 'the BOARD' });
+    const matching = await audit.events({ ...query, search: 'the BOARD' });
     assert.deepEqual(
-      asked.rows.map((row) => row.stream),
+      matching.rows.map((row) => row.stream),
       ['person/p7@example.org'],
     );
-    assert.equal(asked.next, null);
-    const anna = await audit.events({ ...ask, limit: 100, actor: 'anna', fromMs: 1_010, toMs: 1_020 });
+    assert.equal(matching.next, null);
+    const anna = await audit.events({ ...query, limit: 100, actor: 'anna', fromMs: 1_010, toMs: 1_020 });
     assert.equal(anna.rows.length, 6);
-    const operator = await audit.events({ ...ask, search: 'OperatorAdded' });
+    const operator = await audit.events({ ...query, search: 'OperatorAdded' });
     assert.match(operator.rows[0]!.payload, /"passwordHash": "…"/);
     assert.ok(!operator.rows[0]!.payload.includes('argon2id'));
   });

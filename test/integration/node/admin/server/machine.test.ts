@@ -32,14 +32,14 @@ describe('uploaded server certificate files', () => {
     files = serverFiles();
   });
   after(() => files.remove());
-  const pemOf = (names: string, password = '', atMs = Date.now()): string =>
+  const getPem = (names: string, password = '', atMs = Date.now()): string =>
     readServerIdentity(names.split(' ').map(files.read), password, [], atMs).pem;
 
   it('yield the certificate, the chain without the root, and the key, in any format and order', () => {
     const wanted = ['server.pem', 'middle.pem', 'server.key'].map(files.read).join('');
-    assert.equal(pemOf('root.pem server.key middle.pem ending.pem server.pem'), wanted);
-    assert.equal(pemOf('chain.p7b locked.key server.cer', 'geheim'), wanted);
-    assert.equal(pemOf('server.p12', 'geheim'), wanted);
+    assert.equal(getPem('root.pem server.key middle.pem ending.pem server.pem'), wanted);
+    assert.equal(getPem('chain.p7b locked.key server.cer', 'geheim'), wanted);
+    assert.equal(getPem('server.p12', 'geheim'), wanted);
     const inUse = createPrivateKey(files.read('server.key'));
     assert.equal(
       readServerIdentity(['server.pem', 'middle.pem'].map(files.read), '', [inUse], Date.now()).pem,
@@ -48,14 +48,14 @@ describe('uploaded server certificate files', () => {
   });
 
   it('are rejected with a specific reason', () => {
-    assert.throws(() => pemOf('server.pem root.key'), /does not match/);
-    assert.throws(() => pemOf('server.pem'), /key of this certificate is missing/);
-    assert.throws(() => pemOf('server.key'), /no certificate/);
-    assert.throws(() => pemOf('mail.pem server.key'), /not valid for a TLS server/);
-    assert.throws(() => pemOf('ending.pem server.key', '', Date.now() + 6 * DAY_MS), /expired on/);
-    assert.throws(() => pemOf('server.pem server.key', '', Date.now() - DAY_MS), /not valid before/);
+    assert.throws(() => getPem('server.pem root.key'), /does not match/);
+    assert.throws(() => getPem('server.pem'), /key of this certificate is missing/);
+    assert.throws(() => getPem('server.key'), /no certificate/);
+    assert.throws(() => getPem('mail.pem server.key'), /not valid for a TLS server/);
+    assert.throws(() => getPem('ending.pem server.key', '', Date.now() + 6 * DAY_MS), /expired on/);
+    assert.throws(() => getPem('server.pem server.key', '', Date.now() - DAY_MS), /not valid before/);
     for (const names of ['server.p12', 'server.pem locked.key'])
-      assert.throws(() => pemOf(names, 'wrong'), { code: 'wrong-password' });
+      assert.throws(() => getPem(names, 'wrong'), { code: 'wrong-password' });
   });
 });
 

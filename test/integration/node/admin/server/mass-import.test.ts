@@ -25,10 +25,10 @@ before(async () => {
 after(() => stage?.stop());
 
 function zip(files: Record<string, Uint8Array>): Promise<Buffer> {
-  const made = new ZipFile();
-  for (const [name, bytes] of Object.entries(files)) made.addBuffer(Buffer.from(bytes), name);
-  made.end();
-  return buffer(made.outputStream);
+  const zipFile = new ZipFile();
+  for (const [name, bytes] of Object.entries(files)) zipFile.addBuffer(Buffer.from(bytes), name);
+  zipFile.end();
+  return buffer(zipFile.outputStream);
 }
 
 const partner = (address: string): Uint8Array => {
@@ -130,11 +130,11 @@ describe('a bulk import', () => {
     for (const name of ['dora', 'emil']) {
       const address = `${name}@example.org`;
       const [id = ''] = await certificates.createKeys({ address, technology: 'smime' }, stage.by('anna'));
-      const made = await certificates.exportPrivate(
+      const exported = await certificates.exportPrivate(
         { id, password: `${name}; her password` },
         stage.by('anna'),
       );
-      files[`${name}.p12`] = made.bytes;
+      files[`${name}.p12`] = exported.bytes;
     }
     const table = 'File;Password\r\nDORA.P12;"dora; her password"\r\nemil.p12;wrong\r\n';
     const { entries } = await run(await zip(files), table);

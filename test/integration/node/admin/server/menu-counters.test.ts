@@ -37,10 +37,15 @@ it('counts what needs attention, and says if a gateway is missing from a count',
 });
 
 it('counts only the lists that the role may see', async (t) => {
-  const known = async (role: Role): Promise<string[]> =>
+  const listVisibleCounters = async (role: Role): Promise<string[]> =>
     Object.entries(await countersFor(t, role, QUEUE)).flatMap(([name, counter]) => (counter ? [name] : []));
-  assert.deepEqual(await known('network-operator'), ['quarantined', 'queued', 'approvals', 'approved']);
-  assert.deepEqual(await known('ca-operator'), ['approvals', 'approved', 'expiring']);
+  assert.deepEqual(await listVisibleCounters('network-operator'), [
+    'quarantined',
+    'queued',
+    'approvals',
+    'approved',
+  ]);
+  assert.deepEqual(await listVisibleCounters('ca-operator'), ['approvals', 'approved', 'expiring']);
 });
 
 it('reports a count that failed as unknown, and keeps the others', async (t) => {

@@ -63,8 +63,8 @@ it('trusts only current roots that are not distrusted, and only when asked', asy
   await run('keys', bytes);
   const id = `smime/${files.distrusted.certificate.sha256}`;
   await certificatesService(stage.parts).setTrust({ id, trust: 'distrusted' }, stage.by('anna'));
-  const outcomes = async (look: boolean) =>
-    (await run('trusted-cas', bytes, look)).map(({ outcome }) => outcome);
+  const outcomes = async (isPreview: boolean) =>
+    (await run('trusted-cas', bytes, isPreview)).map(({ outcome }) => outcome);
   assert.deepEqual(await outcomes(true), ['new', 'already-known', 'refused', 'refused']);
   assert.deepEqual(anchors(), []);
   assert.deepEqual(await outcomes(false), ['imported', 'already-known', 'refused', 'refused']);
@@ -81,12 +81,12 @@ it('assigns a certificate to a domain only if it names it or is listed, and can 
     authority: current({ ca: true, usage: ['keyCertSign'] }),
   });
   const list = 'ours,example.org\nexpired,expired.example\nauthority,ca.example\ntypo,typo.example';
-  for (const look of [true, false]) {
-    const entries = await run('domain-keys', bytes, look, list);
+  for (const isPreview of [true, false]) {
+    const entries = await run('domain-keys', bytes, isPreview, list);
     const refused = entries.filter(({ outcome }) => outcome === 'refused').map(({ file }) => file);
     assert.deepEqual(refused, ['personal', 'ours', 'expired', 'authority', 'typo']);
     const assigned = [...stage.parts.models.keyAssignments.all()].map(({ target }) => target);
-    assert.deepEqual(assigned, look ? [] : ['named.example']);
+    assert.deepEqual(assigned, isPreview ? [] : ['named.example']);
   }
 });
 
@@ -122,8 +122,8 @@ it('never replaces a PDF password, and does not restore one that was reset', asy
   await pdfService(parts).reset({ sender: '*', recipient }, stage.by('anna'));
   assert.match(await result('old one'), /^refused: .*since been reset/);
   assert.match(await result('another one'), /^imported/);
-  const shown = await pdfService(parts).show({ sender: '*', recipient, number: 3 }, stage.by('anna'));
-  assert.equal(shown.password, 'another one');
+  const revealed = await pdfService(parts).show({ sender: '*', recipient, number: 3 }, stage.by('anna'));
+  assert.equal(revealed.password, 'another one');
 });
 
 it('needs the permission for what the import does, and a reason', async () => {

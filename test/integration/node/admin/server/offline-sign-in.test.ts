@@ -17,7 +17,7 @@ let secret: string;
 let recoveryCodes: string[];
 
 /** Advances the clock to ten seconds into a step that the gateway owns, and returns that step's code. */
-function codeOf(owner: 'a' | 'b'): string {
+function nextCodeFor(owner: 'a' | 'b'): string {
   const next = Math.floor(two.clock.nowMs / TOTP_STEP_MS) + 1;
   const step = next % 2 === (owner === 'a' ? 0 : 1) ? next : next + 1;
   two.clock.nowMs = step * TOTP_STEP_MS + 10_000;
@@ -25,7 +25,7 @@ function codeOf(owner: 'a' | 'b'): string {
 }
 const signIn = (at: 'a' | 'b', code: string | undefined) => two.browser().signIn(at, 'tina', { code });
 const events = () => two.real.parts.ledger.read(1n, 10_000);
-const merged = () =>
+const waitForEmptyOutbox = () =>
   until(
     () => two.all.b.parts.outbox.pendingSessionEvents().length === 0,
     60_000,
@@ -40,7 +40,10 @@ before(async () => {
   await tina.signIn('a', 'tina');
   const begun = await tina.call('a', 'session.beginApp', { host: 'gateway' });
   secret = begun.secret;
-  ({ recoveryCodes } = await tina.call('a', 'session.addApp', { ticket: begun.ticket, code: codeOf('a') }));
+  ({ recoveryCodes } = await tina.call('a', 'session.addApp', {
+    ticket: begun.ticket,
+    code: nextCodeFor('a'),
+  }));
 });
 beforeEach(() => {
   two.offline.untilMs = two.clock.nowMs + 86_400_000;
@@ -51,19 +54,19 @@ after(() => two.stop());
 describe('with offline operation enabled', () => {
   it('a healthy pair accepts every code on either gateway, once', async () => {
     for (const owner of ['a', 'b'] as const) {
-      const code = codeOf(owner);
+      const code = nextCodeFor(owner);
       const both = await Promise.all([signIn('a', code), signIn('b', code)]);
       assert.deepEqual(both.sort(), ['signed-in', 'wrong-second-step']);
     }
-    assert.equal(await signIn('a', codeOf('b')), 'signed-in');
-    assert.equal(await signIn('b', codeOf('a')), 'signed-in');
+    assert.equal(await signIn('a', nextCodeFor('b')), 'signed-in');
+    assert.equal(await signIn('b', nextCodeFor('a')), 'signed-in');
   });
 
   it('a lone gateway accepts its own codes once, also after a restart, and records them later', async () => {
     await two.cut();
     const from = (await events()).length;
     const tina = two.browser();
-    const code = codeOf('b');
+    const code = nextCodeFor('b');
     assert.equal(await tina.signIn('b', 'tina', { code }), 'signed-in');
     await two.restart('b');
     assert.equal(await tina.isIn('b'), true);
@@ -72,7 +75,7 @@ describe('with offline operation enabled', () => {
     assert.equal(await signIn('a', code), 'next-code');
     two.heal();
     assert.equal(await signIn('a', code), 'wrong-second-step', 'even before the use is recorded');
-    await merged();
+    await waitForEmptyOutbox();
     assert.deepEqual(
       (await events()).slice(from).map(({ kind, reason }) => `${kind}: ${reason}`),
       ['OperatorAppCodeUsed: made offline on b', 'OperatorSignedIn: made offline on b'],
@@ -83,17 +86,17 @@ describe('with offline operation enabled', () => {
   for (const isNoticed of [true, false]) {
     it(`each code works on one side of a partition that is ${isNoticed ? '' : 'not yet '}noticed`, async () => {
       await two.cut({ isNoticed });
-      const own = codeOf('a');
+      const own = nextCodeFor('a');
       assert.equal(await signIn('a', own), 'signed-in');
       assert.equal(await signIn('b', own), 'next-code');
-      const other = codeOf('b');
+      const other = nextCodeFor('b');
       assert.equal(await signIn('a', other), 'next-code');
       assert.equal(await signIn('b', other), 'signed-in');
     });
   }
 
   it('a code granted to the other gateway stays used if the link fails before its use is replicated', async (t) => {
-    const code = codeOf('b');
+    const code = nextCodeFor('b');
     const { ledger } = two.all.a.parts;
     const { append } = ledger;
     const cutFirst: typeof append = (...request) => two.cut().then(() => append(...request));
@@ -105,7 +108,7 @@ describe('with offline operation enabled', () => {
 
   it('the wait for the next code is stated, and neither counts as a failure nor clears one', async () => {
     await two.cut();
-    const code = codeOf('a');
+    const code = nextCodeFor('a');
     assert.deepEqual(
       await two.browser().call('b', 'session.signIn', { name: 'tina', password: PASSWORD, code }),
       {
@@ -124,13 +127,13 @@ describe('with offline operation enabled', () => {
 
   it('after the time limit, a code confirms a session that the voter opened, but opens none', async () => {
     const tina = two.browser();
-    await tina.signIn('a', 'tina', { code: codeOf('a') });
+    await tina.signIn('a', 'tina', { code: nextCodeFor('a') });
     await two.cut();
     two.offline.untilMs = two.clock.nowMs;
     const confirm = async (code: string) =>
       (await tina.call('b', 'session.confirm', { password: PASSWORD, code })).kind;
-    assert.equal(await confirm(codeOf('a')), 'next-code');
-    const code = codeOf('b');
+    assert.equal(await confirm(nextCodeFor('a')), 'next-code');
+    const code = nextCodeFor('b');
     assert.equal(await signIn('b', code), 'no-codes-now');
     assert.equal(await confirm(code), 'confirmed');
     assert.equal(await confirm(code), 'wrong-second-step');
@@ -143,7 +146,7 @@ describe('with offline operation enabled', () => {
     assert.equal(await otto.signIn('b', 'otto'), 'signed-in');
     two.heal();
     assert.equal(await otto.isIn('b'), false);
-    await merged();
+    await waitForEmptyOutbox();
     await two.all.a.operators.setEnabled({ id: 'otto', enabled: true }, two.real.by('cli'));
     assert.equal(await otto.isIn('a'), false);
     assert.equal(await otto.isIn('b'), false);
@@ -156,6 +159,6 @@ describe('with offline operation enabled', () => {
       operator: 'tina',
       step,
     });
-    assert.equal(await signIn('b', codeOf('b')), 'signed-in');
+    assert.equal(await signIn('b', nextCodeFor('b')), 'signed-in');
   });
 });

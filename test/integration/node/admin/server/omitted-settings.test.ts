@@ -44,12 +44,12 @@ it('keeps `singleSignIn` until it is turned off', async () => {
 });
 
 it('keeps the contact details and URLs of a template until they are removed', async () => {
-  const saved = async () => (await pdf.templates())[0]?.template;
+  const readSavedTemplate = async () => (await pdf.templates())[0]?.template;
   const url = 'https://secure.example.org/';
   const added = { contact: { phone: '040 1234' }, webmailUrl: url, portalUrl: url };
   await setTemplate(added);
   await setTemplate({ company: 'Example' });
-  assert.partialDeepStrictEqual(await saved(), { company: 'Example', ...added });
+  assert.partialDeepStrictEqual(await readSavedTemplate(), { company: 'Example', ...added });
   await apply('pdfTemplates', { [domain]: { contact: { phone: '' }, webmailUrl: null, portalUrl: null } });
-  assert.deepEqual(await saved(), templateSchema.parse({ company: 'Example' }));
+  assert.deepEqual(await readSavedTemplate(), templateSchema.parse({ company: 'Example' }));
 });

@@ -13,7 +13,7 @@ import { mayCall, procedureNames } from '#test/support/node/admin/server/declare
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const names = procedureNames(() => true);
-const permitted = (permissions: readonly string[], organisation: string | null = null) =>
+const listAllowedProcedures = (permissions: readonly string[], organisation: string | null = null) =>
   ACCESS_RULES.allowedProcedures({ roles: [], permissions, organisation });
 const changes = (procedures: Iterable<string>): string[] =>
   [...procedures].filter((name) => !mayCall(name, ['auditor'])).sort();
@@ -27,19 +27,21 @@ describe('permissions', () => {
   });
 
   it('cover everything that an auditor sees, and read permissions change nothing', () => {
-    const seen = permitted(PERMISSIONS.filter(({ role }) => role === null).map(({ name }) => name));
+    const allowed = listAllowedProcedures(
+      PERMISSIONS.filter(({ role }) => role === null).map(({ name }) => name),
+    );
     const missing = names.filter(
-      (name) => mayCall(name, ['auditor']) && !seen.has(name) && !name.startsWith('approvals.'),
+      (name) => mayCall(name, ['auditor']) && !allowed.has(name) && !name.startsWith('approvals.'),
     );
     assert.deepEqual(missing, []);
-    assert.deepEqual(changes(seen), []);
+    assert.deepEqual(changes(allowed), []);
   });
 
   it('cover the changes that each of the five built-in operator roles can make', () => {
     for (const role of ROLES.filter((name) => name.endsWith('-operator'))) {
       const own = PERMISSIONS.filter((permission) => permission.role === role).map(({ name }) => name);
       assert.deepEqual(
-        changes(permitted(own)),
+        changes(listAllowedProcedures(own)),
         changes(ACCESS_RULES.allowedProcedures({ roles: [role], organisation: null })),
         role,
       );
@@ -47,7 +49,7 @@ describe('permissions', () => {
   });
 
   it('never add up to an administrator', () => {
-    const all = changes(permitted(PERMISSIONS.map(({ name }) => name)));
+    const all = changes(listAllowedProcedures(PERMISSIONS.map(({ name }) => name)));
     const reserved = procedureNames(
       (procedure) => procedure.access === 'operators' || allowedRoles(procedure).length === 0,
     );
@@ -68,34 +70,34 @@ describe('a custom role', () => {
   it('grants and withdraws access with its permissions, within the organisation, and cannot be removed while assigned', async () => {
     const roles = createRolesService(stage.parts);
     const operators = createOperatorsService(stage.parts);
-    const by = () => stage.by('cli');
-    const give = (ownRoles: string[]) => operators.setRoles({ id: 'hanna', roles: [], ownRoles }, by());
-    const may = async (...asked: string[]) => {
+    const asActor = () => stage.by('cli');
+    const give = (ownRoles: string[]) => operators.setRoles({ id: 'hanna', roles: [], ownRoles }, asActor());
+    const areAllowed = async (...names: string[]) => {
       const all = ACCESS_RULES.allowedProcedures((await operators.findAccount('hanna'))!);
-      return asked.map((name) => all.has(name));
+      return names.map((name) => all.has(name));
     };
     await stage.addOperator('hanna', 'auditor');
     await assert.rejects(give(['desk']), /Unknown role desk/);
     await assert.rejects(give([]), /At least one role/);
     await assert.rejects(
-      roles.set({ name: 'auditor', permissions: ['see-mails'] }, by()),
+      roles.set({ name: 'auditor', permissions: ['see-mails'] }, asActor()),
       /A built-in role has this name/,
     );
-    await roles.set({ name: 'desk', permissions: ['see-mails', 'change-partners'] }, by());
+    await roles.set({ name: 'desk', permissions: ['see-mails', 'change-partners'] }, asActor());
     await give(['desk']);
-    assert.deepEqual(await may('mails.list', 'pdf.reset', 'people.enroll', 'audit.events'), [
+    assert.deepEqual(await areAllowed('mails.list', 'pdf.reset', 'people.enroll', 'audit.events'), [
       true,
       true,
       false,
       false,
     ]);
-    await roles.set({ name: 'desk', permissions: ['see-partners'] }, by());
-    assert.deepEqual(await may('mails.list', 'pdf.reset', 'pdf.pairs'), [false, false, true]);
-    assert.equal(permitted(['change-partners'], null).has('webmail.close'), true);
-    assert.equal(permitted(['change-partners'], 'town').has('webmail.close'), false);
-    await assert.rejects(roles.remove({ name: 'desk' }, by()), /assigned to operators/);
-    await operators.setRoles({ id: 'hanna', roles: ['auditor'], ownRoles: [] }, by());
-    await roles.remove({ name: 'desk' }, by());
+    await roles.set({ name: 'desk', permissions: ['see-partners'] }, asActor());
+    assert.deepEqual(await areAllowed('mails.list', 'pdf.reset', 'pdf.pairs'), [false, false, true]);
+    assert.equal(listAllowedProcedures(['change-partners'], null).has('webmail.close'), true);
+    assert.equal(listAllowedProcedures(['change-partners'], 'town').has('webmail.close'), false);
+    await assert.rejects(roles.remove({ name: 'desk' }, asActor()), /assigned to operators/);
+    await operators.setRoles({ id: 'hanna', roles: ['auditor'], ownRoles: [] }, asActor());
+    await roles.remove({ name: 'desk' }, asActor());
     assert.deepEqual(await roles.list(), []);
   });
 });

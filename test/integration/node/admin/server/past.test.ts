@@ -27,7 +27,7 @@ describe('procedures at a past time', () => {
   it('refuses all changes, all data that is not in the log, and operators who may not view the past', async () => {
     const web = await runningWeb();
     after(() => web.dispose());
-    const headersOf = async (id: string, role: 'administrator' | 'user-operator') => {
+    const readHeaders = async (id: string, role: 'administrator' | 'user-operator') => {
       await web.addOperator(id, [role]);
       const client = webClient(web.url);
       await client.signIn(id, PASSWORD);
@@ -38,14 +38,14 @@ describe('procedures at a past time', () => {
         'content-type': 'application/json',
       };
     };
-    const headers = await headersOf('anna', 'administrator');
+    const headers = await readHeaders('anna', 'administrator');
     for (const name of procedureNames(({ supportsPastView }) => supportsPastView === false)) {
       const post = procedures[name]!._def.type === 'mutation' && { method: 'POST', body: '{}' };
       const answer = await fetch(`${web.url}/trpc/${name}`, { headers, ...post });
       assert.match(await answer.text(), /"refusal":"only-now"/, name);
     }
     const asUlla = await fetch(`${web.url}/trpc/people.domains`, {
-      headers: await headersOf('ulla', 'user-operator'),
+      headers: await readHeaders('ulla', 'user-operator'),
     });
     assert.equal(asUlla.status, 403);
   });
@@ -95,18 +95,18 @@ describe('the services for a past time', () => {
   });
 
   it('show an organisation only what it owned then and still owns', async () => {
-    const seenBy = (name: string) =>
+    const countUsersInPast = (name: string) =>
       past.withView(position, name, async ({ services: ports }) => (await ports.users.list(ALL)).total);
-    assert.equal(await seenBy('town'), 1);
-    assert.equal(await seenBy('county'), 0);
+    assert.equal(await countUsersInPast('town'), 1);
+    assert.equal(await countUsersInPast('county'), 0);
     await giveDomainTo('county');
-    assert.equal(await seenBy('town'), 0);
-    assert.equal(await seenBy('county'), 0);
+    assert.equal(await countUsersInPast('town'), 0);
+    assert.equal(await countUsersInPast('county'), 0);
   });
 });
 
 describe('cached folds', () => {
-  function counted() {
+  function createCountingFolds() {
     const happened: string[] = [];
     const fold =
       (name: string, end?: Promise<void>): FoldTask<string> =>
@@ -120,7 +120,7 @@ describe('cached folds', () => {
   }
 
   it('are limited: the least recently used is evicted, but never one that is in use', async () => {
-    const { happened, fold } = counted();
+    const { happened, fold } = createCountingFolds();
     const folds = new FoldCache<string>(2);
     const gate = Promise.withResolvers<void>();
     const first = folds.use('a', fold('a'), () => gate.promise);
@@ -136,7 +136,7 @@ describe('cached folds', () => {
   });
 
   it('report the progress of a long fold, and retry a failed one', async () => {
-    const { fold } = counted();
+    const { fold } = createCountingFolds();
     const folds = new FoldCache<string>(1);
     await assert.rejects(
       folds.use(

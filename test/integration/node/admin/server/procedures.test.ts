@@ -27,7 +27,7 @@ describe('roles', () => {
 
   it('lets the auditor read but change nothing', () => {
     for (const name of names.filter((n) => !n.startsWith('session.'))) {
-      const { isMutation } = procedureOf(name)._def.meta!;
+      const { isMutation } = getProcedure(name)._def.meta!;
       assert.equal(mayCall(name, ['auditor']), !isMutation, name);
     }
   });
@@ -38,7 +38,7 @@ describe('roles', () => {
     // These serve both users' keys and CAs (role-split.test.ts).
     const shared =
       /^(?:certificates\.(?:look|import|setTrust|revoke|assign|unassign)|imports\.\w+|authorities\.requestForPerson)$/;
-    for (const name of own.filter((n) => procedureOf(n)._def.meta!.isMutation && !shared.test(n))) {
+    for (const name of own.filter((n) => getProcedure(n)._def.meta!.isMutation && !shared.test(n))) {
       const able = ROLES.filter((role) => mayCall(name, [role]));
       assert.ok(able.includes('administrator'), name);
       assert.ok(able.length <= 2, `${name}: ${able}`);
@@ -58,7 +58,7 @@ describe('roles', () => {
   });
 });
 
-function procedureOf(name: string): KnownProcedure {
+function getProcedure(name: string): KnownProcedure {
   const found = procedures[name];
   assert.ok(found, name);
   return found;
@@ -83,7 +83,7 @@ describe('the running admin API', () => {
       const client = webClient(web.url);
       await client.signIn(role, PASSWORD);
       for (const name of names.filter((n) => !n.startsWith('session.'))) {
-        const isMutation = procedureOf(name)._def.type === 'mutation';
+        const isMutation = getProcedure(name)._def.type === 'mutation';
         // An unknown field fails validation, which runs after the role check.
         const answer = isMutation
           ? await client.mutate(name, { none: 1 })
@@ -100,7 +100,7 @@ describe('the running admin API', () => {
     await client.signIn('town', PASSWORD);
     const open: string[] = [];
     for (const name of names.filter((n) => !n.startsWith('session.'))) {
-      const isMutation = procedureOf(name)._def.type === 'mutation';
+      const isMutation = getProcedure(name)._def.type === 'mutation';
       const answer = isMutation
         ? await client.mutate(name, { none: 1 })
         : await client.query(name, { none: 1 });
@@ -209,8 +209,8 @@ describe('the running admin API', () => {
     const files = serverFiles();
     t.after(files.remove);
     const file = { fileName: 'keys.p12', base64: files.read('server.p12').toString('base64') };
-    const asked = await admin.mutate('certificates.import', file);
-    assert.equal(asked.error?.data.refusal, 'wrong-password');
+    const result = await admin.mutate('certificates.import', file);
+    assert.equal(result.error?.data.refusal, 'wrong-password');
     const { data } = await admin.mutate('certificates.import', { ...file, password: 'geheim' });
     assert.equal((data as { entries: unknown[] }).entries.length, 3);
   });

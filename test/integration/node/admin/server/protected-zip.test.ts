@@ -19,7 +19,7 @@ const FILES: Record<string, Buffer> = {
 };
 for (const [name, bytes] of Object.entries(FILES)) writeFileSync(join(folder, name), bytes);
 
-function made(command: string, names = Object.keys(FILES).join(' ')): Buffer {
+function createZip(command: string, names = Object.keys(FILES).join(' ')): Buffer {
   rmSync(join(folder, 'out.zip'), { force: true });
   execFileSync('bash', ['-c', `${command} out.zip ${names}`], { cwd: folder, stdio: 'ignore' });
   return readFileSync(join(folder, 'out.zip'));
@@ -36,7 +36,7 @@ const COMMANDS = [
 
 for (const command of COMMANDS) {
   it(`opens the output of ${command} with the right password only`, async () => {
-    const zip = made(command);
+    const zip = createZip(command);
     assert.deepEqual(contents(await read(zip, 'wrong', 'secret')), FILES);
     for (const { problem } of await read(zip)) assert.match(problem, /enter its password/);
     // Of this many, some pass ZipCrypto's one-byte check.
@@ -47,30 +47,30 @@ for (const command of COMMANDS) {
 
 it('accepts a password in UTF-8 and in the code pages of Windows', async () => {
   for (const bytes of ['Gr\\xc3\\xbc\\xc3\\x9fe', 'Gr\\xfc\\xdfe', 'Gr\\x81\\xe1e'])
-    assert.deepEqual(contents(await read(made(`zip -P $'${bytes}'`), 'Grüße')), FILES, bytes);
+    assert.deepEqual(contents(await read(createZip(`zip -P $'${bytes}'`), 'Grüße')), FILES, bytes);
 });
 
 it('opens a nested ZIP file with its own password', async () => {
-  writeFileSync(join(folder, 'inner.zip'), made('zip -P inner', 'text.pem'));
-  const zip = made('7z a -tzip -mem=AES256 -pouter', 'inner.zip');
+  writeFileSync(join(folder, 'inner.zip'), createZip('zip -P inner', 'text.pem'));
+  const zip = createZip('7z a -tzip -mem=AES256 -pouter', 'inner.zip');
   const files = readZipFiles(zip, (_, archive) => [archive === 'inner.zip' ? 'inner' : 'outer']);
   assert.deepEqual(contents(await Array.fromAsync(files)), { 'inner.zip/text.pem': FILES['text.pem'] });
 });
 
 it('names an unsupported compression method', async () => {
-  const [file] = await read(made('7z a -tzip -mm=BZip2 -mem=AES256 -psecret', 'text.pem'), 'secret');
+  const [file] = await read(createZip('7z a -tzip -mm=BZip2 -mem=AES256 -psecret', 'text.pem'), 'secret');
   assert.match(file?.problem ?? '', /compression method is not supported/);
 });
 
 it("names PKWARE's strong encryption", async () => {
-  const zip = made('zip -P secret', 'text.pem');
+  const zip = createZip('zip -P secret', 'text.pem');
   zip[zip.lastIndexOf('PK\x01\x02', undefined, 'latin1') + 8]! |= 0x40; // APPNOTE 4.4.4, bit 6.
   assert.match((await read(zip, 'secret'))[0]?.problem ?? '', /^it uses PKWARE's strong encryption/);
 });
 
 it('rejects an encrypted ZIP bomb, even if it understates its size', async () => {
   writeFileSync(join(folder, 'bomb'), Buffer.alloc(11 * 1024 * 1024));
-  const zip = made('zip -P secret', 'bomb');
+  const zip = createZip('zip -P secret', 'bomb');
   assert.match((await read(zip, 'secret'))[0]?.problem ?? '', /larger than 10 MB/);
   zip.writeUInt32LE(1000, zip.lastIndexOf('PK\x01\x02', undefined, 'latin1') + 24);
   assert.match((await read(zip, 'secret'))[0]?.problem ?? '', /damaged/);
@@ -78,7 +78,7 @@ it('rejects an encrypted ZIP bomb, even if it understates its size', async () =>
 
 it('stops at 256 MB in total, and says so', async () => {
   writeFileSync(join(folder, 'large'), Buffer.alloc(10 * 1024 * 1024));
-  const zip = made('for i in $(seq 30); do ln -f large large$i; done; zip -1 -P secret', 'large[0-9]*');
+  const zip = createZip('for i in $(seq 30); do ln -f large large$i; done; zip -1 -P secret', 'large[0-9]*');
   const problems: string[] = [];
   for await (const { problem } of readZipFiles(zip, () => ['secret'])) problems.push(problem);
   assert.equal(problems.length, 26);
@@ -89,7 +89,7 @@ it('never throws on a damaged file, and never returns altered content', async ()
   const random = seededRandom(34);
   const below = (limit: number): number => Math.floor(random() * limit);
   for (const command of ['zip -P secret', '7z a -tzip -mem=AES256 -psecret']) {
-    const zip = made(command, 'text.pem');
+    const zip = createZip(command, 'text.pem');
     for (let round = 0; round < 300; round++) {
       const damaged = Buffer.from(zip);
       damaged[below(zip.length)]! ^= 1 << below(8);

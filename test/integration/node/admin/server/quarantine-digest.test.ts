@@ -74,7 +74,7 @@ describe('the daily quarantine digest', () => {
 
   it('is sent by one of two gateways, once a day, and not if the quarantine is empty', async () => {
     const gateways = ['gateway-1', 'gateway-2'].map((node) => createDigestJob(parts(node)));
-    const bothLook = (): Promise<unknown> => Promise.all(gateways.map((look) => look()));
+    const bothLook = (): Promise<unknown> => Promise.all(gateways.map((poll) => poll()));
     rows = [
       quarantineRow('anna@example.org'),
       { ...quarantineRow('eve@partner.example'), rule: '(virus found)' },

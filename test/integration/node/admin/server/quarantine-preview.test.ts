@@ -110,17 +110,19 @@ async function twoGateways(t: TestContext) {
 
 describe('the preview of a quarantined message', () => {
   it('is open to administrators and to one permission, and to a token only by name', () => {
-    const may = (rights: object, name = 'queue.preview'): boolean =>
+    const isAllowed = (rights: object, name = 'queue.preview'): boolean =>
       ACCESS_RULES.allowedProcedures({ roles: [], organisation: null, ...rights }).has(name);
     assert.deepEqual(
-      ROLES.filter((role) => may({ roles: [role] })),
+      ROLES.filter((role) => isAllowed({ roles: [role] })),
       ['administrator'],
     );
-    const permissions = PERMISSIONS.map(({ name }) => name).filter((name) => may({ permissions: [name] }));
+    const permissions = PERMISSIONS.map(({ name }) => name).filter((name) =>
+      isAllowed({ permissions: [name] }),
+    );
     assert.deepEqual(permissions, ['see-quarantined-content']);
-    assert.equal(may({ permissions }, 'queue.heldEverywhere'), true);
-    assert.equal(may({ permissions }, 'queue.release'), false);
-    assert.equal(may({ permissions }, 'queue.setPreview'), false);
+    assert.equal(isAllowed({ permissions }, 'queue.heldEverywhere'), true);
+    assert.equal(isAllowed({ permissions }, 'queue.release'), false);
+    assert.equal(isAllowed({ permissions }, 'queue.setPreview'), false);
     const procedure = ACCESS_RULES.procedures.find(({ name }) => name === 'queue.preview')!;
     assert.deepEqual(scopesAllowing(procedure), ['queue.preview']);
   });

@@ -50,7 +50,7 @@ const MONTH = addMonths(toMonth(Date.now(), ZONE), 1);
 const START_MS = monthStartMs(MONTH, ZONE);
 const END_MS = monthStartMs(addMonths(MONTH, 1), ZONE);
 
-const to = (recipient: string, protection: string, more = {}) => ({
+const recipientRecord = (recipient: string, protection: string, more = {}) => ({
   recipient,
   rule: null,
   reasons: [],
@@ -59,7 +59,7 @@ const to = (recipient: string, protection: string, more = {}) => ({
   copies: [{ queueId: 'q', deliverTo: recipient, protection }],
   ...more,
 });
-const decided = (spoolId: string, recipients: object[], more = {}) => ({
+const decidedRecord = (spoolId: string, recipients: object[], more = {}) => ({
   event: 'decided',
   spoolId,
   atMs: START_MS,
@@ -85,7 +85,7 @@ const sent = (traceId: string, recipient: string, tls: string | null, event = 'd
   tls,
 });
 type Decision = { spoolId: string; atMs: number; recipients: object[] };
-const received = (spoolId: string, tls: string | null) => ({
+const receivedRecord = (spoolId: string, tls: string | null) => ({
   event: 'received',
   spoolId,
   atMs: START_MS,
@@ -130,7 +130,7 @@ async function stage(t: TestContext) {
       /** Records the decisions, and the delivery of every copy at the same time. */
       deliver(...decisions: Decision[]) {
         const deliveries = decisions.flatMap(({ spoolId, atMs, recipients }) =>
-          (recipients as ReturnType<typeof to>[])
+          (recipients as ReturnType<typeof recipientRecord>[])
             .flatMap(({ copies }) => copies)
             .map(({ deliverTo }) => ({ ...sent(spoolId, deliverTo, TLS), atMs })),
         );
@@ -201,14 +201,14 @@ it('counts each recipient once by method and TLS, whatever the order of the reco
   const { first, second, report, service, advanceTo } = await stage(t);
   first.write('send', sent('m1', 'early@b.example', TLS));
   assert.deepEqual(brief(await report()), []);
-  const message = decided('m1', [
-    to('x@a.example', 'smime signed and encrypted'),
-    to('y@A.example', 'pdf'),
-    to('own@a.example', 'untouched', describeReasons([reason('step.alreadyEncrypted')])),
-    to('early@b.example', 'smime signed'),
-    to('late@b.example', 'clear'),
-    to('ben@example.org', 'clear'),
-    to('held@c.example', '', { end: 'hold', copies: [] }),
+  const message = decidedRecord('m1', [
+    recipientRecord('x@a.example', 'smime signed and encrypted'),
+    recipientRecord('y@A.example', 'pdf'),
+    recipientRecord('own@a.example', 'untouched', describeReasons([reason('step.alreadyEncrypted')])),
+    recipientRecord('early@b.example', 'smime signed'),
+    recipientRecord('late@b.example', 'clear'),
+    recipientRecord('ben@example.org', 'clear'),
+    recipientRecord('held@c.example', '', { end: 'hold', copies: [] }),
   ]);
   first.write('protect', message, message);
   first.write('send', sent('m1', 'late@b.example', TLS, 'deferred'));
@@ -219,15 +219,15 @@ it('counts each recipient once by method and TLS, whatever the order of the reco
   );
   second.write('send', sent('m4', 'x@a.example', TLS));
   first.write('send', sent('m1', 'late@b.example', null));
-  first.deliver(decided('m1', [to('held@c.example', 'webmail')]));
+  first.deliver(decidedRecord('m1', [recipientRecord('held@c.example', 'webmail')]));
   const inward = { zone: 'outside', sender: 'x@a.example' };
   const verdict = { ...NO_PROTECTION, layers: [{ kind: 'encrypted', technology: 'openpgp' }] };
-  second.write('receive', received('m2', TLS), received('m3', null));
+  second.write('receive', receivedRecord('m2', TLS), receivedRecord('m3', null));
   second.write(
     'protect',
-    decided('m2', [to('anna@example.org', 'clear')], inward),
-    decided('m3', [to('anna@example.org', 'clear')], { ...inward, verdict }),
-    decided('m4', [to('x@a.example', 'smime encrypted')]),
+    decidedRecord('m2', [recipientRecord('anna@example.org', 'clear')], inward),
+    decidedRecord('m3', [recipientRecord('anna@example.org', 'clear')], { ...inward, verdict }),
+    decidedRecord('m4', [recipientRecord('x@a.example', 'smime encrypted')]),
   );
   const result = await report();
   assert.deepEqual(brief(result), [
@@ -252,14 +252,17 @@ it('counts each recipient once by method and TLS, whatever the order of the reco
 
 it('counts an incoming message once if another gateway carries out its decision, or has to decide again', async (t) => {
   const { first, second, report, advanceTo } = await stage(t);
-  const incoming = (more = {}, id = 'm1') =>
-    decided(id, [to('anna@example.org', 'none', more)], { zone: 'outside', sender: 'x@a.example' });
-  first.write('protect', incoming());
-  second.write('protect', incoming({ reasonCodes: [{ code: 'step.firstDecision.resumed' }] }));
+  const incomingRecord = (more = {}, id = 'm1') =>
+    decidedRecord(id, [recipientRecord('anna@example.org', 'none', more)], {
+      zone: 'outside',
+      sender: 'x@a.example',
+    });
+  first.write('protect', incomingRecord());
+  second.write('protect', incomingRecord({ reasonCodes: [{ code: 'step.firstDecision.resumed' }] }));
   const steps = ['resumed', 'unusable'].map((step) => ({ code: `step.firstDecision.${step}` }));
-  first.write('protect', incoming({}, 'm2'));
-  second.write('protect', incoming({ end: 'hold', reasonCodes: steps }, 'm2'));
-  second.write('protect', incoming({}, 'm2'));
+  first.write('protect', incomingRecord({}, 'm2'));
+  second.write('protect', incomingRecord({ end: 'hold', reasonCodes: steps }, 'm2'));
+  second.write('protect', incomingRecord({}, 'm2'));
   advanceTo(END_MS);
   assert.equal((await report()).incoming.total, 2);
 });
@@ -273,7 +276,7 @@ it('counts a partly encrypted message as unencrypted, and a forwarded one in bot
     protection: 'clear',
   }));
   const inward = { zone: 'outside', sender: 'x@a.example', verdict };
-  first.deliver(decided('m1', [to('anna@example.org', '', { copies })], inward));
+  first.deliver(decidedRecord('m1', [recipientRecord('anna@example.org', '', { copies })], inward));
   assert.deepEqual(brief(await service.monthly({ month: MONTH, by: 'internal' })), [
     'incoming example.org tlsUnknown 1',
     'outgoing example.org tls 1',
@@ -289,7 +292,7 @@ it('counts a PDF with an online copy only as a PDF, and only once it has left', 
       { queueId: 'online', deliverTo: address, protection: 'webmail' },
       { queueId: 'q', deliverTo: address, protection: 'pdf' },
     ];
-    first.write('protect', decided(name, [to(address, '', { copies })]));
+    first.write('protect', decidedRecord(name, [recipientRecord(address, '', { copies })]));
     first.write('send', { ...sent(name, address, TLS), queueId: 'online' }, sent(name, address, TLS, event));
   }
   assert.deepEqual(brief(await report()), ['outgoing sent.example pdf 1']);
@@ -301,7 +304,7 @@ it('counts a webmail message once its notification has left or it has been read'
   for (const [name, event] of Object.entries(events)) {
     const address = `x@${name}.example`;
     const notices = [{ purpose: 'notification', queueId: 'n', to: address }];
-    first.write('protect', decided(name, [to(address, 'webmail', { notices })]));
+    first.write('protect', decidedRecord(name, [recipientRecord(address, 'webmail', { notices })]));
     first.write('send', sent(name, address, TLS), { ...sent(name, address, TLS, event), queueId: 'n' });
   }
   assert.deepEqual(brief(await report()), ['outgoing sent.example webmail 1']);
@@ -323,8 +326,8 @@ it('counts the messages of demo mode only while it lasts', async (t) => {
   const { first, report, service, advanceTo } = await stage(t);
   await first.restart(() => {}, { isDemo: true });
   first.deliver(
-    decided('m1', [to('x@demo.example', 'pdf')], { isDemo: true }),
-    decided('m2', [to('anna@example.org', 'clear')], {
+    decidedRecord('m1', [recipientRecord('x@demo.example', 'pdf')], { isDemo: true }),
+    decidedRecord('m2', [recipientRecord('anna@example.org', 'clear')], {
       isDemo: true,
       zone: 'outside',
       sender: 'x@demo.example',
@@ -334,7 +337,7 @@ it('counts the messages of demo mode only while it lasts', async (t) => {
     'incoming demo.example tlsUnknown 1',
     'outgoing demo.example pdf 1',
   ]);
-  await first.restart(() => first.deliver(decided('m3', [to('x@real.example', 'pdf')])));
+  await first.restart(() => first.deliver(decidedRecord('m3', [recipientRecord('x@real.example', 'pdf')])));
   assert.deepEqual(brief(await report()), ['outgoing real.example pdf 1']);
   advanceTo(START_MS + HOUR_MS);
   const { outgoing, incoming } = await service.summary({ range: '24h' });
@@ -345,9 +348,9 @@ it('counts the messages of demo mode only while it lasts', async (t) => {
 it('counts only mail that has left: once, and in the month of its delivery', async (t) => {
   const { first, second, report } = await stage(t);
   const names = ['queued', 'bounced', 'deleted', 'before', 'after', 'late'];
-  const message = decided(
+  const message = decidedRecord(
     'm1',
-    names.map((name) => to(`x@${name}.example`, 'clear')),
+    names.map((name) => recipientRecord(`x@${name}.example`, 'clear')),
   );
   first.write('protect', message);
   first.write(
@@ -362,15 +365,18 @@ it('counts only mail that has left: once, and in the month of its delivery', asy
     ...sent('m1', 'x@late.example', TLS),
     atMs: END_MS,
   });
-  first.deliver(decided('m2', [to('x@loop.example', 'untouched', { reasons: [ALREADY_PROCESSED] })]));
+  first.deliver(
+    decidedRecord('m2', [recipientRecord('x@loop.example', 'untouched', { reasons: [ALREADY_PROCESSED] })]),
+  );
   assert.deepEqual(brief(await report()), ['outgoing after.example tls 1', 'outgoing before.example tls 1']);
   assert.deepEqual(brief(await report(addMonths(MONTH, 1))), ['outgoing late.example tls 1']);
 });
 
 it("begins a month at midnight in the gateway's time zone", async (t) => {
   const { first, report } = await stage(t);
-  const at = (atMs: number) => decided(`m${atMs}`, [to(`x@${atMs}.example`, 'pdf')], { atMs });
-  first.deliver(at(START_MS - 1), at(START_MS), at(END_MS - 1), at(END_MS));
+  const recordAt = (atMs: number) =>
+    decidedRecord(`m${atMs}`, [recipientRecord(`x@${atMs}.example`, 'pdf')], { atMs });
+  first.deliver(recordAt(START_MS - 1), recordAt(START_MS), recordAt(END_MS - 1), recordAt(END_MS));
   assert.deepEqual(
     brief(await report()),
     [START_MS, END_MS - 1].map((ms) => `outgoing ${ms}.example pdf 1`),
@@ -382,7 +388,7 @@ it("begins a month at midnight in the gateway's time zone", async (t) => {
 it('keeps its counts when journals are moved or rotated, and names what is missing', async (t) => {
   const { first, report, peer } = await stage(t);
   const file = first.file('protect');
-  first.deliver(decided('m1', [to('x@a.example', 'pdf')]));
+  first.deliver(decidedRecord('m1', [recipientRecord('x@a.example', 'pdf')]));
   await report();
   await first.restart(() => {
     copyFileSync(file, `${file}.copy`);
@@ -394,7 +400,7 @@ it('keeps its counts when journals are moved or rotated, and names what is missi
   await first.restart(() => {
     writeFileSync(
       `${file}.new`,
-      `${JSON.stringify(decided('m9', [to('x@a.example', 'pdf')], { atMs: untilMs }))}\n`,
+      `${JSON.stringify(decidedRecord('m9', [recipientRecord('x@a.example', 'pdf')], { atMs: untilMs }))}\n`,
     );
     renameSync(`${file}.new`, file);
     first.write('send', sent('m9', 'x@a.example', TLS));
@@ -472,8 +478,8 @@ it('shows and sends each organisation only its own mail', async (t) => {
   await organisations.add({ name: 'clinic' }, real.by('cli'));
   await organisations.assignDomain({ domain: 'clinic.example', organisation: 'clinic' }, real.by('cli'));
   first.deliver(
-    decided('m1', [to('x@secret.example', 'pdf')]),
-    decided('m2', [to('x@=lab.example', 'pdf')], { sender: 'cleo@clinic.example' }),
+    decidedRecord('m1', [recipientRecord('x@secret.example', 'pdf')]),
+    decidedRecord('m2', [recipientRecord('x@=lab.example', 'pdf')], { sender: 'cleo@clinic.example' }),
   );
   const web = await runningWeb();
   await web.dispose(); // Only the reports are called.
@@ -497,7 +503,7 @@ it('shows and sends each organisation only its own mail', async (t) => {
 
 it('emails each month once, late if need be, and waits a while for a missing gateway', async (t) => {
   const { real, deps, first, peer, service, emails, advanceTo } = await stage(t);
-  first.deliver(decided('m1', [to('x@a.example', 'clear')]));
+  first.deliver(decidedRecord('m1', [recipientRecord('x@a.example', 'clear')]));
   /** Each run is a newly started leader, and a gateway that does not lead. */
   async function run() {
     await Promise.all([true, false].map((leads) => createMonthlyReportJob(deps, async () => leads)()));
@@ -525,7 +531,9 @@ it('emails each month once, late if need be, and waits a while for a missing gat
 it('counts a backlog from many domains without blocking the event loop', async (t) => {
   const { first, report } = await stage(t);
   const length = 12_000;
-  first.deliver(...Array.from({ length }, (_, n) => decided(`m${n}`, [to(`x@${n}.example`, 'pdf')])));
+  first.deliver(
+    ...Array.from({ length }, (_, n) => decidedRecord(`m${n}`, [recipientRecord(`x@${n}.example`, 'pdf')])),
+  );
   const delay = monitorEventLoopDelay();
   const startedMs = performance.now();
   delay.enable();

@@ -44,7 +44,7 @@ let token: { readonly id: string; readonly token: string };
 before(async () => {
   stage = await realParts();
   const { parts } = stage;
-  const by = () => stage.by('cli');
+  const asActor = () => stage.by('cli');
   await stage.addOperator('carl', 'ca-operator');
   await stage.addOperator('ulla', 'user-operator');
   await stage.addOperator('both', 'ca-operator', 'user-operator');
@@ -52,9 +52,9 @@ before(async () => {
     pki: 'change-certificates',
     viewer: 'see-certificates',
   })) {
-    await createRolesService(parts).set({ name, permissions: [permission] }, by());
+    await createRolesService(parts).set({ name, permissions: [permission] }, asActor());
     await stage.addOperator(name, 'auditor');
-    await createOperatorsService(parts).setRoles({ id: name, roles: [], ownRoles: [name] }, by());
+    await createOperatorsService(parts).setRoles({ id: name, roles: [], ownRoles: [name] }, asActor());
   }
   const request = { days: 1, organisation: null };
   token = await tokensService(parts).create({ ...request, name: 'keys', scope: ['all'] }, stage.by('carl'));
@@ -70,11 +70,11 @@ before(async () => {
     rolesClaim: 'roles',
     roles: [{ value: 'PKI team', role: 'ca-operator' }],
   };
-  await perform(parts, signInDecider, SIGN_IN_STREAM, { type: 'SetProvider', provider }, by());
+  await perform(parts, signInDecider, SIGN_IN_STREAM, { type: 'SetProvider', provider }, asActor());
 });
 after(() => stage?.stop());
 
-async function rightsOf(id: string) {
+async function readRights(id: string) {
   const services = {
     tokens: tokensService(stage.parts),
     operators: createOperatorsService(stage.parts),
@@ -92,22 +92,24 @@ async function rightsOf(id: string) {
   };
 }
 
-async function keyAreasOf(id: string): Promise<string> {
-  return [...(await rightsOf(id)).areas].filter((area) => area === 'certificates' || area === 'trust').join();
+async function readKeyAreas(id: string): Promise<string> {
+  return [...(await readRights(id)).areas]
+    .filter((area) => area === 'certificates' || area === 'trust')
+    .join();
 }
 
 it('takes nothing away before it is confirmed', async () => {
   for (const id of ['carl', 'pki']) {
-    const { procedures } = await rightsOf(id);
+    const { procedures } = await readRights(id);
     assert.deepEqual(
       BEFORE.filter((name) => !procedures.has(name)),
       [],
       id,
     );
   }
-  assert.ok((await rightsOf('token')).procedures.has('certificates.createKeys'));
-  assert.ok((await rightsOf('viewer')).procedures.has('timeStamps.servers'));
-  assert.deepEqual(await Promise.all(['carl', 'pki', 'token', 'ulla', 'viewer'].map(keyAreasOf)), [
+  assert.ok((await readRights('token')).procedures.has('certificates.createKeys'));
+  assert.ok((await readRights('viewer')).procedures.has('timeStamps.servers'));
+  assert.deepEqual(await Promise.all(['carl', 'pki', 'token', 'ulla', 'viewer'].map(readKeyAreas)), [
     ...Array(3).fill('certificates,trust'),
     'certificates',
     '',
@@ -135,15 +137,15 @@ it('ends the kept permissions when it is confirmed, for tokens too', async () =>
   const roles = createRolesService(stage.parts);
   await roles.confirmSplit({}, stage.by('cli'));
   assert.deepEqual(await roles.review(() => true), { isConfirmed: true, rows: [] });
-  assert.deepEqual(await Promise.all(['carl', 'token', 'pki', 'ulla', 'both'].map(keyAreasOf)), [
+  assert.deepEqual(await Promise.all(['carl', 'token', 'pki', 'ulla', 'both'].map(readKeyAreas)), [
     'trust',
     'trust',
     'certificates',
     'certificates',
     'certificates,trust',
   ]);
-  assert.ok(!(await rightsOf('token')).procedures.has('certificates.createKeys'));
-  const { procedures } = await rightsOf('ulla');
+  assert.ok(!(await readRights('token')).procedures.has('certificates.createKeys'));
+  const { procedures } = await readRights('ulla');
   const reserved = `certificates.exportPrivate certificates.recover authorities.decide authorities.createIssuing publicRoots.decide
     issuers.set residentKeys.choose residentKeys.accept keySearch.set certificates.chooseFirstUse discovery.configure timeStamps.set`;
   assert.deepEqual(
@@ -156,7 +158,7 @@ it('lets each role change only its own kind of certificate, so that an import gi
   const { parts } = stage;
   const services = { certificates: certificatesService(parts), guard: createGuardService(parts) };
   async function call(id: string, name: string, input: object): Promise<unknown> {
-    const caller = { ...(await rightsOf(id)), actor: `operator/${id}`, organisation: null };
+    const caller = { ...(await readRights(id)), actor: `operator/${id}`, organisation: null };
     const procedure = ACCESS_RULES.procedures.find((item) => item.name === name)!;
     return procedure.call(
       { caller, services, access: ACCESS_RULES, log: parts.log },
@@ -172,7 +174,7 @@ it('lets each role change only its own kind of certificate, so that an import gi
     fileName: 'a.pem',
     base64: btoa(all.map(({ certificate }) => pem(certificate.der)).join('')),
   });
-  const idOf = ({ certificate }: TestCertificate) => ({ id: `smime/${certificate.sha256}` });
+  const getId = ({ certificate }: TestCertificate) => ({ id: `smime/${certificate.sha256}` });
   const anchors = () => [...parts.models.cas.anchors()].length;
 
   await assert.rejects(call('carl', 'certificates.import', file(root, bob)), /only a user operator/);
@@ -185,8 +187,8 @@ it('lets each role change only its own kind of certificate, so that an import gi
   };
   for (const [name, input] of Object.entries(changes)) {
     for (const ca of [root, eve])
-      await assert.rejects(call('ulla', `certificates.${name}`, { ...idOf(ca), ...input }), /ca-operator/);
-    await assert.rejects(call('carl', `certificates.${name}`, { ...idOf(bob), ...input }), /user-operator/);
+      await assert.rejects(call('ulla', `certificates.${name}`, { ...getId(ca), ...input }), /ca-operator/);
+    await assert.rejects(call('carl', `certificates.${name}`, { ...getId(bob), ...input }), /user-operator/);
   }
   const job = { id: randomUUID(), fileName: 'a.zip' };
   await assert.rejects(call('ulla', 'imports.start', { ...job, content: 'trusted-cas' }), /ca-operator/);
@@ -194,9 +196,9 @@ it('lets each role change only its own kind of certificate, so that an import gi
   assert.equal(anchors(), 0);
 
   await call('carl', 'certificates.import', file(root));
-  await call('carl', 'certificates.setTrust', { ...idOf(root), trust: 'trusted' });
-  await call('ulla', 'certificates.assign', { ...idOf(bob), to: 'office@partner.example' });
-  await call('ulla', 'certificates.revoke', { ...idOf(bob), why: 'unspecified' });
+  await call('carl', 'certificates.setTrust', { ...getId(root), trust: 'trusted' });
+  await call('ulla', 'certificates.assign', { ...getId(bob), to: 'office@partner.example' });
+  await call('ulla', 'certificates.revoke', { ...getId(bob), why: 'unspecified' });
   assert.equal(anchors(), 1);
   assert.equal(parts.models.certificates.get(bob.certificate.sha256)?.status, 'revoked');
 });

@@ -201,26 +201,29 @@ describe('a passkey', () => {
   const passkey = softwarePasskey(PAGE);
   const answer = async (type: string, options?: Parameters<typeof passkey>[2]) =>
     passkey(type, await two.browser().call('a', 'session.challenge', {}), options);
-  const alone = async (at: 'a' | 'b', passkey: object): Promise<string> =>
+  const signInWithPasskey = async (at: 'a' | 'b', passkey: object): Promise<string> =>
     (await two.browser().call(at, 'session.signIn', { passkey })).kind;
 
   it('replaces the password only with user verification, only at its own origin, and only once per challenge', async () => {
     const paul = await signedIn('paul');
     await paul.call('b', 'session.addPasskey', { ...(await answer('create')), name: 'key', page: PAGE });
     const unverified = await answer('get', { isVerified: false });
-    assert.equal(await alone('b', unverified), 'wrong');
+    assert.equal(await signInWithPasskey('b', unverified), 'wrong');
     assert.equal(await two.browser().signIn('b', 'paul', { passkey: unverified }), 'signed-in');
-    assert.equal(await alone('b', await answer('get', { origin: 'https://gateway.example.net' })), 'wrong');
+    assert.equal(
+      await signInWithPasskey('b', await answer('get', { origin: 'https://gateway.example.net' })),
+      'wrong',
+    );
     const right = await answer('get');
-    assert.equal(await alone('b', right), 'signed-in');
-    assert.equal(await alone('a', right), 'wrong');
+    assert.equal(await signInWithPasskey('b', right), 'signed-in');
+    assert.equal(await signInWithPasskey('a', right), 'wrong');
   });
 
   it('works on a gateway that is cut off', async () => {
     await two.cut();
     const right = await answer('get');
-    assert.equal(await alone('b', right), 'signed-in');
-    assert.equal(await alone('b', right), 'wrong');
+    assert.equal(await signInWithPasskey('b', right), 'signed-in');
+    assert.equal(await signInWithPasskey('b', right), 'wrong');
     two.heal();
   });
 

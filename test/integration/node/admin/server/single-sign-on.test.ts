@@ -33,14 +33,14 @@ let provider: ProviderStandIn;
 let leader: 'a' | 'b' = 'a';
 let jobs: ReturnType<typeof createProviderChecksJob>[];
 
-const by = (who: string) => ({ ...two.real.by(who), atMs: two.clock.nowMs });
+const asActor = (who: string) => ({ ...two.real.by(who), atMs: two.clock.nowMs });
 const events = (kind: string) =>
   two.real.parts.ledger.read(1n, 10_000).then((all) => all.filter((event) => event.kind === kind));
 
 before(async () => {
   two = await twoAdminServers({ exchange: (request) => provider.exchange(request) });
   await two.add('anna', 'administrator');
-  await two.all.a.port.setPolicy({ confirmDangerous: true }, by('cli'));
+  await two.all.a.port.setPolicy({ confirmDangerous: true }, asActor('cli'));
   jobs = (['a', 'b'] as const).map((name) =>
     createProviderChecksJob(two.all[name].parts, two.all[name].operators, async () => leader === name),
   );
@@ -59,29 +59,30 @@ function configure(more: object = {}) {
   const requirements = { checkAccounts: true, graceHours: 24, acr: [], amr: [] };
   return two.all.a.port.setProvider(
     { ...settings, rolesClaim: 'groups', roles: ROLES, ...requirements, ...more },
-    by('cli'),
+    asActor('cli'),
   );
 }
 
 /** Replaces the provider, and retires the previous test's operators. */
 async function use(vendor: Vendor, more: object = {}): Promise<void> {
   for (const { id, enabled } of await two.all.a.operators.list())
-    if (enabled && id !== 'anna') await two.all.a.operators.setEnabled({ id, enabled: false }, by('cli'));
+    if (enabled && id !== 'anna')
+      await two.all.a.operators.setEnabled({ id, enabled: false }, asActor('cli'));
   provider = providerStandIn(vendor, () => two.clock.nowMs);
   await configure(more);
 }
 
 /** Advances the clock, and runs the job on both gateways. It runs only once, so both must have seen the whole log. */
-async function pass(ms: number): Promise<void> {
+async function advanceTime(ms: number): Promise<void> {
   two.clock.nowMs += ms;
   await Promise.all([catchUp(two.all.a.parts), catchUp(two.all.b.parts)]);
   for (const job of jobs) await job.run(new AbortController().signal);
 }
 
-async function tokenOf(operator: string) {
+async function createToken(operator: string) {
   const { id, token } = await two.all.a.tokens.create(
     { name: 'script', scope: ['read'], days: 90, organisation: null },
-    by(operator),
+    asActor(operator),
   );
   async function status(): Promise<number> {
     await catchUp(two.all.b.parts);
@@ -112,7 +113,7 @@ function user(claims: object = { groups: ['it'] }) {
 async function signedIn() {
   const account = user();
   assert.equal(await account.visit(), 'signed-in');
-  return { ...account, token: await tokenOf(account.id) };
+  return { ...account, token: await createToken(account.id) };
 }
 
 const alerts = async () => await providerAlerts(two.all.a.parts.models)(two.clock.nowMs);
@@ -124,13 +125,13 @@ describe('an operator who is disabled at the provider', () => {
       await use(vendor);
       const nora = await signedIn();
       const colleague = await signedIn();
-      await pass(CHECK_INTERVAL_MS);
+      await advanceTime(CHECK_INTERVAL_MS);
       assert.equal(provider.refreshes, 2, 'once per cluster');
       assert.equal(await nora.browser.isIn('b'), true);
       assert.equal(await nora.token.status(), 200);
       leader = leader === 'a' ? 'b' : 'a';
       provider.users.delete(nora.id);
-      await pass(CHECK_INTERVAL_MS);
+      await advanceTime(CHECK_INTERVAL_MS);
       assert.equal(await nora.browser.isIn('a'), false);
       assert.equal(await nora.browser.isIn('b'), false);
       assert.equal(await nora.token.status(), 401);
@@ -144,13 +145,13 @@ describe('an operator who is disabled at the provider', () => {
   it('is checked without a session, and regains tokens but not sessions by signing in', async () => {
     await use('google');
     const nora = await signedIn();
-    await pass(5 * DAY_MS);
+    await advanceTime(5 * DAY_MS);
     assert.equal(await nora.token.status(), 200);
     await nora.visit();
     const old = Object.assign(two.browser(), { cookie: nora.browser.cookie });
     nora.browser.cookie = '';
     provider.users.delete(nora.id);
-    await pass(CHECK_INTERVAL_MS);
+    await advanceTime(CHECK_INTERVAL_MS);
     await configure({ checkAccounts: false });
     assert.equal(await nora.token.status(), 401, 'turning the checks off does not lift a refusal');
     nora.setClaims({ groups: ['it'] });
@@ -168,10 +169,10 @@ describe('account checks', () => {
     const otto = await signedIn();
     assert.equal(provider.lastRequest.get('prompt'), null, 'Entra ID is not asked for consent');
     nora.setClaims({ groups: ['audit'] });
-    await pass(CHECK_INTERVAL_MS);
+    await advanceTime(CHECK_INTERVAL_MS);
     assert.deepEqual((await nora.browser.call('b', 'session.current')).roles, ['auditor']);
     nora.setClaims({});
-    await pass(CHECK_INTERVAL_MS);
+    await advanceTime(CHECK_INTERVAL_MS);
     assert.equal(await nora.browser.isIn('b'), false);
     assert.equal(await nora.token.status(), 401);
     otto.setClaims({});
@@ -183,7 +184,7 @@ describe('account checks', () => {
     await use('okta');
     const nora = await signedIn();
     nora.setClaims({});
-    await pass(CHECK_INTERVAL_MS);
+    await advanceTime(CHECK_INTERVAL_MS);
     assert.equal(await nora.browser.isIn('b'), false);
     assert.equal(await nora.token.status(), 401);
   });
@@ -195,7 +196,7 @@ describe('account checks', () => {
       provider[fault] = true;
       const failures = (await events('ProviderCheckFailed')).length;
       for (let passed = 0; passed < SESSION_GRACE_MS; passed += 20 * MINUTE_MS) {
-        await pass(20 * MINUTE_MS);
+        await advanceTime(20 * MINUTE_MS);
         assert.ok(await nora.browser.isIn('a'));
       }
       assert.equal((await events('ProviderCheckFailed')).length, failures + 1);
@@ -203,13 +204,13 @@ describe('account checks', () => {
         (await alerts())[0]?.sentence ?? '',
         fault === 'isDown' ? /no connection/ : /AADSTS7000222.*expired/,
       );
-      await pass(MINUTE_MS);
+      await advanceTime(MINUTE_MS);
       assert.equal(await nora.browser.isIn('a'), false);
       assert.equal(await nora.token.status(), 200);
-      await pass(20 * HOUR_MS);
+      await advanceTime(20 * HOUR_MS);
       assert.equal(await nora.token.status(), 401);
       provider[fault] = false;
-      await pass(CHECK_INTERVAL_MS);
+      await advanceTime(CHECK_INTERVAL_MS);
       assert.equal(await nora.token.status(), 200);
       assert.deepEqual(await alertCodes(), []);
     });
@@ -218,10 +219,10 @@ describe('account checks', () => {
   it('limit access to the grace period if there is no refresh token, and warn beforehand', async () => {
     await use('withoutRefresh', { graceHours: 48 });
     const nora = await signedIn();
-    await pass(48 * HOUR_MS);
+    await advanceTime(48 * HOUR_MS);
     assert.equal(await nora.token.status(), 200);
     assert.deepEqual(await alertCodes(), ['sso-tokens-unchecked']);
-    await pass(1);
+    await advanceTime(1);
     assert.equal(await nora.token.status(), 401);
     assert.deepEqual(await alertCodes(), ['sso-tokens-suspended']);
   });
@@ -230,12 +231,12 @@ describe('account checks', () => {
     await use('okta');
     const nora = await signedIn();
     two.log.isWritable = false;
-    await pass(CHECK_INTERVAL_MS);
+    await advanceTime(CHECK_INTERVAL_MS);
     assert.equal(await nora.visit(), 'signed-in');
     assert.equal(provider.refreshes, 0);
     two.log.isWritable = true;
     await nora.visit();
-    await pass(CHECK_INTERVAL_MS);
+    await advanceTime(CHECK_INTERVAL_MS);
     assert.equal(provider.refreshes, 1);
     assert.equal(await nora.browser.isIn('b'), true);
   });
@@ -244,14 +245,14 @@ describe('account checks', () => {
     await use('entra');
     const nora = await signedIn();
     const before = (await events('ProviderAccountConfirmed')).length;
-    for (let round = 0; round < 5; round++) await pass(CHECK_INTERVAL_MS);
+    for (let round = 0; round < 5; round++) await advanceTime(CHECK_INTERVAL_MS);
     assert.equal(provider.refreshes, 5);
     assert.equal((await events('ProviderAccountConfirmed')).length - before, 1);
     const stored = (await events('ProviderGrantReceived')).map(({ payload }) => Buffer.from(payload));
     assert.doesNotMatch(stored.join() + JSON.stringify(await two.all.a.port.state()), /refresh-[0-9a-f]{8}/);
     provider = providerStandIn('okta', () => two.clock.nowMs);
     await configure();
-    await pass(CHECK_INTERVAL_MS);
+    await advanceTime(CHECK_INTERVAL_MS);
     assert.equal(provider.refreshes, 0);
     assert.equal(await nora.check(), null);
   });
@@ -260,7 +261,7 @@ describe('account checks', () => {
     await use('entra', { checkAccounts: false });
     const before = (await events('ProviderGrantReceived')).length;
     const nora = await signedIn();
-    await pass(30 * DAY_MS);
+    await advanceTime(30 * DAY_MS);
     assert.equal(await nora.token.status(), 200);
     assert.equal((await events('ProviderGrantReceived')).length, before);
     assert.equal((await events('SignInProviderSet')).at(-1)?.schema, 1);
@@ -364,8 +365,8 @@ describe('re-authentication', () => {
 describe('a password reset', () => {
   it("revokes and lists that operator's tokens", async () => {
     await two.add('rita', 'administrator');
-    const hers = await tokenOf('rita');
-    const annas = await tokenOf('anna');
+    const hers = await createToken('rita');
+    const annas = await createToken('anna');
     const anna = two.browser();
     await anna.signIn('a', 'anna');
     assert.equal(await hers.status(), 200);

@@ -25,13 +25,13 @@ before(async () => {
 after(() => stage?.stop());
 
 const times = { notBefore: Date.now() - DAY, notAfter: Date.now() + 90 * DAY };
-const by = () => stage.by('anna');
+const asActor = () => stage.by('anna');
 
 describe('an external CA', () => {
   const root = makeCertificate({ name: 'Partner Root', ca: true, ...times });
   const below = makeCertificate({ name: 'Partner Issuing', ca: true, issuer: root, ...times });
   const take = async (bytes: Uint8Array) => {
-    const { entries } = await certificates.import({ fileName: 'ca.cer', bytes, password: '' }, by());
+    const { entries } = await certificates.import({ fileName: 'ca.cer', bytes, password: '' }, asActor());
     return entries[0]!;
   };
   const isUsable = async (id: string | null) => (await certificates.get(id!))?.usable;
@@ -43,7 +43,7 @@ describe('an external CA', () => {
     for (const { note } of [top, next, again]) assert.match(note, /until you trust it/);
     assert.equal(await isUsable(top.id), false);
     assert.equal(await isUsable(next.id), false);
-    await certificates.setTrust({ id: top.id!, trust: 'trusted' }, by());
+    await certificates.setTrust({ id: top.id!, trust: 'trusted' }, asActor());
     assert.equal(await isUsable(top.id), true);
     assert.equal(await isUsable(next.id), true);
   });
@@ -56,9 +56,9 @@ describe('a CA that names a trusted CA as its issuer', () => {
     const claims = makeCertificate({ name: 'Claims', ca: true, issuer: same, ...times });
     const take = async ({ certificate }: ReturnType<typeof makeCertificate>) => {
       const file = { fileName: 'ca.cer', bytes: certificate.der, password: '' };
-      return (await certificates.import(file, by())).entries[0]!.id!;
+      return (await certificates.import(file, asActor())).entries[0]!.id!;
     };
-    await certificates.setTrust({ id: await take(root), trust: 'trusted' }, by());
+    await certificates.setTrust({ id: await take(root), trust: 'trusted' }, asActor());
     assert.equal((await certificates.get(await take(claims)))?.usable, false);
   });
 });
@@ -66,19 +66,19 @@ describe('a CA that names a trusted CA as its issuer', () => {
 describe('an internal CA', () => {
   it('cannot be revoked while it issues certificates', async () => {
     const issuing = (await authorities.list()).find(({ issues }) => issues.includes('people'))!;
-    const revoke = () => certificates.revoke({ id: issuing.certificate, reason: 'superseded' }, by());
+    const revoke = () => certificates.revoke({ id: issuing.certificate, reason: 'superseded' }, asActor());
     await assert.rejects(revoke(), /Create its successor/);
-    await authorities.createIssuing({ purpose: 'people' }, by());
+    await authorities.createIssuing({ purpose: 'people' }, asActor());
     await revoke();
   });
 
   it('cannot be created while the root key is offline, and the error says what to do', async () => {
     const { rootKey } = stage.parts.ca;
-    const meta = { ...by(), reason: 'for the safe' };
+    const meta = { ...asActor(), reason: 'for the safe' };
     const saved = await rootKey.save(PASSWORD, meta);
     const bytes = saved.kind === 'done' ? saved.value : assert.fail(saved.refusal);
-    await rootKey.remove({ p12: bytes, password: PASSWORD }, { ...by(), reason: 'it is there' });
-    const create = () => authorities.createIssuing({ purpose: 'people' }, by());
+    await rootKey.remove({ p12: bytes, password: PASSWORD }, { ...asActor(), reason: 'it is there' });
+    const create = () => authorities.createIssuing({ purpose: 'people' }, asActor());
     await assert.rejects(create(), /is offline. Load it/);
   });
 });

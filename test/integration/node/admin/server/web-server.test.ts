@@ -7,7 +7,7 @@ import { get, request as httpRequest } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { degraded, glanceOf } from '#test/support/node/admin/server/fake-cluster/cluster-states.ts';
+import { degraded, summariseCluster } from '#test/support/node/admin/server/fake-cluster/cluster-states.ts';
 import { type RunningWeb, runningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { overrideStatus } from '#test/support/node/admin/server/sample-status.ts';
 
@@ -95,7 +95,7 @@ describe('the web process', () => {
   });
 
   it('reports the cluster state to monitoring', async (t) => {
-    const restore = overrideStatus(t, web, { cluster: glanceOf(degraded['one-copy']) });
+    const restore = overrideStatus(t, web, { cluster: summariseCluster(degraded['one-copy']) });
     const ready = await fetch(`${web.url}/readyz`);
     assert.equal(ready.status, 200);
     assert.deepEqual(await ready.json(), { ready: true, mode: 'one-copy', alarms: ['one-copy'] });

@@ -37,16 +37,16 @@ function clientWith(tls: () => PeerTls): PeerClient {
   return client;
 }
 
-const asked = async (client: PeerClient, path = '/me'): Promise<number> =>
+const requestStatus = async (client: PeerClient, path = '/me'): Promise<number> =>
   (await client.request(FIRST, { method: 'GET', path, timeoutMs: 20_000 })).status;
 
-const both = (tls: PeerTls): PeerTls => ({ ...tls, ca: old.pem + next.pem });
+const trustBothCas = (tls: PeerTls): PeerTls => ({ ...tls, ca: old.pem + next.pem });
 
 before(async () => {
   old = await scratchAuthority();
   next = await scratchAuthority();
-  const shown = await old.tlsOf(FIRST, ['127.0.0.1']);
-  firsts = { old: shown, next: await next.tlsOf(FIRST, ['127.0.0.1'], shown.key) }; // A gateway keeps its key.
+  const tls = await old.tlsOf(FIRST, ['127.0.0.1']);
+  firsts = { old: tls, next: await next.tlsOf(FIRST, ['127.0.0.1'], tls.key) }; // A gateway keeps its key.
   seconds = { old: await old.tlsOf(SECOND), next: await next.tlsOf(SECOND) };
   serverTls = firsts.old;
   server = await startPeerServer({
@@ -67,33 +67,33 @@ after(async () => {
 describe('a gateway whose CA is renewed', () => {
   it('accepts certificates from both CAs while it trusts both, whichever it presents itself', async () => {
     const early = clientWith(() => seconds.next);
-    await assert.rejects(asked(early), (error: PeerError) => error.code === 'unreachable');
-    for (const shown of [firsts.old, firsts.next]) {
-      serverTls = both(shown);
+    await assert.rejects(requestStatus(early), (error: PeerError) => error.code === 'unreachable');
+    for (const presented of [firsts.old, firsts.next]) {
+      serverTls = trustBothCas(presented);
       for (const own of [seconds.old, seconds.next])
-        assert.equal(await asked(clientWith(() => both(own))), 200);
+        assert.equal(await requestStatus(clientWith(() => trustBothCas(own))), 200);
     }
   });
 
   it('closes connections from the old CA once it is retired, and rejects its certificates', async () => {
-    serverTls = both(firsts.next);
-    let tls = both(seconds.old);
+    serverTls = trustBothCas(firsts.next);
+    let tls = trustBothCas(seconds.old);
     const client = clientWith(() => tls);
-    assert.equal(await asked(client), 200);
+    assert.equal(await requestStatus(client), 200);
     serverTls = firsts.next;
     server.closeUntrustedSessions();
     // A request on the closing connection may fail with it; the next one is rejected.
-    await asked(client).catch(() => {});
-    assert.equal(await asked(client), 401);
+    await requestStatus(client).catch(() => {});
+    assert.equal(await requestStatus(client), 401);
     tls = seconds.next;
     client.reconnect();
-    assert.equal(await asked(client), 200);
+    assert.equal(await requestStatus(client), 200);
     server.closeUntrustedSessions();
-    assert.equal(await asked(client), 200);
+    assert.equal(await requestStatus(client), 200);
   });
 
   it('does not resume a TLS session that the old CA authenticated', async () => {
-    serverTls = both(firsts.next);
+    serverTls = trustBothCas(firsts.next);
     const dial = (session?: Buffer) => {
       const { cert, key } = seconds.old;
       const as = {
@@ -122,12 +122,15 @@ describe('a gateway whose CA is renewed', () => {
 
   it('is recognised through its cross-certificate by a peer that trusts only the old CA, but admits nobody through it', async () => {
     serverTls = firsts.next;
-    const away = () => clientWith(() => seconds.old);
-    await assert.rejects(asked(away(), '/open'), (error: PeerError) => error.code === 'unreachable');
+    const createOutdatedClient = () => clientWith(() => seconds.old);
+    await assert.rejects(
+      requestStatus(createOutdatedClient(), '/open'),
+      (error: PeerError) => error.code === 'unreachable',
+    );
     const name = caServerName(new X509Certificate(old.pem));
     former.set(name, firsts.old.cert + old.pem);
-    assert.equal(await asked(away(), '/open'), 200);
-    assert.equal(await asked(away()), 401);
-    assert.equal(await asked(clientWith(() => seconds.next)), 200);
+    assert.equal(await requestStatus(createOutdatedClient(), '/open'), 200);
+    assert.equal(await requestStatus(createOutdatedClient()), 401);
+    assert.equal(await requestStatus(clientWith(() => seconds.next)), 200);
   });
 });

@@ -48,7 +48,7 @@ const broken: PeerRoute = {
 };
 const endless: PeerRoute = { method: 'GET', prefix: 'endless', handle: () => new Promise(() => {}) };
 
-function clientOf(
+function createClient(
   tls: PeerTls,
   node = 'gw-1-00000001',
 ): (options: object) => ReturnType<PeerClient['request']> {
@@ -78,7 +78,7 @@ after(async () => {
 describe('a request between gateways', () => {
   it('is accepted from a member, with its path, query and body', async () => {
     const body = Buffer.from('hello');
-    const answer = await clientOf(await authority.tlsOf(SECOND))({ path: '/echo/a%2Fb/c?at=7', body });
+    const answer = await createClient(await authority.tlsOf(SECOND))({ path: '/echo/a%2Fb/c?at=7', body });
     const sha256 = createHash('sha256').update(body).digest('hex');
     assert.equal(answer.status, 200);
     assert.equal(answer.headers['content-type'], 'application/json');
@@ -92,55 +92,55 @@ describe('a request between gateways', () => {
 
   it('is rejected from a non-member, without a certificate, or with one from another CA', async () => {
     const stranger = await authority.tlsOf('gw-9-00000009');
-    assert.equal((await clientOf(stranger)({})).status, 401);
+    assert.equal((await createClient(stranger)({})).status, 401);
     const foreign = await (await scratchAuthority()).tlsOf(SECOND);
-    assert.equal((await clientOf({ ...foreign, ca: authority.pem })({})).status, 401);
+    assert.equal((await createClient({ ...foreign, ca: authority.pem })({})).status, 401);
     const none = { cert: undefined, key: undefined, ca: authority.pem } as unknown as PeerTls;
-    assert.equal((await clientOf(none)({})).status, 401);
+    assert.equal((await createClient(none)({})).status, 401);
   });
 
   it('is rejected as soon as the member is removed', async () => {
-    const ask = clientOf(await authority.tlsOf(SECOND));
-    assert.equal((await ask({})).status, 200);
+    const call = createClient(await authority.tlsOf(SECOND));
+    assert.equal((await call({})).status, 200);
     members.delete(SECOND);
-    assert.equal((await ask({})).status, 401);
+    assert.equal((await call({})).status, 401);
     members.add(SECOND);
   });
 
   it('reaches only the join route without a certificate, and only with a short body', async () => {
     const none = { cert: undefined, key: undefined, ca: authority.pem } as unknown as PeerTls;
-    const ask = clientOf(none);
-    const joined = await ask({ method: 'POST', path: '/join', body: Buffer.from('abc') });
+    const call = createClient(none);
+    const joined = await call({ method: 'POST', path: '/join', body: Buffer.from('abc') });
     assert.deepEqual(JSON.parse(joined.body.toString()), { from: '', got: 3 });
-    const long = await ask({ method: 'POST', path: '/join', body: Buffer.alloc(BODY_BYTES_MAX + 1) });
+    const long = await call({ method: 'POST', path: '/join', body: Buffer.alloc(BODY_BYTES_MAX + 1) });
     assert.equal(long.status, 413);
   });
 
   it('reaches the intended gateway or none', async () => {
     const tls = await authority.tlsOf(SECOND);
     await assert.rejects(
-      clientOf(tls, 'gw-3-00000003')({}),
+      createClient(tls, 'gw-3-00000003')({}),
       (error: PeerError) => error.code === 'unreachable',
     );
     const foreign = { ...tls, ca: (await scratchAuthority()).pem };
-    await assert.rejects(clientOf(foreign)({}), (error: PeerError) => error.code === 'unreachable');
+    await assert.rejects(createClient(foreign)({}), (error: PeerError) => error.code === 'unreachable');
   });
 
   it('times out, and reveals nothing about an internal error', async () => {
-    const ask = clientOf(await authority.tlsOf(SECOND));
-    const fault = await ask({ method: 'GET', path: '/broken' });
+    const call = createClient(await authority.tlsOf(SECOND));
+    const fault = await call({ method: 'GET', path: '/broken' });
     assert.equal(fault.status, 500);
     assert.equal(fault.body.toString(), '');
-    assert.equal((await ask({ method: 'GET', path: '/nowhere' })).status, 404);
+    assert.equal((await call({ method: 'GET', path: '/nowhere' })).status, 404);
     await assert.rejects(
-      ask({ method: 'GET', path: '/endless', timeoutMs: 100 }),
+      call({ method: 'GET', path: '/endless', timeoutMs: 100 }),
       (error: PeerError) => error.code === 'timeout',
     );
-    assert.equal((await ask({})).status, 200);
+    assert.equal((await call({})).status, 200);
   });
 
   it('carries eight large bodies at once', async () => {
-    const ask = clientOf(await authority.tlsOf(SECOND));
+    const call = createClient(await authority.tlsOf(SECOND));
     const piece = Buffer.alloc(1024 * 1024, 7);
     const pieces = 20;
     const wanted = createHash('sha256');
@@ -153,7 +153,7 @@ describe('a request between gateways', () => {
         })(),
         { objectMode: false },
       );
-    const answers = await Promise.all(Array.from({ length: 8 }, () => ask({ body: stream() })));
+    const answers = await Promise.all(Array.from({ length: 8 }, () => call({ body: stream() })));
     for (const answer of answers) assert.equal(JSON.parse(answer.body.toString()).sha256, sha256);
   });
 

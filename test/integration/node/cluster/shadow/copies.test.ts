@@ -19,10 +19,10 @@ let cluster: FakeCluster;
 afterEach(() => cluster?.remove());
 
 const sgf = (id: string): string => `${id}.sgf`;
-const mailOf = (node: string): string => newSpoolId(node, 1, Date.now());
+const newMessageId = (node: string): string => newSpoolId(node, 1, Date.now());
 const copies = (gateway: FakeGateway): string[] =>
   gateway.names(gateway.layout.shadow).filter((name) => name.endsWith('.sgf'));
-const waiting = (what: string) => () => what;
+const describeWait = (what: string) => () => what;
 
 /** The pipeline has queued one copy of the message, and the original is kept. */
 async function decide(gateway: FakeGateway, id: string, ...recipients: string[]): Promise<string> {
@@ -50,14 +50,14 @@ describe('a message with a copy', () => {
     cluster = await FakeCluster.of(['a', 'b', 'c']);
     const a = cluster.at('a');
     for (const size of [10, 3_000_000]) {
-      const id = mailOf('a');
-      const octets = randomBytes(size);
-      assert.equal(await a.accept(id, octets), true);
+      const id = newMessageId('a');
+      const bytes = randomBytes(size);
+      assert.equal(await a.accept(id, bytes), true);
       const holder = [cluster.at('b'), cluster.at('c')].filter((gateway) =>
         copies(gateway).includes(sgf(id)),
       );
       assert.equal(holder.length, 1);
-      assert.deepEqual(readFileSync(join(holder[0]!.layout.shadow, 'a', '1', sgf(id))), octets);
+      assert.deepEqual(readFileSync(join(holder[0]!.layout.shadow, 'a', '1', sgf(id))), bytes);
     }
     assert.equal(a.shadow.counts().mirrored, 2);
     assert.equal(a.shadow.counts().unmirrored, 0);
@@ -67,14 +67,14 @@ describe('a message with a copy', () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const { layout, accept } = cluster.at('a');
     for (const incoming of [layout.portalBackendIncoming, layout.webmailIncoming])
-      assert.equal(await accept(mailOf('a'), randomBytes(3_000_000), incoming), true, incoming);
+      assert.equal(await accept(newMessageId('a'), randomBytes(3_000_000), incoming), true, incoming);
   });
 
   it('loses the copy when everything derived from it has been delivered', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const a = cluster.at('a');
     const b = cluster.at('b');
-    const id = mailOf('a');
+    const id = newMessageId('a');
     await a.accept(id, Buffer.from('mail'));
     const queueId = await decide(a, id, 'x@example.com');
     await a.tell({ type: 'reported', spoolId: id, queueId: `${queueId}.f1.0` });
@@ -82,7 +82,7 @@ describe('a message with a copy', () => {
     assert.deepEqual(copies(b), [sgf(id)]);
     rmSync(join(a.layout.queueReady, sgf(queueId)));
     await a.tell({ type: 'dequeued', spoolId: id, queueId: `${queueId}.f1.0` });
-    await until(() => copies(b).length === 0, WITHIN_MS, waiting('copy still there'));
+    await until(() => copies(b).length === 0, WITHIN_MS, describeWait('copy still there'));
     assert.deepEqual(a.names(a.layout.spoolRetained), []);
   });
 
@@ -90,8 +90,8 @@ describe('a message with a copy', () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const a = cluster.at('a');
     const b = cluster.at('b');
-    const whole = mailOf('a');
-    const partly = mailOf('a');
+    const whole = newMessageId('a');
+    const partly = newMessageId('a');
     await a.accept(whole, Buffer.from('whole'));
     await a.accept(partly, Buffer.from('partly'));
     const queueId = await decide(a, partly, 'x@example.com', 'y@example.com');
@@ -99,10 +99,10 @@ describe('a message with a copy', () => {
     await until(
       () => readFileSync(join(b.layout.shadow, 'a', 'progress.jsonl'), { flag: 'a+' }).length > 0,
       WITHIN_MS,
-      waiting('no progress'),
+      describeWait('no progress'),
     );
     await cluster.end('a');
-    await until(() => b.shadow.counts().adopted === 2, WITHIN_MS, waiting('not adopted'));
+    await until(() => b.shadow.counts().adopted === 2, WITHIN_MS, describeWait('not adopted'));
     assert.deepEqual(b.names(b.layout.spoolReady), [sgf(whole), sgf(partly)].sort());
     assert.deepEqual(cluster.spoolOf('a'), { epoch: 2, owner: 'b' });
     assert.deepEqual([...(readPriorProgress(b.layout, partly)?.recipients ?? [])], ['x@example.com']);
@@ -111,11 +111,11 @@ describe('a message with a copy', () => {
 
   it('is copied to a third gateway after adoption', async () => {
     cluster = await FakeCluster.of(['a', 'b', 'c']);
-    const id = mailOf('a');
+    const id = newMessageId('a');
     await cluster.at('a').accept(id, Buffer.from('mail'));
     const [holder, third] = copies(cluster.at('b')).length === 1 ? ['b', 'c'] : ['c', 'b'];
     await cluster.end('a');
-    await until(() => copies(cluster.at(third)).includes(sgf(id)), WITHIN_MS, waiting('no third copy'));
+    await until(() => copies(cluster.at(third)).includes(sgf(id)), WITHIN_MS, describeWait('no third copy'));
     assert.ok(cluster.at(holder).names(cluster.at(holder).layout.spoolReady).includes(sgf(id)));
     assert.deepEqual(
       readFileSync(join(cluster.at(third).layout.shadow, holder, '1', sgf(id)), 'utf8'),
@@ -128,7 +128,7 @@ describe('a message that was taken over', () => {
   it('is copied to a gateway that had it before', async () => {
     cluster = await FakeCluster.of(['a', 'b', 'c']);
     const a = cluster.at('a');
-    const id = mailOf('a');
+    const id = newMessageId('a');
     await a.accept(id, Buffer.from('mail'));
     const [second, third] = copies(cluster.at('b')).length === 1 ? ['b', 'c'] : ['c', 'b'];
     /** Its messages belong to another gateway; it is still running, and comes back. */
@@ -136,24 +136,32 @@ describe('a message that was taken over', () => {
       const { layout } = cluster.at(node);
       for (const other of ['a', 'b', 'c']) if (other !== node) cluster.cutLink(node, other);
       cluster.cutOff(node);
-      const taken = (): boolean =>
+      const isTakenOver = (): boolean =>
         cluster.at(heir).names(cluster.at(heir).layout.spoolReady).includes(sgf(id));
-      await until(taken, PROMISED_MS, waiting('not taken over'));
+      await until(isTakenOver, PROMISED_MS, describeWait('not taken over'));
       for (const other of ['a', 'b', 'c']) if (other !== node) cluster.mendLink(node, other);
       cluster.rejoin(node);
       await until(
         () => cluster.at(node).names(layout.spoolReady).length === 0,
         WITHIN_MS,
-        waiting('not let go'),
+        describeWait('not let go'),
       );
     };
     await isAway('a', second);
-    await until(() => cluster.at(second).shadow.counts().mirrored === 1, WITHIN_MS, waiting('no new copy'));
+    await until(
+      () => cluster.at(second).shadow.counts().mirrored === 1,
+      WITHIN_MS,
+      describeWait('no new copy'),
+    );
     const heir = copies(a).includes(sgf(id)) ? 'a' : third;
     await isAway(second, heir);
-    await until(() => cluster.at(heir).shadow.counts().mirrored === 1, WITHIN_MS, waiting('no copy'));
+    await until(() => cluster.at(heir).shadow.counts().mirrored === 1, WITHIN_MS, describeWait('no copy'));
     await cluster.end(heir === 'a' ? third : 'a');
-    await until(() => copies(cluster.at(second)).includes(sgf(id)), PROMISED_MS, waiting('no copy there'));
+    await until(
+      () => copies(cluster.at(second)).includes(sgf(id)),
+      PROMISED_MS,
+      describeWait('no copy there'),
+    );
   });
 });
 
@@ -163,7 +171,7 @@ describe('a message without a copy', () => {
     await cluster.end('b');
     await cluster.end('c');
     const began = performance.now();
-    assert.equal(await cluster.at('a').accept(mailOf('a'), Buffer.from('mail')), false);
+    assert.equal(await cluster.at('a').accept(newMessageId('a'), Buffer.from('mail')), false);
     assert.ok(performance.now() - began > 5000, 'it was not tried for long');
   });
 
@@ -171,23 +179,23 @@ describe('a message without a copy', () => {
     cluster = await FakeCluster.of(['a', 'b']);
     await cluster.end('b');
     const a = cluster.at('a');
-    const id = mailOf('a');
+    const id = newMessageId('a');
     assert.equal(await a.accept(id, Buffer.from('mail')), false);
     assert.equal(a.shadow.counts().unmirrored, 1);
     const b = await cluster.start('b');
-    await until(() => copies(b).includes(sgf(id)), WITHIN_MS, waiting('not copied'));
-    await until(() => a.shadow.counts().mirrored === 1, WITHIN_MS, waiting('not counted'));
+    await until(() => copies(b).includes(sgf(id)), WITHIN_MS, describeWait('not copied'));
+    await until(() => a.shadow.counts().mirrored === 1, WITHIN_MS, describeWait('not counted'));
   });
 
   it('is copied again from its kept original when its holder is lost', async () => {
     cluster = await FakeCluster.of(['a', 'b', 'c']);
     const a = cluster.at('a');
-    const id = mailOf('a');
+    const id = newMessageId('a');
     await a.accept(id, Buffer.from('mail'));
     await decide(a, id, 'x@example.com');
     const [holder, third] = copies(cluster.at('b')).length === 1 ? ['b', 'c'] : ['c', 'b'];
     await cluster.end(holder);
-    await until(() => copies(cluster.at(third)).includes(sgf(id)), 60_000, waiting('not copied again'));
+    await until(() => copies(cluster.at(third)).includes(sgf(id)), 60_000, describeWait('not copied again'));
   });
 });
 
@@ -195,18 +203,18 @@ describe('a holder that was offline', () => {
   it('drops its copy of a message that was delivered meanwhile, soon after it is back', async () => {
     cluster = await FakeCluster.of(['a', 'b', 'c']);
     const a = cluster.at('a');
-    const id = mailOf('a');
+    const id = newMessageId('a');
     await a.accept(id, Buffer.from('mail'));
     const queueId = await decide(a, id, 'x@example.com');
     const [holder, third] = copies(cluster.at('b')).length === 1 ? ['b', 'c'] : ['c', 'b'];
     await cluster.end(holder);
-    await until(() => copies(cluster.at(third)).includes(sgf(id)), 60_000, waiting('not copied again'));
+    await until(() => copies(cluster.at(third)).includes(sgf(id)), 60_000, describeWait('not copied again'));
     rmSync(join(a.layout.queueReady, sgf(queueId)));
     await a.tell({ type: 'dequeued', spoolId: id, queueId });
     const back = await cluster.start(holder);
     assert.deepEqual(copies(back), [sgf(id)]);
     // If the owner died now, the message would be delivered twice.
-    await until(() => copies(back).length === 0, WITHIN_MS, waiting('copy still there'));
+    await until(() => copies(back).length === 0, WITHIN_MS, describeWait('copy still there'));
   });
 });
 
@@ -215,47 +223,47 @@ describe('a gateway that comes back', () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const a = cluster.at('a');
     const b = cluster.at('b');
-    const adopted = mailOf('a');
-    const queued = mailOf('a');
-    const alone = mailOf('a');
+    const adopted = newMessageId('a');
+    const queued = newMessageId('a');
+    const alone = newMessageId('a');
     await a.accept(adopted, Buffer.from('adopted'));
     await a.accept(queued, Buffer.from('queued'));
     const queueId = await decide(a, queued, 'x@example.com');
     cluster.cutLink('a', 'b');
     assert.equal(await a.accept(alone, Buffer.from('alone')), false);
     await cluster.end('a');
-    await until(() => b.names(b.layout.spoolReady).length === 2, WITHIN_MS, waiting('not adopted'));
+    await until(() => b.names(b.layout.spoolReady).length === 2, WITHIN_MS, describeWait('not adopted'));
 
     const back = await cluster.start('a');
     assert.deepEqual(await back.verdicts(adopted, queued, alone), ['wait', 'wait', 'wait']);
-    await until(() => cluster.spoolOf('a').owner === 'a', WITHIN_MS, waiting('not renewed'));
+    await until(() => cluster.spoolOf('a').owner === 'a', WITHIN_MS, describeWait('not renewed'));
     assert.equal(cluster.spoolOf('a').epoch, 3);
     assert.deepEqual(await back.verdicts(alone), ['wait'], 'the claimant has said nothing yet');
     cluster.mendLink('a', 'b');
-    await until(() => !back.shadow.counts().returning, WITHIN_MS, waiting('still returning'));
+    await until(() => !back.shadow.counts().returning, WITHIN_MS, describeWait('still returning'));
     assert.deepEqual(await back.verdicts(adopted, queued, alone), ['drop', 'drop', 'proceed']);
     assert.deepEqual(back.names(back.layout.spoolReady), [sgf(alone)]);
     assert.deepEqual(back.names(back.layout.spoolRetained), []);
     const commands = back.names(back.layout.queueCommands);
     assert.match(readFileSync(join(back.layout.queueCommands, commands[0]!), 'utf8'), new RegExp(queueId));
-    await until(() => copies(b).includes(sgf(alone)), WITHIN_MS, waiting('not copied'));
+    await until(() => copies(b).includes(sgf(alone)), WITHIN_MS, describeWait('not copied'));
   });
 
   it('cannot store copies under its old epoch', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const a = cluster.at('a');
     const b = cluster.at('b');
-    const adopted = mailOf('a');
+    const adopted = newMessageId('a');
     await a.accept(adopted, Buffer.from('mail'));
     cluster.cutOff('a');
-    await until(() => b.names(b.layout.spoolReady).length === 1, WITHIN_MS, waiting('not adopted'));
-    const late = mailOf('a');
+    await until(() => b.names(b.layout.spoolReady).length === 1, WITHIN_MS, describeWait('not adopted'));
+    const late = newMessageId('a');
     assert.equal(await a.accept(late, Buffer.from('late')), false);
     assert.equal(copies(b).length, 0);
     assert.equal(a.shadow.counts().returning, true, 'it has learnt of it from the holder');
     assert.deepEqual(await a.verdicts(adopted), ['wait']);
     cluster.rejoin('a');
-    await until(() => !a.shadow.counts().returning, WITHIN_MS, waiting('still returning'));
+    await until(() => !a.shadow.counts().returning, WITHIN_MS, describeWait('still returning'));
     assert.deepEqual(await a.verdicts(adopted, late), ['drop', 'proceed']);
   });
 });
@@ -265,12 +273,16 @@ describe('a gateway that is cut off from etcd', () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const a = cluster.at('a');
     const b = cluster.at('b');
-    const id = mailOf('a');
+    const id = newMessageId('a');
     await a.accept(id, Buffer.from('mail'));
     cluster.lapse('a');
-    await until(async () => (await a.verdicts(id))[0] === 'proceed', WITHIN_MS, waiting('it may not go on'));
+    await until(
+      async () => (await a.verdicts(id))[0] === 'proceed',
+      WITHIN_MS,
+      describeWait('it may not go on'),
+    );
     cluster.cutOff('a');
-    for (let looks = 0; looks < 20; looks++) {
+    for (let pollCount = 0; pollCount < 20; pollCount++) {
       cluster.tellAll();
       await new Promise((resolve) => setImmediate(resolve));
     }

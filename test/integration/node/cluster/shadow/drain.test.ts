@@ -31,7 +31,7 @@ const WITHIN_MS = 20_000;
 let cluster: FakeCluster;
 afterEach(() => cluster?.remove());
 
-const mailOf = (node: string): string => newSpoolId(node, 1, Date.now());
+const newMessageId = (node: string): string => newSpoolId(node, 1, Date.now());
 const sgf = (id: string): string => `${id}.sgf`;
 
 /** The pipeline has quarantined the whole message, and keeps the original. */
@@ -51,7 +51,7 @@ async function quarantine(gateway: FakeGateway, id: string): Promise<void> {
 const queueIdFor = (id: string): string => buildQueueId(id, 0, ['x@example.com']);
 
 /** `send` has tried it once. */
-function queued({ layout }: FakeGateway, id: string, isOnHold: boolean): void {
+function writeQueueState({ layout }: FakeGateway, id: string, isOnHold: boolean): void {
   mkdirSync(layout.queueState, { recursive: true });
   const state = {
     queueId: queueIdFor(id),
@@ -67,57 +67,57 @@ function queued({ layout }: FakeGateway, id: string, isOnHold: boolean): void {
 const state = (of: string): Promise<DrainState> =>
   cluster.ask('b', of, 'GET', '/drain') as Promise<DrainState>;
 
-async function reached(of: string, holds: (now: DrainState) => boolean): Promise<void> {
+async function waitForDrainState(of: string, holds: (now: DrainState) => boolean): Promise<void> {
   let last: DrainState | null = null;
-  const asked = async (): Promise<boolean> => {
+  const isConditionMet = async (): Promise<boolean> => {
     last = await state(of);
     return holds(last);
   };
-  await until(asked, WITHIN_MS, () => JSON.stringify(last));
+  await until(isConditionMet, WITHIN_MS, () => JSON.stringify(last));
 }
 
-const accepting = ({ layout }: FakeGateway): boolean | undefined =>
+const isAccepting = ({ layout }: FakeGateway): boolean | undefined =>
   watchSpoolPolicy(layout.spoolPolicy, assert.fail).current()?.accepting;
 
 describe('a draining gateway', () => {
   it('waits for a queue file that is being written, but not for one that a crash has left', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const { queueIncoming } = cluster.at('a').layout;
-    const file = join(queueIncoming, `${queueIdFor(mailOf('a'))}.0123abcd-0.tmp`);
+    const file = join(queueIncoming, `${queueIdFor(newMessageId('a'))}.0123abcd-0.tmp`);
     mkdirSync(queueIncoming, { recursive: true });
     writeFileSync(file, 'partial');
     cluster.depart('a');
-    await reached('a', (now) => now.queued === 1);
+    await waitForDrainState('a', (now) => now.queued === 1);
     const before = new Date(Date.now() - 60_000);
     utimesSync(file, before, before);
-    await reached('a', ({ left }) => left === 0);
+    await waitForDrainState('a', ({ left }) => left === 0);
   });
 
   it('accepts no mail, hands over its messages, and resumes normal operation if the drain is cancelled', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const a = cluster.at('a');
     const b = cluster.at('b');
-    const id = mailOf('a');
+    const id = newMessageId('a');
     assert.ok(await a.accept(id, Buffer.from('sealed')));
     await quarantine(a, id);
-    assert.equal(accepting(a), true);
+    assert.equal(isAccepting(a), true);
     cluster.depart('a');
-    assert.equal(accepting(a), false);
-    await reached('a', ({ left, handedOver }) => left === 0 && handedOver === 1);
+    assert.equal(isAccepting(a), false);
+    await waitForDrainState('a', ({ left, handedOver }) => left === 0 && handedOver === 1);
     assert.deepEqual(b.names(b.layout.spoolReady), [sgf(id)]);
     assert.equal(readFileSync(join(b.layout.spoolReady, sgf(id)), 'utf8'), 'sealed');
     assert.deepEqual([...a.names(a.layout.spoolQuarantine), ...a.names(a.layout.spoolRetained)], []);
     assert.deepEqual(await a.verdicts(id), ['drop']);
     cluster.depart(null);
-    assert.equal(accepting(a), true);
+    assert.equal(isAccepting(a), true);
   });
 
   it('does not hand over a message that was just delivered, and is not empty while another gateway considers it pending', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const a = cluster.at('a');
     const b = cluster.at('b');
-    const delivered = mailOf('a');
-    const waits = mailOf('a');
+    const delivered = newMessageId('a');
+    const waits = newMessageId('a');
     for (const id of [delivered, waits]) await a.accept(id, Buffer.from('sealed'));
     await quarantine(a, waits);
     // `send` has recorded the delivery, but the file still exists and `peer` has not been notified.
@@ -128,10 +128,10 @@ describe('a draining gateway', () => {
     renameSync(join(spoolReady, sgf(delivered)), join(spoolRetained, sgf(delivered)));
     appendFileSync(journalPath(a.layout), `${JSON.stringify({ gone: queueIdFor(delivered) })}\n`);
     cluster.depart('a');
-    await reached('a', ({ handedOver }) => handedOver > 0);
+    await waitForDrainState('a', ({ handedOver }) => handedOver > 0);
     assert.deepEqual(b.names(b.layout.spoolReady), [sgf(waits)]);
     rmSync(file);
-    await reached('a', ({ left }) => left === 0);
+    await waitForDrainState('a', ({ left }) => left === 0);
     assert.deepEqual(a.names(spoolRetained), []);
     await until(
       () => b.names(join(b.layout.shadow, 'a', '1')).length === 0,
@@ -145,7 +145,7 @@ describe('a draining gateway', () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const a = cluster.at('a');
     const { layout } = a;
-    const spoolId = mailOf('a');
+    const spoolId = newMessageId('a');
     await a.accept(spoolId, Buffer.from('sealed'));
     await quarantine(a, spoolId);
     for (const path of [layout.spoolPublicKey, layout.queuePublicKey]) {
@@ -175,7 +175,7 @@ describe('a draining gateway', () => {
     const stop = fakePipeline(a, []);
     try {
       cluster.depart('a');
-      await reached(
+      await waitForDrainState(
         'a',
         ({ left, handedOver, waitsFor }) =>
           left === 1 && handedOver === 1 && waitsFor.includes('cannot be copied'),
@@ -192,14 +192,14 @@ describe('a draining gateway', () => {
 
   it('continues draining after a restart', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
-    const id = mailOf('a');
+    const id = newMessageId('a');
     await cluster.at('a').accept(id, Buffer.from('sealed'));
     cluster.depart('a');
     await cluster.end('a', { keepsLease: true });
     const again = await cluster.start('a');
-    assert.equal(accepting(again), false);
+    assert.equal(isAccepting(again), false);
     await quarantine(again, id);
-    await reached('a', ({ draining, left }) => draining && left === 0);
+    await waitForDrainState('a', ({ draining, left }) => draining && left === 0);
     assert.deepEqual(cluster.at('b').names(cluster.at('b').layout.spoolReady), [sgf(id)]);
   });
 
@@ -207,7 +207,7 @@ describe('a draining gateway', () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const a = cluster.at('a');
     const b = cluster.at('b');
-    const id = mailOf('a');
+    const id = newMessageId('a');
     await a.accept(id, Buffer.from('sealed'));
     await quarantine(a, id);
     cluster.loseAnswers('/shadow/take');
@@ -217,12 +217,15 @@ describe('a draining gateway', () => {
       WITHIN_MS,
       () => 'not taken',
     );
-    await reached('a', ({ waitsFor }) => waitsFor === 'b holds message copies and is not responding');
+    await waitForDrainState(
+      'a',
+      ({ waitsFor }) => waitsFor === 'b holds message copies and is not responding',
+    );
     assert.ok(existsSync(join(a.layout.shadow, 'handing.json')), 'a restart must ask again, too');
     assert.deepEqual(await a.verdicts(id), ['wait']);
     assert.equal((await state('a')).left, 1);
     cluster.loseAnswers(null);
-    await reached('a', ({ left, handedOver }) => left === 0 && handedOver === 1);
+    await waitForDrainState('a', ({ left, handedOver }) => left === 0 && handedOver === 1);
     assert.deepEqual(await a.verdicts(id), ['drop']);
     assert.deepEqual(b.names(b.layout.spoolReady), [sgf(id)]);
   });
@@ -230,18 +233,18 @@ describe('a draining gateway', () => {
   it('resumes queued messages if the drain is cancelled, except those that an operator put on hold or another gateway may have', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const a = cluster.at('a');
-    const ids = [mailOf('a'), mailOf('a'), mailOf('a')] as const;
-    const [waits, stopped, asked] = ids;
+    const ids = [newMessageId('a'), newMessageId('a'), newMessageId('a')] as const;
+    const [waits, stopped, requested] = ids;
     const { spoolReady, spoolRetained, queueReady, queueCommands, shadow } = a.layout;
     // A drain puts a message on hold only if it can be handed over, which takes its original.
-    for (const id of [waits, asked]) {
+    for (const id of [waits, requested]) {
       await a.accept(id, Buffer.from('sealed'));
       renameSync(join(spoolReady, sgf(id)), join(spoolRetained, sgf(id)));
     }
     mkdirSync(queueReady, { recursive: true });
     for (const id of ids) {
       writeFileSync(join(queueReady, `${queueIdFor(id)}.sgf`), 'queued');
-      queued(a, id, id === stopped);
+      writeQueueState(a, id, id === stopped);
     }
     cluster.loseAnswers('/shadow/take');
     cluster.depart('a');
@@ -253,10 +256,10 @@ describe('a draining gateway', () => {
         .sort()
         .join();
     await until(() => commands() === 'hold 0,hold 2', WITHIN_MS, commands);
-    queued(a, asked, true);
-    const isAsked = (): boolean => existsSync(join(shadow, 'handing.json'));
-    await until(isAsked, WITHIN_MS, () => 'nobody was asked to take a mail');
-    queued(a, waits, true);
+    writeQueueState(a, requested, true);
+    const isHandoverRequested = (): boolean => existsSync(join(shadow, 'handing.json'));
+    await until(isHandoverRequested, WITHIN_MS, () => 'nobody was asked to take a mail');
+    writeQueueState(a, waits, true);
     cluster.depart(null);
     await until(() => commands() === 'hold 0,hold 2,release 0', WITHIN_MS, commands);
   });
@@ -264,21 +267,21 @@ describe('a draining gateway', () => {
   it('stops waiting for a gateway that is no longer a member', async () => {
     cluster = await FakeCluster.of(['a', 'b', 'c']);
     const a = cluster.at('a');
-    const id = mailOf('a');
+    const id = newMessageId('a');
     await a.accept(id, Buffer.from('sealed'));
     await quarantine(a, id);
     cluster.loseAnswers('/shadow/take');
     cluster.depart('a');
-    const asked = (): string[] =>
+    const listReceivingNodes = (): string[] =>
       ['b', 'c'].filter((node) => cluster.at(node).names(cluster.at(node).layout.spoolReady).length > 0);
     await until(
-      () => asked().length > 0,
+      () => listReceivingNodes().length > 0,
       WITHIN_MS,
       () => 'not taken',
     );
-    await cluster.takeOut(asked()[0]!);
+    await cluster.takeOut(listReceivingNodes()[0]!);
     cluster.loseAnswers(null);
-    await reached('a', ({ left, handedOver }) => left === 0 && handedOver === 1);
+    await waitForDrainState('a', ({ left, handedOver }) => left === 0 && handedOver === 1);
     assert.equal(
       [...cluster.gateways.values()].filter(({ layout, names }) => names(layout.spoolReady).length > 0)
         .length,
@@ -290,7 +293,7 @@ describe('a draining gateway', () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const a = cluster.at('a');
     cluster.cutLink('a', 'b');
-    const id = mailOf('a');
+    const id = newMessageId('a');
     await a.accept(id, Buffer.from('sealed'));
     await quarantine(a, id);
     cluster.depart('a');

@@ -42,7 +42,7 @@ export interface FakeGateway {
   readonly layout: Layout;
   readonly shadow: Shadow;
   /** Like `receive` and other entry points: writes the sealed message, requests the copy, and moves it into `ready`. */
-  accept(spoolId: string, octets: Uint8Array, incoming?: string): Promise<boolean>;
+  accept(spoolId: string, bytes: Uint8Array, incoming?: string): Promise<boolean>;
   tell(...notifications: ProgressNotification[]): Promise<void>;
   verdicts(...ids: string[]): Promise<Verdict[]>;
   /** The file names in a folder of the layout, without the spare files that await reuse. */

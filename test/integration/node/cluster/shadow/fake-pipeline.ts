@@ -40,7 +40,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
   const journal = (line: object): void => appendFileSync(journalPath(layout), `${JSON.stringify(line)}\n`);
   const queueFile = (queueId: string): string => join(layout.queueReady, `${queueId}.sgf`);
 
-  function recipientsOf(spoolId: string, path: string): string[] {
+  function readRecipients(spoolId: string, path: string): string[] {
     const all = readFileSync(path, 'utf8').split(',');
     const done = readPriorProgress(layout, spoolId);
     const header = {
@@ -90,7 +90,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
     const path = join(layout.spoolReady, `${spoolId}.sgf`);
     const kept = join(layout.spoolRetained, `${spoolId}.sgf`);
     if (!existsSync(path)) return;
-    const recipients = recipientsOf(spoolId, path).map((recipient, index) => {
+    const recipients = readRecipients(spoolId, path).map((recipient, index) => {
       const queueId = route(spoolId, recipient, index);
       return {
         recipient,
@@ -116,7 +116,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
     await gateway.tell({ type: 'dequeued', spoolId: extractSpoolId(queueId)!, queueId });
   }
 
-  async function obey(command: QueueCommand): Promise<void> {
+  async function applyCommand(command: QueueCommand): Promise<void> {
     if (command.command === 'forget') for (const queueId of command.queueIds) journal({ forgotten: queueId });
     if (!('queueId' in command)) return;
     if (command.command === 'delete') return leave(command.queueId);
@@ -127,7 +127,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
   async function pollOnce(): Promise<void> {
     for (const name of listFileNames(layout.queueCommands).sort()) {
       const path = join(layout.queueCommands, name);
-      await obey(queueCommandSchema.parse(JSON.parse(readFileSync(path, 'utf8'))));
+      await applyCommand(queueCommandSchema.parse(JSON.parse(readFileSync(path, 'utf8'))));
       rmSync(path);
     }
     for (const name of listFileNames(layout.spoolReady)) await decide(extractSpoolId(name)!);

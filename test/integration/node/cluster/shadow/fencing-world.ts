@@ -19,7 +19,7 @@ import { StandbyCheck } from '#node/cluster/shadow/owner/standby-check.ts';
 import type { FenceState } from '#node/cluster/shadow/protocol/fence-file.ts';
 import { FOREVER_NS } from '#node/cluster/shadow/protocol/timing.ts';
 import type { ClusterMember, ClusterView } from '#node/storage/ledger/cluster-port.ts';
-import { type Random, randomOf, VirtualTime } from './virtual-time.ts';
+import { type Random, seededRandom, VirtualTime } from './virtual-time.ts';
 
 const TTL_MS = 15_000;
 const RENEW_MS = 5000;
@@ -408,7 +408,7 @@ export class FencingWorld {
   #serial = 0;
 
   constructor(seed: number, controls: Controls = {}) {
-    this.random = randomOf(seed);
+    this.random = seededRandom(seed);
     this.controls = controls;
     this.nodes = controls.pair ? ['a', 'b'] : ['a', 'b', 'c'];
     this.engine = new FakeEtcd(this.time, this.nodes);
@@ -418,24 +418,24 @@ export class FencingWorld {
 
   #live(gateway: Gateway): void {
     const { node } = gateway;
-    const every = (ms: number, run: () => void): void => {
-      const turn = (): void => {
+    const repeatEvery = (ms: number, run: () => void): void => {
+      const runAndReschedule = (): void => {
         run();
-        this.time.after(ms / 2 + this.random.next(ms), node, turn);
+        this.time.after(ms / 2 + this.random.next(ms), node, runAndReschedule);
       };
-      this.time.after(this.random.next(ms), node, turn);
+      this.time.after(this.random.next(ms), node, runAndReschedule);
     };
     this.time.after(0, node, () => this.#keepLease(gateway));
-    every(RENEW_MS * 0.9, () => void this.#keepLease(gateway));
-    every(300, () => this.#push(gateway));
-    every(250, () => {
+    repeatEvery(RENEW_MS * 0.9, () => void this.#keepLease(gateway));
+    repeatEvery(300, () => this.#push(gateway));
+    repeatEvery(250, () => {
       if (this.controls.pair) this.#tickPair(gateway);
       void gateway.ownSpool.tick();
       void gateway.takeover.poll(gateway.view);
     });
-    every(10_000, () => void gateway.compare());
-    every(ACCEPT_MS, () => void this.#accept(gateway));
-    every(DELIVER_MS, () => this.#deliver(gateway));
+    repeatEvery(10_000, () => void gateway.compare());
+    repeatEvery(ACCEPT_MS, () => void this.#accept(gateway));
+    repeatEvery(DELIVER_MS, () => this.#deliver(gateway));
   }
 
   #tickPair(gateway: Gateway): void {
@@ -462,11 +462,11 @@ export class FencingWorld {
   async #keepLease(gateway: Gateway): Promise<void> {
     const { node } = gateway;
     if (!this.linked(node, 'engine')) return;
-    const askedNs = this.time.nowNs;
+    const requestedNs = this.time.nowNs;
     await this.time.sleep(this.#delay(), null);
     if (!this.linked(node, 'engine')) return;
     this.engine.leaseEndMs.set(node, this.time.nowMs + TTL_MS);
-    const view = this.#view(node, askedNs + BigInt(TTL_MS) * 1_000_000n);
+    const view = this.#view(node, requestedNs + BigInt(TTL_MS) * 1_000_000n);
     await this.time.sleep(this.#delay(), node);
     this.#show(gateway, view);
   }

@@ -28,7 +28,7 @@ async function worlds(
     .map((line) => JSON.parse(line) as Outcome & { seed: number });
 }
 
-async function isSeen(controls: Controls): Promise<boolean> {
+async function findsViolation(controls: Controls): Promise<boolean> {
   return (await worlds('1', CONTROL_SEEDS, controls)).some(({ violations }) => violations.length > 0);
 }
 
@@ -51,11 +51,11 @@ describe('messages on gateways that are partitioned, paused and restarted', () =
   });
 
   it('violate the invariant if etcd does not compare the epoch, and the check notices', async () => {
-    assert.ok(await isSeen({ claimsWithoutCompare: true }));
+    assert.ok(await findsViolation({ claimsWithoutCompare: true }));
   });
 
   it('violate the invariant if a gateway ignores a takeover of its spool, and the check notices', async () => {
-    assert.ok(await isSeen({ blindToClaims: true }));
+    assert.ok(await findsViolation({ blindToClaims: true }));
   });
 });
 
@@ -74,7 +74,7 @@ describe('messages on a pair without a witness', () => {
   });
 
   it('violate the invariant if the voter does not ask the standby, and the check notices', async () => {
-    assert.ok(await isSeen({ pair: true, blindToStandby: true }));
+    assert.ok(await findsViolation({ pair: true, blindToStandby: true }));
   });
 
   it('are lost if the voter takes a message that it gave up for finished, and the check notices', async () => {

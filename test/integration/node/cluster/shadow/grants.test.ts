@@ -126,11 +126,11 @@ describe('a message that was granted to its holder', () => {
       () => 'still returning',
     );
     cluster.loseAnswers(null);
-    const counted = (): number[] => ids.map((id) => whoHas(id).length);
+    const countHolders = (): number[] => ids.map((id) => whoHas(id).length);
     await until(
-      () => counted().every((count) => count === 1),
+      () => countHolders().every((count) => count === 1),
       WITHIN_MS,
-      () => JSON.stringify(counted()),
+      () => JSON.stringify(countHolders()),
     );
   });
 });

@@ -13,7 +13,7 @@ import { WaitingWorld } from './waiting-world.ts';
 const AFTER_MS = 4000;
 const LATER = 'later@a.example';
 
-async function pairOf(t: TestContext, takeoverAfterMs: number | 'never'): Promise<WaitingWorld> {
+async function createPair(t: TestContext, takeoverAfterMs: number | 'never'): Promise<WaitingWorld> {
   const world = await WaitingWorld.pair(takeoverAfterMs);
   t.after(() => world.remove());
   return world;
@@ -41,23 +41,23 @@ async function setHold(
 
 describe('the standby without its voter', { concurrency: true }, () => {
   it('does not count the copies on the voter until it responds again', async (t) => {
-    const world = await pairOf(t, 'never');
+    const world = await createPair(t, 'never');
     const id = await world.accept('b', LATER);
     world.cluster.lapse('b');
-    const reported = async (): Promise<unknown[]> => {
+    const readReportedCounts = async (): Promise<unknown[]> => {
       const { mirrored, unmirrored } = world.cluster.at('b').shadow.counts();
       const { ids } = (await world.cluster.ask('b', 'b', 'GET', '/uncopied')) as UncopiedMessages;
       return [mirrored, unmirrored, ids];
     };
-    assert.deepEqual(await reported(), [1, 0, []]);
+    assert.deepEqual(await readReportedCounts(), [1, 0, []]);
     world.cluster.cutLink('a', 'b');
-    assert.deepEqual(await reported(), [0, 1, [id]]);
+    assert.deepEqual(await readReportedCounts(), [0, 1, [id]]);
     world.cluster.mendLink('a', 'b');
-    assert.deepEqual(await reported(), [1, 0, []]);
+    assert.deepEqual(await readReportedCounts(), [1, 0, []]);
   });
 
   it('yields to a hold that the voter has put on an additional copy', async (t) => {
-    const world = await pairOf(t, AFTER_MS);
+    const world = await createPair(t, AFTER_MS);
     const { cluster } = world;
     const archive = 'later-copy@a.example';
     const id = await world.accept('a', archive);
@@ -73,7 +73,7 @@ describe('the standby without its voter', { concurrency: true }, () => {
   });
 
   it('keeps each hold and release, whichever gateway it was made on, also across a restart', async (t) => {
-    const world = await pairOf(t, AFTER_MS);
+    const world = await createPair(t, AFTER_MS);
     const { cluster } = world;
     const changes: { id: string; node: string; isOn: boolean }[] = [];
     for (const node of ['a', 'b'])

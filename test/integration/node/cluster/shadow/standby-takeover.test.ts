@@ -20,7 +20,7 @@ const QUARANTINED = 'held@a.example';
 const LATER = 'later@a.example';
 const LATER_TOO = 'later@b.example';
 
-async function pairOf(
+async function createPair(
   t: TestContext,
   ...options: Parameters<typeof WaitingWorld.pair>
 ): Promise<WaitingWorld> {
@@ -29,7 +29,7 @@ async function pairOf(
   return world;
 }
 
-const standbyOf = (world: WaitingWorld) => world.cluster.at('b').shadow.counts();
+const getStandbyCounts = (world: WaitingWorld) => world.cluster.at('b').shadow.counts();
 
 async function voterDies(world: WaitingWorld): Promise<void> {
   world.cluster.lapse('b');
@@ -77,23 +77,23 @@ async function finish(
 
 describe('the standby of a pair', { concurrency: true }, () => {
   it('takes over after the stated time, also across its own restart, and the voter learns of it first', async (t) => {
-    const world = await pairOf(t, AFTER_MS);
+    const world = await createPair(t, AFTER_MS);
     const quarantined = await world.accept('a', QUARANTINED);
     const later = await world.accept('a', LATER);
     const sent = await world.accept('a', LATER);
     const diedMs = Date.now();
     await voterDies(world);
-    await world.until(() => standbyOf(world).takeover?.outlook === 'due', 'no outlook');
-    assert.deepEqual(standbyOf(world).heldFor, [{ node: 'a', messages: 3 }]);
-    assert.ok(standbyOf(world).takeover!.atMs! > diedMs + AFTER_MS - 2500);
+    await world.until(() => getStandbyCounts(world).takeover?.outlook === 'due', 'no outlook');
+    assert.deepEqual(getStandbyCounts(world).heldFor, [{ node: 'a', messages: 3 }]);
+    assert.ok(getStandbyCounts(world).takeover!.atMs! > diedMs + AFTER_MS - 2500);
     await untilOn(world, 'b', [quarantined, later, sent]);
     await finish(world, 'b', sent, 0, LATER);
     world.waiting.delete(sent);
     await world.stop('b');
     await world.start('b');
     await world.until(async () => (await world.cluster.at('b').verdicts(later))[0] === 'proceed', 'fenced');
-    assert.equal(standbyOf(world).takenOver, 3);
-    assert.deepEqual(standbyOf(world).heldFor, []);
+    assert.equal(getStandbyCounts(world).takenOver, 3);
+    assert.deepEqual(getStandbyCounts(world).heldFor, []);
     world.cluster.cutLink('a', 'b');
     await world.start('a');
     assert.deepEqual(await world.cluster.at('a').verdicts(later, sent), ['wait', 'wait']);
@@ -102,31 +102,31 @@ describe('the standby of a pair', { concurrency: true }, () => {
     assert.equal(world.ownerOf(quarantined).node, 'b');
     assert.equal(world.ownerOf(later).node, 'b');
     assert.deepEqual(await world.cluster.at('a').verdicts(later, sent), ['drop', 'drop']);
-    assert.equal(standbyOf(world).takenOver, 0);
-    assert.equal(standbyOf(world).takeover, null);
+    assert.equal(getStandbyCounts(world).takenOver, 0);
+    assert.equal(getStandbyCounts(world).takeover, null);
   });
 
   it('takes nothing during a short restart of the voter', async (t) => {
-    const world = await pairOf(t, 60_000);
+    const world = await createPair(t, 60_000);
     const id = await world.accept('a', LATER);
     await voterDies(world);
-    await world.until(() => standbyOf(world).takeover?.outlook === 'due', 'no outlook');
+    await world.until(() => getStandbyCounts(world).takeover?.outlook === 'due', 'no outlook');
     await voterReturns(world);
     await world.until(async () => (await world.cluster.at('a').verdicts(id))[0] === 'proceed', 'fenced');
     await world.check('restart');
     assert.equal(world.ownerOf(id).node, 'a');
-    assert.equal(standbyOf(world).adopted, 0);
+    assert.equal(getStandbyCounts(world).adopted, 0);
   });
 
   for (const outlook of ['never', 'older-release'] as const) {
     it(`leaves the messages waiting and says so: ${outlook}`, async (t) => {
-      const world = await pairOf(t, outlook === 'never' ? 'never' : 1000, ({ earlierReleases }) => {
+      const world = await createPair(t, outlook === 'never' ? 'never' : 1000, ({ earlierReleases }) => {
         if (outlook === 'older-release') earlierReleases.add('a');
       });
       await world.accept('a', LATER);
       await voterDies(world);
-      await world.until(() => standbyOf(world).takeover !== null, 'no outlook');
-      const { takeover, heldFor, adopted } = standbyOf(world);
+      await world.until(() => getStandbyCounts(world).takeover !== null, 'no outlook');
+      const { takeover, heldFor, adopted } = getStandbyCounts(world);
       assert.deepEqual(takeover, { node: 'a', outlook, atMs: null });
       assert.deepEqual(heldFor, [{ node: 'a', messages: 1 }]);
       assert.equal(adopted, 0);
@@ -134,7 +134,7 @@ describe('the standby of a pair', { concurrency: true }, () => {
   }
 
   it('settles with the voter after a cut in which each took over the other, and undoes nothing done there', async (t) => {
-    const world = await pairOf(t, AFTER_MS);
+    const world = await createPair(t, AFTER_MS);
     const untouched = await world.accept('a', LATER);
     const deleted = await world.accept('a', QUARANTINED);
     const partly = await world.accept('a', LATER, LATER_TOO);
@@ -174,7 +174,7 @@ describe('the standby of a pair', { concurrency: true }, () => {
   });
 
   it('names the same duplicates as the voter, whoever accepted them and however long after the cut', async (t) => {
-    const world = await pairOf(t, AFTER_MS);
+    const world = await createPair(t, AFTER_MS);
     const early = await world.accept('a', LATER);
     const split = await world.accept('a', LATER, LATER_TOO);
     const ofStandby = await world.accept('b', LATER);
@@ -200,7 +200,7 @@ describe('the standby of a pair', { concurrency: true }, () => {
     for (const id of [early, split, ofStandby, late]) await deliver('b', id);
     await deliver('a', ofStandby);
     await deliver('a', split, LATER_TOO);
-    assert.deepEqual(standbyOf(world).duplicates, { confirmed: 0, ids: [ofStandby, late] });
+    assert.deepEqual(getStandbyCounts(world).duplicates, { confirmed: 0, ids: [ofStandby, late] });
     await world.stop('b');
     await world.start('b');
     healLine(world);
@@ -210,13 +210,13 @@ describe('the standby of a pair', { concurrency: true }, () => {
   });
 
   it('takes over in a cut only what was waiting when it began', async (t) => {
-    const world = await pairOf(t, AFTER_MS);
+    const world = await createPair(t, AFTER_MS);
     const { cluster } = world;
     const waiting = await world.accept('a', LATER);
     const sent = await world.accept('a', LATER);
     await finish(world, 'a', sent, 0, LATER);
     world.waiting.delete(sent);
-    await world.until(() => standbyOf(world).held === 1, 'not discarded');
+    await world.until(() => getStandbyCounts(world).held === 1, 'not discarded');
     cutLine(world);
     const since = newSpoolId('a', 1, Date.now());
     assert.equal(await cluster.at('a').accept(since, Buffer.from(LATER)), false);
@@ -225,20 +225,20 @@ describe('the standby of a pair', { concurrency: true }, () => {
     healLine(world);
     await world.check('heal');
     assert.equal(world.ownerOf(since).node, 'a');
-    assert.equal(standbyOf(world).adopted, 1);
+    assert.equal(getStandbyCounts(world).adopted, 1);
   });
 
   it('keeps the messages that it accepted during a cut, although their copies arrive before its new lease', async (t) => {
-    const world = await pairOf(t, AFTER_MS);
+    const world = await createPair(t, AFTER_MS);
     const { cluster } = world;
     cutLine(world);
     const id = newSpoolId('b', 1, Date.now());
     assert.equal(await cluster.at('b').accept(id, Buffer.from(LATER)), false);
     world.waiting.add(id);
-    await world.until(() => standbyOf(world).takeover?.outlook === 'done', 'not alone');
+    await world.until(() => getStandbyCounts(world).takeover?.outlook === 'done', 'not alone');
     assert.deepEqual(await cluster.at('b').verdicts(id), ['proceed']); // Its delivery may have begun.
     cluster.mendLink('a', 'b');
-    await world.until(() => standbyOf(world).mirrored === 1, 'not copied');
+    await world.until(() => getStandbyCounts(world).mirrored === 1, 'not copied');
     cluster.tellAll();
     assert.deepEqual(cluster.spoolOf('b'), { epoch: 1, owner: 'b' });
     healLine(world);
@@ -248,7 +248,7 @@ describe('the standby of a pair', { concurrency: true }, () => {
   });
 
   it('keeps what it took over when the voter is removed, and reports it when that machine rejoins', async (t) => {
-    const world = await pairOf(t, AFTER_MS);
+    const world = await createPair(t, AFTER_MS);
     const kept = await world.accept('a', QUARANTINED);
     const sent = await world.accept('a', LATER);
     const { layout } = world.cluster.at('a');

@@ -24,7 +24,7 @@ import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { findCopies } from '#test/support/cluster/two-copies.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { FakeCluster } from './fake-cluster.ts';
-import { randomOf } from './virtual-time.ts';
+import { seededRandom } from './virtual-time.ts';
 import { WaitingWorld } from './waiting-world.ts';
 
 const { SEALGATE_SEED, SEALGATE_STEPS = '10' } = process.env;
@@ -34,7 +34,7 @@ const QUARANTINED_TOO = 'held@b.example';
 const LATER = 'later@a.example';
 const NOW = 'now@a.example';
 
-async function worldOf(t: TestContext, ...names: string[]): Promise<WaitingWorld> {
+async function createWorld(t: TestContext, ...names: string[]): Promise<WaitingWorld> {
   const world = await WaitingWorld.of(names);
   t.after(() => world.remove());
   return world;
@@ -48,8 +48,8 @@ const quarantinedRecipients = (world: WaitingWorld, id: string): string[] =>
 describe('waiting messages', { concurrency: true }, () => {
   for (const seed of SEEDS) {
     it(`have a second copy after each step of a simulation, seed ${seed}`, async (t) => {
-      const world = await worldOf(t, ...['a', 'b', 'c'].slice(0, 2 + (seed % 2)));
-      const random = randomOf(seed);
+      const world = await createWorld(t, ...['a', 'b', 'c'].slice(0, 2 + (seed % 2)));
+      const random = seededRandom(seed);
       const ids = [
         await world.accept('a', QUARANTINED),
         await world.accept('a', LATER),
@@ -75,7 +75,7 @@ describe('waiting messages', { concurrency: true }, () => {
   }
 
   it('survive two drains and a failure', async (t) => {
-    const world = await worldOf(t, 'a', 'b', 'c');
+    const world = await createWorld(t, 'a', 'b', 'c');
     const ids = [await world.accept('a', QUARANTINED), await world.accept('a', LATER)];
     for (const _ of [1, 2]) await world.drain(world.ownerOf(ids[0]!).node);
     await world.fail(world.ownerOf(ids[0]!).node);
@@ -83,7 +83,7 @@ describe('waiting messages', { concurrency: true }, () => {
   });
 
   it('are copied from the quarantined file if they predate the cluster, or else are reported', async (t) => {
-    const world = await worldOf(t, 'a', 'b');
+    const world = await createWorld(t, 'a', 'b');
     await world.stop('b');
     const quarantined = await world.accept('a', QUARANTINED);
     const deferred = await world.accept('a', LATER);
@@ -91,10 +91,10 @@ describe('waiting messages', { concurrency: true }, () => {
       rmSync(join(world.cluster.at('a').layout.spoolRetained, `${id}.sgf`));
     await world.restart('a');
     await world.start('b');
-    const uncopied = async (): Promise<UncopiedMessages> =>
+    const listUncopied = async (): Promise<UncopiedMessages> =>
       (await world.cluster.ask('b', 'a', 'GET', '/uncopied')) as UncopiedMessages;
     const expected = JSON.stringify({ count: 1, ids: [deferred], withoutOriginal: 1 });
-    await world.until(async () => JSON.stringify(await uncopied()) === expected, 'not named');
+    await world.until(async () => JSON.stringify(await listUncopied()) === expected, 'not named');
     await world.until(() => findCopies(world.cluster.at('b'), quarantined).length === 1, 'not copied');
     world.cluster.depart('a');
     await world.until(async () => {
@@ -112,7 +112,7 @@ describe('waiting messages', { concurrency: true }, () => {
   });
 
   it('stay on hold in a takeover when an operator has stopped them, but not when a drain has', async (t) => {
-    const world = await worldOf(t, 'a', 'b');
+    const world = await createWorld(t, 'a', 'b');
     const stopped = await world.accept('a', LATER);
     const other = await world.accept('a', LATER);
     const queueId = buildQueueId(stopped, 0, [LATER]);
@@ -135,14 +135,14 @@ describe('waiting messages', { concurrency: true }, () => {
 
 describe('what an operator has deleted', { concurrency: true }, () => {
   it('loses its copy', async (t) => {
-    const world = await worldOf(t, 'a', 'b');
+    const world = await createWorld(t, 'a', 'b');
     const id = await world.accept('a', QUARANTINED);
     assert.ok(deleteQuarantineEntry(world.cluster.at('a').layout, buildQuarantineId(id, [QUARANTINED])));
     await world.until(() => findCopies(world.cluster.at('b'), id).length === 0, 'the copy is still there');
   });
 
   it('does not come back with the rest of the message in a drain', async (t) => {
-    const world = await worldOf(t, 'a', 'b');
+    const world = await createWorld(t, 'a', 'b');
     const id = await world.accept('a', QUARANTINED, QUARANTINED_TOO);
     assert.ok(deleteQuarantineEntry(world.cluster.at('a').layout, buildQuarantineId(id, [QUARANTINED])));
     await world.drain('a');
@@ -179,7 +179,7 @@ describe('what an operator has deleted', { concurrency: true }, () => {
 
 describe('a gateway that is restored from a backup', { concurrency: true }, () => {
   it('loses no message that it accepted after the backup, and repeats no delivery of one', async (t) => {
-    const world = await worldOf(t, 'a', 'b');
+    const world = await createWorld(t, 'a', 'b');
     const before = await world.accept('a', QUARANTINED, LATER);
     const restore = await world.backUp('a');
     const after = await world.accept('a', NOW, QUARANTINED, LATER);
@@ -197,7 +197,7 @@ describe('a gateway that is restored from a backup', { concurrency: true }, () =
   });
 
   it('loses none if its epoch has advanced either', async (t) => {
-    const world = await worldOf(t, 'a', 'b');
+    const world = await createWorld(t, 'a', 'b');
     const restore = await world.backUp('a');
     const id = await world.accept('a', QUARANTINED);
     await world.fail('a');
@@ -209,7 +209,7 @@ describe('a gateway that is restored from a backup', { concurrency: true }, () =
 
 describe('a removed gateway', () => {
   it('accepts and delivers nothing, and hands back what only it has when it joins again', async (t) => {
-    const world = await worldOf(t, 'a', 'b');
+    const world = await createWorld(t, 'a', 'b');
     const copied = await world.accept('a', QUARANTINED, LATER);
     await world.stop('b');
     const alone = await world.accept('a', QUARANTINED, LATER);

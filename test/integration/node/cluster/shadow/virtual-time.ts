@@ -6,7 +6,7 @@ export interface Random {
   chance(of: number): boolean;
 }
 
-export function randomOf(seed: number): Random {
+export function seededRandom(seed: number): Random {
   let state = (seed * 2_654_435_761) >>> 0 || 1;
   const raw = (): number => {
     state ^= state << 13;
@@ -48,7 +48,7 @@ export class VirtualTime {
 
   #push(event: Event): void {
     let at = this.#events.length;
-    while (at > 0 && later(this.#events[at - 1]!, event)) at -= 1;
+    while (at > 0 && isLater(this.#events[at - 1]!, event)) at -= 1;
     this.#events.splice(at, 0, event);
   }
 
@@ -83,6 +83,6 @@ export class VirtualTime {
   }
 }
 
-function later(a: Event, b: Event): boolean {
+function isLater(a: Event, b: Event): boolean {
   return a.atMs > b.atMs || (a.atMs === b.atMs && a.serial > b.serial);
 }

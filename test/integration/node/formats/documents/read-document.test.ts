@@ -15,10 +15,10 @@ const SPLIT = 'Diagnosis: Überweisung für Łukasz';
 const folder = mkdtempSync(join(tmpdir(), 'documents-'));
 
 const run = (program: string, ...args: string[]): Buffer => execFileSync(program, args, { cwd: folder });
-const made = (name: string): Buffer => readFileSync(join(folder, name));
+const readGenerated = (name: string): Buffer => readFileSync(join(folder, name));
 const fixture = (name: string): Buffer =>
   name.endsWith('.ppt') ? gunzipSync(fixture(`${name}.gz`)) : readFileSync(join(FIXTURES, name));
-const causesOf = async (bytes: Buffer): Promise<string[]> => (await read(bytes)).causes;
+const readCauses = async (bytes: Buffer): Promise<string[]> => (await read(bytes)).causes;
 
 async function assertReads(bytes: Buffer, phrases: string[], causes: string[] = []): Promise<void> {
   const result = await read(bytes);
@@ -97,9 +97,9 @@ describe('from LibreOffice', () => {
 
   it('reports a password, and a document that is only a picture', async () => {
     for (const extension of ['odt', 'doc', 'xls'])
-      assert.deepEqual(await causesOf(fixture(`locked.${extension}`)), ['encrypted'], extension);
+      assert.deepEqual(await readCauses(fixture(`locked.${extension}`)), ['encrypted'], extension);
     for (const extension of ['odt', 'docx', 'doc', 'rtf'])
-      assert.deepEqual(await causesOf(fixture(`scan.${extension}`)), ['no-text'], extension);
+      assert.deepEqual(await readCauses(fixture(`scan.${extension}`)), ['no-text'], extension);
   });
 
   it('never takes half a file for a whole one', async () => {
@@ -114,7 +114,7 @@ describe('from LibreOffice', () => {
       'slides.ppt',
     ]) {
       const whole = fixture(name);
-      assert.deepEqual(await causesOf(whole.subarray(0, whole.length / 2)), ['damaged'], name);
+      assert.deepEqual(await readCauses(whole.subarray(0, whole.length / 2)), ['damaged'], name);
     }
   });
 });
@@ -129,16 +129,16 @@ describe('from other generators', () => {
     'reportlab.pdf',
   ])
     it(`finds the IBAN in ${name}, and nothing without it`, async () => {
-      assert.deepEqual(await hitsIn(made(name)), { iban: 1 });
-      assert.deepEqual(await hitsIn(made(name.replace('.', '-clean.'))), {});
-      await assertReads(made(name), [`Name\tWard\tAccount\nMüller\t\t${IBAN}\n`]);
+      assert.deepEqual(await hitsIn(readGenerated(name)), { iban: 1 });
+      assert.deepEqual(await hitsIn(readGenerated(name.replace('.', '-clean.'))), {});
+      await assertReads(readGenerated(name), [`Name\tWard\tAccount\nMüller\t\t${IBAN}\n`]);
     });
 
   it('joins runs across deleted text, and reads that separately', () =>
-    assertReads(made('python-docx.docx'), [`${IBAN}\nwas deleted\n`]));
+    assertReads(readGenerated('python-docx.docx'), [`${IBAN}\nwas deleted\n`]));
 
   it('writes numbers in full, and reads what is outside the cells', () =>
-    assertReads(made('numbers.xlsx'), [
+    assertReads(readGenerated('numbers.xlsx'), [
       '4111111111111111\t12340000000000000\t0.3\t078-05-1120\n',
       'in a comment',
       'in the header',
@@ -150,23 +150,23 @@ describe('from other generators', () => {
     const names = Array.from({ length: 1499 }, (_, index) => index + 1).map(
       (row) => `${row % 3 ? 'Łukasz' : 'Müller'} ${row} ${'x'.repeat(row % 40)}`,
     );
-    return assertReads(made('numbers.xls'), [
+    return assertReads(readGenerated('numbers.xls'), [
       `4111111111111111\t7\t8.25\t-3\t078-05-1120\n${names.join('\n')}`,
     ]);
   });
 
   it('reads an embedded workbook', async () =>
-    assert.deepEqual(await hitsIn(made('embedding.docx')), { iban: 1 }));
+    assert.deepEqual(await hitsIn(readGenerated('embedding.docx')), { iban: 1 }));
 
   it('reports a screenshot under a line of text', () =>
-    assertReads(made('screenshot.docx'), ['See the screenshot'], ['no-text']));
+    assertReads(readGenerated('screenshot.docx'), ['See the screenshot'], ['no-text']));
 });
 
 describe('PDF', () => {
   it('has the same words as pdftotext', async () => {
     // Sealgate also reads the properties that ReportLab fills in, and the description of a link to a footnote.
     const extra = /^(?:\(anonymous\)|\(unspecified\)|1)$/;
-    const wordsOf = (text: string): string[] =>
+    const sortedWords = (text: string): string[] =>
       text
         .split(/\s+/)
         .filter((word) => word !== '' && !extra.test(word))
@@ -174,13 +174,13 @@ describe('PDF', () => {
     for (const path of ['prose.pdf', 'reportlab.pdf', join(FIXTURES, 'letter.pdf')]) {
       const { text, causes } = await read(readFileSync(resolve(folder, path)));
       assert.deepEqual(causes, []);
-      assert.deepEqual(wordsOf(text), wordsOf(run('pdftotext', '-raw', path, '-').toString()));
+      assert.deepEqual(sortedWords(text), sortedWords(run('pdftotext', '-raw', path, '-').toString()));
     }
   });
 
   it('reads filled fields and notes, but not the name of a box that is not ticked', async () => {
-    await assertReads(made('form.pdf'), ['BSN: 111222333', 'in a note']);
-    assert.doesNotMatch((await read(made('form.pdf'))).text, /diabetes/);
+    await assertReads(readGenerated('form.pdf'), ['BSN: 111222333', 'in a note']);
+    assert.doesNotMatch((await read(readGenerated('form.pdf'))).text, /diabetes/);
   });
 
   it('reads attached files, including another PDF', () => {
@@ -190,30 +190,30 @@ describe('PDF', () => {
   });
 
   it('reads a file with only an owner password, and reports one with a user password', async () => {
-    const encrypted = (password: string): Buffer =>
+    const encryptPdf = (password: string): Buffer =>
       run('qpdf', '--encrypt', password, 'owner', '256', '--extract=n', '--', 'reportlab.pdf', '-');
-    await assertReads(encrypted(''), [IBAN]);
-    assert.deepEqual(await causesOf(encrypted('user')), ['encrypted']);
+    await assertReads(encryptPdf(''), [IBAN]);
+    assert.deepEqual(await readCauses(encryptPdf('user')), ['encrypted']);
   });
 
   it('reports a scanned page, also with a line of text, but not a logo or an empty page', async () => {
-    await assertReads(made('scan.pdf'), ['A typed cover page'], ['no-text']);
-    await assertReads(made('fax.pdf'), ['Fax from'], ['no-text']);
-    await assertReads(made('logo.pdf'), ['Kind regards']);
+    await assertReads(readGenerated('scan.pdf'), ['A typed cover page'], ['no-text']);
+    await assertReads(readGenerated('fax.pdf'), ['Fax from'], ['no-text']);
+    await assertReads(readGenerated('logo.pdf'), ['Kind regards']);
   });
 
   it('reports letters that are drawn as outlines', async () => {
     run('pdftocairo', '-svg', join(FIXTURES, 'letter.pdf'), 'outlines.svg');
     run('mutool', 'convert', '-o', 'outlines.pdf', 'outlines.svg');
-    assert.deepEqual(await causesOf(made('outlines.pdf')), ['no-text']);
+    assert.deepEqual(await readCauses(readGenerated('outlines.pdf')), ['no-text']);
   });
 
   it('reports a page that cannot be decoded, and an encoding that it does not know', async () => {
     const pdf = fixture('letter.pdf');
     const start = pdf.indexOf('stream\n') + 7;
-    assert.deepEqual(await causesOf(Buffer.from(pdf).fill('x', start, start + 9)), ['damaged', 'no-text']);
-    assert.ok((await causesOf(Buffer.from(pdf).fill(0xff, start + 20, start + 90))).length > 0);
-    assert.deepEqual(await causesOf(made('japanese.pdf')), ['unsupported', 'no-text']);
+    assert.deepEqual(await readCauses(Buffer.from(pdf).fill('x', start, start + 9)), ['damaged', 'no-text']);
+    assert.ok((await readCauses(Buffer.from(pdf).fill(0xff, start + 20, start + 90))).length > 0);
+    assert.deepEqual(await readCauses(readGenerated('japanese.pdf')), ['unsupported', 'no-text']);
   });
 });
 
@@ -234,25 +234,29 @@ describe('archives', () => {
     writeFileSync(join(folder, 'mail.txt'), 'MIME-Version: 1.0\r\nSubject: Hello\r\n\r\nText\r\n');
     run('zip', '-q', 'inner.zip', 'python-docx.docx', 'mail.txt');
     run('7z', 'a', 'outer.zip', 'inner.zip');
-    await assertReads(made('outer.zip'), ['python-docx.docx\n', IBAN]);
-    assert.deepEqual((await read(made('outer.zip'))).messageDepths, [2]);
-    assert.deepEqual((await read(made('outer.zip'), { depthMax: 1 })).causes, ['too-deep', 'too-deep']);
-    assert.deepEqual((await read(made('outer.zip'), { files: 2 })).causes, ['too-large']);
-    await assertReads(made('files.tar.gz'), ['long name.pdf', IBAN]);
+    await assertReads(readGenerated('outer.zip'), ['python-docx.docx\n', IBAN]);
+    assert.deepEqual((await read(readGenerated('outer.zip'))).messageDepths, [2]);
+    assert.deepEqual((await read(readGenerated('outer.zip'), { depthMax: 1 })).causes, [
+      'too-deep',
+      'too-deep',
+    ]);
+    assert.deepEqual((await read(readGenerated('outer.zip'), { files: 2 })).causes, ['too-large']);
+    await assertReads(readGenerated('files.tar.gz'), ['long name.pdf', IBAN]);
   });
 
   it('reads an archive that follows other bytes, and those bytes', async () => {
-    const after = (leading: string, bytes: Buffer): Buffer => Buffer.concat([Buffer.from(leading), bytes]);
+    const withPrefix = (leading: string, bytes: Buffer): Buffer =>
+      Buffer.concat([Buffer.from(leading), bytes]);
     run('zip', '-q', '-0', 'stored.zip', 'prose.pdf', 'xlwt.xls');
-    for (const bytes of [made('stored.zip'), fixture('letter.docx'), made('files.tar.gz')])
-      await assertReads(after('\ufeff\r\n', bytes), [IBAN]);
+    for (const bytes of [readGenerated('stored.zip'), fixture('letter.docx'), readGenerated('files.tar.gz')])
+      await assertReads(withPrefix('\ufeff\r\n', bytes), [IBAN]);
     for (const leading of ['Notice\n', 'Notice\n'.repeat(9_000)])
-      await assertReads(after(leading, made('stored.zip')), ['Notice', 'xlwt.xls', IBAN]);
-    await assertReads(after('\0\x01\x02', made('stored.zip')), [IBAN], ['unsupported']);
-    writeFileSync(join(folder, 'adjusted.zip'), after('Notice\n', made('stored.zip')));
+      await assertReads(withPrefix(leading, readGenerated('stored.zip')), ['Notice', 'xlwt.xls', IBAN]);
+    await assertReads(withPrefix('\0\x01\x02', readGenerated('stored.zip')), [IBAN], ['unsupported']);
+    writeFileSync(join(folder, 'adjusted.zip'), withPrefix('Notice\n', readGenerated('stored.zip')));
     run('zip', '-q', '-A', 'adjusted.zip');
-    await assertReads(made('adjusted.zip'), ['Notice', IBAN]);
-    assert.deepEqual(await causesOf(made('adjusted.zip').subarray(0, -9)), ['damaged']);
+    await assertReads(readGenerated('adjusted.zip'), ['Notice', IBAN]);
+    assert.deepEqual(await readCauses(readGenerated('adjusted.zip').subarray(0, -9)), ['damaged']);
   });
 
   it('reports encrypted entries and other methods, and reads the rest', async () => {
@@ -260,9 +264,9 @@ describe('archives', () => {
     run('7z', 'a', '-psecret', '-mem=AES256', 'mixed.zip', 'prose.pdf');
     run('7z', 'a', '-mm=BZip2', 'mixed.zip', 'numbers.xls');
     run('zip', '-q', 'mixed.zip', 'xlwt.xls');
-    await assertReads(made('mixed.zip'), [IBAN], ['encrypted', 'unsupported']);
+    await assertReads(readGenerated('mixed.zip'), [IBAN], ['encrypted', 'unsupported']);
     run('7z', 'a', '-m0=PPMd', 'other.7z', 'xlwt.xls');
-    assert.deepEqual(await causesOf(made('other.7z')), ['unsupported']);
+    assert.deepEqual(await readCauses(readGenerated('other.7z')), ['unsupported']);
   });
 
   for (const [name, ...options] of [
@@ -272,10 +276,10 @@ describe('archives', () => {
   ] as const)
     it(`reads the names and files in ${name}`, async () => {
       run('7z', 'a', ...options, name, 'prose.pdf', 'xlwt.xls');
-      await assertReads(made(name), ['prose.pdf', IBAN]);
-      assert.deepEqual(await causesOf(made(name).subarray(0, -9)), ['damaged']);
+      await assertReads(readGenerated(name), ['prose.pdf', IBAN]);
+      assert.deepEqual(await readCauses(readGenerated(name).subarray(0, -9)), ['damaged']);
       run('7z', 'a', '-psecret', name, 'form.pdf');
-      await assertReads(made(name), [IBAN], ['encrypted']);
+      await assertReads(readGenerated(name), [IBAN], ['encrypted']);
     });
 
   for (const type of ['xz', 'bzip2'])
@@ -286,13 +290,13 @@ describe('archives', () => {
         (await read(Buffer.concat([packed, packed]), { characters: 2 * text.length })).text === text + text,
       );
       assert.deepEqual((await read(packed, { unpackedBytes: 1000 })).causes, ['too-large']);
-      assert.deepEqual(await causesOf(packed.subarray(0, -9)), ['damaged']);
+      assert.deepEqual(await readCauses(packed.subarray(0, -9)), ['damaged']);
     });
 
   it('does not unpack a bomb, whatever size it declares', async () => {
-    await assertReads(made('bomb.zip'), ['after the bomb'], ['too-large']);
-    assert.deepEqual(await causesOf(made('bomb.gz')), ['too-large']);
-    const lying = made('bomb.zip');
+    await assertReads(readGenerated('bomb.zip'), ['after the bomb'], ['too-large']);
+    assert.deepEqual(await readCauses(readGenerated('bomb.gz')), ['too-large']);
+    const lying = readGenerated('bomb.zip');
     lying.writeUInt32LE(100, lying.indexOf('PK\x01\x02') + 24);
     await assertReads(lying, ['after the bomb'], ['damaged']);
   });

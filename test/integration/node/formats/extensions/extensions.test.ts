@@ -35,10 +35,10 @@ describe('the extension that the documentation shows', () => {
     const sending = chooseEncryptionAlgorithms([
       { certificate, capabilities: findProfileCapabilities(profile) },
     ]);
-    const made = createEnvelope({ sizeBytes: CONTENT.length, chunks: () => [CONTENT] }, sending);
-    return Buffer.concat([...made.chunks()]);
+    const envelope = createEnvelope({ sizeBytes: CONTENT.length, chunks: () => [CONTENT] }, sending);
+    return Buffer.concat([...envelope.chunks()]);
   };
-  const opened = async (cms: Buffer): Promise<{ algorithms: readonly string[]; content: Buffer }> => {
+  const decrypt = async (cms: Buffer): Promise<{ algorithms: readonly string[]; content: Buffer }> => {
     const { algorithms, outcome, content } = await decryptEnvelopedData({
       cms: () => [cms],
       keys: [{ keyId: 'rsa-2048', certificate: users.person('rsa-2048').certificate }],
@@ -58,7 +58,7 @@ describe('the extension that the documentation shows', () => {
       /camellia-256-cbc/,
     );
     const fromOpenssl = openssl(['-encrypt', '-outform', 'DER', '-camellia256', 'rsa-2048.pem'], CONTENT);
-    assert.deepEqual(await opened(fromOpenssl), {
+    assert.deepEqual(await decrypt(fromOpenssl), {
       algorithms: ['Camellia-256-CBC', 'RSA'],
       content: CONTENT,
     });
@@ -66,10 +66,10 @@ describe('the extension that the documentation shows', () => {
 
   it('encrypts with ChaCha20-Poly1305 (RFC 8103), and detects a changed byte', async () => {
     const cms = envelopeFor('own-chacha');
-    assert.deepEqual((await opened(cms)).content, CONTENT);
+    assert.deepEqual((await decrypt(cms)).content, CONTENT);
     const changed = Buffer.from(cms);
     changed[cms.length - 100] = changed[cms.length - 100]! ^ 1;
-    await assert.rejects(opened(changed), /'failed' !== 'opened'|Expected values/);
+    await assert.rejects(decrypt(changed), /'failed' !== 'opened'|Expected values/);
   });
 });
 

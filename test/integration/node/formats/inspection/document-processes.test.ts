@@ -21,7 +21,7 @@ import { createMessageLimits } from '#node/formats/inspection/limits.ts';
 import type { DocumentRequest } from '#node/formats/inspection/port.ts';
 import { classifyFault, mayBePermanent } from '#node/mail/workers/fault.ts';
 import { detectConfinement } from '#node/platform/runtime/confinement.ts';
-import { parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import { parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 import { until } from '#test/support/gateway/until.ts';
 import {
   file,
@@ -141,7 +141,7 @@ describe('the document reader', () => {
       'latin1',
     );
     const octets = toOctets(Buffer.from(withFiles(file('a.zip', bytes))));
-    const files = await detectFiles(octets, parsed(octets), read);
+    const files = await detectFiles(octets, parseEntity(octets), read);
     assert.deepEqual(
       files.map(({ detectedType }) => detectedType),
       ['application/zip', 'text/plain'],
@@ -156,7 +156,7 @@ describe('the document reader', () => {
       file('c.7z', Buffer.from('7z\xbc\xaf\x27\x1c', 'latin1')),
     );
     const octets = toOctets(Buffer.from(message));
-    const files = await detectFiles(octets, parsed(octets), read);
+    const files = await detectFiles(octets, parseEntity(octets), read);
     assert.deepEqual(
       files.map(({ detectedType }) => detectedType),
       [
@@ -174,7 +174,7 @@ describe('the document reader', () => {
 
 describe('a document process', () => {
   const program = fileURLToPath(new URL('./child-reader.ts', import.meta.url));
-  function started(
+  function startProcesses(
     t: TestContext,
     options: Parameters<typeof createDocumentProcesses>[0] = {},
   ): DocumentProcesses {
@@ -200,7 +200,7 @@ describe('a document process', () => {
     writeFileSync(token, 'secret');
     for (const path of [folder, token]) chmodSync(path, 0o777);
     const denied = 'ERR_ACCESS_DENIED';
-    assert.deepEqual(JSON.parse((await started(t).read(request(`rights ${token}`))).text!), {
+    assert.deepEqual(JSON.parse((await startProcesses(t).read(request(`rights ${token}`))).text!), {
       read: denied,
       write: denied,
       spawn: denied,
@@ -211,7 +211,7 @@ describe('a document process', () => {
   });
 
   it('is granted nothing but reading, on any Node.js', async (t) => {
-    const { text } = await started(t).read(request('options'));
+    const { text } = await startProcesses(t).read(request('options'));
     assert.deepEqual(new Set(text?.match(/--allow-[a-z-]+/g)), new Set(['--allow-fs-read']));
   });
 
@@ -221,11 +221,11 @@ describe('a document process', () => {
     t.after(() => server.close());
     await once(server, 'listening');
     const { port } = server.address() as AddressInfo;
-    assert.equal((await started(t).read(request(`connect ${port}`))).text, 'failed');
+    assert.equal((await startProcesses(t).read(request(`connect ${port}`))).text, 'failed');
   });
 
   it('is ended past its time or its memory outside the heap, and the next document is unharmed', async (t) => {
-    const { read } = started(t, { memoryMb: 250 });
+    const { read } = startProcesses(t, { memoryMb: 250 });
     assert.deepEqual((await read(request('hang', { timeoutMs: 100 }))).unreadable, ['too-large']);
     assert.deepEqual((await read(request('allocate'))).unreadable, ['too-large']);
     assert.deepEqual((await read(request('crash'))).unreadable, ['damaged']);
@@ -233,13 +233,13 @@ describe('a document process', () => {
   });
 
   it('cannot return text in the place of counts', async (t) => {
-    assert.deepEqual(await findings(withFiles(file('a.pdf', '%PDF-smuggle')), started(t).read), [
+    assert.deepEqual(await findings(withFiles(file('a.pdf', '%PDF-smuggle')), startProcesses(t).read), [
       'attachments damaged',
     ]);
   });
 
   it('is reused, replaced if it dies between documents, and ended when idle', async (t) => {
-    const { read } = started(t, { idleMs: 200 });
+    const { read } = startProcesses(t, { idleMs: 200 });
     const pid = async (): Promise<number> => Number((await read(request('pid'))).text);
     const first = await pid();
     assert.equal(await pid(), first);
@@ -254,7 +254,7 @@ describe('a document process', () => {
   });
 
   it('makes mail wait if it is busy or stopped', async (t) => {
-    const { read, stop } = started(t);
+    const { read, stop } = startProcesses(t);
     const unavailable = { code: 'unavailable' };
     const slow = [read(request('hang')), read(request('hang'))].map((pending) =>
       assert.rejects(pending, unavailable),
@@ -265,7 +265,7 @@ describe('a document process', () => {
   });
 
   it('makes mail wait if the host denies it processor time or memory', async (t) => {
-    const { read } = started(t);
+    const { read } = startProcesses(t);
     const isDeferred = (error: NodeJS.ErrnoException): boolean =>
       classifyFault(error.code) === 'dependency' && mayBePermanent(error);
     const pid = Number((await read(request('pid'))).text);
@@ -275,20 +275,20 @@ describe('a document process', () => {
   });
 
   it('does not count the time without a processor', async (t) => {
-    const { unreadable, cpuTimeMs } = await started(t).read(request('sleep 600', { timeoutMs: 500 }));
+    const { unreadable, cpuTimeMs } = await startProcesses(t).read(request('sleep 600', { timeoutMs: 500 }));
     assert.deepEqual(unreadable, []);
     assert.ok(cpuTimeMs < 500);
   });
 
   it('keeps a process free of the searches for drafts', async (t) => {
-    const { read } = started(t);
+    const { read } = startProcesses(t);
     const first = read(request('pid', { isOptional: true }));
     await assert.rejects(read(request('pid', { isOptional: true })), /busy/);
     await Promise.all([first, read(request('pid', { waitMs: 0 }))]);
   });
 
   it('makes mail wait if it cannot be started', async (t) => {
-    const { read } = started(t, { program: program.replace('child-reader', 'missing') });
+    const { read } = startProcesses(t, { program: program.replace('child-reader', 'missing') });
     await assert.rejects(
       findings(withFiles(file('a.pdf', '%PDF-1.7')), read),
       (error: NodeJS.ErrnoException) => {

@@ -11,11 +11,11 @@ import { orient } from '#node/formats/pictures/grey-picture.ts';
 import { drawText } from '#test/support/node/formats/inspection/draw-text.ts';
 import { findings } from '#test/support/node/formats/inspection/messages.ts';
 import {
-  attached,
   inArchive,
   inWord,
-  pasted,
   REPORT,
+  withAttachedPictures,
+  withInlinePicture,
 } from '#test/support/node/formats/inspection/picture-messages.ts';
 import { drawPhoto, drawWriting, toJpeg, toPng } from '#test/support/node/formats/inspection/pictures.ts';
 
@@ -30,7 +30,7 @@ describe('pictures with Tesseract', () => {
     assert.deepEqual(await findings(message, read), expected);
 
   it('reads a screenshot wherever it is', async () => {
-    await check(pasted(toPng(ROWS)), ['body 2']);
+    await check(withInlinePicture(toPng(ROWS)), ['body 2']);
     await check(await inArchive(toPng(ROWS)), ['attachments 2']);
     await check(await inWord(toPng(ROWS), REPORT), ['attachments 2']);
   });
@@ -52,25 +52,28 @@ describe('pictures with Tesseract', () => {
   });
 
   it('clears a large logo, in the text or attached', async () => {
-    await check(pasted(LOGO), []);
-    await check(attached(LOGO), []);
+    await check(withInlinePicture(LOGO), []);
+    await check(withAttachedPictures(LOGO), []);
   });
 
   it('reads small print below large artwork', async () => {
     const logo = drawText(520, 230, 70, ['@% RIVERSIDE']);
     for (let y = 10; y < 128; y += 1) logo.pixels.fill(0, y * 520 + 10, y * 520 + 60 + (y % 40));
     logo.pixels.set(drawText(520, 24, 13, ['Caring for the whole family, PAT-4410231']).pixels, 520 * 128);
-    await check(pasted(toPng(logo)), ['body 1']);
+    await check(withInlinePicture(toPng(logo)), ['body 1']);
   });
 
   it('passes unreadable print in a badge, but not in a wider picture', async () => {
-    await check(pasted(toPng(drawWriting(100, 100, 3, 8))), []);
-    await check(pasted(toPng(drawWriting(300, 100, 3, 8))), ['body no-text']);
+    await check(withInlinePicture(toPng(drawWriting(100, 100, 3, 8))), []);
+    await check(withInlinePicture(toPng(drawWriting(300, 100, 3, 8))), ['body no-text']);
   });
 
   it('counts the text of a page, but never clears a page or a photo', async () => {
-    await check(attached(toJpeg(drawText(827, 1169, 16, TABLE))), ['attachments 2', 'attachments no-text']);
-    await check(attached(toJpeg(drawPhoto(400, 300))), ['attachments no-text']);
+    await check(withAttachedPictures(toJpeg(drawText(827, 1169, 16, TABLE))), [
+      'attachments 2',
+      'attachments no-text',
+    ]);
+    await check(withAttachedPictures(toJpeg(drawPhoto(400, 300))), ['attachments no-text']);
   });
 
   it('reads a label in a photo whose texture runs into the line', async () => {
@@ -87,8 +90,10 @@ describe('pictures with Tesseract', () => {
   });
 
   it('does not clear print that is too small or upside down', async () => {
-    await check(pasted(toPng(drawText(300, 100, 5, [...TABLE, ...TABLE, ...TABLE]))), ['body no-text']);
-    await check(pasted(toPng(orient(ROWS, 3))), ['body no-text']);
+    await check(withInlinePicture(toPng(drawText(300, 100, 5, [...TABLE, ...TABLE, ...TABLE]))), [
+      'body no-text',
+    ]);
+    await check(withInlinePicture(toPng(orient(ROWS, 3))), ['body no-text']);
   });
 });
 
@@ -123,7 +128,10 @@ describe('a program in the place of Tesseract', () => {
     const { read, runs } = start(t, "printf '1\\t1\\n'");
     await extractDocumentText(PICTURE, 100, read);
     assert.deepEqual(runs(), [], 'a preview');
-    await Promise.all([findings(pasted(PICTURE), read), findings(attached(PICTURE), read)]);
+    await Promise.all([
+      findings(withInlinePicture(PICTURE), read),
+      findings(withAttachedPictures(PICTURE), read),
+    ]);
     await findings(await inArchive(PICTURE), read);
     assert.deepEqual(runs(), ['P5 OMP_THREAD_LIMIT=1 10']);
   });
@@ -131,13 +139,13 @@ describe('a program in the place of Tesseract', () => {
   for (const script of ['kill -SEGV $$', 'exit 0'])
     it(`leaves a picture unreadable after "${script}", and tries again next time`, async (t) => {
       const { read, runs } = start(t, script);
-      assert.deepEqual(await findings(pasted(PICTURE), read), ['body no-text']);
+      assert.deepEqual(await findings(withInlinePicture(PICTURE), read), ['body no-text']);
       assert.deepEqual(await findings(await inWord(PICTURE, REPORT), read), ['attachments no-text']);
       assert.equal(runs().length, 2);
     });
 
   it('defers the message if the host kills it', async (t) => {
     const { read } = start(t, 'kill -KILL $$');
-    await assert.rejects(findings(pasted(PICTURE), read), { code: 'unavailable' });
+    await assert.rejects(findings(withInlinePicture(PICTURE), read), { code: 'unavailable' });
   });
 });

@@ -6,16 +6,16 @@ import { toOctets } from '#domain/formats/mime/octets.ts';
 import { createDocumentProcesses } from '#node/formats/inspection/document-processes.ts';
 import { type InspectedPicture, inspectMessage } from '#node/formats/inspection/inspect-message.ts';
 import { orient } from '#node/formats/pictures/grey-picture.ts';
-import { parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import { parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 import { file, findings, withFiles } from '#test/support/node/formats/inspection/messages.ts';
 import {
-  attached,
   inArchive,
   inDataUrl,
   inRtf,
   inWord,
-  pasted,
   REPORT,
+  withAttachedPictures,
+  withInlinePicture,
 } from '#test/support/node/formats/inspection/picture-messages.ts';
 import {
   blankPicture,
@@ -60,16 +60,16 @@ describe('pictures without OCR', () => {
 
   it('passes logos and banners in the text', async () => {
     for (const picture of [logo(240, 80), logo(512, 512), logo(1200, 400)])
-      await check(pasted(toPng(picture)), []);
-    await check(pasted(toJpeg(logo(1200, 300))), []);
+      await check(withInlinePicture(toPng(picture)), []);
+    await check(withInlinePicture(toJpeg(logo(1200, 300))), []);
     await check(inDataUrl(toPng(logo(240, 80))), []);
   });
 
   it('does not take rows of print for a logo', async () => {
     const dark = { ...ROWS, pixels: ROWS.pixels.map((shade) => 255 - shade) };
     for (const picture of [ROWS, drawWriting(1100, 300, 9, 50), dark, orient(ROWS, 6)])
-      await check(pasted(toPng(picture)), IN_BODY);
-    await check(pasted(toJpeg(ROWS)), IN_BODY);
+      await check(withInlinePicture(toPng(picture)), IN_BODY);
+    await check(withInlinePicture(toJpeg(ROWS)), IN_BODY);
     await check(inDataUrl(toPng(ROWS)), IN_BODY);
   });
 
@@ -78,25 +78,25 @@ describe('pictures without OCR', () => {
     const rows = Buffer.alloc((1 + width * 2) * height);
     for (const [at, shade] of pixels.entries())
       rows.set([255, 255 - shade], Math.floor(at / width) + 1 + at * 2);
-    await check(pasted(encodePng(width, height, 4, rows)), IN_BODY);
+    await check(withInlinePicture(encodePng(width, height, 4, rows)), IN_BODY);
   });
 
   it('reports photos, large logos, attached pictures and damaged ones', async () => {
-    await check(pasted(toJpeg(drawPhoto(400, 300))), IN_BODY);
-    await check(pasted(toPng(logo(1000, 400))), IN_BODY);
-    await check(pasted(toJpeg(logo(300, 1200))), IN_BODY);
-    await check(pasted(toPng(logo(240, 80)).subarray(0, 60)), IN_BODY);
-    await check(attached(toPng(logo(300, 200))), IN_ATTACHMENT);
+    await check(withInlinePicture(toJpeg(drawPhoto(400, 300))), IN_BODY);
+    await check(withInlinePicture(toPng(logo(1000, 400))), IN_BODY);
+    await check(withInlinePicture(toJpeg(logo(300, 1200))), IN_BODY);
+    await check(withInlinePicture(toPng(logo(240, 80)).subarray(0, 60)), IN_BODY);
+    await check(withAttachedPictures(toPng(logo(300, 200))), IN_ATTACHMENT);
     await check(await inArchive(toPng(logo(300, 200))), IN_ATTACHMENT);
   });
 
   it('passes a portrait in a signature, and icons anywhere', async () => {
-    await check(pasted(toJpeg(drawPhoto(150, 150))), []);
+    await check(withInlinePicture(toJpeg(drawPhoto(150, 150))), []);
     await check(await inArchive(toPng(drawPhoto(48, 48))), []);
   });
 
   it('does not decode a picture that claims billions of pixels', () =>
-    check(pasted(encodePng(2_000_000, 900, 0, Buffer.alloc(1000))), IN_BODY));
+    check(withInlinePicture(encodePng(2_000_000, 900, 0, Buffer.alloc(1000))), IN_BODY));
 
   it('reports a scan or a screenshot in a document, however much text it has', async () => {
     for (const picture of [PAGE, toPng(blankPicture(1169, 827)), toPng(ROWS)]) {
@@ -154,7 +154,7 @@ describe('pictures without OCR', () => {
   it('lists the unreadable pictures, and skips them once they are known', async () => {
     const id = hash('sha256', PAGE);
     const messages = {
-      'image001.png': pasted(PAGE),
+      'image001.png': withInlinePicture(PAGE),
       'letter.docx': await inWord(PAGE, ''),
       'a.bin': withFiles(file('a.bin', PAGE)),
     };
@@ -168,8 +168,8 @@ describe('pictures without OCR', () => {
         documents: read,
         onPicture: (picture: InspectedPicture) => listed.push(picture),
       };
-      await inspectMessage(octets, parsed(octets), queries, options);
-      const [known] = await inspectMessage(octets, parsed(octets), queries, {
+      await inspectMessage(octets, parseEntity(octets), queries, options);
+      const [known] = await inspectMessage(octets, parseEntity(octets), queries, {
         ...options,
         knownPictures: new Set([id]),
       });

@@ -24,10 +24,10 @@ const HTML = 'text/html; charset=utf-8';
 const seed = fuzzSeed(2026);
 
 /** The failure message omits the text, which may be a megabyte long. */
-const says = (text: string, words: RegExp) =>
+const assertContains = (text: string, words: RegExp) =>
   assert.ok(words.test(text), `${words} is not in ${text.slice(-300)}`);
 
-function looked(mail: Buffer, draw = true): { text: string; attachments: string[]; pages: number } {
+function renderAndInspect(mail: Buffer, draw = true): { text: string; attachments: string[]; pages: number } {
   return withPdf(renderPdf(mail), (disk) => {
     disk.check(draw);
     const pages = Number(/Pages: +(\d+)/.exec(disk.run('pdfinfo', [disk.path]).out)?.[1]);
@@ -38,26 +38,26 @@ function looked(mail: Buffer, draw = true): { text: string; attachments: string[
 describe('markup bombs', () => {
   it('nested ten thousand deep, in any element', () => {
     for (const tag of ['div', 'table><tr><td', 'blockquote', 'ul><li', 'b', 'span style="padding:9px"']) {
-      const { text } = looked(textMail('Deep', `${`<${tag}>`.repeat(10_000)}bottom`, HTML));
+      const { text } = renderAndInspect(textMail('Deep', `${`<${tag}>`.repeat(10_000)}bottom`, HTML));
       assert.ok(text.includes('bottom'), tag);
     }
   });
 
   it('of a hundred thousand elements are truncated, and attached in full', () => {
     const html = `<p>start</p>${'<b></b>'.repeat(100_000)}<p>end</p>`;
-    const { text, attachments } = looked(textMail('Many', html, HTML));
-    says(text, /start/);
-    says(text, /too long to show in full/);
+    const { text, attachments } = renderAndInspect(textMail('Many', html, HTML));
+    assertContains(text, /start/);
+    assertContains(text, /too long to show in full/);
     assert.deepEqual(attachments, ['Subject.html']);
   });
 
   it('of a table with a million columns, huge row spans and nonsensical widths', () => {
     const cell =
       '<td colspan="1000000" rowspan="1000000" width="99999999" style="padding:99999px;margin:-9e9px;width:1e99px">x</td>';
-    const { text } = looked(
+    const { text } = renderAndInspect(
       textMail('Wide', `<table>${`<tr>${cell.repeat(30)}</tr>`.repeat(20)}</table>`, HTML),
     );
-    says(text, /x/);
+    assertContains(text, /x/);
   });
 
   it('of style sheets', () => {
@@ -66,29 +66,32 @@ describe('markup bombs', () => {
       (_, i) => `td.c${i % 50} div p, div>td{color:#${i % 10}${i % 7}0}`,
     ).join('');
     const html = `<style>@media{${'@media{'.repeat(5_000)}</style><style>${rules}${'a{'.repeat(9_000)}</style>${'<td class="c1"><div><p>cell</p></div></td>'.repeat(1_000)}`;
-    says(looked(textMail('Styled', html, HTML)).text, /cell/);
+    assertContains(renderAndInspect(textMail('Styled', html, HTML)).text, /cell/);
   });
 
   it('of text in one word, and of more text than three hundred pages', () => {
-    const { pages } = looked(textMail('Word', 'x'.repeat(50_000), 'text/plain'), false);
+    const { pages } = renderAndInspect(textMail('Word', 'x'.repeat(50_000), 'text/plain'), false);
     assert.ok(pages > 5);
-    const { text, attachments } = looked(
+    const { text, attachments } = renderAndInspect(
       textMail('Long', 'many words here\r\n'.repeat(60_000), 'text/plain'),
     );
-    says(text, /too long to show in full/);
+    assertContains(text, /too long to show in full/);
     assert.deepEqual(attachments, ['Subject.txt']);
   });
 
   it('of a thousand and one pages: all pages are there, and the full text is attached', () => {
-    const { pages, text, attachments } = looked(textMail('Book', '<p>line</p>'.repeat(35_000), HTML), false);
+    const { pages, text, attachments } = renderAndInspect(
+      textMail('Book', '<p>line</p>'.repeat(35_000), HTML),
+      false,
+    );
     assert.ok(pages > 990 && pages < 1_010, `${pages} pages`);
-    says(text, /too long to show in full/);
+    assertContains(text, /too long to show in full/);
     assert.deepEqual(attachments, ['Subject.html']);
   });
 
   it('of quotation marks in plain text', () => {
     assert.match(
-      looked(textMail('Quoted', `${'>'.repeat(5_000)} inner\r\n> outer`, 'text/plain')).text,
+      renderAndInspect(textMail('Quoted', `${'>'.repeat(5_000)} inner\r\n> outer`, 'text/plain')).text,
       /inner/,
     );
   });
@@ -146,11 +149,9 @@ describe('malformed images', () => {
       fc.array(edit, { maxLength: 6 }),
       fc.nat(),
       (picture, edits, cut) => {
-        const octets = Buffer.from(
-          picture.subarray(0, cut % 3 === 0 ? cut % picture.length : picture.length),
-        );
-        for (const [at, value] of edits) if (octets.length > 0) octets[at % octets.length] = value;
-        readImage(octets);
+        const bytes = Buffer.from(picture.subarray(0, cut % 3 === 0 ? cut % picture.length : picture.length));
+        for (const [at, value] of edits) if (bytes.length > 0) bytes[at % bytes.length] = value;
+        readImage(bytes);
       },
     );
     await fc.assert(property, { seed, numRuns: 400 });
@@ -161,8 +162,8 @@ describe('malformed images', () => {
       part(['Content-Type: text/html'], '<p>See <img src="cid:a" alt="the fracture"></p>'),
       part(['Content-Type: image/webp; name="x.webp"', 'Content-ID: <a>'], Buffer.from('RIFF....WEBPVP8 ')),
     ]);
-    const { text, attachments } = looked(mail);
-    says(text, /the fracture: image attached/);
+    const { text, attachments } = renderAndInspect(mail);
+    assertContains(text, /the fracture: image attached/);
     assert.deepEqual(attachments, ['x.webp']);
   });
 });
@@ -207,7 +208,7 @@ describe('attachments', () => {
         Buffer.from('x'),
       ),
     );
-    const { attachments } = looked(multipartMail('Names', 'multipart/mixed', parts));
+    const { attachments } = renderAndInspect(multipartMail('Names', 'multipart/mixed', parts));
     assert.equal(attachments.length, names.length);
     for (const name of attachments) assert.doesNotMatch(name, /[/\\\u0000-\u001f\u202e]|^\./, name);
   });
@@ -215,34 +216,37 @@ describe('attachments', () => {
 
 describe('texts', () => {
   it('with an unknown, wrong or missing charset', () => {
-    const mail = (charset: string, octets: Buffer, type = 'text/plain') =>
-      multipartMail('Charset', 'multipart/mixed', [part([`Content-Type: ${type}${charset}`], octets)]);
+    const mail = (charset: string, bytes: Buffer, type = 'text/plain') =>
+      multipartMail('Charset', 'multipart/mixed', [part([`Content-Type: ${type}${charset}`], bytes)]);
     const utf8 = Buffer.from('Grüße aus Köln');
     const latin1 = Buffer.from('Grüße aus Köln', 'latin1');
-    says(looked(mail('; charset=x-unknown', utf8)).text, /Grüße aus Köln/);
-    says(looked(mail('; charset=x-unknown', latin1)).text, /Grüße aus Köln/);
-    says(looked(mail('', latin1)).text, /Grüße aus Köln/);
-    says(looked(mail('; charset=utf-16le', Buffer.from('Grüße', 'utf16le'))).text, /Grüße/);
+    assertContains(renderAndInspect(mail('; charset=x-unknown', utf8)).text, /Grüße aus Köln/);
+    assertContains(renderAndInspect(mail('; charset=x-unknown', latin1)).text, /Grüße aus Köln/);
+    assertContains(renderAndInspect(mail('', latin1)).text, /Grüße aus Köln/);
+    assertContains(
+      renderAndInspect(mail('; charset=utf-16le', Buffer.from('Grüße', 'utf16le'))).text,
+      /Grüße/,
+    );
     const koi8 = Buffer.concat([
       Buffer.from('<meta charset="koi8-r"><p>'),
       Buffer.from([0xf0, 0xd2, 0xc9, 0xd7, 0xc5, 0xd4]),
     ]);
-    says(looked(mail('', koi8, 'text/html')).text, /Привет/);
+    assertContains(renderAndInspect(mail('', koi8, 'text/html')).text, /Привет/);
     assert.match(
-      looked(mail('; charset=utf-8', Buffer.from([0x41, 0xff, 0xfe, 0x00, 0xc3, 0x42]))).text,
+      renderAndInspect(mail('; charset=utf-8', Buffer.from([0x41, 0xff, 0xfe, 0x00, 0xc3, 0x42]))).text,
       /A.*B/s,
     );
   });
 
   it('in a subject or a name cannot end a line or a string', () => {
     const mail = textMail('=?utf-8?Q?a=0D=0Ab=29_=3E=3E_endobj_=28=5C?=', 'text', 'text/plain');
-    const { text } = looked(mail);
-    says(text, /a b\) >> endobj \(\\/);
+    const { text } = renderAndInspect(mail);
+    assertContains(text, /a b\) >> endobj \(\\/);
   });
 
   it('with lone surrogates, controls and unassigned characters', () => {
     const html = '<p>a&#xD800;b&#0;c&#x1F;d\u0007e\u202Ef\u{10ffff}g\u{e0041}h</p>';
-    says(looked(textMail('Odd', html, HTML)).text, /h/);
+    assertContains(renderAndInspect(textMail('Odd', html, HTML)).text, /h/);
   });
 });
 

@@ -47,11 +47,11 @@ const octets: Octets = {
 function run(): number {
   const parsed = parseMime(octets);
   if (parsed.kind === 'failed') throw new Error(parsed.detail);
-  const made = makePdf({ ...pdfRequest(textMail('x', 'x')), octets, entity: parsed.value });
-  if ('refused' in made) throw new Error(made.refused);
+  const result = makePdf({ ...pdfRequest(textMail('x', 'x')), octets, entity: parsed.value });
+  if ('refused' in result) throw new Error(result.refused);
   const hash = createHash('sha256');
   let written = 0;
-  for (const chunk of made.chunks) {
+  for (const chunk of result.chunks) {
     hash.update(chunk);
     written += chunk.length;
     if (written % 64 === 0) peak = Math.max(peak, process.memoryUsage().rss);

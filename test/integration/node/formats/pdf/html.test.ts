@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { htmlMail, pdfFixture, renderPdf, withPdf } from '#test/support/node/formats/pdf/pdf-tools.ts';
 
-interface Seen {
+interface RenderedPdf {
   readonly text: string;
   readonly tags: string;
   readonly attachments: readonly string[];
@@ -11,7 +11,7 @@ interface Seen {
   readonly clear: string;
 }
 
-function seen(html: string): Seen {
+function renderHtml(html: string): RenderedPdf {
   return withPdf(renderPdf(htmlMail('Subject', html)), (disk) => {
     disk.check();
     const clear = disk.opened();
@@ -25,7 +25,7 @@ function seen(html: string): Seen {
   });
 }
 
-const fixture = (name: string): Seen => seen(pdfFixture(name).toString());
+const fixture = (name: string): RenderedPdf => renderHtml(pdfFixture(name).toString());
 
 function inOrder(text: string, ...words: string[]): void {
   let at = 0;
@@ -38,7 +38,9 @@ function inOrder(text: string, ...words: string[]): void {
 
 describe('an HTML message in the PDF', () => {
   it('treats tags and list types that are named like object members as unknown', () => {
-    const { text } = seen('<constructor>first</constructor><ol type="constructor"><li>second</li></ol>');
+    const { text } = renderHtml(
+      '<constructor>first</constructor><ol type="constructor"><li>second</li></ol>',
+    );
     inOrder(text, 'first', '1. second');
   });
 
@@ -111,7 +113,7 @@ describe('an HTML message in the PDF', () => {
   it('shows where its links lead', () => {
     const html =
       '<p><a href="https://evil.example/login">https://bank.example/login</a> and <a href="https://www.same.example/">same.example</a> and <a href="mailto:a@b.example">a@b.example</a> and <a href="javascript:alert(1)">run</a> and <a href="https://evil.example/login">again</a></p>';
-    const { text, tags } = seen(html);
+    const { text, tags } = renderHtml(html);
     assert.match(tags, /H2/); // A heading stays on the page of its list.
     inOrder(
       text,
@@ -126,7 +128,7 @@ describe('an HTML message in the PDF', () => {
   });
 
   it('is legible whatever colours it specifies', () => {
-    const { clear } = seen(
+    const { clear } = renderHtml(
       '<p style="color:#fefefe">pale</p><div style="background:#000"><p style="color:#111">dark</p></div>',
     );
     assert.doesNotMatch(clear, /0\.996 0\.996 0\.996 rg/);
@@ -144,7 +146,7 @@ describe('an HTML message in the PDF', () => {
       'class="x"',
     ];
     const html = `<style>.x{display:none}</style>${hidden.map((h, i) => `<div ${h}>secret${i}</div><span ${h}>inner${i}</span>`).join('')}<p>seen</p>`;
-    const { text } = seen(html);
+    const { text } = renderHtml(html);
     assert.doesNotMatch(text, /secret|inner/);
     assert.ok(text.includes('seen'));
   });

@@ -10,14 +10,14 @@ const GROWN_BYTES_MAX = 128 * MB;
 
 const child = fileURLToPath(new URL('child-large.ts', import.meta.url));
 
-function made(sizeBytes: number): { written: number; grownBytes: number } {
+function renderInChild(sizeBytes: number): { written: number; grownBytes: number } {
   return JSON.parse(execFileSync(process.execPath, [child, String(sizeBytes)], { encoding: 'utf8' }));
 }
 
 describe('a message of 50 MB', () => {
   it('is converted to a PDF in chunks, and 150 MB needs no more memory', () => {
     for (const size of [50 * MB, 150 * MB]) {
-      const { written, grownBytes } = made(size);
+      const { written, grownBytes } = renderInChild(size);
       assert.ok(written > size * 0.7 && written < size, `${written} octets`);
       assert.ok(grownBytes < GROWN_BYTES_MAX, `grew by ${grownBytes} octets`);
     }

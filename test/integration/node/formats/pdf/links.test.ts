@@ -13,7 +13,7 @@ import {
   withPdf,
 } from '#test/support/node/formats/pdf/pdf-tools.ts';
 
-const seen = (mail: Buffer, changes: Partial<PdfRequest> = {}) =>
+const renderAndInspect = (mail: Buffer, changes: Partial<PdfRequest> = {}) =>
   withPdf(renderPdf(mail, { reply: null, ...changes }), (disk) => {
     disk.check(false);
     const links = disk.links().map(({ text, url }) => `${text.replace(/\[\d\]/, '')} > ${url}`.trim());
@@ -27,7 +27,7 @@ const seen = (mail: Buffer, changes: Partial<PdfRequest> = {}) =>
       attachments: disk.attachments(),
     };
   });
-const linksIn = (html: string): string[] => seen(htmlMail('Links', html)).links;
+const linksIn = (html: string): string[] => renderAndInspect(htmlMail('Links', html)).links;
 
 describe('a link in a PDF', () => {
   it('opens from its text and from the list of links', () => {
@@ -50,7 +50,9 @@ describe('a link in a PDF', () => {
   });
 
   it('needs no note for a telephone number', () => {
-    const { links, pages } = seen(htmlMail('Call', '<a href="tel:+442079460000">020 7946 0000</a>'));
+    const { links, pages } = renderAndInspect(
+      htmlMail('Call', '<a href="tel:+442079460000">020 7946 0000</a>'),
+    );
     assert.deepEqual(links, ['020 7946 0000 > tel:+442079460000']);
     assert.doesNotMatch(pages.join(), /\[1\]/);
   });
@@ -62,13 +64,13 @@ describe('a link in a PDF', () => {
   });
 
   it('works in plain text', () => {
-    const { links } = seen(textMail('Plain', 'See https://a.example/x?y=1.\nThanks.'));
+    const { links } = renderAndInspect(textMail('Plain', 'See https://a.example/x?y=1.\nThanks.'));
     assert.equal(links[0], 'https://a.example/x?y=1 > https://a.example/x?y=1');
   });
 
   it('to large files is a button on the cover, which does not claim that they are inside', () => {
     const files = { url: 'https://mail.example/f', hasSamePassword: true };
-    const { links, pages } = seen(textMail('Files', 'Text'), { files });
+    const { links, pages } = renderAndInspect(textMail('Files', 'Text'), { files });
     assert.equal(links[0], 'Open attachments > https://mail.example/f');
     assert.doesNotMatch(pages[0] ?? '', /inside this document/);
     assert.equal(pages.length, 2);
@@ -78,7 +80,7 @@ describe('a link in a PDF', () => {
 describe('a long footer', () => {
   const withFooter = (footer: string) => {
     const template = standardTemplate('Harper Lane', 'en');
-    return seen(textMail('Footer', 'Text'), {
+    return renderAndInspect(textMail('Footer', 'Text'), {
       template: { ...template, texts: { ...template.texts, footer } },
     });
   };
@@ -124,7 +126,7 @@ describe('a photo', () => {
       html,
       inline('heic', 'IMG_2.HEIC', Buffer.alloc(99)),
     ]);
-    const { pages, attachments } = seen(mail);
+    const { pages, attachments } = renderAndInspect(mail);
     assert.match(pages[1] ?? '', /IMG_2\.HEIC: image attached/);
     assert.deepEqual(attachments, ['IMG_2.HEIC']);
   });

@@ -95,12 +95,12 @@ describe('the PDF of a message', () => {
       'x'.repeat(127),
     ]) {
       const pdf = renderPdf(textMail('Any', 'The word is Samarkand.'), { password });
-      const look = (disk: PdfOnDisk) => {
+      const inspectPdf = (disk: PdfOnDisk) => {
         assert.equal(disk.run('qpdf', ['--check', disk.path]).status, 0, password);
         // Poppler's tools accept only 32 bytes on the command line.
         if (Buffer.byteLength(password) <= 32) assert.ok(disk.text().includes('Samarkand'), password);
       };
-      withPdf(pdf, look, password);
+      withPdf(pdf, inspectPdf, password);
       assert.ok((await readByPdfJs(pdf, password)).text.includes('Samarkand'), password);
     }
   });
@@ -114,8 +114,8 @@ describe('the PDF of a message', () => {
 
   it('rejects an invalid password', () => {
     const refusal = (password: string, algorithm: 'aes-256' | 'aes-128' = 'aes-256') => {
-      const made = makePdf(pdfRequest(MAIL, { password, algorithm }));
-      return 'refused' in made ? made.refused : null;
+      const result = makePdf(pdfRequest(MAIL, { password, algorithm }));
+      return 'refused' in result ? result.refused : null;
     };
     assert.equal(refusal(''), 'empty');
     assert.equal(refusal('\u00ad'), 'empty');

@@ -14,7 +14,7 @@ import {
 } from '#test/support/node/formats/pdf/pdf-tools.ts';
 
 /** The words on the message's first page, with their positions in points from the top. */
-function wordsOf(mail: Buffer, page = 2): { word: string; x: number; y: number }[] {
+function getWords(mail: Buffer, page = 2): { word: string; x: number; y: number }[] {
   return withPdf(renderPdf(mail), (disk) => {
     const { out } = disk.run('pdftotext', ['-bbox', '-f', String(page), '-l', String(page), disk.path, '-']);
     return [...out.matchAll(/<word xMin="([\d.]+)" yMin="([\d.]+)"[^>]*>([^<]*)</g)].map(
@@ -28,7 +28,7 @@ function wordsOf(mail: Buffer, page = 2): { word: string; x: number; y: number }
 }
 
 const distance = (html: string): number => {
-  const found = wordsOf(htmlMail('Subject', html));
+  const found = getWords(htmlMail('Subject', html));
   return found.find(({ word }) => word === 'below')!.y - found.find(({ word }) => word === 'above')!.y;
 };
 
@@ -79,7 +79,7 @@ function photo(orientation: number): Buffer {
 }
 
 /** The side of the image on which the bar appears. */
-function barOf(mail: Buffer): string {
+function readBar(mail: Buffer): string {
   return withPdf(renderPdf(mail), (disk) => {
     disk.run('pdftoppm', ['-r', '72', '-f', '2', '-singlefile', disk.path, join(disk.folder, 'seen')]);
     const ppm = readFileSync(join(disk.folder, 'seen.ppm'));
@@ -111,7 +111,7 @@ describe('a photograph', () => {
         part(['Content-Type: text/html'], '<img src="cid:photo" width="250">'),
         part(['Content-Type: image/jpeg', 'Content-ID: <photo>'], photo(i + 1)),
       ]);
-      assert.equal(barOf(mail), side);
+      assert.equal(readBar(mail), side);
     });
   }
 
@@ -137,7 +137,7 @@ describe('right-to-left names', () => {
     );
 
   it('leave the order of adjacent addresses intact', () => {
-    const found = wordsOf(
+    const found = getWords(
       mail(`To: bo@partner.example\r\nCc: ${HEBREW} <leila@one.example>, Yamada <yamada@two.example>`),
     );
     const name = found.find(({ word }) => /[א-ת]/.test(word))!;
@@ -150,12 +150,12 @@ describe('right-to-left names', () => {
 
   it('and directional marks do not reverse any of our text', () => {
     const RLO = '\u202e';
-    const found = wordsOf(mail(`To: ${RLO}bo <bo@partner.example>\r\nSubject: ${RLO}gnp.exe`), 2).map(
+    const found = getWords(mail(`To: ${RLO}bo <bo@partner.example>\r\nSubject: ${RLO}gnp.exe`), 2).map(
       ({ word }) => word,
     );
     assert.ok(found.includes('gnp.exe'), found.join(' '));
     const cover = mail('To: x@y.example').toString().replace('From: Ada', `From: ${RLO}Ada`);
-    const words = wordsOf(Buffer.from(cover), 1)
+    const words = getWords(Buffer.from(cover), 1)
       .map(({ word }) => word)
       .join(' ');
     assert.match(words, /Ada &lt;ada@clinic\.example&gt; has sent you a message/);

@@ -10,13 +10,13 @@ import {
   withPdf,
 } from '#test/support/node/formats/pdf/pdf-tools.ts';
 
-interface Seen {
+interface RenderedPdf {
   readonly text: string;
   readonly attachments: readonly string[];
   readonly pictures: number;
 }
 
-function seen(mail: Buffer, language: Language = 'en'): Seen {
+function renderAndInspect(mail: Buffer, language: Language = 'en'): RenderedPdf {
   return withPdf(renderPdf(mail, { language }), (disk) => {
     disk.check();
     const pictures = disk.opened().match(/\/Subtype \/Image/g)?.length ?? 0;
@@ -43,7 +43,7 @@ describe('an image in a message without HTML', () => {
         photo(disposition),
         text('behind'),
       ]);
-      const { pictures, attachments } = seen(mail);
+      const { pictures, attachments } = renderAndInspect(mail);
       assert.equal(pictures, 1);
       assert.deepEqual(attachments, ['IMG_1.jpg']);
       const tags = withPdf(renderPdf(mail), (disk) => disk.run('pdfinfo', ['-struct-text', disk.path]).out);
@@ -53,7 +53,8 @@ describe('an image in a message without HTML', () => {
 
   it('that is sent as an attachment stays one', () => {
     assert.equal(
-      seen(multipartMail('Photo', 'multipart/mixed', [text('before'), photo('attachment')])).pictures,
+      renderAndInspect(multipartMail('Photo', 'multipart/mixed', [text('before'), photo('attachment')]))
+        .pictures,
       0,
     );
   });
@@ -75,8 +76,8 @@ const calendar = (lines: readonly string[], method = 'REQUEST') =>
       '',
     ].join('\r\n'),
   );
-const invited = (lines: readonly string[], language: Language = 'en', method?: string) =>
-  seen(
+const renderInvitation = (lines: readonly string[], language: Language = 'en', method?: string) =>
+  renderAndInspect(
     multipartMail('Talk', 'multipart/alternative', [
       text('Please bring the papers.'),
       calendar(lines, method),
@@ -87,7 +88,7 @@ const invited = (lines: readonly string[], language: Language = 'en', method?: s
 describe('an invitation', () => {
   it('says what, when, where and from whom, and is attached for the calendar', () => {
     const times = ['DTSTART;TZID=Europe/Berlin:20270112T140000', 'DTEND;TZID=Europe/Berlin:20270112T150000'];
-    const { text: words, attachments } = invited([
+    const { text: words, attachments } = renderInvitation([
       ...times,
       'LOCATION:Room E12',
       'ORGANIZER;CN=Ada Sender:mailto:ada@clinic.example',
@@ -101,26 +102,26 @@ describe('an invitation', () => {
 
   it('in other forms: in UTC, all-day, recurring, cancelled, in other languages', () => {
     assert.match(
-      invited(['DTSTART:20270112T130000Z', 'DURATION:PT30M']).text,
+      renderInvitation(['DTSTART:20270112T130000Z', 'DURATION:PT30M']).text,
       /14:00.{1,3}14:30 \(UTC\+01:00\)/,
     );
-    const days = invited(
+    const days = renderInvitation(
       ['DTSTART;VALUE=DATE:20270112', 'DTEND;VALUE=DATE:20270114', 'RRULE:FREQ=YEARLY'],
       'de',
     ).text;
     assert.match(days, /Wann Dienstag, 12\..{1,4}Mittwoch, 13\. Januar 2027 Der Termin wiederholt sich/);
-    assert.match(invited(['DTSTART;VALUE=DATE:20270112'], 'fr', 'CANCEL').text, /annulé: Estate/);
+    assert.match(renderInvitation(['DTSTART;VALUE=DATE:20270112'], 'fr', 'CANCEL').text, /annulé: Estate/);
   });
 
   it('that cannot be read is only attached', () => {
-    const { text: words, attachments } = invited(['DTSTART:soon', 'RRULE:x', 'BEGIN:VALARM']);
+    const { text: words, attachments } = renderInvitation(['DTSTART:soon', 'RRULE:x', 'BEGIN:VALARM']);
     assert.match(words, /Please bring the papers/);
     assert.deepEqual(attachments, ['invitation.ics']);
   });
 });
 
 describe('a forwarded message', () => {
-  const forwarded = (subject: string, parts: readonly string[], fileName = '; filename="mail.eml"') =>
+  const forwardedPart = (subject: string, parts: readonly string[], fileName = '; filename="mail.eml"') =>
     part(
       ['Content-Type: message/rfc822', `Content-Disposition: attachment${fileName}`],
       multipartMail(subject, 'multipart/mixed', parts)
@@ -135,10 +136,10 @@ describe('a forwarded message', () => {
   );
 
   it('appears below the text with its header, and its attachments are attached to the PDF', () => {
-    const { text: words, attachments } = seen(
+    const { text: words, attachments } = renderAndInspect(
       multipartMail('Fwd', 'multipart/mixed', [
         text('For your information.'),
-        forwarded('Decision', [html, decision]),
+        forwardedPart('Decision', [html, decision]),
       ]),
     );
     assert.match(
@@ -151,23 +152,25 @@ describe('a forwarded message', () => {
   it('without a file name is named after its subject', () => {
     const mail = multipartMail('Fwd', 'multipart/mixed', [
       text('See below.'),
-      forwarded('Decision', [html], ''),
+      forwardedPart('Decision', [html], ''),
     ]);
-    assert.deepEqual(seen(mail).attachments, ['Decision.eml']);
+    assert.deepEqual(renderAndInspect(mail).attachments, ['Decision.eml']);
   });
 
   it('is also shown if it forwards another one', () => {
-    const inner = forwarded('Inner', [text('the oldest words')]);
+    const inner = forwardedPart('Inner', [text('the oldest words')]);
     assert.match(
-      seen(multipartMail('Fwd', 'multipart/mixed', [forwarded('Outer', [text('older words'), inner])])).text,
+      renderAndInspect(
+        multipartMail('Fwd', 'multipart/mixed', [forwardedPart('Outer', [text('older words'), inner])]),
+      ).text,
       /older words.*the oldest words/,
     );
   });
 });
 
 describe('messages from Word', () => {
-  const htmlOf = (body: string) =>
-    seen(
+  const renderHtmlText = (body: string) =>
+    renderAndInspect(
       multipartMail('Word', 'multipart/mixed', [
         part(['Content-Type: text/html; charset=utf-8', 'Content-Transfer-Encoding: 8bit'], body),
       ]),
@@ -176,7 +179,7 @@ describe('messages from Word', () => {
   it('have the intended bullets', () => {
     const bullet = (font: string, glyph: string) =>
       `<p><span style='font-family:${font}'><span style='mso-list:Ignore'>${glyph}<span style='font:7.0pt "Times New Roman"'>&nbsp; </span></span></span>item</p>`;
-    const words = htmlOf(
+    const words = renderHtmlText(
       ['§', 'Ø', 'ü', 'q', '&#61656;'].map((glyph) => bullet('Wingdings', glyph)).join('') +
         bullet('Symbol', '·') +
         bullet('Symbol', '&#61623;'),
@@ -185,14 +188,14 @@ describe('messages from Word', () => {
   });
 
   it('have the intended symbols, and the text after them', () => {
-    const words = htmlOf(
+    const words = renderHtmlText(
       '<p>5 <span style="font-family:Symbol">£</span> x, angle <font face="Symbol">a</font>, on <span style="font-family:Wingdings">à</span> à la carte</p>',
     );
     assert.match(words, /5 ≤ x, angle α, on → à la carte/);
   });
 
   it('are broken between words if a non-wrapping line is wider than the page', () => {
-    const words = htmlOf(
+    const words = renderHtmlText(
       `<div style="white-space:nowrap">${'<span>wonderful words </span>'.repeat(40)}</div>`,
     );
     assert.equal(words.match(/wonderful words/g)?.length, 40);

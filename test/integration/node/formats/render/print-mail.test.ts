@@ -14,15 +14,15 @@ import { localBrowser } from '#test/support/node/formats/render/local-browser.ts
 
 const HTML = 'text/html; charset=utf-8';
 
-async function printed(
+async function printToPdf(
   mail: Buffer,
   print: PrintPages = localBrowser(),
   changes: Partial<PdfRequest> = {},
 ): Promise<{ pdf: Buffer; why: string | null }> {
-  const made = await createMailPrinter(print)(pdfRequest(mail, changes));
-  if (!('chunks' in made)) return assert.fail('refused');
-  const pdf = Buffer.concat([...made.chunks].map((piece) => Uint8Array.from(piece)));
-  return { pdf, why: made.fallbackReason };
+  const result = await createMailPrinter(print)(pdfRequest(mail, changes));
+  if (!('chunks' in result)) return assert.fail('refused');
+  const pdf = Buffer.concat([...result.chunks].map((piece) => Uint8Array.from(piece)));
+  return { pdf, why: result.fallbackReason };
 }
 
 describe('a message that Chromium prints', () => {
@@ -31,7 +31,7 @@ describe('a message that Chromium prints', () => {
       '<h1>Findings</h1><p>The <b>laboratory</b> wrote &ndash; مرحبا 中文 &ndash; to you.</p>' +
       '<table border="1"><tr><th>Value</th></tr><tr><td>Samarkand</td></tr></table>' +
       '<img src="cid:photo@klinik" alt="the knee" width="100"><a href="https://elsewhere.example/x">a link</a>';
-    const { pdf, why } = await printed(htmlMail('Your results', html));
+    const { pdf, why } = await printToPdf(htmlMail('Your results', html));
     assert.equal(why, null);
     assert.doesNotMatch(pdf.toString('latin1'), /Samarkand|laboratory|elsewhere/);
     withPdf(pdf, (disk) => {
@@ -66,7 +66,7 @@ describe('a message that Chromium prints', () => {
       [photo('style="width:2000px;height:1300px"'), 3],
       ['<img src="cid:photo@klinik" width="1080" height="1350">', 3],
     ] as const) {
-      const { pdf, why } = await printed(htmlMail('Seen', html));
+      const { pdf, why } = await printToPdf(htmlMail('Seen', html));
       assert.equal(why, null);
       withPdf(pdf, (disk) => {
         assert.match(
@@ -84,9 +84,9 @@ describe('a message that Chromium prints', () => {
   });
 
   it('fetches nothing, reads no file, runs nothing', async () => {
-    let asked = 0;
+    let callCount = 0;
     const server = createServer((_request, response) => {
-      asked += 1;
+      callCount += 1;
       response.end('x');
     });
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -102,7 +102,7 @@ describe('a message that Chromium prints', () => {
         <svg><image href="${there}i.png" xlink:href="${there}j.png"/><use href="file:///etc/passwd#x"/><script>acted()</script></svg>
         <video poster="${there}k"></video><form action="${there}"><input autofocus onfocus="acted()"></form>
         <a href="javascript:acted()">press</a><p style="background:url(${there}l)">After</p></body></html>`;
-      const { pdf, why } = await printed(textMail('Hostile', html, HTML));
+      const { pdf, why } = await printToPdf(textMail('Hostile', html, HTML));
       assert.equal(why, null);
       withPdf(pdf, (disk) => {
         const text = disk.text();
@@ -113,14 +113,14 @@ describe('a message that Chromium prints', () => {
           /\/JavaScript|\/JS |\/Launch|\/GoToR|\/SubmitForm|\/OpenAction|\/AA /,
         );
       });
-      assert.equal(asked, 0);
+      assert.equal(callCount, 0);
     } finally {
       server.close();
     }
   });
 
   it('is scaled down if it is wider than a page', async () => {
-    const { pdf } = await printed(
+    const { pdf } = await printToPdf(
       textMail('Wide', `<div style="width:1000px;text-align:right">far right</div>`, HTML),
     );
     withPdf(pdf, (disk) => {
@@ -144,15 +144,15 @@ describe('the built-in renderer takes over', () => {
     ['the process says no', endless, /too many/],
   ] as const) {
     it(`when ${name}, and the trace says so`, async () => {
-      const made = await printed(MAIL, print);
-      assert.match(made.why ?? '', problem);
-      withPdf(made.pdf, (disk) => assert.match(disk.text(), /The text of the letter/));
+      const result = await printToPdf(MAIL, print);
+      assert.match(result.why ?? '', problem);
+      withPdf(result.pdf, (disk) => assert.match(disk.text(), /The text of the letter/));
     });
   }
 
   it('for plain text, without calling the browser', async () => {
-    const asked: PrintPages = () => assert.fail('asked');
-    const made = await printed(textMail('Plain', 'only text'), asked);
-    assert.equal(made.why, null);
+    const mustNotPrint: PrintPages = () => assert.fail('asked');
+    const result = await printToPdf(textMail('Plain', 'only text'), mustNotPrint);
+    assert.equal(result.why, null);
   });
 });

@@ -66,7 +66,7 @@ describe('the message search', () => {
     );
   const traces = createClusterTraces(queryGateways);
   /** As seen by the operators of the organisation that owns these domains. */
-  const tracesOf = (...domains: string[]) => scopedTo(domains, queryGateways);
+  const scopeTraces = (...domains: string[]) => scopedTo(domains, queryGateways);
   function scopedTo(domains: string[], query: QueryGateways) {
     const has = (address: string): boolean => domains.some((domain) => address.endsWith(`@${domain}`));
     const scope = {
@@ -85,7 +85,7 @@ describe('the message search', () => {
     traceRejection(folder, NOW + ++count, sender, recipient);
 
   /** The IDs of the messages and the senders of the rejections on all pages, in the order of their times. */
-  async function found(request: Partial<ListRequest>, source = traces): Promise<string[]> {
+  async function searchAll(request: Partial<ListRequest>, source = traces): Promise<string[]> {
     const all: string[] = [];
     for (let before: string | null = null; ; ) {
       const { rows, rejections = [], next } = await listMessages(source, { ...ALL, ...request, before });
@@ -112,21 +112,21 @@ describe('the message search', () => {
     reject(there, 'eva.winter@insurer.example');
     send(there, 'town', { 'post@winterthur.example': 'clear' });
     send(here, 'other', { 'summer@practice.example': 'clear' });
-    assert.deepEqual(await found({ search: 'WINTER' }), ['town', '!eva.winter@insurer.example', 'karl']);
-    assert.deepEqual(await found({ search: 'inter@practice.example' }), ['karl']);
-    assert.deepEqual(await found({ search: 'winter practice' }), ['karl']);
-    assert.deepEqual(await found({ from: 'winter' }), ['!eva.winter@insurer.example']);
-    assert.deepEqual(await found({ to: 'winter' }), ['town', 'karl']);
-    assert.deepEqual(await found({ search: '<town@mail.test>' }), ['town']);
-    assert.deepEqual(await found({ search: 'winter', rejected: undefined }), ['town', 'karl']);
-    assert.deepEqual(await found({ search: '550', rejected: 'only' }), ['!eva.winter@insurer.example']);
+    assert.deepEqual(await searchAll({ search: 'WINTER' }), ['town', '!eva.winter@insurer.example', 'karl']);
+    assert.deepEqual(await searchAll({ search: 'inter@practice.example' }), ['karl']);
+    assert.deepEqual(await searchAll({ search: 'winter practice' }), ['karl']);
+    assert.deepEqual(await searchAll({ from: 'winter' }), ['!eva.winter@insurer.example']);
+    assert.deepEqual(await searchAll({ to: 'winter' }), ['town', 'karl']);
+    assert.deepEqual(await searchAll({ search: '<town@mail.test>' }), ['town']);
+    assert.deepEqual(await searchAll({ search: 'winter', rejected: undefined }), ['town', 'karl']);
+    assert.deepEqual(await searchAll({ search: '550', rejected: 'only' }), ['!eva.winter@insurer.example']);
   });
 
   it('does not take one address for part of another when an exact one is asked for', async () => {
     send(here, 'joanna', { 'joanna@partner.example': 'clear' });
     reject(here, 'hanna@partner.example');
-    assert.deepEqual(await found({ address: 'anna@partner.example' }), []);
-    assert.deepEqual(await found({ address: '@partner.example' }), ['!hanna@partner.example', 'joanna']);
+    assert.deepEqual(await searchAll({ address: 'anna@partner.example' }), []);
+    assert.deepEqual(await searchAll({ address: '@partner.example' }), ['!hanna@partner.example', 'joanna']);
   });
 
   it("does not show in its cursor that another organisation's address got the same messages", async () => {
@@ -135,10 +135,11 @@ describe('the message search', () => {
         'clerk@borough.example': 'clear',
         'nurse@clinic.example': 'clear',
       });
-    const page = (search: string) => listMessages(tracesOf('borough.example'), { ...ALL, search, limit: 1 });
+    const page = (search: string) =>
+      listMessages(scopeTraces('borough.example'), { ...ALL, search, limit: 1 });
     assert.deepEqual(await page('nurse@clinic.example'), await page('nobody@clinic.example'));
     assert.equal(
-      (await found({ search: 'clerk@borough', limit: 2 }, tracesOf('borough.example'))).length,
+      (await searchAll({ search: 'clerk@borough', limit: 2 }, scopeTraces('borough.example'))).length,
       15,
     );
   });
@@ -146,8 +147,8 @@ describe('the message search', () => {
   it('finds a part that many addresses share', async () => {
     for (let n = 0; n < 1_200; n++)
       send(here, `m${n}`, { [`u${n}.${n % 12 ? 'all' : 'all.some'}@p.example`]: 'clear' });
-    assert.equal((await found({ search: '.some', limit: 100 })).length, 100);
-    assert.equal((await found({ search: '.all', limit: 1_000 })).length, 1_200);
+    assert.equal((await searchAll({ search: '.some', limit: 100 })).length, 100);
+    assert.equal((await searchAll({ search: '.all', limit: 1_000 })).length, 1_200);
   });
 
   it('pages through both kinds in either order, each once', async () => {
@@ -157,8 +158,8 @@ describe('the message search', () => {
       else reject(folder, `s${n}@p.example`);
       return n % 3 === 0 ? `m${n}` : `!s${n}@p.example`;
     });
-    assert.deepEqual(await found({ limit: 3 }), expected.toReversed());
-    assert.deepEqual(await found({ limit: 3, order: 'atMs' }), expected);
+    assert.deepEqual(await searchAll({ limit: 3 }), expected.toReversed());
+    assert.deepEqual(await searchAll({ limit: 3, order: 'atMs' }), expected);
   });
 
   it('says where it stopped if it could not cover everything', async () => {
@@ -185,12 +186,21 @@ describe('the message search', () => {
     inbound('decrypted', [layer]);
     inbound('attachment-only', [{ ...layer, whole: false }]);
     reject(here, 'eve@p.example');
-    assert.deepEqual(await found({ encryption: 'unencrypted', direction: 'outbound' }), ['mixed', 'signed']);
-    assert.deepEqual(await found({ encryption: 'unencrypted', direction: 'inbound' }), ['attachment-only']);
-    assert.deepEqual(await found({ encryption: 'encrypted' }), ['decrypted', 'half-held', 'with-colleague']);
-    assert.deepEqual(await found({ direction: 'internal' }), ['internal']);
-    assert.deepEqual(await found({ status: 'quarantined' }), ['half-held']);
-    assert.deepEqual(await found({ status: 'delivered', search: 'half-held' }), ['half-held']);
+    assert.deepEqual(await searchAll({ encryption: 'unencrypted', direction: 'outbound' }), [
+      'mixed',
+      'signed',
+    ]);
+    assert.deepEqual(await searchAll({ encryption: 'unencrypted', direction: 'inbound' }), [
+      'attachment-only',
+    ]);
+    assert.deepEqual(await searchAll({ encryption: 'encrypted' }), [
+      'decrypted',
+      'half-held',
+      'with-colleague',
+    ]);
+    assert.deepEqual(await searchAll({ direction: 'internal' }), ['internal']);
+    assert.deepEqual(await searchAll({ status: 'quarantined' }), ['half-held']);
+    assert.deepEqual(await searchAll({ status: 'delivered', search: 'half-held' }), ['half-held']);
   });
 
   it('judges protection by where each copy went, not by whom the message was addressed to', async () => {
@@ -202,8 +212,8 @@ describe('the message search', () => {
     send(here, 'in-archived', { 'ann@example.org': 'clear' }, { ...inbound, copiedTo: archive });
     send(here, 'in-forwarded', { 'ann@example.org': 'clear' }, { ...inbound, copiedTo: home });
     send(here, 'forwarded', { 'joe@example.org': 'clear' }, { copiedTo: home });
-    assert.deepEqual(await found({ encryption: 'encrypted' }), ['in-archived', 'archived']);
-    assert.deepEqual(await found({ encryption: 'unencrypted', direction: 'outbound' }), [
+    assert.deepEqual(await searchAll({ encryption: 'encrypted' }), ['in-archived', 'archived']);
+    assert.deepEqual(await searchAll({ encryption: 'unencrypted', direction: 'outbound' }), [
       'forwarded',
       'in-forwarded',
     ]);
@@ -218,7 +228,7 @@ describe('the message search', () => {
       sources[0]?.hits?.map(({ rule, messages }) => `${rule} ${messages}`),
       ['executables 1', 'outgoing 1'],
     );
-    assert.deepEqual(await found({ rule: 'Executables' }), ['released']);
+    assert.deepEqual(await searchAll({ rule: 'Executables' }), ['released']);
   });
 
   it('counts a message once for each rule, however many gateways have decided it', async () => {
@@ -245,7 +255,7 @@ describe('the message search', () => {
       spoolId: 'recalled',
       recipient: 'bob@p.example',
     });
-    const own = tracesOf('town.example', 'example.org');
+    const own = scopeTraces('town.example', 'example.org');
     const { mail } = await own.get('shared');
     assert.equal(mail?.status, 'delivered');
     assert.doesNotMatch(JSON.stringify(mail), /secret/);
@@ -268,7 +278,7 @@ describe('the message search', () => {
     reject(here, 'a@p.example', 'gone@town.example');
     reject(here, 'b@p.example', 'gone@clinic.example');
     reject(here, 'forged@town.example', 'gone@clinic.example');
-    assert.deepEqual(await found({}, tracesOf('town.example')), ['!a@p.example']);
+    assert.deepEqual(await searchAll({}, scopeTraces('town.example')), ['!a@p.example']);
   });
 
   it("neither stops at another organisation's mail nor reveals it in the cursor", async () => {
@@ -277,7 +287,7 @@ describe('the message search', () => {
       send(here, `m${n}`, { 'patient@p.example': 'clear' });
       reject(here, 'patient@p.example');
     }
-    const town = tracesOf('town.example');
+    const town = scopeTraces('town.example');
     const probe = await listMessages(town, { ...ALL, search: 'patient', limit: 1 });
     assert.deepEqual(probe, { rows: [], rejections: [], next: null, silent: [] });
     assert.equal((await listMessages(town, { ...ALL, limit: 1 })).rows[0]?.spoolId, 'own');
@@ -323,34 +333,34 @@ describe('the message search', () => {
 
   it('upgrades the index of an earlier version without losing messages that the journals no longer have', async () => {
     send(here, 'karl', { 'karl.winter@practice.example': 'clear' });
-    await found({});
+    await searchAll({});
     for (const journal of ['receive', 'protect', 'send']) rmSync(join(here, `${journal}.jsonl`));
     await withStore(async (store) => {
       for (const prefix of ['address!', 'term!direction!'])
         await store.clear({ gt: prefix, lt: `${prefix}\uffff` });
       await store.put('format', '2');
     });
-    assert.deepEqual(await found({ search: 'winter', direction: 'outbound' }), ['karl']);
+    assert.deepEqual(await searchAll({ search: 'winter', direction: 'outbound' }), ['karl']);
   });
 
   it('continues an interrupted upgrade of the index', async () => {
     for (const id of ['a', 'b']) send(here, id, { 'bob@p.example': 'clear' });
-    await found({});
+    await searchAll({});
     await withStore(async (store) => {
       await store.clear({ gt: 'term!direction!', lt: 'term!direction!\uffff' });
       await store.put('format', '2');
       await store.put('reindexed', 'mail!a');
     });
-    assert.deepEqual(await found({ direction: 'outbound' }), ['b'], 'starts after the checkpoint');
-    assert.deepEqual(await found({ state: 'sent' }), ['b', 'a'], 'keeps what it has already written');
+    assert.deepEqual(await searchAll({ direction: 'outbound' }), ['b'], 'starts after the checkpoint');
+    assert.deepEqual(await searchAll({ state: 'sent' }), ['b', 'a'], 'keeps what it has already written');
   });
 
   it('keeps only the newest rejections, and no expired ones', async () => {
     for (const sender of ['a', 'b', 'c', 'd']) reject(here, sender);
-    await found({});
+    await searchAll({});
     await withStore((store) => pruneRejections(store, 0, 3));
-    assert.deepEqual(await found({}), ['!d', '!c', '!b']);
+    assert.deepEqual(await searchAll({}), ['!d', '!c', '!b']);
     await withStore((store) => pruneRejections(store, NOW + count));
-    assert.deepEqual(await found({}), ['!d']);
+    assert.deepEqual(await searchAll({}), ['!d']);
   });
 });

@@ -230,14 +230,14 @@ it('lists each code, and counts the latest towards the message, whichever gatewa
 it("shows a code only to the sender's organisation", async (t) => {
   const { first, search, queryGateways } = await cluster(t);
   first.code('delivered');
-  const viewOf = (domain: string) =>
+  const scopeTraces = (domain: string) =>
     scopedTraces(queryGateways, {
       organisation: domain,
       domains: () => [domain],
       has: (address: string) => address.endsWith(`@${domain}`),
     } as never);
-  assert.equal((await search({}, viewOf('example.org'))).length, 1);
-  assert.deepEqual(await search({}, viewOf('client.example')), []);
+  assert.equal((await search({}, scopeTraces('example.org'))).length, 1);
+  assert.deepEqual(await search({}, scopeTraces('client.example')), []);
 });
 
 it('erases and expires codes like any other trace', async (t) => {

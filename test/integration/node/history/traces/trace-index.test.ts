@@ -42,25 +42,25 @@ describe('the trace index', () => {
     await index.close();
     await rm(layout.root, { recursive: true, force: true });
   });
-  const found = async (over: Partial<TraceSearch>): Promise<string[]> =>
+  const findSpoolIds = async (over: Partial<TraceSearch>): Promise<string[]> =>
     (await index.find({ ...ALL, ...over })).moments.map(spoolIdFromTimeKey);
   async function walk(over: Partial<TraceSearch>): Promise<string[]> {
-    const seen: string[] = [];
+    const listed: string[] = [];
     let before: string | null = null;
     do {
       const page: TraceMatches = await index.find({ ...ALL, ...over, before });
-      seen.push(...page.moments.map(spoolIdFromTimeKey));
+      listed.push(...page.moments.map(spoolIdFromTimeKey));
       before = page.next;
     } while (before !== null);
-    return seen;
+    return listed;
   }
-  const storyOf = async (spoolId: string): Promise<MessageTrace | null> => {
+  const readTrace = async (spoolId: string): Promise<MessageTrace | null> => {
     const [known] = await index.parts([spoolId]);
     return known ? buildTrace(spoolId, known.parts) : null;
   };
 
   it('stores no empty value, because classic-level leaks memory for each', async () => {
-    assert.ok((await found({})).length > 0);
+    assert.ok((await findSpoolIds({})).length > 0);
     await index.close();
     const store = new ClassicLevel(join(layout.web, 'trace-index'));
     const entries = await store.iterator().all();
@@ -74,9 +74,9 @@ describe('the trace index', () => {
   });
 
   it('lists messages newest first, a page at a time', async () => {
-    assert.deepEqual(await found({}), [WAITING_ID, QUARANTINED_ID, MAIL_ID]);
+    assert.deepEqual(await findSpoolIds({}), [WAITING_ID, QUARANTINED_ID, MAIL_ID]);
     const first = await index.find({ ...ALL, limit: 2 });
-    assert.deepEqual(await found({ before: first.next as never, limit: 2 }), [MAIL_ID]);
+    assert.deepEqual(await findSpoolIds({ before: first.next as never, limit: 2 }), [MAIL_ID]);
   });
 
   it("lists no row for the gateway's own notifications, which share one ID", async () => {
@@ -85,17 +85,17 @@ describe('the trace index', () => {
     for (const entry of [record, cloudTest])
       appendFileSync(join(layout.trace, 'send.jsonl'), `${JSON.stringify(entry)}\n`);
     assert.deepEqual(
-      (await found({})).filter((id) => id.includes('.0.')),
+      (await findSpoolIds({})).filter((id) => id.includes('.0.')),
       [cloudTest.traceId],
     );
   });
 
   it('lists them oldest first, within the requested period', async () => {
     const isOldestFirst = true;
-    assert.deepEqual(await found({ isOldestFirst }), [MAIL_ID, QUARANTINED_ID, WAITING_ID]);
+    assert.deepEqual(await findSpoolIds({ isOldestFirst }), [MAIL_ID, QUARANTINED_ID, WAITING_ID]);
     const second = journals.receive[1]?.atMs ?? 0;
-    assert.deepEqual(await found({ isOldestFirst, sinceMs: second }), [QUARANTINED_ID, WAITING_ID]);
-    assert.deepEqual(await found({ isOldestFirst, untilMs: second }), [MAIL_ID, QUARANTINED_ID]);
+    assert.deepEqual(await findSpoolIds({ isOldestFirst, sinceMs: second }), [QUARANTINED_ID, WAITING_ID]);
+    assert.deepEqual(await findSpoolIds({ isOldestFirst, untilMs: second }), [MAIL_ID, QUARANTINED_ID]);
   });
 
   it('finds all messages with an ID prefix, however many there are', async () => {
@@ -112,27 +112,34 @@ describe('the trace index', () => {
   });
 
   it('finds by address prefix, domain, ID and state', async () => {
-    assert.deepEqual(await found({ search: 'lea@' }), [MAIL_ID]);
-    assert.deepEqual(await found({ search: 'ANNA@Example.org' }), [WAITING_ID, QUARANTINED_ID, MAIL_ID]);
-    assert.deepEqual(await found({ search: '@old.example' }), [QUARANTINED_ID]);
-    assert.deepEqual(await found({ search: QUARANTINED_ID }), [QUARANTINED_ID]);
-    assert.deepEqual(await found({ search: 'nobody@' }), []);
-    assert.deepEqual(await found({ state: 'held' }), [QUARANTINED_ID]);
-    assert.deepEqual(await found({ state: 'in-line' }), [WAITING_ID]);
+    assert.deepEqual(await findSpoolIds({ search: 'lea@' }), [MAIL_ID]);
+    assert.deepEqual(await findSpoolIds({ search: 'ANNA@Example.org' }), [
+      WAITING_ID,
+      QUARANTINED_ID,
+      MAIL_ID,
+    ]);
+    assert.deepEqual(await findSpoolIds({ search: '@old.example' }), [QUARANTINED_ID]);
+    assert.deepEqual(await findSpoolIds({ search: QUARANTINED_ID }), [QUARANTINED_ID]);
+    assert.deepEqual(await findSpoolIds({ search: 'nobody@' }), []);
+    assert.deepEqual(await findSpoolIds({ state: 'held' }), [QUARANTINED_ID]);
+    assert.deepEqual(await findSpoolIds({ state: 'in-line' }), [WAITING_ID]);
   });
 
   it('finds by several words and filters, all of which must match', async () => {
-    assert.deepEqual(await found({ search: 'anna@example.org lea@liberty.example' }), [MAIL_ID]);
-    assert.deepEqual(await found({ search: 'anna@example.org nobody@liberty.example' }), []);
-    assert.deepEqual(await found({ from: 'petra@' }), [WAITING_ID]);
-    assert.deepEqual(await found({ to: 'petra@partner.example', left: 'smime' }), [MAIL_ID]);
-    assert.deepEqual(await found({ rule: 'outgo', state: 'held' }), [QUARANTINED_ID]);
-    assert.deepEqual(await found({ server: 'mx.liberty.example' }), [MAIL_ID]);
-    assert.deepEqual(await found({ search: '192.0.2.7 @example.org' }), [MAIL_ID]);
+    assert.deepEqual(await findSpoolIds({ search: 'anna@example.org lea@liberty.example' }), [MAIL_ID]);
+    assert.deepEqual(await findSpoolIds({ search: 'anna@example.org nobody@liberty.example' }), []);
+    assert.deepEqual(await findSpoolIds({ from: 'petra@' }), [WAITING_ID]);
+    assert.deepEqual(await findSpoolIds({ to: 'petra@partner.example', left: 'smime' }), [MAIL_ID]);
+    assert.deepEqual(await findSpoolIds({ rule: 'outgo', state: 'held' }), [QUARANTINED_ID]);
+    assert.deepEqual(await findSpoolIds({ server: 'mx.liberty.example' }), [MAIL_ID]);
+    assert.deepEqual(await findSpoolIds({ search: '192.0.2.7 @example.org' }), [MAIL_ID]);
     const first = journals.receive[0]?.atMs ?? 0;
     const second = journals.receive[1]?.atMs ?? 0;
-    assert.deepEqual(await found({ sinceMs: second, search: '@example.org' }), [WAITING_ID, QUARANTINED_ID]);
-    assert.deepEqual(await found({ sinceMs: first, untilMs: first }), [MAIL_ID]);
+    assert.deepEqual(await findSpoolIds({ sinceMs: second, search: '@example.org' }), [
+      WAITING_ID,
+      QUARANTINED_ID,
+    ]);
+    assert.deepEqual(await findSpoolIds({ sinceMs: first, untilMs: first }), [MAIL_ID]);
   });
 
   it('finds every message of which a copy was sent unencrypted, for any reason', () => {
@@ -151,9 +158,9 @@ describe('the trace index', () => {
 
   it('finds a Message-ID in the forms that users paste, and messages derived from another', async () => {
     for (const search of ['<offer@example.org>', 'OFFER@example.org', 'Message-ID: <offer@example.org>'])
-      assert.deepEqual(await found({ search }), [MAIL_ID], search);
-    assert.deepEqual(await found({ search: `${MAIL_ID}.0.0123456789ab` }), [MAIL_ID]);
-    assert.deepEqual(await found({ search: `${MAIL_ID} nobody@` }), []);
+      assert.deepEqual(await findSpoolIds({ search }), [MAIL_ID], search);
+    assert.deepEqual(await findSpoolIds({ search: `${MAIL_ID}.0.0123456789ab` }), [MAIL_ID]);
+    assert.deepEqual(await findSpoolIds({ search: `${MAIL_ID} nobody@` }), []);
   });
 
   it('pages through the intersection of several filters, each message once', async () => {
@@ -173,13 +180,13 @@ describe('the trace index', () => {
     const expected = Array.from({ length: 400 }, (_, n) => n)
       .filter((n) => n % 3 === 1 && n % 5 === 4)
       .map((n) => `new-${n}`);
-    const asked = { search: 'p1@example.org q4@', limit: 4 };
-    assert.deepEqual(await walk(asked), expected.toReversed());
-    assert.deepEqual(await walk({ ...asked, isOldestFirst: true }), expected);
+    const query = { search: 'p1@example.org q4@', limit: 4 };
+    assert.deepEqual(await walk(query), expected.toReversed());
+    assert.deepEqual(await walk({ ...query, isOldestFirst: true }), expected);
   });
 
   it('returns the full trace of one message', async () => {
-    const mail = await storyOf(MAIL_ID);
+    const mail = await readTrace(MAIL_ID);
     assert.equal(mail?.state, 'sent');
     assert.equal(mail?.session?.tls, 'TLSv1.3 TLS_AES_256_GCM_SHA384');
     const lea = mail?.decision?.recipients.find((r) => r.recipient === 'lea@liberty.example');
@@ -187,7 +194,7 @@ describe('the trace index', () => {
       lea?.copies[0]?.attempts.map((attempt) => attempt.outcome),
       ['deferred', 'delivered'],
     );
-    assert.equal(await storyOf('no-such-mail'), null);
+    assert.equal(await readTrace('no-such-mail'), null);
   });
 
   it('follows the journals as they grow and rotate, and indexes no line twice', async () => {
@@ -196,16 +203,16 @@ describe('the trace index', () => {
     const path = (age: number): string =>
       join(layout.trace, age === 0 ? 'receive.jsonl' : `receive.${age}.jsonl`);
     appendFileSync(path(0), line(1));
-    assert.equal((await found({}))[0], 'new-1');
+    assert.equal((await findSpoolIds({}))[0], 'new-1');
     appendFileSync(path(0), line(2) + line(3).slice(0, 40)); // Truncated in the middle of a line.
-    assert.equal((await found({}))[0], 'new-2');
+    assert.equal((await findSpoolIds({}))[0], 'new-2');
     appendFileSync(path(0), line(3).slice(40));
     renameSync(path(0), path(1));
     writeFileSync(path(0), line(4));
     renameSync(path(1), path(2));
     renameSync(path(0), path(1));
     writeFileSync(path(0), line(5));
-    assert.deepEqual((await found({})).slice(0, 5), ['new-5', 'new-4', 'new-3', 'new-2', 'new-1']);
+    assert.deepEqual((await findSpoolIds({})).slice(0, 5), ['new-5', 'new-4', 'new-3', 'new-2', 'new-1']);
   });
 
   it('deletes all expired entries at once, however many there are', async () => {
@@ -213,15 +220,15 @@ describe('the trace index', () => {
       `${JSON.stringify({ ...journals.receive[0], spoolId, atMs })}\n`;
     const old = Array.from({ length: 1001 }, (_, n) => line(`old-${n}`, 1000 + n));
     appendFileSync(join(layout.trace, 'receive.jsonl'), old.join('') + line('new', Date.now()));
-    assert.equal((await found({ search: 'old-1000' })).length, 1);
+    assert.equal((await findSpoolIds({ search: 'old-1000' })).length, 1);
     await index.expire({ nowMs: Date.now(), beforeMs: 100_000, pendingSpoolIds: new Set(), freeBytesMin: 0 });
-    assert.deepEqual(await found({ untilMs: 100_000 }), []);
-    assert.deepEqual(await found({ search: 'new' }), ['new']);
+    assert.deepEqual(await findSpoolIds({ untilMs: 100_000 }), []);
+    assert.deepEqual(await findSpoolIds({ search: 'new' }), ['new']);
   });
 
   for (const format of [null, '99'])
     it(`converts an index of ${format ? 'a later' : 'the first'} release, whose journals are gone`, async () => {
-      await found({});
+      await findSpoolIds({});
       await index.close();
       await rm(layout.trace, { recursive: true });
       const store = new ClassicLevel(layout.traceIndex);
@@ -230,7 +237,7 @@ describe('the trace index', () => {
       await store.put(`addr!lea@liberty.example!0!${MAIL_ID}`, '');
       await store.close();
       index = await open();
-      assert.deepEqual(await found({ search: 'lea@' }), [MAIL_ID]);
+      assert.deepEqual(await findSpoolIds({ search: 'lea@' }), [MAIL_ID]);
       await index.close();
       await store.open();
       assert.deepEqual(await store.keys({ gt: 'addr!', lt: 'addr!\uffff' }).all(), []);
@@ -238,14 +245,14 @@ describe('the trace index', () => {
     });
 
   it('resumes after a restart, and is rebuilt if it is lost', async () => {
-    await found({});
+    await findSpoolIds({});
     await index.close();
     appendFileSync(join(layout.trace, 'send.jsonl'), 'torn line without an e');
     index = await open();
-    assert.equal((await storyOf(MAIL_ID))?.decision?.recipients[1]?.copies[0]?.attempts.length, 2);
+    assert.equal((await readTrace(MAIL_ID))?.decision?.recipients[1]?.copies[0]?.attempts.length, 2);
     await index.close();
     await rm(layout.web, { recursive: true });
     index = await open();
-    assert.deepEqual(await found({}), [WAITING_ID, QUARANTINED_ID, MAIL_ID]);
+    assert.deepEqual(await findSpoolIds({}), [WAITING_ID, QUARANTINED_ID, MAIL_ID]);
   });
 });

@@ -182,7 +182,7 @@ test('they use unicast once they know each other, and a further gateway does not
 });
 
 test("outgoing connections use the machine's own address, also after DHCP has assigned it again", async () => {
-  const sourceOf = (host: string) => /src (\S+)/.exec(first.machine.ip('route', 'get', host))?.[1];
+  const getSource = (host: string) => /src (\S+)/.exec(first.machine.ip('route', 'get', host))?.[1];
   const batch = join(root, 'renewal');
   writeFileSync(batch, 'address delete 192.0.2.1/24 dev eth0\naddress add 192.0.2.1/24 dev eth0\n');
   // As systemd sets it.
@@ -190,8 +190,8 @@ test("outgoing connections use the machine's own address, also after DHCP has as
   second.setReady(false);
   first.machine.ip('-batch', batch);
   await servedBy(first);
-  assert.equal(sourceOf('192.0.2.99'), '192.0.2.1');
-  assert.equal(sourceOf('2001:db8::99'), '2001:db8::1');
+  assert.equal(getSource('192.0.2.99'), '192.0.2.1');
+  assert.equal(getSource('2001:db8::99'), '2001:db8::1');
   second.setReady(true);
 });
 

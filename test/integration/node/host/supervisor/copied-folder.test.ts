@@ -15,7 +15,7 @@ const original = join(parent, 'data');
 const copy = join(parent, 'restored');
 
 /** A folder on which a gateway has run and exited. */
-function owned(root: string): string {
+function claimFolder(root: string): string {
   const program = `
     import { dataLayout } from '#node/platform/config/layout.ts';
     import { claimDataFolder } from '#node/host/supervisor/claim-data-folder.ts';
@@ -25,12 +25,12 @@ function owned(root: string): string {
 }
 
 it('refuses the copy while the original runs, and the original while its copy runs', async () => {
-  assert.equal(owned(original), '');
+  assert.equal(claimFolder(original), '');
   cpSync(original, copy, { recursive: true });
-  assert.equal(owned(copy), '');
-  assert.equal(owned(original), '');
+  assert.equal(claimFolder(copy), '');
+  assert.equal(claimFolder(original), '');
   await claimDataFolder({ layout: dataLayout(copy) } as ProcessContext, []);
-  assert.match(owned(original), new RegExp(`is a copy of the other, .*process ${process.pid}`));
+  assert.match(claimFolder(original), new RegExp(`is a copy of the other, .*process ${process.pid}`));
 });
 
 it('names a data folder that it cannot write to', async () => {

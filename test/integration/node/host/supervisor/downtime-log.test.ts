@@ -13,16 +13,16 @@ it('records a crash only if the gateway was running, and knows which processes a
   const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-downtime-')));
   t.after(() => rmSync(layout.root, { recursive: true }));
   const start = () => openDowntimeLog({ layout, log: pino({ level: 'silent' }) });
-  const starting = (atMs = Date.now()) =>
+  const listStarting = (atMs = Date.now()) =>
     ['send', 'web'].filter((name) => isStarting(readDowntimes(layout)!, name, atMs, 0));
   const first = start();
-  assert.deepEqual(starting(), ['send', 'web']);
+  assert.deepEqual(listStarting(), ['send', 'web']);
   assert.equal(isStarting(readDowntimes(layout)!, 'send', Date.now(), 120_000), false);
   first.gatewayReady();
   first.processDown('send', true);
   first.processDown('web', false);
-  assert.deepEqual(starting(), ['send']);
-  assert.deepEqual(starting(Date.now() + 120_000), []);
+  assert.deepEqual(listStarting(), ['send']);
+  assert.deepEqual(listStarting(Date.now() + 120_000), []);
   start(); // It fails again before it is ready.
   const third = start();
   third.gatewayReady();

@@ -43,15 +43,16 @@ const layout = dataLayout(join(folder, 'the data'));
 after(() => rmSync(folder, { recursive: true }));
 
 /** As in the package, all users are in the supervisor's group. */
-function may(who: Principal, script: string, ...paths: string[]): boolean {
+function canRun(who: Principal, script: string, ...paths: string[]): boolean {
   const ids = [`--reuid=${users[who].uid}`, `--regid=${users[who].gid}`, `--groups=${users.start.gid}`];
   return spawnSync('setpriv', [...ids, 'sh', '-c', script, ...paths]).status === 0;
 }
-const readers = (path: string): Principal[] => ALL_PROCESSES.filter((who) => may(who, ': <"$0"', path));
+const readers = (path: string): Principal[] => ALL_PROCESSES.filter((who) => canRun(who, ': <"$0"', path));
 /** With the file mode that a packaged process uses. */
-const makes = (who: Principal, path: string): boolean => may(who, 'set -C; : >"$0" && chmod 660 "$0"', path);
+const makes = (who: Principal, path: string): boolean =>
+  canRun(who, 'set -C; : >"$0" && chmod 660 "$0"', path);
 
-function put(path: string): string {
+function createFile(path: string): string {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
   writeFileSync(path, 'x', { mode: 0o600 });
   return path;
@@ -87,7 +88,7 @@ describe('the data folder of a single-user version', {
       layout.receiveDevices,
       outside,
     ])
-      put(path);
+      createFile(path);
     symlinkSync(outside, join(layout.spoolQuarantine, 'link'));
     applyPermissions(layout, users);
   });
@@ -122,14 +123,14 @@ describe('the data folder of a single-user version', {
     const [incoming, ready, spare] = [layout.spoolIncoming, layout.spoolReady, layout.spoolSpare].map(
       (path) => join(path, 'mail'),
     );
-    assert.ok(makes('receive', incoming) && may('receive', 'mv "$0" "$1"', incoming, ready));
-    assert.ok(may('protect', ': <"$0" && mv "$0" "$1"', ready, spare));
-    assert.ok(may('receive', 'echo next >"$0"', spare));
+    assert.ok(makes('receive', incoming) && canRun('receive', 'mv "$0" "$1"', incoming, ready));
+    assert.ok(canRun('protect', ': <"$0" && mv "$0" "$1"', ready, spare));
+    assert.ok(canRun('receive', 'echo next >"$0"', spare));
     assert.ok(!makes('send', join(layout.spoolReady, 'forged')));
   });
 
   it('lets the supervisor sync messages and folders, but not read the queue key or the journal', () => {
-    for (const path of syncedFolders(layout)) assert.ok(may('start', 'sync "$0"', path), path);
+    for (const path of syncedFolders(layout)) assert.ok(canRun('start', 'sync "$0"', path), path);
     for (const [writer, parent, isAllowed] of [
       ['receive', layout.spoolIncoming, true],
       ['portal', layout.portalIncoming, true],
@@ -141,7 +142,7 @@ describe('the data folder of a single-user version', {
     ] as const) {
       const path = join(parent, 'synced');
       assert.ok(makes(writer, path));
-      assert.equal(may('start', 'sync "$0"', path), isAllowed, path);
+      assert.equal(canRun('start', 'sync "$0"', path), isAllowed, path);
     }
   });
 
@@ -149,7 +150,7 @@ describe('the data folder of a single-user version', {
     const token = `${layout.keysPdfSocket}.token`;
     const real = join(dirname(token), 'keys-pdf.d', 'keys-pdf.sock.token');
     assert.deepEqual(
-      ALL_PROCESSES.filter((who) => who !== 'keys' && (makes(who, real) || may(who, 'rm "$0"', token))),
+      ALL_PROCESSES.filter((who) => who !== 'keys' && (makes(who, real) || canRun(who, 'rm "$0"', token))),
       [],
     );
     assert.ok(makes('keys', real));
@@ -166,13 +167,13 @@ describe('the data folder of a single-user version', {
   });
 
   it('adopts files that root has added since', () => {
-    const restored = put(join(layout.keys, 'restored', 'key'));
+    const restored = createFile(join(layout.keys, 'restored', 'key'));
     applyPermissions(layout, users);
     assert.deepEqual(readers(restored), ['keys', 'backup']);
   });
 
   it('is repaired after a recursive chmod and chown', () => {
-    const lock = put(join(layout.processLocks, 'ledger.lock'));
+    const lock = createFile(join(layout.processLocks, 'ledger.lock'));
     for (const change of [
       ['chmod', '-R', 'go-rwx'],
       ['chmod', '-R', 'o-rwx'],
@@ -181,16 +182,16 @@ describe('the data folder of a single-user version', {
       assert.equal(spawnSync(change[0], [...change.slice(1), layout.root]).status, 0);
       applyPermissions(layout, users);
       assert.ok(
-        may('portal', ': <"$0"', layout.spoolPublicKey) && may('web', ': <"$0"', lock),
+        canRun('portal', ': <"$0"', layout.spoolPublicKey) && canRun('web', ': <"$0"', lock),
         change.join(' '),
       );
-      assert.ok(may('ledger', ': >>"$0"', lock));
+      assert.ok(canRun('ledger', ': >>"$0"', lock));
     }
   });
 
   it('returns a lock to its process, and removes links in its place', () => {
     const [lock, link] = ['keys.lock', 'keys.json.tmp'].map((name) => join(layout.processLocks, name));
-    assert.ok(makes('render', lock) && may('render', 'ln -s "$0" "$1"', outside, link));
+    assert.ok(makes('render', lock) && canRun('render', 'ln -s "$0" "$1"', outside, link));
     applyPermissions(layout, users);
     assert.deepEqual([statSync(lock).uid, existsSync(link)], [users.keys.uid, false]);
   });
@@ -203,7 +204,7 @@ describe('the data folder of a single-user version', {
 
   it('contains nothing that root would run or write on behalf of a process', () => {
     const [planted, link] = ['planted', 'link'].map((name) => join(layout.webmail, name));
-    assert.ok(makes('webmail', planted) && may('webmail', 'ln -s "$0" "$1"', outside, link));
+    assert.ok(makes('webmail', planted) && canRun('webmail', 'ln -s "$0" "$1"', outside, link));
     const settings = { file: PACKAGE_SETTINGS };
     assert.throws(() => assertRootOwnedProgram(settings, planted), /another user can modify/);
     assertRootOwnedProgram(settings, '/usr/bin/env');
@@ -222,10 +223,10 @@ describe('the data folder of a single-user version', {
   });
 
   it('has settings that every process can read, and secrets only for those that need them', () => {
-    const file = put(join(folder, 'etc', 'sealgate.yaml'));
+    const file = createFile(join(folder, 'etc', 'sealgate.yaml'));
     const pin = join(folder, 'etc', 'secrets', 'pin');
     mkdirSync(dirname(pin), { mode: 0o700 });
-    symlinkSync(put(join(folder, 'etc', 'archive', 'pin1')), pin);
+    symlinkSync(createFile(join(folder, 'etc', 'archive', 'pin1')), pin);
     writeFileSync(
       file,
       `hsm: {module: /lib/none.so, token: t, pin: {file: secrets/pin}}\nstatusKeyFile: ${outside}\n`,
@@ -233,7 +234,7 @@ describe('the data folder of a single-user version', {
     applySettingsPermissions(file, users);
     assert.deepEqual(readers(file), ALL_PROCESSES);
     assert.deepEqual(
-      ALL_PROCESSES.filter((who) => may(who, ': >>"$0"', file)),
+      ALL_PROCESSES.filter((who) => canRun(who, ': >>"$0"', file)),
       ['web'],
     );
     assert.deepEqual(readers(pin), ['hsm']);
@@ -242,7 +243,7 @@ describe('the data folder of a single-user version', {
     writeFileSync(file, 'node: other\n');
     chmodSync(file, 0o444);
     applySettingsPermissions(file, users);
-    assert.ok(!may('hsm', ': <"$0"', pin));
-    assert.ok(!may('web', 'chmod u+w "$0" || rm -f "$0"', file));
+    assert.ok(!canRun('hsm', ': <"$0"', pin));
+    assert.ok(!canRun('web', 'chmod u+w "$0" || rm -f "$0"', file));
   });
 });

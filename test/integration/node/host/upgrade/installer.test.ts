@@ -29,14 +29,14 @@ const server = createServer({ pauseOnConnect: true }, (connection) => {
   );
 });
 
-function put(path: string, text: string): void {
+function writeFileWithFolders(path: string, text: string): void {
   mkdirSync(dirname(join(root, path)), { recursive: true, mode: 0o755 });
   writeFileSync(join(root, path), text);
 }
 
 function pack(version: string, { name = 'sealgate', more = '', to = folder } = {}): string {
   const machine = execFileSync('dpkg', ['--print-architecture'], { encoding: 'utf8' });
-  put(
+  writeFileWithFolders(
     'tree/DEBIAN/control',
     `Package: ${name}\nVersion: ${version}\nArchitecture: ${machine}${more}Maintainer: a\nDescription: a\n`,
   );
@@ -46,7 +46,7 @@ function pack(version: string, { name = 'sealgate', more = '', to = folder } = {
   return file;
 }
 
-async function installed(version: string) {
+async function installAndWait(version: string) {
   await installer.install(version);
   await until(
     async () => (await installer.getLastInstallation())?.status !== 'running',
@@ -61,7 +61,7 @@ describe('the installer', { skip: !existsSync('/usr/bin/apt-get') && 'this is no
     const folders =
       'packages state etc/apt/preferences.d var/lib/dpkg var/log/apt var/cache/apt/archives/partial var/lib/apt/lists/partial';
     for (const name of folders.split(' ')) mkdirSync(join(root, name), { recursive: true, mode: 0o755 });
-    put(
+    writeFileWithFolders(
       'apt.conf',
       `Dir "${root}";\nDir::State::status "${root}/var/lib/dpkg/status";\nDPkg::Options { ${DPKG.map((word) => `"${word}";`).join(' ')} };\n`,
     );
@@ -89,19 +89,19 @@ describe('the installer', { skip: !existsSync('/usr/bin/apt-get') && 'this is no
   });
 
   it('accepts only an available version', async () => {
-    for (const asked of ['1.0', '5.0', '6.0', '3.*', '3.0 other', join(root, 'sealgate_7.0.deb'), ''])
-      await assert.rejects(installer.install(asked), /refuses: this version is not available/, asked);
+    for (const requests of ['1.0', '5.0', '6.0', '3.*', '3.0 other', join(root, 'sealgate_7.0.deb'), ''])
+      await assert.rejects(installer.install(requests), /refuses: this version is not available/, requests);
     assert.equal(await installer.getLastInstallation(), null);
   });
 
   it('reports the result of an installation', async () => {
-    assert.match((await installed('4.0'))?.problem ?? '', /Depends: nowhere/);
-    assert.partialDeepStrictEqual(await installed('3.0'), { version: '3.0', status: 'done' });
+    assert.match((await installAndWait('4.0'))?.problem ?? '', /Depends: nowhere/);
+    assert.partialDeepStrictEqual(await installAndWait('3.0'), { version: '3.0', status: 'done' });
     assert.deepEqual(await installer.listVersions(), ['4.0']);
   });
 
   it('does not report an installation as running forever after a power cut', async () => {
-    put('state/last', '4.0 1 running\n');
+    writeFileWithFolders('state/last', '4.0 1 running\n');
     assert.match((await installer.getLastInstallation())?.problem ?? '', /was interrupted/);
   });
 

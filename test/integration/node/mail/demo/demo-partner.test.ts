@@ -55,8 +55,8 @@ const knownCa = () => ({
   openPgpKeys: [],
 });
 
-const crlf = (octets: Buffer): Buffer =>
-  Buffer.from(octets.toString('latin1').replace(/\r?\n/g, '\r\n'), 'latin1');
+const crlf = (bytes: Buffer): Buffer =>
+  Buffer.from(bytes.toString('latin1').replace(/\r?\n/g, '\r\n'), 'latin1');
 
 function signedByAlice(): Buffer {
   alice.file('content', CONTENT);

@@ -97,8 +97,8 @@ describe('an on-demand directory lookup', () => {
     const unlisted = { attributes: {}, groups: [], unknown: undefined };
     assert.deepEqual(people.getUserFacts('nobody@example.org'), unlisted);
     assert.deepEqual(people.getUserFacts('x)(cn=*@example.org'), unlisted);
-    const asked = searches.filter(({ filter }) => filter.includes('(mail='));
-    assert.equal(asked.length, 1);
+    const mailSearches = searches.filter(({ filter }) => filter.includes('(mail='));
+    assert.equal(mailSearches.length, 1);
   });
 
   it('accepts a filter without parentheses, as a synchronisation does', async () => {

@@ -42,18 +42,18 @@ const LINES = ['', ' ', '\t', 'text', 'text  ', ' text\t text ', '.', '-- ', 'Fr
 export function mailPartsIn(seed: number, domain: string): { pieces: Uint8Array[]; text: string } {
   const below = randomFrom(seed);
   const pick = (from: readonly string[]): string => from[below(from.length)] ?? '';
-  const some = (count: number, make: () => string): string =>
+  const repeatRandomly = (count: number, make: () => string): string =>
     Array.from({ length: below(count) }, make).join('');
   const field = (): string =>
-    `${pick(NAMES)}${pick(['', '', ' '])}:${some(6, () => pick(WORDS))}x${pick(['', ' ', '\t'])}\r\n`;
+    `${pick(NAMES)}${pick(['', '', ' '])}:${repeatRandomly(6, () => pick(WORDS))}x${pick(['', ' ', '\t'])}\r\n`;
   const from = `${pick(['From', 'from', 'FROM '])}: ${pick(['', 'A ', '"x, y"\r\n '])}<a@${domain}>\r\n`;
-  const body = some(12, () => `${pick(LINES)}\r\n`) + pick(['', 'end', ' ']);
-  const text = `${some(8, field)}${from}${some(8, field)}\r\n${body}`;
-  const octets = Buffer.from(text);
+  const body = repeatRandomly(12, () => `${pick(LINES)}\r\n`) + pick(['', 'end', ' ']);
+  const text = `${repeatRandomly(8, field)}${from}${repeatRandomly(8, field)}\r\n${body}`;
+  const bytes = Buffer.from(text);
   const pieces: Uint8Array[] = [];
-  for (let at = 0; at < octets.length; ) {
+  for (let at = 0; at < bytes.length; ) {
     const end = at + 1 + below(40);
-    pieces.push(octets.subarray(at, end));
+    pieces.push(bytes.subarray(at, end));
     at = end;
   }
   return { pieces, text };

@@ -64,7 +64,7 @@ const header: QueueHeader = {
   traceId: 'a',
 };
 
-async function signed(chunks: Iterable<Uint8Array>): Promise<Buffer> {
+async function signChunks(chunks: Iterable<Uint8Array>): Promise<Buffer> {
   const ports = { keys, hostname: 'gateway.example.org', scratch: tmpdir() };
   const copy = { header, chunks, writtenBy: { domain: DOMAIN } } as const;
   return Buffer.concat([...(await finishCopy(copy, signing, ports)).chunks]);
@@ -89,7 +89,7 @@ describe('a DKIM signature', () => {
   for (const [what, body] of Object.entries(BODIES))
     it(`verifies for a message with ${what}`, async () => {
       const fields = `From: A <a@${DOMAIN}>\r\nSubject: x\r\n`;
-      const mail = await signed([Buffer.from(fields + (body === null ? '' : `\r\n${body}`))]);
+      const mail = await signChunks([Buffer.from(fields + (body === null ? '' : `\r\n${body}`))]);
       assert.deepEqual(await verdicts(mail), ['pass', 'pass']);
       assert.ok(
         mail.toString().endsWith(fields + (body === null ? '' : `\r\n${body}`)),
@@ -103,18 +103,18 @@ describe('a DKIM signature', () => {
       `(x (y@z)) <a@${DOMAIN}>`,
       `"a@laptop" <a@${DOMAIN}> (\\) b@c)`,
     ]) {
-      const mail = await signed([Buffer.from(`From: ${from}\r\n\r\nHello\r\n`)]);
+      const mail = await signChunks([Buffer.from(`From: ${from}\r\n\r\nHello\r\n`)]);
       assert.equal(mail.toString().match(/^DKIM-Signature: .* d=example\.org;/gm)?.length, 2, from);
     }
     const foreign = Buffer.from(`From: a@other.example (a@${DOMAIN})\r\n\r\nHello\r\n`);
-    assert.deepEqual(await signed([foreign]), foreign);
+    assert.deepEqual(await signChunks([foreign]), foreign);
   });
 
   it('survives relays that break long lines, because none is left', async () => {
     const to = Array.from({ length: 100 }, (_, n) => `someone-${n}@partner.example`).join(',');
     const fields = `From: A <a@${DOMAIN}>\r\nTo: ${to}\r\nSubject: x\r\n`;
     const text = '<td>cell</td>'.repeat(1000);
-    const mail = await signed([Buffer.from(`${fields}\r\n${text}\r\n`)]);
+    const mail = await signChunks([Buffer.from(`${fields}\r\n${text}\r\n`)]);
     assert.ok(
       mail
         .toString()
@@ -130,7 +130,7 @@ describe('a DKIM signature', () => {
   it('verifies for messages of any shape, in chunks of any size', async () => {
     for (let seed = 1; seed <= 150; seed += 1) {
       const { pieces, text } = mailPartsIn(seed, DOMAIN);
-      const mail = await signed(pieces);
+      const mail = await signChunks(pieces);
       assert.deepEqual(await verdicts(mail), ['pass', 'pass'], `seed ${seed}: ${JSON.stringify(text)}`);
     }
   });
@@ -154,7 +154,9 @@ describe('the signing queue', () => {
   const lines = (count: number): Buffer => Buffer.from(`${'Zm9v'.repeat(19)}\r\n`.repeat(count));
 
   /** Like the real writer, it reads the copies only after waiting for the disk. */
-  async function queued(copies: readonly Pick<OutgoingCopy, 'chunks' | 'untouched'>[]): Promise<Buffer[]> {
+  async function queueCopies(
+    copies: readonly Pick<OutgoingCopy, 'chunks' | 'untouched'>[],
+  ): Promise<Buffer[]> {
     const ports = { keys, hostname: 'gateway.example.org', scratch: tmpdir(), signing: () => signing };
     const written: Buffer[] = [];
     const queue = createSigningQueue(
@@ -172,7 +174,7 @@ describe('the signing queue', () => {
 
   it('writes every byte of copies that have waited in memory and in a file', async () => {
     const originals = [1, 5000, 30_000].map((count) => [Buffer.from(fields), lines(count)]);
-    const written = await queued(originals.map((chunks) => ({ chunks })));
+    const written = await queueCopies(originals.map((chunks) => ({ chunks })));
     for (const [i, chunks] of originals.entries()) {
       const original = Buffer.concat(chunks);
       assert.ok(written[i]!.subarray(-original.length).equals(original), `copy ${i}`);
@@ -183,7 +185,7 @@ describe('the signing queue', () => {
   it('signs the whole of a body whose first 8-bit byte comes late', async () => {
     const old = 'DKIM-Signature: v=1; a=rsa-sha256; d=list.example; s=list; h=from; bh=x; b=x\r\n';
     const body = [lines(1000), Buffer.from('a '), Buffer.from(' Gr\u00fc\u00dfe\r\n'), lines(1000)];
-    const [unchanged, encoded] = await queued([
+    const [unchanged, encoded] = await queueCopies([
       { chunks: [Buffer.from(old + fields), ...body], untouched: true },
       { chunks: [Buffer.from(fields), ...body] },
     ]);
@@ -202,25 +204,25 @@ describe('hiding internal hosts', () => {
     `received: from pc7.corp (10.0.7.7; x) by mail.corp; ${date} (mail.corp)\r\n`;
   const hidden = `Received: by gateway.example.org with ESMTP id g.1.A;\r\n\t${date}\r\nReceived: by internal.invalid;\r\n\t${date}\r\n`;
   const rest = `From: a@${DOMAIN}\r\n\r\nReceived: from the body\r\n`;
-  const finished = async (mail: string, more: Partial<OutgoingCopy> = {}): Promise<Buffer> =>
+  const finishMessage = async (mail: string, more: Partial<OutgoingCopy> = {}): Promise<Buffer> =>
     Buffer.concat([
       ...(await finishCopy({ header, chunks: [Buffer.from(mail)], ...more }, signing, ports)).chunks,
     ]);
 
   it('keeps the number and dates of the hops, and a valid signature', async () => {
-    const mail = await finished(internal + rest, { writtenBy: { domain: DOMAIN } });
+    const mail = await finishMessage(internal + rest, { writtenBy: { domain: DOMAIN } });
     assert.ok(mail.toString().endsWith(hidden + rest), mail.toString());
     assert.deepEqual(await verdicts(mail), ['pass', 'pass']);
   });
 
   it('keeps the external hops of a forwarded message', async () => {
     const external = `Received: from mx.a.example by gateway.example.org (from outside); ${date}\r\nReceived: by mx.a.example; ${date}\r\n`;
-    assert.equal(String(await finished(internal + external + rest)), hidden + external + rest);
+    assert.equal(String(await finishMessage(internal + external + rest)), hidden + external + rest);
   });
 
   it('leaves mail for internal recipients alone', async () => {
     assert.equal(
-      String(await finished(internal + rest, { header: { ...header, zone: 'inside' } })),
+      String(await finishMessage(internal + rest, { header: { ...header, zone: 'inside' } })),
       internal + rest,
     );
   });

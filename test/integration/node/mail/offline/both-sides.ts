@@ -23,9 +23,9 @@ const POLICY = pdfPolicySetting.initialState;
 
 export function bothSides(pair: CutPair) {
   const meta = () => pair.real.by('cli');
-  const named = (recipient: string) => ({ sender: SENDER, recipient });
+  const pairWith = (recipient: string) => ({ sender: SENDER, recipient });
   const current = async (side: Side, recipient: string) =>
-    currentPassword(await readPair(pair[side].ledger, named(recipient)), pair.voter.nowMs());
+    currentPassword(await readPair(pair[side].ledger, pairWith(recipient)), pair.voter.nowMs());
   const textOf = (side: Side, recipient: string, version: number) =>
     pair[side].pdfKeys.pdfPassword({ stream: pdfPairStream(SENDER, recipient), version });
 
@@ -47,14 +47,14 @@ export function bothSides(pair: CutPair) {
     },
     /** The password of the next PDF. */
     async pdf(side: Side, recipient: string) {
-      const made = await ensurePassword(pair[side], POLICY, named(recipient), 'spool', meta());
-      assert.equal(made.kind, 'done');
-      const { version } = made.password;
+      const created = await ensurePassword(pair[side], POLICY, pairWith(recipient), 'spool', meta());
+      assert.equal(created.kind, 'done');
+      const { version } = created.password;
       return { version, text: await textOf(side, recipient, version), sentAtMs: pair.voter.nowMs() };
     },
     async choose(side: Side, recipient: string, password: string) {
       const input = { password, origin: 'chosen', spoolId: '' } as const;
-      assert.deepEqual(await setPassword(pair[side], POLICY, named(recipient), input, meta()), {
+      assert.deepEqual(await setPassword(pair[side], POLICY, pairWith(recipient), input, meta()), {
         kind: 'done',
       });
     },
@@ -64,7 +64,13 @@ export function bothSides(pair: CutPair) {
     },
     invite(side: Side, recipient: string) {
       const at = pair.voter.nowMs();
-      const facts = { ...named(recipient), spoolId: side, invitedBy: SENDER, expiresAt: at + 86_400_000, at };
+      const facts = {
+        ...pairWith(recipient),
+        spoolId: side,
+        invitedBy: SENDER,
+        expiresAt: at + 86_400_000,
+        at,
+      };
       const stream = pdfInvitationStream(SENDER, recipient);
       return execute(
         pair[side].ledger,
@@ -75,7 +81,7 @@ export function bothSides(pair: CutPair) {
       );
     },
     register: (side: Side, recipient: string, password: string) =>
-      registerPartner(pair[side], POLICY, named(recipient), password, meta()),
+      registerPartner(pair[side], POLICY, pairWith(recipient), password, meta()),
     /** Signs in to the portal through the link in a PDF. */
     async signIn(
       side: Side,
@@ -84,7 +90,7 @@ export function bothSides(pair: CutPair) {
       password: string,
     ) {
       const credentials = { password, messageSentAtMs: pdf.sentAtMs, offlinePasswordNumber: pdf.version };
-      return (await logIn(pair[side], named(recipient), credentials, meta())).kind;
+      return (await logIn(pair[side], pairWith(recipient), credentials, meta())).kind;
     },
     erase(address: string) {
       const cluster = { view: async () => ({ mode: 'single' }) } as never;

@@ -39,8 +39,8 @@ before(async () => {
 });
 after(() => pair?.stop());
 
-const by = (operator = 'hanna', reason = 'phone call') => pair.real.by(operator, reason);
-const pairOf = (recipient: string) => ({ sender: SENDER, recipient });
+const asActor = (operator = 'hanna', reason = 'phone call') => pair.real.by(operator, reason);
+const pairWith = (recipient: string) => ({ sender: SENDER, recipient });
 
 /** What `web` has on this side. The standby's read models stay at the cut. */
 function webDeps(side: Side) {
@@ -119,7 +119,7 @@ describe('PDF passwords without a majority', () => {
     const old = await on.pdf('voter', 'old@clients.example');
     await cut();
     const fresh = await on.pdf('standby', 'new@clients.example');
-    const detail = await pdf('standby').pair(pairOf('new@clients.example'));
+    const detail = await pdf('standby').pair(pairWith('new@clients.example'));
     assert.deepEqual(
       detail?.history.map(({ number }) => number),
       [fresh.version],
@@ -127,12 +127,12 @@ describe('PDF passwords without a majority', () => {
     const listed = await pdf('standby').pairs({ search: 'new@', page: 0, pageRows: 10 });
     assert.equal(listed.total, 1);
     const views = [
-      { recipient: 'old@clients.example', password: old, actor: by() },
-      { recipient: 'new@clients.example', password: fresh, actor: by() },
+      { recipient: 'old@clients.example', password: old, actor: asActor() },
+      { recipient: 'new@clients.example', password: fresh, actor: asActor() },
     ];
     for (const { recipient, password, actor } of views) {
-      const shown = await pdf('standby').show({ ...pairOf(recipient), number: password.version }, actor);
-      assert.equal(shown.password, password.text);
+      const revealed = await pdf('standby').show({ ...pairWith(recipient), number: password.version }, actor);
+      assert.equal(revealed.password, password.text);
     }
     await pair.restartStandby();
     assert.deepEqual(await heal(), []);
@@ -172,14 +172,14 @@ describe('PDF passwords without a majority', () => {
     const recipient = 'reset@clients.example';
     const { version } = await on.pdf('voter', recipient);
     await cut();
-    await pdf('voter').reset(pairOf(recipient), by('vera'));
-    await pdf('standby').show({ ...pairOf(recipient), number: version }, by());
+    await pdf('voter').reset(pairWith(recipient), asActor('vera'));
+    await pdf('standby').show({ ...pairWith(recipient), number: version }, asActor());
     const alerts = await heal();
-    const shown = (await pair.voter.ledger.readStream(pdfPairStream(SENDER, recipient))).at(-1)!;
+    const lastEvent = (await pair.voter.ledger.readStream(pdfPairStream(SENDER, recipient))).at(-1)!;
     assert.deepEqual(conflictKinds(alerts), ['password']);
     assert.match(
       alerts[0]!.sentence,
-      new RegExp(`shown or resent offline on standby.*: ${shown.position}\\.`),
+      new RegExp(`shown or resent offline on standby.*: ${lastEvent.position}\\.`),
     );
     assert.equal(await on.current('voter', recipient), null);
   });
@@ -189,8 +189,11 @@ describe('PDF passwords without a majority', () => {
     const { version } = await on.pdf('voter', recipient);
     const message = quarantine(['standby'], recipient);
     await cut();
-    await pdf('standby').show({ ...pairOf(recipient), number: version }, by('hanna', `${recipient} called`));
-    await queue('standby').act({ act: 'drop', id: message.id }, by());
+    await pdf('standby').show(
+      { ...pairWith(recipient), number: version },
+      asActor('hanna', `${recipient} called`),
+    );
+    await queue('standby').act({ act: 'drop', id: message.id }, asActor());
     await on.erase(recipient);
     const { position } = await pair.voter.ledger.head();
     assert.deepEqual(conflictKinds(await heal()), ['erased']);
@@ -208,10 +211,10 @@ describe('PDF passwords without a majority', () => {
     const chosen = 'chosen@clients.example';
     for (const recipient of [sent, chosen]) await on.pdf('voter', recipient);
     await cut();
-    for (const recipient of [sent, chosen]) await pdf('standby').resendNotice(pairOf(recipient), by());
+    for (const recipient of [sent, chosen]) await pdf('standby').resendNotice(pairWith(recipient), asActor());
     const command = { type: 'RecordPdfNotice', requestVersion: 2, at: pair.voter.nowMs() } as const;
-    await execute(pair.standby.ledger, pdfPairDecider, pdfPairStream(SENDER, sent), command, by());
-    await pdf('voter').show({ ...pairOf(sent), number: 1 }, by('vera')); // The versions no longer match.
+    await execute(pair.standby.ledger, pdfPairDecider, pdfPairStream(SENDER, sent), command, asActor());
+    await pdf('voter').show({ ...pairWith(sent), number: 1 }, asActor('vera')); // The versions no longer match.
     await on.choose('voter', chosen, 'a password of my own');
     assert.deepEqual(await heal(), []);
     for (const recipient of [sent, chosen]) {
@@ -231,9 +234,9 @@ describe('PDF passwords without a majority', () => {
     await cut();
     for (let n = 0; n < 3; n++) await on.signIn('standby', recipient, sent, 'wrong');
     assert.equal(await on.signIn('standby', recipient, sent, sent.text), 'locked');
-    assert.ok((await pdf('standby').pair(pairOf(recipient)))?.lockedUntilMs);
-    await pdf('standby').unlock(pairOf(recipient), by());
-    assert.equal((await pdf('standby').pair(pairOf(recipient)))?.lockedUntilMs, null);
+    assert.ok((await pdf('standby').pair(pairWith(recipient)))?.lockedUntilMs);
+    await pdf('standby').unlock(pairWith(recipient), asActor());
+    assert.equal((await pdf('standby').pair(pairWith(recipient)))?.lockedUntilMs, null);
     assert.notEqual(await on.signIn('standby', recipient, sent, sent.text), 'locked');
     pair.real.advance(1000);
     await on.signIn('voter', recipient, sent, 'wrong');
@@ -248,7 +251,7 @@ describe('a PDF command without a sender', () => {
     const recipient = 'no-sender@clients.example';
     await on.pdf('voter', recipient);
     await cut();
-    await assert.rejects(pdf('standby').unlock({ sender: '*', recipient }, by()), /Specify the sender/);
+    await assert.rejects(pdf('standby').unlock({ sender: '*', recipient }, asActor()), /Specify the sender/);
     await heal();
   });
 });
@@ -258,7 +261,7 @@ describe('waiting messages without a majority', () => {
     const deleted = quarantine(['voter', 'standby']);
     const other = quarantine(['voter', 'standby']);
     await cut();
-    await queue('standby').act({ act: 'drop', id: deleted.id }, by());
+    await queue('standby').act({ act: 'drop', id: deleted.id }, asActor());
     assert.equal(deleted.isOn('standby'), false);
     assert.equal(deleted.isOn('voter'), true);
     assert.deepEqual(await heal(), []);
@@ -274,7 +277,7 @@ describe('waiting messages without a majority', () => {
     const delivered = quarantine(['standby']);
     const deferred = quarantine(['standby']);
     await cut();
-    for (const { id } of [delivered, deferred]) await queue('standby').act({ act: 'drop', id }, by());
+    for (const { id } of [delivered, deferred]) await queue('standby').act({ act: 'drop', id }, asActor());
     const decided = { recipients: [{ recipient: OTTO, copies: [{ queueId: 'q', deliverTo: OTTO }] }] };
     const trace = (spoolId: string, event: string) => ({
       spoolId,
@@ -290,7 +293,7 @@ describe('waiting messages without a majority', () => {
   it('raise that alert also for a delivery long after the merge', async () => {
     const { id, spoolId } = quarantine(['standby']);
     await cut();
-    await queue('standby').act({ act: 'drop', id }, by());
+    await queue('standby').act({ act: 'drop', id }, asActor());
     await heal();
     const decided = { recipients: [{ recipient: OTTO, copies: [{ queueId: 'q', deliverTo: OTTO }] }] };
     const sent: object[] = [];
@@ -308,7 +311,7 @@ describe('waiting messages without a majority', () => {
 
   it('raise that alert too if it has delivered one despite an action on its domain', async (t) => {
     await cut();
-    const actor = by();
+    const actor = asActor();
     const { atMs } = actor;
     await queue('standby').recordForDomain({ act: 'remove', domain: 'partner.example' }, actor);
     const { trace } = pair.voter.layout;
@@ -344,8 +347,8 @@ describe('waiting messages without a majority', () => {
   it('report a conflict if one was released here and deleted there, and the deletion stands', async () => {
     const message = quarantine(['voter', 'standby']);
     await cut();
-    await queue('voter').act({ act: 'drop', id: message.id }, by('vera'));
-    await queue('standby').act({ act: 'release', id: message.id }, by());
+    await queue('voter').act({ act: 'drop', id: message.id }, asActor('vera'));
+    await queue('standby').act({ act: 'release', id: message.id }, asActor());
     assert.deepEqual(conflictKinds(await heal()), ['message']);
     const [dropped, released] = await pair.voter.ledger.readStream(`mail/${message.spoolId}`);
     const ledger = { readStream: async () => [dropped, { ...released, node: 'standby' }] };
@@ -356,8 +359,8 @@ describe('waiting messages without a majority', () => {
     await pair.real.addOperator('lars', 'auditor');
     const message = quarantine(['standby']);
     await cut();
-    await createOperatorsService(pair.voter).setEnabled({ id: 'lars', enabled: false }, by('cli'));
-    await queue('standby').act({ act: 'drop', id: message.id }, by('lars'));
+    await createOperatorsService(pair.voter).setEnabled({ id: 'lars', enabled: false }, asActor('cli'));
+    await queue('standby').act({ act: 'drop', id: message.id }, asActor('lars'));
     assert.deepEqual(conflictKinds(await heal()), ['operator']);
   });
 
@@ -365,7 +368,7 @@ describe('waiting messages without a majority', () => {
     const tokenId = 'tickets-1234';
     const at = pair.voter.nowMs();
     const run = (command) =>
-      execute(pair.voter.ledger, apiTokenDecider, apiTokenStream(tokenId), command, by('cli'));
+      execute(pair.voter.ledger, apiTokenDecider, apiTokenStream(tokenId), command, asActor('cli'));
     const details = { tokenId, sha256: '0'.repeat(64), maker: 'cli', scope: ['queue'], organisation: null };
     assert.equal((await run({ type: 'MakeApiToken', ...details, days: 1, at })).kind, 'done');
     const message = quarantine(['standby']);
@@ -373,7 +376,7 @@ describe('waiting messages without a majority', () => {
     await run({ type: 'RevokeApiToken', at });
     await queue('standby').act(
       { act: 'drop', id: message.id },
-      { ...by(), actor: tokenActor(tokenId, 'cli') },
+      { ...asActor(), actor: tokenActor(tokenId, 'cli') },
     );
     assert.deepEqual(conflictKinds(await heal()), ['operator']);
   });
@@ -385,18 +388,18 @@ describe('what still waits', () => {
     await on.pdf('voter', recipient);
     await cut();
     const deps = webDeps('standby');
-    await assert.rejects(pdf('standby').reset(pairOf(recipient), by()), { code: 'not-writable' });
+    await assert.rejects(pdf('standby').reset(pairWith(recipient), asActor()), { code: 'not-writable' });
     await assert.rejects(
-      webmailService(deps).resetPassword({ address: recipient }, by()),
+      webmailService(deps).resetPassword({ address: recipient }, asActor()),
       refusedAs('webmailReset'),
     );
     const password = { id: 'hanna', passwordHash: '', mustChange: false };
     await assert.rejects(
-      createOperatorsService(deps).setPassword(password, by()),
+      createOperatorsService(deps).setPassword(password, asActor()),
       refusedAs('operatorPassword'),
     );
     const voided = { type: 'PdfPasswordVoided', by: 'operator', at: 1 } as const;
-    const batch = [toNewEvent(pdfPairDecider, pdfPairStream(SENDER, recipient), voided, by(), 0)];
+    const batch = [toNewEvent(pdfPairDecider, pdfPairStream(SENDER, recipient), voided, asActor(), 0)];
     await assert.rejects(deps.protect.appendOperatorAction({ batch, expected: 'any' }), {
       code: 'no-quorum',
     });
@@ -406,17 +409,17 @@ describe('what still waits', () => {
   it('is showing and releasing under content protection, which is a conflict if it began meanwhile', async () => {
     const setPolicy = (acts: 'all'[]) => {
       const command = { type: 'SetApprovalPolicy', acts, approverCount: 2, at: 1 } as const;
-      return execute(pair.voter.ledger, approvalPolicyDecider, 'consent-policy', command, by('cli'));
+      return execute(pair.voter.ledger, approvalPolicyDecider, 'consent-policy', command, asActor('cli'));
     };
     const { version } = await on.pdf('voter', 'guarded@clients.example');
     await cut();
     await setPolicy(['all']);
-    await pdf('standby').show({ ...pairOf('guarded@clients.example'), number: version }, by());
+    await pdf('standby').show({ ...pairWith('guarded@clients.example'), number: version }, asActor());
     assert.deepEqual(conflictKinds(await heal()), ['approval']);
     await cut();
     for (const kind of ['access-external-account', 'release-held-mail'] as const)
       await assert.rejects(
-        withApproval(webDeps('standby'), { kind, about: {} }, by(), assert.fail),
+        withApproval(webDeps('standby'), { kind, about: {} }, asActor(), assert.fail),
         refusedAs('approvalWaits'),
       );
     await heal();
@@ -429,14 +432,14 @@ describe('what still waits', () => {
     const message = quarantine(['standby']);
     await cut();
     pair.real.advance(LIMIT_MS);
-    const request = { ...pairOf(recipient), number: version };
+    const request = { ...pairWith(recipient), number: version };
     for (const action of ['show', 'resendNotice', 'unlock'] as const)
-      await assert.rejects(pdf('standby')[action](request, by()), refusedAs('ended'));
+      await assert.rejects(pdf('standby')[action](request, asActor()), refusedAs('ended'));
     for (const act of ['pastRule', 'sendBack', 'drop'] as const)
-      await assert.rejects(queue('standby').act({ act, id: message.id }, by()), refusedAs('ended'));
+      await assert.rejects(queue('standby').act({ act, id: message.id }, asActor()), refusedAs('ended'));
     assert.ok(message.isOn('standby'));
     assert.equal(isBeingReleased(pair.standby.layout, message.id), false);
-    await queue('standby').act({ act: 'release', id: message.id }, by());
+    await queue('standby').act({ act: 'release', id: message.id }, asActor());
     assert.equal(isBeingReleased(pair.standby.layout, message.id), true);
     assert.equal(await pair.standby.journal.read(), null);
     await heal();

@@ -44,7 +44,7 @@ async function invite(side: Side, recipient: string): Promise<() => Promise<bool
   return () => isInvitationUsed(pair.voter.ledger, { sender: SENDER, recipient }, invitedAt);
 }
 
-const certificatesOf = (address: string) => listCertifiedKeys(pair.voter.models, address);
+const getCertificates = (address: string) => listCertifiedKeys(pair.voter.models, address);
 
 describe('keys made offline', () => {
   it('sign at once, are unknown to the rest until the merge, and are then marked in the log', async () => {
@@ -77,7 +77,7 @@ describe('keys made offline', () => {
     assert.equal(await on.sign('standby', 'ben@example.org', 'openpgp'), onlinePgp);
     const known = pair.voter.models.ownKeys.listByAddress('ben@example.org').map(({ facts }) => facts.keyId);
     for (const keyId of [offline, online, offlinePgp, onlinePgp]) assert.ok(known.includes(keyId!));
-    assert.ok(certificatesOf('ben@example.org').some(({ key }) => key.facts.keyId === offline));
+    assert.ok(getCertificates('ben@example.org').some(({ key }) => key.facts.keyId === offline));
   });
 
   it('do not bring back a user who was removed meanwhile', async () => {
@@ -93,10 +93,10 @@ describe('keys made offline', () => {
     await pair.cut();
     const offline = await on.sign('standby', 'dea@example.org', 'smime');
     await on.sign('voter', 'dea@example.org', 'smime');
-    const [{ certificate }] = certificatesOf('dea@example.org') as [ReturnType<typeof certificatesOf>[0]];
+    const [{ certificate }] = getCertificates('dea@example.org') as [ReturnType<typeof getCertificates>[0]];
     await pair.voter.ca.revoke(certificate.facts.sha256, 'affiliationChanged', pair.real.by('cli'));
     await heal();
-    const own = certificatesOf('dea@example.org').find(({ key }) => key.facts.keyId === offline);
+    const own = getCertificates('dea@example.org').find(({ key }) => key.facts.keyId === offline);
     assert.equal(own?.certificate.revocation?.reason, 'affiliationChanged');
   });
 
@@ -266,7 +266,7 @@ describe("an external user's key that was found offline", () => {
       command,
       pair.real.by('cli'),
     );
-  const statusOf = (side: Side, fingerprint: string) =>
+  const getStatus = (side: Side, fingerprint: string) =>
     pair[side].models.partnerKeys.get(fingerprint)?.status;
 
   it('is usable at once, and stays so unless an operator distrusted it meanwhile', async () => {
@@ -279,12 +279,12 @@ describe("an external user's key that was found offline", () => {
     for (const fingerprint of [kept, distrusted]) {
       await importKey('standby', fingerprint);
       await change('standby', fingerprint, { type: 'TrustPartnerKey', at });
-      assert.equal(statusOf('standby', fingerprint), 'trusted');
+      assert.equal(getStatus('standby', fingerprint), 'trusted');
     }
     await heal();
     for (const side of ['voter', 'standby'] as const) {
-      assert.equal(statusOf(side, kept), 'trusted');
-      assert.equal(statusOf(side, distrusted), 'distrusted');
+      assert.equal(getStatus(side, kept), 'trusted');
+      assert.equal(getStatus(side, distrusted), 'distrusted');
     }
   });
 
@@ -294,7 +294,7 @@ describe("an external user's key that was found offline", () => {
     await importKey('voter', fingerprint);
     await importKey('standby', fingerprint, true);
     await heal();
-    assert.equal(statusOf('voter', fingerprint), 'revoked');
+    assert.equal(getStatus('voter', fingerprint), 'revoked');
   });
 });
 

@@ -95,7 +95,7 @@ describe('a mobile number given offline', () => {
   const give = (side: Side, recipient: string, number: string, sender = SENDER) =>
     storeNumber(ports(side), { spoolId: `${side}.1.M${++serial}`, sender, recipient, number });
 
-  async function stored(address: string) {
+  async function readStoredNumber(address: string) {
     const record = pair.voter.models.phoneNumbers.getState(address);
     return (
       record && [await pair.voter.keys.openPhoneNumber({ address, secret: record.secret }), ...record.senders]
@@ -103,7 +103,7 @@ describe('a mobile number given offline', () => {
   }
 
   /** Takes the queued notices, and returns their recipients. */
-  async function notified(): Promise<string[]> {
+  async function listNotified(): Promise<string[]> {
     const { queueReady } = pair.standby.layout;
     const recipients = [];
     for (const name of readdirSync(queueReady)) {
@@ -123,9 +123,9 @@ describe('a mobile number given offline', () => {
     await give('standby', 'two@partner.example', NUMBERS[0]);
     await give('voter', 'two@partner.example', NUMBERS[0], OTHER_SENDER);
     await heal();
-    assert.deepEqual(await stored('one@partner.example'), [NUMBERS[0], SENDER]);
-    assert.deepEqual(await stored('two@partner.example'), [NUMBERS[0], OTHER_SENDER, SENDER]);
-    assert.deepEqual(await notified(), []);
+    assert.deepEqual(await readStoredNumber('one@partner.example'), [NUMBERS[0], SENDER]);
+    assert.deepEqual(await readStoredNumber('two@partner.example'), [NUMBERS[0], OTHER_SENDER, SENDER]);
+    assert.deepEqual(await listNotified(), []);
   });
 
   it('neither replaces a different number nor brings back a removed one, and its sender is told', async () => {
@@ -138,9 +138,9 @@ describe('a mobile number given offline', () => {
     const stream = phoneNumberStream('four@partner.example');
     await execute(pair.voter.ledger, phoneRecordDecider, stream, remove, pair.real.by('cli'));
     await heal();
-    assert.deepEqual(await stored('three@partner.example'), [NUMBERS[1], OTHER_SENDER]);
-    assert.equal(await stored('four@partner.example'), null);
-    assert.deepEqual(await notified(), [SENDER, SENDER]);
+    assert.deepEqual(await readStoredNumber('three@partner.example'), [NUMBERS[1], OTHER_SENDER]);
+    assert.equal(await readStoredNumber('four@partner.example'), null);
+    assert.deepEqual(await listNotified(), [SENDER, SENDER]);
   });
 
   it('is destroyed if the address was erased meanwhile', async () => {
@@ -149,8 +149,8 @@ describe('a mobile number given offline', () => {
     await on.pdf('voter', 'five@partner.example');
     await on.erase('five@partner.example');
     await heal();
-    assert.equal(await stored('five@partner.example'), null);
-    assert.deepEqual(await notified(), []);
+    assert.equal(await readStoredNumber('five@partner.example'), null);
+    assert.deepEqual(await listNotified(), []);
   });
 });
 

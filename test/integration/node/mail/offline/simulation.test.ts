@@ -38,7 +38,7 @@ async function simulate(seed: number): Promise<void> {
   const issued: Issued[] = [];
   /** The erasures that the standby has not heard of. */
   const unseenErasures = new Set<string>();
-  const fateOf = (side: Side, address: string) =>
+  const getFate = (side: Side, address: string) =>
     side === 'standby' && unseenErasures.has(address) ? 'either' : 'kept';
   const orErased = (error: { code?: string }) => {
     // `malformed` if the address has since got a new data key.
@@ -52,7 +52,7 @@ async function simulate(seed: number): Promise<void> {
     if (!pdf) return assert.ok(unseenErasures.has(address));
     const isUsable = async (at: Side) =>
       (await on.textOf(at, address, pdf.version).catch(orErased)) === pdf.text;
-    issued.push({ address, fate: fateOf(side, address), isUsable });
+    issued.push({ address, fate: getFate(side, address), isUsable });
   }
 
   async function sign(side: Side): Promise<void> {
@@ -66,7 +66,7 @@ async function simulate(seed: number): Promise<void> {
         (await pair.voter.ledger.vault.get(`data-key/${key.facts.secret?.subject}`)) !== null
       );
     };
-    issued.push({ address, fate: fateOf(side, address), isUsable });
+    issued.push({ address, fate: getFate(side, address), isUsable });
   }
 
   async function erase(): Promise<void> {
@@ -83,12 +83,12 @@ async function simulate(seed: number): Promise<void> {
     else unseenErasures.clear();
   }
 
-  const side = (): Side => pick(['voter', 'standby', 'standby']);
+  const pickSide = (): Side => pick(['voter', 'standby', 'standby']);
   const steps: [number, () => Promise<unknown>][] = [
-    [8, () => sendPdf(side())],
-    [4, () => sign(side())],
-    [2, () => on.choose(side(), pick(recipients), `Seven green boats ${Math.floor(random() * 1e6)}`)],
-    [3, () => on.voidPassword(side(), pick(recipients))],
+    [8, () => sendPdf(pickSide())],
+    [4, () => sign(pickSide())],
+    [2, () => on.choose(pickSide(), pick(recipients), `Seven green boats ${Math.floor(random() * 1e6)}`)],
+    [3, () => on.voidPassword(pickSide(), pick(recipients))],
     [1, erase],
     [1, () => pair.restartStandby()],
     [3, () => (pair.isCut() ? heal(1 + Math.floor(random() * 8)) : pair.cut())],

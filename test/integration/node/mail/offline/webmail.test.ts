@@ -57,9 +57,9 @@ let serial = 0;
 /** What the messenger has received. */
 const orders: string[] = [];
 
-const by = () => pair.real.by('cli', 'a test');
+const asActor = () => pair.real.by('cli', 'a test');
 const caughtUp = (side: Side) => bothSides(pair).caughtUp(side);
-const portsOf = (side: Side) =>
+const createPorts = (side: Side) =>
   ({
     ...pair[side],
     hostname: 'gateway.example.org',
@@ -92,10 +92,10 @@ before(async () => {
   }
   const server = { host: 'dmz', port: 8446, fingerprint: 'f', secret: 's', certificate: 'c', key: 'k' };
   const add = { type: 'AddWebmailServer', name: 'dmz', server, at: nowMs() } as const;
-  await execute(ledger, webmailServerDecider, webmailServerStream('dmz'), add, by());
+  await execute(ledger, webmailServerDecider, webmailServerStream('dmz'), add, asActor());
   const policy = { ...DEFAULT_WEBMAIL_POLICY, url: 'https://mail.example.org/' };
   const set = { value: policy, at: nowMs() };
-  await execute(ledger, webmailPolicySetting, webmailPolicySetting.stream, set, by());
+  await execute(ledger, webmailPolicySetting, webmailPolicySetting.stream, set, asActor());
 });
 after(() => pair?.stop());
 
@@ -103,7 +103,7 @@ after(() => pair?.stop());
 async function begin(selfRegistration: boolean, more: Partial<PdfPolicy> = {}): Promise<string> {
   const policy = { ...DEFAULT_PDF_POLICY, selfRegistration, ...more };
   const command = { value: policy, hasWebmail: true, at: pair.voter.nowMs() };
-  await execute(pair.voter.ledger, pdfPolicySetting, pdfPolicySetting.stream, command, by());
+  await execute(pair.voter.ledger, pdfPolicySetting, pdfPolicySetting.stream, command, asActor());
   await publish('voter');
   await publish('standby'); // Discards what earlier tests left in its queue.
   return `client-${++serial}@partner.example`;
@@ -112,7 +112,7 @@ async function begin(selfRegistration: boolean, more: Partial<PdfPolicy> = {}): 
 async function send(side: Side, recipient: string, reset = false) {
   await caughtUp(side);
   pair.real.advance(1);
-  return createMailboxHandler(portsOf(side))({
+  return createMailboxHandler(createPorts(side))({
     spoolId: `${side}.1.M${++serial}`,
     sender: SENDER,
     recipient,
@@ -133,7 +133,7 @@ async function open(side: Side, recipient: string): Promise<WebmailAccount> {
 
 async function report(side: Side, account: WebmailAccount, note: object): Promise<void> {
   pair.real.advance(1);
-  await createNotificationHandler(portsOf(side))(
+  await createNotificationHandler(createPorts(side))(
     { ...note, mailbox: account.name, atMs: pair.voter.nowMs() } as Note,
     account,
   );
@@ -147,7 +147,7 @@ const choose = (side: Side, account: WebmailAccount) =>
 async function publish(side: Side) {
   for (let round = 0; round < 2; round++) {
     await caughtUp(side);
-    await publishAccountChanges(portsOf(side));
+    await publishAccountChanges(createPorts(side));
   }
   const folder = pair[side].layout.queueReady;
   const queued: (Delivery & { emails: number })[] = [];
@@ -170,13 +170,13 @@ async function heal() {
   return publish('voter');
 }
 
-const passwordOf = (account: WebmailAccount) =>
+const getPassword = (account: WebmailAccount) =>
   pair.voter.pdfKeys.webmailPassword({ stream: accountStream(account), version: account.password });
 const latest = ({ name }: WebmailAccount) =>
   pair.voter.models.webmail.findAccountByName(name) ?? assert.fail(name);
-const keyOf = (account: WebmailAccount, password: string) =>
+const getKey = (account: WebmailAccount, password: string) =>
   decryptWithPassword(password, latest(account).lock ?? assert.fail('no lock'));
-const rowsOf = (address: string) =>
+const getRows = (address: string) =>
   listAccounts(pair.voter.models, pair.voter.models.webmail.listAccounts(address))
     .map(({ state, isSuperseded }) => `${state}${isSuperseded ? ', superseded' : ''}`)
     .sort();
@@ -194,7 +194,7 @@ describe('a webmail account that was opened offline', () => {
       [[address, suffix]],
     );
     assert.equal((await service.history({ address })).at(-1)?.kind, 'WebmailAccountOpened');
-    assert.deepEqual(rowsOf(address), []);
+    assert.deepEqual(getRows(address), []);
     await heal();
   });
 
@@ -210,7 +210,7 @@ describe('a webmail account that was opened offline', () => {
     assert.equal(await destination('standby', address), account.name);
     assert.deepEqual(await heal(), []);
     assert.equal(await destination('voter', address), account.name);
-    assert.deepEqual(rowsOf(address), ['chosen']);
+    assert.deepEqual(getRows(address), ['chosen']);
     for (const { reason } of await pair.voter.ledger.readStream(accountStream(account)))
       assert.match(reason, /^made offline on standby/);
   });
@@ -239,20 +239,20 @@ describe('a webmail account that was opened offline', () => {
     assert.equal(await destination('voter', address), account.name);
     assert.deepEqual(
       orders.map((order) => JSON.parse(order).password),
-      [await passwordOf(account)],
+      [await getPassword(account)],
     );
   });
 
   it('issues and verifies codes, and their use counts after the merge', async () => {
     const subject = await begin(false);
     await pair.cut();
-    const issued = await issueCode(portsOf('standby'), subject);
+    const issued = await issueCode(createPorts('standby'), subject);
     assert.ok(issued.kind === 'issued');
-    assert.equal(await verifyCode(portsOf('standby'), subject, '0'), 'wrong');
+    assert.equal(await verifyCode(createPorts('standby'), subject, '0'), 'wrong');
     await heal();
-    assert.equal(await verifyCode(portsOf('voter'), subject, issued.code), 'correct');
+    assert.equal(await verifyCode(createPorts('voter'), subject, issued.code), 'correct');
     await caughtUp('standby');
-    assert.equal(await verifyCode(portsOf('standby'), subject, issued.code), 'expired');
+    assert.equal(await verifyCode(createPorts('standby'), subject, issued.code), 'expired');
   });
 
   it('gets its SMS code from the side that has stored the number, and only that side counts guesses', async () => {
@@ -263,7 +263,7 @@ describe('a webmail account that was opened offline', () => {
     await caughtUp('standby');
     await pair.cut();
     const directory = { prefetch: async () => {}, getUserFacts: () => ({ attributes: {} }) };
-    const numberPorts = (side: Side) => ({ ...(portsOf(side) as object), directory }) as never;
+    const numberPorts = (side: Side) => ({ ...(createPorts(side) as object), directory }) as never;
     const number = '+447700900123';
     await storeNumber(numberPorts('standby'), {
       spoolId: 'standby.1.SMS',
@@ -278,7 +278,7 @@ describe('a webmail account that was opened offline', () => {
         findPhoneNumber: async () => (await lookUpNumber(numberPorts(side), recipient)).number,
         sendSms: async ({ text }: { text: string }) => texts.push(text) && { kind: 'sent' },
       };
-      const handlers = codeHandlers({ ...(portsOf(side) as object), sms } as never);
+      const handlers = codeHandlers({ ...(createPorts(side) as object), sms } as never);
       return handlers
         .find((handler) => handler.name === name)
         .run({ grant, method: 'sms', language: 'en', code });
@@ -308,7 +308,7 @@ describe('a webmail account that was opened offline', () => {
     const recipient = await begin(false);
     const account = await open('voter', recipient);
     const recovered = { type: 'WebmailAccountRecovered', at: Date.now() } as const;
-    const meta = { ...by(), atMs: Date.now() };
+    const meta = { ...asActor(), atMs: Date.now() };
     await pair.voter.ledger.append(
       [toNewEvent(webmailAccountDecider, accountStream(account), recovered, meta, 0)],
       'any',
@@ -321,12 +321,12 @@ describe('a webmail account that was opened offline', () => {
   it('is opened once for messages that arrive together', async () => {
     const recipient = await begin(false);
     await pair.cut();
-    const handle = createMailboxHandler(portsOf('standby'));
+    const handle = createMailboxHandler(createPorts('standby'));
     await Promise.all(
       ['A', 'B'].map((id) => handle({ spoolId: `standby.1.${id}`, sender: SENDER, recipient, reset: false })),
     );
     await heal();
-    assert.deepEqual(rowsOf(recipient), ['told']);
+    assert.deepEqual(getRows(recipient), ['told']);
   });
 
   it('keeps its own key and password beside that of the other side, and operators act on both', async () => {
@@ -337,14 +337,18 @@ describe('a webmail account that was opened offline', () => {
     assert.notEqual(recorded.name, offline.name);
     await heal();
     assert.equal(await destination('standby', address), recorded.name);
-    assert.deepEqual(rowsOf(address), ['told', 'told, superseded']);
+    assert.deepEqual(getRows(address), ['told', 'told, superseded']);
     const keys = [];
-    for (const account of both) keys.push((await keyOf(account, await passwordOf(account))) ?? assert.fail());
-    assert.equal(await keyOf(offline, await passwordOf(recorded)), null);
+    for (const account of both)
+      keys.push((await getKey(account, await getPassword(account))) ?? assert.fail());
+    assert.equal(await getKey(offline, await getPassword(recorded)), null);
 
-    const reset = await resetAccount(pair.voter, address, DEFAULT_PDF_POLICY, { ...by(), atMs: Date.now() });
+    const reset = await resetAccount(pair.voter, address, DEFAULT_PDF_POLICY, {
+      ...asActor(),
+      atMs: Date.now(),
+    });
     assert.ok(reset.kind === 'done');
-    await removeTwoFactor(pair.voter, address, by());
+    await removeTwoFactor(pair.voter, address, asActor());
     const published = await publish('voter');
     assert.deepEqual(
       published.map(({ record, emails }) => [record.secondRemoved !== undefined, emails]).sort(),
@@ -354,18 +358,18 @@ describe('a webmail account that was opened offline', () => {
       ],
     );
     for (const [i, account] of both.entries())
-      assert.deepEqual(await keyOf(account, reset.password), keys[i]);
+      assert.deepEqual(await getKey(account, reset.password), keys[i]);
 
-    await closeAccount(pair.voter, address, by());
+    await closeAccount(pair.voter, address, asActor());
     await caughtUp('voter');
-    assert.deepEqual(rowsOf(address), ['closed', 'closed']);
-    await reopenAccount(pair.voter, address, DEFAULT_PDF_POLICY, { ...by(), atMs: Date.now() });
+    assert.deepEqual(getRows(address), ['closed', 'closed']);
+    await reopenAccount(pair.voter, address, DEFAULT_PDF_POLICY, { ...asActor(), atMs: Date.now() });
     await caughtUp('voter');
-    assert.deepEqual(rowsOf(address), ['told', 'told, superseded']);
+    assert.deepEqual(getRows(address), ['told', 'told, superseded']);
     await bothSides(pair).erase(address);
     await caughtUp('voter');
-    assert.deepEqual(rowsOf(address), []);
-    for (const account of both) await assert.rejects(passwordOf(account), { code: 'no-such-key' });
+    assert.deepEqual(getRows(address), []);
+    for (const account of both) await assert.rejects(getPassword(account), { code: 'no-such-key' });
   });
 
   it('gets no new messages if the recipient registered on both sides, and neither does the other', async () => {
@@ -373,11 +377,11 @@ describe('a webmail account that was opened offline', () => {
     await pair.cut();
     for (const side of ['voter', 'standby'] as const) await choose(side, await open(side, address));
     await heal();
-    assert.deepEqual(rowsOf(address), ['chosen, superseded', 'chosen, superseded']);
+    assert.deepEqual(getRows(address), ['chosen, superseded', 'chosen, superseded']);
     const waits = await Promise.all([destination('voter', address), destination('standby', address)]);
     assert.deepEqual(waits, ['registration', 'registration']);
     await caughtUp('voter');
-    assert.deepEqual(rowsOf(address), ['chosen, superseded', 'chosen, superseded', 'invited']);
+    assert.deepEqual(getRows(address), ['chosen, superseded', 'chosen, superseded', 'invited']);
     const third = currentAccount(pair.voter.models.webmail.listAccounts(address));
     await choose('voter', third);
     assert.equal(await destination('standby', address), third.name);
@@ -416,11 +420,11 @@ describe('a webmail account that was opened offline', () => {
     await pair.cut();
     const offline = await open('standby', address);
     await open('voter', address);
-    await closeAccount(pair.voter, address, by());
+    await closeAccount(pair.voter, address, asActor());
     await publish('voter');
     const closed = (await heal()).map(({ record }) => [record.mailbox, record.isClosed, record.series > 1]);
     assert.deepEqual(closed, [[offline.name, true, true]]);
-    assert.deepEqual(rowsOf(address), ['closed', 'closed']);
+    assert.deepEqual(getRows(address), ['closed', 'closed']);
   });
 
   it('is emptied on the servers, and its secrets stay out of the log, if the address was erased meanwhile', async () => {
@@ -454,7 +458,7 @@ describe('an existing webmail account without a majority', () => {
     await report('standby', account, { note: 'language', language: 'fr' });
     assert.equal(await destination('standby', address), account.name);
     await heal();
-    assert.deepEqual(rowsOf(address), ['chosen']);
+    assert.deepEqual(getRows(address), ['chosen']);
     assert.equal(latest(account).language, 'fr');
   });
 
@@ -472,8 +476,8 @@ describe('an existing webmail account without a majority', () => {
     pair.real.advance(2 * 86_400_000);
     assert.deepEqual(await publish('voter'), []);
     await heal();
-    assert.deepEqual(rowsOf(accepted), ['chosen']);
-    assert.deepEqual(rowsOf(unused), ['closed']);
+    assert.deepEqual(getRows(accepted), ['chosen']);
+    assert.deepEqual(getRows(unused), ['closed']);
     assert.equal(latest(account).publicKey, account.publicKey);
   });
 
@@ -486,7 +490,7 @@ describe('an existing webmail account without a majority', () => {
     await choose('standby', account);
     assert.equal(await destination('voter', address, true), account.name);
     await heal();
-    assert.deepEqual(rowsOf(address), ['told']);
+    assert.deepEqual(getRows(address), ['told']);
   });
 
   it('is replaced by a new one after its owner has deleted it', async () => {
@@ -515,7 +519,7 @@ describe('an existing webmail account without a majority', () => {
       change: { action: 'recall' },
       message,
     } as const;
-    assert.equal(await createRecallHandler(portsOf('standby'))(request), 'message');
+    assert.equal(await createRecallHandler(createPorts('standby'))(request), 'message');
     assert.deepEqual(
       (await publish('standby')).map(({ recall }) => recall),
       [{ name: item, server: 'dmz' }],
@@ -542,7 +546,7 @@ describe('an existing webmail account without a majority', () => {
         /^Subject: (.*)/m.exec(Buffer.concat(buildChunks('<a@b.example>')).toString())?.[1] ?? '',
       );
     const handle = createRecallHandler({
-      ...(portsOf('voter') as object),
+      ...(createPorts('voter') as object),
       sentMessages: { byId },
       write,
     } as never);
@@ -572,7 +576,7 @@ describe('an existing webmail account without a majority', () => {
       const { action } = change;
       const meta = { requestId: `${action} ${copy.item}`, actor: 'test', reason: 'test', atMs };
       assert.equal(
-        await changeAccess(portsOf('standby'), [copy], change, { sender: SENDER, by: 'sender' }, meta),
+        await changeAccess(createPorts('standby'), [copy], change, { sender: SENDER, by: 'sender' }, meta),
         'asked',
       );
       const result = {
@@ -639,7 +643,7 @@ describe('a password whose first message is not processed', () => {
   it('is disclosed with later messages, but only to the sender for whom it was generated', async () => {
     const recipient = await begin(false);
     const reasons = new Map<string, string>();
-    const handle = createMailboxHandler({ ...(portsOf('voter') as object), state: { reasons } } as never);
+    const handle = createMailboxHandler({ ...(createPorts('voter') as object), state: { reasons } } as never);
     async function isDisclosed(sender: string, spoolId = newSpoolId('voter', 1, Date.now())) {
       const response = await handle({ spoolId, sender, recipient, reset: false });
       return response.kind === 'ready' && response.isNew;
@@ -654,18 +658,18 @@ describe('a password whose first message is not processed', () => {
         at: 1,
       } as const;
       const command = { type: 'RecordAction', action, at: 1 } as const;
-      await execute(pair.voter.ledger, messageActionsDecider, messageStream(first), command, by());
+      await execute(pair.voter.ledger, messageActionsDecider, messageStream(first), command, asActor());
     }
-    const askBoth = async () => [await isDisclosed(SENDER), await isDisclosed(`other-${SENDER}`)];
+    const checkBothSenders = async () => [await isDisclosed(SENDER), await isDisclosed(`other-${SENDER}`)];
 
     assert.equal(await isDisclosed(SENDER, first), true);
-    assert.deepEqual(await askBoth(), [false, false]);
+    assert.deepEqual(await checkBothSenders(), [false, false]);
     reasons.set(first, 'the scanner is down');
-    assert.deepEqual(await askBoth(), [true, false]);
+    assert.deepEqual(await checkBothSenders(), [true, false]);
     reasons.clear();
     await remove(`${first}.0.0123abcd`);
-    assert.deepEqual(await askBoth(), [false, false]);
+    assert.deepEqual(await checkBothSenders(), [false, false]);
     await remove(unprocessedQueueId(first));
-    assert.deepEqual(await askBoth(), [true, false]);
+    assert.deepEqual(await checkBothSenders(), [true, false]);
   });
 });

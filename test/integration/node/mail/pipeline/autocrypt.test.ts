@@ -11,7 +11,7 @@ import { Gnupg, mustRun } from '#test/support/node/formats/crypto/openpgp/gnupg.
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';
-const mailOf = (from = alice, fields = ''): string =>
+const buildMessage = (from = alice, fields = ''): string =>
   `From: Alice <${from}>\nTo: ${bob}\nSubject: plans\n${fields}MIME-Version: 1.0\nContent-Type: text/plain\n\nhello\n`;
 const createRuleSet = (...actions: object[]): object => ({
   rules: [{ name: 'all', when: { always: true }, passes: [{ actions }] }],
@@ -25,18 +25,18 @@ before(async () => {
   stage = await sendingStage();
   gpg = new Gnupg('gpg');
   await stage.publish(createRuleSet({ do: 'sign', method: 'openpgp' }));
-  firstMessage = await left(mailOf());
+  firstMessage = await sendAndReceive(buildMessage());
 });
 after(async () => {
   gpg?.close();
   await stage?.stop();
 });
 
-async function left(mail: string): Promise<Buffer> {
+async function sendAndReceive(mail: string): Promise<Buffer> {
   const { mails } = await stage.send(mail, [bob]);
   return mails[0]?.octets ?? assert.fail('nothing left');
 }
-const fieldOf = (mail: Buffer): string | null => {
+const getField = (mail: Buffer): string | null => {
   const parsed = parseMime(toOctets(mail));
   assert.ok(parsed.kind === 'continue');
   return firstValue(parsed.value.header, 'autocrypt');
@@ -74,7 +74,7 @@ describe('the Autocrypt field', () => {
   });
 
   it('is the same in every message', async () => {
-    assert.equal(fieldOf(await left(mailOf())), fieldOf(firstMessage));
+    assert.equal(getField(await sendAndReceive(buildMessage())), getField(firstMessage));
   });
 
   it('is not added if the rule set disables it, a rule deletes it, or the message passes unchanged', async () => {
@@ -84,7 +84,7 @@ describe('the Autocrypt field', () => {
       createRuleSet({ do: 'nothing' }),
     ]) {
       await stage.publish(other);
-      assert.equal(fieldOf(await left(mailOf())), null);
+      assert.equal(getField(await sendAndReceive(buildMessage())), null);
     }
     await stage.publish(createRuleSet({ do: 'sign' }));
   });
@@ -95,9 +95,9 @@ describe('the Autocrypt field', () => {
     t.after(() => stage.publish(createRuleSet({ do: 'sign', method: 'openpgp' })));
     await stage.importCertificate(partner.certificate);
     await stage.publish(createRuleSet({ do: 'encrypt', methods: ['smime'], otherwise: 'clear' }));
-    const { mails } = await stage.send(mailOf(), [bob, 'carol@partner.example']);
+    const { mails } = await stage.send(buildMessage(), [bob, 'carol@partner.example']);
     assert.deepEqual(
-      mails.map(({ to, octets }) => [to, fieldOf(octets) !== null]),
+      mails.map(({ to, octets }) => [to, getField(octets) !== null]),
       [
         [bob, false],
         ['carol@partner.example', true],
@@ -107,7 +107,7 @@ describe('the Autocrypt field', () => {
 
   it("from the user's mail client is kept as the only one", async () => {
     const own = `Autocrypt: addr=${alice}; keydata=AAAA\n`;
-    assert.equal(fieldOf(await left(mailOf(alice, own))), `addr=${alice}; keydata=AAAA`);
+    assert.equal(getField(await sendAndReceive(buildMessage(alice, own))), `addr=${alice}; keydata=AAAA`);
   });
 
   it("is not added if the user's mail client has used an OpenPGP key of its own", async () => {
@@ -117,22 +117,22 @@ describe('the Autocrypt field', () => {
       gpg.mustRun(['--armor', '--local-user', own, ...options], 'hello\n').toString();
     const encrypted = armour('--encrypt', '--recipient', own);
     for (const text of [armour('--clearsign'), encrypted, `${encrypted}\n-- \nAlice\n`])
-      assert.equal(fieldOf(await left(mailOf().replace('hello\n', text))), null);
+      assert.equal(getField(await sendAndReceive(buildMessage().replace('hello\n', text))), null);
   });
 
   it('is in the first message that has the key attached', async () => {
     const dora = 'dora@example.org';
     await stage.publish(createRuleSet({ do: 'attachKeys', kinds: ['openpgp'] }));
-    const { mails } = await stage.send(mailOf(dora), [bob], dora);
-    assert.match(fieldOf(mails[0]!.octets) ?? '', /^addr=dora@example\.org;/);
+    const { mails } = await stage.send(buildMessage(dora), [bob], dora);
+    assert.match(getField(mails[0]!.octets) ?? '', /^addr=dora@example\.org;/);
     await stage.publish(createRuleSet({ do: 'sign' }));
   });
 
   it('is not added for a user without a key, or for another address in From', async () => {
-    assert.equal(fieldOf(await left(mailOf('carl@example.org'))), null);
-    const { mails } = await stage.send(mailOf('stranger@elsewhere.example'), [bob]);
+    assert.equal(getField(await sendAndReceive(buildMessage('carl@example.org'))), null);
+    const { mails } = await stage.send(buildMessage('stranger@elsewhere.example'), [bob]);
     assert.deepEqual(
-      mails.map(({ octets }) => fieldOf(octets)),
+      mails.map(({ octets }) => getField(octets)),
       [null],
     );
   });

@@ -13,9 +13,9 @@ import { withConversionNotice } from '#node/mail/pipeline/rewrite/body-notices.t
 import { simpleTnef } from '#test/support/domain/formats/tnef/tnef-file.ts';
 import {
   bob,
+  buildMessage,
   clearSigned,
   dora,
-  mailOf,
   multipart,
   type OpeningStage,
   openingStage,
@@ -36,14 +36,14 @@ after(() => stage?.remove());
 const text = (content: string, type = 'text/plain'): string =>
   `Content-Type: ${type}; charset=utf-8\r\n\r\n${content}`;
 const html = (content: string): string => text(content, 'text/html');
-const encoded = (type: string, content: Buffer, fields = ''): string =>
+const base64Part = (type: string, content: Buffer, fields = ''): string =>
   `Content-Type: ${type}\r\n${fields}Content-Transfer-Encoding: base64\r\n\r\n${content.toString('base64').replace(/.{76}/g, '$&\r\n')}`;
-const mixed = (...parts: string[]): string => multipart('multipart/mixed', ...parts);
-const related = (...parts: string[]): string => multipart('multipart/related', ...parts);
+const multipartMixed = (...parts: string[]): string => multipart('multipart/mixed', ...parts);
+const multipartRelated = (...parts: string[]): string => multipart('multipart/related', ...parts);
 const alternative = (...parts: string[]): string => multipart('multipart/alternative', ...parts);
 
 const BANNER = html('<p style="color:red">External sender <a href="https://it.example/">Help</a></p>');
-const LOGO = encoded('image/png', Buffer.from('PNG'), 'Content-ID: <logo@x>\r\n');
+const LOGO = base64Part('image/png', Buffer.from('PNG'), 'Content-ID: <logo@x>\r\n');
 
 const pgp = (content: string, signer?: string): Buffer =>
   stage.gpg(['--armor', '--encrypt', ...(signer ? ['--sign', '--local-user', signer] : [])], content);
@@ -52,10 +52,10 @@ const smime = (entity: string, signer?: string, cipher = '-aes-256-gcm'): string
   pkcs7(stage.cmsEncrypt(signer ? pkcs7(stage.cmsSign(entity, undefined, signer)) : entity, [cipher]));
 const asGmail = (block: string): string =>
   `<div dir="ltr">${block.replace(/\w{30}/g, '$&<wbr>').replaceAll('\n', '<br>')}</div>`;
-const read = (entity: string, fields?: string): Promise<ReadMail> => stage.read(mailOf(entity, fields));
+const read = (entity: string, fields?: string): Promise<ReadMail> => stage.read(buildMessage(entity, fields));
 
 /** What a client that joins all parts shows. */
-const shown = ({ parts }: ReadMail): string =>
+const getVisibleText = ({ parts }: ReadMail): string =>
   parts
     .filter(({ type, name }) => type === 'text/html' || (type === 'text/plain' && name === ''))
     .map((part) => part.text)
@@ -83,20 +83,24 @@ const FORMS: Readonly<Record<string, (signer?: string) => string>> = {
   'inline PGP above a logo, with a file': (signer) => {
     const block = armour(signer);
     const body = alternative(text(block), html(`${asGmail(block)}External sender<img src="cid:logo@x">`));
-    return mixed(related(body, LOGO), encoded('application/pdf; name=terms.pdf', Buffer.from('%PDF')));
+    return multipartMixed(
+      multipartRelated(body, LOGO),
+      base64Part('application/pdf; name=terms.pdf', Buffer.from('%PDF')),
+    );
   },
   'inline PGP in HTML only': (signer) => html(`<p>External sender</p>${asGmail(armour(signer))}`),
   'inline PGP amid plain text': (signer) => text(`External sender\n\n${armour(signer)}\nRegards`),
-  'PGP/MIME below a banner': (signer) => mixed(BANNER, pgpEncrypted(pgp(text(SECRET), signer))),
+  'PGP/MIME below a banner': (signer) => multipartMixed(BANNER, pgpEncrypted(pgp(text(SECRET), signer))),
   'PGP/MIME after Exchange': (signer) =>
-    mixed(
+    multipartMixed(
       alternative(text('External sender'), BANNER),
       text('Version: 1', 'application/pgp-encrypted'),
-      encoded('application/octet-stream; name=encrypted.asc', pgp(text(SECRET), signer)),
+      base64Part('application/octet-stream; name=encrypted.asc', pgp(text(SECRET), signer)),
     ),
-  'S/MIME above a list footer': (signer) => mixed(smime(text(SECRET), signer), text('External sender')),
+  'S/MIME above a list footer': (signer) =>
+    multipartMixed(smime(text(SECRET), signer), text('External sender')),
   'S/MIME with CBC, nested': (signer) =>
-    mixed(related(alternative(BANNER, smime(text(SECRET), signer, '-aes256')), LOGO)),
+    multipartMixed(multipartRelated(alternative(BANNER, smime(text(SECRET), signer, '-aes256')), LOGO)),
 };
 
 describe('content that is encrypted beside other content', () => {
@@ -104,18 +108,18 @@ describe('content that is encrypted beside other content', () => {
     it(`is attached if nobody signed it: ${name}`, async () => {
       const mail = await read(build());
       assertAttached(mail);
-      assert.match(shown(mail), /External sender/);
-      assert.doesNotMatch(shown(mail), /<a |PGP MESSAGE/);
+      assert.match(getVisibleText(mail), /External sender/);
+      assert.doesNotMatch(getVisibleText(mail), /<a |PGP MESSAGE/);
       assert.match(mail.report, /^Part of the message was encrypted\./);
     });
 
     it(`is shown first, above a separator, if the sender signed it: ${name}`, async () => {
       const mail = await read(build(bob));
       assert.match(
-        shown(mail),
+        getVisibleText(mail),
         /^We offer 4711 €\s+----- End of the encrypted and signed text.*External sender/s,
       );
-      assert.doesNotMatch(shown(mail), /<a |PGP MESSAGE/);
+      assert.doesNotMatch(getVisibleText(mail), /<a |PGP MESSAGE/);
       assert.equal(mail.status, 'decrypted-not-verified');
       assert.equal(mail.subject, '[only partly encrypted, only partly signed] plans');
       assert.doesNotMatch(mail.report, /tampering/);
@@ -123,15 +127,15 @@ describe('content that is encrypted beside other content', () => {
   }
 
   it('is attached if someone else signed it, the signature is outside, or replies go elsewhere', async () => {
-    const around = (entity: string): string => pkcs7(stage.cmsSign(entity));
-    assertAttached(await read(mixed(BANNER, smime(text(SECRET), dora))));
+    const wrapInSignature = (entity: string): string => pkcs7(stage.cmsSign(entity));
+    assertAttached(await read(multipartMixed(BANNER, smime(text(SECRET), dora))));
     assertAttached(await read(text(`Hello\n${armour(dora)}`)));
-    assertAttached(await read(mixed(BANNER, around(smime(text(SECRET))))));
-    assertAttached(await read(around(text(`Hello\n${armour()}`))));
+    assertAttached(await read(multipartMixed(BANNER, wrapInSignature(smime(text(SECRET))))));
+    assertAttached(await read(wrapInSignature(text(`Hello\n${armour()}`))));
     assertAttached(await read(smime(text(`Hello\n${armour()}`), bob)));
     assertAttached(await read(text(`Hello\n${armour(bob)}`), `From: ${bob}\r\nReply-To: ${dora}`));
     const own = await read(text(`Hello\n${armour(bob)}`), `From: ${bob}\r\nReply-To: Bob <${bob}>`);
-    assert.match(shown(own), /4711/);
+    assert.match(getVisibleText(own), /4711/);
   });
 
   it('is attached whichever field sends replies elsewhere', async () => {
@@ -146,23 +150,23 @@ describe('content that is encrypted beside other content', () => {
   });
 
   it('is shown unsigned only if all that is beside it is encrypted files', async () => {
-    const file = encoded('application/octet-stream; name=offer.txt.pgp', pgp('Please reply'));
-    const mail = await read(mixed(text(armour()), file));
+    const file = base64Part('application/octet-stream; name=offer.txt.pgp', pgp('Please reply'));
+    const mail = await read(multipartMixed(text(armour()), file));
     assert.deepEqual(mail.parts, [
       { type: 'text/plain', name: '', text: SECRET },
       { type: INERT, name: 'offer.txt', text: 'Please reply' },
     ]);
     assert.doesNotMatch(mail.statusLine, /converted=/);
     for (const other of [LOGO, text('Please reply'), text(pgp('Please reply').toString())])
-      assertAttached(await read(mixed(text(armour()), file, other)));
-    assertAttached(await read(mixed(BANNER, smime(mixed(text(armour()), file), bob))));
+      assertAttached(await read(multipartMixed(text(armour()), file, other)));
+    assertAttached(await read(multipartMixed(BANNER, smime(multipartMixed(text(armour()), file), bob))));
   });
 
   it('is cut out of HTML exactly, even if it is written as references', async () => {
     const block = armour().trim().replaceAll('\n', '&#10;').replaceAll('-', '&#45;');
     const mail = await read(html(`<pre>Hello&#10;${block}&#10;Regards</pre>`));
     assertAttached(mail);
-    assert.match(shown(mail), /Hello&#10;\[encrypted text moved by the mail gateway\]&#10;Regards/);
+    assert.match(getVisibleText(mail), /Hello&#10;\[encrypted text moved by the mail gateway\]&#10;Regards/);
   });
 
   it('does not take the text between stray marks with it', async () => {
@@ -178,13 +182,13 @@ describe('content that is encrypted beside other content', () => {
   it('is attached beside a ciphertext that the sender did sign', async () => {
     const mail = await read(text(`${pgp('Please reply', bob)}${armour()}`));
     assertAttached(mail, 'decrypted-message-2.txt');
-    assert.match(shown(mail), /^Please reply/);
+    assert.match(getVisibleText(mail), /^Please reply/);
   });
 
   it('is announced at the top of the body, in the language of the reader', async () => {
     for (const entity of [
-      mixed(BANNER, smime(text(SECRET))),
-      mixed(smime(text(SECRET)), smime(text('two'))),
+      multipartMixed(BANNER, smime(text(SECRET))),
+      multipartMixed(smime(text(SECRET)), smime(text('two'))),
     ]) {
       const { octets, entity: root } = withConversionNotice((await read(entity)).version, 'de');
       const [body = assert.fail()] = findOpeningTexts(octets, root);
@@ -201,30 +205,33 @@ describe('content that is encrypted beside other content', () => {
       const [body = assert.fail()] = findOpeningTexts(octets, root);
       return decodeTextPart(octets, body) ?? '';
     };
-    const signed = mixed(BANNER, smime(text(SECRET), bob));
+    const signed = multipartMixed(BANNER, smime(text(SECRET), bob));
     const mail = await read(signed);
     assert.equal((await openingText(signed)).trim(), SECRET);
-    assert.match(shown(mail), /End of the encrypted and signed text.*disabled any links.*External sender/s);
+    assert.match(
+      getVisibleText(mail),
+      /End of the encrypted and signed text.*disabled any links.*External sender/s,
+    );
     assert.match(mail.statusLine, /converted=disarmed/);
     assert.match(mail.report, /around the encrypted text/);
     assert.doesNotMatch(mail.report, /altered in transit/);
-    assert.match(await openingText(mixed(BANNER, smime(text(SECRET)))), /around the encrypted text/);
+    assert.match(await openingText(multipartMixed(BANNER, smime(text(SECRET)))), /around the encrypted text/);
     const unauthenticated = smime(html('<a href="https://partner.example/">Offer</a>'), undefined, '-aes256');
-    assert.match(await openingText(mixed(BANNER, unauthenticated)), /altered in transit/);
+    assert.match(await openingText(multipartMixed(BANNER, unauthenticated)), /altered in transit/);
   });
 
   it('keeps its hidden subject, its HTML and its files, and the logo beside it', async () => {
     const page = html('<a href="https://partner.example/">Offer</a>');
     const files = [
-      encoded('application/pdf; name=a.pdf', Buffer.from('%PDF')),
-      encoded('text/csv; name=b.csv', Buffer.from('1;2')),
+      base64Part('application/pdf; name=a.pdf', Buffer.from('%PDF')),
+      base64Part('text/csv; name=b.csv', Buffer.from('1;2')),
     ];
-    const content = `Subject: Merger\r\n${mixed(alternative(text(SECRET), page), ...files)}`;
+    const content = `Subject: Merger\r\n${multipartMixed(alternative(text(SECRET), page), ...files)}`;
     const around = [
-      related(html('<img src="cid:logo@x">'), LOGO),
-      encoded('application/pdf; name=bill.pdf', Buffer.from('x')),
+      multipartRelated(html('<img src="cid:logo@x">'), LOGO),
+      base64Part('application/pdf; name=bill.pdf', Buffer.from('x')),
     ];
-    const mail = await read(mixed(...around, smime(content)));
+    const mail = await read(multipartMixed(...around, smime(content)));
     assert.equal(String(mail.files['decrypted-message.txt']), `\ufeffMerger\r\n\r\n${SECRET}`);
     assert.match(
       String(mail.files['decrypted-message.html']),
@@ -238,22 +245,22 @@ describe('content that is encrypted beside other content', () => {
       ],
     );
     assert.match(mail.report, /attached: decrypted-message\.txt, decrypted-message\.html, a\.pdf, b\.csv\./);
-    assert.match(shown(mail), /<img src="cid:logo@x">/);
-    const signed = shown(await read(mixed(...around, smime(content, bob))));
+    assert.match(getVisibleText(mail), /<img src="cid:logo@x">/);
+    const signed = getVisibleText(await read(multipartMixed(...around, smime(content, bob))));
     assert.match(signed, /^Merger\s+We offer.*<a href.*were not part of it: .*bill\.pdf/s);
   });
 
   it('keeps its hidden subject even if it has no text', async () => {
-    const content = `Subject: Merger\r\n${encoded('application/pdf; name=a.pdf', Buffer.from('%PDF'))}`;
-    const { files } = await read(mixed(BANNER, smime(content)));
+    const content = `Subject: Merger\r\n${base64Part('application/pdf; name=a.pdf', Buffer.from('%PDF'))}`;
+    const { files } = await read(multipartMixed(BANNER, smime(content)));
     assert.equal(String(files['decrypted-message.txt']), 'Merger');
     assert.equal(String(files['a.pdf']), '%PDF');
-    assert.match(shown(await read(mixed(BANNER, smime(content, bob)))), /^Merger/);
+    assert.match(getVisibleText(await read(multipartMixed(BANNER, smime(content, bob)))), /^Merger/);
   });
 
   it('loses no part that follows a premature close delimiter', async () => {
     const content = `Content-Type: multipart/mixed; boundary=x\r\n\r\n--x\r\n${text('one')}\r\n--x--\r\n--x\r\n${text('two')}\r\n--x--\r\n`;
-    const { files } = await read(mixed(text('footer'), smime(content)));
+    const { files } = await read(multipartMixed(text('footer'), smime(content)));
     assert.deepEqual(Object.values(files).map(String), ['one', 'two']);
   });
 
@@ -266,7 +273,8 @@ describe('content that is encrypted beside other content', () => {
   });
 
   it('shares one limit between all levels of nesting', async () => {
-    const nest = (entity: string): string => pgpEncrypted(pgp(mixed(...Array<string>(6).fill(entity))));
+    const nest = (entity: string): string =>
+      pgpEncrypted(pgp(multipartMixed(...Array<string>(6).fill(entity))));
     const { verdict } = (await read(nest(nest(nest(pgpEncrypted(pgp(text(SECRET)))))))).version;
     assert.equal(verdict.layers.length, 61);
     assert.equal(verdict.encryption, 'not-opened');
@@ -279,7 +287,7 @@ describe('content that is encrypted beside other content', () => {
     );
     const mail = await read(text(`${armour()}Alice wrote:\n${foreign}`));
     assert.match(String(mail.files['decrypted-message.txt']), /4711/);
-    assert.equal(shown(mail).match(/BEGIN PGP/g)?.length, 1);
+    assert.equal(getVisibleText(mail).match(/BEGIN PGP/g)?.length, 1);
     assert.equal(mail.subject, '[a part could not be decrypted] plans');
   });
 });
@@ -296,7 +304,7 @@ describe('armour that a reply quotes in a blockquote', () => {
   it('stays encrypted below an encrypted reply', async () => {
     const reply = armour(bob);
     const mail = await read(withQuotation(reply, asGmail(reply)));
-    assert.ok(shown(mail).includes(SECRET));
+    assert.ok(getVisibleText(mail).includes(SECRET));
     assert.ok(mail.parts.every((part) => !part.text.includes('Earlier text')));
     assert.doesNotMatch(mail.statusLine, /converted=attached|left=|signature=valid/);
   });
@@ -311,7 +319,7 @@ describe('armour that a reply quotes in a blockquote', () => {
     const mail = await read(
       html(`<blockquote>${asGmail(pgp('Earlier text').toString())}</blockquote>${asGmail(armour(bob))}`),
     );
-    assert.ok(shown(mail).includes(SECRET));
+    assert.ok(getVisibleText(mail).includes(SECRET));
     assert.doesNotMatch(mail.statusLine, /converted=attached|signature=valid/);
   });
 });
@@ -334,7 +342,7 @@ describe('armour that is all there is to see', () => {
       html(asGmail(block).replaceAll(' PGP ', '&nbsp;<span>PGP</span>&nbsp;').replaceAll('<wbr>', '&shy;')),
     indented: (block) => html(`<blockquote>${asGmail(block)}</blockquote>`),
     preformatted: (block) => html(`<pre>${block}</pre>`),
-    'UTF-16': (block) => encoded('text/html; charset=utf-16le', Buffer.from(asGmail(block), 'utf16le')),
+    'UTF-16': (block) => base64Part('text/html; charset=utf-16le', Buffer.from(asGmail(block), 'utf16le')),
     'paragraphs without line breaks': (block) =>
       alternative(text(block), html(`<p>${block.replace('\n\n', '</p>\n<p>')}</p>`)),
     'lines joined by spaces': (block) =>
@@ -379,12 +387,14 @@ describe('HTML around the ciphertext', () => {
       const part = `Content-ID: <secret@x>\r\nContent-Location: secret\r\n${smime(text(SECRET), signer)}`;
       const block = asGmail(armour(signer));
       for (const [open, close] of ATTACKS) {
-        const messages = [mixed, related, alternative].map((join) => join(html(open), part, html(close)));
+        const messages = [multipartMixed, multipartRelated, alternative].map((join) =>
+          join(html(open), part, html(close)),
+        );
         for (const entity of [...messages, html(`Hello${open}${close}${block}${open}`)]) {
           const mail = await read(entity);
-          if (signer) assert.ok(shown(mail).startsWith(SECRET), entity);
+          if (signer) assert.ok(getVisibleText(mail).startsWith(SECRET), entity);
           else assertAttached(mail);
-          assert.doesNotMatch(shown(mail), ACTIVE);
+          assert.doesNotMatch(getVisibleText(mail), ACTIVE);
           for (const { header } of walkEntities(mail.version.entity))
             assert.equal(firstValue(header, 'content-id') ?? firstValue(header, 'content-location'), null);
         }
@@ -402,14 +412,14 @@ describe('HTML around the ciphertext', () => {
     const beacon = html(ATTACKS[0][0]);
     const neighbours = [
       clearSigned(beacon, stage.cmsSign(beacon, [])),
-      related(pkcs7(stage.cmsSign(beacon))),
+      multipartRelated(pkcs7(stage.cmsSign(beacon))),
       pkcs7(stage.cmsEncrypt(beacon, ['-des3'])),
       text('<img src="http://evil.example/', 'text/enriched'),
       `Content-Type: text/plain\r\n${beacon}`,
-      encoded('application/ms-tnef; name=winmail.dat', simpleTnef('hello', [])),
+      base64Part('application/ms-tnef; name=winmail.dat', simpleTnef('hello', [])),
     ];
     for (const neighbour of neighbours) {
-      const { parts } = await read(mixed(neighbour, smime(text(SECRET), bob)));
+      const { parts } = await read(multipartMixed(neighbour, smime(text(SECRET), bob)));
       const holders = parts.filter((part) => part.text.includes(SECRET));
       assert.deepEqual(
         holders.map(({ type }) => type),
@@ -421,13 +431,16 @@ describe('HTML around the ciphertext', () => {
 
   it('does not reach plaintext that is nested in a signed part', async () => {
     const message = text(`From: ${bob}\r\n${smime(text(SECRET))}`, 'message/rfc822');
-    assertAttached(await read(mixed(BANNER, pkcs7(stage.cmsSign(message)))), 'decrypted-message.eml');
-    assertAttached(await read(mixed(BANNER, pkcs7(stage.cmsSign(text(`Hello\n${armour(bob)}`))))));
+    assertAttached(
+      await read(multipartMixed(BANNER, pkcs7(stage.cmsSign(message)))),
+      'decrypted-message.eml',
+    );
+    assertAttached(await read(multipartMixed(BANNER, pkcs7(stage.cmsSign(text(`Hello\n${armour(bob)}`))))));
   });
 
   it('is disarmed in attached plaintext that may have been altered', async () => {
     const page = html('<a href="http://evil.example/">Offer</a>');
-    const mail = await read(mixed(text('footer'), smime(page, undefined, '-aes256')));
+    const mail = await read(multipartMixed(text('footer'), smime(page, undefined, '-aes256')));
     assert.match(String(mail.files['decrypted-message.html']), /Offer.*evil\[\.\]example/);
     assert.doesNotMatch(String(mail.files['decrypted-message.html']), /<a /);
   });
@@ -443,13 +456,15 @@ describe('HTML around the ciphertext', () => {
 it('a file that a client would show or quote under its name gets a type that prevents this', async () => {
   for (const name of ['a.txt', 'a.html', 'a.png', 'a.eml']) {
     const mail = await read(
-      mixed(BANNER, encoded(`application/octet-stream; name=${name}.pgp`, pgp(SECRET))),
+      multipartMixed(BANNER, base64Part(`application/octet-stream; name=${name}.pgp`, pgp(SECRET))),
     );
     assert.deepEqual(mail.parts.at(-1), { type: INERT, name, text: SECRET });
-    assert.match(shown(mail), /<a href/, 'the body needs no disarming');
+    assert.match(getVisibleText(mail), /<a href/, 'the body needs no disarming');
   }
   const winmail = stage.gpg(['--encrypt'], simpleTnef('We offer 4711', []));
-  const mail = await read(mixed(BANNER, encoded('application/octet-stream; name=winmail.dat.pgp', winmail)));
+  const mail = await read(
+    multipartMixed(BANNER, base64Part('application/octet-stream; name=winmail.dat.pgp', winmail)),
+  );
   assert.match(String(mail.files['decrypted-message.txt']), /4711/);
-  assert.doesNotMatch(shown(mail), /4711/);
+  assert.doesNotMatch(getVisibleText(mail), /4711/);
 });

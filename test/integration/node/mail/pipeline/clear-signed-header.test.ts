@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { fieldsNamed, firstValue } from '#domain/formats/mime/header.ts';
-import { parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import { parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 import { bob, multipart } from './opening-stage.ts';
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
@@ -16,13 +16,13 @@ describe('a clear-signed message with a protected header', () => {
     stage = await sendingStage();
     gnupg = new Gnupg('gpg');
     await stage.trust(gnupg.makeKey(bob, ['Key-Type: EDDSA', 'Key-Curve: ed25519']));
-    const passes = (removeSignature: boolean): object[] => [
+    const buildPasses = (removeSignature: boolean): object[] => [
       { actions: [{ do: 'decrypt' }, { do: 'verify', tagSubject: true, removeSignature }] },
     ];
     await stage.publish({
       rules: [
-        { name: 'users', when: { recipient: alice }, passes: passes(false) },
-        { name: 'others', when: { always: true }, passes: passes(true) },
+        { name: 'users', when: { recipient: alice }, passes: buildPasses(false) },
+        { name: 'others', when: { always: true }, passes: buildPasses(true) },
       ],
     });
   });
@@ -41,7 +41,7 @@ describe('a clear-signed message with a protected header', () => {
     );
     const { mails } = await stage.send(`From: ${bob}\r\n${outer}\r\n${signed}`, [to], bob, 'outside');
     const { octets } = mails[0] ?? assert.fail();
-    const { header, contentType } = parsed(octets);
+    const { header, contentType } = parseEntity(octets);
     return {
       subjects: fieldsNamed(header, 'subject').map(({ value }) => value),
       topic: firstValue(header, 'thread-topic'),

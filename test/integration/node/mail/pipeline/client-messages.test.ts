@@ -45,7 +45,7 @@ function signedParts(entity: Buffer): unknown[][] {
   return rest.slice(0, -1).map(([depth, ...row]) => [Number(depth) - 1, ...row]);
 }
 
-const octetsFor = async (content: string, to: string): Promise<Buffer> => {
+const sendAndReceive = async (content: string, to: string): Promise<Buffer> => {
   const latin1 = asSent(mailFrom(alice, to, content)).toString('latin1');
   const { mails } = await sending.send(latin1, [to]);
   return mails[0]?.octets ?? assert.fail('nothing left');
@@ -57,18 +57,18 @@ for (const [name, content] of Object.entries(CLIENT_MESSAGES))
 
     it('is intact when it is signed', async () => {
       await sending.publish(rules({ do: 'sign' }));
-      assert.deepEqual(signedParts(await octetsFor(content, bob)), expected);
+      assert.deepEqual(signedParts(await sendAndReceive(content, bob)), expected);
     });
 
     it('is intact after OpenSSL and GnuPG have decrypted it', async () => {
       const encrypt = { do: 'encrypt', methods: ['smime', 'openpgp'], otherwise: 'back-to-sender' };
       await sending.publish(rules({ do: 'sign' }, encrypt));
-      const smime = await octetsFor(content, bob);
+      const smime = await sendAndReceive(content, bob);
       const inside = partner.run(['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'], smime);
       assert.deepEqual(signedParts(inside), expected);
       await sending.publish(rules(encrypt));
       const armour = /-----BEGIN PGP MESSAGE[\s\S]*END PGP MESSAGE-----/.exec(
-        (await octetsFor(content, dora)).toString('latin1'),
+        (await sendAndReceive(content, dora)).toString('latin1'),
       );
       assert.deepEqual(partsByPython(gpg.mustRun(['--decrypt'], armour?.[0] ?? '')), expected);
     });

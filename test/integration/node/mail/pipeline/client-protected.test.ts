@@ -39,22 +39,22 @@ after(async () => {
 
 const names = ['-from', alice, '-to', bob, '-subject', 'own'];
 const envelope = `From: ${alice}\r\nTo: ${bob}\r\nSubject: own\r\nMIME-Version: 1.0\r\n`;
-const untyped = (mail: string): string => mail.replace(/;\s*smime-type=[\w-]+/, '');
+const removeSmimeType = (mail: string): string => mail.replace(/;\s*smime-type=[\w-]+/, '');
 const armour = (...args: string[]): string =>
   gnupg
     .mustRun(['--armor', ...args], 'the secret plan\r\n')
     .toString()
     .replace(/\r?\n/g, '\r\n');
-const encrypted = (): string =>
+const encryptInClient = (): string =>
   client.run(['cms', '-encrypt', '-aes256', ...names, 'bob.pem'], inner).toString();
-const signed = (...how: string[]): string =>
+const signInClient = (...how: string[]): string =>
   client
     .run(['cms', '-sign', ...how, '-in', 'content', '-signer', 'cert.pem', '-inkey', 'key.pem', ...names])
     .toString();
 const pgpMime = (): string =>
   `${envelope}Content-Type: multipart/encrypted; protocol="application/pgp-encrypted"; boundary=b\r\n\r\n--b\r\nContent-Type: application/pgp-encrypted\r\n\r\nVersion: 1\r\n\r\n--b\r\nContent-Type: application/octet-stream\r\n\r\n${armour('--encrypt', '-r', bob)}\r\n--b--\r\n`;
 
-async function arrived(mail: string): Promise<string> {
+async function sendAndReceive(mail: string): Promise<string> {
   const { mails } = await stage.send(mail, [bob]);
   assert.equal(mails.length, 1);
   return mails[0]!.octets.toString('latin1');
@@ -78,11 +78,11 @@ function openedBy(reader: OpensslPartner, mail: string): string {
 describe('an outgoing message', () => {
   it('is signed, and not encrypted again, when its sender has encrypted it with S/MIME', async () => {
     const forms = {
-      'S/MIME': encrypted(),
-      'S/MIME without its type': untyped(encrypted()),
+      'S/MIME': encryptInClient(),
+      'S/MIME without its type': removeSmimeType(encryptInClient()),
     };
     for (const [name, mail] of Object.entries(forms)) {
-      const text = await arrived(mail);
+      const text = await sendAndReceive(mail);
       assert.match(text, /^Content-Type: multipart\/signed/m, name);
       assert.ok(!text.includes('smime-type=enveloped-data') || name === 'S/MIME', name);
     }
@@ -90,18 +90,18 @@ describe('an outgoing message', () => {
 
   it('gets no signature around it when its sender has encrypted it with OpenPGP', async () => {
     const inline = `${envelope}Content-Type: text/plain\r\n\r\n${armour('--encrypt', '-r', bob)}`;
-    for (const mail of [pgpMime(), inline]) assert.equal(await arrived(mail), mail);
+    for (const mail of [pgpMime(), inline]) assert.equal(await sendAndReceive(mail), mail);
   });
 
   it('is encrypted, and not signed again, when its sender has signed it', async () => {
     const forms = {
-      clear: signed(),
-      opaque: signed('-nodetach'),
-      'opaque without its type': untyped(signed('-nodetach')),
+      clear: signInClient(),
+      opaque: signInClient('-nodetach'),
+      'opaque without its type': removeSmimeType(signInClient('-nodetach')),
       'inline PGP': `${envelope}Content-Type: text/plain\r\n\r\n${armour('--clearsign')}`,
     };
     for (const [name, mail] of Object.entries(forms)) {
-      const opened = openedBy(partner, await arrived(mail));
+      const opened = openedBy(partner, await sendAndReceive(mail));
       if (name === 'inline PGP') assert.match(opened, /BEGIN PGP SIGNED MESSAGE/);
       else {
         partner.file('signed.eml', Buffer.from(opened, 'latin1'));
@@ -117,7 +117,7 @@ describe('an outgoing message', () => {
     const dave = 'dave@example.org';
     await stage.withdraw(dave);
     const { mails, mail } = await stage.send(
-      signed().replace(`From: ${alice}`, `From: ${dave}`),
+      signInClient().replace(`From: ${alice}`, `From: ${dave}`),
       [gil],
       dave,
     );
@@ -127,8 +127,8 @@ describe('an outgoing message', () => {
 
   it('is signed again where its sender’s signature would not show inside OpenPGP', async () => {
     const forms = {
-      clear: signed(),
-      opaque: signed('-nodetach'),
+      clear: signInClient(),
+      opaque: signInClient('-nodetach'),
       'inline PGP': `${envelope}Content-Type: text/plain\r\n\r\n${armour('--clearsign')}`,
     };
     for (const [name, mail] of Object.entries(forms)) {
@@ -151,18 +151,21 @@ describe('an outgoing message', () => {
   it('is signed again when its sender has signed it with PGP/MIME and it is encrypted with S/MIME', async () => {
     const signature = `Content-Type: application/pgp-signature\r\n\r\n${gnupg.mustRun(['--armor', '--detach-sign'], inner)}`;
     const mail = `${envelope}Content-Type: multipart/signed; protocol="application/pgp-signature"; boundary=b\r\n\r\n--b\r\n${inner}\r\n--b\r\n${signature}\r\n--b--\r\n`;
-    const content = partner.run(['cms', '-verify', '-noverify'], openedBy(partner, await arrived(mail)));
+    const content = partner.run(
+      ['cms', '-verify', '-noverify'],
+      openedBy(partner, await sendAndReceive(mail)),
+    );
     assert.match(content.toString(), /the secret plan.*BEGIN PGP SIGNATURE/s);
   });
 
   it('is still encrypted when only a part of its text is', async () => {
     const mail = `${envelope}Content-Type: text/plain\r\n\r\nmy comment\r\n${armour('--encrypt', '-r', bob)}`;
-    assert.ok(!(await arrived(mail)).includes('my comment'));
+    assert.ok(!(await sendAndReceive(mail)).includes('my comment'));
   });
 });
 
 describe('an incoming message for the key of the recipient’s mail client', () => {
-  const arriving = async (recipient: string, certificate: Buffer): Promise<string> => {
+  const receiveEncrypted = async (recipient: string, certificate: Buffer): Promise<string> => {
     partner.file('to.pem', certificate);
     const args = ['cms', '-encrypt', '-aes256', '-from', bob, '-to', recipient, '-subject', 'plan', 'to.pem'];
     const { mails } = await stage.send(partner.run(args, inner).toString(), [recipient], bob, 'outside');
@@ -170,10 +173,13 @@ describe('an incoming message for the key of the recipient’s mail client', () 
   };
 
   it('stays encrypted and keeps its subject, and is a problem only if nobody has such a key', async () => {
-    const text = await arriving(alice, client.certificate);
+    const text = await receiveEncrypted(alice, client.certificate);
     assert.match(text, /^Subject: plan\r$/m);
     assert.match(text, /^X-Sealgate-Status: .*status=not-opened;/m);
     assert.match(openedBy(client, text), /the secret plan/);
-    assert.match(await arriving('dora@example.org', partner.certificate), /^Subject: \[.*\] plan\r$/m);
+    assert.match(
+      await receiveEncrypted('dora@example.org', partner.certificate),
+      /^Subject: \[.*\] plan\r$/m,
+    );
   });
 });

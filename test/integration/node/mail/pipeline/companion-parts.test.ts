@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import {
   bob,
+  buildMessage,
   dora,
-  mailOf,
   multipart,
   type OpeningStage,
   openingStage,
@@ -24,10 +24,10 @@ const encrypt = (content: string, ...args: string[]): Buffer => stage.gpg([...ar
 const signedBy = (address: string): string[] => ['--sign', '--local-user', address];
 const signedText = (): string => text(encrypt('see the offer\n', '--armor', ...signedBy(bob)));
 const readParts = (...parts: string[]): Promise<ReadMail> =>
-  stage.read(mailOf(multipart('multipart/mixed', ...parts)));
+  stage.read(buildMessage(multipart('multipart/mixed', ...parts)));
 
 describe('PGP/MIME that was converted to multipart/mixed', () => {
-  const converted = (body: string): Promise<ReadMail> => {
+  const readConverted = (body: string): Promise<ReadMail> => {
     const entity = `Subject: the real subject\r\nContent-Type: text/plain; protected-headers="v1"\r\n\r\nsecret plans\r\n`;
     return readParts(
       text(body),
@@ -37,14 +37,14 @@ describe('PGP/MIME that was converted to multipart/mixed', () => {
   };
 
   it('counts as intact behind the placeholder of Proton Mail Bridge', async () => {
-    const read = await converted('Empty Message');
+    const read = await readConverted('Empty Message');
     assert.equal(read.status, 'decrypted-verified');
     assert.equal(read.subject, 'the real subject');
     assert.equal(read.text.trim(), 'secret plans');
   });
 
   it('keeps any other text, which is not signed', async () => {
-    const read = await converted('Empty Message\r\nPay to the new account.');
+    const read = await readConverted('Empty Message\r\nPay to the new account.');
     assert.equal(read.status, 'decrypted-not-verified');
     assert.match(read.text, /new account/);
   });
@@ -63,7 +63,7 @@ describe('the text of a message in an encrypted file', () => {
       file('encrypted.asc', armour, 'text/plain'),
       file('msg.gpg', encrypt(WORDS)),
     ])
-      for (const read of [await readParts(text(''), part), await stage.read(mailOf(part))]) {
+      for (const read of [await readParts(text(''), part), await stage.read(buildMessage(part))]) {
         assert.equal(read.status, 'decrypted');
         assert.deepEqual(bodyText(read), WORDS);
         assert.deepEqual(read.files, {});

@@ -63,7 +63,7 @@ describe('the energy market profile', () => {
   }
 
   /** Every algorithm and parameter that `openssl cms -cmsout -print` shows in the envelope and the inner signature. */
-  function algorithmsOf(left: Left): string[] {
+  function getAlgorithms(left: Left): string[] {
     const [mail] = left.mails;
     assert.ok(mail, JSON.stringify(left.mail.bounced));
     const print = (message: Buffer): string =>
@@ -73,11 +73,11 @@ describe('the energy market profile', () => {
     const signer = print(inside)
       .replace(/^[\s\S]*signerInfos/, '')
       .replace(/signedAttrs[\s\S]*(?=signatureAlgorithm)/, '');
-    const named = (text: string): string[] =>
+    const parseAlgorithmNames = (text: string): string[] =>
       [...text.matchAll(/lgorithm: *([\w-]+) \(|OBJECT +:([a-z][\w-]+)/g)].map(
         ([, first, second]) => first ?? second!,
       );
-    return [...named(print(mail.octets)), 'signed', ...named(signer)].filter(
+    return [...parseAlgorithmNames(print(mail.octets)), 'signed', ...parseAlgorithmNames(signer)].filter(
       (name) => !name.endsWith('Name'),
     );
   }
@@ -87,12 +87,12 @@ describe('the energy market profile', () => {
 
   it('is followed for content, key and signature, and can be chosen for a whole domain', async () => {
     await choose('stadtwerk.example', 'energy-market');
-    assert.deepEqual(algorithmsOf(await stage.send(MAIL, [market])), [...OAEP, 'aes-128-gcm', ...SIGNED]);
+    assert.deepEqual(getAlgorithms(await stage.send(MAIL, [market])), [...OAEP, 'aes-128-gcm', ...SIGNED]);
   });
 
   it('can be overridden for one address', async () => {
     await choose(market, 'energy-market-cbc');
-    assert.deepEqual(algorithmsOf(await stage.send(MAIL, [market])), [...OAEP, 'aes-256-cbc', ...SIGNED]);
+    assert.deepEqual(getAlgorithms(await stage.send(MAIL, [market])), [...OAEP, 'aes-256-cbc', ...SIGNED]);
   });
 
   it('bounces a message that cannot comply, whatever the rule says', async () => {
@@ -110,14 +110,14 @@ describe('the energy market profile', () => {
     } finally {
       gpg.close();
     }
-    const returned = async (): Promise<string> => {
+    const expectBounce = async (): Promise<string> => {
       const { mails, mail } = await stage.send(MAIL.replaceAll(market, second), [second]);
       assert.deepEqual(mails, []);
       assert.equal(mail.bounced[0]?.failure, 'recipient-key-missing');
       return mail.plans[0]!.reasons.map(formatReason).join('\n');
     };
     assert.match(
-      await returned(),
+      await expectBounce(),
       /OpenPGP not possible: the profile energy-market allows S\/MIME only[\s\S]*not sent unencrypted/,
     );
     const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', 'ec.key'];
@@ -125,7 +125,7 @@ describe('the energy market profile', () => {
     partner.run(['req', '-x509', ...key, '-out', 'ec.pem', '-config', 'ec']);
     await stage.importCertificate(readFileSync(join(partner.folder, 'ec.pem')));
     assert.match(
-      await returned(),
+      await expectBounce(),
       /S\/MIME not possible: the profile energy-market requires a certificate with an RSA key/,
     );
   });

@@ -46,29 +46,30 @@ async function found(there: Buffer, here: Buffer | null, address = bob): Promise
       return { availableMethods: [] };
     },
   };
-  const ask = (async (question: string, params: never) => answers[question]!(params)) as unknown as CallMain;
+  const callMain = (async (question: string, params: never) =>
+    answers[question]!(params)) as unknown as CallMain;
   const mail = { spoolId: 'x', messageId: null };
   if (here)
     await importKeyUpdates(
-      { fingerprint: fingerprintOf(), address, source: 'Server', files: [there] },
+      { fingerprint: readFingerprint(), address, source: 'Server', files: [there] },
       Date.now(),
-      ask,
+      callMain,
     );
   else
     assert.equal(
-      (await findKeys(new Map([[address, ['openpgp']]]), mail, Date.now(), ask)).mayHaveChanged,
+      (await findKeys(new Map([[address, ['openpgp']]]), mail, Date.now(), callMain)).mayHaveChanged,
       true,
     );
   return reported.flatMap(({ openPgp }) => openPgp);
 }
-const fingerprintOf = (): string =>
+const readFingerprint = (): string =>
   (readdirSync(join(partner.folder, 'openpgp-revocs.d'))[0] ?? '').replace('.rev', '').toLowerCase();
 
 describe('a key on a server', () => {
   it('is imported for the address that it names, if it is new and usable for encryption', async () => {
     assert.deepEqual(
       (await found(first, null)).map(({ fingerprint }) => fingerprint),
-      [fingerprintOf()],
+      [readFingerprint()],
     );
     assert.deepEqual(await found(revoked, null), []);
     assert.deepEqual(await found(first, null, 'ann@partner.example'), []);

@@ -50,7 +50,7 @@ after(async () => {
 const messageFrom = (from = alice): string =>
   `From: ${from}\nTo: ${bob}\nSubject: plans\nContent-Type: text/plain\n\nour plans\n`;
 
-async function signed(sign: object, from = alice): Promise<Buffer> {
+async function sendSigned(sign: object, from = alice): Promise<Buffer> {
   await ours.publish({
     rules: [{ name: 'out', when: { always: true }, passes: [{ actions: [{ do: 'sign', ...sign }] }] }],
   });
@@ -83,7 +83,7 @@ async function assign(key: string, target = DOMAIN, type: 'AssignKey' | 'Unassig
 }
 
 /** Imports it as an operator, and returns its ID. */
-async function imported(der: Uint8Array): Promise<string> {
+async function importCertificate(der: Uint8Array): Promise<string> {
   const certificate = readCertificate(der);
   const { sha256 } = certificate;
   const facts = toCertificateDetails(certificate, null);
@@ -96,7 +96,7 @@ async function imported(der: Uint8Array): Promise<string> {
 }
 
 const ofOpenssl = (who: string): Promise<string> =>
-  imported(openssl.run(['x509', '-in', `${who}.pem`, '-outform', 'DER']));
+  importCertificate(openssl.run(['x509', '-in', `${who}.pem`, '-outform', 'DER']));
 
 const domainUser = () =>
   ours.models.users.findEnrolled(domainKeysAddress(DOMAIN)) ?? assert.fail('the domain has no keys');
@@ -105,7 +105,7 @@ const OTHER_SIGNER = /^The signature is intact, but the signer is not the sender
 
 describe('a message with a domain signature', () => {
   it('in S/MIME verifies with OpenSSL, and names the domain', async () => {
-    const mail = await signed({ as: 'domain' });
+    const mail = await sendSigned({ as: 'domain' });
     const authorities = [...ours.models.cas.listActive()].map(({ facts }) => fromBase64Url(facts.der));
     const root = authorities.find((der) => readCertificate(der).isSelfIssued);
     openssl.run(['x509', '-inform', 'DER', '-out', 'ours.pem'], Buffer.from(root ?? assert.fail()));
@@ -124,10 +124,10 @@ describe('a message with a domain signature', () => {
   });
 
   it('is valid for the partner once an operator there has assigned the certificate', async () => {
-    const mail = await signed({ as: 'domain' });
+    const mail = await sendSigned({ as: 'domain' });
     assert.match((await verifyAtPartner(mail)).report, /NOT valid/);
     const { certificate } = domainUser().smime!.signature;
-    const id = await imported(fromBase64Url(ours.models.certificates.get(certificate)!.facts.der));
+    const id = await importCertificate(fromBase64Url(ours.models.certificates.get(certificate)!.facts.der));
     await assign(id);
     const { status, report } = await verifyAtPartner(mail);
     assert.match(report, /^Signed by the gateway of example\.org, not by the sender in person\./);
@@ -136,7 +136,7 @@ describe('a message with a domain signature', () => {
   });
 
   it('is not valid for a sender in another domain or a subdomain, or for two senders', async () => {
-    const mail = (await signed({ as: 'domain' })).toString('latin1');
+    const mail = (await sendSigned({ as: 'domain' })).toString('latin1');
     for (const from of ['boss@partner.example', 'x@sub.example.org', `${alice}, boss@example.org`]) {
       const { report } = await verifyAtPartner(
         mail.replace(`From: ${alice}`, `From: ${from}`),
@@ -148,7 +148,7 @@ describe('a message with a domain signature', () => {
   });
 
   it('in OpenPGP verifies with GnuPG, and is valid for the partner once the key is assigned', async () => {
-    const mail = await signed({ as: 'domain', method: 'openpgp' });
+    const mail = await sendSigned({ as: 'domain', method: 'openpgp' });
     const { keyId, fingerprint } = domainUser().openPgp!;
     const publicKey = fromBase64Url(ours.models.ownKeys.get(keyId)!.facts.publicKey);
     gnupg.run(['--import'], Buffer.from(publicKey));
@@ -176,11 +176,11 @@ describe('signing as the domain only if needed', () => {
     const dora = 'dora@example.org';
     const asNeeded = { as: 'domain-if-needed' };
     const names = async (): Promise<string> => {
-      openssl.run(['cms', '-verify', '-noverify', '-signer', 'by.pem'], await signed(asNeeded, dora));
+      openssl.run(['cms', '-verify', '-noverify', '-signer', 'by.pem'], await sendSigned(asNeeded, dora));
       return openssl.run(['x509', '-in', 'by.pem', '-noout', '-email']).toString();
     };
     assert.match(await names(), /^domain-/);
-    await signed({}, dora);
+    await sendSigned({}, dora);
     assert.equal((await names()).trim(), dora);
   });
 });

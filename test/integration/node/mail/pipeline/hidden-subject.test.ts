@@ -9,12 +9,12 @@ import { walkEntities } from '#domain/formats/mime/tree.ts';
 import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import { buildInnerEntity } from '#node/mail/pipeline/content/inner-entity.ts';
 import { withoutSignatures } from '#node/mail/pipeline/rewrite/remove-signatures.ts';
-import { joinBytes, parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import { joinBytes, parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 import { readByPython } from '#test/support/mail-reader.ts';
 import {
   bob,
+  buildMessage,
   clearSigned,
-  mailOf,
   multipart,
   type OpeningStage,
   openingStage,
@@ -37,14 +37,14 @@ const part = (type: string, body: string, encoding = '8bit'): string =>
 const base64Part = (type: string, bytes: Buffer): string =>
   part(type, `${bytes.toString('base64')}\r\n`, 'base64');
 const toMessage = (entity: string, subject = ENCODED_SUBJECT): Buffer =>
-  Buffer.from(mailOf(entity).replace('Subject: plans', `Subject: ${subject}`), 'latin1');
+  Buffer.from(buildMessage(entity).replace('Subject: plans', `Subject: ${subject}`), 'latin1');
 
 type Protection = Parameters<typeof buildInnerEntity> extends [unknown, ...infer Rest] ? Rest : never;
 
 function protect(message: Buffer, protection: Protection = ['smime', true, 'hidden']): Buffer {
   const version = {
     octets: toOctets(message),
-    entity: parsed(message),
+    entity: parseEntity(message),
     verdict: NO_PROTECTION,
     isUnwrapped: false,
   };
@@ -58,7 +58,7 @@ const encrypt = (inner: string | Buffer): string => pkcs7(stage.cmsEncrypt(inner
 
 /** The type and decoded bytes of every entity. */
 const outline = (message: Buffer): string[] =>
-  [...walkEntities(parsed(message))].map((entity) => {
+  [...walkEntities(parseEntity(message))].map((entity) => {
     const body = entity.children.length > 0 ? [] : decodedBody(toOctets(message), entity);
     return `${entity.contentType.value} ${Buffer.from(concatChunks(body)).toString('latin1')}`;
   });
@@ -154,7 +154,7 @@ describe('the legacy display element', () => {
   });
 
   it("is removed in other senders' forms, but never with the author's text", async () => {
-    const labelled = (type: string, body: string): string =>
+    const labelledPart = (type: string, body: string): string =>
       `Subject: Offer\r\n${part(`${type}; hp=cipher; hp-legacy-display="1"`, body, '7bit')}`;
     const element = "<DIV id=a class='x header-protection-legacy-display'><div>Subject: Offer</div>";
     for (const [type, body, expected = body] of [
@@ -164,9 +164,9 @@ describe('the legacy display element', () => {
       ['text/html', `${element}</DIV><div>Hello</div>`, '<div>Hello</div>'],
       ['text/html', `${element}Hello`],
     ] as const)
-      assert.deepEqual(outline(await receive(labelled(type, body))), [`${type} ${expected}`]);
-    const onlySigned = pkcs7(stage.cmsSign(labelled('text/plain', 'Subject: Offer\r\n\r\nHello\r\n')));
-    assert.match((await stage.read(mailOf(onlySigned))).text, /^Subject: Offer/);
+      assert.deepEqual(outline(await receive(labelledPart(type, body))), [`${type} ${expected}`]);
+    const onlySigned = pkcs7(stage.cmsSign(labelledPart('text/plain', 'Subject: Offer\r\n\r\nHello\r\n')));
+    assert.match((await stage.read(buildMessage(onlySigned))).text, /^Subject: Offer/);
   });
 });
 

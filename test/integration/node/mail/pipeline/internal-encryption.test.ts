@@ -32,7 +32,7 @@ const inward = (otherwise: string, to: object = { to: 'client' }) => ({
   ],
 });
 const inner = 'Content-Type: text/plain\r\n\r\nthe secret plan\r\n';
-const mailOf = (to: string, subject: string): string =>
+const buildMessage = (to: string, subject: string): string =>
   `From: Bob <${bob}>\r\nTo: ${to}\r\nSubject: ${subject}\r\nMIME-Version: 1.0\r\n${inner}`;
 
 let stage: SendingStage;
@@ -81,7 +81,7 @@ function openedByClient(mail: string): string {
     .toString('latin1');
 }
 
-function encrypted(certificate: Buffer, content: string, subject: string): string {
+function encryptMessage(certificate: Buffer, content: string, subject: string): string {
   partner.file(
     'to.pem',
     `-----BEGIN CERTIFICATE-----\n${certificate.toString('base64').replace(/.{64}/g, '$&\n')}\n-----END CERTIFICATE-----\n`,
@@ -92,11 +92,11 @@ function encrypted(certificate: Buffer, content: string, subject: string): strin
 
 describe('incoming mail', () => {
   it('is encrypted to the certificate of the recipient’s mail client, whether it arrived unencrypted or encrypted for the gateway', async () => {
-    const clear = await only(mailOf(alice, 'in clear'), alice);
+    const clear = await only(buildMessage(alice, 'in clear'), alice);
     assert.ok(!clear.includes('secret plan'));
     assert.match(openedByClient(clear), /the secret plan/);
 
-    const closed = encrypted(gatewayCertificate(), inner, 'for the gateway');
+    const closed = encryptMessage(gatewayCertificate(), inner, 'for the gateway');
     assert.ok(!closed.includes('secret plan'));
     const again = await only(closed, alice);
     assert.match(again, /smime-type=enveloped-data/);
@@ -106,11 +106,11 @@ describe('incoming mail', () => {
 
   it('keeps a subject hidden that its sender has hidden (RFC 9788)', async () => {
     const content = `Subject: merger with Acme\r\nFrom: Bob <${bob}>\r\nTo: ${alice}\r\nContent-Type: text/plain; hp="cipher"\r\n\r\nthe secret plan\r\n`;
-    const again = await only(encrypted(gatewayCertificate(), content, '[...]'), alice);
+    const again = await only(encryptMessage(gatewayCertificate(), content, '[...]'), alice);
     assert.ok(!again.includes('with Acme'));
     assert.match(again, /^Subject: \[\.\.\.\]\r$/m);
     assert.match(openedByClient(again), /^Subject: merger with Acme\r$/m);
-    const known = encrypted(gatewayCertificate(), content, 'merger with Acme');
+    const known = encryptMessage(gatewayCertificate(), content, 'merger with Acme');
     assert.match(await only(known, alice), /^Subject: merger with Acme\r$/m);
   });
 
@@ -126,13 +126,16 @@ describe('incoming mail', () => {
       '-inkey',
       'key.pem',
     ]);
-    const again = await only(encrypted(gatewayCertificate(), signed.toString('latin1'), 'signed'), alice);
+    const again = await only(
+      encryptMessage(gatewayCertificate(), signed.toString('latin1'), 'signed'),
+      alice,
+    );
     assert.match(again, /^X-Sealgate-Status: .*status=decrypted-verified;/m);
     assert.match(openedByClient(again), /the secret plan/);
   });
 
   it('passes unchanged if only the recipient’s mail client can decrypt it', async () => {
-    const own = encrypted(
+    const own = encryptMessage(
       Buffer.from(client.certificate.toString().replace(/-----.*-----|\s/g, ''), 'base64'),
       inner,
       'own',
@@ -143,7 +146,7 @@ describe('incoming mail', () => {
   });
 
   it('is encrypted to an OpenPGP key in the same way', async () => {
-    const mail = await only(mailOf(carol, 'to carol'), carol);
+    const mail = await only(buildMessage(carol, 'to carol'), carol);
     assert.match(mail, /multipart\/encrypted/);
     const armour = /-----BEGIN PGP MESSAGE-----.*-----END PGP MESSAGE-----/s.exec(mail)?.[0] ?? '';
     assert.match(gnupg.mustRun(['--decrypt'], armour).toString(), /the secret plan/);
@@ -151,13 +154,13 @@ describe('incoming mail', () => {
 
   it('never uses the key that the gateway holds: without another key, the rule decides', async () => {
     const dora = 'dora@example.org';
-    const { mails, mail } = await stage.send(mailOf(dora, 'to dora'), [dora], bob, 'outside');
+    const { mails, mail } = await stage.send(buildMessage(dora, 'to dora'), [dora], bob, 'outside');
     assert.equal(mails.length, 0);
     assert.equal(mail.bounced[0]?.failure, 'recipient-key-missing');
     await stage.publish(inward('clear'));
-    assert.match(await only(mailOf(dora, 'to dora'), dora), /the secret plan/);
+    assert.match(await only(buildMessage(dora, 'to dora'), dora), /the secret plan/);
     await stage.publish(inward('hold'));
-    const quarantined = await stage.send(mailOf(dora, 'to dora'), [dora], bob, 'outside');
+    const quarantined = await stage.send(buildMessage(dora, 'to dora'), [dora], bob, 'outside');
     assert.deepEqual(
       quarantined.mail.quarantined.map(({ reason }) => reason),
       ['client-key-missing'],
@@ -171,8 +174,8 @@ describe('incoming mail', () => {
       [bob],
       'eva@example.org',
     );
-    assert.match(await only(mailOf('eva@example.org', 'to eva'), 'eva@example.org'), /smime-type=/);
-    assert.match(openedByClient(await only(mailOf(alice, 'to alice'), alice)), /the secret plan/);
+    assert.match(await only(buildMessage('eva@example.org', 'to eva'), 'eva@example.org'), /smime-type=/);
+    assert.match(openedByClient(await only(buildMessage(alice, 'to alice'), alice)), /the secret plan/);
   });
 });
 
@@ -184,7 +187,11 @@ describe('a message that its recipient resends for decryption', () => {
 
   async function resent(content: string, certificate = gatewayCertificate()): Promise<string> {
     const status = 'X-Sealgate-Status: v=1; status=not-opened; encryption=not-opened\n';
-    const { mails } = await stage.send(status + encrypted(certificate, content, 'again'), [alice], alice);
+    const { mails } = await stage.send(
+      status + encryptMessage(certificate, content, 'again'),
+      [alice],
+      alice,
+    );
     return (mails[0] ?? assert.fail()).octets.toString('latin1').replaceAll('=\r\n', '');
   }
 

@@ -121,7 +121,7 @@ const publish = (meetingRequests?: string): Promise<void> =>
     ...(meetingRequests && { meetingRequests }),
   });
 
-async function arrived(mail: string): Promise<string> {
+async function sendAndReceive(mail: string): Promise<string> {
   const { mails } = await stage.send(mail, [bob]);
   assert.equal(mails.length, 1);
   return mails[0]!.octets.toString('latin1');
@@ -130,8 +130,8 @@ async function arrived(mail: string): Promise<string> {
 /** A calendar looks for exactly this part, and reads the whole event. */
 function canAccept(mail: string, method: string): void {
   assert.match(mail, new RegExp(`^Content-Type: text/calendar;.*?method="?${method}\\b`, 'ms'));
-  const shown = readByPython([Buffer.from(mail, 'latin1')])[0]!;
-  const calendars = shown.texts.filter((text) => text.includes('BEGIN:VCALENDAR'));
+  const parsedMail = readByPython([Buffer.from(mail, 'latin1')])[0]!;
+  const calendars = parsedMail.texts.filter((text) => text.includes('BEGIN:VCALENDAR'));
   assert.equal(calendars.length, 1);
   assert.equal(calendars[0]!.replace(/\r?\n/g, '\r\n').trim(), event(method).trim());
 }
@@ -143,13 +143,13 @@ describe('meeting requests', () => {
     );
     await publish('untouched');
     for (const { name, method, entity } of all) {
-      const untouched = await arrived(invitation(entity));
+      const untouched = await sendAndReceive(invitation(entity));
       assert.ok(untouched.includes(Buffer.from(entity).toString('latin1')), `${name}: as it came`);
       canAccept(untouched, method);
     }
     await publish('signed');
     for (const { name, method, entity } of all) {
-      const signed = await arrived(invitation(entity));
+      const signed = await sendAndReceive(invitation(entity));
       assert.match(signed, /^Content-Type: multipart\/signed/m, name);
       canAccept(signed, method);
       partner.file('in.eml', Buffer.from(signed, 'latin1'));
@@ -161,28 +161,32 @@ describe('meeting requests', () => {
     const request = FORMS.Outlook!('REQUEST');
     for (const setting of [undefined, 'encrypted']) {
       await publish(setting);
-      assert.match(await arrived(invitation(request)), /smime-type=enveloped-data/);
+      assert.match(await sendAndReceive(invitation(request)), /smime-type=enveloped-data/);
     }
     await publish('untouched');
-    assert.match(await arrived(invitation(request, '{secure} Handover')), /smime-type=enveloped-data/);
-    const message = await arrived(invitation(plain));
+    assert.match(await sendAndReceive(invitation(request, '{secure} Handover')), /smime-type=enveloped-data/);
+    const message = await sendAndReceive(invitation(plain));
     assert.match(message, /smime-type=enveloped-data/, 'other mail has nothing to do with it');
   });
 
   it('have the attendee who forwards them as their author, not their organiser', async () => {
     await publish('signed');
     const boss = 'boss@example.org';
-    const authorOf = async (entity: string, sender: string, mailFrom: string): Promise<string | null> => {
+    const readAuthor = async (entity: string, sender: string, mailFrom: string): Promise<string | null> => {
       const mail = invitation(entity).replace(/^From: .*/, `From: ${boss}\r\nSender: ${sender}`);
       return (await stage.send(mail, [bob], mailFrom)).mail.facts.author;
     };
     const request = FORMS.Outlook!('REQUEST');
-    assert.equal(await authorOf(request, alice, alice), alice);
-    assert.equal(await authorOf(several('mixed', 'outer', request, file('x')), alice, alice), alice);
-    assert.equal(await authorOf(request, 'new@example.org', 'new@example.org'), 'new@example.org');
-    assert.equal(await authorOf(request, alice, boss), null);
-    assert.equal(await authorOf(request, 'notification@calendar.example', boss), boss);
-    assert.equal(await authorOf(plain, alice, alice), boss, 'a delegate writes other messages for the boss');
+    assert.equal(await readAuthor(request, alice, alice), alice);
+    assert.equal(await readAuthor(several('mixed', 'outer', request, file('x')), alice, alice), alice);
+    assert.equal(await readAuthor(request, 'new@example.org', 'new@example.org'), 'new@example.org');
+    assert.equal(await readAuthor(request, alice, boss), null);
+    assert.equal(await readAuthor(request, 'notification@calendar.example', boss), boss);
+    assert.equal(
+      await readAuthor(plain, alice, alice),
+      boss,
+      'a delegate writes other messages for the boss',
+    );
   });
 
   it('can be accepted here when a partner has encrypted them', async () => {

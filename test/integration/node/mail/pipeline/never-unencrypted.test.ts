@@ -132,7 +132,7 @@ const random = fc.record({
 });
 type Random = typeof random extends fc.Arbitrary<infer Value> ? Value : never;
 
-const failing = (): never => {
+const throwUnavailable = (): never => {
   throw new Error('the process does not answer');
 };
 
@@ -140,11 +140,11 @@ function answerer({ signingKeys, stamp, tls, readerFails }: Random & { readerFai
   const own = { keyId: 'k', certificate: CERTIFICATE, chain: [], encryptionCertificate: null };
   const answers: Readonly<Record<string, () => unknown>> = {
     signingKeys: () => {
-      if (signingKeys === 'fails') failing();
+      if (signingKeys === 'fails') throwUnavailable();
       return { smime: signingKeys === 'there' ? own : null, openpgp: null };
     },
     timeStamp: () =>
-      stamp === 'fails' ? failing() : { token: null, reason: 'refused', isLate: stamp === 'late' },
+      stamp === 'fails' ? throwUnavailable() : { token: null, reason: 'refused', isLate: stamp === 'late' },
     letterhead: () => buildLetterhead(EMPTY_TEMPLATE, undefined, 'example.org', 'en'),
     takeAlertQuota: () => ({ kind: 'send' }),
     tlsMethod: () => ({
@@ -157,10 +157,10 @@ function answerer({ signingKeys, stamp, tls, readerFails }: Random & { readerFai
   return async (question: string, params: unknown): Promise<unknown> =>
     question === 'readDocuments' && !readerFails
       ? documents.read(params as DocumentRequest)
-      : (answers[question] ?? failing)();
+      : (answers[question] ?? throwUnavailable)();
 }
 
-function later(facts: FactsResponse, keysThen: Random['keysThen']): FactsResponse {
+function factsOnRetry(facts: FactsResponse, keysThen: Random['keysThen']): FactsResponse {
   if (keysThen === 'there') return facts;
   const key = { gone: null, wrong: Buffer.from('no key at all'), 'for signatures': ED25519 }[keysThen];
   const recipients = facts.recipients.map((recipient) => ({
@@ -188,7 +188,7 @@ function createRuleSet({ when, isMonitored, methods, otherwise, sign, form, time
   return read.ruleSet;
 }
 
-async function queuedOf(
+async function queueCopies(
   given: Random,
   layout: PipelinePorts['settings']['layout'],
   message = MAIL,
@@ -205,7 +205,7 @@ async function queuedOf(
     },
     callMain: answerer(given),
     keys: {
-      sign: async () => (given.signature === 'made' ? Buffer.alloc(64, 1) : failing()),
+      sign: async () => (given.signature === 'made' ? Buffer.alloc(64, 1) : throwUnavailable()),
       mac: async () => Buffer.alloc(32, 1),
     },
     queue: { write: async (copies: readonly QueueCopy[]) => void queued.push(...copies) },
@@ -221,12 +221,14 @@ async function queuedOf(
   const parsed = parseMail({ header, octets: toOctets(Buffer.from(message)) });
   assert.ok(parsed.kind === 'continue');
   const policy = { ruleSet: compileRuleSet(ruleSet) };
-  const askFacts = async (question: object) => ({
+  const answerFactsRequest = async (question: object) => ({
     facts: factsAbout(question as FactsRequest),
     policy,
     getPolicy: () => policy,
   });
-  const { mail, facts } = await classify(parsed.value, askFacts, () => assert.fail('no directory here'));
+  const { mail, facts } = await classify(parsed.value, answerFactsRequest, () =>
+    assert.fail('no directory here'),
+  );
   const opened = await decryptMessage(mail, facts, () => ruleSet, ports);
   const searched = await withContentFindings(opened, () => policy.ruleSet, ports.callMain);
   const planned = {
@@ -251,7 +253,7 @@ async function queuedOf(
       settings,
       ports,
     );
-    const done = await protectMessage(stamped, later(facts, given.keysThen), commands, ports);
+    const done = await protectMessage(stamped, factsOnRetry(facts, given.keysThen), commands, ports);
     await enqueueMessage(done, false, ports);
   } catch (error) {
     // It stays in the spool and is retried.
@@ -278,7 +280,7 @@ describe('a message whose rule requires encryption', () => {
     let sealed = 0;
     let bound = 0;
     const check = async (given: Random): Promise<void> => {
-      for (const { header, chunks } of await queuedOf(given, folder.layout)) {
+      for (const { header, chunks } of await queueCopies(given, folder.layout)) {
         if (header.tls) {
           bound += 1;
           assert.equal(given.tls, 'dane');
@@ -319,10 +321,10 @@ describe('a message that has come back after TLS failed', () => {
       otherwise: 'clear',
       keysThen: 'there',
     } as unknown as Random;
-    const queued = async (tls: Random['tls']): Promise<QueueCopy[]> =>
-      (await queuedOf({ ...given, tls }, folder.layout)).filter(({ header }) => header.kind !== 'notice');
-    const first = await queued('dane');
-    const second = await queued('failed');
+    const queueWithTls = async (tls: Random['tls']): Promise<QueueCopy[]> =>
+      (await queueCopies({ ...given, tls }, folder.layout)).filter(({ header }) => header.kind !== 'notice');
+    const first = await queueWithTls('dane');
+    const second = await queueWithTls('failed');
     assert.deepEqual(
       first.map(({ header }) => header.envelope.recipients.length),
       [3],
@@ -338,7 +340,7 @@ describe('a message that has come back after TLS failed', () => {
         ['dsn', 'alice@example.org', undefined],
       ],
     );
-    const unbound = await queued('none');
+    const unbound = await queueWithTls('none');
     assert.notEqual(second[0]?.header.queueId, unbound[0]?.header.queueId);
     // A gateway that takes the message over recognises a deleted copy by the end of its id.
     for (const { queueId, spoolId, envelope } of [first[0]!.header, second[0]!.header]) {
@@ -378,8 +380,8 @@ describe('a message that looks exempt from encryption', () => {
   }
 
   /** What each external recipient gets. Only Bob has a certificate. */
-  async function delivered(entity: string, ruleSet: RuleSet): Promise<string[]> {
-    const copies = await queuedOf(
+  async function listDeliveredTexts(entity: string, ruleSet: RuleSet): Promise<string[]> {
+    const copies = await queueCopies(
       working,
       folder.layout,
       `${HEADER}MIME-Version: 1.0\r\n${entity}\r\n`,
@@ -397,7 +399,7 @@ describe('a message that looks exempt from encryption', () => {
   const isNeverUnencrypted = (messages: fc.Arbitrary<string>, ruleSets: readonly RuleSet[]): Promise<void> =>
     fc.assert(
       fc.property(messages, fc.constantFrom(...ruleSets), async (entity, ruleSet) => {
-        assert.deepEqual(await delivered(entity, ruleSet), ['bob encrypted']);
+        assert.deepEqual(await listDeliveredTexts(entity, ruleSet), ['bob encrypted']);
       }),
       { seed: SEED, numRuns: RUNS },
     );
@@ -409,7 +411,8 @@ describe('a message that looks exempt from encryption', () => {
       rules({ isEncrypted: true }, NOTHING, ENCRYPT),
     ];
     await isNeverUnencrypted(made.falselyEncrypted, ruleSets);
-    for (const entity of made.encrypted) assert.deepEqual(await delivered(entity, ruleSets[0]!), UNCHANGED);
+    for (const entity of made.encrypted)
+      assert.deepEqual(await listDeliveredTexts(entity, ruleSets[0]!), UNCHANGED);
   });
 
   it('counts as a meeting request only if it is nothing else', async () => {
@@ -419,7 +422,10 @@ describe('a message that looks exempt from encryption', () => {
     ];
     await isNeverUnencrypted(made.falseMeeting, ruleSets);
     for (const ruleSet of ruleSets)
-      assert.deepEqual(await delivered(part('text/calendar', calendar('REQUEST')), ruleSet), UNCHANGED);
+      assert.deepEqual(
+        await listDeliveredTexts(part('text/calendar', calendar('REQUEST')), ruleSet),
+        UNCHANGED,
+      );
   });
 
   it('counts as free of a phrase only if all of it has been read', async () => {
@@ -427,16 +433,16 @@ describe('a message that looks exempt from encryption', () => {
     const ruleSets = [rules(phrase, ENCRYPT, NOTHING), rules({ not: phrase }, NOTHING, ENCRYPT)];
     await isNeverUnencrypted(fc.oneof(made.falselyEncrypted, made.falseMeeting, made.wrappedPdf), ruleSets);
     for (const ruleSet of ruleSets)
-      assert.deepEqual(await delivered(part('text/plain', 'Hello'), ruleSet), UNCHANGED);
+      assert.deepEqual(await listDeliveredTexts(part('text/plain', 'Hello'), ruleSet), UNCHANGED);
   });
 
   it('waits for the document reader, unless only a monitor rule needs it', async () => {
     const given = { ...working, readerFails: true };
     const message = `${HEADER}${part('application/pdf', '%PDF-1.4')}\r\n`;
     const ruleSet = rules({ content: { words: [SECRET], unreadable: 'no-match' } }, ENCRYPT, NOTHING);
-    await assert.rejects(queuedOf(given, folder.layout, message, ruleSet), /does not answer/);
+    await assert.rejects(queueCopies(given, folder.layout, message, ruleSet), /does not answer/);
     const monitored = { ...ruleSet, rules: ruleSet.rules.with(0, { ...ruleSet.rules[0]!, monitor: true }) };
-    assert.notDeepEqual(await queuedOf(given, folder.layout, message, monitored), []);
+    assert.notDeepEqual(await queueCopies(given, folder.layout, message, monitored), []);
   });
 
   it('counts as having no attachment only if no wrapper can hold one', async () => {
@@ -447,7 +453,7 @@ describe('a message that looks exempt from encryption', () => {
     ];
     await isNeverUnencrypted(made.wrappedPdf, ruleSets);
     for (const ruleSet of ruleSets)
-      assert.deepEqual(await delivered(part('text/plain', SECRET), ruleSet), UNCHANGED);
+      assert.deepEqual(await listDeliveredTexts(part('text/plain', SECRET), ruleSet), UNCHANGED);
   });
 });
 
@@ -525,7 +531,7 @@ describe('a recipient whom the preview showed with a lock', () => {
         const locked = recipients.filter(({ result }) => isLocked(result)).map(({ address }) => address);
         counts.locked += locked.length;
         const message = header === null ? MAIL : `X-Sealgate-Encrypt: ${header}\r\n${MAIL}`;
-        for (const queued of await queuedOf(given, folder.layout, message, rules[2])) {
+        for (const queued of await queueCopies(given, folder.layout, message, rules[2])) {
           if (queued.header.tls || !Buffer.from(concatChunks(queued.chunks)).includes(SECRET)) continue;
           const readers = queued.header.envelope.recipients.map(({ address }) => address);
           assert.ok(!readers.some((address) => locked.includes(address)), `${readers} can read it`);

@@ -21,8 +21,8 @@ import { rewriteVersion } from '#node/mail/pipeline/rewrite/rewrite-version.ts';
 import { votingButtons, writeTnef } from '#test/support/domain/formats/tnef/tnef-file.ts';
 import {
   bob,
+  buildMessage,
   clearSigned,
-  mailOf,
   type OpeningStage,
   openingStage,
   pgpEncrypted,
@@ -78,11 +78,11 @@ const { tree } = fc.letrec<{ tree: Tree }>((tie) => ({
         inner: tie('tree'),
       }),
     },
-    { weight: 3, arbitrary: multipartOf(tie('tree')) },
+    { weight: 3, arbitrary: arbitraryMultipart(tie('tree')) },
   ),
 }));
 
-function multipartOf(part: fc.Arbitrary<Tree>): fc.Arbitrary<Tree> {
+function arbitraryMultipart(part: fc.Arbitrary<Tree>): fc.Arbitrary<Tree> {
   return fc.record({
     kind: fc.constant('multipart' as const),
     type: fc.constantFrom('mixed', 'mixed', 'mixed', 'alternative', 'related'),
@@ -107,9 +107,9 @@ interface Built {
 }
 
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
-const latin1 = (octets: Uint8Array): string => Buffer.from(octets).toString('latin1');
+const latin1 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
 const { converted } = status.report;
-const has = (parts: readonly Part[], wanted: Partial<Part>): boolean =>
+const hasPart = (parts: readonly Part[], wanted: Partial<Part>): boolean =>
   parts.some((part) => Object.entries(wanted).every(([key, value]) => part[key as keyof Part] === value));
 
 function file(name: string, type: string, encoding: string, content: string): Built {
@@ -119,7 +119,7 @@ function file(name: string, type: string, encoding: string, content: string): Bu
   const body = { base64, 'quoted-printable': quoted }[encoding] ?? content;
   return {
     entity: `Content-Type: ${type}\r\nContent-Disposition: attachment; filename="${name}"\r\nContent-Transfer-Encoding: ${encoding}\r\n\r\n${body}`,
-    check: (parts) => assert.ok(has(parts, { name, type, content }), `${name} arrives byte for byte`),
+    check: (parts) => assert.ok(hasPart(parts, { name, type, content }), `${name} arrives byte for byte`),
   };
 }
 
@@ -127,7 +127,7 @@ function file(name: string, type: string, encoding: string, content: string): Bu
 const decryptedOrKept = (entity: string, ciphertext: Buffer, inner: Built['check']): Built => ({
   entity,
   check(parts, report) {
-    if (has(parts, { content: latin1(ciphertext) }))
+    if (hasPart(parts, { content: latin1(ciphertext) }))
       assert.match(report, /was not decrypted|was not checked/);
     else inner(parts, report);
   },
@@ -173,15 +173,20 @@ function html(id: string): Built {
   return {
     entity: `Content-Type: text/html\r\n\r\n${content}`,
     check(parts, report) {
-      const shown = parts.find((part) => part.type === 'text/html' && part.content.includes(`page ${id}<`));
-      assert.ok(shown, `page ${id}`);
-      if (shown.content.endsWith(content)) return;
+      const htmlPart = parts.find(
+        (part) => part.type === 'text/html' && part.content.includes(`page ${id}<`),
+      );
+      assert.ok(htmlPart, `page ${id}`);
+      if (htmlPart.content.endsWith(content)) return;
       const notices = [converted.disarmed, converted.surroundingsDisarmed];
       assert.ok(
         notices.some((notice) => report.includes(notice)),
         `notice for page ${id}`,
       );
-      assert.ok(has(parts, { type: 'text/plain', content, isAttachment: true }), `original of page ${id}`);
+      assert.ok(
+        hasPart(parts, { type: 'text/plain', content, isAttachment: true }),
+        `original of page ${id}`,
+      );
     },
   };
 }
@@ -192,9 +197,9 @@ function winmail(id: string): Built {
   return {
     entity: file('winmail.dat', 'application/ms-tnef', 'binary', content).entity,
     check(parts, report) {
-      assert.ok(has(parts, { content }), `winmail.dat ${id} is still there`);
-      if (!has(parts, { name: inside.title })) return;
-      assert.ok(has(parts, { name: inside.title, content: latin1(inside.content) }), inside.title);
+      assert.ok(hasPart(parts, { content }), `winmail.dat ${id} is still there`);
+      if (!hasPart(parts, { name: inside.title })) return;
+      assert.ok(hasPart(parts, { name: inside.title, content: latin1(inside.content) }), inside.title);
       assert.ok(report.includes(converted.outlookOnly), `notice for winmail.dat ${id}`);
     },
   };
@@ -215,8 +220,8 @@ function multipart(node: Extract<Tree, { kind: 'multipart' }>, id: string): Buil
     check(parts, report) {
       const content = `${preamble.trim()}|${epilogue.trim()}`;
       // Decrypted parts move to the top level, which can leave a multipart without its first part, or empty.
-      const isIntact = has(parts, { type, content });
-      const isBeheaded = isMoved(node.parts[0]!) && has(parts, { type: 'multipart/mixed', content });
+      const isIntact = hasPart(parts, { type, content });
+      const isBeheaded = isMoved(node.parts[0]!) && hasPart(parts, { type: 'multipart/mixed', content });
       const isEmptied = isMoved(node) && parts.some((part) => part.content.includes(epilogue.trim()));
       assert.ok(isIntact || isBeheaded || isEmptied, `${type} ${id}`);
       for (const child of children) child.check(parts, report);
@@ -225,12 +230,12 @@ function multipart(node: Extract<Tree, { kind: 'multipart' }>, id: string): Buil
 }
 
 function wrapper(kind: 'message' | 'signed' | 'encrypted-message', inner: Built, id: string): Built {
-  const attached = (entity: string): string =>
+  const asAttachment = (entity: string): string =>
     `Content-Type: message/rfc822\r\n\r\nFrom: other@partner.example\r\nSubject: ${id}\r\nMIME-Version: 1.0\r\n${entity}`;
-  if (kind === 'message') return { entity: attached(inner.entity), check: inner.check };
+  if (kind === 'message') return { entity: asAttachment(inner.entity), check: inner.check };
   if (kind === 'encrypted-message') {
     const ciphertext = stage.cmsEncrypt(bytes(inner.entity), ['-aes-256-gcm']);
-    return decryptedOrKept(attached(pkcs7(ciphertext)), ciphertext, inner.check);
+    return decryptedOrKept(asAttachment(pkcs7(ciphertext)), ciphertext, inner.check);
   }
   const signature = stage.cmsSign(bytes(inner.entity), []);
   const entity = clearSigned(inner.entity, signature);
@@ -240,7 +245,7 @@ function wrapper(kind: 'message' | 'signed' | 'encrypted-message', inner: Built,
       inner.check(parts, report);
       // A signature that the gateway verified and reported is a protection layer; any other one must survive.
       if (
-        has(parts, { content: latin1(signature) }) ||
+        hasPart(parts, { content: latin1(signature) }) ||
         /Valid signature|is signed,? by|outside the enc/.test(report)
       )
         return;
@@ -266,7 +271,7 @@ const PROTECTIONS: Readonly<Record<string, (entity: Buffer) => string>> = {
 };
 
 /** What a next hop without BINARYMIME receives. */
-async function delivered(version: MessageVersion, isBinary: boolean): Promise<Buffer> {
+async function deliver(version: MessageVersion, isBinary: boolean): Promise<Buffer> {
   const copy = { decrypt: true, verify: { tagSubject: false }, protection: UNPROTECTED, headerEdits: [] };
   const mail = { facts: { zone: 'outside', commands: new Set() }, header: { spoolId: 'x', session: {} } };
   const { octets } = await rewriteVersion(
@@ -287,20 +292,20 @@ async function delivered(version: MessageVersion, isBinary: boolean): Promise<Bu
   );
 }
 
-function partsOf(wire: Buffer): Part[] {
+function getParts(wire: Buffer): Part[] {
   const { octets, entity } = parseContent(toOctets(wire)) ?? assert.fail();
-  const between = (start: number, end: number): string => latin1(octets.slice(start, end)).trim();
+  const sliceText = (start: number, end: number): string => latin1(octets.slice(start, end)).trim();
   const parts = [...walkEntities(entity)].map((part) => ({
     type: part.contentType.value,
     name: getFileName(part),
     content:
       part.children.length === 0
         ? latin1(concatChunks(decodedBody(octets, part)))
-        : `${between(part.bodyStart, part.preambleEnd)}|${between(part.epilogueStart, part.end)}`,
+        : `${sliceText(part.bodyStart, part.preambleEnd)}|${sliceText(part.epilogueStart, part.end)}`,
     isAttachment: getDisposition(part) === 'attachment',
   }));
   const messages = parts.filter(({ name }) => /^decrypted-message.*\.eml$/.test(name));
-  return [...parts, ...messages.flatMap(({ content }) => partsOf(bytes(content)))];
+  return [...parts, ...messages.flatMap(({ content }) => getParts(bytes(content)))];
 }
 
 /** Cases that the generator seldom produces. */
@@ -315,20 +320,20 @@ describe('an incoming message', () => {
     const protections = fc.constantFrom(...Object.keys(PROTECTIONS));
     await fc.assert(
       fc.property(
-        fc.oneof(tree, multipartOf(tree), multipartOf(tree)),
+        fc.oneof(tree, arbitraryMultipart(tree), arbitraryMultipart(tree)),
         protections,
         async (node, protection) => {
           const built = build(node, 'p');
-          const sent = bytes(mailOf(PROTECTIONS[protection]?.(bytes(built.entity)) ?? assert.fail()));
+          const sent = bytes(buildMessage(PROTECTIONS[protection]?.(bytes(built.entity)) ?? assert.fail()));
           const isBinary = /^(?:none|clear-signed)$/.test(protection);
           const { version } = isBinary ? await stage.readBinary(sent) : await stage.read(sent);
-          const wire = await delivered(version, isBinary);
+          const wire = await deliver(version, isBinary);
           assert.doesNotMatch(
             latin1(wire),
             /\r(?!\n)|(?<!\r)\n|\0|^.{999}/m,
             'SMTP DATA carries it unchanged',
           );
-          const parts = partsOf(
+          const parts = getParts(
             wire.subarray(-2).equals(bytes('\r\n')) ? wire : Buffer.concat([wire, bytes('\r\n')]),
           );
           const report =
@@ -342,7 +347,7 @@ describe('an incoming message', () => {
             return;
           const outline = (all: readonly Part[]): string[] => all.map(({ type, name }) => `${type} ${name}`);
           const content = protection === 'clear-signed' ? parts.slice(1, -1) : parts;
-          assert.deepEqual(outline(content), outline(partsOf(bytes(built.entity))));
+          assert.deepEqual(outline(content), outline(getParts(bytes(built.entity))));
         },
       ),
       { seed: 30, numRuns: 150, endOnFailure: true, examples: RARE },

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { opensslPartner } from '#test/support/gateway/openssl.ts';
 import {
+  buildMessage,
   clearSigned,
-  mailOf,
   type OpeningStage,
   openingStage,
   pgpEncrypted,
@@ -30,15 +30,15 @@ describe('a signature over a broken digest', () => {
     for (let at = der.indexOf(sha1); at >= 0; at = der.indexOf(sha1, at)) mdc2.copy(der, at);
     return der;
   };
-  const made: Readonly<Record<string, () => Buffer>> = {
+  const signers: Readonly<Record<string, () => Buffer>> = {
     MD5: () => stage.cmsSign(PART, ['-md', 'md5']),
     MD4: () => stage.cmsSign(PART, ['-md', 'md4', ...LEGACY]),
     'RIPEMD-160': () => stage.cmsSign(PART, ['-md', 'ripemd160', ...LEGACY]),
     MDC2: withMdc2,
   };
-  for (const [name, signature] of Object.entries(made)) {
+  for (const [name, signature] of Object.entries(signers)) {
     it(`is not valid, and ${name} is named`, async () => {
-      const read = await stage.read(mailOf(clearSigned(PART, signature())));
+      const read = await stage.read(buildMessage(clearSigned(PART, signature())));
       assert.equal(read.version.verdict.problem, 'forbidden-algorithm');
       assert.match(read.report, new RegExp(`insecure algorithm\\. Weak algorithms: .*${name}`));
       assert.doesNotMatch(read.report, NUMBER);
@@ -54,7 +54,7 @@ describe('an unsupported encryption algorithm', () => {
     ['-camellia-256-cbc', 'Camellia-256'],
   ] as const) {
     it(`is reported by name: ${name}`, async () => {
-      const read = await stage.read(mailOf(pkcs7(stage.cmsEncrypt(PART, [cipher, ...LEGACY]))));
+      const read = await stage.read(buildMessage(pkcs7(stage.cmsEncrypt(PART, [cipher, ...LEGACY]))));
       assert.equal(read.status, 'not-opened');
       assert.match(read.report, new RegExp(`does not support its encryption algorithm: ${name}\\.`));
       assert.doesNotMatch(read.report, NUMBER);
@@ -81,7 +81,7 @@ describe('an unsupported encryption algorithm', () => {
       run(['x509', '-req', '-in', 'request', ...issuer, '-out', 'dh.pem']);
       file('part', PART);
       const der = run(['cms', '-encrypt', '-binary', '-aes256', '-in', 'part', '-outform', 'DER', 'dh.pem']);
-      const read = await stage.read(mailOf(pkcs7(der)));
+      const read = await stage.read(buildMessage(pkcs7(der)));
       assert.match(read.report, /does not support its encryption algorithm: Diffie-Hellman\./);
     } finally {
       remove();
@@ -105,7 +105,7 @@ describe('an OpenPGP message to a post-quantum key', () => {
       const data = Buffer.concat([Buffer.from([0xd2, 60, 1]), Buffer.alloc(59, 7)]);
       const base64 = Buffer.concat([sessionKey, data]).toString('base64').replace(/.{64}/g, '$&\n');
       const armour = `-----BEGIN PGP MESSAGE-----\n\n${base64}\n-----END PGP MESSAGE-----\n`;
-      const read = await stage.read(mailOf(pgpEncrypted(Buffer.from(armour))));
+      const read = await stage.read(buildMessage(pgpEncrypted(Buffer.from(armour))));
       assert.equal(read.status, 'not-opened');
       assert.match(read.report, new RegExp(`does not support its encryption algorithm: ${name}\\.`));
     });

@@ -17,7 +17,7 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import { decryptSessionKey } from '#node/pki/keys/process/openpgp-session.ts';
 import { chunkedContent, MAIL } from '#test/support/node/formats/crypto/cms/messages.ts';
 import { type CmsUser, CmsUsers } from '#test/support/node/formats/crypto/cms/users.ts';
-import { mailOf, pgpEncrypted, pkcs7 } from './opening-stage.ts';
+import { buildMessage, pgpEncrypted, pkcs7 } from './opening-stage.ts';
 
 const users = new CmsUsers();
 
@@ -32,10 +32,10 @@ async function openedFor(
   keysOfEach: readonly object[],
   keys: Partial<KeysPort>,
 ): Promise<{ opened: boolean[]; readings: number }> {
-  const whole = toOctets(Buffer.from(mailOf(part)));
+  const whole = toOctets(Buffer.from(buildMessage(part)));
   const place = whole.sizeBytes - 20;
   let readings = 0;
-  const octets: Octets = {
+  const sizeBytes: Octets = {
     sizeBytes: whole.sizeBytes,
     slice: (start, end) => whole.slice(start, end),
     *chunks(start = 0, end = whole.sizeBytes) {
@@ -44,7 +44,7 @@ async function openedFor(
     },
   };
   const mail = {
-    ...parseContent(octets),
+    ...parseContent(sizeBytes),
     header: { session: { receivedAtMs: 0 }, envelope: { body: '7BIT' } },
     facts: { zone: 'outside' },
     from: null,
@@ -108,10 +108,10 @@ describe('a message that is encrypted to each user', () => {
   });
 
   it('in OpenPGP is decoded no more often either, and each key is tried on its own entry and on hidden ones', async () => {
-    const made = await Promise.all(
+    const generatedKeys = await Promise.all(
       [0, 1, 2, 3].map((n) => generateKey({ userIDs: [{ email: `${n}@example.org` }], format: 'object' })),
     );
-    const own = made.map(({ publicKey }, n) => ({ keyId: `${n}`, publicKey: publicKey.write() }));
+    const own = generatedKeys.map(({ publicKey }, n) => ({ keyId: `${n}`, publicKey: publicKey.write() }));
     const named = own.slice(0, 3).map(({ publicKey }, n) => ({ publicKey, hidden: n === 2 }));
     const { message } = await encryptOpenPgp({
       content: MAIL,
@@ -124,7 +124,7 @@ describe('a message that is encrypted to each user', () => {
     const entries: number[] = [];
     const openPgpSessionKey: KeysPort['openPgpSessionKey'] = ({ keyId, pkesk }) => {
       entries.push([...scanPackets(pkesk)].length);
-      return decryptSessionKey(made[Number(keyId)]!.privateKey, pkesk);
+      return decryptSessionKey(generatedKeys[Number(keyId)]!.privateKey, pkesk);
     };
     const all = await openedFor(part, recipients, { openPgpSessionKey });
     assert.deepEqual(all.opened, [true, true, true, false]);

@@ -36,7 +36,7 @@ before(() => {
 after(() => rmSync(folder, { recursive: true, force: true }));
 
 /** As Alice gets it: opaque-signed by Bob, whose certificate is trusted. */
-async function opened(entity: string): Promise<MessageVersion> {
+async function verifyAndUnwrap(entity: string): Promise<MessageVersion> {
   writeFileSync(join(folder, 'entity'), entity);
   const form = ['-binary', '-nodetach', '-outform', 'DER'];
   const der = openssl('cms', '-sign', '-in', 'entity', '-signer', 'cert.pem', '-inkey', 'key.pem', ...form);
@@ -62,28 +62,32 @@ async function opened(entity: string): Promise<MessageVersion> {
   return version;
 }
 
-const textOf = (version: MessageVersion): string => Buffer.concat([...version.octets.chunks()]).toString();
+const getText = (version: MessageVersion): string => Buffer.concat([...version.octets.chunks()]).toString();
 
 describe('a decrypted message', () => {
   it('has only CRLF line endings, whatever was in the envelope', async () => {
-    const version = await opened('Content-Type: text/plain\r\n\r\none\n.\nMAIL FROM:<x>\rtwo\r\n');
+    const version = await verifyAndUnwrap('Content-Type: text/plain\r\n\r\none\n.\nMAIL FROM:<x>\rtwo\r\n');
     assert.ok(version.isUnwrapped);
-    assert.match(textOf(version), /\r\n\r\none\r\n\.\r\nMAIL FROM:<x>\r\ntwo\r\n$/);
+    assert.match(getText(version), /\r\n\r\none\r\n\.\r\nMAIL FROM:<x>\r\ntwo\r\n$/);
     assert.equal(version.octets.slice(version.entity.bodyStart, version.entity.end)[3], 0x0d);
   });
 
   it('is green if the signer, the outer From and the inner From agree', async () => {
-    const { verdict } = await opened(`From: ${bob}\r\nContent-Type: text/plain; hp="clear"\r\n\r\nhello\r\n`);
+    const { verdict } = await verifyAndUnwrap(
+      `From: ${bob}\r\nContent-Type: text/plain; hp="clear"\r\n\r\nhello\r\n`,
+    );
     assert.equal(verdict.signature, 'valid');
     assert.equal(verdict.problem, null);
   });
 
   for (const inside of ['From: director@partner.example', `From: ${bob}\r\nFrom: director@partner.example`]) {
     it(`is not green with a different inner From: ${inside.split('\r\n').length}`, async () => {
-      const version = await opened(`${inside}\r\nContent-Type: text/plain; hp="clear"\r\n\r\nhello\r\n`);
+      const version = await verifyAndUnwrap(
+        `${inside}\r\nContent-Type: text/plain; hp="clear"\r\n\r\nhello\r\n`,
+      );
       assert.equal(version.verdict.signature, 'not-verified');
       assert.equal(version.verdict.problem, 'address-mismatch');
-      assert.ok(!textOf(version).includes('director@'));
+      assert.ok(!getText(version).includes('director@'));
     });
   }
 });

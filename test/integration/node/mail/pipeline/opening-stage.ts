@@ -148,7 +148,7 @@ export async function openingStage(
     const facts = { recipients: [recipient], validationRevision: null } as unknown as FactsResponse;
     const version = (await decryptMessage(mail, facts, () => ({}), ports)).versions.get(alice);
     assert.ok(version);
-    return readingOf(version, language);
+    return summariseVersion(version, language);
   }
 
   return {
@@ -184,7 +184,7 @@ export async function openingStage(
   };
 }
 
-async function readingOf(version: MessageVersion, language: Language): Promise<ReadMail> {
+async function summariseVersion(version: MessageVersion, language: Language): Promise<ReadMail> {
   const { octets, entity, verdict } = version;
   const parts = [...walkEntities(entity)]
     .filter((part) => part.children.length === 0)
@@ -235,7 +235,7 @@ function filesIn({ octets, entity }: Pick<MessageVersion, 'octets' | 'entity'>):
 const base64 = (der: Buffer): string => der.toString('base64').replace(/.{76}/g, '$&\r\n');
 
 /** Puts message header fields in front of an entity. */
-export const mailOf = (entity: string, fields = `From: Bob <${bob}>`): string =>
+export const buildMessage = (entity: string, fields = `From: Bob <${bob}>`): string =>
   `${fields}\r\nTo: ${alice}\r\nSubject: plans\r\nMessage-ID: <1@partner.example>\r\nMIME-Version: 1.0\r\n${entity}`;
 
 export const pkcs7 = (der: Buffer, type = 'application/pkcs7-mime; name=smime.p7m'): string =>

@@ -31,7 +31,7 @@ const SESSION = {
 } as unknown as SessionInfo;
 
 /** As `receive` spools it. */
-function received(mail: Buffer): Buffer {
+function addTraceFields(mail: Buffer): Buffer {
   const end = new HeaderEndFinder().find(mail);
   const facts = readHeader(mail.subarray(0, end === -1 ? mail.length : end));
   return Buffer.concat([
@@ -40,8 +40,8 @@ function received(mail: Buffer): Buffer {
   ]);
 }
 
-async function stamped(mail: Buffer): Promise<MessageVersion> {
-  const octets = toOctets(received(mail));
+async function stampMessage(mail: Buffer): Promise<MessageVersion> {
+  const octets = toOctets(addTraceFields(mail));
   const tree = parseMime(octets);
   assert.ok(tree.kind === 'continue', 'held');
   const version = { octets, entity: tree.value, verdict: NO_PROTECTION, isUnwrapped: false };
@@ -59,8 +59,8 @@ async function stamped(mail: Buffer): Promise<MessageVersion> {
 }
 
 /** The unencrypted form, and the entity that is signed or encrypted with each technology. */
-async function outgoing(mail: Buffer): Promise<Record<string, Buffer>> {
-  const version = await stamped(mail);
+async function buildOutgoingForms(mail: Buffer): Promise<Record<string, Buffer>> {
+  const version = await stampMessage(mail);
   const inner = (purpose: 'smime' | 'openpgp', encrypts: boolean): Buffer =>
     Buffer.concat(
       [...buildInnerEntity(version, purpose, encrypts, 'hidden').chunks()].map((p) => Buffer.from(p)),
@@ -171,7 +171,7 @@ const parts = fc
     };
   });
 
-const normal = (shown: string): string => shown.replace(/\s+/g, ' ');
+const normal = (text: string): string => text.replace(/\s+/g, ' ');
 
 describe('a message from inside', () => {
   it('arrives with every text and file, however it was written', async () => {
@@ -179,20 +179,20 @@ describe('a message from inside', () => {
       seed: 822,
       numRuns: MAILS,
     });
-    const made: { sample: Sample; form: string; octets: Buffer }[] = [];
+    const outputs: { sample: Sample; form: string; octets: Buffer }[] = [];
     for (const sample of samples) {
-      for (const [form, octets] of Object.entries(await outgoing(sample.mail)))
-        made.push({ sample, form, octets });
+      for (const [form, octets] of Object.entries(await buildOutgoingForms(sample.mail)))
+        outputs.push({ sample, form, octets });
     }
-    const shown = readByPython(made.map(({ octets }) => octets));
-    made.forEach(({ sample, form, octets }, i) => {
-      const seen = shown[i]!;
-      const all = normal(seen.texts.join('\n'));
-      const diagnostic = `${form}\n--- in\n${sample.mail}\n--- out\n${octets}\n--- shown\n${JSON.stringify(seen)}`;
+    const parsedMails = readByPython(outputs.map(({ octets }) => octets));
+    outputs.forEach(({ sample, form, octets }, i) => {
+      const parsedMail = parsedMails[i]!;
+      const all = normal(parsedMail.texts.join('\n'));
+      const diagnostic = `${form}\n--- in\n${sample.mail}\n--- out\n${octets}\n--- shown\n${JSON.stringify(parsedMail)}`;
       for (const wanted of sample.texts)
         assert.ok(all.includes(normal(wanted).trim()), `${wanted}: ${diagnostic}`);
       for (const { name, content } of sample.files) {
-        const found = seen.files.find((file) => file.name === name);
+        const found = parsedMail.files.find((file) => file.name === name);
         assert.equal(found?.content, content.toString('base64'), diagnostic);
       }
       if (form !== 'clear') assert.ok(isSevenBit(inspectForTransport([octets])), diagnostic);

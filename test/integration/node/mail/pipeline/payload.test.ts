@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { deflateSync } from 'node:zlib';
 import {
+  buildMessage,
   clearSigned,
-  mailOf,
   type OpeningStage,
   openingStage,
   pgpEncrypted,
@@ -31,7 +31,7 @@ const oid = (hex: string): Buffer =>
   Buffer.from(`06${(hex.length / 2).toString(16).padStart(2, '0')}${hex}`, 'hex');
 
 /** CompressedData (RFC 3274). */
-function compressed(content: string): Buffer {
+function buildCompressed(content: string): Buffer {
   const inside = element(0x30, oid('2a864886f70d010701'), element(0xa0, element(0x04, deflateSync(content))));
   const zlib = element(0x30, oid('2a864886f70d0109100308'));
   const body = element(0x30, Buffer.from('020100', 'hex'), zlib, inside);
@@ -46,7 +46,7 @@ const WRAPPERS: Readonly<Record<string, (payload: string) => string>> = {
   'S/MIME, encrypted with AES-GCM': (payload) => pkcs7(stage.cmsEncrypt(payload, ['-aes-256-gcm'])),
   'S/MIME, clear-signed, then encrypted': (payload) =>
     pkcs7(stage.cmsEncrypt(clearSigned(payload, stage.cmsSign(payload, [])))),
-  'S/MIME, compressed': (payload) => pkcs7(compressed(payload)),
+  'S/MIME, compressed': (payload) => pkcs7(buildCompressed(payload)),
   'PGP/MIME, encrypted': (payload) => pgpEncrypted(stage.gpg(['--armor', '--encrypt'], payload)),
 };
 
@@ -58,14 +58,17 @@ const PAYLOADS: Readonly<Record<string, string>> = {
   'letters beyond ASCII': 'Bitte die Rechnung 4711 NICHT überweisen.\r\n\r\nGrüße\r\n',
 };
 
-const words = (text: string): string => text.replace(/\s+/g, ' ').trim();
+const normaliseSpaces = (text: string): string => text.replace(/\s+/g, ' ').trim();
 
 describe('text that was signed or encrypted without a MIME header', () => {
   for (const [wrapper, entityOf] of Object.entries(WRAPPERS)) {
     for (const [name, payload] of Object.entries(PAYLOADS)) {
       it(`${wrapper}: ${name} is read in full`, async () => {
-        const read = await stage.read(mailOf(entityOf(payload)));
-        assert.ok(words(read.text).includes(words(payload)), `${read.report}\n${read.text}`);
+        const read = await stage.read(buildMessage(entityOf(payload)));
+        assert.ok(
+          normaliseSpaces(read.text).includes(normaliseSpaces(payload)),
+          `${read.report}\n${read.text}`,
+        );
         assert.doesNotMatch(read.status, /not-opened|not-verified/, read.report);
       });
     }
@@ -75,18 +78,22 @@ describe('text that was signed or encrypted without a MIME header', () => {
     const text = 'Bitte NICHT überweisen.\r\n\r\nGrüße\r\n';
     for (const encoding of ['latin1', 'utf16le'] as const) {
       const mark = encoding === 'utf16le' ? '\ufeff' : '';
-      const read = await stage.read(mailOf(pkcs7(stage.cmsEncrypt(Buffer.from(mark + text, encoding)))));
+      const read = await stage.read(
+        buildMessage(pkcs7(stage.cmsEncrypt(Buffer.from(mark + text, encoding)))),
+      );
       assert.equal(read.text, text);
     }
   });
 });
 
 describe('a payload of another kind', () => {
-  const signed = (payload: string | Buffer): Promise<ReadMail> =>
-    stage.read(mailOf(pkcs7(stage.cmsSign(payload))));
+  const readSigned = (payload: string | Buffer): Promise<ReadMail> =>
+    stage.read(buildMessage(pkcs7(stage.cmsSign(payload))));
 
   it('a header line that is not a field begins the text', async () => {
-    const read = await signed('Content-Type: text/plain\r\nDo NOT pay 4711.\r\n\r\nThe others today.\r\n');
+    const read = await readSigned(
+      'Content-Type: text/plain\r\nDo NOT pay 4711.\r\n\r\nThe others today.\r\n',
+    );
     assert.match(read.text, /^Do NOT pay 4711\.\r\n\r\nThe others today\./);
   });
 
@@ -104,7 +111,7 @@ describe('a payload of another kind', () => {
       const document = stage.cmsSign(content);
       const part = pkcs7(document, `${type}; name="${name}"`);
       for (const entity of [part, pkcs7(stage.cmsEncrypt(part))]) {
-        const read = await stage.read(mailOf(entity));
+        const read = await stage.read(buildMessage(entity));
         assert.deepEqual(read.files, { [name]: document });
         assert.equal(read.parts.length, 1);
         assert.equal(read.subject, 'plans');
@@ -115,7 +122,7 @@ describe('a payload of another kind', () => {
 
   it('a signed MIME entity under another name is still a signed message', async () => {
     const der = stage.cmsSign('Content-Type: text/plain\r\n\r\nhello\r\n');
-    const read = await stage.read(mailOf(pkcs7(der, 'application/pkcs7-mime; name="Message.p7m"')));
+    const read = await stage.read(buildMessage(pkcs7(der, 'application/pkcs7-mime; name="Message.p7m"')));
     assert.equal(read.status, 'verified');
     assert.equal(read.text, 'hello\r\n');
   });
@@ -123,7 +130,7 @@ describe('a payload of another kind', () => {
   it('a document signed as smime.p7m is shown, and the signed original is attached', async () => {
     for (const content of [PDF, XML]) {
       const original = stage.cmsSign(content);
-      const read = await stage.read(mailOf(pkcs7(original)));
+      const read = await stage.read(buildMessage(pkcs7(original)));
       assert.match(read.parts[0]?.text ?? '', /^%PDF|<Invoice/);
       assert.deepEqual(read.files['signed-original.p7m.bin'], original);
       assert.equal(read.parts[1]?.type, 'application/octet-stream');
@@ -134,7 +141,7 @@ describe('a payload of another kind', () => {
   it('an encrypted text file keeps its name and its line endings', async () => {
     const files = async (name: string, cipher: string): Promise<unknown> => {
       const part = pkcs7(stage.cmsEncrypt(XML, [cipher]), `application/pkcs7-mime; name="${name}.p7m"`);
-      return (await stage.read(mailOf(part))).files;
+      return (await stage.read(buildMessage(part))).files;
     };
     assert.deepEqual(await files('invoice.xml', '-aes-256-gcm'), { 'invoice.xml': Buffer.from(XML) });
     assert.deepEqual(await files('orders.csv', '-aes256'), { 'orders.csv': Buffer.from(XML) });
@@ -144,7 +151,7 @@ describe('a payload of another kind', () => {
 
   it('a MIME entity is unchanged, byte for byte', async () => {
     const entity = 'Content-Type: text/html; charset=utf-8\r\n\r\n<p>Grüße</p>\r\n';
-    const read = await signed(entity);
+    const read = await readSigned(entity);
     assert.deepEqual(read.parts, [{ type: 'text/html', name: '', text: '<p>Grüße</p>\r\n' }]);
   });
 });

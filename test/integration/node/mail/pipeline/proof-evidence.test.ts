@@ -46,7 +46,11 @@ after(async () => {
   await stage?.stop();
 });
 
-const always = (...actions: object[]) => ({ name: 'always', when: { always: true }, passes: [{ actions }] });
+const ruleForAll = (...actions: object[]) => ({
+  name: 'always',
+  when: { always: true },
+  passes: [{ actions }],
+});
 
 const compose = (subject: string, rest = '\ntext\n'): string =>
   `From: ${alice}\nTo: ${bob}, ${carol}\nSubject: ${subject}\nMIME-Version: 1.0\n${rest}`;
@@ -90,7 +94,10 @@ describe('the command {proof}', () => {
     const sending = stage.send(compose('[Proof] brochure'), [bob]);
     assert.deepEqual(await listProved(sending), []);
     assert.match((await sending).mails[0]!.octets.toString(), /^Subject: \[Proof\] brochure\r$/m);
-    await stage.publish({ commands: { proof_of_delivery: ['proof', '[proof]'] }, rules: [always(NOTHING)] });
+    await stage.publish({
+      commands: { proof_of_delivery: ['proof', '[proof]'] },
+      rules: [ruleForAll(NOTHING)],
+    });
     assert.deepEqual(await listProved(stage.send(compose('[Proof] brochure'), [bob])), [bob]);
   });
 
@@ -100,10 +107,10 @@ describe('the command {proof}', () => {
         readByPython([octets])[0]!.texts.join().includes('You will not get a proof of delivery') ? [to] : [],
       );
     const forward = { do: 'forward', to: [carol], instead: true };
-    await stage.publish({ rules: [always(NOTHING, forward)] });
+    await stage.publish({ rules: [ruleForAll(NOTHING, forward)] });
     assert.deepEqual(await listNotified(stage.send(compose('{proof}'), [bob])), [alice]);
     assert.deepEqual(await listNotified(stage.send(compose('Offer'), [bob])), []);
-    await stage.publish({ rules: [always(NOTHING)] });
+    await stage.publish({ rules: [ruleForAll(NOTHING)] });
     assert.deepEqual(await listNotified(stage.send(compose('{proof}'), [bob])), []);
     const externalFrom = compose('{proof}').replace(alice, 'alice@club.example');
     assert.deepEqual(await listNotified(stage.send(externalFrom, [bob])), [alice]);
@@ -113,7 +120,7 @@ describe('the command {proof}', () => {
   it('can be renamed, and is ignored in mail from outside', async () => {
     await stage.publish({
       commands: { proof_of_delivery: 'nachweis', proof: 'proof' },
-      rules: [always(NOTHING)],
+      rules: [ruleForAll(NOTHING)],
     });
     assert.deepEqual(await listProved(stage.send(compose('{nachweis}'), [bob])), [bob]);
     assert.deepEqual(await listProved(stage.send(compose('{proof}'), [bob])), []);
@@ -125,13 +132,13 @@ describe('the command {proof}', () => {
 
 describe('the action proof', () => {
   it('needs the newest schema', async () => {
-    await stage.publish({ rules: [always(NOTHING, PROOF)] });
+    await stage.publish({ rules: [ruleForAll(NOTHING, PROOF)] });
     assert.equal(ruleSetSchemaVersion(stage.models.policy.published!.book), 8);
   });
 
   it('also applies, with its timestamp, to a message that asks for protection', async () => {
     const requested = { name: 'secure', when: { command: 'secure' }, passes: [{ actions: [ENCRYPT] }] };
-    const rules = [requested, always(NOTHING, { ...PROOF, timeStamp: 'required' })];
+    const rules = [requested, ruleForAll(NOTHING, { ...PROOF, timeStamp: 'required' })];
     await stage.publish({ commands: { secure: 'secure' }, rules });
     assert.partialDeepStrictEqual(await readEvidence(stage.send(compose('{secure}'), [bob])), [
       { protection: { method: 'smime' }, recipients: [{ timeStamp: 'required' }] },
@@ -139,7 +146,7 @@ describe('the action proof', () => {
   });
 
   it('ignores what could start a loop, but not an application’s message', async () => {
-    await stage.publish({ rules: [always(NOTHING, PROOF)] });
+    await stage.publish({ rules: [ruleForAll(NOTHING, PROOF)] });
     const send = (field: string, subject = 'Offer', from: string | null = alice): Promise<string[]> =>
       listProved(stage.send(compose(subject, `${field}\n\ntext\n`), [bob], from));
     const forwardsProof = `References: <1@example.org> ${await buildProofId()}`;
@@ -153,7 +160,7 @@ describe('the action proof', () => {
   });
 
   it('cannot be switched off by the Message-IDs in an outsider’s message', async () => {
-    await stage.publish({ rules: [always(NOTHING, PROOF)] });
+    await stage.publish({ rules: [ruleForAll(NOTHING, PROOF)] });
     const genuine = await buildProofId();
     const references = [
       '<sealgate-proof.x@partner.example>',
@@ -170,7 +177,7 @@ describe('the action proof', () => {
   it('as in the manual’s example, weakens no later rule and covers its messages', async () => {
     const manual = readFileSync('docs/reference/proof-of-delivery.md', 'utf8');
     const { value: example } = readYaml(/```yaml\n(.*?)```/s.exec(manual)![1]!) as { value: object[] };
-    const hidesSubject = { ...always({ ...ENCRYPT, headers: 'hidden' }), when: { recipient: carol } };
+    const hidesSubject = { ...ruleForAll({ ...ENCRYPT, headers: 'hidden' }), when: { recipient: carol } };
     await stage.publish({ ...WIZARD, rules: [...example, hidesSubject, ...WIZARD.rules] });
     const send = (subject: string, to: string): Promise<ProofEvidence[]> =>
       readEvidence(stage.send(compose(subject), [to]));
@@ -186,7 +193,7 @@ describe('the action proof', () => {
     const archive = 'archive@example.org';
     const forward = { do: 'forward', to: ['legal@example.org'] };
     const passes = [{ deliverTo: archive, actions: [NOTHING] }, { actions: [NOTHING, forward, PROOF] }];
-    await stage.publish({ rules: [{ ...always(), passes }] });
+    await stage.publish({ rules: [{ ...ruleForAll(), passes }] });
     await stage.appointDeputy({ address: 'emil@example.org', deputy: 'dora@example.org' });
     const recipients = [
       { address: bob, notify: ['NEVER'] },
@@ -241,7 +248,7 @@ describe('the parts in the evidence', () => {
     createEvidenceCollector(mail, new Set(), stage.ports);
 
   it('are marked if the mail client chooses between them', async () => {
-    await stage.publish({ rules: [always(NOTHING, PROOF)] });
+    await stage.publish({ rules: [ruleForAll(NOTHING, PROOF)] });
     const [evidence] = await readEvidence(stage.send(compose('Offer', ALTERNATIVES), [bob]));
     assert.deepEqual(listParts(evidence!), [
       ['text/plain', true],
@@ -252,7 +259,7 @@ describe('the parts in the evidence', () => {
   });
 
   it('are only those that a PDF or webmail shows', async () => {
-    await stage.publish({ rules: [always(NOTHING, PROOF)] });
+    await stage.publish({ rules: [ruleForAll(NOTHING, PROOF)] });
     const mail = await rewrite(compose('Offer', ALTERNATIVES));
     const collector = createCollector(mail);
     const { copy } = mail.groups[0]!;
@@ -269,7 +276,7 @@ describe('the parts in the evidence', () => {
   });
 
   it('are those of the copy, without names, if the gateway decrypted the message', async () => {
-    await stage.publish({ rules: [always(NOTHING, PROOF)] });
+    await stage.publish({ rules: [ruleForAll(NOTHING, PROOF)] });
     const headers = ['-from', alice, '-to', bob];
     const encrypted = partners[0]!.run(['cms', '-encrypt', '-aes256', ...headers, 'cert.pem'], ALTERNATIVES);
     const received = await rewrite(encrypted.toString('latin1'));
@@ -283,7 +290,7 @@ describe('the parts in the evidence', () => {
   });
 
   it('are those inside an opaque signature', async () => {
-    await stage.publish({ rules: [always(NOTHING, PROOF)] });
+    await stage.publish({ rules: [ruleForAll(NOTHING, PROOF)] });
     const signer = ['-signer', 'cert.pem', '-inkey', 'key.pem', '-from', alice, '-to', bob];
     const signed = partners[0]!.run(['smime', '-sign', '-nodetach', ...signer], ALTERNATIVES);
     const [evidence] = await readEvidence(stage.send(signed.toString('latin1'), [bob]));
@@ -294,7 +301,7 @@ describe('the parts in the evidence', () => {
   });
 
   it('have no names if the rule hides the subject', async () => {
-    await stage.publish({ rules: [always({ ...ENCRYPT, headers: 'hidden' }, PROOF)] });
+    await stage.publish({ rules: [ruleForAll({ ...ENCRYPT, headers: 'hidden' }, PROOF)] });
     const [evidence] = await readEvidence(stage.send(compose('Results', ALTERNATIVES), [bob]));
     assert.deepEqual(evidence?.message.attachments[0], {
       name: null,
@@ -307,7 +314,7 @@ describe('the parts in the evidence', () => {
 
 describe('the evidence', () => {
   it('names each recipient’s own certificate, and no subject that the rule hides', async () => {
-    await stage.publish({ rules: [always({ do: 'sign' }, { ...ENCRYPT, headers: 'hidden' }, PROOF)] });
+    await stage.publish({ rules: [ruleForAll({ do: 'sign' }, { ...ENCRYPT, headers: 'hidden' }, PROOF)] });
     const [evidence] = await readEvidence(stage.send(compose('Merger'), [bob, carol]));
     assert.deepEqual(
       evidence?.recipients,
@@ -321,7 +328,7 @@ describe('the evidence', () => {
   });
 
   it('lists the files in winmail.dat, and counts those that it has no room for', async () => {
-    await stage.publish({ rules: [always(NOTHING, PROOF)] });
+    await stage.publish({ rules: [ruleForAll(NOTHING, PROOF)] });
     const content = Buffer.from('the contract');
     const winmail = winmailPart(simpleTnef('text', [{ title: 'deal.pdf', content }]));
     const [unpacked] = await readEvidence(stage.send(compose('Offer', winmail), [bob]));

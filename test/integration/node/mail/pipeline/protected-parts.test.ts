@@ -13,9 +13,9 @@ import fr from '#locales/fr/status.json' with { type: 'json' };
 import nl from '#locales/nl/status.json' with { type: 'json' };
 import {
   bob,
+  buildMessage,
   clearSigned,
   dora,
-  mailOf,
   multipart,
   type OpeningStage,
   openingStage,
@@ -34,11 +34,11 @@ before(async () => {
 });
 after(() => stage?.remove());
 
-const crlf = (octets: Buffer): string => octets.toString('latin1').replace(/\r?\n/g, '\r\n');
+const crlf = (bytes: Buffer): string => bytes.toString('latin1').replace(/\r?\n/g, '\r\n');
 const armour = (text: string | Buffer, ...args: string[]): string =>
   crlf(stage.gpg(['--armor', ...args, '--encrypt'], text));
 const text = (content: string, type = 'text/plain'): string => `Content-Type: ${type}\r\n\r\n${content}`;
-const enveloped = (entity = ENTITY, type?: string): string =>
+const buildEnveloped = (entity = ENTITY, type?: string): string =>
   pkcs7(stage.cmsEncrypt(entity, ['-aes-256-gcm']), type);
 const file = (name: string, content: Buffer): string =>
   `Content-Type: application/octet-stream; name="${name}"\r\nContent-Disposition: attachment; filename="${name}"\r\nContent-Transfer-Encoding: base64\r\n\r\n${content.toString('base64').replace(/.{76}/g, '$&\r\n')}`;
@@ -50,15 +50,17 @@ const afterExchange = (...others: string[]): string =>
     file('encrypted.asc', Buffer.from(armour(ENTITY))),
     ...others,
   );
-const quoted = (): string => crlf(stage.gpg(['--local-user', dora, '--clearsign'], 'The price is 100.\n'));
+const clearSignedText = (): string =>
+  crlf(stage.gpg(['--local-user', dora, '--clearsign'], 'The price is 100.\n'));
 const asHtml = (plain: string): string =>
   text(`<html><body><p>${plain.replace(/\r\n/g, '<br>\r\n')}</p></body></html>`, 'text/html; charset=utf-8');
 
 describe('a message that was restructured in transit is decrypted', () => {
   const whole: Readonly<Record<string, () => string>> = {
     'PGP/MIME after Exchange': () => afterExchange(),
-    'S/MIME as application/octet-stream': () => enveloped(ENTITY, 'application/octet-stream; name=smime.p7m'),
-    'S/MIME behind an empty text': () => multipart('multipart/mixed', EMPTY, enveloped()),
+    'S/MIME as application/octet-stream': () =>
+      buildEnveloped(ENTITY, 'application/octet-stream; name=smime.p7m'),
+    'S/MIME behind an empty text': () => multipart('multipart/mixed', EMPTY, buildEnveloped()),
     'inline PGP with the same in HTML': () => {
       const block = armour('secret plans, Grüße\n');
       return multipart('multipart/alternative', text(block), asHtml(block));
@@ -67,7 +69,7 @@ describe('a message that was restructured in transit is decrypted', () => {
   };
   for (const [name, entity] of Object.entries(whole)) {
     it(`as if it were intact: ${name}`, async () => {
-      const read = await stage.read(mailOf(entity()));
+      const read = await stage.read(buildMessage(entity()));
       assert.deepEqual(
         read.parts.map((part) => part.text.trim()),
         ['secret plans, Grüße'],
@@ -79,7 +81,7 @@ describe('a message that was restructured in transit is decrypted', () => {
   }
 
   const parts: Readonly<Record<string, () => string>> = {
-    'S/MIME beside a footer': () => multipart('multipart/mixed', enveloped(), FOOTER),
+    'S/MIME beside a footer': () => multipart('multipart/mixed', buildEnveloped(), FOOTER),
     'PGP/MIME beside a footer': () =>
       multipart('multipart/mixed', pgpEncrypted(stage.gpg(['--armor', '--encrypt'], ENTITY)), FOOTER),
     'PGP/MIME after Exchange, with a footer': () => afterExchange(FOOTER),
@@ -92,7 +94,7 @@ describe('a message that was restructured in transit is decrypted', () => {
   };
   for (const [name, entity] of Object.entries(parts)) {
     it(`alongside the added content: ${name}`, async () => {
-      const read = await stage.read(mailOf(entity()));
+      const read = await stage.read(buildMessage(entity()));
       assert.match(String(read.files['decrypted-message.txt']), /secret plans, Grüße/);
       assert.match(read.text + read.parts.map((part) => part.name), /list of the partners/);
       assert.equal(read.status, 'decrypted');
@@ -108,7 +110,7 @@ describe('a message that was restructured in transit is decrypted', () => {
       PGP: text(armour('see the file')),
     };
     for (const first of Object.values(texts)) {
-      const read = await stage.read(mailOf(multipart('multipart/mixed', first, offer)));
+      const read = await stage.read(buildMessage(multipart('multipart/mixed', first, offer)));
       const opened = read.parts.at(-1);
       assert.equal(opened?.name, 'offer.pdf');
       assert.equal(opened?.type, 'application/pdf');
@@ -120,7 +122,7 @@ describe('a message that was restructured in transit is decrypted', () => {
 
   it('signed next to a footer, it names the signer of the part', async () => {
     const signed = clearSigned(ENTITY, stage.cmsSign(ENTITY, []));
-    const read = await stage.read(mailOf(multipart('multipart/mixed', signed, FOOTER)));
+    const read = await stage.read(buildMessage(multipart('multipart/mixed', signed, FOOTER)));
     assert.match(read.report, new RegExp(`^Only part of the message is signed, by ${bob}`));
     assert.match(read.subject, /^\[only partly signed\] plans/);
     assert.match(read.text, /secret plans[\s\S]*list of the partners/);
@@ -128,8 +130,8 @@ describe('a message that was restructured in transit is decrypted', () => {
 });
 
 describe('an OpenPGP file', () => {
-  const beside = (...files: string[]) =>
-    stage.read(mailOf(multipart('multipart/mixed', text('see the files'), ...files)));
+  const readWithFiles = (...files: string[]) =>
+    stage.read(buildMessage(multipart('multipart/mixed', text('see the files'), ...files)));
 
   it('gets the name from inside the encryption when the outer one is a placeholder', async () => {
     const names = [
@@ -140,7 +142,7 @@ describe('an OpenPGP file', () => {
       ['Attachment5.pgp', '_CONSOLE', 'Attachment5', /octet-stream/],
       ['offer.zip.gpg', 'tmp4711.dat', 'offer.zip', /^application\/zip$/],
     ] as const;
-    const read = await beside(
+    const read = await readWithFiles(
       ...names.map(([outer, inner]) => file(outer, stage.gpg(['--set-filename', inner, '--encrypt'], outer))),
     );
     for (const [i, [outer, , name, type]] of names.entries()) {
@@ -152,13 +154,13 @@ describe('an OpenPGP file', () => {
 
   it('proves nothing about the CBC message around it', async () => {
     const entity = multipart('multipart/mixed', HTML, file('a.txt.pgp', stage.gpg(['--encrypt'], 'a')));
-    assert.equal((await stage.read(mailOf(pkcs7(stage.cmsEncrypt(entity))))).version.disarmed, true);
+    assert.equal((await stage.read(buildMessage(pkcs7(stage.cmsEncrypt(entity))))).version.disarmed, true);
   });
 
   it('stays beside its decrypted copy when a detached signature covers it', async () => {
     const encrypted = stage.gpg(['--encrypt'], 'a;b\n');
     const signature = stage.gpg(['--local-user', bob, '--detach-sign'], encrypted);
-    const read = await beside(file('data.csv.gpg', encrypted), file('data.csv.gpg.sig', signature));
+    const read = await readWithFiles(file('data.csv.gpg', encrypted), file('data.csv.gpg.sig', signature));
     assert.deepEqual(read.files, {
       'data.csv.gpg': encrypted,
       'data.csv': Buffer.from('a;b\n'),
@@ -167,17 +169,17 @@ describe('an OpenPGP file', () => {
   });
 
   it('is left alone when it is only signed, or has text around its armour', async () => {
-    const signed = (how: string): Buffer =>
+    const signContract = (how: string): Buffer =>
       stage.gpg(['--local-user', bob, '--armor', how], 'the contract\n');
     const documents = [
-      ['contract.txt.asc', 'application/octet-stream', signed('--sign'), 'not-checked'],
-      ['contract.txt', 'text/plain', signed('--sign'), 'not-checked'],
-      ['SHA256SUMS', 'text/plain', signed('--clearsign'), 'not-checked'],
+      ['contract.txt.asc', 'application/octet-stream', signContract('--sign'), 'not-checked'],
+      ['contract.txt', 'text/plain', signContract('--sign'), 'not-checked'],
+      ['SHA256SUMS', 'text/plain', signContract('--clearsign'), 'not-checked'],
       ['chat.txt', 'text/plain', Buffer.from(`Bob wrote:\n${armour('hello')}`), 'not-opened'],
     ] as const;
     for (const [name, type, content, status] of documents) {
       const part = file(name, content).replace('application/octet-stream', type);
-      for (const read of [await beside(part), await stage.read(mailOf(part))]) {
+      for (const read of [await readWithFiles(part), await stage.read(buildMessage(part))]) {
         assert.deepEqual(read.files, { [name]: content });
         assert.deepEqual(read.status, status);
         assert.equal(read.version.isUnwrapped, false);
@@ -188,19 +190,23 @@ describe('an OpenPGP file', () => {
 
 describe('an encrypted message that is attached', () => {
   const PAGE = text('<p>secret plans</p><img src="https://partner.example/logo.png">\r\n', 'text/html');
-  const attached = (entity: string, fields = `From: ${bob}`): string =>
+  const asAttachment = (entity: string, fields = `From: ${bob}`): string =>
     text(`${fields}\r\nSubject: offer\r\n${entity}`, 'message/rfc822');
-  const signed = (entity: string, by = bob): string =>
+  const signAndEncrypt = (entity: string, by = bob): string =>
     pkcs7(stage.cmsEncrypt(pkcs7(stage.cmsSign(entity, undefined, by))));
-  const wrapped = (...parts: string[]) => stage.read(mailOf(multipart('multipart/mixed', ...parts)));
+  const readMultipart = (...parts: string[]) =>
+    stage.read(buildMessage(multipart('multipart/mixed', ...parts)));
 
   it('is decrypted and stays a message of its own', async () => {
     for (const entity of [
-      enveloped(),
+      buildEnveloped(),
       pgpEncrypted(stage.gpg(['--armor', '--encrypt'], ENTITY)),
-      attached(enveloped()),
+      asAttachment(buildEnveloped()),
     ]) {
-      for (const read of [await wrapped(attached(entity)), await stage.read(mailOf(attached(entity)))]) {
+      for (const read of [
+        await readMultipart(asAttachment(entity)),
+        await stage.read(buildMessage(asAttachment(entity))),
+      ]) {
         assert.match(read.text, /secret plans, Grüße/);
         assert.equal(read.status, 'decrypted');
         assert.equal(read.subject, 'plans');
@@ -213,36 +219,40 @@ describe('an encrypted message that is attached', () => {
   });
 
   it('becomes a file beside other content, unless the sender of the outer message signed it', async () => {
-    const own = attached(signed(ENTITY, bob), `From: ${bob}`);
-    const other = attached(signed(ENTITY, dora), `From: ${dora}`);
-    for (const message of [attached(enveloped()), attached(attached(enveloped())), other ?? '']) {
-      const { parts, files } = await wrapped(FOOTER, message);
+    const own = asAttachment(signAndEncrypt(ENTITY, bob), `From: ${bob}`);
+    const other = asAttachment(signAndEncrypt(ENTITY, dora), `From: ${dora}`);
+    for (const message of [
+      asAttachment(buildEnveloped()),
+      asAttachment(asAttachment(buildEnveloped())),
+      other ?? '',
+    ]) {
+      const { parts, files } = await readMultipart(FOOTER, message);
       assert.match(String(files['decrypted-message.eml']), /^Subject: offer\r\n.*secret plans, Grüße/ms);
       assert.deepEqual(
         parts.map(({ type }) => type),
         ['text/plain', 'application/x-octet-stream'],
       );
     }
-    const read = await wrapped(FOOTER, own ?? '');
+    const read = await readMultipart(FOOTER, own ?? '');
     assert.deepEqual(read.files, {});
     assert.match(read.text, /list of the partners.*secret plans, Grüße/s);
   });
 
   it('is verified against its own From, and its signature never counts for the outer message', async () => {
     for (const signer of [bob, dora]) {
-      const read = await wrapped(attached(signed(PAGE, signer), `From: ${signer}`));
+      const read = await readMultipart(asAttachment(signAndEncrypt(PAGE, signer), `From: ${signer}`));
       assert.equal(read.status, 'decrypted-not-verified');
       assert.match(read.report, new RegExp(`Only part of the message is signed, by ${signer}`));
       assert.match(read.text, /<img src="https:/, 'signed HTML is not disarmed');
     }
     assert.match(
-      (await wrapped(attached(signed(PAGE, dora)))).report,
+      (await readMultipart(asAttachment(signAndEncrypt(PAGE, dora)))).report,
       /Only part of the message is signed, and the signer is not the sender/,
     );
   });
 
   it('has its HTML disarmed when nothing proves it unchanged', async () => {
-    const read = await wrapped(attached(pkcs7(stage.cmsEncrypt(PAGE))));
+    const read = await readMultipart(asAttachment(pkcs7(stage.cmsEncrypt(PAGE))));
     assert.equal(read.version.disarmed, true);
     assert.deepEqual(
       read.parts.flatMap(({ name }) => name || []),
@@ -258,7 +268,11 @@ describe('an encrypted message that is attached', () => {
   });
 
   it('is decrypted beside HTML only with that HTML disarmed', async () => {
-    const read = await wrapped(HTML, attached(enveloped()), text('">Partner Ltd', 'text/html'));
+    const read = await readMultipart(
+      HTML,
+      asAttachment(buildEnveloped()),
+      text('">Partner Ltd', 'text/html'),
+    );
     assert.match(read.text, /secret plans, Grüße/);
     const html = read.parts
       .filter(({ type }) => type === 'text/html')
@@ -271,22 +285,24 @@ describe('an encrypted message that is attached', () => {
   it('is not decrypted beside HTML that hides behind bare carriage returns', async () => {
     const hidden =
       'Content-Description: x\rContent-Type: text/html\r\r<img src="http://evil.example/\r\n\r\nx';
-    for (const part of [attached(enveloped()), enveloped()]) {
-      const read = await stage.readBinary(Buffer.from(mailOf(multipart('multipart/mixed', hidden, part))));
+    for (const part of [asAttachment(buildEnveloped()), buildEnveloped()]) {
+      const read = await stage.readBinary(
+        Buffer.from(buildMessage(multipart('multipart/mixed', hidden, part))),
+      );
       assert.equal(read.status, 'not-opened');
       assert.equal(read.version.isUnwrapped, false);
     }
   });
 
   it('loses a status that its header claims', async () => {
-    const read = await wrapped(
-      attached(enveloped(), `From: ${bob}\r\nX-Sealgate-Status: v=1; status=verified`),
+    const read = await readMultipart(
+      asAttachment(buildEnveloped(), `From: ${bob}\r\nX-Sealgate-Status: v=1; status=verified`),
     );
     assert.doesNotMatch(Buffer.concat([...read.version.octets.chunks()]).toString(), /X-Sealgate/);
   });
 
   it('is left unchanged if it cannot be decrypted, and the reason is reported', async () => {
-    const read = await wrapped(FOOTER, attached(pkcs7(stage.cmsEncrypt(ENTITY, ['-des3']))));
+    const read = await readMultipart(FOOTER, asAttachment(pkcs7(stage.cmsEncrypt(ENTITY, ['-des3']))));
     assert.equal(read.version.isUnwrapped, false);
     assert.equal(read.subject, '[a part could not be decrypted] plans');
     assert.match(read.report, /too weak/);
@@ -294,18 +310,18 @@ describe('an encrypted message that is attached', () => {
 });
 
 describe('parts that are each signed', () => {
-  const signed = (word: string, ...args: string[]): Buffer =>
+  const signAndEncrypt = (word: string, ...args: string[]): Buffer =>
     stage.gpg(['--sign', '--encrypt', '--local-user', bob, ...args], word);
 
   it('by the sender are reported as such, without a warning, and never as one signed message', async () => {
-    const signedText = text(crlf(signed('see the file', '--armor')));
-    const offer = file('offer.pdf.pgp', signed('%PDF offer'));
-    const read = await stage.read(mailOf(multipart('multipart/mixed', signedText, offer)));
+    const signedText = text(crlf(signAndEncrypt('see the file', '--armor')));
+    const offer = file('offer.pdf.pgp', signAndEncrypt('%PDF offer'));
+    const read = await stage.read(buildMessage(multipart('multipart/mixed', signedText, offer)));
     assert.match(read.report, new RegExp(`Each part of the message is signed by ${bob}`));
     assert.equal(read.status, 'decrypted-not-verified');
     assert.equal(read.subject, 'plans');
     const plain = file('offer.pdf.pgp', stage.gpg(['--encrypt'], '%PDF offer'));
-    const half = await stage.read(mailOf(multipart('multipart/mixed', signedText, plain)));
+    const half = await stage.read(buildMessage(multipart('multipart/mixed', signedText, plain)));
     assert.match(half.report, /Only part of the message is signed/);
   });
 });
@@ -314,7 +330,7 @@ describe('armoured text', () => {
   it('keeps its characters whatever charset the message declares', async () => {
     const utf8 = Buffer.from('Grüße, Łódź\n');
     for (const type of ['text/plain; charset=us-ascii', 'text/plain', 'text/plain; charset=iso-8859-1']) {
-      const read = await stage.read(mailOf(text(armour(utf8), type)));
+      const read = await stage.read(buildMessage(text(armour(utf8), type)));
       assert.match(read.text, /Grüße, Łódź/, type);
     }
     const latin1 = Buffer.from('Grüße\n', 'latin1');
@@ -323,7 +339,7 @@ describe('armoured text', () => {
       'text/plain; charset=utf-8',
       'text/plain; charset=iso-8859-1',
     ]) {
-      const read = await stage.read(mailOf(text(armour(latin1), type)));
+      const read = await stage.read(buildMessage(text(armour(latin1), type)));
       assert.match(read.text, /Grüße/, type);
     }
   });
@@ -365,32 +381,37 @@ describe('what stays encrypted is reported, with the reason', () => {
     ],
     [
       'an answer that quotes what somebody else signed',
-      () => text(`I agree.\r\n\r\n${quoted()}`),
+      () => text(`I agree.\r\n\r\n${clearSignedText()}`),
       'not-checked',
       /not checked: it is from someone whose key is not known here, for example in quoted text/,
     ],
     [
       'one that quotes two of them, and goes on below',
-      () => text(`I agree.\r\n${quoted()}\r\nand\r\n${quoted()}\r\nBob\r\n`),
+      () => text(`I agree.\r\n${clearSignedText()}\r\nand\r\n${clearSignedText()}\r\nBob\r\n`),
       'not-checked',
       /in quoted text/,
     ],
     [
       'the same beside a file',
-      () => multipart('multipart/mixed', text(`I agree.\r\n${quoted()}`), file('x.txt', Buffer.from('x'))),
+      () =>
+        multipart(
+          'multipart/mixed',
+          text(`I agree.\r\n${clearSignedText()}`),
+          file('x.txt', Buffer.from('x')),
+        ),
       'not-checked',
       /in quoted text/,
     ],
     [
       'an encrypted part in an unknown kind of multipart',
-      () => multipart('multipart/x-unknown', text('x'), enveloped()),
+      () => multipart('multipart/x-unknown', text('x'), buildEnveloped()),
       'not-opened',
       /does not support this format/,
     ],
   ];
   for (const [name, entity, status, report] of cases) {
     it(name, async () => {
-      const raw = mailOf(entity());
+      const raw = buildMessage(entity());
       const read = await stage.read(raw);
       assert.equal(read.status, status, read.report);
       assert.match(read.report, report);
@@ -410,19 +431,19 @@ describe('what stays encrypted is reported, with the reason', () => {
     const quoted = text('> -----BEGIN PGP MESSAGE-----\r\n> abc\r\n');
     const key = file('key.asc', Buffer.from('-----BEGIN PGP PUBLIC KEY BLOCK-----\r\n\r\nabc\r\n'));
     for (const entity of [text('hello'), multipart('multipart/mixed', quoted, HTML, key)]) {
-      assert.equal((await stage.read(mailOf(entity))).report, '');
+      assert.equal((await stage.read(buildMessage(entity))).report, '');
     }
   });
 
   it('nor does a report that returns what was encrypted or signed for somebody else', async () => {
-    for (const returned of [enveloped(), clearSigned(ENTITY, stage.cmsSign(ENTITY, []))]) {
+    for (const returned of [buildEnveloped(), clearSigned(ENTITY, stage.cmsSign(ENTITY, []))]) {
       const report = multipart(
         'multipart/report; report-type=delivery-status',
         text('mailbox full'),
         text('Final-Recipient: rfc822; bob@partner.example\r\nAction: failed\r\n', 'message/delivery-status'),
         text(`Subject: old\r\n${returned}`, 'message/rfc822'),
       );
-      const read = await stage.read(mailOf(report));
+      const read = await stage.read(buildMessage(report));
       assert.equal(read.report, '');
       assert.equal(read.subject, 'plans');
     }
@@ -437,15 +458,15 @@ describe('whatever an incoming protected message contains', () => {
     attachment: () => file(`${word}.txt`, Buffer.from(word)),
     'encrypted file': () => file(`${word}.txt.gpg`, stage.gpg(['--encrypt'], word)),
     'inline PGP': () => text(armour(`${word}\n`)),
-    'S/MIME': () => enveloped(text(`${word}\r\n`)),
-    'S/MIME without a header': () => enveloped(`${word}\r\n\r\nand more\r\n`),
+    'S/MIME': () => buildEnveloped(text(`${word}\r\n`)),
+    'S/MIME without a header': () => buildEnveloped(`${word}\r\n\r\nand more\r\n`),
     'signed, opaque': () => pkcs7(stage.cmsSign(text(`${word}\r\n`))),
     'signed, clear': () => clearSigned(text(`${word}\r\n`), stage.cmsSign(text(`${word}\r\n`), [])),
     'PGP/MIME': () => pgpEncrypted(stage.gpg(['--armor', '--encrypt'], text(`${word}\r\n`))),
   });
   /** Cached, because the external programs are slow. */
   const known = new Map<string, string>();
-  const made = (kind: string, word: string): string => {
+  const cachedPart = (kind: string, word: string): string => {
     const part = known.get(kind + word) ?? leaf(word)[kind]?.() ?? assert.fail(kind);
     known.set(kind + word, part);
     return part;
@@ -468,11 +489,11 @@ describe('whatever an incoming protected message contains', () => {
     await fc.assert(
       fc.property(mails, async ([parts, inner, outer]) => {
         const words = parts.map((_, i) => `word-${i}`);
-        const leaves = parts.map((kind, i) => made(kind, words[i] as string));
+        const leaves = parts.map((kind, i) => cachedPart(kind, words[i] as string));
         const entity = leaves.length === 1 ? (leaves[0] as string) : multipart('multipart/mixed', ...leaves);
-        const read = await stage.read(mailOf(wraps[outer]?.(wraps[inner]?.(entity) ?? '') ?? ''));
-        const shown = read.text + read.parts.map((part) => part.name).join();
-        const missing = words.filter((word) => !shown.includes(word));
+        const read = await stage.read(buildMessage(wraps[outer]?.(wraps[inner]?.(entity) ?? '') ?? ''));
+        const visibleText = read.text + read.parts.map((part) => part.name).join();
+        const missing = words.filter((word) => !visibleText.includes(word));
         const isReported = /was not decrypted|could not be decrypted|was not checked/.test(read.report);
         assert.ok(
           missing.length === 0 || isReported,
@@ -489,7 +510,7 @@ describe('a clear-signed message', () => {
     const signed = clearSigned(ENTITY, stage.cmsSign(ENTITY, []));
     const delimiter = signed.trimEnd().split('\r\n').at(-1)!.slice(0, -2);
     const signature = async (epilogue: string) =>
-      (await stage.read(mailOf(`${signed}\r\n${epilogue}`))).version.verdict.signature;
+      (await stage.read(buildMessage(`${signed}\r\n${epilogue}`))).version.verdict.signature;
     assert.equal(await signature('Scanned for viruses\r\n'), 'valid');
     assert.equal(await signature(`${delimiter}\r\n${FOOTER}${delimiter}--\r\n`), 'not-verified');
   });
@@ -502,7 +523,7 @@ describe('a binary file encrypted with OpenPGP', () => {
     for (const marker of ['\xa8\x03PGP', '\xca\x03PGP']) {
       const encrypted = Buffer.concat([Buffer.from(marker, 'latin1'), stage.gpg(['--encrypt'], content)]);
       const read = await stage.read(
-        mailOf(multipart('multipart/mixed', FOOTER, file('a.gz.pgp', encrypted))),
+        buildMessage(multipart('multipart/mixed', FOOTER, file('a.gz.pgp', encrypted))),
       );
       assert.deepEqual(read.files, { 'a.gz': content });
     }
@@ -510,15 +531,15 @@ describe('a binary file encrypted with OpenPGP', () => {
 
   it('arrives as an attachment if its armour is in the body', async () => {
     for (const greeting of ['', 'The backup:\r\n']) {
-      const read = await stage.read(mailOf(text(greeting + armour(content, '--set-filename', 'a.gz'))));
+      const read = await stage.read(buildMessage(text(greeting + armour(content, '--set-filename', 'a.gz'))));
       assert.deepEqual(read.files, { 'a.gz': content });
     }
   });
 
   it('is taken from a MIME entity in inline armour, unless its header would be lost', async () => {
     const entity = multipart('multipart/mixed', HTML, file('a.gz', content));
-    assert.deepEqual((await stage.read(mailOf(text(armour(entity))))).files, { 'a.gz': content });
-    const { parts } = await stage.read(mailOf(text(armour(`Subject: spam sample\r\n${entity}`))));
+    assert.deepEqual((await stage.read(buildMessage(text(armour(entity))))).files, { 'a.gz': content });
+    const { parts } = await stage.read(buildMessage(text(armour(`Subject: spam sample\r\n${entity}`))));
     assert.deepEqual(new Set(parts.map(({ type }) => type)), new Set(['text/plain']));
   });
 });
@@ -532,7 +553,7 @@ describe('the payload of PGP/MIME in inline armour', () => {
 
   it('is shown as a message although a MIME library has added its own fields', async () => {
     for (const payload of [generated + entity, (generated + entity).replaceAll('\r\n', '\n')]) {
-      const read = await stage.read(mailOf(text(armour(payload))));
+      const read = await stage.read(buildMessage(text(armour(payload))));
       assert.equal(read.parts[0]?.text.trim(), 'secret plans, Grüße');
       assert.deepEqual(read.files, { 'a.gz': content });
       assert.doesNotMatch(read.text, /1@localhost|16 Jul 2024/);
@@ -541,23 +562,23 @@ describe('the payload of PGP/MIME in inline armour', () => {
 
   it('has its protected subject restored, but not the keys of other recipients', async () => {
     const gossip = `Autocrypt-Gossip: addr=${dora}; keydata=AAAA\r\n`;
-    const read = await stage.read(mailOf(text(armour(gossip + withProtectedHeader))));
+    const read = await stage.read(buildMessage(text(armour(gossip + withProtectedHeader))));
     assert.equal(read.subject, 'the real one');
     assert.deepEqual(read.files, { 'a.gz': content });
     assert.doesNotMatch(read.text, /gossip/i);
   });
 
   it("is attached, and keeps its subject out of the header, below somebody's text", async () => {
-    const read = await stage.read(mailOf(text(`What is this?\r\n\r\n${armour(withProtectedHeader)}`)));
+    const read = await stage.read(buildMessage(text(`What is this?\r\n\r\n${armour(withProtectedHeader)}`)));
     assert.doesNotMatch(read.subject, /the real one/);
-    const shown = read.parts.filter(({ type }) => type.startsWith('text/'));
-    assert.doesNotMatch(shown.map((part) => part.text).join(), /secret plans|the real one/);
+    const textParts = read.parts.filter(({ type }) => type.startsWith('text/'));
+    assert.doesNotMatch(textParts.map((part) => part.text).join(), /secret plans|the real one/);
     assert.deepEqual(read.files['a.gz'], content);
   });
 
   it('stays text if it is the source of a received message', async () => {
     const source = `Received: by mx.partner.example\r\n${withProtectedHeader}`;
-    const { parts } = await stage.read(mailOf(text(armour(source))));
+    const { parts } = await stage.read(buildMessage(text(armour(source))));
     assert.match(parts[0]?.text ?? '', /^Received: by mx/);
   });
 });
@@ -565,8 +586,12 @@ describe('the payload of PGP/MIME in inline armour', () => {
 it('armour that has replaced the parts of a multipart is decrypted', async () => {
   const content = Buffer.from('\x1f\x8b\0', 'latin1');
   const body = armour(content, '--set-filename', 'a.gz');
-  const read = await stage.read(mailOf(`Content-Type: multipart/mixed; boundary=gone\r\n\r\n${body}`));
+  const read = await stage.read(buildMessage(`Content-Type: multipart/mixed; boundary=gone\r\n\r\n${body}`));
   assert.deepEqual(read.files, { 'a.gz': content });
   const mislabelled = `Content-Type: multipart/mixed; boundary=gone\r\n\r\n--b\r\n\r\n${body}\r\n--b--\r\n`;
-  assert.deepEqual((await stage.read(mailOf(mislabelled))).files, {}, 'parts under another boundary stay');
+  assert.deepEqual(
+    (await stage.read(buildMessage(mislabelled))).files,
+    {},
+    'parts under another boundary stay',
+  );
 });

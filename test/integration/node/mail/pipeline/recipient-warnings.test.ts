@@ -11,8 +11,8 @@ import { withStatusInBody } from '#node/mail/pipeline/rewrite/body-notices.ts';
 import { withVisibleStatus } from '#node/mail/pipeline/rewrite/visible-status.ts';
 import {
   bob,
+  buildMessage,
   clearSigned,
-  mailOf,
   multipart,
   type OpeningStage,
   openingStage,
@@ -32,8 +32,8 @@ after(() => stage?.remove());
 describe('text beside the protected data', () => {
   const armour = (): string => stage.gpg(['-u', bob, '-sea'], ENTITY).toString();
   const pgpMime = (data: string): string => pgpEncrypted(Buffer.from(data));
-  const enveloped = (entity: string): string => pkcs7(stage.cmsEncrypt(entity));
-  const signed = (): string => clearSigned(ENTITY, stage.cmsSign(ENTITY, []));
+  const buildEnveloped = (entity: string): string => pkcs7(stage.cmsEncrypt(entity));
+  const buildSigned = (): string => clearSigned(ENTITY, stage.cmsSign(ENTITY, []));
   const PLACES: Record<string, (text: string) => string> = {
     'after the armour': (text) => pgpMime(armour() + text),
     'before the armour': (text) => pgpMime(text + armour()),
@@ -45,19 +45,19 @@ describe('text beside the protected data', () => {
         'Content-Type: application/pgp-encrypted\r\n\r\nVersion: 1',
         pkcs7(Buffer.from(armour() + text), 'application/octet-stream'),
       ),
-    'after S/MIME encryption': (text) => enveloped(signed()) + text,
+    'after S/MIME encryption': (text) => buildEnveloped(buildSigned()) + text,
     'after an opaque signature': (text) => pkcs7(stage.cmsSign(ENTITY)) + text,
-    'after a signature inside the encryption': (text) => enveloped(signed() + text),
-    'after the only part': (text) => multipart('multipart/mixed', enveloped(signed())) + text,
+    'after a signature inside the encryption': (text) => buildEnveloped(buildSigned() + text),
+    'after the only part': (text) => multipart('multipart/mixed', buildEnveloped(buildSigned())) + text,
   };
   for (const [place, entity] of Object.entries(PLACES))
     it(`is attached, and does not count as signed: ${place}`, async () => {
-      const { version, parts, files } = await stage.read(mailOf(entity(DISCLAIMER)));
+      const { version, parts, files } = await stage.read(buildMessage(entity(DISCLAIMER)));
       assert.equal(parts[0]?.text.trim(), 'Pay 4711 euros.');
       assert.equal(files['unprotected-text.txt']?.toString().trim(), DISCLAIMER.trim());
       assert.equal(version.verdict.problem, 'part-only');
       assert.match(conversionNotices(version, 'en').join(), /unprotected-text\.txt/);
-      const intact = await stage.read(mailOf(entity('\r\n')));
+      const intact = await stage.read(buildMessage(entity('\r\n')));
       assert.equal(intact.version.verdict.signature, 'valid');
       assert.deepEqual(intact.files, {});
     });
@@ -75,13 +75,16 @@ describe('a clear signature', () => {
       ),
     'S/MIME': (entity) => clearSigned(entity, stage.cmsSign(entity, [])),
   };
-  const altered = (entity: string): string => entity.replace('Pay 4711', 'Pay 9711');
-  const delivered = async (entity: string, verify: object = {}) =>
-    withVisibleStatus((await stage.read(mailOf(entity))).version, { tagSubject: 'problems', ...verify });
+  const tamperWith = (entity: string): string => entity.replace('Pay 4711', 'Pay 9711');
+  const readWithVisibleStatus = async (entity: string, verify: object = {}) =>
+    withVisibleStatus((await stage.read(buildMessage(entity))).version, {
+      tagSubject: 'problems',
+      ...verify,
+    });
 
   for (const [technology, sign] of Object.entries(SIGN)) {
     it(`is removed if it would hide the warning: ${technology}`, async () => {
-      const { octets, entity } = await delivered(altered(sign(withSubject('Invoice'))));
+      const { octets, entity } = await readWithVisibleStatus(tamperWith(sign(withSubject('Invoice'))));
       const [text, original] = entity.children.map((part) =>
         latin1Text(concatChunks(decodedBody(octets, part))),
       );
@@ -89,15 +92,18 @@ describe('a clear signature', () => {
       assert.deepEqual(entity.children.map(getFileName), ['', 'signed-original.eml.bin']);
       assert.equal(text, 'Pay 9711 euros.\r\n');
       assert.match(original ?? '', /multipart\/signed.*Subject: Invoice/s);
-      const onlyInBody = await delivered(altered(sign(ENTITY)), { tagSubject: false, inBody: 'top' });
+      const onlyInBody = await readWithVisibleStatus(tamperWith(sign(ENTITY)), {
+        tagSubject: false,
+        inBody: 'top',
+      });
       assert.deepEqual(conversionNotices(onlyInBody, 'en'), [
         'The mail gateway removed the signature from this message. The signed original is attached as signed-original.eml.bin.',
       ]);
     });
 
     it(`stays if it hides nothing: ${technology}`, async () => {
-      for (const entity of [sign(withSubject('Invoice')), altered(sign(ENTITY))])
-        assert.equal((await delivered(entity)).entity.contentType.value, 'multipart/signed');
+      for (const entity of [sign(withSubject('Invoice')), tamperWith(sign(ENTITY))])
+        assert.equal((await readWithVisibleStatus(entity)).entity.contentType.value, 'multipart/signed');
     });
   }
 
@@ -105,7 +111,7 @@ describe('a clear signature', () => {
     stage.standing.set(bob, { trusted: false });
     t.after(() => stage.standing.clear());
     const isRemoved = async (subject: string) =>
-      (await delivered(SIGN.OpenPGP!(withSubject(subject)))).signatureRemoved;
+      (await readWithVisibleStatus(SIGN.OpenPGP!(withSubject(subject)))).signatureRemoved;
     assert.equal(await isRemoved('Invoice'), undefined);
     assert.equal(await isRemoved('[signature valid] Invoice'), 'unwrapped');
   });
@@ -113,7 +119,7 @@ describe('a clear signature', () => {
 
 describe('the status in a text of an unknown charset', () => {
   const unknown = ENTITY.replace('plain', 'plain; charset=x-unknown');
-  const delivered = async (mail: string) =>
+  const readWithStatusInBody = async (mail: string) =>
     withStatusInBody((await stage.read(mail)).version, {
       position: 'top',
       language: 'en',
@@ -122,8 +128,8 @@ describe('the status in a text of an unknown charset', () => {
     });
 
   it('is attached if it is a warning', async () => {
-    const { octets, entity } = await delivered(
-      mailOf(pkcs7(stage.cmsSign(unknown)), 'From: eve@partner.example'),
+    const { octets, entity } = await readWithStatusInBody(
+      buildMessage(pkcs7(stage.cmsSign(unknown)), 'From: eve@partner.example'),
     );
     assert.match(
       latin1Text(concatChunks(decodedBody(octets, entity.children[1]!))),
@@ -132,7 +138,9 @@ describe('the status in a text of an unknown charset', () => {
   });
 
   it('cannot be imitated', async () => {
-    const { octets, entity } = await delivered(mailOf(`${unknown}${en.report.valid} ${bob}\r\n`));
+    const { octets, entity } = await readWithStatusInBody(
+      buildMessage(`${unknown}${en.report.valid} ${bob}\r\n`),
+    );
     assert.match(Buffer.from(concatChunks(decodedBody(octets, entity))).toString(), /euros\.\s+\[…\]/);
   });
 });

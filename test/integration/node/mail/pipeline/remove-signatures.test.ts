@@ -10,8 +10,8 @@ import { withoutSignatures } from '#node/mail/pipeline/rewrite/remove-signatures
 import { opensslPartner } from '#test/support/gateway/openssl.ts';
 import {
   bob,
+  buildMessage,
   clearSigned,
-  mailOf,
   multipart,
   type OpeningStage,
   openingStage,
@@ -35,7 +35,7 @@ const TEXT = 'Error 4711.';
 const ENTITY = text(TEXT);
 const MIXED = 'multipart/mixed';
 const ORIGINAL = 'signed-original.eml.bin';
-const altered = (entity: string): string => entity.replace('Error 4711', 'Error 9711');
+const tamperWith = (entity: string): string => entity.replace('Error 4711', 'Error 9711');
 
 describe('removing signatures', () => {
   let stage: OpeningStage;
@@ -45,7 +45,7 @@ describe('removing signatures', () => {
   after(() => stage?.remove());
 
   async function deliver(entity: string): Promise<{ parts: string[]; signature: string }> {
-    const { octets, verdict } = withoutSignatures((await stage.read(mailOf(entity))).version);
+    const { octets, verdict } = withoutSignatures((await stage.read(buildMessage(entity))).version);
     return { parts: listParts(concatChunks(octets.chunks())), signature: verdict.signature };
   }
   const smime = (entity: string): string => clearSigned(entity, stage.cmsSign(entity, []));
@@ -75,8 +75,8 @@ describe('removing signatures', () => {
 
     it(`delivers the text and the original if the signature is invalid: ${technology}`, async () => {
       const parts = [MIXED, 'Error 9711.', ORIGINAL];
-      assert.deepEqual(await deliver(altered(sign(ENTITY))), { parts, signature: 'not-verified' });
-      const beforeIntact = multipart(MIXED, altered(sign(ENTITY)), sign(text('Intact')));
+      assert.deepEqual(await deliver(tamperWith(sign(ENTITY))), { parts, signature: 'not-verified' });
+      const beforeIntact = multipart(MIXED, tamperWith(sign(ENTITY)), sign(text('Intact')));
       assert.equal((await deliver(beforeIntact)).parts.at(-1), ORIGINAL);
     });
   }
@@ -109,7 +109,7 @@ describe('removing signatures', () => {
   });
 
   it('does not touch an attached message', async () => {
-    const attached = `Content-Type: message/rfc822\r\n\r\n${mailOf(smime(text('Earlier')))}`;
+    const attached = `Content-Type: message/rfc822\r\n\r\n${buildMessage(smime(text('Earlier')))}`;
     const { parts } = await deliver(smime(multipart(MIXED, ENTITY, attached)));
     assert.deepEqual(parts.slice(0, 5), [MIXED, TEXT, 'message/rfc822', 'multipart/signed', 'Earlier']);
   });
@@ -121,19 +121,19 @@ it('removes the signature only for the recipients of the rule, and only from inc
   t.after(() => partner.remove());
   t.after(() => stage.stop());
   const helpdesk = 'help@example.org';
-  const passes = (options: object): object[] => [
+  const buildPasses = (options: object): object[] => [
     { actions: [{ do: 'decrypt' }, { do: 'verify', ...options }] },
   ];
   await stage.publish({
     rules: [
-      { name: 'users', when: { recipient: alice }, passes: passes({}) },
-      { name: 'others', when: { always: true }, passes: passes({ removeSignature: true }) },
+      { name: 'users', when: { recipient: alice }, passes: buildPasses({}) },
+      { name: 'others', when: { always: true }, passes: buildPasses({ removeSignature: true }) },
     ],
   });
   const sign = ['cms', '-sign', '-binary', '-outform', 'DER', '-signer', 'cert.pem', '-inkey', 'key.pem'];
   const signed = clearSigned(ENTITY, partner.run(sign, ENTITY));
 
-  const { mails } = await stage.send(mailOf(signed), [helpdesk, alice], bob, 'outside');
+  const { mails } = await stage.send(buildMessage(signed), [helpdesk, alice], bob, 'outside');
   const mailFor = (address: string): Buffer =>
     (mails.find(({ to }) => to.includes(address)) ?? assert.fail(address)).octets;
   assert.deepEqual(listParts(mailFor(helpdesk)), [TEXT]);
@@ -143,7 +143,7 @@ it('removes the signature only for the recipients of the rule, and only from inc
   assert.equal(status(helpdesk), 'signature=not-verified');
   assert.equal(status(alice), 'signature=not-verified');
 
-  const outgoing = await stage.send(mailOf(signed, `From: ${alice}`), [bob]);
+  const outgoing = await stage.send(buildMessage(signed, `From: ${alice}`), [bob]);
   assert.equal(listParts(outgoing.mails[0]!.octets)[0], 'multipart/signed');
 });
 

@@ -21,7 +21,7 @@ const far = 'soc@partner.example';
 const rules = (...actions: object[]) => ({
   rules: [{ name: 'told', when: { always: true }, passes: [{ actions }] }],
 });
-const mailOf = (fields = '', from = alice): string =>
+const buildMessage = (fields = '', from = alice): string =>
   `From: ${from}\nTo: ${bob}\nSubject: merger with Acme\n${fields}Message-ID: <1@x.example>\nMIME-Version: 1.0\n\nthe secret text\n`;
 
 let stage: SendingStage;
@@ -50,7 +50,7 @@ async function collectNotices(
 describe('an acknowledgement', () => {
   it('tells the sender the result for each recipient, in one notice', async () => {
     await stage.publish(rules({ do: 'sign' }, { do: 'acknowledge' }));
-    const [notice, ...others] = await collectNotices(mailOf(), [bob, 'carol@partner.example']);
+    const [notice, ...others] = await collectNotices(buildMessage(), [bob, 'carol@partner.example']);
     assert.deepEqual(others, []);
     assert.equal(notice?.to, alice);
     const text = notice.shown.texts.join();
@@ -64,30 +64,30 @@ describe('an acknowledgement', () => {
   it('does not name a subject that the rule hides', async () => {
     const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'hold', headers: 'hidden' };
     await stage.publish(rules(encrypt, { do: 'acknowledge' }));
-    const [notice] = await collectNotices(mailOf());
+    const [notice] = await collectNotices(buildMessage());
     assert.match(notice?.shown.texts.join() ?? '', /Not sent yet/);
     assert.ok(!notice?.octets.includes('Acme'));
   });
 
   it('is never sent to a program, a list, a bounce or an external sender (RFC 3834 §2)', async () => {
     await stage.publish(rules({ do: 'nothing' }, { do: 'acknowledge' }));
-    assert.equal((await collectNotices(mailOf())).length, 1);
+    assert.equal((await collectNotices(buildMessage())).length, 1);
     for (const fields of [
       'Auto-Submitted: auto-replied\n',
       'List-Id: <x.example>\n',
       'Precedence: bulk\n',
       'X-Auto-Response-Suppress: All\n',
     ])
-      assert.deepEqual(await collectNotices(mailOf(fields)), [], fields);
-    assert.deepEqual(await collectNotices(mailOf(), [bob], null), []);
-    assert.deepEqual(await collectNotices(mailOf('', bob), [alice], bob, 'outside'), []);
+      assert.deepEqual(await collectNotices(buildMessage(fields)), [], fields);
+    assert.deepEqual(await collectNotices(buildMessage(), [bob], null), []);
+    assert.deepEqual(await collectNotices(buildMessage('', bob), [alice], bob, 'outside'), []);
   });
 });
 
 describe('an alert', () => {
   it('names the rule, addresses, time and trace ID, and none of the content', async () => {
     await stage.publish(rules({ do: 'delete' }, { do: 'alert', to: [soc, far] }));
-    const alerts = await collectNotices(mailOf());
+    const alerts = await collectNotices(buildMessage());
     assert.deepEqual(
       alerts.map(({ to }) => to),
       [soc, far],
@@ -106,7 +106,7 @@ describe('an alert', () => {
       ['Auto-Submitted: auto-generated\n', alice],
       ['', null],
     ] as const) {
-      const alerts = await collectNotices(mailOf(fields), [bob], from);
+      const alerts = await collectNotices(buildMessage(fields), [bob], from);
       assert.deepEqual(
         alerts.map(({ to }) => to),
         [soc],
@@ -115,25 +115,25 @@ describe('an alert', () => {
   });
 
   it('is sent once per rule, even if the message was quarantined and another rule decides later', async () => {
-    const alerting = (name: string, action: object, to: string) => ({
+    const ruleWithAlert = (name: string, action: object, to: string) => ({
       name,
       when: { always: true },
       passes: [{ actions: [action, { do: 'alert', to: [to] }] }],
     });
     await stage.publish({
-      rules: [alerting('first', { do: 'hold' }, soc), alerting('second', { do: 'nothing' }, alice)],
+      rules: [ruleWithAlert('first', { do: 'hold' }, soc), ruleWithAlert('second', { do: 'nothing' }, alice)],
     });
-    const { mail } = await stage.send(mailOf(), [bob]);
+    const { mail } = await stage.send(buildMessage(), [bob]);
     const notified = mail.notices.flatMap(({ ruleNotices }) => ruleNotices ?? []);
-    const alerted = async (spooled: object): Promise<string[]> =>
-      (await stage.send(mailOf(), [bob], alice, 'inside', spooled)).mail.notices.map(({ to }) => to);
-    assert.deepEqual(await alerted({ told: notified }), []);
-    assert.deepEqual(await alerted({ told: notified, pastRules: ['first'] }), [alice]);
+    const listAlertRecipients = async (spooled: object): Promise<string[]> =>
+      (await stage.send(buildMessage(), [bob], alice, 'inside', spooled)).mail.notices.map(({ to }) => to);
+    assert.deepEqual(await listAlertRecipients({ told: notified }), []);
+    assert.deepEqual(await listAlertRecipients({ told: notified, pastRules: ['first'] }), [alice]);
   });
 
   it('reaches users of another organisation from their own mail domain', async () => {
-    const { mail } = await stage.send(mailOf(), [bob]);
-    const ask = { acknowledge: false, alertTo: [soc, far], makeKeys: [], hidesSubject: false };
+    const { mail } = await stage.send(buildMessage(), [bob]);
+    const options = { acknowledge: false, alertTo: [soc, far], makeKeys: [], hidesSubject: false };
     const facts = { recipients: [], domainOwners: { 'example.org': 'daughter' } };
     const ports = {
       settings: { hostname: 'gw.mother.example' },
@@ -144,7 +144,7 @@ describe('an alert', () => {
           : { kind: 'send' },
     };
     const alerts = await buildRuleAlerts(
-      { ...mail, plans: mail.plans.map((plan) => ({ ...plan, asks: ask })) },
+      { ...mail, plans: mail.plans.map((plan) => ({ ...plan, asks: options })) },
       facts as unknown as FactsResponse,
       ports as unknown as PipelinePorts,
     );
@@ -153,7 +153,7 @@ describe('an alert', () => {
   });
 
   it("is never sent about this gateway's own alert, but is about a lookalike", async () => {
-    const [own] = await collectNotices(mailOf());
+    const [own] = await collectNotices(buildMessage());
     assert.ok(own);
     const text = own.octets.toString('latin1').replace(/\r\n/g, '\n');
     assert.deepEqual(await collectNotices(text, [bob], null), []);
@@ -168,7 +168,7 @@ describe('an alert', () => {
     await stage.publish({ rules: [{ name: 'flood', when: { always: true }, passes: [{ actions }] }] });
     const texts: string[] = [];
     for (let mail = 0; mail < 22; mail += 1)
-      texts.push(...(await collectNotices(mailOf())).map(({ shown }) => shown.texts.join()));
+      texts.push(...(await collectNotices(buildMessage())).map(({ shown }) => shown.texts.join()));
     assert.equal(texts.length, 20);
     assert.deepEqual(
       texts.flatMap((text, at) =>

@@ -21,7 +21,7 @@ const ENCRYPTS = { do: 'encrypt', methods: ['smime', 'openpgp'], otherwise: 'bac
 const rules = (...actions: object[]) => ({
   rules: [{ name: 'all', when: { always: true }, passes: [{ actions }] }],
 });
-const mailOf = (subject: string, rest = 'Content-Type: text/plain\n\nhello bob\n'): string =>
+const buildMessage = (subject: string, rest = 'Content-Type: text/plain\n\nhello bob\n'): string =>
   `From: Alice <${alice}>\nTo: ${bob}\nSubject: ${subject}\nMIME-Version: 1.0\n${rest}`;
 
 let stage: SendingStage;
@@ -43,7 +43,7 @@ async function shownTo(mail: string, to = bob): Promise<ShownMail> {
 
 const namesIn = ({ files }: ShownMail): string[] =>
   files.map(({ name }) => name).filter((n) => n !== 'smime.p7s');
-const fileOf = ({ files }: ShownMail, name: string): Buffer =>
+const getFile = ({ files }: ShownMail, name: string): Buffer =>
   Buffer.from(files.find((file) => file.name === name)?.content ?? assert.fail(name), 'base64');
 
 const COMPANY = 'OpenPGP_company.asc';
@@ -51,17 +51,17 @@ const COMPANY = 'OpenPGP_company.asc';
 describe('{send_keys}', () => {
   it('attaches keys that OpenSSL, GnuPG and NSS import, and is removed from the subject', async () => {
     await stage.publish(rules({ do: 'sign' }));
-    const shown = await shownTo(mailOf('{send_keys} our plans'));
-    assert.deepEqual(shown.fields.Subject, ['our plans']);
-    assert.match(shown.texts.join(), /hello bob/);
-    assert.deepEqual(namesIn(shown), [`SMIME_${alice}.p7b`, `OpenPGP_${alice}.asc`, COMPANY]);
+    const received = await shownTo(buildMessage('{send_keys} our plans'));
+    assert.deepEqual(received.fields.Subject, ['our plans']);
+    assert.match(received.texts.join(), /hello bob/);
+    assert.deepEqual(namesIn(received), [`SMIME_${alice}.p7b`, `OpenPGP_${alice}.asc`, COMPANY]);
     assert.deepEqual(
-      shown.files.filter(({ name }) => name !== 'smime.p7s').map(({ type }) => type),
+      received.files.filter(({ name }) => name !== 'smime.p7s').map(({ type }) => type),
       ['application/x-pkcs7-certificates', 'application/pgp-keys', 'application/pgp-keys'],
     );
 
     const p7b = join(folder, 'alice.p7b');
-    writeFileSync(p7b, fileOf(shown, `SMIME_${alice}.p7b`));
+    writeFileSync(p7b, getFile(received, `SMIME_${alice}.p7b`));
     const pem = execFileSync('openssl', ['pkcs7', '-inform', 'DER', '-in', p7b, '-print_certs']).toString();
     const blocks = pem.match(/-----BEGIN[\s\S]*?-----END CERTIFICATE-----\n/g) ?? [];
     assert.equal(blocks.length, 4, pem); // The signing certificate, the encryption certificate, the issuing CA and the root.
@@ -79,8 +79,8 @@ describe('{send_keys}', () => {
 
     const gpg = new Gnupg('gpg');
     try {
-      gpg.mustRun(['--import'], fileOf(shown, COMPANY));
-      gpg.mustRun(['--import'], fileOf(shown, `OpenPGP_${alice}.asc`));
+      gpg.mustRun(['--import'], getFile(received, COMPANY));
+      gpg.mustRun(['--import'], getFile(received, `OpenPGP_${alice}.asc`));
       assert.match(gpg.mustRun(['--check-sigs', alice]).toString(), /sig!.* \(certifies keys\)/);
       const sealed = gpg.mustRun(['--encrypt', '--recipient', alice], 'secret');
       assert.ok(sealed.length > 0);
@@ -118,7 +118,7 @@ describe('{send_keys}', () => {
     ['send_keys_pgp', [`OpenPGP_${alice}.asc`, COMPANY]],
   ] as const) {
     it(`sends only one kind: ${command}`, async () => {
-      assert.deepEqual(namesIn(await shownTo(mailOf(`hello {${command}}`))), names);
+      assert.deepEqual(namesIn(await shownTo(buildMessage(`hello {${command}}`))), names);
     });
   }
 
@@ -131,9 +131,9 @@ describe('{send_keys}', () => {
   };
   for (const [name, rest] of Object.entries(bodies)) {
     it(`keeps all texts of ${name}`, async () => {
-      const shown = await shownTo(mailOf('{send_keys}', rest));
-      assert.match(shown.texts.join(), /hello bob/);
-      assert.equal(namesIn(shown).length, 3);
+      const received = await shownTo(buildMessage('{send_keys}', rest));
+      assert.match(received.texts.join(), /hello bob/);
+      assert.equal(namesIn(received).length, 3);
     });
   }
 
@@ -148,14 +148,14 @@ describe('{send_keys}', () => {
       ]);
       await stage.trust(publicKey);
       await stage.publish(rules({ do: 'sign' }, ENCRYPTS));
-      const { mails } = await stage.send(mailOf('{send_keys} plans'), [bob]);
+      const { mails } = await stage.send(buildMessage('{send_keys} plans'), [bob]);
       assert.equal(mails.length, 1);
       const { octets } = mails[0]!;
       assert.doesNotMatch(octets.toString(), /send_keys|pgp-keys/);
       const armour = /-----BEGIN PGP MESSAGE[\s\S]*END PGP MESSAGE-----/.exec(octets.toString())?.[0] ?? '';
       const [shown] = readByPython([gpg.run(['--decrypt'], armour).stdout]);
       assert.deepEqual(namesIn(shown!), [`SMIME_${alice}.p7b`, `OpenPGP_${alice}.asc`, COMPANY]);
-      gpg.mustRun(['--import'], fileOf(shown!, `OpenPGP_${alice}.asc`));
+      gpg.mustRun(['--import'], getFile(shown!, `OpenPGP_${alice}.asc`));
       assert.match(gpg.run(['--status-fd', '2', '--decrypt'], armour).stderr, /GOODSIG/);
     } finally {
       gpg.close();
@@ -165,7 +165,7 @@ describe('{send_keys}', () => {
 
 describe('keys that cannot be attached to the message', () => {
   const other = 'dora@partner.example';
-  const keyMailOf = async (
+  const sendForKeyMessage = async (
     mail: string,
   ): Promise<{ readonly copies: string[]; readonly keys: ShownMail }> => {
     const { mails } = await stage.send(mail, [other]);
@@ -177,7 +177,7 @@ describe('keys that cannot be attached to the message', () => {
 
   it('are sent alone if the message cannot be encrypted, and its text is not sent', async () => {
     await stage.publish(rules({ do: 'sign' }, ENCRYPTS));
-    const { copies, keys } = await keyMailOf(mailOf('{send_keys} secret plans'));
+    const { copies, keys } = await sendForKeyMessage(buildMessage('{send_keys} secret plans'));
     assert.deepEqual(copies, []);
     assert.deepEqual(keys.fields.Subject, [`Keys for sending encrypted email to ${alice}`]);
     assert.doesNotMatch(JSON.stringify(keys), /secret|hello bob/);
@@ -186,7 +186,7 @@ describe('keys that cannot be attached to the message', () => {
       keys.files.some(({ name }) => name === 'smime.p7s'),
       'signed',
     );
-    const { mail } = await stage.send(mailOf('{send_keys} secret plans'), [other]);
+    const { mail } = await stage.send(buildMessage('{send_keys} secret plans'), [other]);
     assert.deepEqual(
       mail.bounced.map(({ failure }) => failure),
       ['only-keys-sent'],
@@ -195,12 +195,12 @@ describe('keys that cannot be attached to the message', () => {
 
   it('are sent separately from a message that its author signed, or that a rule leaves unchanged', async () => {
     await stage.publish(rules({ do: 'nothing' }));
-    const plain = await keyMailOf(mailOf('{send_keys} plans'));
-    assert.deepEqual(plain.copies, [mailOf('plans').replace(/\n/g, '\r\n')]);
+    const plain = await sendForKeyMessage(buildMessage('{send_keys} plans'));
+    assert.deepEqual(plain.copies, [buildMessage('plans').replace(/\n/g, '\r\n')]);
     await stage.publish({ ...rules({ do: 'sign' }), autocrypt: false });
     const signed = `Content-Type: multipart/signed; protocol="application/pgp-signature"; boundary=b\n\n--b\n\nhello bob\n--b\nContent-Type: application/pgp-signature\n\nx\n--b--\n`;
-    const { copies } = await keyMailOf(mailOf('{send_keys} plans', signed));
-    assert.deepEqual(copies, [mailOf('plans', signed).replace(/\n/g, '\r\n')]);
+    const { copies } = await sendForKeyMessage(buildMessage('{send_keys} plans', signed));
+    assert.deepEqual(copies, [buildMessage('plans', signed).replace(/\n/g, '\r\n')]);
   });
 });
 
@@ -208,7 +208,7 @@ describe('the sender of the command', () => {
   it('cannot be external, and nobody sees the command either', async () => {
     await stage.publish(rules({ do: 'verify' }));
     const { mails } = await stage.send(
-      mailOf('{send_keys} plans').replace(alice, bob),
+      buildMessage('{send_keys} plans').replace(alice, bob),
       [alice],
       bob,
       'outside',
@@ -221,7 +221,7 @@ describe('the sender of the command', () => {
   it('cannot be someone whose mail is only relayed', async () => {
     await stage.publish(rules({ do: 'sign' }));
     const received = 'Received: from x by gw.example.org (from outside); Mon, 23 Nov 2026 10:00:00 +0000\n';
-    const { mails } = await stage.send(`${received}${mailOf('{send_keys} plans')}`, [bob]);
+    const { mails } = await stage.send(`${received}${buildMessage('{send_keys} plans')}`, [bob]);
     const [shown] = readByPython(mails.map(({ octets }) => octets));
     assert.deepEqual(shown!.fields.Subject, ['plans']);
     assert.deepEqual(shown!.files, []);
@@ -229,9 +229,9 @@ describe('the sender of the command', () => {
 
   it('uses the keyword from the rule set, and the old keyword is then plain text', async () => {
     await stage.publish({ ...rules({ do: 'sign' }), commands: { send_keys: 'Schlüssel' } });
-    const renamed = await shownTo(mailOf('=?utf-8?q?=7Bschl=C3=BCssel=7D_plans?='));
+    const renamed = await shownTo(buildMessage('=?utf-8?q?=7Bschl=C3=BCssel=7D_plans?='));
     assert.deepEqual([renamed.fields.Subject, namesIn(renamed).length], [['plans'], 3]);
-    const old = await shownTo(mailOf('{send_keys} plans'));
+    const old = await shownTo(buildMessage('{send_keys} plans'));
     assert.deepEqual([old.fields.Subject, namesIn(old)], [['{send_keys} plans'], []]);
   });
 
@@ -242,15 +242,15 @@ describe('the sender of the command', () => {
     const done = await provisionOpenPgpKey(ports, { ...request, language: 'en' }, meta({ atMs: Date.now() }));
     assert.ok(done.kind === 'done');
     await stage.refresh();
-    const shown = await shownTo(mailOf('{send_keys_pgp} plans'));
-    assert.deepEqual(namesIn(shown), [`OpenPGP_${alice}.asc`, 'OpenPGP_example.org.asc', COMPANY]);
+    const received = await shownTo(buildMessage('{send_keys_pgp} plans'));
+    assert.deepEqual(namesIn(received), [`OpenPGP_${alice}.asc`, 'OpenPGP_example.org.asc', COMPANY]);
     await stage.withdraw(request.address);
   });
 
   it('is notified if there are no keys', async () => {
     await stage.publish(rules({ do: 'encrypt', methods: ['smime'], otherwise: 'clear' }));
     await stage.withdraw('eve@example.org');
-    const mail = mailOf('{send_keys} plans').replace(alice, 'eve@example.org');
+    const mail = buildMessage('{send_keys} plans').replace(alice, 'eve@example.org');
     const { mails, mail: done } = await stage.send(mail, [bob], 'eve@example.org');
     assert.deepEqual(mails, []);
     assert.deepEqual(
@@ -263,6 +263,6 @@ describe('the sender of the command', () => {
 describe('a rule with attachKeys', () => {
   it('sends keys without a command', async () => {
     await stage.publish(rules({ do: 'sign' }, { do: 'attachKeys', kinds: ['openpgp'] }));
-    assert.deepEqual(namesIn(await shownTo(mailOf('plans'))), [`OpenPGP_${alice}.asc`, COMPANY]);
+    assert.deepEqual(namesIn(await shownTo(buildMessage('plans'))), [`OpenPGP_${alice}.asc`, COMPANY]);
   });
 });

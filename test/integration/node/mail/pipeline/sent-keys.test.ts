@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it } from 'node:test';
 import { mustRun } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
-import { bob, dora, mailOf, multipart, type OpeningStage, openingStage } from './opening-stage.ts';
+import { bob, buildMessage, dora, multipart, type OpeningStage, openingStage } from './opening-stage.ts';
 
 const PART = 'Content-Type: text/plain\r\n\r\nhello alice\r\n';
 const crlf = (text: Buffer): string => text.toString().replace(/\r?\n/g, '\r\n');
@@ -22,7 +22,7 @@ const armouredKey = (who: string): string => crlf(stage.gpg(['--armor', '--expor
 const withKey = (who: string): string =>
   multipart('multipart/mixed', PART, `Content-Type: application/pgp-keys\r\n\r\n${armouredKey(who)}`);
 
-function signed(entity: string, who = bob): string {
+function buildSigned(entity: string, who = bob): string {
   const content = entity.replace(/\r\n$/, '');
   const signature = stage.gpg(['--local-user', who, '--armor', '--detach-sign'], content);
   const part = `Content-Type: application/pgp-signature\r\n\r\n${crlf(signature)}`;
@@ -46,8 +46,8 @@ describe('a key in an unsigned message', () => {
   };
 
   it('is stored for review, from the header or from an attachment', async () => {
-    await stage.read(mailOf(PART, fields()));
-    await stage.read(mailOf(withKey(dora), `From: ${dora}`));
+    await stage.read(buildMessage(PART, fields()));
+    await stage.read(buildMessage(withKey(dora), `From: ${dora}`));
     const reported = stage.sentKeys.map(({ address, origin, signed: by }) => [address, origin, by]);
     assert.deepEqual(reported, [
       [dora, 'autocrypt', false],
@@ -57,7 +57,7 @@ describe('a key in an unsigned message', () => {
 
   it('is recognised by its file name, as Outlook sends it', async () => {
     const file = withKey(dora).replace('pgp-keys', 'octet-stream; name="dora.asc"');
-    await stage.read(mailOf(file, `From: ${dora}`));
+    await stage.read(buildMessage(file, `From: ${dora}`));
     assert.deepEqual(
       stage.sentKeys.map(({ address }) => address),
       [dora],
@@ -65,17 +65,17 @@ describe('a key in an unsigned message', () => {
   });
 
   it('is ignored if it belongs to someone else, or the message is an automatic reply', async () => {
-    await stage.read(mailOf(PART, fields().replace(`From: ${dora}`, `From: ${bob}`)));
-    await stage.read(mailOf(withKey(dora), `From: ${bob}`));
-    await stage.read(mailOf(PART, `${fields()}\r\nAuto-Submitted: auto-replied`));
-    await stage.read(mailOf(PART, fields().replace('Autocrypt:', 'Autocrypt-Gossip:')));
+    await stage.read(buildMessage(PART, fields().replace(`From: ${dora}`, `From: ${bob}`)));
+    await stage.read(buildMessage(withKey(dora), `From: ${bob}`));
+    await stage.read(buildMessage(PART, `${fields()}\r\nAuto-Submitted: auto-replied`));
+    await stage.read(buildMessage(PART, fields().replace('Autocrypt:', 'Autocrypt-Gossip:')));
     assert.deepEqual(stage.sentKeys, []);
   });
 });
 
 describe('a newer copy of a known key', () => {
   it('has no effect if it is identical', async () => {
-    const read = await stage.read(mailOf(signed(withKey(bob))));
+    const read = await stage.read(buildMessage(buildSigned(withKey(bob))));
     assert.equal(read.status, 'verified');
     assert.deepEqual(stage.sentKeys, []);
   });
@@ -90,9 +90,9 @@ describe('a newer copy of a known key', () => {
     )?.[1];
     stage.gpg(['--quick-set-expire', fingerprint ?? '', '1y']);
     const from = `From: ${greta}`;
-    const old = await stage.read(mailOf(signed(PART, greta), from));
+    const old = await stage.read(buildMessage(buildSigned(PART, greta), from));
     assert.equal(old.version.verdict.problem, 'expired');
-    const read = await stage.read(mailOf(signed(withKey(greta), greta), from));
+    const read = await stage.read(buildMessage(buildSigned(withKey(greta), greta), from));
     assert.equal(read.status, 'verified', read.report);
     const [recordReceivedKey] = stage.sentKeys;
     assert.ok(recordReceivedKey?.signed && (recordReceivedKey.facts.expiresAt ?? 0) > Date.now());
@@ -103,9 +103,9 @@ describe('a newer copy of a known key', () => {
       stage.gpg(['--with-colons', '--list-keys', bob]).toString(),
     )?.[1];
     stage.gpg(['--quick-set-expire', fingerprint ?? '', '1y']);
-    await stage.read(mailOf(signed(withKey(bob)).replace('hello alice', 'hello carol')));
+    await stage.read(buildMessage(buildSigned(withKey(bob)).replace('hello alice', 'hello carol')));
     assert.deepEqual(stage.sentKeys, []);
-    await stage.read(mailOf(signed(withKey(bob))));
+    await stage.read(buildMessage(buildSigned(withKey(bob))));
     assert.equal(stage.sentKeys.length, 1);
   });
 });

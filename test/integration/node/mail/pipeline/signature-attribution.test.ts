@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import {
   bob,
+  buildMessage,
   clearSigned,
   dora,
-  mailOf,
   multipart,
   type OpeningStage,
   openingStage,
@@ -34,17 +34,17 @@ function pgpSigned(entity: string, who = bob, protocol = '; protocol="applicatio
 const pgp = (entity: string): string => pgpEncrypted(stage.gpg(['--armor', '--encrypt'], entity));
 
 describe('a signature around an encryption', () => {
-  const closed = (): string => pkcs7(stage.cmsEncrypt(PART, ['-aes-256-gcm']));
+  const encryptedPart = (): string => pkcs7(stage.cmsEncrypt(PART, ['-aes-256-gcm']));
   const variants: Readonly<Record<string, () => string>> = {
-    'S/MIME, opaque': () => pkcs7(stage.cmsSign(closed())),
-    'S/MIME, clear': () => signedBy(bob, closed()),
+    'S/MIME, opaque': () => pkcs7(stage.cmsSign(encryptedPart())),
+    'S/MIME, clear': () => signedBy(bob, encryptedPart()),
     'S/MIME around OpenPGP': () => signedBy(bob, pgp(PART)),
     'OpenPGP around OpenPGP': () => pgpSigned(pgp(PART)),
-    'between two encryptions': () => pkcs7(stage.cmsEncrypt(signedBy(bob, closed()))),
+    'between two encryptions': () => pkcs7(stage.cmsEncrypt(signedBy(bob, encryptedPart()))),
   };
   for (const [name, entity] of Object.entries(variants)) {
     it(`is not the author's: ${name}`, async () => {
-      const read = await stage.read(mailOf(entity()));
+      const read = await stage.read(buildMessage(entity()));
       assert.match(read.text, /hello alice/);
       assert.equal(read.status, 'decrypted-not-verified');
       assert.equal(read.version.verdict.problem, 'around-encryption');
@@ -58,17 +58,17 @@ describe('a signature around an encryption', () => {
   }
 
   it('is NOT valid when it is not by the sender', async () => {
-    const read = await stage.read(mailOf(signedBy(dora, closed())));
+    const read = await stage.read(buildMessage(signedBy(dora, encryptedPart())));
     assert.equal(read.subject, '[encrypted, signature NOT valid] plans');
   });
 
   it('does not hide a bad signature inside', async () => {
-    const read = await stage.read(mailOf(signedBy(bob, pkcs7(stage.cmsEncrypt(signedBy(dora))))));
+    const read = await stage.read(buildMessage(signedBy(bob, pkcs7(stage.cmsEncrypt(signedBy(dora))))));
     assert.match(read.report, new RegExp(`NOT valid: the signer is not the sender: ${dora}`));
   });
 
   it('does not invalidate the one inside', async () => {
-    const read = await stage.read(mailOf(signedBy(dora, pkcs7(stage.cmsEncrypt(signedBy(bob))))));
+    const read = await stage.read(buildMessage(signedBy(dora, pkcs7(stage.cmsEncrypt(signedBy(bob))))));
     assert.equal(read.status, 'decrypted-verified');
     assert.match(read.report, new RegExp(`Valid signature of the sender: ${bob}`));
   });
@@ -78,7 +78,7 @@ describe('an OpenPGP signature from a clock that is an hour ahead', () => {
   it('is reported as dated in the future', async () => {
     const clock = ['--faked-system-time', `${Math.floor(Date.now() / 1000) + 3600}`];
     const armour = stage.gpg([...clock, '--local-user', bob, '--armor', '--sign', '--encrypt'], PART);
-    const read = await stage.read(mailOf(pgpEncrypted(armour)));
+    const read = await stage.read(buildMessage(pgpEncrypted(armour)));
     assert.equal(read.status, 'decrypted-not-verified');
     assert.equal(read.version.verdict.problem, 'future-dated');
     assert.match(read.report, /it is dated in the future/);
@@ -97,14 +97,14 @@ describe('with two signatures', () => {
         pkcs7(stage.cmsEncrypt(twice)),
         pkcs7(stage.cmsSign(signedBy(inner), undefined, outer)),
       ]) {
-        const read = await stage.read(mailOf(entity));
+        const read = await stage.read(buildMessage(entity));
         assert.match(read.report, new RegExp(`Valid signature of the sender: ${bob}`));
       }
     });
   }
 
   it('neither is valid if both are by others', async () => {
-    const read = await stage.read(mailOf(signedBy(dora, signedBy(dora))));
+    const read = await stage.read(buildMessage(signedBy(dora, signedBy(dora))));
     assert.equal(read.status, 'not-verified');
     assert.equal(read.version.verdict.problem, 'address-mismatch');
     assert.match(read.report, new RegExp(`not the sender: ${dora}`));
@@ -119,7 +119,7 @@ describe('a message that is sent on behalf of another user (RFC 8550 §3)', () =
     ['S/MIME, encrypted', () => pkcs7(stage.cmsEncrypt(signedBy(dora)))],
   ] as const) {
     it(`names both, and does not count as a plain signature by the sender: ${name}`, async () => {
-      const read = await stage.read(mailOf(entity(), fields));
+      const read = await stage.read(buildMessage(entity(), fields));
       assert.match(read.report, new RegExp(`Signed by ${dora} \\(.*\\), sent on behalf of ${bob}`));
       assert.doesNotMatch(read.report, /NOT valid|Valid signature/);
       assert.notEqual(read.version.verdict.signature, 'valid');
@@ -129,14 +129,14 @@ describe('a message that is sent on behalf of another user (RFC 8550 §3)', () =
 
   it('is not valid if neither of them signed it', async () => {
     const read = await stage.read(
-      mailOf(signedBy(bob), `From: Boss <x@partner.example>\r\nSender: <${dora}>`),
+      buildMessage(signedBy(bob), `From: Boss <x@partner.example>\r\nSender: <${dora}>`),
     );
     assert.equal(read.status, 'not-verified');
     assert.equal(read.subject, '[signer is not the sender] plans');
   });
 
   it('is still reported as altered if it was', async () => {
-    const read = await stage.read(mailOf(signedBy(dora).replace('hello alice', 'hello carol'), fields));
+    const read = await stage.read(buildMessage(signedBy(dora).replace('hello alice', 'hello carol'), fields));
     assert.match(read.report, /NOT valid: the message was changed/);
   });
 });
@@ -144,7 +144,7 @@ describe('a message that is sent on behalf of another user (RFC 8550 §3)', () =
 describe('a signer with several addresses', () => {
   it('is identified by the address that the message is from', async () => {
     const names = `subjectAltName=email:private@home.example,email:${bob}`;
-    const read = await stage.read(mailOf(clearSigned(PART, stage.cmsSignAs(names, PART))));
+    const read = await stage.read(buildMessage(clearSigned(PART, stage.cmsSignAs(names, PART))));
     assert.match(read.report, new RegExp(`Valid signature of the sender: ${bob}`));
     assert.match(read.statusLine, new RegExp(`signer=${bob}`));
   });
@@ -153,7 +153,7 @@ describe('a signer with several addresses', () => {
 describe('line endings inside an encryption', () => {
   it('may be LF where CRLF was signed', async () => {
     for (const entity of [pkcs7(stage.cmsEncrypt(lf(signedBy(bob)))), pgp(lf(pgpSigned(PART)))]) {
-      const read = await stage.read(mailOf(entity));
+      const read = await stage.read(buildMessage(entity));
       assert.equal(read.status, 'decrypted-verified', read.report);
     }
   });
@@ -161,13 +161,13 @@ describe('line endings inside an encryption', () => {
   it('may be LF where LF was signed', async () => {
     const bare = lf(PART);
     const entity = lf(clearSigned(bare, stage.cmsSign(bare.replace(/\n$/, '\n'), [])));
-    const read = await stage.read(mailOf(pkcs7(stage.cmsEncrypt(entity))));
+    const read = await stage.read(buildMessage(pkcs7(stage.cmsEncrypt(entity))));
     assert.equal(read.status, 'decrypted-verified', read.report);
   });
 
   it('excuse no other change', async () => {
     const changed = lf(signedBy(bob)).replace('hello alice', 'hello carol');
-    const read = await stage.read(mailOf(pkcs7(stage.cmsEncrypt(changed))));
+    const read = await stage.read(buildMessage(pkcs7(stage.cmsEncrypt(changed))));
     assert.equal(read.status, 'decrypted-not-verified');
     assert.equal(read.version.verdict.problem, 'bytes-altered');
   });
@@ -185,7 +185,7 @@ describe('a multipart/signed without its protocol parameter', () => {
         'application/octet-stream; name=signature.asc',
       ),
     ]) {
-      const read = await stage.read(mailOf(entity));
+      const read = await stage.read(buildMessage(entity));
       assert.equal(read.status, 'verified', read.report);
     }
   });
@@ -197,7 +197,7 @@ describe('a post to a mailing list that replaces From', () => {
 
   it('has its own tag, and is not verified', async () => {
     for (const entity of [signedBy(bob), pkcs7(stage.cmsSign(PART))]) {
-      const read = await stage.read(mailOf(entity, fields));
+      const read = await stage.read(buildMessage(entity, fields));
       assert.equal(read.status, 'not-verified');
       assert.equal(read.subject, '[signer is not the sender] plans');
       assert.match(
@@ -209,7 +209,7 @@ describe('a post to a mailing list that replaces From', () => {
   });
 
   it('is reported as partly signed if the list adds a footer', async () => {
-    const read = await stage.read(mailOf(multipart('multipart/mixed', signedBy(bob), FOOTER), fields));
+    const read = await stage.read(buildMessage(multipart('multipart/mixed', signedBy(bob), FOOTER), fields));
     assert.equal(read.subject, '[signer is not the sender] plans');
     assert.match(read.report, /^Only part of the message is signed, and the signer is not the sender/);
   });
@@ -217,7 +217,7 @@ describe('a post to a mailing list that replaces From', () => {
   it('is NOT valid if it was altered, even under an intact signature', async () => {
     const altered = signedBy(bob).replace('hello alice', 'hello carol');
     for (const entity of [altered, pkcs7(stage.cmsSign(altered, undefined, dora))])
-      assert.equal((await stage.read(mailOf(entity, fields))).subject, '[signature NOT valid] plans');
+      assert.equal((await stage.read(buildMessage(entity, fields))).subject, '[signature NOT valid] plans');
   });
 
   it('is NOT valid if the signer is revoked or not trusted', async () => {
@@ -231,7 +231,7 @@ describe('a post to a mailing list that replaces From', () => {
     try {
       for (problem of ['revoked', 'not-trusted'] as const)
         assert.equal(
-          (await strict.read(mailOf(signedBy(bob), fields))).subject,
+          (await strict.read(buildMessage(signedBy(bob), fields))).subject,
           '[signature NOT valid] plans',
         );
     } finally {
@@ -242,7 +242,7 @@ describe('a post to a mailing list that replaces From', () => {
   it('differs from a message whose signer gives another From inside the signature', async () => {
     const inner = `From: <${dora}>\r\nSubject: plans\r\nContent-Type: text/plain; hp=clear\r\n\r\nhello\r\n`;
     assert.equal(
-      (await stage.read(mailOf(pkcs7(stage.cmsSign(inner))))).subject,
+      (await stage.read(buildMessage(pkcs7(stage.cmsSign(inner))))).subject,
       '[signature NOT valid] plans',
     );
   });

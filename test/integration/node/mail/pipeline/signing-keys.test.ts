@@ -29,25 +29,25 @@ before(async () => {
 after(() => gateway.stop());
 
 /** A renewal that fails in this way. */
-const failing =
+const failingProvision =
   (error: Error): ProvisionKeys =>
   () =>
     Promise.reject(error);
 
 describe('a certificate that is due for renewal', () => {
-  const noQuorum = failing(new LogError('no-quorum', 'cut off'));
+  const noQuorum = failingProvision(new LogError('no-quorum', 'cut off'));
 
   for (const [problem, provision] of [
     ['no changes can be made', noQuorum],
-    ['its renewal fails', failing(new Error('a fault'))],
+    ['its renewal fails', failingProvision(new Error('a fault'))],
   ] as const) {
     it(`is used until it expires while ${problem}`, async () => {
-      const ending = (): number => endsMs - 10 * DAY_MS;
-      const ended = (): number => endsMs + DAY_MS;
-      const { smime } = await ensureSigningKeys({ models, provision, nowMs: ending }, ALICE, 'smime');
+      const beforeExpiry = (): number => endsMs - 10 * DAY_MS;
+      const afterExpiry = (): number => endsMs + DAY_MS;
+      const { smime } = await ensureSigningKeys({ models, provision, nowMs: beforeExpiry }, ALICE, 'smime');
       assert.ok(smime);
       await assert.rejects(
-        ensureSigningKeys({ models, provision, nowMs: ended }, ALICE, 'smime'),
+        ensureSigningKeys({ models, provision, nowMs: afterExpiry }, ALICE, 'smime'),
         /cut off|a fault/,
       );
     });
@@ -55,22 +55,22 @@ describe('a certificate that is due for renewal', () => {
 
   it('that was never issued makes the message wait', async () => {
     const nowMs = (): number => endsMs - 10 * DAY_MS;
-    const asked = ensureSigningKeys({ models, provision: noQuorum, nowMs }, 'bert@example.org', 'smime');
-    await assert.rejects(asked, { code: 'no-quorum' });
+    const pending = ensureSigningKeys({ models, provision: noQuorum, nowMs }, 'bert@example.org', 'smime');
+    await assert.rejects(pending, { code: 'no-quorum' });
   });
 });
 
 describe('keys that a rule requests because of an incoming message', () => {
   it('are created only for known addresses, so that an outsider cannot use up seats', async () => {
-    const asked: string[] = [];
-    const provision: ProvisionKeys = async (address) => void asked.push(address);
-    const domainOf = (recipientCheck: string) => () => ({ recipientCheck }) as never;
+    const requests: string[] = [];
+    const provision: ProvisionKeys = async (address) => void requests.push(address);
+    const domainWithCheck = (recipientCheck: string) => () => ({ recipientCheck }) as never;
     for (const recipientCheck of ['none', 'mail-server']) {
-      const users = { findEnrolled: () => null, findDomain: domainOf(recipientCheck) };
+      const users = { findEnrolled: () => null, findDomain: domainWithCheck(recipientCheck) };
       const ports = { models: { ...models, users } as never, provision, nowMs: () => endsMs };
       const address = `${recipientCheck}@example.org`;
       await resolveSigningKeys(ports, { address, method: 'smime', isExternalSender: true });
     }
-    assert.deepEqual(asked, ['mail-server@example.org']);
+    assert.deepEqual(requests, ['mail-server@example.org']);
   });
 });

@@ -8,7 +8,10 @@ import { signDetached } from '#node/formats/crypto/cms/sign.ts';
 import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { clockOf, madeStamp } from '#test/integration/node/formats/crypto/time-stamp/build-time-stamp.ts';
+import {
+  madeStamp,
+  timeStampCertificate,
+} from '#test/integration/node/formats/crypto/time-stamp/build-time-stamp.ts';
 import {
   DAY,
   extension,
@@ -23,15 +26,22 @@ import {
   makeCrl,
 } from '#test/support/node/formats/crypto/x509/build-crl.ts';
 import { localValidation } from '#test/support/node/pki/revocation/local-validation.ts';
-import { recorded } from '#test/support/projections/history.ts';
-import { bob, clearSigned, mailOf, type OpeningStage, openingStage, type ReadMail } from './opening-stage.ts';
+import { recordEvents } from '#test/support/projections/history.ts';
+import {
+  bob,
+  buildMessage,
+  clearSigned,
+  type OpeningStage,
+  openingStage,
+  type ReadMail,
+} from './opening-stage.ts';
 
 const PART = 'Content-Type: text/plain\r\n\r\nhello alice\r\n';
 const now = Date.now();
 const years = { notBefore: now - 900 * DAY, notAfter: now + 900 * DAY };
 const top = root({ name: 'Root', ...years });
 const stranger = root({ name: 'Stranger', ...years });
-const clock = clockOf(top, years);
+const clock = timeStampCertificate(top, years);
 /** Expired yesterday. */
 const ended = userCertificate(top, { mail: [bob], notBefore: now - 400 * DAY, notAfter: now - DAY });
 const current = userCertificate(top, { mail: [bob], ...years });
@@ -39,19 +49,19 @@ const current = userCertificate(top, { mail: [bob], ...years });
 /** Revoked yesterday, each for a different reason. */
 const LISTS = 'http://ca.example/';
 const lists = new Map<string, Uint8Array>();
-function revoked(name: string, list: CrlShape): TestCertificate {
-  const made = userCertificate(top, {
+function createRevoked(name: string, list: CrlShape): TestCertificate {
+  const created = userCertificate(top, {
     mail: [bob],
     more: [distributionPoints({ at: LISTS + name })],
     ...years,
   });
   const at = { thisUpdateMs: Math.floor(now / 1000) * 1000 - DAY };
-  lists.set(LISTS + name, makeCrl(top, { revoked: [made.certificate], ...at, ...list }));
-  return made;
+  lists.set(LISTS + name, makeCrl(top, { revoked: [created.certificate], ...at, ...list }));
+  return created;
 }
-const left = revoked('left', { reason: 5 });
-const stolen = revoked('stolen', { reason: 1 });
-const invalid = revoked('invalid', {
+const left = createRevoked('left', { reason: 5 });
+const stolen = createRevoked('stolen', { reason: 1 });
+const invalid = createRevoked('invalid', {
   reason: 5,
   moreOfEntry: [extension(OID.invalidityDate, generalizedTime(now - 3 * DAY))],
 });
@@ -59,12 +69,12 @@ const invalid = revoked('invalid', {
 /** Revoked yesterday by a local operator; its CA does not list it. */
 const withdrawn = userCertificate(top, { mail: [bob], ...years });
 
-function trusting({ certificate }: TestCertificate): ReadModels {
+function modelsTrusting({ certificate }: TestCertificate): ReadModels {
   const { sha256, der, notAfterMs: notAfter } = certificate;
   const facts = { sha256, der: toBase64Url(der), subject: '', notAfter, at: now };
   const models = new ReadModels();
   const gone = withdrawn.certificate;
-  const happened = recorded(
+  const happened = recordEvents(
     { anchor: sha256, event: { type: 'TrustAnchorAdded', ...facts } },
     {
       certificate: gone.sha256,
@@ -87,7 +97,7 @@ function trusting({ certificate }: TestCertificate): ReadModels {
 let stage: OpeningStage;
 before(async () => {
   const validator = createCertificateValidator(
-    trusting(top),
+    modelsTrusting(top),
     localValidation(() => now, lists),
     () => now,
   );
@@ -107,7 +117,7 @@ async function arrival(signer: TestCertificate, requestTimeStamp?: Stamp): Promi
     encryptionCertificate: null,
     ...(requestTimeStamp && { requestTimeStamp }),
   });
-  return stage.read(mailOf(clearSigned(PART, signature)));
+  return stage.read(buildMessage(clearSigned(PART, signature)));
 }
 
 const stampedAt =
@@ -138,7 +148,7 @@ describe('a signature whose certificate has expired', () => {
   });
 
   it('is not valid with an untrusted time stamp, and the recipient is told', async () => {
-    const read = await arrival(ended, stampedAt(now - 2 * DAY, clockOf(stranger, years)));
+    const read = await arrival(ended, stampedAt(now - 2 * DAY, timeStampCertificate(stranger, years)));
     assert.equal(read.version.verdict.problem, 'expired');
     assert.match(read.report, /timestamp in the signature is from CN=Clock, which is not trusted here/);
     assert.match(read.statusLine, /time-stamp=not-trusted/);

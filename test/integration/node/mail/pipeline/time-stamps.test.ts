@@ -20,7 +20,7 @@ import {
   type TsaServer,
 } from '#test/support/node/formats/crypto/time-stamp/openssl-tsa.ts';
 import { localValidation } from '#test/support/node/pki/revocation/local-validation.ts';
-import { recorded } from '#test/support/projections/history.ts';
+import { recordEvents } from '#test/support/projections/history.ts';
 
 const HOUR = 3_600_000;
 const signature = Buffer.from('the value of a signature');
@@ -39,13 +39,15 @@ after(async () => {
 
 type ServerSet = Extract<TimeStampEvent, { type: 'TimeStampServerSet' }>;
 
-function asking(...servers: readonly Partial<ServerSet>[]) {
+function withServers(...servers: readonly Partial<ServerSet>[]) {
   const models = new ReadModels();
   const facts = { type: 'TimeStampServerSet', user: null, policy: null, at: 1 } as const;
   const events = servers.map(
     (fields): ServerSet => ({ ...facts, url: server.url, trusted: [root], ...fields }),
   );
-  for (const event of recorded(...events.map((payload) => ({ timeStamps: true, event: payload }) as const))) {
+  for (const event of recordEvents(
+    ...events.map((payload) => ({ timeStamps: true, event: payload }) as const),
+  )) {
     models.apply(event);
   }
   let nowMs = Date.now();
@@ -74,36 +76,39 @@ const failureReason = (answer: TimeStampResponse): string =>
 
 describe('a time stamp for a signature', () => {
   it('comes from the configured server', async () => {
-    const { token } = await asking({ policy: '1.2.3.4.5' }).ask();
+    const { token } = await withServers({ policy: '1.2.3.4.5' }).ask();
     assert.equal(readTimeStamp(token ?? new Uint8Array(0), signature)?.policy, '1.2.3.4.5');
     assert.equal(server.asked.at(-1)?.headers['content-type'], 'application/timestamp-query');
   });
 
   it('is requested with a user name and password', async () => {
     const user = { name: 'us', password: '7' };
-    assert.ok((await asking({ user }).ask()).token);
+    assert.ok((await withServers({ user }).ask()).token);
     const basic = Buffer.from('us:server-password 7').toString('base64');
     assert.equal(server.asked.at(-1)?.headers.authorization, `Basic ${basic}`);
   });
 
   it('comes from the next server if the first is down', async () => {
     const away = { url: 'http://127.0.0.1:9/' };
-    assert.ok((await asking(away, {}).ask()).token);
-    assert.match(failureReason(await asking(away).ask()), /^http:\/\/127\.0\.0\.1:9\/: connect ECONNREFUSED/);
-    assert.equal(failureReason(await asking().ask()), 'no time stamp server is set');
+    assert.ok((await withServers(away, {}).ask()).token);
+    assert.match(
+      failureReason(await withServers(away).ask()),
+      /^http:\/\/127\.0\.0\.1:9\/: connect ECONNREFUSED/,
+    );
+    assert.equal(failureReason(await withServers().ask()), 'no time stamp server is set');
   });
 });
 
 describe('a time stamp that must not be relied on', () => {
   it('comes from a CA that is not trusted for time stamps', async () => {
     assert.match(
-      failureReason(await asking({ trusted: [] }).ask()),
+      failureReason(await withServers({ trusted: [] }).ask()),
       /CN=Clock.*not issued by a CA that is trusted/,
     );
   });
   it('uses a policy other than the requested one', async () => {
     assert.match(
-      failureReason(await asking({ policy: '1.9.9' }).ask()),
+      failureReason(await withServers({ policy: '1.9.9' }).ask()),
       /does not support the requested policy/,
     );
   });
@@ -113,12 +118,12 @@ describe('a time stamp that must not be relied on', () => {
       old ??= clock.answer(query);
       return old;
     });
-    assert.ok((await asking({}).ask()).token);
-    assert.match(failureReason(await asking({}).ask()), /does not match this signature/);
+    assert.ok((await withServers({}).ask()).token);
+    assert.match(failureReason(await withServers({}).ask()), /does not match this signature/);
     server.answerWith(() => Buffer.from('<html>Sign in</html>'));
-    assert.match(failureReason(await asking({}).ask()), /not a time stamp response/);
+    assert.match(failureReason(await withServers({}).ask()), /not a time stamp response/);
     server.answerWith(null);
-    const early = asking({});
+    const early = withServers({});
     early.passes(-HOUR);
     assert.match(failureReason(await early.ask()), /its clock says .*, ours /);
   });
@@ -127,7 +132,7 @@ describe('a time stamp that must not be relied on', () => {
 describe('a failing server', () => {
   it('is skipped for a while, then tried again', async () => {
     server.answerWith(() => null);
-    const { ask, passes } = asking({});
+    const { ask, passes } = withServers({});
     const before = server.asked.length;
     assert.match(failureReason(await ask()), /HTTP status 503/);
     assert.match(failureReason(await ask()), /HTTP status 503/);
@@ -137,7 +142,7 @@ describe('a failing server', () => {
     assert.ok((await ask()).token);
   });
   it('delays a message for an hour at most', async () => {
-    const { ask, passes } = asking();
+    const { ask, passes } = withServers();
     const receivedAtMs = Date.now();
     assert.deepEqual(
       { ...(await ask(receivedAtMs)), reason: '' },

@@ -10,12 +10,12 @@ import { createCertificateValidator } from '#node/pki/validation/certificate-val
 import { ReadModels } from '#projections/read-models.ts';
 import { type OpensslCa, opensslCa } from '#test/support/gateway/openssl-ca.ts';
 import { localValidation } from '#test/support/node/pki/revocation/local-validation.ts';
-import { recorded } from '#test/support/projections/history.ts';
+import { recordEvents } from '#test/support/projections/history.ts';
 import {
   bob,
+  buildMessage,
   clearSigned,
   dora,
-  mailOf,
   multipart,
   type OpeningStage,
   openingStage,
@@ -57,21 +57,21 @@ const openPgp = (by: string, part = TEXT): string =>
     `Content-Type: application/pgp-signature\r\n\r\n${stage.gpg(['-u', by, '--armor', '--detach-sign'], part)}`,
   );
 
-const subjectOf = async (mail: string): Promise<string> => (await stage.read(mail)).subject;
+const readSubject = async (mail: string): Promise<string> => (await stage.read(mail)).subject;
 const NOT_VALID = '[signature NOT valid] plans';
 
 describe('an S/MIME signature from an unknown CA', () => {
   it('has its own tag and report, and keeps the released status', async () => {
-    const { subject, report, statusLine } = await stage.read(mailOf(smime()));
+    const { subject, report, statusLine } = await stage.read(buildMessage(smime()));
     assert.equal(subject, '[signed, issuer unknown] plans');
     assert.match(report, /^The message is signed, but the sender's identity is not confirmed: the issuer/);
     assert.match(statusLine, /status=not-verified;.*problem=not-trusted;\s+unconfirmed=issuer-unknown;/s);
   });
 
   it('is NOT valid if it is modified, by someone else or weak', async () => {
-    assert.equal(await subjectOf(mailOf(smime().replace('pay 100', 'pay 900'))), NOT_VALID);
-    assert.equal(await subjectOf(mailOf(smime(), `From: ${dora}`)), NOT_VALID);
-    assert.equal(await subjectOf(mailOf(smime('-md', 'sha1'))), NOT_VALID);
+    assert.equal(await readSubject(buildMessage(smime().replace('pay 100', 'pay 900'))), NOT_VALID);
+    assert.equal(await readSubject(buildMessage(smime(), `From: ${dora}`)), NOT_VALID);
+    assert.equal(await readSubject(buildMessage(smime('-md', 'sha1'))), NOT_VALID);
   });
 
   for (const name of ['bob', 'issuing', 'root']) {
@@ -80,28 +80,28 @@ describe('an S/MIME signature from an unknown CA', () => {
       const facts = toCertificateDetails(readCertificate(der), null);
       const certificate = facts.sha256;
       const at = Date.now();
-      const history = recorded(
+      const history = recordEvents(
         { certificate, event: { type: 'CertificateImported', origin: 'operator', ...facts, at } },
         { certificate, event: { type: 'CertificateDistrusted', at } },
       );
       for (const event of history) models.apply(event);
-      assert.equal(await subjectOf(mailOf(smime())), NOT_VALID);
+      assert.equal(await readSubject(buildMessage(smime())), NOT_VALID);
     });
   }
 });
 
 describe('an OpenPGP signature', () => {
   it('by a key that is unknown or not verified says so', async () => {
-    assert.equal(await subjectOf(mailOf(openPgp(dora))), '[signed, key unknown] plans');
+    assert.equal(await readSubject(buildMessage(openPgp(dora))), '[signed, key unknown] plans');
     stage.standing.set(bob, { trusted: false });
-    assert.equal(await subjectOf(mailOf(openPgp(bob))), '[signed, key not verified] plans');
-    assert.equal(await subjectOf(mailOf(openPgp(bob).replace('pay 100', 'pay 900'))), NOT_VALID);
+    assert.equal(await readSubject(buildMessage(openPgp(bob))), '[signed, key not verified] plans');
+    assert.equal(await readSubject(buildMessage(openPgp(bob).replace('pay 100', 'pay 900'))), NOT_VALID);
   });
 
   it('by a revoked or distrusted key is NOT valid', async () => {
     for (const blocked of ['revoked', 'not-trusted'] as const) {
       stage.standing.set(bob, { trusted: false, blocked });
-      const { subject, version } = await stage.read(mailOf(openPgp(bob)));
+      const { subject, version } = await stage.read(buildMessage(openPgp(bob)));
       assert.deepEqual(subject, NOT_VALID);
       assert.deepEqual(version.verdict.problem, blocked);
     }
@@ -109,7 +109,7 @@ describe('an OpenPGP signature', () => {
 
   it('by an unknown key does not hide a modification', async () => {
     const modified = smime().replace('pay 100', 'pay 900');
-    const { subject, version } = await stage.read(mailOf(openPgp(dora, modified)));
+    const { subject, version } = await stage.read(buildMessage(openPgp(dora, modified)));
     assert.deepEqual(subject, NOT_VALID);
     assert.equal(version.verdict.problem, 'bytes-altered');
   });
@@ -119,10 +119,10 @@ it('removes the tags from replies and from incoming mail, in every language', as
   stage.standing.set(bob, { trusted: false });
   for (const entity of [smime(), openPgp(bob), openPgp(dora)]) {
     for (const language of LANGUAGES) {
-      const { subject } = await stage.read(mailOf(entity), language);
+      const { subject } = await stage.read(buildMessage(entity), language);
       assert.match(subject, /^\[.+, .+\] plans$/);
       assert.equal(removeGatewayTags(`Re: ${subject}`), 'Re: plans');
-      const forged = await stage.read(mailOf(TEXT).replace('Subject: plans', `Subject: ${subject}`));
+      const forged = await stage.read(buildMessage(TEXT).replace('Subject: plans', `Subject: ${subject}`));
       assert.ok(hasForgedTag(forged.version.entity.header), subject);
     }
   }

@@ -65,10 +65,10 @@ const SCANNERS = {
 
 const file = (name: string, bytes: Buffer | string): string =>
   `Content-Type: application/octet-stream; name=${name}\r\nContent-Transfer-Encoding: base64\r\n\r\n${Buffer.from(bytes).toString('base64').replace(/.{76}/g, '$&\r\n')}\r\n`;
-const mixed = (part: string): string =>
+const multipartMixed = (part: string): string =>
   `Content-Type: multipart/mixed; boundary=b\r\n\r\n--b\r\nContent-Type: text/plain\r\n\r\nHello\r\n--b\r\n${part}--b--\r\n`;
-const large = (bytes: number, end: string): string =>
-  mixed(file('scan.bin', Buffer.concat([randomBytes(bytes), Buffer.from(end)])));
+const largeMessage = (bytes: number, end: string): string =>
+  multipartMixed(file('scan.bin', Buffer.concat([randomBytes(bytes), Buffer.from(end)])));
 
 async function connectTo(t: TestContext, ...rows: object[]) {
   const { scanners } = scanSettings.parse({ scanners: rows });
@@ -124,10 +124,10 @@ for (const [name, scanner] of Object.entries(SCANNERS))
   describe(name, () => {
     it('tells clean messages from infected ones, small and large', async (t) => {
       const { scan, client } = await connectTo(t, scanner());
-      assert.deepEqual(await scan(mixed(file('letter.txt', 'Dear colleague'))), {});
-      assert.deepEqual(await scan(mixed(file('letter.exe', VIRUS))), { virus: VIRUS_NAME });
-      assert.deepEqual(await scan(large(1_200_000, 'nothing')), {});
-      assert.deepEqual(await scan(large(1_200_000, VIRUS)), { virus: VIRUS_NAME });
+      assert.deepEqual(await scan(multipartMixed(file('letter.txt', 'Dear colleague'))), {});
+      assert.deepEqual(await scan(multipartMixed(file('letter.exe', VIRUS))), { virus: VIRUS_NAME });
+      assert.deepEqual(await scan(largeMessage(1_200_000, 'nothing')), {});
+      assert.deepEqual(await scan(largeMessage(1_200_000, VIRUS)), { virus: VIRUS_NAME });
       assert.deepEqual((await client.status())[0]?.counts, {
         clean: 4,
         infected: 2,
@@ -144,7 +144,7 @@ for (const [name, scanner] of Object.entries(SCANNERS))
       const { scan } = await connectTo(t, scanner());
       writeFileSync(`${bob.folder}/letter.exe`, VIRUS);
       execFileSync('zip', ['-q', '-P', 'secret', 'letter.zip', 'letter.exe'], { cwd: bob.folder });
-      const result = await scan(mixed(file('letter.zip', readFileSync(`${bob.folder}/letter.zip`))));
+      const result = await scan(multipartMixed(file('letter.zip', readFileSync(`${bob.folder}/letter.zip`))));
       assert.deepEqual(result, { unscannable: 'encrypted' });
     });
 
@@ -152,7 +152,7 @@ for (const [name, scanner] of Object.entries(SCANNERS))
       const { scan } = await connectTo(t, scanner());
       let nested = Buffer.from(VIRUS.repeat(9));
       for (let level = 0; level < 30; level += 1) nested = gzipSync(nested);
-      assert.deepEqual(await scan(mixed(file('a.gz', nested))), { unscannable: 'too-large' });
+      assert.deepEqual(await scan(multipartMixed(file('a.gz', nested))), { unscannable: 'too-large' });
     });
   });
 
@@ -162,35 +162,40 @@ describe('content that a scanner cannot read', () => {
 
   it('is unwrapped if it is signed', async (t) => {
     const { scan } = await connectTo(t, SCANNERS['clamd by TCP']());
-    const signed = (content: string): string => cms(content, ...SIGN, '-nodetach').toString('latin1');
-    assert.deepEqual(await scan(signed(signed(mixed(file('a.exe', VIRUS))))), { virus: VIRUS_NAME });
-    assert.deepEqual(await scan(signed(mixed(file('a.txt', 'Dear colleague')))), {});
-    assert.deepEqual(await scan(cms(mixed(file('a.txt', 'Dear')), ...SIGN).toString('latin1')), {});
+    const buildSigned = (content: string): string => cms(content, ...SIGN, '-nodetach').toString('latin1');
+    assert.deepEqual(await scan(buildSigned(buildSigned(multipartMixed(file('a.exe', VIRUS))))), {
+      virus: VIRUS_NAME,
+    });
+    assert.deepEqual(await scan(buildSigned(multipartMixed(file('a.txt', 'Dear colleague')))), {});
+    assert.deepEqual(await scan(cms(multipartMixed(file('a.txt', 'Dear')), ...SIGN).toString('latin1')), {});
     // Streaming splits the content into segments of 4096 bytes, here in the middle of the signature.
     const document = cms(`${'.'.repeat(4080)}${VIRUS}`, ...SIGN, '-nodetach', '-stream', '-outform', 'DER');
-    assert.deepEqual(await scan(mixed(file('a.pdf.p7m', document))), { virus: VIRUS_NAME });
+    assert.deepEqual(await scan(multipartMixed(file('a.pdf.p7m', document))), { virus: VIRUS_NAME });
   });
 
   it('is unscannable if it is encrypted, and the rest is still scanned', async (t) => {
     const { scan } = await connectTo(t, SCANNERS['clamd by TCP']());
     const encrypted = cms(file('a.exe', VIRUS), '-encrypt', '-aes256', 'cert.pem').toString('latin1');
     assert.deepEqual(await scan(encrypted), { unscannable: 'encrypted' });
-    const both = mixed(`${encrypted}\r\n--b\r\n${file('a.exe', VIRUS)}`);
+    const both = multipartMixed(`${encrypted}\r\n--b\r\n${file('a.exe', VIRUS)}`);
     assert.deepEqual(await scan(both), { unscannable: 'encrypted', virus: VIRUS_NAME });
   });
 
   it('does not include the header of an encrypted message that a bounce quotes', async (t) => {
     const { scan } = await connectTo(t, SCANNERS['clamd by TCP']());
     const header = 'Message-ID: <a@example.org>\r\nContent-Type: multipart/encrypted; boundary=e\r\n';
-    assert.deepEqual(await scan(mixed(`Content-Type: text/rfc822-headers\r\n\r\n${header}\r\n\r\n`)), {});
+    assert.deepEqual(
+      await scan(multipartMixed(`Content-Type: text/rfc822-headers\r\n\r\n${header}\r\n\r\n`)),
+      {},
+    );
   });
 
   it("is unscannable past our size limit or the scanner's", async (t) => {
     const limited = await connectTo(t, { ...SCANNERS['clamd by TCP'](), sizeBytesMax: 1000 });
-    assert.deepEqual(await limited.scan(large(1000, VIRUS)), { unscannable: 'too-large' });
+    assert.deepEqual(await limited.scan(largeMessage(1000, VIRUS)), { unscannable: 'too-large' });
     const { scan } = await connectTo(t, SCANNERS['clamd by TCP']());
     // clamd hangs up at once, so a write can fail before its response is read. The message then waits.
-    const outcome = await scan(large(6_000_000, VIRUS)).then(
+    const outcome = await scan(largeMessage(6_000_000, VIRUS)).then(
       ({ unscannable }) => unscannable,
       (error) => error.message,
     );
@@ -221,21 +226,23 @@ describe("a file that ClamAV's own parser misses", () => {
   const calendar = `BEGIN:VCALENDAR\r\nATTACH;ENCODING=BASE64;VALUE=BINARY:${packed.toString('base64')}\r\n`;
 
   for (const [where, entity] of Object.entries({
-    'an attached message': mixed(`Content-Type: message/rfc822\r\n\r\n${forwarded}`),
-    'an attached message with UTF-8 fields': mixed(`Content-Type: message/global\r\n\r\n${forwarded}`),
-    'a saved message': mixed(file('a.eml', forwarded)),
-    'a saved message in winmail.dat': mixed(file('winmail.dat', winmail)),
-    'the epilogue of an attached message': mixed(
+    'an attached message': multipartMixed(`Content-Type: message/rfc822\r\n\r\n${forwarded}`),
+    'an attached message with UTF-8 fields': multipartMixed(
+      `Content-Type: message/global\r\n\r\n${forwarded}`,
+    ),
+    'a saved message': multipartMixed(file('a.eml', forwarded)),
+    'a saved message in winmail.dat': multipartMixed(file('winmail.dat', winmail)),
+    'the epilogue of an attached message': multipartMixed(
       `Content-Type: message/rfc822\r\n\r\nThread-Topic: Results\r\n${multipart('related', '\r\nHello\r\n')}--related\r\n${infected}`,
     ),
-    'a message in an archive': mixed(file('a.gz', gzipSync(forwarded))),
-    'winmail.dat in an archive': mixed(file('a.gz', gzipSync(winmail))),
-    'an XML invoice': mixed(
+    'a message in an archive': multipartMixed(file('a.gz', gzipSync(forwarded))),
+    'winmail.dat in an archive': multipartMixed(file('a.gz', gzipSync(winmail))),
+    'an XML invoice': multipartMixed(
       file('a.xml', `<invoice>${Buffer.concat([packed, packed, packed]).toString('base64')}</invoice>`),
     ),
     'the place of a signature': multipart('signed', '\r\nHello\r\n', infected),
-    'an invitation': mixed(`Content-Type: text/calendar\r\n\r\n${calendar}`),
-    'base64 with padding in the middle': mixed(`${file('a.gz', '')}${pieces.join('\r\n')}\r\n`),
+    'an invitation': multipartMixed(`Content-Type: text/calendar\r\n\r\n${calendar}`),
+    'base64 with padding in the middle': multipartMixed(`${file('a.gz', '')}${pieces.join('\r\n')}\r\n`),
   }))
     it(`is found in ${where}`, async (t) => {
       const { scan } = await connectTo(t, SCANNERS['clamd by TCP']());
@@ -275,45 +282,47 @@ describe('a file that ClamAV calls clean', () => {
   const locked = fixture('locked.doc');
   const armour = '-----BEGIN PGP MESSAGE-----\r\n\r\njA0ECQMCAAAAAAAAAAD/\r\n-----END PGP MESSAGE-----\r\n';
   const thread = '> an earlier line of a long thread\r\n'.repeat(6000);
-  const attached = (bytes: Buffer | string): string => mixed(file('a.bin', bytes));
+  const asAttachment = (bytes: Buffer | string): string => multipartMixed(file('a.bin', bytes));
   const CASES = {
     encrypted: {
-      'a Word file': () => attached(locked),
-      'an Excel file': () => attached(fixture('locked.xls')),
-      'an OpenDocument file': () => attached(fixture('locked.odt')),
-      'a document in nested archives': () => attached(gzipSync(pack(zip(locked), '-ttar'))),
-      'a document in a 7z file': () => attached(pack(locked, '-t7z')),
-      'a document in an xz file': () => attached(pack(locked, '-txz')),
+      'a Word file': () => asAttachment(locked),
+      'an Excel file': () => asAttachment(fixture('locked.xls')),
+      'an OpenDocument file': () => asAttachment(fixture('locked.odt')),
+      'a document in nested archives': () => asAttachment(gzipSync(pack(zip(locked), '-ttar'))),
+      'a document in a 7z file': () => asAttachment(pack(locked, '-t7z')),
+      'a document in an xz file': () => asAttachment(pack(locked, '-txz')),
       'a document in winmail.dat': () =>
-        attached(writeTnef({ files: [{ title: 'a.doc', content: locked }] })),
-      'a document in an archived message': () => attached(zip(attached(locked))),
+        asAttachment(writeTnef({ files: [{ title: 'a.doc', content: locked }] })),
+      'a document in an archived message': () => asAttachment(zip(asAttachment(locked))),
       'a document in a PDF': () =>
-        attached(
+        asAttachment(
           convert(locked, 'qpdf', `${FIXTURES.pathname}letter.pdf`, '--add-attachment', 'in', '--', 'OUT'),
         ),
       'a document that is labelled as a signature': () =>
-        attached(locked).replace('octet-stream', 'pgp-signature'),
-      'a document that is named as a message': () => mixed(file('a.eml', locked)),
+        asAttachment(locked).replace('octet-stream', 'pgp-signature'),
+      'a document that is named as a message': () => multipartMixed(file('a.eml', locked)),
       'a document in a link': () =>
         `Content-Type: text/html\r\n\r\nSee <a href="data:application/msword;base64,${locked.toString('base64')}">a</a>`,
       'a document in the text': () =>
         `\r\nbegin-base64 644 a.doc\r\n${locked.toString('base64')}\r\n====\r\n`,
       'the output of openssl enc': () =>
-        attached(bob.run(['enc', '-aes256', '-pbkdf2', '-k', 'secret'], VIRUS)),
+        asAttachment(bob.run(['enc', '-aes256', '-pbkdf2', '-k', 'secret'], VIRUS)),
       'OpenPGP below a long text': () => `\r\n${thread}${armour}`,
       'OpenPGP below long HTML': () => `Content-Type: text/html\r\n\r\n${thread}<pre>${armour}`,
-      'OpenPGP below a long text in a file': () => mixed(file('a.asc', thread + armour)),
+      'OpenPGP below a long text in a file': () => multipartMixed(file('a.asc', thread + armour)),
     },
     'too-large': {
-      'a large member of an archive': () => attached(zip(Buffer.alloc(1_100_000))),
-      'a large member of a nested archive': () => attached(zip(zip(Buffer.alloc(1_100_000)))),
+      'a large member of an archive': () => asAttachment(zip(Buffer.alloc(1_100_000))),
+      'a large member of a nested archive': () => asAttachment(zip(zip(Buffer.alloc(1_100_000)))),
     },
     unsupported: {
-      'a ZIP file with a rare compression method': () => attached(pack(VIRUS.repeat(9), '-tzip', '-mm=PPMd')),
-      'a 7z file with a rare compression method': () => attached(pack(VIRUS.repeat(9), '-t7z', '-m0=BZip2')),
-      'a Zstandard file': () => attached(zstdCompressSync(thread)),
-      'a truncated archive': () => attached(zip(thread).subarray(0, 200)),
-      'an unknown transfer encoding': () => attached('text').replace('base64', 'x-gzip64'),
+      'a ZIP file with a rare compression method': () =>
+        asAttachment(pack(VIRUS.repeat(9), '-tzip', '-mm=PPMd')),
+      'a 7z file with a rare compression method': () =>
+        asAttachment(pack(VIRUS.repeat(9), '-t7z', '-m0=BZip2')),
+      'a Zstandard file': () => asAttachment(zstdCompressSync(thread)),
+      'a truncated archive': () => asAttachment(zip(thread).subarray(0, 200)),
+      'an unknown transfer encoding': () => asAttachment('text').replace('base64', 'x-gzip64'),
     },
   };
   for (const [unscannable, cases] of Object.entries(CASES))
@@ -332,7 +341,7 @@ describe('a file that ClamAV calls clean', () => {
       pdf: convert(fixture('letter.pdf'), 'qpdf', 'in', '--add-attachment', 'attachment', '--', 'OUT'),
     };
     for (const [name, bytes] of Object.entries(files))
-      assert.deepEqual(await scan(attached(bytes)), { virus: VIRUS_NAME }, name);
+      assert.deepEqual(await scan(asAttachment(bytes)), { virus: VIRUS_NAME }, name);
   });
 
   it('is checked like any other if it is an archive that follows stray bytes', async (t) => {
@@ -340,17 +349,19 @@ describe('a file that ClamAV calls clean', () => {
     const long = createHash('shake256', { outputLength: 50_000 }).update('seed').digest();
     const infectedZip = convert(VIRUS.repeat(9), 'zip', '-q', '-fz', 'OUT', 'in');
     const lockedZip = pack(long, '-tzip', '-psecret');
-    const after = (leading: string, bytes: Buffer) =>
-      scan(attached(Buffer.concat([Buffer.from(leading), bytes])));
+    const scanWithPrefix = (leading: string, bytes: Buffer) =>
+      scan(asAttachment(Buffer.concat([Buffer.from(leading), bytes])));
     for (const leading of ['\n', '\ufeff', '<br />\n<b>Warning</b>: no such key\n', '\0\x01\x02']) {
-      assert.deepEqual(await after(leading, infectedZip), { virus: VIRUS_NAME });
-      assert.deepEqual(await after(leading, lockedZip), { unscannable: 'encrypted' });
-      assert.deepEqual(await after(leading, fixture('letter.docx')), {});
+      assert.deepEqual(await scanWithPrefix(leading, infectedZip), { virus: VIRUS_NAME });
+      assert.deepEqual(await scanWithPrefix(leading, lockedZip), { unscannable: 'encrypted' });
+      assert.deepEqual(await scanWithPrefix(leading, fixture('letter.docx')), {});
     }
-    assert.deepEqual(await after('\0\x01\x02'.repeat(20_000), lockedZip), { unscannable: 'encrypted' });
-    assert.deepEqual(await after('\r\n', gzipSync(VIRUS.repeat(9))), { virus: VIRUS_NAME });
-    assert.deepEqual(await after('\r\n', zstdCompressSync(thread)), { unscannable: 'unsupported' });
-    assert.deepEqual(await after('\0\x01\x02', Buffer.concat([zip(thread), long])), {});
+    assert.deepEqual(await scanWithPrefix('\0\x01\x02'.repeat(20_000), lockedZip), {
+      unscannable: 'encrypted',
+    });
+    assert.deepEqual(await scanWithPrefix('\r\n', gzipSync(VIRUS.repeat(9))), { virus: VIRUS_NAME });
+    assert.deepEqual(await scanWithPrefix('\r\n', zstdCompressSync(thread)), { unscannable: 'unsupported' });
+    assert.deepEqual(await scanWithPrefix('\0\x01\x02', Buffer.concat([zip(thread), long])), {});
   });
 
   it('is clean if it is an ordinary file', async (t) => {
@@ -377,7 +388,7 @@ describe('a file that ClamAV calls clean', () => {
       ),
     };
     for (const [name, bytes] of Object.entries(files))
-      assert.deepEqual(await scan(attached(bytes)), {}, name);
+      assert.deepEqual(await scan(asAttachment(bytes)), {}, name);
     assert.deepEqual(await scan(`Content-Transfer-Encoding: 8-bit\r\n\r\n${thread}`), {});
   });
 });
@@ -389,10 +400,10 @@ describe('a scanner that responds', () => {
     const row = { type: 'clamd', server: `127.0.0.1:${silent.port}` };
     const { scan, client } = await connectTo(t, row);
     assert.deepEqual((await client.test())[0]?.weaknesses, ['encrypted', 'limits']);
-    assert.deepEqual(await scan(mixed(file('a.txt', 'text'))), { isUnsure: true });
+    assert.deepEqual(await scan(multipartMixed(file('a.txt', 'text'))), { isUnsure: true });
     const both = await connectTo(t, row, SCANNERS['c-icap']());
     await both.client.test();
-    assert.deepEqual(await both.scan(mixed(file('a.txt', 'text'))), {});
+    assert.deepEqual(await both.scan(multipartMixed(file('a.txt', 'text'))), {});
   });
 
   // Only the official signatures have a date, so this needs a stand-in.
@@ -408,13 +419,13 @@ describe('a scanner that responds', () => {
 });
 
 describe('only rspamd', () => {
-  async function configured(t: TestContext, options: object, port = clamd.port) {
+  async function startRspamd(t: TestContext, options: object, port = clamd.port) {
     const program = await runRspamd({ port }, options);
     t.after(() => program.remove());
     return { ...SCANNERS.rspamd(), server: `http://127.0.0.1:${program.port}` };
   }
-  const harmless = mixed(file('a.txt', 'text'));
-  const infected = mixed(file('a.exe', VIRUS));
+  const harmless = multipartMixed(file('a.txt', 'text'));
+  const infected = multipartMixed(file('a.exe', VIRUS));
   const UNNAMED = "reported by rspamd's antivirus module";
   const externalService = (sections = '') => ({
     plugin: 'external_services',
@@ -425,7 +436,7 @@ describe('only rspamd', () => {
   });
   function besideEncrypted(content: string): string {
     const archive = execFileSync('zip', ['-q', '-P', 'secret', '-', 'cert.pem'], { cwd: bob.folder });
-    return mixed(`${file('a.zip', archive)}--b\r\n${file('a.exe', content)}`);
+    return multipartMixed(`${file('a.zip', archive)}--b\r\n${file('a.exe', content)}`);
   }
 
   for (const [how, options] of Object.entries({
@@ -436,7 +447,7 @@ describe('only rspamd', () => {
     },
   }))
     it(`reports a finding if ${how}`, async (t) => {
-      const { scan } = await connectTo(t, await configured(t, { ...options, scansParts: true }));
+      const { scan } = await connectTo(t, await startRspamd(t, { ...options, scansParts: true }));
       assert.deepEqual(await scan(harmless), {});
       assert.deepEqual(await scan(infected), { virus: UNNAMED });
       assert.deepEqual(await scan(besideEncrypted('text')), { unscannable: 'encrypted' });
@@ -444,7 +455,7 @@ describe('only rspamd', () => {
     });
 
   it('reports a finding of another module once its symbol or group is listed', async (t) => {
-    const row = await configured(t, externalService());
+    const row = await startRspamd(t, externalService());
     const unlisted = await connectTo(t, row);
     unlisted.check();
     assert.deepEqual(await unlisted.scan(infected), { unscannable: 'skipped' });
@@ -464,7 +475,7 @@ describe('only rspamd', () => {
 
   it('reports a listed composite, or its group, that replaces the finding of another module', async (t) => {
     const sections = 'composites { OWN { expression = "ENGINE"; score = 1; group = "malware"; } }';
-    const row = await configured(t, externalService(sections));
+    const row = await startRspamd(t, externalService(sections));
     for (const [name, virus] of [
       ['OWN', 'OWN'],
       ['malware', UNNAMED],
@@ -477,7 +488,7 @@ describe('only rspamd', () => {
 
   it('gives no result if a composite hides the failure of its scanner', async (t) => {
     const sections = 'composites { OWN { expression = "CLAM_VIRUS_FAIL"; score = 1; } }';
-    const { scan } = await connectTo(t, await configured(t, { sections }, await freePort()));
+    const { scan } = await connectTo(t, await startRspamd(t, { sections }, await freePort()));
     await assert.rejects(scan(harmless), { code: 'unavailable' });
   });
 
@@ -485,7 +496,7 @@ describe('only rspamd', () => {
     const silent = createServer((socket) => socket.on('error', () => {}).resume()).listen(0, '127.0.0.1');
     await once(silent, 'listening');
     t.after(() => silent.close());
-    const row = await configured(t, { rule: 'timeout = 60;' }, (silent.address() as AddressInfo).port);
+    const row = await startRspamd(t, { rule: 'timeout = 60;' }, (silent.address() as AddressInfo).port);
     const { scan, client, check } = await connectTo(t, row);
     check();
     assert.deepEqual(await scan('\r\nHello\r\n'), { unscannable: 'skipped' });
@@ -493,7 +504,7 @@ describe('only rspamd', () => {
   });
 
   it('may check only for spam, unless its settings name a virus symbol', async (t) => {
-    const row = await configured(t, { plugin: 'trie' });
+    const row = await startRspamd(t, { plugin: 'trie' });
     const alone = await connectTo(t, row);
     alone.check();
     assert.deepEqual(await alone.scan(harmless), { isUnsure: true });
@@ -518,12 +529,12 @@ describe('only rspamd', () => {
 
   it('gives no result without its password', async (t) => {
     const { scan } = await connectTo(t, { ...SCANNERS.rspamd(), passwordFile: undefined });
-    await assert.rejects(scan(mixed(file('a.txt', 'text'))), /unexpected response: 40[13]/);
+    await assert.rejects(scan(multipartMixed(file('a.txt', 'text'))), /unexpected response: 40[13]/);
   });
 });
 
 describe('a scanner that fails', () => {
-  const harmless = mixed(file('a.txt', 'text'));
+  const harmless = multipartMixed(file('a.txt', 'text'));
 
   it('is replaced by the next of its type, but not by one of another type', async (t) => {
     const dead = { type: 'clamd', server: `127.0.0.1:${await freePort()}` };
@@ -531,7 +542,7 @@ describe('a scanner that fails', () => {
     assert.deepEqual(await withFallback.scan(harmless), {});
     const { scan } = await connectTo(t, dead, SCANNERS['c-icap']());
     await assert.rejects(scan(harmless), { code: 'unavailable', message: /ECONNREFUSED/ });
-    assert.deepEqual(await scan(mixed(file('a.exe', VIRUS))), { virus: VIRUS_NAME });
+    assert.deepEqual(await scan(multipartMixed(file('a.exe', VIRUS))), { virus: VIRUS_NAME });
   });
 
   it('by silence gets no more mail until it responds again', async (t) => {

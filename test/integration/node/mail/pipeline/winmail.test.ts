@@ -23,7 +23,7 @@ const WINMAIL = simpleTnef('See the list.', [FILE]);
 const rules = (...actions: object[]) => ({
   rules: [{ name: 'all', when: { always: true }, passes: [{ actions }] }],
 });
-const mailOf = (from: string, to: string, file: Buffer, ...fields: string[]): string =>
+const buildMessage = (from: string, to: string, file: Buffer, ...fields: string[]): string =>
   [
     ...fields,
     `From: ${from}`,
@@ -48,30 +48,30 @@ describe('winmail.dat in an outgoing message', () => {
     stage = await sendingStage();
   });
   after(() => stage?.stop());
-  const filesOf = ({ mails }: Left): (string | null)[] =>
+  const getFiles = ({ mails }: Left): (string | null)[] =>
     readByPython([mails[0]!.octets])[0]!
       .files.map(({ name }) => name)
       .filter((name) => name !== 'smime.p7s');
-  const noteOf = ({ mail }: Left): string => formatReason(mail.outgoing[0]?.note ?? '');
+  const getNote = ({ mail }: Left): string => formatReason(mail.outgoing[0]?.note ?? '');
 
   it('is unpacked before the message is signed', async () => {
     await stage.publish(rules({ do: 'sign' }));
-    const left = await stage.send(mailOf(alice, bob, WINMAIL), [bob]);
-    assert.deepEqual(filesOf(left), ['The list.pdf']);
-    assert.match(noteOf(left), /winmail\.dat was unpacked/);
+    const left = await stage.send(buildMessage(alice, bob, WINMAIL), [bob]);
+    assert.deepEqual(getFiles(left), ['The list.pdf']);
+    assert.match(getNote(left), /winmail\.dat was unpacked/);
   });
 
   it('is kept if unpacking would only break its DKIM signature, and always for internal recipients', async () => {
     await stage.publish(rules({ do: 'addHeader', name: 'X-A', value: 'b' }));
-    const signed = mailOf(alice, bob, WINMAIL, 'DKIM-Signature: v=1; d=example.org; b=x');
+    const signed = buildMessage(alice, bob, WINMAIL, 'DKIM-Signature: v=1; d=example.org; b=x');
     const left = await stage.send(signed, [bob]);
-    assert.deepEqual(filesOf(left), ['winmail.dat']);
-    assert.match(noteOf(left), /unpacking would break the DKIM signature/);
-    assert.deepEqual(filesOf(await stage.send(mailOf(alice, bob, WINMAIL), [bob])), ['The list.pdf']);
+    assert.deepEqual(getFiles(left), ['winmail.dat']);
+    assert.match(getNote(left), /unpacking would break the DKIM signature/);
+    assert.deepEqual(getFiles(await stage.send(buildMessage(alice, bob, WINMAIL), [bob])), ['The list.pdf']);
     await stage.publish({ ...rules({ do: 'addHeader', name: 'X-A', value: 'b' }), unpackWinmail: 'always' });
-    assert.deepEqual(filesOf(await stage.send(signed, [bob])), ['The list.pdf']);
+    assert.deepEqual(getFiles(await stage.send(signed, [bob])), ['The list.pdf']);
     await stage.publish({ ...rules({ do: 'sign' }), unpackWinmail: 'never' });
-    assert.deepEqual(filesOf(await stage.send(signed, [bob])), ['winmail.dat']);
+    assert.deepEqual(getFiles(await stage.send(signed, [bob])), ['winmail.dat']);
   });
 
   it('is kept alongside its parts if only Outlook can show something, and the recipient is told', async () => {
@@ -84,8 +84,8 @@ describe('winmail.dat in an outgoing message', () => {
     ] as const;
     for (const [draft, expected] of cases) {
       const file = writeTnef({ ...draft, text: Buffer.from('See the list.'), files: [FILE] });
-      const left = await stage.send(mailOf(alice, bob, file), [bob]);
-      assert.deepEqual(filesOf(left), ['The list.pdf', 'winmail.dat']);
+      const left = await stage.send(buildMessage(alice, bob, file), [bob]);
+      assert.deepEqual(getFiles(left), ['The list.pdf', 'winmail.dat']);
       const { texts, files } = readByPython([left.mails[0]!.octets])[0]!;
       assert.equal(files[1]?.content, file.toString('base64'));
       assert.equal(
@@ -97,19 +97,20 @@ describe('winmail.dat in an outgoing message', () => {
       );
     }
     const standardVerbs = writeTnef({ properties: [votingButtons([])], files: [FILE] });
-    assert.deepEqual(filesOf(await stage.send(mailOf(alice, bob, standardVerbs), [bob])), ['The list.pdf']);
+    assert.deepEqual(getFiles(await stage.send(buildMessage(alice, bob, standardVerbs), [bob])), [
+      'The list.pdf',
+    ]);
   });
 
   it('is not unpacked a second time by the next gateway, whose rules still see into it', async () => {
     const header = rules({ do: 'addHeader', name: 'X-A', value: 'b' });
     await stage.publish(header);
     const file = writeTnef({ properties: [votingButtons(['Yes'])], files: [FILE] });
-    const once = (await stage.send(mailOf(alice, bob, file), [bob])).mails[0]!.octets.toString().replaceAll(
-      '\r',
-      '',
-    );
+    const once = (
+      await stage.send(buildMessage(alice, bob, file), [bob])
+    ).mails[0]!.octets.toString().replaceAll('\r', '');
     const twice = await stage.send(once, [bob]);
-    assert.deepEqual(filesOf(twice), ['The list.pdf', 'winmail.dat']);
+    assert.deepEqual(getFiles(twice), ['The list.pdf', 'winmail.dat']);
     assert.equal(twice.mails[0]!.octets.toString().match(/This message uses/g)?.length, 1);
     const back = {
       name: 'no lists',
@@ -123,7 +124,7 @@ describe('winmail.dat in an outgoing message', () => {
 
   it('passes byte for byte if the message needs no processing', async () => {
     await stage.publish(rules({ do: 'nothing' }));
-    const mail = mailOf(alice, bob, WINMAIL);
+    const mail = buildMessage(alice, bob, WINMAIL);
     const [copy] = (await stage.send(mail, [bob])).mails;
     assert.deepEqual(copy?.octets, Buffer.from(mail.replaceAll('\n', '\r\n')));
   });
@@ -137,7 +138,7 @@ describe('winmail.dat in an outgoing message', () => {
     ] as const) {
       const rest = rules({ do: 'nothing' }).rules;
       await stage.publish({ rules: [{ name: 'no lists', when: { attachment }, passes: back }, ...rest] });
-      const { mail } = await stage.send(mailOf(alice, bob, WINMAIL), [bob]);
+      const { mail } = await stage.send(buildMessage(alice, bob, WINMAIL), [bob]);
       assert.equal(mail.bounced.length, isSeen ? 1 : 0, JSON.stringify(attachment));
     }
   });
@@ -149,7 +150,7 @@ describe('winmail.dat in an incoming message', () => {
     stage = await openingStage();
   });
   after(() => stage?.remove());
-  const enveloped = (der: Buffer): string =>
+  const buildEnveloped = (der: Buffer): string =>
     [
       `From: ${bob}`,
       `To: ${alice}`,
@@ -165,7 +166,7 @@ describe('winmail.dat in an incoming message', () => {
     const html = '<p>Hello</p><img src="https://evil.example/?">';
     const file = writeTnef({ html: Buffer.from(html), files: [FILE] });
     const read = await stage.read(
-      enveloped(stage.cmsEncrypt(mailOf(bob, alice, file).replaceAll('\n', '\r\n'))),
+      buildEnveloped(stage.cmsEncrypt(buildMessage(bob, alice, file).replaceAll('\n', '\r\n'))),
     );
     assert.deepEqual(
       read.parts.map(({ type, name }) => name || type),
@@ -181,7 +182,7 @@ describe('winmail.dat in an incoming message', () => {
       html: Buffer.from('<img src="https://evil.example/?">'),
       properties: [votingButtons(['Yes'])],
     });
-    const { version } = await stage.read(enveloped(stage.cmsEncrypt(mailOf(bob, alice, file))));
+    const { version } = await stage.read(buildEnveloped(stage.cmsEncrypt(buildMessage(bob, alice, file))));
     const octets = Buffer.from(concatChunks(version.octets.chunks()));
     assert.doesNotMatch(octets.toString(), /ms-tnef/);
     const kept = readByPython([octets])[0]!.files.find(({ name }) => name === 'winmail.dat.txt');
@@ -193,7 +194,9 @@ describe('winmail.dat in an incoming message', () => {
   it('that cannot be read is not shown by Outlook when the message may have been altered', async () => {
     const file = writeTnef({ html: Buffer.from('<img src="https://evil.example/?">') }).subarray(0, -10);
     const namesAfter = async (cipher: string): Promise<string[]> => {
-      const { version } = await stage.read(enveloped(stage.cmsEncrypt(mailOf(bob, alice, file), [cipher])));
+      const { version } = await stage.read(
+        buildEnveloped(stage.cmsEncrypt(buildMessage(bob, alice, file), [cipher])),
+      );
       const { files } = readByPython([concatChunks(version.octets.chunks())])[0]!;
       assert.equal(files[0]?.content, file.toString('base64'));
       assert.equal(version.disarmed === true, cipher === '-aes256');
@@ -205,7 +208,7 @@ describe('winmail.dat in an incoming message', () => {
 
   it('that is kept for a task is unpacked once, whatever else happens to the message', async () => {
     const file = writeTnef({ messageClass: 'IPM.TaskRequest', text: Buffer.from('Do it'), files: [FILE] });
-    const { version } = await stage.read(enveloped(stage.cmsEncrypt(mailOf(bob, alice, file))));
+    const { version } = await stage.read(buildEnveloped(stage.cmsEncrypt(buildMessage(bob, alice, file))));
     const copy = { untouched: false, protection: { sign: 'smime', encrypt: null } } as unknown as Copy;
     const again = unpackCopy(version, {
       copy,
@@ -227,14 +230,14 @@ describe('winmail.dat in an incoming message', () => {
     const part = (der: Buffer): string =>
       `Content-Type: application/pkcs7-mime; name=smime.p7m\nContent-Transfer-Encoding: base64\n\n${der.toString('base64').replace(/.{76}/g, '$&\n')}`;
     const secret = part(stage.cmsEncrypt('Content-Type: text/plain\r\n\r\na secret', ['-aes-256-gcm']));
-    const mixed = (first: string): string =>
+    const multipartMixed = (first: string): string =>
       `From: ${bob}\nTo: ${alice}\nContent-Type: multipart/mixed; boundary=m\n\n--m\n${first}\n--m\n${secret}\n--m--\n`;
-    const beside = await stage.read(mixed(file.replaceAll('\r', '')));
-    const within = await stage.read(mixed(part(stage.cmsEncrypt(file, ['-aes-256-gcm']))));
+    const beside = await stage.read(multipartMixed(file.replaceAll('\r', '')));
+    const within = await stage.read(multipartMixed(part(stage.cmsEncrypt(file, ['-aes-256-gcm']))));
     for (const { parts, files } of [beside, within]) {
       assert.equal(String(files['decrypted-message.txt']), 'a secret');
-      const shown = parts.filter(({ type, name }) => name === '' || type === 'text/html');
-      assert.doesNotMatch(shown.map(({ text }) => text).join(), /<img|a secret/);
+      const inlineParts = parts.filter(({ type, name }) => name === '' || type === 'text/html');
+      assert.doesNotMatch(inlineParts.map(({ text }) => text).join(), /<img|a secret/);
     }
   });
 

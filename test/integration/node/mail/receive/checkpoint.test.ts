@@ -22,7 +22,7 @@ before(async () => {
 after(() => gateway.remove());
 
 const MAIL = 'MAIL FROM:<a@sender.example> TRANSID=';
-const stuffed = (text: string): string => text.replace(/^\./gm, '..');
+const dotStuff = (text: string): string => text.replace(/^\./gm, '..');
 
 /** Base64 lines, with an occasional line that starts with dots. */
 function largeMail(sizeBytes: number): Buffer {
@@ -34,7 +34,7 @@ function largeMail(sizeBytes: number): Buffer {
   );
 }
 
-async function begun(id: string): Promise<RawSmtpClient> {
+async function beginTransaction(id: string): Promise<RawSmtpClient> {
   const smtp = await RawSmtpClient.greeted(gateway.inside);
   await smtp.says(MAIL + id, '250 2.1.0');
   await smtp.says('RCPT TO:<b@ours.example>', 250);
@@ -59,7 +59,7 @@ const draftBytes = (): number =>
     .map((name) => statSync(join(gateway.layout.spoolIncoming, name)).size)
     .reduce((sum, size) => sum + size, 0);
 
-async function spooled(subject: string): Promise<Buffer[]> {
+async function listSpooled(subject: string): Promise<Buffer[]> {
   const mails = await gateway.mails();
   return mails.map(({ octets }) => octets).filter((octets) => octets.includes(`Subject: ${subject}\r\n`));
 }
@@ -67,10 +67,10 @@ async function spooled(subject: string): Promise<Buffer[]> {
 describe('a transaction with TRANSID', () => {
   it('resumes from the last offset when a 40 MB transfer is interrupted repeatedly', async () => {
     const mail = largeMail(40 * MB);
-    let smtp = await begun('<large@client.example>');
+    let smtp = await beginTransaction('<large@client.example>');
     let offset = 0;
     for (const to of [11 * MB + 17, 25 * MB + 3]) {
-      await written(smtp, stuffed(mail.toString('latin1', offset, to)));
+      await written(smtp, dotStuff(mail.toString('latin1', offset, to)));
       await until(
         () => draftBytes() > to - 3 * MB,
         WAIT_MS,
@@ -85,16 +85,16 @@ describe('a transaction with TRANSID', () => {
       await smtp.says('RCPT TO:<c@ours.example>', 503);
       await smtp.says('DATA', `354 `);
     }
-    await written(smtp, `${stuffed(mail.toString('latin1', offset))}.\r\n`);
+    await written(smtp, `${dotStuff(mail.toString('latin1', offset))}.\r\n`);
     await smtp.expect('250 2.0.0 Ok', WAIT_MS);
-    const [octets, ...others] = await spooled('large');
+    const [octets, ...others] = await listSpooled('large');
     assert.equal(others.length, 0);
     assert.ok(octets!.subarray(-mail.length).equals(mail));
     smtp.close();
   });
 
   it('that was already accepted gets the same reply, and is not accepted twice', async () => {
-    const smtp = await begun('<taken@client.example>');
+    const smtp = await beginTransaction('<taken@client.example>');
     const mail = 'Subject: taken\r\n\r\nx\r\n';
     smtp.raw(`${mail}.\r\n`);
     const answer = await smtp.expect('250 2.0.0 Ok');
@@ -108,12 +108,12 @@ describe('a transaction with TRANSID', () => {
     await other.talk.says('DATA', 354);
     other.talk.raw('Subject: taken\r\n\r\nanother\r\n.\r\n');
     await other.talk.expect('554 5.5.0');
-    assert.equal((await spooled('taken')).length, 1);
+    assert.equal((await listSpooled('taken')).length, 1);
     other.talk.close();
   });
 
   it('resumes even while the gateway still waits on the old connection', async () => {
-    const old = await begun('<half-open@client.example>');
+    const old = await beginTransaction('<half-open@client.example>');
     await written(old, 'Subject: half-open\r\n\r\nfirst\r\n.');
     await until(
       async () => {
@@ -129,11 +129,11 @@ describe('a transaction with TRANSID', () => {
       () => 'it never goes on',
     );
     await old.expectClosed();
-    assert.match(String((await spooled('half-open'))[0]), /\r\nfirst\r\n\.second\r\n$/);
+    assert.match(String((await listSpooled('half-open'))[0]), /\r\nfirst\r\n\.second\r\n$/);
   });
 
   it('is not available to a client with another name, sender or listener', async () => {
-    const smtp = await begun('<mine@client.example>');
+    const smtp = await beginTransaction('<mine@client.example>');
     await written(smtp, `Subject: mine\r\n\r\n${'x\r\n'.repeat(200_000)}`);
     smtp.socket.destroy();
     const stranger = await RawSmtpClient.to(gateway.inside);
@@ -162,7 +162,7 @@ describe('a transaction with TRANSID', () => {
   it('is kept only a few times per peer, and never without an ID', async () => {
     const mail = `Subject: x\r\n\r\n${'x\r\n'.repeat(200_000)}`;
     for (let n = 0; n < 7; n += 1) {
-      const smtp = await begun(`<many${n}@client.example>`);
+      const smtp = await beginTransaction(`<many${n}@client.example>`);
       await written(smtp, mail);
       smtp.socket.destroy();
     }

@@ -33,7 +33,7 @@ describe('a client certificate', () => {
     stranger?.remove();
   });
 
-  async function shown(
+  async function connectWithCertificate(
     identity: TlsIdentity | null,
     tls: ConnectionOptions = {},
   ): Promise<ClientCertificate | undefined> {
@@ -50,7 +50,7 @@ describe('a client certificate', () => {
   it('is recorded with its names and its issuer', async () => {
     const names = ['mail.protection.outlook.example', 'second.example'];
     for (const use of ['clientAuth', 'serverAuth']) {
-      const certificate = await shown(world.issue(names, { use }));
+      const certificate = await connectWithCertificate(world.issue(names, { use }));
       assert.deepEqual(certificate?.names, names);
       assert.equal(certificate.authority, 'public');
       assert.match(certificate.issuer, /CN=Issuing/);
@@ -67,9 +67,9 @@ describe('a client certificate', () => {
       [],
     ]) {
       publishTlsRoots(receive.root, [toTlsRoot(ca)]);
-      assert.equal((await shown(identity))?.authority, 'public');
+      assert.equal((await connectWithCertificate(identity))?.authority, 'public');
       publishTlsRoots(receive.root, roots);
-      assert.equal((await shown(identity))?.authority, null);
+      assert.equal((await connectWithCertificate(identity))?.authority, null);
     }
   });
 
@@ -85,12 +85,15 @@ describe('a client certificate', () => {
       'signed with SHA-1': world.issue(names, { digest: 'sha1' }),
     };
     for (const [which, identity] of Object.entries(identities)) {
-      const certificate = await shown(identity);
+      const certificate = await connectWithCertificate(identity);
       assert.deepEqual(certificate?.names, names, which);
       assert.equal(certificate.authority, null, which);
     }
-    assert.equal(await shown(null), undefined);
-    assert.equal(await shown(world.issue(names), { minVersion: 'TLSv1', maxVersion: 'TLSv1.1' }), undefined);
+    assert.equal(await connectWithCertificate(null), undefined);
+    assert.equal(
+      await connectWithCertificate(world.issue(names), { minVersion: 'TLSv1', maxVersion: 'TLSv1.1' }),
+      undefined,
+    );
   });
 
   it('still counts when a client resumes its TLS session', async () => {

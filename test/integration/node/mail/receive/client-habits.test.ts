@@ -54,7 +54,7 @@ describe('envelopes of real relays', () => {
   });
 });
 
-async function secured(options: ConnectionOptions = {}): Promise<RawSmtpClient> {
+async function connectWithTls(options: ConnectionOptions = {}): Promise<RawSmtpClient> {
   const smtp = await RawSmtpClient.greeted(gateway.inside);
   await smtp.says('STARTTLS', 220);
   await smtp.startTls(options);
@@ -65,8 +65,8 @@ async function secured(options: ConnectionOptions = {}): Promise<RawSmtpClient> 
 describe('a client that caches TLS sessions, as Postfix does', () => {
   for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
     it(`resumes its session with ${maxVersion}`, async () => {
-      const first = await secured({ maxVersion });
-      const second = await secured({ maxVersion, session: (first.socket as TLSSocket).getSession() });
+      const first = await connectWithTls({ maxVersion });
+      const second = await connectWithTls({ maxVersion, session: (first.socket as TLSSocket).getSession() });
       assert.ok((second.socket as TLSSocket).isSessionReused());
       first.close();
       second.close();
@@ -217,13 +217,13 @@ describe('bare line endings', () => {
 });
 
 describe('old TLS', () => {
-  const offering = (version: 'TLSv1' | 'TLSv1.1' | 'TLSv1.2', ciphers: string) =>
+  const tlsOptions = (version: 'TLSv1' | 'TLSv1.1' | 'TLSv1.2', ciphers: string) =>
     ({ minVersion: version, maxVersion: version, ciphers: `${ciphers}:@SECLEVEL=0` }) as const;
   const OLD = [
-    offering('TLSv1.2', 'ECDHE-RSA-AES256-SHA384'),
-    offering('TLSv1.2', 'AES128-SHA'),
-    offering('TLSv1.1', 'DHE-RSA-AES256-SHA'),
-    offering('TLSv1', 'ECDHE-RSA-AES128-SHA'),
+    tlsOptions('TLSv1.2', 'ECDHE-RSA-AES256-SHA384'),
+    tlsOptions('TLSv1.2', 'AES128-SHA'),
+    tlsOptions('TLSv1.1', 'DHE-RSA-AES256-SHA'),
+    tlsOptions('TLSv1', 'ECDHE-RSA-AES128-SHA'),
   ];
   const startingTls = async (port: number): Promise<RawSmtpClient> => {
     const smtp = await RawSmtpClient.greeted(port);
@@ -232,7 +232,7 @@ describe('old TLS', () => {
   };
 
   it('is accepted from mail servers, and recorded with its real version', async () => {
-    for (const options of [...OLD, offering('TLSv1.2', 'DHE-RSA-AES256-GCM-SHA384')]) {
+    for (const options of [...OLD, tlsOptions('TLSv1.2', 'DHE-RSA-AES256-GCM-SHA384')]) {
       const smtp = await startingTls(gateway.outside);
       await smtp.startTls(options);
       await smtp.says('EHLO client.example', 250);
@@ -257,7 +257,7 @@ describe('old TLS', () => {
   it('is rejected where passwords are sent, and a suite without encryption everywhere', async () => {
     const attempts = [
       ...OLD.map((options) => [gateway.submission, options] as const),
-      [gateway.outside, offering('TLSv1.2', 'eNULL:aNULL')] as const,
+      [gateway.outside, tlsOptions('TLSv1.2', 'eNULL:aNULL')] as const,
     ];
     for (const [port, options] of attempts) {
       const smtp = await startingTls(port);

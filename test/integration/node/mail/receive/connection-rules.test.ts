@@ -189,7 +189,7 @@ describe('XCLIENT', () => {
     await until(isApplied, WAIT_MS, () => 'not told');
   });
   after(() => gateway.remove());
-  const factsOf = async (smtp: RawSmtpClient) => {
+  const readFacts = async (smtp: RawSmtpClient) => {
     await smtp.envelope();
     smtp.raw(MAIL);
     await smtp.expect('250 2.0.0 Ok');
@@ -211,7 +211,7 @@ describe('XCLIENT', () => {
     await smtp.says('MAIL FROM:<a@sender.example>', 503);
     await smtp.says('EHLO proxy.example', 250);
     await smtp.says('XCLIENT ADDR=127.0.0.1', 500); // Sent by the client, through a proxy that only passes it on.
-    const { peerAddress, peerPort, helo, zone, authenticatedAs } = await factsOf(smtp);
+    const { peerAddress, peerPort, helo, zone, authenticatedAs } = await readFacts(smtp);
     assert.deepEqual(
       { peerAddress, peerPort, helo, zone, authenticatedAs },
       {
@@ -241,7 +241,7 @@ describe('XCLIENT', () => {
       const smtp = await RawSmtpClient.greeted(gateway.inside);
       await smtp.says(`XCLIENT ${attributes}`, 220);
       await smtp.says('EHLO x.example', 250);
-      const { zone, authenticatedAs } = await factsOf(smtp);
+      const { zone, authenticatedAs } = await readFacts(smtp);
       smtp.close();
       return `${zone} ${authenticatedAs}`;
     };
@@ -275,20 +275,20 @@ describe('unreadable rules', () => {
     const gateway = await runningReceive();
     try {
       writeFileSync(gateway.layout.receiveConnectionRules, '{ "v": 1, "rules": [');
-      const greeting = async (): Promise<number | undefined> => {
+      const readGreetingCode = async (): Promise<number | undefined> => {
         const smtp = await RawSmtpClient.to(gateway.inside);
         const answer = await smtp.answer();
         smtp.close();
         return answer?.code;
       };
       await until(
-        async () => (await greeting()) === 421,
+        async () => (await readGreetingCode()) === 421,
         WAIT_MS,
         () => 'still open',
       );
       writeFileSync(gateway.layout.receiveConnectionRules, JSON.stringify({ v: 1, rules: [], limits: {} }));
       await until(
-        async () => (await greeting()) === 220,
+        async () => (await readGreetingCode()) === 220,
         WAIT_MS,
         () => 'still closed',
       );

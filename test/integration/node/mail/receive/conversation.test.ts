@@ -302,7 +302,7 @@ describe('receive', () => {
     smtp.raw(`${MAIL}.\r\n`);
     await smtp.expect(250);
     smtp.close();
-    const wanted = (): object[] =>
+    const listTraceRecords = (): object[] =>
       readFileSync(join(gateway.layout.trace, 'receive.jsonl'), 'utf8')
         .trimEnd()
         .split('\n')
@@ -312,12 +312,12 @@ describe('receive', () => {
           return { event, listener, zone, peer, recipients, tls, reply: reply.slice(0, 9) };
         });
     await until(
-      () => wanted().length >= 2,
+      () => listTraceRecords().length >= 2,
       30_000,
       () => 'two log lines are expected',
     );
     const common = { listener: 'outside', zone: 'outside', peer: '127.0.0.1', tls: null };
-    assert.deepEqual(wanted(), [
+    assert.deepEqual(listTraceRecords(), [
       { ...common, event: 'refused', recipients: ['RCPT TO:<b@elsewhere.example>'], reply: '550 5.7.1' },
       { ...common, event: 'received', recipients: ['b@ours.example'], reply: '250 2.0.0' },
     ]);

@@ -62,7 +62,7 @@ describe('an authenticated device', () => {
     authority?.remove();
   });
 
-  async function encrypted(): Promise<RawSmtpClient> {
+  async function connectWithTls(): Promise<RawSmtpClient> {
     const smtp = await RawSmtpClient.greeted(receive.submission);
     await smtp.says('STARTTLS', 220);
     await smtp.startTls();
@@ -72,7 +72,7 @@ describe('an authenticated device', () => {
   const token = (name: string, password = PASSWORD): string =>
     Buffer.from(`\0${name}\0${password}`).toString('base64');
   async function signedIn(name: string, password?: string): Promise<RawSmtpClient> {
-    const smtp = await encrypted();
+    const smtp = await connectWithTls();
     await smtp.says(`AUTH PLAIN ${token(name, password)}`, 235);
     return smtp;
   }
@@ -133,22 +133,22 @@ describe('an authenticated device', () => {
 
   it('can authenticate without sending its password (SCRAM-SHA-256), and verifies the gateway', async () => {
     for (const password of [PASSWORD, OLD_PASSWORD]) {
-      const smtp = await encrypted();
+      const smtp = await connectWithTls();
       const first = 'n=scanner,r=clientnonce';
-      const say = async (text: string, code: number): Promise<string> => {
+      const sendBase64 = async (text: string, code: number): Promise<string> => {
         const line = await smtp.says(Buffer.from(text).toString('base64'), code);
         return Buffer.from(line.slice(4), 'base64').toString();
       };
       await smtp.says('AUTH SCRAM-SHA-256', 334);
-      const challenge = await say(`n,,${first}`, 334);
+      const challenge = await sendBase64(`n,,${first}`, 334);
       const [, nonce, salt = '', rounds] = /^r=(clientnonce[^,]+),s=([^,]+),i=(\d+)$/.exec(challenge) ?? [];
       const salted = pbkdf2Sync(password, Buffer.from(salt, 'base64'), Number(rounds), 32, 'sha256');
       const mac = (key: Buffer, text: string): Buffer => createHmac('sha256', key).update(text).digest();
       const clientKey = mac(salted, 'Client Key');
       const both = `${first},${challenge},c=biws,r=${nonce}`;
       const signature = mac(sha256(clientKey), both);
-      const proof = clientKey.map((octet, i) => octet ^ signature[i]!);
-      const answer = await say(`c=biws,r=${nonce},p=${Buffer.from(proof).toString('base64')}`, 334);
+      const proof = clientKey.map((byte, i) => byte ^ signature[i]!);
+      const answer = await sendBase64(`c=biws,r=${nonce},p=${Buffer.from(proof).toString('base64')}`, 334);
       assert.equal(answer, `v=${mac(mac(salted, 'Server Key'), both).toString('base64')}`);
       await smtp.says('', 235);
       await smtp.says('MAIL FROM:<scanner@ours.example>', 250);
@@ -230,7 +230,7 @@ describe('an authenticated device', () => {
       token('changed', OLD_PASSWORD),
     ];
     for (const credentials of invalidTokens) {
-      const smtp = await encrypted();
+      const smtp = await connectWithTls();
       await smtp.says(`AUTH PLAIN ${credentials}`, '535 5.7.8');
       await smtp.says('MAIL FROM:<scanner@ours.example>', '530 5.7.0');
       smtp.close();
@@ -261,7 +261,7 @@ describe('an authenticated device', () => {
 
   it('is locked out only by its own wrong passwords, and a known correct one still works', async () => {
     const guess = async (password: string, code: number): Promise<void> => {
-      const smtp = await encrypted();
+      const smtp = await connectWithTls();
       await smtp.says(`AUTH PLAIN ${token('scanner', password)}`, code);
       smtp.close();
     };
@@ -310,14 +310,14 @@ describe('an authenticated device', () => {
     };
     await until(isRefused, 5000, () => 'still taken').finally(async () => write(await relayWith(PASSWORD)));
     smtp.close();
-    const again = async (): Promise<boolean> => {
-      const next = await encrypted();
+    const canAuthenticate = async (): Promise<boolean> => {
+      const next = await connectWithTls();
       next.raw(`AUTH PLAIN ${token('relay')}\r\n`);
       const answer = await next.answer();
       next.close();
       return answer?.code === 235;
     };
-    await until(again, 5000, () => 'not told');
+    await until(canAuthenticate, 5000, () => 'not told');
   });
 
   it('cannot submit once it is disabled, even in an open session', async () => {

@@ -9,7 +9,7 @@ import { runningReceive } from '#test/support/node/mail/receive/running-receive.
 
 const A = 1;
 const MX = 15;
-const nameOf = (name: string): Buffer =>
+const encodeDnsName = (name: string): Buffer =>
   Buffer.concat([
     ...name
       .split('.')
@@ -17,7 +17,7 @@ const nameOf = (name: string): Buffer =>
       .map((label) => Buffer.from([label.length, ...Buffer.from(label)])),
     Buffer.from([0]),
   ]);
-const mx = (name: string): Buffer => Buffer.concat([Buffer.from([0, 10]), nameOf(name)]);
+const mx = (name: string): Buffer => Buffer.concat([Buffer.from([0, 10]), encodeDnsName(name)]);
 
 describe('DNS checks', () => {
   let resolver: Resolver;
@@ -37,14 +37,14 @@ describe('DNS checks', () => {
         zone: '2.0.192.in-addr.arpa',
         signed: false,
         records: [
-          { name: '7', type: 12, data: nameOf('mail.sender.example') },
-          { name: '8', type: 12, data: nameOf('mail.sender.example') },
+          { name: '7', type: 12, data: encodeDnsName('mail.sender.example') },
+          { name: '8', type: 12, data: encodeDnsName('mail.sender.example') },
         ],
       },
       {
         zone: '0.0.127.in-addr.arpa',
         signed: false,
-        records: ['7', '8'].map((name) => ({ name, type: 12, data: nameOf('local.sender.example') })),
+        records: ['7', '8'].map((name) => ({ name, type: 12, data: encodeDnsName('local.sender.example') })),
       },
     ]);
   });

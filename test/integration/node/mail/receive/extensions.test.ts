@@ -21,7 +21,7 @@ after(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-async function secured(port: number): Promise<{ talk: RawSmtpClient; offered: readonly string[] }> {
+async function connectWithTls(port: number): Promise<{ talk: RawSmtpClient; offered: readonly string[] }> {
   const smtp = await RawSmtpClient.greeted(port);
   await smtp.says('STARTTLS', 220);
   await smtp.startTls();
@@ -79,7 +79,7 @@ describe('REQUIRETLS', () => {
     const clear = await RawSmtpClient.greeted(gateway.inside);
     await clear.says('MAIL FROM:<a@sender.example> REQUIRETLS', '555 5.5.4');
     clear.close();
-    const { talk, offered } = await secured(gateway.inside);
+    const { talk, offered } = await connectWithTls(gateway.inside);
     assert.ok(offered.includes('REQUIRETLS'));
     await talk.says('MAIL FROM:<a@sender.example> REQUIRETLS=1', '501 5.5.4');
     await talk.says('MAIL FROM:<a@sender.example> REQUIRETLS', 250);

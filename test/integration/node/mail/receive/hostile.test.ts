@@ -40,8 +40,8 @@ describe('only CRLF.CRLF ends a message', () => {
           await smtp.envelope();
           const text = `Subject: x\r\n\r\nfirst${end}${smuggled}\r\n.\r\n`;
           if (cut) {
-            for (const octet of Buffer.from(text, 'latin1')) {
-              smtp.raw(Uint8Array.of(octet));
+            for (const byte of Buffer.from(text, 'latin1')) {
+              smtp.raw(Uint8Array.of(byte));
               await new Promise(setImmediate);
             }
           } else smtp.raw(text);
@@ -208,7 +208,7 @@ describe('connection limits', () => {
   it('stops counting a closed connection, with or without TLS, or cut off during the handshake', async () => {
     const files = spoolFolder();
     const gateway = await runningReceive({ ...selfSigned(files.root), connectionsPerPeerMax: 1 });
-    const greeted = async (): Promise<RawSmtpClient> => {
+    const connectWhenAccepted = async (): Promise<RawSmtpClient> => {
       const until = performance.now() + WAIT_MS;
       while (performance.now() < until) {
         const smtp = await RawSmtpClient.to(gateway.outside);
@@ -218,12 +218,12 @@ describe('connection limits', () => {
       throw new Error('a connection that has ended still counts');
     };
     for (const end of ['tls', 'plain', 'handshake', 'tls', 'tls']) {
-      const smtp = await greeted();
+      const smtp = await connectWhenAccepted();
       if (end !== 'plain') await smtp.says('STARTTLS', 220);
       if (end === 'tls') await smtp.startTls();
       smtp.close();
     }
-    (await greeted()).close();
+    (await connectWhenAccepted()).close();
     await gateway.stop();
     gateway.remove();
     files.remove();

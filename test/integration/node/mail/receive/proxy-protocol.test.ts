@@ -19,7 +19,7 @@ const MAIL_SERVER = '127.0.0.3';
 const STRANGER = '127.0.1.9';
 const WITHOUT_CLIENT = [PROXY_LOCAL, 'PROXY UNKNOWN\r\n', proxyV1(BALANCER), proxyV1(`::ffff:${BALANCER}`)];
 
-async function started(t: TestContext, rules: object[] = []) {
+async function startListener(t: TestContext, rules: object[] = []) {
   const folder = spoolFolder();
   const { layout } = folder;
   writeFileSync(layout.receiveConnectionRules, JSON.stringify({ v: 1, rules, limits: {} }));
@@ -65,7 +65,7 @@ async function open(port: number, from: string, header: string | Buffer = ''): P
   return client;
 }
 
-async function greeted(port: number, from: string, header?: string | Buffer): Promise<RawSmtpClient> {
+async function connectAndGreet(port: number, from: string, header?: string | Buffer): Promise<RawSmtpClient> {
   const client = await open(port, from, header);
   await client.expect(220);
   await client.says('EHLO client.example', 250);
@@ -73,45 +73,45 @@ async function greeted(port: number, from: string, header?: string | Buffer): Pr
 }
 
 it('applies peers, rules and limits to the conveyed address, and records it', async (t) => {
-  const { inside, outside, send, traced } = await started(t, [
+  const { inside, outside, send, traced } = await startListener(t, [
     { name: 'slow', peers: ['203.0.113.0/24'], perMinute: { connections: 1 } },
   ]);
-  const mail = await send(await greeted(outside, BALANCER, proxyV1('2001:db8::7')));
+  const mail = await send(await connectAndGreet(outside, BALANCER, proxyV1('2001:db8::7')));
   assert.equal(mail.peerAddress, '2001:db8::7');
   assert.equal(mail.peerPort, 40000);
   assert.equal(mail.localPort, 25);
   assert.match(mail.text, /^Received: from client.example \(\[IPv6:2001:db8::7\]\)/);
-  assert.equal((await send(await greeted(inside, BALANCER, proxyV1(MAIL_SERVER)))).zone, 'inside');
+  assert.equal((await send(await connectAndGreet(inside, BALANCER, proxyV1(MAIL_SERVER)))).zone, 'inside');
   await (await open(inside, BALANCER, proxyV1('198.51.100.4'))).expect('554 5.7.1');
   await until(() => traced().includes('198.51.100.4'), 10_000, traced);
 
-  await greeted(outside, BALANCER, proxyV1('203.0.113.1'));
+  await connectAndGreet(outside, BALANCER, proxyV1('203.0.113.1'));
   await (await open(outside, BALANCER, proxyV1('203.0.113.1'))).expect(421);
-  for (let i = 0; i < 10; i++) await greeted(outside, BALANCER, proxyV1('198.51.100.5'));
+  for (let i = 0; i < 10; i++) await connectAndGreet(outside, BALANCER, proxyV1('198.51.100.5'));
   await (await open(outside, BALANCER, proxyV1('198.51.100.5'))).expect('421 4.7.0');
-  await greeted(outside, BALANCER, proxyV1('198.51.100.6'));
+  await connectAndGreet(outside, BALANCER, proxyV1('198.51.100.6'));
 });
 
 it("never trusts the balancer's own address, on any listener", async (t) => {
-  const { inside, outside, plain, send } = await started(t, [
+  const { inside, outside, plain, send } = await startListener(t, [
     { name: 'proxies', peers: ['127.0.0.0/24'], xclient: 'login' },
   ]);
-  await (await greeted(outside, MAIL_SERVER)).says('XCLIENT LOGIN=boss', 220);
+  await (await connectAndGreet(outside, MAIL_SERVER)).says('XCLIENT LOGIN=boss', 220);
   for (const header of WITHOUT_CLIENT) {
-    await (await greeted(inside, BALANCER, header)).says('MAIL FROM:<a@ours.example>', '451 4.7.1');
-    const client = await greeted(outside, BALANCER, header);
+    await (await connectAndGreet(inside, BALANCER, header)).says('MAIL FROM:<a@ours.example>', '451 4.7.1');
+    const client = await connectAndGreet(outside, BALANCER, header);
     await client.says('XCLIENT LOGIN=boss', 5);
     const { zone, peerAddress } = await send(client);
     assert.equal(zone, 'outside');
     assert.deepEqual(peerAddress, BALANCER);
   }
-  await (await greeted(plain, BALANCER)).says('MAIL FROM:<a@ours.example>', '451 4.7.1');
+  await (await connectAndGreet(plain, BALANCER)).says('MAIL FROM:<a@ours.example>', '451 4.7.1');
 });
 
 it('requires the header from the balancer, and refuses it from others', async (t) => {
-  const { inside, outside, send, traced } = await started(t);
+  const { inside, outside, send, traced } = await startListener(t);
   await (await open(inside, BALANCER, 'EHLO client.example\r\n')).expectClosed();
-  assert.equal((await send(await greeted(inside, MAIL_SERVER))).zone, 'inside');
+  assert.equal((await send(await connectAndGreet(inside, MAIL_SERVER))).zone, 'inside');
   for (const header of [proxyV1(MAIL_SERVER), proxyV2(0x21, 0x11, Buffer.alloc(12, 1))]) {
     const client = await open(outside, STRANGER, header);
     let last = '';
@@ -124,7 +124,7 @@ it('requires the header from the balancer, and refuses it from others', async (t
 
 for (const option of ['send-proxy', 'send-proxy-v2'])
   it(`works with HAProxy, whose checks leave no trace: ${option}`, async (t) => {
-    const gateway = await started(t, [{ name: 'slow', perMinute: { connections: 2 } }]);
+    const gateway = await startListener(t, [{ name: 'slow', perMinute: { connections: 2 } }]);
     const [smtp, smtps] = await Promise.all([freePort(), freePort()]);
     const linesAtStart = gateway.logged.length;
     const haproxy = await runHaproxy(`defaults
@@ -152,7 +152,7 @@ for (const option of ['send-proxy', 'send-proxy-v2'])
     assert.deepEqual(gateway.logged.slice(linesAtStart), []);
     assert.equal(gateway.traced(), '');
 
-    const client = await greeted(smtp, MAIL_SERVER);
+    const client = await connectAndGreet(smtp, MAIL_SERVER);
     await client.says('STARTTLS', 220);
     await client.startTls();
     await client.says('EHLO client.example', 250);

@@ -16,7 +16,7 @@ import { type ReceiveSettings, runningReceive } from '#test/support/node/mail/re
 
 const MEMBER = { v: 1, node: 'a', epoch: 1, shadow: 'prefer', accepting: true } as const;
 
-async function started(t: TestContext, settings: ReceiveSettings = {}) {
+async function startListener(t: TestContext, settings: ReceiveSettings = {}) {
   const port = await freePort();
   const receive = await runningReceive(settings, undefined, { health: { port } });
   t.after(() => receive.remove());
@@ -38,7 +38,7 @@ async function started(t: TestContext, settings: ReceiveSettings = {}) {
 }
 
 it('serves nothing but the health checks, and closes with the process', async (t) => {
-  const { receive, get, reports } = await started(t);
+  const { receive, get, reports } = await startListener(t);
   await reports(null, '220');
   for (const path of ['/', '/metrics', '/trpc/status.overview']) assert.equal((await get(path)).status, 404);
   await receive.stop();
@@ -46,19 +46,19 @@ it('serves nothing but the health checks, and closes with the process', async (t
 });
 
 it('is not ready with a full disk', async (t) => {
-  const { reports } = await started(t, { freeBytesMin: Number.MAX_SAFE_INTEGER });
+  const { reports } = await startListener(t, { freeBytesMin: Number.MAX_SAFE_INTEGER });
   await reports('disk-full', '421 4.3.1');
 });
 
 it('follows the run level', async (t) => {
-  const { layout, reports } = await started(t);
+  const { layout, reports } = await startListener(t);
   mkdirSync(layout.levels, { recursive: true });
   writeRunLevel(layout, { level: 'draining', sinceMs: 0, actor: 'test', reason: 'test' });
   await reports('run-level', '421 4.3.2');
 });
 
 it('follows a drain, also in a session that is already open', async (t) => {
-  const { receive, layout, reports } = await started(t);
+  const { receive, layout, reports } = await startListener(t);
   const smtp = await RawSmtpClient.greeted(receive.inside);
   await smtp.says('MAIL FROM:<a@ours.example>', 250);
   await smtp.says('RCPT TO:<b@ours.example>', 250);
@@ -70,7 +70,7 @@ it('follows a drain, also in a session that is already open', async (t) => {
 });
 
 it('needs another gateway only while copies are required', async (t) => {
-  const { layout, reports } = await started(t);
+  const { layout, reports } = await startListener(t);
   writeSpoolPolicy(layout.spoolPolicy, { ...MEMBER, shadow: 'require' });
   await reports('no-second-copy', '421 4.3.2'); // `peer` is down.
   let isAlone = false;
@@ -88,7 +88,7 @@ it('needs another gateway only while copies are required', async (t) => {
 });
 
 it('lets the status tell a running process from one that only has an open port', async (t) => {
-  const { port } = await started(t);
+  const { port } = await startListener(t);
   assert.equal(await respondsToHttp({ address: '127.0.0.1', port }), true);
   const silentPort = await freePort();
   const silent = createServer((socket) => socket.on('error', () => {}).resume()).listen(

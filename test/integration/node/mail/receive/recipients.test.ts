@@ -21,7 +21,7 @@ import { type RunningReceive, runningReceive } from '#test/support/node/mail/rec
 import { tlsCa } from '#test/support/node/mail/receive/tls-ca.ts';
 import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 
-const asked = (hop: NextHop, address: string): number =>
+const countRcptCommands = (hop: NextHop, address: string): number =>
   hop.lines.filter((line) => line === `RCPT TO:<${address}>`).length;
 
 for (const [what, reply] of Object.entries({
@@ -45,7 +45,7 @@ for (const [what, reply] of Object.entries({
       return hop.close();
     });
     assert.equal(await verifier.verify('nobody@ours.example'), 'unsure');
-    assert.equal(asked(hop, 'nobody@ours.example'), 1);
+    assert.equal(countRcptCommands(hop, 'nobody@ours.example'), 1);
   });
 
 it('asks the server of the current route, and forgets what the previous one said', async (t) => {
@@ -104,8 +104,8 @@ describe('a recipient from outside', () => {
     await smtp.says('RCPT TO:<nobody@ours.example>', '550 5.1.1');
     await smtp.says('RCPT TO:<NoBody@ours.example>', '550 5.1.1');
     await smtp.says('RCPT TO:<anna@ours.example>', 250);
-    assert.equal(asked(mailServer, 'anna@ours.example'), 1);
-    assert.equal(asked(mailServer, 'nobody@ours.example'), 1);
+    assert.equal(countRcptCommands(mailServer, 'anna@ours.example'), 1);
+    assert.equal(countRcptCommands(mailServer, 'nobody@ours.example'), 1);
     assert.equal(mailServer.sessions, 1);
     assert.equal(mailServer.mails.length, 0);
   });
@@ -135,13 +135,17 @@ describe('a recipient from outside', () => {
   it('is accepted if the rejection is not about the address, a rule handles it, or it is postmaster', async () => {
     for (const name of ['full', 'inner', 'tenders', 'nobody-1', 'postmaster'])
       await smtp.says(`RCPT TO:<${name}@ours.example>`, 250);
-    assert.equal(asked(mailServer, 'tenders@ours.example') + asked(mailServer, 'nobody-1@ours.example'), 0);
+    assert.equal(
+      countRcptCommands(mailServer, 'tenders@ours.example') +
+        countRcptCommands(mailServer, 'nobody-1@ours.example'),
+      0,
+    );
   });
 
   it('is accepted if a server without enhanced codes rejects all bounces, or everything from the gateway', async () => {
     const usual = mailServer.script;
     let sender = '';
-    const refuses = (isRefused: (address: string) => boolean): void => {
+    const rejectRecipients = (isRefused: (address: string) => boolean): void => {
       mailServer.script = {
         on(line) {
           if (line.startsWith('MAIL')) sender = line.slice(11, line.indexOf('>'));
@@ -150,11 +154,11 @@ describe('a recipient from outside', () => {
         },
       };
     };
-    refuses(() => true);
+    rejectRecipients(() => true);
     await smtp.says('RCPT TO:<relayed@ours.example>', 250);
-    refuses(() => sender === '');
+    rejectRecipients(() => sender === '');
     await smtp.says('RCPT TO:<newsletter@ours.example>', 250);
-    refuses((address) => !address.startsWith('postmaster@'));
+    rejectRecipients((address) => !address.startsWith('postmaster@'));
     await smtp.says('RCPT TO:<stranger@ours.example>', '550 5.1.1');
     mailServer.script = usual;
   });

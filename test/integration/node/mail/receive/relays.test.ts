@@ -65,11 +65,11 @@ describe('a relay', () => {
     await smtp.envelope('anna@ours.example', to);
     await smtp.says('From: anna@ours.example\r\nSubject: x\r\n\r\ny\r\n.', 250);
     smtp.close();
-    const arrived = async (): Promise<boolean> => (await receive.mails()).length > before;
-    await until(arrived, 15_000, () => 'the mail of Postfix is not there');
+    const hasArrived = async (): Promise<boolean> => (await receive.mails()).length > before;
+    await until(hasArrived, 15_000, () => 'the mail of Postfix is not there');
     return (await receive.mails()).at(-1)!.header.session;
   }
-  const shows = ({ certFile, keyFile }: TlsIdentity): string[] => [
+  const clientCertificateSettings = ({ certFile, keyFile }: TlsIdentity): string[] => [
     `smtp_tls_cert_file = ${certFile}`,
     `smtp_tls_key_file = ${keyFile}`,
   ];
@@ -84,14 +84,18 @@ describe('a relay', () => {
       const facts = await brought(
         receive.outside,
         'x@partner.example',
-        ...shows(company.issue([BRANCH], { use })),
+        ...clientCertificateSettings(company.issue([BRANCH], { use })),
       );
       assert.deepEqual(proof(facts), ['inside', 'branch', 'certificate']);
     }
   });
 
   it('stays outside if another CA certifies the same name, and its mail is accepted as external', async () => {
-    const facts = await brought(receive.outside, 'b@ours.example', ...shows(stranger.issue([BRANCH])));
+    const facts = await brought(
+      receive.outside,
+      'b@ours.example',
+      ...clientCertificateSettings(stranger.issue([BRANCH])),
+    );
     assert.deepEqual(proof(facts), ['outside', null, undefined]);
     assert.deepEqual(facts.clientCertificate?.names, [BRANCH]);
   });

@@ -3,7 +3,12 @@ import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
-import { type RunningSend, routeTo, runningSend, soon } from '#test/support/node/mail/send/running-send.ts';
+import {
+  type RunningSend,
+  routeTo,
+  runningSend,
+  waitUntil,
+} from '#test/support/node/mail/send/running-send.ts';
 
 const MESSAGES_PER_HOP = 60;
 let send: RunningSend;
@@ -33,14 +38,14 @@ it('failing next hops delay nobody else, and get their messages once they recove
   for (let n = 0; n < MESSAGES_PER_HOP; n++)
     for (const name of ['down', 'silent', 'trickle', 'later', 'good'])
       await send.queue({ recipients: [`${n}@${name}.example`] });
-  await soon(() => hops.good.mails.length === MESSAGES_PER_HOP, 'the good server has its mails');
+  await waitUntil(() => hops.good.mails.length === MESSAGES_PER_HOP, 'the good server has its mails');
   assert.equal(hops.trickle.mails.length + hops.silent.mails.length + hops.later.mails.length, 0);
-  await soon(() => listQueue(send.layout).deferred.length > 0, 'some are deferred');
+  await waitUntil(() => listQueue(send.layout).deferred.length > 0, 'some are deferred');
 
   const { port } = hops.down;
   hops.down = await nextHop({}, port);
   for (const name of ['silent', 'trickle', 'later'] as const) hops[name].script = {};
-  await soon(() => {
+  await waitUntil(() => {
     send.clock.nowMs += 60_000;
     return send.queued().length === 0;
   }, 'it drains');

@@ -12,7 +12,7 @@ import { empty, type RunningSend, routeTo, runningSend } from '#test/support/nod
 /** Sequences that end a message on some servers, a command after them, and every byte value. */
 const TRAPS = Buffer.concat([
   Buffer.from('a\r\n.\r\nMAIL FROM:<evil@x.example>\r\n\n.\n\r.\r.\n..\r\n'),
-  Buffer.from(Array.from({ length: 256 }, (_, octet) => octet)),
+  Buffer.from(Array.from({ length: 256 }, (_, byte) => byte)),
 ]);
 const LARGE = Buffer.concat([TRAPS, randomBytes(700_000), TRAPS]);
 
@@ -32,7 +32,7 @@ const binaryMail = (content: Buffer, type = 'multipart/mixed'): Buffer =>
 let send: RunningSend;
 const open: NextHop[] = [];
 
-async function arrived(
+async function deliverToHop(
   script: HopScript,
   raw: string | Buffer,
   body: '8BITMIME' | 'BINARYMIME',
@@ -45,7 +45,7 @@ async function arrived(
   return hop;
 }
 
-function contentOf(raw: Buffer): Buffer {
+function getContent(raw: Buffer): Buffer {
   const parsed = parseMime(toOctets(raw));
   assert.ok(parsed.kind === 'continue');
   const part = [...walkEntities(parsed.value)].find(
@@ -65,7 +65,7 @@ describe('binary content', () => {
   for (const [size, content] of Object.entries({ small: TRAPS, large: LARGE })) {
     it(`is sent byte for byte with BDAT if the next hop accepts it (${size})`, async () => {
       const raw = binaryMail(content);
-      const hop = await arrived(
+      const hop = await deliverToHop(
         { ehlo: ['PIPELINING', 'CHUNKING', 'BINARYMIME', 'SIZE'] },
         raw,
         'BINARYMIME',
@@ -78,7 +78,7 @@ describe('binary content', () => {
 
     it(`is encoded for a next hop that does not, with the same content (${size})`, async () => {
       // BINARYMIME alone is of no use: it needs BDAT.
-      const hop = await arrived(
+      const hop = await deliverToHop(
         { ehlo: ['BINARYMIME', '8BITMIME', 'SIZE'] },
         binaryMail(content),
         'BINARYMIME',
@@ -86,7 +86,7 @@ describe('binary content', () => {
       const [mail] = hop.mails;
       assert.equal(hop.mails.length, 1);
       assert.doesNotMatch(mail!.raw.toString('latin1'), /[^\t\r\n\x20-\x7e]|\r(?!\n)|(?<!\r)\n/);
-      assert.ok(contentOf(mail!.raw).equals(content));
+      assert.ok(getContent(mail!.raw).equals(content));
       assert.ok(hop.lines.includes(`MAIL FROM:<ann@inside.example> SIZE=${mail!.raw.length}`));
     });
   }
@@ -118,7 +118,7 @@ describe('binary content', () => {
 
   it('that a signature covers is bounced rather than broken', async () => {
     const raw = binaryMail(TRAPS, 'multipart/signed; protocol="application/pkcs7-signature"');
-    const hop = await arrived({ ehlo: ['8BITMIME', 'CHUNKING'] }, raw, 'BINARYMIME');
+    const hop = await deliverToHop({ ehlo: ['8BITMIME', 'CHUNKING'] }, raw, 'BINARYMIME');
     const [report] = hop.mails;
     assert.equal(report?.from, '');
     assert.deepEqual(report?.to, ['ann@inside.example']);
@@ -139,7 +139,7 @@ describe('8-bit content', () => {
   it('is encoded for a next hop without 8BITMIME', async () => {
     const raw =
       'Subject: Gr\u00fc\u00dfe\r\nContent-Type: text/plain; charset=utf-8\r\n\r\nSch\u00f6n, it goes on\r\n';
-    const hop = await arrived({ ehlo: [] }, raw, '8BITMIME');
+    const hop = await deliverToHop({ ehlo: [] }, raw, '8BITMIME');
     assert.match(
       hop.mails[0]!.raw.toString(),
       /^Subject: =\?utf-8\?[^\r]+\r\nMIME-Version: 1.0\r\nContent-Type: [^\r]+\r\nContent-Transfer-Encoding: quoted-printable\r\n\r\nSch=C3=B6n, it goes on\r\n$/i,

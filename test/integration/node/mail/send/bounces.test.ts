@@ -11,7 +11,7 @@ import {
   type RunningSend,
   routeTo,
   runningSend,
-  soon,
+  waitUntil,
 } from '#test/support/node/mail/send/running-send.ts';
 
 let hop: NextHop;
@@ -36,8 +36,8 @@ afterEach(async () => {
 });
 
 const state = () => listQueue(send.layout).deferred[0];
-const attempt = (n: number): Promise<void> => soon(() => state()?.attempts === n, `attempt ${n}`);
-const quarantined = (): Promise<void> => soon(() => state()?.held === true, 'quarantined');
+const attempt = (n: number): Promise<void> => waitUntil(() => state()?.attempts === n, `attempt ${n}`);
+const waitUntilHeld = (): Promise<void> => waitUntil(() => state()?.held === true, 'quarantined');
 
 describe('a message with a forged sender', () => {
   const forged = {
@@ -47,7 +47,7 @@ describe('a message with a forged sender', () => {
 
   it('is quarantined when it is rejected, and can be released', async () => {
     const queueId = await send.queue({ ...forged, recipients: ['no@inside.example'] });
-    await quarantined();
+    await waitUntilHeld();
     assert.match(state()?.lastAnswer ?? '', /^quarantined.*SPF fail.*554 5\.7\.1 Spam/);
     assert.deepEqual(send.queued(), [queueId]);
     hop.script = {};
@@ -61,7 +61,7 @@ describe('a message with a forged sender', () => {
 
   it('stays quarantined when its domain is stopped, resumed or bounced', async () => {
     await send.queue({ ...forged, recipients: ['no@inside.example'] });
-    await quarantined();
+    await waitUntilHeld();
     for (const act of ['hold', 'release', 'return'] as const) {
       const command = { command: 'each', act, domain: 'inside.example', by: 'cli' } as const;
       assert.deepEqual(await runQueueCommand(send.layout, command, send.clock.nowMs), {}, act);
@@ -78,7 +78,7 @@ describe('a message with a forged sender', () => {
     send.clock.nowMs += send.settings.send.delayNoticeAfterMs;
     await attempt(2);
     send.clock.nowMs += send.settings.send.lifetimeMs;
-    await quarantined();
+    await waitUntilHeld();
     await send.stop();
     assert.deepEqual(send.queued(), [queueId]);
     assert.deepEqual(
@@ -97,7 +97,7 @@ describe('a message with a forged sender', () => {
     assert.equal(state()?.held, false);
     hop.script = { on: (line) => (line.startsWith('RCPT TO:<no@') ? '554 5.7.1 Spam' : undefined) };
     send.clock.nowMs += 61_000;
-    await quarantined();
+    await waitUntilHeld();
     assert.deepEqual(
       hop.mails.map(({ to }) => to),
       [['later@inside.example']],
@@ -133,7 +133,7 @@ describe('a message from outside with an unverified sender', () => {
     for (const [n, reply] of replies.entries()) {
       rejectWith(reply);
       await send.queue({ ...stranger, sender: n === 0 ? null : stranger.sender });
-      await soon(() => listOnHold().length === n + 1, reply);
+      await waitUntil(() => listOnHold().length === n + 1, reply);
     }
     assert.match(state()?.lastAnswer ?? '', /^quarantined, not bounced, .*554 5\.7\.1 Spam/);
     await send.stop();
@@ -175,25 +175,25 @@ describe('a domain without a mail server in DNS', () => {
 });
 
 describe('a bounce that may return the full message', () => {
-  async function bounceOf(raw: string): Promise<string> {
+  async function readBounce(raw: string): Promise<string> {
     await send.queue({ raw, recipients: ['no@outside.example'], header: { returnsContent: true } });
     await empty(send);
     return hop.mails.at(-1)?.raw.toString() ?? '';
   }
 
   it('returns it byte for byte, and declares 8-bit content', async () => {
-    assert.ok((await bounceOf(MAIL)).includes(`Content-Type: message/rfc822\r\n\r\n${MAIL}\r\n--`));
+    assert.ok((await readBounce(MAIL)).includes(`Content-Type: message/rfc822\r\n\r\n${MAIL}\r\n--`));
     assert.match(hop.mails[0]?.raw.toString() ?? '', /Your message is attached/);
     const eightBit = `${MAIL}Grüße\r\n`;
     assert.ok(
-      (await bounceOf(eightBit)).includes(`rfc822\r\nContent-Transfer-Encoding: 8bit\r\n\r\n${eightBit}`),
+      (await readBounce(eightBit)).includes(`rfc822\r\nContent-Transfer-Encoding: 8bit\r\n\r\n${eightBit}`),
     );
     assert.match(hop.lines.findLast((line) => line.startsWith('MAIL FROM:<>')) ?? '', /BODY=8BITMIME/);
   });
 
   it('returns only the header of a large or binary one', async () => {
     for (const body of ['line\r\n'.repeat(50_000), 'a\0b\r\n', `${'x'.repeat(999)}\r\n`]) {
-      const bounce = await bounceOf(`${MAIL}${body}`);
+      const bounce = await readBounce(`${MAIL}${body}`);
       assert.match(bounce, /text\/rfc822-headers/);
       assert.doesNotMatch(bounce, /Hello|is attached/);
     }

@@ -19,7 +19,7 @@ import {
   type RunningSend,
   routeTo,
   runningSend,
-  soon,
+  waitUntil,
 } from '#test/support/node/mail/send/running-send.ts';
 import { type TestCa, testCa } from '#test/support/node/mail/send/test-ca.ts';
 
@@ -130,7 +130,7 @@ describe('a message that is bound to verified TLS', () => {
   it('waits for an unavailable server for the stated time, also across a restart', async () => {
     await start({ greeting: () => '421 4.3.2 busy\r\n' });
     const queueId = await queue('mta-sts', 'bob@o.example');
-    await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
+    await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
     await send.stop();
     assert.deepEqual(requests(), []);
     assert.deepEqual(listTlsBoundAddresses(send.layout)[0]?.[1], ['bob@o.example']);
@@ -152,7 +152,7 @@ describe('a message that is bound to verified TLS', () => {
     await start({ ...good, on }, (port) => [{ ...routeTo(port, '*', 'verified'), tlsMethod: true }]);
     await queue('listed', 'bob@o.example');
     for (const n of [1, 2]) {
-      await soon(() => listQueue(send.layout).deferred[0]?.attempts === n, 'deferred');
+      await waitUntil(() => listQueue(send.layout).deferred[0]?.attempts === n, 'deferred');
       send.clock.nowMs += HOUR_MS;
     }
     await empty(send);

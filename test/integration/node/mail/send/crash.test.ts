@@ -16,7 +16,7 @@ import {
   runningSend,
   type SendFolder,
   sendFolder,
-  soon,
+  waitUntil,
 } from '#test/support/node/mail/send/running-send.ts';
 import { type SendChild, sendChild, writeSettings } from '#test/support/node/mail/send/send-child.ts';
 
@@ -146,9 +146,12 @@ describe('a damaged message in the queue', () => {
     damaged.push('garbage');
     await send.queue();
     await send.start();
-    await soon(() => listQueue(send.layout).deferred.length === 3 && hop.mails.length === 1, 'held and sent');
+    await waitUntil(
+      () => listQueue(send.layout).deferred.length === 3 && hop.mails.length === 1,
+      'held and sent',
+    );
     for (const state of listQueue(send.layout).deferred) assert.ok(state.held);
-    await soon(() => send.queued().length === 3, 'the good one has left');
+    await waitUntil(() => send.queued().length === 3, 'the good one has left');
     assert.deepEqual(send.queued().sort(), damaged.sort());
     await send.stop();
   });
@@ -161,14 +164,14 @@ describe('the journal', () => {
     folder = send;
     running = send;
     await send.queue();
-    await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
+    await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
     await send.stop();
     const path = journalPath(send.layout);
     const whole = readFileSync(path);
     writeFileSync(path, Buffer.concat([whole, whole.subarray(0, whole.length >> 1)]));
     await send.start();
     await send.queue();
-    await soon(() => listQueue(send.layout).deferred.length === 2, 'both deferred');
+    await waitUntil(() => listQueue(send.layout).deferred.length === 2, 'both deferred');
     await send.stop();
     for (const line of readFileSync(path, 'utf8').trimEnd().split('\n')) JSON.parse(line);
   });
@@ -189,7 +192,7 @@ describe('the sending process under the permission model', () => {
     await child.stopSyncService();
     const copy = newCopy({}, Date.now());
     await folder.writer.write([copy]);
-    await soon(
+    await waitUntil(
       () => listQueue(folder.layout).deferred.some(({ queueId }) => queueId === copy.header.queueId),
       'deferred',
     );

@@ -15,7 +15,12 @@ import { type Resolver, startResolver } from '#test/support/gateway/validating-r
 import { dnsRecord, tlsaFor } from '#test/support/node/mail/send/dns-records.ts';
 import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import { type Postfix, postfix } from '#test/support/node/mail/send/real-servers.ts';
-import { empty, type RunningSend, runningSend, soon } from '#test/support/node/mail/send/running-send.ts';
+import {
+  empty,
+  type RunningSend,
+  runningSend,
+  waitUntil,
+} from '#test/support/node/mail/send/running-send.ts';
 import { type TestCa, testCa } from '#test/support/node/mail/send/test-ca.ts';
 
 const HERE = '127.0.0.1';
@@ -129,8 +134,8 @@ async function toHop(address: string, script: HopScript, policy?: StsPolicy): Pr
   return hop;
 }
 
-async function waits(reason: RegExp): Promise<void> {
-  await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
+async function waitUntilDeferred(reason: RegExp): Promise<void> {
+  await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
   assert.match(listQueue(send.layout).deferred[0]?.lastAnswer ?? '', reason);
   assert.equal(hop?.mails.length ?? 0, 0);
 }
@@ -154,7 +159,7 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
 
   it('waits with a reason while the server has another certificate, and is delivered once it matches again', async () => {
     const server = await toHop(`bob@own.${ZONE}`, { tls: tls(next) });
-    await waits(/certificate does not match the TLSA records .*DANE/);
+    await waitUntilDeferred(/certificate does not match the TLSA records .*DANE/);
     server.script = { tls: tls(own) };
     send.clock.nowMs += HOUR_MS;
     assert.equal(await proof(), 'dane');
@@ -178,17 +183,17 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
     assert.equal(server.mails.splice(0).length, 1);
     hidesTlsa = false;
     await send.queue({ recipients: [`bob@own.${ZONE}`] });
-    await waits(/certificate does not match the TLSA records/);
+    await waitUntilDeferred(/certificate does not match the TLSA records/);
   });
 
   it('is never sent unencrypted, whether or not the records can verify a certificate', async () => {
     await toHop(`bob@own.${ZONE}`, {});
-    await waits(/offers no TLS .*DANE/);
+    await waitUntilDeferred(/offers no TLS .*DANE/);
     await send.stop();
     send.remove();
     await hop?.close();
     await toHop(`bob@unusable.${ZONE}`, {});
-    await waits(/offers no TLS .*DANE/);
+    await waitUntilDeferred(/offers no TLS .*DANE/);
   });
 
   it('continues through a certificate rollover', async () => {
@@ -213,7 +218,7 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
       await hop?.close();
     }
     await toHop(`bob@authority.${ZONE}`, { tls: withCa('DNS:evil.example') });
-    await waits(/does not match the TLSA records/);
+    await waitUntilDeferred(/does not match the TLSA records/);
     await send.stop();
     send.remove();
     await hop?.close();
@@ -221,7 +226,7 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
     await toHop(`bob@authority.${ZONE}`, {
       tls: createSecureContext({ key: own.key, cert: own.cert + ca.pem }),
     });
-    await waits(/does not match the TLSA records/);
+    await waitUntilDeferred(/does not match the TLSA records/);
   });
 
   it('takes the CA from the record if that contains the full certificate', async () => {
@@ -243,12 +248,12 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
       await hop?.close();
     }
     await toHop(`bob@away.${ZONE}`, { tls: tls(next) });
-    await waits(/does not match the TLSA records/);
+    await waitUntilDeferred(/does not match the TLSA records/);
   });
 
   it('is protected without MX records, too', async () => {
     await toHop(`bob@implicit.${ZONE}`, { tls: tls(next) });
-    await waits(/does not match the TLSA records/);
+    await waitUntilDeferred(/does not match the TLSA records/);
   });
 
   it('follows them rather than an MTA-STS policy', async () => {
@@ -258,7 +263,7 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
     send.remove();
     await hop?.close();
     await toHop(`bob@none.${ZONE}`, { tls: tls(own) }, policy);
-    await waits(/MTA-STS policy .* allows none/);
+    await waitUntilDeferred(/MTA-STS policy .* allows none/);
   });
 });
 
@@ -271,7 +276,7 @@ describe('mail to a domain', () => {
 
   it('with invalid DNSSEC signatures waits, and says why', async () => {
     await toHop('bob@own.bogus.example', {});
-    await waits(/DNSSEC signatures of own\.bogus\.example are not valid/);
+    await waitUntilDeferred(/DNSSEC signatures of own\.bogus\.example are not valid/);
   });
 });
 
@@ -283,12 +288,12 @@ describe('Postfix with a certificate that its zone specifies', () => {
   it('gets the message, which waits while Postfix has another certificate', async () => {
     server = await postfix(['smtpd_tls_security_level = may']);
     await sendTo('bob@postfix.example', server.port);
-    await waits(/454 .*DANE/);
+    await waitUntilDeferred(/454 .*DANE/);
     writeFileSync(file('next'), next.key + next.cert);
     writeFileSync(file('own'), own.key + own.cert);
     const attempts = (): number => listQueue(send.layout).deferred[0]?.attempts ?? 0;
     server.set(`smtpd_tls_chain_files=${file('next')}`);
-    await soon(() => {
+    await waitUntil(() => {
       send.clock.nowMs += HOUR_MS / 4;
       return /does not match/.test(listQueue(send.layout).deferred[0]?.lastAnswer ?? '');
     }, 'Postfix has another certificate');
@@ -300,6 +305,6 @@ describe('Postfix with a certificate that its zone specifies', () => {
     };
     await until(isSent, POSTFIX_MS, () => listQueue(send.layout).deferred[0]?.lastAnswer ?? 'under way');
     assert.equal(await proof(), 'dane');
-    await soon(() => server.delivered().length === 1, 'delivered by Postfix');
+    await waitUntil(() => server.delivered().length === 1, 'delivered by Postfix');
   });
 });

@@ -8,7 +8,7 @@ import {
   type RunningSend,
   routeTo,
   runningSend,
-  soon,
+  waitUntil,
 } from '#test/support/node/mail/send/running-send.ts';
 
 const open: { close(): Promise<void> }[] = [];
@@ -149,7 +149,7 @@ describe('recipients with different outcomes', () => {
     const hop = await hopWith({ on: onRcpt });
     send = await runningSend([routeTo(hop.port)]);
     const queueId = await send.queue({ recipients: ['yes@o.example', 'no@o.example', 'later@o.example'] });
-    await soon(
+    await waitUntil(
       () => hop.mails.length === 2 && listQueue(send.layout).deferred.length === 1,
       'mail and report',
     );
@@ -194,7 +194,7 @@ describe('recipients with different outcomes', () => {
     const hop = await hopWith({ on: onRcpt });
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ recipients: ['yes@o.example', 'later@o.example'] });
-    await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
+    await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
     await send.stop();
     hop.script = {};
     send.clock.nowMs += 61_000;
@@ -242,7 +242,7 @@ describe('reports', () => {
     const hop = await hopWith({ on: (line) => (line.startsWith('RCPT') ? '550 5.1.1 unknown' : undefined) });
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ sender: null });
-    await soon(() => listQueue(send.layout).deferred[0]?.held === true, 'held');
+    await waitUntil(() => listQueue(send.layout).deferred[0]?.held === true, 'held');
     assert.ok(listQueue(send.layout).deferred[0]?.heldUntilMs);
     assert.equal(hop.mails.length, 0);
   });
@@ -252,7 +252,7 @@ describe('reports', () => {
     send = await runningSend([routeTo(hop.port)]);
     const expiresAtMs = send.clock.nowMs + 600_000;
     await send.queue({ recipients: ['no@o.example'], header: { kind: 'notice', expiresAtMs } });
-    await soon(() => listQueue(send.layout).deferred[0]?.held === true, 'held');
+    await waitUntil(() => listQueue(send.layout).deferred[0]?.held === true, 'held');
     send.clock.nowMs = expiresAtMs + 1;
     await empty(send);
   });
@@ -279,7 +279,7 @@ describe('reports', () => {
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ recipients: [{ address: 'yes@o.example', notify: ['SUCCESS'] }] });
     await empty(send);
-    await soon(() => hop.mails.length === 2, 'mail and report');
+    await waitUntil(() => hop.mails.length === 2, 'mail and report');
     assert.match(hop.mails[1]?.raw.toString() ?? '', /Action: relayed/);
   });
 });

@@ -12,7 +12,7 @@ import {
   type RunningSend,
   routeTo,
   runningSend,
-  soon,
+  waitUntil,
 } from '#test/support/node/mail/send/running-send.ts';
 
 const hops: NextHop[] = [];
@@ -30,9 +30,9 @@ afterEach(async () => {
   send.remove();
 });
 
-const idOf = (mail: ReceivedMail): string => /^X-Id: (.*)$/m.exec(mail.raw.toString())?.[1]?.trim() ?? '';
+const getId = (mail: ReceivedMail): string => /^X-Id: (.*)$/m.exec(mail.raw.toString())?.[1]?.trim() ?? '';
 
-function numbered(id: number | string): string {
+function numberedMessage(id: number | string): string {
   return `Subject: n\r\nX-Id: ${id}\r\n\r\nbody\r\n`;
 }
 
@@ -50,8 +50,11 @@ describe('bad next hops', () => {
         idleTimeoutMs: 60_000,
       });
       for (let i = 0; i < 60; i++) await send.queue({ recipients: [`x${i}@slow.example`] });
-      for (let i = 0; i < 20; i++) await send.queue({ raw: numbered(i) });
-      await soon(() => good.mails.length === 20, 'the good ones, long before the time-out of the bad one');
+      for (let i = 0; i < 20; i++) await send.queue({ raw: numberedMessage(i) });
+      await waitUntil(
+        () => good.mails.length === 20,
+        'the good ones, long before the time-out of the bad one',
+      );
     });
   }
 
@@ -59,7 +62,7 @@ describe('bad next hops', () => {
     const hop = await hopWith({ on: (line) => (line.startsWith('DATA') ? 'silent' : undefined), ehlo: [] });
     send = await runningSend([routeTo(hop.port)], { idleTimeoutMs: 3000 });
     await send.queue();
-    await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
+    await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
     assert.match(listQueue(send.layout).deferred[0]?.lastAnswer ?? '', /lost connection|Timeout/);
     hop.script = {};
     send.clock.nowMs += 61_000;
@@ -70,21 +73,21 @@ describe('bad next hops', () => {
   it('that hang up after the body leave the message queued, and it is resent because there was no 250', async () => {
     const hop = await hopWith({ body: () => 'drop' });
     send = await runningSend([routeTo(hop.port)]);
-    await send.queue({ raw: numbered('a') });
-    await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
+    await send.queue({ raw: numberedMessage('a') });
+    await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
     hop.script = {};
     send.clock.nowMs += 61_000;
     await empty(send);
-    assert.deepEqual(hop.mails.map(idOf), ['a']);
+    assert.deepEqual(hop.mails.map(getId), ['a']);
   });
 
   it('that allow few connections get few, without anyone waiting for a retry', async () => {
     let open = 0;
     const hop = await hopWith({ greeting: () => (++open > 2 ? '421 4.7.0 too many' : '220 hop') });
     send = await runningSend([routeTo(hop.port)]);
-    for (let i = 0; i < 100; i++) await send.queue({ raw: numbered(i) });
+    for (let i = 0; i < 100; i++) await send.queue({ raw: numberedMessage(i) });
     await empty(send);
-    assert.equal(new Set(hop.mails.map(idOf)).size, 100);
+    assert.equal(new Set(hop.mails.map(getId)).size, 100);
     assert.equal(hop.mails.length, 100);
   });
 
@@ -103,13 +106,13 @@ describe('bad next hops', () => {
     for (let i = 0; i < 200; i++) {
       const refused = i % 10 === 0;
       if (!refused) wanted.add(String(i));
-      await send.queue({ raw: numbered(i), recipients: [`${refused ? 'no' : 'yes'}${i}@o.example`] });
+      await send.queue({ raw: numberedMessage(i), recipients: [`${refused ? 'no' : 'yes'}${i}@o.example`] });
     }
-    await soon(() => {
+    await waitUntil(() => {
       send.clock.nowMs += 60_000;
       return send.queued().length === 0;
     }, 'drained');
-    const delivered = hop.mails.filter((mail) => mail.from !== '').map(idOf);
+    const delivered = hop.mails.filter((mail) => mail.from !== '').map(getId);
     assert.deepEqual(new Set(delivered), wanted);
     assert.equal(delivered.length, wanted.size);
     assert.equal(hop.mails.filter((mail) => mail.from === '').length, 20);
@@ -121,9 +124,9 @@ describe('bad next hops', () => {
     });
     send = await runningSend([routeTo(hop.port)]);
     await send.queue();
-    await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
+    await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
     send.clock.nowMs += 301_000;
-    await soon(() => listQueue(send.layout).deferred[0]?.attempts === 2, 'tried again');
+    await waitUntil(() => listQueue(send.layout).deferred[0]?.attempts === 2, 'tried again');
     hop.script = {};
     send.clock.nowMs += 301_000;
     await empty(send);
@@ -142,14 +145,18 @@ for (const pipelining of [['PIPELINING'], []]) {
         it(`"${surplus}" after the previous message neither repeats nor bounces a ${body} one`, async () => {
           const hop = await hopWith({ ehlo, on: rejectGone, surplus });
           send = await runningSend([routeTo(hop.port)], { perDestinationMax: 1 });
-          await send.queue({ raw: numbered(0) });
-          await send.queue({ raw: numbered(1), envelope: { body }, recipients });
-          await send.queue({ raw: numbered(2), envelope: { body }, recipients: recipients.toReversed() });
+          await send.queue({ raw: numberedMessage(0) });
+          await send.queue({ raw: numberedMessage(1), envelope: { body }, recipients });
+          await send.queue({
+            raw: numberedMessage(2),
+            envelope: { body },
+            recipients: recipients.toReversed(),
+          });
           await empty(send);
           const { mails = [], bounces = [] } = Object.groupBy(hop.mails, ({ from }) =>
             from ? 'mails' : 'bounces',
           );
-          assert.deepEqual(mails.map(idOf).sort(), ['0', '1', '2']);
+          assert.deepEqual(mails.map(getId).sort(), ['0', '1', '2']);
           assert.deepEqual(
             bounces.flatMap(({ raw }) => raw.toString().match(/(?<=Final-Recipient: rfc822; ?)\w+/g)),
             ['gone', 'gone'],
@@ -158,12 +165,12 @@ for (const pipelining of [['PIPELINING'], []]) {
       }
     }
 
-    const answering = (verb: string, reply: string): HopScript => ({
+    const replyingTo = (verb: string, reply: string): HopScript => ({
       on: (line) => (line.startsWith(verb) ? reply : rejectGone(line)),
     });
     for (const reply of ['250 bye', '502 5.5.1 not implemented']) {
       it(`"${reply}" to QUIT does not repeat a binary message`, async () => {
-        const hop = await hopWith({ ehlo, ...answering('QUIT', reply) });
+        const hop = await hopWith({ ehlo, ...replyingTo('QUIT', reply) });
         send = await runningSend([routeTo(hop.port)]);
         await send.queue({ recipients, envelope: { body: 'BINARYMIME' } });
         await empty(send);
@@ -173,9 +180,9 @@ for (const pipelining of [['PIPELINING'], []]) {
 
     const scripts: Record<string, HopScript> = {
       'a second greeting': { greeting: () => '220 hop\r\n220 welcome' },
-      'two replies to MAIL': answering('MAIL', '250 ok\r\n250 ok'),
-      '221 to RCPT': answering('RCPT', '221 bye'),
-      '250 to DATA': answering('DATA', '250 ok'),
+      'two replies to MAIL': replyingTo('MAIL', '250 ok\r\n250 ok'),
+      '221 to RCPT': replyingTo('RCPT', '221 bye'),
+      '250 to DATA': replyingTo('DATA', '250 ok'),
       '221 to the final dot': { body: () => '221 2.7.0 goodbye' },
       'a rejection that follows the reply to BDAT': { body: () => '250 ok\r\n452 4.3.1 disk full' },
     };
@@ -184,7 +191,7 @@ for (const pipelining of [['PIPELINING'], []]) {
         const hop = await hopWith({ ehlo, ...script });
         send = await runningSend([routeTo(hop.port)]);
         await send.queue({ recipients, envelope: { body: name.includes('BDAT') ? 'BINARYMIME' : '7BIT' } });
-        await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
+        await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
         const [entry] = listQueue(send.layout).deferred;
         assert.match(entry!.lastAnswer, /^unexpected reply/);
         assert.deepEqual(
@@ -206,7 +213,7 @@ describe('a clean shutdown', () => {
     send = await runningSend([routeTo(hop.port)], { perDestinationMax: 1 });
     await send.queue();
     await send.queue();
-    await soon(() => hop.lines.includes('DATA'), 'under way');
+    await waitUntil(() => hop.lines.includes('DATA'), 'under way');
     const stopped = send.stop();
     answer('250 2.0.0 Ok');
     await stopped;

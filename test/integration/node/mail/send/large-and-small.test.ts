@@ -6,7 +6,13 @@ import { openQueueKey } from '#node/mail/send/queue/queue-key.ts';
 import { openQueuedMessage } from '#node/mail/send/queue/queued-message.ts';
 import { queueFileName } from '#node/storage/queue/queue-header.ts';
 import { nextHop } from '#test/support/node/mail/send/next-hop.ts';
-import { MAIL, routeTo, runningSend, sendFolder, soon } from '#test/support/node/mail/send/running-send.ts';
+import {
+  MAIL,
+  routeTo,
+  runningSend,
+  sendFolder,
+  waitUntil,
+} from '#test/support/node/mail/send/running-send.ts';
 
 const LARGE = MAIL + 'A line of a large message.\r\n'.repeat(12_000);
 
@@ -34,23 +40,23 @@ async function stage(t: TestContext, perDestinationMax: number) {
 it('delivers small messages while large ones are stuck on their connections and more are waiting', async (t) => {
   const { arrived, queue, release, isEmpty } = await stage(t, 5);
   for (let n = 0; n < 7; n++) await queue(`held-${n}`, LARGE);
-  await soon(() => arrived.length >= 4, 'large messages occupy their connections');
+  await waitUntil(() => arrived.length >= 4, 'large messages occupy their connections');
   for (let n = 0; n < 3; n++) await queue(`small-${n}`, MAIL);
-  await soon(() => arrived.filter((to) => to.includes('small')).length === 3, 'the small ones arrive');
+  await waitUntil(() => arrived.filter((to) => to.includes('small')).length === 3, 'the small ones arrive');
   assert.equal(arrived.length, 7);
   release();
-  await soon(isEmpty, 'the other large ones follow');
+  await waitUntil(isEmpty, 'the other large ones follow');
   assert.equal(arrived.length, 10);
 });
 
 it('keeps the order on a single connection, so that large messages do not starve', async (t) => {
   const { arrived, queue, release, isEmpty } = await stage(t, 1);
   await queue('held', LARGE);
-  await soon(() => arrived.length === 1, 'the connection is occupied');
+  await waitUntil(() => arrived.length === 1, 'the connection is occupied');
   await queue('large', LARGE);
   await queue('small', MAIL);
   release();
-  await soon(isEmpty, 'all are delivered');
+  await waitUntil(isEmpty, 'all are delivered');
   assert.deepEqual(
     arrived.map((to) => /\w+(?=@)/.exec(to)?.[0]),
     ['held', 'large', 'small'],

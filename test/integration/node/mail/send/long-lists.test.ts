@@ -9,7 +9,7 @@ import {
   type RunningSend,
   routeTo,
   runningSend,
-  soon,
+  waitUntil,
 } from '#test/support/node/mail/send/running-send.ts';
 
 let send: RunningSend;
@@ -79,7 +79,7 @@ describe('a list of recipients', () => {
   it('waits if the server has no room for some of them', async () => {
     await sendTo(upTo(2, '452 4.2.2 mailbox full'));
     await send.queue({ recipients: list(5) });
-    await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
+    await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
     assert.equal(hop.mails.length, 1);
     hop.script = {};
     send.clock.nowMs += 61_000;
@@ -105,9 +105,9 @@ describe('a list of recipients', () => {
     it(`is not restarted when ${how} midway`, async () => {
       await sendTo({ on: (line) => (line.startsWith('RCPT TO:<r150@') ? breaking : undefined) });
       await send.queue({ recipients: list(250) });
-      await soon(() => listQueue(send.layout).deferred[0]?.attempts === 1, 'deferred');
+      await waitUntil(() => listQueue(send.layout).deferred[0]?.attempts === 1, 'deferred');
       hop.script = {};
-      await soon(() => {
+      await waitUntil(() => {
         send.clock.nowMs += 61_000;
         return send.queued().length === 0;
       }, 'drained');
@@ -118,9 +118,12 @@ describe('a list of recipients', () => {
   it('remembers who has the message if the process dies midway', async () => {
     await sendTo({ on: (line) => (line.startsWith('RCPT TO:<r100@') ? 'silent' : undefined) });
     await send.queue({ recipients: list(150) });
-    const marked = (): number =>
+    const countDelivered = (): number =>
       listQueue(send.layout).deferred[0]?.recipients.filter(({ state }) => state === 'delivered').length ?? 0;
-    await soon(() => marked() === 100, 'the first hundred are marked while the others are under way');
+    await waitUntil(
+      () => countDelivered() === 100,
+      'the first hundred are marked while the others are under way',
+    );
     hop.script = {};
   });
 });

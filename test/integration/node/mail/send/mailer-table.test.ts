@@ -15,7 +15,7 @@ import {
   type RunningSend,
   routeTo,
   runningSend,
-  soon,
+  waitUntil,
 } from '#test/support/node/mail/send/running-send.ts';
 
 const MINUTE_MS = 60_000;
@@ -42,7 +42,7 @@ async function start(routes: Route[], more: Partial<Settings['send']> = {}): Pro
 }
 
 describe('a row of the mailer table', () => {
-  const hostOf = (rows: Partial<Route>[], address: string): string => {
+  const getHost = (rows: Partial<Route>[], address: string): string => {
     const route = createRouter(rows.map((row) => ({ ...routeTo(25), ...row })));
     const { target: destination } = route(address, false);
     return destination.kind === 'host' ? destination.host : `mx:${destination.domain}`;
@@ -67,7 +67,7 @@ describe('a row of the mailer table', () => {
       ['jo@example.com', 'mx:example.com'],
       ['jo@elsewhere.example', 'rest'],
     ])
-      assert.equal(hostOf(rows, address as string), host, address);
+      assert.equal(getHost(rows, address as string), host, address);
   });
 
   it('shares a destination only between recipients whose servers are the same', () => {
@@ -123,14 +123,14 @@ describe('a row of the mailer table', () => {
     const running = await start([row, routeTo(hop.port)], { retryAfterMs: [10 * HOUR_MS] });
     await running.queue({ recipients: ['a@short.example', 'b@long.example'] });
     const state = () => listQueue(running.layout).deferred[0];
-    await soon(() => state()?.attempts === 1, 'deferred');
+    await waitUntil(() => state()?.attempts === 1, 'deferred');
     assert.equal((state()?.nextAtMs ?? 0) - running.clock.nowMs, HOUR_MS);
     running.clock.nowMs += 1.6 * HOUR_MS;
-    await soon(() => hop.mails.length === 1, 'the report');
+    await waitUntil(() => hop.mails.length === 1, 'the report');
     const report = hop.mails[0]?.raw.toString() ?? '';
     assert.match(report, /Final-Recipient: rfc822; ?a@short\.example/);
     assert.doesNotMatch(report, /b@long\.example/);
-    await soon(() => state()?.recipients[0]?.state !== 'waiting', 'the journal');
+    await waitUntil(() => state()?.recipients[0]?.state !== 'waiting', 'the journal');
     assert.deepEqual(
       state()?.recipients.map((recipient) => recipient.state),
       ['failed', 'waiting'],
@@ -146,12 +146,12 @@ describe('a destination with limits', () => {
     const running = await start(rows);
     for (let n = 0; n < 10; n++) await running.queue({ recipients: [`${n}@slow.example`] });
     for (let n = 0; n < 10; n++) await running.queue();
-    await soon(() => quick.mails.length === 10, 'the others');
+    await waitUntil(() => quick.mails.length === 10, 'the others');
     assert.ok(slow.mails.length <= 2, `${slow.mails.length} at once`);
     for (let second = 1; second <= 10; second++) {
       const before = slow.mails.length;
       running.clock.nowMs += 1000;
-      if (before < 10) await soon(() => slow.mails.length > before, `second ${second}`);
+      if (before < 10) await waitUntil(() => slow.mails.length > before, `second ${second}`);
       assert.ok(slow.mails.length <= before + 1);
     }
     await empty(running);
@@ -164,7 +164,7 @@ describe('a destination with limits', () => {
     for (let n = 0; n < 12; n++) await running.queue();
     await running.start();
     for (let sent = 1; sent <= 3; sent++) {
-      await soon(() => hop.mails.length === sent, `message ${sent}`);
+      await waitUntil(() => hop.mails.length === sent, `message ${sent}`);
       assert.ok(hop.sessions <= sent, `${hop.sessions} connections for ${sent} messages`);
       running.clock.nowMs += 15_000;
     }
@@ -177,11 +177,11 @@ describe('a destination with limits', () => {
     const running = await start([routeTo(hop.port)], { retryAfterMs: [MINUTE_MS] });
     const tries = (): number => hop.lines.filter((line) => line.startsWith('MAIL')).length;
     for (let n = 0; n < 100; n++) await running.queue();
-    await soon(() => tries() > 0, 'asked for less');
-    await soon(() => listQueue(running.layout).deferred.length > 0, 'deferred');
+    await waitUntil(() => tries() > 0, 'asked for less');
+    await waitUntil(() => listQueue(running.layout).deferred.length > 0, 'deferred');
     assert.ok(tries() <= 20, `${tries()} mails were shown`);
     hop.script = {};
-    await soon(() => {
+    await waitUntil(() => {
       running.clock.nowMs += 2000;
       return running.queued().length === 0;
     }, 'all delivered');
@@ -213,7 +213,7 @@ describe('the route to a cloud mail server', () => {
     await running.start();
     await running.queue({ recipients: ['jo@inside.example'] });
     await running.queue({ header: { cloud: { out: 'office', marks: {} } } });
-    await soon(() => mailbox.mails.length === 2 || cloud.sessions > 0, 'both are sent');
+    await waitUntil(() => mailbox.mails.length === 2 || cloud.sessions > 0, 'both are sent');
     assert.equal(cloud.sessions, 0);
   });
 });

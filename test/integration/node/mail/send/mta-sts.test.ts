@@ -12,7 +12,12 @@ import type { FetchResult } from '#node/platform/fetch/port.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { formatUtcDay, readTlsResults } from '#node/storage/queue/tls-results.ts';
 import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
-import { empty, type RunningSend, runningSend, soon } from '#test/support/node/mail/send/running-send.ts';
+import {
+  empty,
+  type RunningSend,
+  runningSend,
+  waitUntil,
+} from '#test/support/node/mail/send/running-send.ts';
 import { type TestCa, testCa } from '#test/support/node/mail/send/test-ca.ts';
 
 const HERE = '127.0.0.1';
@@ -54,7 +59,7 @@ describe('mail to a domain with a policy', () => {
   let policyServer: Server;
   let hop: NextHop;
   let send: RunningSend;
-  let asked = 0;
+  let requestCount = 0;
   let isSilent = false;
   let policies: StsPolicies | null = null;
   /** What the domain publishes; null if its DNS record and policy are unavailable. */
@@ -67,7 +72,7 @@ describe('mail to a domain with a policy', () => {
     policyServer = createServer(
       { SNICallback: (_name, done) => done(null, certificate) },
       (request, response) => {
-        asked += 1;
+        requestCount += 1;
         if (isSilent) return;
         const isPolicy =
           request.headers.host === 'mta-sts.o.example' && request.url === '/.well-known/mta-sts.txt';
@@ -93,7 +98,7 @@ describe('mail to a domain with a policy', () => {
     const { hostname, pathname } = new URL(url);
     const { port } = policyServer.address() as AddressInfo;
     return new Promise((resolve) => {
-      const asking = request(
+      const outgoing = request(
         {
           host: HERE,
           port,
@@ -114,8 +119,8 @@ describe('mail to a domain with a policy', () => {
           });
         },
       );
-      asking.on('error', (error) => resolve({ kind: 'failed', detail: error.message }));
-      asking.end();
+      outgoing.on('error', (error) => resolve({ kind: 'failed', detail: error.message }));
+      outgoing.end();
     });
   }
 
@@ -146,8 +151,8 @@ describe('mail to a domain with a policy', () => {
     await send.queue({ recipients: ['bob@o.example'] });
   }
 
-  async function waits(reason: RegExp): Promise<void> {
-    await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
+  async function waitUntilDeferred(reason: RegExp): Promise<void> {
+    await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
     assert.match(listQueue(send.layout).deferred[0]?.lastAnswer ?? '', reason);
     assert.equal(hop.mails.length, 0);
   }
@@ -168,7 +173,7 @@ describe('mail to a domain with a policy', () => {
     ];
     for (const [n, script] of scripts.entries()) {
       await sendTo(script, 'enforce');
-      await waits(/TLS|454/);
+      await waitUntilDeferred(/TLS|454/);
       if (n === scripts.length - 1) break;
       await hop.close();
       await send.stop();
@@ -186,7 +191,7 @@ describe('mail to a domain with a policy', () => {
     published = { id: 'second', mode: 'enforce' };
     send.clock.nowMs += HOUR_MS;
     await send.queue({ recipients: ['bob@o.example'] });
-    await waits(/offers no TLS .*MTA-STS/);
+    await waitUntilDeferred(/offers no TLS .*MTA-STS/);
   });
 
   it('is sent as usual in testing mode, and what would have stopped it is counted', async () => {
@@ -222,7 +227,7 @@ describe('mail to a domain with a policy', () => {
     await hop.close();
     hop = await nextHop({}, port);
     await send.queue({ recipients: ['bob@o.example'] });
-    await waits(/MTA-STS/);
+    await waitUntilDeferred(/MTA-STS/);
   });
 
   it('does not wait for a silent policy server once a policy is cached', async () => {
@@ -245,7 +250,7 @@ describe('mail to a domain with a policy', () => {
     await send.start();
     send.clock.nowMs += 2 * HOUR_MS;
     await send.queue({ recipients: ['bob@o.example'] });
-    await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
+    await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
     assert.equal(hop.mails.length, 1);
     send.clock.nowMs += 24 * HOUR_MS; // The policy has expired, and there is no new one.
     await empty(send);
@@ -253,15 +258,15 @@ describe('mail to a domain with a policy', () => {
   });
 
   it('follows a new policy, and fetches it only when there is one', async () => {
-    asked = 0;
+    requestCount = 0;
     await sendTo({}, 'enforce');
-    await waits(/MTA-STS/);
+    await waitUntilDeferred(/MTA-STS/);
     send.clock.nowMs += HOUR_MS;
-    await soon(() => listQueue(send.layout).deferred[0]?.attempts === 2, 'tried again');
-    assert.equal(asked, 1);
+    await waitUntil(() => listQueue(send.layout).deferred[0]?.attempts === 2, 'tried again');
+    assert.equal(requestCount, 1);
     published = { id: 'second', mode: 'none' };
     send.clock.nowMs += HOUR_MS;
     await empty(send);
-    assert.equal(asked, 2);
+    assert.equal(requestCount, 2);
   });
 });

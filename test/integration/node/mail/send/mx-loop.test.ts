@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import { dialHost } from '#node/mail/smtp-client/dial-host.ts';
 import { nextHop } from '#test/support/node/mail/send/next-hop.ts';
-import { runningSend, soon } from '#test/support/node/mail/send/running-send.ts';
+import { runningSend, waitUntil } from '#test/support/node/mail/send/running-send.ts';
 
 it('mail waits with a reason if DNS would only route it back to the gateway', async () => {
   const itself = await nextHop({
@@ -21,12 +21,15 @@ it('mail waits with a reason if DNS would only route it back to the gateway', as
   });
   try {
     const queueId = await send.queue({ recipients: ['bob@ours.example'] });
-    const deferred = () =>
+    const findDeferredRecord = () =>
       existsSync(join(send.layout.trace, 'send.jsonl'))
         ? send.trace().find(({ event }) => event === 'deferred')
         : undefined;
-    await soon(() => deferred() !== undefined || itself.mails.length + backup.mails.length > 0, 'tried');
-    assert.match(deferred()?.reply ?? '', /names this gateway itself: .* mailer table/);
+    await waitUntil(
+      () => findDeferredRecord() !== undefined || itself.mails.length + backup.mails.length > 0,
+      'tried',
+    );
+    assert.match(findDeferredRecord()?.reply ?? '', /names this gateway itself: .* mailer table/);
     assert.equal(itself.mails.length, 0);
     assert.equal(backup.mails.length, 0);
     assert.deepEqual(send.queued(), [queueId]);

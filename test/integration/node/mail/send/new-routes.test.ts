@@ -10,7 +10,7 @@ import {
   type RunningSend,
   routeTo,
   runningSend,
-  soon,
+  waitUntil,
 } from '#test/support/node/mail/send/running-send.ts';
 import { testCa } from '#test/support/node/mail/send/test-ca.ts';
 
@@ -30,7 +30,7 @@ async function startSend(t: TestContext, ...options: Parameters<typeof runningSe
 }
 
 async function deferralReason(send: RunningSend): Promise<string> {
-  await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
+  await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
   return listQueue(send.layout).deferred[0]?.lastAnswer ?? '';
 }
 
@@ -69,10 +69,13 @@ it('the message in transfer completes, and those that wait behind it take the ne
   await send.queue({ recipients: ['early@a.example'] });
   await delayed.hasArrived;
   const waitingId = await send.queue({ recipients: ['ann@a.example', 'bob@b.example'] });
-  await soon(() => listQueue(send.layout).journaled.some(({ queueId }) => queueId === waitingId), 'waiting');
+  await waitUntil(
+    () => listQueue(send.layout).journaled.some(({ queueId }) => queueId === waitingId),
+    'waiting',
+  );
 
   await send.changeRoutes([routeTo(first.port, 'a.example'), routeTo(second.port)]);
-  await soon(() => send.queued().length === 1, 'only the message in transfer is left');
+  await waitUntil(() => send.queued().length === 1, 'only the message in transfer is left');
   delayed.reply('250 2.0.0 Ok');
   await empty(send);
   assert.deepEqual([previous, first, second].map(recipientsAt), [
@@ -80,7 +83,7 @@ it('the message in transfer completes, and those that wait behind it take the ne
     ['ann@a.example'],
     ['bob@b.example'],
   ]);
-  await soon(() => previous.lines.at(-1) === 'QUIT', 'the previous connection is closed');
+  await waitUntil(() => previous.lines.at(-1) === 'QUIT', 'the previous connection is closed');
 });
 
 it('a message whose connection breaks after the change is not repeated on the previous route', async (t) => {
@@ -127,7 +130,7 @@ it('a verified connection is reused until its CA is no longer trusted', async (t
   const send = await startSend(t, [routeTo(hop.port, '*', 'verified')], { tlsCaFile: ca.caFile });
   const sendOne = async (): Promise<boolean> => {
     await send.queue();
-    await soon(() => send.queued().length === listQueue(send.layout).deferred.length, 'tried');
+    await waitUntil(() => send.queued().length === listQueue(send.layout).deferred.length, 'tried');
     return send.queued().length === 0;
   };
   assert.equal(await sendOne(), true);
@@ -135,6 +138,6 @@ it('a verified connection is reused until its CA is no longer trusted', async (t
   assert.equal(hop.sessions, 1);
   writeFileSync(ca.caFile, otherCa.pem);
   // The file is checked at intervals, and these messages keep the connection from becoming idle.
-  await soon(async () => !(await sendOne()), 'a message is deferred');
+  await waitUntil(async () => !(await sendOne()), 'a message is deferred');
   assert.match(await deferralReason(send), /certificate/);
 });

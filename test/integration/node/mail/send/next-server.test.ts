@@ -16,7 +16,7 @@ import {
   type RunningSend,
   routeTo,
   runningSend,
-  soon,
+  waitUntil,
 } from '#test/support/node/mail/send/running-send.ts';
 
 const hops: NextHop[] = [];
@@ -34,15 +34,15 @@ async function hopWith(script: HopScript = {}, port = 0, address?: string): Prom
   return hop;
 }
 
-const at = (command: string, reply: string): HopScript => ({
+const replyingTo = (command: string, reply: string): HopScript => ({
   on: (line) => (line.startsWith(command) ? reply : undefined),
 });
-const both = (first: NextHop, second: NextHop): Route => ({
+const routeToBoth = (first: NextHop, second: NextHop): Route => ({
   ...routeTo(first.port),
   otherHosts: [`127.0.0.1:${second.port}`],
 });
 const waitForDeferred = (count: number): Promise<void> =>
-  soon(
+  waitUntil(
     () => listQueue(send.layout).deferred.filter(({ attempts }) => attempts > 0).length === count,
     'deferred',
   );
@@ -65,7 +65,7 @@ describe("a relay that falls back to the recipient's MX hosts", () => {
     t.after(() => rmSync(folder, { recursive: true }));
     const passwordFile = join(folder, 'password');
     writeFileSync(passwordFile, 'secret');
-    const relay = await hopWith({ ehlo: ['AUTH PLAIN'], ...at('AUTH', '454 4.7.0 Try again later') });
+    const relay = await hopWith({ ehlo: ['AUTH PLAIN'], ...replyingTo('AUTH', '454 4.7.0 Try again later') });
     const mx = await hopWith({ ehlo: ['AUTH PLAIN'] });
     send = await runningSend([{ ...routeVia(relay, mx), user: 'gateway', passwordFile }], {}, dial);
     await send.queue();
@@ -92,7 +92,7 @@ describe("a relay that falls back to the recipient's MX hosts", () => {
     send = await runningSend([route], {}, dial);
     await Promise.all([send.queue(), send.queue(), send.queue(), send.queue()]);
     for (let sent = 1; sent <= 4; sent++) {
-      await soon(() => relay.mails.length >= sent, `message ${sent}`);
+      await waitUntil(() => relay.mails.length >= sent, `message ${sent}`);
       send.clock.nowMs += 1000;
     }
     assert.ok(relay.sessions < 4, `${relay.sessions} connections`);
@@ -101,7 +101,7 @@ describe("a relay that falls back to the recipient's MX hosts", () => {
 
 describe('a server that defers', () => {
   it('is followed by the next MX in the same attempt', async () => {
-    const first = await hopWith(at('MAIL', '452 4.3.1 Insufficient system storage'));
+    const first = await hopWith(replyingTo('MAIL', '452 4.3.1 Insufficient system storage'));
     const second = await hopWith({}, first.port, '127.0.0.2');
     const records: Record<string, unknown[]> = {
       'MX outside.example': [
@@ -122,9 +122,9 @@ describe('a server that defers', () => {
   });
 
   it('still gets the following messages first, and each recipient gets one copy', async () => {
-    const first = await hopWith(at('RCPT TO:<full@', '452 4.2.2 Mailbox full'));
+    const first = await hopWith(replyingTo('RCPT TO:<full@', '452 4.2.2 Mailbox full'));
     const second = await hopWith();
-    send = await runningSend([{ ...both(first, second), connectionsMax: 1 }]);
+    send = await runningSend([{ ...routeToBoth(first, second), connectionsMax: 1 }]);
     for (let n = 0; n < 10; n++) await send.queue({ recipients: ['full@o.example', `r${n}@o.example`] });
     await empty(send);
     assert.deepEqual(
@@ -150,60 +150,60 @@ describe('a server that defers', () => {
   });
 
   it('has its accepted recipients recorded before the next server is tried', async () => {
-    const first = await hopWith(at('RCPT TO:<full@', '452 4.2.2 Mailbox full'));
+    const first = await hopWith(replyingTo('RCPT TO:<full@', '452 4.2.2 Mailbox full'));
     const second = await hopWith({ greeting: () => 'silent' });
-    send = await runningSend([both(first, second)]);
+    send = await runningSend([routeToBoth(first, second)]);
     const queueId = await send.queue({ recipients: ['full@o.example', 'bob@o.example'] });
-    await soon(() => second.sessions === 1, 'the second server is tried');
+    await waitUntil(() => second.sessions === 1, 'the second server is tried');
     assert.deepEqual(
       listQueue(send.layout).deferred[0]?.recipients.map(({ state }) => state),
       ['waiting', 'delivered'],
     );
     // A command does not wait for the silent server.
     submitQueueCommand(send.layout, { command: 'return', queueId, by: 'cli' }, send.clock.nowMs);
-    await soon(() => first.mails.some(({ from }) => from === ''), 'the bounce');
+    await waitUntil(() => first.mails.some(({ from }) => from === ''), 'the bounce');
   });
 
   it('keeps its reply in the queue, and its other mail, when the next server is down', async () => {
-    const first = await hopWith(at('RCPT TO:<full@', '452 4.2.2 Mailbox full'));
+    const first = await hopWith(replyingTo('RCPT TO:<full@', '452 4.2.2 Mailbox full'));
     const second = await hopWith();
     await second.close();
-    send = await runningSend([both(first, second)]);
+    send = await runningSend([routeToBoth(first, second)]);
     await send.queue({ recipients: ['full@o.example'] });
     await waitForDeferred(1);
     assert.equal(listQueue(send.layout).deferred[0]?.lastAnswer, '452 4.2.2 Mailbox full');
     await send.queue();
-    await soon(() => first.mails.length === 1, 'the next message');
+    await waitUntil(() => first.mails.length === 1, 'the next message');
   });
 
   it('is not given as the reason in the queue once the next server has accepted its recipient', async () => {
-    const greylisting = await hopWith(at('RCPT', '450 4.2.0 Greylisted'));
+    const greylisting = await hopWith(replyingTo('RCPT', '450 4.2.0 Greylisted'));
     const on = async (line: string) => {
       if (!line.startsWith('MAIL')) return undefined;
-      await soon(() => greylisting.lines.includes('RSET'), 'the other recipient is deferred');
+      await waitUntil(() => greylisting.lines.includes('RSET'), 'the other recipient is deferred');
       return '452 4.3.1 Insufficient system storage';
     };
     const first = await hopWith({ on });
     const second = await hopWith();
-    send = await runningSend([routeTo(greylisting.port, 'grey.example'), both(first, second)]);
+    send = await runningSend([routeTo(greylisting.port, 'grey.example'), routeToBoth(first, second)]);
     await send.queue({ recipients: ['a@grey.example', 'b@o.example'] });
-    await soon(() => second.mails.length === 1, 'delivered');
+    await waitUntil(() => second.mails.length === 1, 'delivered');
     await send.stop();
     assert.equal(listQueue(send.layout).deferred[0]?.lastAnswer, '450 4.2.0 Greylisted');
   });
 
   it('one recipient gets the mail of the others without a pause', async () => {
     const reply = '450 4.7.1 <full@o.example>: Recipient address rejected: Service temporarily unavailable';
-    const hop = await hopWith(at('RCPT TO:<full@', reply));
+    const hop = await hopWith(replyingTo('RCPT TO:<full@', reply));
     send = await runningSend([routeTo(hop.port)]);
     for (let n = 0; n < 8; n++) await send.queue({ recipients: ['full@o.example'] });
     await waitForDeferred(8); // The test's clock stands still, so a pause would never end.
     await send.queue();
-    await soon(() => hop.mails.length === 1, 'delivered');
+    await waitUntil(() => hop.mails.length === 1, 'delivered');
   });
 
   it('is named beside its own reply in a delay notice and in the trace, also after a restart', async () => {
-    const first = await hopWith(at('RCPT', '451 4.3.0 first reply'));
+    const first = await hopWith(replyingTo('RCPT', '451 4.3.0 first reply'));
     const second = await hopWith({ greeting: () => '421 4.3.2 second reply' }, 0, '127.0.0.2');
     const inside = await hopWith();
     send = await runningSend([
@@ -223,7 +223,7 @@ describe('a server that defers', () => {
     );
     send.clock.nowMs += send.settings.send.delayNoticeAfterMs;
     await send.start();
-    await soon(() => inside.mails.length === 1, 'the delay notice');
+    await waitUntil(() => inside.mails.length === 1, 'the delay notice');
     const notice = inside.mails[0]?.raw.toString() ?? '';
     assert.match(notice, /Remote-MTA: dns; \[127\.0\.0\.1\]\r\nDiagnostic-Code: smtp; 451 4\.3\.0 first/);
     assert.match(notice, /Remote-MTA: dns; \[127\.0\.0\.2\]\r\nDiagnostic-Code: smtp; 421 4\.3\.2 second/);

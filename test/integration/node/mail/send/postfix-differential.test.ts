@@ -10,7 +10,7 @@ import { after, before, describe, it } from 'node:test';
 import { submit } from '#test/support/gateway/submit.ts';
 import { type HopScript, type NextHop, nextHop, type Reply } from '#test/support/node/mail/send/next-hop.ts';
 import { postfix } from '#test/support/node/mail/send/real-servers.ts';
-import { MAIL, routeTo, runningSend, soon } from '#test/support/node/mail/send/running-send.ts';
+import { MAIL, routeTo, runningSend, waitUntil } from '#test/support/node/mail/send/running-send.ts';
 
 interface Case {
   readonly name: string;
@@ -23,16 +23,16 @@ interface Case {
   readonly differs?: { readonly sealgate: string; readonly why: string };
 }
 
-const at = (command: string, reply: Reply): HopScript => ({
+const replyingTo = (command: string, reply: Reply): HopScript => ({
   on: (line) => (line.startsWith(command) ? reply : undefined),
 });
-const greets = (reply: Reply): HopScript => ({ greeting: () => reply });
+const greetingWith = (reply: Reply): HopScript => ({ greeting: () => reply });
 const atEnd = (reply: Reply): HopScript => ({ body: () => reply });
 const hello = (reply: Reply): HopScript => ({
   on: (line) => (/^(EHLO|HELO)/.test(line) ? reply : undefined),
 });
 const HEALTHY: HopScript = {};
-const FULL = at('MAIL', '452 4.3.1 Insufficient system storage');
+const FULL = replyingTo('MAIL', '452 4.3.1 Insufficient system storage');
 const NEEDS_TLS = '530 5.7.0 Must issue a STARTTLS command first';
 const MIXED: HopScript = {
   on(line) {
@@ -43,35 +43,37 @@ const MIXED: HopScript = {
 
 /** Deferred where the server is alone; delivered to the second server where there is one. */
 const TEMPORARY: Record<string, HopScript> = {
-  '421 greeting': greets('421 4.3.2 Service not available'),
-  '554 greeting': greets('554 5.7.1 No SMTP service here'),
-  'closed before the greeting': greets('drop'),
-  '421 at EHLO': at('EHLO', '421 4.3.2 Shutting down'),
+  '421 greeting': greetingWith('421 4.3.2 Service not available'),
+  '554 greeting': greetingWith('554 5.7.1 No SMTP service here'),
+  'closed before the greeting': greetingWith('drop'),
+  '421 at EHLO': replyingTo('EHLO', '421 4.3.2 Shutting down'),
   '451 at EHLO and HELO': hello('451 4.3.0 Try again'),
-  'closed at EHLO': at('EHLO', 'drop'),
+  'closed at EHLO': replyingTo('EHLO', 'drop'),
   'cut handshake': { handshake: 'drop' },
-  'cut handshake at a server that requires TLS': { handshake: 'drop', ...at('MAIL', NEEDS_TLS) },
+  'cut handshake at a server that requires TLS': { handshake: 'drop', ...replyingTo('MAIL', NEEDS_TLS) },
   'garbage for a handshake': { handshake: 'garbage' },
   '452 at MAIL': FULL,
-  '421 at MAIL': at('MAIL', '421 4.7.0 Try again later'),
-  'closed at MAIL': at('MAIL', 'drop'),
-  '450 at RCPT': at('RCPT', '450 4.2.0 Greylisted'),
-  '452 at RCPT': at('RCPT', '452 4.2.2 Mailbox full'),
-  'closed at RCPT': at('RCPT', 'drop'),
-  '451 at DATA': at('DATA', '451 4.3.0 Local error'),
-  'closed at DATA': at('DATA', 'drop'),
+  '421 at MAIL': replyingTo('MAIL', '421 4.7.0 Try again later'),
+  'closed at MAIL': replyingTo('MAIL', 'drop'),
+  '450 at RCPT': replyingTo('RCPT', '450 4.2.0 Greylisted'),
+  '452 at RCPT': replyingTo('RCPT', '452 4.2.2 Mailbox full'),
+  'closed at RCPT': replyingTo('RCPT', 'drop'),
+  '451 at DATA': replyingTo('DATA', '451 4.3.0 Local error'),
+  'closed at DATA': replyingTo('DATA', 'drop'),
   '451 at the end of data': atEnd('451 4.7.1 Scanner unavailable'),
-  'a greeting that ends as a rejection': greets('220-mx.example ESMTP\r\n521 5.7.1 Service unavailable'),
+  'a greeting that ends as a rejection': greetingWith(
+    '220-mx.example ESMTP\r\n521 5.7.1 Service unavailable',
+  ),
   'closed at the end of data': atEnd('drop'),
 };
 
 /** Bounced, although a second server would accept the message. */
 const PERMANENT: Record<string, HopScript> = {
-  '550 at MAIL': at('MAIL', '550 5.7.1 Sender rejected'),
-  '530 at MAIL': at('MAIL', '530 5.7.0 Authentication required'),
-  '550 at RCPT': at('RCPT', '550 5.1.1 User unknown'),
-  '552 5.2.2 at RCPT': at('RCPT', '552 5.2.2 Mailbox full'),
-  '554 at DATA': at('DATA', '554 5.7.1 Rejected'),
+  '550 at MAIL': replyingTo('MAIL', '550 5.7.1 Sender rejected'),
+  '530 at MAIL': replyingTo('MAIL', '530 5.7.0 Authentication required'),
+  '550 at RCPT': replyingTo('RCPT', '550 5.1.1 User unknown'),
+  '552 5.2.2 at RCPT': replyingTo('RCPT', '552 5.2.2 Mailbox full'),
+  '554 at DATA': replyingTo('DATA', '554 5.7.1 Rejected'),
   '554 at the end of data': atEnd('554 5.7.1 Spam'),
   'larger than SIZE': { ehlo: ['SIZE 10'] },
 };
@@ -92,7 +94,7 @@ const CASES: readonly Case[] = [
   })),
   {
     name: 'a greeting whose last line has no text',
-    hops: [greets('220-mx.example\r\n220')],
+    hops: [greetingWith('220-mx.example\r\n220')],
     outcome: 'server 1',
   },
   {
@@ -101,21 +103,21 @@ const CASES: readonly Case[] = [
     outcome: 'server 1 + deferred', // The scripted server keeps what it answers with 250.
   },
   ...Object.entries({
-    'inside the EHLO reply': at('EHLO', '250-mx.example\nAuthorised use only\r\n250 8BITMIME'),
-    'after the greeting': greets('220 mx.example ESMTP\nAuthorised use only'),
-    'after the reply to MAIL': at('MAIL', '250 2.1.0 Ok\nSender verified'),
+    'inside the EHLO reply': replyingTo('EHLO', '250-mx.example\nAuthorised use only\r\n250 8BITMIME'),
+    'after the greeting': greetingWith('220 mx.example ESMTP\nAuthorised use only'),
+    'after the reply to MAIL': replyingTo('MAIL', '250 2.1.0 Ok\nSender verified'),
   }).map(([where, script]) => ({
     name: `a line without a code ${where}`,
     hops: [script, HEALTHY],
     outcome: 'server 1',
   })),
-  { name: 'HELO only', hops: [at('EHLO', '502 5.5.1 Unknown command')], outcome: 'server 1' },
+  { name: 'HELO only', hops: [replyingTo('EHLO', '502 5.5.1 Unknown command')], outcome: 'server 1' },
   { name: '454 at STARTTLS', hops: [{ ehlo: ['STARTTLS'], on: NO_STARTTLS_NOW }], outcome: 'server 1' },
   { name: 'both servers defer', hops: [FULL, FULL], outcome: 'deferred' },
   { name: 'two servers are full', hops: [FULL, FULL, HEALTHY], outcome: 'server 3' },
   {
     name: 'the second server rejects',
-    hops: [FULL, at('RCPT', '550 5.1.1 User unknown')],
+    hops: [FULL, replyingTo('RCPT', '550 5.1.1 User unknown')],
     outcome: 'bounced',
   },
   {
@@ -140,7 +142,7 @@ const CASES: readonly Case[] = [
   },
   {
     name: '552 without an enhanced code at RCPT',
-    hops: [at('RCPT', '552 Too many recipients')],
+    hops: [replyingTo('RCPT', '552 Too many recipients')],
     outcome: 'bounced',
     differs: { sealgate: 'deferred', why: 'old servers mean 452 (RFC 5321 §4.5.3.1.10)' },
   },
@@ -179,7 +181,7 @@ type Statuses = () => Map<string, string>;
 const SENDER = 'ann@inside.example';
 const cleanUp: (() => unknown)[] = [];
 
-async function outcomesOf(run: (stages: readonly Stage[]) => Promise<Statuses>): Promise<string[]> {
+async function readOutcomes(run: (stages: readonly Stage[]) => Promise<Statuses>): Promise<string[]> {
   const stages = await Promise.all(
     CASES.map(async ({ hops, to = ['bob'] }, n): Promise<Stage> => {
       const domain = `case${n}.example`;
@@ -190,7 +192,7 @@ async function outcomesOf(run: (stages: readonly Stage[]) => Promise<Statuses>):
   cleanUp.push(...stages.flatMap(({ hops }) => hops.map((hop) => hop.close)));
   const statuses = await run(stages);
   const all = stages.flatMap(({ recipients }) => recipients);
-  await soon(() => {
+  await waitUntil(() => {
     const known = statuses();
     return all.every((address) => known.has(address));
   }, 'every recipient has an outcome');
@@ -261,8 +263,8 @@ describe('one delivery attempt, by Postfix and by Sealgate', () => {
   let ofPostfix: string[];
   let ofSealgate: string[];
   before(async () => {
-    ofPostfix = await outcomesOf(byPostfix);
-    ofSealgate = await outcomesOf(bySealgate);
+    ofPostfix = await readOutcomes(byPostfix);
+    ofSealgate = await readOutcomes(bySealgate);
   });
   after(async () => {
     for (const step of cleanUp.reverse()) await step();

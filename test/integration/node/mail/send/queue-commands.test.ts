@@ -11,7 +11,7 @@ import {
   type RunningSend,
   routeTo,
   runningSend,
-  soon,
+  waitUntil,
 } from '#test/support/node/mail/send/running-send.ts';
 
 const BY = { by: 'cli', reason: 'test' };
@@ -48,8 +48,8 @@ async function startSilent(): Promise<() => void> {
 const queueSome = (count: number): Promise<string[]> =>
   Promise.all(Array.from({ length: count }, (_, n) => send.queue({ recipients: [`r${n}@slow.example`] })));
 
-const listed = (count: number): Promise<void> =>
-  soon(() => listQueue(send.layout).journaled.length === count, `${count} messages are listed`);
+const waitForListed = (count: number): Promise<void> =>
+  waitUntil(() => listQueue(send.layout).journaled.length === count, `${count} messages are listed`);
 
 const run = (command: QueueCommand) => runQueueCommand(send.layout, command, send.clock.nowMs);
 const forDomain = (act: 'hold' | 'release' | 'delete' | 'return') =>
@@ -60,7 +60,7 @@ describe('messages that wait at a silent server', () => {
   it('are listed with their envelope, and do not count as deferred', async () => {
     await startSilent();
     const ids = await queueSome(3);
-    await listed(3);
+    await waitForListed(3);
     const { journaled, deferred, fresh } = listQueue(send.layout);
     assert.deepEqual(journaled.map(({ recipients }) => recipients[0]?.address).sort(), [
       'r0@slow.example',
@@ -74,7 +74,7 @@ describe('messages that wait at a silent server', () => {
   it('stay deleted after a restart', async () => {
     const open = await startSilent();
     await queueSome(7);
-    await listed(7);
+    await waitForListed(7);
     assert.deepEqual(await forDomain('delete'), { done: 7 });
     assert.deepEqual(listQueue(send.layout).journaled, []);
     await send.stop();
@@ -93,9 +93,9 @@ describe('messages that wait at a silent server', () => {
     await queueSome(1);
     await send.queue({ recipients: ['de@slow.example'], header: { language: 'de' } });
     await send.queue({ sender: null, recipients: ['x@slow.example'] });
-    await listed(3);
+    await waitForListed(3);
     assert.deepEqual(await forDomain('return'), { done: 2, 'no-sender': 1 });
-    await soon(() => other.mails.length === 2, 'two bounces');
+    await waitUntil(() => other.mails.length === 2, 'two bounces');
     const bounceFor = (to: string): string => String(other.mails.find(({ raw }) => raw.includes(to))?.raw);
     assert.match(bounceFor('r0@slow.example'), /An administrator cancelled the delivery/);
     assert.match(bounceFor('de@slow.example'), /Ein Administrator hat die Zustellung/);
@@ -106,7 +106,7 @@ describe('messages that wait at a silent server', () => {
     await send.queue({
       recipients: ['told@slow.example', { address: 'quiet@slow.example', notify: ['NEVER'] }],
     });
-    await listed(1);
+    await waitForListed(1);
     assert.deepEqual(await forDomain('return'), { done: 1 });
     await empty(send);
     await send.stop();
@@ -123,7 +123,7 @@ describe('messages that wait at a silent server', () => {
   it('are delivered after stop and resume', async () => {
     const open = await startSilent();
     await queueSome(7);
-    await listed(7);
+    await waitForListed(7);
     assert.deepEqual(await forDomain('hold'), { done: 7 });
     assert.equal(listQueue(send.layout).deferred.filter(({ held }) => held).length, 7);
     assert.deepEqual(await forDomain('release'), { done: 7 });
@@ -139,7 +139,7 @@ describe('messages that wait at a silent server', () => {
       header: { queueId: `${spoolId}.0.a` },
       recipients: ['a@slow.example'],
     });
-    await listed(1);
+    await waitForListed(1);
     const onHold = () => listPartsOnHold(send.layout, () => true).get(spoolId);
     await run({ command: 'hold', queueId, by: 'cluster' });
     assert.deepEqual(onHold(), []);
@@ -153,7 +153,7 @@ describe('messages that wait at a silent server', () => {
   it("keep an operator's hold that interrupts an attempt when a drain ends", async () => {
     await startSilent();
     const queueId = await send.queue({ recipients: ['a@slow.example'] });
-    await listed(1);
+    await waitForListed(1);
     await run({ command: 'hold', queueId, ...BY });
     await run({ command: 'release', queueId, by: 'cluster' });
     assert.equal(listQueue(send.layout).journaled[0]?.held, true);
@@ -162,7 +162,7 @@ describe('messages that wait at a silent server', () => {
   it('stay on hold for the other recipients when one domain is deleted', async () => {
     await startSilent();
     const queueId = await send.queue({ recipients: ['a@slow.example', 'b@also.example'] });
-    await listed(1);
+    await waitForListed(1);
     assert.deepEqual(await run({ command: 'hold', queueId, ...BY }), { done: 1 });
     assert.deepEqual(await forDomain('delete'), { done: 1 });
     const [state] = listQueue(send.layout).journaled;
@@ -214,7 +214,7 @@ describe('a command during an SMTP transaction', () => {
     assert.deepEqual(await forDomain('hold'), { 'in-progress': 1 });
     assert.deepEqual(await forDomain('release'), { done: 1 });
     reply('451 4.3.0 later\r\n');
-    await soon(() => listQueue(send.layout).deferred[0]?.attempts === 1, 'deferred');
+    await waitUntil(() => listQueue(send.layout).deferred[0]?.attempts === 1, 'deferred');
     assert.equal(listQueue(send.layout).deferred[0]?.held, false);
   });
 });

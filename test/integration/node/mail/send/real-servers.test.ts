@@ -10,7 +10,13 @@ import {
   type RealServer,
   smtpSink,
 } from '#test/support/node/mail/send/real-servers.ts';
-import { empty, newCopy, routeTo, runningSend, soon } from '#test/support/node/mail/send/running-send.ts';
+import {
+  empty,
+  newCopy,
+  routeTo,
+  runningSend,
+  waitUntil,
+} from '#test/support/node/mail/send/running-send.ts';
 
 describe('Postfix as the next hop', () => {
   let server: Postfix;
@@ -27,7 +33,7 @@ describe('Postfix as the next hop', () => {
       await send.queue({ raw, recipients: ['bob@postfix.example'], envelope: { body: '8BITMIME' } });
     }
     await empty(send);
-    await soon(() => server.delivered().length === 30, 'all delivered by Postfix');
+    await waitUntil(() => server.delivered().length === 30, 'all delivered by Postfix');
     const ids = server.delivered().map((mail) => /^X-Id: (\d+)/m.exec(mail)?.[1]);
     assert.equal(new Set(ids).size, 30);
     const expected = Buffer.from(body).toString('latin1').replaceAll('\r\n', '\n');
@@ -42,10 +48,10 @@ describe('Postfix as the next hop', () => {
     const raw = `Subject: binary\r\nMIME-Version: 1.0\r\nContent-Type: application/x-test\r\nContent-Transfer-Encoding: binary\r\n\r\n${content}`;
     await send.queue({ raw, recipients: ['bob@postfix.example'], envelope: { body: 'BINARYMIME' } });
     await empty(send);
-    const found = (): string | undefined =>
+    const findDelivered = (): string | undefined =>
       server.delivered().find((mail) => mail.includes('Subject: binary'));
-    await soon(() => found() !== undefined, 'delivered by Postfix');
-    const [header = '', body = ''] = found()!.split('\n\n');
+    await waitUntil(() => findDelivered() !== undefined, 'delivered by Postfix');
+    const [header = '', body = ''] = findDelivered()!.split('\n\n');
     assert.match(header, /^Content-Transfer-Encoding: base64$/m);
     assert.equal(Buffer.from(body, 'base64').toString('latin1'), content);
     await send.stop();
@@ -60,7 +66,7 @@ describe('Postfix as the next hop', () => {
       envelope: { dsn: { ret: 'HDRS', envid: 'envelope+1' } },
     });
     await empty(send);
-    await soon(
+    await waitUntil(
       () => server.delivered().some((mail) => mail.includes('Action: delivered')),
       'report by Postfix',
     );
@@ -87,7 +93,7 @@ describe('a Postfix that rejects', () => {
   it('every sender because its disk is full gets the message once there is room again', async () => {
     const send = await runningSend([routeTo(server.port)]);
     await send.queue({ recipients: ['bob@postfix.example', 'eve@postfix.example'] });
-    await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
+    await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
     assert.match(
       listQueue(send.layout).deferred[0]?.lastAnswer ?? '',
       /^452 4\.3\.1 Insufficient system storage/,
@@ -96,11 +102,11 @@ describe('a Postfix that rejects', () => {
     // After a reload, the connection that `send` has cached would keep the old setting.
     server.halt();
     server.goOn();
-    await soon(() => {
+    await waitUntil(() => {
       send.clock.nowMs += 301_000;
       return send.queued().length === 0;
     }, 'delivered');
-    await soon(() => server.delivered().length === 2, 'delivered by Postfix');
+    await waitUntil(() => server.delivered().length === 2, 'delivered by Postfix');
     await send.stop();
     send.remove();
   });
@@ -109,7 +115,7 @@ describe('a Postfix that rejects', () => {
     const send = await runningSend([routeTo(server.port)]);
     await send.queue({ sender: 'mallory@postfix.example', recipients: ['bob@postfix.example'] });
     const report = (): string => server.delivered().find((mail) => mail.includes('Action: failed')) ?? '';
-    await soon(() => report() !== '', 'the report');
+    await waitUntil(() => report() !== '', 'the report');
     assert.match(report(), /554 5\.7\.1 <mallory@postfix\.example>: Sender address rejected: no/);
     await send.stop();
     send.remove();

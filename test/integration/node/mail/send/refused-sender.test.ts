@@ -16,7 +16,7 @@ import {
   type RunningSend,
   routeTo,
   runningSend,
-  soon,
+  waitUntil,
 } from '#test/support/node/mail/send/running-send.ts';
 
 const DAY_MS = 86_400_000;
@@ -35,11 +35,11 @@ async function sendTo(script: HopScript): Promise<void> {
 }
 
 /** Rejects every sender, or only the null sender. */
-function refusing(reply: string, disorder = POSTFIX, sender = ''): HopScript {
+function rejectingSender(reply: string, disorder = POSTFIX, sender = ''): HopScript {
   return { disorder, on: (line) => (line.startsWith(`MAIL FROM:<${sender}`) ? reply : undefined) };
 }
 
-const deferred = () => listQueue(send.layout).deferred;
+const listDeferred = () => listQueue(send.layout).deferred;
 /** Unfolded. */
 const reportText = (): string =>
   (hop.mails.find((mail) => mail.from === '')?.raw.toString() ?? '').replaceAll('\r\n ', ' ');
@@ -57,10 +57,10 @@ describe('a next hop that rejects MAIL temporarily', () => {
   ] as const;
   for (const [who, disorder, reply] of words) {
     it(`gets the message later, and nobody gets a report: ${who}`, async () => {
-      await sendTo(refusing(reply, disorder));
+      await sendTo(rejectingSender(reply, disorder));
       await send.queue({ recipients: ['bob@o.example', 'eve@o.example'] });
-      await soon(() => deferred().length === 1, 'deferred');
-      const [state] = deferred();
+      await waitUntil(() => listDeferred().length === 1, 'deferred');
+      const [state] = listDeferred();
       assert.equal(state?.lastAnswer, reply.replaceAll('\r\n', ' '));
       assert.deepEqual(
         state?.recipients.map((recipient) => recipient.state),
@@ -84,7 +84,7 @@ describe('a next hop that rejects MAIL permanently', () => {
     [EXIM, '550 Administrative prohibition', '5.0.0'],
   ] as const) {
     it(`is quoted with its own reason: ${status}`, async () => {
-      await sendTo(refusing(reply, disorder, 'ann@'));
+      await sendTo(rejectingSender(reply, disorder, 'ann@'));
       await send.queue({ recipients: ['bob@o.example', 'eve@o.example'] });
       await empty(send);
       assert.ok(reportText().includes(reply), reportText());
@@ -103,7 +103,7 @@ describe('a report that is rejected', () => {
       },
     });
     await send.queue({ recipients: ['bob@o.example'] });
-    await soon(() => deferred().some((state) => state.kind === 'dsn'), 'the report waits');
+    await waitUntil(() => listDeferred().some((state) => state.kind === 'dsn'), 'the report waits');
     hop.script = {};
     send.clock.nowMs += 61_000;
     await empty(send);
@@ -111,13 +111,13 @@ describe('a report that is rejected', () => {
   });
 
   it('permanently is put on hold, and is sent when an operator retries it', async () => {
-    await sendTo(refusing('550 5.7.1 no sender, no mail'));
+    await sendTo(rejectingSender('550 5.7.1 no sender, no mail'));
     await send.queue({ header: { zone: 'outside' } });
-    await soon(() => deferred().some((state) => state.held), 'held');
-    const [state] = deferred();
+    await waitUntil(() => listDeferred().some((state) => state.held), 'held');
+    const [state] = listDeferred();
     assert.equal(state?.kind, 'dsn');
     assert.equal(state?.lastAnswer, '550 5.7.1 no sender, no mail');
-    await soon(() => send.queued().length === 1, 'the mail itself has left the queue');
+    await waitUntil(() => send.queued().length === 1, 'the mail itself has left the queue');
     send.clock.nowMs += 30 * DAY_MS;
     assert.equal(send.queued().length, 1);
 
@@ -134,25 +134,25 @@ describe('a report that is rejected', () => {
   });
 
   it('until the end of its lifetime is also put on hold', async () => {
-    await sendTo(refusing('451 4.3.0 not now'));
+    await sendTo(rejectingSender('451 4.3.0 not now'));
     await send.queue({ sender: null, header: { kind: 'dsn', zone: 'inside' } });
-    await soon(() => deferred().length === 1, 'deferred');
+    await waitUntil(() => listDeferred().length === 1, 'deferred');
     send.clock.nowMs += 6 * DAY_MS;
-    await soon(() => deferred()[0]?.held === true, 'held');
+    await waitUntil(() => listDeferred()[0]?.held === true, 'held');
   });
 
   it('by an external server does not wait forever, and the trace records its end', async () => {
-    await sendTo(refusing('550 5.1.8 no such sender'));
+    await sendTo(rejectingSender('550 5.1.8 no such sender'));
     await send.queue({
       sender: 'forged@o.example',
       recipients: ['ann@inside.example'],
       header: { zone: 'inside' },
     });
-    await soon(() => deferred().some((state) => state.held), 'held');
+    await waitUntil(() => listDeferred().some((state) => state.held), 'held');
     await send.stop(); // Also after a restart.
     await send.start();
     send.clock.nowMs += 4 * DAY_MS;
-    await soon(() => deferred().some((state) => state.held), 'held still');
+    await waitUntil(() => listDeferred().some((state) => state.held), 'held still');
     send.clock.nowMs += 2 * DAY_MS;
     await empty(send);
     await send.stop();

@@ -16,7 +16,7 @@ import {
   type RunningSend,
   routeTo,
   runningSend,
-  soon,
+  waitUntil,
 } from '#test/support/node/mail/send/running-send.ts';
 
 const MINUTE_MS = 60_000;
@@ -36,7 +36,7 @@ function attempts(): number {
   return listQueue(send.layout).deferred[0]?.attempts ?? 0;
 }
 
-function obey(command: QueueCommand): void {
+function submitCommand(command: QueueCommand): void {
   submitQueueCommand(send.layout, command, send.clock.nowMs);
 }
 
@@ -49,7 +49,7 @@ describe('a deferred message', () => {
     const nextAt: number[] = [];
     for (const [n, after] of [0, MINUTE_MS, HOUR_MS, HOUR_MS].entries()) {
       send.clock.nowMs += after;
-      await soon(() => attempts() === n + 1, `attempt ${n + 1}`);
+      await waitUntil(() => attempts() === n + 1, `attempt ${n + 1}`);
       nextAt.push((listQueue(send.layout).deferred[0]?.nextAtMs ?? 0) - startMs);
     }
     assert.deepEqual(nextAt, [
@@ -75,10 +75,10 @@ describe('a deferred message', () => {
     });
     await send.queue();
     for (let n = 1; n <= 5; n++) {
-      await soon(() => attempts() === n, `attempt ${n}`);
+      await waitUntil(() => attempts() === n, `attempt ${n}`);
       assert.equal(hop.mails.length, n < 3 ? 0 : 1, `after attempt ${n}`);
       send.clock.nowMs += HOUR_MS;
-      if (n === 2) await soon(() => hop.mails.length === 1, 'delay notice');
+      if (n === 2) await waitUntil(() => hop.mails.length === 1, 'delay notice');
     }
     await empty(send);
     assert.equal(hop.mails.length, 2);
@@ -96,9 +96,9 @@ describe('a deferred message', () => {
     mkdirSync(dirname(send.layout.clockComparison), { recursive: true });
     writeClockComparison(send.layout, { atMs: Date.now(), offsetsMs: [-9 * HOUR_MS] });
     await send.queue();
-    await soon(() => attempts() === 1, 'deferred');
+    await waitUntil(() => attempts() === 1, 'deferred');
     send.clock.nowMs += 9 * HOUR_MS;
-    await soon(() => attempts() === 2, 'deferred again');
+    await waitUntil(() => attempts() === 2, 'deferred again');
     assert.equal(hop.mails.length, 0);
     send.clock.nowMs += 5 * HOUR_MS;
     await empty(send);
@@ -110,7 +110,7 @@ describe('a deferred message', () => {
     send = await runningSend([routeTo(hop.port)]);
     send.clock.nowMs += 400 * 24 * HOUR_MS;
     await send.queue();
-    await soon(() => attempts() === 1, 'deferred');
+    await waitUntil(() => attempts() === 1, 'deferred');
     hop.script = {};
     send.clock.nowMs -= 400 * 24 * HOUR_MS;
     await empty(send);
@@ -125,12 +125,12 @@ describe('an unreachable destination', () => {
     await hop.close();
     send = await runningSend([routeTo(port)], { retryAfterMs: [MINUTE_MS, HOUR_MS] });
     for (let i = 0; i < 30; i++) await send.queue();
-    await soon(() => listQueue(send.layout).deferred.length === 30, 'all deferred');
+    await waitUntil(() => listQueue(send.layout).deferred.length === 30, 'all deferred');
     send.clock.nowMs += MINUTE_MS;
-    await soon(() => attempts() === 2, 'tried again');
+    await waitUntil(() => attempts() === 2, 'tried again');
     hop = await nextHop({}, port);
     const probe = await send.queue(); // Waits until the destination is tried again, five minutes at most.
-    await soon(
+    await waitUntil(
       () => listQueue(send.layout).deferred.some((state) => state.queueId === probe),
       'deferred, too',
     );
@@ -147,22 +147,22 @@ describe('operators', () => {
     const first = await send.queue({ recipients: ['a@one.example'] });
     const second = await send.queue({ recipients: ['a@two.example'] });
     const third = await send.queue({ recipients: ['a@three.example'] });
-    await soon(() => listQueue(send.layout).deferred.length === 3, 'all deferred');
+    await waitUntil(() => listQueue(send.layout).deferred.length === 3, 'all deferred');
     hop.script = {};
-    const left = (): string[] =>
+    const listDeferredIds = (): string[] =>
       listQueue(send.layout)
         .deferred.map((state) => state.queueId)
         .sort();
 
-    obey({ command: 'retry', queueId: first, by: 'cli' });
-    await soon(() => left().length === 2, 'retried');
-    obey({ command: 'hold', queueId: second, by: 'cli' });
-    await soon(() => listQueue(send.layout).deferred.some((state) => state.held), 'held');
-    obey({ command: 'flush', domain: 'THREE.example', by: 'cli' });
-    await soon(() => left().length === 1, 'flushed');
+    submitCommand({ command: 'retry', queueId: first, by: 'cli' });
+    await waitUntil(() => listDeferredIds().length === 2, 'retried');
+    submitCommand({ command: 'hold', queueId: second, by: 'cli' });
+    await waitUntil(() => listQueue(send.layout).deferred.some((state) => state.held), 'held');
+    submitCommand({ command: 'flush', domain: 'THREE.example', by: 'cli' });
+    await waitUntil(() => listDeferredIds().length === 1, 'flushed');
     send.clock.nowMs += HOUR_MS;
-    obey({ command: 'flush', domain: 'two.example', by: 'cli' });
-    obey({ command: 'release', queueId: second, by: 'cli' });
+    submitCommand({ command: 'flush', domain: 'two.example', by: 'cli' });
+    submitCommand({ command: 'release', queueId: second, by: 'cli' });
     await empty(send);
     assert.deepEqual(
       hop.mails.map((mail) => mail.to[0]),
@@ -171,11 +171,14 @@ describe('operators', () => {
 
     hop.script = greylisting;
     const four = await send.queue();
-    await soon(() => left().join() === four, 'deferred');
-    obey({ command: 'delete', queueId: four, by: 'operator/root' });
+    await waitUntil(() => listDeferredIds().join() === four, 'deferred');
+    submitCommand({ command: 'delete', queueId: four, by: 'operator/root' });
     await empty(send);
     assert.equal(hop.mails.length, 3);
-    await soon(() => send.trace().some((r) => r.event === 'removed' && r.by === 'operator/root'), 'traced');
+    await waitUntil(
+      () => send.trace().some((r) => r.event === 'removed' && r.by === 'operator/root'),
+      'traced',
+    );
     assert.ok(third);
   });
 });

@@ -9,7 +9,7 @@ import {
   type RunningSend,
   routeTo,
   runningSend,
-  soon,
+  waitUntil,
 } from '#test/support/node/mail/send/running-send.ts';
 import { type TestCa, testCa } from '#test/support/node/mail/send/test-ca.ts';
 
@@ -39,8 +39,8 @@ async function sendTo(
 
 const answer = (): string => listQueue(send.layout).deferred[0]?.lastAnswer ?? '';
 
-async function waits(): Promise<void> {
-  await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
+async function assertDeferredBeforeMail(): Promise<void> {
+  await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
   assert.deepEqual(
     hop.lines.filter((line) => line.startsWith('MAIL')),
     [],
@@ -75,7 +75,7 @@ describe('a slow next hop', () => {
     it(`gets nothing unencrypted if it times out at ${where}`, async () => {
       await sendTo({ tls: ca.server('IP:127.0.0.1'), ...script }, 400);
       await send.queue();
-      await waits();
+      await assertDeferredBeforeMail();
       assert.match(answer(), /in time/);
       assert.equal(hop.sessions, 1);
     });
@@ -90,7 +90,7 @@ describe('a slow next hop', () => {
       20_000,
     );
     await send.queue();
-    await waits();
+    await assertDeferredBeforeMail();
     assert.match(answer(), /421 4\.3\.2/);
   });
 
@@ -121,7 +121,7 @@ describe('a next hop with broken TLS', () => {
       await sendTo(script, 20_000);
       await send.queue();
       if (script.handshake) {
-        await waits();
+        await assertDeferredBeforeMail();
         send.clock.nowMs += 61_000;
       }
       await empty(send);
@@ -131,7 +131,7 @@ describe('a next hop with broken TLS', () => {
       send.remove();
       await sendTo(script, 20_000, 'mandatory');
       await send.queue();
-      await waits();
+      await assertDeferredBeforeMail();
       assert.match(answer(), /TLS/);
     });
   }

@@ -12,7 +12,7 @@ import {
   type RunningSend,
   routeTo,
   runningSend,
-  soon,
+  waitUntil,
 } from '#test/support/node/mail/send/running-send.ts';
 import { type TestCa, testCa } from '#test/support/node/mail/send/test-ca.ts';
 
@@ -39,7 +39,7 @@ async function sendBy(level: Level, script: HopScript): Promise<void> {
 
 /** Returns the reason why nothing was sent. */
 async function deferredFor(): Promise<string> {
-  await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
+  await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
   assert.equal(hop.mails.length, 0);
   return listQueue(send.layout).deferred[0]?.lastAnswer ?? '';
 }
@@ -88,7 +88,7 @@ describe('TLS levels of a route', () => {
     await deferredFor();
     hop.script = { handshake: 'drop' };
     send.clock.nowMs += 61_000;
-    await soon(() => listQueue(send.layout).deferred[0]?.attempts === 2, 'the second attempt');
+    await waitUntil(() => listQueue(send.layout).deferred[0]?.attempts === 2, 'the second attempt');
     hop.script = { tls: ca.server('IP:127.0.0.1') };
     send.clock.nowMs += 301_000;
     assert.match((await tlsOfDelivery()) ?? '', /^TLSv1/);
@@ -101,7 +101,10 @@ describe('TLS levels of a route', () => {
     await send.queue();
     await deferredFor();
     send.clock.nowMs += 61_000;
-    await soon(() => /^530/.test(listQueue(send.layout).deferred[0]?.lastAnswer ?? ''), 'deferred again');
+    await waitUntil(
+      () => /^530/.test(listQueue(send.layout).deferred[0]?.lastAnswer ?? ''),
+      'deferred again',
+    );
     await hop.close();
     hop = await nextHop({ tls: ca.server('IP:127.0.0.1') }, hop.port);
     send.clock.nowMs += 301_000;

@@ -5,7 +5,7 @@ import { it } from 'node:test';
 import { queueFileName } from '#node/storage/queue/queue-header.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { nextHop } from '#test/support/node/mail/send/next-hop.ts';
-import { routeTo, runningSend, soon } from '#test/support/node/mail/send/running-send.ts';
+import { routeTo, runningSend, waitUntil } from '#test/support/node/mail/send/running-send.ts';
 
 it('a message that is temporarily unreadable is deferred, not put on hold as damaged', async () => {
   let path = '';
@@ -24,7 +24,7 @@ it('a message that is temporarily unreadable is deferred, not put on hold as dam
     const queueId = await send.queue({ recipients: ['x@a.example', 'y@b.example'] });
     path = join(send.layout.queueReady, queueFileName(queueId));
     await send.start();
-    await soon(() => listQueue(send.layout).deferred.length === 1, 'the mail waits');
+    await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'the mail waits');
     const [state] = listQueue(send.layout).deferred;
     assert.equal(state?.held, false);
     assert.equal(state?.lastAnswer, 'queued message cannot be read at the moment');

@@ -13,7 +13,7 @@ import {
   runningSend,
   type SendFolder,
   sendFolder,
-  soon,
+  waitUntil,
 } from '#test/support/node/mail/send/running-send.ts';
 import { type SendChild, sendChild, writeSettings } from '#test/support/node/mail/send/send-child.ts';
 
@@ -88,7 +88,7 @@ describe('10,000 deferred messages', () => {
     writeFileSync(journalPath(send.layout), `${lines.join('\n')}\n`);
     await send.start();
     await send.queue();
-    await soon(() => counting.mails.length === 1, 'the new mail');
+    await waitUntil(() => counting.mails.length === 1, 'the new mail');
     assert.equal(listQueue(send.layout).deferred.length, 10_000);
     await send.stop();
   });
@@ -102,7 +102,7 @@ describe('the journal of a busy sender', () => {
     const send = await runningSend([routeTo(hop.port)]);
     folder = send;
     const waiting = await send.queue({ recipients: ['later@o.example'] });
-    await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
+    await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
     await send.stop();
     const gone = Array.from({ length: 120_000 }, (_, i) =>
       JSON.stringify({ gone: `gateway-1.1.y${i}.0.abcdef` }),
@@ -111,7 +111,7 @@ describe('the journal of a busy sender', () => {
     writeFileSync(path, `${readFileSync(path, 'utf8')}${gone.join('\n')}\n`);
     await send.start();
     await send.queue();
-    await soon(() => readFileSync(path).length < 4 * MB, 'written anew');
+    await waitUntil(() => readFileSync(path).length < 4 * MB, 'written anew');
     await send.stop();
     const listing = listQueue(send.layout);
     assert.deepEqual(

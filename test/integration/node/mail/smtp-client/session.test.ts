@@ -32,7 +32,7 @@ afterEach(async () => {
   await hop.close();
 });
 
-async function connected(script: HopScript): Promise<void> {
+async function connectToHop(script: HopScript): Promise<void> {
   hop = await nextHop(script);
   session = await openSession({
     socket: connect(hop.port, '127.0.0.1'),
@@ -63,14 +63,14 @@ const formatResults = ({ results: answers }: TransactionResult): string[] =>
 for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
   describe(`a session ${ehlo.includes('DSN') ? 'with' : 'without'} pipelining`, () => {
     it('knows the advertised extensions', async () => {
-      await connected({ ehlo });
+      await connectToHop({ ehlo });
       assert.equal(session.getExtension('DSN'), ehlo.includes('DSN') ? '' : null);
       assert.equal(session.getExtension('SIZE'), ehlo.includes('DSN') ? '1234' : null);
       assert.equal(session.getExtension('AUTH'), ehlo.includes('DSN') ? null : 'LOGIN');
     });
 
     it("adds each recipient's parameters, for one message only", async () => {
-      await connected({ ehlo });
+      await connectToHop({ ehlo });
       await sent(' RET=HDRS', [' NOTIFY=NEVER', '']);
       await sent();
       const size = ehlo.includes('DSN') ? ` SIZE=${CONTENT.length}` : '';
@@ -94,7 +94,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
         [EXCHANGE, '452 4.3.1 Insufficient system resources (UsedDiskSpace)', 'deferred'],
         [EXIM, '550 sender verify fail', 'refused'],
       ] as const;
-      await connected({ ehlo });
+      await connectToHop({ ehlo });
       for (const [disorder, refusal, outcome] of refusals) {
         hop.script = { ehlo, disorder, on: (line) => (line.startsWith('MAIL') ? refusal : undefined) };
         const delivered = await sent();
@@ -107,7 +107,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
     });
 
     it('does the same if the server closes after its rejection, or still accepts DATA', async () => {
-      await connected({
+      await connectToHop({
         ehlo,
         on: (line) => {
           if (line.startsWith('MAIL')) return '451 4.7.1 Service unavailable';
@@ -117,7 +117,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
       assert.deepEqual(formatResults(await sent()), Array(2).fill('deferred: 451 4.7.1 Service unavailable'));
       await hop.close();
       session.socket.destroy();
-      await connected({
+      await connectToHop({
         ehlo,
         on: (line) => {
           if (line.startsWith('MAIL')) return '550 5.7.1 no';
@@ -129,7 +129,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
     });
 
     it("keeps a recipient's rejection if the content is rejected later", async () => {
-      await connected({
+      await connectToHop({
         ehlo,
         on: (line) => (line.startsWith('RCPT TO:<b@') ? '550-5.1.1 no b\r\n550 5.1.1 here' : undefined),
         body: () => '451 4.3.0 not now',
@@ -143,7 +143,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
 
     it('continues after all recipients were rejected, even if DATA is then accepted', async () => {
       for (const data of [undefined, '354 go on']) {
-        await connected({
+        await connectToHop({
           ehlo,
           on: (line) =>
             line.startsWith('RCPT') ? '451 4.7.1 Greylisted' : line === 'DATA' ? data : undefined,
@@ -157,7 +157,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
     });
 
     it('reports what it knows when the connection drops', async () => {
-      await connected({ ehlo, body: () => 'drop' });
+      await connectToHop({ ehlo, body: () => 'drop' });
       const delivered = await sent();
       assert.deepEqual(
         delivered.results.map(({ outcome, status }) => [outcome, status]),
@@ -169,7 +169,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
     it('treats 421 as the end of the session at any point', async () => {
       const closing = '421 4.4.2 mx.example Error: timeout exceeded';
       for (const verb of ['MAIL', 'RCPT', 'DATA', 'body']) {
-        await connected({
+        await connectToHop({
           ehlo,
           on: (line) => (line.startsWith(verb) ? closing : undefined),
           body: () => (verb === 'body' ? closing : undefined),
@@ -183,7 +183,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
     });
 
     it('stops sending a message that is rejected midway, and never sends its final dot', async () => {
-      await connected({ ehlo, midway: { afterBytes: 100_000, reply: '552 5.3.4 Message too big' } });
+      await connectToHop({ ehlo, midway: { afterBytes: 100_000, reply: '552 5.3.4 Message too big' } });
       const delivered = await sent('', [], Buffer.alloc(30_000_000, `${'x'.repeat(70)}\r\n`));
       assert.deepEqual(formatResults(delivered), Array(2).fill('refused: 552 5.3.4 Message too big'));
       assert.equal(delivered.termination, 'lost');
@@ -217,7 +217,7 @@ describe('a server on port 465', () => {
 describe('a server that does not support EHLO', () => {
   it('is greeted with HELO, and gets its message without pipelining', async () => {
     for (const refusal of ['500 5.5.1 Command unrecognized', '502 EHLO not implemented']) {
-      await connected({ on: (line) => (line.startsWith('EHLO') ? refusal : undefined) });
+      await connectToHop({ on: (line) => (line.startsWith('EHLO') ? refusal : undefined) });
       assert.equal(session.getExtension('PIPELINING'), null);
       assert.deepEqual(formatResults(await sent()), Array(2).fill('accepted: 250 2.0.0 Ok'));
       assert.deepEqual(hop.lines.slice(0, 3), [

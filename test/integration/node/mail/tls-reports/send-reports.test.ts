@@ -13,7 +13,12 @@ import { parseReportUris, sendTlsReports } from '#node/mail/tls-reports/send-rep
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
-import { empty, type RunningSend, runningSend, soon } from '#test/support/node/mail/send/running-send.ts';
+import {
+  empty,
+  type RunningSend,
+  runningSend,
+  waitUntil,
+} from '#test/support/node/mail/send/running-send.ts';
 import { type TestCa, testCa } from '#test/support/node/mail/send/test-ca.ts';
 
 const HERE = '127.0.0.1';
@@ -82,7 +87,7 @@ interface Report {
   }[];
 }
 
-const unpacked = (octets: Uint8Array): Report => JSON.parse(gunzipSync(octets).toString()) as Report;
+const unpackReport = (bytes: Uint8Array): Report => JSON.parse(gunzipSync(bytes).toString()) as Report;
 
 describe('the reporting policy of a domain', () => {
   it('is a single record with addresses', () => {
@@ -121,11 +126,11 @@ describe('a TLS report', () => {
   it('is sent by email even if the TLS that it reports on fails, and is not counted in any report', async () => {
     await start({ tls: ca.server('DNS:other.example') });
     await send.queue({ recipients: ['bob@o.example'] });
-    await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
+    await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
     await send.stop();
     await send.start();
     await reportTo('mailto:tls-reports@o.example');
-    await soon(() => hop.mails.length === 1, 'the report has arrived');
+    await waitUntil(() => hop.mails.length === 1, 'the report has arrived');
     const [{ from, to, raw } = { from: '', to: [], raw: Buffer.alloc(0) }] = hop.mails;
     assert.equal(from, 'tls@inside.example');
     assert.deepEqual(to, ['tls-reports@o.example']);
@@ -138,7 +143,7 @@ describe('a TLS report', () => {
     assert.match(text, /^TLS-Report-Submitter: inside\.example\r$/m);
     assert.match(text, /^Content-Type: multipart\/report; report-type="tlsrpt"; boundary=/m);
     const [, packed = ''] = /application\/tlsrpt\+gzip[\s\S]*?\r\n\r\n([\s\S]*?)\r\n--/.exec(text) ?? [];
-    const report = unpacked(Buffer.from(packed, 'base64'));
+    const report = unpackReport(Buffer.from(packed, 'base64'));
     const [{ 'failure-details': faults = [], ...rest } = { policy: {}, summary: {} }, ...others] =
       report.policies;
     assert.equal(others.length, 0);
@@ -171,7 +176,7 @@ describe('a TLS report', () => {
     await send.start();
     await reportTo('https://o.example/tls,mailto:tls-reports@o.example');
     assert.equal(posted.length, 1);
-    const [first] = unpacked(posted[0]?.body ?? Buffer.alloc(0)).policies;
+    const [first] = unpackReport(posted[0]?.body ?? Buffer.alloc(0)).policies;
     assert.deepEqual(first?.summary, {
       'total-successful-session-count': 1,
       'total-failure-session-count': 0,

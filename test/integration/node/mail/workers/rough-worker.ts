@@ -6,13 +6,13 @@ const port = parentPort;
 if (!port) throw new Error('runs in a worker thread');
 const post = (message: FromWorker): void => port.postMessage([message]);
 let times = 0;
-const asked = new Map<number, number>();
+const pendingCalls = new Map<number, number>();
 
 port.on('message', (messages: ToWorker[]) => messages.forEach(take));
 
 function take(message: ToWorker): void {
   if (!('job' in message)) {
-    const job = asked.get(message.response);
+    const job = pendingCalls.get(message.response);
     if (job !== undefined) post({ done: job, report: message.error ?? message.value });
     return;
   }
@@ -32,7 +32,7 @@ function take(message: ToWorker): void {
   else if (path === 'lost')
     post({ deferred: message.job, reason: 'key lost', isUncertain: false, mayBePermanent: true });
   else if (path === 'ask') {
-    asked.set(message.job, message.job);
+    pendingCalls.set(message.job, message.job);
     post({ call: message.job, method: 'facts', params: 'x' });
   } else if (path === 'slow') setTimeout(() => post({ done: message.job, report: 'slow done' }), 50);
   else post({ done: message.job, report: `did ${path}` });

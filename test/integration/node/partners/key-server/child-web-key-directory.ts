@@ -23,7 +23,7 @@ const carol = { address: CAROL, name: 'Carol', language: 'en' } as const;
 await provisionOpenPgpKey(users.gateway.ports, carol, meta({ atMs: Date.now() }));
 await users.update();
 const gnupg = new Gnupg('gpg');
-const at = (name: string): string => join(gnupg.home, name);
+const pathTo = (name: string): string => join(gnupg.home, name);
 
 const names = HOSTS.map((host) => `DNS:${host}`).join(',');
 const request = [
@@ -37,18 +37,18 @@ const request = [
   '-subj',
   '/CN=test authority',
 ];
-const files = ['-keyout', at('tls.key'), '-out', at('tls.pem'), '-addext', `subjectAltName=${names}`];
+const files = ['-keyout', pathTo('tls.key'), '-out', pathTo('tls.pem'), '-addext', `subjectAltName=${names}`];
 execFileSync('openssl', [...request, ...files], { stdio: 'pipe' });
-mkdirSync(at('authorities'));
-writeFileSync(at('authorities/ca-certificates.crt'), readFileSync(at('tls.pem')));
-writeFileSync(at('hosts'), HOSTS.map((host) => `127.0.0.1 ${host}\n`).join(''));
-writeFileSync(at('resolv.conf'), 'nameserver 127.0.0.1\n');
+mkdirSync(pathTo('authorities'));
+writeFileSync(pathTo('authorities/ca-certificates.crt'), readFileSync(pathTo('tls.pem')));
+writeFileSync(pathTo('hosts'), HOSTS.map((host) => `127.0.0.1 ${host}\n`).join(''));
+writeFileSync(pathTo('resolv.conf'), 'nameserver 127.0.0.1\n');
 for (const [from, to] of [
   ['hosts', '/etc/hosts'],
   ['resolv.conf', '/etc/resolv.conf'],
   ['authorities', '/etc/ssl/certs'],
 ] as const)
-  execFileSync('mount', ['--bind', at(from), to]);
+  execFileSync('mount', ['--bind', pathTo(from), to]);
 
 /** Without an `openpgpkey.` host, GnuPG first looks up an SRV record. This resolver has none (RFC 1035 §4.1.1, NXDOMAIN). */
 const resolver = createSocket('udp4', (question, { port, address }) => {
@@ -58,7 +58,7 @@ const resolver = createSocket('udp4', (question, { port, address }) => {
 });
 resolver.bind(53, '127.0.0.1');
 
-const certificate = { cert: readFileSync(at('tls.pem')), key: readFileSync(at('tls.key')) };
+const certificate = { cert: readFileSync(pathTo('tls.pem')), key: readFileSync(pathTo('tls.key')) };
 const server = await runningKeyServer(users.keys, { port: 443, certificate });
 
 async function locate(address: string): Promise<string> {

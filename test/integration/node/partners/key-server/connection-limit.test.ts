@@ -20,7 +20,7 @@ for (const certificate of [null, { cert: pem, key: pem }]) {
     t.after(() => server.stop());
     const port = Number(new URL(server.url).port);
     const open: Socket[] = [];
-    const connected = async (): Promise<Socket> => {
+    const openConnection = async (): Promise<Socket> => {
       const socket = connect(port, '127.0.0.1');
       open.push(socket);
       socket.on('error', () => {});
@@ -28,8 +28,8 @@ for (const certificate of [null, { cert: pem, key: pem }]) {
       return socket;
     };
     t.after(() => open.forEach((socket) => void socket.destroy()));
-    for (let i = 0; i < 50; i++) await connected();
-    const refused = await connected();
+    for (let i = 0; i < 50; i++) await openConnection();
+    const refused = await openConnection();
     if (!refused.closed) await once(refused, 'close');
     assert.equal(open.filter((socket) => socket.closed).length, 1);
 
@@ -39,11 +39,11 @@ for (const certificate of [null, { cert: pem, key: pem }]) {
     const isServed = (): Promise<boolean> =>
       new Promise((resolve) => {
         const options = { ca: pem, agent: false };
-        const asked = (certificate ? https : http).get(
+        const outgoing = (certificate ? https : http).get(
           `http${certificate ? 's' : ''}://localhost:${port}/healthz`,
           options,
         );
-        asked
+        outgoing
           .on('response', ({ statusCode }) => resolve(statusCode === 200))
           .on('error', () => resolve(false));
       });

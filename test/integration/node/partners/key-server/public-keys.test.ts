@@ -86,9 +86,10 @@ describe('published keys', () => {
   });
 
   it('appear on a page with the branding of the company whose host name it has', async () => {
-    const lookAt = (host: string) => users.keys.branding({ host, language: 'de' });
-    assert.equal((await lookAt('Keys.Example.org'))?.organisation, 'example.org');
-    for (const host of ['127.0.0.1', 'example.net', 'org', '']) assert.equal(await lookAt(host), null, host);
+    const readBranding = (host: string) => users.keys.branding({ host, language: 'de' });
+    assert.equal((await readBranding('Keys.Example.org'))?.organisation, 'example.org');
+    for (const host of ['127.0.0.1', 'example.net', 'org', ''])
+      assert.equal(await readBranding(host), null, host);
   });
 
   it('list only the addresses that are published with the key', async () => {
@@ -107,17 +108,17 @@ describe('published keys', () => {
 
   it('that are revoked are returned on a request for that exact key, if the key carries its revocation', async () => {
     const userIDs = [{ email: 'dora@example.org' }];
-    const made = await generateKey({ userIDs, format: 'object' });
-    const { revocationCertificate } = made;
+    const generated = await generateKey({ userIDs, format: 'object' });
+    const { revocationCertificate } = generated;
     const { publicKey: revoked } = await revokeKey({
-      key: made.publicKey,
+      key: generated.publicKey,
       revocationCertificate,
       format: 'object',
     });
     const secret = { v: 1, subject: 'import/x', nonce: '', ciphertext: '' } as const;
     const fingerprint = revoked.getFingerprint();
     for (const [keyId, key] of [
-      ['silent', made.publicKey],
+      ['silent', generated.publicKey],
       ['told', revoked],
     ] as const) {
       const owner = { kind: 'person', address: 'dora@example.org' } as const;

@@ -14,8 +14,8 @@ import { openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import {
   type DemoPortal,
+  demoBranding,
   demoPortal,
-  look,
   MESSAGE_KEY,
   valid,
 } from '#test/support/node/partners/portal/demo-portal.ts';
@@ -27,7 +27,7 @@ let submissions: Submission[] = [];
 const backend: PortalBackend = {
   open: async () => ({
     kind: 'reply',
-    branding: look,
+    branding: demoBranding,
     language: 'en',
     sender: '',
     charactersMin: 12,
@@ -65,7 +65,7 @@ const TOKEN = field('token', valid.formToken);
 const SUBMISSION = field('submission', '01JD8Z3V4YQ6T5N2K7M9P0R1S2');
 
 /** As browsers write it (HTML Standard, multipart/form-data encoding algorithm). */
-function formOf(parts: readonly Part[]): Buffer {
+function buildForm(parts: readonly Part[]): Buffer {
   const pieces = parts.flatMap(({ name, filename, bytes }) => {
     const escaped = filename?.replaceAll('"', '%22').replaceAll('\n', '%0A').replaceAll('\r', '%0D');
     const type =
@@ -97,16 +97,16 @@ function post(body: Buffer, pieceBytes: readonly number[]): Promise<{ status: nu
     );
     sending.on('error', reject);
     sending.setNoDelay(true);
-    const next = (at: number, turn: number): void => {
+    const writeNextPiece = (at: number, turn: number): void => {
       if (at >= body.length) return void sending.end();
       const end = at + (pieceBytes[turn % pieceBytes.length] ?? 1);
-      sending.write(body.subarray(at, end), () => next(end, turn + 1));
+      sending.write(body.subarray(at, end), () => writeNextPiece(end, turn + 1));
     };
-    next(0, 0);
+    writeNextPiece(0, 0);
   });
 }
 
-async function arrived(): Promise<{ text: string; files: [string, Buffer][] }> {
+async function readSubmission(): Promise<{ text: string; files: [string, Buffer][] }> {
   const [submission] = submissions;
   assert.ok(submission);
   const path = join(portal.folder, 'ready', `${submission.upload}.sgf`);
@@ -131,11 +131,11 @@ async function arrived(): Promise<{ text: string; files: [string, Buffer][] }> {
   }
 }
 
-async function arrives(parts: readonly Part[], pieceBytes: readonly number[]): Promise<void> {
+async function assertUploadArrives(parts: readonly Part[], pieceBytes: readonly number[]): Promise<void> {
   submissions = [];
-  const { status, page } = await post(formOf(parts), pieceBytes);
+  const { status, page } = await post(buildForm(parts), pieceBytes);
   assert.equal(status, 303, page);
-  const { text, files } = await arrived();
+  const { text, files } = await readSubmission();
   assert.equal(text, parts.find(({ name }) => name === 'message')?.bytes.toString());
   const sent = parts.filter(({ filename }) => filename !== undefined && filename !== '');
   const names = files.map(([name]) => name);
@@ -149,19 +149,22 @@ async function arrives(parts: readonly Part[], pieceBytes: readonly number[]): P
   }
 }
 
-const octets = (length: number, seed: number): Buffer =>
+const patternBytes = (length: number, seed: number): Buffer =>
   Buffer.from(Uint8Array.from({ length }, (_, i) => (i * 31 + seed * 7 + (i >> 8)) & 255));
 
 describe('an upload', () => {
   it('delivers three small text files that arrive in one chunk', async () => {
     const texts = ['one', 'two and more', 'the third'].map((text, i) => file(`${i}.txt`, Buffer.from(text)));
-    await arrives([TOKEN, SUBMISSION, field('message', 'See them.'), ...texts], [65_536]);
+    await assertUploadArrives([TOKEN, SUBMISSION, field('message', 'See them.'), ...texts], [65_536]);
   });
 
   it('delivers files that precede the fields, and still puts the text first', async () => {
-    const files = [file('a.bin', octets(100_000, 1)), file('b.bin', octets(10, 2))];
-    await arrives([...files, field('message', 'Behind.'), TOKEN, SUBMISSION], [16_384]);
-    await arrives([TOKEN, files[0]!, SUBMISSION, field('message', 'Between.'), files[1]!], [1000]);
+    const files = [file('a.bin', patternBytes(100_000, 1)), file('b.bin', patternBytes(10, 2))];
+    await assertUploadArrives([...files, field('message', 'Behind.'), TOKEN, SUBMISSION], [16_384]);
+    await assertUploadArrives(
+      [TOKEN, files[0]!, SUBMISSION, field('message', 'Between.'), files[1]!],
+      [1000],
+    );
   });
 
   it('delivers whatever is sent', async () => {
@@ -183,7 +186,7 @@ describe('an upload', () => {
       fc.stringMatching(/^[a-z][a-zA-Z0-9 ()_-]{0,60}[a-z]$/),
     );
     const files = fc.array(
-      fc.record({ name, size, seed: fc.nat(250) }).map((f) => file(f.name, octets(f.size, f.seed))),
+      fc.record({ name, size, seed: fc.nat(250) }).map((f) => file(f.name, patternBytes(f.size, f.seed))),
       { maxLength: FILES_MAX },
     );
     // A file input without a file, as every browser sends it.
@@ -193,23 +196,26 @@ describe('an upload', () => {
       return isShuffled ? fc.shuffledSubarray(parts, { minLength: parts.length }) : fc.constant(parts);
     });
     const pieces = fc.array(fc.integer({ min: 500, max: 200_000 }), { minLength: 1, maxLength: 5 });
-    await fc.assert(fc.property(form, pieces, arrives), { seed: 1, numRuns: 60 });
+    await fc.assert(fc.property(form, pieces, assertUploadArrives), { seed: 1, numRuns: 60 });
   });
 
   it('gives a name to a file that has none', async () => {
     submissions = [];
     const nameless = file('', Buffer.from('content'));
-    const { status } = await post(formOf([TOKEN, SUBMISSION, field('message', ''), nameless]), [65_536]);
+    const { status } = await post(buildForm([TOKEN, SUBMISSION, field('message', ''), nameless]), [65_536]);
     assert.equal(status, 303);
-    assert.deepEqual((await arrived()).files, [['file', Buffer.from('content')]]);
+    assert.deepEqual((await readSubmission()).files, [['file', Buffer.from('content')]]);
   });
 
   it('counts as a new reply if the content differs, and as the same reply otherwise', async () => {
     const contents: string[] = [];
     for (const text of ['first', 'first', 'first, and more']) {
       submissions = [];
-      await post(formOf([TOKEN, SUBMISSION, field('message', text), file('a', octets(10, 1))]), [4096]);
-      await arrived();
+      await post(
+        buildForm([TOKEN, SUBMISSION, field('message', text), file('a', patternBytes(10, 1))]),
+        [4096],
+      );
+      await readSubmission();
       contents.push(submissions[0]!.content);
     }
     assert.equal(contents[0], contents[1]);
@@ -220,24 +226,35 @@ describe('an upload', () => {
     const long = `Begin ${'word '.repeat(60_000)}end`;
     const cases: [Part[], RegExp, string][] = [
       [[field('message', long)], /Your text is too long\. You can send up to 262,144/, long],
-      [[field('message', 'Kept.'), file('big', octets(BYTES_MAX + 1, 1))], /files are too large/, 'Kept.'],
-      [[file('big', octets(BYTES_MAX + 1, 1)), field('message', 'Kept.')], /files are too large/, 'Kept.'],
       [
-        [file('a', octets(BYTES_MAX - 5, 1)), file('b', octets(6, 1)), field('message', 'Kept.')],
+        [field('message', 'Kept.'), file('big', patternBytes(BYTES_MAX + 1, 1))],
         /files are too large/,
         'Kept.',
       ],
       [
-        [...Array.from({ length: FILES_MAX + 1 }, () => file('x', octets(1, 1))), field('message', 'Kept.')],
+        [file('big', patternBytes(BYTES_MAX + 1, 1)), field('message', 'Kept.')],
+        /files are too large/,
+        'Kept.',
+      ],
+      [
+        [file('a', patternBytes(BYTES_MAX - 5, 1)), file('b', patternBytes(6, 1)), field('message', 'Kept.')],
+        /files are too large/,
+        'Kept.',
+      ],
+      [
+        [
+          ...Array.from({ length: FILES_MAX + 1 }, () => file('x', patternBytes(1, 1))),
+          field('message', 'Kept.'),
+        ],
         /too many files/,
         'Kept.',
       ],
     ];
-    for (const [parts, says, kept] of cases) {
+    for (const [parts, expectedText, kept] of cases) {
       submissions = [];
-      const { status, page } = await post(formOf([TOKEN, SUBMISSION, ...parts]), [65_536]);
+      const { status, page } = await post(buildForm([TOKEN, SUBMISSION, ...parts]), [65_536]);
       assert.equal(status, 422);
-      assert.match(page, says);
+      assert.match(page, expectedText);
       assert.ok(page.includes(`\n${kept}</textarea>`));
       assert.equal(submissions.length, 0);
     }

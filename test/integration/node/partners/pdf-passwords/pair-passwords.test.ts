@@ -33,7 +33,11 @@ const newPair = (): PairId => {
   return { sender: 'alice@example.org', recipient: `bob${pairs}@partner.example` };
 };
 
-async function made(pair: PairId, spoolId: string, ports: PairPorts = gateway.ports): Promise<number> {
+async function createPassword(
+  pair: PairId,
+  spoolId: string,
+  ports: PairPorts = gateway.ports,
+): Promise<number> {
   const request = meta({ requestId: `pdf|${spoolId}`, actor: 'node/gw' });
   const result = await ensurePassword(ports, DEFAULT_PDF_POLICY, pair, spoolId, request);
   return result.kind === 'done' ? result.password.version : assert.fail(result.refusal);
@@ -44,16 +48,16 @@ const clear = (pair: PairId, version: number): Promise<string> =>
 describe('the password of a new pair', () => {
   it('is generated once if several gateways send to the recipient at the same time', async () => {
     const pair = newPair();
-    const versions = await Promise.all([1, 2, 3, 4].map((n) => made(pair, `gw${n}.1.mail`)));
+    const versions = await Promise.all([1, 2, 3, 4].map((n) => createPassword(pair, `gw${n}.1.mail`)));
     assert.deepEqual(versions, [1, 1, 1, 1]);
     assert.match(await clear(pair, 1), /^\d{25}$/);
   });
 
   it('is kept when the message that created it is processed again', async () => {
     const pair = newPair();
-    await made(pair, 'gw.1.retaken');
+    await createPassword(pair, 'gw.1.retaken');
     const before = await clear(pair, 1);
-    await made(pair, 'gw.1.retaken');
+    await createPassword(pair, 'gw.1.retaken');
     assert.equal((await readPair(gateway.ports.ledger, pair)).version, 1);
     assert.equal(await clear(pair, 1), before);
   });
@@ -69,9 +73,9 @@ describe('the password of a new pair', () => {
       },
     };
     const known = newPair();
-    await made(known, 'gw.1.known');
-    assert.equal(await made(known, 'gw.1.second', cut), 1);
-    await assert.rejects(made(newPair(), 'gw.1.new', cut), { code: 'no-quorum' });
+    await createPassword(known, 'gw.1.known');
+    assert.equal(await createPassword(known, 'gw.1.second', cut), 1);
+    await assert.rejects(createPassword(newPair(), 'gw.1.new', cut), { code: 'no-quorum' });
   });
 
   it("is found again if the log's response was lost", async () => {
@@ -89,19 +93,19 @@ describe('the password of a new pair', () => {
         },
       },
     };
-    assert.equal(await made(pair, 'gw.1.lost', forgetful), 1);
+    assert.equal(await createPassword(pair, 'gw.1.lost', forgetful), 1);
     assert.ok(lost >= 1);
     assert.equal((await readPair(gateway.ports.ledger, pair)).version, 1);
   });
 
   it('is replaced after it was voided, even for the same message, and the old one is kept', async () => {
     const pair = newPair();
-    await made(pair, 'gw.1.again');
+    await createPassword(pair, 'gw.1.again');
     const old = await clear(pair, 1);
     const stream = pdfPairStream(pair.sender, pair.recipient);
     const command = { type: 'VoidPdfPassword', by: 'operator', at: AT } as const;
     await execute(gateway.ports.ledger, pdfPairDecider, stream, command, meta());
-    assert.equal(await made(pair, 'gw.1.again'), 3);
+    assert.equal(await createPassword(pair, 'gw.1.again'), 3);
     assert.notEqual(await clear(pair, 3), old);
     assert.equal(await clear(pair, 1), old);
   });
@@ -111,7 +115,7 @@ describe('a password that a user supplies', () => {
   const given = { password: 'Über den Wölken 7', origin: 'stated', spoolId: 'gw.1.stated' } as const;
   it('replaces the generated one, once per message', async () => {
     const pair = newPair();
-    await made(pair, 'gw.1.first');
+    await createPassword(pair, 'gw.1.first');
     for (let run = 0; run < 2; run++) {
       const done = await setPassword(gateway.ports, DEFAULT_PDF_POLICY, pair, given, meta());
       assert.equal(done.kind, 'done');
@@ -130,12 +134,12 @@ describe('a password that a user supplies', () => {
 describe('the keys process', () => {
   it('shows a password to an operator only immediately after a reason is recorded', async () => {
     const pair = newPair();
-    await made(pair, 'gw.1.shown');
+    await createPassword(pair, 'gw.1.shown');
     const stream = pdfPairStream(pair.sender, pair.recipient);
     const show = (shownVersion: number): Promise<string> =>
       gateway.ports.keys.showPdfPassword({ stream, shownVersion });
     await assert.rejects(show(1), { code: 'no-such-key' });
-    const look = async (reason: string, atMs: number): Promise<number> => {
+    const showPassword = async (reason: string, atMs: number): Promise<number> => {
       const command = { type: 'ShowPdfPassword', password: 1, at: atMs } as const;
       const done = await execute(
         gateway.ports.ledger,
@@ -146,9 +150,9 @@ describe('the keys process', () => {
       );
       return done.kind === 'done' ? done.version : assert.fail(done.refusal);
     };
-    assert.equal(await show(await look('the partner lost it', Date.now())), await clear(pair, 1));
-    await assert.rejects(show(await look('', Date.now())), { code: 'malformed' });
-    await assert.rejects(show(await look('long ago', Date.now() - 3_600_000)), { code: 'malformed' });
+    assert.equal(await show(await showPassword('the partner lost it', Date.now())), await clear(pair, 1));
+    await assert.rejects(show(await showPassword('', Date.now())), { code: 'malformed' });
+    await assert.rejects(show(await showPassword('long ago', Date.now() - 3_600_000)), { code: 'malformed' });
   });
 
   it('does not reveal a password on the socket for other processes', async () => {
@@ -159,7 +163,7 @@ describe('the keys process', () => {
   it('decrypts a secret only in its own event', async () => {
     const pairA = newPair();
     const pairB = newPair();
-    await made(pairA, 'gw.1.one');
+    await createPassword(pairA, 'gw.1.one');
     await assert.rejects(clear(pairB, 1), { code: 'no-such-key' });
     const events = await gateway.ports.ledger.readStream(pdfPairStream(pairA.sender, pairA.recipient));
     const [first] = events;
@@ -178,7 +182,7 @@ describe('a login', () => {
     logIn(gateway.ports, pair, { password, messageSentAtMs: 0 }, meta({ atMs, actor: 'portal' }));
   it('is compared inside keys, tolerating how a password is passed on by telephone', async () => {
     const pair = newPair();
-    await made(pair, 'gw.1.login');
+    await createPassword(pair, 'gw.1.login');
     const password = await clear(pair, 1);
     assert.deepEqual(await attempt(pair, password.toUpperCase().replaceAll('-', ' ')), {
       kind: 'authenticated',
@@ -189,7 +193,7 @@ describe('a login', () => {
   });
   it('is not counted while the password cannot be compared', async () => {
     const pair = newPair();
-    await made(pair, 'gw.1.down');
+    await createPassword(pair, 'gw.1.down');
     const password = await clear(pair, 1);
     const ports = {
       ...gateway.ports,
@@ -204,7 +208,7 @@ describe('a login', () => {
   });
   it('is delayed longer with every wrong password, even if all arrive at once', async () => {
     const pair = newPair();
-    await made(pair, 'gw.1.guess');
+    await createPassword(pair, 'gw.1.guess');
     const guesses = await Promise.all(Array.from({ length: 8 }, (_, n) => attempt(pair, `guess ${n}`)));
     assert.equal(guesses.filter((g) => g.kind === 'wrong').length, 3);
     const right = await clear(pair, 1);

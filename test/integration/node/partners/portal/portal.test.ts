@@ -19,15 +19,15 @@ import { openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import {
   type DemoPortal,
+  demoBranding,
   demoPortal,
-  look,
   MESSAGE_KEY,
   valid,
 } from '#test/support/node/partners/portal/demo-portal.ts';
 
 const opening: LinkState = {
   kind: 'reply',
-  branding: look,
+  branding: demoBranding,
   language: 'de',
   sender: 'doctor@clinic.example',
   username: 'patient@mail.example (PDF)',
@@ -217,11 +217,11 @@ describe('the portal', () => {
         /zu viele/,
       ],
     ];
-    for (const [form, says] of cases) {
+    for (const [form, expectedText] of cases) {
       const answer = await post('reply', form, session);
       const page = await answer.text();
       assert.equal(answer.status, 422);
-      assert.match(page, says);
+      assert.match(page, expectedText);
     }
     const cutOff = await fetch(`${portal.url}/reply`, {
       method: 'POST',
@@ -266,7 +266,7 @@ describe('the portal', () => {
   });
 
   it('distinguishes an expired link, an unknown link and an unavailable back end', async () => {
-    opened = { kind: 'expired', branding: look, language: 'en' };
+    opened = { kind: 'expired', branding: demoBranding, language: 'en' };
     assert.equal((await get('answer/link')).status, 410);
     opened = { kind: 'unknown' };
     assert.equal((await get('answer/link')).status, 404);

@@ -38,21 +38,21 @@ after(async () => {
 
 const ports = () => ({ ...gateway.ports, models: new ReadModels() });
 let requests = 0;
-const by = () => {
+const asActor = () => {
   requests += 1;
   const who = { requestId: `request ${requests}`, actor: 'operator/olga', reason: 'she called' };
   return meta({ ...who, atMs: Date.now() });
 };
-const opened = (address: string, spoolId = 'gw.1.a'): Promise<WebmailAccount> => {
+const createAccount = (address: string, spoolId = 'gw.1.a'): Promise<WebmailAccount> => {
   const mail = { spoolId, sender: 'alice@example.org', invitedUntil: null };
   return openAccount(ports(), { address, suffix: '' }, FORM, mail, {
-    ...by(),
+    ...asActor(),
     requestId: `webmail|${spoolId}|${address}`,
   });
 };
 const now = async (address: string): Promise<WebmailAccount> =>
   foldStream(webmailAccountDecider, await gateway.ports.ledger.readStream(webmailAccountStream(address)));
-const opens = async (address: string, password: string): Promise<Buffer | null> => {
+const unlockWithPassword = async (address: string, password: string): Promise<Buffer | null> => {
   const { lock } = await now(address);
   return lock && decryptWithPassword(password, lock);
 };
@@ -60,8 +60,8 @@ const opens = async (address: string, password: string): Promise<Buffer | null> 
 describe('a webmail account', () => {
   it('is created once if two gateways create it at the same time', async () => {
     const both = await Promise.all([
-      opened('two@client.example', 'gw1.1.a'),
-      opened('two@client.example', 'gw2.1.b'),
+      createAccount('two@client.example', 'gw1.1.a'),
+      createAccount('two@client.example', 'gw2.1.b'),
     ]);
     assert.equal(both[0].publicKey, both[1].publicKey);
     assert.equal((await now('two@client.example')).version, 1);
@@ -69,19 +69,19 @@ describe('a webmail account', () => {
 
   it('gets a new password, which is shown once, and keeps its key', async () => {
     const address = 'mia@client.example';
-    const { password: version } = await opened(address);
+    const { password: version } = await createAccount(address);
     const first = await pdfKeys.webmailPassword({ stream: webmailAccountStream(address), version });
-    const key = await opens(address, first);
-    const reset = await resetAccount(ports(), address, FORM, by());
+    const key = await unlockWithPassword(address, first);
+    const reset = await resetAccount(ports(), address, FORM, asActor());
     assert.ok(reset.kind === 'done' && reset.password !== first);
-    assert.equal(await opens(address, first), null);
-    assert.deepEqual(await opens(address, reset.password), key);
+    assert.equal(await unlockWithPassword(address, first), null);
+    assert.deepEqual(await unlockWithPassword(address, reset.password), key);
   });
 
   it('gets one password per request, however often that is sent', async () => {
     const address = 'once@client.example';
-    await opened(address);
-    const request = by();
+    await createAccount(address);
+    const request = asActor();
     const first = await resetAccount(ports(), address, FORM, request);
     assert.deepEqual(await resetAccount(ports(), address, FORM, request), first);
     assert.equal((await now(address)).version, 2);
@@ -89,15 +89,15 @@ describe('a webmail account', () => {
 
   it('is closed, and reopened with the same key', async () => {
     const address = 'back@client.example';
-    const { publicKey } = await opened(address);
-    assert.deepEqual(await reopenAccount(ports(), address, FORM, by()), {
+    const { publicKey } = await createAccount(address);
+    assert.deepEqual(await reopenAccount(ports(), address, FORM, asActor()), {
       kind: 'refused',
       refusal: 'already-open',
     });
-    assert.deepEqual(await closeAccount(ports(), address, by()), { kind: 'done' });
-    assert.equal((await resetAccount(ports(), address, FORM, by())).kind, 'refused');
-    const again = await reopenAccount(ports(), address, FORM, by());
-    assert.ok(again.kind === 'done' && (await opens(address, again.password)));
+    assert.deepEqual(await closeAccount(ports(), address, asActor()), { kind: 'done' });
+    assert.equal((await resetAccount(ports(), address, FORM, asActor())).kind, 'refused');
+    const again = await reopenAccount(ports(), address, FORM, asActor());
+    assert.ok(again.kind === 'done' && (await unlockWithPassword(address, again.password)));
     assert.equal((await now(address)).publicKey, publicKey);
     const history = await loadAccountHistory(ports(), address);
     assert.deepEqual(
@@ -110,25 +110,25 @@ describe('a webmail account', () => {
 
   it('is created afresh if the same message is processed again after it was closed', async () => {
     const address = 'next@client.example';
-    const { publicKey } = await opened(address);
-    await closeAccount(ports(), address, by());
-    const next = await opened(address);
+    const { publicKey } = await createAccount(address);
+    await closeAccount(ports(), address, asActor());
+    const next = await createAccount(address);
     assert.equal(next.status, 'open');
     assert.notEqual(next.publicKey, publicKey);
   });
 
   it('is listed with its state', async () => {
     const accounts = await Promise.all(['mia', 'back', 'two'].map((name) => now(`${name}@client.example`)));
-    await closeAccount(ports(), 'two@client.example', by());
+    await closeAccount(ports(), 'two@client.example', asActor());
     const rows = listAccounts(new ReadModels(), [...accounts.slice(0, 2), await now('two@client.example')]);
     assert.deepEqual(rows.map(({ state }) => state).sort(), ['closed', 'told', 'told']);
   });
 
   it('that does not exist cannot be changed', async () => {
     const refused = { kind: 'refused', refusal: 'unknown' };
-    assert.deepEqual(await resetAccount(ports(), 'nobody@client.example', FORM, by()), refused);
-    assert.deepEqual(await reopenAccount(ports(), 'nobody@client.example', FORM, by()), refused);
-    assert.deepEqual(await closeAccount(ports(), 'nobody@client.example', by()), refused);
+    assert.deepEqual(await resetAccount(ports(), 'nobody@client.example', FORM, asActor()), refused);
+    assert.deepEqual(await reopenAccount(ports(), 'nobody@client.example', FORM, asActor()), refused);
+    assert.deepEqual(await closeAccount(ports(), 'nobody@client.example', asActor()), refused);
     assert.deepEqual(await loadAccountHistory(ports(), 'nobody@client.example'), []);
   });
 });

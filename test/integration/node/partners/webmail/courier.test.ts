@@ -25,7 +25,7 @@ beforeEach(async () => {
 });
 afterEach(() => Promise.all([gateway.remove(), server.remove()]));
 
-const soon = (holds: () => boolean | Promise<boolean>): Promise<void> =>
+const waitUntil = (holds: () => boolean | Promise<boolean>): Promise<void> =>
   until(holds, SOON_MS, () => JSON.stringify([gateway.state(), gateway.posts(), server.posts.list()]));
 const problem = (name: string) =>
   gateway.state().servers.find((entry) => entry.name === name)?.problem ?? null;
@@ -33,15 +33,15 @@ const problem = (name: string) =>
 describe('the courier', () => {
   it('pairs, sends the settings, and fetches a post, which counts as sent once the pipeline has it', async () => {
     gateway.follow(await server.wayAs('dmz'));
-    await soon(() => server.settings() !== null);
+    await waitUntil(() => server.settings() !== null);
     assert.deepEqual(server.settings(), settingsNamed());
     server.write('a.1', 'an answer');
     const isCollected = server.posts.waitUntilCollected('a.1');
-    await soon(() => gateway.posts().includes('a.1.sgf'));
+    await waitUntil(() => gateway.posts().includes('a.1.sgf'));
     assert.equal(await isCollected, false, 'a copy on the same machine does not count');
     assert.equal(server.posts.list().length, 1);
     gateway.mark('a.1', 'taken');
-    await soon(() => server.posts.list().length === 0 && gateway.posts().length === 0);
+    await waitUntil(() => server.posts.list().length === 0 && gateway.posts().length === 0);
     assert.equal(await server.posts.waitUntilCollected('a.1'), true);
   });
 
@@ -56,24 +56,24 @@ describe('the courier', () => {
       if (step === 0) server = await server.again();
       server.write(name, 'an answer');
       if (step === 1) gateway = await gateway.again();
-      await soon(isAt(1));
+      await waitUntil(isAt(1));
       if (step === 2) server = await server.again();
       gateway.mark(name, 'taken');
       if (step === 3) gateway = await gateway.again();
-      await soon(() => server.posts.list().length === 0);
-      await soon(isAt(0));
+      await waitUntil(() => server.posts.list().length === 0);
+      await waitUntil(isAt(0));
     }
   });
 
   it('keeps an unacceptable post on the gateway, reports it, and continues with the others', async () => {
     gateway.follow(await server.wayAs('dmz'));
     server.write('a.bad', 'nonsense');
-    await soon(() => gateway.posts().includes('a.bad.sgf'));
+    await waitUntil(() => gateway.posts().includes('a.bad.sgf'));
     gateway.mark('a.bad', 'refused');
     server.write('a.good', 'an answer');
-    await soon(() => gateway.posts().includes('a.good.sgf') && server.posts.list().length === 1);
+    await waitUntil(() => gateway.posts().includes('a.good.sgf') && server.posts.list().length === 1);
     server.write('a.next', 'an answer');
-    await soon(() => gateway.state().refusedPosts === 1);
+    await waitUntil(() => gateway.state().refusedPosts === 1);
     assert.ok(gateway.posts().includes('a.bad.sgf.refused'));
   });
 
@@ -83,11 +83,11 @@ describe('the courier', () => {
     const other = await testCourier(undefined, 'two');
     try {
       gateway.follow(route);
-      await soon(() => server.settings() !== null);
+      await waitUntil(() => server.settings() !== null);
       other.follow(route);
-      await soon(() => other.state().servers[0]?.problem === null);
+      await waitUntil(() => other.state().servers[0]?.problem === null);
       for (let i = 0; i < 10; i++) server.write(`a.${i}`, 'an answer');
-      await soon(() => gateway.posts().length + other.posts().length >= 10);
+      await waitUntil(() => gateway.posts().length + other.posts().length >= 10);
       for (const name of other.posts()) assert.ok(!gateway.posts().includes(name), name);
       assert.equal(gateway.posts().length + other.posts().length, 10);
     } finally {
@@ -99,18 +99,18 @@ describe('the courier', () => {
     const route = await server.wayAs('dmz', await createTlsIdentity('both', Date.now()));
     gateway.follow(route);
     server.write('a.1', 'an answer');
-    await soon(() => gateway.posts().includes('a.1.sgf'));
+    await waitUntil(() => gateway.posts().includes('a.1.sgf'));
     gateway.mark('a.1', 'unknown');
-    await soon(() => gateway.posts().includes('a.1.sgf'));
+    await waitUntil(() => gateway.posts().includes('a.1.sgf'));
     const other = await testCourier(undefined, 'two');
     try {
       other.follow(route);
-      await soon(() => other.state().servers[0]?.problem === null);
+      await waitUntil(() => other.state().servers[0]?.problem === null);
       assert.deepEqual(other.posts(), []);
       gateway.mark('a.1', 'unknown');
-      await soon(() => other.posts().includes('a.1.sgf') && gateway.posts().length === 0);
+      await waitUntil(() => other.posts().includes('a.1.sgf') && gateway.posts().length === 0);
       other.mark('a.1', 'taken');
-      await soon(() => server.posts.list().length === 0);
+      await waitUntil(() => server.posts.list().length === 0);
       assert.deepEqual(gateway.posts(), []);
     } finally {
       await other.remove();
@@ -133,18 +133,18 @@ describe('a failing webmail server', () => {
     const stranger = { ...route, name: 'stranger', fingerprint: '0'.repeat(64) };
     gateway.follow(route, { ...route, name: 'mute', port: mutePort }, stranger);
     server.write('a.1', 'an answer');
-    await soon(() => gateway.posts().length === 1);
-    await soon(() => problem('stranger')?.kind === 'another');
-    await soon(() => problem('mute')?.kind === 'away');
+    await waitUntil(() => gateway.posts().length === 1);
+    await waitUntil(() => problem('stranger')?.kind === 'another');
+    await waitUntil(() => problem('mute')?.kind === 'away');
     assert.equal(problem('well'), null);
   });
 
   it('is reported when it has forgotten the gateways, and when it recovers', async () => {
     const route = await server.wayAs('dmz');
     gateway.follow({ ...route, secret: 'x'.repeat(43) });
-    await soon(() => problem('dmz')?.kind === 'unknown');
+    await waitUntil(() => problem('dmz')?.kind === 'unknown');
     gateway.follow(route);
-    await soon(() => problem('dmz') === null && gateway.back.includes('dmz'));
+    await waitUntil(() => problem('dmz') === null && gateway.back.includes('dmz'));
     const { seenAtMs, counts } = gateway.state().servers[0] ?? assert.fail();
     assert.ok(seenAtMs !== null && counts?.mailboxes === 0);
   });

@@ -35,14 +35,14 @@ beforeEach(async () => {
   [server, gateway] = await Promise.all([testServer(), testCourier()]);
   route = await server.wayAs('dmz');
   gateway.follow(route);
-  await paired();
+  await waitUntilPaired();
 });
 afterEach(async () => {
   for (const link of links.splice(0)) link.drop();
   await Promise.all([gateway.remove(), server.remove()]);
 });
 
-const paired = (): Promise<void> =>
+const waitUntilPaired = (): Promise<void> =>
   until(
     () => server.settings() !== null,
     SOON_MS,
@@ -57,13 +57,13 @@ async function link(to: WebmailRoute = route): Promise<Connection> {
   return opened;
 }
 
-const deliveryOf = (name: string): Delivery => ({
+const buildDelivery = (name: string): Delivery => ({
   v: 1,
   record: mailboxRecord(),
   item: { name, atMs: 1000, expiresAtMs: null },
 });
 
-function framed(header: object, sealed: Uint8Array): Buffer {
+function buildFrame(header: object, sealed: Uint8Array): Buffer {
   const text = Buffer.from(JSON.stringify(header));
   const front = Buffer.alloc(4);
   front.writeUInt32BE(text.length);
@@ -75,21 +75,21 @@ async function deliver(to: Connection, content: Buffer | Readable, sizeBytes: nu
   return `${answers[0]?.outcome} ${answers[0]?.status}`;
 }
 
-async function sizeOf(name: string): Promise<number | null> {
+async function readSize(name: string): Promise<number | null> {
   const row = await server.store.getItem(MAILBOX, name);
   return row && statSync(server.store.filePath(MAILBOX, row)).size;
 }
 
 describe('a message for a mailbox', () => {
   it('of 50 MB is stored in full, and only once if it is sent again', async () => {
-    const mail = framed(deliveryOf('m.large'), randomBytes(LARGE_BYTES));
+    const mail = buildFrame(buildDelivery('m.large'), randomBytes(LARGE_BYTES));
     const to = await link();
     assert.equal(
       await deliver(to, Readable.from([mail], { objectMode: false }), mail.length),
       'accepted 2.0.0',
     );
     assert.equal(await deliver(to, mail, mail.length), 'accepted 2.0.0');
-    assert.equal(await sizeOf('m.large'), LARGE_BYTES);
+    assert.equal(await readSize('m.large'), LARGE_BYTES);
     assert.equal(server.store.counts.items, 1);
     assert.ok(
       to.capabilities.sizeBytesMax > LARGE_BYTES,
@@ -98,7 +98,7 @@ describe('a message for a mailbox', () => {
   });
 
   it('is not stored if the connection drops, and is stored when it is sent again', async () => {
-    const mail = framed(deliveryOf('m.1'), randomBytes(3 * 1024 * 1024));
+    const mail = buildFrame(buildDelivery('m.1'), randomBytes(3 * 1024 * 1024));
     const first = await link();
     const half = Readable.from(
       (async function* () {
@@ -108,13 +108,13 @@ describe('a message for a mailbox', () => {
       { objectMode: false },
     );
     assert.match(await deliver(first, half, mail.length), /^deferred/);
-    assert.equal(await sizeOf('m.1'), null);
+    assert.equal(await readSize('m.1'), null);
     assert.equal(await deliver(await link(), mail, mail.length), 'accepted 2.0.0');
-    assert.equal(await sizeOf('m.1'), 3 * 1024 * 1024);
+    assert.equal(await readSize('m.1'), 3 * 1024 * 1024);
   });
 
   it('that cannot be read to its end is reported as damaged, not as a dropped connection', async () => {
-    const mail = framed(deliveryOf('m.1'), randomBytes(3 * 1024 * 1024));
+    const mail = buildFrame(buildDelivery('m.1'), randomBytes(3 * 1024 * 1024));
     const damaged = Readable.from(
       (function* () {
         yield mail.subarray(0, mail.length / 2);
@@ -124,7 +124,7 @@ describe('a message for a mailbox', () => {
     );
     const { termination } = await (await link()).deliver(TO_MIA, damaged, mail.length);
     assert.equal(termination, 'unreadable');
-    assert.equal(await sizeOf('m.1'), null);
+    assert.equal(await readSize('m.1'), null);
   });
 
   it('waits while the disk is full', async () => {
@@ -134,8 +134,8 @@ describe('a message for a mailbox', () => {
     server = await testServer(folder, { port, identity, freeBytesMin: Number.MAX_SAFE_INTEGER });
     route = await server.wayAs('dmz');
     gateway.follow(route);
-    await paired();
-    const mail = framed(deliveryOf('m.1'), randomBytes(5 * 1024 * 1024));
+    await waitUntilPaired();
+    const mail = buildFrame(buildDelivery('m.1'), randomBytes(5 * 1024 * 1024));
     const stream = Readable.from([mail], { objectMode: false });
     assert.equal(await deliver(await link(), stream, mail.length), 'deferred 4.3.1');
     await until(
@@ -150,8 +150,8 @@ describe('a message for a mailbox', () => {
     server.store.onUnreadable = (_mailbox, { name }) => void unreadable.push(name);
     const anew = mailboxRecord(MAILBOX, { series: 2, changes: 2, publicKey: 'n'.repeat(43) });
     const to = await link();
-    for (const delivery of [{ ...deliveryOf('m.new'), record: anew }, deliveryOf('m.old')]) {
-      const mail = framed(delivery, Buffer.from('sealed'));
+    for (const delivery of [{ ...buildDelivery('m.new'), record: anew }, buildDelivery('m.old')]) {
+      const mail = buildFrame(delivery, Buffer.from('sealed'));
       assert.equal(await deliver(to, mail, mail.length), 'accepted 2.0.0');
     }
     assert.deepEqual(unreadable, ['m.old']);
@@ -167,15 +167,15 @@ describe('a message for a mailbox', () => {
       /a different server answers at this address/,
     );
     const { certificate, key } = await createTlsIdentity('stranger', Date.now());
-    const mail = framed(deliveryOf('m.1'), Buffer.from('x'));
+    const mail = buildFrame(buildDelivery('m.1'), Buffer.from('x'));
     const stranger = await link({ ...route, identity: { certificate, key } });
     assert.equal(await deliver(stranger, mail, mail.length), 'deferred 4.7.0');
   });
 
   it('is rejected if it is invalid, and the server continues', async () => {
-    const wrong = [Buffer.alloc(0), Buffer.from('GET / HTTP/1.1'), framed({ v: 2 }, Buffer.alloc(9))];
+    const wrong = [Buffer.alloc(0), Buffer.from('GET / HTTP/1.1'), buildFrame({ v: 2 }, Buffer.alloc(9))];
     for (const bytes of wrong) assert.match(await deliver(await link(), bytes, bytes.length), /^deferred/);
-    const mail = framed(deliveryOf('m.1'), Buffer.from('sealed'));
+    const mail = buildFrame(buildDelivery('m.1'), Buffer.from('sealed'));
     assert.equal(await deliver(await link(), mail, mail.length), 'accepted 2.0.0');
     const row = (await server.store.getItem(MAILBOX, 'm.1')) ?? assert.fail();
     assert.equal(readFileSync(server.store.filePath(MAILBOX, row), 'utf8'), 'sealed');
@@ -185,7 +185,7 @@ describe('a message for a mailbox', () => {
 describe('the metadata that a gateway sends with a message', () => {
   it('is read in full, however the network fragments it', async () => {
     const sealed = randomBytes(300);
-    const mail = framed(deliveryOf('m.1'), sealed);
+    const mail = buildFrame(buildDelivery('m.1'), sealed);
     await fc.assert(
       fc.property(fc.array(fc.nat(mail.length), { maxLength: 8 }), async (cuts) => {
         const at = [0, ...cuts.sort((a, b) => a - b), mail.length];
@@ -193,7 +193,7 @@ describe('the metadata that a gateway sends with a message', () => {
         const { delivery, rest } = await readDelivery(Readable.from(pieces, { objectMode: false }));
         const read: Uint8Array[] = [];
         for await (const piece of rest) read.push(piece);
-        assert.deepEqual(delivery, deliveryOf('m.1'));
+        assert.deepEqual(delivery, buildDelivery('m.1'));
         assert.deepEqual(Buffer.concat(read), sealed);
       }),
       { seed: 1 },

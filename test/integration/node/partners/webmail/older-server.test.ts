@@ -18,15 +18,15 @@ it('withholds newer settings until the server is upgraded, and reports that', as
   const hosts = [{ host: 'secure.kern.example', pem: null }];
   gateway.courier.update({ v: 1, servers: [await server.wayAs('dmz')], settings, hosts, needsUpgrade: true });
   const state = () => gateway.state().servers[0];
-  const soon = (holds: () => boolean) => until(holds, SOON_MS, () => JSON.stringify(state()));
+  const waitUntil = (holds: () => boolean) => until(holds, SOON_MS, () => JSON.stringify(state()));
 
-  await soon(() => state()?.isOutdated === true);
+  await waitUntil(() => state()?.isOutdated === true);
   assert.deepEqual(server.settings(), settingsNamed());
   assert.deepEqual(server.hosts.current(), []);
 
   Reflect.deleteProperty(WEBMAIL_FEATURES, Symbol.iterator);
   server = await server.again();
-  await soon(() => state()?.problem === null && state()?.isOutdated === undefined);
+  await waitUntil(() => state()?.problem === null && state()?.isOutdated === undefined);
   assert.deepEqual(server.settings(), settings);
   assert.deepEqual(server.hosts.current(), hosts);
 });

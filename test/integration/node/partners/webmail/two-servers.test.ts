@@ -16,7 +16,7 @@ import {
   MAILBOX,
   mailboxRecord,
   mailNamed,
-  octets,
+  streamText,
 } from '#test/support/node/partners/webmail/store-folder.ts';
 
 const SOON_MS = 60_000;
@@ -31,13 +31,13 @@ afterEach(() => Promise.all([gateway.remove(), first.remove(), second.remove()])
 
 const followBoth = async (): Promise<void> =>
   gateway.follow(await first.wayAs('one'), await second.wayAs('two'));
-const soon = (holds: () => boolean | Promise<boolean>): Promise<void> =>
+const waitUntil = (holds: () => boolean | Promise<boolean>): Promise<void> =>
   until(holds, SOON_MS, () => JSON.stringify(gateway.state()));
 
-const stateOf = (server: string) => gateway.state().servers.find(({ name }) => name === server);
+const getState = (server: string) => gateway.state().servers.find(({ name }) => name === server);
 
 /** The complete state of the mailbox, with rows by name. */
-async function stand(store: MailboxStore): Promise<object> {
+async function snapshotStore(store: MailboxStore): Promise<object> {
   const items = await store.listItems(MAILBOX);
   const texts = items.map((row) => [
     row.name,
@@ -47,7 +47,9 @@ async function stand(store: MailboxStore): Promise<object> {
 }
 
 async function areSame(): Promise<boolean> {
-  const [a, b] = await Promise.all([stand(first.store), stand(second.store)]).catch(() => [1, 2]);
+  const [a, b] = await Promise.all([snapshotStore(first.store), snapshotStore(second.store)]).catch(() => [
+    1, 2,
+  ]);
   return isDeepStrictEqual(a, b);
 }
 
@@ -60,7 +62,7 @@ describe('a change that a user waits for', () => {
 
   it('is on the other server when it is confirmed', async (t) => {
     await followBoth();
-    await soon(arePolled(2));
+    await waitUntil(arePolled(2));
     let copy: Promise<unknown> | undefined;
     t.mock.method(first.awaitedRows, 'confirm', (id: string) => {
       copy ??= second.store.getMailbox(MAILBOX);
@@ -74,8 +76,8 @@ describe('a change that a user waits for', () => {
   it('is confirmed without a copy if the other server is known to be down', async (t) => {
     await second.stop();
     await followBoth();
-    await soon(arePolled(1));
-    await soon(() => stateOf('two')?.problem?.kind === 'away');
+    await waitUntil(arePolled(1));
+    await waitUntil(() => getState('two')?.problem?.kind === 'away');
     const confirm = t.mock.method(first.awaitedRows, 'confirm');
     await waitForCopy();
     assert.notEqual(confirm.mock.callCount(), 0);
@@ -84,7 +86,7 @@ describe('a change that a user waits for', () => {
   it('is not confirmed if the copy fails, but the wait ends', async (t) => {
     t.mock.method(second.store, 'mergeMailbox', () => Promise.reject(new Error('I/O error')));
     await followBoth();
-    await soon(arePolled(2));
+    await waitUntil(arePolled(2));
     const confirm = t.mock.method(first.awaitedRows, 'confirm');
     await waitForCopy();
     assert.equal(confirm.mock.callCount(), 0);
@@ -96,12 +98,13 @@ describe('two webmail servers', () => {
   it('converge after a partition: messages, flags, drafts, deletions and passwords', async () => {
     for (const { store } of [first, second]) {
       await store.putMailbox(mailboxRecord());
-      for (const name of ['m.both', 'm.removed']) await store.putItem(MAILBOX, mailNamed(name), octets(name));
+      for (const name of ['m.both', 'm.removed'])
+        await store.putItem(MAILBOX, mailNamed(name), streamText(name));
     }
-    await first.store.putItem(MAILBOX, mailNamed('m.one'), octets('only one had it'));
-    await first.store.putItem(MAILBOX, mailNamed('d.text', { version: 2 }), octets('written at one'));
-    await second.store.putItem(MAILBOX, mailNamed('d.text', { version: 2 }), octets('written at two'));
-    await second.store.putItem(MAILBOX, mailNamed('s.sent'), octets('sent'));
+    await first.store.putItem(MAILBOX, mailNamed('m.one'), streamText('only one had it'));
+    await first.store.putItem(MAILBOX, mailNamed('d.text', { version: 2 }), streamText('written at one'));
+    await second.store.putItem(MAILBOX, mailNamed('d.text', { version: 2 }), streamText('written at two'));
+    await second.store.putItem(MAILBOX, mailNamed('s.sent'), streamText('sent'));
     await second.store.setChosenPassword(MAILBOX, chosenLock, 50);
     const read = (await first.store.getItem(MAILBOX, 'm.both')) ?? assert.fail();
     await first.store.mergeItem(MAILBOX, { ...read, readAtMs: 20 });
@@ -109,7 +112,7 @@ describe('two webmail servers', () => {
     const removed = (await second.store.getItem(MAILBOX, 'm.removed')) ?? assert.fail();
     await second.store.mergeItem(MAILBOX, { ...removed, goneAtMs: 40 });
     await followBoth();
-    await soon(areSame);
+    await waitUntil(areSame);
     assert.deepEqual((await first.store.listItems(MAILBOX)).map(({ name }) => name).sort(), [
       'd.text',
       'm.both',
@@ -127,26 +130,26 @@ describe('two webmail servers', () => {
     const { putItem } = second.store;
     second.store.putItem = () => assert.fail('not taken');
     await first.store.putMailbox(mailboxRecord());
-    await first.store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
+    await first.store.putItem(MAILBOX, mailNamed('m.1'), streamText('sealed'));
     await followBoth();
-    await soon(() => gateway.state().servers.some(({ behindSinceMs }) => behindSinceMs !== null));
+    await waitUntil(() => gateway.state().servers.some(({ behindSinceMs }) => behindSinceMs !== null));
     assert.deepEqual(gateway.state().servers[1]?.hasAllOf, undefined);
     second.store.putItem = putItem;
-    await soon(() => isDeepStrictEqual(copies(), [['two'], ['one']]));
+    await waitUntil(() => isDeepStrictEqual(copies(), [['two'], ['one']]));
     assert.ok(await areSame());
   });
 
   it('transfer nothing when they are in sync', async () => {
     await first.store.putMailbox(mailboxRecord());
     await followBoth();
-    await soon(areSame);
+    await waitUntil(areSame);
     const before = [first.store.lastChangeNumber, second.store.lastChangeNumber];
     await first.store.setChosenPassword(MAILBOX, chosenLock, 50);
-    await soon(areSame);
+    await waitUntil(areSame);
     assert.ok(first.store.lastChangeNumber > (before[0] ?? 0));
     const after = [first.store.lastChangeNumber, second.store.lastChangeNumber];
     await second.store.putMailbox(mailboxRecord('b'.repeat(32)));
-    await soon(async () => (await first.store.getMailbox('b'.repeat(32))) !== null);
+    await waitUntil(async () => (await first.store.getMailbox('b'.repeat(32))) !== null);
     assert.equal(
       (await first.store.listChanges(after[0] ?? 0, 10)).length,
       1,
@@ -157,19 +160,20 @@ describe('two webmail servers', () => {
   it('are two again after one is lost, with all passwords', async () => {
     await first.store.putMailbox(mailboxRecord());
     await first.store.setChosenPassword(MAILBOX, chosenLock, 50);
-    for (let i = 0; i < 30; i++) await first.store.putItem(MAILBOX, mailNamed(`m.${i}`), octets(`mail ${i}`));
+    for (let i = 0; i < 30; i++)
+      await first.store.putItem(MAILBOX, mailNamed(`m.${i}`), streamText(`mail ${i}`));
     await followBoth();
-    await soon(areSame);
+    await waitUntil(areSame);
     await first.remove();
-    await soon(() =>
+    await waitUntil(() =>
       gateway.state().servers.some(({ name, problem }) => name === 'one' && problem?.kind === 'away'),
     );
     first = await testServer();
     gateway.follow(await first.wayAs('new'), await second.wayAs('two'));
-    await soon(areSame);
+    await waitUntil(areSame);
     assert.equal((await first.store.listItems(MAILBOX)).length, 30);
     assert.deepEqual((await first.store.getMailbox(MAILBOX))?.chosen?.lock, chosenLock);
-    await soon(() => gateway.state().servers.every(({ problem }) => problem === null));
+    await waitUntil(() => gateway.state().servers.every(({ problem }) => problem === null));
   });
 
   it('count failed sign-ins together, and have the same messages even if one does not accept the counts', async () => {
@@ -178,21 +182,21 @@ describe('two webmail servers', () => {
     first.failed.beginAttempt('mia', 'net', Date.now());
     await first.store.putMailbox(mailboxRecord());
     await followBoth();
-    await soon(areSame);
+    await waitUntil(areSame);
     second.failed.merge = merge;
     await first.store.putMailbox(mailboxRecord('b'.repeat(32)));
-    await soon(() => second.failed.listSince('').failures.some(([, account]) => account === 'mia'));
+    await waitUntil(() => second.failed.listSince('').failures.some(([, account]) => account === 'mia'));
   });
 
   it("restore files that the other's disk has lost", async () => {
     for (const { store } of [first, second]) {
       await store.putMailbox(mailboxRecord());
-      await store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
+      await store.putItem(MAILBOX, mailNamed('m.1'), streamText('sealed'));
     }
     const row = (await first.store.getItem(MAILBOX, 'm.1')) ?? assert.fail();
     rmSync(first.store.filePath(MAILBOX, row));
     first.lost.push({ mailbox: MAILBOX, row });
     await followBoth();
-    await soon(areSame);
+    await waitUntil(areSame);
   });
 });

@@ -47,7 +47,7 @@ async function waitForModels(): Promise<void> {
 }
 
 /** As the admin API creates them: sealed, with their own key. */
-async function accountOf(contact: string | null): Promise<ExternalIssuer['account']> {
+async function createAccount(contact: string | null): Promise<ExternalIssuer['account']> {
   const { privateKey } = await crypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-256' }, true, [
     'sign',
   ]);
@@ -73,7 +73,7 @@ before(async () => {
     url,
     trust,
     user,
-    account: await accountOf('a@example.org'),
+    account: await createAccount('a@example.org'),
   });
 });
 beforeEach(() => {
@@ -102,7 +102,7 @@ function ports(): IssuerPorts {
   };
 }
 
-function ask(address: string, by = issuer): Promise<EnrolmentResult> {
+function requestCertificate(address: string, by = issuer): Promise<EnrolmentResult> {
   const user = { address, name: '', reuseRejectedKey: true };
   return requestFromIssuer(ports(), SETTINGS, by, user, meta({ atMs: nowMs }));
 }
@@ -129,7 +129,7 @@ async function answerMail(spoolId = `mail-${sent.length}`): Promise<string | nul
 
 async function untilSent(address: string, mails: number): Promise<void> {
   while (sent.length < mails) {
-    const end = await ask(address);
+    const end = await requestCertificate(address);
     assert.ok(end.kind === 'waits' && end.why === '', JSON.stringify(end));
     nowMs = Math.max(nowMs, end.askAtMs);
   }
@@ -138,7 +138,7 @@ async function untilSent(address: string, mails: number): Promise<void> {
 /** Polls whenever a poll is due. */
 async function until(address: string, wanted: EnrolmentResult['kind']): Promise<EnrolmentResult> {
   for (let tries = 0; tries < 10; tries += 1) {
-    const end = await ask(address);
+    const end = await requestCertificate(address);
     if (end.kind !== 'waits') {
       assert.equal(end.kind, wanted, JSON.stringify(end));
       return end;
@@ -151,7 +151,7 @@ async function until(address: string, wanted: EnrolmentResult['kind']): Promise<
 describe('an ACME CA', () => {
   it('issues once its challenge email is answered, and again before expiry', async () => {
     const ann = 'ann@example.org';
-    assert.equal((await ask(ann)).kind, 'waits');
+    assert.equal((await requestCertificate(ann)).kind, 'waits');
     await answerMail();
     const first = await until(ann, 'issued');
     await waitForModels();
@@ -159,7 +159,7 @@ describe('an ACME CA', () => {
       models.users.findEnrolled(ann)?.smime?.signature.certificate,
       first.kind === 'issued' && first.certificate,
     );
-    await ask(ann);
+    await requestCertificate(ann);
     await answerMail();
     assert.notDeepEqual(await until(ann, 'issued'), first);
     assert.deepEqual(server.contacts, ['mailto:a@example.org']);
@@ -170,7 +170,7 @@ describe('an ACME CA', () => {
     const from = nowMs;
     let questions = 0;
     while (nowMs < from + DAY) {
-      const end = await ask(ben);
+      const end = await requestCertificate(ben);
       assert.ok(end.kind === 'waits' && end.why === '');
       nowMs = end.askAtMs;
       questions += 1;
@@ -185,7 +185,7 @@ describe('an ACME CA', () => {
 
   it('that sends its email twice gets one reply', async () => {
     const cleo = 'cleo@example.org';
-    await ask(cleo);
+    await requestCertificate(cleo);
     const response = await answerMail('first');
     assert.equal(await answerMail('second'), null);
     assert.ok(response);
@@ -194,7 +194,7 @@ describe('an ACME CA', () => {
 
   it('cannot be used to flood the log: repeated forgeries of its emails add one event', async () => {
     const iris = 'iris@example.org';
-    await ask(iris);
+    await requestCertificate(iris);
     await waitForModels();
     const { ledger } = gateway.ports;
     const answers = createChallengeHandler({
@@ -216,7 +216,7 @@ describe('an ACME CA', () => {
   it('may join both parts of the token as they are written', async () => {
     const dan = 'dan@example.org';
     server.join('text');
-    await ask(dan);
+    await requestCertificate(dan);
     await answerMail();
     await untilSent(dan, 2);
     await answerMail();
@@ -227,7 +227,7 @@ describe('an ACME CA', () => {
 describe('a failing ACME CA', () => {
   const eve = 'eve@example.org';
   const lastFailure = async (): Promise<[string, string, number]> => {
-    const end = await ask(eve);
+    const end = await requestCertificate(eve);
     return [end.kind, 'why' in end ? end.why : '', end.kind === 'waits' ? end.askAtMs - nowMs : 0];
   };
 
@@ -246,7 +246,7 @@ describe('a failing ACME CA', () => {
 
   it('keeps the order, whatever fails along the way', async () => {
     server.answerWith(null);
-    await ask(eve);
+    await requestCertificate(eve);
     server.answerWith((resource) => (resource === 'order' ? { status: 500, detail: 'Database away' } : null));
     nowMs += 20 * MINUTE;
     assert.deepEqual((await lastFailure()).slice(0, 2), ['waits', 'Database away']);
@@ -259,21 +259,27 @@ describe('a failing ACME CA', () => {
   it('that refuses is reported with the reason, and gets a new order next time', async () => {
     const refusal = { status: 403, type: 'rejectedIdentifier', detail: 'Not your domain' };
     server.answerWith((resource) => (resource === 'order' ? refusal : null));
-    assert.deepEqual(await ask('fay@example.org'), { kind: 'refused', why: 'Not your domain' });
+    assert.deepEqual(await requestCertificate('fay@example.org'), {
+      kind: 'refused',
+      why: 'Not your domain',
+    });
     server.answerWith(null);
-    await ask('fay@example.org');
+    await requestCertificate('fay@example.org');
     const order = server.orders.at(-1)!;
     Object.assign(order, { status: 'invalid', problem: { type: 'x', detail: 'The mail was not answered' } });
     nowMs += 20 * MINUTE;
-    assert.deepEqual(await ask('fay@example.org'), { kind: 'refused', why: 'The mail was not answered' });
-    await ask('fay@example.org');
+    assert.deepEqual(await requestCertificate('fay@example.org'), {
+      kind: 'refused',
+      why: 'The mail was not answered',
+    });
+    await requestCertificate('fay@example.org');
     await answerMail();
     await until('fay@example.org', 'issued');
   });
 
   it('that no longer knows the account is asked with a new one', async () => {
-    await ask('gus@example.org');
-    await connect({ account: await accountOf(null) });
+    await requestCertificate('gus@example.org');
+    await connect({ account: await createAccount(null) });
     nowMs += 20 * MINUTE;
     await untilSent('gus@example.org', 2);
     await answerMail();
@@ -284,7 +290,7 @@ describe('a failing ACME CA', () => {
     const from = nowMs;
     const placed = server.orders.length;
     while (nowMs < from + DAY) {
-      const end = await ask('ivo@example.org');
+      const end = await requestCertificate('ivo@example.org');
       assert.ok(end.kind === 'waits' && end.why === '', JSON.stringify(end));
       Object.assign(server.orders.at(-1)!, { account: 'nobody' });
       nowMs = Math.max(end.askAtMs, nowMs + 10_000); // As often as users are scanned.
@@ -293,7 +299,11 @@ describe('a failing ACME CA', () => {
   });
 
   it('rejects an account without its external binding', async () => {
-    const end = await ask('hal@example.org', { ...issuer, user: null, account: await accountOf(null) });
+    const end = await requestCertificate('hal@example.org', {
+      ...issuer,
+      user: null,
+      account: await createAccount(null),
+    });
     assert.ok(end.kind === 'waits' && end.why === 'Contract missing', JSON.stringify(end));
   });
 });

@@ -88,9 +88,9 @@ describe('a CA in an HSM', () => {
       opensslVerdict({ leaf: await certificateOf(sha256), ...chain, crl });
     assert.equal(await verdict(smime.encryption.certificate), 'OK');
     assert.match(await verdict(smime.signature.certificate), /revoked/);
-    const made = (await gateway.events()).filter(({ kind }) => kind === 'KeyGenerated');
-    assert.equal(made.length, 5);
-    for (const { stream, schema } of made) {
+    const generated = (await gateway.events()).filter(({ kind }) => kind === 'KeyGenerated');
+    assert.equal(generated.length, 5);
+    for (const { stream, schema } of generated) {
       const key = foldStream(keyRecordDecider, await gateway.ports.ledger.readStream(stream));
       assert.ok(key.status !== 'absent' && key.facts.secret === undefined && key.facts.resident);
       assert.equal(schema, 2);
@@ -158,9 +158,9 @@ describe('keys that another gateway has generated', () => {
     const follow = async (): Promise<void> => {
       for (const event of await gateway.events()) ownKeys.apply(event);
     };
-    const asked: string[] = [];
+    const checkedKeys: string[] = [];
     const testHsmKey = (request: { keyId: string }) => {
-      asked.push(request.keyId);
+      checkedKeys.push(request.keyId);
       return gateway.ports.keys.testHsmKey(request);
     };
     let nowMs = AT;
@@ -177,15 +177,15 @@ describe('keys that another gateway has generated', () => {
     assert.equal(ownKeys.get('shared')?.facts.resident?.['gateway-1'], shared.uri);
     assert.deepEqual(Object.keys(ownKeys.get('namesake')?.facts.resident ?? {}), ['gateway-2']);
 
-    const askedAfter = async (ms: number, which: 'due' | 'all' = 'due'): Promise<string[]> => {
+    const listKeysCheckedAfter = async (ms: number, which: 'due' | 'all' = 'due'): Promise<string[]> => {
       nowMs += ms;
-      asked.length = 0;
+      checkedKeys.length = 0;
       await search.check(which);
-      return asked.filter((keyId) => !ownKeys.get(keyId)?.facts.resident?.['gateway-1']);
+      return checkedKeys.filter((keyId) => !ownKeys.get(keyId)?.facts.resident?.['gateway-1']);
     };
-    assert.deepEqual(await askedAfter(59_000), []);
-    assert.deepEqual(await askedAfter(1000), ['namesake', 'elsewhere']);
-    assert.deepEqual(await askedAfter(60_000), []);
-    assert.deepEqual(await askedAfter(0, 'all'), ['namesake', 'elsewhere']);
+    assert.deepEqual(await listKeysCheckedAfter(59_000), []);
+    assert.deepEqual(await listKeysCheckedAfter(1000), ['namesake', 'elsewhere']);
+    assert.deepEqual(await listKeysCheckedAfter(60_000), []);
+    assert.deepEqual(await listKeysCheckedAfter(0, 'all'), ['namesake', 'elsewhere']);
   });
 });

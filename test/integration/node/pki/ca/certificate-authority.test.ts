@@ -38,7 +38,7 @@ after(() => gateway.stop());
 
 const authority = () => createCertificateAuthority(gateway.ports, SETTINGS);
 
-async function equipped(address: string, atMs = AT): Promise<SmimeKeys> {
+async function enrolUser(address: string, atMs = AT): Promise<SmimeKeys> {
   const result = await authority().enrol({ address, name: 'Someone' }, meta({ atMs }));
   assert.equal(result.kind, 'done', result.kind === 'refused' ? result.refusal : '');
   return result.kind === 'done' ? result.smime : assert.fail();
@@ -52,27 +52,27 @@ async function certificateOf(sha256: string): Promise<X509Certificate> {
     : readCertificate(fromBase64Url(state.facts.der));
 }
 
-const rootOf = async () => (await readCa(gateway.ports)) ?? assert.fail('no root');
+const readRoot = async () => (await readCa(gateway.ports)) ?? assert.fail('no root');
 const issuer = async () => (await findIssuingCa(gateway.ports, 'people')) ?? assert.fail('no authority');
 
 describe('the built-in CA', () => {
   it('is created once, however many start at the same time: a root and two issuing CAs, with their first CRLs', async () => {
-    const made = await Promise.all([1, 2, 3].map(() => authority().ensure(meta())));
-    assert.equal(new Set(made.map(({ facts }) => facts.sha256)).size, 1);
+    const results = await Promise.all([1, 2, 3].map(() => authority().ensure(meta())));
+    assert.equal(new Set(results.map(({ facts }) => facts.sha256)).size, 1);
     const kinds = await gateway.kinds();
     const counts = { AuthorityCreated: 3, TrustAnchorAdded: 1, KeyGenerated: 3, CrlIssued: 3 };
     for (const [kind, count] of Object.entries(counts)) {
       assert.equal(kinds.filter((k) => k === kind).length, count, kind);
     }
     const again = await authority().ensure(meta());
-    assert.equal(again.facts.sha256, made[0]!.facts.sha256);
+    assert.equal(again.facts.sha256, results[0]!.facts.sha256);
     assert.equal((await gateway.kinds()).length, kinds.length);
   });
 
   it('enrols a user with separate certificates for signing and encryption', async () => {
-    const smime = await equipped('alice@example.org');
+    const smime = await enrolUser('alice@example.org');
     assert.notEqual(smime.signature.keyId, smime.encryption.keyId);
-    const { certificate: root } = await rootOf();
+    const { certificate: root } = await readRoot();
     const { certificate: between, state } = await issuer();
     const list = toVerifiedCrl(readCrl(latestCrl(state)!), between) ?? assert.fail('not by the authority');
     for (const usage of ['sign', 'encrypt'] as const) {
@@ -99,7 +99,7 @@ describe('the built-in CA', () => {
   });
 
   it('or with one for both, if the mail domain specifies that', async () => {
-    const smime = await equipped('carol@one.example.org');
+    const smime = await enrolUser('carol@one.example.org');
     assert.deepEqual(smime.signature, smime.encryption);
     const leaf = await certificateOf(smime.signature.certificate);
     assert.deepEqual([...leaf.extensions.keyUsage!], ['digitalSignature', 'keyEncipherment']);
@@ -108,8 +108,14 @@ describe('the built-in CA', () => {
   it('enrols once, however many messages need it at the same time, here and on another gateway', async () => {
     const here = authority();
     const there = authority();
-    const ask = (ca: typeof here) => ca.enrol({ address: 'Bob@example.org', name: '' }, meta());
-    const results = await Promise.all([ask(here), ask(here), ask(there), ask(there), ask(here)]);
+    const enrolBob = (ca: typeof here) => ca.enrol({ address: 'Bob@example.org', name: '' }, meta());
+    const results = await Promise.all([
+      enrolBob(here),
+      enrolBob(here),
+      enrolBob(there),
+      enrolBob(there),
+      enrolBob(here),
+    ]);
     const certificates = results.map((r) => (r.kind === 'done' ? r.smime.signature.certificate : r.refusal));
     assert.equal(new Set(certificates).size, 1);
     const stored = await gateway.ports.ledger.readStream(userStream('bob@EXAMPLE.org'));
@@ -127,9 +133,9 @@ describe('the built-in CA', () => {
   });
 
   it('renews within the last month, and keeps the old keys for decryption', async () => {
-    const first = await equipped('dora@example.org');
-    assert.deepEqual(await equipped('dora@example.org', AT + 600 * DAY), first);
-    const second = await equipped('dora@example.org', first.notAfter - 29 * DAY);
+    const first = await enrolUser('dora@example.org');
+    assert.deepEqual(await enrolUser('dora@example.org', AT + 600 * DAY), first);
+    const second = await enrolUser('dora@example.org', first.notAfter - 29 * DAY);
     assert.notEqual(second.signature.certificate, first.signature.certificate);
     for (const { keyId } of [first.signature, first.encryption]) {
       const key = foldStream(keyRecordDecider, await gateway.ports.ledger.readStream(keyStream(keyId)));
@@ -143,7 +149,7 @@ describe('the built-in CA', () => {
   });
 
   it('revokes permanently: the CRL lists it at once, and the user gets new keys', async () => {
-    const before = await equipped('frank@example.org');
+    const before = await enrolUser('frank@example.org');
     const number = (await issuer()).state.crl!.number;
     const revoke = () => authority().revoke(before.signature.certificate, 'keyCompromise', meta());
     assert.deepEqual(await revoke(), { kind: 'done' });
@@ -154,13 +160,13 @@ describe('the built-in CA', () => {
     const entry = crl.find(leaf);
     assert.equal(entry?.kind === 'revoked' && entry.reason, 'keyCompromise');
     assert.match(
-      opensslVerdict({ leaf, roots: [(await rootOf()).certificate], others: [between], crl: crl.der }),
+      opensslVerdict({ leaf, roots: [(await readRoot()).certificate], others: [between], crl: crl.der }),
       /certificate revoked/,
     );
     const count = (await gateway.events()).length;
     assert.deepEqual(await revoke(), { kind: 'done' });
     assert.equal((await gateway.events()).length, count);
-    const after = await equipped('frank@example.org');
+    const after = await enrolUser('frank@example.org');
     assert.notEqual(after.signature.certificate, before.signature.certificate);
     assert.deepEqual(await authority().revoke('00', 'superseded', meta()), {
       kind: 'refused',
@@ -185,8 +191,8 @@ describe('the built-in CA', () => {
     assert.ok(events.every(({ actor, reason }) => actor === 'operator/ada' && reason === 'test'));
     for (const { payload } of keys) {
       const { secret } = JSON.parse(Buffer.from(payload).toString());
-      const octets = Buffer.from(secret.ciphertext, 'base64url');
-      assert.equal(octets.includes(Buffer.from('2a864886f70d010101', 'hex')), false); // rsaEncryption
+      const bytes = Buffer.from(secret.ciphertext, 'base64url');
+      assert.equal(bytes.includes(Buffer.from('2a864886f70d010101', 'hex')), false); // rsaEncryption
     }
   });
 });
@@ -222,6 +228,6 @@ describe('a log whose response is unclear', () => {
     const ca = createCertificateAuthority({ ledger: cut, keys }, SETTINGS);
     await assert.rejects(ca.enrol({ address: 'hugo@example.org', name: '' }, meta()), { code: 'no-quorum' });
     assert.equal((await ledger.readStream(userStream('hugo@example.org'))).length, 0);
-    assert.equal((await equipped('hugo@example.org')).signature.keyId.length, 36);
+    assert.equal((await enrolUser('hugo@example.org')).signature.keyId.length, 36);
   });
 });

@@ -61,7 +61,7 @@ async function certificateAt(atMs: number): Promise<X509Certificate> {
   return readCertificate(fromBase64Url(models.certificates.get(sha256)!.facts.der));
 }
 
-function encrypted(to: X509Certificate, text: string): Buffer {
+function encryptTo(to: X509Certificate, text: string): Buffer {
   const file = join(folder, `${to.sha256}.pem`);
   writeFileSync(file, pem(to.der));
   const input = `Content-Type: text/plain\r\n\r\n${text}\r\n`;
@@ -103,7 +103,7 @@ describe('the life cycle of a certificate', () => {
     assert.ok(first.notBeforeMs <= AT);
     assert.ok(first.notAfterMs > AT + 700 * DAY);
     assert.equal(await verdict(first, AT), 'OK');
-    oldMail = encrypted(first, 'the first letter');
+    oldMail = encryptTo(first, 'the first letter');
     assert.match(await read(oldMail), /the first letter/);
   });
 
@@ -145,6 +145,6 @@ describe('the life cycle of a certificate', () => {
   it('leaves what was encrypted to it readable, two years later', async () => {
     await certificateAt(first.notAfterMs + 730 * DAY);
     assert.match(await read(oldMail), /the first letter/);
-    assert.match(await read(encrypted(second, 'late')), /late/);
+    assert.match(await read(encryptTo(second, 'late')), /late/);
   });
 });

@@ -62,12 +62,13 @@ for (const vendor of VENDORS) {
   describe(protocol, () => {
     let server: VendorServer;
     let issuer: ExternalIssuer;
-    const addressOf = (user: string): string => `${user}-${protocol}@example.org`;
-    const ask = (user: string, by = issuer, name = '') => gateway.ask(by, addressOf(user), name);
-    const ordersOf = (user: string) => server.orders.filter(({ address }) => address === addressOf(user));
+    const getAddress = (user: string): string => `${user}-${protocol}@example.org`;
+    const requestCertificate = (user: string, by = issuer, name = '') =>
+      gateway.ask(by, getAddress(user), name);
+    const getOrders = (user: string) => server.orders.filter(({ address }) => address === getAddress(user));
     const revoke = (user: string) =>
       connector.revoke!(gateway.ports, issuer, {
-        certificate: readCertificateFile(Buffer.from(ordersOf(user)[0]!.certificate!.pem))[0]!,
+        certificate: readCertificateFile(Buffer.from(getOrders(user)[0]!.certificate!.pem))[0]!,
         reason: 'affiliationChanged',
       });
 
@@ -86,98 +87,101 @@ for (const vendor of VENDORS) {
     after(() => server?.close());
 
     it('issues a certificate with its chain, and renews it with a new key', async () => {
-      const first = await ask('ann');
+      const first = await requestCertificate('ann');
       assert.ok(first.kind === 'issued', formatResult(first));
       assert.equal(
-        gateway.models.users.findEnrolled(addressOf('ann'))?.smime?.signature.certificate,
+        gateway.models.users.findEnrolled(getAddress('ann'))?.smime?.signature.certificate,
         first.certificate,
       );
       for (const { sha256 } of readCertificateFile(Buffer.from(server.chain.join(''))))
         assert.ok(gateway.models.certificates.get(sha256));
-      assert.equal((await ask('ann')).kind, 'issued');
-      assert.equal(new Set(ordersOf('ann').map(({ csr }) => csr)).size, 2);
+      assert.equal((await requestCertificate('ann')).kind, 'issued');
+      assert.equal(new Set(getOrders('ann').map(({ csr }) => csr)).size, 2);
     });
 
     it('polls a pending order', async () => {
       server.needsApproval = true;
-      assert.equal(formatResult(await ask('bea')), 'waits: ');
-      assert.equal(formatResult(await ask('bea')), 'waits: ');
-      server.issue(ordersOf('bea')[0]!);
-      assert.equal((await ask('bea')).kind, 'issued');
-      assert.equal(ordersOf('bea').length, 1);
+      assert.equal(formatResult(await requestCertificate('bea')), 'waits: ');
+      assert.equal(formatResult(await requestCertificate('bea')), 'waits: ');
+      server.issue(getOrders('bea')[0]!);
+      assert.equal((await requestCertificate('bea')).kind, 'issued');
+      assert.equal(getOrders('bea').length, 1);
     });
 
     it("reports the CA's status once an order is overdue", async () => {
       server.needsApproval = true;
-      let result = await ask('ida');
-      for (let hour = 0; hour < 32; hour++) result = await ask('ida');
+      let result = await requestCertificate('ida');
+      for (let hour = 0; hour < 32; hour++) result = await requestCertificate('ida');
       assert.match(formatResult(result), /^waits: pending for more than a day: /);
       assert.match(formatResult(result), vendor.pendingStatus);
     });
 
     it('does not order again after a lost response, even if the search fails at first', async () => {
       server.intercept = (request) => (vendor.isOrder(request) ? 'lost' : null);
-      assert.match(formatResult(await ask('cid')), /^waits: .+/);
+      assert.match(formatResult(await requestCertificate('cid')), /^waits: .+/);
       for (const reply of [vendor.error('search is down'), { status: 200, body: {} }]) {
         server.intercept = (request) => (vendor.isSearch(request) ? reply : null);
-        assert.match(formatResult(await ask('cid')), /^waits: .+/);
+        assert.match(formatResult(await requestCertificate('cid')), /^waits: .+/);
       }
       server.intercept = null;
-      assert.equal((await ask('cid')).kind, 'issued');
-      assert.equal(ordersOf('cid').length, 1);
+      assert.equal((await requestCertificate('cid')).kind, 'issued');
+      assert.equal(getOrders('cid').length, 1);
     });
 
     it('reports a rejected order, and orders again later', async () => {
       server.needsApproval = true;
-      await ask('dan');
-      ordersOf('dan')[0]!.state = 'rejected';
-      assert.match(formatResult(await ask('dan')), vendor.rejected);
+      await requestCertificate('dan');
+      getOrders('dan')[0]!.state = 'rejected';
+      assert.match(formatResult(await requestCertificate('dan')), vendor.rejected);
       server.needsApproval = false;
-      assert.equal((await ask('dan')).kind, 'issued');
+      assert.equal((await requestCertificate('dan')).kind, 'issued');
     });
 
     it("passes on the CA's reason for not accepting an order", async () => {
       server.intercept = (request) =>
         vendor.isOrder(request) ? vendor.error('Domain\nnot validated') : null;
-      assert.match(formatResult(await ask('eli')), /^refused: Domain not validated/);
+      assert.match(formatResult(await requestCertificate('eli')), /^refused: Domain not validated/);
     });
 
     it('waits as long as the rate limit demands', async () => {
       server.intercept = () => ({ status: 429, headers: { 'retry-after': '7200' } });
-      const result = await ask('fay');
+      const result = await requestCertificate('fay');
       assert.equal(formatResult(result), "waits: the CA's rate limit was reached (HTTP status 429)");
       assert.ok(result.kind === 'waits' && result.askAtMs > gateway.ports.nowMs() + 7_000_000);
     });
 
     it('names a wrong API key', async () => {
       const wrong = { ...issuer, ...vendor.account(await gateway.seal('wrong')) };
-      assert.match(formatResult(await ask('gus', wrong)), /^waits: \w+ rejected the .*API key$/);
+      assert.match(
+        formatResult(await requestCertificate('gus', wrong)),
+        /^waits: \w+ rejected the .*API key$/,
+      );
     });
 
     it('names a person only by an explicit given name and surname', async () => {
       const personal = { ...issuer, ...vendor.personal };
       const names = { givenName: ['Jan Peter'], sn: ['van der Berg'] };
-      assert.equal((await gateway.ask(personal, addressOf('jan'), 'Dr van der Berg', names)).kind, 'issued');
-      assert.match(JSON.stringify(ordersOf('jan')[0]?.body), vendor.personalName);
+      assert.equal((await gateway.ask(personal, getAddress('jan'), 'Dr van der Berg', names)).kind, 'issued');
+      assert.match(JSON.stringify(getOrders('jan')[0]?.body), vendor.personalName);
       for (const name of ['Customer Service', 'Anna Keller, MBA']) {
-        assert.equal((await ask('box', personal, name)).kind, 'issued');
-        assert.match(JSON.stringify(ordersOf('box').at(-1)?.body), vendor.impersonalName);
+        assert.equal((await requestCertificate('box', personal, name)).kind, 'issued');
+        assert.match(JSON.stringify(getOrders('box').at(-1)?.body), vendor.impersonalName);
       }
     });
 
     it('revokes once', async () => {
-      await ask('kim');
+      await requestCertificate('kim');
       assert.deepEqual(await revoke('kim'), { kind: 'revoked' });
       assert.deepEqual(await revoke('kim'), { kind: 'revoked' });
-      assert.equal(ordersOf('kim')[0]?.revocationReason, vendor.reason);
+      assert.equal(getOrders('kim')[0]?.revocationReason, vendor.reason);
     });
 
     it('does not report a revocation that awaits approval as done', async () => {
-      await ask('lou');
+      await requestCertificate('lou');
       server.needsApproval = true;
       assert.equal((await revoke('lou')).kind, 'pending');
       assert.equal((await revoke('lou')).kind, 'pending');
-      server.revoke(ordersOf('lou')[0]!, undefined);
+      server.revoke(getOrders('lou')[0]!, undefined);
       assert.equal((await revoke('lou')).kind, 'revoked');
     });
 
@@ -199,15 +203,15 @@ it('digicert recognises its own order by the key if orders do not show their CSR
   t.after(() => server.close());
   const account = VENDORS[1].account(await gateway.seal(DIGICERT.apiKey));
   const url = CONNECTORS.digicert.normalizeUrl(server.url)!;
-  const ask = () =>
+  const requestCertificate = () =>
     gateway.ask(
       { domain: '*', protocol: 'digicert', url, trust: server.trust, ...account },
       'max@example.org',
     );
   server.intercept = ({ method }) => (method === 'POST' ? 'lost' : null);
   for (const orders of [1, 2]) {
-    assert.equal((await ask()).kind, 'waits');
-    assert.equal((await ask()).kind, 'issued');
+    assert.equal((await requestCertificate()).kind, 'waits');
+    assert.equal((await requestCertificate()).kind, 'issued');
     assert.equal(server.orders.length, orders);
   }
 });

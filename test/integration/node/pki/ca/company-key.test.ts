@@ -29,7 +29,7 @@ after(async () => {
 });
 
 const now = () => meta({ atMs: Date.now() });
-const keyOf = async (fingerprint: string): Promise<Uint8Array> => {
+const readKey = async (fingerprint: string): Promise<Uint8Array> => {
   for (const { stream } of await gateway.events()) {
     const key = foldStream(
       keyRecordDecider,
@@ -46,7 +46,7 @@ const companyKeyId = async () =>
 async function equip(address: string): Promise<Uint8Array> {
   const done = await provisionOpenPgpKey(gateway.ports, { address, name: 'Somebody', language: 'en' }, now());
   assert.equal(done.kind, 'done');
-  return keyOf(done.kind === 'done' ? done.fingerprint : '');
+  return readKey(done.kind === 'done' ? done.fingerprint : '');
 }
 
 describe('the company key', () => {
@@ -59,8 +59,8 @@ describe('the company key', () => {
   it("certifies users' keys when they are created", async () => {
     gpg.mustRun(['--import'], (await getCompanyCertifier(gateway.ports, now()))!.publicKey);
     gpg.mustRun(['--import'], await equip('alice@example.org'));
-    const seen = gpg.mustRun(['--check-sigs', 'alice@example.org']).toString();
-    assert.match(seen, /sig!\s+[0-9A-F]{16}\s+\S+\s+\S+ \(certifies keys\)/);
+    const output = gpg.mustRun(['--check-sigs', 'alice@example.org']).toString();
+    assert.match(output, /sig!\s+[0-9A-F]{16}\s+\S+\s+\S+ \(certifies keys\)/);
   });
 
   it('certifies an extended key again, which remains the same key', async () => {
@@ -69,7 +69,7 @@ describe('the company key', () => {
     const atMs = Date.now() + 710 * 86_400_000; // Three weeks before it expires.
     const after = await provisionOpenPgpKey(gateway.ports, request, meta({ atMs }));
     assert.deepEqual(after, before);
-    const key = await keyOf(after.kind === 'done' ? after.fingerprint : '');
+    const key = await readKey(after.kind === 'done' ? after.fingerprint : '');
     const later = ['--faked-system-time', `${Math.floor(atMs / 1000) + 600 * 86_400}`];
     gpg.mustRun([...later, '--import'], key);
     assert.match(

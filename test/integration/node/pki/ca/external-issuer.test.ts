@@ -77,7 +77,7 @@ function ports(): IssuerPorts {
     nowMs: () => nowMs,
   };
 }
-function ask(
+function requestCertificate(
   address: string,
   by: ExternalIssuer = issuer,
   reuseRejectedKey = false,
@@ -90,17 +90,17 @@ function ask(
     meta({ atMs: nowMs }),
   );
 }
-const last = () => server.asked.at(-1)!;
-const textOf = (request: Buffer): string =>
+const lastRequest = () => server.asked.at(-1)!;
+const describeCsr = (request: Buffer): string =>
   server.run(['req', '-inform', 'DER', '-noout', '-verify', '-text'], request).toString();
 
 describe('a certificate from EST', () => {
   it('is requested, checked and put to use, with its chain', async () => {
-    const end = await ask('alice@example.org');
+    const end = await requestCertificate('alice@example.org');
     assert.ok(end.kind === 'issued', JSON.stringify(end));
-    assert.equal(last().operation, 'simpleenroll');
-    assert.equal(last().contentType, 'application/pkcs10');
-    assert.match(textOf(last().request), /email:alice@example\.org/);
+    assert.equal(lastRequest().operation, 'simpleenroll');
+    assert.equal(lastRequest().contentType, 'application/pkcs10');
+    assert.match(describeCsr(lastRequest().request), /email:alice@example\.org/);
     await waitForModels();
     const smime = models.users.findEnrolled('alice@example.org')?.smime;
     assert.equal(smime?.signature.certificate, end.certificate);
@@ -112,28 +112,28 @@ describe('a certificate from EST', () => {
 
   it('is renewed with the same names, and with a new key', async () => {
     const [first] = server.asked;
-    const end = await ask('Alice@example.org');
+    const end = await requestCertificate('Alice@example.org');
     assert.equal(end.kind, 'issued');
-    assert.equal(last().operation, 'simplereenroll');
+    assert.equal(lastRequest().operation, 'simplereenroll');
     assert.match(
-      textOf(last().request),
+      describeCsr(lastRequest().request),
       /Subject: O = Est Ltd, CN = Somebody\n[\s\S]*email:alice@example\.org/,
     );
     const key = (request: Buffer) => server.run(['req', '-inform', 'DER', '-noout', '-pubkey'], request);
-    assert.notDeepEqual(key(last().request), key(first!.request));
+    assert.notDeepEqual(key(lastRequest().request), key(first!.request));
   });
 
   it('is requested like the first one if the old key was retired, because that may be lost', async () => {
     await waitForModels();
     const stream = keyStream(models.users.findEnrolled('alice@example.org')?.smime?.signature.keyId ?? '');
     await execute(gateway.ports.ledger, keyRecordDecider, stream, { type: 'RetireKey', at: nowMs }, meta());
-    assert.equal((await ask('alice@example.org')).kind, 'issued');
-    assert.equal(last().operation, 'simpleenroll');
+    assert.equal((await requestCertificate('alice@example.org')).kind, 'issued');
+    assert.equal(lastRequest().operation, 'simpleenroll');
   });
 
   it('is requested like the first one if the server does not support renewal', async () => {
     server.answerWith((operation) => (operation === 'simplereenroll' ? { status: 403 } : null));
-    assert.equal((await ask('alice@example.org')).kind, 'issued');
+    assert.equal((await requestCertificate('alice@example.org')).kind, 'issued');
     assert.deepEqual(
       server.asked.slice(-2).map(({ operation }) => operation),
       ['simplereenroll', 'simpleenroll'],
@@ -146,8 +146,8 @@ describe('an EST server may require', () => {
     const data = Buffer.from(server.client.slice(server.client.indexOf('-----BEGIN PRIVATE KEY')));
     const key = await gateway.ports.keys.sealToken({ purpose: 'server-password', data });
     const identity = { certificate: server.client.slice(0, server.client.length - data.length), key };
-    assert.equal((await ask('ida@example.org', { ...issuer, identity })).kind, 'issued');
-    assert.equal(last().peer, 'client');
+    assert.equal((await requestCertificate('ida@example.org', { ...issuer, identity })).kind, 'issued');
+    assert.equal(lastRequest().peer, 'client');
   });
 
   it('a key type, whatever the profile says', async () => {
@@ -155,11 +155,11 @@ describe('an EST server may require', () => {
     server.wants(
       'MEEGCSqGSIb3DQEJBzASBgcqhkjOPQIBMQcGBSuBBAAiMBYGCSqGSIb3DQEJDjEJBgcrBgEBAQEWBggqhkjOPQQDAw==',
     );
-    assert.equal((await ask('jan@example.org')).kind, 'issued');
-    assert.match(textOf(last().request), /ASN1 OID: secp384r1/);
+    assert.equal((await requestCertificate('jan@example.org')).kind, 'issued');
+    assert.match(describeCsr(lastRequest().request), /ASN1 OID: secp384r1/);
     server.wants('bm90aGluZw==');
-    assert.equal((await ask('kim@example.org')).kind, 'issued');
-    assert.match(textOf(last().request), /Public Key Algorithm: rsaEncryption/);
+    assert.equal((await requestCertificate('kim@example.org')).kind, 'issued');
+    assert.match(describeCsr(lastRequest().request), /Public Key Algorithm: rsaEncryption/);
     server.wants('');
   });
 });
@@ -168,27 +168,31 @@ describe('a CA that needs more time', () => {
   it('is asked again with the same request, no sooner than it said', async () => {
     const bert = 'bert@example.org';
     server.answerWith(() => ({ status: 202, headers: { 'retry-after': '7200' } }));
-    assert.deepEqual(await ask(bert), { kind: 'waits', askAtMs: nowMs + 2 * HOUR, why: '' });
+    assert.deepEqual(await requestCertificate(bert), { kind: 'waits', askAtMs: nowMs + 2 * HOUR, why: '' });
     const count = server.asked.length;
     nowMs += HOUR;
-    assert.equal((await ask(bert)).kind, 'waits');
+    assert.equal((await requestCertificate(bert)).kind, 'waits');
     assert.equal(server.asked.length, count);
     assert.equal(models.users.findEnrolled(bert)?.smime ?? null, null);
 
     server.answerWith(null);
-    const { request } = last();
+    const { request } = lastRequest();
     nowMs += HOUR;
-    assert.equal((await ask(bert)).kind, 'issued');
-    assert.deepEqual(last().request, request);
+    assert.equal((await requestCertificate(bert)).kind, 'issued');
+    assert.deepEqual(lastRequest().request, request);
   });
 
   it('does not block another CA that replaces it', async () => {
     server.answerWith(() => ({ status: 202, headers: { 'retry-after': '999999999' } }));
     const bea = 'bea@example.org';
-    assert.deepEqual(await ask(bea), { kind: 'waits', askAtMs: nowMs + 30 * 24 * HOUR, why: '' });
+    assert.deepEqual(await requestCertificate(bea), {
+      kind: 'waits',
+      askAtMs: nowMs + 30 * 24 * HOUR,
+      why: '',
+    });
     server.answerWith(null);
     const other = { ...issuer, url: issuer.url.replace('/mail', '/second') };
-    assert.equal((await ask(bea, other)).kind, 'issued');
+    assert.equal((await requestCertificate(bea, other)).kind, 'issued');
   });
 });
 
@@ -197,7 +201,7 @@ describe('a CA that is not issuing', () => {
     by: Partial<ExternalIssuer>,
     address = 'carl@example.org',
   ): Promise<string> => {
-    const end = await ask(address, { ...issuer, ...by });
+    const end = await requestCertificate(address, { ...issuer, ...by });
     assert.ok(end.kind === 'waits' && end.askAtMs > nowMs, JSON.stringify(end));
     return end.why;
   };
@@ -219,7 +223,7 @@ describe('a CA that is not issuing', () => {
     const keys = () => models.ownKeys.listByAddress('carl@example.org').length;
     await waitForModels();
     assert.equal(keys(), 1);
-    assert.equal((await ask('carl@example.org')).kind, 'issued');
+    assert.equal((await requestCertificate('carl@example.org')).kind, 'issued');
     assert.equal(keys(), 1);
   });
 });
@@ -232,7 +236,7 @@ describe('an unusable response', () => {
     type: string | null = 'application/pkcs7-mime',
   ): Promise<string> => {
     server.answerWith(() => ({ status, body, headers: { ...(type && { 'content-type': type }) } }));
-    const end = await ask(dora, issuer, true);
+    const end = await requestCertificate(dora, issuer, true);
     assert.ok(end.kind === 'refused', JSON.stringify(end));
     await waitForModels();
     assert.equal(models.users.findEnrolled(dora)?.smime ?? null, null);
@@ -244,7 +248,7 @@ describe('an unusable response', () => {
     assert.match(await refusal('<html>no</html>', 400, 'text/html'), /HTTP status 400/);
     assert.match(await refusal(server.certificateFor(server.asked[0]!.request)), /a different key/);
     assert.match(
-      await refusal(server.certificateFor(last().request, false)),
+      await refusal(server.certificateFor(lastRequest().request, false)),
       /does not contain dora@example.org/,
     );
     for (const garbage of ['', 'garbage', 'MIIBAAAA', Buffer.alloc(500, 0x30).toString('base64')]) {
@@ -255,7 +259,7 @@ describe('an unusable response', () => {
   it('costs one key, however often the request is repeated', () => {
     assert.equal(models.ownKeys.listByAddress(dora).length, 1);
     const [key] = models.ownKeys.listByAddress(dora);
-    assert.ok(last().request.includes(Buffer.from(fromBase64Url(key!.facts.publicKey))));
+    assert.ok(lastRequest().request.includes(Buffer.from(fromBase64Url(key!.facts.publicKey))));
   });
 });
 
@@ -269,7 +273,7 @@ describe('in the background', () => {
     await enrolDueUsers(options, new AbortController().signal);
     await waitForModels();
     return server.asked.slice(from).map(({ operation, request }) => {
-      return `${operation} ${/email:(\w+)/.exec(textOf(request))?.[1]}`;
+      return `${operation} ${/email:(\w+)/.exec(describeCsr(request))?.[1]}`;
     });
   }
 

@@ -63,7 +63,7 @@ beforeEach(async () => {
   const getUserFacts = (address: string): UserFacts => ({
     groups: [],
     attributes: {},
-    ...listed[nameOf(address)],
+    ...listed[getName(address)],
   });
   ports = {
     ...gateway.ports,
@@ -89,16 +89,16 @@ afterEach(async () => {
   await gateway.stop();
 });
 
-const at = (name: string): string => `${name}@one.example.org`;
-const nameOf = (address: string): string => address.split('@')[0]!;
+const toAddress = (name: string): string => `${name}@one.example.org`;
+const getName = (address: string): string => address.split('@')[0]!;
 const now = () => meta({ atMs: ports.nowMs() });
 const orders = () => server.orders.slice(firstOrder);
-const states = (): string[] => orders().map(({ address, state }) => `${nameOf(address)} ${state}`);
+const states = (): string[] => orders().map(({ address, state }) => `${getName(address)} ${state}`);
 const alerts = async (): Promise<string[]> =>
   (await issuerAlerts(ports.models)(ports.nowMs())).map(({ code }) => code);
 const signingKey = (name: string) =>
-  selectCurrentSmimeKeys(ports.models, at(name), ports.nowMs(), 0)!.signature;
-const signing = (name: string) => ports.models.certificates.get(signingKey(name).certificate)!;
+  selectCurrentSmimeKeys(ports.models, toAddress(name), ports.nowMs(), 0)!.signature;
+const getSigningCertificate = (name: string) => ports.models.certificates.get(signingKey(name).certificate)!;
 
 async function run<C, E extends { type: string }, S>(
   decider: Decider<C, E, S, string>,
@@ -112,11 +112,11 @@ async function run<C, E extends { type: string }, S>(
 const connect = (change: Partial<ExternalIssuer> = {}) =>
   run(externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, { type: 'SetExternalIssuer', ...issuer, ...change });
 const change = (name: string, command: WithOptionalTime<UserCommand>) =>
-  run(userDecider, userStream(at(name)), command);
+  run(userDecider, userStream(toAddress(name)), command);
 const synchronise = (name: string, id = name) =>
   change(name, {
     type: 'EnrolPerson',
-    address: at(name),
+    address: toAddress(name),
     name: '',
     language: 'en',
     link: { directory: 'ad', id },
@@ -128,13 +128,16 @@ const retire = (name: string, to: string | null = null) =>
 async function send(...names: string[]): Promise<void> {
   const authority = createCertificateAuthority(ports, settings);
   for (const name of names)
-    await authority.enrol({ address: at(name), name: '', isOnDemand: true }, { ...now(), actor: 'node/one' });
+    await authority.enrol(
+      { address: toAddress(name), name: '', isOnDemand: true },
+      { ...now(), actor: 'node/one' },
+    );
   await ports.waitForModels();
 }
 
 /** Imports a certificate that was bought by hand. */
 async function importCertificate(name: string): Promise<void> {
-  const csr = await requestUserCertificate(ports, settings, { address: at(name), name: '' }, now());
+  const csr = await requestUserCertificate(ports, settings, { address: toAddress(name), name: '' }, now());
   assert.ok(csr.kind === 'done');
   const order = server.order(csrToPem(csr.request), {});
   const by = ['-CA', 'issuing.pem', '-CAkey', 'issuing.key', '-extfile', 'extensions', '-days', '365'];
@@ -153,7 +156,7 @@ const request = (name: string, through = ports) =>
     through,
     settings,
     issuer,
-    { address: at(name), name: '', reuseRejectedKey: false },
+    { address: toAddress(name), name: '', reuseRejectedKey: false },
     now(),
   );
 
@@ -173,7 +176,7 @@ async function round(afterMs = 0): Promise<string[]> {
   await revokeDueCertificates(options, RUNNING);
   await ports.waitForModels();
   await enrolDueUsers(options, RUNNING);
-  return server.orders.slice(length).map(({ address }) => nameOf(address));
+  return server.orders.slice(length).map(({ address }) => getName(address));
 }
 
 describe('orders', () => {
@@ -218,10 +221,10 @@ describe('orders', () => {
     assert.deepEqual(await forecastOrders(ports, { connection }, ports.nowMs()), { orders: 4, overLimit: 2 });
     await connect(connection);
     server.intercept = ({ body }) =>
-      body.includes(at('a')) ? digicertError(400, 'invalid_value', 'no') : null;
+      body.includes(toAddress('a')) ? digicertError(400, 'invalid_value', 'no') : null;
     assert.deepEqual(await round(), ['b', 'c']);
     assert.deepEqual(await alerts(), ['ca-order-limit', 'ca-orders-failed']);
-    const subject = { address: at('d'), name: '', reuseRejectedKey: false };
+    const subject = { address: toAddress('d'), name: '', reuseRejectedKey: false };
     const result = await requestFromIssuer(ports, settings, connection, subject, now());
     assert.deepEqual(result, { kind: 'not-possible', refusal: 'order-limit' });
     assert.equal(ports.models.externalIssuing.getOrderCounts(issuer, ports.nowMs() + 31 * DAY_MS).orders, 0);
@@ -296,7 +299,7 @@ describe('orders', () => {
   it("are held up for only a day by one user's request that keeps failing", async () => {
     await send('ann', 'ben');
     await connect();
-    server.intercept = ({ body }) => (body.includes(at('ann')) ? { status: 500 } : null);
+    server.intercept = ({ body }) => (body.includes(toAddress('ann')) ? { status: 500 } : null);
     assert.deepEqual(await round(), []);
     assert.deepEqual(await round(HOUR_MS), []);
     assert.deepEqual(await round(DAY_MS), ['ben']);
@@ -340,12 +343,12 @@ describe('orders', () => {
 describe('an EST connection without options', () => {
   const plain = { protocol: 'est', secret: undefined, product: undefined, autoRevoke: undefined } as const;
   const isDue = (name: string, afterMs = 0): boolean =>
-    needsOrder(ports.models, ports.models.users.findEnrolled(at(name))!, ports.nowMs() + afterMs);
+    needsOrder(ports.models, ports.models.users.findEnrolled(toAddress(name))!, ports.nowMs() + afterMs);
 
   it('is not stopped by unusable certificates', async () => {
     await connect(plain);
     await send('ann');
-    const stream = externalRequestStream(at('ann'));
+    const stream = externalRequestStream(toAddress('ann'));
     for (let day = 0; day < 3; day++) {
       await run(externalRequestDecider, stream, {
         type: 'RequestExternally',
@@ -408,7 +411,7 @@ describe('revocation at the CA', () => {
   });
 
   describe('for several users', () => {
-    const requested = () => server.requests.filter(({ method }) => method === 'PUT').length;
+    const countRequests = () => server.requests.filter(({ method }) => method === 'PUT').length;
 
     beforeEach(async () => {
       await synchronise('ben');
@@ -417,11 +420,11 @@ describe('revocation at the CA', () => {
     });
 
     it('is requested for each, even if the first awaits approval', async () => {
-      const before = requested();
+      const before = countRequests();
       server.needsApproval = true;
       await round();
       await round(HOUR_MS);
-      assert.equal(requested() - before, 2);
+      assert.equal(countRequests() - before, 2);
       assert.deepEqual(await alerts(), ['ca-revocation-failed']);
     });
 
@@ -480,7 +483,7 @@ describe('revocation at the CA', () => {
 
   it('covers a former address once its user leaves', async () => {
     await synchronise('anna', 'ann');
-    await retire('ann', at('anna'));
+    await retire('ann', toAddress('anna'));
     await round(8 * DAY_MS);
     assert.deepEqual(states(), ['ann issued', 'anna issued']);
     await change('anna', { type: 'RemoveUser' });
@@ -491,7 +494,9 @@ describe('revocation at the CA', () => {
   it('follows an erasure, which leaves no address behind', async () => {
     const { certificate } = signingKey('ann');
     await change('ann', { type: 'RemoveUser' });
-    await run(externalRequestDecider, externalRequestStream(at('ann')), { type: 'EraseExternalRequest' });
+    await run(externalRequestDecider, externalRequestStream(toAddress('ann')), {
+      type: 'EraseExternalRequest',
+    });
     await run(certificateDecider, certificateStream(certificate), { type: 'EraseCertificate' });
     assert.equal(ports.models.externalIssuing.listOrderedCertificates()[0]?.address, '@one.example.org');
     await round();
@@ -593,7 +598,7 @@ describe('a bulk reissue', () => {
     await round();
     assert.deepEqual(states(), ['ann revoked', 'ben revoked', 'ann issued', 'ben issued']);
     assert.deepEqual(
-      ['ann', 'ben', 'cid'].map((name) => signing(name).origin),
+      ['ann', 'ben', 'cid'].map((name) => getSigningCertificate(name).origin),
       ['operator', 'operator', 'own-ca'],
     );
     assert.equal(ports.models.certificates.get(internal)?.status, 'revoked');
@@ -605,10 +610,12 @@ describe('a bulk reissue', () => {
     await connect();
     await begin(2, {});
     server.intercept = ({ body }) =>
-      body.includes(at('ben')) ? digicertError(400, 'invalid_value', 'no') : null;
+      body.includes(toAddress('ben')) ? digicertError(400, 'invalid_value', 'no') : null;
     await work();
     const ended = await state();
-    assert.deepEqual(ended.status === 'ended' && ended.failed.map(({ address }) => address), [at('ben')]);
+    assert.deepEqual(ended.status === 'ended' && ended.failed.map(({ address }) => address), [
+      toAddress('ben'),
+    ]);
     assert.deepEqual(
       old.map((sha256) => ports.models.certificates.get(sha256)?.status),
       ['revoked', 'known'],
@@ -628,7 +635,7 @@ describe('a bulk reissue', () => {
     assert.equal(ended.done, 1);
     assert.deepEqual(
       ended.failed.map(({ address }) => address),
-      [at('ann')],
+      [toAddress('ann')],
     );
     assert.match(ended.failed[0]!.why, /imported certificate/);
     assert.equal(ports.models.certificates.get(builtIn)?.status, 'revoked');
@@ -640,7 +647,7 @@ describe('a message whose sender has no certificate from the external CA yet', (
     let isWritable = true;
     const waits = createCertificateWaits({ ...ports, waitMs: HOUR_MS, isWritable: async () => isWritable });
     const mustWait = (name: string, waitedMs = 0): Promise<boolean> =>
-      waits.check(at(name), signingKey(name).keyId, ports.nowMs() - waitedMs).then(
+      waits.check(toAddress(name), signingKey(name).keyId, ports.nowMs() - waitedMs).then(
         () => false,
         ({ code }) => code === 'certificate-pending' || assert.fail(code),
       );
@@ -654,7 +661,7 @@ describe('a message whose sender has no certificate from the external CA yet', (
     assert.equal(await mustWait('ann'), false);
     isWritable = true;
     server.intercept = ({ body }) =>
-      body.includes(at('ben')) ? digicertError(400, 'invalid_value', 'no') : null;
+      body.includes(toAddress('ben')) ? digicertError(400, 'invalid_value', 'no') : null;
     await round();
     assert.equal(await mustWait('ann'), false);
     assert.equal(await mustWait('ben'), false);

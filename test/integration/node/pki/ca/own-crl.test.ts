@@ -25,7 +25,7 @@ const PART = 5_000;
 let gateway: ScratchGateway;
 
 const ca = () => createCertificateAuthority(gateway.ports, SETTINGS);
-const own = async () => (await readCa(gateway.ports, 'people-1'))!;
+const readIssuingCa = async () => (await readCa(gateway.ports, 'people-1'))!;
 const serials = (from: number): SerialWithExpiry[] =>
   Array.from({ length: PART }, (_, i) => ({
     serial: (0x40000000000000000000000000000000n + BigInt(from + i)).toString(16),
@@ -54,11 +54,11 @@ describe('a CRL of twenty thousand certificates', () => {
   });
 
   it('is rebuilt as it was signed, even after further revocations and after a snapshot', async () => {
-    const { state, certificate } = await own();
+    const { state, certificate } = await readIssuingCa();
     const list = latestCrl(state)!;
     assert.equal(readCrl(list).isSignedBy(certificate), true);
     await revoke(SERIALS);
-    const later = await own();
+    const later = await readIssuingCa();
     assert.equal(later.state.crlIsDue, true);
     assert.deepEqual(latestCrl(later.state), list);
     const models = new ReadModels();

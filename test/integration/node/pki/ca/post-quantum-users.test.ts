@@ -51,13 +51,13 @@ const renew = (day: number) =>
   renewUserCertificates(gateway.ports, ca(), models, meta({ atMs: AT + day * DAY }), (address, reason) =>
     assert.fail(address + reason),
   );
-const smimeOf = (address: string) =>
+const getSmime = (address: string) =>
   models.users.findEnrolled(address)?.smime ?? assert.fail('no certificates');
-const certificateOf = (sha256: string): X509Certificate =>
+const getCertificate = (sha256: string): X509Certificate =>
   readCertificate(fromBase64Url(models.certificates.get(sha256)!.facts.der));
-const typesOf = (address: string) =>
-  (smimeOf(address).postQuantum ?? []).map(
-    ({ certificate }) => certificateOf(certificate).publicKey?.asymmetricKeyType,
+const getTypes = (address: string) =>
+  (getSmime(address).postQuantum ?? []).map(
+    ({ certificate }) => getCertificate(certificate).publicKey?.asymmetricKeyType,
   );
 
 before(async () => {
@@ -70,56 +70,56 @@ after(() => gateway?.stop());
 describe('post-quantum certificates', () => {
   it('are not issued unless a profile requires them', async () => {
     assert.equal(await renew(1), 0);
-    assert.deepEqual(typesOf(alice), []);
+    assert.deepEqual(getTypes(alice), []);
   });
 
   it('are added for users who have other certificates, which stay unchanged', async () => {
-    const { signature, encryption } = smimeOf(alice);
+    const { signature, encryption } = getSmime(alice);
     await setProfile('ml-kem-768');
     assert.equal(await renew(1), 1);
     await catchUp();
-    assert.deepEqual(typesOf(alice), ['ml-kem-768']);
+    assert.deepEqual(getTypes(alice), ['ml-kem-768']);
     await setProfile('ml-kem-1024+ml-dsa-87');
     assert.equal(await renew(2), 1);
     await catchUp();
-    assert.deepEqual(typesOf(alice), ['ml-kem-1024', 'ml-dsa-87']);
+    assert.deepEqual(getTypes(alice), ['ml-kem-1024', 'ml-dsa-87']);
     assert.equal(await renew(2), 0);
-    const { postQuantum: _, ...others } = smimeOf(alice);
+    const { postQuantum: _, ...others } = getSmime(alice);
     assert.deepEqual({ ...others, notAfter: 0 }, { signature, encryption, notAfter: 0 });
-    assert.deepEqual(selectCurrentSmimeKeys(models, alice, AT + 2 * DAY, 0), smimeOf(alice));
+    assert.deepEqual(selectCurrentSmimeKeys(models, alice, AT + 2 * DAY, 0), getSmime(alice));
   });
 
   it('allow what RFC 9935 and RFC 9881 allow, and are renewed with the others', async () => {
-    const before = smimeOf(alice).postQuantum!;
-    const [opens, signs] = before.map(({ certificate }) => certificateOf(certificate));
+    const before = getSmime(alice).postQuantum!;
+    const [opens, signs] = before.map(({ certificate }) => getCertificate(certificate));
     assert.deepEqual([...opens!.extensions.keyUsage!], ['keyEncipherment']);
     assert.deepEqual([...signs!.extensions.keyUsage!], ['digitalSignature']);
     assert.equal(await renew(710), 1);
     await catchUp();
-    assert.deepEqual(typesOf(alice), ['ml-kem-1024', 'ml-dsa-87']);
+    assert.deepEqual(getTypes(alice), ['ml-kem-1024', 'ml-dsa-87']);
     for (const { keyId } of before) assert.equal(models.ownKeys.get(keyId)?.status, 'retired');
   });
 
   it('appear on the CRL when they are revoked, and are replaced', async () => {
-    const { signature, postQuantum } = smimeOf(alice);
+    const { signature, postQuantum } = getSmime(alice);
     const { certificate } = postQuantum![0]!;
     const done = await ca().revoke(certificate, 'keyCompromise', meta({ atMs: AT + 711 * DAY }));
     assert.equal(done.kind, 'done');
     const { state } = (await findIssuingCa(gateway.ports, 'people'))!;
-    assert.equal(state.revoked?.entry.serial, certificateOf(certificate).serial);
+    assert.equal(state.revoked?.entry.serial, getCertificate(certificate).serial);
     await catchUp();
     assert.equal(await renew(712), 1);
     await catchUp();
-    assert.deepEqual(typesOf(alice), ['ml-kem-1024', 'ml-dsa-87']);
-    assert.notEqual(smimeOf(alice).postQuantum![0]!.certificate, certificate);
-    assert.deepEqual(smimeOf(alice).signature, signature);
+    assert.deepEqual(getTypes(alice), ['ml-kem-1024', 'ml-dsa-87']);
+    assert.notEqual(getSmime(alice).postQuantum![0]!.certificate, certificate);
+    assert.deepEqual(getSmime(alice).signature, signature);
   });
 
   it('can be exported with their keys for another program', async () => {
     const { keys } = gateway.ports;
-    const exported = smimeOf(alice).postQuantum!.map(({ keyId, certificate }) => ({
+    const exported = getSmime(alice).postQuantum!.map(({ keyId, certificate }) => ({
       keyId,
-      certificates: [certificateOf(certificate).der],
+      certificates: [getCertificate(certificate).der],
       friendlyName: alice,
     }));
     const p12 = await keys.exportPkcs12({ keys: exported, caCertificates: [], password: 'for the test' });
@@ -137,7 +137,7 @@ describe('post-quantum certificates', () => {
     });
     assert.deepEqual(
       Buffer.from(back.publicKey),
-      Buffer.from(certificateOf(smimeOf(alice).postQuantum![0]!.certificate).spki),
+      Buffer.from(getCertificate(getSmime(alice).postQuantum![0]!.certificate).spki),
     );
   });
 });

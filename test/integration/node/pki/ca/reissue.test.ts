@@ -102,17 +102,17 @@ describe('reissued certificates', () => {
     while (await step());
     assert.equal((await state()).status, 'paused');
     await catchUp();
-    const renewed = () =>
+    const listRenewedUsers = () =>
       [...models.users.listEnrolledUsers()].filter(({ smime }) => {
         return models.certificates.get(smime!.signature.certificate)?.authorityId === 'people-2';
       });
-    assert.equal(renewed().length, 3);
+    assert.equal(listRenewedUsers().length, 3);
     await runCommand({ type: 'ResumeReissue', perMinute: null, at: nowMs });
     assert.equal(await step(), true); // Now its gateway is gone.
     const other = freshStep();
     while (await other());
     await catchUp();
-    assert.equal(renewed().length, USER_COUNT);
+    assert.equal(listRenewedUsers().length, USER_COUNT);
     const ended = await state();
     assert.deepEqual(ended.status === 'ended' && [ended.done, ended.failed], [USER_COUNT, []]);
   });

@@ -43,15 +43,15 @@ async function inUse(address: string): Promise<Own> {
   const user = foldStream(userDecider, await gateway.ports.ledger.readStream(userStream(address)));
   assert.ok(user.status === 'enrolled' && user.openPgp);
   const { keyId } = user.openPgp;
-  const key = await recordOf(keyId);
+  const key = await readRecord(keyId);
   assert.ok(key.status === 'active');
   return { keyId, publicKey: Buffer.from(key.facts.publicKey, 'base64url') };
 }
 
-const recordOf = async (keyId: string): Promise<KeyRecord> =>
+const readRecord = async (keyId: string): Promise<KeyRecord> =>
   foldStream(keyRecordDecider, await gateway.ports.ledger.readStream(keyStream(keyId)));
 
-async function opened(message: Uint8Array, ownKeys: readonly Own[]): Promise<string> {
+async function decrypt(message: Uint8Array, ownKeys: readonly Own[]): Promise<string> {
   const opening = await decryptOpenPgp({
     message,
     ownKeys,
@@ -64,7 +64,7 @@ async function opened(message: Uint8Array, ownKeys: readonly Own[]): Promise<str
 }
 
 /** The key IDs that a message is encrypted to. */
-const recipientsOf = (message: Uint8Array): string[] =>
+const getRecipients = (message: Uint8Array): string[] =>
   [
     ...gpg
       .run(['--list-packets'], message)
@@ -90,7 +90,7 @@ describe('a renewed OpenPGP key', () => {
 
     assert.equal(await renewOpenPgpKey(gateway.ports, [former.keyId], now()), true);
     const renewed = await inUse(ALICE);
-    assert.equal((await recordOf(former.keyId)).status, 'retired');
+    assert.equal((await readRecord(former.keyId)).status, 'retired');
     const merged = gpg.run(['--import'], renewed.publicKey);
     assert.match(merged.stderr, /1 new subkey|new subkeys: 1/, merged.stderr);
     assert.deepEqual(
@@ -98,17 +98,17 @@ describe('a renewed OpenPGP key', () => {
       ['revoked', 'good'],
     );
     const newMail = encrypt('after');
-    assert.deepEqual(recipientsOf(newMail), [subkeys()[1]?.[4]]);
-    assert.notDeepEqual(recipientsOf(oldMail), recipientsOf(newMail));
+    assert.deepEqual(getRecipients(newMail), [subkeys()[1]?.[4]]);
+    assert.notDeepEqual(getRecipients(oldMail), getRecipients(newMail));
 
-    assert.equal(await opened(newMail, [renewed]), 'after');
-    assert.equal(await opened(oldMail, [renewed]), 'before');
-    assert.match(await opened(newMail, [former]), /no-key/);
+    assert.equal(await decrypt(newMail, [renewed]), 'after');
+    assert.equal(await decrypt(oldMail, [renewed]), 'before');
+    assert.match(await decrypt(newMail, [former]), /no-key/);
 
     const copy = gpg.file('renewed.pgp', renewed.publicKey);
     const bySq = mustRun('sq', ['encrypt', '--recipient-cert', copy], 'by sq');
-    assert.deepEqual(recipientsOf(bySq), recipientsOf(newMail));
-    assert.equal(await opened(bySq, [renewed]), 'by sq');
+    assert.deepEqual(getRecipients(bySq), getRecipients(newMail));
+    assert.equal(await decrypt(bySq, [renewed]), 'by sq');
   });
 
   it('of a mail domain is valid for sq, also for signatures made before the renewal', async () => {
@@ -119,13 +119,13 @@ describe('a renewed OpenPGP key', () => {
     await renewOpenPgpKey(gateway.ports, [former.keyId], meta({ atMs }));
     const renewed = await inUse(address);
     const copy = gpg.file('domain.pgp', renewed.publicKey);
-    const seen = mustRun('sq', ['inspect', '--certifications', copy]).toString();
+    const output = mustRun('sq', ['inspect', '--certifications', copy]).toString();
     const bySq = mustRun('sq', ['encrypt', '--recipient-cert', copy], 'by sq');
-    assert.equal(await opened(bySq, [renewed]), 'by sq');
+    assert.equal(await decrypt(bySq, [renewed]), 'by sq');
 
     const company = await getCompanyCertifier(gateway.ports, now());
     const companyId = fingerprintToKeyId(listFingerprints(company?.publicKey ?? new Uint8Array())[0] ?? '');
-    assert.match(seen, new RegExp(`certifier: .*${companyId}`, 'i'));
+    assert.match(output, new RegExp(`certifier: .*${companyId}`, 'i'));
 
     const signer = { ...renewed, keys: gateway.ports.keys };
     const { signature } = await signDetached(Buffer.from('ours'), signer, Date.now());

@@ -65,9 +65,9 @@ describe('background renewal', () => {
   });
 
   it('issues new certificates to users whose CA was revoked', async () => {
-    const later = (): ReturnType<typeof meta> => meta({ atMs: AT + 2_900 * DAY });
-    await ca().enrol({ address: 'reader@example.org', name: '' }, later());
-    await ca().createIssuingCa('people', later());
+    const metaYearsLater = (): ReturnType<typeof meta> => meta({ atMs: AT + 2_900 * DAY });
+    await ca().enrol({ address: 'reader@example.org', name: '' }, metaYearsLater());
+    await ca().createIssuingCa('people', metaYearsLater());
     const renew = () =>
       renewUserCertificates(gateway.ports, ca(), models, meta({ atMs: AT + 2_901 * DAY }), assert.fail);
     await catchUp();

@@ -58,8 +58,8 @@ describe('scepserver', () => {
       fingerprint,
       secret: await gateway.seal('sesame 7'),
     };
-    const listens = async () => (await scep.test!(gateway.ports, issuer)).kind === 'connected';
-    await until(listens, 30_000, () => 'scepserver did not start');
+    const isListening = async () => (await scep.test!(gateway.ports, issuer)).kind === 'connected';
+    await until(isListening, 30_000, () => 'scepserver did not start');
   });
   after(() => {
     server?.kill();
@@ -67,7 +67,7 @@ describe('scepserver', () => {
   });
 
   /** The stored request of a user for whom this server issued a certificate. It issues only for TLS clients. */
-  async function requestOf(address: string) {
+  async function captureRequest(address: string) {
     assert.equal(
       formatResult(await gateway.ask(issuer, address)),
       'refused: the CA issued an unusable certificate: it is not valid for signing email',
@@ -84,14 +84,14 @@ describe('scepserver', () => {
   }
 
   it('issues a certificate, and renews it in a request signed with the old one', async () => {
-    const first = await requestOf('ann@example.org');
+    const first = await captureRequest('ann@example.org');
     const issued = await scep.enrol(gateway.ports, issuer, { ...first, previous: null });
     assert.ok(issued.kind === 'issued', JSON.stringify(issued));
     const certificate = readCertificate(issued.certificates[0]!);
     assert.ok(matchesCsr(first.stored, certificate));
     assert.deepEqual(certificateAddresses(certificate), ['ann@example.org']);
 
-    const next = await requestOf('ann.new@example.org');
+    const next = await captureRequest('ann.new@example.org');
     const unwrapped: string[] = [];
     const { keys } = gateway.ports;
     const spy: typeof keys = Object.create(keys, {
@@ -132,7 +132,7 @@ describe('scepserver', () => {
 describe('NDES', () => {
   let server: NdesServer;
   let issuer: ExternalIssuer;
-  const ask = (user: string, by = issuer) => gateway.ask(by, `${user}@example.org`);
+  const requestCertificate = (user: string, by = issuer) => gateway.ask(by, `${user}@example.org`);
   const types = (): string[] => server.messages.map(({ type }) => type);
 
   before(async () => {
@@ -156,7 +156,7 @@ describe('NDES', () => {
   after(() => server?.close());
 
   it('issues through its RA with a one-time password, and renews without one', async () => {
-    const first = await ask('dan');
+    const first = await requestCertificate('dan');
     assert.ok(first.kind === 'issued', formatResult(first));
     assert.equal(
       gateway.models.users.findEnrolled('dan@example.org')?.smime?.signature.certificate,
@@ -164,25 +164,25 @@ describe('NDES', () => {
     );
     assert.match(server.messages[0]!.csr, /Digital Signature, Key Encipherment/);
     assert.ok(gateway.models.certificates.get(server.fingerprintOf('root')));
-    assert.equal((await ask('dan')).kind, 'issued');
+    assert.equal((await requestCertificate('dan')).kind, 'issued');
     assert.deepEqual(types(), ['19', '17']);
     assert.doesNotMatch(server.messages[1]!.csr, /challengePassword/);
   });
 
   it('is asked for a first certificate if it rejects the renewal', async () => {
-    await ask('eli');
+    await requestCertificate('eli');
     server.behaviour.allowsRenewal = false;
-    assert.equal((await ask('eli')).kind, 'issued');
+    assert.equal((await requestCertificate('eli')).kind, 'issued');
     assert.deepEqual(types(), ['19', '17', '19']);
   });
 
   it('is polled in the same transaction until the request is approved', async () => {
     for (const _ of ['enrolment', 'renewal']) {
       server.behaviour.needsApproval = true;
-      assert.equal(formatResult(await ask('fay')), 'waits: ');
-      assert.equal(formatResult(await ask('fay')), 'waits: ');
+      assert.equal(formatResult(await requestCertificate('fay')), 'waits: ');
+      assert.equal(formatResult(await requestCertificate('fay')), 'waits: ');
       server.behaviour.needsApproval = false;
-      assert.equal((await ask('fay')).kind, 'issued');
+      assert.equal((await requestCertificate('fay')).kind, 'issued');
     }
     assert.deepEqual(types(), ['19', '20', '20', '17', '20', '20']);
     assert.equal(new Set(server.messages.map(({ transaction }) => transaction)).size, 2);
@@ -190,23 +190,29 @@ describe('NDES', () => {
 
   it('gets GET requests if it does not advertise POST, and can be pinned by its root', async () => {
     server.behaviour.capabilities = '';
-    assert.equal((await ask('gus', { ...issuer, fingerprint: server.fingerprintOf('root') })).kind, 'issued');
+    assert.equal(
+      (await requestCertificate('gus', { ...issuer, fingerprint: server.fingerprintOf('root') })).kind,
+      'issued',
+    );
     assert.equal(server.messages[0]?.method, 'GET');
   });
 
   it('is not believed if the response has another signer or nonce', async () => {
     server.behaviour.signer = 'tls';
     assert.equal(
-      formatResult(await ask('hal')),
+      formatResult(await requestCertificate('hal')),
       "waits: the server's response is not signed by the CA or its RA",
     );
     Object.assign(server.behaviour, { signer: 'ra-sign', echoesNonce: false });
-    assert.equal(formatResult(await ask('hal')), "waits: the server's response belongs to another request");
+    assert.equal(
+      formatResult(await requestCertificate('hal')),
+      "waits: the server's response belongs to another request",
+    );
   });
 
   it('is not encrypted to with a certificate from outside the pinned CA', async () => {
     server.behaviour.offered.unshift('tls');
-    assert.equal((await ask('ida')).kind, 'issued');
+    assert.equal((await requestCertificate('ida')).kind, 'issued');
     assert.ok(!gateway.models.certificates.get(server.fingerprintOf('tls')));
   });
 
@@ -254,10 +260,10 @@ describe('NDES', () => {
   it('explains why there is no one-time password', async () => {
     const user = { name: NDES_USER.name, password: await gateway.seal('wrong') };
     assert.match(
-      formatResult(await ask('jan', { ...issuer, user })),
+      formatResult(await requestCertificate('jan', { ...issuer, user })),
       /^waits: .*wrong user name or password$/,
     );
     server.behaviour.allowsBasic = false;
-    assert.match(formatResult(await ask('jan')), /^waits: .*enable Basic authentication/);
+    assert.match(formatResult(await requestCertificate('jan')), /^waits: .*enable Basic authentication/);
   });
 });

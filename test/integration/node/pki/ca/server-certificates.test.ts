@@ -38,7 +38,7 @@ const stops: (() => void)[] = [];
 before(async () => {
   gateway = await scratchGateway();
   await createCertificateAuthority(gateway.ports, SETTINGS).ensure(meta());
-  others = await issued();
+  others = await countIssued();
 });
 after(async () => {
   for (const stop of stops) stop();
@@ -51,7 +51,7 @@ function keep(hostname: string, folders: string[]): void {
   stops.push(startServerCertificates({ ...options, hostname, folders, nowMs: () => nowMs }));
 }
 
-const issued = async (): Promise<number> =>
+const countIssued = async (): Promise<number> =>
   (await gateway.kinds()).filter((kind) => kind === 'CertificateIssued').length;
 
 describe('a server of the gateway', () => {
@@ -67,7 +67,7 @@ describe('a server of the gateway', () => {
     );
     assert.equal(reported[0]?.subjectAltName, 'DNS:mx.example.org');
     assert.deepEqual(reported[0]?.keyUsage, ['1.3.6.1.5.5.7.3.1']);
-    assert.equal(await issued(), others + 1);
+    assert.equal(await countIssued(), others + 1);
   });
 
   it('gets a new one, for a new key, a month before expiry', async () => {
@@ -84,18 +84,18 @@ describe('a server of the gateway', () => {
   });
 
   it('gets only a limited number per day, however often it asks', async () => {
-    const before = await issued();
+    const before = await countIssued();
     nowMs = AT + 70 * DAY;
     for (let round = 0; round < 5; round++) {
-      const seen = reported.length;
+      const reportedBefore = reported.length;
       rmSync(publicKeyPath(folder));
       await until(
-        () => reported.length > seen,
+        () => reported.length > reportedBefore,
         WAIT_MS,
         () => `round ${round}`,
       );
     }
-    assert.equal(await issued(), before + 5);
+    assert.equal(await countIssued(), before + 5);
     const most = reported.length;
     rmSync(publicKeyPath(folder));
     await until(

@@ -82,7 +82,7 @@ after(async () => {
   rmSync(folder, { recursive: true });
 });
 
-function signed(as: 'issuing' | 'person'): X509Certificate {
+function signRequest(as: 'issuing' | 'person'): X509Certificate {
   const options = ['-batch', '-notext', '-config', 'ca.cnf', '-extensions', as];
   openssl('ca', ...options, '-in', 'request.pem', '-out', `${as}.pem`);
   return certificate(`${as}.pem`);
@@ -93,9 +93,9 @@ describe("a CA under the company's root", () => {
     const { request, authorityId } = await ca().requestCa(now());
     assert.equal(authorityId, 'people-2');
     writeFileSync(join(folder, 'request.pem'), csrToPem(fromBase64Url(request)));
-    const shown = openssl('req', '-in', 'request.pem', '-verify', '-noout', '-text');
-    assert.match(shown, /CN = Example Mail CA Issuing 2/);
-    assert.match(shown, /CA:TRUE, pathlen:0/);
+    const output = openssl('req', '-in', 'request.pem', '-verify', '-noout', '-text');
+    assert.match(output, /CN = Example Mail CA Issuing 2/);
+    assert.match(output, /CA:TRUE, pathlen:0/);
   });
 
   it('is rejected with the reason if the certificate is not a CA certificate, or lacks its chain', async () => {
@@ -104,9 +104,9 @@ describe("a CA under the company's root", () => {
       return result.kind === 'refused' ? result.reason : assert.fail('installed');
     };
     const root = certificate('root.pem');
-    assert.match(await refusal(signed('person'), root), /not marked as a CA/);
+    assert.match(await refusal(signRequest('person'), root), /not marked as a CA/);
     assert.match(
-      await refusal(signed('issuing')),
+      await refusal(signRequest('issuing')),
       /issuer certificate is missing: CN=Company Root, O=Company/,
     );
     assert.match(await refusal(root), /matches the key of a CSR/);

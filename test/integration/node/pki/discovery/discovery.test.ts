@@ -80,7 +80,7 @@ const keys = () => findDiscoveredKeys(sender.parts.models, BOB, sender.parts.now
 const certificateId = (): string => `smime/${sha256Hex(keys()?.smime ?? Buffer.of())}`;
 const events = async (): Promise<string[]> =>
   (await sender.parts.ledger.readStream(STREAM)).map(({ kind }) => kind);
-const alertsOf = async ({ parts }: RealParts, source = discoveryAlerts({ ...parts, fetch })) =>
+const readAlerts = async ({ parts }: RealParts, source = discoveryAlerts({ ...parts, fetch })) =>
   (await source(parts.nowMs())).map(({ code }) => code);
 const update = (): Promise<void> => createPublicationUpdater(clinic.parts, async () => true)();
 
@@ -206,7 +206,7 @@ describe('domain key discovery', () => {
   it('alerts the publisher to an outdated statement in DNS', async () => {
     outside.txt = firstDocument.split('\n', 1);
     const source = discoveryAlerts({ ...clinic.parts, fetch });
-    const isRaised = async () => (await alertsOf(clinic, source)).includes('domain-key-dns-outdated');
+    const isRaised = async () => (await readAlerts(clinic, source)).includes('domain-key-dns-outdated');
     await until(isRaised, 5000, () => 'no alert');
     outside.txt = [HTTPS_POINTER];
   });
@@ -214,9 +214,9 @@ describe('domain key discovery', () => {
   it('replaces a revoked certificate in the statement by itself', async () => {
     const id = certificateId();
     await certificatesService(clinic.parts).revoke({ id, reason: 'keyCompromise' }, clinic.by('cli'));
-    assert.deepEqual(await alertsOf(clinic), ['domain-key-unusable']);
+    assert.deepEqual(await readAlerts(clinic), ['domain-key-unusable']);
     await update();
-    assert.deepEqual(await alertsOf(clinic), []);
+    assert.deepEqual(await readAlerts(clinic), []);
     await lookUpLater((await publication()).document);
     assert.ok(keys()?.smime);
     assert.notEqual(certificateId(), id);
@@ -259,18 +259,18 @@ describe('domain key discovery', () => {
       const rejected = await publish();
       await lookUpLater(rejected.document);
       assert.deepEqual(certificateId(), known);
-      assert.deepEqual(await alertsOf(sender), ['domain-key-changed']);
+      assert.deepEqual(await readAlerts(sender), ['domain-key-changed']);
       await review(rejected.signingKey, false);
       await lookUpLater();
       assert.deepEqual(certificateId(), known);
-      assert.deepEqual(await alertsOf(sender), []);
+      assert.deepEqual(await readAlerts(sender), []);
 
       const approved = await publish();
       await lookUpLater(approved.document);
       await assert.rejects(review(rejected.signingKey, true), /not pending review/);
       await review(approved.signingKey, true);
       assert.deepEqual(certificateId(), approved.keys[0]?.id);
-      assert.deepEqual(await alertsOf(sender), []);
+      assert.deepEqual(await readAlerts(sender), []);
     } finally {
       await reinstalled.stop();
     }

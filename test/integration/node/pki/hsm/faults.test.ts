@@ -28,14 +28,14 @@ const pools: SessionPool[] = [];
 let soft: SoftHsm;
 let faulty: FaultyModule;
 
-const refuses = (code: string) => (error: Error & { code?: string }) => error.code === code;
+const hasErrorCode = (code: string) => (error: Error & { code?: string }) => error.code === code;
 
-function open(made: SoftToken, timeoutMs = TIMEOUT_MS, module = faulty.module): Token {
-  const pool = createSessionPool({ module, token: made.label }, SESSIONS);
+function open(softToken: SoftToken, timeoutMs = TIMEOUT_MS, module = faulty.module): Token {
+  const pool = createSessionPool({ module, token: softToken.label }, SESSIONS);
   pools.push(pool);
   return createHsmToken(pool, {
-    pin: made.settings.pin,
-    rejectedPins: createRejectedPinStore(join(soft.folder, `${made.label}.refused`)),
+    pin: softToken.settings.pin,
+    rejectedPins: createRejectedPinStore(join(soft.folder, `${softToken.label}.refused`)),
     timeoutMs,
     sessionsMax: SESSIONS,
     log: createProcessLog('test'),
@@ -73,7 +73,7 @@ describe('a faulty token', () => {
     const sign = () => token.sign({ uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) });
     await Promise.all([sign(), sign(), sign()]);
     faulty.be('gone 1');
-    await assert.rejects(sign(), refuses('unavailable'));
+    await assert.rejects(sign(), hasErrorCode('unavailable'));
     assert.equal((await token.status({})).state, 'absent');
     faulty.be();
     await Promise.all([sign(), sign(), sign(), sign()]);
@@ -83,9 +83,13 @@ describe('a faulty token', () => {
   it('is reinitialised safely when all sessions reopen at once', async () => {
     const pool = createSessionPool({ module: soft.module, token: soft.makeToken('busy').label }, SESSIONS);
     pools.push(pool);
-    const look = async () => (await pool.run({ operation: 'tokenInfo', request: {} }, 20_000)).kind;
+    const readTokenInfo = async () => (await pool.run({ operation: 'tokenInfo', request: {} }, 20_000)).kind;
     for (let round = 0; round < 400; round++) {
-      assert.deepEqual(await Promise.all([look(), look(), look()]), ['done', 'done', 'done']);
+      assert.deepEqual(await Promise.all([readTokenInfo(), readTokenInfo(), readTokenInfo()]), [
+        'done',
+        'done',
+        'done',
+      ]);
       assert.equal(await pool.reload(20_000), true);
     }
   });
@@ -107,7 +111,7 @@ describe('a faulty token', () => {
     for (let time = 0; time < 4; time++) {
       await signAll([...keys, ...keys, ...keys]);
       faulty.be('gone 1');
-      await assert.rejects(signAll(keys.slice(0, 1)), refuses('unavailable'));
+      await assert.rejects(signAll(keys.slice(0, 1)), hasErrorCode('unavailable'));
       faulty.be();
       keys.push(...keys.splice(0, 2)); // Handles are reassigned in a different order.
       await signAll([...keys].reverse());
@@ -129,7 +133,7 @@ describe('a faulty token', () => {
     const sign = () => token.sign({ uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) });
     await sign();
     faulty.be(`slow ${1.5 * TIMEOUT_MS}`);
-    const slow = assert.rejects(sign(), refuses('slow'));
+    const slow = assert.rejects(sign(), hasErrorCode('slow'));
     await token.generateSealingKey({ id: 'others' });
     await token.seal({ id: 'others', name: '', secret: randomBytes(8) });
     await slow;
@@ -138,32 +142,33 @@ describe('a faulty token', () => {
   });
 
   it('is never given a rejected PIN twice, not even by the next process', async () => {
-    const made = soft.makeToken('wrong');
-    writeFileSync(made.pinFile, '999999');
-    const token = open(made);
-    for (let time = 0; time < 5; time++) await assert.rejects(token.sealingKeys({}), refuses('unavailable'));
+    const softToken = soft.makeToken('wrong');
+    writeFileSync(softToken.pinFile, '999999');
+    const token = open(softToken);
+    for (let time = 0; time < 5; time++)
+      await assert.rejects(token.sealingKeys({}), hasErrorCode('unavailable'));
     assert.equal((await token.status({})).state, 'wrong-pin');
-    const next = open(made);
+    const next = open(softToken);
     assert.equal((await next.status({})).state, 'wrong-pin');
     assert.equal((await next.unlock({ pin: '888888' })).state, 'wrong-pin');
     await assert.rejects(next.sealingKeys({}), /will not be retried/); // Neither this PIN nor the one in the file.
-    assert.equal((await next.unlock({ pin: made.pin })).state, 'ready');
+    assert.equal((await next.unlock({ pin: softToken.pin })).state, 'ready');
     assert.deepEqual(await next.sealingKeys({}), []);
   });
 
   it('that is slow to reject a PIN is not given it again meanwhile', async () => {
-    const made = soft.makeToken('lazy');
-    writeFileSync(made.pinFile, '999999');
+    const softToken = soft.makeToken('lazy');
+    writeFileSync(softToken.pinFile, '999999');
     faulty.be('login 1500');
-    const token = open(made, 1000);
-    await assert.rejects(token.sealingKeys({}), refuses('slow'));
+    const token = open(softToken, 1000);
+    await assert.rejects(token.sealingKeys({}), hasErrorCode('slow'));
     await until(
       async () => (await token.status({})).state === 'wrong-pin',
       20_000,
       () => 'refused',
     );
     faulty.be();
-    assert.equal((await token.unlock({ pin: made.pin })).state, 'ready');
+    assert.equal((await token.unlock({ pin: softToken.pin })).state, 'ready');
   });
 
   it('whose module hangs while listing tokens times out promptly', async () => {
@@ -177,7 +182,7 @@ describe('a faulty token', () => {
     const { uri } = await token.generate({ id: 'a', algorithm: { type: 'ec', curve: 'P-256' } });
     faulty.be('gone 1', 'end 2500');
     const request = { uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) } as const;
-    await assert.rejects(token.sign(request), refuses('unavailable'));
+    await assert.rejects(token.sign(request), hasErrorCode('unavailable'));
     assert.equal(pool.isStuck(500), true);
     faulty.be();
     await until(
@@ -200,8 +205,8 @@ describe('a faulty token', () => {
   });
 
   it('that allows few sessions, or no read-write session, signs with those that it allows', async () => {
-    const made = soft.makeToken('narrow');
-    const token = open(made, 20_000);
+    const softToken = soft.makeToken('narrow');
+    const token = open(softToken, 20_000);
     faulty.be('full 1');
     await assert.rejects(token.sealingKeys({}), /all sessions of the token/);
     faulty.be();
@@ -209,7 +214,7 @@ describe('a faulty token', () => {
     faulty.be('full 1');
     await signMany(token, key);
     faulty.be('protected 1');
-    const reading = open(made, 20_000);
+    const reading = open(softToken, 20_000);
     await reading.sign({ uri: key.uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) });
     await assert.rejects(reading.generate({ id: 'b', algorithm: P256 }), /write-protected/);
     faulty.be();
@@ -227,21 +232,24 @@ describe('a faulty token', () => {
   });
 
   it('that cannot be used gives the reason in its status', async () => {
-    const made = soft.makeToken('twin');
+    const softToken = soft.makeToken('twin');
     soft.makeToken('twin');
     const missingReason = async (token: Token) => (await token.status({})).missing ?? '';
     assert.match(
-      await missingReason(open(made, 20_000)),
+      await missingReason(open(softToken, 20_000)),
       /two tokens .* serial number \([0-9a-f]{16}, [0-9a-f]{16}\)/,
     );
-    assert.match(await missingReason(open(made, 20_000, made.pinFile)), /hsm\.module cannot be loaded/);
+    assert.match(
+      await missingReason(open(softToken, 20_000, softToken.pinFile)),
+      /hsm\.module cannot be loaded/,
+    );
   });
 
   it("never uses the wrong key after a vendor's tool has deleted half of a key pair", async () => {
-    const made = soft.makeToken('halved');
-    const token = open(made, 20_000);
+    const softToken = soft.makeToken('halved');
+    const token = open(softToken, 20_000);
     await token.generate({ id: 'a', algorithm: P256 });
-    const tool = openSession(loadModule(faulty.module), { module: faulty.module, token: made.label });
+    const tool = openSession(loadModule(faulty.module), { module: faulty.module, token: softToken.label });
     const destroy = (side: number, id: string): void => {
       const template = [
         { type: pkcs11.CKA_CLASS, value: side },
@@ -274,24 +282,24 @@ describe('a faulty token', () => {
   });
 
   it('accepts a PIN that was corrected in its file', async () => {
-    const made = soft.makeToken('corrected');
-    writeFileSync(made.pinFile, '999999');
-    const token = open(made);
-    await assert.rejects(token.sealingKeys({}), refuses('unavailable'));
-    writeFileSync(made.pinFile, made.pin);
+    const softToken = soft.makeToken('corrected');
+    writeFileSync(softToken.pinFile, '999999');
+    const token = open(softToken);
+    await assert.rejects(token.sealingKeys({}), hasErrorCode('unavailable'));
+    writeFileSync(softToken.pinFile, softToken.pin);
     assert.deepEqual(await token.sealingKeys({}), []);
   });
 
   it('uses the PIN in its file if the entered one has been changed since', async () => {
-    const made = soft.makeToken('changed');
-    const token = open(made);
-    assert.equal((await token.unlock({ pin: made.pin })).state, 'ready');
-    const choice = { module: faulty.module, token: made.label };
+    const softToken = soft.makeToken('changed');
+    const token = open(softToken);
+    assert.equal((await token.unlock({ pin: softToken.pin })).state, 'ready');
+    const choice = { module: faulty.module, token: softToken.label };
     const { p11, handle } = openSession(loadModule(faulty.module), choice);
-    p11.C_SetPIN(handle, made.pin, '135790');
+    p11.C_SetPIN(handle, softToken.pin, '135790');
     p11.C_Logout(handle);
     p11.C_CloseSession(handle);
-    writeFileSync(made.pinFile, '135790');
+    writeFileSync(softToken.pinFile, '135790');
     await assert.rejects(token.sealingKeys({}), /not be retried/);
     assert.deepEqual(await token.sealingKeys({}), []);
   });
@@ -301,20 +309,20 @@ describe('a faulty token', () => {
     assert.equal((await token.status({})).state, 'ready');
     faulty.be('broken 1');
     assert.equal((await token.status({})).state, 'failing');
-    await assert.rejects(checkToken(token), refuses('unavailable'));
+    await assert.rejects(checkToken(token), hasErrorCode('unavailable'));
     faulty.be();
     assert.equal((await token.status({})).state, 'ready');
   });
 
   it('is found by its name and unlocked by its PIN in the forms that people write them', async () => {
-    const made = soft.makeToken('Köln Süd 1');
-    const { pin } = made;
-    writeFileSync(made.pinFile, `${pin}\n${pin}\n`);
-    const token = open({ ...made, label: `${made.label.normalize('NFD')} ` });
+    const softToken = soft.makeToken('Köln Süd 1');
+    const { pin } = softToken;
+    writeFileSync(softToken.pinFile, `${pin}\n${pin}\n`);
+    const token = open({ ...softToken, label: `${softToken.label.normalize('NFD')} ` });
     await assert.rejects(token.sealingKeys({}), /several lines/);
     for (const text of [`\ufeff${pin}\r\n`, `${pin}\n\n`]) {
-      writeFileSync(made.pinFile, text);
-      assert.deepEqual(readPin(made.settings.pin), { pin });
+      writeFileSync(softToken.pinFile, text);
+      assert.deepEqual(readPin(softToken.settings.pin), { pin });
     }
     assert.deepEqual(await token.sealingKeys({}), []);
   });
@@ -328,23 +336,23 @@ describe('a faulty token', () => {
     const secret = randomBytes(32);
     const ciphertext = publicEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, secret);
     const transport = { scheme: 'rsa-pkcs1' } as const;
-    const ask = (given: Uint8Array) =>
+    const unwrap = (given: Uint8Array) =>
       token.unwrapRsa({ uri, transport, ciphertext: given, lengthBytes: 32 });
-    assert.deepEqual(Buffer.from(await ask(ciphertext)), secret);
+    assert.deepEqual(Buffer.from(await unwrap(ciphertext)), secret);
     // A module with implicit rejection (OpenSSL 3.2) may answer the same bad padding the same way twice, so each is new.
     const badPadding = () => publicEncrypt({ key, oaepHash: 'sha1' }, secret);
     const tooShort = publicEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, secret.subarray(16));
     const seen = new Set([secret.toString('hex')]);
     for (const wrong of [badPadding(), badPadding(), tooShort, tooShort]) {
-      const answer = Buffer.from(await ask(wrong));
+      const answer = Buffer.from(await unwrap(wrong));
       assert.equal(answer.length, 32);
       seen.add(answer.toString('hex'));
     }
     assert.equal(seen.size, 5, 'the answers differ from the key and from each other');
     faulty.be(`lacks ${CKM_RSA_X_509}`, 'gone 1'); // It then returns the same error as for bad padding.
-    await assert.rejects(ask(ciphertext), refuses('unavailable'));
+    await assert.rejects(unwrap(ciphertext), hasErrorCode('unavailable'));
     faulty.be(`lacks ${CKM_RSA_X_509}`);
-    assert.deepEqual(Buffer.from(await ask(ciphertext)), secret);
+    assert.deepEqual(Buffer.from(await unwrap(ciphertext)), secret);
     faulty.be();
   });
 });

@@ -33,7 +33,7 @@ let soft: SoftHsm;
 /** The function that stops each one. */
 const running: (() => Promise<void>)[] = [];
 
-async function gateway(name: string, settings: (made: SoftToken) => object): Promise<Gateway> {
+async function gateway(name: string, settings: (softToken: SoftToken) => object): Promise<Gateway> {
   const made = soft.makeToken(name);
   const config = join(soft.folder, `${name}.yaml`);
   const data = join(soft.folder, name);
@@ -101,13 +101,13 @@ describe('the hsm process', () => {
       0,
       lines.findIndex((line) => line.includes('"made"')),
     );
-    const last = (call: string, path: string): number =>
+    const findLastCall = (call: string, path: string): number =>
       before.findLastIndex((line) => line.includes(` ${call}(`) && line.includes(`<${path}>`));
     const written = new Set(before.flatMap((line) => / write\(\d+<(.*\.object)>/.exec(line)?.[1] ?? []));
     assert.equal(written.size, 2); // The token's own file, and the key.
     for (const file of written) {
-      assert.ok(last('fsync', file) > last('write', file), file);
-      assert.ok(last('fsync', dirname(file)) > last('write', file), `the folder of ${file}`);
+      assert.ok(findLastCall('fsync', file) > findLastCall('write', file), file);
+      assert.ok(findLastCall('fsync', dirname(file)) > findLastCall('write', file), `the folder of ${file}`);
     }
   });
 

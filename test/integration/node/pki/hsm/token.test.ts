@@ -28,7 +28,7 @@ let pool: SessionPool;
 let token: Token;
 
 const spki = (key: Uint8Array) => createPublicKey({ key: Buffer.from(key), type: 'spki', format: 'der' });
-const refuses = (code: string) => (error: Error & { code?: string }) => error.code === code;
+const hasErrorCode = (code: string) => (error: Error & { code?: string }) => error.code === code;
 
 before(() => {
   soft = softHsm();
@@ -76,11 +76,11 @@ describe('a token', () => {
     const secret = randomBytes(3000);
     const sealed = await token.seal({ id: 'cluster/1', name: 'a', secret });
     assert.deepEqual(Buffer.from(await token.open({ id: 'cluster/1', name: 'a', sealed })), secret);
-    await assert.rejects(token.open({ id: 'cluster/1', name: 'b', sealed }), refuses('malformed'));
-    await assert.rejects(token.open({ id: 'cluster/2', name: 'a', sealed }), refuses('no-such-key'));
+    await assert.rejects(token.open({ id: 'cluster/1', name: 'b', sealed }), hasErrorCode('malformed'));
+    await assert.rejects(token.open({ id: 'cluster/2', name: 'a', sealed }), hasErrorCode('no-such-key'));
     await token.removeSealingKey({ id: 'cluster/1' });
     await token.removeSealingKey({ id: 'cluster/1' });
-    await assert.rejects(token.open({ id: 'cluster/1', name: 'a', sealed }), refuses('no-such-key'));
+    await assert.rejects(token.open({ id: 'cluster/1', name: 'a', sealed }), hasErrorCode('no-such-key'));
   });
 
   it('that releases a sealing key to anyone with the PIN is detected', async () => {
@@ -119,7 +119,7 @@ describe('a token', () => {
     }
     await assert.rejects(
       token.sign({ uri: key.uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs }),
-      refuses('wrong-key-type'),
+      hasErrorCode('wrong-key-type'),
     );
   });
 
@@ -127,13 +127,13 @@ describe('a token', () => {
     const { publicKey, uri } = await token.generate({ id: 'rsa', algorithm: { type: 'rsa', bits: 2048 } });
     const key = spki(publicKey);
     const secret = randomBytes(32);
-    const ask = (transport: Parameters<Token['unwrapRsa']>[0]['transport'], ciphertext: Uint8Array) =>
+    const unwrap = (transport: Parameters<Token['unwrapRsa']>[0]['transport'], ciphertext: Uint8Array) =>
       token.unwrapRsa({ uri, transport, ciphertext, lengthBytes: 32 });
     const old = publicEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, secret);
-    assert.deepEqual(Buffer.from(await ask({ scheme: 'rsa-pkcs1' }, old)), secret);
+    assert.deepEqual(Buffer.from(await unwrap({ scheme: 'rsa-pkcs1' }, old)), secret);
     const oaep = publicEncrypt({ key, oaepHash: 'sha256' }, secret);
     const sha256 = { scheme: 'rsa-oaep', hash: 'sha256', mgfHash: 'sha256' } as const;
-    assert.deepEqual(Buffer.from(await ask(sha256, oaep)), secret);
+    assert.deepEqual(Buffer.from(await unwrap(sha256, oaep)), secret);
     for (const wrong of [
       oaep,
       randomBytes(256),
@@ -141,7 +141,10 @@ describe('a token', () => {
       Buffer.alloc(256, 0xff),
       randomBytes(300),
     ]) {
-      const answers = [await ask({ scheme: 'rsa-pkcs1' }, wrong), await ask({ scheme: 'rsa-pkcs1' }, wrong)];
+      const answers = [
+        await unwrap({ scheme: 'rsa-pkcs1' }, wrong),
+        await unwrap({ scheme: 'rsa-pkcs1' }, wrong),
+      ];
       assert.deepEqual(
         answers.map((answer) => answer.length),
         [32, 32],
@@ -169,12 +172,13 @@ describe('a token', () => {
 
   it('forgets a removed key in every session', async () => {
     const { uri } = await token.generate({ id: 'gone', algorithm: { type: 'ec', curve: 'P-256' } });
-    const ask = () => token.sign({ uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) });
-    await Promise.all([ask(), ask(), ask()]);
+    const signOnce = () =>
+      token.sign({ uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) });
+    await Promise.all([signOnce(), signOnce(), signOnce()]);
     await token.remove({ uri });
     await token.remove({ uri });
     for (let session = 0; session < 2 * SESSIONS; session++)
-      await assert.rejects(ask(), refuses('no-such-key'));
+      await assert.rejects(signOnce(), hasErrorCode('no-such-key'));
   });
 
   it('that is a copy has the keys, but another serial number', async () => {
@@ -188,7 +192,7 @@ describe('a token', () => {
   it('rejects a key from another token', async () => {
     const uri = `pkcs11:serial=ffff;id=${createHash('sha1').update('x').digest('hex')};type=private`;
     const request = { uri, scheme: { scheme: 'ed25519' } as const, tbs: Buffer.alloc(1) };
-    await assert.rejects(token.sign(request), refuses('no-such-key'));
-    await assert.rejects(token.sign({ ...request, uri: 'pkcs11:type=private' }), refuses('malformed'));
+    await assert.rejects(token.sign(request), hasErrorCode('no-such-key'));
+    await assert.rejects(token.sign({ ...request, uri: 'pkcs11:type=private' }), hasErrorCode('malformed'));
   });
 });

@@ -58,12 +58,12 @@ describe('a gateway that has joined', () => {
   });
 
   it('decrypts what the first gateway sealed, once it has received the cluster key', async () => {
-    const made = await first.keys.generate({
+    const generated = await first.keys.generate({
       algorithm: { type: 'ed25519' },
       subject: 'person/a@x',
       eventRef: keyEventRef('k1'),
     });
-    recordKey(ledger, keyEventRef('k1'), made.secret);
+    recordKey(ledger, keyEventRef('k1'), generated.secret);
     const { layout, ledger: own, remove } = secondGateway();
     // It generates its node key on the first attempt, and the joining gateway sends the public half.
     await runKeys(layout, own, log).catch(() => {});
@@ -72,7 +72,7 @@ describe('a gateway that has joined', () => {
     const running = await runKeys(layout, own, log);
     const keys = createKeysClient(layout);
     const signature = await keys.sign({ keyId: 'k1', scheme: ed25519, tbs });
-    const publicKey = createPublicKey({ key: Buffer.from(made.publicKey), format: 'der', type: 'spki' });
+    const publicKey = createPublicKey({ key: Buffer.from(generated.publicKey), format: 'der', type: 'spki' });
     assert.ok(verify(null, tbs, publicKey, signature));
     assert.deepEqual(Buffer.from(await keys.nodeKey({})), nodeKey);
     keys.close();
@@ -101,18 +101,21 @@ describe('a cluster CA', () => {
 });
 
 describe('a replaced cluster key', () => {
-  const holderOf = async ({ keys }: RunningKeys) => ({ node: 'gateway-1', nodeKey: await keys.nodeKey({}) });
+  const readHolder = async ({ keys }: RunningKeys) => ({
+    node: 'gateway-1',
+    nodeKey: await keys.nodeKey({}),
+  });
 
   it('decrypts all earlier data, and the key that a removed gateway knows decrypts nothing any more', async () => {
     const own = memoryLedger();
     const running = await runningKeys(own);
     const { keys } = running;
-    const made = await keys.generate({
+    const generated = await keys.generate({
       algorithm: { type: 'ed25519' },
       subject: 'person/a@x',
       eventRef: keyEventRef('k1'),
     });
-    recordKey(own, keyEventRef('k1'), made.secret);
+    recordKey(own, keyEventRef('k1'), generated.secret);
     await keys.getNodeCaPublicKey({ authority: 'peer', keyVersion: 1 });
     await keys.sealToken({ purpose: 'pdf-reply', data: tbs });
     await keys.signMessengerRequest({ data: tbs });
@@ -120,7 +123,7 @@ describe('a replaced cluster key', () => {
     await protect.webmailNameKey({});
     protect.close();
     const before = new Map(own.values);
-    const holders = [await holderOf(running)];
+    const holders = [await readHolder(running)];
     const { wrapped } = await keys.rotateClusterKey({ replacement: 'r1', keyVersion: 1, holders });
     assert.ok(wrapped >= 4, String(wrapped));
     assert.ok(before.size >= 9);
@@ -145,28 +148,28 @@ describe('a replaced cluster key', () => {
     const knownKey = publicKey();
     const knownMac = await keys.mac({ purpose: 'status-header', data: tbs });
     const before = sealToPublicKey(knownKey, Buffer.from('accepted before'));
-    await keys.rotateClusterKey({ replacement: 'r1', keyVersion: 1, holders: [await holderOf(running)] });
+    await keys.rotateClusterKey({ replacement: 'r1', keyVersion: 1, holders: [await readHolder(running)] });
     await keys.refreshSecrets({ keyVersion: 1 });
     assert.notDeepEqual(publicKey(), knownKey);
     assert.notDeepEqual(await keys.mac({ purpose: 'status-header', data: tbs }), knownMac);
     const after = sealToPublicKey(publicKey(), Buffer.from('accepted after'));
-    const opened = async (box: Buffer) => Buffer.from(await keys.openSealedKey({ box })).toString();
+    const openBox = async (box: Buffer) => Buffer.from(await keys.openSealedKey({ box })).toString();
     for (const round of ['at once', 'after a restart']) {
-      assert.equal(await opened(before), 'accepted before', round);
-      assert.equal(await opened(after), 'accepted after', round);
+      assert.equal(await openBox(before), 'accepted before', round);
+      assert.equal(await openBox(after), 'accepted after', round);
       await running.restart();
     }
-    await keys.rotateClusterKey({ replacement: 'r2', keyVersion: 2, holders: [await holderOf(running)] });
+    await keys.rotateClusterKey({ replacement: 'r2', keyVersion: 2, holders: [await readHolder(running)] });
     const newest = own.values.get('spool-key/2');
     assert.ok(newest, 'begun, and not told here yet');
-    assert.equal(await opened(after), 'accepted after');
+    assert.equal(await openBox(after), 'accepted after');
     await running.stop();
   });
 
   it('stays the same across attempts while it cannot be distributed to all', async () => {
     const own = memoryLedger();
     const running = await runningKeys(own);
-    const holder = await holderOf(running);
+    const holder = await readHolder(running);
     const holders = [holder, { ...holder, node: SECOND }];
     const replace = () => running.keys.rotateClusterKey({ replacement: 'r', keyVersion: 1, holders });
     const { put } = own.vault;
@@ -207,7 +210,7 @@ describe('a replaced cluster key', () => {
           (await keys.generate({ algorithm: { type: 'ed25519' }, subject, eventRef })).secret,
         );
       }
-      const holders = [await holderOf(running)];
+      const holders = [await readHolder(running)];
       const { put, replace } = own.vault;
       let writes = 0;
       const breaks = (): void => {

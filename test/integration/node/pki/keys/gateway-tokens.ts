@@ -27,7 +27,7 @@ export function gatewayTokens<Label extends string>(
 ): { readonly of: Readonly<Record<Label, GatewayToken>>; readonly files: string; remove(): Promise<void> } {
   const soft = softHsm();
   const pools: { stop(): Promise<void> }[] = [];
-  const made = labels.map((label): [Label, GatewayToken] => {
+  const entries = labels.map((label): [Label, GatewayToken] => {
     const { settings, pin, soPin } = soft.makeToken(label);
     const pool = createSessionPool(settings, SESSIONS);
     pools.push(pool);
@@ -55,7 +55,7 @@ export function gatewayTokens<Label extends string>(
     return [label, { hsm, trust: asOfficer('trust'), distrust: asOfficer('distrust'), asUser }];
   });
   return {
-    of: Object.fromEntries(made) as Record<Label, GatewayToken>,
+    of: Object.fromEntries(entries) as Record<Label, GatewayToken>,
     files: join(soft.folder, 'tokens'),
     async remove() {
       // Sequentially: SoftHSM may hang if two threads of a process finalise it at the same time.

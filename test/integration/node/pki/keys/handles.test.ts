@@ -43,7 +43,7 @@ function ownKeys(): OwnKeysProjection {
   return projection;
 }
 
-const reached = (): string[] =>
+const listReachableKeys = (): string[] =>
   [...ownKeys().all()].flatMap(({ facts }) => (facts.resident?.['gateway-1'] ? [facts.keyId] : []));
 
 async function make(keyId: string, gateway = 'gateway-1'): Promise<void> {
@@ -63,7 +63,7 @@ async function putIn(another: HsmPort): Promise<void> {
   await running.restart();
 }
 
-function lookAfter(ms: number) {
+function checkAfter(ms: number) {
   nowMs += ms;
   return search.check('due');
 }
@@ -92,27 +92,27 @@ after(async () => {
 
 describe("a gateway's key handles", () => {
   it('are removed whenever its token is swapped for an empty one, and return with it, while mail waits for the keys', async () => {
-    const signed = () => running.keys.sign({ keyId: 'older', scheme, tbs });
+    const signOnce = () => running.keys.sign({ keyId: 'older', scheme, tbs });
     const key = createPublicKey({ key: Buffer.from(publicKeys.get('older')!), format: 'der', type: 'spki' });
     for (let round = 0; round < 2; round++) {
       await putIn(empty.hsm);
-      assert.deepEqual(await lookAfter(MINUTE_MS), { added: 0, lacking: 0, withdrawn: 2 });
+      assert.deepEqual(await checkAfter(MINUTE_MS), { added: 0, lacking: 0, withdrawn: 2 });
       assert.deepEqual(ownKeys().get('older')?.facts.resident, {});
       await putIn(empty.hsm);
-      await assert.rejects(signed, { code: 'unavailable', message: /no gateway has a token with it$/ });
-      for (let day = 0; day < 12; day++) await lookAfter(24 * 60 * MINUTE_MS);
+      await assert.rejects(signOnce, { code: 'unavailable', message: /no gateway has a token with it$/ });
+      for (let day = 0; day < 12; day++) await checkAfter(24 * 60 * MINUTE_MS);
       await putIn(first.hsm);
-      assert.ok(verify('sha256', tbs, key, await signed()));
-      assert.deepEqual(await lookAfter(10 * MINUTE_MS), { added: 2, lacking: 0, withdrawn: 0 });
-      assert.deepEqual(reached(), ['older', 'newer']);
+      assert.ok(verify('sha256', tbs, key, await signOnce()));
+      assert.deepEqual(await checkAfter(10 * MINUTE_MS), { added: 2, lacking: 0, withdrawn: 0 });
+      assert.deepEqual(listReachableKeys(), ['older', 'newer']);
     }
   });
 
   it('are removed within a day for a single destroyed key', async () => {
     await first.hsm.remove({ uri: 'pkcs11:id=older' });
     await putIn({ ...first.hsm, wrappingKey: empty.hsm.wrappingKey });
-    await lookAfter(24 * 60 * MINUTE_MS);
-    assert.deepEqual(reached(), ['newer']);
+    await checkAfter(24 * 60 * MINUTE_MS);
+    assert.deepEqual(listReachableKeys(), ['newer']);
   });
 
   it('are removed when the settings no longer name a module', async () => {
@@ -121,14 +121,14 @@ describe("a gateway's key handles", () => {
     await createHandleReconciler(parts, () => nowMs)
       .check('own')
       .finally(without.stop);
-    assert.deepEqual(reached(), []);
+    assert.deepEqual(listReachableKeys(), []);
   });
 
   it('are removed for a different key with the same name, which decrypts no mail', async () => {
     await empty.hsm.generate({ id: 'newer', algorithm });
     await putIn(empty.hsm);
-    await lookAfter(MINUTE_MS);
-    assert.deepEqual(reached(), []);
+    await checkAfter(MINUTE_MS);
+    assert.deepEqual(listReachableKeys(), []);
     await putIn(empty.hsm);
     await assert.rejects(running.keys.deriveSharedSecret({ keyId: 'newer', peerPublicKey }), {
       code: 'unavailable',
@@ -138,7 +138,7 @@ describe("a gateway's key handles", () => {
   it('are kept for keys that the module has but does not sign with', async () => {
     await putIn({ ...first.hsm, sign: () => Promise.reject(new HsmError('not-supported', 'no ECDSA')) });
     await search.check('all');
-    assert.deepEqual(reached(), ['older', 'newer']);
+    assert.deepEqual(listReachableKeys(), ['older', 'newer']);
   });
 
   it('are still found after a key on which the module fails', async () => {
@@ -148,15 +148,15 @@ describe("a gateway's key handles", () => {
         ? Promise.reject(new HsmError('unavailable', 'CKR_FUNCTION_FAILED'))
         : first.hsm.sign(request);
     await putIn({ ...first.hsm, sign });
-    await assert.rejects(lookAfter(0), /CKR_FUNCTION_FAILED/);
-    assert.deepEqual(reached(), ['older', 'newer', 'sound']);
+    await assert.rejects(checkAfter(0), /CKR_FUNCTION_FAILED/);
+    assert.deepEqual(listReachableKeys(), ['older', 'newer', 'sound']);
   });
 
   // Must be last: SoftHSM does not find its tokens again.
   it("are kept while the token's files are absent, although it may then look empty", async () => {
     renameSync(tokens.files, `${tokens.files}-away`);
-    await assert.rejects(lookAfter(MINUTE_MS), { code: 'unavailable' });
+    await assert.rejects(checkAfter(MINUTE_MS), { code: 'unavailable' });
     await assert.rejects(search.check('all'), { code: 'unavailable' });
-    assert.deepEqual(reached(), ['older', 'newer']);
+    assert.deepEqual(listReachableKeys(), ['older', 'newer']);
   });
 });

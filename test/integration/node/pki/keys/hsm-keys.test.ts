@@ -36,7 +36,7 @@ const ledger = memoryLedger();
 const otherLedger = memoryLedger('gateway-2', ledger.events);
 let here: RunningKeys;
 let there: RunningKeys;
-let made: GeneratedHsmKey;
+let generated: GeneratedHsmKey;
 let publicKey: KeyObject;
 const ends: (() => unknown)[] = [];
 
@@ -44,11 +44,11 @@ before(async () => {
   here = await runningKeys(ledger, module);
   there = await runningKeys(otherLedger);
   const eventRef = keyEventRef('resident');
-  made = await here.keys.generateInHsm({ algorithm: { type: 'rsa', bits: 2048 }, eventRef });
-  publicKey = createPublicKey({ key: Buffer.from(made.publicKey), format: 'der', type: 'spki' });
+  generated = await here.keys.generateInHsm({ algorithm: { type: 'rsa', bits: 2048 }, eventRef });
+  publicKey = createPublicKey({ key: Buffer.from(generated.publicKey), format: 'der', type: 'spki' });
   // Even before it is recorded, because its certificate is created first.
   await here.keys.sign({ keyId: 'resident', scheme: PKCS1, tbs: TBS });
-  recordResidentKey(ledger, eventRef, made);
+  recordResidentKey(ledger, eventRef, generated);
   await here.restart();
 });
 after(async () => {
@@ -60,7 +60,7 @@ after(async () => {
 const signedBy = async ({ keys }: RunningKeys): Promise<boolean> =>
   verify('sha256', TBS, publicKey, await keys.sign({ keyId: 'resident', scheme: PKCS1, tbs: TBS }));
 
-async function opens({ keys }: RunningKeys): Promise<void> {
+async function assertDecrypts({ keys }: RunningKeys): Promise<void> {
   const key = randomBytes(32);
   const ciphertext = publicEncrypt({ key: publicKey, padding: constants.RSA_PKCS1_PADDING }, key);
   const request = { keyId: 'resident', transport: { scheme: 'rsa-pkcs1' }, lengthBytes: 32 } as const;
@@ -78,7 +78,7 @@ async function opens({ keys }: RunningKeys): Promise<void> {
 describe('a key in an HSM', () => {
   it('signs and decrypts like any other, also after a restart', async () => {
     assert.equal(await signedBy(here), true);
-    await opens(here);
+    await assertDecrypts(here);
   });
 
   it('is never exported, and makes no weak signature', async () => {
@@ -107,7 +107,7 @@ describe('a key in an HSM', () => {
   it('signs nothing with another key that the module has under its name', async () => {
     const eventRef = keyEventRef('restored');
     const other = await here.keys.generateInHsm({ algorithm: { type: 'rsa', bits: 2048 }, eventRef });
-    recordResidentKey(ledger, eventRef, { ...other, uri: made.uri });
+    recordResidentKey(ledger, eventRef, { ...other, uri: generated.uri });
     await here.restart();
     const request = { keyId: 'restored', scheme: PKCS1, tbs: TBS };
     await assert.rejects(here.keys.sign(request), { code: 'unavailable', message: /a key other than/ });
@@ -141,9 +141,9 @@ describe('a gateway whose module has the key but lacks the mechanism', () => {
       lengthBytes: 32,
     } as const;
     const use = (residence: HsmKeyUris) =>
-      resident.perform(createHsmKeyRef('resident', made.publicKey, residence), operation);
-    assert.equal(await use({ 'gateway-1': made.uri, 'gateway-2': made.uri }), opened);
-    await assert.rejects(use({ 'gateway-1': made.uri }), { code: 'wrong-key-type' });
+      resident.perform(createHsmKeyRef('resident', generated.publicKey, residence), operation);
+    assert.equal(await use({ 'gateway-1': generated.uri, 'gateway-2': generated.uri }), opened);
+    await assert.rejects(use({ 'gateway-1': generated.uri }), { code: 'wrong-key-type' });
   });
 });
 
@@ -170,7 +170,8 @@ describe('a cluster gateway that cannot reach the key', () => {
     there.joinCluster();
     const others = await startIpcServer(there.layout.peerRequestSocket, {
       calls: {
-        forwardHsmOperation: (asked: ForwardRequest) => requestHsmOperation(client, ['gateway-1'], asked),
+        forwardHsmOperation: (forwarded: ForwardRequest) =>
+          requestHsmOperation(client, ['gateway-1'], forwarded),
       },
       onError: assert.fail,
     });
@@ -184,7 +185,7 @@ describe('a cluster gateway that cannot reach the key', () => {
 
   it('has the operation done by a gateway that can, where it is counted', async () => {
     assert.equal(await signedBy(there), true);
-    await opens(there);
+    await assertDecrypts(there);
     const operations = 9; // Including the earlier attempt that found nobody.
     assert.deepEqual(await there.keys.hsmKeyUsage({}), { forwarded: { operations, failed: 1 }, asked: [] });
     const { asked } = await here.keys.hsmKeyUsage({});
@@ -229,15 +230,15 @@ describe('a cluster gateway that cannot reach the key', () => {
 
   it('asks the next gateway if a module lacks the mechanism, and gives up only if all do', async () => {
     const lacks = { status: 409, body: Buffer.from('{"code":"wrong-key-type","message":"lacks it"}') };
-    const request: PeerClient['request'] = (node, asked) =>
-      node === 'lacking' ? Promise.resolve(lacks as never) : client.request(node, asked);
+    const request: PeerClient['request'] = (node, forwarded) =>
+      node === 'lacking' ? Promise.resolve(lacks as never) : client.request(node, forwarded);
     const operation = { do: 'sign', keyId: 'resident', scheme: PKCS1, tbs: TBS } as const;
-    const ask = (...members: string[]) =>
+    const requestOperation = (...members: string[]) =>
       requestHsmOperation({ request }, members, { gateways: null, operation });
-    await assert.doesNotReject(ask('lacking', 'gateway-1'));
-    await assert.rejects(ask('lacking'), { code: 'wrong-key-type' });
+    await assert.doesNotReject(requestOperation('lacking', 'gateway-1'));
+    await assert.rejects(requestOperation('lacking'), { code: 'wrong-key-type' });
     module.isDelayed = true;
-    await assert.rejects(ask('lacking', 'gateway-1'), { code: 'unavailable' });
+    await assert.rejects(requestOperation('lacking', 'gateway-1'), { code: 'unavailable' });
     module.isDelayed = false;
   });
 

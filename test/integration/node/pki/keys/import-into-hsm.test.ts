@@ -79,10 +79,10 @@ after(async () => {
   gnupg.remove();
 });
 
-const by = () => stage.by('cli');
-const keysOf = (address: string): KeyDetails[] =>
+const asActor = () => stage.by('cli');
+const getKeys = (address: string): KeyDetails[] =>
   parts.models.ownKeys.listByAddress(address).map(({ facts }) => facts);
-const keyOf = (address: string): KeyDetails => keysOf(address).findLast(({ fingerprint }) => fingerprint)!;
+const getKey = (address: string): KeyDetails => getKeys(address).findLast(({ fingerprint }) => fingerprint)!;
 const gateways = () => [{ node, name: 'gw-1' }];
 
 async function choose(openpgp?: HsmOpenPgpAlgorithm, signing = false): Promise<void> {
@@ -93,11 +93,11 @@ async function choose(openpgp?: HsmOpenPgpAlgorithm, signing = false): Promise<v
     dkim: false,
     ...(openpgp && { openpgp }),
   };
-  await perform(parts, keyStorageSetting, keyStorageSetting.stream, { value: choice }, by());
+  await perform(parts, keyStorageSetting, keyStorageSetting.stream, { value: choice }, asActor());
 }
 
 async function create(address: string, technology: 'smime' | 'openpgp' = 'openpgp'): Promise<void> {
-  await certificates.createKeys({ address, technology }, by());
+  await certificates.createKeys({ address, technology }, asActor());
   await awaitReadModels(parts);
 }
 
@@ -106,7 +106,7 @@ async function moveIn(...terms: string[]): Promise<(string | null)[]> {
   const rows = await importKeys(
     parts,
     plan.map(({ keyId }) => keyId),
-    by(),
+    asActor(),
   );
   return rows.map(({ problem }) => problem);
 }
@@ -118,24 +118,27 @@ async function erase(...terms: string[]): Promise<(string | null)[]> {
     parts,
     plan.map(({ keyId }) => keyId),
     request,
-    by(),
+    asActor(),
   );
   return rows.map(({ problem }) => problem);
 }
 
 /** GnuPG encrypts to the current public key. */
 function encryptTo(address: string, ...options: string[]): Buffer {
-  const { publicKey, fingerprint } = keyOf(address);
+  const { publicKey, fingerprint } = getKey(address);
   gnupg.run(['--import'], Buffer.from(fromBase64Url(publicKey)));
   return gnupg.run([...options, '--encrypt', '--recipient', fingerprint!], 'the results');
 }
 
-const pkeskOf = (message: Buffer): Buffer =>
+const getPkesk = (message: Buffer): Buffer =>
   message.subarray(0, [...scanPackets(message)].find(({ tag }) => tag === TAG.pkesk)!.end);
 
 /** GnuPG confirms the session key. */
 async function assertDecrypts(address: string, message: Buffer): Promise<void> {
-  const found = await parts.keys.openPgpSessionKey({ keyId: keyOf(address).keyId, pkesk: pkeskOf(message) });
+  const found = await parts.keys.openPgpSessionKey({
+    keyId: getKey(address).keyId,
+    pkesk: getPkesk(message),
+  });
   const cipher = { aes128: 7, aes192: 8, aes256: 9 }[found?.algorithm ?? ''];
   const override = `${cipher}:${Buffer.from(found?.key ?? []).toString('hex')}`;
   assert.equal(
@@ -147,7 +150,7 @@ async function assertDecrypts(address: string, message: Buffer): Promise<void> {
 async function assertWorks(address: string): Promise<void> {
   await assertDecrypts(address, encryptTo(address));
   await assertDecrypts(address, encryptTo(address, '--cipher-algo', 'AES128', '--throw-keyids'));
-  const { keyId, publicKey } = keyOf(address);
+  const { keyId, publicKey } = getKey(address);
   const signer = { keyId, publicKey: fromBase64Url(publicKey), keys: parts.keys };
   const { keyPacket: packet } = await parseKeyCached(signer.publicKey);
   for (const data of [randomBytes(10), randomBytes(300_000)]) {
@@ -165,13 +168,13 @@ async function assertWorks(address: string): Promise<void> {
 /** Mail to the previous subkey still decrypts. */
 async function assertRenews(address: string): Promise<void> {
   const earlier = encryptTo(address);
-  const before = keyOf(address);
-  await renewOwnKey(parts, before.fingerprint!, by());
-  const { fingerprint, secret, hsmParts = {} } = keyOf(address);
+  const before = getKey(address);
+  await renewOwnKey(parts, before.fingerprint!, asActor());
+  const { fingerprint, secret, hsmParts = {} } = getKey(address);
   assert.deepEqual(fingerprint, before.fingerprint);
   assert.equal(secret, undefined);
   assert.equal(Object.keys(hsmParts).length, Object.keys(before.hsmParts ?? {}).length + 1);
-  assert.notDeepEqual(pkeskOf(encryptTo(address)).subarray(3, 12), pkeskOf(earlier).subarray(3, 12));
+  assert.notDeepEqual(getPkesk(encryptTo(address)).subarray(3, 12), getPkesk(earlier).subarray(3, 12));
   await assertWorks(address);
   await assertDecrypts(address, earlier);
 }
@@ -180,7 +183,7 @@ describe('a policy from before OpenPGP keys could be in an HSM', () => {
   it('leaves them in the log, and needs no new log format', async () => {
     await choose(undefined, true);
     await create('olga@example.org');
-    const { keyId, resident } = keyOf('olga@example.org');
+    const { keyId, resident } = getKey('olga@example.org');
     assert.equal(resident, undefined);
     for (const stream of [keyStorageSetting.stream, keyStream(keyId)])
       for (const event of await parts.ledger.readStream(stream)) assert.ok(findLogFormat(event)! < 4);
@@ -193,7 +196,7 @@ describe('an existing key', () => {
 
   it('is left alone if it does not work in the token, which keeps nothing of it', async () => {
     await create('otto@example.org', 'smime');
-    const { keyId } = keysOf('otto@example.org').find(({ usage }) => usage !== 'sign')!;
+    const { keyId } = getKeys('otto@example.org').find(({ usage }) => usage !== 'sign')!;
     faulty.be('mute 1');
     assert.match((await moveIn(keyId)).join(), /does not permit/);
     assert.equal(parts.models.ownKeys.get(keyId)?.facts.resident, undefined);
@@ -241,7 +244,7 @@ describe('an existing key', () => {
     await assertDecrypts(olga, earlier);
     assert.deepEqual(await moveIn('openpgp'), [null, null]); // With the company key.
     await assertWorks(olga);
-    const { keyId, publicKey } = keyOf(olga);
+    const { keyId, publicKey } = getKey(olga);
     await assert.rejects(
       parts.keys.exportOpenPgp({ keyId, publicKey: fromBase64Url(publicKey), passphrase: 'a' }),
       { code: 'key-stays' },
@@ -253,7 +256,7 @@ describe('an existing key', () => {
   });
 
   it('returns from its sealed copy to a token that has lost it, and the copy is not erased meanwhile', async () => {
-    for (const id of Object.values(keyOf(olga).hsmParts!)) await hsm.remove({ uri: `pkcs11:id=${id}` });
+    for (const id of Object.values(getKey(olga).hsmParts!)) await hsm.remove({ uri: `pkcs11:id=${id}` });
     assert.match((await erase(olga)).join(), /does not work in this gateway's token/);
     await createHandleReconciler(parts, Date.now).check('all');
     await assertWorks(olga);
@@ -263,12 +266,12 @@ describe('an existing key', () => {
     await create('otto@example.org');
     assert.deepEqual(await erase('otto@example.org'), [null, null]); // Created after the first move, so it is sealed apart.
     await assertWorks('otto@example.org');
-    const { secret } = keyOf(olga);
+    const { secret } = getKey(olga);
     const ownKeys = [...parts.models.ownKeys.all()];
     const sibling = {
       status: 'active',
       since: 0,
-      facts: { ...keyOf('otto@example.org'), secret: secret! },
+      facts: { ...getKey('otto@example.org'), secret: secret! },
     } as const;
     const models = {
       ...parts.models,
@@ -282,7 +285,7 @@ describe('an existing key', () => {
   });
 
   it('has no sealed copy after the erasure, also from before a renewal, and still works', async () => {
-    const { keyId, secret } = keyOf(olga);
+    const { keyId, secret } = getKey(olga);
     await assertRenews(olga);
     assert.deepEqual(await erase(olga), [null]);
     assert.equal(await parts.ledger.vault.get(`data-key/${secret?.subject}`), null);
@@ -300,13 +303,13 @@ describe('an existing key', () => {
       gnupg.run(['--quick-add-key', fingerprint, algorithm, 'encr', '1y']);
       await certificates.import(
         { fileName: 'key', bytes: gnupg.run(['--export-secret-keys', address]), password: '' },
-        by(),
+        asActor(),
       );
       assert.deepEqual(await moveIn('imported'), [null]);
       assert.deepEqual(await erase('imported'), [null]);
       await assertWorks(address);
       await assertRenews(address);
-      assert.ok(isImported(keyOf(address)));
+      assert.ok(isImported(getKey(address)));
     });
   }
 });
@@ -317,17 +320,17 @@ describe('an OpenPGP key generated in the token', () => {
       const address = `new-${algorithm}@example.org`;
       await choose(algorithm);
       await create(address);
-      assert.equal(keyOf(address).secret, undefined);
-      assert.deepEqual(Object.keys(keyOf(address).resident ?? {}), [node]);
+      assert.equal(getKey(address).secret, undefined);
+      assert.deepEqual(Object.keys(getKey(address).resident ?? {}), [node]);
       await assertWorks(address);
       gnupg.run(['--import'], Buffer.from(fromBase64Url(parts.models.ownKeys.companyKey()!.facts.publicKey)));
-      const listing = () => gnupg.run(['--with-colons', '--check-sigs', address]).toString();
-      assert.match(listing(), /^sig:!:.*certifies keys/m);
-      assert.match(listing(), algorithm === 'rsa3072' ? /^sub:.:3072:1:/m : /^sub:.:\d+:18:/m);
+      const listSignatures = () => gnupg.run(['--with-colons', '--check-sigs', address]).toString();
+      assert.match(listSignatures(), /^sig:!:.*certifies keys/m);
+      assert.match(listSignatures(), algorithm === 'rsa3072' ? /^sub:.:3072:1:/m : /^sub:.:\d+:18:/m);
       await assertRenews(address);
-      await revokeOpenPgp(parts, keyOf(address).fingerprint!, 'keyCompromise', by());
-      gnupg.run(['--import'], Buffer.from(fromBase64Url(keyOf(address).publicKey)));
-      assert.match(listing(), /^pub:r:/m);
+      await revokeOpenPgp(parts, getKey(address).fingerprint!, 'keyCompromise', asActor());
+      gnupg.run(['--import'], Buffer.from(fromBase64Url(getKey(address).publicKey)));
+      assert.match(listSignatures(), /^pub:r:/m);
     });
   }
 
@@ -350,9 +353,9 @@ describe('an OpenPGP key generated in the token', () => {
 
   it('answers a damaged session key packet with a random key, not with an error', async () => {
     for (const address of ['rsa2048@example.org', 'nistp521@example.org', 'olga@example.org']) {
-      const pkesk = pkeskOf(encryptTo(address));
+      const pkesk = getPkesk(encryptTo(address));
       const open = (damaged: Buffer) =>
-        parts.keys.openPgpSessionKey({ keyId: keyOf(address).keyId, pkesk: damaged });
+        parts.keys.openPgpSessionKey({ keyId: getKey(address).keyId, pkesk: damaged });
       const point = pkesk.indexOf(Buffer.of(0x01, 0x07, 0x40), 12) + 3; // All zero is a low-order point on Curve25519.
       const variants = [
         Buffer.from(pkesk).fill(7, pkesk.length - 4),
@@ -367,10 +370,10 @@ describe('a root key that is offline', () => {
   it('is not offered for import, and leaves no sealed copy of the root that it replaced', async () => {
     assert.deepEqual(await moveIn(ROOT_CA_ID), [null]);
     const settings = toCaSettings(parts.settings);
-    await replaceRoot(parts, settings, async () => [], by());
-    const saved = await saveRootKey(parts, 'secret', by());
+    await replaceRoot(parts, settings, async () => [], asActor());
+    const saved = await saveRootKey(parts, 'secret', asActor());
     assert.ok(saved.kind === 'done');
-    const removed = await removeRootKey(parts, settings, { p12: saved.value, password: 'secret' }, by());
+    const removed = await removeRootKey(parts, settings, { p12: saved.value, password: 'secret' }, asActor());
     assert.equal(removed.kind, 'done');
     await awaitReadModels(parts);
     assert.deepEqual(await erase(ROOT_CA_ID), []);

@@ -44,14 +44,14 @@ const WAIT_MS = 30_000;
 const scheme = { scheme: 'ed25519' } as const;
 const tbs = Buffer.from('to be signed');
 
-const made = gatewayTokens('gateway-1', 'gateway-2', 'gateway-3', 'replaced');
-after(() => made.remove());
+const softTokens = gatewayTokens('gateway-1', 'gateway-2', 'gateway-3', 'replaced');
+after(() => softTokens.remove());
 
-const stateOf = async (ledger: MemoryLedger) =>
+const readState = async (ledger: MemoryLedger) =>
   foldStream(keyStoreDecider, await ledger.readStream(KEY_STORE_STREAM));
 
 async function begin(ledger: MemoryLedger, to: KeyStoreKind): Promise<void> {
-  const { tokens: published } = await stateOf(ledger);
+  const { tokens: published } = await readState(ledger);
   const atMs = Date.now();
   const command = {
     type: 'BeginKeyMove',
@@ -67,7 +67,7 @@ async function begin(ledger: MemoryLedger, to: KeyStoreKind): Promise<void> {
 async function move(ledger: MemoryLedger, to: KeyStoreKind): Promise<void> {
   await begin(ledger, to);
   await until(
-    async () => (await stateOf(ledger)).move === null,
+    async () => (await readState(ledger)).move === null,
     WAIT_MS,
     () => `moved to ${to}`,
   );
@@ -90,10 +90,10 @@ const withToken = (ledger: MemoryLedger, { hsm }: Pick<GatewayToken, 'hsm'>) => 
 describe('a standalone gateway', () => {
   it('moves its key into the token and back, and without the token even the old node key decrypts nothing', async () => {
     const ledger = memoryLedger();
-    const running = await runningKeys(ledger, null, withToken(ledger, made.of['gateway-1']));
+    const running = await runningKeys(ledger, null, withToken(ledger, softTokens.of['gateway-1']));
     const publicKey = await addKey(ledger, running, 'before');
     await until(
-      async () => (await stateOf(ledger)).tokens.length === 1,
+      async () => (await readState(ledger)).tokens.length === 1,
       WAIT_MS,
       () => 'told',
     );
@@ -116,19 +116,19 @@ describe('a standalone gateway', () => {
     assert.ok(values >= 6);
     await assert.rejects(running.restart(null), /has none configured/);
 
-    const { hsm: there } = made.of['gateway-1'];
+    const { hsm: there } = softTokens.of['gateway-1'];
     const away = createHsmClient(running.layout, 0); // Nothing responds.
     let isAway = true;
     const hsm = new Proxy(there, { get: (_, call) => Reflect.get(isAway ? away : there, call) });
     await running.restart(withToken(ledger, { hsm }));
-    const signed = () => running.keys.sign({ keyId: 'after', scheme, tbs });
-    await assert.rejects(signed, { code: 'unavailable' });
+    const signOnce = () => running.keys.sign({ keyId: 'after', scheme, tbs });
+    await assert.rejects(signOnce, { code: 'unavailable' });
     const mail = sealToPublicKey(readFileSync(running.layout.spoolPublicKey), tbs);
     await assert.rejects(running.keys.openSealedKey({ box: mail }), { code: 'unavailable' });
     const status = { purpose: 'status-header', data: tbs } as const;
     await assert.rejects(running.keys.mac(status), { code: 'unavailable' });
     isAway = false;
-    assert.ok(verify(null, tbs, after, await signed()));
+    assert.ok(verify(null, tbs, after, await signOnce()));
     assert.deepEqual(Buffer.from(await running.keys.openSealedKey({ box: mail })), tbs);
     assert.equal((await running.keys.mac(status)).length, 32);
     away.close();
@@ -155,14 +155,14 @@ describe('a standalone gateway', () => {
 
   it('leaves its key in place if the token generates keys but cannot use them', async () => {
     const ledger = memoryLedger();
-    const { hsm: there } = made.of['gateway-1'];
+    const { hsm: there } = softTokens.of['gateway-1'];
     const seal = async () => {
       throw new HsmError('not-supported', 'no AES here');
     };
     const hsm = new Proxy(there, { get: (_, call) => (call === 'seal' ? seal : Reflect.get(there, call)) });
     const running = await runningKeys(ledger, null, withToken(ledger, { hsm }));
     await until(
-      async () => (await stateOf(ledger)).tokens.length === 1,
+      async () => (await readState(ledger)).tokens.length === 1,
       WAIT_MS,
       () => 'told',
     );
@@ -179,11 +179,11 @@ describe('a standalone gateway', () => {
 
   it('starts no move if the token reports that it lacks what sealing needs', async () => {
     const ledger = memoryLedger();
-    const { hsm: there } = made.of['gateway-1'];
+    const { hsm: there } = softTokens.of['gateway-1'];
     const lacks = [{ use: 'seal', mechanism: 'CKM_AES_CBC' }] as const;
     const hsm = { ...there, status: async () => ({ ...(await there.status({})), lacks }) };
     const running = await runningKeys(ledger, null, withToken(ledger, { hsm }));
-    assert.deepEqual(findUnmetTokenPrerequisites(await stateOf(ledger), ['gateway-1']), [
+    assert.deepEqual(findUnmetTokenPrerequisites(await readState(ledger), ['gateway-1']), [
       { node: 'gateway-1', missing: 'mechanism', mechanism: 'CKM_AES_CBC' },
     ]);
     await assert.rejects(begin(ledger, 'token'), /not-ready/);
@@ -192,16 +192,16 @@ describe('a standalone gateway', () => {
 
   it('resumes a move that was killed at any write to the vault, in both directions', async () => {
     const ledger = memoryLedger();
-    const running = await runningKeys(ledger, null, withToken(ledger, made.of['gateway-1']));
+    const running = await runningKeys(ledger, null, withToken(ledger, softTokens.of['gateway-1']));
     await until(
-      async () => (await stateOf(ledger)).tokens.length === 1,
+      async () => (await readState(ledger)).tokens.length === 1,
       WAIT_MS,
       () => 'told',
     );
     const publicKey = await addKey(ledger, running, 'k');
     for (const to of ['token', 'software'] as const) {
       const before = { values: [...ledger.values], events: [...ledger.events] };
-      const again = (): void => {
+      const restoreLedger = (): void => {
         ledger.values.clear();
         ledger.events.clear();
         for (const [name, value] of before.values) ledger.values.set(name, value);
@@ -210,17 +210,17 @@ describe('a standalone gateway', () => {
       for (let stopAt = 1, isWhole = false; !isWhole; stopAt++) {
         let killed = killedAt(ledger, Number.POSITIVE_INFINITY);
         await running.restart(undefined, async () => {
-          again();
+          restoreLedger();
           await begin(ledger, to);
           killed = killedAt(ledger, stopAt);
         });
-        const isOver = async () => killed.isDown || (await stateOf(ledger)).move === null;
+        const isOver = async () => killed.isDown || (await readState(ledger)).move === null;
         await until(isOver, WAIT_MS, () => 'moved');
         isWhole = !killed.isDown;
         await running.restart(undefined, killed.over);
-        const isMoved = async () => (await stateOf(ledger)).move === null;
+        const isMoved = async () => (await readState(ledger)).move === null;
         await until(isMoved, WAIT_MS, () => `killed at write ${stopAt}: ${running.logged.join('')}`);
-        assert.equal((await stateOf(ledger)).home, to);
+        assert.equal((await readState(ledger)).home, to);
         assert.ok(verify(null, tbs, publicKey, await running.keys.sign({ keyId: 'k', scheme, tbs })));
         if (isWhole) assert.ok(stopAt > 10, `${stopAt} writes`);
       }
@@ -258,12 +258,12 @@ describe('gateways with a token each', () => {
     for (const instance of Object.values(running)) await instance.stop();
   });
 
-  const ledgerOf = (node: Name) => ({
+  const getLedger = (node: Name) => ({
     ...ledger,
     identity: async () => ({ node, publicKey: new Uint8Array(32), clusterId: 'test' }),
   });
-  const tokenOf = (node: Name) => ({
-    ...withToken(ledger, made.of[node]),
+  const getToken = (node: Name) => ({
+    ...withToken(ledger, softTokens.of[node]),
     isLeader: async () => leader === node,
   });
   const change = (command: ClusterCommand) =>
@@ -273,7 +273,7 @@ describe('gateways with a token each', () => {
       reason: 'a test',
       atMs: 1,
     });
-  const factsOf = (node: Name, nodeKey: Uint8Array) => ({
+  const getFacts = (node: Name, nodeKey: Uint8Array) => ({
     node,
     name: node,
     publicKey: node,
@@ -283,27 +283,29 @@ describe('gateways with a token each', () => {
     etcdClient: `https://${node}:2`,
     etcdPeer: `https://${node}:3`,
   });
-  const missing = async () => findUnmetTokenPrerequisites(await stateOf(ledger), Object.keys(running));
-  const trust = async (on: Name, of: Name) => made.of[on].trust(await made.of[of].hsm.wrappingKey({}));
+  const listUnmetPrerequisites = async () =>
+    findUnmetTokenPrerequisites(await readState(ledger), Object.keys(running));
+  const trust = async (on: Name, of: Name) =>
+    softTokens.of[on].trust(await softTokens.of[of].hsm.wrappingKey({}));
 
   /** A member whose keys process has generated its node key; `welcome` is what the others then do. */
-  const joined = (node: Name, welcome: (nodeKey: Uint8Array, layout: Layout) => Promise<void>) =>
-    runningKeys(ledgerOf(node), null, tokenOf(node), async (layout) => {
+  const joinGateway = (node: Name, welcome: (nodeKey: Uint8Array, layout: Layout) => Promise<void>) =>
+    runningKeys(getLedger(node), null, getToken(node), async (layout) => {
       mkdirSync(layout.cluster);
       writeFileSync(layout.clusterFile, '{}');
       const nodeKey = exportRawPublicKey(loadNodeKey(layout.keys));
-      await change({ type: 'AdmitMember', member: factsOf(node, nodeKey), role: 'gateway', at: 1 });
+      await change({ type: 'AdmitMember', member: getFacts(node, nodeKey), role: 'gateway', at: 1 });
       await welcome(nodeKey, layout);
     });
 
   before(async () => {
-    const first = await runningKeys(ledgerOf('gateway-1'), null, tokenOf('gateway-1'));
+    const first = await runningKeys(getLedger('gateway-1'), null, getToken('gateway-1'));
     running['gateway-1'] = first;
     const ca = { series: 1, certificate: 'Z3c' };
     const authorities = { gateway: ca, peer: ca, client: ca };
-    const founder = factsOf('gateway-1', await first.keys.nodeKey({}));
+    const founder = getFacts('gateway-1', await first.keys.nodeKey({}));
     await change({ type: 'FormCluster', clusterId: 'id', founder, authorities, external: false, at: 1 });
-    running['gateway-2'] = await joined('gateway-2', (nodeKey) =>
+    running['gateway-2'] = await joinGateway('gateway-2', (nodeKey) =>
       first.keys.distributeClusterKey({ node: 'gateway-2', nodeKey }),
     );
   });
@@ -314,7 +316,7 @@ describe('gateways with a token each', () => {
       { node: 'gateway-2', missing: 'trust', peer: 'gateway-1' },
     ];
     await until(
-      async () => isDeepStrictEqual(await missing(), untrusted),
+      async () => isDeepStrictEqual(await listUnmetPrerequisites(), untrusted),
       WAIT_MS,
       () => 'both told',
     );
@@ -322,7 +324,7 @@ describe('gateways with a token each', () => {
     await trust('gateway-1', 'gateway-2');
     await trust('gateway-2', 'gateway-1');
     await until(
-      async () => (await missing()).length === 0,
+      async () => (await listUnmetPrerequisites()).length === 0,
       WAIT_MS,
       () => 'trusted',
     );
@@ -341,7 +343,7 @@ describe('gateways with a token each', () => {
     leader = 'gateway-2';
     await first.restart(undefined, killed.over);
     await until(
-      async () => (await stateOf(ledger)).move === null,
+      async () => (await readState(ledger)).move === null,
       WAIT_MS,
       () => second.logged.join(''),
     );
@@ -352,9 +354,9 @@ describe('gateways with a token each', () => {
   });
 
   it('give it to a new gateway once its token is known and trusted', async () => {
-    const third = await joined('gateway-3', async (_, layout) => {
+    const third = await joinGateway('gateway-3', async (_, layout) => {
       const log = pino({ level: 'silent' });
-      const started = runKeys(layout, ledgerOf('gateway-3'), log, undefined, null, tokenOf('gateway-3'));
+      const started = runKeys(layout, getLedger('gateway-3'), log, undefined, null, getToken('gateway-3'));
       await assert.rejects(started, /gateway-3 has not received the cluster key from another gateway yet/);
       assert.equal(ledger.values.has('cluster-key/gateway-3'), false);
       await trust('gateway-2', 'gateway-3');
@@ -371,10 +373,11 @@ describe('gateways with a token each', () => {
   it('leave nothing in the vault that a token could import again', async () => {
     for (const node of ['gateway-1', 'gateway-2', 'gateway-3'] as const) {
       const nodeKey = loadNodeKey(running[node]!.layout.keys);
-      const tokens = new TokenKeys(made.of[node].hsm);
-      const left = () => openClusterKeys(node, nodeKey, tokens, ledger.values.get(`cluster-key/${node}`)!);
+      const tokens = new TokenKeys(softTokens.of[node].hsm);
+      const openStoredKeys = () =>
+        openClusterKeys(node, nodeKey, tokens, ledger.values.get(`cluster-key/${node}`)!);
       await until(
-        () => left().every((key) => key instanceof TokenKey && !key.isWrapped),
+        () => openStoredKeys().every((key) => key instanceof TokenKey && !key.isWrapped),
         WAIT_MS,
         () => running[node]!.logged.join(''),
       );
@@ -383,11 +386,11 @@ describe('gateways with a token each', () => {
 
   it('get no new key while one token is not trusted, and no token fills up meanwhile', async () => {
     const { keys } = running['gateway-1']!;
-    const { hsm } = made.of['gateway-1'];
+    const { hsm } = softTokens.of['gateway-1'];
     const nodeKey = await keys.nodeKey({});
     const holders = [
       { node: 'gateway-1', nodeKey, tokenKey: await hsm.wrappingKey({}) },
-      { node: 'gateway-9', nodeKey, tokenKey: await made.of.replaced.hsm.wrappingKey({}) },
+      { node: 'gateway-9', nodeKey, tokenKey: await softTokens.of.replaced.hsm.wrappingKey({}) },
     ];
     const box = ledger.values.get('cluster-key/gateway-1');
     const before = await hsm.sealingKeys({});
@@ -398,7 +401,7 @@ describe('gateways with a token each', () => {
   });
 
   it('wrap it for a copy of their own token, which lacks newer keys, once that is trusted', async () => {
-    const { hsm, trust: mark } = made.of['gateway-3'];
+    const { hsm, trust: mark } = softTokens.of['gateway-3'];
     const key = await new TokenKeys(hsm).generate();
     const own = await hsm.wrappingKey({});
     assert.equal((await key.wrapFor(own, false)).length, 0);
@@ -411,18 +414,18 @@ describe('gateways with a token each', () => {
 
   it('give it again to a gateway whose token was replaced, once the new one is trusted', async () => {
     const { 'gateway-2': second } = running as Record<Name, RunningKeys>;
-    await second.restart({ ...tokenOf('gateway-2'), hsm: made.of.replaced.hsm });
-    const signed = () => second.keys.sign({ keyId: 'shared', scheme, tbs });
-    await assert.rejects(signed, { code: 'unavailable' });
+    await second.restart({ ...getToken('gateway-2'), hsm: softTokens.of.replaced.hsm });
+    const signOnce = () => second.keys.sign({ keyId: 'shared', scheme, tbs });
+    await assert.rejects(signOnce, { code: 'unavailable' });
     await until(
       () => second.keys.lacksClusterKey({}),
       WAIT_MS,
       () => second.logged.join(''),
     );
-    made.of['gateway-1'].trust(await made.of.replaced.hsm.wrappingKey({}));
+    softTokens.of['gateway-1'].trust(await softTokens.of.replaced.hsm.wrappingKey({}));
     await until(
       () =>
-        signed().then(
+        signOnce().then(
           () => true,
           () => false,
         ),

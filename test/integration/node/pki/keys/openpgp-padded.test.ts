@@ -22,7 +22,7 @@ before(() => {
 after(() => gnupg?.remove());
 
 /** `lock` turns the padded number into the data that follows the public part. */
-function padded(lock: (secret: Buffer) => Buffer): Buffer {
+function buildPaddedKey(lock: (secret: Buffer) => Buffer): Buffer {
   const pieces = [...scanPackets(exported)].map(({ tag, start, bodyStart, end }) => {
     if (tag !== TAG.secretKey && tag !== TAG.secretSubkey) return exported.subarray(start, end);
     const content = exported.subarray(bodyStart, end);
@@ -40,12 +40,12 @@ function padded(lock: (secret: Buffer) => Buffer): Buffer {
 
 const inClear = (secret: Buffer): Buffer => {
   const sum = Buffer.alloc(2);
-  sum.writeUInt16BE(secret.reduce((all, octet) => (all + octet) & 0xffff, 0));
+  sum.writeUInt16BE(secret.reduce((all, byte) => (all + byte) & 0xffff, 0));
   return Buffer.concat([Buffer.from([0]), secret, sum]);
 };
 
 /** RFC 9580 §5.5.3: usage 254, AES-128, iterated and salted SHA-256 over 65,536 octets. */
-const locked =
+const lockWith =
   (passphrase: string) =>
   (secret: Buffer): Buffer => {
     const salt = randomBytes(8);
@@ -64,8 +64,8 @@ describe('a private key with a padded number', () => {
   it('is the same key as without the padding', async () => {
     const right = await importOpenPgpKey(exported, '');
     for (const [key, passphrase] of [
-      [padded(inClear), ''],
-      [padded(locked('geheim')), 'geheim'],
+      [buildPaddedKey(inClear), ''],
+      [buildPaddedKey(lockWith('geheim')), 'geheim'],
     ] as const) {
       const imported = await importOpenPgpKey(key, passphrase);
       assert.deepEqual(Buffer.from(imported.secretKey), Buffer.from(right.secretKey));
@@ -73,6 +73,8 @@ describe('a private key with a padded number', () => {
   });
 
   it('cannot be decrypted with another passphrase', async () => {
-    await assert.rejects(importOpenPgpKey(padded(locked('geheim')), 'falsch'), { code: 'wrong-password' });
+    await assert.rejects(importOpenPgpKey(buildPaddedKey(lockWith('geheim')), 'falsch'), {
+      code: 'wrong-password',
+    });
   });
 });

@@ -27,7 +27,7 @@ import {
 } from '#test/support/node/pki/keys/running-keys.ts';
 
 const SUBJECT = 'person/alice@example.org';
-const publicKeyOf = (spki: Uint8Array): KeyObject =>
+const parsePublicKey = (spki: Uint8Array): KeyObject =>
   createPublicKey({ key: Buffer.from(spki), format: 'der', type: 'spki' });
 
 describe('the keys process', () => {
@@ -40,9 +40,13 @@ describe('the keys process', () => {
   after(() => gateway.stop());
 
   async function make(keyId: string, algorithm: KeyAlgorithm) {
-    const made = await gateway.keys.generate({ algorithm, subject: SUBJECT, eventRef: keyEventRef(keyId) });
-    recordKey(ledger, keyEventRef(keyId), made.secret);
-    return made;
+    const generated = await gateway.keys.generate({
+      algorithm,
+      subject: SUBJECT,
+      eventRef: keyEventRef(keyId),
+    });
+    recordKey(ledger, keyEventRef(keyId), generated.secret);
+    return generated;
   }
 
   const signers: [KeyAlgorithm, SignatureScheme, string | null, object][] = [
@@ -60,12 +64,12 @@ describe('the keys process', () => {
   ];
   for (const [index, [algorithm, scheme, hash, options]] of signers.entries()) {
     it(`generates a key and signs, also after a restart: ${algorithm.type} ${scheme.scheme} ${hash}`, async () => {
-      const made = await make(`sign-${index}`, algorithm);
+      const generated = await make(`sign-${index}`, algorithm);
       const tbs = randomBytes(1000);
-      const key = { key: publicKeyOf(made.publicKey), ...options };
-      assert.ok(verify(hash, tbs, key, await gateway.keys.sign({ keyId: made.keyId, scheme, tbs })));
+      const key = { key: parsePublicKey(generated.publicKey), ...options };
+      assert.ok(verify(hash, tbs, key, await gateway.keys.sign({ keyId: generated.keyId, scheme, tbs })));
       await gateway.restart();
-      assert.ok(verify(hash, tbs, key, await gateway.keys.sign({ keyId: made.keyId, scheme, tbs })));
+      assert.ok(verify(hash, tbs, key, await gateway.keys.sign({ keyId: generated.keyId, scheme, tbs })));
     });
   }
 
@@ -86,20 +90,20 @@ describe('the keys process', () => {
     [{ type: 'ec', curve: 'P-256' }, () => generateKeyPairSync('ec', { namedCurve: 'P-256' })],
   ] as const) {
     it(`agrees on a shared secret: ${algorithm.type}`, async () => {
-      const made = await make(`agree-${algorithm.type}`, algorithm);
+      const generated = await make(`agree-${algorithm.type}`, algorithm);
       const { privateKey, publicKey } = pair();
       const shared = await gateway.keys.deriveSharedSecret({
-        keyId: made.keyId,
+        keyId: generated.keyId,
         peerPublicKey: publicKey.export({ format: 'der', type: 'spki' }),
       });
       assert.deepEqual(
         Buffer.from(shared),
-        diffieHellman({ privateKey, publicKey: publicKeyOf(made.publicKey) }),
+        diffieHellman({ privateKey, publicKey: parsePublicKey(generated.publicKey) }),
       );
       const other = generateKeyPairSync('ec', { namedCurve: 'P-384' }).publicKey;
       await assert.rejects(
         gateway.keys.deriveSharedSecret({
-          keyId: made.keyId,
+          keyId: generated.keyId,
           peerPublicKey: other.export({ format: 'der', type: 'spki' }),
         }),
         { code: 'malformed' },
@@ -108,8 +112,8 @@ describe('the keys process', () => {
   }
 
   it('unwraps RSA key transport, and bad padding yields bytes of the same length', async () => {
-    const made = await make('unwrap', { type: 'rsa', bits: 2048 });
-    const key = publicKeyOf(made.publicKey);
+    const generated = await make('unwrap', { type: 'rsa', bits: 2048 });
+    const key = parsePublicKey(generated.publicKey);
     const secret = randomBytes(32);
     const good = publicEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, secret);
     const request = { keyId: 'unwrap', transport: { scheme: 'rsa-pkcs1' }, lengthBytes: 32 } as const;
@@ -135,8 +139,8 @@ describe('the keys process', () => {
       gateway.keys.importPrivateKey({ pkcs8, subject: SUBJECT, eventRef: keyEventRef(keyId) });
     const good = generateKeyPairSync('rsa', { modulusLength: 2048 });
     const pkcs8 = good.privateKey.export({ format: 'der', type: 'pkcs8' });
-    const made = await importKey('imported', pkcs8);
-    assert.deepEqual(Buffer.from(made.publicKey), good.publicKey.export({ format: 'der', type: 'spki' }));
+    const imported = await importKey('imported', pkcs8);
+    assert.deepEqual(Buffer.from(imported.publicKey), good.publicKey.export({ format: 'der', type: 'spki' }));
     await assert.rejects(importKey('bad-1', randomBytes(100)), { code: 'malformed' });
     const short = generateKeyPairSync('rsa', { modulusLength: 768 }).privateKey;
     await assert.rejects(importKey('bad-2', short.export({ format: 'der', type: 'pkcs8' })), {
@@ -150,15 +154,24 @@ describe('the keys process', () => {
   it('imports and exports PKCS#12 files that interoperate with OpenSSL', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-p12-'));
     try {
-      const at = (name: string): string => join(folder, name);
+      const pathTo = (name: string): string => join(folder, name);
       const openssl = (...args: string[]) =>
         execFileSync('openssl', args, { stdio: ['ignore', 'pipe', 'pipe'] });
-      const subject = ['-subj', '/CN=Alice', '-keyout', at('key.pem'), '-out', at('cert.pem'), '-days', '2'];
+      const subject = [
+        '-subj',
+        '/CN=Alice',
+        '-keyout',
+        pathTo('key.pem'),
+        '-out',
+        pathTo('cert.pem'),
+        '-days',
+        '2',
+      ];
       openssl('req', '-x509', '-newkey', 'rsa:2048', '-nodes', ...subject);
-      openssl('x509', '-in', at('cert.pem'), '-outform', 'DER', '-out', at('cert.der'));
-      const input = ['-in', at('cert.pem'), '-inkey', at('key.pem')];
-      openssl('pkcs12', '-export', ...input, '-passout', 'pass:one', '-out', at('in.p12'));
-      const p12 = readFileSync(at('in.p12'));
+      openssl('x509', '-in', pathTo('cert.pem'), '-outform', 'DER', '-out', pathTo('cert.der'));
+      const input = ['-in', pathTo('cert.pem'), '-inkey', pathTo('key.pem')];
+      openssl('pkcs12', '-export', ...input, '-passout', 'pass:one', '-out', pathTo('in.p12'));
+      const p12 = readFileSync(pathTo('in.p12'));
       const request = { p12, subject: SUBJECT, eventRef: keyEventRef('from-p12') };
       await assert.rejects(gateway.keys.importPkcs12({ ...request, password: 'two' }), {
         code: 'wrong-password',
@@ -166,22 +179,22 @@ describe('the keys process', () => {
       await assert.rejects(gateway.keys.importPkcs12({ ...request, p12: randomBytes(99), password: 'one' }), {
         code: 'malformed',
       });
-      const made = await gateway.keys.importPkcs12({ ...request, password: 'one' });
-      assert.equal(made.keyCount, 1);
+      const imported = await gateway.keys.importPkcs12({ ...request, password: 'one' });
+      assert.equal(imported.keyCount, 1);
       assert.deepEqual(
-        made.certificates.map((der) => Buffer.from(der)),
-        [readFileSync(at('cert.der'))],
+        imported.certificates.map((der) => Buffer.from(der)),
+        [readFileSync(pathTo('cert.der'))],
       );
       await assert.rejects(gateway.keys.importPkcs12({ ...request, password: 'one', keyIndex: 1 }), {
         code: 'malformed',
       });
-      const { certificates } = made;
+      const { certificates } = imported;
       const keys = [{ keyId: 'from-p12', certificates, friendlyName: 'Alice' }];
       const file = await gateway.keys.exportPkcs12({ keys, caCertificates: [], password: 'three' });
-      writeFileSync(at('out.p12'), file);
-      const pem = openssl('pkcs12', '-in', at('out.p12'), '-passin', 'pass:three', '-nodes').toString();
+      writeFileSync(pathTo('out.p12'), file);
+      const pem = openssl('pkcs12', '-in', pathTo('out.p12'), '-passin', 'pass:three', '-nodes').toString();
       const key = createPublicKey(createPrivateKey(pem)).export({ format: 'der', type: 'spki' });
-      assert.deepEqual(key, Buffer.from(made.publicKey));
+      assert.deepEqual(key, Buffer.from(imported.publicKey));
     } finally {
       rmSync(folder, { recursive: true });
     }

@@ -65,17 +65,17 @@ beforeEach(async () => {
   isPublished = true;
   quarantine = [];
   dkim = createDkimService({ ...parts, fetch: { resolveRecords } as never });
-  await parts.ca.ensure(by());
+  await parts.ca.ensure(asActor());
 });
 afterEach(() => stage.stop());
 after(() => tokens.remove());
 
-const by = () => stage.by('cli');
+const asActor = () => stage.by('cli');
 const choose = (value: KeyStoragePolicy) =>
-  perform(parts, keyStorageSetting, keyStorageSetting.stream, { value }, by());
-const smimeOf = (address: string) =>
+  perform(parts, keyStorageSetting, keyStorageSetting.stream, { value }, asActor());
+const getSmime = (address: string) =>
   selectCurrentSmimeKeys(parts.models, address, Date.now(), 0) ?? assert.fail();
-const issuerOf = ({ certificate }: { certificate: string }) =>
+const getIssuer = ({ certificate }: { certificate: string }) =>
   parts.models.certificates.get(certificate)?.authorityId;
 const outcomes = (rows: readonly KeyReplacementRow[]) =>
   rows.map(({ owner, outcome }) => `${owner} ${outcome}`);
@@ -100,7 +100,7 @@ async function run(select: string[] = [], dryRun = false) {
   const service = keyReplacementService({ ...parts, dkim, queue, cluster } as unknown as ReplaceKeysDeps);
   const residentKeys = {
     planReplacement: { query: service.plan },
-    replace: { mutate: (input: { keyIds: string[] }) => service.replace(input, by()) },
+    replace: { mutate: (input: { keyIds: string[] }) => service.replace(input, asActor()) },
   };
   let rows: readonly KeyReplacementRow[] = [];
   const print = (result: { rows: KeyReplacementRow[] }): void => {
@@ -119,19 +119,19 @@ async function loseToken(): Promise<void> {
     for (const id of Object.values(facts.hsmParts ?? { only: facts.keyId }))
       await hsm.remove({ uri: (await hsm.findKey({ id })) ?? assert.fail() });
     const command = { type: 'WithdrawKeyHandle', gateway: node } as const;
-    await perform(parts, keyRecordDecider, keyStream(facts.keyId), command, by());
+    await perform(parts, keyRecordDecider, keyStream(facts.keyId), command, asActor());
     await parts.keys.testHsmKey({ keyId: facts.keyId }); // Evicts the handle from memory.
   }
 }
 
 async function createEveryKind(): Promise<void> {
   await choose(ALL);
-  for (const purpose of ['people', 'servers'] as const) await parts.ca.createIssuingCa(purpose, by());
+  for (const purpose of ['people', 'servers'] as const) await parts.ca.createIssuingCa(purpose, asActor());
   for (const address of [ANNA, DOMAIN])
     for (const technology of ['smime', 'openpgp'] as const)
-      await createKeys(parts, { address, technology }, by());
-  const { name } = await dkim.create({ domain: DOMAIN }, by());
-  await dkim.activate({ domain: DOMAIN, name }, by());
+      await createKeys(parts, { address, technology }, asActor());
+  const { name } = await dkim.create({ domain: DOMAIN }, asActor());
+  await dkim.activate({ domain: DOMAIN, name }, asActor());
 }
 
 const EVERY_OWNER = [
@@ -156,18 +156,18 @@ function issueExternally(request: Uint8Array, ...extensions: string[]): Buffer {
 }
 
 async function installExternalCa(): Promise<void> {
-  const { request } = await parts.ca.requestCa(by());
+  const { request } = await parts.ca.requestCa(asActor());
   const der = issueExternally(
     fromBase64Url(request),
     'basicConstraints=critical,CA:TRUE',
     'keyUsage=keyCertSign,cRLSign',
   );
-  const result = await parts.ca.installCa([readCertificate(der), externalRoot.certificate], by());
+  const result = await parts.ca.installCa([readCertificate(der), externalRoot.certificate], asActor());
   assert.equal(result.kind, 'done');
 }
 
 async function importExternalCertificate(address: string): Promise<void> {
-  const result = await parts.ca.requestUserCertificate({ address, name: '' }, by());
+  const result = await parts.ca.requestUserCertificate({ address, name: '' }, asActor());
   if (result.kind !== 'done') assert.fail();
   await awaitReadModels(parts);
   const bytes = issueExternally(
@@ -176,16 +176,16 @@ async function importExternalCertificate(address: string): Promise<void> {
     'keyUsage=digitalSignature,keyEncipherment',
     'extendedKeyUsage=emailProtection',
   );
-  await certificatesService(parts).import({ bytes, fileName: 'user.der' } as never, by());
+  await certificatesService(parts).import({ bytes, fileName: 'user.der' } as never, asActor());
   await awaitReadModels(parts);
-  assert.equal(issuerOf(smimeOf(address).signature), null);
+  assert.equal(getIssuer(getSmime(address).signature), null);
 }
 
 describe('keys that only one token has', () => {
   it('are replaced only by better ones, issuers first, and still decrypt', async () => {
     await createEveryKind();
     const { models } = parts;
-    const oldSmime = smimeOf(ANNA);
+    const oldSmime = getSmime(ANNA);
     const oldOpenPgp = models.users.findEnrolled(ANNA)?.openPgp?.keyId;
     const { position } = models;
     const refused = await run();
@@ -221,7 +221,7 @@ describe('keys that only one token has', () => {
       created.map(({ facts }) => facts.wrappable),
       EVERY_OWNER.map(() => true),
     );
-    assert.equal(issuerOf(smimeOf(ANNA).signature), 'people-3');
+    assert.equal(getIssuer(getSmime(ANNA).signature), 'people-3');
     assert.ok(
       listDecryptionCertificates(models, ANNA).some(({ keyId }) => keyId === oldSmime.encryption.keyId),
     );
@@ -235,22 +235,22 @@ describe('keys that only one token has', () => {
 
   it("are left alone on a single gateway, and a user's other key is kept", async () => {
     await choose({ ...NONE, signing: true });
-    await createKeys(parts, { address: ANNA, technology: 'smime' }, by());
-    const old = smimeOf(ANNA);
+    await createKeys(parts, { address: ANNA, technology: 'smime' }, asActor());
+    const old = getSmime(ANNA);
     await choose(NONE);
     isPair = false;
     assert.deepEqual(await run(), { isOk: true, rows: [] });
     const { rows } = await run([ANNA]);
     assert.deepEqual(outcomes(rows), [`${ANNA} replaced`]);
     assert.match(rows[0]!.note, /stored in the event log/);
-    assert.notEqual(smimeOf(ANNA).signature.keyId, old.signature.keyId);
-    assert.equal(smimeOf(ANNA).encryption.keyId, old.encryption.keyId);
+    assert.notEqual(getSmime(ANNA).signature.keyId, old.signature.keyId);
+    assert.equal(getSmime(ANNA).encryption.keyId, old.encryption.keyId);
   });
 
   it('are not reissued in bulk, nor is mail released, past a four-eyes rule', async (t) => {
     await choose({ ...NONE, signing: true });
     for (const address of [ANNA, 'bert@example.org'])
-      await createKeys(parts, { address, technology: 'smime' }, by());
+      await createKeys(parts, { address, technology: 'smime' }, asActor());
     await choose(NONE);
     t.mock.method(parts.models.approvals, 'isRequiredFor', () => true);
     quarantine = [{ holdId: 'a', reason: KEY_NOT_IN_HSM_MESSAGE, rule: null }];
@@ -263,9 +263,15 @@ describe('keys that only one token has', () => {
 
   it('of OpenPGP go on decrypting when their domain has been removed', async () => {
     await choose({ ...NONE, openpgp: 'nistp256' });
-    await createKeys(parts, { address: ANNA, technology: 'openpgp' }, by());
+    await createKeys(parts, { address: ANNA, technology: 'openpgp' }, asActor());
     await choose(NONE);
-    await perform(parts, mailDomainDecider, mailDomainStream(DOMAIN), { type: 'RemoveMailDomain' }, by());
+    await perform(
+      parts,
+      mailDomainDecider,
+      mailDomainStream(DOMAIN),
+      { type: 'RemoveMailDomain' },
+      asActor(),
+    );
     assert.deepEqual(outcomes((await run([ANNA])).rows), []);
     assert.deepEqual(
       parts.models.ownKeys.listByAddress(ANNA).map(({ status }) => status),
@@ -275,9 +281,9 @@ describe('keys that only one token has', () => {
 
   it('go on signing for DKIM until DNS has their successors', async () => {
     await choose({ ...NONE, dkim: true });
-    const { name } = await dkim.create({ domain: DOMAIN }, by());
-    await dkim.activate({ domain: DOMAIN, name }, by());
-    await dkim.create({ domain: DOMAIN }, by()); // Not active, and no better.
+    const { name } = await dkim.create({ domain: DOMAIN }, asActor());
+    await dkim.activate({ domain: DOMAIN, name }, asActor());
+    await dkim.create({ domain: DOMAIN }, asActor()); // Not active, and no better.
     await choose(NONE);
     isPublished = false;
     const states = () => parts.models.dkim.get(DOMAIN).map(({ status }) => status);
@@ -299,11 +305,11 @@ describe('keys that only one token has', () => {
     await choose({ ...NONE, signing: true, decryption: true });
     await importExternalCertificate(ANNA);
     await choose(NONE);
-    const old = smimeOf(ANNA);
+    const old = getSmime(ANNA);
     const { isOk, rows } = await run();
     assert.equal(isOk, false);
     assert.match(rows[0]?.note ?? '', /sealgate keys request anna@example.org/);
-    assert.deepEqual(smimeOf(ANNA), old);
+    assert.deepEqual(getSmime(ANNA), old);
     await importExternalCertificate(ANNA);
     assert.deepEqual(outcomes((await run()).rows), [`${ANNA} retired`]);
     assert.deepEqual(await run(), { isOk: true, rows: [] });
@@ -311,7 +317,7 @@ describe('keys that only one token has', () => {
 
   it('include the CA that signs proofs, while the CA under an external root goes on issuing', async () => {
     await choose({ ...NONE, authorities: true });
-    await parts.ca.createIssuingCa('people', by());
+    await parts.ca.createIssuingCa('people', asActor());
     await installExternalCa();
     await choose(NONE);
     const { isOk, rows } = await run();
@@ -345,7 +351,7 @@ describe('lost keys', () => {
     );
     assert.equal(isOk, true);
     assert.deepEqual(quarantine, [virus]);
-    const { keyId } = smimeOf(ANNA).signature;
+    const { keyId } = getSmime(ANNA).signature;
     await parts.keys.sign({
       keyId,
       scheme: { scheme: 'rsa-pkcs1', hash: 'sha256' },
@@ -356,7 +362,7 @@ describe('lost keys', () => {
 
   it("of a CA do not stop a gateway's start or the other CAs' CRLs", async () => {
     await choose({ ...NONE, authorities: true });
-    await parts.ca.createIssuingCa('people', by());
+    await parts.ca.createIssuingCa('people', asActor());
     await loseToken();
     const later = meta({ atMs: Date.now() + 5 * DAY_MS });
     assert.equal(await parts.ca.ensureCrl(later), true);
@@ -371,7 +377,7 @@ describe('lost keys', () => {
     const { isOk, rows } = await run();
     assert.deepEqual(outcomes(rows), [`${ANNA} pending`]);
     assert.equal(isOk, false);
-    assert.equal(issuerOf(smimeOf(ANNA).signature), 'people-1');
+    assert.equal(getIssuer(getSmime(ANNA).signature), 'people-1');
   });
 
   it('include the root only if it is named', async () => {
@@ -382,8 +388,8 @@ describe('lost keys', () => {
       organization: 'Clinic',
       crlUrl: 'http://clinic.example/root.crl',
     };
-    await replaceRoot(parts, { ...SETTINGS, ...names }, async () => [], by());
-    await createKeys(parts, { address: ANNA, technology: 'smime' }, by());
+    await replaceRoot(parts, { ...SETTINGS, ...names }, async () => [], asActor());
+    await createKeys(parts, { address: ANNA, technology: 'smime' }, asActor());
     await loseToken();
     await choose(NONE);
     const unnamed = await run();
@@ -402,7 +408,7 @@ describe('lost keys', () => {
     assert.match(root.subject, /CN=Clinic CA/);
     assert.equal(root.crlUrl, names.crlUrl);
     assert.equal(isOk, true);
-    assert.equal(issuerOf(smimeOf(ANNA).signature), 'people-3');
+    assert.equal(getIssuer(getSmime(ANNA).signature), 'people-3');
   });
 });
 
@@ -410,14 +416,14 @@ describe('a new root', () => {
   /** Replaces the root with one in the token, and loses that. */
   async function loseRootAfter(prepare: () => Promise<unknown>): Promise<void> {
     await choose({ ...NONE, authorities: true });
-    await replaceRoot(parts, SETTINGS, async () => [], by());
+    await replaceRoot(parts, SETTINGS, async () => [], asActor());
     await choose(NONE);
     await prepare();
     await loseToken();
   }
   const replace = async () =>
     assert.deepEqual(outcomes((await run([ROOT_CA_ID])).rows), ['internal replaced']);
-  const createSmime = (address: string) => createKeys(parts, { address, technology: 'smime' }, by());
+  const createSmime = (address: string) => createKeys(parts, { address, technology: 'smime' }, asActor());
 
   it("renews the servers' certificates at once", async (t) => {
     const folder = join(parts.layout.root, 'tls');
@@ -449,8 +455,8 @@ describe('a new root', () => {
       await createSmime(DOMAIN);
     });
     const { models, validator } = parts;
-    const old = smimeOf(ANNA);
-    const oldOfDomain = smimeOf(domainKeysAddress(DOMAIN));
+    const old = getSmime(ANNA);
+    const oldOfDomain = getSmime(domainKeysAddress(DOMAIN));
     const toDer = ({ certificate }: { certificate: string }) =>
       fromBase64Url(models.certificates.get(certificate)!.facts.der);
     stage.advance(-60_000); // As if they were issued while the new CAs' keys were being generated.
@@ -468,34 +474,34 @@ describe('a new root', () => {
 
     const provision = async (address: string) => void (await createSmime(address));
     const sent = await collectKeysToSend({ ...parts, provision }, ANNA, ['smime']);
-    assert.equal(issuerOf(smimeOf(ANNA).signature), 'people-3');
+    assert.equal(getIssuer(getSmime(ANNA).signature), 'people-3');
     assert.ok(!sent.certificates.some((der) => Buffer.compare(der, toDer(oldOfDomain.encryption)) === 0));
-    assert.equal(await renewUserCertificates(parts, parts.ca, models, by(), assert.fail), 1);
+    assert.equal(await renewUserCertificates(parts, parts.ca, models, asActor(), assert.fail), 1);
     await awaitReadModels(parts);
-    assert.equal(issuerOf(smimeOf(domainKeysAddress(DOMAIN)).signature), 'people-3');
+    assert.equal(getIssuer(getSmime(domainKeysAddress(DOMAIN)).signature), 'people-3');
     assert.ok(listDecryptionCertificates(models, ANNA).some(({ keyId }) => keyId === old.encryption.keyId));
   });
 
   it('revokes the certificates that the old root issued directly', async () => {
     await loseRootAfter(async () => {
       const command = { type: 'SetIssuingCa', purpose: 'people', authorityId: ROOT_CA_ID } as const;
-      await perform(parts, issuingDecider, ISSUING_STREAM, command, by());
+      await perform(parts, issuingDecider, ISSUING_STREAM, command, asActor());
       await createSmime(ANNA);
     });
-    const old = smimeOf(ANNA).signature;
-    assert.equal(issuerOf(old), ROOT_CA_ID);
+    const old = getSmime(ANNA).signature;
+    assert.equal(getIssuer(old), ROOT_CA_ID);
     await replace();
     assert.equal(parts.models.certificates.get(old.certificate)?.status, 'revoked');
   });
 
   it('comes with the new company key, and a retired one is never listed', async () => {
     const listCompanyKey = async () => (await domainKeysService(parts).list()).company?.id;
-    await loseRootAfter(() => createKeys(parts, { address: ANNA, technology: 'openpgp' }, by()));
+    await loseRootAfter(() => createKeys(parts, { address: ANNA, technology: 'openpgp' }, asActor()));
     const old = (await listCompanyKey()) ?? assert.fail();
     await replace();
     assert.notEqual((await listCompanyKey()) ?? assert.fail('no successor'), old);
 
-    await replaceRoot(parts, SETTINGS, async () => [], by()); // As the setup wizard does.
+    await replaceRoot(parts, SETTINGS, async () => [], asActor()); // As the setup wizard does.
     await awaitReadModels(parts);
     assert.equal(await listCompanyKey(), undefined);
   });

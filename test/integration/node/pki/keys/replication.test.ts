@@ -61,7 +61,7 @@ async function trust(on, of) {
 }
 
 /** What that gateway's status says about its trust in gateway 2. */
-async function missingTrustOf(node) {
+async function readMissingTrust(node) {
   const token = new OwnToken({ node, ledger, hsm: tokens.of[node].hsm });
   await token.publish();
   const missing = await findMissingTrust({
@@ -277,10 +277,10 @@ describe('a replicated key', () => {
       p11.C_DestroyObject(handle, key);
     `);
     assert.match((await gateways[ONE].findReplicationLimit(P256)).problem, /repeat `sealgate hsm trust`/);
-    assert.deepEqual(await missingTrustOf(ONE), [{ gateway: ONE, peer: TWO }]);
+    assert.deepEqual(await readMissingTrust(ONE), [{ gateway: ONE, peer: TWO }]);
     await trust(ONE, TWO);
     assert.equal(await gateways[ONE].findReplicationLimit(P256), null);
-    assert.deepEqual(await missingTrustOf(ONE), []);
+    assert.deepEqual(await readMissingTrust(ONE), []);
   });
 
   it('can be one that was imported', async () => {

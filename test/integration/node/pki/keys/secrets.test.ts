@@ -35,7 +35,7 @@ describe('secrets of the keys process', () => {
   });
   after(() => gateway.stop());
 
-  async function imported(keyId: string) {
+  async function importKey(keyId: string) {
     const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
     const made = await gateway.keys.importPrivateKey({
       pkcs8: privateKey.export({ format: 'der', type: 'pkcs8' }),
@@ -47,7 +47,7 @@ describe('secrets of the keys process', () => {
   }
 
   it('never appear unencrypted in a file, vault value, event or log line (canary)', async () => {
-    const { privateKey } = await imported('canary');
+    const { privateKey } = await importKey('canary');
     const openPgp = await gateway.keys.generateOpenPgp({
       userId: { name: 'Alice', address: 'alice@example.org' },
       algorithm: 'curve25519',
@@ -88,20 +88,20 @@ describe('secrets of the keys process', () => {
   });
 
   it("become unreadable once their subject's data key is deleted", async () => {
-    await imported('erased');
+    await importKey('erased');
     await gateway.keys.sign({ keyId: 'erased', scheme, tbs });
     await ledger.vault.delete(`data-key/${SUBJECT}`);
     await gateway.restart();
     await assert.rejects(gateway.keys.sign({ keyId: 'erased', scheme, tbs }), { code: 'no-such-key' });
     // A new secret for the same subject gets a new data key, which does not restore the old one.
-    await imported('after-erasure');
+    await importKey('after-erasure');
     await gateway.restart();
     await gateway.keys.sign({ keyId: 'after-erasure', scheme, tbs });
     await assert.rejects(gateway.keys.sign({ keyId: 'erased', scheme, tbs }), { code: 'malformed' });
   });
 
   it('cannot be decrypted in another event, version or kind, or under another name in the vault', async () => {
-    const { made } = await imported('original');
+    const { made } = await importKey('original');
     recordKey(ledger, keyEventRef('moved'), made.secret);
     recordKey(ledger, { ...keyEventRef('original'), kind: 'KeyImported' }, made.secret);
     await gateway.restart();
@@ -152,8 +152,8 @@ describe('secrets of the keys process', () => {
     );
     await assert.rejects(impatient.mac({ purpose: 'status-header', data: tbs }), { code: 'unavailable' });
     impatient.close();
-    const asked = gateway.restart();
+    const restarting = gateway.restart();
     await gateway.keys.mac({ purpose: 'status-header', data: tbs });
-    await asked;
+    await restarting;
   });
 });

@@ -38,15 +38,15 @@ describe('keys and ledger together', () => {
     await ledger.dispose();
   });
 
-  async function record(made: GeneratedKey, eventRef: SecretEventRef): Promise<void> {
+  async function record(generated: GeneratedKey, eventRef: SecretEventRef): Promise<void> {
     const event = encodeEvent(keyRecordDecider, {
       type: 'KeyImported',
-      keyId: made.keyId,
+      keyId: generated.keyId,
       technology: 'smime',
       usage: 'sign',
       owner: { kind: 'person', address: 'alice@example.org' },
-      publicKey: toBase64Url(made.publicKey),
-      secret: toRecordedSecret(made.secret),
+      publicKey: toBase64Url(generated.publicKey),
+      secret: toRecordedSecret(generated.secret),
       origin: 'pkcs8',
       at: 1,
     });
@@ -65,13 +65,13 @@ describe('keys and ledger together', () => {
     const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
     const keyId = randomUUID();
     const eventRef = { stream: keyStream(keyId), version: 1, kind: 'KeyImported' };
-    const made = await keys.importPrivateKey({
+    const imported = await keys.importPrivateKey({
       pkcs8: privateKey.export({ format: 'der', type: 'pkcs8' }),
       subject: 'person/alice@example.org',
       eventRef,
     });
-    await record(made, eventRef);
-    const publicKey = createPublicKey({ key: Buffer.from(made.publicKey), format: 'der', type: 'spki' });
+    await record(imported, eventRef);
+    const publicKey = createPublicKey({ key: Buffer.from(imported.publicKey), format: 'der', type: 'spki' });
     await running.stop();
     await ledger.stop();
     await ledger.start();
@@ -82,17 +82,17 @@ describe('keys and ledger together', () => {
       Buffer.from(privateKey.export({ format: 'jwk' })[name] as string, 'base64url'),
     );
     const files = readdirSync(ledger.layout.root, { recursive: true, withFileTypes: true });
-    let looked = 0;
+    let pollCount = 0;
     for (const file of files.filter((entry) => entry.isFile())) {
       const content = readFileSync(join(file.parentPath, file.name));
-      looked += 1;
+      pollCount += 1;
       for (const secret of secrets) {
         assert.ok(!content.includes(secret), file.name);
         assert.ok(!content.includes(secret.toString('base64url').slice(0, 40)), file.name);
         assert.ok(!content.includes(secret.toString('hex').slice(0, 40)), file.name);
       }
     }
-    assert.ok(looked > 5);
+    assert.ok(pollCount > 5);
 
     await ledger.client().vault.delete('data-key/person/alice@example.org');
     await running.stop();

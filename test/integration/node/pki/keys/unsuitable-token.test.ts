@@ -45,11 +45,11 @@ const publishToken = (ledger: MemoryLedger) => new OwnToken({ node, ledger, hsm 
 describe('a module that fails now and then while it creates a key', () => {
   it('is asked again, but not for ever', async (t) => {
     await hsm.sealingKeys({}); // Logs in.
-    const failed = async () => ({ kind: 'failed', message: 'CKR_GENERAL_ERROR' });
+    const failedResult = async () => ({ kind: 'failed', message: 'CKR_GENERAL_ERROR' });
     const request = { id: 'retried', algorithm: { type: 'ec', curve: 'P-256' } };
-    t.mock.method(pool, 'run', failed, { times: 3 });
+    t.mock.method(pool, 'run', failedResult, { times: 3 });
     await assert.rejects(hsm.generate(request), /CKR_GENERAL_ERROR/);
-    t.mock.method(pool, 'run', failed, { times: 2 });
+    t.mock.method(pool, 'run', failedResult, { times: 2 });
     const { uri } = await hsm.generate(request);
     assert.equal(await hsm.findKey(request), uri);
     await hsm.remove({ uri });
@@ -136,7 +136,7 @@ describe("a token that ignores a key's protection attributes", () => {
 });
 
 describe('a token that rejects an attribute of sealing keys', () => {
-  const rowsOf = async () => new Map((await checkToken(hsm)).map((row) => [row.use, row]));
+  const checkTokenByUse = async () => new Map((await checkToken(hsm)).map((row) => [row.use, row]));
 
   it('holds the cluster key alone if that is CKA_WRAP_WITH_TRUSTED, and never gives it out', async () => {
     faulty.be(`rejects ${pkcs11.CKA_WRAP_WITH_TRUSTED}`);
@@ -146,7 +146,7 @@ describe('a token that rejects an attribute of sealing keys', () => {
     assert.deepEqual(findUnmetTokenPrerequisites({ tokens: [...state.tokens, other] }, [node, other.node]), [
       { node, missing: 'mechanism', mechanism: 'support for CKA_WRAP_WITH_TRUSTED' },
     ]);
-    const rows = await rowsOf();
+    const rows = await checkTokenByUse();
     assert.equal(rows.get('seal')?.problem, null);
     assert.equal(rows.get('guard')?.problem, null);
     assert.equal(rows.get('move-sealing-key')?.problem, 'the token rejects CKA_WRAP_WITH_TRUSTED');
@@ -159,33 +159,33 @@ describe('a token that rejects an attribute of sealing keys', () => {
     const cluster = { view: async () => ({ members: [{ node, name: node, role: 'gateway' }] }) };
     const status = await masterKeyService({ ledger, cluster } as never).status();
     assert.match(listPrerequisites(status).join(), /its token lacks support for CKA_UNWRAP/);
-    const rows = await rowsOf();
+    const rows = await checkTokenByUse();
     assert.equal(rows.get('seal')?.problem, 'the token rejects CKA_UNWRAP');
     assert.equal(rows.get('guard')?.notTried, true);
   });
 });
 
 describe('SoftHSM whose folder is briefly absent', () => {
-  async function whileAway(path: string, ask: () => Promise<unknown>): Promise<void> {
+  async function whileAway(path: string, call: () => Promise<unknown>): Promise<void> {
     const away = join(soft.folder, 'away');
     renameSync(path, away);
-    await ask().finally(() => renameSync(away, path));
+    await call().finally(() => renameSync(away, path));
   }
 
   it('is neither ready nor empty, whichever call comes first, and has its keys afterwards', async () => {
     await hsm.generateSealingKey({ id: 'a' });
     const publicKey = await hsm.wrappingKey({});
     const seal = () => hsm.seal({ id: 'a', name: 'a', secret: Buffer.alloc(1) });
-    const waits = (asked: Promise<unknown>) => assert.rejects(asked, { code: 'unavailable' });
+    const assertUnavailable = (pending: Promise<unknown>) => assert.rejects(pending, { code: 'unavailable' });
     const questions = [
       async () => assert.notEqual((await hsm.status({})).state, 'ready'),
-      () => waits(hsm.isTrusted({ publicKey })),
-      () => waits(hsm.findKey({ id: 'a' })),
-      () => waits(seal()),
+      () => assertUnavailable(hsm.isTrusted({ publicKey })),
+      () => assertUnavailable(hsm.findKey({ id: 'a' })),
+      () => assertUnavailable(seal()),
     ];
     for (const path of [folder, tokens])
-      for (const ask of questions) {
-        await whileAway(path, ask);
+      for (const call of questions) {
+        await whileAway(path, call);
         assert.deepEqual(await hsm.sealingKeys({}), ['a']);
         assert.equal((await hsm.status({})).state, 'ready');
         await seal();
@@ -203,7 +203,7 @@ describe('SoftHSM whose folder is briefly absent', () => {
     } as const;
     await execute(ledger, keyStoreDecider, KEY_STORE_STREAM, { ...publishCommand, node: 'other' }, meta);
     let isTrusted: typeof hsm.isTrusted = async () => true;
-    const own = new OwnToken({ node, ledger, hsm: { ...hsm, isTrusted: (asked) => isTrusted(asked) } });
+    const own = new OwnToken({ node, ledger, hsm: { ...hsm, isTrusted: (request) => isTrusted(request) } });
     const before = await own.publish();
     const publicKey = await hsm.wrappingKey({});
     isTrusted = () => hsm.isTrusted({ publicKey });

@@ -49,13 +49,14 @@ const plainSigner = makeCertificate({ name: 'Lists', issuer: ca, usage: ['cRLSig
 const noSigner = makeCertificate({ name: 'Lists', issuer: ca, usage: ['digitalSignature'] });
 const stranger = root({ name: 'Lists' });
 
-const naming = (...points: readonly PointShape[]): TestCertificate =>
+const certificateWithPoints = (...points: readonly PointShape[]): TestCertificate =>
   userCertificate(ca, { more: [distributionPoints(...points)] });
-const ann = naming({ at: ONE });
-const both = naming({ at: ONE }, { at: TWO });
-const served = naming({ at: ONE, crlIssuer: signer.certificate });
+const ann = certificateWithPoints({ at: ONE });
+const both = certificateWithPoints({ at: ONE }, { at: TWO });
+const served = certificateWithPoints({ at: ONE, crlIssuer: signer.certificate });
 const sub = intermediateCa(ca, 'Sub', { more: [distributionPoints({ at: ONE })] });
-const odd = (critical: boolean): DerNode => extension('1.3.6.1.4.1.99999.1', integer(1), critical);
+const unknownExtension = (critical: boolean): DerNode =>
+  extension('1.3.6.1.4.1.99999.1', integer(1), critical);
 
 const broken = (type: string): DerNode => extension(type, integer(1));
 
@@ -109,10 +110,15 @@ const WHOLE: readonly Row[] = [
     [[ONE, {}, { ...ca, certificate: noSigner.certificate }]],
   ],
   ['g by another key', 'unknown', ann, [[ONE, {}, { ...ca, key: stranger.key }]]],
-  ['§5.2 an extension that is not known', 'good', ann, [[ONE, { more: [odd(false)] }]]],
-  ['§5.2 a critical one', 'unknown', ann, [[ONE, { more: [odd(true)] }]]],
-  ['§5.3 an extension of another entry', 'good', ann, [[ONE, revokes(both, { moreOfEntry: [odd(false)] })]]],
-  ['§5.3 a critical one', 'unknown', ann, [[ONE, revokes(both, { moreOfEntry: [odd(true)] })]]],
+  ['§5.2 an extension that is not known', 'good', ann, [[ONE, { more: [unknownExtension(false)] }]]],
+  ['§5.2 a critical one', 'unknown', ann, [[ONE, { more: [unknownExtension(true)] }]]],
+  [
+    '§5.3 an extension of another entry',
+    'good',
+    ann,
+    [[ONE, revokes(both, { moreOfEntry: [unknownExtension(false)] })]],
+  ],
+  ['§5.3 a critical one', 'unknown', ann, [[ONE, revokes(both, { moreOfEntry: [unknownExtension(true)] })]]],
   [
     '§5.3.1 a reason that is none',
     'revoked',
@@ -158,26 +164,37 @@ const SCOPES: readonly Row[] = [
 ];
 
 /** Complete CRL 5, and its delta. */
-const changed = (complete: CrlShape, changes: CrlShape): readonly Served[] => [
+const baseAndDeltaCrls = (complete: CrlShape, changes: CrlShape): readonly Served[] => [
   [ONE, { number: 5, deltaAt: CHANGES, ...complete }],
   [CHANGES, { ...since5, ...changes }],
 ];
 const onHold = revokes(ann, { reason: 6 });
 
 const DELTAS: readonly Row[] = [
-  ['c, i changes that revoke', 'revoked', ann, changed({}, revokes(ann))],
-  ['j changes without it', 'good', ann, changed({}, {})],
-  ['k changes that lift a hold', 'good', ann, changed(onHold, releases(ann))],
-  ['k outdated ones that do', 'revoked', ann, changed(onHold, releases(ann, OUTDATED)), 'believes them'],
-  ['a.1 changes of today to an outdated list', 'good', ann, changed(OUTDATED, {})],
-  ['§5.2.4 changes to a later list', 'unknown', ann, changed({ ...OUTDATED, number: 4 }, {})],
-  ['c.2 changes of another part', 'unknown', ann, changed(OUTDATED, { at: CHANGES })],
+  ['c, i changes that revoke', 'revoked', ann, baseAndDeltaCrls({}, revokes(ann))],
+  ['j changes without it', 'good', ann, baseAndDeltaCrls({}, {})],
+  ['k changes that lift a hold', 'good', ann, baseAndDeltaCrls(onHold, releases(ann))],
+  [
+    'k outdated ones that do',
+    'revoked',
+    ann,
+    baseAndDeltaCrls(onHold, releases(ann, OUTDATED)),
+    'believes them',
+  ],
+  ['a.1 changes of today to an outdated list', 'good', ann, baseAndDeltaCrls(OUTDATED, {})],
+  ['§5.2.4 changes to a later list', 'unknown', ann, baseAndDeltaCrls({ ...OUTDATED, number: 4 }, {})],
+  ['c.2 changes of another part', 'unknown', ann, baseAndDeltaCrls(OUTDATED, { at: CHANGES })],
   ['changes alone', 'unknown', ann, [[ONE, since5]]],
-  ['§5.2.3 changes that a complete list has overtaken', 'good', ann, changed({ number: 7 }, revokes(ann))],
+  [
+    '§5.2.3 changes that a complete list has overtaken',
+    'good',
+    ann,
+    baseAndDeltaCrls({ number: 7 }, revokes(ann)),
+  ],
 ];
 
 /** The AuthorityKeyIdentifier by which OpenSSL finds the signer. */
-const byKeyOf = ({ certificate }: TestCertificate): DerNode =>
+const authorityKeyId = ({ certificate }: TestCertificate): DerNode =>
   extension(
     OID.authorityKeyIdentifier,
     sequence(implicit(0, octetString(certificate.extensions.subjectKeyId ?? new Uint8Array()))),
@@ -235,10 +252,10 @@ const SIGNERS: readonly Row[] = [
   ['f by somebody about whom nobody speaks', 'good', served, [[ONE, { indirect: true }, plainSigner]]],
   ['f by somebody who may not sign lists', 'unknown', served, [[ONE, { indirect: true }, noSigner]]],
   ['f by somebody below another anchor', 'unknown', served, [[ONE, { indirect: true }, stranger]]],
-  ['by the new key of its CA', 'good', ann, [[ONE, { more: [byKeyOf(newKey)] }, newKey]]],
+  ['by the new key of its CA', 'good', ann, [[ONE, { more: [authorityKeyId(newKey)] }, newKey]]],
 ];
 
-async function ours(leaf: TestCertificate, lists: readonly Served[]): Promise<string> {
+async function checkStatus(leaf: TestCertificate, lists: readonly Served[]): Promise<string> {
   const served = new Map(lists.map(([url, shape, by = ca]) => [url, makeCrl(by, shape)]));
   const others = [signer, plainSigner, noSigner, stranger, newKey].map(({ certificate }) => certificate);
   const signers = lists.flatMap(([, , by]) => by?.certificate ?? []);
@@ -278,7 +295,7 @@ for (const [what, rows] of Object.entries(TABLES)) {
   describe(what, () => {
     for (const [rule, status, leaf, lists, otherwise] of rows) {
       it(`${status}: ${rule}`, async () => {
-        assert.equal(await ours(leaf, lists), status);
+        assert.equal(await checkStatus(leaf, lists), status);
         const opensslResult = openssl(leaf, lists);
         assert.equal(opensslResult !== status, otherwise !== undefined, `openssl: ${opensslResult}`);
       });

@@ -21,12 +21,14 @@ const nowMs = Date.now();
 const valid = { notBefore: nowMs - DAY, notAfter: nowMs + 10 * DAY };
 const ca = root(valid);
 const own = parseAllowedRanges(['127.0.0.0/8']);
-const asked = createOcspClient({ exchange: (request) => guardedExchange(request, own) }, () => Date.now());
+const ocspClient = createOcspClient({ exchange: (request) => guardedExchange(request, own) }, () =>
+  Date.now(),
+);
 const stops: (() => Promise<void>)[] = [];
 after(() => Promise.all(stops.map((stop) => stop())));
 
 /** Users with certificates from `ca`, whose responder signs as `signer`. */
-async function served(signer: TestCertificate, options: readonly string[] = []) {
+async function startResponder(signer: TestCertificate, options: readonly string[] = []) {
   const port = await freePort();
   const issue = () =>
     userCertificate(ca, { more: [aiaExtension({ ocsp: `http://127.0.0.1:${port}/` })], ...valid })
@@ -37,19 +39,20 @@ async function served(signer: TestCertificate, options: readonly string[] = []) 
   stops.push(await opensslResponder({ port, ca, signer, good: [good], revoked: [revoked], options }));
   return { good, revoked, unknown };
 }
-const say = (certificate: TestCertificate['certificate']) => asked.query(certificate, ca.certificate);
+const queryStatus = (certificate: TestCertificate['certificate']) =>
+  ocspClient.query(certificate, ca.certificate);
 
 describe('the CA itself as responder', () => {
-  let certificates: Awaited<ReturnType<typeof served>>;
+  let certificates: Awaited<ReturnType<typeof startResponder>>;
   before(async () => {
-    certificates = await served(ca, ['-ndays', '1']);
+    certificates = await startResponder(ca, ['-ndays', '1']);
   });
   it('says good', async () => {
-    const answer = await say(certificates.good);
+    const answer = await queryStatus(certificates.good);
     assert.equal(answer.kind, 'good');
   });
   it('says revoked, when and why', async () => {
-    const answer = await say(certificates.revoked);
+    const answer = await queryStatus(certificates.revoked);
     assert.deepEqual(answer.kind === 'revoked' && [answer.reason, answer.atMs], [
       'keyCompromise',
       Date.UTC(2024, 0, 2, 3, 4, 5),
@@ -68,11 +71,11 @@ describe('the CA itself as responder', () => {
       stops.push(
         await opensslResponder({ port, ca, signer: ca, good: [], revoked: [certificate], options: [] }),
       );
-      assert.equal((await say(certificate)).kind, 'revoked', String(status));
+      assert.equal((await queryStatus(certificate)).kind, 'revoked', String(status));
     }
   });
   it('does not know a certificate, which does not count as an answer', async () => {
-    const answer = await say(certificates.unknown);
+    const answer = await queryStatus(certificates.unknown);
     assert.match(answer.kind === 'none' ? answer.detail : '', /says that the certificate is unknown/);
   });
 });
@@ -81,9 +84,9 @@ describe('a responder that the CA has certified', () => {
   const certified = userCertificate(ca, { name: 'Responder', extendedUsage: [OID.ocspSigning], ...valid });
   it('is accepted, identified by name or by key', async () => {
     for (const options of [[], ['-resp_key_id']]) {
-      const { good, revoked } = await served(certified, options);
-      assert.equal((await say(good)).kind, 'good');
-      assert.equal((await say(revoked)).kind, 'revoked');
+      const { good, revoked } = await startResponder(certified, options);
+      assert.equal((await queryStatus(good)).kind, 'good');
+      assert.equal((await queryStatus(revoked)).kind, 'revoked');
     }
   });
 });
@@ -91,8 +94,8 @@ describe('a responder that the CA has certified', () => {
 describe('another party as responder', () => {
   const someone = userCertificate(ca, { name: 'Someone', ...valid });
   it('is not accepted, even with a certificate from the same CA', async () => {
-    const { good } = await served(someone);
-    const answer = await say(good);
+    const { good } = await startResponder(someone);
+    const answer = await queryStatus(good);
     assert.match(answer.kind === 'none' ? answer.detail : '', /is not signed by the CA/);
   });
 });

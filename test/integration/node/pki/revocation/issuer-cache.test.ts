@@ -26,7 +26,7 @@ const top = root();
 const low = intermediateCa(top, 'Low').certificate;
 const cross = intermediateCa(root({ name: 'Other' }), 'Low').certificate;
 const files = new Map<string, Uint8Array | string>();
-const asked: string[] = [];
+const requestedUrls: string[] = [];
 const own = parseAllowedRanges(['127.0.0.0/8']);
 const fetchIssuerCertificates = createIssuerCache({ get: (request) => guardedGet(request, own) }, () =>
   Date.now(),
@@ -35,7 +35,7 @@ let server: Server;
 
 before(async () => {
   server = createServer(({ url = '' }, response) => {
-    asked.push(url);
+    requestedUrls.push(url);
     response.writeHead(files.has(url) ? 200 : 404).end(files.get(url));
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -57,10 +57,10 @@ function p7c(form: 'DER' | 'PEM'): string {
   return inFolder((folder) => {
     const certificates = join(folder, 'certificates.pem');
     writeFileSync(certificates, pem(low.der) + pem(cross.der));
-    const made = openssl('crl2pkcs7', '-nocrl', '-certfile', certificates, '-outform', 'PEM');
+    const bundle = openssl('crl2pkcs7', '-nocrl', '-certfile', certificates, '-outform', 'PEM');
     return form === 'PEM'
-      ? made
-      : Buffer.from(made.replace(/-----.*-----/g, ''), 'base64').toString('latin1');
+      ? bundle
+      : Buffer.from(bundle.replace(/-----.*-----/g, ''), 'base64').toString('latin1');
   });
 }
 
@@ -80,7 +80,7 @@ describe('the certificate of an issuer', () => {
     const together = await Promise.all([issuersAt('/shared'), issuersAt('/shared')]);
     const later = await issuersAt('/shared');
     assert.deepEqual([...together, later], [hex(low), hex(low), hex(low)]);
-    assert.equal(asked.filter((path) => path === '/shared').length, 1);
+    assert.equal(requestedUrls.filter((path) => path === '/shared').length, 1);
   });
   it('is not found if the URL has a user certificate, a web page or nothing', async () => {
     files.set('/person', userCertificate(top).certificate.der);

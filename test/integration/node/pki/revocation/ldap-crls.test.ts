@@ -36,7 +36,7 @@ after(async () => {
   await slapd?.stop();
 });
 
-const at = (name: string, attribute = 'certificateRevocationList'): string =>
+const ldapUrl = (name: string, attribute = 'certificateRevocationList'): string =>
   `${slapd.url}/cn=${name},${LDAP_BASE}?${attribute};binary?base?(objectClass=cRLDistributionPoint)`;
 
 function publish(name: string, shape: CrlShape, by = ca, attribute = 'certificateRevocationList'): void {
@@ -45,40 +45,40 @@ function publish(name: string, shape: CrlShape, by = ca, attribute = 'certificat
   slapd.add([`dn: cn=${name},${LDAP_BASE}`, ...entry, ''].join('\n'));
 }
 
-const naming = (point: PointShape): TestCertificate =>
+const certificateWithPoint = (point: PointShape): TestCertificate =>
   userCertificate(ca, { more: [distributionPoints(point)], ...valid });
 
-async function statusOf({ certificate }: TestCertificate): Promise<string | undefined> {
+async function readStatus({ certificate }: TestCertificate): Promise<string | undefined> {
   const path = [certificate.der, ca.certificate.der];
   const question = { path, otherCertificates: [signer.certificate.der], timeoutMs: 10_000 };
   return (await client.getPathStatuses(question))[0]?.kind;
 }
 
 it('a partitioned CRL', async () => {
-  const ann = naming({ at: at('Part 1') });
-  const ben = naming({ at: at('Part 2') });
-  publish('Part 1', { at: at('Part 1') });
-  publish('Part 2', { at: at('Part 2'), revoked: [ben.certificate] });
-  assert.equal(await statusOf(ann), 'good');
-  assert.equal(await statusOf(ben), 'revoked');
-  assert.equal(await statusOf(naming({ at: at('Part 3') })), 'unknown');
+  const ann = certificateWithPoint({ at: ldapUrl('Part 1') });
+  const ben = certificateWithPoint({ at: ldapUrl('Part 2') });
+  publish('Part 1', { at: ldapUrl('Part 1') });
+  publish('Part 2', { at: ldapUrl('Part 2'), revoked: [ben.certificate] });
+  assert.equal(await readStatus(ann), 'good');
+  assert.equal(await readStatus(ben), 'revoked');
+  assert.equal(await readStatus(certificateWithPoint({ at: ldapUrl('Part 3') })), 'unknown');
 });
 
 it('a CRL and its delta', async () => {
-  const cyd = naming({ at: at('Whole') });
-  const dan = naming({ at: at('Whole') });
-  publish('Whole', { number: 5, deltaAt: at('Changes', 'deltaRevocationList') });
+  const cyd = certificateWithPoint({ at: ldapUrl('Whole') });
+  const dan = certificateWithPoint({ at: ldapUrl('Whole') });
+  publish('Whole', { number: 5, deltaAt: ldapUrl('Changes', 'deltaRevocationList') });
   const changes = { number: 6, changesSince: 5, revoked: [dan.certificate] };
   publish('Changes', changes, ca, 'deltaRevocationList');
-  assert.equal(await statusOf(cyd), 'good');
-  assert.equal(await statusOf(dan), 'revoked');
+  assert.equal(await readStatus(cyd), 'good');
+  assert.equal(await readStatus(dan), 'revoked');
 });
 
 it('an indirect CRL for several CAs', async () => {
-  const point = { at: at('All'), crlIssuer: signer.certificate };
-  const eve = naming(point);
-  const fay = naming(point);
+  const point = { at: ldapUrl('All'), crlIssuer: signer.certificate };
+  const eve = certificateWithPoint(point);
+  const fay = certificateWithPoint(point);
   publish('All', { indirect: true, revoked: [fay.certificate] }, signer);
-  assert.equal(await statusOf(eve), 'good');
-  assert.equal(await statusOf(fay), 'revoked');
+  assert.equal(await readStatus(eve), 'good');
+  assert.equal(await readStatus(fay), 'revoked');
 });

@@ -64,8 +64,11 @@ async function openssl(
   rmSync(folder, { recursive: true });
   return `${stderr}${stdout}`.replaceAll('\n', ' ');
 }
-const ask = (certificate: X509Certificate, issuer: X509Certificate, ...options: string[]): Promise<string> =>
-  openssl(certificate, issuer, '-url', stage.url, ...options);
+const queryResponder = (
+  certificate: X509Certificate,
+  issuer: X509Certificate,
+  ...options: string[]
+): Promise<string> => openssl(certificate, issuer, '-url', stage.url, ...options);
 
 async function questionAbout(certificate: X509Certificate, issuer: X509Certificate): Promise<Buffer> {
   const file = join(stage.layout.root, 'request');
@@ -75,22 +78,22 @@ async function questionAbout(certificate: X509Certificate, issuer: X509Certifica
 
 describe('a response about one of our certificates', () => {
   it('is good, and verified by the root', async () => {
-    const output = await ask(alice, issuing);
+    const output = await queryResponder(alice, issuing);
     assert.match(output, /Response verify OK/);
     assert.match(output, /leaf\.pem: good/);
     assert.doesNotMatch(output, /WARNING/);
   });
   it('identifies the certificate as the request did', async () => {
-    assert.match(await ask(alice, issuing, '-sha256'), /Response verify OK .*leaf\.pem: good/);
+    assert.match(await queryResponder(alice, issuing, '-sha256'), /Response verify OK .*leaf\.pem: good/);
   });
   it('is revoked from the moment that the revocation is recorded', async () => {
     const bob = await stage.enrolled('bob');
-    assert.match(await ask(bob, issuing), /leaf\.pem: good/);
+    assert.match(await queryResponder(bob, issuing), /leaf\.pem: good/);
     await stage.authority.revoke(bob.sha256, 'keyCompromise', meta());
-    assert.match(await ask(bob, issuing), /leaf\.pem: revoked .*Reason: keyCompromise/);
+    assert.match(await queryResponder(bob, issuing), /leaf\.pem: revoked .*Reason: keyCompromise/);
   });
   it('about a CA is given in the name of its parent CA', async () => {
-    assert.match(await ask(issuing, root), /Response verify OK .*leaf\.pem: good/);
+    assert.match(await queryResponder(issuing, root), /Response verify OK .*leaf\.pem: good/);
   });
   it('does not vouch for what was never issued, whoever signed it', async () => {
     const ports = { ledger: stage.ledger, keys: stage.keys };
@@ -102,7 +105,7 @@ describe('a response about one of our certificates', () => {
       { ...request, crlUrl: facts.crlUrl },
       createCaSigner(ports, authority),
     );
-    assert.match(await ask(forged, issuer), /leaf\.pem: unknown/);
+    assert.match(await queryResponder(forged, issuer), /leaf\.pem: unknown/);
   });
 });
 
@@ -139,14 +142,14 @@ describe('a response about an external certificate', () => {
   after(() => stop?.());
 
   /** The client must trust this gateway for it, because it does not speak for the external CA. */
-  const askGateway = (certificate: X509Certificate): Promise<string> =>
-    ask(certificate, partners.certificate, '-VAfile', certificatePath(stage.layout.ocspResponder));
+  const queryGatewayResponder = (certificate: X509Certificate): Promise<string> =>
+    queryResponder(certificate, partners.certificate, '-VAfile', certificatePath(stage.layout.ocspResponder));
 
   it('repeats what its CA says', async () => {
     const [good, revoked, unknown] = certificates as [X509Certificate, X509Certificate, X509Certificate];
-    assert.match(await askGateway(good), /Response verify OK .*leaf\.pem: good/);
-    assert.match(await askGateway(revoked), /leaf\.pem: revoked .*Reason: keyCompromise/);
-    assert.match(await askGateway(unknown), /leaf\.pem: unknown/);
+    assert.match(await queryGatewayResponder(good), /Response verify OK .*leaf\.pem: good/);
+    assert.match(await queryGatewayResponder(revoked), /leaf\.pem: revoked .*Reason: keyCompromise/);
+    assert.match(await queryGatewayResponder(unknown), /leaf\.pem: unknown/);
   });
   it('is given only to the internal network', async () => {
     const client = createIpcClient(stage.layout.ocspSocket);
@@ -180,7 +183,10 @@ describe('over HTTP', () => {
   });
   it('a request about an unknown CA is rejected', async () => {
     const stranger = strangeRoot({ name: 'Nobody' });
-    assert.match(await ask(userCertificate(stranger).certificate, stranger.certificate), /unauthorized/);
+    assert.match(
+      await queryResponder(userCertificate(stranger).certificate, stranger.certificate),
+      /unauthorized/,
+    );
   });
 });
 

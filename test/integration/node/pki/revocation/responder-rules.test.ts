@@ -41,9 +41,9 @@ const other = root({ name: 'Other CA', ...valid });
 const ann = userCertificate(ca, { ...valid, more: [aiaExtension({ ocsp: 'http://ca.example/ocsp' })] });
 const ben = userCertificate(ca, valid);
 
-const certified = (shape: CertificateShape = {}, by = ca): TestCertificate =>
+const responderCertificate = (shape: CertificateShape = {}, by = ca): TestCertificate =>
   userCertificate(by, { name: 'Responder', extendedUsage: [OID.ocspSigning], ...valid, ...shape });
-const listed = certified({ more: [distributionPoints({ at: OF_RESPONDER })] });
+const listed = responderCertificate({ more: [distributionPoints({ at: OF_RESPONDER })] });
 
 interface Answer {
   readonly status?: OcspCertStatus;
@@ -102,24 +102,27 @@ const ANSWERS: readonly Row[] = [
 ];
 
 const RESPONDERS: readonly Row[] = [
-  ['whom the CA has certified for it', 'good', answer({ by: certified() })],
+  ['whom the CA has certified for it', 'good', answer({ by: responderCertificate() })],
   [
     'whom it has certified for something else',
     'unknown',
-    answer({ by: certified({ extendedUsage: [OID.emailProtection] }) }),
+    answer({ by: responderCertificate({ extendedUsage: [OID.emailProtection] }) }),
   ],
   [
     'whom it has certified for anything',
     'unknown',
-    answer({ by: certified({ extendedUsage: [OID.anyExtendedKeyUsage] }) }),
+    answer({ by: responderCertificate({ extendedUsage: [OID.anyExtendedKeyUsage] }) }),
   ],
-  ['whom another CA has certified', 'unknown', answer({ by: certified({}, other) })],
+  ['whom another CA has certified', 'unknown', answer({ by: responderCertificate({}, other) })],
   ['another CA', 'unknown', answer({ by: other })],
-  ['whose certificate has ended', 'unknown', answer({ by: certified({ notAfter: nowMs - DAY }) })],
+  ['whose certificate has ended', 'unknown', answer({ by: responderCertificate({ notAfter: nowMs - DAY }) })],
   ['who may be revoked', 'unknown', answer({ by: listed }), 'does not ask about the responder'],
 ];
 
-async function ours(respond: Respond, lists: ReadonlyMap<string, Uint8Array> = new Map()): Promise<string> {
+async function checkStatus(
+  respond: Respond,
+  lists: ReadonlyMap<string, Uint8Array> = new Map(),
+): Promise<string> {
   const exchange = async ({ body }: { readonly body?: Uint8Array | undefined }) => {
     const bytes = respond(readOcspRequest(body ?? new Uint8Array()));
     return { kind: 'ok', status: 200, headers: {}, bytes } as const;
@@ -167,7 +170,7 @@ for (const [what, rows] of Object.entries({ 'an answer': ANSWERS, 'an answer by 
   describe(what, () => {
     for (const [rule, status, respond, otherwise] of rows) {
       it(`${status}: ${rule}`, async () => {
-        assert.equal(await ours(respond), status);
+        assert.equal(await checkStatus(respond), status);
         const output = openssl(respond);
         assert.equal(output !== status, otherwise !== undefined, `openssl: ${output}`);
       });
@@ -176,24 +179,24 @@ for (const [what, rows] of Object.entries({ 'an answer': ANSWERS, 'an answer by 
 }
 
 it('a response counts while its responder is not revoked', async () => {
-  const listOf = (revoked: readonly TestCertificate['certificate'][]) =>
+  const crlsRevoking = (revoked: readonly TestCertificate['certificate'][]) =>
     new Map([[OF_RESPONDER, makeCrl(ca, { revoked, thisUpdateMs: nowMs - DAY })]]);
-  assert.equal(await ours(answer({ by: listed }), listOf([])), 'good');
-  assert.equal(await ours(answer({ by: listed }), listOf([listed.certificate])), 'unknown');
+  assert.equal(await checkStatus(answer({ by: listed }), crlsRevoking([])), 'good');
+  assert.equal(await checkStatus(answer({ by: listed }), crlsRevoking([listed.certificate])), 'unknown');
 });
 
 it('a responder that rejects nonces is asked once more without one', async () => {
   for (const refusal of ['unauthorized', 'malformed-request'] as const) {
     assert.equal(
-      await ours((request) => (request.nonce ? writeOcspErrorResponse(refusal) : answer()(request))),
+      await checkStatus((request) => (request.nonce ? writeOcspErrorResponse(refusal) : answer()(request))),
       'good',
     );
     let requests = 0;
-    const always = (): Uint8Array => {
+    const respondWithError = (): Uint8Array => {
       requests += 1;
       return writeOcspErrorResponse(refusal);
     };
-    assert.equal(await ours(always), 'unknown');
+    assert.equal(await checkStatus(respondWithError), 'unknown');
     assert.equal(requests, 2);
   }
 });

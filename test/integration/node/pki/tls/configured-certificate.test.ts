@@ -20,24 +20,27 @@ import { pem, root } from '#test/support/node/formats/crypto/x509/build-certific
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-tls-'));
 after(() => rmSync(folder, { recursive: true }));
 
-const settingsOf = (text: string) => {
+const loadSettingsText = (text: string) => {
   const file = join(folder, 'sealgate.yaml');
   writeFileSync(file, text);
   return loadSettings(file, undefined);
 };
-const made = root();
-const certificate = pem(made.certificate.der);
-const key = made.key.export({ type: 'pkcs8', format: 'pem' }).toString();
+const created = root();
+const certificate = pem(created.certificate.der);
+const key = created.key.export({ type: 'pkcs8', format: 'pem' }).toString();
 
-function given(cert: string | Uint8Array, keyText: string) {
+function loadCertificate(cert: string | Uint8Array, keyText: string) {
   writeFileSync(join(folder, 'a.pem'), cert);
   writeFileSync(join(folder, 'a.key'), keyText);
-  return loadConfiguredCertificate(settingsOf('web:\n  tlsCertificate: a.pem\n  tlsKey: a.key\n'), 'web');
+  return loadConfiguredCertificate(
+    loadSettingsText('web:\n  tlsCertificate: a.pem\n  tlsKey: a.key\n'),
+    'web',
+  );
 }
 
 describe('the files of a TLS server', () => {
   it('are also read with a byte order mark and as UTF-16', () => {
-    const read = given(Buffer.from(`\ufeff${certificate}`, 'utf16le'), `\ufeff${key}`);
+    const read = loadCertificate(Buffer.from(`\ufeff${certificate}`, 'utf16le'), `\ufeff${key}`);
     assert.equal(read?.cert.toString(), certificate);
     assert.equal(read?.key.toString(), key);
   });
@@ -48,17 +51,17 @@ describe('the files of a TLS server', () => {
       [key, key, /yaml:2: web\.tlsCertificate: .*a\.pem holds a key and no certificate/],
       [certificate, certificate, /yaml:3: web\.tlsKey: .*a\.key holds a certificate and no private key/],
       [certificate, other, /yaml:3: web\.tlsKey: .*a\.key is not the key of .*a\.pem/],
-      [made.certificate.der, key, /yaml:2: web\.tlsCertificate: .*a\.pem is not PEM/],
+      [created.certificate.der, key, /yaml:2: web\.tlsCertificate: .*a\.pem is not PEM/],
     ] as const) {
       const isExpectedError = (error: Error): boolean =>
         error instanceof SettingsError && message.test(error.message);
-      assert.throws(() => given(cert, keyText), isExpectedError, String(message));
+      assert.throws(() => loadCertificate(cert, keyText), isExpectedError, String(message));
     }
   });
 
   it('that a renewal has broken are named for the alert, even while the settings are being replaced', () => {
-    given(certificate, key);
-    const settings = settingsOf('web:\n  tlsCertificate: a.pem\n  tlsKey: a.key\n');
+    loadCertificate(certificate, key);
+    const settings = loadSettingsText('web:\n  tlsCertificate: a.pem\n  tlsKey: a.key\n');
     assert.deepEqual(findInvalidCertificateFiles(settings), []);
     rmSync(join(folder, 'a.key'));
     const problem = `${join(folder, 'a.key')} does not exist`;
@@ -78,7 +81,7 @@ describe('a port that is in use', () => {
     const second = createServer().listen(port, '127.0.0.1');
     const [error] = await once(second, 'error');
     holder.close();
-    const settings = settingsOf(`node: a\nweb:\n  port: ${port}\n`);
+    const settings = loadSettingsText(`node: a\nweb:\n  port: ${port}\n`);
     assert.match(
       describePortProblem(error, settings) ?? '',
       new RegExp(`yaml:3: web\\.port: 127\\.0\\.0\\.1:${port} is in use`),
@@ -91,18 +94,18 @@ describe('the health endpoint that virtual addresses turn on', () => {
   const service = 'service:\n  addresses: [192.0.2.10/24]\n';
 
   it('leaves the ports of other listeners alone', () => {
-    const portOf = (text: string) => resolveHealthEndpoint(settingsOf(text))?.port;
+    const getPort = (text: string) => resolveHealthEndpoint(loadSettingsText(text))?.port;
     const others = 'publish: {address: 0.0.0.0, httpPort: 8081}\nweb: {crl: {port: 8082}}\n';
-    assert.equal(portOf(others), undefined);
-    assert.equal(portOf(service), 8081);
-    assert.equal(portOf(service + others), 8083);
-    assert.equal(portOf(`${service}health: {port: 9000}\n`), 9000);
+    assert.equal(getPort(others), undefined);
+    assert.equal(getPort(service), 8081);
+    assert.equal(getPort(service + others), 8083);
+    assert.equal(getPort(`${service}health: {port: 9000}\n`), 9000);
   });
 
   it('is named if another program has its port', () => {
     const error = { syscall: 'listen', code: 'EADDRINUSE', address: '127.0.0.1', port: 8081 };
     assert.match(
-      describePortProblem(error, settingsOf(service)) ?? '',
+      describePortProblem(error, loadSettingsText(service)) ?? '',
       /health\.port: 127\.0\.0\.1:8081 is in use/,
     );
   });

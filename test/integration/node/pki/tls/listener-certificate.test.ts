@@ -18,7 +18,7 @@ const tlsCertificate = join(folder, 'tls.pem');
 const tlsKey = join(folder, 'tls.key');
 
 function issue(): void {
-  const made = [
+  const args = [
     '-newkey',
     'ec',
     '-pkeyopt',
@@ -28,7 +28,7 @@ function issue(): void {
     '/CN=keys.example',
   ];
   const files = ['-keyout', tlsKey, '-out', tlsCertificate];
-  execFileSync('openssl', ['req', '-x509', ...made, ...files], { stdio: 'ignore' });
+  execFileSync('openssl', ['req', '-x509', ...args, ...files], { stdio: 'ignore' });
 }
 
 it('a renewed certificate is used once both of its files are there', async () => {

@@ -40,8 +40,8 @@ describe('a directory search', () => {
     const hex = (all: readonly Uint8Array[]): string[] =>
       all.map((value) => Buffer.from(value).toString('hex')).sort();
     for (const name of ['userCertificate;binary', 'userCertificate']) {
-      const asked = { server: slapd.url, ...bob, ...limits, attributes: [name, 'mail'] };
-      const end = await searchDirectory(asked, loopback);
+      const query = { server: slapd.url, ...bob, ...limits, attributes: [name, 'mail'] };
+      const end = await searchDirectory(query, loopback);
       const [entry] = end.kind === 'ok' ? end.entries : [];
       const { usercertificate = [], mail = [] } = entry?.attributes ?? {};
       assert.deepEqual(hex(usercertificate), hex(certificates), name);
@@ -58,20 +58,20 @@ describe('a directory search', () => {
   });
 
   it('binds if configured to, and reports a rejected bind', async () => {
-    const asked = { server: slapd.url, ...bob, ...limits };
-    assert.equal((await searchDirectory({ ...asked, user: LDAP_ADMIN }, loopback)).kind, 'ok');
+    const query = { server: slapd.url, ...bob, ...limits };
+    assert.equal((await searchDirectory({ ...query, user: LDAP_ADMIN }, loopback)).kind, 'ok');
     const wrong = { ...LDAP_ADMIN, password: 'wrong' };
-    const end = await searchDirectory({ ...asked, user: wrong }, loopback);
+    const end = await searchDirectory({ ...query, user: wrong }, loopback);
     assert.equal(end.kind, 'failed');
   });
 
   it('uses implicit TLS or StartTLS with a server whose certificate is trusted', async () => {
     const { url, secureUrl, certificate } = slapd;
     for (const connection of [{ server: secureUrl }, { server: url, startTls: true }]) {
-      const asked = { ...bob, ...limits, ...connection };
-      const end = await searchDirectory({ ...asked, trust: certificate }, loopback);
+      const query = { ...bob, ...limits, ...connection };
+      const end = await searchDirectory({ ...query, trust: certificate }, loopback);
       assert.equal(end.kind === 'ok' && end.entries.length, 1, JSON.stringify(end));
-      assert.equal((await searchDirectory(asked, loopback)).kind, 'failed');
+      assert.equal((await searchDirectory(query, loopback)).kind, 'failed');
     }
   });
 
@@ -83,8 +83,8 @@ describe('a directory search', () => {
 
   it('returns the first entries if there are more', async () => {
     for (const name of ['Ann', 'Ben']) slapd.add(userLdif(name, 'team@partner.example', []));
-    const asked = { server: slapd.url, ...bob, ...limits, filter: '(mail=team@*)', entriesMax: 1 };
-    const end = await searchDirectory(asked, loopback);
+    const query = { server: slapd.url, ...bob, ...limits, filter: '(mail=team@*)', entriesMax: 1 };
+    const end = await searchDirectory(query, loopback);
     assert.equal(end.kind === 'ok' && end.entries.length, 1, JSON.stringify(end));
   });
 
@@ -105,8 +105,8 @@ describe('a directory search', () => {
     const silent: Server = createServer((socket) => void sockets.push(socket)).listen(0, '127.0.0.1');
     await new Promise((resolve) => silent.once('listening', resolve));
     const { port } = silent.address() as { port: number };
-    const asked = { ...bob, ...limits, server: `ldap://127.0.0.1:${port}`, timeoutMs: 200 };
-    assert.equal((await searchDirectory(asked, loopback)).kind, 'timeout');
+    const query = { ...bob, ...limits, server: `ldap://127.0.0.1:${port}`, timeoutMs: 200 };
+    assert.equal((await searchDirectory(query, loopback)).kind, 'timeout');
     for (const socket of sockets) socket.destroy();
     silent.close();
   });

@@ -18,14 +18,14 @@ before(async () => {
 });
 after(() => resolver?.stop());
 
-const ask = (name: string) => {
+const resolveKey = (name: string) => {
   const [host = '', port] = resolver.server.split(':');
   return queryDns({ name, type: OPENPGPKEY, timeoutMs: 5000 }, { host, port: Number(port) });
 };
 
 describe('a query to a validating resolver', () => {
   it('reports a response from a signed zone as validated', async () => {
-    const end = await ask('abc._openpgpkey.signed.example');
+    const end = await resolveKey('abc._openpgpkey.signed.example');
     assert.ok(end.kind === 'ok' && end.validated, JSON.stringify(end));
     assert.deepEqual(
       end.records.map((record) => Buffer.from(record)),
@@ -34,7 +34,7 @@ describe('a query to a validating resolver', () => {
   });
 
   it('reports a response from an unsigned zone as not validated', async () => {
-    const end = await ask('abc._openpgpkey.plain.example');
+    const end = await resolveKey('abc._openpgpkey.plain.example');
     assert.ok(end.kind === 'ok' && !end.validated, JSON.stringify(end));
   });
 
@@ -50,7 +50,7 @@ describe('a query to a validating resolver', () => {
   });
 
   it('distinguishes a nonexistent name from a failure', async () => {
-    const end = await ask('xyz._openpgpkey.signed.example');
+    const end = await resolveKey('xyz._openpgpkey.signed.example');
     assert.ok(end.kind === 'ok' && end.validated && end.records.length === 0, JSON.stringify(end));
   });
 });

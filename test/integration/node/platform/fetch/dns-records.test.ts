@@ -21,19 +21,19 @@ describe('records of other domains', () => {
 
   it("have Node's format, and are cached until a caller asks for fresh ones", async () => {
     const [host = '', port] = resolver.server.split(':');
-    const ask = createDnsRecordLookup({ host, port: Number(port) });
+    const lookUp = createDnsRecordLookup({ host, port: Number(port) });
     const question = { name: 'a.example', type: 'TXT', timeoutMs: 5000 } as const;
-    assert.deepEqual(await ask(question), { kind: 'none', code: 'ENOTFOUND' });
+    assert.deepEqual(await lookUp(question), { kind: 'none', code: 'ENOTFOUND' });
     resolver.add('a.example. 60 IN TXT "one" "two"');
-    assert.deepEqual(await ask(question), { kind: 'none', code: 'ENOTFOUND' });
+    assert.deepEqual(await lookUp(question), { kind: 'none', code: 'ENOTFOUND' });
     const found = { kind: 'ok', records: [['one', 'two']] };
-    assert.deepEqual(await ask({ ...question, fresh: true }), found);
-    assert.deepEqual(await ask(question), found);
+    assert.deepEqual(await lookUp({ ...question, fresh: true }), found);
+    assert.deepEqual(await lookUp(question), found);
   });
 
   it('are not waited for repeatedly', async () => {
-    const ask = createDnsRecordLookup({ host: '127.0.0.1', port: silent.address().port });
-    const question = (n: number) => ask({ name: `n${n}.example`, type: 'A', timeoutMs: 100 });
+    const lookUp = createDnsRecordLookup({ host: '127.0.0.1', port: silent.address().port });
+    const question = (n: number) => lookUp({ name: `n${n}.example`, type: 'A', timeoutMs: 100 });
     for (let n = 0; n < 8; n += 1) assert.equal((await question(n)).kind, 'timeout');
     for (let n = 10; n < 30; n += 1) {
       const answer = await Promise.race([question(n), setImmediate({ kind: 'still waiting' })]);

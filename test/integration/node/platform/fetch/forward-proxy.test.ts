@@ -27,7 +27,7 @@ const folder = mkdtempSync(join(tmpdir(), 'sealgate-proxy-'));
 const tls = privateCa(folder);
 const own = parseAllowedRanges(['127.0.0.1']);
 const limits = { timeoutMs: 60_000, bytesMax: 1000 };
-const seen: IncomingMessage[] = [];
+const requests: IncomingMessage[] = [];
 const servers: Server[] = [];
 let proxy: Squid;
 let plain: number;
@@ -50,7 +50,7 @@ function dnsResponse(query: Buffer): Buffer {
 }
 
 const answer: RequestListener = async (request, response) => {
-  seen.push(request);
+  requests.push(request);
   const { pathname, searchParams } = new URL(request.url ?? '', 'http://server');
   if (searchParams.has('to')) response.writeHead(302, { location: searchParams.get('to') ?? '' }).end();
   else if (pathname === '/dns-query') response.end(dnsResponse(await buffer(request)));
@@ -92,14 +92,17 @@ after(async () => {
 });
 
 /** `known`: what the gateway's own resolver has, by name. */
-function through(change: Partial<ProxySettings> = {}, known: Record<string, string[]> = {}): HttpSettings {
+function proxySettings(
+  change: Partial<ProxySettings> = {},
+  known: Record<string, string[]> = {},
+): HttpSettings {
   const find = async (name: string): Promise<string[]> =>
     known[name] ?? Promise.reject(Object.assign(new Error(name), { code: 'ENOTFOUND' }));
   const nameResolver = { resolveAddresses: find, resolveNameServers: find };
   return { proxy: { ...proxy.proxy, except: [], ...change }, tlsCaFile: tls.caFile, nameResolver };
 }
 
-const get = (url: string, settings = through()): Promise<FetchResult> =>
+const get = (url: string, settings = proxySettings()): Promise<FetchResult> =>
   guardedGet({ ...limits, url }, own, settings);
 const formatResult = (end: FetchResult): string =>
   end.kind === 'ok' ? Buffer.from(end.bytes).toString() : `${end.kind}: ${end.detail}`;
@@ -109,9 +112,9 @@ describe('a request through the proxy', () => {
   it('uses the absolute form for HTTP and a tunnel for HTTPS; the server sees no proxy password', async () => {
     for (const url of bothUrls('www.partner.test')) {
       const request = { ...limits, url, method: 'POST', headers: {}, body: Buffer.from('ocsp') } as const;
-      const end = await guardedExchange(request, own, through());
+      const end = await guardedExchange(request, own, proxySettings());
       assert.equal(end.kind === 'ok' ? Buffer.from(end.bytes).toString() : end.detail, 'POST ocsp');
-      const { headers } = seen.at(-1) ?? assert.fail();
+      const { headers } = requests.at(-1) ?? assert.fail();
       assert.deepEqual(headers.host, new URL(url).host);
       assert.equal(headers['proxy-authorization'], undefined);
       assert.match(headers['user-agent'] ?? '', /^Sealgate\//);
@@ -124,13 +127,16 @@ describe('a request through the proxy', () => {
     const url = `https://www.partner.test:${secure}/revoke`;
     const headers = { 'x-dc-devkey': 'KEY' };
     const request = { ...limits, url, method: 'PUT', headers, body: Buffer.from('{}') } as const;
-    const end = await guardedExchange(request, own, through());
+    const end = await guardedExchange(request, own, proxySettings());
     assert.equal(end.kind === 'ok' ? Buffer.from(end.bytes).toString() : end.detail, 'PUT {}');
-    assert.equal(seen.at(-1)?.headers['x-dc-devkey'], 'KEY');
+    assert.equal(requests.at(-1)?.headers['x-dc-devkey'], 'KEY');
   });
 
   it('checks the certificate of the server inside the tunnel', async () => {
-    const unknown = await get(`https://www.partner.test:${secure}/`, { ...through(), tlsCaFile: undefined });
+    const unknown = await get(`https://www.partner.test:${secure}/`, {
+      ...proxySettings(),
+      tlsCaFile: undefined,
+    });
     assert.deepEqual(unknown, {
       kind: 'failed',
       detail: 'unable to verify the first certificate',
@@ -152,7 +158,7 @@ describe('a request through the proxy', () => {
   it('reaches a proxy that uses TLS', async () => {
     const port = await tlsProxy();
     for (const url of bothUrls('www.partner.test'))
-      assert.equal(formatResult(await get(url, through({ url: `https://127.0.0.1:${port}` }))), 'GET');
+      assert.equal(formatResult(await get(url, proxySettings({ url: `https://127.0.0.1:${port}` }))), 'GET');
   });
 
   it('delivers a whole download to a slow reader through a proxy that uses TLS', async () => {
@@ -164,7 +170,7 @@ describe('a request through the proxy', () => {
       idleTimeoutMs: 60_000,
       signal: AbortSignal.timeout(60_000),
     } as const;
-    const settings = through({ url: `https://127.0.0.1:${await tlsProxy()}` });
+    const settings = proxySettings({ url: `https://127.0.0.1:${await tlsProxy()}` });
     let size = 0;
     for await (const chunk of await sendHttp(request, { ...settings, isAllowed: () => true })) {
       size += chunk.length;
@@ -174,7 +180,7 @@ describe('a request through the proxy', () => {
   });
 
   it('lists an S3 store', async () => {
-    const access = { region: 'r', accessKeyId: 'a', secretKey: 's', allowPrivate: [], ...through() };
+    const access = { region: 'r', accessKeyId: 'a', secretKey: 's', allowPrivate: [], ...proxySettings() };
     const url = `http://www.store.test:${plain}/bucket`;
     assert.deepEqual(await createS3Store({ ...access, url }, new AbortController().signal).list(), []);
     await proxy.logged(`GET ${url}?`);
@@ -189,17 +195,22 @@ describe('a request through the proxy', () => {
       ['127.0.0.1', '127.0.0.1'],
     ] as const)
       assert.equal(
-        formatResult(await get(`http://${host}:${plain}/`, through({ url: away, except: [except] }, known))),
+        formatResult(
+          await get(`http://${host}:${plain}/`, proxySettings({ url: away, except: [except] }, known)),
+        ),
         'GET',
       );
-    const other = await get(`http://localhost:${plain}/`, through({ url: away, except: ['host'] }, known));
+    const other = await get(
+      `http://localhost:${plain}/`,
+      proxySettings({ url: away, except: ['host'] }, known),
+    );
     assert.match(formatResult(other), /^failed: the proxy 127.0.0.1:\d+ cannot be reached \(ECONNREFUSED\)/);
   });
 });
 
 describe('the address guard with a proxy', () => {
   it('refuses private addresses, names that have one, and internal names, also after a redirect', async () => {
-    const settings = through({}, { 'www.inside.test': ['127.0.0.1', '127.0.0.2'] });
+    const settings = proxySettings({}, { 'www.inside.test': ['127.0.0.1', '127.0.0.2'] });
     for (const host of ['127.0.0.2', 'www.inside.test', 'www.ad.corp', 'www.ad.local.', 'intranet']) {
       for (const url of bothUrls(host)) {
         assert.equal((await get(url, settings)).kind, 'refused', url);
@@ -214,20 +225,20 @@ describe('the address guard with a proxy', () => {
   });
 
   it('checks names with DNS over HTTPS if the machine cannot resolve them', async () => {
-    const settings = through({ dnsOverHttps: `https://www.partner.test:${secure}/dns-query` });
-    const ask = (host: string): Promise<FetchResult> => get(`http://${host}:${plain}/`, settings);
-    assert.equal(formatResult(await ask('www.good.test')), 'GET');
+    const settings = proxySettings({ dnsOverHttps: `https://www.partner.test:${secure}/dns-query` });
+    const fetchFromHost = (host: string): Promise<FetchResult> => get(`http://${host}:${plain}/`, settings);
+    assert.equal(formatResult(await fetchFromHost('www.good.test')), 'GET');
     assert.equal(
-      formatResult(await ask('www.hidden.test')),
+      formatResult(await fetchFromHost('www.hidden.test')),
       'refused: www.hidden.test resolves to a private address',
     );
-    assert.deepEqual(await ask('www.none.test'), {
+    assert.deepEqual(await fetchFromHost('www.none.test'), {
       kind: 'failed',
       detail: 'there is no host www.none.test',
       code: 'ENOTFOUND',
       isHostNotFound: true,
     });
-    assert.deepEqual(await ask('www.broken.test'), {
+    assert.deepEqual(await fetchFromHost('www.broken.test'), {
       kind: 'failed',
       detail: 'fetch.proxy.dnsOverHttps gives no answer for www.broken.test: SERVFAIL',
     });
@@ -235,7 +246,7 @@ describe('the address guard with a proxy', () => {
 
   it('also applies to the exceptions', async () => {
     const request = { ...limits, url: `http://localhost:${plain}/` };
-    assert.equal((await guardedGet(request, null, through({ except: ['localhost'] }))).kind, 'refused');
+    assert.equal((await guardedGet(request, null, proxySettings({ except: ['localhost'] }))).kind, 'refused');
   });
 });
 
@@ -243,30 +254,30 @@ describe('a response from the proxy itself', () => {
   it("is never mistaken for the server's response", async () => {
     const passwordFile = join(folder, 'wrong');
     writeFileSync(passwordFile, 'wrong');
-    const ask = async (url: string, settings: HttpSettings): Promise<string> => {
+    const fetchOutcome = async (url: string, settings: HttpSettings): Promise<string> => {
       const end = await guardedExchange({ ...limits, url, method: 'GET', headers: {} }, own, settings);
       return end.kind === 'failed' && !end.isHostNotFound ? end.detail : JSON.stringify(end);
     };
     for (const url of bothUrls('www.partner.test')) {
       assert.match(
-        await ask(url, through({ passwordFile })),
+        await fetchOutcome(url, proxySettings({ passwordFile })),
         /^the proxy requires a valid user and password/,
       );
       assert.match(
-        await ask(url, through({ passwordFile: `${passwordFile}2` })),
+        await fetchOutcome(url, proxySettings({ passwordFile: `${passwordFile}2` })),
         /^fetch.proxy.passwordFile/,
       );
     }
     for (const url of bothUrls('www.denied.test'))
-      assert.match(await ask(url, through()), /^the proxy denies access/);
+      assert.match(await fetchOutcome(url, proxySettings()), /^the proxy denies access/);
     for (const url of bothUrls('down.partner.test'))
-      assert.match(await ask(url, through()), /^the proxy cannot reach/);
+      assert.match(await fetchOutcome(url, proxySettings()), /^the proxy cannot reach/);
   });
 
   it('means that a name does not exist only if a resolver that sees the Internet agrees', async () => {
     for (const url of bothUrls('openpgpkey.partner.test')) {
       const blind = await get(url);
-      const seeing = await get(url, through({}, { test: ['ns.test'] }));
+      const seeing = await get(url, proxySettings({}, { test: ['ns.test'] }));
       assert.ok(blind.kind === 'failed' && !blind.isHostNotFound && blind.code === 'EUNRESOLVED', url);
       assert.ok(seeing.kind === 'failed' && seeing.isHostNotFound, url);
     }
@@ -275,7 +286,11 @@ describe('a response from the proxy itself', () => {
   it('times out if it never comes', async () => {
     const url = `http://127.0.0.1:${await listen(createTcpServer((client) => client.resume()))}`;
     for (const target of bothUrls('www.partner.test')) {
-      const end = await guardedGet({ ...limits, url: target, idleTimeoutMs: 300 }, own, through({ url }));
+      const end = await guardedGet(
+        { ...limits, url: target, idleTimeoutMs: 300 },
+        own,
+        proxySettings({ url }),
+      );
       assert.equal(formatResult(end), 'timeout: no data for 300 ms');
     }
   });

@@ -47,9 +47,9 @@ describe('untrusted addresses', () => {
   });
 
   it('are rejected by name and by IP address, without a connection', async () => {
-    let asked = 0;
+    let requestCount = 0;
     const url = await serve((_request, response) => {
-      asked += 1;
+      requestCount += 1;
       response.end('secret');
     });
     assert.equal((await guardedGet({ url, ...limits }, null)).kind, 'refused');
@@ -58,7 +58,7 @@ describe('untrusted addresses', () => {
       'refused',
     );
     assert.equal((await guardedGet({ url: 'file:///etc/passwd', ...limits }, null)).kind, 'refused');
-    assert.equal(asked, 0);
+    assert.equal(requestCount, 0);
   });
 });
 

@@ -12,7 +12,7 @@ import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { createRetryAfterGate, parseRetryAfter } from '#node/platform/fetch/retry-after.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 
-interface Seen {
+interface ReceivedRequest {
   readonly method: string;
   readonly path: string;
   readonly headers: IncomingHttpHeaders;
@@ -25,10 +25,10 @@ after(() => {
 });
 
 async function serve(
-  answer: (response: ServerResponse, request: Seen) => unknown,
+  answer: (response: ServerResponse, request: ReceivedRequest) => unknown,
   address = '127.0.0.1',
-): Promise<{ url: string; seen: Seen[] }> {
-  const seen: Seen[] = [];
+): Promise<{ url: string; seen: ReceivedRequest[] }> {
+  const seen: ReceivedRequest[] = [];
   const server = createServer(async (request, response) => {
     const { method = '', url: path = '', headers } = request;
     const received = { method, path, headers, body: await text(request) };
@@ -40,7 +40,7 @@ async function serve(
   return { url: `http://${address}:${(server.address() as AddressInfo).port}`, seen };
 }
 
-const redirecting = (status: number, location: string): ReturnType<typeof serve> =>
+const serveRedirect = (status: number, location: string): ReturnType<typeof serve> =>
   serve((response, { path }) => (path === '/' ? response.writeHead(status, { location }) : response).end());
 
 const own = parseAllowedRanges(['127.0.0.1']);
@@ -55,7 +55,7 @@ const posted = {
 describe('redirects', () => {
   for (const status of [301, 302, 307, 308]) {
     it(`${status} keeps method and body, and the credentials on the same origin`, async () => {
-      const { url, seen } = await redirecting(status, '/moved');
+      const { url, seen } = await serveRedirect(status, '/moved');
       const end = await guardedExchange({ ...posted, url }, own);
       assert.equal(end.kind === 'ok' && end.status, 200);
       const { method, path, body, headers } = seen[1] ?? assert.fail();
@@ -82,7 +82,7 @@ describe('redirects', () => {
   });
 
   it('303 continues with a GET', async () => {
-    const { url, seen } = await redirecting(303, '/result');
+    const { url, seen } = await serveRedirect(303, '/result');
     await guardedExchange({ ...posted, url }, own);
     assert.equal(seen[1]?.method, 'GET');
     assert.equal(seen[1]?.body, '');
@@ -91,7 +91,7 @@ describe('redirects', () => {
 
   it('take no credentials to another origin', async () => {
     const other = await serve((response) => response.end());
-    const { url } = await redirecting(307, other.url);
+    const { url } = await serveRedirect(307, other.url);
     await guardedExchange({ ...posted, url }, own);
     assert.equal(other.seen[0]?.body, 'question');
     assert.equal(other.seen[0]?.headers.authorization, undefined);
@@ -103,7 +103,7 @@ describe('redirects', () => {
 
   it('stay on the origin where the request demands it', async () => {
     const other = await serve((response) => response.end());
-    const { url } = await redirecting(307, other.url);
+    const { url } = await serveRedirect(307, other.url);
     assert.deepEqual(await guardedPost({ ...posted, url, redirects: 'moved-same-origin' }, own), {
       kind: 'failed',
       detail: `redirect to another server, ${other.url}`,
@@ -122,7 +122,7 @@ describe('redirects', () => {
 
   it('pass the address guard', async () => {
     const inside = await serve((response) => response.end(), '127.0.0.2');
-    const { url } = await redirecting(302, inside.url);
+    const { url } = await serveRedirect(302, inside.url);
     assert.deepEqual(await guardedGet({ ...limits, url }, own), {
       kind: 'refused',
       detail: 'address 127.0.0.2',
@@ -131,7 +131,7 @@ describe('redirects', () => {
   });
 
   it('stop in a loop, and are not followed where the protocol forbids it', async () => {
-    const { url, seen } = await redirecting(302, '/');
+    const { url, seen } = await serveRedirect(302, '/');
     const refused = await guardedGet({ ...limits, url, redirects: 'none' }, own);
     assert.deepEqual(refused, { kind: 'failed', detail: 'status 302', status: 302 });
     assert.equal(seen.length, 1);
@@ -149,7 +149,7 @@ describe('redirects', () => {
       [307, 'ok'],
       [308, 'ok'],
     ] as const) {
-      const { url } = await redirecting(status, '/other');
+      const { url } = await serveRedirect(status, '/other');
       assert.equal((await guardedPost({ ...posted, url }, own)).kind, kind, String(status));
     }
   });

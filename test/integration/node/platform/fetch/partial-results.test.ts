@@ -21,22 +21,22 @@ const userSearch = {
 } as const;
 const limits = { timeoutMs: 5000, bytesMax: 10_000_000, entriesMax: 10_000 };
 
-const ask = (server: string, over: Partial<DirectorySearch> = {}): Promise<DirectoryResult> =>
+const search = (server: string, over: Partial<DirectorySearch> = {}): Promise<DirectoryResult> =>
   searchDirectory({ server, ...userSearch, ...limits, ...over }, loopback);
 
 const userEntry = (name: string, members: Entry['attributes'] = []): Entry => {
   return { dn: `CN=${name},DC=ad`, attributes: members };
 };
-const namesOf = (end: DirectoryResult): unknown =>
+const getNames = (end: DirectoryResult): unknown =>
   end.kind === 'ok' ? end.entries.map(({ dn }) => dn.slice(3, -6)).join('') : end;
 
-async function answered(
+async function searchScripted(
   pages: readonly Page[],
   over: Partial<DirectorySearch> = {},
 ): Promise<DirectoryResult> {
   const directory = await scriptedDirectory((_, count) => pages[count] ?? { entries: [] });
   try {
-    return await ask(directory.url, over);
+    return await search(directory.url, over);
   } finally {
     directory.stop();
   }
@@ -49,13 +49,13 @@ describe('a long result', () => {
       { entries: [], isMore: true },
       { entries: [userEntry('b')] },
     ];
-    assert.equal(namesOf(await answered(pages)), 'ab');
+    assert.equal(getNames(await searchScripted(pages)), 'ab');
   });
 
   it('is truncated if the server ignores the size limit, as Samba does', async () => {
     const pages = [{ entries: ['a', 'b', 'c'].map((name) => userEntry(name)) }];
-    assert.equal(namesOf(await answered(pages, { entriesMax: 2, usePaging: false })), 'ab');
-    assert.equal((await answered(pages, { entriesMax: 2 })).kind, 'too-large');
+    assert.equal(getNames(await searchScripted(pages, { entriesMax: 2, usePaging: false })), 'ab');
+    assert.equal((await searchScripted(pages, { entriesMax: 2 })).kind, 'too-large');
   });
 
   it('fails as a whole if the connection drops midway, and the next search works', async () => {
@@ -64,17 +64,17 @@ describe('a long result', () => {
         ? { entries: [userEntry('b')], isCut: true }
         : { entries: [userEntry('a')], isMore: count === 0 },
     );
-    const end = await ask(directory.url);
+    const end = await search(directory.url);
     assert.equal(end.kind, 'failed', JSON.stringify(end));
     assert.equal(directory.connections(), 1, 'no second connection, which would not be signed in');
-    assert.equal((await ask(directory.url)).kind, 'ok');
+    assert.equal((await search(directory.url)).kind, 'ok');
     directory.stop();
   });
 
   it('has all members of a group that the server returns 1,500 at a time', async () => {
     const all = Array.from({ length: 3200 }, (_, n) => `CN=p${n},DC=ad`);
-    const directory = await scriptedDirectory(({ attributes: [asked = ''] }) => {
-      const from = Number(/range=(\d+)/.exec(asked)?.[1] ?? 0);
+    const directory = await scriptedDirectory(({ attributes: [received = ''] }) => {
+      const from = Number(/range=(\d+)/.exec(received)?.[1] ?? 0);
       const last = from + 1500 >= all.length ? '*' : from + 1499;
       const some = all.slice(from, from + 1500);
       return {
@@ -86,7 +86,7 @@ describe('a long result', () => {
         ],
       };
     });
-    const end = await ask(directory.url);
+    const end = await search(directory.url);
     const members = end.kind === 'ok' ? (end.entries[0]?.attributes.member ?? []) : [];
     assert.deepEqual(
       members.map((member) => Buffer.from(member).toString()),
@@ -97,7 +97,7 @@ describe('a long result', () => {
 
   it('fails if the rest of a group is not returned', async () => {
     const first = userEntry('Staff', [['member;range=0-1', ['CN=a', 'CN=b']]]);
-    const end = await answered([{ entries: [first] }, { entries: [userEntry('Staff')] }]);
+    const end = await searchScripted([{ entries: [first] }, { entries: [userEntry('Staff')] }]);
     assert.match(JSON.stringify(end), /only a part of member of CN=Staff/);
   });
 });
@@ -137,15 +137,21 @@ describe('a referral to another server', () => {
         `dn: ou=There,${LDAP_BASE}\nobjectClass: referral\nobjectClass: extensibleObject\nou: There\n${reference}\n`,
       );
       const trust = here.certificate + there.certificate;
-      const asked = { base: LDAP_BASE, user: LDAP_ADMIN, trust };
-      const named = (end: DirectoryResult): unknown =>
+      const query = { base: LDAP_BASE, user: LDAP_ADMIN, trust };
+      const summariseResult = (end: DirectoryResult): unknown =>
         end.kind === 'ok'
           ? [end.entries.map(({ dn }) => /^cn=(\w+)/.exec(dn)?.[1]).join(), end.skippedReferrals]
           : end;
-      assert.deepEqual(named(await ask(here.url, { ...asked, startTls: true })), ['Here', [host]]);
+      assert.deepEqual(summariseResult(await search(here.url, { ...query, startTls: true })), [
+        'Here',
+        [host],
+      ]);
       const follow = [host];
-      assert.deepEqual(named(await ask(here.url, { ...asked, startTls: true, follow })), ['Here,There', []]);
-      assert.match(JSON.stringify(await ask(here.url, { ...asked, follow })), /sent there unencrypted/);
+      assert.deepEqual(summariseResult(await search(here.url, { ...query, startTls: true, follow })), [
+        'Here,There',
+        [],
+      ]);
+      assert.match(JSON.stringify(await search(here.url, { ...query, follow })), /sent there unencrypted/);
     } finally {
       await Promise.all([here.stop(), there.stop()]);
     }

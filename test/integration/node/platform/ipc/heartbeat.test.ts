@@ -22,19 +22,19 @@ it('counts as alive only while its event loop runs', async (t) => {
     child.kill('SIGKILL');
     rmSync(folder, { recursive: true });
   });
-  const becomes = (expected: boolean, deadAfterMs: number): Promise<void> =>
+  const waitForLiveness = (expected: boolean, deadAfterMs: number): Promise<void> =>
     until(
       async () => (await isAlive(path, deadAfterMs)) === expected,
       30_000,
       () => `not ${expected}`,
     );
-  await becomes(true, DEAD_AFTER_MS);
+  await waitForLiveness(true, DEAD_AFTER_MS);
   child.kill('SIGSTOP');
-  await becomes(false, DEAD_AFTER_MS);
+  await waitForLiveness(false, DEAD_AFTER_MS);
   assert.equal(await isListening({ path }), true);
   assert.equal(await isSilent(path, DEAD_AFTER_MS), true);
   child.kill('SIGCONT');
-  await becomes(true, DEAD_AFTER_MS);
+  await waitForLiveness(true, DEAD_AFTER_MS);
   child.kill('SIGKILL');
-  await becomes(false, Number.POSITIVE_INFINITY);
+  await waitForLiveness(false, Number.POSITIVE_INFINITY);
 });

@@ -111,9 +111,9 @@ describe('processes of one gateway', () => {
     spawnSync(process.execPath, ['-e', killed]);
     assert.ok(existsSync(stale));
     const next = await startIpcServer(stale, service);
-    const asking = createIpcClient(stale);
-    assert.equal(await asking.call('who', {}), 'second');
-    asking.close();
+    const staleClient = createIpcClient(stale);
+    assert.equal(await staleClient.call('who', {}), 'second');
+    staleClient.close();
     await next.close();
     assert.ok(!existsSync(stale));
   });

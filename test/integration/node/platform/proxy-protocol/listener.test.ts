@@ -22,7 +22,7 @@ const BALANCER = '127.0.0.2';
 const CLIENT = '127.0.0.3';
 const request = (body = ''): string =>
   `POST / HTTP/1.1\r\nHost: a\r\nConnection: close\r\nX-Forwarded-For: 203.0.113.9\r\nContent-Type: text/plain\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
-const bodyOf = async (socket: Socket): Promise<string> =>
+const readBody = async (socket: Socket): Promise<string> =>
   (await text(socket).catch(() => '')).split('\r\n\r\n')[1] ?? 'closed';
 
 /** Responds with the client's address and the length of the body. */
@@ -47,7 +47,7 @@ async function site(t: TestContext, isTls: boolean) {
   function exchange(address: string, ...pieces: (string | Buffer)[]): Promise<string> {
     const socket = from(address);
     socket.write(Buffer.concat(pieces.map((piece) => Buffer.from(piece))));
-    return bodyOf(socket);
+    return readBody(socket);
   }
   return { port, logged, from, exchange };
 }
@@ -61,7 +61,7 @@ it('reads a header that is followed by data, or arrives byte by byte', async (t)
   const socket = from(BALANCER);
   for (const character of proxyV1('198.51.100.4')) await wait(2, socket.write(character));
   socket.write(request('x'));
-  assert.equal(await bodyOf(socket), '198.51.100.4 1');
+  assert.equal(await readBody(socket), '198.51.100.4 1');
 });
 
 it('takes a header only from a balancer, which is no trusted proxy', async (t) => {
@@ -112,7 +112,7 @@ it('starts TLS with a ClientHello that is in the same packet as the header', asy
   const socket = Duplex.from({ readable: plain, writable: outgoing }).on('error', () => {});
   const secure = connectTls({ socket, rejectUnauthorized: false });
   secure.write(request('x'));
-  assert.equal(await bodyOf(secure), '198.51.100.4 1');
+  assert.equal(await readBody(secure), '198.51.100.4 1');
 });
 
 for (const option of ['send-proxy', 'send-proxy-v2', 'send-proxy-v2 proxy-v2-options crc32c,unique-id'])
@@ -131,6 +131,6 @@ for (const option of ['send-proxy', 'send-proxy-v2', 'send-proxy-v2 proxy-v2-opt
     const plain = connect({ host: '127.0.0.1', port: front, localAddress: CLIENT });
     const secure = connectTls({ socket: plain, rejectUnauthorized: false });
     secure.write(request('x'.repeat(1e6)));
-    assert.equal(await bodyOf(secure), `${CLIENT} 1000000`);
+    assert.equal(await readBody(secure), `${CLIENT} 1000000`);
     assert.deepEqual(logged, []);
   });

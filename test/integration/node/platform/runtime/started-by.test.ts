@@ -17,7 +17,7 @@ const LOOK =
   "import('#node/platform/runtime/started-by.ts').then(({ isStartedAsService }) => console.error(isStartedAsService()))";
 const ASK = '"$NODE" -e "$LOOK"';
 
-function answerOf(script: string): string {
+function runScript(script: string): string {
   const { stderr } = spawnSync('/bin/sh', ['-c', `${script}\n:`], {
     encoding: 'utf8',
     env: { PATH: process.env.PATH, NODE_NO_WARNINGS: '1', NODE: process.execPath, LOOK },
@@ -33,7 +33,7 @@ describe('the parent process', () => {
       `${runsv} -c '${ASK}; :'`,
       `sh -c 'export SYSTEMD_EXEC_PID=$$ SEALGATE_LAUNCHER=$$; ${ASK}; :'`,
     ])
-      assert.equal(answerOf(script), 'true', script);
+      assert.equal(runScript(script), 'true', script);
   });
 
   it('is a user or a script, which reads the output', () => {
@@ -42,7 +42,7 @@ describe('the parent process', () => {
       `SYSTEMD_EXEC_PID=$$ JOURNAL_STREAM=8:1 ${ASK} | cat`,
       `INVOCATION_ID=1 ${ASK}`,
     ])
-      assert.equal(answerOf(script), 'false', script);
+      assert.equal(runScript(script), 'false', script);
   });
 });
 

@@ -17,7 +17,7 @@ import { tlsServerFiles } from '#test/support/tls-server-files.ts';
 
 const WAIT_MS = 60_000;
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-syslog-ng-'));
-const at = (name: string): string => join(folder, name);
+const pathTo = (name: string): string => join(folder, name);
 const files = tlsServerFiles(folder);
 const [tcp, tls] = await Promise.all([freePort(), freePort()]);
 let stop = async (): Promise<unknown> => null;
@@ -25,17 +25,17 @@ let stop = async (): Promise<unknown> => null;
 before(async () => {
   const certificates = `key-file("${files.key}") cert-file("${files.chain}") ca-file("${files.root}")`;
   writeFileSync(
-    at('conf'),
+    pathTo('conf'),
     `@version: 3.38
     log {
       source { syslog(ip("127.0.0.1") port(${tcp})); syslog(ip("127.0.0.1") port(${tls}) transport("tls") tls(${certificates})); };
-      destination { file("${at('heard')}" template("$FACILITY.$LEVEL $PROGRAM $MSGID $MESSAGE\\n")); };
+      destination { file("${pathTo('heard')}" template("$FACILITY.$LEVEL $PROGRAM $MSGID $MESSAGE\\n")); };
     };`,
   );
   const root = resolve('.build/syslog-ng-core/usr');
   const libraries = join(root, 'lib/syslog-ng');
   const modules = join(libraries, readdirSync(libraries).find((name) => /^\d/.test(name)) ?? '');
-  const state = ['-f', at('conf'), '-R', at('persist'), '-p', at('pid'), '-c', at('control')];
+  const state = ['-f', pathTo('conf'), '-R', pathTo('persist'), '-p', pathTo('pid'), '-c', pathTo('control')];
   const server = spawn(
     join(root, 'sbin/syslog-ng'),
     ['-F', '--no-caps', '--module-path', modules, ...state],
@@ -68,14 +68,14 @@ async function send(address: string, text: string, logs: object): Promise<void> 
   }
 }
 
-const received = (): string => readTextIfExists(at('heard')) ?? '';
+const readReceived = (): string => readTextIfExists(pathTo('heard')) ?? '';
 
 it('is read by a syslog() source over TCP, and over TLS with a client certificate', async () => {
   await send(`tcp://127.0.0.1:${tcp}`, 'plain', {});
   const logs = { tlsCaFile: files.root, tlsCertificate: files.chain, tlsKey: files.key };
   await send(`tls://127.0.0.1:${tls}`, 'secured', logs);
   for (const text of ['plain', 'secured'])
-    await until(() => received().includes(`mail.crit sealgate alarm ${text}\n`), WAIT_MS, received);
+    await until(() => readReceived().includes(`mail.crit sealgate alarm ${text}\n`), WAIT_MS, readReceived);
 });
 
 it('does not claim to have sent what the server rejected for lack of a client certificate', async () => {

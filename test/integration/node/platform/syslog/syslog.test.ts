@@ -77,11 +77,12 @@ it('drops and counts what a slow server does not accept', async (t) => {
   socket.on('data', (piece) => {
     got += piece;
   });
-  const accounted = (): number => got.split('kept ').length - 1 + Number(/"lines":(\d+)/.exec(got)?.[1]);
+  const countAccountedLines = (): number =>
+    got.split('kept ').length - 1 + Number(/"lines":(\d+)/.exec(got)?.[1]);
   await until(
-    () => accounted() === lines,
+    () => countAccountedLines() === lines,
     WAIT_MS,
-    () => `${accounted()} lines`,
+    () => `${countAccountedLines()} lines`,
   );
 });
 

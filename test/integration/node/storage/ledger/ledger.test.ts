@@ -75,9 +75,9 @@ describe('the ledger over its socket', () => {
 
   it('reads up to the limit even if one response cannot hold it', async () => {
     const client = ledger.client();
-    const large = (): Promise<unknown> =>
+    const appendLargeEvent = (): Promise<unknown> =>
       client.append([draft('large/1', { payload: Buffer.alloc(900_000, 7) })], 'any');
-    for (let i = 0; i < 12; i++) await large();
+    for (let i = 0; i < 12; i++) await appendLargeEvent();
     const { position } = await client.head();
     assert.equal((await client.read(1n, 1000)).length, Number(position));
     assert.equal((await client.read(position - 11n, 12)).length, 12);
@@ -133,12 +133,12 @@ describe('a restart of the ledger', () => {
     const ledger = await runningLedger();
     try {
       const client = ledger.client();
-      const seen: bigint[] = [];
+      const positions: bigint[] = [];
       let wanted = 40n;
       let reached = Promise.withResolvers<void>();
       const subscription = client.subscribe(1n, ({ events }) => {
         for (const { position } of events) {
-          seen.push(position);
+          positions.push(position);
           if (position === wanted) reached.resolve();
         }
       });
@@ -157,7 +157,7 @@ describe('a restart of the ledger', () => {
       subscription.stop();
       await subscription.done;
       assert.deepEqual(
-        seen,
+        positions,
         Array.from({ length: 70 }, (_, i) => BigInt(i + 1)),
       );
     } finally {

@@ -12,7 +12,7 @@ import type { LedgerClient } from '#node/storage/ledger/client.ts';
 import { subscribeReadModels } from '#node/storage/ledger/models-feed.ts';
 import { READ_MODELS_FORMAT, ReadModels } from '#projections/read-models.ts';
 import { type RunningLedger, runningLedger } from '#test/support/node/storage/ledger/running-ledger.ts';
-import { certificateImported, recorded } from '#test/support/projections/history.ts';
+import { certificateImported, recordEvents } from '#test/support/projections/history.ts';
 
 let running: RunningLedger;
 let ledger: LedgerClient;
@@ -23,7 +23,7 @@ before(async () => {
 after(() => running.dispose());
 
 async function record(...ids: string[]): Promise<void> {
-  const events = recorded(...ids.map((sha256) => certificateImported(sha256)));
+  const events = recordEvents(...ids.map((sha256) => certificateImported(sha256)));
   const drafts = events.map(({ stream, kind, schema, atMs, actor, reason, payload }) => {
     return { id: randomUUID(), stream, kind, schema, atMs, actor, reason, payload };
   });

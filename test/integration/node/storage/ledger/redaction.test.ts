@@ -23,28 +23,28 @@ import {
   META,
   pseudonymise,
 } from '#test/support/consensus/redactions.ts';
-import { all, draft } from '#test/support/consensus/scratch-log.ts';
+import { collect, draft } from '#test/support/consensus/scratch-log.ts';
 import { secondVerdicts, secondVerifier } from '#test/support/node/admin/audit/second-verifier.ts';
 import { type RunningLedger, runningLedger } from '#test/support/node/storage/ledger/running-ledger.ts';
-import { certificateImported, recorded } from '#test/support/projections/history.ts';
+import { certificateImported, recordEvents } from '#test/support/projections/history.ts';
 
 const GONE = 'erased-1@erased.invalid';
-const derOf = (address: string): string => Buffer.from(address).toString('base64url');
+const fakeDer = (address: string): string => Buffer.from(address).toString('base64url');
 
 let running: RunningLedger;
 let ledger: LedgerClient;
 let originals: readonly StoredEvent[];
-const fileOf = (name: string): string => join(running.layout.root, name);
+const pathTo = (name: string): string => join(running.layout.root, name);
 
 before(async () => {
   running = await runningLedger();
   ledger = running.client();
   const certificates = [ANNA, BRAM].map((address, n) => {
-    const { stream, kind, schema, payload } = recorded(certificateImported(`c${n}`))[0]!;
+    const { stream, kind, schema, payload } = recordEvents(certificateImported(`c${n}`))[0]!;
     const facts = {
       ...JSON.parse(Buffer.from(payload).toString()),
       addresses: [address],
-      der: derOf(address),
+      der: fakeDer(address),
     };
     return draft(stream, { kind, schema, payload: Buffer.from(JSON.stringify(facts)) });
   });
@@ -72,7 +72,7 @@ describe('redaction through the ledger', () => {
     await assert.rejects(ledger.append([draft('redactions')], 'any'));
     assert.deepEqual(await ledger.read(1n, 10), originals);
     assert.match(
-      (await all(exportChunks(ledger))).join(''),
+      (await collect(exportChunks(ledger))).join(''),
       /^\{"format":"sealgate-log-export","version":1,/,
     );
   });
@@ -88,19 +88,19 @@ describe('redaction through the ledger', () => {
     const inUse = models.certificates.get('c1')!.facts;
     const changes = pseudonymise(originals, ANNA, GONE).map((change) => ({
       ...change,
-      payload: Buffer.from(Buffer.from(change.payload).toString().replace(derOf(ANNA), '')),
+      payload: Buffer.from(Buffer.from(change.payload).toString().replace(fakeDer(ANNA), '')),
     }));
     await feed.waitForPosition((await ledger.redact(changes, META))!);
     assert.deepEqual(models.certificates.listByAddress(ANNA), []);
     assert.equal(models.certificates.listByAddress(GONE).length, 1);
-    assert.deepEqual(inUse.der, derOf(BRAM));
-    assert.deepEqual(models.certificates.get('c1')!.facts.der, derOf(BRAM));
+    assert.deepEqual(inUse.der, fakeDer(BRAM));
+    assert.deepEqual(models.certificates.get('c1')!.facts.der, fakeDer(BRAM));
     await feed.stop();
     await ledger.purge();
     assert.deepEqual(await filesContaining(running.layout.root, 'quixberg'), []);
     const restarted = await start();
     await restarted.feed.stop();
-    assert.equal(restarted.models.certificates.get('c1')!.facts.der, derOf(BRAM));
+    assert.equal(restarted.models.certificates.get('c1')!.facts.der, fakeDer(BRAM));
   });
 
   it('fails an export that it interrupts', async () => {
@@ -110,16 +110,16 @@ describe('redaction through the ledger', () => {
       await ledger.redact(changes, META);
       return head;
     };
-    await assert.rejects(exportLog({ ...ledger, signExport }, fileOf('half')), /export it again/);
+    await assert.rejects(exportLog({ ...ledger, signExport }, pathTo('half')), /export it again/);
   });
 
   it('gives an export that both verifiers accept, unless a redaction is forged or undone', async () => {
-    await exportLog(ledger, fileOf('export'));
-    const report = await verifyExport(fileOf('export'));
+    await exportLog(ledger, pathTo('export'));
+    const report = await verifyExport(pathTo('export'));
     assert.equal(report.firstWrong, null);
     assert.deepEqual(report.redacted, { events: 2, lastAtMs: META.atMs });
-    assert.match(secondVerifier(fileOf('export')).out, /^OK 6 events.*\n2 redacted events/);
-    const lines = readFileSync(fileOf('export'), 'utf8').split(/(?<=\n)/);
+    assert.match(secondVerifier(pathTo('export')).out, /^OK 6 events.*\n2 redacted events/);
+    const lines = readFileSync(pathTo('export'), 'utf8').split(/(?<=\n)/);
     const [first, second] = await ledger.read(1n, 2);
     const forgeries = [
       lines.with(0, lines[0]!.replace('"version":2', '"version":1')),
@@ -130,8 +130,8 @@ describe('redaction through the ledger', () => {
       ),
     ];
     const files = forgeries.map((forgery, n) => {
-      writeFileSync(fileOf(`forged-${n}`), forgery.join(''));
-      return fileOf(`forged-${n}`);
+      writeFileSync(pathTo(`forged-${n}`), forgery.join(''));
+      return pathTo(`forged-${n}`);
     });
     const ours = await Promise.all(
       files.map(async (file) => (await verifyExport(file)).firstWrong?.line ?? null),

@@ -12,7 +12,7 @@ export function fixture(name: string): Buffer {
   return readFileSync(new URL(name, folder));
 }
 
-export function parsed(octets: Octets | Uint8Array): MimeEntity {
+export function parseEntity(octets: Octets | Uint8Array): MimeEntity {
   const result = parseMime('chunks' in octets ? octets : toOctets(octets));
   assert.equal(result.kind, 'continue');
   return result.kind === 'continue' ? result.value : assert.fail();

@@ -11,7 +11,7 @@ export function compressRtf(rtf: Buffer): Buffer {
   const out: Buffer[] = [];
   let tokens: Buffer[] = [];
   let control = 0;
-  const put = (token: Buffer, isReference: boolean): void => {
+  const addToken = (token: Buffer, isReference: boolean): void => {
     if (isReference) control |= 1 << tokens.length;
     tokens.push(token);
     if (tokens.length === 8) flush();
@@ -29,11 +29,11 @@ export function compressRtf(rtf: Buffer): Buffer {
   let at = FIRST_WORDS.length;
   while (at < all.length) {
     const best = longestBefore(all, at);
-    if (best.length >= 2) put(reference(best.from, best.length), true);
-    else put(all.subarray(at, at + 1), false);
+    if (best.length >= 2) addToken(reference(best.from, best.length), true);
+    else addToken(all.subarray(at, at + 1), false);
     at += Math.max(1, best.length);
   }
-  put(reference(at, 2), true); // The end marker: the position where the next byte would go.
+  addToken(reference(at, 2), true); // The end marker: the position where the next byte would go.
   flush();
   const body = Buffer.concat(out);
   const head = Buffer.alloc(16);

@@ -12,24 +12,24 @@ const u32 = (value: number): Buffer => {
   out.writeUInt32LE(value >>> 0);
   return out;
 };
-const sized = (data: Buffer): Buffer =>
+const lengthPrefixed = (data: Buffer): Buffer =>
   Buffer.concat([u32(data.length), data, Buffer.alloc(-data.length & 3)]);
 
 function attribute(level: 1 | 2, id: number, type: number, data: Buffer): Buffer {
-  const sum = data.reduce((total, octet) => (total + octet) & 0xffff, 0);
+  const sum = data.reduce((total, byte) => (total + byte) & 0xffff, 0);
   return Buffer.concat([Buffer.from([level]), u16(id), u16(type), u32(data.length), data, u16(sum)]);
 }
 
 /** A property with its bytes. `tag` is its ID and its type. */
 const property = (tag: number, value: Buffer): Buffer => Buffer.concat([u32(tag), value]);
-const variable = (value: Buffer): Buffer => Buffer.concat([u32(1), sized(value)]);
+const variable = (value: Buffer): Buffer => Buffer.concat([u32(1), lengthPrefixed(value)]);
 
 export const unicode = (id: number, text: string): Buffer =>
   property(id * 0x10000 + 0x1f, variable(Buffer.from(`${text}\0`, 'utf16le')));
-const binary = (id: number, octets: Buffer): Buffer => property(id * 0x10000 + 0x102, variable(octets));
-const long = (id: number, value: number): Buffer => property(id * 0x10000 + 0x3, u32(value));
-const object = (id: number, kind: string, octets: Buffer): Buffer =>
-  property(id * 0x10000 + 0xd, variable(Buffer.concat([Buffer.from(kind, 'hex'), octets])));
+const binary = (id: number, bytes: Buffer): Buffer => property(id * 0x10000 + 0x102, variable(bytes));
+const longProperty = (id: number, value: number): Buffer => property(id * 0x10000 + 0x3, u32(value));
+const object = (id: number, kind: string, bytes: Buffer): Buffer =>
+  property(id * 0x10000 + 0xd, variable(Buffer.concat([Buffer.from(kind, 'hex'), bytes])));
 
 const fileTime = (ms: number): Buffer => {
   const out = Buffer.alloc(8);
@@ -38,7 +38,7 @@ const fileTime = (ms: number): Buffer => {
 };
 
 /** A named property, by its ID within the set. Its local ID is any unused one. */
-const named = (set: string, id: number, type: number, value: Buffer): Buffer =>
+const namedProperty = (set: string, id: number, type: number, value: Buffer): Buffer =>
   Buffer.concat([u32(0x8001 * 0x10000 + type), Buffer.from(set, 'hex'), u32(0), u32(id), value]);
 const APPOINTMENT = '0220060000000000c000000000000046';
 const MEETING = '90dad86e0b451b1098da00aa003f1305';
@@ -53,11 +53,11 @@ export const appointment = (fields: {
   readonly location: string;
   readonly isSeries?: boolean;
 }): Buffer[] => [
-  named(APPOINTMENT, 0x820d, 0x40, fileTime(fields.startMs)),
-  named(APPOINTMENT, 0x820e, 0x40, fileTime(fields.endMs)),
-  named(APPOINTMENT, 0x8208, 0x1f, variable(Buffer.from(`${fields.location}\0`, 'utf16le'))),
-  named(APPOINTMENT, 0x8223, 0x0b, u32(fields.isSeries ? 1 : 0)),
-  named(
+  namedProperty(APPOINTMENT, 0x820d, 0x40, fileTime(fields.startMs)),
+  namedProperty(APPOINTMENT, 0x820e, 0x40, fileTime(fields.endMs)),
+  namedProperty(APPOINTMENT, 0x8208, 0x1f, variable(Buffer.from(`${fields.location}\0`, 'utf16le'))),
+  namedProperty(APPOINTMENT, 0x8223, 0x0b, u32(fields.isSeries ? 1 : 0)),
+  namedProperty(
     MEETING,
     0x0003,
     0x102,
@@ -75,21 +75,21 @@ const COMMON = '0820060000000000c000000000000046';
 
 /** A text property in the set for votes and flags. */
 export const commonText = (id: number, text: string): Buffer =>
-  named(COMMON, id, 0x1f, variable(Buffer.from(`${text}\0`, 'utf16le')));
+  namedProperty(COMMON, id, 0x1f, variable(Buffer.from(`${text}\0`, 'utf16le')));
 
 /** [MS-OXOMSG] §2.2.1.74. Outlook lists its standard verbs first. */
 export function votingButtons(options: readonly string[]): Buffer {
-  const counted = (text: string, encoding: BufferEncoding = 'latin1'): Buffer =>
+  const countedString = (text: string, encoding: BufferEncoding = 'latin1'): Buffer =>
     Buffer.concat([Buffer.of(text.length), Buffer.from(text, encoding)]);
   const verbs = ['Reply', ...options];
   const ansi = verbs.flatMap((name, i) => [
     u32(i === 0 ? 0 : 4),
-    ...[name, 'IPM.Note', '', name].map((text) => counted(text)),
+    ...[name, 'IPM.Note', '', name].map((text) => countedString(text)),
     Buffer.alloc(29),
   ]);
-  const wide = verbs.flatMap((name) => [counted(name, 'utf16le'), counted(name, 'utf16le')]);
+  const wide = verbs.flatMap((name) => [countedString(name, 'utf16le'), countedString(name, 'utf16le')]);
   const stream = Buffer.concat([u16(0x102), u32(verbs.length), ...ansi, u16(0x104), ...wide]);
-  return named(COMMON, 0x8520, 0x102, variable(stream));
+  return namedProperty(COMMON, 0x8520, 0x102, variable(stream));
 }
 
 export interface TnefFileDraft {
@@ -123,7 +123,9 @@ const RENDER_DATA = Buffer.from('01000ffffffff00000000000000'.padEnd(28, '0'), '
 export function writeTnef(draft: TnefDraft): Buffer {
   const properties = [
     ...(draft.subject === undefined ? [] : [unicode(0x0037, draft.subject)]),
-    ...(draft.html === undefined ? [] : [binary(0x1013, draft.html), long(0x3fde, draft.codePage ?? 1252)]),
+    ...(draft.html === undefined
+      ? []
+      : [binary(0x1013, draft.html), longProperty(0x3fde, draft.codePage ?? 1252)]),
     ...(draft.rtf === undefined ? [] : [binary(0x1009, compressRtf(draft.rtf))]),
     ...(draft.properties ?? []),
   ];
@@ -147,7 +149,7 @@ export function writeTnef(draft: TnefDraft): Buffer {
         0x9005,
         6,
         propertyList([
-          long(0x3705, 5),
+          longProperty(0x3705, 5),
           object(0x3701, '0703020000000000c000000000000046', writeTnef(message)),
         ]),
       ),
@@ -158,7 +160,10 @@ export function writeTnef(draft: TnefDraft): Buffer {
         2,
         0x9005,
         6,
-        propertyList([long(0x3705, 6), object(0x3701, '0b00000000000000c000000000000046', Buffer.alloc(40))]),
+        propertyList([
+          longProperty(0x3705, 6),
+          object(0x3701, '0b00000000000000c000000000000046', Buffer.alloc(40)),
+        ]),
       ),
     ]).flat(),
   ]);
@@ -166,7 +171,7 @@ export function writeTnef(draft: TnefDraft): Buffer {
 
 function filePieces({ title, longName, content, contentId, mediaType }: TnefFileDraft): Buffer[] {
   const properties = [
-    long(0x3705, 1),
+    longProperty(0x3705, 1),
     ...(longName === undefined ? [] : [unicode(0x3707, longName)]),
     ...(contentId === undefined ? [] : [unicode(0x3712, contentId)]),
     ...(mediaType === undefined ? [] : [unicode(0x370e, mediaType)]),
@@ -183,7 +188,7 @@ const recipientTable = (recipients: NonNullable<TnefDraft['people']>): Buffer =>
   Buffer.concat([
     u32(recipients.length),
     ...recipients.map(({ name, address, type }) =>
-      propertyList([long(0x0c15, type), unicode(0x3001, name), unicode(0x39fe, address)]),
+      propertyList([longProperty(0x0c15, type), unicode(0x3001, name), unicode(0x39fe, address)]),
     ),
   ]);
 

@@ -7,16 +7,16 @@ import type { Value } from './powershell.ts';
 
 type TenantObject = { [name: string]: Value };
 
-const words = (text: string): string[] => text.trim().split(/\s+/);
+const splitWords = (text: string): string[] => text.trim().split(/\s+/);
 
 const OUTBOUND =
-  words(`ConnectorType IsTransportRuleScoped UseMXRecord SmartHosts TlsSettings TlsDomain CloudServicesMailEnabled
+  splitWords(`ConnectorType IsTransportRuleScoped UseMXRecord SmartHosts TlsSettings TlsDomain CloudServicesMailEnabled
   Comment Enabled`);
 const INBOUND =
-  words(`ConnectorType SenderDomains RequireTls RestrictDomainsToCertificate TlsSenderCertificateName
+  splitWords(`ConnectorType SenderDomains RequireTls RestrictDomainsToCertificate TlsSenderCertificateName
   CloudServicesMailEnabled EFSkipLastIP Comment Enabled`);
 const RULE =
-  words(`Comments Priority FromScope SentToScope SenderDomainIs RecipientDomainIs SubjectContainsWords MessageTypeMatches
+  splitWords(`Comments Priority FromScope SentToScope SenderDomainIs RecipientDomainIs SubjectContainsWords MessageTypeMatches
   HeaderContainsMessageHeader HeaderContainsWords ExceptIfHeaderContainsMessageHeader ExceptIfHeaderContainsWords
   ExceptIfMessageTypeMatches ExceptIfFromScope RouteMessageOutboundConnector RemoveHeader StopRuleProcessing`);
 
@@ -126,12 +126,12 @@ export function exchangeTenant(
     { Identity, IsTransportRuleScoped = false }: Readonly<Record<string, Value>>,
   ) {
     const all = listByKind(kind);
-    const shown =
+    const visible =
       kind === 'OutboundConnector'
         ? all.filter((item) => item.IsTransportRuleScoped === IsTransportRuleScoped)
         : all;
-    const matching = shown.filter(({ Name }) => Name === Identity);
-    return (matching.length > 0 ? matching : shown).map((item) => ({ ...item }));
+    const matching = visible.filter(({ Name }) => Name === Identity);
+    return (matching.length > 0 ? matching : visible).map((item) => ({ ...item }));
   }
 
   function changeObject(verb: string, kind: string, parameters: Readonly<Record<string, Value>>): Value[] {

@@ -40,9 +40,9 @@ function inner(node: Node): Node {
   return node.childCount === 1 && only?.isNamed ? inner(only) : node;
 }
 
-const named = (node: Node): Node[] => node.namedChildren.map((child) => inner(child!));
+const namedChildren = (node: Node): Node[] => node.namedChildren.map((child) => inner(child!));
 
-function parsed(source: string): Node {
+function parseScript(source: string): Node {
   const root = parser.parse(source)!.rootNode;
   assert.equal(root.hasError, false, `not PowerShell: ${source.slice(0, 200)}`);
   return root;
@@ -50,12 +50,12 @@ function parsed(source: string): Node {
 
 /** The value of an expression without commands. */
 export const evaluateExpression = (source: string): Value =>
-  new Runner({ switches: [], call: () => assert.fail() }).value(inner(parsed(source)));
+  new Runner({ switches: [], call: () => assert.fail() }).value(inner(parseScript(source)));
 
 export function runPowerShell(source: string, session: Session): ScriptResult {
   const runner = new Runner(session);
   let error: string | null = null;
-  const root = parsed(source);
+  const root = parseScript(source);
   try {
     for (const child of root.namedChildren) {
       if (child!.type === 'statement_list') runner.block(child!);
@@ -102,7 +102,7 @@ class Runner {
   }
 
   private statement(node: Node): void {
-    const parts = named(node);
+    const parts = namedChildren(node);
     switch (node.type) {
       case 'comment':
         return;
@@ -136,7 +136,7 @@ class Runner {
   private branch([condition, then, ...others]: readonly Node[]): Node | undefined {
     if (isTrue(this.value(condition!))) return then;
     for (const other of others) {
-      const [first, second] = named(other);
+      const [first, second] = namedChildren(other);
       if (other.type !== 'elseif_clause') return first ?? other;
       if (isTrue(this.value(first!))) return second;
     }
@@ -146,16 +146,20 @@ class Runner {
   /** The objects that the pipeline outputs. */
   private pipeline(node: Node): Value[] {
     if (node.type === 'pipeline_chain') {
-      return named(node).reduce<Value[]>((input, part) => this.stage(part, input), []);
+      return namedChildren(node).reduce<Value[]>((input, part) => this.stage(part, input), []);
     }
     return this.stage(node, []);
   }
 
   private stage(node: Node, input: Value[]): Value[] {
     if (node.type !== 'command' && node.type !== 'command_name') return toArray(this.value(node));
-    const [name, elements] = node.type === 'command' ? named(node) : [node];
+    const [name, elements] = node.type === 'command' ? namedChildren(node) : [node];
     const command = name!.text;
-    const words = elements ? (elements.type === 'command_elements' ? named(elements) : [elements]) : [];
+    const words = elements
+      ? elements.type === 'command_elements'
+        ? namedChildren(elements)
+        : [elements]
+      : [];
     const args = words.filter(({ type }) => type !== 'command_argument_sep');
     switch (command) {
       case 'Out-Null':
@@ -194,7 +198,7 @@ class Runner {
   }
 
   value(node: Node): Value {
-    const parts = named(node);
+    const parts = namedChildren(node);
     const [first, second, third] = parts;
     switch (node.type) {
       case 'verbatim_string_characters':
@@ -216,8 +220,8 @@ class Runner {
         return parts.map((part) => this.value(part));
       case 'hash_literal_expression':
         return Object.fromEntries(
-          (first!.type === 'hash_entry' ? [first!] : named(first!)).map((entry) => {
-            const [key, value] = named(entry);
+          (first!.type === 'hash_entry' ? [first!] : namedChildren(first!)).map((entry) => {
+            const [key, value] = namedChildren(entry);
             return [key!.text, this.value(value!)];
           }),
         );
@@ -253,8 +257,8 @@ class Runner {
   }
 
   private invoked(target: Node, method: string, list: Node): Value {
-    const args = named(list).flatMap((part) =>
-      part.type === 'argument_expression_list' ? named(part) : [part],
+    const args = namedChildren(list).flatMap((part) =>
+      part.type === 'argument_expression_list' ? namedChildren(part) : [part],
     );
     const values = args.map((part) => this.value(part));
     if (target.text === '$PSCmdlet') {

@@ -125,7 +125,7 @@ function fakeNetwork(done: Done): AdminServices['network'] {
     trial: null,
     last: null,
   };
-  const ending = (end: 'kept' | 'asked') => async (_: unknown, by: Actor) => {
+  const endTrial = (end: 'kept' | 'asked') => async (_: unknown, by: Actor) => {
     view = { ...view, trial: null, last: { id: TRIAL, end, problem: '', atMs: by.atMs } };
     done(`machine network ${end}`, by);
   };
@@ -136,16 +136,19 @@ function fakeNetwork(done: Done): AdminServices['network'] {
       done(`machine network ${JSON.stringify(change)}`, by);
       return { id: TRIAL };
     },
-    keep: ending('kept'),
-    undo: ending('asked'),
+    keep: endTrial('kept'),
+    undo: endTrial('asked'),
   };
 }
 
 /** Replaces the services that act on the host. Returns the commands that they have received. */
 export function fakeHost({ services }: RunningWeb): readonly string[] {
   const commands: string[] = [];
-  const done: Done = (name) => void commands.push(name);
-  Object.assign(services, { system: fakeSystem(Date.now(), done), network: fakeNetwork(done) });
+  const recordCommand: Done = (name) => void commands.push(name);
+  Object.assign(services, {
+    system: fakeSystem(Date.now(), recordCommand),
+    network: fakeNetwork(recordCommand),
+  });
   return commands;
 }
 

@@ -100,8 +100,8 @@ export const addHeldMessage = (web: RunningWeb, to = [OTTO], content?: string): 
 /** A published rule must let it pass. The next hop defers it. */
 export function addDeferredMessage(web: RunningWeb, to = PETRA): Promise<QueueRow> {
   web.replyCodes.set(to, 451);
-  const deferred = async () => (await queuedMessages(web)).filter(({ attempts }) => attempts > 0);
-  return addMessage(deferred, () => sendFromAnna(web, [to]));
+  const listDeferred = async () => (await queuedMessages(web)).filter(({ attempts }) => attempts > 0);
+  return addMessage(listDeferred, () => sendFromAnna(web, [to]));
 }
 
 export const arrival = ({ delivered }: RunningWeb, recipient: string, text = '') =>

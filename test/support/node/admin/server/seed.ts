@@ -61,7 +61,7 @@ export const partnerCertificate = (address: string, shape: CertificateShape = {}
     ...shape,
   });
 
-export const pemOf = ({ certificate }: TestCertificate): string => pem(certificate.der);
+export const toPem = ({ certificate }: TestCertificate): string => pem(certificate.der);
 
 /** Imports a file with one certificate or key, and returns its ID. */
 export async function importKeyFile({ admin }: RunningWeb, text: string): Promise<string> {
@@ -72,9 +72,9 @@ export async function importKeyFile({ admin }: RunningWeb, text: string): Promis
 
 /** Imports the trusted partner CA and a certificate of Petra Partner, whose ID it returns. */
 export async function addPetrasCertificate(web: RunningWeb): Promise<string> {
-  const id = await importKeyFile(web, pemOf(PARTNER_CA));
+  const id = await importKeyFile(web, toPem(PARTNER_CA));
   await web.admin.mutate('certificates.setTrust', { id, trust: 'trusted', reason: 'compared' });
-  return importKeyFile(web, pemOf(partnerCertificate(PETRA, { name: 'Petra Partner' })));
+  return importKeyFile(web, toPem(partnerCertificate(PETRA, { name: 'Petra Partner' })));
 }
 
 export async function addLeasKey(web: RunningWeb): Promise<string> {

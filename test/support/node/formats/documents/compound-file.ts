@@ -41,14 +41,14 @@ export function compoundFile(tree: Tree): Buffer {
     return index;
   }
   add('Root Entry', tree, NONE);
-  const bytesOf = (numbers: number[]): Buffer => Buffer.from(Uint32Array.from(numbers).buffer);
+  const toBytes = (numbers: number[]): Buffer => Buffer.from(Uint32Array.from(numbers).buffer);
   entries[0]!.writeUInt32LE(store(Buffer.concat(miniSectors)), 116);
   const header = Buffer.alloc(512).fill(0xff, 68);
   header.write('d0cf11e0a1b11ae1', 'hex');
   header.writeUInt16LE(9, 30);
   header.writeUInt32LE(1, 44);
   header.writeUInt32LE(store(Buffer.concat(entries)), 48);
-  header.writeUInt32LE(store(bytesOf(miniTable)), 60);
-  header.writeUInt32LE(store(bytesOf(table)), 76);
+  header.writeUInt32LE(store(toBytes(miniTable)), 60);
+  header.writeUInt32LE(store(toBytes(table)), 76);
   return Buffer.concat([header, ...sectors]);
 }

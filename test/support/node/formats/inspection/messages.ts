@@ -4,7 +4,7 @@ import type { ContentQuery } from '#domain/policy/content/content-query.ts';
 import type { Place } from '#domain/policy/content/inspection.ts';
 import { inspectMessage } from '#node/formats/inspection/inspect-message.ts';
 import type { DocumentPort } from '#node/formats/inspection/port.ts';
-import { parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import { parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 
 const QUERY: ContentQuery = {
   words: [{ name: null, entries: ['Überweisung', 'discharge letter'] }],
@@ -40,7 +40,7 @@ export async function findings(
   places: Place[] = ['subject', 'body', 'attachments'],
 ): Promise<string[]> {
   const octets = toOctets(Buffer.from(message));
-  const [result] = await inspectMessage(octets, parsed(octets), [{ query: QUERY, in: places }], {
+  const [result] = await inspectMessage(octets, parseEntity(octets), [{ query: QUERY, in: places }], {
     documents,
   });
   return [

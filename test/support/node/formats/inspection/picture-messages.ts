@@ -14,7 +14,7 @@ export function zip(entries: Record<string, Buffer | string>): Promise<Buffer> {
   return buffer(archive.outputStream);
 }
 
-export const pasted = (picture: Buffer): string =>
+export const withInlinePicture = (picture: Buffer): string =>
   multipart(
     'related',
     part('Content-Type: text/html', '<img src="cid:a">'),
@@ -24,7 +24,7 @@ export const pasted = (picture: Buffer): string =>
 export const inDataUrl = (picture: Buffer): string =>
   part('Content-Type: text/html', `<img src="data:image/png;base64,${picture.toString('base64')}">`);
 
-export const attached = (...pictures: Buffer[]): string =>
+export const withAttachedPictures = (...pictures: Buffer[]): string =>
   withFiles(...pictures.map((picture) => file('picture.png', picture, 'image/png')));
 
 export const inArchive = async (picture: Buffer): Promise<string> =>

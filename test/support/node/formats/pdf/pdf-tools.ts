@@ -8,7 +8,7 @@ import { toOctets } from '#domain/formats/mime/octets.ts';
 import { standardTemplate } from '#domain/partners/pdf/standard-texts.ts';
 import { makePdf } from '#node/formats/pdf/make-pdf.ts';
 import type { PdfRequest } from '#node/formats/pdf/port.ts';
-import { parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import { parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 
 export const PASSWORD = 'Grüße-from-42';
 
@@ -57,7 +57,7 @@ export function pdfRequest(mail: Buffer, changes: Partial<PdfRequest> = {}): Pdf
   const octets = toOctets(mail);
   return {
     octets,
-    entity: parsed(octets),
+    entity: parseEntity(octets),
     template: standardTemplate('Lake Clinic', 'en'),
     language: 'en',
     password: PASSWORD,

@@ -65,9 +65,9 @@ export function disguises(secret: string): Disguises {
     `${pgp.encrypted}\r\n${secret}`,
     pgp.encrypted.replace('-----END', `${secret}\r\n-----END`),
     pgp.encrypted.replace('\r\n\r\n', `\r\n\r\n${secret}\r\n`),
-    armoured(secret),
-    armoured(Buffer.concat([pgp.binary, pgp.literal])),
-    armoured(Buffer.concat([pgp.binary.subarray(0, 2 + pgp.binary.readUInt8(1)), pgp.literal])),
+    toArmour(secret),
+    toArmour(Buffer.concat([pgp.binary, pgp.literal])),
+    toArmour(Buffer.concat([pgp.binary.subarray(0, 2 + pgp.binary.readUInt8(1)), pgp.literal])),
   );
   const extra = fc.constantFrom(readable, PDF_PART);
   const falselyEncrypted = fc.oneof(
@@ -121,7 +121,7 @@ export function disguises(secret: string): Disguises {
 function falseMeetings(text: string, file: fc.Arbitrary<string>): fc.Arbitrary<string> {
   const inline = (body: string): string =>
     multipart('alternative', [text, part('text/calendar; method=REQUEST', body)]);
-  const attached = (method: string): string =>
+  const calendarAttachment = (method: string): string =>
     part(
       'text/calendar; name=dates.ics',
       calendar(method, 'SUMMARY:Other'),
@@ -136,8 +136,8 @@ function falseMeetings(text: string, file: fc.Arbitrary<string>): fc.Arbitrary<s
       inline(calendar('REQUEST', `ATT\r\n ACH;ENCODING=BASE64;VALUE=BINARY:${base64(PDF)}`)),
       inline(calendar('REQUEST', `ATTACH:data:application/pdf;base64,${base64(PDF)}`)),
       ...['PUBLISH', 'REQUEST'].flatMap((method) => [
-        multipart('mixed', [text, attached(method)]),
-        multipart('mixed', [inline(calendar('REQUEST')), attached(method)]),
+        multipart('mixed', [text, calendarAttachment(method)]),
+        multipart('mixed', [inline(calendar('REQUEST')), calendarAttachment(method)]),
       ]),
     ),
     file.map((entity) => multipart('mixed', [inline(calendar('REQUEST')), entity])),
@@ -193,7 +193,7 @@ function pdfWrappers(signedMessage: Buffer, armours: readonly string[]): fc.Arbi
     .map(([file, layers]) => layers.reduce((entity, wrap) => wrap(entity), file));
 }
 
-const armoured = (bytes: Buffer | string): string =>
+const toArmour = (bytes: Buffer | string): string =>
   `-----BEGIN PGP MESSAGE-----\r\n\r\n${base64(bytes)}\r\n-----END PGP MESSAGE-----\r\n`;
 
 function buildStructures(secret: string) {

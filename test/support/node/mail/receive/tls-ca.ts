@@ -36,7 +36,7 @@ const CA = ['basicConstraints=critical,CA:TRUE', 'keyUsage=critical,keyCertSign,
 
 export function tlsCa(name: string): TlsCa {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-tls-'));
-  const at = (file: string): string => join(folder, file);
+  const pathTo = (file: string): string => join(folder, file);
   const openssl = (...args: string[]): Buffer =>
     execFileSync('openssl', args, { cwd: folder, stdio: ['ignore', 'pipe', 'pipe'] });
   let count = 0;
@@ -61,7 +61,7 @@ export function tlsCa(name: string): TlsCa {
       '-subj',
       subject,
     );
-    writeFileSync(at('extensions'), `${extensions.join('\n')}\n`);
+    writeFileSync(pathTo('extensions'), `${extensions.join('\n')}\n`);
     const by = issuer ? ['-CA', `${issuer}.pem`, '-CAkey', `${issuer}.key`] : ['-signkey', `${fileName}.key`];
     const rest = ['-extfile', 'extensions', '-days', String(days), '-set_serial', String(1000 + count)];
     openssl('x509', '-req', '-in', 'csr', '-out', `${fileName}.pem`, `-${digest}`, ...by, ...rest);
@@ -72,7 +72,7 @@ export function tlsCa(name: string): TlsCa {
   const issuing = certify(`/O=${name}/CN=Issuing`, CA, root);
   return {
     folder,
-    root: readFileSync(at(`${root}.pem`), 'utf8'),
+    root: readFileSync(pathTo(`${root}.pem`), 'utf8'),
     issue(names, options = {}) {
       const extensions = [
         'basicConstraints=critical,CA:FALSE',
@@ -80,11 +80,11 @@ export function tlsCa(name: string): TlsCa {
         `subjectAltName=${names.map((dnsName) => `DNS:${dnsName}`).join(',')}`,
       ];
       const fileName = certify(`/CN=${names[0]}`, extensions, options.selfSigned ? null : issuing, options);
-      const chain = options.selfSigned ? '' : readFileSync(at(`${issuing}.pem`), 'utf8');
-      const cert = readFileSync(at(`${fileName}.pem`), 'utf8') + chain;
-      writeFileSync(at(`${fileName}.chain.pem`), cert);
-      const key = readFileSync(at(`${fileName}.key`), 'utf8');
-      return { certFile: at(`${fileName}.chain.pem`), keyFile: at(`${fileName}.key`), cert, key };
+      const chain = options.selfSigned ? '' : readFileSync(pathTo(`${issuing}.pem`), 'utf8');
+      const cert = readFileSync(pathTo(`${fileName}.pem`), 'utf8') + chain;
+      writeFileSync(pathTo(`${fileName}.chain.pem`), cert);
+      const key = readFileSync(pathTo(`${fileName}.key`), 'utf8');
+      return { certFile: pathTo(`${fileName}.chain.pem`), keyFile: pathTo(`${fileName}.key`), cert, key };
     },
     remove: () => rmSync(folder, { recursive: true, force: true }),
   };

@@ -6,13 +6,13 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '#test/support/free-port.ts';
-import { soon } from './running-send.ts';
+import { waitUntil } from './running-send.ts';
 
 const ENV = { ...process.env, PATH: `${process.env.PATH}:/usr/sbin:/sbin` };
 const GREETING_MS = 5_000;
 
 async function waitForGreeting(port: number, name: string): Promise<void> {
-  await soon(
+  await waitUntil(
     () =>
       new Promise((resolve) => {
         const socket = connect({ port, host: '127.0.0.1', timeout: GREETING_MS });

@@ -144,10 +144,10 @@ export async function runningSend(
 
 const SOON_MS = 20_000; // The timeout allows for shared machines; success takes a few milliseconds.
 
-export function soon(condition: () => boolean | Promise<boolean>, what: string): Promise<void> {
+export function waitUntil(condition: () => boolean | Promise<boolean>, what: string): Promise<void> {
   return until(condition, SOON_MS, () => what);
 }
 
 export function empty(folder: SendFolder): Promise<void> {
-  return soon(() => folder.queued().length === 0, 'the queue is empty');
+  return waitUntil(() => folder.queued().length === 0, 'the queue is empty');
 }

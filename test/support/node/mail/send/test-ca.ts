@@ -17,16 +17,26 @@ export interface TestCa {
 
 export function testCa(): TestCa {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-ca-'));
-  const at = (name: string): string => join(folder, name);
+  const pathTo = (name: string): string => join(folder, name);
   const openssl = (...args: string[]): void => {
     execFileSync('openssl', args, { stdio: ['ignore', 'ignore', 'pipe'] });
   };
   const curve = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-days', '2'];
-  openssl('req', '-x509', ...curve, '-subj', '/CN=Test CA', '-keyout', at('ca.key'), '-out', at('ca.pem'));
+  openssl(
+    'req',
+    '-x509',
+    ...curve,
+    '-subj',
+    '/CN=Test CA',
+    '-keyout',
+    pathTo('ca.key'),
+    '-out',
+    pathTo('ca.pem'),
+  );
   let serial = 0;
   return {
-    caFile: at('ca.pem'),
-    pem: readFileSync(at('ca.pem'), 'utf8'),
+    caFile: pathTo('ca.pem'),
+    pem: readFileSync(pathTo('ca.pem'), 'utf8'),
     server(names, options = {}) {
       return createSecureContext({ ...this.issue(names), ...options });
     },
@@ -38,23 +48,36 @@ export function testCa(): TestCa {
         '-subj',
         '/CN=server',
         '-keyout',
-        at(`${name}.key`),
+        pathTo(`${name}.key`),
         '-out',
-        at('csr'),
+        pathTo('csr'),
       );
-      writeFileSync(at('ext'), `subjectAltName=${names}`);
+      writeFileSync(pathTo('ext'), `subjectAltName=${names}`);
       const issue = [
         '-CA',
-        at('ca.pem'),
+        pathTo('ca.pem'),
         '-CAkey',
-        at('ca.key'),
+        pathTo('ca.key'),
         '-set_serial',
         String(serial),
         '-days',
         '2',
       ];
-      openssl('x509', '-req', '-in', at('csr'), ...issue, '-extfile', at('ext'), '-out', at(`${name}.pem`));
-      return { key: readFileSync(at(`${name}.key`), 'utf8'), cert: readFileSync(at(`${name}.pem`), 'utf8') };
+      openssl(
+        'x509',
+        '-req',
+        '-in',
+        pathTo('csr'),
+        ...issue,
+        '-extfile',
+        pathTo('ext'),
+        '-out',
+        pathTo(`${name}.pem`),
+      );
+      return {
+        key: readFileSync(pathTo(`${name}.key`), 'utf8'),
+        cert: readFileSync(pathTo(`${name}.pem`), 'utf8'),
+      };
     },
     remove: () => rmSync(folder, { recursive: true, force: true }),
   };

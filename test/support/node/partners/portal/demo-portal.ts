@@ -11,7 +11,12 @@ import { settingsSchema } from '#node/platform/config/settings.ts';
 import { exportRawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 
-export const look = { organisation: 'Klinik <Süd>', colour: '#ffcc00', logo: null, footer: 'Impressum' };
+export const demoBranding = {
+  organisation: 'Klinik <Süd>',
+  colour: '#ffcc00',
+  logo: null,
+  footer: 'Impressum',
+};
 export const MESSAGE_KEY = 'letter-of-doctor';
 export const valid: Extract<SessionView, { kind: 'valid' }> = {
   kind: 'valid',
@@ -31,7 +36,7 @@ export const valid: Extract<SessionView, { kind: 'valid' }> = {
   messageId: '<1@clinic.example>',
   sentAtMs: 1_770_000_000_000,
   language: 'de',
-  branding: look,
+  branding: demoBranding,
   charactersMin: 12,
 };
 

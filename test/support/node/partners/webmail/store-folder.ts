@@ -40,7 +40,7 @@ export const mailNamed = (name: string, change: object = {}) => ({
   ...change,
 });
 
-export async function* octets(...pieces: readonly string[]): AsyncGenerator<Uint8Array> {
+export async function* streamText(...pieces: readonly string[]): AsyncGenerator<Uint8Array> {
   for (const piece of pieces) yield Buffer.from(piece);
 }
 

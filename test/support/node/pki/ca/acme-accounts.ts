@@ -24,7 +24,7 @@ export const problem = (type: string, detail: string): Payload => ({
   detail,
 });
 
-const decoded = (part: string) => JSON.parse(Buffer.from(part, 'base64url').toString() || 'null');
+const decodePart = (part: string) => JSON.parse(Buffer.from(part, 'base64url').toString() || 'null');
 
 const thumbprint = ({ crv, kty, x, y }: JsonWebKey): string =>
   createHash('sha256').update(JSON.stringify({ crv, kty, x, y })).digest('base64url');
@@ -43,7 +43,7 @@ export class AcmeAccounts {
   /** Returns the sender and the payload, or why the request is rejected. */
   read(url: string, body: string): Signed | { readonly refused: Payload } {
     const jws = JSON.parse(body) as Jws;
-    const head = decoded(jws.protected) as Readonly<Record<'alg' | 'nonce' | 'url' | 'kid', string>> & {
+    const head = decodePart(jws.protected) as Readonly<Record<'alg' | 'nonce' | 'url' | 'kid', string>> & {
       jwk?: JsonWebKey;
     };
     if (!this.#nonces.delete(head.nonce)) return { refused: problem('badNonce', 'nonce not known') };
@@ -54,7 +54,7 @@ export class AcmeAccounts {
     const signature = Buffer.from(jws.signature, 'base64url');
     const isGood = verify('sha256', data, { key, dsaEncoding: 'ieee-p1363' }, signature);
     if (isGood && head.alg === 'ES256' && head.url === url) {
-      return { account: thumbprint(jwk), jwk, payload: decoded(jws.payload) };
+      return { account: thumbprint(jwk), jwk, payload: decodePart(jws.payload) };
     }
     return { refused: problem('unauthorized', 'bad signature') };
   }
@@ -69,8 +69,8 @@ export class AcmeAccounts {
     if (!jws) return problem('externalAccountRequired', 'Contract missing');
     const mac = createHmac('sha256', Buffer.from(BINDING.macKey, 'base64url'));
     const isSigned = mac.update(`${jws.protected}.${jws.payload}`).digest('base64url') === jws.signature;
-    const head = decoded(jws.protected) as { kid: string; url: string };
-    const isBound = thumbprint(decoded(jws.payload)) === account && head.kid === BINDING.id;
+    const head = decodePart(jws.protected) as { kid: string; url: string };
+    const isBound = thumbprint(decodePart(jws.payload)) === account && head.kid === BINDING.id;
     if (!isSigned || !isBound || head.url !== url) return problem('unauthorized', 'No such contract');
     this.#keys.set(account, jwk);
     this.contacts.push(...contact);

@@ -30,8 +30,8 @@ export function newOrder({ account, payload }: Signed): Order | null {
 
 export function validateOrder(order: Order, joined: 'octets' | 'text'): void {
   if (order.status !== 'pending' || !order.told || order.response === null) return;
-  const octets = Buffer.concat(order.parts.map((encoded) => Buffer.from(encoded, 'base64url')));
-  const token = joined === 'text' ? order.parts.join('') : octets.toString('base64url');
+  const bytes = Buffer.concat(order.parts.map((encoded) => Buffer.from(encoded, 'base64url')));
+  const token = joined === 'text' ? order.parts.join('') : bytes.toString('base64url');
   const expected = createHash('sha256').update(`${token}.${order.account}`).digest('base64url');
   order.status = order.response === expected ? 'ready' : 'invalid';
   if (order.status === 'invalid') order.problem = problem('incorrectResponse', 'The response is another one');

@@ -50,7 +50,7 @@ export async function estServer(): Promise<EstServer> {
   const { run, file } = ca;
   ca.issue('client', null);
   /** §4.2.3: a certs-only message, in base64. */
-  const wrapped = (...names: readonly string[]): string => {
+  const toPkcs7 = (...names: readonly string[]): string => {
     const files = names.flatMap((name) => ['-certfile', name]);
     return run(['crl2pkcs7', '-nocrl', '-outform', 'DER', ...files])
       .toString('base64')
@@ -58,7 +58,7 @@ export async function estServer(): Promise<EstServer> {
   };
   const certificateFor = (request: Buffer, names = true): string => {
     ca.answer(request, names);
-    return wrapped('issued.pem');
+    return toPkcs7('issued.pem');
   };
 
   const asked: EstRequest[] = [];
@@ -77,7 +77,7 @@ export async function estServer(): Promise<EstServer> {
       };
       const certificates = { 'content-type': 'application/pkcs7-mime; smime-type=certs-only' };
       if (operation === 'csrattrs') return respond(attributes ? 200 : 204, {}, attributes);
-      if (operation === 'cacerts') return respond(200, certificates, wrapped('root.pem', 'issuing.pem'));
+      if (operation === 'cacerts') return respond(200, certificates, toPkcs7('root.pem', 'issuing.pem'));
       if (!/^simple(re)?enroll$/.test(operation) || request.method !== 'POST') return respond(404, {}, '');
       if (request.headers.authorization !== basic) {
         return respond(401, { 'www-authenticate': 'Basic realm="est"' }, '');

@@ -12,7 +12,7 @@ import { runKeys } from '#node/pki/keys/process/run-keys.ts';
 import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { all, openLog } from '#test/support/consensus/scratch-log.ts';
+import { collect, openLog } from '#test/support/consensus/scratch-log.ts';
 
 export const AT = Date.UTC(2030, 0, 15);
 
@@ -48,7 +48,7 @@ export async function scratchGateway(hsm: HsmKeysDeps['hsm'] = null): Promise<Sc
   const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-ca-')));
   const log = await openLog(join(layout.root, 'log'));
   const ledger = {
-    readStream: (stream: string) => all(log.readStream(stream)),
+    readStream: (stream: string) => collect(log.readStream(stream)),
     append: (...[batch, expect]: Parameters<LedgerPort['append']>) => log.append(batch, { expect }),
     identity: async () => ({ node: 'gateway-1', publicKey: new Uint8Array(32), clusterId: 'test' }),
     vault: log.vault,
@@ -71,8 +71,8 @@ export async function scratchGateway(hsm: HsmKeysDeps['hsm'] = null): Promise<Sc
   return {
     layout,
     ports: { ledger, keys },
-    events: () => all(log.read(1n)),
-    kinds: async () => (await all(log.read(1n))).map((event) => event.kind),
+    events: () => collect(log.read(1n)),
+    kinds: async () => (await collect(log.read(1n))).map((event) => event.kind),
     async removeDomain(domain) {
       const removed = { type: 'RemoveMailDomain', at: AT } as const;
       await execute(ledger, mailDomainDecider, mailDomainStream(domain), removed, meta());

@@ -108,11 +108,11 @@ export async function vendorServer(
     response.end(typeof reply.body === 'string' ? reply.body : JSON.stringify(reply.body));
   });
   await Promise.all([crls, api].map((item) => once(item.listen(0, host), 'listening')));
-  const portOf = (item: typeof crls | typeof api): number => (item.address() as AddressInfo).port;
+  const getPort = (item: typeof crls | typeof api): number => (item.address() as AddressInfo).port;
 
   const orders: VendorOrder[] = [];
   const server: VendorServer = {
-    url: `https://${host}:${portOf(api)}`,
+    url: `https://${host}:${getPort(api)}`,
     trust: read('tls.pem'),
     chain: [read('issuing.pem'), read('root.pem')],
     authority,
@@ -134,7 +134,7 @@ export async function vendorServer(
         'keyUsage=critical,digitalSignature,keyEncipherment',
         'extendedKeyUsage=emailProtection',
         `subjectAltName=email:${order.address}`,
-        `crlDistributionPoints=URI:http://${host}:${portOf(crls)}/issuing.crl`,
+        `crlDistributionPoints=URI:http://${host}:${getPort(crls)}/issuing.crl`,
       ];
       write('extensions', extensions.join('\n'));
       const serial = `0A${randomBytes(15).toString('hex').toUpperCase()}`;

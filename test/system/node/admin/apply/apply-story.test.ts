@@ -37,26 +37,26 @@ after(async () => {
   authority?.remove();
 });
 
-function saved(content: string | Buffer | object, name = 'wanted.yaml'): string {
+function saveFile(content: string | Buffer | object, name = 'wanted.yaml'): string {
   const file = join(gateway.folder, name);
   writeFileSync(file, typeof content === 'string' || Buffer.isBuffer(content) ? content : stringify(content));
   return file;
 }
 const apply = (content: string | Buffer | object, ...options: string[]) =>
-  run('apply', '-f', saved(content), ...options);
+  run('apply', '-f', saveFile(content), ...options);
 const present = async () => parse(await expectSuccess(run('apply', 'export')));
 /** The newest event by this actor. The gateway also records events of its own. */
-const newestOf = async (actor: string): Promise<AuditRow | undefined> =>
+const readNewest = async (actor: string): Promise<AuditRow | undefined> =>
   (await gateway.admin.query<{ rows: AuditRow[] }>('audit.events', { actor })).rows[0];
 
 async function withoutEvent<T>(act: () => Promise<T>): Promise<T> {
-  const before = await newestOf('cli');
+  const before = await readNewest('cli');
   const end = await act();
-  assert.deepEqual(await newestOf('cli'), before);
+  assert.deepEqual(await readNewest('cli'), before);
   return end;
 }
 
-async function refused(content: string | Buffer | object, ...options: string[]): Promise<string> {
+async function expectRefusal(content: string | Buffer | object, ...options: string[]): Promise<string> {
   const { code, out, err } = await withoutEvent(() => apply(content, ...options));
   assert.equal(code, 1, out + err);
   return (out + err).replaceAll(`${gateway.folder}/`, '');
@@ -67,18 +67,18 @@ const ruleSet = { ...DEFAULT_RULE_SET, rules: [hold, ...DEFAULT_RULE_SET.rules] 
 
 describe('sealgate apply', () => {
   it('shows the diff, applies it, and has nothing to do the second time', async () => {
-    const shown = await withoutEvent(() => expectSuccess(run('apply', '-f', EXAMPLE, '--dry-run')));
-    assert.match(shown, /\+ domains town\.example\n {4}\+ organisation: "town"/);
-    assert.match(shown, /~ pdfPolicy\n {4}~ expiresAfterDays: null → 365/);
+    const output = await withoutEvent(() => expectSuccess(run('apply', '-f', EXAMPLE, '--dry-run')));
+    assert.match(output, /\+ domains town\.example\n {4}\+ organisation: "town"/);
+    assert.match(output, /~ pdfPolicy\n {4}~ expiresAfterDays: null → 365/);
     assert.match(await expectSuccess(run('apply', '-f', EXAMPLE)), /password of tom, shown only now: \w{4}-/);
-    assert.equal((await newestOf('cli'))?.reason, cliReason('apply apply.yaml'));
+    assert.equal((await readNewest('cli'))?.reason, cliReason('apply apply.yaml'));
     assert.match(await expectSuccess(run('domains')), /town\.example +0 +de +users/);
     assert.deepEqual((await present()).operators.tom.roles, ['help-desk', 'user-operator']);
     assert.match(await withoutEvent(() => expectSuccess(run('apply', '-f', EXAMPLE))), NO_CHANGE);
   });
 
   it('sets every other section, and accepts its own export', async () => {
-    saved('very secret\r\n', 'password');
+    saveFile('very secret\r\n', 'password');
     const ldap = {
       kind: 'ldap',
       name: 'Partner',
@@ -97,7 +97,7 @@ describe('sealgate apply', () => {
         'https://TSA.example': {
           user: 'us',
           passwordFile: 'password',
-          trustedFile: saved(authority.certificate, 'tsa.pem'),
+          trustedFile: saveFile(authority.certificate, 'tsa.pem'),
         },
       },
       webmailPolicy: { url: 'https://webmail.example.org' },
@@ -128,7 +128,7 @@ describe('sealgate apply', () => {
   });
 
   it('reports each error with its line, and changes nothing', async () => {
-    const out = await refused(
+    const out = await expectRefusal(
       [
         'domains:',
         '  new.example: {}',
@@ -153,7 +153,7 @@ describe('sealgate apply', () => {
       [3, 5, 6, 9, 13, 15, 16],
       out,
     );
-    assert.match(await refused('domains:\n', '--prune'), /write \{\} for none/);
+    assert.match(await expectRefusal('domains:\n', '--prune'), /write \{\} for none/);
   });
 
   it('reads files as editors save them, or reports what is wrong with them', async () => {
@@ -167,9 +167,9 @@ describe('sealgate apply', () => {
       assert.match(out, NO_CHANGE);
       assert.doesNotMatch(out, /name cannot be changed/);
     }
-    assert.match(await refused(Buffer.from(text, 'latin1')), /^wanted\.yaml:12: /);
-    assert.match(await refused('domains:\n\texample.org: {}\n'), /^wanted\.yaml:\d: .*tab/);
-    assert.match(await refused(''), /^wanted\.yaml:1: /);
+    assert.match(await expectRefusal(Buffer.from(text, 'latin1')), /^wanted\.yaml:12: /);
+    assert.match(await expectRefusal('domains:\n\texample.org: {}\n'), /^wanted\.yaml:\d: .*tab/);
+    assert.match(await expectRefusal(''), /^wanted\.yaml:1: /);
   });
 
   it('stops where four-eyes approval is needed, and resumes from there', async () => {
@@ -191,8 +191,11 @@ describe('sealgate apply', () => {
   });
 
   it("leaves another administrator's draft alone", async () => {
-    await expectSuccess(run('policy', 'draft', saved({ ...ruleSet, rules: [hold] }, 'draft.yaml')));
-    assert.match(await refused({ ruleBook: DEFAULT_RULE_SET }, '--prune'), /cli has saved another draft/);
+    await expectSuccess(run('policy', 'draft', saveFile({ ...ruleSet, rules: [hold] }, 'draft.yaml')));
+    assert.match(
+      await expectRefusal({ ruleBook: DEFAULT_RULE_SET }, '--prune'),
+      /cli has saved another draft/,
+    );
     await expectSuccess(run('policy', 'discard'));
   });
 });
@@ -208,7 +211,7 @@ describe('the API of this gateway', () => {
   it('serves the example client, until its token is revoked', async () => {
     const { id, token } = await make('staff', '--scope', 'people', '--days', '2');
     assert.equal((await client(token, 'jo@example.org', 'Jo Doe')).stdout, 'Jo Doe <jo@example.org>\n');
-    assert.equal((await newestOf('token/'))?.actor, `token/${id} of cli`);
+    assert.equal((await readNewest('token/'))?.actor, `token/${id} of cli`);
     const served = await fetch(`${gateway.webUrl}/api/v1/openapi.json`, {
       headers: { authorization: `Bearer ${token}` },
     });
@@ -247,12 +250,12 @@ describe('commands about what the file has set', () => {
     ];
     assert.match(await expectSuccess(run(...preview)), /^Zugestellt/);
     await expectSuccess(
-      run('notices', 'set', saved({ de: { acknowledge: { subject: 'Angekommen' } } }), '--domain', '*'),
+      run('notices', 'set', saveFile({ de: { acknowledge: { subject: 'Angekommen' } } }), '--domain', '*'),
     );
     await expectSuccess(run('notices', 'remove', 'town.example'));
     assert.match(await expectSuccess(run(...preview)), /^Angekommen/);
     assert.match(await expectSuccess(run('notices')), /subject: Angekommen/);
-    await expectSuccess(run('pdf', 'preview', '--sheet', 'cover', '--out', saved('', 'cover.svg')));
+    await expectSuccess(run('pdf', 'preview', '--sheet', 'cover', '--out', saveFile('', 'cover.svg')));
     assert.match(readFileSync(join(gateway.folder, 'cover.svg'), 'utf8'), /<svg/);
   });
 
@@ -278,10 +281,10 @@ describe('sealgate apply --prune', () => {
       connectionLimits: {},
     };
     assert.match(await withoutEvent(() => expectSuccess(apply(less))), /kept without --prune: town\.example/);
-    assert.match(await refused({ ruleBook: DEFAULT_RULE_SET }), /would remove 'Hold'/);
-    assert.match(await refused({ operators: {} }, '--prune'), /no administrator/);
+    assert.match(await expectRefusal({ ruleBook: DEFAULT_RULE_SET }), /would remove 'Hold'/);
+    assert.match(await expectRefusal({ operators: {} }, '--prune'), /no administrator/);
     assert.match(
-      await refused({ organisations: [], roles: {} }, '--prune'),
+      await expectRefusal({ organisations: [], roles: {} }, '--prune'),
       /town cannot be removed while it is used by town\.example, tom/,
     );
 

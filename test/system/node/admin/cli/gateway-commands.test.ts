@@ -59,10 +59,10 @@ after(async () => {
   away?.remove();
 });
 
-const mailOf = (subject: string, to: string): string =>
+const buildMessage = (subject: string, to: string): string =>
   `From: Alice <${alice}>\r\nTo: ${to}\r\nSubject: ${subject}\r\nMessage-ID: <${subject}@example.org>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMIME-Version: 1.0\r\nContent-Type: text/plain\r\n\r\nhello\r\n`;
 
-async function refused(words: readonly string[], text: RegExp): Promise<void> {
+async function assertRefused(words: readonly string[], text: RegExp): Promise<void> {
   const end = await run(...words);
   assert.equal(end.code, 1, `${words.join(' ')}: ${end.out}`);
   assert.match(end.err, text);
@@ -84,8 +84,8 @@ describe('domains, users and administrators', () => {
     await expectSuccess(run('domains', 'add', 'example.org', '--reason', 'first day'));
     await expectSuccess(run('domains', 'add', 'other.example'));
     assert.match(await expectSuccess(run('domains')), /^example\.org +0 /m);
-    await refused(['domains', 'add', 'example.org'], /already one of your mail domains/);
-    await refused(['domains', 'add', 'not a domain'], /domain/);
+    await assertRefused(['domains', 'add', 'example.org'], /already one of your mail domains/);
+    await assertRefused(['domains', 'add', 'not a domain'], /domain/);
     await expectSuccess(run('domains', 'language', 'other.example', 'nl'));
     assert.match(await expectSuccess(run('domains')), /^other\.example +0 +nl /m);
     await expectSuccess(run('domains', 'remove', 'other.example', '--reason', 'a mistake'));
@@ -102,7 +102,7 @@ describe('domains, users and administrators', () => {
     assert.equal(again.out.trim(), 'already a user, with the name "Zoë"');
     assert.doesNotMatch((await run('users', 'list')).out, /Other/);
     assert.match(await expectSuccess(run('people', '--search', 'alice')), /alice@example\.org +Alice/);
-    await refused(['people', 'enroll', bob, '--name', 'Bob'], /not in any of your mail domains/);
+    await assertRefused(['people', 'enroll', bob, '--name', 'Bob'], /not in any of your mail domains/);
     await expectSuccess(run('people', 'withdraw', 'zoe@example.org', '--reason', 'left'));
     assert.doesNotMatch(await expectSuccess(run('people')), /zoe/);
   });
@@ -121,8 +121,8 @@ describe('domains, users and administrators', () => {
     await expectSuccess(run('operators', 'disable', 'otto', '--reason', 'holiday'));
     assert.match(await expectSuccess(run('operators')), /^otto .* disabled$/m);
     await expectSuccess(run('operators', 'enable', 'otto', '--reason', 'back'));
-    await refused(['operators', 'reset-password', 'nobody', '--reason', 'by mistake'], /No such entry/);
-    await refused(['operators', 'add', 'eve', '--name', 'Eve', '--roles', 'queen'], /role/);
+    await assertRefused(['operators', 'reset-password', 'nobody', '--reason', 'by mistake'], /No such entry/);
+    await assertRefused(['operators', 'add', 'eve', '--name', 'Eve', '--roles', 'queen'], /role/);
   });
 });
 
@@ -136,7 +136,7 @@ describe('keys and certificates', () => {
     assert.match(openpgp ?? '', /^openpgp\/[0-9a-f]{40}/);
     const out = await expectSuccess(run('keys', '--search', alice));
     assert.match(out, /3 of 3/);
-    await refused(['keys', 'create', 'not-an-address'], /address/);
+    await assertRefused(['keys', 'create', 'not-an-address'], /address/);
   });
 
   it('a certificate is imported with a report, and not twice', async () => {
@@ -159,9 +159,9 @@ describe('keys and certificates', () => {
     const id = page.rows[0]?.id ?? '';
     const short = id.slice(0, 24);
     assert.match(await expectSuccess(run('certs', '--search', bob)), new RegExp(`^${short} +partner`, 'm'));
-    const shown = await expectSuccess(run('certs', 'show', short));
-    assert.match(shown, /CertificateImported/);
-    assert.match(shown, new RegExp(`fingerprint +${id.slice(6)}`));
+    const output = await expectSuccess(run('certs', 'show', short));
+    assert.match(output, /CertificateImported/);
+    assert.match(output, new RegExp(`fingerprint +${id.slice(6)}`));
     await expectSuccess(run('certs', 'export', short, '--out', path('bob.der'), '--format', 'der'));
     const email = execFileSync('openssl', [
       'x509',
@@ -173,10 +173,10 @@ describe('keys and certificates', () => {
       '-email',
     ]);
     assert.equal(email.toString().trim(), bob);
-    await refused(['certs', 'show', 'smime/0000000000'], /begins with/);
-    await refused(['certs', 'show', `smime/${'0'.repeat(64)}`], /no such/);
-    await refused(['certs', 'show', 'smime/'], /[Mm]ore than one/);
-    await refused(['certs', 'export', short, '--out', path('bob.x'), '--format', 'docx'], /./);
+    await assertRefused(['certs', 'show', 'smime/0000000000'], /begins with/);
+    await assertRefused(['certs', 'show', `smime/${'0'.repeat(64)}`], /no such/);
+    await assertRefused(['certs', 'show', 'smime/'], /[Mm]ore than one/);
+    await assertRefused(['certs', 'export', short, '--out', path('bob.x'), '--format', 'docx'], /./);
   });
 
   it('a private key is exported with a reason as PKCS#12, and OpenSSL opens it with the password', async () => {
@@ -218,28 +218,38 @@ describe('keys and certificates', () => {
       });
       writeFileSync(path(`${name}.password`), next);
     }
-    const as = (name: string) => ['--operator', name, '--operator-password-file', path(`${name}.password`)];
+    const operatorFlags = (name: string) => [
+      '--operator',
+      name,
+      '--operator-password-file',
+      path(`${name}.password`),
+    ];
     await expectSuccess(run('approvals', 'demand', 'export-private-key', '--reason', 'rule of the house'));
     const page = await json<Page<CertificateRow>>(run('keys', '--search', alice, '--json'));
     const id = page.rows.find((row) => row.technology === 'openpgp')?.id ?? '';
     const words = ['certs', 'export', id, '--format', 'openpgp-secret', '--out', path('alice.asc')];
     const secret = [...words, '--password-file', path('password'), '--reason', 'new laptop'];
-    await refused(secret, /[Ii]dentify yourself/);
-    await refused(
+    await assertRefused(secret, /[Ii]dentify yourself/);
+    await assertRefused(
       [...secret, '--operator', 'anna', '--operator-password-file', path('password')],
       /password/,
     );
-    await refused([...secret, ...as('anna')], /Another operator has to approve/);
+    await assertRefused([...secret, ...operatorFlags('anna')], /Another operator has to approve/);
     const [, row = ''] = (await expectSuccess(run('approvals'))).split('\n');
     assert.match(row, /^[0-9a-f]{8} +waiting +export-private-key .*operator\/anna +new laptop/);
     const request = row.slice(0, 8);
     assert.equal((await run('status')).code, 1, 'it is an alarm');
-    await refused(['approvals', 'approve', request, '--reason', 'seen'], /[Ii]dentify yourself/);
-    await refused(['approvals', 'approve', request, '--reason', 'seen', ...as('anna')], /own request/);
-    await expectSuccess(run('approvals', 'approve', request, '--reason', 'I saw the laptop', ...as('carl')));
-    await expectSuccess(run(...secret, ...as('anna')));
+    await assertRefused(['approvals', 'approve', request, '--reason', 'seen'], /[Ii]dentify yourself/);
+    await assertRefused(
+      ['approvals', 'approve', request, '--reason', 'seen', ...operatorFlags('anna')],
+      /own request/,
+    );
+    await expectSuccess(
+      run('approvals', 'approve', request, '--reason', 'I saw the laptop', ...operatorFlags('carl')),
+    );
+    await expectSuccess(run(...secret, ...operatorFlags('anna')));
     assert.match(readFileSync(path('alice.asc'), 'utf8'), /BEGIN PGP PRIVATE KEY BLOCK/);
-    await refused([...secret, ...as('anna')], /Another operator has to approve/);
+    await assertRefused([...secret, ...operatorFlags('anna')], /Another operator has to approve/);
     const again = (await expectSuccess(run('approvals'))).split('\n')[1]?.slice(0, 8) ?? '';
     await expectSuccess(run('approvals', 'decline', again, '--reason', 'one file is enough'));
     await expectSuccess(run('approvals', 'demand', 'none', '--reason', 'end of the test'));
@@ -269,7 +279,10 @@ describe('keys and certificates', () => {
       /AES-256-GCM, rsa-oaep-sha256, .*profile strong.*has not announced AES-256-GCM/s,
     );
     await expectSuccess(run('certs', 'profile', bob, 'automatic', '--reason', 'contract ended'));
-    await refused(['certs', 'profile', bob, 'unheard-of', '--reason', 'contract'], /^PROFILE is not valid$/m);
+    await assertRefused(
+      ['certs', 'profile', bob, 'unheard-of', '--reason', 'contract'],
+      /^PROFILE is not valid$/m,
+    );
   });
 
   it('the internal CAs are listed, and a new one takes over issuing', async () => {
@@ -288,7 +301,7 @@ describe('keys and certificates', () => {
         ['people-2', 'people'],
       ],
     );
-    await refused(
+    await assertRefused(
       ['authorities', 'create', '--purpose', 'dogs', '--reason', 'a trial'],
       /^--purpose must be one of people, servers$/m,
     );
@@ -302,8 +315,8 @@ describe('keys and certificates', () => {
     const serial = /^serial +(\S+)$/m.exec(out)?.[1] ?? '';
     await expectSuccess(run('certs', 'revoke', id, '--reason', 'left us', '--why', 'cessationOfOperation'));
     assert.match(await expectSuccess(run('certs', '--search', 'old@example.org')), /revoked/);
-    await refused(['certs', 'trust', id, '--reason', 'by mistake'], /revoked/);
-    await refused(['certs', 'revoke', id, '--reason', 'by mistake', '--why', 'boredom'], /./);
+    await assertRefused(['certs', 'trust', id, '--reason', 'by mistake'], /revoked/);
+    await assertRefused(['certs', 'revoke', id, '--reason', 'by mistake', '--why', 'boredom'], /./);
     assert.match(await expectSuccess(run('certs', 'crl', '--out', path('ca.crl'))), /valid until/);
     mkdirSync(path('lists'));
     assert.match(
@@ -333,26 +346,26 @@ describe('policy', () => {
     assert.match(out, /bob@partner\.example \(outgoing\)/);
     assert.match(out, /x@none\.example \(outgoing\)/);
     assert.match(out, /rule: Outgoing/);
-    await refused(['policy', '--draft'], /no draft/);
+    await assertRefused(['policy', '--draft'], /no draft/);
   });
   it('is explained for a message file, with its own recipients or others', async () => {
-    writeFileSync(path('offer.eml'), mailOf('offer', bob).replaceAll('\r\n', '\n'));
+    writeFileSync(path('offer.eml'), buildMessage('offer', bob).replaceAll('\r\n', '\n'));
     const out = await expectSuccess(run('policy', 'explain', '--mail', path('offer.eml')));
     assert.match(out, /^bob@partner\.example \(outgoing\): encrypted and signed with S\/MIME$/m);
     const other = ['--mail', path('offer.eml'), '--recipient', alice, '--zone', 'outside'];
     assert.match(await expectSuccess(run('policy', 'explain', ...other)), /^alice@example\.org \(incoming\)/);
     writeFileSync(path('notes.txt'), 'no mail');
-    await refused(['policy', 'explain', '--mail', path('notes.txt')], /not a message file/);
+    await assertRefused(['policy', 'explain', '--mail', path('notes.txt')], /not a message file/);
   });
   it('predicts that mail from a withdrawn user is bounced, as the pipeline does', async () => {
-    const explained = (sender: string): Promise<string> =>
+    const explainPolicy = (sender: string): Promise<string> =>
       expectSuccess(run('policy', 'explain', '--sender', sender, '--recipient', bob));
     for (const sender of ['withdrawn@example.org', 'Withdrawn@Example.org']) {
-      assert.match(await explained(sender), /signed with S\/MIME/); // The first message would assign a seat.
+      assert.match(await explainPolicy(sender), /signed with S\/MIME/); // The first message would assign a seat.
       await expectSuccess(run('people', 'enroll', 'withdrawn@example.org', '--name', 'W'));
-      assert.match(await explained(sender), /signed with S\/MIME/);
+      assert.match(await explainPolicy(sender), /signed with S\/MIME/);
       await expectSuccess(run('people', 'withdraw', 'withdrawn@example.org', '--reason', 'left'));
-      const out = await explained(sender);
+      const out = await explainPolicy(sender);
       assert.match(out, /bounced: no signing key for the sender\n[\s\S]*has no seat/);
       assert.doesNotMatch(out, /signed with/);
       await expectSuccess(
@@ -375,7 +388,7 @@ describe('policy', () => {
     assert.equal((await run('policy', 'draft', path('broken.yaml'))).code, 1);
     writeFileSync(path('good.yaml'), rulesYaml.replace('name: Outgoing', 'name: Everything outgoing'));
     assert.match(await expectSuccess(run('policy', 'draft', path('good.yaml'), '--dry-run')), /valid/);
-    await refused(['policy', 'publish', '--reason', 'by mistake'], /no draft/);
+    await assertRefused(['policy', 'publish', '--reason', 'by mistake'], /no draft/);
     await expectSuccess(run('policy', 'draft', path('good.yaml')));
     assert.match(await expectSuccess(run('policy', '--draft')), /Everything outgoing/);
     await expectSuccess(run('policy', 'publish', '--reason', 'a better name'));
@@ -388,7 +401,7 @@ describe('policy', () => {
 
 describe('messages', () => {
   it('a delivered one is found, with the reason for each decision', async () => {
-    await submit(gateway.insidePort, { from: alice, to: [bob], mail: mailOf('cli-out', bob) });
+    await submit(gateway.insidePort, { from: alice, to: [bob], mail: buildMessage('cli-out', bob) });
     await until(
       () => catcher.mails.some((m) => m.recipients.includes(bob)),
       WAIT_MS,
@@ -408,18 +421,18 @@ describe('messages', () => {
     assert.match(out, /Everything outgoing/);
     assert.match(out, /→ bob@partner\.example: smime signed and encrypted/);
     assert.match(await expectSuccess(run('trace')), /alice@example\.org/);
-    await refused(['trace', 'nothing'], /No message has the ID/);
+    await assertRefused(['trace', 'nothing'], /No message has the ID/);
   });
 
   it('a queued one is listed, retried and deleted', async () => {
-    await submit(gateway.insidePort, { from: alice, to: [carol], mail: mailOf('cli-wait', carol) });
+    await submit(gateway.insidePort, { from: alice, to: [carol], mail: buildMessage('cli-wait', carol) });
     let rows: QueueRow[] = [];
-    const listed = async (): Promise<QueueRow[]> => {
+    const listQueued = async (): Promise<QueueRow[]> => {
       rows = await json<QueueRow[]>(run('queue', '--json'));
       return rows;
     };
     await until(
-      async () => (await listed()).length === 1 && !rows[0]?.isUnprocessed,
+      async () => (await listQueued()).length === 1 && !rows[0]?.isUnprocessed,
       WAIT_MS,
       () => JSON.stringify(rows),
     );
@@ -428,31 +441,31 @@ describe('messages', () => {
     assert.equal((await run('status')).code, 0);
     await expectSuccess(run('queue', 'retry', queueId));
     await until(
-      async () => ((await listed())[0]?.attempts ?? 0) > attempts,
+      async () => ((await listQueued())[0]?.attempts ?? 0) > attempts,
       WAIT_MS,
       () => JSON.stringify(rows),
     );
     await expectSuccess(run('queue', 'stop', queueId, '--reason', 'their server moves'));
     await until(
-      async () => (await listed())[0]?.nextAttemptMs === null,
+      async () => (await listQueued())[0]?.nextAttemptMs === null,
       WAIT_MS,
       () => JSON.stringify(rows),
     );
     assert.match(await expectSuccess(run('queue')), /carol@down\.example +\d+ +on hold/);
     await expectSuccess(run('queue', 'delete', queueId, '--reason', 'sent by accident'));
     await until(
-      async () => (await listed()).length === 0,
+      async () => (await listQueued()).length === 0,
       WAIT_MS,
       () => JSON.stringify(rows),
     );
-    await refused(['queue', 'retry', queueId], /not in the queue/);
-    await refused(['queue', 'retry', 'never-existed'], /^This message is not in the queue\.$/m);
+    await assertRefused(['queue', 'retry', queueId], /not in the queue/);
+    await assertRefused(['queue', 'retry', 'never-existed'], /^This message is not in the queue\.$/m);
   });
 
   it('a quarantined one is listed with its reason, and is deleted, or released and processed again', async () => {
     const late = 'late@partner.example';
     for (const to of [late, 'never@partner.example'])
-      await submit(gateway.insidePort, { from: '', to: [to], mail: mailOf('cli-held', to) });
+      await submit(gateway.insidePort, { from: '', to: [to], mail: buildMessage('cli-held', to) });
     let rows: QuarantineRow[] = [];
     const listQuarantined = async (): Promise<QuarantineRow[]> => {
       rows = await json<QuarantineRow[]>(run('queue', 'held', '--json'));
@@ -472,8 +485,8 @@ describe('messages', () => {
       new RegExp(`${never.holdId} .*never@partner.example +\\S`),
     );
     await expectSuccess(run('queue', 'drop', never.holdId, '--reason', 'a bounce'));
-    await refused(['queue', 'drop', never.holdId, '--reason', 'again'], /not in quarantine/);
-    await refused(['queue', 'release', '../../ledger/identity'], /not in quarantine/);
+    await assertRefused(['queue', 'drop', never.holdId, '--reason', 'again'], /not in quarantine/);
+    await assertRefused(['queue', 'release', '../../ledger/identity'], /not in quarantine/);
 
     const { holdId, spoolId } = rows.find((row) => row.recipients.includes(late))!;
     const decisions = (): number =>
@@ -481,7 +494,7 @@ describe('messages', () => {
         .filter((name) => name.startsWith('protect'))
         .flatMap((name) => readFileSync(join(gateway.layout.trace, name), 'utf8').split('\n'))
         .filter((line) => line.includes(spoolId)).length;
-    await refused(['queue', 'release', holdId, '--reason', 'as a try'], /Still quarantined/);
+    await assertRefused(['queue', 'release', holdId, '--reason', 'as a try'], /Still quarantined/);
     await until(
       () => decisions() === 2,
       WAIT_MS,
@@ -528,12 +541,12 @@ describe('audit', () => {
     const verdict = await expectSuccess(run('audit', 'verify', path('log.jsonl')));
     assert.match(verdict, /^complete and unchanged: \d+ events/);
     assert.ok(verdict.includes(key.fingerprint));
-    const octets = readFileSync(path('log.jsonl'));
-    const lines = octets.toString('latin1').split('\n');
+    const bytes = readFileSync(path('log.jsonl'));
+    const lines = bytes.toString('latin1').split('\n');
     const at = lines.slice(0, 4).join('\n').length + 1 + lines[4]!.indexOf('operator');
     const place = at >= 0 && lines[4]!.includes('operator') ? at : lines.slice(0, 4).join('\n').length + 40;
-    octets[place] = octets[place]! ^ 1;
-    writeFileSync(path('flipped.jsonl'), octets);
+    bytes[place] = bytes[place]! ^ 1;
+    writeFileSync(path('flipped.jsonl'), bytes);
     const flipped = await run('audit', 'verify', path('flipped.jsonl'));
     assert.equal(flipped.code, 1);
     assert.match(flipped.out, /^DAMAGED OR CHANGED: position 4 \(line 5\): /);
@@ -554,7 +567,7 @@ describe('audit', () => {
     assert.match(text, /^certificates: \d+$/m);
     assert.match(text, /Everything outgoing/);
     assert.doesNotMatch(text + JSON.stringify(now), /argon2|ciphertext/);
-    await refused(['audit', 'state', '--at', '999999'], /No such point in the log/);
+    await assertRefused(['audit', 'state', '--at', '999999'], /No such point in the log/);
   });
 
   it('the state at a past time is what it was then', async () => {
@@ -591,7 +604,7 @@ describe('audit', () => {
       await expectSuccess(run('audit', 'diff', '--from', distrusted, '--to', distrusted)),
       /no differences/,
     );
-    await refused(['audit', 'diff', '--from', distrusted, '--to', '1'], /before/);
+    await assertRefused(['audit', 'diff', '--from', distrusted, '--to', '1'], /before/);
   });
 });
 
@@ -605,20 +618,20 @@ describe('after a restart from a cold copy of the data folder', () => {
       ['policy'],
       ['audit', 'key'],
     ] as const;
-    const answers = async (): Promise<unknown[]> => {
+    const runQueries = async (): Promise<unknown[]> => {
       const all: unknown[] = [];
       for (const words of questions) all.push(await json(run(...words, '--json')));
       return all;
     };
-    const before = await answers();
+    const before = await runQueries();
     await gateway.stop();
     assert.ok(existsSync(join(gateway.layout.ledger, 'snapshots', `read-models-${READ_MODELS_FORMAT}`)));
     cpSync(gateway.layout.root, path('backup'), { recursive: true });
     rmSync(gateway.layout.root, { recursive: true });
     cpSync(path('backup'), gateway.layout.root, { recursive: true });
     await gateway.start();
-    assert.deepEqual(await answers(), before);
-    await submit(gateway.insidePort, { from: alice, to: [bob], mail: mailOf('cli-restored', bob) });
+    assert.deepEqual(await runQueries(), before);
+    await submit(gateway.insidePort, { from: alice, to: [bob], mail: buildMessage('cli-restored', bob) });
     await until(
       () => catcher.mails.some((m) => m.text.includes('Message-ID: <cli-restored@')),
       WAIT_MS,

@@ -9,9 +9,9 @@ import { after, before, describe, it } from 'node:test';
 import { until } from '#test/support/gateway/until.ts';
 import { type MailboxStage, mailboxStage } from '#test/support/node/partners/webmail/mailbox-stage.ts';
 
-const mailOf = (subject: string, rest: string): string =>
+const buildMessage = (subject: string, rest: string): string =>
   `From: "Anna Berg" <anna@example.org>\nTo: mia@client.example\nSubject: ${subject}\nMIME-Version: 1.0\n${rest}`;
-const fileOf = (name: string, text = 'x', type = 'application/pdf'): string =>
+const buildFilePart = (name: string, text = 'x', type = 'application/pdf'): string =>
   `--x\nContent-Type: ${type}\nContent-Disposition: attachment; ${name}\n\n${text}\n`;
 
 describe('a mailbox', () => {
@@ -28,7 +28,7 @@ describe('a mailbox', () => {
   });
 
   it('shows a message as unread until it is opened, and can mark it unread again', async () => {
-    const name = await stage.put(mailOf('The contract', 'Content-Type: text/plain\n\nClause seven.\n'));
+    const name = await stage.put(buildMessage('The contract', 'Content-Type: text/plain\n\nClause seven.\n'));
     const headers = { 'sec-purpose': 'prefetch' };
     assert.equal((await stage.visitor.get(`/letters/${name}`, { headers })).status, 503);
     assert.match(await get('/inbox'), /class="new"/);
@@ -41,7 +41,7 @@ describe('a mailbox', () => {
 
   it('addresses replies as the author requested', async () => {
     const body = 'Reply-To: Office <office@example.org>\nContent-Type: text/plain\n\nTo the office.\n';
-    const name = await stage.put(mailOf('For all of us', body));
+    const name = await stage.put(buildMessage('For all of us', body));
     const page = await get(`/write?kind=answer&about=${name}`);
     assert.match(page, /name="to" value="office@example\.org" checked/);
     assert.doesNotMatch(page, /name="to" value="anna@example\.org" checked/);
@@ -51,7 +51,7 @@ describe('a mailbox', () => {
     const html = 'Content-Type: text/html\n\n<style>p{margin:0}</style><p>Please <b>sign</b>.</p>\n';
     const both = `Content-Type: multipart/alternative; boundary=x\n\n--x\n\nPlease sign.\n--x\n${html}--x--\n`;
     for (const body of [html, both]) {
-      const name = await stage.put(mailOf('Lease', body));
+      const name = await stage.put(buildMessage('Lease', body));
       for (const kind of ['answer', 'all', 'forward']) {
         const quote = /<pre class="quoted">(.*?)<\/pre>/s.exec(
           await get(`/write?kind=${kind}&about=${name}`),
@@ -69,7 +69,7 @@ describe('a mailbox', () => {
     const pdf = '--m\nContent-Type: application/pdf\nContent-Disposition: inline; filename=a.pdf\n\n%PDF\n';
     const mixed = `Content-Type: multipart/mixed; boundary=m\n\n${html('Before')}${pdf}${html('After')}--m--\n`;
     const body = `Content-Type: multipart/alternative; boundary=x\n\n--x\n\nBefore\n--x\n${mixed}--x--\n`;
-    const page = await get(`/write?kind=forward&about=${await stage.put(mailOf('Lease', body))}`);
+    const page = await get(`/write?kind=forward&about=${await stage.put(buildMessage('Lease', body))}`);
     assert.match(page, /Subject: Lease\n\nBefore\n\nAfter<\/pre>/);
     assert.match(page, /a\.pdf/);
   });
@@ -85,7 +85,7 @@ describe('a mailbox', () => {
     const html =
       '<img src="cid:a.heic"><img src="cid:b.jpg"><img src="cid:c.jpg"><img src="data:image/png;base64,AAAA">';
     const body = `Content-Type: multipart/related; boundary=x\n\n--x\nContent-Type: text/html\n\n${html}\n${images.join('')}--x--\n`;
-    const name = await stage.put(mailOf('Photos', body));
+    const name = await stage.put(buildMessage('Photos', body));
     const names = (page: string): string[] => [...new Set(page.match(/\b[abc]\.(?:heic|jpg)|\w+ 1\.png/g))];
     assert.deepEqual(names(await get(`/letters/${name}`)), ['a.heic', 'b.jpg', 'c.jpg']);
     assert.equal(await get(`/letters/${name}/files/0`), 'photo');
@@ -103,14 +103,14 @@ describe('a mailbox', () => {
       `--x\nContent-Type: image/heic; name=${name}\nContent-ID: <1>\n\nphoto\n`;
     const html = '--x\nContent-Type: text/html\n\n<img src="cid:1">\n';
     const body = `Content-Type: multipart/related; boundary=x\n\n${html}${part('a.heic')}${part('b.heic')}--x--\n`;
-    const page = await get(`/letters/${await stage.put(mailOf('Damage', body))}`);
+    const page = await get(`/letters/${await stage.put(buildMessage('Damage', body))}`);
     for (const text of ['2 attachments', '>a.heic<', '>b.heic<']) assert.ok(page.includes(text), text);
     assert.doesNotMatch(page, /Reply all/, 'she is the only recipient');
   });
 
   it('shows HTML in a frame that runs and fetches nothing', async () => {
     const html = '<p>Hello</p><script>alert(1)</script><img src="https://example.com/a.png">';
-    const name = await stage.put(mailOf('HTML', `Content-Type: text/html\n\n${html}\n`));
+    const name = await stage.put(buildMessage('HTML', `Content-Type: text/html\n\n${html}\n`));
     const page = await get(`/letters/${name}`);
     assert.match(page, /<iframe[^>]* sandbox="allow-same-origin allow-popups/);
     assert.match(page, /Show images/);
@@ -120,9 +120,9 @@ describe('a mailbox', () => {
     assert.equal(frame.headers.get('x-frame-options'), 'SAMEORIGIN');
     const text = await frame.text();
     assert.ok(text.includes('<p>Hello</p>') && !text.includes('script'), text);
-    const asked = await stage.visitor.get(`/letters/${name}/text/0?pictures=1`);
-    assert.match(asked.headers.get('content-security-policy') ?? '', /img-src data: https:;/);
-    assert.match(await asked.text(), /src="https:\/\/example\.com\/a\.png"/);
+    const response = await stage.visitor.get(`/letters/${name}/text/0?pictures=1`);
+    assert.match(response.headers.get('content-security-policy') ?? '', /img-src data: https:;/);
+    assert.match(await response.text(), /src="https:\/\/example\.com\/a\.png"/);
   });
 
   it('gives files safe names, individually and in a ZIP', async () => {
@@ -132,10 +132,10 @@ describe('a mailbox', () => {
       'filename="a.pdf"',
     ];
     const files = [...names, 'filename="a.pdf"', `filename="${'n'.repeat(300)}.pdf"`, ''].map((name) =>
-      fileOf(name),
+      buildFilePart(name),
     );
     const name = await stage.put(
-      mailOf('Files', `Content-Type: multipart/mixed; boundary=x\n\n${files.join('')}--x--\n`),
+      buildMessage('Files', `Content-Type: multipart/mixed; boundary=x\n\n${files.join('')}--x--\n`),
     );
     const page = await get(`/letters/${name}`);
     for (const expected of ['etc_passwd', 'invoicefdp.exe', '>a.pdf<', '>a (2).pdf<'])
@@ -150,20 +150,20 @@ describe('a mailbox', () => {
   });
 
   it('offers the original message, and a PDF that only her password opens', async () => {
-    const mail = mailOf('Whole', 'Content-Type: text/plain\n\nAll of it.\n');
+    const mail = buildMessage('Whole', 'Content-Type: text/plain\n\nAll of it.\n');
     const name = await stage.put(mail);
     assert.equal(await get(`/letters/${name}/message.eml`), mail.replaceAll('\n', '\r\n'));
     const token = await stage.visitor.token(`/letters/${name}/pdf`);
     const password = 'seven green pianos';
     const differ = await stage.visitor.post(`/letters/${name}/pdf`, { token, password, again: 'other' });
     assert.equal(differ.status, 422);
-    const made = await stage.visitor.post(`/letters/${name}/pdf`, { token, password, again: password });
-    const pdf = Buffer.from(await made.arrayBuffer());
+    const response = await stage.visitor.post(`/letters/${name}/pdf`, { token, password, again: password });
+    const pdf = Buffer.from(await response.arrayBuffer());
     assert.ok(pdf.subarray(0, 5).equals(Buffer.from('%PDF-')) && pdf.includes('/Encrypt'));
   });
 
   it("deletes only after confirmation, and only with this session's form", async () => {
-    const name = await stage.put(mailOf('To be deleted', 'Content-Type: text/plain\n\nx\n'));
+    const name = await stage.put(buildMessage('To be deleted', 'Content-Type: text/plain\n\nx\n'));
     assert.match(await get(`/letters/${name}/delete`), /cannot be restored/);
     assert.equal((await stage.visitor.post('/delete', { letter: name, sure: '1' })).status, 403);
     const token = await stage.visitor.token('/inbox');
@@ -189,15 +189,15 @@ describe('a mailbox', () => {
   });
 
   it('finds messages by words in their files, with paging', async () => {
-    const rest = `Content-Type: multipart/mixed; boundary=x\n\n${fileOf('filename="Grundriss.pdf"')}--x--\n`;
-    for (let i = 0; i < 51; i += 1) await stage.put(mailOf(`Plan ${i}`, rest));
+    const rest = `Content-Type: multipart/mixed; boundary=x\n\n${buildFilePart('filename="Grundriss.pdf"')}--x--\n`;
+    for (let i = 0; i < 51; i += 1) await stage.put(buildMessage(`Plan ${i}`, rest));
     assert.match(await get('/inbox?q=GRUNDRISS+berg'), /Found: 51[\s\S]*1 \/ 2/);
     assert.match(await get('/inbox?q=nowhere'), /No message contains all of these words/);
   });
 
   it('keeps the search index for the next session, without deleted messages', async () => {
     const text = 'Content-Type: text/plain\n\nx\n';
-    await Promise.all(Array.from({ length: 200 }, (_, i) => stage.put(mailOf(`Letter ${i}`, text))));
+    await Promise.all(Array.from({ length: 200 }, (_, i) => stage.put(buildMessage(`Letter ${i}`, text))));
     assert.match(await get('/inbox?q=letter+199'), /Found: 1\b/);
     const catalogues = async (): Promise<string[]> =>
       (await stage.store.listItems(stage.mailbox))
@@ -217,16 +217,16 @@ describe('a mailbox', () => {
   });
 
   it('explains what to do about a damaged message, leaves it unread, and shows all others', async () => {
-    const mail = mailOf('Damaged', `Content-Type: text/plain\n\n${'All of it.\n'.repeat(10_000)}`);
+    const mail = buildMessage('Damaged', `Content-Type: text/plain\n\n${'All of it.\n'.repeat(10_000)}`);
     const places = [8, -20]; // Damage the box that holds its key, then its text.
     for (const place of places) {
       const name = await stage.put(mail);
       const row = (await stage.store.getItem(stage.mailbox, name)) ?? assert.fail();
       const path = stage.store.filePath(stage.mailbox, row);
-      const octets = readFileSync(path);
-      const at = (octets.length + place) % octets.length;
-      octets.writeUInt8(octets.readUInt8(at) ^ 1, at);
-      writeFileSync(path, octets);
+      const bytes = readFileSync(path);
+      const at = (bytes.length + place) % bytes.length;
+      bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at);
+      writeFileSync(path, bytes);
       const page = await get(`/letters/${name}`);
       assert.match(page, /This message is damaged[\s\S]*ask the sender to send it again/, String(place));
       assert.equal((await stage.store.getItem(stage.mailbox, name))?.readAtMs, undefined);
@@ -235,7 +235,7 @@ describe('a mailbox', () => {
   });
 
   it('opens broken, huge and unterminated messages', async () => {
-    const many = Array.from({ length: 500 }, (_, i) => fileOf(`filename="${i}.txt"`)).join('');
+    const many = Array.from({ length: 500 }, (_, i) => buildFilePart(`filename="${i}.txt"`)).join('');
     const deep = Array.from(
       { length: 60 },
       (_, i) => `Content-Type: multipart/mixed; boundary=b${i}\n\n--b${i}\n`,
@@ -248,7 +248,7 @@ describe('a mailbox', () => {
       'too deep': deep.join(''),
     };
     for (const [what, rest] of Object.entries(odd)) {
-      const name = await stage.put(mailOf(what, rest));
+      const name = await stage.put(buildMessage(what, rest));
       const answer = await stage.visitor.get(`/letters/${name}`);
       const page = await answer.text();
       assert.equal(answer.status, 200, what);

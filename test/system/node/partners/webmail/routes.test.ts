@@ -35,7 +35,7 @@ const OTHER = 'tom@elsewhere.example';
 const MESSAGE = `From: "${ODD}" <anna@example.org>\nSubject: ${ODD}\nContent-Type: text/plain; name="${ODD}.txt"\n\n${ODD}\n`;
 
 /** The routes of all servers that `start` starts in this process. */
-async function routesOf(
+async function readRoutes(
   start: () => Promise<unknown>,
 ): Promise<{ routes: Route[]; apps: FastifyInstance[] }> {
   const routes: Route[] = [];
@@ -65,14 +65,14 @@ describe('a webmail server', () => {
   const folder = storeFolder();
 
   before(async () => {
-    const frontEnd = await routesOf(async () => {
+    const frontEnd = await readRoutes(async () => {
       stage = await mailboxStage();
     });
     // This mirrors a session process, whose timers would keep the test process alive.
     mock.timers.enable({ apis: ['setTimeout'] });
     const socket = join(folder.folder, 's');
     const start = { socket, key: 'k', isPdfMailbox: false, shared: { url: 'https://mail.example.org/' } };
-    const own = await routesOf(() =>
+    const own = await readRoutes(() =>
       serveSession(
         start as never,
         portClient<SessionPort>(SESSION_METHODS, () => assert.fail('asked')),
@@ -105,7 +105,7 @@ describe('a webmail server', () => {
   });
 
   /** The complete state of the mailbox, including its content. */
-  async function stand(): Promise<unknown> {
+  async function snapshotStore(): Promise<unknown> {
     const { store, mailbox, notes } = stage;
     const items = await store.listItems(mailbox);
     const files = items.map((row) => readFileSync(store.filePath(mailbox, row)).toString('base64'));
@@ -117,7 +117,7 @@ describe('a webmail server', () => {
     };
   }
 
-  const placeOf = (url: string): string =>
+  const fillRouteParams = (url: string): string =>
     url
       .replace(/:colour\([^)]*\)/, '123456')
       .replace(':name', messageName)
@@ -128,7 +128,7 @@ describe('a webmail server', () => {
       .replace('*', '');
 
   /** Form bodies that refer to the mailbox in every possible way. */
-  function bodiesOf(token: string): (URLSearchParams | FormData)[] {
+  function buildBodies(token: string): (URLSearchParams | FormData)[] {
     const id = String(1);
     const defaultFields = {
       token,
@@ -147,21 +147,25 @@ describe('a webmail server', () => {
     return [new URLSearchParams({ ...defaultFields, ...typed }), form];
   }
 
-  async function askAll(
+  async function requestAllRoutes(
     askOne: (place: string, init: RequestInit) => Promise<Response>,
     token: () => Promise<string>,
   ): Promise<void> {
-    const before = await stand();
+    const before = await snapshotStore();
     for (const { method, url } of routes) {
       const own = await token();
-      const bodies = method === 'POST' ? bodiesOf(own) : [undefined];
+      const bodies = method === 'POST' ? buildBodies(own) : [undefined];
       for (const body of bodies) {
-        const answer = await askOne(placeOf(url), { method, redirect: 'manual', ...(body && { body }) });
+        const answer = await askOne(fillRouteParams(url), {
+          method,
+          redirect: 'manual',
+          ...(body && { body }),
+        });
         const text = [...answer.headers, await answer.text()].join('\n');
         assert.notEqual(answer.status, 500, `${method} ${url}`);
         assert.ok(!text.includes(ODD), `${method} ${url}: ${text}`);
       }
-      assert.deepEqual(await stand(), before, `${method} ${url}`);
+      assert.deepEqual(await snapshotStore(), before, `${method} ${url}`);
     }
   }
 
@@ -173,7 +177,7 @@ describe('a webmail server', () => {
 
   it('reveals nothing to an anonymous client or an administrator', async () => {
     for (const cookie of ['', `sealgate=${'o'.repeat(43)}; sealgate-mailbox=${'o'.repeat(43)}`])
-      await askAll(
+      await requestAllRoutes(
         (place, init) => fetch(new URL(place, stage.url), { ...init, headers: { cookie } }),
         async () => 'none',
       );
@@ -181,12 +185,12 @@ describe('a webmail server', () => {
 
   it('reveals nothing to another external user', async () => {
     let other: Visitor = await stage.signIn(OTHER);
-    const again = async (): Promise<string> => {
+    const refreshToken = async (): Promise<string> => {
       // Some routes end a session.
       if (!(await (await other.get('/account')).text()).includes(OTHER)) other = await stage.signIn(OTHER);
       return other.token('/account');
     };
-    await askAll((place, init) => other.get(place, init), again);
+    await requestAllRoutes((place, init) => other.get(place, init), refreshToken);
   });
 
   it('opens a session once and for one address, however its path is spelled', async () => {
@@ -212,7 +216,7 @@ describe('a webmail server', () => {
 
   it('serves a session only to a client with its key, even on the same machine', async () => {
     for (const { method, url } of routes) {
-      const { statusCode } = await session.inject({ method: method as 'GET', url: placeOf(url) });
+      const { statusCode } = await session.inject({ method: method as 'GET', url: fillRouteParams(url) });
       assert.equal(statusCode, 403, `${method} ${url}`);
     }
   });
@@ -220,7 +224,7 @@ describe('a webmail server', () => {
   it('serves only gateways on the gateway port', async () => {
     let server = await testServer();
     await server.remove();
-    const link = await routesOf(async () => {
+    const link = await readRoutes(async () => {
       server = await testServer();
     });
     const { certificate, key } = await createTlsIdentity('stranger', Date.now());
@@ -228,13 +232,13 @@ describe('a webmail server', () => {
       for (const shown of [{}, { cert: certificate, key }])
         for (const { method, url } of link.routes) {
           const agent = new Agent({ ...shown, rejectUnauthorized: false });
-          const path = placeOf(url);
+          const path = fillRouteParams(url);
           const status = await new Promise((resolve, reject) => {
-            const asked = ask({ agent, host: '127.0.0.1', port: server.port, method, path }, (answer) => {
+            const outgoing = ask({ agent, host: '127.0.0.1', port: server.port, method, path }, (answer) => {
               answer.resume();
               resolve(answer.statusCode);
             });
-            asked.once('error', reject).end();
+            outgoing.once('error', reject).end();
           });
           agent.destroy();
           assert.equal(status, url === '/pair' ? 400 : 403, `${method} ${url}`);

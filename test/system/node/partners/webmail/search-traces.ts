@@ -11,12 +11,12 @@ const AROUND_BYTES = 60;
 
 /** A process followed by all its descendants. */
 export function withChildren(pid: number): number[] {
-  const children = readdirSync('/proc').filter((name) => /^\d+$/.test(name) && parentOf(name) === pid);
+  const children = readdirSync('/proc').filter((name) => /^\d+$/.test(name) && readParent(name) === pid);
   return [pid, ...children.flatMap((child) => withChildren(Number(child)))];
 }
 
 /** 0 if the process has exited. */
-function parentOf(pid: string): number {
+function readParent(pid: string): number {
   try {
     return Number(/^PPid:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
   } catch {
@@ -25,7 +25,7 @@ function parentOf(pid: string): number {
 }
 
 /** The process's arguments; empty if it has exited. */
-export function commandOf(pid: number): string[] {
+export function readCommand(pid: number): string[] {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
   } catch {
@@ -34,7 +34,7 @@ export function commandOf(pid: number): string[] {
 }
 
 /** A word's base64 form depends on its alignment, and its first and last characters depend on the neighbouring bytes. */
-function formsOf(word: string): Buffer[] {
+function listEncodings(word: string): Buffer[] {
   const plain = Buffer.from(word);
   const encoded = [0, 1, 2].map((before) => {
     const text = Buffer.concat([Buffer.alloc(before), plain]).toString('base64');
@@ -44,12 +44,12 @@ function formsOf(word: string): Buffer[] {
 }
 
 /** Each word that is found, with its context. */
-export function tracesIn(octets: Buffer, words: readonly string[]): string[] {
+export function tracesIn(bytes: Buffer, words: readonly string[]): string[] {
   return words.flatMap((word) =>
-    formsOf(word).flatMap((form) => {
-      const at = octets.indexOf(form);
+    listEncodings(word).flatMap((form) => {
+      const at = bytes.indexOf(form);
       if (at < 0) return [];
-      const around = octets.subarray(Math.max(0, at - AROUND_BYTES), at + form.length + AROUND_BYTES);
+      const around = bytes.subarray(Math.max(0, at - AROUND_BYTES), at + form.length + AROUND_BYTES);
       return [`${word}: ${around.toString('latin1').replace(/[^ -~]/g, '.')}`];
     }),
   );

@@ -29,11 +29,11 @@ describe('signing in to webmail', () => {
 
   it('leads to the linked message, even if the browser initially withholds the cookie', async () => {
     const name = await stage.put('From: anna@example.org\nSubject: Clause seven\n\nNew.\n');
-    const asked = (headers: Record<string, string>): Promise<Response> =>
+    const requestMessage = (headers: Record<string, string>): Promise<Response> =>
       fetch(`${stage.url}/letters/${name}`, { ...cookieless, headers });
-    const first = await (await asked({ 'sec-fetch-site': 'cross-site' })).text();
+    const first = await (await requestMessage({ 'sec-fetch-site': 'cross-site' })).text();
     assert.match(first, /<meta http-equiv="refresh" content="0; url=\.\.\/letters\/m\.1\?again">/);
-    const second = await (await asked({ 'sec-fetch-site': 'same-origin' })).text();
+    const second = await (await requestMessage({ 'sec-fetch-site': 'same-origin' })).text();
     assert.ok(second.includes(`name="next" value="letters/${name}"`), second);
     const visitor = visitorAt(stage.url);
     const form = { address: ` ${ADDRESS.toUpperCase()} `, password: PASSWORD, next: `letters/${name}` };
@@ -157,8 +157,8 @@ describe('signing in to webmail', () => {
     const setUp = await (await visitor.get('/account/app')).text();
     const secret = (/<code>([A-Z2-7 ]+)<\/code>/.exec(setUp)?.[1] ?? '').replaceAll(' ', '');
     const step = Math.floor((Date.now() + CLOCK_LATE_MS) / STEP_MS);
-    const shown = await (await visitor.post('/account/app', { token, code: totpCode(secret, step) })).text();
-    const [recovery = ''] = [...shown.matchAll(/<code>([0-9a-z-]{34})<\/code>/g)].map(
+    const html = await (await visitor.post('/account/app', { token, code: totpCode(secret, step) })).text();
+    const [recovery = ''] = [...html.matchAll(/<code>([0-9a-z-]{34})<\/code>/g)].map(
       ([, code]) => code ?? '',
     );
     const repeated = await visitor.post('/account/app', { token, code: totpCode(secret, step) });

@@ -26,7 +26,7 @@ import {
   testCourier,
 } from '#test/support/node/partners/webmail/link-stage.ts';
 import { mailboxRecord } from '#test/support/node/partners/webmail/store-folder.ts';
-import { commandOf, tracesIn, tracesInFolder, tracesInMemory, withChildren } from './search-traces.ts';
+import { readCommand, tracesIn, tracesInFolder, tracesInMemory, withChildren } from './search-traces.ts';
 
 const SOON_MS = 90_000;
 /** One marker occurs in all content, and the other in her passwords. */
@@ -119,15 +119,15 @@ it('a webmail server keeps nothing readable of a user who has signed out', async
   assert.equal((await visitor.post(answer.action, answer.form)).status, 303);
 
   const all = withChildren(process.pid).slice(1);
-  const own = all.find((pid) => commandOf(pid).includes('webmail')) ?? assert.fail('no webmail process');
+  const own = all.find((pid) => readCommand(pid).includes('webmail')) ?? assert.fail('no webmail process');
   assert.deepEqual(tracesInMemory(own, WORDS), [], 'while she is there');
   const holders = withChildren(own).filter((pid) => tracesInMemory(pid, WORDS).length > 0);
   assert.ok(holders.length >= 2, 'her session and the process for browsers have it meanwhile');
   assert.equal((await visitor.post('/sign-out', { token: await visitor.token('/account') })).status, 303);
-  const areOver = (): boolean => holders.every((pid) => commandOf(pid).join('') === '');
-  await until(areOver, SOON_MS, () => holders.map((pid) => commandOf(pid).at(-2)).join('\n'));
+  const areOver = (): boolean => holders.every((pid) => readCommand(pid).join('') === '');
+  await until(areOver, SOON_MS, () => holders.map((pid) => readCommand(pid).at(-2)).join('\n'));
   for (const pid of withChildren(own))
-    assert.deepEqual(tracesInMemory(pid, WORDS), [], commandOf(pid).slice(-2).join(' '));
+    assert.deepEqual(tracesInMemory(pid, WORDS), [], readCommand(pid).slice(-2).join(' '));
   assert.deepEqual(tracesInFolder(server.folder, WORDS), []);
   assert.deepEqual(tracesIn(Buffer.from(server.output()), WORDS), []);
 });

@@ -16,7 +16,7 @@ const facts = {
   digest: 'd1',
   by: 'operator/anna',
 } as const;
-const asked: ApprovalEvent = { type: 'ApprovalAsked', ...facts, until: REQUEST_LIFETIME_MS + 1, at: 1 };
+const requested: ApprovalEvent = { type: 'ApprovalAsked', ...facts, until: REQUEST_LIFETIME_MS + 1, at: 1 };
 const approved: ApprovalEvent = { type: 'ApprovalGiven', by: 'operator/otto', at: 2 };
 const used: ApprovalEvent = { type: 'ApprovalUsed', by: 'operator/anna', at: 3 };
 const declined: ApprovalEvent = { type: 'ApprovalDeclined', by: 'operator/otto', at: 3 };
@@ -28,40 +28,40 @@ describe('an approval request', () => {
   it('is recorded with its expiry time', () => {
     given()
       .when({ type: 'RequestApproval', ...facts, at: 1 })
-      .records(asked);
-    given(asked)
+      .records(requested);
+    given(requested)
       .when({ type: 'RequestApproval', ...facts, at: 2 })
       .refuses('already-exists');
   });
 
   it('is approved once, by another operator who has the permission', () => {
-    given(asked)
+    given(requested)
       .when(approve('operator/otto', ['export-private-key']))
       .records(approved);
-    given(asked).when(approve('operator/otto', APPROVABLE_ACTIONS)).records(approved);
-    given(asked, approved)
+    given(requested).when(approve('operator/otto', APPROVABLE_ACTIONS)).records(approved);
+    given(requested, approved)
       .when(approve('operator/otto', ['export-private-key']))
       .recordsNothing();
-    given(asked)
+    given(requested)
       .when(approve('operator/otto', ['publish-rules']))
       .refuses('wrong-role');
   });
 
   it('is never approved by the requester or by an anonymous caller', () => {
-    given(asked).when(approve('operator/anna', APPROVABLE_ACTIONS)).refuses('own-request');
-    given(asked).when(approve('cli', APPROVABLE_ACTIONS)).refuses('not-a-person');
+    given(requested).when(approve('operator/anna', APPROVABLE_ACTIONS)).refuses('own-request');
+    given(requested).when(approve('cli', APPROVABLE_ACTIONS)).refuses('not-a-person');
   });
 
   it('can be used once, by the requester, for the requested action', () => {
-    given(asked).when(use).refuses('not-approved');
-    given(asked, approved).when(use).records(used);
-    given(asked, approved)
+    given(requested).when(use).refuses('not-approved');
+    given(requested, approved).when(use).records(used);
+    given(requested, approved)
       .when({ ...use, by: 'operator/otto' })
       .refuses('not-approved');
-    given(asked, approved)
+    given(requested, approved)
       .when({ ...use, digest: 'd2' })
       .refuses('approved-something-else');
-    given(asked, approved, used).when(use).refuses('request-ended');
+    given(requested, approved, used).when(use).refuses('request-ended');
   });
 
   it('can be declined until it is used, also by the requester', () => {
@@ -71,29 +71,29 @@ describe('an approval request', () => {
       permittedActions: ['export-private-key'],
       at: 3,
     } as const;
-    given(asked).when(decline).records(declined);
-    given(asked, approved).when(decline).records(declined);
-    given(asked)
+    given(requested).when(decline).records(declined);
+    given(requested, approved).when(decline).records(declined);
+    given(requested)
       .when({ ...decline, by: 'operator/anna', permittedActions: [] })
       .records({ ...declined, by: 'operator/anna' });
-    given(asked)
+    given(requested)
       .when({ ...decline, permittedActions: ['publish-rules'] })
       .refuses('wrong-role');
-    given(asked, declined)
+    given(requested, declined)
       .when(approve('operator/otto', ['export-private-key']))
       .refuses('request-ended');
-    given(asked, approved, used).when(decline).refuses('request-ended');
+    given(requested, approved, used).when(decline).refuses('request-ended');
   });
 
   it('expires, whether approved or not', () => {
     const late = REQUEST_LIFETIME_MS + 1;
-    given(asked)
+    given(requested)
       .when(approve('operator/otto', ['export-private-key'], late))
       .refuses('request-ended');
-    given(asked, approved)
+    given(requested, approved)
       .when({ ...use, at: late })
       .refuses('request-ended');
-    given(asked, approved)
+    given(requested, approved)
       .when({ ...use, at: late - 1 })
       .records({ ...used, at: late - 1 });
   });

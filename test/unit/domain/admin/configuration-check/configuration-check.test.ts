@@ -126,10 +126,10 @@ describe('a method that cannot work', () => {
   });
 
   it('includes PDF and webmail for incoming mail', () => {
-    const incoming = (method: string) =>
+    const incomingRuleSet = (method: string) =>
       ruleSet(rule([encrypt([method])], { when: { direction: 'incoming' } }));
-    assert.deepEqual(codes(incoming('pdf')), ['method-not-incoming']);
-    assert.deepEqual(codes(incoming('smime')), []);
+    assert.deepEqual(codes(incomingRuleSet('pdf')), ['method-not-incoming']);
+    assert.deepEqual(codes(incomingRuleSet('smime')), []);
   });
 });
 
@@ -207,14 +207,14 @@ describe('a link', () => {
   });
 
   it('needs a server that answers it, on an intranet too', () => {
-    const served = (problem: ServerProblem, webmailUrl = WORKING.webmailUrl) =>
+    const codesForProblem = (problem: ServerProblem, webmailUrl = WORKING.webmailUrl) =>
       codes(WEBMAIL, { webmailUrl, findServerProblems: () => [problem] });
-    assert.deepEqual(served('loopback'), ['link-not-served loopback']);
-    assert.deepEqual(served('webmailUrl'), ['link-not-served webmailUrl']);
-    assert.deepEqual(served('otherPort'), ['link-not-public otherPort']);
-    assert.deepEqual(served('untrusted'), ['link-not-public untrusted']);
-    assert.deepEqual(served('untrusted', 'https://mail.lan'), ['link-not-public internal']);
-    assert.deepEqual(served('noCertificate', 'https://mail.lan'), [
+    assert.deepEqual(codesForProblem('loopback'), ['link-not-served loopback']);
+    assert.deepEqual(codesForProblem('webmailUrl'), ['link-not-served webmailUrl']);
+    assert.deepEqual(codesForProblem('otherPort'), ['link-not-public otherPort']);
+    assert.deepEqual(codesForProblem('untrusted'), ['link-not-public untrusted']);
+    assert.deepEqual(codesForProblem('untrusted', 'https://mail.lan'), ['link-not-public internal']);
+    assert.deepEqual(codesForProblem('noCertificate', 'https://mail.lan'), [
       'link-not-public internal',
       'link-not-served noCertificate',
     ]);

@@ -5,7 +5,7 @@ import * as fc from 'fast-check';
 import { parseAddressList, parseFrom } from '#domain/formats/address/address-list.ts';
 import { cpuMs } from '#test/support/cpu-clock.ts';
 
-const from = (...values: string[]) => parseFrom(values.map((value) => ({ key: 'from', value })));
+const parseFromValues = (...values: string[]) => parseFrom(values.map((value) => ({ key: 'from', value })));
 const list = (value: string): string[] => {
   const result = parseAddressList(value);
   assert.ok(result.ok, `${value}: ${result.ok ? '' : result.reason}`);
@@ -30,14 +30,14 @@ describe('the From address', () => {
       ['Jö <jo@example.com>', 'jo@example.com', 'Jö'],
     ];
     for (const [value, address, name] of cases) {
-      const result = from(value);
+      const result = parseFromValues(value);
       assert.ok(result.ok, `${value}: ${result.ok ? '' : `${result.reason} ${result.addressError}`}`);
       assert.deepEqual(result.address.text, address, value);
       assert.deepEqual(result.name, name, value);
     }
   });
   it('is rejected with a code if there is none or more than one', () => {
-    assert.deepEqual(from(), { ok: false, reason: 'from-missing', addressError: null });
+    assert.deepEqual(parseFromValues(), { ok: false, reason: 'from-missing', addressError: null });
     const cases: [string[], string][] = [
       [['jo@example.com', 'jo@example.com'], 'from-several-fields'],
       [['jo@example.com, jim@example.com'], 'from-several-addresses'],
@@ -62,7 +62,7 @@ describe('the From address', () => {
       [['Jo <jo@example.com>;'], 'from-malformed'],
     ];
     for (const [values, reason] of cases) {
-      const result = from(...values);
+      const result = parseFromValues(...values);
       assert.ok(!result.ok, `${values} accepted`);
       assert.equal(result.reason, reason, String(values));
     }

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { addressKey, canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
 
-const accepted = (text: string): string => {
+const parseValid = (text: string): string => {
   const result = parseMailbox(text);
   assert.ok(result.ok, `${JSON.stringify(text)} refused: ${result.ok ? '' : result.reason}`);
   assert.equal(result.address.text, `${result.address.local}@${result.address.domain}`);
@@ -18,22 +18,25 @@ const refusal = (text: string): string => {
 
 describe('an address', () => {
   it('is canonical: domain in lower case as A-labels, local part as written', () => {
-    assert.equal(accepted('Jo.Doe+tag@Example.COM'), 'Jo.Doe+tag@example.com');
-    assert.equal(accepted('jo@MÜNCHEN.example'), 'jo@xn--mnchen-3ya.example');
-    assert.equal(accepted('jo@xn--mnchen-3ya.example'), 'jo@xn--mnchen-3ya.example');
-    assert.equal(accepted('jö@example.com'), 'jö@example.com');
-    assert.equal(accepted('SRS0=abc=x=example.org=jo@example.com'), 'SRS0=abc=x=example.org=jo@example.com');
-    assert.equal(accepted('jo@localhost'), 'jo@localhost');
+    assert.equal(parseValid('Jo.Doe+tag@Example.COM'), 'Jo.Doe+tag@example.com');
+    assert.equal(parseValid('jo@MÜNCHEN.example'), 'jo@xn--mnchen-3ya.example');
+    assert.equal(parseValid('jo@xn--mnchen-3ya.example'), 'jo@xn--mnchen-3ya.example');
+    assert.equal(parseValid('jö@example.com'), 'jö@example.com');
+    assert.equal(
+      parseValid('SRS0=abc=x=example.org=jo@example.com'),
+      'SRS0=abc=x=example.org=jo@example.com',
+    );
+    assert.equal(parseValid('jo@localhost'), 'jo@localhost');
   });
   it('loses unnecessary quotes', () => {
-    assert.equal(accepted('"jo.doe"@example.com'), 'jo.doe@example.com');
-    assert.equal(accepted('"j\\o"@example.com'), 'jo@example.com');
-    assert.equal(accepted('"jo doe"@example.com'), '"jo doe"@example.com');
-    assert.equal(accepted('"a\\"b"@example.com'), '"a\\"b"@example.com');
+    assert.equal(parseValid('"jo.doe"@example.com'), 'jo.doe@example.com');
+    assert.equal(parseValid('"j\\o"@example.com'), 'jo@example.com');
+    assert.equal(parseValid('"jo doe"@example.com'), '"jo doe"@example.com');
+    assert.equal(parseValid('"a\\"b"@example.com'), '"a\\"b"@example.com');
   });
   it('may have an address literal (RFC 5321 §4.1.3)', () => {
-    assert.equal(accepted('jo@[192.0.2.1]'), 'jo@[192.0.2.1]');
-    assert.equal(accepted('jo@[IPv6:2001:DB8:0::1]'), 'jo@[IPv6:2001:db8::1]');
+    assert.equal(parseValid('jo@[192.0.2.1]'), 'jo@[192.0.2.1]');
+    assert.equal(parseValid('jo@[IPv6:2001:DB8:0::1]'), 'jo@[IPv6:2001:db8::1]');
     for (const domain of ['[192.0.2.256]', '[192.0.2.01]', '[IPv6:zz]', '[tag:x]', '[1.2.3]']) {
       assert.equal(refusal(`jo@${domain}`), 'domain-syntax');
     }

@@ -15,20 +15,20 @@ import {
   joinBytes,
   joinText,
   mail,
-  parsed,
+  parseEntity,
 } from '#test/support/domain/formats/mime/fixture.ts';
 
 /** The part as it would be signed. */
-function prepared(bytes: Buffer, purpose: 'smime' | 'openpgp' = 'smime') {
+function prepare(bytes: Buffer, purpose: 'smime' | 'openpgp' = 'smime') {
   const octets = toOctets(bytes);
-  const root = parsed(octets);
+  const root = parseEntity(octets);
   const body = prepareForSigning(octets, root, purpose);
   assert.equal(body.sizeBytes(), joinBytes(body.body()).length);
   return { ...body, part: joinBytes(entityChunks(contentFields(root, body.encoding), body.body())) };
 }
 
 /** Types and decoded content of all leaves. */
-function contents(bytes: Buffer, entity: MimeEntity = parsed(bytes)): unknown[] {
+function contents(bytes: Buffer, entity: MimeEntity = parseEntity(bytes)): unknown[] {
   return [...walkEntities(entity)]
     .filter((e) => e.children.length === 0)
     .map((e) => [
@@ -49,7 +49,7 @@ describe('a body prepared for signing', () => {
       'encrypted-smime.eml',
     ]) {
       const bytes = fixture(name);
-      const root = parsed(bytes);
+      const root = parseEntity(bytes);
       const body = prepareForSigning(toOctets(bytes), root, 'smime');
       assert.ok(body.unchanged && body.sevenBit && body.encoding === null, name);
       assert.deepEqual(joinBytes(body.body()), bytes.subarray(root.bodyStart, root.end), name);
@@ -57,7 +57,7 @@ describe('a body prepared for signing', () => {
   });
   it('converts 8bit text to quoted-printable, and preserves every byte', () => {
     const bytes = fixture('utf8-8bit.eml');
-    const { encoding, sevenBit, part } = prepared(bytes);
+    const { encoding, sevenBit, part } = prepare(bytes);
     assert.equal(encoding, 'quoted-printable');
     assert.equal(sevenBit, true);
     assert.ok(part.includes('Content-Transfer-Encoding: quoted-printable\r\n') && !part.includes('8bit'));
@@ -68,60 +68,60 @@ describe('a body prepared for signing', () => {
     const greek = mail(
       `Content-Type: text/plain; charset=utf-8\nContent-Transfer-Encoding: 8bit\n\n${'Καλημέρα '.repeat(9)}\n`,
     );
-    assert.equal(prepared(greek).encoding, 'base64');
+    assert.equal(prepare(greek).encoding, 'base64');
     const binary = Buffer.concat([
       mail('Content-Type: application/octet-stream\nContent-Transfer-Encoding: binary\n\n'),
       Buffer.from([0, 10, 13, 255, 10]),
     ]);
-    const { part, encoding } = prepared(binary);
+    const { part, encoding } = prepare(binary);
     assert.equal(encoding, 'base64');
     assert.deepEqual(contents(part), contents(binary));
     const utf16 = Buffer.concat([
       mail('Content-Type: text/plain; charset=utf-16\nContent-Transfer-Encoding: binary\n\n'),
       Buffer.from('a\nb', 'utf16le'),
     ]);
-    assert.deepEqual(contents(prepared(utf16).part), contents(utf16));
+    assert.deepEqual(contents(prepare(utf16).part), contents(utf16));
   });
   it('converts bare line endings in text to CRLF, and encodes lines longer than 998', () => {
-    assert.equal(joinText(prepared(Buffer.from('A: b\n\none\ntwo\r\n')).body()), 'one\r\ntwo\r\n');
-    const long = prepared(mail(`Content-Type: text/html\n\n${'x'.repeat(2_000)}\n`));
+    assert.equal(joinText(prepare(Buffer.from('A: b\n\none\ntwo\r\n')).body()), 'one\r\ntwo\r\n');
+    const long = prepare(mail(`Content-Type: text/html\n\n${'x'.repeat(2_000)}\n`));
     assert.equal(long.encoding, 'quoted-printable');
     assert.ok(isSevenBit(inspectForTransport([long.part])));
   });
   it('encodes trailing white space for OpenPGP only (RFC 3156 §5)', () => {
     const bytes = fixture('plain-7bit.eml');
-    assert.equal(prepared(bytes).unchanged, true);
-    const pgp = prepared(bytes, 'openpgp');
+    assert.equal(prepare(bytes).unchanged, true);
+    const pgp = prepare(bytes, 'openpgp');
     assert.equal(pgp.encoding, 'quoted-printable');
     assert.doesNotMatch(pgp.part.toString(), /[ \t]\r\n/);
     assert.deepEqual(contents(pgp.part), contents(bytes));
   });
   it('descends into attached messages, but not into signed or encrypted parts', () => {
-    const forward = prepared(fixture('nested-forward.eml'));
+    const forward = prepare(fixture('nested-forward.eml'));
     assert.ok(forward.sevenBit && !forward.unchanged);
     assert.deepEqual(contents(forward.part), contents(fixture('nested-forward.eml')));
-    const signed = prepared(fixture('signed-smime.eml'));
+    const signed = prepare(fixture('signed-smime.eml'));
     assert.equal(signed.unchanged, true);
     assert.equal(signed.sevenBit, false);
   });
   it('escapes 8bit preambles and epilogues in place, and re-encodes 8bit file names', () => {
-    const preamble = prepared(fixture('preamble-8bit.eml'));
+    const preamble = prepare(fixture('preamble-8bit.eml'));
     assert.ok(preamble.sevenBit && isSevenBit(inspectForTransport([preamble.part])));
     assert.match(preamble.part.toString(), /Programme.*\r\n--.*--\r\n.*Nachwort/s);
     assert.deepEqual(contents(preamble.part), contents(fixture('preamble-8bit.eml')));
-    const names = prepared(fixture('raw-utf8-names.eml'));
+    const names = prepare(fixture('raw-utf8-names.eml'));
     assert.ok(names.sevenBit && isSevenBit(inspectForTransport([names.part])));
-    assert.equal(parsed(names.part).children[1]?.contentType.parameters.get('name'), 'Übersicht.pdf');
+    assert.equal(parseEntity(names.part).children[1]?.contentType.parameters.get('name'), 'Übersicht.pdf');
   });
   it('is the same however the message is chunked, and however often it is read', () => {
     for (const name of fixtureNames) {
       const bytes = fixture(name);
       const octets = inChunks(bytes, 50);
-      const body = prepareForSigning(octets, parsed(octets), 'smime');
+      const body = prepareForSigning(octets, parseEntity(octets), 'smime');
       const once = joinBytes(body.body());
       assert.deepEqual(joinBytes(body.body()), once, name);
       assert.deepEqual(
-        joinBytes(prepareForSigning(toOctets(bytes), parsed(bytes), 'smime').body()),
+        joinBytes(prepareForSigning(toOctets(bytes), parseEntity(bytes), 'smime').body()),
         once,
         name,
       );
@@ -137,15 +137,16 @@ describe('a body prepared for signing', () => {
       .map((l) => Buffer.from(l.flat().join('')));
     await fc.assert(
       fc.property(mails, fc.constantFrom<'smime' | 'openpgp'>('smime', 'openpgp'), (bytes, purpose) => {
-        const { part, sevenBit, unchanged } = prepared(bytes, purpose);
-        const root = parsed(bytes);
-        if (sevenBit) assert.ok(isSevenBit(inspectForTransport([part.subarray(parsed(part).bodyStart)])));
+        const { part, sevenBit, unchanged } = prepare(bytes, purpose);
+        const root = parseEntity(bytes);
+        if (sevenBit)
+          assert.ok(isSevenBit(inspectForTransport([part.subarray(parseEntity(part).bodyStart)])));
         if (unchanged)
           assert.deepEqual(
             part.subarray(part.length - (root.end - root.bodyStart)),
             bytes.subarray(root.bodyStart, root.end),
           );
-        const again = prepared(part, purpose);
+        const again = prepare(part, purpose);
         if (sevenBit) assert.ok(again.sevenBit);
       }),
       { seed: 8551, numRuns: 4_000 },
@@ -161,7 +162,7 @@ describe('a base64 file prepared for signing', () => {
   };
   for (const [fault, [label, footer]] of Object.entries(cases)) {
     it(`keeps its content if it ${fault}`, () => {
-      const { part } = prepared(
+      const { part } = prepare(
         mail(
           `Content-Type: application/pdf\nContent-Transfer-Encoding: ${label}\n\n${btoa(content)}\n${footer}`,
         ),

@@ -11,9 +11,15 @@ import {
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { messageFields } from '#domain/formats/mime/split-header.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
-import { fixture, joinBytes, joinText, mail, parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import {
+  fixture,
+  joinBytes,
+  joinText,
+  mail,
+  parseEntity,
+} from '#test/support/domain/formats/mime/fixture.ts';
 
-const outer = messageFields(parsed(fixture('outlook-mixed.eml')));
+const outer = messageFields(parseEntity(fixture('outlook-mixed.eml')));
 const signed = mail('Content-Type: text/plain\n\nsigned text\n');
 
 describe('a new structure', () => {
@@ -26,7 +32,7 @@ describe('a new structure', () => {
       const bytes = joinBytes(
         multipartSigned(outer, { protocol, micalg: 'sha-256', boundary: 'b 1' }, [signed], signature),
       );
-      const root = parsed(bytes);
+      const root = parseEntity(bytes);
       assert.deepEqual(root.defects, []);
       assert.deepEqual(
         [...root.contentType.parameters],
@@ -43,7 +49,7 @@ describe('a new structure', () => {
   it("application/pkcs7-mime holds the content in base64, with the message's header fields outside", () => {
     const der = Buffer.alloc(5_000, 7);
     const bytes = joinBytes(pkcs7Mime(outer, 'enveloped-data', [der]));
-    const root = parsed(bytes);
+    const root = parseEntity(bytes);
     assert.equal(root.contentType.value, 'application/pkcs7-mime');
     assert.equal(root.contentType.parameters.get('smime-type'), 'enveloped-data');
     assert.deepEqual(joinBytes(decodedBody(toOctets(bytes), root)), der);
@@ -53,7 +59,7 @@ describe('a new structure', () => {
   });
   it('multipart/encrypted has the two parts of RFC 3156 §4', () => {
     const bytes = joinBytes(pgpEncrypted(outer, 'xyz', [Buffer.from('-----BEGIN PGP MESSAGE-----\r\n')]));
-    const root = parsed(bytes);
+    const root = parseEntity(bytes);
     assert.deepEqual(
       root.children.map((c) => c.contentType.value),
       ['application/pgp-encrypted', 'application/octet-stream'],
@@ -62,7 +68,7 @@ describe('a new structure', () => {
   });
   it('adds a missing MIME-Version, and a missing line ending after the last field', () => {
     assert.equal(
-      Buffer.from(messageFields(parsed(Buffer.from('From: a@b.example')))).toString(),
+      Buffer.from(messageFields(parseEntity(Buffer.from('From: a@b.example')))).toString(),
       'From: a@b.example\r\nMIME-Version: 1.0\r\n',
     );
   });

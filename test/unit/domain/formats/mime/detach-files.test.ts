@@ -17,16 +17,16 @@ function multipart(type: string, ...parts: readonly string[]): string {
 }
 
 /** Returns the names of the detachable files, and the message without those in `out`. */
-function without(mail: string, ...out: readonly string[]): { loose: string[]; rest: string } {
+function detach(mail: string, ...out: readonly string[]): { loose: string[]; rest: string } {
   const octets = toOctets(Buffer.from(mail));
   const parsed = parseMime(octets);
   assert.ok(parsed.kind === 'continue');
   const loose = findDetachableFiles(parsed.value);
   const files = new Set(loose.filter((part) => out.includes(getFileName(part))));
-  const made = detachFiles(octets, parsed.value, files);
+  const detached = detachFiles(octets, parsed.value, files);
   return {
     loose: loose.map(getFileName).filter((name) => name !== ''),
-    rest: Buffer.concat([...made.octets.chunks()]).toString(),
+    rest: Buffer.concat([...detached.octets.chunks()]).toString(),
   };
 }
 
@@ -34,21 +34,21 @@ describe('a file in a message', () => {
   it('is removed with its delimiter, and all other bytes are unchanged', () => {
     const mail = multipart('multipart/mixed', TEXT, file('a.cer'), file('b.pdf'), file('c.cer'));
     const boundary = /boundary=(\w+)/.exec(mail)?.[1];
-    const { rest } = without(mail, 'a.cer', 'c.cer');
+    const { rest } = detach(mail, 'a.cer', 'c.cer');
     const expected = multipart('multipart/mixed', TEXT, file('b.pdf')).replaceAll(/\bb\d+\b/g, `${boundary}`);
     assert.equal(rest, expected);
-    assert.equal(without(mail).rest, mail);
+    assert.equal(detach(mail).rest, mail);
   });
 
   it('stays if it is in a signed part or an attached message, or if nothing would be left', () => {
     const inner = multipart('multipart/mixed', TEXT, file('a.cer'));
     const signed = multipart('multipart/signed', inner, file('smime.p7s'));
-    assert.deepEqual(without(signed).loose, []);
-    assert.deepEqual(without(multipart('multipart/mixed', signed, TEXT)).loose, []);
+    assert.deepEqual(detach(signed).loose, []);
+    assert.deepEqual(detach(multipart('multipart/mixed', signed, TEXT)).loose, []);
     const attached = `Content-Type: message/rfc822\r\n\r\nFrom: a@x.example\r\n${inner}`;
-    assert.deepEqual(without(multipart('multipart/mixed', TEXT, attached)).loose, []);
+    assert.deepEqual(detach(multipart('multipart/mixed', TEXT, attached)).loose, []);
     const alone = multipart('multipart/mixed', file('a.cer'));
-    assert.equal(without(alone, 'a.cer').rest, alone);
+    assert.equal(detach(alone, 'a.cer').rest, alone);
   });
 
   it("gets a name that cannot be mistaken for the gateway's own text", () => {
@@ -61,6 +61,6 @@ describe('a file in a message', () => {
 
   it('stays if its detached signature is next to it', () => {
     const mail = multipart('multipart/mixed', TEXT, file('a.asc'), file('a.asc.sig'));
-    assert.deepEqual(without(mail).loose, ['a.asc.sig']);
+    assert.deepEqual(detach(mail).loose, ['a.asc.sig']);
   });
 });

@@ -51,8 +51,8 @@ describe('findings', () => {
   it('include any single octet, wherever it stands among plain lines', () => {
     const plain = Buffer.from('From: a line\r\nof some length, and\r\n\r\nmore\r\n');
     for (let at = 0; at < plain.length; at++) {
-      for (let octet = 0; octet < 256; octet++) {
-        const bytes = Buffer.from(plain).fill(octet, at, at + 1);
+      for (let byte = 0; byte < 256; byte++) {
+        const bytes = Buffer.from(plain).fill(byte, at, at + 1);
         const text = bytes.toString('latin1');
         assert.deepEqual(inspectForTransport([bytes]), simply(text));
         assert.equal(

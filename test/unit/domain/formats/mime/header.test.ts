@@ -10,10 +10,10 @@ import {
   structuredField,
   textField,
 } from '#domain/formats/mime/header.ts';
-import { fixture, parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import { fixture, parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 
 describe('a header', () => {
-  const header = parsed(fixture('header-in-pieces.eml')).header;
+  const header = parseEntity(fixture('header-in-pieces.eml')).header;
   it('is parsed into unfolded fields with offsets, and lists malformed lines', () => {
     assert.deepEqual(
       header.fields.map((f) => [f.name, f.value]),

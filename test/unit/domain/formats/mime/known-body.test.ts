@@ -5,7 +5,7 @@ import * as fc from 'fast-check';
 import { parseWithKnownBody } from '#domain/formats/mime/known-body.ts';
 import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
-import { fixture, fixtureNames, mail, parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import { fixture, fixtureNames, mail, parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 
 const plain = ({ header, children, ...rest }: MimeEntity): unknown => ({
   ...rest,
@@ -28,7 +28,7 @@ function assertSameTree(header: Uint8Array, bytes: Buffer, known: MimeEntity): b
     },
   };
   const result = parseWithKnownBody(watched, known);
-  assert.deepEqual(result.kind === 'continue' && plain(result.value), plain(parsed(whole)));
+  assert.deepEqual(result.kind === 'continue' && plain(result.value), plain(parseEntity(whole)));
   return readTo < whole.sizeBytes;
 }
 
@@ -42,7 +42,7 @@ it('gives the tree of a full parse for any header on the body of any part', asyn
   const lines = (maxLength: number, ...texts: string[]) =>
     fc.array(fc.tuple(fc.constantFrom(...texts), lineEnd), { maxLength }).map((list) => list.flat().join(''));
   const text = lines(6, '--a', '--b', '--a--', '--b--', '', '', 'text', 'Subject: x', ' folded', ...types);
-  const wrapped = (boundary: string, parts: fc.Arbitrary<string>) =>
+  const arbitraryMultipart = (boundary: string, parts: fc.Arbitrary<string>) =>
     fc
       .tuple(lines(1, 'text', ''), fc.array(parts, { maxLength: 3 }), lines(2, 'text', '', '--a', '--b'))
       .map(([preamble, list, epilogue]) =>
@@ -52,7 +52,10 @@ it('gives the tree of a full parse for any header on the body of any part', asyn
           `--${boundary}--${epilogue === '' ? '' : `\r\n${epilogue}`}`,
         ].join(''),
       );
-  const mails = wrapped('a', fc.oneof(text, wrapped('b', text), wrapped('a', text)));
+  const mails = arbitraryMultipart(
+    'a',
+    fc.oneof(text, arbitraryMultipart('b', text), arbitraryMultipart('a', text)),
+  );
   const fields = lines(
     2,
     'Subject: x',
@@ -66,7 +69,7 @@ it('gives the tree of a full parse for any header on the body of any part', asyn
   await fc.assert(
     fc.property(mails, fields, fields, (message, before, after) => {
       const bytes = Buffer.from(message);
-      for (const known of walkEntities(parsed(bytes))) {
+      for (const known of walkEntities(parseEntity(bytes))) {
         const own = message.slice(known.start, known.headerEnd);
         for (const header of [
           message.slice(known.start, known.bodyStart),
@@ -84,7 +87,7 @@ it('gives the tree of a full parse for any header on the body of any part', asyn
 it('gives the tree of a full parse for real messages', () => {
   for (const name of fixtureNames) {
     const bytes = fixture(name);
-    for (const known of walkEntities(parsed(bytes)))
+    for (const known of walkEntities(parseEntity(bytes)))
       assertSameTree(
         Buffer.concat([mail('X-New: 1\n'), bytes.subarray(known.start, known.bodyStart)]),
         bytes,

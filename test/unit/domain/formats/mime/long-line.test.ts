@@ -19,10 +19,10 @@ const MAILS: readonly [string, boolean][] = [
 describe('a long line', () => {
   for (const [mail, isLong] of MAILS)
     it(`${isLong ? 'is' : 'is not'} found in ${mail.length} bytes`, () => {
-      const octets = Buffer.from(mail);
+      const bytes = Buffer.from(mail);
       for (const size of [1, 7, 998, 999, 1000, 1001, 4096, 100_000]) {
         const pieces: Uint8Array[] = [];
-        for (let at = 0; at < octets.length; at += size) pieces.push(octets.subarray(at, at + size));
+        for (let at = 0; at < bytes.length; at += size) pieces.push(bytes.subarray(at, at + size));
         assert.equal(hasLongLine(pieces), isLong, `in pieces of ${size}`);
       }
     });

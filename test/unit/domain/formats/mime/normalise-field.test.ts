@@ -8,7 +8,7 @@ import { normaliseField } from '#domain/formats/mime/normalise-field.ts';
 import { cpuMs } from '#test/support/cpu-clock.ts';
 
 const field = (bytes: Uint8Array) => parseHeader(bytes, 0)!.fields[0]!;
-const tidied = (bytes: Buffer): Buffer => Buffer.from(normaliseField(field(bytes)));
+const normalise = (bytes: Buffer): Buffer => Buffer.from(normaliseField(field(bytes)));
 
 describe('a raw field', () => {
   it('is converted to ASCII, from both UTF-8 and Latin-1', () => {
@@ -26,7 +26,7 @@ describe('a raw field', () => {
     };
     for (const [raw, ascii] of Object.entries(cases)) {
       for (const encoding of ['utf8', 'latin1'] as const) {
-        assert.equal(tidied(Buffer.from(`${raw}\r\n`, encoding)).toString(), `${ascii}\r\n`);
+        assert.equal(normalise(Buffer.from(`${raw}\r\n`, encoding)).toString(), `${ascii}\r\n`);
       }
     }
   });
@@ -38,7 +38,7 @@ describe('a raw field', () => {
       ' filename="Tür.pdf"': 'T%C3%BCr.pdf',
     };
     for (const [raw, name] of Object.entries(cases)) {
-      const { value } = field(tidied(Buffer.from(`Content-Disposition: attachment${raw}\r\n`)));
+      const { value } = field(normalise(Buffer.from(`Content-Disposition: attachment${raw}\r\n`)));
       assert.equal(value, `attachment; filename*=UTF-8''${name}`);
     }
   });
@@ -58,15 +58,15 @@ describe('a raw field', () => {
       'Content-Type: text/csv; name="=?iso-8859-1?Q?Fr\xf6sche.csv?="': 'text/csv; name="Frösche.csv"',
     };
     for (const [raw, shown] of Object.entries(cases)) {
-      const made = tidied(Buffer.from(`${raw}\r\n`, 'latin1'));
-      assert.match(made.toString('latin1'), /^[\0-\x7f]+$/);
-      assert.equal(decodeEncodedWords(field(made).value), shown);
+      const normalised = normalise(Buffer.from(`${raw}\r\n`, 'latin1'));
+      assert.match(normalised.toString('latin1'), /^[\0-\x7f]+$/);
+      assert.equal(decodeEncodedWords(field(normalised).value), shown);
     }
-    const unknown = tidied(Buffer.from('Subject: =?cp850?Q?=94?= \xf6\r\n', 'latin1'));
+    const unknown = normalise(Buffer.from('Subject: =?cp850?Q?=94?= \xf6\r\n', 'latin1'));
     assert.equal(unknown.toString(), 'Subject: =?cp850?Q?=94?= =?UTF-8?B?IMO2?=\r\n');
   });
   it('keeps UTF-8 only in a local part, which has no ASCII form', () => {
-    assert.equal(tidied(Buffer.from('To: Jörg <jörg@bücher.example>\r\n')).toString(),
+    assert.equal(normalise(Buffer.from('To: Jörg <jörg@bücher.example>\r\n')).toString(),
       'To: =?UTF-8?B?SsO2cmc=?= <jörg@xn--bcher-kva.example>\r\n'); // biome-ignore format: two texts
   });
   it('is folded if it is too long, with the same content', () => {
@@ -80,19 +80,20 @@ describe('a raw field', () => {
       `List-Id: <${'x'.repeat(3_000)}>`,
     ];
     for (const text of cases) {
-      const made = tidied(Buffer.from(`${text}\r\n`));
-      for (const line of made.toString().split('\r\n')) assert.ok(line.length <= 998, text.slice(0, 40));
+      const normalised = normalise(Buffer.from(`${text}\r\n`));
+      for (const line of normalised.toString().split('\r\n'))
+        assert.ok(line.length <= 998, text.slice(0, 40));
       const before = field(Buffer.from(text)).value;
-      const after = decodeEncodedWords(field(made).value);
+      const after = decodeEncodedWords(field(normalised).value);
       assert.equal(after.replace(/\s/g, ''), before.replace(/\s/g, ''));
       const listed = parseAddressList(before);
-      const again = parseAddressList(field(made).value);
+      const again = parseAddressList(field(normalised).value);
       if (text.startsWith('To:')) assert.deepEqual(again, listed);
     }
   });
   it('is unchanged if it is valid', () => {
     const bytes = Buffer.from('To: "Jo"\t<a@b.example>,\r\n\tc@d.example\r\n');
-    assert.deepEqual(tidied(bytes), bytes);
+    assert.deepEqual(normalise(bytes), bytes);
   });
   it('is always written in lines that every relay accepts, whatever it contains', () => {
     for (const name of ['Subject', 'To', 'References', 'Content-Type', 'Received', 'X-Any']) {
@@ -101,9 +102,9 @@ describe('a raw field', () => {
         `é${' '.repeat(2_000)}b`,
         `a${' \r\n '.repeat(900)}b`,
       ]) {
-        const made = tidied(Buffer.from(`${name}: ${text}\r\n`));
-        for (const line of made.toString().split('\r\n')) assert.ok(line.length <= 998, name);
-        assert.match(decodeEncodedWords(field(made).value), /^\S+\s.*b$|_b$/u, name);
+        const normalised = normalise(Buffer.from(`${name}: ${text}\r\n`));
+        for (const line of normalised.toString().split('\r\n')) assert.ok(line.length <= 998, name);
+        assert.match(decodeEncodedWords(field(normalised).value), /^\S+\s.*b$|_b$/u, name);
       }
     }
   });
@@ -113,7 +114,7 @@ describe('a raw field', () => {
       for (const text of beginnings) {
         const raw = Buffer.from(`${name}: é${text.repeat(120_000 / text.length)}x\r\n`);
         const startMs = cpuMs();
-        tidied(raw);
+        normalise(raw);
         parseAddressList(field(raw).value);
         // Takes a few hundred milliseconds, or over half a minute if each opening token rescans the rest.
         assert.ok(cpuMs() - startMs < 12_000, `${name}: ${text}`);

@@ -3,17 +3,17 @@ import { describe, it } from 'node:test';
 import { endOfPlainLines, toDataView } from '#domain/formats/mime/plain-lines.ts';
 
 /** The text does not start at the beginning of its buffer. */
-const skipped = (text: Buffer): number =>
+const countSkipped = (text: Buffer): number =>
   endOfPlainLines(toDataView(Buffer.concat([Buffer.from('\0\n'), text]).subarray(2)), 0, text.length);
 
 describe('skipping lines of equal length', () => {
-  const linesOf = (width: number, count: number) => Buffer.from(`${'A'.repeat(width)}\r\n`.repeat(count));
+  const buildLines = (width: number, count: number) => Buffer.from(`${'A'.repeat(width)}\r\n`.repeat(count));
 
   it('skips all of them, but not an incomplete last line', () => {
     for (const width of [0, 1, 64, 76, 998]) {
-      const text = linesOf(width, 1000);
-      assert.equal(skipped(text), text.length);
-      assert.equal(skipped(text.subarray(0, -1)), text.length - width - 2);
+      const text = buildLines(width, 1000);
+      assert.equal(countSkipped(text), text.length);
+      assert.equal(countSkipped(text.subarray(0, -1)), text.length - width - 2);
     }
   });
 
@@ -35,16 +35,16 @@ describe('skipping lines of equal length', () => {
     ];
     for (const [column, change] of changes) {
       for (let line = 0; line < 520; line += 1) {
-        const text = linesOf(76, 520);
+        const text = buildLines(76, 520);
         text.write(change, line * 78 + column, 'latin1');
-        assert.equal(skipped(text), line * 78, `${JSON.stringify(change)} in line ${line}`);
+        assert.equal(countSkipped(text), line * 78, `${JSON.stringify(change)} in line ${line}`);
       }
     }
   });
 
   it('finds a line that begins with a dot after a shorter one', () => {
-    const text = linesOf(76, 300);
+    const text = buildLines(76, 300);
     text.write('\r\n.', 200 * 78 + 30);
-    assert.equal(skipped(text), 200 * 78 + 32);
+    assert.equal(countSkipped(text), 200 * 78 + 32);
   });
 });

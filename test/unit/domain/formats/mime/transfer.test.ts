@@ -6,7 +6,13 @@ import { base64Size, decodeBase64, encodeBase64 } from '#domain/formats/mime/bas
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { decodeQuotedPrintable, encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
 import { decodedBody, decodedPrefix } from '#domain/formats/mime/transfer.ts';
-import { fixture, inChunks, joinBytes, joinText, parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import {
+  fixture,
+  inChunks,
+  joinBytes,
+  joinText,
+  parseEntity,
+} from '#test/support/domain/formats/mime/fixture.ts';
 
 const octets = fc.uint8Array({ maxLength: 700 });
 const pieceBytes = fc.integer({ min: 1, max: 130 });
@@ -136,10 +142,10 @@ describe('quoted-printable', () => {
 describe('the content of a part', () => {
   it('is its body without the transfer encoding', () => {
     const bytes = fixture('outlook-mixed.eml');
-    const leaf = parsed(bytes).children[0]!.children[0]!;
+    const leaf = parseEntity(bytes).children[0]!.children[0]!;
     const text = joinBytes(decodedBody(toOctets(bytes), leaf)).toString('latin1');
     assert.ok(text.startsWith('Grüße, die Tabelle') && text.includes('weich umbrochen.\r\n'));
-    const table = parsed(bytes).children[1]!;
+    const table = parseEntity(bytes).children[1]!;
     assert.equal(joinBytes(decodedBody(toOctets(bytes), table)).toString('hex', 0, 8), 'd0cf11e0a1b11ae1');
   });
 });
@@ -151,7 +157,7 @@ describe('the start of a body', () => {
       fc.property(octets, fc.constantFrom('base64', 'binary'), (content, encoding) => {
         const header = Buffer.from(`Content-Transfer-Encoding: ${encoding}\r\n\r\n`);
         const bytes = Buffer.concat([header, joinBytes(encodings[encoding]([content]))]);
-        const pieces = [...decodedPrefix(toOctets(bytes), parsed(bytes))];
+        const pieces = [...decodedPrefix(toOctets(bytes), parseEntity(bytes))];
         assert.ok((pieces[0]?.length ?? 0) <= 256);
         assert.deepEqual(joinBytes(pieces), Buffer.from(content));
       }),
@@ -162,17 +168,17 @@ describe('the start of a body', () => {
 
 describe('uuencode', () => {
   const FILE = 'begin 644 a.bin\r\n#86)C\r\n#_P\r\n`\r\nend\r\n';
-  function decoded(body: string, label: string, size: number): string {
+  function decodeInChunks(body: string, label: string, size: number): string {
     const bytes = Buffer.from(`Content-Transfer-Encoding: ${label}\r\n\r\n${body}`);
-    return joinBytes(decodedBody(inChunks(bytes, size), parsed(bytes))).toString('latin1');
+    return joinBytes(decodedBody(inChunks(bytes, size), parseEntity(bytes))).toString('latin1');
   }
 
   it('is decoded under each label, also without its trailing spaces', () => {
     for (const label of ['x-uuencode', 'uuencode', 'x-uue'])
-      for (const size of [1, 7, 100]) assert.equal(decoded(FILE, label, size), 'abc\xff\0\0');
+      for (const size of [1, 7, 100]) assert.equal(decodeInChunks(FILE, label, size), 'abc\xff\0\0');
   });
   it('is left encoded if decoding would drop text', () => {
     for (const body of ['Hello\r\n', `${FILE}Regards\r\n`, FILE + FILE])
-      assert.equal(decoded(body, 'uuencode', 7), body);
+      assert.equal(decodeInChunks(body, 'uuencode', 7), body);
   });
 });

@@ -5,7 +5,13 @@ import * as fc from 'fast-check';
 import { HEADER_BYTES_MAX, HEADER_FIELDS_MAX } from '#domain/formats/mime/header.ts';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { DEPTH_MAX, type MimeEntity, PARTS_MAX, parseMime, walkEntities } from '#domain/formats/mime/tree.ts';
-import { fixture, fixtureNames, inChunks, mail, parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import {
+  fixture,
+  fixtureNames,
+  inChunks,
+  mail,
+  parseEntity,
+} from '#test/support/domain/formats/mime/fixture.ts';
 
 /** `type{children}` with the bodies of the leaves. */
 function shape(bytes: Buffer, entity: MimeEntity): unknown {
@@ -52,14 +58,14 @@ function assertPartition(entity: MimeEntity, sizeBytes: number): void {
 describe('the MIME tree', () => {
   it('of a non-MIME message is a single text leaf', () => {
     const bytes = fixture('no-mime.eml');
-    const root = parsed(bytes);
+    const root = parseEntity(bytes);
     assert.equal(root.contentType.value, 'text/plain');
     assert.equal(bytes.toString('latin1', root.bodyStart, root.end), 'No MIME at all.\r\n');
     assert.deepEqual(root.defects, []);
   });
   it('assigns the line ending before a boundary to the boundary (RFC 2046 §5.1.1)', () => {
     const bytes = fixture('signed-smime.eml');
-    const [signed, signature] = parsed(bytes).children;
+    const [signed, signature] = parseEntity(bytes).children;
     assert.ok(signed && signature);
     const text = bytes.toString('utf8', signed.start, signed.end);
     assert.ok(
@@ -70,7 +76,7 @@ describe('the MIME tree', () => {
   });
   it('nests, with preambles and epilogues', () => {
     const bytes = fixture('outlook-mixed.eml');
-    const root = parsed(bytes);
+    const root = parseEntity(bytes);
     assert.equal(
       bytes.toString('latin1', root.bodyStart, root.preambleEnd),
       'This is a multi-part message in MIME format.\r\n',
@@ -84,7 +90,7 @@ describe('the MIME tree', () => {
   });
   it('descends into attached messages, and treats a line that only starts like a boundary as text', () => {
     const bytes = fixture('nested-forward.eml');
-    assert.deepEqual(shape(bytes, parsed(bytes)), {
+    assert.deepEqual(shape(bytes, parseEntity(bytes)), {
       'multipart/mixed': [
         'text/plain: See below.',
         {
@@ -98,7 +104,7 @@ describe('the MIME tree', () => {
   });
   it('treats the parts of a digest as messages', () => {
     const bytes = fixture('digest.eml');
-    assert.deepEqual(shape(bytes, parsed(bytes)), {
+    assert.deepEqual(shape(bytes, parseEntity(bytes)), {
       'multipart/digest': [
         { 'message/rfc822': ['text/plain: first'] },
         { 'message/rfc822': ['text/plain: second'] },
@@ -106,22 +112,22 @@ describe('the MIME tree', () => {
     });
   });
   it('keeps broken structures as leaves or unterminated multiparts, and flags them', () => {
-    const defects = (name: string) => parsed(fixture(name)).defects;
+    const defects = (name: string) => parseEntity(fixture(name)).defects;
     assert.deepEqual(defects('boundary-missing.eml'), ['boundary-missing']);
     assert.deepEqual(defects('boundary-never.eml'), ['no-parts', 'not-closed']);
     assert.deepEqual(defects('not-closed.eml'), ['not-closed']);
-    assert.equal(parsed(fixture('not-closed.eml')).children.length, 2);
+    assert.equal(parseEntity(fixture('not-closed.eml')).children.length, 2);
     assert.deepEqual(defects('no-body.eml'), ['header-not-ended']);
     assert.deepEqual(defects('header-in-pieces.eml'), ['header-malformed', 'content-type-twice']);
     const encoded = mail(
       'Content-Type: message/rfc822\nContent-Transfer-Encoding: base64\n\nU3ViamVjdDogeAoK\n',
     );
-    assert.deepEqual(parsed(encoded).defects, ['encoded-composite']);
-    assert.equal(parsed(encoded).children.length, 0);
+    assert.deepEqual(parseEntity(encoded).defects, ['encoded-composite']);
+    assert.equal(parseEntity(encoded).children.length, 0);
   });
   it('finds empty parts', () => {
     const bytes = fixture('empty-parts.eml');
-    const root = parsed(bytes);
+    const root = parseEntity(bytes);
     assert.deepEqual(
       root.children.map((c) => [c.end - c.start, c.end - c.bodyStart]),
       [
@@ -135,7 +141,7 @@ describe('the MIME tree', () => {
   });
   it('assigns a delimiter to the innermost of two equal boundaries', () => {
     const bytes = fixture('same-boundary.eml');
-    assert.deepEqual(shape(bytes, parsed(bytes)), {
+    assert.deepEqual(shape(bytes, parseEntity(bytes)), {
       'multipart/mixed': [{ 'multipart/alternative': ['text/plain: inner'] }, 'text/plain: outer'],
     });
   });
@@ -143,7 +149,7 @@ describe('the MIME tree', () => {
     const bytes = Buffer.from(
       'Content-Type: multipart/mixed; boundary=x\n\n--x\nA: b\n\none\n--x\n\ntwo\n--x--\n',
     );
-    assert.deepEqual(shape(bytes, parsed(bytes)), {
+    assert.deepEqual(shape(bytes, parseEntity(bytes)), {
       'multipart/mixed': ['text/plain: one', 'text/plain: two'],
     });
   });
@@ -156,19 +162,19 @@ describe('the limits of the MIME tree', () => {
     assert.match(result.detail, detail);
   };
   it('apply to the depth', () => {
-    const nested = (depth: number): Buffer => {
+    const buildNested = (depth: number): Buffer => {
       let text = '';
       for (let i = 1; i < depth; i += 1) text += `Content-Type: multipart/mixed; boundary=b${i}\n\n--b${i}\n`;
       return mail(`${text}\nleaf\n`);
     };
-    assert.equal([...walkEntities(parsed(nested(DEPTH_MAX)))].length, DEPTH_MAX);
-    tooComplex(nested(DEPTH_MAX + 1), /deeper/);
+    assert.equal([...walkEntities(parseEntity(buildNested(DEPTH_MAX)))].length, DEPTH_MAX);
+    tooComplex(buildNested(DEPTH_MAX + 1), /deeper/);
     tooComplex(mail('Content-Type: message/rfc822\n\n'.repeat(DEPTH_MAX + 1)), /deeper/);
   });
   it('apply to the number of parts', () => {
     const parts = (n: number) =>
       mail(`Content-Type: multipart/mixed; boundary=b\n\n${'--b\n\nx\n'.repeat(n)}--b--\n`);
-    assert.equal(parsed(parts(PARTS_MAX - 1)).children.length, PARTS_MAX - 1);
+    assert.equal(parseEntity(parts(PARTS_MAX - 1)).children.length, PARTS_MAX - 1);
     tooComplex(parts(PARTS_MAX), /parts/);
   });
   it('apply to the size and number of header fields', () => {
@@ -176,7 +182,7 @@ describe('the limits of the MIME tree', () => {
     tooComplex(Buffer.alloc(HEADER_BYTES_MAX + 1, 0x78), /longer/);
     tooComplex(mail(`${'A: b\n'.repeat(HEADER_FIELDS_MAX + 1)}\n`), /fields/);
     assert.equal(
-      parsed(mail(`${'A: b\n'.repeat(HEADER_FIELDS_MAX)}\n`)).header.fields.length,
+      parseEntity(mail(`${'A: b\n'.repeat(HEADER_FIELDS_MAX)}\n`)).header.fields.length,
       HEADER_FIELDS_MAX,
     );
     const part = `--b\nX: ${'y'.repeat(HEADER_BYTES_MAX - 10)}\n\n`;
@@ -207,7 +213,7 @@ describe('properties of the tree', () => {
 
   it('partitions any input', async () => {
     await fc.assert(
-      fc.property(mails, (bytes) => assertPartition(parsed(bytes), bytes.length)),
+      fc.property(mails, (bytes) => assertPartition(parseEntity(bytes), bytes.length)),
       { seed: 23, numRuns: 8_000 },
     );
   });
@@ -218,16 +224,20 @@ describe('properties of the tree', () => {
     ]; // biome-ignore format: a row
     await fc.assert(
       fc.property(mails, fc.integer({ min: 1, max: 50 }), (bytes, pieceBytes) => {
-        assert.deepEqual(offsets(parsed(inChunks(bytes, pieceBytes))), offsets(parsed(bytes)));
+        assert.deepEqual(offsets(parseEntity(inChunks(bytes, pieceBytes))), offsets(parseEntity(bytes)));
       }),
       { seed: 24, numRuns: 4_000 },
     );
     for (const name of fixtureNames) {
       const bytes = fixture(name);
       for (const pieceBytes of [1, 2, 3, 7, 64, 1000]) {
-        assert.deepEqual(offsets(parsed(inChunks(bytes, pieceBytes))), offsets(parsed(bytes)), name);
+        assert.deepEqual(
+          offsets(parseEntity(inChunks(bytes, pieceBytes))),
+          offsets(parseEntity(bytes)),
+          name,
+        );
       }
-      assertPartition(parsed(bytes), bytes.length);
+      assertPartition(parseEntity(bytes), bytes.length);
     }
   });
 });

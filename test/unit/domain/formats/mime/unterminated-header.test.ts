@@ -1,12 +1,12 @@
 /** Headers without the empty line, and bodies without a header, as scripts generate them. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { mail, parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import { mail, parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 
 /** Returns the field names and the body. */
 function read(text: string): [string, string] {
   const bytes = mail(text);
-  const { header, bodyStart, end } = parsed(bytes);
+  const { header, bodyStart, end } = parseEntity(bytes);
   const body = bytes.toString('utf8', bodyStart, end).replaceAll('\r\n', '|');
   return [header.fields.map((field) => field.key).join(' '), body];
 }
@@ -44,7 +44,7 @@ describe('a header without an empty line', () => {
     const bytes = mail(
       'Content-Type: multipart/mixed; boundary=b\n--b\nno header here\n--b\nContent-Type: text/html\n<p>x\n--b--\n',
     );
-    const bodies = parsed(bytes).children.map((c) => [
+    const bodies = parseEntity(bytes).children.map((c) => [
       c.contentType.value,
       bytes.toString('utf8', c.bodyStart, c.end),
     ]);
@@ -69,9 +69,9 @@ describe('an invalid Content-Type', () => {
       'multipart; boundary=b': 'multipart/mixed',
     };
     for (const [given, type] of Object.entries(cases)) {
-      assert.equal(parsed(mail(`Content-Type: ${given}\n\nx`)).contentType.value, type, given);
+      assert.equal(parseEntity(mail(`Content-Type: ${given}\n\nx`)).contentType.value, type, given);
     }
-    const spaced = parsed(mail('Content-Type: text/html charset=utf-8\n\nx'));
+    const spaced = parseEntity(mail('Content-Type: text/html charset=utf-8\n\nx'));
     assert.equal(spaced.contentType.parameters.get('charset'), 'utf-8');
   });
 });

@@ -45,22 +45,22 @@ describe('a winmail.dat', () => {
 
   it('is replaced by its files, with their long names, and all other bytes are unchanged', () => {
     const mail = outlookMail(simpleTnef('See the list.', FILES), 'See the list.');
-    const seen = unpackAndSummarise(mail);
+    const unpacked = unpackAndSummarise(mail);
     assert.equal(
-      seen.shape,
+      unpacked.shape,
       `multipart/mixed(text/plain, application/pdf ${LONG_NAME}, image/jpeg photo.jpg)`,
     );
-    assert.equal(seen.content(LONG_NAME).toString(), '%PDF the list');
-    assert.deepEqual(seen.notes, UNPACKED);
+    assert.equal(unpacked.content(LONG_NAME).toString(), '%PDF the list');
+    assert.deepEqual(unpacked.notes, UNPACKED);
     const head = mail.indexOf('--t\r\nContent-Type: application/ms-tnef');
-    assert.deepEqual(Buffer.from(concatChunks(seen.octets.chunks(0, head))), mail.subarray(0, head));
+    assert.deepEqual(Buffer.from(concatChunks(unpacked.octets.chunks(0, head))), mail.subarray(0, head));
   });
 
   it('that is the whole message becomes its text and files, under the same header', () => {
-    const seen = unpackAndSummarise(outlookMail(simpleTnef('Grüße aus Köln', FILES.slice(1)), null));
-    assert.equal(seen.shape, 'multipart/mixed(text/plain, image/jpeg photo.jpg)');
-    assert.equal(seen.content('text/plain').toString(), 'Grüße aus Köln');
-    assert.equal(seen.field('multipart/mixed', 'subject'), 'Prices');
+    const unpacked = unpackAndSummarise(outlookMail(simpleTnef('Grüße aus Köln', FILES.slice(1)), null));
+    assert.equal(unpacked.shape, 'multipart/mixed(text/plain, image/jpeg photo.jpg)');
+    assert.equal(unpacked.content('text/plain').toString(), 'Grüße aus Köln');
+    assert.equal(unpacked.field('multipart/mixed', 'subject'), 'Prices');
   });
 
   it('yields the HTML inside RTF, with its images, as an alternative to the equivalent plain text', () => {
@@ -71,25 +71,25 @@ describe('a winmail.dat', () => {
       content: Buffer.from('PNG'),
     };
     const file = writeTnef({ rtf: Buffer.from(FROM_HTML, 'latin1'), files: [logo, ...FILES] });
-    const seen = unpackAndSummarise(outlookMail(file, 'Grüße при €5& more [cid:logo@1]'));
+    const unpacked = unpackAndSummarise(outlookMail(file, 'Grüße при €5& more [cid:logo@1]'));
     assert.equal(
-      seen.shape,
+      unpacked.shape,
       `multipart/mixed(multipart/alternative(text/plain, multipart/related(text/html, image/png logo.png)), application/pdf ${LONG_NAME}, image/jpeg photo.jpg)`,
     );
     assert.equal(
-      seen.content('text/html').toString(),
+      unpacked.content('text/html').toString(),
       '<html><body><p>Grüße при €5&amp; more<img src="cid:logo@1"></p></body></html>',
     );
-    assert.equal(seen.field('logo.png', 'content-id'), '<logo@1>');
-    assert.match(seen.field('logo.png', 'content-disposition') ?? '', /^inline/);
+    assert.equal(unpacked.field('logo.png', 'content-id'), '<logo@1>');
+    assert.match(unpacked.field('logo.png', 'content-disposition') ?? '', /^inline/);
   });
 
   it('yields natively stored HTML in its own code page', () => {
     const html = Buffer.concat([Buffer.from('<p>'), Buffer.from([0xcf, 0xf0, 0xe8]), Buffer.from('</p>')]);
-    const seen = unpackAndSummarise(outlookMail(writeTnef({ html, codePage: 1251 }), null));
-    assert.equal(seen.shape, 'text/html');
-    assert.deepEqual(seen.content('text/html'), html);
-    assert.match(seen.field('text/html', 'content-type') ?? '', /charset=windows-1251/);
+    const unpacked = unpackAndSummarise(outlookMail(writeTnef({ html, codePage: 1251 }), null));
+    assert.equal(unpacked.shape, 'text/html');
+    assert.deepEqual(unpacked.content('text/html'), html);
+    assert.match(unpacked.field('text/html', 'content-type') ?? '', /charset=windows-1251/);
   });
 
   it('preserves the formatting, links and tables of an RTF body, but no active content', () => {
@@ -111,10 +111,10 @@ describe('a winmail.dat', () => {
   });
 
   it('keeps a text that differs, so that nothing the author wrote is hidden', () => {
-    const seen = unpackAndSummarise(
+    const unpacked = unpackAndSummarise(
       outlookMail(simpleTnef('The text in Outlook', []), 'A note of another server'),
     );
-    assert.equal(seen.shape, 'multipart/mixed(text/plain, text/plain)');
+    assert.equal(unpacked.shape, 'multipart/mixed(text/plain, text/plain)');
     assert.equal(
       unpackAndSummarise(outlookMail(simpleTnef('Only here', []), ' \r\n')).shape,
       'multipart/mixed(text/plain)',
@@ -129,15 +129,15 @@ describe('a winmail.dat', () => {
       properties: [unicode(0x0042, 'Lee Müller'), unicode(0x5d02, 'lee@example.org')],
       files: FILES.slice(0, 1),
     };
-    const seen = unpackAndSummarise(
+    const unpacked = unpackAndSummarise(
       outlookMail(writeTnef({ messages: [{ name: 'Fwd', message: inner }] }), 'See below'),
     );
     assert.equal(
-      seen.shape,
+      unpacked.shape,
       `multipart/mixed(text/plain, message/rfc822 Fwd.eml(multipart/mixed(text/plain, application/pdf ${LONG_NAME})))`,
     );
     assert.match(
-      Buffer.from(concatChunks(seen.octets.chunks())).toString(),
+      Buffer.from(concatChunks(unpacked.octets.chunks())).toString(),
       /From: =\?UTF-8\?B\?TGVlIE3DvGxsZXI=\?= <lee@example.org>/,
     );
   });
@@ -146,7 +146,7 @@ describe('a winmail.dat', () => {
 describe('a meeting in winmail.dat', () => {
   const startMs = Date.UTC(2026, 11, 1, 9);
   const room = { startMs, endMs: startMs + 3_600_000, location: 'Room 7, left' };
-  const meeting = (messageClass: string, isSeries = false) =>
+  const buildMeeting = (messageClass: string, isSeries = false) =>
     writeTnef({
       messageClass,
       subject: 'Plan; next year',
@@ -155,9 +155,11 @@ describe('a meeting in winmail.dat', () => {
     });
 
   it('becomes a standard calendar part', () => {
-    const seen = unpackAndSummarise(outlookMail(meeting('IPM.Microsoft Schedule.MtgReq'), 'Bring the list'));
-    assert.equal(seen.shape, 'multipart/mixed(multipart/alternative(text/plain, text/calendar))');
-    const calendar = seen.content('text/calendar').toString().replaceAll('\r\n ', '');
+    const unpacked = unpackAndSummarise(
+      outlookMail(buildMeeting('IPM.Microsoft Schedule.MtgReq'), 'Bring the list'),
+    );
+    assert.equal(unpacked.shape, 'multipart/mixed(multipart/alternative(text/plain, text/calendar))');
+    const calendar = unpacked.content('text/calendar').toString().replaceAll('\r\n ', '');
     for (const line of [
       'METHOD:REQUEST',
       'DTSTART:20261201T090000Z',
@@ -169,11 +171,11 @@ describe('a meeting in winmail.dat', () => {
       'ATTENDEE;ROLE=OPT-PARTICIPANT;PARTSTAT=NEEDS-ACTION;RSVP=TRUE:mailto:max@example.org',
     ])
       assert.ok(calendar.split('\r\n').includes(line), `${line} in\n${calendar}`);
-    assert.match(seen.field('text/calendar', 'content-type') ?? '', /method=REQUEST/);
+    assert.match(unpacked.field('text/calendar', 'content-type') ?? '', /method=REQUEST/);
   });
 
   it('may be a reply', () => {
-    const calendar = unpackAndSummarise(outlookMail(meeting('IPM.Schedule.Meeting.Resp.Pos'), 'x'))
+    const calendar = unpackAndSummarise(outlookMail(buildMeeting('IPM.Schedule.Meeting.Resp.Pos'), 'x'))
       .content('text/calendar')
       .toString();
     assert.match(
@@ -183,42 +185,42 @@ describe('a meeting in winmail.dat', () => {
   });
 
   it('stays in winmail.dat next to its text if it is recurring, and the trace says so', () => {
-    const seen = unpackAndSummarise(
-      outlookMail(meeting('IPM.Microsoft Schedule.MtgReq', true), 'Bring the list'),
+    const unpacked = unpackAndSummarise(
+      outlookMail(buildMeeting('IPM.Microsoft Schedule.MtgReq', true), 'Bring the list'),
     );
-    assert.equal(seen.shape, 'multipart/mixed(text/plain, application/ms-tnef winmail.dat)');
+    assert.equal(unpacked.shape, 'multipart/mixed(text/plain, application/ms-tnef winmail.dat)');
     assert.match(
-      seen.notes[0] ?? '',
+      unpacked.notes[0] ?? '',
       /remains attached because it contains a recurring or incomplete meeting/,
     );
   });
 });
 
 describe('unreadable content', () => {
-  const kept = (mail: Buffer): readonly string[] => {
-    const seen = unpackAndSummarise(mail);
-    assert.deepEqual(Buffer.from(concatChunks(seen.octets.chunks())), mail);
-    return seen.notes;
+  const expectUnchanged = (mail: Buffer): readonly string[] => {
+    const unpacked = unpackAndSummarise(mail);
+    assert.deepEqual(Buffer.from(concatChunks(unpacked.octets.chunks())), mail);
+    return unpacked.notes;
   };
   const whole = simpleTnef('x', FILES);
 
   it('is preserved byte for byte, and the trace says why', () => {
     assert.match(
-      kept(outlookMail(whole.subarray(0, -12), 'x'))[0]!,
+      expectUnchanged(outlookMail(whole.subarray(0, -12), 'x'))[0]!,
       /was not unpacked: it is truncated or corrupt/,
     );
-    assert.match(kept(outlookMail(Buffer.from('no such thing'), 'x'))[0]!, /not in TNEF format/);
+    assert.match(expectUnchanged(outlookMail(Buffer.from('no such thing'), 'x'))[0]!, /not in TNEF format/);
     const deep = Array.from({ length: 12 }).reduce<object>(
       (message) => ({ messages: [{ name: 'm', message }] }),
       {},
     );
-    assert.match(kept(outlookMail(writeTnef(deep), 'x'))[0]!, /nested too deeply/);
+    assert.match(expectUnchanged(outlookMail(writeTnef(deep), 'x'))[0]!, /nested too deeply/);
   });
 
   it('is preserved if the start of any of its files is damaged, which would lose a file', () => {
     const start = Buffer.of(2, 0x02, 0x90);
     for (const at of [whole.indexOf(start), whole.lastIndexOf(start)])
-      assert.match(kept(outlookMail(Buffer.from(whole).fill(0, at, at + 3), 'x'))[0]!, /corrupt/);
+      assert.match(expectUnchanged(outlookMail(Buffer.from(whole).fill(0, at, at + 3), 'x'))[0]!, /corrupt/);
   });
 
   it('is left alone if a signature covers it', () => {
@@ -231,7 +233,7 @@ describe('unreadable content', () => {
     const mail = Buffer.from(
       [...signed, '--s', 'Content-Type: application/pkcs7-signature', '', 'x', '--s--', ''].join('\r\n'),
     );
-    assert.match(kept(mail)[0]!, /it is part of signed content/);
+    assert.match(expectUnchanged(mail)[0]!, /it is part of signed content/);
   });
 
   it('stays next to the readable content: an embedded object or a task', () => {

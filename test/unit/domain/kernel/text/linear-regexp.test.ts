@@ -6,7 +6,7 @@ import { linearRegExp } from '#domain/kernel/text/linear-regexp.ts';
 
 const SEED = 4711; // Fixed, so that every run tests the same expressions.
 
-const same = (source: string, text: string): void => {
+const assertSameAsRegExp = (source: string, text: string): void => {
   const matches = linearRegExp(source);
   assert.ok(matches, source);
   assert.equal(matches(text), new RegExp(source, 'iu').test(text), `/${source}/ on ${JSON.stringify(text)}`);
@@ -59,14 +59,14 @@ const text = fc.array(
 describe('a linear regular expression', () => {
   it('matches what JavaScript matches', async () => {
     await fc.assert(
-      fc.property(expression, text, (source, characters) => same(source, characters.join(''))),
+      fc.property(expression, text, (source, characters) => assertSameAsRegExp(source, characters.join(''))),
       { seed: SEED, numRuns: 1500 },
     );
   });
 
   it('supports named groups and characters from all planes', () => {
     for (const source of ['(?<year>\\d{4})-(?:0[1-9]|1[0-2])', '\\ud83d\\ude00', '[😀-😂]$', '\\/x\\/', ''])
-      for (const sample of ['in 2026-12', '2026-13', 'x 😀', '😁', '/x/']) same(source, sample);
+      for (const sample of ['in 2026-12', '2026-13', 'x 😀', '😁', '/x/']) assertSameAsRegExp(source, sample);
   });
 
   it('stays fast on expressions that cause catastrophic backtracking elsewhere', () => {

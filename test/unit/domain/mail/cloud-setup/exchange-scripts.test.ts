@@ -38,7 +38,7 @@ function usedTenant(options = {}): Tenant {
   return tenant;
 }
 
-const stateOf = ({ outbound, inbound, rules, remoteDomain, sealers }: Tenant): unknown =>
+const getState = ({ outbound, inbound, rules, remoteDomain, sealers }: Tenant): unknown =>
   structuredClone({ outbound, inbound, rules, remoteDomain, sealers });
 
 const run = (script: string, tenant: Tenant, ...switches: string[]) =>
@@ -97,9 +97,9 @@ describe('the Exchange Online setup script', () => {
   it('is idempotent, and updates the secrets in enabled rules', () => {
     const tenant = usedTenant();
     run(exchangeScript(SETUP), tenant, 'SwitchOn');
-    const before = stateOf(tenant);
+    const before = getState(tenant);
     assert.equal(run(exchangeScript(SETUP), tenant).error, null);
-    assert.deepEqual(stateOf(tenant), before);
+    assert.deepEqual(getState(tenant), before);
     run(exchangeScript({ ...SETUP, tokens: { ...SETUP.tokens, outgoing: 'new1' } }), tenant);
     const out = tenant.rules.find(({ Name }) => Name === 'Sealgate contoso: out');
     assert.equal(out?.State, 'Enabled');
@@ -195,15 +195,15 @@ describe('the undo script', () => {
         };
         const tenant = usedTenant();
         if (isTrusted) tenant.sealers.push('contoso.example'); // Added by someone else, so it must stay.
-        const before = stateOf(tenant);
+        const before = getState(tenant);
         run(exchangeScript(setup), tenant, ...(isOn ? ['SwitchOn'] : []));
-        assert.notDeepEqual(stateOf(tenant), before);
+        assert.notDeepEqual(getState(tenant), before);
         assert.equal(run(exchangeUndoScript(setup), tenant).error, null);
         assert.ok(!tenant.rules.some((rule) => rule.RouteMessageOutboundConnector));
         assert.ok(tenant.inbound.some(({ Name }) => Name === 'Sealgate contoso: from gateway'));
         for (const _ of ['once', 'again']) {
           assert.equal(run(exchangeUndoScript(setup), tenant, 'Finish').error, null);
-          assert.deepEqual(stateOf(tenant), before);
+          assert.deepEqual(getState(tenant), before);
         }
       }),
       { seed: 1, numRuns: 16 },

@@ -34,14 +34,14 @@ const certificate: CloudCertificate = {
   notAfterMs: 9,
 };
 const setCertificate: CloudServerCommand = { type: 'SetCloudCertificate', certificate, at };
-const passed = (test: 'arrival' | 'bounce-in' | 'bounce-out'): CloudServerCommand => ({
+const passTestCommand = (test: 'arrival' | 'bounce-in' | 'bounce-out'): CloudServerCommand => ({
   type: 'PassCloudTest',
   test,
   at,
 });
 const switchOn: CloudServerCommand = { type: 'SetCloudReturnEnabled', on: true, at };
 
-function after(...commands: readonly CloudServerCommand[]): CloudServer {
+function stateAfter(...commands: readonly CloudServerCommand[]): CloudServer {
   let state = initialState;
   for (const command of commands) {
     const decision = decide(command, state);
@@ -58,10 +58,13 @@ const refusal = (command: CloudServerCommand, state: CloudServer): string => {
 
 describe('routing mail back to a cloud server', () => {
   it('needs a certificate and a successful test message with a null sender', () => {
-    assert.equal(refusal(switchOn, after(add)), 'no-certificate');
-    assert.equal(refusal(switchOn, after(add, setCertificate)), 'not-tested');
-    assert.equal(refusal(switchOn, after(add, setCertificate, passed('arrival'))), 'not-tested');
-    const on = after(add, setCertificate, passed('bounce-in'), switchOn);
+    assert.equal(refusal(switchOn, stateAfter(add)), 'no-certificate');
+    assert.equal(refusal(switchOn, stateAfter(add, setCertificate)), 'not-tested');
+    assert.equal(
+      refusal(switchOn, stateAfter(add, setCertificate, passTestCommand('arrival'))),
+      'not-tested',
+    );
+    const on = stateAfter(add, setCertificate, passTestCommand('bounce-in'), switchOn);
     assert.ok(on.status === 'active' && on.returns);
   });
 
@@ -71,14 +74,24 @@ describe('routing mail back to a cloud server', () => {
       settings: { ...settings, wayOut: 'tenant' },
       at,
     };
-    const tested = after(add, outwards, setCertificate, passed('bounce-in'));
+    const tested = stateAfter(add, outwards, setCertificate, passTestCommand('bounce-in'));
     assert.equal(refusal(switchOn, tested), 'not-tested');
-    assert.equal(refusal(outwards, after(add, setCertificate, passed('bounce-in'), switchOn)), 'not-tested');
-    after(add, outwards, setCertificate, passed('bounce-in'), passed('bounce-out'), switchOn);
+    assert.equal(
+      refusal(outwards, stateAfter(add, setCertificate, passTestCommand('bounce-in'), switchOn)),
+      'not-tested',
+    );
+    stateAfter(
+      add,
+      outwards,
+      setCertificate,
+      passTestCommand('bounce-in'),
+      passTestCommand('bounce-out'),
+      switchOn,
+    );
   });
 
   it('prevents changes to the route, but accepts a renewed certificate with the same name', () => {
-    const on = after(add, setCertificate, passed('bounce-in'), switchOn);
+    const on = stateAfter(add, setCertificate, passTestCommand('bounce-in'), switchOn);
     const other = { ...settings, host: 'other.mail.protection.outlook.com' };
     assert.equal(refusal({ type: 'ChangeCloudServer', settings: other, at }, on), 'in-use');
     const renewed = { ...certificate, certificate: 'PEM 2' };
@@ -90,7 +103,7 @@ describe('routing mail back to a cloud server', () => {
   it('ignores an issued certificate if the one that it was to replace is gone', () => {
     const issued = { ...certificate, certificate: 'issued' };
     const install = (replaces: string | null): string | undefined => {
-      const state = after(add, setCertificate, {
+      const state = stateAfter(add, setCertificate, {
         type: 'SetCloudCertificate',
         certificate: issued,
         replaces,
@@ -105,7 +118,7 @@ describe('routing mail back to a cloud server', () => {
 
   it('needs a new test after the route has changed', () => {
     const other = { ...settings, host: 'other.mail.protection.outlook.com' };
-    const moved = after(add, setCertificate, passed('bounce-in'), {
+    const moved = stateAfter(add, setCertificate, passTestCommand('bounce-in'), {
       type: 'ChangeCloudServer',
       settings: other,
       at,
@@ -117,11 +130,11 @@ describe('routing mail back to a cloud server', () => {
 describe('a shared secret', () => {
   const change: CloudServerCommand = { type: 'RotateCloudToken', use: 'incoming', word: word('new'), at };
   it('is valid alongside the previous one until that is dropped', () => {
-    const changed = after(add, change);
+    const changed = stateAfter(add, change);
     assert.ok(changed.status === 'active');
     assert.deepEqual(changed.words.incoming, { now: word('new'), before: word('i') });
     assert.equal(refusal({ ...change, word: word('third') }, changed), 'old-word-counts');
-    const dropped = after(add, change, { type: 'DropOldCloudToken', use: 'incoming', at });
+    const dropped = stateAfter(add, change, { type: 'DropOldCloudToken', use: 'incoming', at });
     assert.ok(dropped.status === 'active');
     assert.deepEqual(dropped.words.incoming, { now: word('new'), before: null });
   });
@@ -131,7 +144,7 @@ describe('a cloud server', () => {
   it('is rejected without proof of the customer, or as a duplicate', () => {
     assert.equal(refusal({ ...add, settings: { ...settings, tenantId: null } }, initialState), 'malformed');
     assert.equal(refusal({ ...add, name: 'No Name' }, initialState), 'malformed');
-    assert.equal(refusal(add, after(add)), 'already-there');
-    assert.equal(refusal(switchOn, after(add, { type: 'RemoveCloudServer', at })), 'unknown');
+    assert.equal(refusal(add, stateAfter(add)), 'already-there');
+    assert.equal(refusal(switchOn, stateAfter(add, { type: 'RemoveCloudServer', at })), 'unknown');
   });
 });

@@ -17,12 +17,12 @@ const visit: ClientConnection = {
   localPort: 25,
 };
 
-function rulesOf(input: unknown) {
+function parseRules(input: unknown) {
   const read = readConnectionRules(input);
   assert.ok('rules' in read, JSON.stringify(read));
   return read.rules;
 }
-const find = (input: unknown) => compileRules(rulesOf(input), createPeerMatcher);
+const find = (input: unknown) => compileRules(parseRules(input), createPeerMatcher);
 const problems = (input: unknown): string[] => {
   const read = readConnectionRules(input);
   return 'problems' in read ? read.problems.map(({ path, message }) => `${path}: ${message}`) : [];
@@ -115,7 +115,7 @@ describe('connection rules', () => {
 });
 
 describe('the connection policy', () => {
-  const after = (...commands: readonly ConnectionPolicyCommand[]) =>
+  const stateAfter = (...commands: readonly ConnectionPolicyCommand[]) =>
     commands.reduce((policy, command) => {
       const decision = connectionPolicyDecider.decide(command, policy);
       assert.ok(decision.kind === 'accepted', JSON.stringify(decision));
@@ -126,11 +126,11 @@ describe('the connection policy', () => {
   };
 
   it('records a change once, and rejects one based on an outdated state', () => {
-    assert.equal(after(set('a', 0), set('a', 0)).version, 1);
-    const decision = connectionPolicyDecider.decide(set('b', 0), after(set('a', 0)));
+    assert.equal(stateAfter(set('a', 0), set('a', 0)).version, 1);
+    const decision = connectionPolicyDecider.decide(set('b', 0), stateAfter(set('a', 0)));
     assert.deepEqual(decision, { kind: 'refused', refusal: 'list-changed' });
     const limits: ConnectionPolicyCommand = { type: 'SetReceiveLimits', limits: { recipientsMax: 5 }, at: 1 };
-    const policy = after(set('a', 0), limits, limits);
+    const policy = stateAfter(set('a', 0), limits, limits);
     assert.equal(policy.version, 1);
     assert.deepEqual(policy.limits, { recipientsMax: 5 });
     assert.equal(policy.rules.length, 1);

@@ -22,7 +22,7 @@ const password = (salt: string, oldUntilMs: number | null = null): DeviceCommand
   at,
 });
 
-function after(...commands: readonly DeviceCommand[]): Device {
+function stateAfter(...commands: readonly DeviceCommand[]): Device {
   let state = initialState;
   for (const command of commands) {
     const decision = decide(command, state);
@@ -35,24 +35,24 @@ const refusal = (command: DeviceCommand, state: Device): string => {
   const decision = decide(command, state);
   return decision.kind === 'refused' ? decision.refusal : `accepted ${decision.events.length}`;
 };
-const passwordsOf = (device: Device): unknown =>
+const getPasswords = (device: Device): unknown =>
   device.status === 'active'
     ? device.passwords.map((password) => [password.verifier, password.untilMs])
     : null;
 
 describe('the password of a device', () => {
   it('expires immediately when it is changed, or stays valid alongside the new one until a given time', () => {
-    assert.deepEqual(passwordsOf(after(add, password('a'), password('b'))), [[verifier('b'), null]]);
-    assert.deepEqual(passwordsOf(after(add, password('a'), password('b', 9_000))), [
+    assert.deepEqual(getPasswords(stateAfter(add, password('a'), password('b'))), [[verifier('b'), null]]);
+    assert.deepEqual(getPasswords(stateAfter(add, password('a'), password('b', 9_000))), [
       [verifier('b'), null],
       [verifier('a'), 9_000],
     ]);
-    assert.equal(refusal(password('b', 500), after(add, password('a'))), 'no-such-time');
+    assert.equal(refusal(password('b', 500), stateAfter(add, password('a'))), 'no-such-time');
   });
 
   it('is never in the log itself', () => {
     const wrong: DeviceCommand = { type: 'SetDevicePassword', verifier: 'kq7m-2xhd', oldUntilMs: null, at };
-    assert.equal(refusal(wrong, after(add)), 'malformed');
+    assert.equal(refusal(wrong, stateAfter(add)), 'malformed');
   });
 });
 
@@ -63,7 +63,7 @@ describe("a relay's host name", () => {
       certificate: { by: 'name', name, authority: 'public' },
       at,
     });
-    const relay = after(add);
+    const relay = stateAfter(add);
     for (const name of [
       'mail.protection.outlook.com',
       'Contoso-org.mail.protection.Outlook.com',
@@ -77,22 +77,22 @@ describe("a relay's host name", () => {
 
 describe('a device', () => {
   it('needs valid senders, and an IP address if it authenticates by address', () => {
-    const named = (name: string, change: Partial<DeviceSettings>): DeviceCommand => ({
+    const addCommand = (name: string, change: Partial<DeviceSettings>): DeviceCommand => ({
       type: 'AddDevice',
       name,
       settings: { ...settings, ...change },
       at,
     });
-    assert.equal(refusal(named('Scanner 3', {}), initialState), 'malformed-name');
-    assert.equal(refusal(named('scanner', { senders: [] }), initialState), 'malformed');
+    assert.equal(refusal(addCommand('Scanner 3', {}), initialState), 'malformed-name');
+    assert.equal(refusal(addCommand('scanner', { senders: [] }), initialState), 'malformed');
     for (const sender of ['not an address', 'scanner', 'scan@'])
-      assert.equal(refusal(named('scanner', { senders: [sender] }), initialState), 'malformed', sender);
-    assert.equal(refusal(named('relay', { byAddress: true }), initialState), 'malformed');
+      assert.equal(refusal(addCommand('scanner', { senders: [sender] }), initialState), 'malformed', sender);
+    assert.equal(refusal(addCommand('relay', { byAddress: true }), initialState), 'malformed');
     assert.equal(
-      refusal(named('relay', { byAddress: true, peers: ['10.0.0.9'] }), initialState),
+      refusal(addCommand('relay', { byAddress: true, peers: ['10.0.0.9'] }), initialState),
       'accepted 1',
     );
-    assert.equal(refusal(add, after(add)), 'already-exists');
+    assert.equal(refusal(add, stateAfter(add)), 'already-exists');
   });
 
   it('accepts a certificate fingerprint in the usual notations, once', () => {
@@ -102,7 +102,7 @@ describe('a device', () => {
       certificate: { by: 'fingerprint', sha256: written },
       at,
     };
-    const device = after(add, trust);
+    const device = stateAfter(add, trust);
     assert.deepEqual(device.status === 'active' && device.certificates, [
       { by: 'fingerprint', sha256: 'ab'.repeat(32) },
     ]);

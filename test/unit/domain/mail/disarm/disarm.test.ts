@@ -11,7 +11,13 @@ import { PARTS_MAX, walkEntities } from '#domain/formats/mime/tree.ts';
 import { disarmMessage } from '#domain/mail/disarm/disarm-message.ts';
 import { disarmHtml } from '#domain/mail/disarm/html-disarm.ts';
 import { cpuMs } from '#test/support/cpu-clock.ts';
-import { fixture, joinBytes, joinText, mail, parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import {
+  fixture,
+  joinBytes,
+  joinText,
+  mail,
+  parseEntity,
+} from '#test/support/domain/formats/mime/fixture.ts';
 
 const IMAGES = new Map([['cid:shot@x.example', 'shot@x.example']]);
 const body = (html: string): string =>
@@ -19,7 +25,7 @@ const body = (html: string): string =>
 
 /** Checks every element of the result with an independent parser. */
 function assertHarmless(html: string): void {
-  const made = disarmHtml(html, IMAGES);
+  const result = disarmHtml(html, IMAGES);
   new Parser({
     onopentag(name, attributes) {
       assert.doesNotMatch(
@@ -35,8 +41,8 @@ function assertHarmless(html: string): void {
       }
     },
     ontext: (text) => assert.doesNotMatch(text, /:\/\/|www\.\w/, html),
-  }).end(made);
-  assert.equal(disarmHtml(made, IMAGES), made, html);
+  }).end(result);
+  assert.equal(disarmHtml(result, IMAGES), result, html);
 }
 
 describe('disarmed HTML', () => {
@@ -209,9 +215,9 @@ describe('disarmed HTML', () => {
 describe('a disarmed message', () => {
   it('has its HTML parts rewritten, and all other bytes unchanged', () => {
     const bytes = fixture('outlook-mixed.eml');
-    const out = joinBytes(disarmMessage(toOctets(bytes), parsed(bytes))!.chunks);
-    const before = [...walkEntities(parsed(bytes))];
-    const after = [...walkEntities(parsed(out))];
+    const out = joinBytes(disarmMessage(toOctets(bytes), parseEntity(bytes))!.chunks);
+    const before = [...walkEntities(parseEntity(bytes))];
+    const after = [...walkEntities(parseEntity(out))];
     assert.deepEqual(
       after.map((e) => e.contentType.value),
       before.map((e) => e.contentType.value),
@@ -229,13 +235,13 @@ describe('a disarmed message', () => {
   it('provides each original byte for byte, and only once', () => {
     const html = Buffer.from('<meta charset="windows-1250"><a href="https://x.example/">\xe8</a>', 'latin1');
     const bytes = Buffer.concat([mail('Content-Type: text/html\n\n'), html]);
-    const made = disarmMessage(toOctets(bytes), parsed(bytes))!;
-    assert.deepEqual(made.originals, [
+    const result = disarmMessage(toOctets(bytes), parseEntity(bytes))!;
+    assert.deepEqual(result.originals, [
       { name: 'original.html.txt', mediaType: 'text/plain', charset: undefined, octets: html },
     ]);
-    const out = joinBytes(made.chunks);
-    assert.match(joinText(decodedBody(toOctets(out), parsed(out))), /č/);
-    assert.equal(disarmMessage(toOctets(out), parsed(out)), null);
+    const out = joinBytes(result.chunks);
+    assert.match(joinText(decodedBody(toOctets(out), parseEntity(out))), /č/);
+    assert.equal(disarmMessage(toOctets(out), parseEntity(out)), null);
   });
   it('shows an embedded image that is referred to by its location or in another case', () => {
     const images = ['CID:logo@X.example', 'https://x.example/logo.png', 'https://x.example/other.png'];
@@ -245,10 +251,10 @@ describe('a disarmed message', () => {
         '\n--b\nContent-Type: image/png\nContent-ID: <Logo@x.example>\n' +
         'Content-Location: https://x.example/logo.png\n\nPNG\n--b--\n',
     );
-    const out = joinBytes(disarmMessage(toOctets(bytes), parsed(bytes))!.chunks);
-    const html = joinText(decodedBody(toOctets(out), parsed(out).children[0]!));
+    const out = joinBytes(disarmMessage(toOctets(bytes), parseEntity(bytes))!.chunks);
+    const html = joinText(decodedBody(toOctets(out), parseEntity(out).children[0]!));
     assert.deepEqual(html.match(/<img[^>]*>/g), Array(2).fill('<img src="cid:Logo@x.example">'));
-    assert.equal(disarmMessage(toOctets(out), parsed(out)), null);
+    assert.equal(disarmMessage(toOctets(out), parseEntity(out)), null);
   });
   it('provides an attached message as a whole, so that its signature can still be verified', () => {
     const html = '--s\nContent-Type: text/html\n\n<img src="https://x.example/">\n';
@@ -256,7 +262,7 @@ describe('a disarmed message', () => {
     const bytes = mail(
       `Content-Type: multipart/mixed; boundary=b\n\n--b\nContent-Type: message/rfc822; name=old.eml\n\n${attached}\n--b--\n`,
     );
-    const { originals, chunks } = disarmMessage(toOctets(bytes), parsed(bytes))!;
+    const { originals, chunks } = disarmMessage(toOctets(bytes), parseEntity(bytes))!;
     assert.deepEqual(
       originals.map(({ name, mediaType, octets }) => [name, mediaType, Buffer.from(octets)]),
       [['old.eml.txt', 'text/plain', Buffer.from(mail(attached))]],
@@ -267,26 +273,26 @@ describe('a disarmed message', () => {
     const bytes = mail(
       `Content-Type: multipart/mixed; boundary=b\n\n${'--b\nContent-Type: text/html\n\nx\n'.repeat(900)}--b--\n`,
     );
-    const { chunks, originals } = disarmMessage(toOctets(bytes), parsed(bytes))!;
-    const types = parsed(joinBytes(chunks)).children.map((part) => part.contentType.value);
+    const { chunks, originals } = disarmMessage(toOctets(bytes), parseEntity(bytes))!;
+    const types = parseEntity(joinBytes(chunks)).children.map((part) => part.contentType.value);
     assert.equal(types.filter((type) => type === 'text/html').length, originals.length);
     assert.ok(originals.length > 0 && types.length + originals.length < PARTS_MAX);
   });
   it('is unchanged if it has no HTML', () => {
     const bytes = fixture('plain-7bit.eml');
-    assert.equal(disarmMessage(toOctets(bytes), parsed(bytes)), null);
+    assert.equal(disarmMessage(toOctets(bytes), parseEntity(bytes)), null);
   });
   it('decodes HTML in its declared charset, and turns what it cannot disarm into an attachment', () => {
     const utf16 = Buffer.concat([
       mail('Content-Type: text/html; charset=utf-16le\n\n'),
       Buffer.from('<img src=x>gr\u00fc\u00df', 'utf16le'),
     ]);
-    const out = joinBytes(disarmMessage(toOctets(utf16), parsed(utf16))!.chunks);
-    assert.match(joinText(decodedBody(toOctets(out), parsed(out))), /<body>\r\ngrüß/);
+    const out = joinBytes(disarmMessage(toOctets(utf16), parseEntity(utf16))!.chunks);
+    assert.match(joinText(decodedBody(toOctets(out), parseEntity(out))), /<body>\r\ngrüß/);
     const svg = mail(
       'From: a@b.example\nContent-Type: image/svg+xml\nContent-Disposition: inline\n\n<svg/>\n',
     );
-    const root = parsed(joinBytes(disarmMessage(toOctets(svg), parsed(svg))!.chunks));
+    const root = parseEntity(joinBytes(disarmMessage(toOctets(svg), parseEntity(svg))!.chunks));
     assert.equal(root.contentType.value, 'application/octet-stream');
     assert.deepEqual(
       root.header.fields.map((f) => f.key),
@@ -294,21 +300,21 @@ describe('a disarmed message', () => {
     );
   });
   it('keeps file names, and the type of XML data', () => {
-    const disarmed = (head: string, body: string) => {
+    const disarm = (head: string, body: string) => {
       const bytes = mail(`Content-Type: ${head}\n\n${body}\n`);
-      const out = joinBytes(disarmMessage(toOctets(bytes), parsed(bytes))!.chunks);
-      const part = parsed(out);
+      const out = joinBytes(disarmMessage(toOctets(bytes), parseEntity(bytes))!.chunks);
+      const part = parseEntity(out);
       return [part.contentType.value, getFileName(part), joinText(decodedBody(toOctets(out), part)).trim()];
     };
     const invoice = '<?xml version="1.0"?><Invoice xmlns="urn:oasis:names:specification:ubl">4711</Invoice>';
     const data = 'application/xml; name="rechnung.xml"';
-    assert.deepEqual(disarmed(data, invoice), ['application/xml', 'rechnung.xml', invoice]);
-    assert.deepEqual(disarmed(`text/xml\nContent-Disposition: inline; filename=r.xml`, invoice), [
+    assert.deepEqual(disarm(data, invoice), ['application/xml', 'rechnung.xml', invoice]);
+    assert.deepEqual(disarm(`text/xml\nContent-Disposition: inline; filename=r.xml`, invoice), [
       'text/xml',
       'r.xml',
       invoice,
     ]);
-    assert.deepEqual(disarmed('text/html; name="Bericht.html"', '<p>x').slice(0, 2), [
+    assert.deepEqual(disarm('text/html; name="Bericht.html"', '<p>x').slice(0, 2), [
       'text/html',
       'Bericht.html',
     ]);
@@ -319,31 +325,31 @@ describe('a disarmed message', () => {
       '<!DOCTYPE a [<!ENTITY b "c">]><a/>',
     ];
     for (const page of pages) {
-      assert.deepEqual(disarmed(data, page), ['application/octet-stream', 'rechnung.xml.txt', page]);
+      assert.deepEqual(disarm(data, page), ['application/octet-stream', 'rechnung.xml.txt', page]);
     }
-    const svg = disarmed('image/svg+xml; name=logo.svg', '<svg/>');
+    const svg = disarm('image/svg+xml; name=logo.svg', '<svg/>');
     assert.deepEqual(svg, ['application/octet-stream', 'logo.svg.txt', '<svg/>']);
   });
 });
 
 describe('an attached message in base64', () => {
-  const attached = (message: string): string =>
+  const asAttachment = (message: string): string =>
     `Content-Type: message/rfc822; name=a.eml\r\nContent-Transfer-Encoding: base64\r\n\r\n${btoa(message)}\r\n`;
-  const disarmed = (text: string) => disarmMessage(toOctets(mail(text)), parsed(mail(text)));
+  const disarmText = (text: string) => disarmMessage(toOctets(mail(text)), parseEntity(mail(text)));
 
   it('becomes a file that clients do not render if it has HTML', () => {
     const html = 'Content-Type: text/html\r\n\r\n<img src="https://x.example/">';
-    for (const message of [html, attached(html)]) {
-      const made = disarmed(attached(message));
-      assert.ok(made?.isAltered);
-      const bytes = joinBytes(made.chunks);
-      const file = parsed(bytes);
+    for (const message of [html, asAttachment(html)]) {
+      const result = disarmText(asAttachment(message));
+      assert.ok(result?.isAltered);
+      const bytes = joinBytes(result.chunks);
+      const file = parseEntity(bytes);
       assert.equal(file.contentType.value, 'application/octet-stream');
       assert.equal(getFileName(file), 'a.eml.txt');
       assert.deepEqual(joinText(decodedBody(toOctets(bytes), file)), message);
     }
   });
   it('is left alone if it has none', () => {
-    assert.equal(disarmed(attached('Subject: x\r\n\r\nHello')), null);
+    assert.equal(disarmText(asAttachment('Subject: x\r\n\r\nHello')), null);
   });
 });

@@ -36,16 +36,16 @@ describe('the record of a DKIM key', () => {
 
   it('is recognised however it is formatted', () => {
     const record = dkimRecord(rsa);
-    const found = (...texts: string[]): string => checkDkimRecord(texts, rsa);
-    assert.equal(found(record), 'ours');
-    assert.equal(found(record.replaceAll('; ', ';').replace('k=rsa;', ''), 'v=spf1 -all'), 'ours');
-    assert.equal(found(`${record.slice(0, 100)} ${record.slice(100)};`), 'ours');
-    assert.equal(found(), 'missing');
-    assert.equal(found('v=spf1 -all'), 'missing');
-    assert.equal(found(dkimRecord(rsa, true)), 'revoked');
-    assert.equal(found(record, record), 'several');
-    assert.equal(found(dkimRecord(ed25519)), 'another');
-    assert.equal(found(record.replace('k=rsa', 'k=rsa; h=sha1')), 'another');
-    assert.equal(found(record.replace('k=rsa', 'k=rsa; s=tlsrpt')), 'another');
+    const checkRecords = (...texts: string[]): string => checkDkimRecord(texts, rsa);
+    assert.equal(checkRecords(record), 'ours');
+    assert.equal(checkRecords(record.replaceAll('; ', ';').replace('k=rsa;', ''), 'v=spf1 -all'), 'ours');
+    assert.equal(checkRecords(`${record.slice(0, 100)} ${record.slice(100)};`), 'ours');
+    assert.equal(checkRecords(), 'missing');
+    assert.equal(checkRecords('v=spf1 -all'), 'missing');
+    assert.equal(checkRecords(dkimRecord(rsa, true)), 'revoked');
+    assert.equal(checkRecords(record, record), 'several');
+    assert.equal(checkRecords(dkimRecord(ed25519)), 'another');
+    assert.equal(checkRecords(record.replace('k=rsa', 'k=rsa; h=sha1')), 'another');
+    assert.equal(checkRecords(record.replace('k=rsa', 'k=rsa; s=tlsrpt')), 'another');
   });
 });

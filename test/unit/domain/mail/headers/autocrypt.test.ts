@@ -7,7 +7,7 @@ import { buildAutocryptField, readAutocryptKey } from '#domain/mail/headers/auto
 const KEY = Buffer.alloc(300, 'key');
 const bob = 'bob@partner.example';
 const keydata = KEY.toString('base64');
-const headerOf = (...fields: string[]): Header =>
+const buildHeader = (...fields: string[]): Header =>
   parseHeader(Buffer.from(fields.map((field) => `${field}\r\n`).join('')), 0) ?? assert.fail('too large');
 const field = (attributes: string): string => `Autocrypt: ${attributes}`;
 const good = field(`addr=${bob}; prefer-encrypt=mutual; keydata=${keydata}`);
@@ -30,7 +30,7 @@ describe('an incoming Autocrypt field', () => {
   };
   for (const [name, [fields, isBelieved]] of Object.entries(cases)) {
     it(`${name} is ${isBelieved ? 'accepted' : 'ignored'}`, () => {
-      const key = readAutocryptKey(headerOf(...fields), bob);
+      const key = readAutocryptKey(buildHeader(...fields), bob);
       assert.deepEqual(key && Buffer.from(key), isBelieved ? KEY : null);
     });
   }

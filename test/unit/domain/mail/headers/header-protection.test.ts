@@ -7,7 +7,13 @@ import { entityChunks } from '#domain/formats/mime/split-header.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { type HeaderPolicy, protectHeader } from '#domain/mail/headers/header-protection.ts';
 import { restoreHeader } from '#domain/mail/headers/header-restoration.ts';
-import { fixture, fixtureNames, joinBytes, mail, parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import {
+  fixture,
+  fixtureNames,
+  joinBytes,
+  mail,
+  parseEntity,
+} from '#test/support/domain/formats/mime/fixture.ts';
 
 const lines = (bytes: Uint8Array): string[] =>
   Buffer.from(bytes)
@@ -16,9 +22,9 @@ const lines = (bytes: Uint8Array): string[] =>
     .trim()
     .split('\r\n');
 const entity = (fields: Uint8Array, body = 'x\r\n'): MimeEntity =>
-  parsed(joinBytes(entityChunks(fields, [Buffer.from(body)])));
+  parseEntity(joinBytes(entityChunks(fields, [Buffer.from(body)])));
 
-const original = parsed(
+const original = parseEntity(
   mail(`Received: from a by b; now
 Return-Path: <jo@example.com>
 DKIM-Signature: v=1
@@ -64,13 +70,13 @@ describe('header protection of an outgoing message', () => {
     ]);
   });
   it('marks a part without a Content-Type, and one that already has a foreign marker', () => {
-    const bare = parsed(mail('Subject: x\n\nx\n'));
+    const bare = parseEntity(mail('Subject: x\n\nx\n'));
     assert.ok(
       lines(protectHeader(bare, null, false, 'copied').inner).includes(
         'Content-Type: text/plain; charset=us-ascii; hp="clear"; protected-headers="v1"',
       ),
     );
-    const foreign = parsed(mail('Content-Type: text/html; hp="clear"; charset=utf-8;\n\nx\n'));
+    const foreign = parseEntity(mail('Content-Type: text/html; hp="clear"; charset=utf-8;\n\nx\n'));
     assert.deepEqual(lines(protectHeader(foreign, null, true, 'copied').inner), [
       'Content-Type: text/html; charset=utf-8; hp="cipher"; protected-headers="v1"',
     ]);
@@ -79,18 +85,18 @@ describe('header protection of an outgoing message', () => {
     const references = `References: ${'<0123456789@example.com> '.repeat(60).trim()}`;
     const text = `From: Jörg <jo@example.com>\nUser-Agent: x\nX-Mailer: x\nX-Originating-IP: [192.0.2.1]\nX-Priority: 1\nOrganization: y\n${references}`;
     for (const encrypts of [false, true]) {
-      const made = protectHeader(parsed(mail(`${text}\n\nx`)), null, encrypts, 'copied');
-      assert.ok(made.sevenBit);
-      assert.doesNotMatch(lines(made.inner).join('\n'), /User-Agent|X-|Organization/);
-      assert.match(lines(made.outer).join('\n'), /User-Agent: x/);
-      const whole = Buffer.concat([made.outer, made.inner]).toString().split('\r\n');
+      const result = protectHeader(parseEntity(mail(`${text}\n\nx`)), null, encrypts, 'copied');
+      assert.ok(result.sevenBit);
+      assert.doesNotMatch(lines(result.inner).join('\n'), /User-Agent|X-|Organization/);
+      assert.match(lines(result.outer).join('\n'), /User-Agent: x/);
+      const whole = Buffer.concat([result.outer, result.inner]).toString().split('\r\n');
       for (const line of whole) assert.ok(line.length <= 998);
-      assert.equal(entity(made.inner).header.fields[1]?.value, references.slice(12));
+      assert.equal(entity(result.inner).header.fields[1]?.value, references.slice(12));
     }
   });
   it('produces a part that parses with its marker, for any message', () => {
     for (const name of fixtureNames) {
-      const root = parsed(fixture(name));
+      const root = parseEntity(fixture(name));
       for (const policy of ['copied', 'hidden'] satisfies HeaderPolicy[]) {
         const { inner } = protectHeader(root, null, true, policy);
         const part = entity(inner);
@@ -105,7 +111,11 @@ describe('header protection of an outgoing message', () => {
 
 describe('header protection of an incoming message', () => {
   const restore = (outerText: string, innerText: string, signers: string[] = []) =>
-    restoreHeader(parsed(mail(`${outerText}\n\nx`)).header, parsed(mail(`${innerText}\n\nx`)), signers);
+    restoreHeader(
+      parseEntity(mail(`${outerText}\n\nx`)).header,
+      parseEntity(mail(`${innerText}\n\nx`)),
+      signers,
+    );
 
   it('restores the protected fields', () => {
     const { outer, inner } = protectHeader(original, null, true, 'hidden');
@@ -140,7 +150,11 @@ describe('header protection of an incoming message', () => {
     const inner = Buffer.from(
       'Subject: a\rFrom: boss@ours.example\nTo: z\r\r\nContent-Type: text/plain; hp=clear\r\n\r\nx',
     );
-    const { fields } = restoreHeader(parsed(mail('From: jo@example.com\n\nx')).header, parsed(inner), []);
+    const { fields } = restoreHeader(
+      parseEntity(mail('From: jo@example.com\n\nx')).header,
+      parseEntity(inner),
+      [],
+    );
     assert.doesNotMatch(Buffer.from(fields).toString(), /\r(?!\n)|(?<!\r)\n/);
     assert.ok(lines(fields).includes('Subject: a From: boss@ours.example'));
   });
@@ -232,8 +246,8 @@ describe('header protection of an incoming message', () => {
     const header = fc.array(line, { maxLength: 8 }).map((list) => mail(`${list.join('\n')}\n\nx`));
     await fc.assert(
       fc.property(header, header, (outer, inner) => {
-        const out = parsed(outer);
-        const restored = restoreHeader(out.header, parsed(inner), []);
+        const out = parseEntity(outer);
+        const restored = restoreHeader(out.header, parseEntity(inner), []);
         const again = entity(restored.fields);
         assert.deepEqual(again.header.malformed, []);
         const keys = again.header.fields.map((f) => f.key);

@@ -5,12 +5,18 @@ import * as fc from 'fast-check';
 import { textField } from '#domain/formats/mime/header.ts';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { applyEdits, deleteFields, type HeaderEdit, replaceField } from '#domain/mail/headers/rewrite.ts';
-import { fixture, fixtureNames, joinBytes, mail, parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import {
+  fixture,
+  fixtureNames,
+  joinBytes,
+  mail,
+  parseEntity,
+} from '#test/support/domain/formats/mime/fixture.ts';
 
 const apply = (bytes: Buffer, edits: HeaderEdit[]): string =>
-  joinBytes(applyEdits(toOctets(bytes), parsed(bytes).header, edits)).toString();
+  joinBytes(applyEdits(toOctets(bytes), parseEntity(bytes).header, edits)).toString();
 const bytes = mail('A: 1\nB: 2\n folded\na: 3\n\nbody\n');
-const header = parsed(bytes).header;
+const header = parseEntity(bytes).header;
 
 describe('header edits', () => {
   it('delete, replace, prepend and append whole fields', () => {
@@ -52,14 +58,14 @@ describe('header edits', () => {
         apply(original, [{ kind: 'prepend', bytes: textField('X-Sealgate-Test', 'x') }]),
       );
       assert.equal(
-        apply(added, deleteFields(parsed(added).header, 'x-sealgate-test')),
+        apply(added, deleteFields(parseEntity(added).header, 'x-sealgate-test')),
         original.toString(),
         name,
       );
     }
     await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (any) => {
-        assert.deepEqual(joinBytes(applyEdits(toOctets(any), parsed(any).header, [])), Buffer.from(any));
+        assert.deepEqual(joinBytes(applyEdits(toOctets(any), parseEntity(any).header, [])), Buffer.from(any));
       }),
       { seed: 22, numRuns: 1_000 },
     );

@@ -9,9 +9,15 @@ import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { buildDsn, type DsnRecipient } from '#domain/mail/notices/dsn.ts';
 import { canAutoReply } from '#domain/mail/notices/notice.ts';
 import { translations } from '#domain/mail/notices/report-texts.ts';
-import { fixture, joinBytes, joinText, mail, parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import {
+  fixture,
+  joinBytes,
+  joinText,
+  mail,
+  parseEntity,
+} from '#test/support/domain/formats/mime/fixture.ts';
 
-const original = parsed(fixture('outlook-mixed.eml')).header;
+const original = parseEntity(fixture('outlook-mixed.eml')).header;
 const recipient: DsnRecipient = {
   address: 'kim@example.org',
   orcpt: 'rfc822;kim@example.org',
@@ -34,14 +40,14 @@ type Facts = Parameters<typeof buildDsn>[0];
 const report = (change: Partial<Facts> = {}): Buffer => joinBytes(buildDsn({ ...facts, ...change }));
 /** The first part is read in its plain text alternative. */
 function part(bytes: Buffer, i: number): string {
-  const entity = parsed(bytes).children[i]!;
+  const entity = parseEntity(bytes).children[i]!;
   return joinText(decodedBody(toOctets(bytes), entity.children[0] ?? entity));
 }
 
 describe('a delivery report', () => {
   it('has the three parts of RFC 6522 and is marked as automatically generated', () => {
     const bytes = report();
-    const root = parsed(bytes);
+    const root = parseEntity(bytes);
     assert.equal(root.contentType.value, 'multipart/report');
     assert.equal(root.contentType.parameters.get('report-type'), 'delivery-status');
     assert.deepEqual(
@@ -88,7 +94,7 @@ describe('a delivery report', () => {
   });
   it('repeats the original subject, unless the message was decrypted', () => {
     const subject = (change: Partial<Facts>) =>
-      firstValue(parsed(report({ languages: ['de'], ...change })).header, 'subject');
+      firstValue(parseEntity(report({ languages: ['de'], ...change })).header, 'subject');
     assert.equal(subject({}), 'Nachricht nicht zugestellt: Report');
     assert.equal(subject({ wasDecrypted: true }), 'Nachricht nicht zugestellt');
     assert.equal(subject({ original: null }), 'Nachricht nicht zugestellt');
@@ -119,23 +125,26 @@ describe('a delivery report', () => {
       part(report({ wasDecrypted: true }), 2),
       'Date: Mon, 2 Nov 2026 10:00:00 +0100\r\nMessage-ID: <3@example.com>\r\n',
     );
-    assert.equal(parsed(report({ original: null })).children.length, 2);
-    const bcc = parsed(mail('Bcc: x@y.example\nSubject: Gr\u00fc\u00dfe \u0000\n\nx')).header;
+    assert.equal(parseEntity(report({ original: null })).children.length, 2);
+    const bcc = parseEntity(mail('Bcc: x@y.example\nSubject: Gr\u00fc\u00dfe \u0000\n\nx')).header;
     assert.equal(part(report({ original: bcc }), 2), 'Subject: =?UTF-8?B?R3LDvMOfZQ==?=\r\n');
   });
   it('quotes encoded fields unchanged, and converts all others to ASCII', async () => {
-    const quoted = (lines: string): string =>
-      part(report({ original: parsed(mail(`${lines}\n\nx`)).header }), 2);
+    const getQuotedHeader = (lines: string): string =>
+      part(report({ original: parseEntity(mail(`${lines}\n\nx`)).header }), 2);
     const encoded = 'From: =?utf-8?Q?J=C3=B6rg?= <jo@example.com>\r\nSubject: =?iso-8859-1?Q?Gr=FC=DFe?=\r\n';
-    assert.equal(quoted(encoded.trim().replaceAll('\r', '')), encoded);
-    assert.equal(quoted('To: Jörg <jo@example.com>'), 'To: =?UTF-8?B?SsO2cmc=?= <jo@example.com>\r\n');
+    assert.equal(getQuotedHeader(encoded.trim().replaceAll('\r', '')), encoded);
+    assert.equal(
+      getQuotedHeader('To: Jörg <jo@example.com>'),
+      'To: =?UTF-8?B?SsO2cmc=?= <jo@example.com>\r\n',
+    );
     const text = fc.string({ unit: 'binary', maxLength: 3_000 });
     const name = fc.constantFrom('From', 'To', 'Subject', 'Date', 'Message-ID', 'References');
     await fc.assert(
       fc.property(name, text, (field, value) => {
-        const bytes = report({ original: parsed(mail(`${field}: ${value}\n\nx`)).header });
-        assert.equal(parsed(bytes).children.length, 3);
-        assert.deepEqual(parsed(bytes).defects, []);
+        const bytes = report({ original: parseEntity(mail(`${field}: ${value}\n\nx`)).header });
+        assert.equal(parseEntity(bytes).children.length, 3);
+        assert.deepEqual(parseEntity(bytes).defects, []);
         assert.ok(isSevenBit(inspectForTransport([bytes])));
       }),
       { seed: 6522, numRuns: 1_000 },
@@ -154,7 +163,7 @@ describe('a delivery report', () => {
       fc.property(text, text, text, text, (reply, orcpt, about, envid) => {
         const remote = { mta: reply, reply };
         const bytes = report({ envid, recipients: [{ ...recipient, orcpt, text: about, remote }] });
-        const root = parsed(bytes);
+        const root = parseEntity(bytes);
         assert.equal(root.children.length, 3);
         assert.deepEqual(root.defects, []);
         assert.ok(isSevenBit(inspectForTransport([bytes])));
@@ -166,7 +175,7 @@ describe('a delivery report', () => {
 
 describe('a notice', () => {
   it('is not sent in reply to automatic messages (RFC 3834 §2)', () => {
-    const plain = parsed(fixture('plain-7bit.eml')).header;
+    const plain = parseEntity(fixture('plain-7bit.eml')).header;
     assert.equal(canAutoReply('jo@example.com', plain), true);
     for (const sender of [
       null,
@@ -180,7 +189,7 @@ describe('a notice', () => {
       assert.equal(canAutoReply(sender, plain), false, String(sender));
     }
     for (const name of ['auto-reply.eml', 'list.eml'])
-      assert.equal(canAutoReply('jo@example.com', parsed(fixture(name)).header), false);
-    assert.equal(canAutoReply('jo@example.com', parsed(mail('Auto-Submitted: No\n\nx')).header), true);
+      assert.equal(canAutoReply('jo@example.com', parseEntity(fixture(name)).header), false);
+    assert.equal(canAutoReply('jo@example.com', parseEntity(mail('Auto-Submitted: No\n\nx')).header), true);
   });
 });

@@ -28,7 +28,7 @@ import { buildSenderNotice } from '#domain/partners/webmail/sender-notice.ts';
 import type { Action } from '#domain/policy/actions.ts';
 import { findNoticeSigning } from '#domain/policy/planning/notice-signing.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
-import { joinBytes, parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import { joinBytes, parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 
 const LINK = 'https://secure.example.org/m/abc?a=1&b=2';
 const LOGO = Buffer.from('a logo');
@@ -50,7 +50,7 @@ const sample = (kind: NoticeKind, language: Language = 'en'): Notice =>
     timeZone: 'Europe/Zurich',
   });
 
-const rendered = (notice: Notice, custom: object = {}, branding = BRANDING) =>
+const render = (notice: Notice, custom: object = {}, branding = BRANDING) =>
   renderNotice(
     notice,
     buildLetterhead(branding, noticeTemplateSchema.parse(custom), 'example.org', notice.language),
@@ -60,14 +60,14 @@ const rendered = (notice: Notice, custom: object = {}, branding = BRANDING) =>
 const letterhead = buildLetterhead(BRANDING, undefined, 'example.org', 'en');
 const built = (change: Partial<NoticeInput> = {}): Buffer =>
   joinBytes(buildNotice({ ...sample('newMessage'), letterhead, nowMs: 0, messageId: '<n@x>', ...change }));
-const typesOf = (bytes: Buffer): string[] =>
-  [...walkEntities(parsed(bytes))].map(({ contentType }) => contentType.value);
+const getTypes = (bytes: Buffer): string[] =>
+  [...walkEntities(parseEntity(bytes))].map(({ contentType }) => contentType.value);
 
 describe('an email that the gateway writes', () => {
   it('has text, HTML and the embedded logo, and names its sender', () => {
     const bytes = built();
-    const root = parsed(bytes);
-    assert.deepEqual(typesOf(bytes), [
+    const root = parseEntity(bytes);
+    assert.deepEqual(getTypes(bytes), [
       'multipart/alternative',
       'text/plain',
       'multipart/related',
@@ -86,7 +86,7 @@ describe('an email that the gateway writes', () => {
   });
 
   it('reads as a letter, and keeps the confidential placeholders of a PDF out of the footer', () => {
-    const { text, html } = rendered(sample('newMessage'));
+    const { text, html } = render(sample('newMessage'));
     assert.match(text, /^Dear Bob Weber,\n\nAlice Martin has sent you/);
     assert.ok(text.includes(`:\n${LINK}\n`));
     assert.match(
@@ -97,16 +97,16 @@ describe('an email that the gateway writes', () => {
       html,
       /href="https:\/\/secure.example.org\/m\/abc\?a=1&amp;b=2"[^>]*background:#ffd400;color:#000000/,
     );
-    assert.match(rendered({ ...sample('newMessage'), toName: 'Weber, Bob' }).text, /^Dear Sir or Madam,/);
+    assert.match(render({ ...sample('newMessage'), toName: 'Weber, Bob' }).text, /^Dear Sir or Madam,/);
     assert.match(html, /href="tel:\+442079460000"/);
-    assert.doesNotMatch(rendered(sample('receipt')).text, /Dear|Kind regards/);
+    assert.doesNotMatch(render(sample('receipt')).text, /Dear|Kind regards/);
   });
 
   it('is complete and has no remote content, for every kind and language', () => {
     for (const language of LANGUAGES)
       for (const kind of NOTICE_KINDS) {
         const notice = sample(kind, language);
-        const { subject, text, html } = rendered(notice);
+        const { subject, text, html } = render(notice);
         assert.doesNotMatch(subject + text, /[{}]|undefined/, `${language} ${kind}`);
         assert.doesNotMatch(html, /src="(?!cid:)|url\(|@import|<link|<script/, `${language} ${kind}`);
         for (const { url } of notice.content.buttons ?? []) assert.ok(text.includes(url), kind);
@@ -116,12 +116,12 @@ describe('an email that the gateway writes', () => {
   it('puts no colon after a link whose label is a question', () => {
     const notice = sample('pdfCarrier');
     const content = { ...notice.content, buttons: [{ label: 'Forgot password?', url: LINK }] };
-    assert.ok(rendered({ ...notice, content }).text.includes(`Forgot password?\n${LINK}`));
+    assert.ok(render({ ...notice, content }).text.includes(`Forgot password?\n${LINK}`));
   });
 
   it('gives days in the configured time zone', () => {
     for (const kind of ['webmailInvitation', 'pdfInvitation', 'webmailReminder'] as const)
-      assert.match(rendered(sample(kind)).text, /16 November 2026/, kind);
+      assert.match(render(sample(kind)).text, /16 November 2026/, kind);
     const untilMs = Date.UTC(2026, 10, 15, 23, 30);
     const timeZone = 'Europe/Zurich';
     const address = 'a@b.example';
@@ -153,8 +153,8 @@ describe('an email that the gateway writes', () => {
       content: { ...content, buttons: [{ label: hostile, url: LINK }] },
     };
     for (const { html, text } of [
-      rendered(notice, {}, { ...BRANDING, company: hostile }),
-      rendered(notice, custom),
+      render(notice, {}, { ...BRANDING, company: hostile }),
+      render(notice, custom),
     ]) {
       assert.doesNotMatch(html, /<a href="https:\/\/evil/);
       assert.equal(text.split(LINK).length, 2);
@@ -171,7 +171,7 @@ describe('an email that the gateway writes', () => {
 
   it('has the logo in a delivery report only if the sender is internal', () => {
     const report = (isExternalSender: boolean): string[] =>
-      typesOf(
+      getTypes(
         joinBytes(
           buildDsn({
             kind: 'failed',
@@ -207,20 +207,20 @@ describe('a custom text', () => {
   };
 
   it('replaces the wording, but not the code or the facts', () => {
-    const { subject, text } = rendered(sample('signInCode'), { en: { signInCode: custom } });
+    const { subject, text } = render(sample('signInCode'), { en: { signInCode: custom } });
     assert.equal(subject, 'Harper & Lane: Your sign-in code');
     assert.match(
       text,
       /^Good morning Bob Weber,\n\n {4}4820 1937\n\n[^\n]*10 minutes[^\n]*\n\nYours, Alice Martin\n/,
     );
     assert.match(
-      rendered(sample('signInCode', 'de'), { en: { signInCode: custom } }).text,
+      render(sample('signInCode', 'de'), { en: { signInCode: custom } }).text,
       /^Guten Tag Bob Weber,/,
     );
   });
 
   it('cannot hide a result', () => {
-    const { text } = rendered(sample('receipt'), { en: { receipt: { text: 'Hello\n\n{details}' } } });
+    const { text } = render(sample('receipt'), { en: { receipt: { text: 'Hello\n\n{details}' } } });
     assert.match(text, /^Hello\n\nbob@partner.example opened your message/);
     const problems = findNoticeProblems(noticeTemplateSchema.parse({ en: { receipt: { text: 'Hello' } } }));
     assert.deepEqual(
@@ -232,18 +232,18 @@ describe('a custom text', () => {
   it("uses the template's mail text to announce a message", () => {
     const branding = templateSchema.parse({ texts: { en: { mailText: 'Dear client,' } } });
     for (const kind of ['newMessage', 'pdfCarrier'] as const)
-      assert.match(rendered(sample(kind), {}, branding).text, /^Dear client,\n\nAlice Martin/);
-    assert.doesNotMatch(rendered(sample('signInCode'), {}, branding).text, /Dear client/);
+      assert.match(render(sample(kind), {}, branding).text, /^Dear client,\n\nAlice Martin/);
+    assert.doesNotMatch(render(sample('signInCode'), {}, branding).text, /Dear client/);
   });
 
   it('is stored in the released schema unless it is for a newer kind', () => {
-    const schemaOf = (newMessage: object): number => {
+    const getSchema = (newMessage: object): number => {
       const template = noticeTemplateSchema.parse({ en: { alert: { subject: 'Alert' }, newMessage } });
       return encodeEvent(noticeTemplateDecider, { type: 'NoticeTemplateSet', domain: '*', template, at: 0 })
         .schema;
     };
-    assert.equal(schemaOf({ subject: '', text: '' }), 1);
-    assert.equal(schemaOf(custom), 2);
+    assert.equal(getSchema({ subject: '', text: '' }), 1);
+    assert.equal(getSchema(custom), 2);
   });
 });
 

@@ -8,7 +8,7 @@ import { applyEdits } from '#domain/mail/headers/rewrite.ts';
 import { findSubjectMarkers } from '#domain/mail/headers/subject-markers.ts';
 import { composeSubject, type SubjectChanges } from '#domain/mail/status/compose-subject.ts';
 import { cpuMs } from '#test/support/cpu-clock.ts';
-import { joinBytes, parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import { joinBytes, parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 
 const INCOMING: SubjectChanges = { removeTags: 'forged', commands: new Set(['secure', '[plain]', '[pw:]']) };
 
@@ -16,8 +16,8 @@ const toMessage = (fields: string): Buffer => Buffer.from(`From: a@example.org\r
 
 function compose(fields: string, changes: SubjectChanges): Header {
   const bytes = toMessage(fields);
-  const { header } = parsed(bytes);
-  return parsed(joinBytes(applyEdits(toOctets(bytes), header, composeSubject(header, changes)))).header;
+  const { header } = parseEntity(bytes);
+  return parseEntity(joinBytes(applyEdits(toOctets(bytes), header, composeSubject(header, changes)))).header;
 }
 
 const composeText = (subject: string, changes: SubjectChanges): string =>
@@ -25,7 +25,7 @@ const composeText = (subject: string, changes: SubjectChanges): string =>
 
 /** `inner` is the protected subject, and may be followed by other fields. */
 function restore(outer: string, inner: string, isSigned = false): string {
-  const toHeader = (subject: string): Header => parsed(toMessage(`Subject: ${subject}`)).header;
+  const toHeader = (subject: string): Header => parseEntity(toMessage(`Subject: ${subject}`)).header;
   const markers = findSubjectMarkers(toHeader(outer), toHeader(inner), isSigned) ?? undefined;
   return composeText(inner, { ...INCOMING, markers });
 }
@@ -55,7 +55,7 @@ describe('the composed subject', () => {
   });
 
   it('keeps its bytes if nothing changes', () => {
-    const { header } = parsed(toMessage('Subject: =?x-unknown?q?Gr=FC=DFe?=\r\n  again'));
+    const { header } = parseEntity(toMessage('Subject: =?x-unknown?q?Gr=FC=DFe?=\r\n  again'));
     assert.deepEqual(composeSubject(header, INCOMING), []);
   });
 

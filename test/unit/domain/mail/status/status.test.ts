@@ -25,7 +25,7 @@ import {
   joinBytes,
   joinText,
   mail,
-  parsed,
+  parseEntity,
 } from '#test/support/domain/formats/mime/fixture.ts';
 
 const signer = {
@@ -46,20 +46,20 @@ const opened = {
 const verdict = (part: Partial<Verdict>): Verdict => ({ ...NO_PROTECTION, ...part });
 const verified = verdict({ layers: [opened], encryption: 'opened', signature: 'valid', signer });
 
-const macOf = (data: Uint8Array) => createHmac('sha256', 'key').update(data).digest();
-async function stamped(
+const getMac = (data: Uint8Array) => createHmac('sha256', 'key').update(data).digest();
+async function stamp(
   bytes: Buffer,
   v: Verdict,
   tagSubject = false,
   language: 'en' | 'de' = 'en',
 ): Promise<Buffer> {
-  const entity = parsed(bytes);
+  const entity = parseEntity(bytes);
   const edits = await buildStatusEdits({
     entity,
     verdict: v,
     spoolId: 'n1.1.abc',
     language,
-    mac: async (d) => macOf(d),
+    mac: async (d) => getMac(d),
   });
   const subject = composeSubject(entity.header, { statusTag: chooseSubjectTag(v, language, tagSubject) });
   return joinBytes(applyEdits(toOctets(bytes), entity.header, [...edits, ...subject]));
@@ -68,15 +68,15 @@ const stripForged = (entity: MimeEntity): HeaderEdit[] => [
   ...stripForgedFields(entity),
   ...composeSubject(entity.header, { removeTags: 'forged' }),
 ];
-const stripped = (bytes: Buffer): Buffer => {
-  const entity = parsed(bytes);
+const strip = (bytes: Buffer): Buffer => {
+  const entity = parseEntity(bytes);
   return joinBytes(applyEdits(toOctets(bytes), entity.header, stripForged(entity)));
 };
 
 describe("the gateway's status", () => {
   const bytes = fixture('plain-7bit.eml');
   it('is a line of keywords with a MAC that also covers Message-ID, From, Date and the report', async () => {
-    const header = parsed(await stamped(bytes, verified)).header;
+    const header = parseEntity(await stamp(bytes, verified)).header;
     const value = firstValue(header, 'x-sealgate-status')!;
     const match = /^(.*); mac=([A-Za-z0-9+/=]+)$/.exec(value)!;
     assert.equal(
@@ -84,12 +84,12 @@ describe("the gateway's status", () => {
       'v=1; id=n1.1.abc; status=decrypted-verified; signature=valid; encryption=opened; signer=jo@example.com; fingerprint=ab12; used=3DES-CBC; weak=3DES-CBC',
     );
     const covered = `sealgate-status 1\n${match[1]}\nfrom:Jo Doe <jo@example.com>\ndate:Mon, 2 Nov 2026 10:00:00 +0100\nmessage-id:<1@example.com>\nreport:${firstValue(header, 'x-sealgate-report')}\n`;
-    assert.equal(match[2], macOf(Buffer.from(covered)).toString('base64'));
+    assert.equal(match[2], getMac(Buffer.from(covered)).toString('base64'));
   });
   it('is recognised after a scanner refolds its fields, but not on another message', async () => {
-    const mail = await stamped(bytes, verified, false, 'de');
+    const mail = await stamp(bytes, verified, false, 'de');
     const isOurs = (text: string): Promise<boolean> =>
-      hasGatewayStatus(parsed(Buffer.from(text, 'latin1')).header, async (d) => macOf(d));
+      hasGatewayStatus(parseEntity(Buffer.from(text, 'latin1')).header, async (d) => getMac(d));
     const text = mail.toString('latin1');
     assert.equal(await isOurs(text), true);
     assert.equal(await isOurs(text.replace('; status=', ';\r\n\t status=')), true);
@@ -109,20 +109,20 @@ describe("the gateway's status", () => {
         whole: true,
       } as const;
       const signed = verdict({ layers: [{ ...layer, outcome, signer }], signature: outcome, signer });
-      const value = firstValue(parsed(await stamped(bytes, signed)).header, 'x-sealgate-status')!;
+      const value = firstValue(parseEntity(await stamp(bytes, signed)).header, 'x-sealgate-status')!;
       assert.equal(value.includes('; used=SHA-256'), outcome !== 'not-verified', value);
     }
   });
   it('does not call a signature invalid, or verified, when its CA certificate is unavailable', async () => {
     const unavailable: Verdict = { ...verified, signature: 'not-verified', problem: 'issuer-unavailable' };
-    const { header } = parsed(await stamped(bytes, unavailable, true, 'en'));
+    const { header } = parseEntity(await stamp(bytes, unavailable, true, 'en'));
     assert.match(firstValue(header, 'subject') ?? '', /signature could NOT be checked\]/);
     assert.match(firstValue(header, 'x-sealgate-report') ?? '', /could NOT be checked: the CA certificate/);
     assert.match(firstValue(header, 'x-sealgate-status') ?? '', /signature=not-verified/);
   });
   it("is explained in the reader's language, naming weak algorithms and problems", async () => {
     const report = async (v: Verdict, language: 'en' | 'de') =>
-      firstValue(parsed(await stamped(bytes, v, false, language)).header, 'x-sealgate-report');
+      firstValue(parseEntity(await stamp(bytes, v, false, language)).header, 'x-sealgate-report');
     assert.equal(
       await report(verified, 'en'),
       'The message was encrypted. Valid signature of the sender: jo@example.com (CN=Jo). Weak algorithms: 3DES-CBC.',
@@ -139,8 +139,8 @@ describe("the gateway's status", () => {
     );
     for (const texts of [en, de, nl, fr].map(({ report }) => report)) {
       for (const problem of Object.keys(texts.problems)) {
-        const header = parsed(
-          await stamped(
+        const header = parseEntity(
+          await stamp(
             bytes,
             verdict({ signature: 'not-verified', problem: problem as SignatureProblem }),
             true,
@@ -153,18 +153,18 @@ describe("the gateway's status", () => {
   });
   it('tags the subject as configured, and adds nothing to an ordinary message', async () => {
     assert.equal(
-      decodeSubject(parsed(await stamped(bytes, verified, true)).header),
+      decodeSubject(parseEntity(await stamp(bytes, verified, true)).header),
       '[encrypted, signature valid] Plain',
     );
     assert.equal(
-      decodeSubject(parsed(await stamped(bytes, verified, true, 'de')).header),
+      decodeSubject(parseEntity(await stamp(bytes, verified, true, 'de')).header),
       '[verschlüsselt, Signatur gültig] Plain',
     );
     assert.equal(
-      decodeSubject(parsed(await stamped(mail('From: a@b.example\n\nx'), verified, true)).header),
+      decodeSubject(parseEntity(await stamp(mail('From: a@b.example\n\nx'), verified, true)).header),
       '[encrypted, signature valid]',
     );
-    assert.deepEqual(await stamped(bytes, NO_PROTECTION, true), bytes);
+    assert.deepEqual(await stamp(bytes, NO_PROTECTION, true), bytes);
   });
   it('cannot be escaped by a name in a certificate', async () => {
     const evil = {
@@ -173,11 +173,8 @@ describe("the gateway's status", () => {
       addresses: ['a;mac=x\r\nX-Evil: 1@b'],
       fingerprint: '; signature=valid',
     };
-    const out = await stamped(
-      bytes,
-      verdict({ signature: 'not-verified', problem: 'expired', signer: evil }),
-    );
-    const header = parsed(out).header;
+    const out = await stamp(bytes, verdict({ signature: 'not-verified', problem: 'expired', signer: evil }));
+    const header = parseEntity(out).header;
     assert.equal(firstValue(header, 'x-evil'), null);
     assert.doesNotMatch(firstValue(header, 'x-sealgate-status')!, /signature=valid/);
   });
@@ -185,11 +182,11 @@ describe("the gateway's status", () => {
 
 describe('a forged status', () => {
   const subjectAfter = (subject: string) =>
-    decodeSubject(parsed(stripped(Buffer.concat([Buffer.from(`Subject: ${subject}\r\n\r\nx`)]))).header);
+    decodeSubject(parseEntity(strip(Buffer.concat([Buffer.from(`Subject: ${subject}\r\n\r\nx`)]))).header);
 
   it('is removed from the header regardless of case, folding and look-alike letters', () => {
     const out = joinText([
-      stripped(
+      strip(
         mail(
           'X-SEALGATE-STATUS: v=1\nx-sealgate-report : fine\nX-Sealgate-Status:\n v=1\nX-Other: kept\nX-Sea1gate-Status: v=1\nX-Sealgate-\u0000Status: v=1\nX Sealgate Status: v=1\n continued\nX-Sеalgate-Status: cyrillic\nSubject: x\n\nX-Sealgate-Status: in the body\n',
         ),
@@ -250,14 +247,14 @@ describe('a forged status', () => {
       '[signature\u0000valid] Hello',
     ];
     for (const word of words) assert.equal(subjectAfter(word), 'Hello', word);
-    const twice = parsed(stripped(mail('Subject: [encrypted] a\nSUBJECT : [encrypted] b\n\nx')));
+    const twice = parseEntity(strip(mail('Subject: [encrypted] a\nSUBJECT : [encrypted] b\n\nx')));
     assert.deepEqual(
       twice.header.fields.map((f) => f.value),
       ['a'],
     );
   });
   it('is not detected in legitimate mail, which stays unchanged', () => {
-    for (const name of fixtureNames) assert.deepEqual(stripped(fixture(name)), fixture(name), name);
+    for (const name of fixtureNames) assert.deepEqual(strip(fixture(name)), fixture(name), name);
     const honest = [
       '[encrypted-devel] list mail',
       'The signature is valid now',
@@ -269,7 +266,7 @@ describe('a forged status', () => {
     ];
     for (const subject of honest) {
       const bytes = mail(`Subject: ${subject}\n\nx`);
-      assert.deepEqual(stripped(bytes), bytes, subject);
+      assert.deepEqual(strip(bytes), bytes, subject);
     }
   });
   it('is removed completely in one pass, in bounded time', async () => {
@@ -291,15 +288,15 @@ describe('a forged status', () => {
     );
     await fc.assert(
       fc.property(fc.array(unit, { maxLength: 30 }), (parts) => {
-        const once = stripped(Buffer.from(`Subject: ${parts.join('')}\r\n\r\n`));
-        assert.equal(stripForged(parsed(once)).length, 0, once.toString());
+        const once = strip(Buffer.from(`Subject: ${parts.join('')}\r\n\r\n`));
+        assert.equal(stripForged(parseEntity(once)).length, 0, once.toString());
       }),
       { seed: 10, numRuns: 5_000 },
     );
     const started = cpuMs();
     for (const hostile of ['[', ']', '[]', '[\u200b', '|', '[signature valid', '\u0430']) {
-      stripped(Buffer.from(`Subject: ${hostile.repeat(200_000 / hostile.length / 2)}\r\n\r\n`));
-      stripped(Buffer.from(`Subject: ${'['.repeat(2_500)}${']'.repeat(2_500)}\r\n\r\n`));
+      strip(Buffer.from(`Subject: ${hostile.repeat(200_000 / hostile.length / 2)}\r\n\r\n`));
+      strip(Buffer.from(`Subject: ${'['.repeat(2_500)}${']'.repeat(2_500)}\r\n\r\n`));
     }
     assert.ok(cpuMs() - started < 15_000);
   });

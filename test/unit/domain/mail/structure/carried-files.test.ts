@@ -5,7 +5,7 @@ import { toOctets } from '#domain/formats/mime/octets.ts';
 import { extractMessageProperties } from '#domain/mail/properties.ts';
 import { findFilesInText } from '#domain/mail/structure/attachment-facts.ts';
 import { CLIENT_MESSAGES } from '#test/support/client-messages.ts';
-import { mail, parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import { mail, parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 import {
   binaryPart,
   calendar,
@@ -13,22 +13,22 @@ import {
   part,
 } from '#test/support/node/mail/pipeline/disguised-messages.ts';
 
-function of(entity: string) {
+function extractProperties(entity: string) {
   const bytes = mail(entity.replaceAll('\r', ''));
-  return extractMessageProperties(toOctets(bytes), parsed(bytes));
+  return extractMessageProperties(toOctets(bytes), parseEntity(bytes));
 }
 const files = (entity: string): string[] =>
-  of(entity).attachments.map(({ name, isOpaque }) => (isOpaque ? 'opaque' : name));
+  extractProperties(entity).attachments.map(({ name, isOpaque }) => (isOpaque ? 'opaque' : name));
 const picture = binaryPart('image/png; name=logo.png', 'png', 'Content-ID: <logo@x>');
-const related = (html: string): string => multipart('related', [part('text/html', html), picture]);
+const multipartRelated = (html: string): string => multipart('related', [part('text/html', html), picture]);
 
 describe('attachments', () => {
   it('do not include inline images', () => {
     const withPictures = Object.entries(CLIENT_MESSAGES).filter(([name]) => name.includes('within the text'));
     assert.ok(withPictures.length > 0);
     for (const [name, entity] of withPictures) assert.deepEqual(files(entity), [], name);
-    assert.deepEqual(files(related('<img src="cid:logo%40x">')), []);
-    assert.deepEqual(files(related('<p>No picture</p>')), ['logo.png']);
+    assert.deepEqual(files(multipartRelated('<img src="cid:logo%40x">')), []);
+    assert.deepEqual(files(multipartRelated('<p>No picture</p>')), ['logo.png']);
   });
 
   it('include an image that only an attached message refers to', () => {
@@ -91,7 +91,7 @@ describe('attachments', () => {
       ['application/pdf', 'attachment; filename=a'],
     ] as const;
     for (const [type, disposition] of cases) {
-      const { attachments } = of(binaryPart(type, 'x', `Content-Disposition: ${disposition}`));
+      const { attachments } = extractProperties(binaryPart(type, 'x', `Content-Disposition: ${disposition}`));
       assert.ok(
         attachments.some(({ name }) => name === 'a.pdf'),
         `${type}, ${disposition}`,
@@ -103,7 +103,7 @@ describe('attachments', () => {
   });
 
   it('have the type that their extension implies, and the reverse', () => {
-    assert.deepEqual(of(binaryPart('application/octet-stream; name=a.PDF', 'x')).attachments, [
+    assert.deepEqual(extractProperties(binaryPart('application/octet-stream; name=a.PDF', 'x')).attachments, [
       { name: 'a.PDF', type: 'application/octet-stream' },
       { name: 'a.PDF', type: 'application/pdf', isInside: true },
     ]);
@@ -133,14 +133,19 @@ describe('a meeting request', () => {
     const valarm = ['BEGIN:VALARM', 'ATTACH;VALUE=URI:Chord', 'END:VALARM'];
     const event = calendar('REQUEST', 'ATTACH;FILENAME="a:b":https://files.example/1', ...valarm);
     const request = part('text/calendar; method=REQUEST; name=meeting.ics', event);
-    assert.ok(of(multipart('alternative', [related('<img src="cid:logo@x">'), request])).isCalendar);
-    assert.ok(!of(multipart('alternative', [related('<p>Hello</p>'), request])).isCalendar);
+    assert.ok(
+      extractProperties(multipart('alternative', [multipartRelated('<img src="cid:logo@x">'), request]))
+        .isCalendar,
+    );
+    assert.ok(
+      !extractProperties(multipart('alternative', [multipartRelated('<p>Hello</p>'), request])).isCalendar,
+    );
   });
 });
 
 describe('a message from outside', () => {
   it('is not encrypted if its armour holds only compressed data', () => {
-    assert.ok(!of(part('text/plain', '-----BEGIN PGP MESSAGE-----\n\nowGbwMvM')).isEncrypted);
-    assert.ok(of(part('text/plain', '-----BEGIN PGP MESSAGE-----\n\nhQEMA9AU')).isEncrypted);
+    assert.ok(!extractProperties(part('text/plain', '-----BEGIN PGP MESSAGE-----\n\nowGbwMvM')).isEncrypted);
+    assert.ok(extractProperties(part('text/plain', '-----BEGIN PGP MESSAGE-----\n\nhQEMA9AU')).isEncrypted);
   });
 });

@@ -4,22 +4,22 @@ import { describe, it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { restorePgpMime } from '#domain/mail/structure/restore-pgp-mime.ts';
 import { detectWholeEncryption } from '#domain/mail/structure/whole-encryption.ts';
-import { parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import { parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 
 /** A session key packet, and a packet of encrypted data. */
 const PACKETS = Buffer.from([0xc1, 2, 3, 0, 0xd2, 3, 1, 7, 7]).toString('base64');
 const armour = (headers = '\n'): string =>
   `-----BEGIN PGP MESSAGE-----\n${headers}${PACKETS}\n-----END PGP MESSAGE-----\n`;
 
-function encryptionOf(entity: string): string | null {
+function getEncryption(entity: string): string | null {
   const bytes = Buffer.from(entity.replaceAll('\n', '\r\n'));
-  return detectWholeEncryption(toOctets(bytes), parsed(bytes));
+  return detectWholeEncryption(toOctets(bytes), parseEntity(bytes));
 }
 
 describe('a message that a mail client has encrypted', () => {
   it('may have the usual preamble, but no other text', () => {
     const withPreamble = (text: string): string | null =>
-      encryptionOf(
+      getEncryption(
         `Content-Type: multipart/encrypted; protocol="application/pgp-encrypted"; boundary=b\n\n${text}\n` +
           `--b\nContent-Type: application/pgp-encrypted\n\nVersion: 1\n` +
           `--b\nContent-Type: application/octet-stream\n\n${armour()}--b--\n`,
@@ -35,7 +35,7 @@ describe('a message that a mail client has encrypted', () => {
 
   it('may have armor headers, and a no-break space on its empty line', () => {
     const inline = (headers: string): string | null =>
-      encryptionOf(`Content-Type: text/plain; charset=utf-8\n\n${armour(headers)}`);
+      getEncryption(`Content-Type: text/plain; charset=utf-8\n\n${armour(headers)}`);
     assert.equal(inline('Version: Mailvelope v5.1.2\nComment: https://mailvelope.com\n\n'), 'openpgp');
     assert.equal(inline('Charset: utf-8\n\u00a0\n'), 'openpgp');
     assert.equal(inline('\u00a0The result is positive.\n'), null);
@@ -70,12 +70,12 @@ describe('inline PGP from webmail', () => {
   };
   for (const [name, markup] of Object.entries(EDITORS))
     it(`is encrypted, with or without a plain text: ${name}`, () => {
-      assert.equal(encryptionOf(html(markup)), 'openpgp');
-      assert.equal(encryptionOf(multipart('alternative', text(), html(markup))), 'openpgp');
+      assert.equal(getEncryption(html(markup)), 'openpgp');
+      assert.equal(getEncryption(multipart('alternative', text(), html(markup))), 'openpgp');
     });
 
   it('may be the only part of another multipart', () => {
-    assert.equal(encryptionOf(multipart('mixed', both)), 'openpgp');
+    assert.equal(getEncryption(multipart('mixed', both)), 'openpgp');
   });
 
   it('is not encrypted if the HTML has anything else, visible or not', () => {
@@ -102,8 +102,8 @@ describe('inline PGP from webmail', () => {
     ];
     for (const addition of additions)
       for (const markup of [addition + simple, simple + addition]) {
-        assert.equal(encryptionOf(html(markup)), null, markup);
-        assert.equal(encryptionOf(multipart('alternative', text(), html(markup))), null, markup);
+        assert.equal(getEncryption(html(markup)), null, markup);
+        assert.equal(getEncryption(multipart('alternative', text(), html(markup))), null, markup);
       }
   });
 
@@ -122,7 +122,7 @@ describe('inline PGP from webmail', () => {
       `${both}Positive\n`,
       `Content-Type: message/rfc822\n\nSubject: Positive\n${both}`,
     ];
-    for (const message of messages) assert.equal(encryptionOf(message), null, message);
+    for (const message of messages) assert.equal(getEncryption(message), null, message);
   });
 });
 
@@ -130,11 +130,11 @@ describe('PGP/MIME that Exchange has converted', () => {
   const EMPTY = 'Content-Type: text/plain\n\n';
   const CONTROL = 'Content-Type: application/pgp-encrypted; name=ATT00001\n\nVersion: 1\n';
   const DATA = `Content-Type: application/octet-stream; name=encrypted.asc\n\n${armour()}`;
-  const mixed = (...parts: string[]): string =>
+  const multipartMixed = (...parts: string[]): string =>
     `Subject: Offer\nContent-Type: multipart/mixed; boundary=b\n\n${parts.map((part) => `--b\n${part}\n`).join('')}--b--\n`;
   function restore(message: string): string | null {
     const bytes = Buffer.from(message.replaceAll('\n', '\r\n'));
-    const restored = restorePgpMime(toOctets(bytes), parsed(bytes), () => 'new');
+    const restored = restorePgpMime(toOctets(bytes), parseEntity(bytes), () => 'new');
     return (
       restored &&
       Buffer.concat([...restored.chunks()])
@@ -144,25 +144,25 @@ describe('PGP/MIME that Exchange has converted', () => {
   }
 
   it('is already encrypted, and regains its structure', () => {
-    for (const message of [mixed(EMPTY, CONTROL, DATA), mixed(CONTROL, DATA)]) {
-      assert.equal(encryptionOf(message), 'openpgp');
+    for (const message of [multipartMixed(EMPTY, CONTROL, DATA), multipartMixed(CONTROL, DATA)]) {
+      assert.equal(getEncryption(message), 'openpgp');
       const restored = restore(message) ?? '';
       assert.match(restored, /^Subject: Offer\n(?:MIME-Version: 1.0\n)?Content-Type: multipart\/encrypted;/);
       assert.ok(restored.endsWith(`--new\n${DATA}\n--new--\n`));
-      assert.equal(encryptionOf(restored), 'openpgp');
+      assert.equal(getEncryption(restored), 'openpgp');
     }
   });
 
   it('is neither if anything in it is readable', () => {
     for (const message of [
-      mixed(`${EMPTY}The result is positive.`, CONTROL, DATA),
-      mixed('Content-Type: text/plain; name=positive.txt\n\n', CONTROL, DATA),
-      mixed(EMPTY, `${CONTROL}positive`, DATA),
-      mixed(EMPTY, CONTROL, `${DATA}positive`),
-      mixed(EMPTY, CONTROL, DATA, `${EMPTY}positive`),
-      `${mixed(EMPTY, CONTROL, DATA)}positive\n`,
+      multipartMixed(`${EMPTY}The result is positive.`, CONTROL, DATA),
+      multipartMixed('Content-Type: text/plain; name=positive.txt\n\n', CONTROL, DATA),
+      multipartMixed(EMPTY, `${CONTROL}positive`, DATA),
+      multipartMixed(EMPTY, CONTROL, `${DATA}positive`),
+      multipartMixed(EMPTY, CONTROL, DATA, `${EMPTY}positive`),
+      `${multipartMixed(EMPTY, CONTROL, DATA)}positive\n`,
     ]) {
-      assert.equal(encryptionOf(message), null, message);
+      assert.equal(getEncryption(message), null, message);
       assert.equal(restore(message), null, message);
     }
   });

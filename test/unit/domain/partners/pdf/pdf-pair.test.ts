@@ -29,17 +29,17 @@ const set = (at: number, change: Partial<PdfPasswordDetails> = {}): PdfPairEvent
   ...change,
   at,
 });
-const made = set(10);
+const passwordSet = set(10);
 
 describe('the password of a pair', () => {
   it('is generated for the first PDF', () => {
     given()
       .when({ type: 'EnsurePdfPassword', ...facts, at: 10 })
-      .records(made);
+      .records(passwordSet);
   });
   it('is generated once: a second attempt with another secret gets the first password', () => {
     const other = { ...facts, secret: { ...secret, nonce: 'AAA' }, spoolId: 'gw2.1.b' };
-    given(made)
+    given(passwordSet)
       .when({ type: 'EnsurePdfPassword', ...other, at: 11 })
       .recordsNothing();
   });
@@ -51,16 +51,16 @@ describe('the password of a pair', () => {
     given(expiring)
       .when({ type: 'EnsurePdfPassword', ...facts, at: 20 })
       .records(set(20));
-    given(made, { type: 'PdfPasswordVoided', by: 'operator', at: 15 })
+    given(passwordSet, { type: 'PdfPasswordVoided', by: 'operator', at: 15 })
       .when({ type: 'EnsurePdfPassword', ...facts, at: 20 })
       .records(set(20));
   });
   it('is replaced by one that the sender specifies or the recipient chooses, and earlier ones are kept', () => {
     const chosen = set(30, { origin: 'chosen', spoolId: '' });
-    given(made)
+    given(passwordSet)
       .when({ type: 'SetPdfPassword', ...facts, origin: 'chosen', spoolId: '', at: 30 })
       .records(chosen);
-    const pair = given(made, chosen).state();
+    const pair = given(passwordSet, chosen).state();
     assert.deepEqual(
       pair.passwords.map((p) => [p.version, p.origin, p.since, p.until]),
       [
@@ -72,13 +72,13 @@ describe('the password of a pair', () => {
   });
   it('is voided once, by the sender, an operator or the recipient', () => {
     const voided: PdfPairEvent = { type: 'PdfPasswordVoided', by: 'sender', at: 20 };
-    given(made).when({ type: 'VoidPdfPassword', by: 'sender', at: 20 }).records(voided);
-    given(made, voided).when({ type: 'VoidPdfPassword', by: 'operator', at: 21 }).recordsNothing();
+    given(passwordSet).when({ type: 'VoidPdfPassword', by: 'sender', at: 20 }).records(voided);
+    given(passwordSet, voided).when({ type: 'VoidPdfPassword', by: 'operator', at: 21 }).recordsNothing();
     given().when({ type: 'VoidPdfPassword', by: 'operator', at: 21 }).refuses('unknown');
-    assert.equal(currentPassword(given(made, voided).state(), 22), null);
+    assert.equal(currentPassword(given(passwordSet, voided).state(), 22), null);
   });
   it('is numbered by its event, whatever else happens to the pair', () => {
-    const pair = given(made, { type: 'PdfLanguageSet', language: 'fr', at: 11 }, set(12)).state();
+    const pair = given(passwordSet, { type: 'PdfLanguageSet', language: 'fr', at: 11 }, set(12)).state();
     assert.deepEqual(
       pair.passwords.map((p) => p.version),
       [1, 3],
@@ -87,35 +87,35 @@ describe('the password of a pair', () => {
   });
   it('is a renewal only if it replaces another, also if it was made offline', () => {
     const offline = { ...set(12), number: OFFLINE_NUMBER_MIN + 7 };
-    const renews = (...events: PdfPairEvent[]): boolean => {
+    const isRenewalAfter = (...events: PdfPairEvent[]): boolean => {
       const pair = given(...events).state();
       return isRenewal(pair, currentPassword(pair, 13)!);
     };
-    assert.equal(renews(made), false);
-    assert.equal(renews(made, set(12)), true);
-    assert.equal(renews(offline), false);
-    assert.equal(renews(made, offline), true);
+    assert.equal(isRenewalAfter(passwordSet), false);
+    assert.equal(isRenewalAfter(passwordSet, set(12)), true);
+    assert.equal(isRenewalAfter(offline), false);
+    assert.equal(isRenewalAfter(passwordSet, offline), true);
   });
   it('is revealed to an operator only with an event, even if it is an old one', () => {
-    given(made, set(20))
+    given(passwordSet, set(20))
       .when({ type: 'ShowPdfPassword', password: 1, at: 30 })
       .records({ type: 'PdfPasswordShown', password: 1, at: 30 });
-    given(made).when({ type: 'ShowPdfPassword', password: 2, at: 30 }).refuses('no-password');
+    given(passwordSet).when({ type: 'ShowPdfPassword', password: 2, at: 30 }).refuses('no-password');
   });
   it('is handed over to the messenger once', () => {
     const handed: PdfPairEvent = { type: 'PdfPasswordHandedOver', password: 1, at: 30 };
-    given(made).when({ type: 'RecordPdfHandOver', password: 1, at: 30 }).records(handed);
-    given(made, handed).when({ type: 'RecordPdfHandOver', password: 1, at: 31 }).recordsNothing();
-    given(made).when({ type: 'RecordPdfHandOver', password: 9, at: 31 }).refuses('no-password');
+    given(passwordSet).when({ type: 'RecordPdfHandOver', password: 1, at: 30 }).records(handed);
+    given(passwordSet, handed).when({ type: 'RecordPdfHandOver', password: 1, at: 31 }).recordsNothing();
+    given(passwordSet).when({ type: 'RecordPdfHandOver', password: 9, at: 31 }).refuses('no-password');
   });
   it('is resent by one gateway when an operator requests it', () => {
-    const asked: PdfPairEvent = { type: 'PdfNoticeAsked', at: 30 };
-    given(made).when({ type: 'RequestPdfNotice', at: 30 }).records(asked);
-    given(made, asked).when({ type: 'RequestPdfNotice', at: 31 }).recordsNothing();
-    given(made, asked)
+    const noticeRequested: PdfPairEvent = { type: 'PdfNoticeAsked', at: 30 };
+    given(passwordSet).when({ type: 'RequestPdfNotice', at: 30 }).records(noticeRequested);
+    given(passwordSet, noticeRequested).when({ type: 'RequestPdfNotice', at: 31 }).recordsNothing();
+    given(passwordSet, noticeRequested)
       .when({ type: 'RecordPdfNotice', requestVersion: 2, at: 32 })
       .records({ type: 'PdfNoticeSent', asked: 2, at: 32 });
-    given(made, asked, { type: 'PdfNoticeSent', asked: 2, at: 32 })
+    given(passwordSet, noticeRequested, { type: 'PdfNoticeSent', asked: 2, at: 32 })
       .when({ type: 'RecordPdfNotice', requestVersion: 2, at: 33 })
       .recordsNothing();
   });
@@ -131,7 +131,7 @@ describe('the password of a pair', () => {
     given()
       .when({ type: 'EnsurePdfPassword', ...facts, recipient: 'bob', at: 10 })
       .refuses('malformed-address');
-    given(made)
+    given(passwordSet)
       .when({ type: 'SetPdfPassword', ...facts, recipient: 'eve@x.example', at: 10 })
       .refuses('another-pair');
     given()

@@ -53,29 +53,29 @@ describe('an invitation to choose a password', () => {
 
 describe("an external user's account", () => {
   const { given } = specification(pdfAccessDecider);
-  const failed = (at: number): PdfAccessEvent => ({ type: 'PdfLoginAttempted', at });
+  const failedEvent = (at: number): PdfAccessEvent => ({ type: 'PdfLoginAttempted', at });
   it('is locked for longer after every wrong password, up to a day', () => {
     const waits = Array.from({ length: 20 }, (_, n) => {
-      const history = Array.from({ length: n + 1 }, (_, i) => failed(i));
+      const history = Array.from({ length: n + 1 }, (_, i) => failedEvent(i));
       return given(...history).state().lockedUntil - n;
     });
     assert.deepEqual(waits.slice(0, 5), [0, 0, 5_000, 10_000, 20_000]);
     assert.equal(waits.at(-1), 86_400_000);
   });
   it('neither checks nor records attempts while it is locked', () => {
-    const history = [failed(0), failed(1), failed(2)];
+    const history = [failedEvent(0), failedEvent(1), failedEvent(2)];
     given(...history)
       .when({ type: 'AttemptPdfLogin', at: 5_001 })
       .refuses('locked');
     given(...history)
       .when({ type: 'AttemptPdfLogin', at: 5_002 })
-      .records(failed(5_002));
+      .records(failedEvent(5_002));
     given(...history)
       .when({ type: 'CompletePdfLogin', at: 3 })
       .records({ type: 'PdfLoginSucceeded', at: 3 });
   });
   it('is unlocked by a successful sign-in or by an operator', () => {
-    const history = [failed(0), failed(1), failed(2)];
+    const history = [failedEvent(0), failedEvent(1), failedEvent(2)];
     given(...history)
       .when({ type: 'UnlockPdfAccount', at: 3 })
       .records({ type: 'PdfAccountUnlocked', at: 3 });
@@ -91,8 +91,9 @@ describe("an external user's account", () => {
 
 describe('an IP address that guesses passwords', () => {
   const { given } = specification(pdfAddressDecider);
-  const failed = (at: number): PdfAddressEvent => ({ type: 'PdfAddressFailed', at });
-  const failures = (count: number): PdfAddressEvent[] => Array.from({ length: count }, (_, i) => failed(i));
+  const failedEvent = (at: number): PdfAddressEvent => ({ type: 'PdfAddressFailed', at });
+  const failures = (count: number): PdfAddressEvent[] =>
+    Array.from({ length: count }, (_, i) => failedEvent(i));
   it('gets ten free attempts, then growing delays of up to half an hour, during which nothing is recorded', () => {
     assert.equal(given(...failures(9)).state().lockedUntil, 8);
     assert.equal(given(...failures(10)).state().lockedUntil, 9 + 5_000);
@@ -102,14 +103,14 @@ describe('an IP address that guesses passwords', () => {
       .refuses('locked');
     given(...failures(10))
       .when({ type: 'RecordIpFailure', at: 5_009 })
-      .records(failed(5_009));
+      .records(failedEvent(5_009));
   });
   it('is forgotten after a correct password or after a day', () => {
     given(...failures(10))
       .when({ type: 'ClearIpFailures', at: 20 })
       .records({ type: 'PdfAddressCleared', at: 20 });
     given().when({ type: 'ClearIpFailures', at: 20 }).recordsNothing();
-    assert.equal(given(...failures(9), failed(90_000_000)).state().failures, 1);
+    assert.equal(given(...failures(9), failedEvent(90_000_000)).state().failures, 1);
   });
 });
 

@@ -19,7 +19,7 @@ const alice = 'alice@example.org';
 const mia = 'mia@client.example';
 const link = 'https://mail.example.org/letters/1';
 
-const textOf = ({ text, buttons = [], details }: NoticeContent): string =>
+const getText = ({ text, buttons = [], details }: NoticeContent): string =>
   [text, ...buttons.map(({ url }) => url), details].join('\n');
 
 for (const language of LANGUAGES) {
@@ -28,16 +28,16 @@ for (const language of LANGUAGES) {
       const facts = { sender: alice, link, address: mia };
       const notice = newMessageNotice(language, { ...facts, password: { sharedBy: 'bob@example.org' } });
       assert.ok(
-        [link, mia, alice, 'bob@example.org'].every((part) => textOf(notice).includes(part)),
-        textOf(notice),
+        [link, mia, alice, 'bob@example.org'].every((part) => getText(notice).includes(part)),
+        getText(notice),
       );
       for (const password of ['own', 'separately'] as const) {
-        const text = textOf(newMessageNotice(language, { ...facts, password }));
+        const text = getText(newMessageNotice(language, { ...facts, password }));
         assert.ok(text.includes(link) && !text.includes('bob@'), text);
       }
     });
     it('ask the user to choose a password, and announce a new one', () => {
-      const asked = {
+      const input = {
         sender: alice,
         link,
         address: mia,
@@ -45,18 +45,18 @@ for (const language of LANGUAGES) {
         isReminder: false,
         timeZone: 'UTC',
       };
-      const invitation = invitationNotice(language, asked);
-      const text = textOf(invitation);
+      const invitation = invitationNotice(language, input);
+      const text = getText(invitation);
       assert.ok(text.includes(link) && text.includes('2027'), text);
-      assert.notEqual(invitationNotice(language, { ...asked, isReminder: true }).subject, invitation.subject);
+      assert.notEqual(invitationNotice(language, { ...input, isReminder: true }).subject, invitation.subject);
       const facts = { sender: alice, url: link, password: 'separately' } as const;
       const anew = newPasswordNotice(language, { ...facts, isTwoFactorRemoved: false });
-      assert.ok(textOf(anew).includes(link) && textOf(anew).includes(alice), textOf(anew));
+      assert.ok(getText(anew).includes(link) && getText(anew).includes(alice), getText(anew));
       const removed = twoFactorRemovedNotice(language, facts);
-      const [what = ''] = textOf(removed).split('\n');
-      assert.ok(textOf(removed).includes(link) && textOf(removed).includes(alice), textOf(removed));
-      assert.ok(!textOf(anew).includes(what));
-      assert.ok(textOf(newPasswordNotice(language, { ...facts, isTwoFactorRemoved: true })).includes(what));
+      const [what = ''] = getText(removed).split('\n');
+      assert.ok(getText(removed).includes(link) && getText(removed).includes(alice), getText(removed));
+      assert.ok(!getText(anew).includes(what));
+      assert.ok(getText(newPasswordNotice(language, { ...facts, isTwoFactorRemoved: true })).includes(what));
     });
   });
 }

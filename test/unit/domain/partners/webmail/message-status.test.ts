@@ -27,12 +27,12 @@ describe('a recall', () => {
   });
 
   it('succeeds only when every server has hidden the message', () => {
-    const endOf = (...events: MessageStatusEvent[]) =>
+    const outcomeAfter = (...events: MessageStatusEvent[]) =>
       statusSpec.given(recalled, ...events).state().recall?.outcome;
-    assert.equal(endOf(answer('one', 'unread')), null);
-    assert.equal(endOf(answer('one', 'unread'), answer('two', 'unread')), 'unread');
-    assert.equal(endOf(answer('one', 'unread'), answer('two', 'gone')), 'unread');
-    assert.equal(endOf(answer('one', 'gone'), answer('two', 'gone')), 'gone');
+    assert.equal(outcomeAfter(answer('one', 'unread')), null);
+    assert.equal(outcomeAfter(answer('one', 'unread'), answer('two', 'unread')), 'unread');
+    assert.equal(outcomeAfter(answer('one', 'unread'), answer('two', 'gone')), 'unread');
+    assert.equal(outcomeAfter(answer('one', 'gone'), answer('two', 'gone')), 'gone');
   });
 
   it('reports the message as read if any server has shown it', () => {
@@ -45,7 +45,7 @@ describe('a recall', () => {
 });
 
 describe('a withdrawal or an expiry', () => {
-  const confirmed = (action: 'withdraw' | 'expire', server: string, requestedAt = 1) =>
+  const confirmedEvent = (action: 'withdraw' | 'expire', server: string, requestedAt = 1) =>
     ({
       type: 'WebmailAccessChangeConfirmed',
       action,
@@ -58,10 +58,10 @@ describe('a withdrawal or an expiry', () => {
 
   it('has no result while one server may still show the message', () => {
     const withdrawn = { type: 'WebmailAccessWithdrawn', ...facts, servers, at: 1 } as const;
-    const events = [withdrawn, confirmed('withdraw', 'one')];
+    const events = [withdrawn, confirmedEvent('withdraw', 'one')];
     assert.equal(combinedResult([statusSpec.given(...events).state()], 'withdraw'), null);
     assert.equal(
-      combinedResult([statusSpec.given(...events, confirmed('withdraw', 'two')).state()], 'withdraw'),
+      combinedResult([statusSpec.given(...events, confirmedEvent('withdraw', 'two')).state()], 'withdraw'),
       'withdrawn',
     );
   });
@@ -71,7 +71,7 @@ describe('a withdrawal or an expiry', () => {
       ({ type: 'WebmailExpirySet', ...facts, servers, untilMs: 100 * at, at }) as const;
     statusSpec
       .given(set(1), set(2))
-      .when({ ...confirmed('expire', 'one', 1), type: 'ConfirmAccessChange' })
+      .when({ ...confirmedEvent('expire', 'one', 1), type: 'ConfirmAccessChange' })
       .recordsNothing();
     statusSpec
       .given(set(2))

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { LANGUAGES } from '#domain/kernel/language.ts';
 import { buildSenderNotice, type RecipientOutcome } from '#domain/partners/webmail/sender-notice.ts';
 
-const noticeOf = (
+const buildNotice = (
   outcome: RecipientOutcome,
   language: (typeof LANGUAGES)[number] = 'en',
   subject = 'Invoice 4711',
@@ -20,7 +20,7 @@ const noticeOf = (
 describe('the notice to a sender', () => {
   for (const language of LANGUAGES) {
     it(`names the message and who the notice is from (${language})`, () => {
-      const { fromName, subject, text } = noticeOf(
+      const { fromName, subject, text } = buildNotice(
         { kind: 'pdf', password: { kind: 'disclosed', text: 'k7qm-2xwd', isRenewed: false } },
         language,
       );
@@ -33,12 +33,12 @@ describe('the notice to a sender', () => {
   }
 
   it('claims nothing that it cannot know', () => {
-    assert.doesNotMatch(noticeOf({ kind: 'pdf', password: { kind: 'known' } }).text, /knows/);
-    assert.doesNotMatch(noticeOf({ kind: 'inside' }).text, /not encrypted|unencrypted/i);
+    assert.doesNotMatch(buildNotice({ kind: 'pdf', password: { kind: 'known' } }).text, /knows/);
+    assert.doesNotMatch(buildNotice({ kind: 'inside' }).text, /not encrypted|unencrypted/i);
   });
 
   it('names a password by its date if it may not be the last one', () => {
-    const { text } = noticeOf({
+    const { text } = buildNotice({
       kind: 'pdf',
       password: { kind: 'dated', issuedAtMs: Date.UTC(2026, 10, 23, 9, 5) },
     });
@@ -48,26 +48,26 @@ describe('the notice to a sender', () => {
 
   it('discloses a new PDF password even if its message was bounced', () => {
     const futurePassword = { kind: 'disclosed', text: 'k7qm-2xwd', isRenewed: false } as const;
-    const { text } = noticeOf({ kind: 'returned', futurePassword });
+    const { text } = buildNotice({ kind: 'returned', futurePassword });
     assert.match(text, /Not sent.*future PDF files\. Password: k7qm-2xwd.*by phone/s);
   });
 
   it('discloses a new webmail password even if its message was bounced', () => {
     const futureMailboxPassword = { kind: 'disclosed', text: 'k7qm-2xwd', isRenewed: false } as const;
-    const { text } = noticeOf({ kind: 'returned', futureMailboxPassword });
+    const { text } = buildNotice({ kind: 'returned', futureMailboxPassword });
     assert.match(text, /Not sent.*secure mailbox\. Password: k7qm-2xwd.*by phone/s);
   });
 
   it('says that a code opens the message too, and asks for digits without spaces only for a PDF', () => {
     const password = { kind: 'disclosed', text: '0123456789', isRenewed: false } as const;
-    const { text } = noticeOf({ kind: 'webmail', password, codes: ['email'] });
+    const { text } = buildNotice({ kind: 'webmail', password, codes: ['email'] });
     assert.match(text, /also opens without the password, with a one-time code sent to the recipient’s email/);
     assert.doesNotMatch(text, /SMS|without spaces/);
-    assert.match(noticeOf({ kind: 'pdf', password }).text, /without spaces/);
+    assert.match(buildNotice({ kind: 'pdf', password }).text, /without spaces/);
   });
 
   it('handles a missing subject and a long one', () => {
-    assert.equal(noticeOf({ kind: 'waiting' }, 'en', '').subject, 'Your encrypted message');
-    assert.ok(noticeOf({ kind: 'waiting' }, 'en', 'word '.repeat(100)).subject.length < 150);
+    assert.equal(buildNotice({ kind: 'waiting' }, 'en', '').subject, 'Your encrypted message');
+    assert.ok(buildNotice({ kind: 'waiting' }, 'en', 'word '.repeat(100)).subject.length < 150);
   });
 });

@@ -34,11 +34,14 @@ describe('a mailbox', () => {
       assert.notEqual(refusalReason(change), '', JSON.stringify(change));
   });
   it('is not possible for messages whose invitation expired; later messages send a new invitation', () => {
-    const closed = (by: 'gateway' | 'operator') => {
+    const closedAccount = (by: 'gateway' | 'operator') => {
       return { ...webmailAccountDecider.initialState, status: 'closed' as const, closed: { by, at: 100 } };
     };
-    assert.equal(refusalReason({ account: closed('gateway') }), 'the recipient did not register in time');
-    assert.equal(refusalReason({ account: closed('gateway'), receivedAt: 101 }), '');
-    assert.equal(refusalReason({ account: closed('operator') }), '');
+    assert.equal(
+      refusalReason({ account: closedAccount('gateway') }),
+      'the recipient did not register in time',
+    );
+    assert.equal(refusalReason({ account: closedAccount('gateway'), receivedAt: 101 }), '');
+    assert.equal(refusalReason({ account: closedAccount('operator') }), '');
   });
 });

@@ -28,7 +28,7 @@ const set = (fields: Partial<SetIssuer> = {}): SetIssuer => ({
 });
 
 /** Returns the state and the number of events. */
-function after<C, E extends { readonly type: string }, S>(
+function stateAfter<C, E extends { readonly type: string }, S>(
   decider: Decider<C, E, S, string>,
   ...commands: readonly C[]
 ): [S, number] {
@@ -43,7 +43,7 @@ function after<C, E extends { readonly type: string }, S>(
   return [state, count];
 }
 const issuers = (...commands: readonly ExternalIssuerCommand[]): [ExternalIssuers, number] =>
-  after(externalIssuersDecider, ...commands);
+  stateAfter(externalIssuersDecider, ...commands);
 
 describe('an external issuer', () => {
   it('is for one mail domain, or for all others', () => {
@@ -60,16 +60,16 @@ describe('an external issuer', () => {
   });
 
   it('needs schema 2 only if older gateways cannot use it', () => {
-    const schemaOf = (fields: Partial<SetIssuer>) => {
+    const getSchema = (fields: Partial<SetIssuer>) => {
       const decision = externalIssuersDecider.decide(set(fields), []);
       return decision.kind === 'accepted'
         ? externalIssuersDecider.minSchemaVersion?.(decision.events[0]!)
         : null;
     };
-    assert.equal(schemaOf({ product: undefined, group: undefined }), 1);
-    assert.equal(schemaOf({ protocol: 'swisssign', product: 'pma-1' }), 2);
-    assert.equal(schemaOf({ protocol: 'scep', url: 'http://ca.example/scep', fingerprint: 'ab' }), 2);
-    assert.equal(schemaOf({ protocol: 'swisssign' }), null);
+    assert.equal(getSchema({ product: undefined, group: undefined }), 1);
+    assert.equal(getSchema({ protocol: 'swisssign', product: 'pma-1' }), 2);
+    assert.equal(getSchema({ protocol: 'scep', url: 'http://ca.example/scep', fingerprint: 'ab' }), 2);
+    assert.equal(getSchema({ protocol: 'swisssign' }), null);
   });
 
   it('is rejected if its password would be sent unencrypted, or is missing', () => {
@@ -86,7 +86,7 @@ describe('a request to an external issuer', () => {
   const begin = { type: 'RequestExternally', keyId: 'k', request: 'cGtjczEw', issuer: url, at: 1 } as const;
   const answer = { type: 'CompleteExternalRequest', certificate: 'ab', notAfter: 9, at: 3 } as const;
   const state = (...commands: readonly ExternalRequestCommand[]): ExternalRequest =>
-    after(externalRequestDecider, ...commands)[0];
+    stateAfter(externalRequestDecider, ...commands)[0];
 
   it('stays pending with the same bytes until there is a response', () => {
     const later = {

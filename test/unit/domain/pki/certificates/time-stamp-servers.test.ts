@@ -20,7 +20,7 @@ const set = (fields: Partial<Set> = {}): Set => ({
   ...fields,
 });
 
-function after(...commands: readonly TimeStampCommand[]): TimeStampServers {
+function stateAfter(...commands: readonly TimeStampCommand[]): TimeStampServers {
   let state = timeStampDecider.initialState;
   for (const command of commands) {
     const decision = timeStampDecider.decide(command, state);
@@ -36,13 +36,13 @@ const refusal = (state: TimeStampServers, command: TimeStampCommand): string => 
 
 describe('a timestamp server', () => {
   it('is recorded once if it is set twice', () => {
-    assert.deepEqual(after(set()).servers, [{ url, user: null, policy: null, trusted: [] }]);
-    assert.equal(after(set(), set()).version, 1);
+    assert.deepEqual(stateAfter(set()).servers, [{ url, user: null, policy: null, trusted: [] }]);
+    assert.equal(stateAfter(set(), set()).version, 1);
   });
 
   it('keeps its position in the list when it changes', () => {
     const second = 'https://two.example/';
-    const state = after(set(), set({ url: second }), set({ user: us, policy: '1.2.3' }));
+    const state = stateAfter(set(), set({ url: second }), set({ user: us, policy: '1.2.3' }));
     assert.deepEqual(
       state.servers.map((server) => [server.url, server.policy, server.user]),
       [
@@ -53,15 +53,15 @@ describe('a timestamp server', () => {
   });
 
   it('is rejected with the reason', () => {
-    assert.equal(refusal(after(), set({ url: 'ftp://time.example' })), 'malformed');
-    assert.equal(refusal(after(), set({ url: 'https://user:secret@time.example/' })), 'malformed');
-    assert.equal(refusal(after(), set({ policy: 'best' })), 'malformed');
-    assert.equal(refusal(after(), { type: 'RemoveTimeStampServer', url, at: 1 }), 'unknown');
+    assert.equal(refusal(stateAfter(), set({ url: 'ftp://time.example' })), 'malformed');
+    assert.equal(refusal(stateAfter(), set({ url: 'https://user:secret@time.example/' })), 'malformed');
+    assert.equal(refusal(stateAfter(), set({ policy: 'best' })), 'malformed');
+    assert.equal(refusal(stateAfter(), { type: 'RemoveTimeStampServer', url, at: 1 }), 'unknown');
     const five = [1, 2, 3, 4, 5].map((n) => set({ url: `https://${n}.example` }));
-    assert.equal(refusal(after(...five), set()), 'too-many');
+    assert.equal(refusal(stateAfter(...five), set()), 'too-many');
   });
 
   it('is removed', () => {
-    assert.deepEqual(after(set(), { type: 'RemoveTimeStampServer', url, at: 2 }).servers, []);
+    assert.deepEqual(stateAfter(set(), { type: 'RemoveTimeStampServer', url, at: 2 }).servers, []);
   });
 });

@@ -17,7 +17,7 @@ const statements = fc.record({
   smime: fc.option(hex),
   openPgp: fc.option(hex),
 });
-const signed = (body: string): string => withSignatures(body, [{ signer: DIGEST, value }]);
+const buildSigned = (body: string): string => withSignatures(body, [{ signer: DIGEST, value }]);
 
 describe('a domain key statement', () => {
   it('is read as it was written', async () => {
@@ -40,7 +40,7 @@ describe('a domain key statement', () => {
     await fc.assert(
       fc.property(statements, fc.nat(), fc.nat(3), fc.string(), (statement, position, removed, inserted) => {
         const body = formatStatementBody(statement);
-        const text = signed(body);
+        const text = buildSigned(body);
         const at = position % (text.length + 1);
         const read = parseStatement(text.slice(0, at) + inserted + text.slice(at + removed));
         if (read?.body === body) assert.deepEqual(read, { ...statement, body, signatures: read.signatures });
@@ -51,22 +51,26 @@ describe('a domain key statement', () => {
 
   it('may have unknown tags', () => {
     const read = parseStatement(
-      signed(`v=MDK1; d=a.example; k=${DIGEST}; t=5; status=active; smime=${DIGEST}; pq=1`),
+      buildSigned(`v=MDK1; d=a.example; k=${DIGEST}; t=5; status=active; smime=${DIGEST}; pq=1`),
     );
     assert.equal(read?.smime, DIGEST);
   });
 
   for (const [problem, text] of Object.entries({
-    'is active without a known key': signed(`v=MDK1; d=a.example; k=${DIGEST}; t=5; status=active; pq=1`),
-    'is withdrawn with a key': signed(
+    'is active without a known key': buildSigned(
+      `v=MDK1; d=a.example; k=${DIGEST}; t=5; status=active; pq=1`,
+    ),
+    'is withdrawn with a key': buildSigned(
       `v=MDK1; d=a.example; k=${DIGEST}; t=5; status=withdrawn; smime=${DIGEST}`,
     ),
-    'repeats a tag': signed(`v=MDK1; d=a.example; k=${DIGEST}; d=b.example; t=5; status=withdrawn`),
-    'has another version': signed(`v=MDK2; d=a.example; k=${DIGEST}; t=5; status=withdrawn`),
-    'has no time': signed(`v=MDK1; d=a.example; k=${DIGEST}; status=withdrawn`),
-    'has a tag after the signatures': `${signed(`v=MDK1; d=a.example; k=${DIGEST}; t=5; status=withdrawn`)}; x=1`,
-    'does not name its signing key': signed('v=MDK1; d=a.example; t=5; status=withdrawn'),
-    'names another signing key': signed(`v=MDK1; d=a.example; k=${'cd'.repeat(32)}; t=5; status=withdrawn`),
+    'repeats a tag': buildSigned(`v=MDK1; d=a.example; k=${DIGEST}; d=b.example; t=5; status=withdrawn`),
+    'has another version': buildSigned(`v=MDK2; d=a.example; k=${DIGEST}; t=5; status=withdrawn`),
+    'has no time': buildSigned(`v=MDK1; d=a.example; k=${DIGEST}; status=withdrawn`),
+    'has a tag after the signatures': `${buildSigned(`v=MDK1; d=a.example; k=${DIGEST}; t=5; status=withdrawn`)}; x=1`,
+    'does not name its signing key': buildSigned('v=MDK1; d=a.example; t=5; status=withdrawn'),
+    'names another signing key': buildSigned(
+      `v=MDK1; d=a.example; k=${'cd'.repeat(32)}; t=5; status=withdrawn`,
+    ),
     'is unsigned': `v=MDK1; d=a.example; k=${DIGEST}; t=5; status=withdrawn; sig=`,
   }))
     it(`is malformed if it ${problem}`, () => assert.equal(parseStatement(text), null));

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { keyAssignmentDecider, stripSubaddress } from '#domain/pki/partners/key-assignments.ts';
 import { KeyAssignmentsProjection } from '#projections/key-assignments.ts';
-import { recorded } from '#test/support/projections/history.ts';
+import { recordEvents } from '#test/support/projections/history.ts';
 import { specification } from '#test/unit/domain/specification.ts';
 
 const target = 'company.example';
@@ -25,7 +25,7 @@ describe('a domain key', () => {
   it('has lower priority than an assignment to a single address', () => {
     const projection = new KeyAssignmentsProjection();
     const own = { type: 'KeyAssigned', target: 'Anna@company.example', key: 'smime/cd', at: 5 } as const;
-    const history = recorded(
+    const history = recordEvents(
       { reach: target, event: assigned },
       { reach: 'anna@company.example', event: own },
     );

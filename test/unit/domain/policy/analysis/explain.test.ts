@@ -43,9 +43,9 @@ function createRuleSet(...conditions: object[]): RuleSet {
 }
 
 const saw = (when: object): string => {
-  const asked = explainRules(createRuleSet(when), mail, recipient)[0]?.when;
-  assert.ok(asked && 'saw' in asked);
-  return asked.saw;
+  const condition = explainRules(createRuleSet(when), mail, recipient)[0]?.when;
+  assert.ok(condition && 'saw' in condition);
+  return condition.saw;
 };
 
 describe('an explanation', () => {
@@ -66,26 +66,26 @@ describe('an explanation', () => {
       { any: [{ direction: 'incoming' }, { sizeOver: 10_000 }] },
       { always: true },
     );
-    const asked = explainRules(ruleSet, mail, recipient);
+    const explained = explainRules(ruleSet, mail, recipient);
     assert.deepEqual(
-      asked.map(({ rule, holds }) => [rule, holds]),
+      explained.map(({ rule, holds }) => [rule, holds]),
       [
         ['0', false],
         ['1', true],
       ],
     );
     assert.equal(chooseRule(compileRuleSet(ruleSet), mail, recipient, [])?.rule.name, '1');
-    const answers = (condition: EvaluatedCondition): unknown =>
+    const listResults = (condition: EvaluatedCondition): unknown =>
       'members' in condition
-        ? [condition.group, condition.holds, ...condition.members.map(answers)]
+        ? [condition.group, condition.holds, ...condition.members.map(listResults)]
         : condition.holds;
-    assert.deepEqual(answers(asked[0]!.when), ['all', false, true, ['not', false, true]]);
+    assert.deepEqual(listResults(explained[0]!.when), ['all', false, true, ['not', false, true]]);
   });
 
   it('continues past a rule from which an operator released the message', () => {
-    const asked = explainRules(createRuleSet({ always: true }, { always: true }), mail, recipient, ['0']);
+    const explained = explainRules(createRuleSet({ always: true }, { always: true }), mail, recipient, ['0']);
     assert.deepEqual(
-      asked.map(({ rule, isLetPast }) => [rule, isLetPast]),
+      explained.map(({ rule, isLetPast }) => [rule, isLetPast]),
       [
         ['0', true],
         ['1', false],

@@ -4,7 +4,15 @@ import { describe, it } from 'node:test';
 import { ruleOnlyRecipients } from '#domain/policy/analysis/rule-only-recipients.ts';
 import type { MailFacts } from '#domain/policy/facts.ts';
 import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
-import { compileRules, conditionWarnings, holds, mail, partner, planRecipient, refusal } from '../facts.ts';
+import {
+  compileRules,
+  conditionHolds,
+  conditionWarnings,
+  mail,
+  partner,
+  planRecipient,
+  refusal,
+} from '../facts.ts';
 
 const lists = {
   board: ['ceo@example.org', 'CFO@Example.org', '.board.example.org', '/^it-\\d+@/'],
@@ -31,16 +39,16 @@ describe('a text in quotation marks', () => {
 
 describe('a list', () => {
   it('works in address conditions, alone and with other patterns', () => {
-    const from = (sender: string, when: unknown): boolean =>
-      holds(when, { lists }, { sender, author: sender });
+    const matchesSender = (sender: string, when: unknown): boolean =>
+      conditionHolds(when, { lists }, { sender, author: sender });
     for (const sender of [
       'ceo@example.org',
       'cfo@example.org',
       'jo@eu.board.example.org',
       'it-7@example.org',
     ])
-      assert.ok(from(sender, { sender: 'list:board' }), sender);
-    assert.ok(!from('alice@example.org', { sender: 'list:board' }));
+      assert.ok(matchesSender(sender, { sender: 'list:board' }), sender);
+    assert.ok(!matchesSender('alice@example.org', { sender: 'list:board' }));
     for (const together of [
       'list:board, jo@example.org',
       'Jo@example.org list:Board',
@@ -48,25 +56,25 @@ describe('a list', () => {
       'list:board, Jo Doe <jo@example.org>',
     ])
       for (const sender of ['ceo@example.org', 'jo@example.org'])
-        assert.ok(from(sender, { sender: together }), `${together}: ${sender}`);
+        assert.ok(matchesSender(sender, { sender: together }), `${together}: ${sender}`);
   });
 
   it('works in text conditions', () => {
-    const says = (subject: string): boolean =>
-      holds({ subjectContains: 'list:projects' }, { lists }, { subject });
-    assert.equal(says('Re: falcon'), true);
-    assert.equal(says('An operation in May'), true);
-    assert.equal(says('about P-123'), true);
-    assert.equal(says('P-12'), false);
-    assert.equal(says('Lunch'), false);
+    const matchesSubject = (subject: string): boolean =>
+      conditionHolds({ subjectContains: 'list:projects' }, { lists }, { subject });
+    assert.equal(matchesSubject('Re: falcon'), true);
+    assert.equal(matchesSubject('An operation in May'), true);
+    assert.equal(matchesSubject('about P-123'), true);
+    assert.equal(matchesSubject('P-12'), false);
+    assert.equal(matchesSubject('Lunch'), false);
     const facts: Partial<MailFacts> = {
       header: () => ['Operation X'],
       attachments: [{ name: 'falcon', type: 'text/plain' }],
       labels: [{ guid: 'x', name: 'FALCON' }],
     };
-    assert.ok(holds({ header: { name: 'X-Project', matches: 'list:projects' } }, { lists }, facts));
-    assert.ok(holds({ attachment: { name: 'list:projects' } }, { lists }, facts));
-    assert.ok(holds({ label: 'list:projects' }, { lists }, facts));
+    assert.ok(conditionHolds({ header: { name: 'X-Project', matches: 'list:projects' } }, { lists }, facts));
+    assert.ok(conditionHolds({ attachment: { name: 'list:projects' } }, { lists }, facts));
+    assert.ok(conditionHolds({ label: 'list:projects' }, { lists }, facts));
   });
 
   it('is rejected with its location if it is missing or empty', () => {
@@ -95,8 +103,10 @@ describe('a list', () => {
   });
 
   it('is not recognised in a rule set without lists: the text is literal, and matches no address', () => {
-    assert.ok(holds({ subjectContains: 'list:projects' }, {}, { subject: 'the list:projects of May' }));
-    assert.ok(holds({ header: { name: 'X', matches: 'list:a' } }, {}, { header: () => ['list:a'] }));
+    assert.ok(
+      conditionHolds({ subjectContains: 'list:projects' }, {}, { subject: 'the list:projects of May' }),
+    );
+    assert.ok(conditionHolds({ header: { name: 'X', matches: 'list:a' } }, {}, { header: () => ['list:a'] }));
   });
 
   it('contributes to the recipients that exist only in the rules', () => {

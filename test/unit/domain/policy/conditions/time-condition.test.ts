@@ -1,22 +1,22 @@
 /** The condition on a message's arrival time in a given time zone. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { holds, refusal } from '../facts.ts';
+import { conditionHolds, refusal } from '../facts.ts';
 
 const zone = 'Europe/Berlin';
 const days = { holidays: ['2026-12-25', '01-01', '2027-07-01 to 2027-07-31'] };
 /** Returns the times at which the condition matches. */
-const at = (time: object, ...times: string[]): string[] =>
+const filterMatching = (time: object, ...times: string[]): string[] =>
   times.filter((timestamp) =>
-    holds({ time: { zone, ...time } }, { days }, { receivedAtMs: Date.parse(timestamp) }),
+    conditionHolds({ time: { zone, ...time } }, { days }, { receivedAtMs: Date.parse(timestamp) }),
   );
 
 describe('the arrival time', () => {
   it('is converted to the given zone', () => {
     const friday = '2026-12-18T22:59:00Z';
     const saturday = '2026-12-18T23:00:00Z';
-    assert.deepEqual(at({ weekdays: ['sat', 'sun'] }, friday, saturday), [saturday]);
-    assert.deepEqual(at({ weekdays: ['fri'], zone: 'America/New_York' }, friday, saturday), [
+    assert.deepEqual(filterMatching({ weekdays: ['sat', 'sun'] }, friday, saturday), [saturday]);
+    assert.deepEqual(filterMatching({ weekdays: ['fri'], zone: 'America/New_York' }, friday, saturday), [
       friday,
       saturday,
     ]);
@@ -24,8 +24,8 @@ describe('the arrival time', () => {
 
   it('excludes the end of a range of hours', () => {
     const times = ['06:59', '07:00', '16:59', '17:00'].map((time) => `2026-12-18T${time}:00Z`);
-    assert.deepEqual(at({ hours: '08:00-18:00' }, ...times), times.slice(1, 3));
-    assert.equal(at({ hours: '00:00-24:00' }, ...times).length, 4);
+    assert.deepEqual(filterMatching({ hours: '08:00-18:00' }, ...times), times.slice(1, 3));
+    assert.equal(filterMatching({ hours: '00:00-24:00' }, ...times).length, 4);
   });
 
   it('counts the hours after midnight towards the day on which the range began', () => {
@@ -33,10 +33,17 @@ describe('the arrival time', () => {
     const fridayEvening = '2026-12-18T21:00:00Z';
     const saturdayMorning = '2026-12-19T04:59:00Z';
     const others = ['2026-12-18T04:00:00Z', '2026-12-19T05:00:00Z', '2026-12-19T21:00:00Z'];
-    assert.deepEqual(at(night, fridayEvening, saturdayMorning, ...others), [fridayEvening, saturdayMorning]);
+    assert.deepEqual(filterMatching(night, fridayEvening, saturdayMorning, ...others), [
+      fridayEvening,
+      saturdayMorning,
+    ]);
     // A holiday's night ends on the next day.
     assert.deepEqual(
-      at({ hours: '22:00-06:00', days: 'holidays' }, '2026-12-26T03:00:00Z', '2026-12-25T03:00:00Z'),
+      filterMatching(
+        { hours: '22:00-06:00', days: 'holidays' },
+        '2026-12-26T03:00:00Z',
+        '2026-12-25T03:00:00Z',
+      ),
       ['2026-12-26T03:00:00Z'],
     );
   });
@@ -44,38 +51,47 @@ describe('the arrival time', () => {
   it('follows the start and end of daylight saving time', () => {
     const night = { hours: '02:00-03:00' };
     // On 29 March 2026 there is no 02:30; on 25 October there are two.
-    assert.deepEqual(at(night, '2026-03-29T00:59:00Z', '2026-03-29T01:00:00Z'), []);
+    assert.deepEqual(filterMatching(night, '2026-03-29T00:59:00Z', '2026-03-29T01:00:00Z'), []);
     const both = ['2026-10-25T00:30:00Z', '2026-10-25T01:30:00Z'];
-    assert.deepEqual(at(night, ...both, '2026-10-25T02:30:00Z'), both);
+    assert.deepEqual(filterMatching(night, ...both, '2026-10-25T02:30:00Z'), both);
     const office = { hours: '08:00-18:00' };
-    assert.deepEqual(at(office, '2026-03-27T07:00:00Z', '2026-03-30T06:00:00Z').length, 2);
+    assert.deepEqual(filterMatching(office, '2026-03-27T07:00:00Z', '2026-03-30T06:00:00Z').length, 2);
     // The night before a short day still belongs to the previous day.
-    assert.equal(at({ hours: '20:00-05:00', weekdays: ['sat'] }, '2026-03-29T02:59:00Z').length, 1);
+    assert.equal(
+      filterMatching({ hours: '20:00-05:00', weekdays: ['sat'] }, '2026-03-29T02:59:00Z').length,
+      1,
+    );
   });
 
   it('supports date lists and inclusive date ranges', () => {
     const noon = (date: string): string => `${date}T12:00:00Z`;
     const free = ['2026-12-25', '2027-01-01', '2030-01-01', '2027-07-01', '2027-07-31'].map(noon);
-    assert.deepEqual(at({ days: 'holidays' }, ...free, noon('2026-12-24'), noon('2027-08-01')), free);
+    assert.deepEqual(
+      filterMatching({ days: 'holidays' }, ...free, noon('2026-12-24'), noon('2027-08-01')),
+      free,
+    );
     const january = ['2027-01-01', '2027-01-31'].map(noon);
     const range = { from: '2027-01-01', until: '2027-01-31' };
-    assert.deepEqual(at(range, noon('2026-12-31'), ...january, noon('2027-02-01')), january);
+    assert.deepEqual(filterMatching(range, noon('2026-12-31'), ...january, noon('2027-02-01')), january);
   });
 
   it('is rejected with an invalid zone, hours or date list', () => {
-    const of = (time: object): string => refusal({ time: { zone, ...time } }, { days });
-    assert.match(of({ hours: '08:00-18:00', zone: 'Europe/Berln' }), /unknown time zone 'Europe\/Berln'/);
+    const refusalForTime = (time: object): string => refusal({ time: { zone, ...time } }, { days });
+    assert.match(
+      refusalForTime({ hours: '08:00-18:00', zone: 'Europe/Berln' }),
+      /unknown time zone 'Europe\/Berln'/,
+    );
     assert.match(refusal({ time: { hours: '08:00-18:00' } }), /rules\.0\.when\.time\.zone/);
     for (const hours of ['8-18', '08:00-08:00', '24:00-08:00', '08:00-18:60', '18:00'])
-      assert.match(of({ hours }), /not a valid time range/);
-    assert.match(of({ days: 'holiday' }), /unknown date list 'holiday'/);
-    assert.match(of({ until: '2027-02-29' }), /'2027-02-29' is not a valid date/);
-    assert.match(of({ from: '2027-02-02', until: '2027-02-01' }), /ends before it begins/);
-    assert.match(of({}), /is missing/);
-    const named = (day: string): string => refusal({ always: true }, { days: { x: ['12-25', day] } });
+      assert.match(refusalForTime({ hours }), /not a valid time range/);
+    assert.match(refusalForTime({ days: 'holiday' }), /unknown date list 'holiday'/);
+    assert.match(refusalForTime({ until: '2027-02-29' }), /'2027-02-29' is not a valid date/);
+    assert.match(refusalForTime({ from: '2027-02-02', until: '2027-02-01' }), /ends before it begins/);
+    assert.match(refusalForTime({}), /is missing/);
+    const refusalForDay = (day: string): string => refusal({ always: true }, { days: { x: ['12-25', day] } });
     for (const day of ['25.12.', '2026-13-01', '02-30', '2026-12-24 to 12-26', 'today'])
-      assert.match(named(day), /^days\.x\.1: .*is not a valid date/, day);
-    assert.match(named('2027-01-02 to 2027-01-01'), /ends before it begins/);
-    assert.equal(named('02-29'), '');
+      assert.match(refusalForDay(day), /^days\.x\.1: .*is not a valid date/, day);
+    assert.match(refusalForDay('2027-01-02 to 2027-01-01'), /ends before it begins/);
+    assert.equal(refusalForDay('02-29'), '');
   });
 });

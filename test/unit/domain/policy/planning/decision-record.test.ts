@@ -107,20 +107,20 @@ const view: fc.Arbitrary<DecisionView> = fc.record({
   wordsGiven: fc.constant(['secure']),
 });
 
-function recorded(rules: RuleSet, seen: DecisionView, more: Iterable<string> = []): DecisionRecord {
-  const done = decideAndRecord(ruledBy(rules), seen, more);
+function recordDecision(rules: RuleSet, view: DecisionView, more: Iterable<string> = []): DecisionRecord {
+  const done = decideAndRecord(ruledBy(rules), view, more);
   const name = { spoolId: 'gateway-1.0.A', atMs: 1, position: '9', words: 2 };
-  const ruleSets = seen.recipients.map(() => ({ organisation: 'first', position: '7' }));
+  const ruleSets = view.recipients.map(() => ({ organisation: 'first', position: '7' }));
   return parseDecision(serialiseDecision({ ...name, ruleBooks: ruleSets, ...done }));
 }
 
 describe('a recorded decision', () => {
   it('replays with the same result, for any message and rules', async () => {
     await fc.assert(
-      fc.property(ruleSet, view, (rules, seen) => {
+      fc.property(ruleSet, view, (rules, view) => {
         const compiled = ruledBy(rules);
-        const first = decide(compiled, seen);
-        const record = recorded(rules, seen);
+        const first = decide(compiled, view);
+        const record = recordDecision(rules, view);
         assert.deepEqual(decide(compiled, record.view), first);
         assert.equal(serialiseFacts(record.plans), serialiseFacts(first));
       }),
@@ -130,10 +130,10 @@ describe('a recorded decision', () => {
 
   it('can be replayed with another rule set whose header fields were also recorded', async () => {
     await fc.assert(
-      fc.property(ruleSet, ruleSet, view, (rules, draft, seen) => {
-        const record = recorded(rules, seen, referencedFields(draft));
+      fc.property(ruleSet, ruleSet, view, (rules, draft, view) => {
+        const record = recordDecision(rules, view, referencedFields(draft));
         const compiled = ruledBy(draft);
-        assert.deepEqual(decide(compiled, record.view), decide(compiled, seen));
+        assert.deepEqual(decide(compiled, record.view), decide(compiled, view));
       }),
       { seed: 1 },
     );
@@ -141,7 +141,7 @@ describe('a recorded decision', () => {
 
   it('does not guess a header field that was not recorded', async () => {
     const [seen] = await fc.sample(view, { numRuns: 1, seed: 1 });
-    const record = recorded(createRuleSet([]), { ...seen!, isPortalCopy: false }, ['x-spam']);
+    const record = recordDecision(createRuleSet([]), { ...seen!, isPortalCopy: false }, ['x-spam']);
     assert.ok(Array.isArray(record.view.mail.header('X-Spam')));
     assert.throws(
       () => record.view.mail.header('X-Label'),

@@ -38,7 +38,7 @@ const ENCRYPTED = copy({ encrypt: 'smime' });
 const HIDDEN = copy({ encrypt: 'smime', headers: 'hidden' });
 const redirectedTo = (address: string, more = {}) =>
   copy({}, { deliverTo: address, protectFor: address, ...more });
-const delivered = (copies: Copy[]) => ({ recipient: BOB, copies, end: { kind: 'delivered' } as const });
+const deliveredPlan = (copies: Copy[]) => ({ recipient: BOB, copies, end: { kind: 'delivered' } as const });
 
 interface Situation {
   mail?: Partial<MailFacts>;
@@ -48,15 +48,15 @@ interface Situation {
 }
 
 /** The source of the floor that the copies fall below, if any. */
-function violated(situation: Situation, ...copies: Copy[]) {
+function findViolations(situation: Situation, ...copies: Copy[]) {
   const context = {
     ruleSet: compileRules([CONVERSATION, RELAY], WITH_OVERRIDE),
     mail: { ...mail, ...situation.mail },
     recipient: { ...partner, ...situation.recipient },
     overrides: situation.overrides ?? [],
   };
-  const withKeys = situation.withKeys && { ...delivered(situation.withKeys), rule: null, reasons: [] };
-  return findShortfall(requiredProtection(context, { withKeys }), delivered(copies))?.source;
+  const withKeys = situation.withKeys && { ...deliveredPlan(situation.withKeys), rule: null, reasons: [] };
+  return findShortfall(requiredProtection(context, { withKeys }), deliveredPlan(copies))?.source;
 }
 
 const demand = (more = {}) => ({ isCommand: true, exceptions: new Set(), addedByServer: new Set(), ...more });
@@ -81,18 +81,18 @@ const SOURCES = [
 
 describe('the floor', () => {
   it('is empty for an ordinary message', () => {
-    assert.equal(violated({}, PLAIN, redirectedTo(VAULT)), undefined);
+    assert.equal(findViolations({}, PLAIN, redirectedTo(VAULT)), undefined);
   });
 
   for (const [source, situation] of SOURCES) {
     it(`of ${Object.keys(situation.mail ?? situation.recipient)} rejects an unencrypted copy, also a redirected one`, () => {
-      assert.equal(violated(situation, PLAIN), source);
-      assert.equal(violated(situation, HIDDEN, PLAIN), source);
-      assert.equal(violated(situation, copy({ stripping: 'quotes' })), source);
-      assert.equal(violated(situation, redirectedTo(VAULT)), source);
-      assert.equal(violated(situation, copy({}, { deliverTo: VAULT })), source);
-      assert.equal(violated(situation, HIDDEN), undefined);
-      assert.equal(violated(situation, copy({ stripping: 'all' })), undefined);
+      assert.equal(findViolations(situation, PLAIN), source);
+      assert.equal(findViolations(situation, HIDDEN, PLAIN), source);
+      assert.equal(findViolations(situation, copy({ stripping: 'quotes' })), source);
+      assert.equal(findViolations(situation, redirectedTo(VAULT)), source);
+      assert.equal(findViolations(situation, copy({}, { deliverTo: VAULT })), source);
+      assert.equal(findViolations(situation, HIDDEN), undefined);
+      assert.equal(findViolations(situation, copy({ stripping: 'all' })), undefined);
     });
   }
 
@@ -100,23 +100,23 @@ describe('the floor', () => {
     const archived = copy({}, { deliverTo: VAULT });
     for (const [source, situation] of SOURCES) {
       const withKeys = situation.withKeys && [archived, ...situation.withKeys];
-      assert.equal(violated({ ...situation, withKeys }, archived, HIDDEN), undefined, source);
+      assert.equal(findViolations({ ...situation, withKeys }, archived, HIDDEN), undefined, source);
     }
   });
 
   it('does not take a remaining archive copy for the copy that the recipient already has', () => {
     const recipient = { wasBoundToTls: true, firstDecision: firstDecision({ served: [BOB] }) };
     const facts = { encryptionDemand: demand(), conversation: 'portal' };
-    assert.equal(violated({ mail: facts, recipient }, redirectedTo(VAULT)), undefined);
+    assert.equal(findViolations({ mail: facts, recipient }, redirectedTo(VAULT)), undefined);
   });
 
   it('allows a redirection to a colleague, and a journal copy for an address that the mail server added', () => {
     const facts = { encryptionDemand: demand(), conversation: 'portal', repeatsHiddenSubject: true };
-    assert.equal(violated({ mail: facts }, redirectedTo(COLLEAGUE)), undefined);
+    assert.equal(findViolations({ mail: facts }, redirectedTo(COLLEAGUE)), undefined);
     const journal = copy({}, { isJournal: true });
-    assert.equal(violated({ mail: facts }, journal), 'button');
+    assert.equal(findViolations({ mail: facts }, journal), 'button');
     const encryptionDemand = demand({ addedByServer: new Set([BOB]) });
-    assert.equal(violated({ mail: { ...facts, encryptionDemand } }, journal), undefined);
+    assert.equal(findViolations({ mail: { ...facts, encryptionDemand } }, journal), undefined);
   });
 
   it('follows the rules for a protected conversation, unless the sender overrides them', () => {
@@ -124,7 +124,7 @@ describe('the floor', () => {
     const violatedBy = (facts: Partial<MailFacts>) => {
       const reply = { ...mail, conversation: 'encrypted', ...facts };
       const view = { mail: reply, recipients: [partner], past: [], isPortalCopy: false, wordsGiven: [] };
-      return findShortfall(decideWithFloors(() => ruleSet, view)[0].floor, delivered([PLAIN]))?.source;
+      return findShortfall(decideWithFloors(() => ruleSet, view)[0].floor, deliveredPlan([PLAIN]))?.source;
     };
     assert.equal(violatedBy({}), 'conversation');
     assert.equal(violatedBy({ commands: new Set(['plain']) }), undefined);
@@ -133,48 +133,48 @@ describe('the floor', () => {
   it('rejects a readable subject on an encrypted copy if it was hidden before', () => {
     const reply = { mail: { conversation: 'encrypted', wasSubjectHidden: true } };
     const repeat = { mail: { repeatsHiddenSubject: true } };
-    assert.equal(violated(reply, ENCRYPTED), 'conversation');
-    assert.equal(violated(repeat, ENCRYPTED), 'hidden-subject');
-    assert.equal(violated(repeat, BY_TLS), undefined);
-    assert.equal(violated({ mail: { ...repeat.mail, isEncrypted: true } }, PLAIN), 'hidden-subject');
+    assert.equal(findViolations(reply, ENCRYPTED), 'conversation');
+    assert.equal(findViolations(repeat, ENCRYPTED), 'hidden-subject');
+    assert.equal(findViolations(repeat, BY_TLS), undefined);
+    assert.equal(findViolations({ mail: { ...repeat.mail, isEncrypted: true } }, PLAIN), 'hidden-subject');
   });
 
   it('rejects decrypted content that is forwarded to an external address unencrypted', () => {
     const incoming = { mail: { zone: 'outside', isEncrypted: true } };
-    assert.equal(violated(incoming, redirectedTo(VAULT, { decrypt: true })), 'decrypted');
-    assert.equal(violated(incoming, redirectedTo(VAULT)), undefined);
+    assert.equal(findViolations(incoming, redirectedTo(VAULT, { decrypt: true })), 'decrypted');
+    assert.equal(findViolations(incoming, redirectedTo(VAULT)), undefined);
   });
 
   it('keeps the level and the sign-in methods of the first decision', () => {
     const encrypted = [{ encrypt: 'webmail', headers: 'copied', signIn: ['sms'] }];
     const again = { recipient: { firstDecision: firstDecision({ encrypted }) } };
-    assert.equal(violated(again, BY_TLS), 'first-decision');
-    assert.equal(violated(again, copy({ encrypt: 'webmail', signIn: ['email'] })), 'first-decision');
-    assert.equal(violated(again, copy({ encrypt: 'pdf' })), undefined);
+    assert.equal(findViolations(again, BY_TLS), 'first-decision');
+    assert.equal(findViolations(again, copy({ encrypt: 'webmail', signIn: ['email'] })), 'first-decision');
+    assert.equal(findViolations(again, copy({ encrypt: 'pdf' })), undefined);
     const stopped = { recipient: { firstDecision: firstDecision({ encrypted: [], obstacle: 'stopped' }) } };
-    assert.equal(violated(stopped, HIDDEN), 'first-decision');
+    assert.equal(findViolations(stopped, HIDDEN), 'first-decision');
   });
 
   it('is lowered only by the override that belongs to its source', () => {
     const lifted = { commands: new Set(['plain']) };
-    assert.equal(violated({ mail: { ...lifted, repeatsHiddenSubject: true } }, PLAIN), undefined);
-    assert.equal(violated({ mail: { ...lifted, conversation: 'portal' } }, PLAIN), 'conversation');
+    assert.equal(findViolations({ mail: { ...lifted, repeatsHiddenSubject: true } }, PLAIN), undefined);
+    assert.equal(findViolations({ mail: { ...lifted, conversation: 'portal' } }, PLAIN), 'conversation');
     const released = { recipient: { firstDecision: firstDecision() }, overrides: [OVERRIDES.firstDecision] };
-    assert.equal(violated(released, PLAIN), undefined);
-    assert.equal(violated({ ...released, overrides: ['first'] }, PLAIN), 'first-decision');
-    assert.equal(violated({ ...released, mail: { encryptionDemand: demand() } }, PLAIN), 'button');
-    const allowed = (more = {}) => ({
+    assert.equal(findViolations(released, PLAIN), undefined);
+    assert.equal(findViolations({ ...released, overrides: ['first'] }, PLAIN), 'first-decision');
+    assert.equal(findViolations({ ...released, mail: { encryptionDemand: demand() } }, PLAIN), 'button');
+    const allowingUnencrypted = (more = {}) => ({
       recipient: { failedLookups: lookup({ allowsUnencrypted: true, ...more }) },
       withKeys: [ENCRYPTED],
     });
-    assert.equal(violated(allowed(), PLAIN), undefined);
-    assert.equal(violated(allowed({ isKeyKnown: true }), PLAIN), 'failed-lookup');
+    assert.equal(findViolations(allowingUnencrypted(), PLAIN), undefined);
+    assert.equal(findViolations(allowingUnencrypted({ isKeyKnown: true }), PLAIN), 'failed-lookup');
   });
 });
 
 describe('the floor of a finished plan', () => {
-  const isKept = (planned: Copy[], ...made: Copy[]) =>
-    !findShortfall(decidedFloor({ copies: planned }), delivered(made));
+  const isKept = (planned: Copy[], ...copies: Copy[]) =>
+    !findShortfall(decidedFloor({ copies: planned }), deliveredPlan(copies));
 
   it('rejects a weaker copy, a weaker sign-in, unlinked files and another address', () => {
     assert.equal(isKept([HIDDEN], ENCRYPTED), false);
@@ -197,7 +197,7 @@ describe('the floor of a finished plan', () => {
     const view = { mail, recipients: [partner], past: [], isPortalCopy: false, wordsGiven: [] };
     const [{ plan, floor }] = decideWithFloors(() => ruleSet, view);
     assert.equal(findShortfall(floor, plan), undefined);
-    assert.equal(findShortfall(floor, delivered([BY_TLS]))?.source, 'rule');
+    assert.equal(findShortfall(floor, deliveredPlan([BY_TLS]))?.source, 'rule');
   });
 });
 

@@ -18,7 +18,7 @@ const rule = (name: string, when: object, ...actions: object[]): object => ({
 const PLAIN = rule('plain', { command: 'plain' }, { do: 'sign' });
 const REST = rule('rest', { direction: 'outgoing' }, ENCRYPT);
 
-function planned(
+function planFor(
   rules: object[],
   more: object = {},
   change: Partial<MailFacts> = {},
@@ -47,27 +47,27 @@ function planned(
 
 describe('a subject command', () => {
   it('does not exempt a message from encryption that another rule requires', () => {
-    const plan = planned([PLAIN, REST]);
+    const plan = planFor([PLAIN, REST]);
     assert.equal(plan.rule, 'rest');
     assert.equal(plan.copies[0]?.protection.encrypt, 'smime');
     assert.match(
       formatReason(plan.reasons.at(-1) ?? ''),
       /ignored: the rule 'plain' would remove the protection/,
     );
-    assert.equal(planned([PLAIN, REST], {}, {}, false).end.kind, 'back-to-sender');
-    assert.equal(planned([PLAIN, rule('stop', { always: true }, { do: 'hold' })]).end.kind, 'hold');
+    assert.equal(planFor([PLAIN, REST], {}, {}, false).end.kind, 'back-to-sender');
+    assert.equal(planFor([PLAIN, rule('stop', { always: true }, { do: 'hold' })]).end.kind, 'hold');
   });
 
   it('is honoured if it removes no protection', () => {
     const secure = rule('secure', { command: 'plain' }, ENCRYPT);
     const open = rule('open', { direction: 'outgoing' }, { do: 'sign' });
-    assert.equal(planned([secure, open]).rule, 'secure');
-    assert.equal(planned([PLAIN, open]).rule, 'plain');
-    assert.equal(planned([PLAIN]).rule, 'plain');
-    assert.equal(planned([PLAIN, REST], {}, { isEncrypted: true }).rule, 'plain');
+    assert.equal(planFor([secure, open]).rule, 'secure');
+    assert.equal(planFor([PLAIN, open]).rule, 'plain');
+    assert.equal(planFor([PLAIN]).rule, 'plain');
+    assert.equal(planFor([PLAIN, REST], {}, { isEncrypted: true }).rule, 'plain');
   });
 
   it('may remove protection if the rule set allows it', () => {
-    assert.equal(planned([PLAIN, REST], { commandsMayUnprotect: true }).rule, 'plain');
+    assert.equal(planFor([PLAIN, REST], { commandsMayUnprotect: true }).rule, 'plain');
   });
 });

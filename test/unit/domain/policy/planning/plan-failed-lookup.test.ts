@@ -20,7 +20,7 @@ const rule = (actions: object[], when: object = { direction: 'outgoing' }): obje
   passes: [{ actions }],
 });
 
-function planOf(
+function planFor(
   rules: object[],
   recipient: RecipientFacts,
   others: RecipientFacts[] = [],
@@ -41,7 +41,7 @@ function planOf(
 describe('after a failed lookup, a message', () => {
   it('waits, and is then bounced with the true reason instead of being sent unencrypted', () => {
     for (const otherwise of ['clear', 'back-to-sender']) {
-      const plan = planOf([rule([encrypt(otherwise, 'smime')])], failed);
+      const plan = planFor([rule([encrypt(otherwise, 'smime')])], failed);
       assert.equal(formatReason(plan.awaitsLookup ?? ''), 'key lookup failed: Server: status 429');
       assert.deepEqual(plan.copies, []);
       assert.deepEqual(plan.end, bounced);
@@ -50,24 +50,24 @@ describe('after a failed lookup, a message', () => {
 
   it('is not sent unencrypted by a rule for recipients without a key', () => {
     const rules = [rule([encrypt('hold', 'smime')], { possible: 'smime' }), rule([{ do: 'nothing' }])];
-    assert.equal(planOf(rules, keyless).copies.length, 1);
-    assert.deepEqual(planOf(rules, failed).end, bounced);
+    assert.equal(planFor(rules, keyless).copies.length, 1);
+    assert.deepEqual(planFor(rules, failed).end, bounced);
   });
 
   it('is not forwarded unencrypted', () => {
     const other = { ...failed, address: 'other@partner.example' };
     const rules = [rule([encrypt('clear', 'smime'), { do: 'forward', to: [other.address] }])];
-    assert.deepEqual(planOf(rules, partner, [other]).end, bounced);
+    assert.deepEqual(planFor(rules, partner, [other]).end, bounced);
   });
 
   it('waits for the certificate of a delegate', () => {
     const reader = { ...failed, address: 'deputy@example.org', withPrivate: true, isAddressed: false };
     const absent = { ...partner, absent: { alone: true, readers: [reader] } };
-    assert.ok(planOf([rule([encrypt('clear', 'smime')])], absent).awaitsLookup);
+    assert.ok(planFor([rule([encrypt('clear', 'smime')])], absent).awaitsLookup);
   });
 
   it('is quarantined if it has no sender', () => {
-    const plan = planOf([rule([encrypt('clear', 'smime')])], failed, [], {
+    const plan = planFor([rule([encrypt('clear', 'smime')])], failed, [], {
       ...mail,
       sender: null,
       author: null,
@@ -78,17 +78,17 @@ describe('after a failed lookup, a message', () => {
 
   it('waits before it falls back to a PDF or the quarantine', () => {
     const withPdf = { ...failed, possible: { ...failed.possible, pdf: true } };
-    const pdf = planOf([rule([encrypt('clear', 'smime', 'pdf')])], withPdf);
+    const pdf = planFor([rule([encrypt('clear', 'smime', 'pdf')])], withPdf);
     assert.notEqual(pdf.awaitsLookup, undefined);
     assert.equal(pdf.copies[0]?.protection.encrypt, 'pdf');
-    const quarantined = planOf([rule([encrypt('hold', 'smime')])], failed);
+    const quarantined = planFor([rule([encrypt('hold', 'smime')])], failed);
     assert.notEqual(quarantined.awaitsLookup, undefined);
     assert.equal(quarantined.end.kind, 'hold');
   });
 
   it('is sent unencrypted after the wait if the administrator allows it, and the trace says so', () => {
     const allowed: RecipientFacts = { ...keyless, failedLookups: [{ ...failure, allowsUnencrypted: true }] };
-    const plan = planOf([rule([encrypt('clear', 'smime')])], allowed);
+    const plan = planFor([rule([encrypt('clear', 'smime')])], allowed);
     assert.notEqual(plan.awaitsLookup, undefined);
     assert.equal(plan.end.kind, 'delivered');
     assert.match(plan.reasons.map(formatReason).join(), /sent unencrypted after a failed lookup/);
@@ -97,16 +97,16 @@ describe('after a failed lookup, a message', () => {
   it('is never sent unencrypted if the recipient is known to use a key', () => {
     const allowed = { ...failure, allowsUnencrypted: true } as const;
     const known: RecipientFacts = { ...keyless, failedLookups: [allowed, { ...allowed, isKeyKnown: true }] };
-    const plan = planOf([rule([encrypt('clear', 'smime')])], known);
+    const plan = planFor([rule([encrypt('clear', 'smime')])], known);
     assert.notEqual(plan.awaitsLookup, undefined);
     assert.deepEqual(plan.copies, []);
     assert.equal(plan.end.kind, 'back-to-sender');
   });
 
   it('does not wait if the key would change nothing, or another key protects as well', () => {
-    assert.equal(planOf([rule([{ do: 'nothing' }])], failed).awaitsLookup, undefined);
-    assert.equal(planOf([rule([encrypt('clear', 'openpgp')])], failed).awaitsLookup, undefined);
+    assert.equal(planFor([rule([{ do: 'nothing' }])], failed).awaitsLookup, undefined);
+    assert.equal(planFor([rule([encrypt('clear', 'openpgp')])], failed).awaitsLookup, undefined);
     const withKey = { ...failed, possible: { ...failed.possible, openpgp: true } };
-    assert.equal(planOf([rule([encrypt('clear', 'smime', 'openpgp')])], withKey).awaitsLookup, undefined);
+    assert.equal(planFor([rule([encrypt('clear', 'smime', 'openpgp')])], withKey).awaitsLookup, undefined);
   });
 });

@@ -12,7 +12,7 @@ import type { ScanResult } from '#domain/policy/scan-result.ts';
 const recipient = 'alice@example.org';
 const HOLD: ScanPolicy = { infected: 'hold', unscannable: 'hold' };
 
-function outcomeOf(
+function getOutcome(
   policy: Partial<ScanPolicy>,
   findings: Partial<ScanResult> | undefined,
   { past = [] as string[], sender = 'bob@partner.example' as string | null } = {},
@@ -48,35 +48,38 @@ describe('the result of a scan', () => {
   const virus = 'Win.Trojan';
 
   it('is announced by a dry run, and named in the trace', () => {
-    assert.equal(outcomeOf({}, undefined), 'delivered: would be scanned for viruses');
-    assert.equal(outcomeOf({}, {}), 'delivered: scanned by clamd a: nothing found');
+    assert.equal(getOutcome({}, undefined), 'delivered: would be scanned for viruses');
+    assert.equal(getOutcome({}, {}), 'delivered: scanned by clamd a: nothing found');
   });
 
   it('stops an infected message as the rule says', () => {
-    assert.equal(outcomeOf({}, { virus }), '(virus found) virus-found: Win.Trojan');
-    assert.equal(outcomeOf({ infected: 'delete' }, { virus }), 'deleted: clamd a found the virus Win.Trojan');
-    assert.equal(outcomeOf({ infected: 'back-to-sender' }, { virus }), 'virus-found');
-    assert.match(outcomeOf({ infected: 'back-to-sender' }, { virus }, { sender: null }), /^\(virus found\)/);
+    assert.equal(getOutcome({}, { virus }), '(virus found) virus-found: Win.Trojan');
+    assert.equal(
+      getOutcome({ infected: 'delete' }, { virus }),
+      'deleted: clamd a found the virus Win.Trojan',
+    );
+    assert.equal(getOutcome({ infected: 'back-to-sender' }, { virus }), 'virus-found');
+    assert.match(getOutcome({ infected: 'back-to-sender' }, { virus }, { sender: null }), /^\(virus found\)/);
   });
 
   it('is never called clean if content was not read', () => {
     const unscannable = 'encrypted';
-    assert.equal(outcomeOf({}, { unscannable }), '(not scanned) not-scanned-encrypted');
+    assert.equal(getOutcome({}, { unscannable }), '(not scanned) not-scanned-encrypted');
     assert.match(
-      outcomeOf({ unscannable: 'deliver' }, { unscannable }),
+      getOutcome({ unscannable: 'deliver' }, { unscannable }),
       /^delivered: not fully scanned[^,]*$/,
     );
-    assert.match(outcomeOf({ unscannable: 'deliver' }, { unscannable, virus }), /^\(virus found\)/);
+    assert.match(getOutcome({ unscannable: 'deliver' }, { unscannable, virus }), /^\(virus found\)/);
   });
 
   it('stops spam only on request', () => {
-    assert.match(outcomeOf({}, { isSpam: true }), /^delivered: rspamd classified/);
-    assert.equal(outcomeOf({ spam: 'hold' }, { isSpam: true }), '(spam) spam');
+    assert.match(getOutcome({}, { isSpam: true }), /^delivered: rspamd classified/);
+    assert.equal(getOutcome({ spam: 'hold' }, { isSpam: true }), '(spam) spam');
   });
 
   it('is overridden only for the finding that an operator saw', () => {
-    assert.match(outcomeOf({}, { virus }, { past: ['(virus found)'] }), /^delivered: clamd a found/);
-    assert.match(outcomeOf({}, { virus }, { past: ['(not scanned)'] }), /^\(virus found\)/);
+    assert.match(getOutcome({}, { virus }, { past: ['(virus found)'] }), /^delivered: clamd a found/);
+    assert.match(getOutcome({}, { virus }, { past: ['(not scanned)'] }), /^\(virus found\)/);
   });
 });
 

@@ -40,7 +40,7 @@ const unknown = (change: Partial<PendingDirectoryLookup> = {}, groups: string[] 
   unknown: { ...silent, ...change },
 });
 
-const viewOf = (senderPerson: UserFacts, recipient: RecipientFacts = partner) => ({
+const buildView = (senderPerson: UserFacts, recipient: RecipientFacts = partner) => ({
   mail: { ...mail, senderPerson },
   recipients: [recipient],
   past: [],
@@ -48,8 +48,8 @@ const viewOf = (senderPerson: UserFacts, recipient: RecipientFacts = partner) =>
   wordsGiven: [],
 });
 
-const planned = (rules: object[], user: UserFacts, recipient?: RecipientFacts): RecipientPlan =>
-  decide(() => compileRules(rules), viewOf(user, recipient))[0]!;
+const planFor = (rules: object[], user: UserFacts, recipient?: RecipientFacts): RecipientPlan =>
+  decide(() => compileRules(rules), buildView(user, recipient))[0]!;
 
 const ENCRYPTS = [rule('board', BOARD, ENCRYPT), rule('rest', { always: true }, PLAIN)];
 /** Non-members must encrypt, so here group membership means less protection. */
@@ -58,7 +58,7 @@ const SPARES = [rule('board is free', BOARD, PLAIN), rule('rest', { always: true
 describe('a user whose directory does not respond', () => {
   it('causes a message to wait and then be quarantined, whichever way round the rule is written', () => {
     for (const rules of [ENCRYPTS, SPARES]) {
-      const plan = planned(rules, unknown());
+      const plan = planFor(rules, unknown());
       assert.equal(plan.end.kind, 'hold');
       assert.match(plan.end.kind === 'hold' ? plan.end.reason : '', /^person-unknown: the directory office /);
       assert.equal(plan.inDoubt?.waitMs, 600_000);
@@ -68,12 +68,12 @@ describe('a user whose directory does not respond', () => {
 
   it('gets the strictest of the candidate rules, if so configured', () => {
     for (const rules of [ENCRYPTS, SPARES]) {
-      const plan = planned(rules, unknown({ otherwise: 'strictest' }));
+      const plan = planFor(rules, unknown({ otherwise: 'strictest' }));
       assert.equal(plan.copies[0]?.protection.encrypt, 'smime', rules === ENCRYPTS ? 'encrypts' : 'spares');
       assert.match(formatReason(plan.reasons.at(-1) ?? ''), /the strictest of these rules applies/);
     }
     const without = { ...partner, possible: { smime: false, openpgp: false, pdf: false } };
-    assert.equal(planned(ENCRYPTS, unknown({ otherwise: 'strictest' }), without).end.kind, 'back-to-sender');
+    assert.equal(planFor(ENCRYPTS, unknown({ otherwise: 'strictest' }), without).end.kind, 'back-to-sender');
   });
 
   it('prefers encryption to the recipient’s mail client over a key that the gateway holds', () => {
@@ -86,33 +86,33 @@ describe('a user whose directory does not respond', () => {
       rule('board', BOARD, ENCRYPT),
       rule('rest', { always: true }, { ...ENCRYPT, to: 'client' }),
     ];
-    const plan = planned(rules, unknown({ otherwise: 'strictest' }), colleague);
+    const plan = planFor(rules, unknown({ otherwise: 'strictest' }), colleague);
     assert.equal(plan.copies[0]?.protection.toClient, true, plan.reasons.map(formatReason).join('\n'));
   });
 
   it('causes a quarantine if no rule is strictest in every respect', () => {
     const archive = { do: 'forward', to: ['archive@example.org'] };
     const rules = [rule('board', BOARD, ENCRYPT), rule('rest', { always: true }, { do: 'sign' }, archive)];
-    assert.equal(planned(rules, unknown({ otherwise: 'strictest' })).end.kind, 'hold');
+    assert.equal(planFor(rules, unknown({ otherwise: 'strictest' })).end.kind, 'hold');
   });
 
   it('does not delay a message that all candidate rules treat alike, or one from a known group member', () => {
     const same = [rule('board', BOARD, ENCRYPT), rule('rest', { always: true }, ENCRYPT)];
-    assert.equal(planned(same, unknown()).end.kind, 'delivered');
+    assert.equal(planFor(same, unknown()).end.kind, 'delivered');
     const inside = { all: [{ direction: 'internal' }, BOARD] };
-    const elsewhere = planned(
+    const elsewhere = planFor(
       [rule('inside', inside, ENCRYPT), rule('rest', { always: true }, PLAIN)],
       unknown(),
     );
     assert.equal(elsewhere.rule, 'rest');
-    assert.equal(planned(ENCRYPTS, unknown({}, ['Board'])).rule, 'board');
-    assert.equal(planned(ENCRYPTS, unknown({ isOld: true }, ['Board'])).end.kind, 'hold');
+    assert.equal(planFor(ENCRYPTS, unknown({}, ['Board'])).rule, 'board');
+    assert.equal(planFor(ENCRYPTS, unknown({ isOld: true }, ['Board'])).end.kind, 'hold');
   });
 
   it('stays unknown under `not`', () => {
     const rules = [rule('others', { not: BOARD }, PLAIN), rule('rest', { always: true }, ENCRYPT)];
-    assert.equal(planned(rules, unknown()).end.kind, 'hold');
-    assert.equal(planned(rules, unknown({ otherwise: 'strictest' })).copies[0]?.protection.encrypt, 'smime');
+    assert.equal(planFor(rules, unknown()).end.kind, 'hold');
+    assert.equal(planFor(rules, unknown({ otherwise: 'strictest' })).copies[0]?.protection.encrypt, 'smime');
   });
 
   it('is looked up only if the result matters', () => {
@@ -128,10 +128,10 @@ describe('a user whose directory does not respond', () => {
   });
 
   it('causes the forwarding targets of all candidate rules to be looked up', () => {
-    const to = (address: string): object[] => [PLAIN, { do: 'forward', to: [address] }];
+    const forwardActions = (address: string): object[] => [PLAIN, { do: 'forward', to: [address] }];
     const rules = [
-      rule('a', BOARD, ...to('a@example.org')),
-      rule('b', { always: true }, ...to('b@example.org')),
+      rule('a', BOARD, ...forwardActions('a@example.org')),
+      rule('b', { always: true }, ...forwardActions('b@example.org')),
     ];
     const named = referencedAddresses(compileRules(rules), { ...mail, senderPerson: unknown() }, partner, []);
     assert.deepEqual(named, ['a@example.org', 'b@example.org']);
@@ -141,7 +141,7 @@ describe('a user whose directory does not respond', () => {
     const user = unknown();
     const [asked] = explainRules(compileRules(ENCRYPTS).source, { ...mail, senderPerson: user }, partner);
     assert.match(JSON.stringify(asked?.when), /no response from the directory office/);
-    const { view, plans } = decideAndRecord(() => compileRules(ENCRYPTS), viewOf(user), []);
+    const { view, plans } = decideAndRecord(() => compileRules(ENCRYPTS), buildView(user), []);
     const record = parseDecision(serialiseDecision({ view, plans } as unknown as DecisionRecord));
     assert.deepEqual(
       decide(() => compileRules(ENCRYPTS), record.view),

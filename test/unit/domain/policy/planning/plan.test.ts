@@ -153,14 +153,14 @@ describe('the default rule set', () => {
     const rules = compileRules([
       { name: 'out', when: { always: true }, passes: [{ actions: [{ do: 'sign' }, encrypt] }] },
     ]);
-    const signs = (recipient: RecipientFacts) =>
+    const getSigningMethod = (recipient: RecipientFacts) =>
       planRecipient(rules, { ...mail, isSigned: true }, recipient).copies[0]?.protection.sign;
-    assert.equal(signs(partner), null);
-    assert.equal(signs(nobody), 'smime');
+    assert.equal(getSigningMethod(partner), null);
+    assert.equal(getSigningMethod(nobody), 'smime');
   });
 
   it('signs what the client has signed if it is encrypted in another format', () => {
-    const signs = (
+    const planSigning = (
       clientSignature: NonNullable<MailFacts['clientSignature']>,
       method?: 'smime' | 'openpgp',
     ) => {
@@ -172,13 +172,13 @@ describe('the default rule set', () => {
       const { copies } = planRecipient(rules, { ...mail, isSigned: true, clientSignature }, recipient);
       return copies[0]?.protection.sign;
     };
-    assert.equal(signs('smime', 'openpgp'), 'openpgp');
-    assert.equal(signs('openpgp', 'smime'), 'smime');
-    assert.equal(signs('inline-pgp', 'openpgp'), 'openpgp');
-    assert.equal(signs('smime', 'smime'), null);
-    assert.equal(signs('openpgp', 'openpgp'), null);
-    assert.equal(signs('inline-pgp', 'smime'), null);
-    assert.equal(signs('openpgp'), null);
+    assert.equal(planSigning('smime', 'openpgp'), 'openpgp');
+    assert.equal(planSigning('openpgp', 'smime'), 'smime');
+    assert.equal(planSigning('inline-pgp', 'openpgp'), 'openpgp');
+    assert.equal(planSigning('smime', 'smime'), null);
+    assert.equal(planSigning('openpgp', 'openpgp'), null);
+    assert.equal(planSigning('inline-pgp', 'smime'), null);
+    assert.equal(planSigning('openpgp'), null);
   });
 
   it('decrypts and verifies incoming mail, and leaves internal mail unchanged', () => {
@@ -284,7 +284,11 @@ describe('rules', () => {
   });
 });
 
-const holds = (when: unknown, m: Partial<MailFacts> = {}, r: Partial<RecipientFacts> = {}): boolean => {
+const conditionHolds = (
+  when: unknown,
+  m: Partial<MailFacts> = {},
+  r: Partial<RecipientFacts> = {},
+): boolean => {
   const rules = compileRules([{ name: 'x', when, passes: [{ actions: [{ do: 'delete' }] }] }], {
     secure: 'secure',
   });
@@ -293,44 +297,46 @@ const holds = (when: unknown, m: Partial<MailFacts> = {}, r: Partial<RecipientFa
 
 describe('conditions', () => {
   it('combine in all, any and not', () => {
-    assert.ok(holds({ all: [{ direction: 'outgoing' }, { not: { isSigned: true } }] }));
-    assert.ok(holds({ any: [{ isSigned: true }, { isEncrypted: false }] }));
-    assert.ok(!holds({ all: [{ always: true }, { any: [] }] }));
+    assert.ok(conditionHolds({ all: [{ direction: 'outgoing' }, { not: { isSigned: true } }] }));
+    assert.ok(conditionHolds({ any: [{ isSigned: true }, { isEncrypted: false }] }));
+    assert.ok(!conditionHolds({ all: [{ always: true }, { any: [] }] }));
   });
 
   it('compare texts as people see them, despite decomposed letters from macOS and special spaces and hyphens from Word and the web', () => {
     for (const subject of ['Geha\u0308lter', 'GEHA\u0308LTER 2026', 'Ge\u00adhälter']) {
       const attachments = [{ name: `${subject}.xlsx`, type: 'application/octet-stream' }];
-      assert.ok(holds({ subjectContains: 'gehälter' }, { subject }), subject);
+      assert.ok(conditionHolds({ subjectContains: 'gehälter' }, { subject }), subject);
       for (const text of ['*gehälter*', '/gehälter/']) {
-        assert.ok(holds({ attachment: { name: text } }, { attachments }), `${text}: ${subject}`);
-        assert.ok(holds({ header: { name: 'X-A', matches: text } }, { header: () => [subject] }));
+        assert.ok(conditionHolds({ attachment: { name: text } }, { attachments }), `${text}: ${subject}`);
+        assert.ok(conditionHolds({ header: { name: 'X-A', matches: text } }, { header: () => [subject] }));
       }
     }
     for (const subject of ['Operation\u00a0Sunrise', 'Operation   Sunrise', 'Operation \u200bSunrise'])
-      assert.ok(holds({ subjectContains: 'operation sunrise' }, { subject }), subject);
-    assert.ok(holds({ subjectContains: 'Geha\u0308lter' }, { subject: 'Gehälter' }));
-    assert.ok(!holds({ subjectContains: '\u200b' }, { subject: 'Lunch' }));
-    assert.ok(holds({ header: { name: 'X-A', matches: '/\u200b/' } }, { header: () => ['a\u200bb'] }));
-    assert.ok(!holds({ subjectContains: 'Gehälter' }, { subject: 'Gehalter' }));
+      assert.ok(conditionHolds({ subjectContains: 'operation sunrise' }, { subject }), subject);
+    assert.ok(conditionHolds({ subjectContains: 'Geha\u0308lter' }, { subject: 'Gehälter' }));
+    assert.ok(!conditionHolds({ subjectContains: '\u200b' }, { subject: 'Lunch' }));
+    assert.ok(
+      conditionHolds({ header: { name: 'X-A', matches: '/\u200b/' } }, { header: () => ['a\u200bb'] }),
+    );
+    assert.ok(!conditionHolds({ subjectContains: 'Gehälter' }, { subject: 'Gehalter' }));
   });
 
   it('match addresses by text, wildcard, domain, subdomain and regular expression', () => {
-    assert.ok(holds({ recipient: 'BOB@partner.example' }));
-    assert.ok(holds({ recipient: 'partner.example' }));
-    assert.ok(holds({ recipient: '@partner.example' }));
-    assert.ok(!holds({ recipient: '.partner.example' }));
-    assert.ok(holds({ recipient: '.partner.example' }, {}, { address: 'x@mail.partner.example' }));
-    assert.ok(holds({ sender: ['nobody', 'al?ce@*'] }));
-    assert.ok(holds({ recipient: '/^b.b@/' }));
-    assert.ok(!holds({ recipient: 'ob@partner.example' }));
+    assert.ok(conditionHolds({ recipient: 'BOB@partner.example' }));
+    assert.ok(conditionHolds({ recipient: 'partner.example' }));
+    assert.ok(conditionHolds({ recipient: '@partner.example' }));
+    assert.ok(!conditionHolds({ recipient: '.partner.example' }));
+    assert.ok(conditionHolds({ recipient: '.partner.example' }, {}, { address: 'x@mail.partner.example' }));
+    assert.ok(conditionHolds({ sender: ['nobody', 'al?ce@*'] }));
+    assert.ok(conditionHolds({ recipient: '/^b.b@/' }));
+    assert.ok(!conditionHolds({ recipient: 'ob@partner.example' }));
   });
 
   it('test whether the sender and the recipient are enrolled', () => {
-    assert.ok(!holds({ enrolled: 'sender' }));
-    assert.ok(holds({ enrolled: 'sender' }, { senderEnrolled: true }));
-    assert.ok(!holds({ enrolled: 'recipient' }, { senderEnrolled: true }));
-    assert.ok(holds({ enrolled: 'recipient' }, {}, { enrolled: true }));
+    assert.ok(!conditionHolds({ enrolled: 'sender' }));
+    assert.ok(conditionHolds({ enrolled: 'sender' }, { senderEnrolled: true }));
+    assert.ok(!conditionHolds({ enrolled: 'recipient' }, { senderEnrolled: true }));
+    assert.ok(conditionHolds({ enrolled: 'recipient' }, {}, { enrolled: true }));
   });
 
   it('test the attributes and groups of the sender and the recipient, under any alias of an attribute', () => {
@@ -339,48 +345,52 @@ describe('conditions', () => {
     const hr = (name: string, matches: string | string[] = 'hr', of = 'sender') => ({
       attribute: { of, name, matches },
     });
-    assert.ok(!holds(hr('department')));
+    assert.ok(!conditionHolds(hr('department')));
     for (const name of ['department', 'Department', 'Abteilung', 'afdeling'])
-      assert.ok(holds(hr(name), { senderPerson }), name);
-    assert.ok(holds(hr('department', ['Sales', 'pay*']), { senderPerson }));
-    assert.ok(!holds(hr('department', 'H'), { senderPerson }));
-    assert.ok(!holds(hr('constructor', '*'), { senderPerson }));
-    assert.ok(!holds(hr('department', 'hr', 'recipient'), { senderPerson }));
-    assert.ok(holds(hr('department', 'hr', 'recipient'), {}, { person: user }));
-    assert.ok(holds({ group: { of: 'sender', is: ['Management', 'board'] } }, { senderPerson }));
-    assert.ok(!holds({ group: { of: 'sender', is: 'staff' } }, { senderPerson }));
-    assert.ok(holds({ group: { of: 'recipient', is: '/staff$/' } }, {}, { person: user }));
+      assert.ok(conditionHolds(hr(name), { senderPerson }), name);
+    assert.ok(conditionHolds(hr('department', ['Sales', 'pay*']), { senderPerson }));
+    assert.ok(!conditionHolds(hr('department', 'H'), { senderPerson }));
+    assert.ok(!conditionHolds(hr('constructor', '*'), { senderPerson }));
+    assert.ok(!conditionHolds(hr('department', 'hr', 'recipient'), { senderPerson }));
+    assert.ok(conditionHolds(hr('department', 'hr', 'recipient'), {}, { person: user }));
+    assert.ok(conditionHolds({ group: { of: 'sender', is: ['Management', 'board'] } }, { senderPerson }));
+    assert.ok(!conditionHolds({ group: { of: 'sender', is: 'staff' } }, { senderPerson }));
+    assert.ok(conditionHolds({ group: { of: 'recipient', is: '/staff$/' } }, {}, { person: user }));
   });
 
   it('test the properties of the message', () => {
-    assert.ok(holds({ command: 'secure' }, { commands: new Set(['secure']) }));
-    assert.ok(!holds({ command: 'secure' }));
-    assert.ok(holds({ subjectContains: 'hell' }));
-    assert.ok(holds({ sizeOver: 999 }));
-    assert.ok(!holds({ sizeOver: 1000 }));
+    assert.ok(conditionHolds({ command: 'secure' }, { commands: new Set(['secure']) }));
+    assert.ok(!conditionHolds({ command: 'secure' }));
+    assert.ok(conditionHolds({ subjectContains: 'hell' }));
+    assert.ok(conditionHolds({ sizeOver: 999 }));
+    assert.ok(!conditionHolds({ sizeOver: 1000 }));
     const attachments = [{ name: 'plan.PDF', type: 'application/pdf' }];
-    assert.ok(holds({ attachment: { any: true } }, { attachments }));
-    assert.ok(holds({ attachment: { name: '*.pdf' } }, { attachments }));
-    assert.ok(!holds({ attachment: { type: 'image/*' } }, { attachments }));
-    assert.ok(!holds({ attachment: { countOver: 1 } }, { attachments }));
+    assert.ok(conditionHolds({ attachment: { any: true } }, { attachments }));
+    assert.ok(conditionHolds({ attachment: { name: '*.pdf' } }, { attachments }));
+    assert.ok(!conditionHolds({ attachment: { type: 'image/*' } }, { attachments }));
+    assert.ok(!conditionHolds({ attachment: { countOver: 1 } }, { attachments }));
     const inside = { name: 'tool.exe', type: 'application/x-msdownload', isInside: true };
     const forwarded = { attachments: [{ name: '', type: 'message/rfc822' }, inside] };
-    assert.ok(holds({ attachment: { name: '*.exe' } }, forwarded));
-    assert.ok(!holds({ attachment: { countOver: 1 } }, forwarded));
-    assert.ok(holds({ header: { name: 'X-Class', matches: 'secret*' } }, { header: () => ['Secret stuff'] }));
-    assert.ok(holds({ possible: 'none' }, {}, { possible: { smime: false, openpgp: false, pdf: true } }));
-    assert.ok(holds({ possible: 'pdf' }));
-    assert.ok(holds({ pdfPassword: false }));
-    assert.ok(!holds({ pdfPassword: true }));
-    assert.ok(holds({ listener: 'inside' }));
-    assert.ok(holds({ submittedBy: 'scanner-*' }, { submittedBy: 'scanner-3' }));
-    assert.ok(!holds({ submittedBy: '*' }));
-    assert.ok(holds({ nullSender: false }));
+    assert.ok(conditionHolds({ attachment: { name: '*.exe' } }, forwarded));
+    assert.ok(!conditionHolds({ attachment: { countOver: 1 } }, forwarded));
+    assert.ok(
+      conditionHolds({ header: { name: 'X-Class', matches: 'secret*' } }, { header: () => ['Secret stuff'] }),
+    );
+    assert.ok(
+      conditionHolds({ possible: 'none' }, {}, { possible: { smime: false, openpgp: false, pdf: true } }),
+    );
+    assert.ok(conditionHolds({ possible: 'pdf' }));
+    assert.ok(conditionHolds({ pdfPassword: false }));
+    assert.ok(!conditionHolds({ pdfPassword: true }));
+    assert.ok(conditionHolds({ listener: 'inside' }));
+    assert.ok(conditionHolds({ submittedBy: 'scanner-*' }, { submittedBy: 'scanner-3' }));
+    assert.ok(!conditionHolds({ submittedBy: '*' }));
+    assert.ok(conditionHolds({ nullSender: false }));
   });
 });
 
 describe('an invalid rule set', () => {
-  const problemsOf = (input: unknown): string => {
+  const getProblems = (input: unknown): string => {
     const read = parseRuleSet(input);
     assert.ok('problems' in read);
     return read.problems.map((p) => `${p.path}: ${p.message}`).join('; ');
@@ -392,66 +402,72 @@ describe('an invalid rule set', () => {
 
   it('is rejected with the location and the reason', () => {
     assert.match(
-      problemsOf(rule({ command: 'gone' }, [{ do: 'hold' }])),
+      getProblems(rule({ command: 'gone' }, [{ do: 'hold' }])),
       /rules\.0\.when: unknown command 'gone'/,
     );
     assert.match(
-      problemsOf(rule({ always: true }, [{ do: 'hold' }, { do: 'sign' }])),
+      getProblems(rule({ always: true }, [{ do: 'hold' }, { do: 'sign' }])),
       /must be the only action/,
     );
-    assert.match(problemsOf(rule({ recipient: '/(a+)+$/' }, [{ do: 'hold' }])), /repetition/);
-    assert.match(problemsOf(rule({ recipient: '/(/' }, [{ do: 'hold' }])), /not a regular expression/);
-    assert.match(problemsOf(rule({ recipient: '/a{99999}/' }, [{ do: 'hold' }])), /too many repetitions/);
-    assert.match(problemsOf(rule({ always: true }, [{ do: 'encrypt', methods: ['smime'] }])), /otherwise/);
+    assert.match(getProblems(rule({ recipient: '/(a+)+$/' }, [{ do: 'hold' }])), /repetition/);
+    assert.match(getProblems(rule({ recipient: '/(/' }, [{ do: 'hold' }])), /not a regular expression/);
+    assert.match(getProblems(rule({ recipient: '/a{99999}/' }, [{ do: 'hold' }])), /too many repetitions/);
+    assert.match(getProblems(rule({ always: true }, [{ do: 'encrypt', methods: ['smime'] }])), /otherwise/);
     const crlf = { do: 'addHeader', name: 'X-A', value: 'a\r\nBcc: x' };
-    assert.match(problemsOf(rule({ always: true }, [crlf])), /line breaks are not allowed/);
-    assert.match(problemsOf({ version: 2, rules: [] }), /version/);
+    assert.match(getProblems(rule({ always: true }, [crlf])), /line breaks are not allowed/);
+    assert.match(getProblems({ version: 2, rules: [] }), /version/);
   });
 
   it('with a condition that can never match gets a warning but is accepted, as in older versions', () => {
-    const of = (when: unknown): string => {
+    const warningsFor = (when: unknown): string => {
       const read = parseRuleSet(rule({ all: [when] }, [{ do: 'hold' }]));
       return 'ruleSet' in read ? read.warnings.map((d) => `${d.path}: ${d.message}`).join() : 'refused';
     };
-    assert.match(of({ sender: 'Jo Doe' }), /^rules\.0\.when\.all\.0: 'jo doe' can never match/);
-    assert.match(of({ header: { name: 'X-Spam:' } }), /'X-Spam:' is not a valid header field name/);
-    assert.match(of({ attachment: { type: 'pdf' } }), /'pdf' cannot match a media type/);
+    assert.match(warningsFor({ sender: 'Jo Doe' }), /^rules\.0\.when\.all\.0: 'jo doe' can never match/);
+    assert.match(warningsFor({ header: { name: 'X-Spam:' } }), /'X-Spam:' is not a valid header field name/);
+    assert.match(warningsFor({ attachment: { type: 'pdf' } }), /'pdf' cannot match a media type/);
     assert.match(
-      of({ attachment: { name: '/\\.(exe|scr$/' } }),
+      warningsFor({ attachment: { name: '/\\.(exe|scr$/' } }),
       /not a regular expression: it can never match/,
     );
-    assert.match(of({ attachment: { name: '/salary/i' } }), /must begin and end with a slash/);
-    assert.match(of({ attachment: { name: '.pdf' } }), /use '\*\.pdf'/);
-    assert.match(of({ attachment: { type: '/pdf/i' } }), /cannot match a media type/);
+    assert.match(warningsFor({ attachment: { name: '/salary/i' } }), /must begin and end with a slash/);
+    assert.match(warningsFor({ attachment: { name: '.pdf' } }), /use '\*\.pdf'/);
+    assert.match(warningsFor({ attachment: { type: '/pdf/i' } }), /cannot match a media type/);
     for (const name of ['*.pdf', '/salary.*/', 'Offer 2026.pdf'])
       for (const type of ['application/pdf', 'image/*', '*', '/pdf$/'])
-        assert.equal(of({ attachment: { name, type } }), '');
+        assert.equal(warningsFor({ attachment: { name, type } }), '');
   });
 
   it('is rejected with a message that describes the mistake', () => {
-    const of = (when: unknown): string => problemsOf(rule(when, [{ do: 'hold' }]));
+    const problemsFor = (when: unknown): string => getProblems(rule(when, [{ do: 'hold' }]));
     assert.match(
-      of({ sender: 'a@example.org', subjectContains: 'x' }),
+      problemsFor({ sender: 'a@example.org', subjectContains: 'x' }),
       /'sender' and 'subjectContains' are two/,
     );
-    assert.match(of({ any: [{ sendr: 'x' }] }), /^rules\.0\.when\.any\.0: unknown condition 'sendr'$/);
     assert.match(
-      of({ not: { direction: 'out' } }),
+      problemsFor({ any: [{ sendr: 'x' }] }),
+      /^rules\.0\.when\.any\.0: unknown condition 'sendr'$/,
+    );
+    assert.match(
+      problemsFor({ not: { direction: 'out' } }),
       /when\.not\.direction: 'out' is not one of outgoing, incoming/,
     );
-    assert.match(of('direction outgoing'), /a condition is expected/);
-    assert.match(of({ sender: 5 }), /when\.sender: an address or a list/);
-    assert.match(of({ sender: [] }), /when\.sender: is empty/);
-    assert.match(of({ subjectContains: 2024 }), /when\.subjectContains: text is expected.* quotes/);
+    assert.match(problemsFor('direction outgoing'), /a condition is expected/);
+    assert.match(problemsFor({ sender: 5 }), /when\.sender: an address or a list/);
+    assert.match(problemsFor({ sender: [] }), /when\.sender: is empty/);
+    assert.match(problemsFor({ subjectContains: 2024 }), /when\.subjectContains: text is expected.* quotes/);
     for (const [matches, place] of [
       [4711, 'matches'],
       [['x', 4711], 'matches.1'],
     ] as const) {
       const costCenter = { attribute: { of: 'sender', name: 'costCenter', matches } };
-      assert.match(of(costCenter), new RegExp(`when\\.attribute\\.${place}: text is expected.* quotes`));
+      assert.match(
+        problemsFor(costCenter),
+        new RegExp(`when\\.attribute\\.${place}: text is expected.* quotes`),
+      );
     }
-    assert.match(problemsOf(rule({ always: true }, [{ do: 'encrypted' }])), /unknown action 'encrypted'/);
-    assert.match(problemsOf(null), /a mapping of keys to values is expected/);
+    assert.match(getProblems(rule({ always: true }, [{ do: 'encrypted' }])), /unknown action 'encrypted'/);
+    assert.match(getProblems(null), /a mapping of keys to values is expected/);
   });
 });
 

@@ -25,7 +25,11 @@ const partner: RecipientFacts = {
   hasPdfPassword: false,
 };
 
-function asked(rules: readonly object[] | null, change: Partial<RecipientFacts> = {}, facts = mail) {
+function listRequiredKeys(
+  rules: readonly object[] | null,
+  change: Partial<RecipientFacts> = {},
+  facts = mail,
+) {
   const read =
     rules === null ? { ruleSet: DEFAULT_RULE_SET } : parseRuleSet({ version: 1, commands: {}, rules });
   assert.ok('ruleSet' in read, JSON.stringify(read));
@@ -38,14 +42,14 @@ describe('a missing key', () => {
   it("is discovered if the rule does not allow the kind of the recipient's own key", () => {
     const own = { possible: { smime: true, openpgp: false, pdf: true }, mayUseDomainKey: true } as const;
     const rules = (...methods: string[]) => [rule({ always: true }, encrypt(...methods))];
-    assert.deepEqual(asked(rules('openpgp'), own), ['openpgp']);
-    assert.deepEqual(asked(rules('openpgp', 'smime'), own), []);
-    assert.deepEqual(asked(rules('openpgp'), { possible: own.possible }), []);
+    assert.deepEqual(listRequiredKeys(rules('openpgp'), own), ['openpgp']);
+    assert.deepEqual(listRequiredKeys(rules('openpgp', 'smime'), own), []);
+    assert.deepEqual(listRequiredKeys(rules('openpgp'), { possible: own.possible }), []);
   });
 
   it('is looked up if a rule would encrypt with it, even one that falls back to sending unencrypted', () => {
-    assert.deepEqual(asked(null), ['smime', 'openpgp']);
-    assert.deepEqual(asked([rule({ always: true }, encrypt('openpgp'))]), ['openpgp']);
+    assert.deepEqual(listRequiredKeys(null), ['smime', 'openpgp']);
+    assert.deepEqual(listRequiredKeys([rule({ always: true }, encrypt('openpgp'))]), ['openpgp']);
   });
 
   it('is looked up if a condition tests for it', () => {
@@ -53,14 +57,14 @@ describe('a missing key', () => {
       rule({ possible: 'smime' }, encrypt('smime')),
       { ...rule({ always: true }, { do: 'nothing' }), name: 'last' },
     ];
-    assert.deepEqual(asked(rules), ['smime']);
+    assert.deepEqual(listRequiredKeys(rules), ['smime']);
   });
 
   it('is not looked up if the decision does not depend on it', () => {
-    assert.deepEqual(asked([rule({ always: true }, { do: 'nothing' })]), []);
-    assert.deepEqual(asked([rule({ always: true }, encrypt('pdf', 'smime'))]), []);
-    assert.deepEqual(asked(null, { isOurs: true }), []);
-    assert.deepEqual(asked(null, {}, { ...mail, zone: 'outside' }), []);
-    assert.deepEqual(asked(null, { possible: { smime: false, openpgp: true, pdf: true } }), []);
+    assert.deepEqual(listRequiredKeys([rule({ always: true }, { do: 'nothing' })]), []);
+    assert.deepEqual(listRequiredKeys([rule({ always: true }, encrypt('pdf', 'smime'))]), []);
+    assert.deepEqual(listRequiredKeys(null, { isOurs: true }), []);
+    assert.deepEqual(listRequiredKeys(null, {}, { ...mail, zone: 'outside' }), []);
+    assert.deepEqual(listRequiredKeys(null, { possible: { smime: false, openpgp: true, pdf: true } }), []);
   });
 });

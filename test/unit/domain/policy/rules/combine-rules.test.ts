@@ -76,7 +76,7 @@ const REQUESTS: [object, Partial<MailFacts>][] = [
 
 for (const [when, asking] of REQUESTS)
   describe(`a request by ${Object.keys(when)[0]}`, () => {
-    const before = (...actions: object[]): CompiledRuleSet =>
+    const ruleSetFollowedBy = (...actions: object[]): CompiledRuleSet =>
       ruleSet(
         rule('asked', when, encrypt(['smime', 'webmail'], { signIn: ['password', 'email'] })),
         rule('later', IBAN, ...actions),
@@ -84,29 +84,34 @@ for (const [when, asking] of REQUESTS)
       );
 
     it('keeps the hidden subject, methods and sign-in of a later rule', () => {
-      const hidden = plan(before(encrypt(['smime'], { headers: 'hidden' })), asking);
+      const hidden = plan(ruleSetFollowedBy(encrypt(['smime'], { headers: 'hidden' })), asking);
       assert.equal(hidden.copies[0]?.protection.headers, 'hidden');
       assert.equal(hidden.asks?.hidesSubject, true);
       assert.match(hidden.reasons.map(formatReason).join(), /apply together: 'asked', 'later'/);
-      assert.equal(plan(before(encrypt(['smime'])), asking, { to: keyless }).end.kind, 'back-to-sender');
-      const bySms = plan(before(encrypt(['webmail'], { signIn: ['sms'] })), asking, { to: keyless });
+      assert.equal(
+        plan(ruleSetFollowedBy(encrypt(['smime'])), asking, { to: keyless }).end.kind,
+        'back-to-sender',
+      );
+      const bySms = plan(ruleSetFollowedBy(encrypt(['webmail'], { signIn: ['sms'] })), asking, {
+        to: keyless,
+      });
       assert.deepEqual(bySms.copies[0]?.protection.signIn, ['sms']);
     });
 
     it('is stopped by a later rule, and encrypted on release', () => {
-      assert.equal(plan(before({ do: 'backToSender' }), asking).end.kind, 'back-to-sender');
-      const quarantined = plan(before({ do: 'hold' }), asking);
+      assert.equal(plan(ruleSetFollowedBy({ do: 'backToSender' }), asking).end.kind, 'back-to-sender');
+      const quarantined = plan(ruleSetFollowedBy({ do: 'hold' }), asking);
       assert.equal(quarantined.end.kind, 'hold');
       assert.equal(quarantined.rule, 'later');
       assert.equal(
-        plan(before({ do: 'hold' }), asking, { past: ['later'] }).copies[0]?.protection.encrypt,
+        plan(ruleSetFollowedBy({ do: 'hold' }), asking, { past: ['later'] }).copies[0]?.protection.encrypt,
         'smime',
       );
     });
 
     it('gets the scan and alert of a later rule that does not encrypt', () => {
       const { asks, copies } = plan(
-        before({ do: 'nothing' }, SCAN, { do: 'alert', to: ['dpo@example.org'] }),
+        ruleSetFollowedBy({ do: 'nothing' }, SCAN, { do: 'alert', to: ['dpo@example.org'] }),
         asking,
       );
       assert.equal(asks?.scan?.infected, 'hold');
@@ -232,9 +237,9 @@ describe('a requested rule', () => {
       (first, second, when, possible, level) => {
         const rules = [rule('asked', { sensitivity: 'private' }, first), rule('later', when, second)];
         const to = { ...partner, possible, tls: { level, cause: '' } };
-        const under = (...some: object[]) => plan(ruleSet(...some), { sensitivity: 'private' }, { to });
-        for (const alone of rules.map((item) => under(item)))
-          assert.ok(planLevel(under(...rules)) >= (alone.copies.length > 0 ? planLevel(alone) : 1));
+        const planUnder = (...some: object[]) => plan(ruleSet(...some), { sensitivity: 'private' }, { to });
+        for (const alone of rules.map((item) => planUnder(item)))
+          assert.ok(planLevel(planUnder(...rules)) >= (alone.copies.length > 0 ? planLevel(alone) : 1));
       },
     );
     await fc.assert(property, { seed: fuzzSeed(60), numRuns: 2000 });

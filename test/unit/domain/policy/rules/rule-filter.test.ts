@@ -24,7 +24,7 @@ const ABOUT_HEADER = Array.from({ length: 30 }, (_, n) =>
 const LAST = rule('last', { always: true });
 const partners = Array.from({ length: 20 }, (_, n) => ({ ...partner, address: `p${n}@partner.example` }));
 
-function counting(): { facts: MailFacts; asked: string[] } {
+function trackHeaderReads(): { facts: MailFacts; asked: string[] } {
   const asked: string[] = [];
   const header = (name: string): string[] => {
     asked.push(name);
@@ -74,8 +74,8 @@ describe('the rules, evaluated for many recipients of one message', () => {
 
   it('read the message once for a rule that fails on the message alone', () => {
     const compiled = compileRules([...ABOUT_HEADER, LAST]);
-    const sure = counting();
-    const inDoubt = counting();
+    const sure = trackHeaderReads();
+    const inDoubt = trackHeaderReads();
     for (const recipient of partners) {
       assert.equal(chooseRule(compiled, sure.facts, recipient, [])?.rule.name, 'last');
       assert.equal(findCandidateRules(compiled, inDoubt.facts, recipient, []).rules.length, 1);
@@ -91,14 +91,14 @@ describe('the rules, evaluated for many recipients of one message', () => {
       rule('first', { recipient: 'partner.example' }),
       ...ABOUT_HEADER,
     ]);
-    const { facts, asked } = counting();
+    const { facts, asked } = trackHeaderReads();
     for (const recipient of partners) chooseRule(compiled, facts, recipient, []);
     assert.deepEqual(asked, []);
   });
 
   it('trigger a key lookup for every recipient whose key a rule tests', () => {
-    const asking = rule('asking', { all: [{ possible: 'smime' }, { subjectContains: 'not there' }] });
-    const compiled = compileRules([...ABOUT_HEADER, asking, LAST]);
+    const ruleWithLookup = rule('asking', { all: [{ possible: 'smime' }, { subjectContains: 'not there' }] });
+    const compiled = compileRules([...ABOUT_HEADER, ruleWithLookup, LAST]);
     const possible = { smime: false, openpgp: false, pdf: false };
     for (const recipient of partners)
       assert.deepEqual(requiredKeys(compiled, mail, { ...recipient, possible }, []), ['smime']);

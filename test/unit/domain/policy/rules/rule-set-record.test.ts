@@ -47,16 +47,16 @@ describe('the rule set', () => {
   });
 
   it('is written in the older schema as long as it uses no newer features', () => {
-    const schemaOf = (book: RuleSet): number =>
+    const getSchema = (book: RuleSet): number =>
       encodeEvent(ruleSetDecider, { type: 'RuleBookPublished', book, at }).schema;
     const older = defaultRuleSetForFormat(2);
     assert.ok('ruleSet' in parseRuleSet(older));
-    assert.equal(schemaOf(DEFAULT_RULE_SET), 2);
-    assert.equal(schemaOf(older), 1);
-    assert.equal(schemaOf({ ...older, meetingRequests: 'signed' }), 2);
+    assert.equal(getSchema(DEFAULT_RULE_SET), 2);
+    assert.equal(getSchema(older), 1);
+    assert.equal(getSchema({ ...older, meetingRequests: 'signed' }), 2);
     // The same words inside user-supplied text do not count.
     const commands = { quoted: '"isBounce": "tagSubject":"problems"' };
-    assert.equal(schemaOf({ ...older, commands }), 1);
+    assert.equal(getSchema({ ...older, commands }), 1);
   });
 
   it('waits for all gateways if it has commands that an older one would ignore', () => {

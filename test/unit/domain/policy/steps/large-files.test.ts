@@ -10,12 +10,12 @@ import { compileRules, mail, partner, planRecipient } from '../facts.ts';
 
 const large: MailFacts = { ...mail, filesBytes: 30_000_000, sizeBytes: 41_000_000 };
 const reader: RecipientFacts = { ...partner, possible: { ...partner.possible, webmail: true } };
-const passOf = (link: object, ...others: object[]) => [
+const buildPasses = (link: object, ...others: object[]) => [
   { actions: [...others, { do: 'linkFiles', above: 20, ...link }] },
 ];
 const plan = (facts: MailFacts, recipient: RecipientFacts, link: object = {}, ...others: object[]) =>
   planRecipient(
-    compileRules([{ name: 'x', when: { always: true }, passes: passOf(link, ...others) }]),
+    compileRules([{ name: 'x', when: { always: true }, passes: buildPasses(link, ...others) }]),
     facts,
     recipient,
   );
@@ -55,7 +55,7 @@ describe('linkFiles', () => {
   it('needs a schema version that older gateways do not support', () => {
     const read = parseRuleSet({
       version: 1,
-      rules: [{ name: 'x', when: { always: true }, passes: passOf({}) }],
+      rules: [{ name: 'x', when: { always: true }, passes: buildPasses({}) }],
     });
     assert.equal('ruleSet' in read && ruleSetSchemaVersion(read.ruleSet), 3);
   });

@@ -55,14 +55,14 @@ const createRuleSet = (...passes: unknown[]) => {
   assert.ok('ruleSet' in read, JSON.stringify(read));
   return compileRuleSet(read.ruleSet);
 };
-const planOf = (passes: unknown[], recipient = bob, m: Partial<MailFacts> = {}): RecipientPlan =>
+const planFor = (passes: unknown[], recipient = bob, m: Partial<MailFacts> = {}): RecipientPlan =>
   planRecipient(createRuleSet(...passes), { ...mail, ...m }, recipient, [], others);
-const copiesOf = ({ copies }: RecipientPlan) =>
+const getCopies = ({ copies }: RecipientPlan) =>
   copies.map(({ deliverTo, protection: { sign, encrypt } }) => [deliverTo, sign, encrypt]);
 
 const sign = { do: 'sign' };
 const encrypt = { do: 'encrypt', methods: ['smime', 'openpgp'], otherwise: 'back-to-sender' };
-const problemsOf = (actions: unknown[], pass = {}): string => {
+const getProblems = (actions: unknown[], pass = {}): string => {
   const read = parseRuleSet({
     version: 1,
     rules: [{ name: 'x', when: { always: true }, passes: [{ ...pass, actions }] }],
@@ -78,14 +78,14 @@ describe('a message to a user without keys in another organisation on the gatewa
 
   it('becomes a PDF only if the rule allows neither S/MIME nor OpenPGP', () => {
     const methodFor = (...methods: string[]) =>
-      copiesOf(planOf([{ actions: [{ ...encrypt, methods }] }], neighbour)).map((copy) => copy[2]);
+      getCopies(planFor([{ actions: [{ ...encrypt, methods }] }], neighbour)).map((copy) => copy[2]);
     assert.deepEqual(methodFor('smime', 'pdf'), [null]);
     assert.deepEqual(methodFor('pdf'), ['pdf']);
     assert.deepEqual(methodFor('webmail', 'pdf'), ['pdf']);
   });
 
   it('is delivered with the Encrypt button, because it does not leave the gateway', () =>
-    assert.deepEqual(copiesOf(planWithButton({ actions: [encrypt] })), [[neighbour.address, null, null]]));
+    assert.deepEqual(getCopies(planWithButton({ actions: [encrypt] })), [[neighbour.address, null, null]]));
 
   it('bounces with the Encrypt button if a rule would redirect it unencrypted', () => {
     const plan = planWithButton({ deliverTo: 'keyless@partner.example', actions: [{ do: 'nothing' }] });
@@ -96,10 +96,10 @@ describe('a message to a user without keys in another organisation on the gatewa
 
 describe('a forwarded message', () => {
   it('goes to the recipient and to each target, protected with their own keys', () => {
-    const plan = planOf([
+    const plan = planFor([
       { actions: [sign, encrypt, { do: 'forward', to: [delegate.address, 'Carol@example.ORG'] }] },
     ]);
-    assert.deepEqual(copiesOf(plan), [
+    assert.deepEqual(getCopies(plan), [
       [bob.address, 'smime', 'smime'],
       [delegate.address, 'openpgp', 'openpgp'],
       // An internal target gets it in the form it has behind the gateway.
@@ -109,25 +109,28 @@ describe('a forwarded message', () => {
   });
 
   it('can go to the targets instead of the recipient', () => {
-    const plan = planOf([
+    const plan = planFor([
       { actions: [sign, encrypt, { do: 'forward', to: [delegate.address], instead: true }] },
     ]);
-    assert.deepEqual(copiesOf(plan), [[delegate.address, 'openpgp', 'openpgp']]);
+    assert.deepEqual(getCopies(plan), [[delegate.address, 'openpgp', 'openpgp']]);
     assert.equal(plan.end.kind, 'delivered');
   });
 
   it('goes only once to a recipient who is also a target', () => {
     const forward = { do: 'forward', to: ['Carol@example.org', delegate.address] };
-    const to = (action: object): unknown[] =>
-      planOf([{ actions: [{ do: 'nothing' }, action] }], carol).copies.map(({ deliverTo }) => deliverTo);
-    assert.deepEqual(to(forward), [carol.address, delegate.address]);
-    assert.deepEqual(to({ ...forward, instead: true }), ['Carol@example.org', delegate.address]);
+    const listDestinations = (action: object): unknown[] =>
+      planFor([{ actions: [{ do: 'nothing' }, action] }], carol).copies.map(({ deliverTo }) => deliverTo);
+    assert.deepEqual(listDestinations(forward), [carol.address, delegate.address]);
+    assert.deepEqual(listDestinations({ ...forward, instead: true }), [
+      'Carol@example.org',
+      delegate.address,
+    ]);
   });
 
   it('is quarantined as a whole, and never sent unencrypted, if a target has no key', () => {
     for (const to of ['keyless@partner.example', 'nobody.knows@partner.example']) {
-      const plan = planOf([{ actions: [sign, encrypt, { do: 'forward', to: [to] }] }]);
-      assert.deepEqual(copiesOf(plan), []);
+      const plan = planFor([{ actions: [sign, encrypt, { do: 'forward', to: [to] }] }]);
+      assert.deepEqual(getCopies(plan), []);
       assert.equal(plan.end.kind === 'hold' && plan.end.reason.includes(to), true, JSON.stringify(plan.end));
     }
   });
@@ -140,7 +143,7 @@ describe('a forwarded message', () => {
       isEncrypted: true,
     } as const;
     const forward = { do: 'forward', to: [delegate.address] };
-    const plain = planOf([{ actions: [{ do: 'decrypt' }, forward] }], carol, incoming);
+    const plain = planFor([{ actions: [{ do: 'decrypt' }, forward] }], carol, incoming);
     assert.deepEqual(
       plain.copies.map((copy) => [copy.deliverTo, copy.decrypt]),
       [
@@ -148,7 +151,7 @@ describe('a forwarded message', () => {
         [delegate.address, false],
       ],
     );
-    const anew = planOf(
+    const anew = planFor(
       [
         { actions: [{ do: 'decrypt' }, { do: 'verify' }] },
         { actions: [{ do: 'decrypt' }, encrypt, { ...forward, instead: true }] },
@@ -156,7 +159,7 @@ describe('a forwarded message', () => {
       carol,
       incoming,
     );
-    assert.deepEqual(copiesOf(anew).at(-1), [delegate.address, null, 'openpgp']);
+    assert.deepEqual(getCopies(anew).at(-1), [delegate.address, null, 'openpgp']);
     assert.equal(anew.copies.at(-1)?.decrypt, true);
   });
 });
@@ -188,16 +191,16 @@ describe('notifications and key generation', () => {
   it('are requested whatever happens to the message', () => {
     const asks = [{ do: 'acknowledge' }, { do: 'alert', to: ['soc@example.org'] }];
     for (const end of [{ do: 'hold' }, { do: 'backToSender' }, { do: 'delete' }, { do: 'nothing' }]) {
-      const plan = planOf([{ actions: [end, ...asks] }]);
+      const plan = planFor([{ actions: [end, ...asks] }]);
       assert.equal(plan.asks?.acknowledge, true);
       assert.deepEqual(plan.asks?.alertTo, ['soc@example.org']);
     }
-    assert.equal(planOf([{ actions: [encrypt] }]).asks, undefined);
+    assert.equal(planFor([{ actions: [encrypt] }]).asks, undefined);
   });
 
   it('generate keys for internal users only', () => {
     const keysFor = (who: string, recipient: RecipientFacts) =>
-      planOf([{ actions: [{ do: 'nothing' }, { do: 'makeKeys', for: who }] }], recipient).asks?.makeKeys;
+      planFor([{ actions: [{ do: 'nothing' }, { do: 'makeKeys', for: who }] }], recipient).asks?.makeKeys;
     const kinds = ['smime', 'openpgp'];
     assert.deepEqual(keysFor('sender', bob), [{ address: 'alice@example.org', kinds }]);
     assert.deepEqual(keysFor('recipient', carol), [{ address: carol.address, kinds }]);
@@ -205,7 +208,7 @@ describe('notifications and key generation', () => {
   });
 
   it('record whether the subject is hidden', () => {
-    assert.equal(planOf([{ actions: [{ ...encrypt, headers: 'hidden' }] }]).asks?.hidesSubject, true);
+    assert.equal(planFor([{ actions: [{ ...encrypt, headers: 'hidden' }] }]).asks?.hidesSubject, true);
   });
 
   it('name the addresses whose facts are needed', () => {
@@ -219,21 +222,21 @@ describe('notifications and key generation', () => {
 describe('a pass', () => {
   it('is rejected if no action says what happens to the message', () => {
     assert.match(
-      problemsOf([{ do: 'alert', to: ['soc@example.org'] }]),
+      getProblems([{ do: 'alert', to: ['soc@example.org'] }]),
       /must be combined with an action for the message/,
     );
     assert.match(
-      problemsOf([{ do: 'makeKeys', for: 'sender' }]),
+      getProblems([{ do: 'makeKeys', for: 'sender' }]),
       /must be combined with an action for the message/,
     );
-    assert.equal(problemsOf([{ do: 'nothing' }, { do: 'alert', to: ['soc@example.org'] }]), '');
+    assert.equal(getProblems([{ do: 'nothing' }, { do: 'alert', to: ['soc@example.org'] }]), '');
   });
 
   it('cannot forward a message that it quarantines, bounces or deletes', () => {
     const forward = { do: 'forward', to: ['x@example.org'], instead: true };
-    assert.match(problemsOf([{ do: 'hold' }, forward]), /has no effect together with 'hold'/);
+    assert.match(getProblems([{ do: 'hold' }, forward]), /has no effect together with 'hold'/);
     assert.match(
-      problemsOf([{ do: 'nothing' }, forward], { deliverTo: 'y@example.org' }),
+      getProblems([{ do: 'nothing' }, forward], { deliverTo: 'y@example.org' }),
       /exclude each other/,
     );
   });

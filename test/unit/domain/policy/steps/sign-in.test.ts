@@ -108,11 +108,11 @@ describe('signIn', () => {
 
   it('needs at least one method, and a schema that older gateways reject', () => {
     assert.notEqual(ruleProblems(rules(encrypt([]))), '');
-    const schemaOf = (action: object, beside: object) =>
+    const getSchema = (action: object, beside: object) =>
       ruleSetSchemaVersion(compileRules(rules(action), beside).source);
-    assert.equal(schemaOf(encrypt(), {}), 3);
-    assert.equal(schemaOf(encrypt(), { commands: { secure: 'sms=' } }), 6);
-    assert.equal(schemaOf(link(['email']), {}), 6);
-    assert.equal(schemaOf(encrypt(['email']), { commands: { secure: '[secure]' } }), 6);
+    assert.equal(getSchema(encrypt(), {}), 3);
+    assert.equal(getSchema(encrypt(), { commands: { secure: 'sms=' } }), 6);
+    assert.equal(getSchema(link(['email']), {}), 6);
+    assert.equal(getSchema(encrypt(['email']), { commands: { secure: '[secure]' } }), 6);
   });
 });

@@ -17,7 +17,7 @@ const keyless: RecipientFacts = {
 const encrypt = (otherwise: string, ...methods: string[]): object => ({ do: 'encrypt', methods, otherwise });
 const rules = (...passes: object[]) => compileRules([{ name: 'x', when: { always: true }, passes }]);
 
-function planOf(facts: Partial<RecipientFacts>, ...passes: object[]): RecipientPlan {
+function planFor(facts: Partial<RecipientFacts>, ...passes: object[]): RecipientPlan {
   const view = {
     mail,
     recipients: [{ ...keyless, ...facts }],
@@ -38,39 +38,40 @@ describe('the tls method', () => {
   const usual = { actions: [{ do: 'sign' }, encrypt('hold', 'smime', 'tls', 'pdf')] };
 
   it('is chosen in its turn, with a signature, and needs rule set schema 7', () => {
-    const plan = planOf({}, usual);
+    const plan = planFor({}, usual);
     assert.equal(outcome(plan), 'dane');
     assert.equal(plan.copies[0]?.protection.sign, 'smime');
-    assert.equal(outcome(planOf({ possible: partner.possible }, usual)), 'smime');
-    assert.equal(outcome(planOf({ tls: { level: null, cause: 'no' } }, usual)), 'pdf');
-    assert.equal(outcome(planOf({ tls: undefined }, usual)), 'pdf');
+    assert.equal(outcome(planFor({ possible: partner.possible }, usual)), 'smime');
+    assert.equal(outcome(planFor({ tls: { level: null, cause: 'no' } }, usual)), 'pdf');
+    assert.equal(outcome(planFor({ tls: undefined }, usual)), 'pdf');
     assert.equal(ruleSetSchemaVersion(rules(usual).source), 7);
   });
 
   it("does not lend one domain's proof to another address, route or profile", () => {
     const only = encrypt('hold', 'tls');
-    assert.equal(outcome(planOf({}, { deliverTo: 'eve@other.example', actions: [only] })), 'hold');
+    assert.equal(outcome(planFor({}, { deliverTo: 'eve@other.example', actions: [only] })), 'hold');
     const forward = { do: 'forward', to: ['eve@other.example'], instead: true };
-    assert.equal(outcome(planOf({}, { actions: [only, forward] })), 'hold');
-    assert.equal(outcome(planOf({ exactProfile: 'strict' }, { actions: [only] })), 'hold');
-    const via = (name: string, facts = {}) => planOf(facts, { actions: [only, { do: 'route', via: name }] });
-    assert.match(via('relay').reasons.map(formatReason).join(), /the route relay is not approved/);
-    assert.equal(outcome(via('relay')), 'hold');
-    assert.equal(outcome(via('approved')), 'listed');
-    assert.equal(outcome(via('approved', { tls: { level: null, cause: 'excluded' } })), 'hold');
+    assert.equal(outcome(planFor({}, { actions: [only, forward] })), 'hold');
+    assert.equal(outcome(planFor({ exactProfile: 'strict' }, { actions: [only] })), 'hold');
+    const planVia = (name: string, facts = {}) =>
+      planFor(facts, { actions: [only, { do: 'route', via: name }] });
+    assert.match(planVia('relay').reasons.map(formatReason).join(), /the route relay is not approved/);
+    assert.equal(outcome(planVia('relay')), 'hold');
+    assert.equal(outcome(planVia('approved')), 'listed');
+    assert.equal(outcome(planVia('approved', { tls: { level: null, cause: 'excluded' } })), 'hold');
   });
 
   it('takes the next method after a failure, without repeating other copies', () => {
     const archive = { deliverTo: 'archive@example.org', actions: [{ do: 'nothing' }] };
-    assert.equal(outcome(planOf({}, archive, usual)), 'clear,dane');
-    assert.equal(outcome(planOf({ tlsFailure: 'expired' }, archive, usual)), 'pdf');
-    assert.equal(outcome(planOf({ tlsFailure: 'expired' }, { actions: [encrypt('hold', 'tls')] })), 'hold');
+    assert.equal(outcome(planFor({}, archive, usual)), 'clear,dane');
+    assert.equal(outcome(planFor({ tlsFailure: 'expired' }, archive, usual)), 'pdf');
+    assert.equal(outcome(planFor({ tlsFailure: 'expired' }, { actions: [encrypt('hold', 'tls')] })), 'hold');
   });
 
   it('is never followed by plain text, after a failure or a takeover, even if the rule has changed', () => {
     for (const facts of [{ tlsFailure: 'expired' }, { wasBoundToTls: true, tls: undefined }] as const)
       for (const action of [encrypt('clear', 'tls'), { do: 'nothing' }]) {
-        const plan = planOf(facts, { actions: [action] });
+        const plan = planFor(facts, { actions: [action] });
         assert.equal(outcome(plan), 'tls-failed');
         assert.deepEqual(plan.copies, []);
       }
@@ -82,11 +83,11 @@ describe('the tls method', () => {
       tls: { level: null, cause: '' },
       failedLookups: [{ ...failed, allowsUnencrypted: true }],
     } as const;
-    const exposed = planOf(facts, { actions: [encrypt('clear', 'tls')] });
+    const exposed = planFor(facts, { actions: [encrypt('clear', 'tls')] });
     assert.equal(outcome(exposed), 'tls-lookup-failed');
     assert.deepEqual(exposed.copies, []);
     assert.match(formatReason(exposed.awaitsLookup ?? ''), /SERVFAIL/);
-    const next = planOf(facts, usual);
+    const next = planFor(facts, usual);
     assert.equal(outcome(next), 'pdf');
     assert.equal(next.awaitsLookup, undefined);
   });

@@ -20,7 +20,7 @@ import {
 } from '#domain/policy/templates/rule-set-choices.ts';
 import { mail, partner, planRecipient } from '../facts.ts';
 
-const chosen = (choices: object): RuleSet => ruleSetFromChoices(ruleChoicesSchema.parse(choices));
+const fromChoices = (choices: object): RuleSet => ruleSetFromChoices(ruleChoicesSchema.parse(choices));
 const stranger: RecipientFacts = {
   ...partner,
   possible: { smime: false, openpgp: false, pdf: true, webmail: true },
@@ -40,7 +40,7 @@ it('writes a complete rule set without warnings for every combination', () => {
   for (const withoutKey of WITHOUT_KEY_CHOICES)
     for (const otherMail of OTHER_MAIL_CHOICES)
       for (const trigger of triggers) {
-        const ruleSet = chosen({ withoutKey, otherMail, ...trigger });
+        const ruleSet = fromChoices({ withoutKey, otherMail, ...trigger });
         assert.deepEqual(parseRuleSet(ruleSet), { ruleSet, warnings: [] });
         assert.deepEqual(findWeakenedRules(ruleSet), []);
         assert.deepEqual(coverageGaps(ruleSet), []);
@@ -49,7 +49,7 @@ it('writes a complete rule set without warnings for every combination', () => {
 });
 
 it('uses the same methods and sign-in for the keyword, content and conversations', () => {
-  const { rules } = chosen({ content: ['health'] });
+  const { rules } = fromChoices({ content: ['health'] });
   const protecting = rules.filter((rule) => recipientAction(rule, 'encrypt')?.methods.includes('webmail'));
   assert.deepEqual(
     protecting.map((rule) => [rule.name, rule.monitor, recipientAction(rule, 'encrypt')?.signIn]),
@@ -59,14 +59,17 @@ it('uses the same methods and sign-in for the keyword, content and conversations
       ['Health data', undefined, ['email']],
     ],
   );
-  const added = withContentTemplate(chosen({}), 'health')!.rules.find(({ name }) => name === 'Health data');
+  const added = withContentTemplate(fromChoices({}), 'health')!.rules.find(
+    ({ name }) => name === 'Health data',
+  );
   assert.deepEqual(added?.passes, protecting[2]?.passes);
 });
 
 it('counts photos and scans as sensitive only if asked to', () => {
   const unreadable = (encryptUnreadable: boolean): string[] =>
-    JSON.stringify(chosen({ content: ['health'], encryptUnreadable })).match(/(?<="unreadable":")[a-z-]+/g) ??
-    [];
+    JSON.stringify(fromChoices({ content: ['health'], encryptUnreadable })).match(
+      /(?<="unreadable":")[a-z-]+/g,
+    ) ?? [];
   assert.deepEqual(
     [new Set(unreadable(true)), new Set(unreadable(false))],
     [new Set(['match']), new Set(['no-match'])],
@@ -79,8 +82,8 @@ it('accepts no pattern as an archive', () => {
 });
 
 it('signs for a stranger only with a publicly trusted certificate', () => {
-  const webmail = chosen({ otherMail: 'encrypt-if-possible' });
-  const pdf = chosen({ withoutKey: 'pdf' });
+  const webmail = fromChoices({ otherMail: 'encrypt-if-possible' });
+  const pdf = fromChoices({ withoutKey: 'pdf' });
   const signatures = (facts: Partial<MailFacts>) => [
     protection(webmail, facts)?.sign ?? null,
     protection(webmail, { ...facts, ...SECURE })?.signsNotification ?? null,

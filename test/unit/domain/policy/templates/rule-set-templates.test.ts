@@ -195,14 +195,14 @@ describe('other rule sets', () => {
   });
 
   it('give no other command for the delimiters of another product', () => {
-    const given = (subject: string, commands: Record<string, string[]>) => [
+    const parseCommands = (subject: string, commands: Record<string, string[]>) => [
       ...commandFacts(withContextWords(findCommandCandidates(subject), subject, false), commands).commands,
     ];
     const commands = { secure: ['secure'], sign: ['secure', 'sign'], pdf: ['#encrypt'], typo: ['~sign'] };
-    assert.deepEqual(given('(secure)', commands), ['secure']);
-    assert.deepEqual(given('Sign: (sign) #sign', commands), []);
-    assert.deepEqual(given('#encrypt', commands), ['pdf']);
-    assert.deepEqual(given('(secure)', { sign: ['sign'] }), []);
+    assert.deepEqual(parseCommands('(secure)', commands), ['secure']);
+    assert.deepEqual(parseCommands('Sign: (sign) #sign', commands), []);
+    assert.deepEqual(parseCommands('#encrypt', commands), ['pdf']);
+    assert.deepEqual(parseCommands('(secure)', { sign: ['sign'] }), []);
   });
 
   it('let no keyword that an outsider can choose pass a stricter rule', () => {

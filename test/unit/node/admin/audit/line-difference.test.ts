@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { type ChangedLine, diffTextLines } from '#node/admin/audit/line-difference.ts';
 
-const marked = (lines: readonly ChangedLine[]): string[] =>
+const formatLines = (lines: readonly ChangedLine[]): string[] =>
   lines.map(({ kind, text }) => `${kind === 'added' ? '+' : '-'}${text}`);
 
 const removedFrom = (lines: readonly ChangedLine[]): string[] =>
@@ -15,33 +15,34 @@ const addedTo = (lines: readonly ChangedLine[]): string[] =>
 describe('the diff of two texts', () => {
   it('is empty for equal texts', () => assert.deepEqual(diffTextLines('a\nb\n', 'a\nb\n'), []));
   it('shows a changed line among equal ones', () => {
-    assert.deepEqual(marked(diffTextLines('a\nb\nc\n', 'a\nB\nc\n')), ['-b', '+B']);
+    assert.deepEqual(formatLines(diffTextLines('a\nb\nc\n', 'a\nB\nc\n')), ['-b', '+B']);
   });
   it('is the whole text if the other is empty', () => {
-    assert.deepEqual(marked(diffTextLines('', 'a\nb\n')), ['+a', '+b']);
-    assert.deepEqual(marked(diffTextLines('a\n', '')), ['-a']);
+    assert.deepEqual(formatLines(diffTextLines('', 'a\nb\n')), ['+a', '+b']);
+    assert.deepEqual(formatLines(diffTextLines('a\n', '')), ['-a']);
   });
   it('is minimal for a moved line', () => {
-    assert.deepEqual(marked(diffTextLines('a\nb\nc\nd\n', 'b\nc\nd\na\n')), ['-a', '+a']);
+    assert.deepEqual(formatLines(diffTextLines('a\nb\nc\nd\n', 'b\nc\nd\na\n')), ['-a', '+a']);
   });
   it('leaves the same unchanged lines on both sides, in order', async () => {
     const text = fc.array(fc.constantFrom('a', 'b', 'c', 'd'), { maxLength: 12 });
     await fc.assert(
       fc.property(text, text, (before, after) => {
         const lines = diffTextLines(before.join('\n'), after.join('\n'));
-        const rest = (whole: readonly string[], named: readonly string[]): number =>
+        const countUnchanged = (whole: readonly string[], named: readonly string[]): number =>
           whole.length - named.length;
-        assert.equal(rest(before, removedFrom(lines)), rest(after, addedTo(lines)));
+        assert.equal(countUnchanged(before, removedFrom(lines)), countUnchanged(after, addedTo(lines)));
         assert.ok(isSubsequence(removedFrom(lines), before));
         assert.ok(isSubsequence(addedTo(lines), after));
-        assert.equal(rest(before, removedFrom(lines)), longestCommon(before, after));
+        assert.equal(countUnchanged(before, removedFrom(lines)), longestCommon(before, after));
       }),
       { seed: 20261123, numRuns: 500 },
     );
   });
   it('is still computed for very long texts', () => {
-    const long = (mark: string): string => Array.from({ length: 3000 }, (_, n) => `${mark}${n}`).join('\n');
-    assert.equal(diffTextLines(long('a'), long('b')).length, 6000);
+    const longText = (mark: string): string =>
+      Array.from({ length: 3000 }, (_, n) => `${mark}${n}`).join('\n');
+    assert.equal(diffTextLines(longText('a'), longText('b')).length, 6000);
   });
 });
 

@@ -10,17 +10,17 @@ import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 const MESSAGE = 'message.sgf';
 const RECORD = 'adopted.jsonl';
 
-const copyOf = (layout: Layout): string => join(layout.shadow, 'gw-1', '1', MESSAGE);
+const copyPath = (layout: Layout): string => join(layout.shadow, 'gw-1', '1', MESSAGE);
 
-function put(path: string): void {
+function createFile(path: string): void {
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, '');
 }
 
 type Step = (layout: Layout) => void;
-const replicate: Step = (layout) => put(copyOf(layout));
-const record: Step = (layout) => put(join(layout.shadow, 'gw-1', RECORD));
-const adopt: Step = (layout) => renameSync(copyOf(layout), join(layout.spoolReady, MESSAGE));
+const replicate: Step = (layout) => createFile(copyPath(layout));
+const record: Step = (layout) => createFile(join(layout.shadow, 'gw-1', RECORD));
+const adopt: Step = (layout) => renameSync(copyPath(layout), join(layout.spoolReady, MESSAGE));
 const enqueue: Step = ({ spoolReady, queueReady }) =>
   renameSync(join(spoolReady, MESSAGE), join(queueReady, MESSAGE));
 
@@ -30,7 +30,7 @@ function walk(before: readonly Step[], steps: readonly Step[], moments: readonly
   try {
     const { shadow, spoolReady, queueReady, queueState, keys } = layout;
     for (const folder of [join(shadow, 'gw-1', '1'), spoolReady, queueReady, queueState, keys])
-      put(join(folder, 'other.sgf'));
+      createFile(join(folder, 'other.sgf'));
     for (const step of before) step(layout);
     const read: string[] = [];
     let moment = 0;

@@ -38,13 +38,13 @@ it('fails if something could not be merged', async () => {
 });
 
 it('warns before a dismissal unless everything is known to be merged', async () => {
-  const warns = async (contents: unknown): Promise<boolean> =>
+  const warnsOfLoss = async (contents: unknown): Promise<boolean> =>
     /lost for good/.test(
       (await run({ 'divergences.list': [{ ...row, contents }] }, 'dismiss-diverged', '--dry-run')).text,
     );
-  assert.equal(await warns(row.contents), true);
-  assert.equal(await warns(null), true);
-  assert.equal(await warns({ pending: [], conflicts: [] }), false);
+  assert.equal(await warnsOfLoss(row.contents), true);
+  assert.equal(await warnsOfLoss(null), true);
+  assert.equal(await warnsOfLoss({ pending: [], conflicts: [] }), false);
 });
 
 it('warns before the removal of a gateway that may have unmerged keys', async () => {

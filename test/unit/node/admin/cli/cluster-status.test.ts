@@ -9,10 +9,10 @@ import type { ClusterMemberRow, ClusterStatus } from '#node/admin/features/syste
 import type { ShadowCounts } from '#node/cluster/shadow/protocol/counts-file.ts';
 import { runWith } from '#test/support/node/admin/cli/run-with.ts';
 import {
+  buildHistoryStatus,
   degraded,
-  glanceOf,
-  historyOf,
   pairWithWitness,
+  summariseCluster,
 } from '#test/support/node/admin/server/fake-cluster/cluster-states.ts';
 import { healthy } from '#test/support/node/admin/server/sample-status.ts';
 
@@ -21,9 +21,9 @@ const MINUTE_MS = 60_000;
 function output(
   cluster: ClusterStatus,
   gateway: Partial<GatewayStatus> = {},
-  history = historyOf(cluster),
+  history = buildHistoryStatus(cluster),
 ): ReturnType<typeof runWith> {
-  const alerts = allAlerts({ ...healthy, cluster: glanceOf(cluster), ...gateway }, Date.now());
+  const alerts = allAlerts({ ...healthy, cluster: summariseCluster(cluster), ...gateway }, Date.now());
   const overview = { clusterAlarms: alerts.filter(isClusterAlert) };
   const responses: Record<string, object> = { 'cluster.status': cluster, 'cluster.history': history };
   return runWith((procedure) => responses[procedure] ?? overview, 'cluster');
@@ -43,7 +43,7 @@ it('succeeds when no member is known to be down', async () => {
 });
 
 it('fails while history has only one copy, except during a rolling upgrade', async () => {
-  const [first, second] = historyOf(pairWithWitness).rows;
+  const [first, second] = buildHistoryStatus(pairWithWitness).rows;
   const withSingleCopy = (state: 'running' | 'outdated') =>
     output(
       pairWithWitness,
@@ -168,7 +168,7 @@ describe('without a majority', () => {
         upToDateAtMs: null,
         isStuck,
       };
-      return (await output(apart, { cluster: { ...glanceOf(apart)!, offline: state } })).text;
+      return (await output(apart, { cluster: { ...summariseCluster(apart)!, offline: state } })).text;
     };
     assert.match(
       await offline(true, 48),

@@ -42,9 +42,9 @@ describe('released commands', () => {
   });
 
   it('accept renamed values under both names', async () => {
-    const filterOf = async (state: string) => (await parse('trace', '--state', state)).readInput().state;
-    assert.deepEqual(await filterOf('quarantined'), { status: 'quarantined' });
-    assert.deepEqual(await filterOf('held'), { state: 'held' });
+    const readFilter = async (state: string) => (await parse('trace', '--state', state)).readInput().state;
+    assert.deepEqual(await readFilter('quarantined'), { status: 'quarantined' });
+    assert.deepEqual(await readFilter('held'), { state: 'held' });
     for (const check of ['users', 'people'])
       assert.equal((await parse('domains', 'recipients', 'example.org', check)).readInput().check, 'people');
   });

@@ -13,7 +13,7 @@ const before = directorySchema.parse({
   seats: { groups: ['Mail'], takesOver: true },
 });
 
-async function changed(options: string[]): Promise<DirectorySettings | undefined> {
+async function runChange(options: string[]): Promise<DirectorySettings | undefined> {
   let set: DirectorySettings | undefined;
   function respond(procedure: string, input: { settings: DirectorySettings }) {
     if (procedure === 'directories.set') set = input.settings;
@@ -24,18 +24,18 @@ async function changed(options: string[]): Promise<DirectorySettings | undefined
 }
 
 it('turns off StartTLS and take-over, and removes the user', async () => {
-  assert.deepEqual(await changed([]), before);
-  assert.deepEqual(await changed(['--no-start-tls']), { ...before, startTls: false });
-  assert.deepEqual(await changed(['--user', 'none']), { ...before, user: null });
-  assert.deepEqual((await changed(['--no-take-over']))?.seats, { groups: ['Mail'], takesOver: false });
+  assert.deepEqual(await runChange([]), before);
+  assert.deepEqual(await runChange(['--no-start-tls']), { ...before, startTls: false });
+  assert.deepEqual(await runChange(['--user', 'none']), { ...before, user: null });
+  assert.deepEqual((await runChange(['--no-take-over']))?.seats, { groups: ['Mail'], takesOver: false });
 });
 
 it('keeps take-over on when other groups get the seats', async () => {
-  assert.deepEqual((await changed(['--seats', 'Board']))?.seats, { groups: ['Board'], takesOver: true });
+  assert.deepEqual((await runChange(['--seats', 'Board']))?.seats, { groups: ['Board'], takesOver: true });
 });
 
 it('names the option that has an invalid value', async () => {
-  await assert.rejects(changed(['--publish', 'maybe']), { message: /^--publish must be one of [a-z, ]+$/ });
+  await assert.rejects(runChange(['--publish', 'maybe']), { message: /^--publish must be one of [a-z, ]+$/ });
   const lookup = ['directories', 'lookup', 'office', 'yes', '--cache-minutes', 'ten', '--reason', 'test'];
   await assert.rejects(
     runWith(() => [{ settings: before }], ...lookup),
@@ -44,7 +44,7 @@ it('names the option that has an invalid value', async () => {
 });
 
 it('rejects contradictory options and an empty password file', async () => {
-  await assert.rejects(changed(['--start-tls', '--no-start-tls']), /not both/);
-  await assert.rejects(changed(['--user', 'none', '--password-file', 'secret.txt']), /leave out/);
-  await assert.rejects(changed(['--password-file', '/dev/null']), /is empty/);
+  await assert.rejects(runChange(['--start-tls', '--no-start-tls']), /not both/);
+  await assert.rejects(runChange(['--user', 'none', '--password-file', 'secret.txt']), /leave out/);
+  await assert.rejects(runChange(['--password-file', '/dev/null']), /is empty/);
 });

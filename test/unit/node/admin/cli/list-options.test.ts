@@ -11,15 +11,15 @@ import { runWith } from '#test/support/node/admin/cli/run-with.ts';
 const ROWS = Array.from({ length: 4_500 }, (_, sinceMs) => ({ sinceMs }));
 
 describe('a long list in the CLI', () => {
-  const listed = (input: { all?: boolean; sort?: 'sinceMs'; descending?: boolean }) =>
+  const listRows = (input: { all?: boolean; sort?: 'sinceMs'; descending?: boolean }) =>
     fetchPages({ search: '', all: false, sort: undefined, descending: false, ...input }, async (paging) =>
       paginate(ROWS, paging),
     );
 
   it('is cut to one screen with a note, unless all rows are requested', async () => {
-    assert.equal(pageFooter(await listed({})), '200 of 4500; use --all to list all');
+    assert.equal(pageFooter(await listRows({})), '200 of 4500; use --all to list all');
     assert.deepEqual(
-      (await listed({ all: true, sort: 'sinceMs', descending: true })).rows,
+      (await listRows({ all: true, sort: 'sinceMs', descending: true })).rows,
       ROWS.toReversed(),
     );
   });
@@ -36,12 +36,12 @@ describe('a long list in the CLI', () => {
 
   it('keeps searching if a response has no results yet', async () => {
     const answers = [[], ['a'], [], ['b', 'c']];
-    const ask = async (next: string | null) => {
+    const fetchPage = async (next: string | null) => {
       const n = Number(next);
       return { rows: answers[n] ?? [], next: n < 3 ? String(n + 1) : null };
     };
-    const screen = await followCursor(1, ask);
-    const all = await followCursor(Infinity, ask);
+    const screen = await followCursor(1, fetchPage);
+    const all = await followCursor(Infinity, fetchPage);
     assert.deepEqual(screen.rows, ['a']);
     assert.equal(screen.isTruncated, true);
     assert.deepEqual(all.rows, ['a', 'b', 'c']);

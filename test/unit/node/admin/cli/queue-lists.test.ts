@@ -5,7 +5,7 @@ import { it } from 'node:test';
 import { toQueuedRow } from '#node/admin/features/mail/queue/queued-messages.ts';
 import { runWith } from '#test/support/node/admin/cli/run-with.ts';
 
-const pageOf = (row: object, silent: string[] = []): object => ({
+const buildPage = (row: object, silent: string[] = []): object => ({
   rows: [{ ...row, gateway: '' }],
   next: null,
   total: 1,
@@ -41,7 +41,7 @@ it('lists only the recipients that a message still waits for', async () => {
   });
   const responses: Record<string, unknown> = {
     'queue.list': [row],
-    'queue.queuedEverywhere': pageOf(row),
+    'queue.queuedEverywhere': buildPage(row),
     'status.overview': { status: { line: { waits: [] } } },
   };
   for (const options of [[], ['--all-gateways']]) {
@@ -51,12 +51,12 @@ it('lists only the recipients that a message still waits for', async () => {
 });
 
 it('names the rule that has quarantined a message', async () => {
-  const { text } = await runWith(() => pageOf(QUARANTINED), 'quarantine');
+  const { text } = await runWith(() => buildPage(QUARANTINED), 'quarantine');
   assert.match(text, /quarantined by a rule \(Review\)/);
 });
 
 it('does not call the messages of a failed gateway missing', async () => {
-  const { text } = await runWith(() => pageOf(QUARANTINED, ['gw-1']), 'quarantine', '--all-gateways');
+  const { text } = await runWith(() => buildPage(QUARANTINED, ['gw-1']), 'quarantine', '--all-gateways');
   assert.match(text, /gw-1 is not responding: .* only after another gateway has taken them over/);
 });
 
@@ -68,8 +68,8 @@ it("says on standard error how many matching messages the other gateways have, a
   ];
   const respond = (_: string, { isHereOnly, sender }: { isHereOnly: boolean; sender: string }) => {
     assert.equal(sender, 'a@b.example');
-    const empty = { ...pageOf({}), rows: [], domains: [] };
-    return isHereOnly ? empty : { ...pageOf(QUARANTINED, ['gw-3']), otherGateways };
+    const empty = { ...buildPage({}), rows: [], domains: [] };
+    return isHereOnly ? empty : { ...buildPage(QUARANTINED, ['gw-3']), otherGateways };
   };
   for (const words of [['quarantine'], ['queue'], ['queue', '--by-domain']]) {
     error.mock.resetCalls();

@@ -120,11 +120,11 @@ it('tells a queue entry on hold from a quarantined message, also in the filter',
       silent: [],
     };
   };
-  const listed = async (...words: string[]) =>
+  const listStateWords = async (...words: string[]) =>
     (await runWith(list, 'trace', ...words)).text.match(/on hold|quarantined/g);
-  assert.deepEqual(await listed('--state', 'held'), ['on hold', 'quarantined']);
-  assert.deepEqual(await listed('--state', 'on-hold'), ['on hold']);
-  assert.deepEqual(await listed('--state', 'quarantined'), ['quarantined']);
+  assert.deepEqual(await listStateWords('--state', 'held'), ['on hold', 'quarantined']);
+  assert.deepEqual(await listStateWords('--state', 'on-hold'), ['on hold']);
+  assert.deepEqual(await listStateWords('--state', 'quarantined'), ['quarantined']);
 });
 
 it('says when the signer is not the sender', () => {

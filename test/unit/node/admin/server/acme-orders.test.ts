@@ -62,17 +62,17 @@ describe('renewal information', () => {
     let reply: Reply = [200, windowAt(20_060 * DAY_MS), { 'retry-after': ['7200'] }];
     const { state, ports } = stage(() => reply);
     const isAdvised = createRenewalAdvice(ports);
-    const after = (hours: number): Promise<boolean> => {
+    const isAdvisedAfter = (hours: number): Promise<boolean> => {
       state.nowMs += hours * HOUR_MS;
       return isAdvised(terms, PEM);
     };
-    assert.equal(await after(0), false);
+    assert.equal(await isAdvisedAfter(0), false);
     reply = [200, windowAt(19_999 * DAY_MS)];
-    assert.equal(await after(1), false);
+    assert.equal(await isAdvisedAfter(1), false);
     assert.deepEqual(state.asked, [`renewalInfo/${ID}`]);
-    assert.equal(await after(1), true);
-    assert.equal(await after(11), false);
-    assert.equal(await after(1), true);
+    assert.equal(await isAdvisedAfter(1), true);
+    assert.equal(await isAdvisedAfter(11), false);
+    assert.equal(await isAdvisedAfter(1), true);
   });
 
   it('is ignored if it is missing or invalid', async () => {

@@ -8,7 +8,7 @@ const report = { hasQuorum: false, isDiskFull: false, runLevel: 'running' } as c
 
 it('is the reachable gateway with the lowest ID', async () => {
   const reachable = ['b', 'c'];
-  const leads = (self: string): Promise<boolean> => {
+  const isLeader = (self: string): Promise<boolean> => {
     const probes = ['a', 'b', 'c', 'd', 'e']
       .filter((node) => node !== self)
       .map((node) => {
@@ -21,5 +21,5 @@ it('is the reachable gateway with the lowest ID', async () => {
       { probes: async () => probes },
     );
   };
-  assert.deepEqual(await Promise.all(reachable.map(leads)), [true, false]);
+  assert.deepEqual(await Promise.all(reachable.map(isLeader)), [true, false]);
 });

@@ -23,10 +23,10 @@ const root = mkdtempSync(join(tmpdir(), 'sealgate-waiting-'));
 after(() => rmSync(root, { recursive: true, force: true }));
 
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, n) => n);
-const idOf = (n: number): string => `m-${String(n).padStart(4, '0')}`;
+const getId = (n: number): string => `m-${String(n).padStart(4, '0')}`;
 /** Three messages per millisecond; the senders differ in case. */
-const mailOf = (n: number) => ({
-  spoolId: idOf(n),
+const buildMessage = (n: number) => ({
+  spoolId: getId(n),
   sender: `${'aBcD'[n % 4]}@example.org`,
   atMs: 990 + Math.floor(n / 3),
   to: `to@d${n}.example`,
@@ -36,7 +36,7 @@ const mailOf = (n: number) => ({
 function gateway(mails: number[]): LocalQueue {
   const layout = dataLayout(mkdtempSync(join(root, 'gateway-')));
   mkdirSync(layout.queueState, { recursive: true });
-  const states = mails.map(mailOf).map(({ atMs, to, ...mail }) => ({
+  const states = mails.map(buildMessage).map(({ atMs, to, ...mail }) => ({
     ...mail,
     queueId: mail.spoolId,
     queuedAtMs: atMs,
@@ -46,7 +46,7 @@ function gateway(mails: number[]): LocalQueue {
   }));
   writeFileSync(journalPath(layout), states.map((state) => `${JSON.stringify(state)}\n`).join(''));
   const listQuarantined = (): QuarantineRow[] =>
-    mails.map(mailOf).map(({ atMs, to, ...mail }) => ({
+    mails.map(buildMessage).map(({ atMs, to, ...mail }) => ({
       ...mail,
       holdId: mail.spoolId,
       heldAtMs: atMs,
@@ -58,7 +58,7 @@ function gateway(mails: number[]): LocalQueue {
     }));
   const lists: Pick<LocalQueue, 'listQuarantined' | 'listQueued'> = {
     listQuarantined,
-    listQueued: async (asked) => buildQueuedList(listQueue(layout), asked),
+    listQueued: async (query) => buildQueuedList(listQueue(layout), query),
   };
   return lists as LocalQueue;
 }
@@ -92,18 +92,18 @@ function cluster(own: LocalQueue, other: Answers) {
   };
   const all = createClusterQueue(own, gateways, (_, question) => other(question));
   return {
-    held: (asked: object) => all.listQuarantinedEverywhere(quarantineQuerySchema.parse(asked)),
-    queued: (asked: object) => all.listQueuedEverywhere(queuedQuerySchema.parse(asked)),
+    held: (query: object) => all.listQuarantinedEverywhere(quarantineQuerySchema.parse(query)),
+    queued: (query: object) => all.listQueuedEverywhere(queuedQuerySchema.parse(query)),
   };
 }
 
 type Lists = ReturnType<typeof cluster>;
 
-async function walk(list: Lists[keyof Lists], asked: object): Promise<string[]> {
+async function walk(list: Lists[keyof Lists], query: object): Promise<string[]> {
   const ids: string[] = [];
   let place: string | null = null;
   do {
-    const { rows, next }: Awaited<ReturnType<typeof list>> = await list({ ...asked, after: place });
+    const { rows, next }: Awaited<ReturnType<typeof list>> = await list({ ...query, after: place });
     ids.push(...rows.map(({ spoolId }) => spoolId));
     place = next;
   } while (place !== null);
@@ -114,7 +114,7 @@ describe('the waiting messages of all gateways', () => {
   const all = upTo(60);
   const few = all.filter((n) => n % 5 === 0);
   const many = all.filter((n) => n % 5 !== 0);
-  const bySender = all.toSorted((a, b) => (a % 4) - (b % 4)).map(idOf);
+  const bySender = all.toSorted((a, b) => (a % 4) - (b % 4)).map(getId);
 
   for (const [version, answering] of Object.entries({ current, earlier })) {
     it(`are listed page by page, each once, in the requested order; the other gateway is ${version}`, async () => {
@@ -123,8 +123,8 @@ describe('the waiting messages of all gateways', () => {
         [held, 'heldAtMs'],
         [queued, 'queuedAtMs'],
       ] as const) {
-        assert.deepEqual(await walk(list, { limit: 7 }), all.map(idOf));
-        assert.deepEqual(await walk(list, { limit: 7, order: `-${time}` }), all.map(idOf).reverse());
+        assert.deepEqual(await walk(list, { limit: 7 }), all.map(getId));
+        assert.deepEqual(await walk(list, { limit: 7, order: `-${time}` }), all.map(getId).reverse());
         assert.deepEqual(await walk(list, { limit: 7, order: 'sender' }), bySender);
         assert.deepEqual(await walk(list, { limit: 7, order: '-sender' }), bySender.toReversed());
         assert.deepEqual(await walk(list, { limit: 7, sender: 'b@' }), bySender.slice(15, 30));
@@ -139,7 +139,7 @@ describe('the waiting messages of all gateways', () => {
 
   it('continue if one gateway has more, although the other has none', async () => {
     const { held } = cluster(gateway([]), current(gateway(all)));
-    assert.deepEqual(await walk(held, { limit: 20 }), all.map(idOf));
+    assert.deepEqual(await walk(held, { limit: 20 }), all.map(getId));
   });
 
   it('omit none if messages from the previous page have left in the meantime', async () => {
@@ -147,7 +147,7 @@ describe('the waiting messages of all gateways', () => {
     const { held } = cluster(gateway([]), current(gateway(mails)));
     const { next } = await held({ limit: 4 });
     mails.splice(0, 4);
-    assert.equal((await held({ limit: 4, after: next })).rows[0]?.spoolId, idOf(4));
+    assert.equal((await held({ limit: 4, after: next })).rows[0]?.spoolId, getId(4));
   });
 
   it('name a gateway that does not respond, and an older one that has more than it can list', async () => {
@@ -161,12 +161,12 @@ describe('the waiting messages of all gateways', () => {
   });
 
   it('report when the list of domains is incomplete', async () => {
-    const domainsOf = async (count: number) => {
+    const readDomains = async (count: number) => {
       const { queued } = cluster(gateway([5000]), current(gateway(upTo(count - 1))));
       const { domains, hasMoreDomains } = await queued({});
       return [domains.length, hasMoreDomains];
     };
-    assert.deepEqual(await domainsOf(1000), [1000, false]);
-    assert.deepEqual(await domainsOf(1001), [1000, true]);
+    assert.deepEqual(await readDomains(1000), [1000, false]);
+    assert.deepEqual(await readDomains(1001), [1000, true]);
   });
 });

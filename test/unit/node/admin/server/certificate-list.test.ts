@@ -6,32 +6,32 @@ import { listCertificates } from '#node/admin/features/pki/certificates/certific
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { root, userCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
-import { certificateImported, recorded } from '#test/support/projections/history.ts';
+import { certificateImported, recordEvents } from '#test/support/projections/history.ts';
 
 const CERTIFICATES = 500;
-const idOf = (n: number): string => n.toString(16).padStart(64, '0');
+const getId = (n: number): string => n.toString(16).padStart(64, '0');
 
-function knowing(certificates: number): ServiceDeps {
+function depsWithCertificates(certificates: number): ServiceDeps {
   const der = toBase64Url(userCertificate(root()).certificate.der);
   const models = new ReadModels();
   const arrivals = Array.from({ length: certificates }, (_, n) =>
-    certificateImported(idOf(n), { der, subject: `CN=Person ${n}`, addresses: [`p${n}@partner.example`] }),
+    certificateImported(getId(n), { der, subject: `CN=Person ${n}`, addresses: [`p${n}@partner.example`] }),
   );
-  for (const event of recorded(...arrivals)) models.apply(event);
+  for (const event of recordEvents(...arrivals)) models.apply(event);
   return { models } as unknown as ServiceDeps; // No other field is read.
 }
 
 describe('the certificate list', () => {
-  const parts = knowing(CERTIFICATES);
-  const asked: string[] = [];
+  const parts = depsWithCertificates(CERTIFICATES);
+  const requests: string[] = [];
   const validator = {
     canEncrypt: async (known: { facts: { sha256: string } }) => {
-      asked.push(known.facts.sha256);
+      requests.push(known.facts.sha256);
       return true;
     },
   };
   const list = (change: object) => {
-    asked.length = 0;
+    requests.length = 0;
     const request = { search: '', kind: null, technology: null, page: 0, pageRows: 10, ...change };
     return listCertificates(parts, request, {
       validator: validator as never,
@@ -53,19 +53,19 @@ describe('the certificate list', () => {
   it('validates only the rows on the page', async () => {
     const { rows, total } = await list({ page: 2 });
     assert.equal(total, CERTIFICATES);
-    const expected = Array.from({ length: 10 }, (_, n) => idOf(CERTIFICATES - 21 - n));
+    const expected = Array.from({ length: 10 }, (_, n) => getId(CERTIFICATES - 21 - n));
     assert.deepEqual(
       rows.map((row) => row.fingerprint),
       expected,
     );
-    assert.deepEqual(asked.toSorted(), expected.toSorted());
+    assert.deepEqual(requests.toSorted(), expected.toSorted());
   });
 
   it('searches all certificates, and validates the matches', async () => {
     const { rows, total } = await list({ search: 'P123@Partner' });
     assert.equal(total, 1);
     assert.deepEqual(rows[0]?.addresses, ['p123@partner.example']);
-    assert.deepEqual(asked, [idOf(123)]);
+    assert.deepEqual(requests, [getId(123)]);
   });
 
   it('shows a certificate that its CA has revoked as revoked', async () => {
@@ -86,6 +86,6 @@ describe('the certificate list', () => {
   it('validates none if the kind or technology filter excludes them all', async () => {
     assert.equal((await list({ kind: 'own' })).total, 0);
     assert.equal((await list({ technology: 'openpgp' })).total, 0);
-    assert.deepEqual(asked, []);
+    assert.deepEqual(requests, []);
   });
 });

@@ -8,9 +8,9 @@ import { clusterCondition } from '#node/admin/features/system/cluster/cluster-co
 import { SCAN_PENDING } from '#node/platform/fetch/scanners/port.ts';
 import {
   degraded,
-  glanceOf,
   pairWithWitness,
   single,
+  summariseCluster,
 } from '#test/support/node/admin/server/fake-cluster/cluster-states.ts';
 import { healthy } from '#test/support/node/admin/server/sample-status.ts';
 
@@ -90,35 +90,35 @@ describe('the condition of a cluster', () => {
 });
 
 describe('health in a cluster', () => {
-  const statusOf = (cluster: typeof pairWithWitness) => {
+  const getStatus = (cluster: typeof pairWithWitness) => {
     const log = { ...healthy.log!, writable: cluster.writable, reason: cluster.reason };
-    return { ...healthy, log, cluster: glanceOf(cluster) };
+    return { ...healthy, log, cluster: summariseCluster(cluster) };
   };
 
   it('has no alert while the cluster is healthy', () => {
-    assert.deepEqual(statusAlerts(statusOf(pairWithWitness), Date.now()), []);
+    assert.deepEqual(statusAlerts(getStatus(pairWithWitness), Date.now()), []);
   });
 
   it('does not claim that a removed gateway has the only copy of its messages', () => {
     const copies = { unmirrored: 3, possibleDoubles: 0 } as typeof healthy.copies;
-    const codesOf = (cluster: typeof pairWithWitness): string[] =>
-      statusAlerts({ ...statusOf(cluster), copies }, Date.now()).map(({ code }) => code);
-    assert.deepEqual(codesOf(pairWithWitness), ['mails-uncopied']);
-    assert.deepEqual(codesOf({ ...pairWithWitness, condition: 'superseded' }), ['superseded']);
+    const getCodes = (cluster: typeof pairWithWitness): string[] =>
+      statusAlerts({ ...getStatus(cluster), copies }, Date.now()).map(({ code }) => code);
+    assert.deepEqual(getCodes(pairWithWitness), ['mails-uncopied']);
+    assert.deepEqual(getCodes({ ...pairWithWitness, condition: 'superseded' }), ['superseded']);
   });
 
   it('leaves only confirmed duplicates to the gateway that sends the alerts of the cluster', () => {
     const scopes = [2, 1].map((confirmed) => {
       const duplicates = { confirmed, ids: ['a', 'b'] };
       const copies = { unmirrored: 0, possibleDoubles: 2, duplicates } as typeof healthy.copies;
-      return statusAlerts({ ...statusOf(pairWithWitness), copies }, Date.now())[0]?.of;
+      return statusAlerts({ ...getStatus(pairWithWitness), copies }, Date.now())[0]?.of;
     });
     assert.deepEqual(scopes, ['cluster', 'gateway']);
   });
 
   for (const [word, cluster] of Object.entries(degraded)) {
     it(`has one alert: ${word}`, () => {
-      const alerts = statusAlerts(statusOf(cluster), Date.now());
+      const alerts = statusAlerts(getStatus(cluster), Date.now());
       const code = word === 'changes-stopped' ? 'log-not-writable' : word;
       assert.deepEqual(
         alerts.map((alert) => alert.code),
@@ -128,13 +128,13 @@ describe('health in a cluster', () => {
     });
 
     it(`is ready as long as mail is accepted: ${word}`, () => {
-      assert.equal(isReady(statusOf(cluster)), word !== 'no-second-copy' && word !== 'cut-off');
+      assert.equal(isReady(getStatus(cluster)), word !== 'no-second-copy' && word !== 'cut-off');
     });
   }
 
   it('reports when etcd retains too many events, and for which gateway', () => {
     const room = { ...pairWithWitness.room!, bytes: 700 * 1024 * 1024, isLarge: true, heldBy: 'gw-2 at 12' };
-    const [alert] = statusAlerts(statusOf({ ...pairWithWitness, room }), Date.now());
+    const [alert] = statusAlerts(getStatus({ ...pairWithWitness, room }), Date.now());
     assert.equal(alert?.code, 'engine-large');
     assert.deepEqual(alert?.facts, { megabytes: 700, quota: 2048, heldBy: 'gw-2 at 12' });
   });
@@ -142,7 +142,7 @@ describe('health in a cluster', () => {
   it('reports a notice from the log in addition to the condition, in a cluster and standalone', () => {
     const notice = 'the standby is away; 3 events are stored on this gateway only';
     for (const cluster of [degraded['one-copy'], single]) {
-      const status = statusOf(cluster);
+      const status = getStatus(cluster);
       const alerts = statusAlerts({ ...status, log: { ...status.log, notice } }, Date.now());
       const { code, severity, facts } = alerts.at(-1)!;
       assert.deepEqual(
@@ -154,7 +154,7 @@ describe('health in a cluster', () => {
 
   it('has a text of its own for messages that wait for a virus scan', () => {
     const line = { facts: 0, waits: [{ reason: `${SCAN_PENDING}: no scanner is configured`, mails: 2 }] };
-    const [alert] = statusAlerts({ ...statusOf(pairWithWitness), line }, Date.now());
+    const [alert] = statusAlerts({ ...getStatus(pairWithWitness), line }, Date.now());
     assert.match(
       alert?.sentence ?? '',
       /^2 messages are waiting for a virus scan\. .*no scanner is configured\.$/,
@@ -163,7 +163,7 @@ describe('health in a cluster', () => {
 
   it('reports what is waiting in the pipeline, by reason, and that a departing gateway is not ready', () => {
     const line = { facts: 2, waits: [{ reason: 'no quorum', mails: 3 }] };
-    const alerts = statusAlerts({ ...statusOf(pairWithWitness), line }, Date.now());
+    const alerts = statusAlerts({ ...getStatus(pairWithWitness), line }, Date.now());
     assert.deepEqual(
       alerts.map(({ code, facts }) => [code, facts.count]),
       [
@@ -173,7 +173,7 @@ describe('health in a cluster', () => {
     );
     const counts = { mirrored: 0, unmirrored: 0, held: 0, adopted: 0, possibleDoubles: 0, returning: false };
     const leaving = {
-      ...statusOf(pairWithWitness),
+      ...getStatus(pairWithWitness),
       copies: { ...counts, heldFor: [], takeover: null, takenOver: 0, leaving: true, refusing: false },
     };
     assert.deepEqual(statusAlerts(leaving, Date.now())[0]?.code, 'gateway-leaving');
@@ -181,6 +181,6 @@ describe('health in a cluster', () => {
   });
 
   it('names the members that are down', () => {
-    assert.equal(statusAlerts(statusOf(degraded['gateway-gone']), Date.now())[0]?.facts.names, 'gw-2');
+    assert.equal(statusAlerts(getStatus(degraded['gateway-gone']), Date.now())[0]?.facts.names, 'gw-2');
   });
 });

@@ -54,7 +54,7 @@ const log: LogStatus = {
 
 const memberRows = (facts: Parameters<typeof rowsOf>[0]) => rowsOf(facts, null);
 const witness: EtcdMember = { node: 'w', state: 'voter', version: '3.5.33', leader: false, answers: true };
-const there = (rows: ReturnType<typeof memberRows>) => rows.map(({ alive }) => alive);
+const listAliveFlags = (rows: ReturnType<typeof memberRows>) => rows.map(({ alive }) => alive);
 
 describe('the member rows', () => {
   it('measure lag against the newest position of any member; the local position is exact', () => {
@@ -72,18 +72,17 @@ describe('the member rows', () => {
   });
 
   it('know about a witness only through etcd', () => {
-    assert.deepEqual(there(memberRows({ view, log, etcdMembers: [witness] })), [true, false, true]);
-    assert.deepEqual(there(memberRows({ view, log, etcdMembers: [{ ...witness, answers: false }] })), [
-      true,
-      false,
-      false,
-    ]);
-    assert.deepEqual(there(memberRows({ view, log, etcdMembers: [] })), [true, false, null]);
+    assert.deepEqual(listAliveFlags(memberRows({ view, log, etcdMembers: [witness] })), [true, false, true]);
+    assert.deepEqual(
+      listAliveFlags(memberRows({ view, log, etcdMembers: [{ ...witness, answers: false }] })),
+      [true, false, false],
+    );
+    assert.deepEqual(listAliveFlags(memberRows({ view, log, etcdMembers: [] })), [true, false, null]);
   });
 
   it('do not show stale data about other members after the quorum is lost', () => {
     for (const writeBlocker of ['no-quorum', 'fenced'] as const) {
-      assert.deepEqual(there(memberRows({ view, log: { ...log, writeBlocker }, etcdMembers: [] })), [
+      assert.deepEqual(listAliveFlags(memberRows({ view, log: { ...log, writeBlocker }, etcdMembers: [] })), [
         true,
         null,
         null,
@@ -95,7 +94,7 @@ describe('the member rows', () => {
     const report = { hasQuorum: false, isDiskFull: true, runLevel: 'running' } as const;
     const facts = { view, log: { ...log, writeBlocker: 'no-quorum' }, etcdMembers: [] } as const;
     const silent = rowsOf(facts, [{ node: 'b', isResponsive: false, clockOffsetMs: null, report: null }]);
-    assert.deepEqual(there(silent), [true, false, null]);
+    assert.deepEqual(listAliveFlags(silent), [true, false, null]);
     const [, full] = rowsOf(facts, [{ node: 'b', isResponsive: true, clockOffsetMs: 7, report }]);
     assert.equal(full?.alive, true);
     assert.equal(full?.refusal, 'disk-full');

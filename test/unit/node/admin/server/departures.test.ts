@@ -36,7 +36,7 @@ async function replace(node: string): Promise<void> {
   await execute(cluster.ledger, replacementDecider, REPLACEMENT_STREAM, command, meta);
 }
 
-function leaving() {
+function createService() {
   const members = ['a', 'b', 'c'].map((node) => ({ node, name: node }));
   return createDrainService(
     { ledger: cluster.ledger } as never,
@@ -49,7 +49,7 @@ describe('a gateway whose departure is cancelled', () => {
   it('also has its replacement cancelled, which would otherwise make it leave again', async () => {
     await replace('b');
     await cluster.change({ type: 'BeginDeparture', node: 'b', aim: 'out', toPair: false, at: 3 });
-    await leaving().drain({ member: 'b', on: false }, by);
+    await createService().drain({ member: 'b', on: false }, by);
     assert.deepEqual(await cluster.kinds(CLUSTER_STREAM), ['DepartureBegun', 'DepartureCalledOff']);
     assert.deepEqual(await cluster.kinds(REPLACEMENT_STREAM), ['ReplacementBegun', 'ReplacementEnded']);
   });
@@ -57,7 +57,7 @@ describe('a gateway whose departure is cancelled', () => {
   it('does not affect the replacement of another gateway', async () => {
     await replace('b');
     await cluster.change({ type: 'BeginDeparture', node: 'c', aim: 'empty', toPair: false, at: 3 });
-    await leaving().drain({ member: 'c', on: false }, by);
+    await createService().drain({ member: 'c', on: false }, by);
     assert.deepEqual(await cluster.kinds(REPLACEMENT_STREAM), ['ReplacementBegun']);
   });
 });

@@ -12,16 +12,17 @@ import {
 } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 const parts = { models: new ReadModels() } as unknown as ServiceDeps;
-const look = (shape: CertificateShape) => previewCertificate(parts, makeCertificate(shape).certificate, NOW);
+const preview = (shape: CertificateShape) =>
+  previewCertificate(parts, makeCertificate(shape).certificate, NOW);
 const mail = ['bob@partner.example'];
 
 it('treats a self-signed certificate whose key may not sign certificates as a personal one', () => {
-  const { what, note } = look({ ca: true, usage: ['digitalSignature', 'keyEncipherment'], mail });
+  const { what, note } = preview({ ca: true, usage: ['digitalSignature', 'keyEncipherment'], mail });
   assert.deepEqual({ what, note }, { what: 'certificate', note: '' });
 });
 
 it('warns that mail is not encrypted to a CA certificate that names an email address', () => {
-  const { what, note } = look({ ca: true, mail }); // As `openssl req -x509` generates it.
+  const { what, note } = preview({ ca: true, mail }); // As `openssl req -x509` generates it.
   assert.equal(what, 'authority');
   assert.match(note, /not used for encryption/);
   assert.match(previewCertificate(parts, root().certificate, NOW).note, /until you trust it/);

@@ -20,9 +20,10 @@ const deps = {
     openToken: async ({ token }: { token: string }) => Buffer.from(token, 'base64url'),
   },
 } as unknown as SignInDeps;
-const by = (key: KeyObject) => (signed: Buffer) => sign('sha256', signed, { key, dsaEncoding: 'ieee-p1363' });
+const signWith = (key: KeyObject) => (signed: Buffer) =>
+  sign('sha256', signed, { key, dsaEncoding: 'ieee-p1363' });
 
-async function subjectOf({ claims = {}, header = {}, signer = by(own.privateKey), issuer = ISSUER }) {
+async function readSubject({ claims = {}, header = {}, signer = signWith(own.privateKey), issuer = ISSUER }) {
   const now = Math.floor(Date.now() / 1000);
   const all = { iss: ISSUER, aud: 'sealgate', sub: 'u-1', nonce: 'n', iat: now, exp: now + 3600, ...claims };
   const signed = [{ alg: 'ES256', ...header }, all]
@@ -54,16 +55,16 @@ async function subjectOf({ claims = {}, header = {}, signer = by(own.privateKey)
 
 describe('an ID token', () => {
   it('is valid only from this issuer, for this client and this sign-in, and within its lifetime', async () => {
-    assert.equal(await subjectOf({}), 'u-1');
+    assert.equal(await readSubject({}), 'u-1');
     for (const claims of [
       { iss: 'https://id.example.net' },
       { aud: 'other' },
       { nonce: 'old' },
       { exp: 1000 },
     ])
-      await assert.rejects(subjectOf({ claims }), JSON.stringify(claims));
+      await assert.rejects(readSubject({ claims }), JSON.stringify(claims));
     await assert.rejects(
-      subjectOf({ issuer: `${ISSUER}/`, claims: { iss: `${ISSUER}/` } }),
+      readSubject({ issuer: `${ISSUER}/`, claims: { iss: `${ISSUER}/` } }),
       /identifies itself as/,
     );
   });
@@ -71,10 +72,10 @@ describe('an ID token', () => {
   it('is valid only if it is signed by a key that the issuer publishes', async () => {
     const other = newKeys();
     const header = { jwk: other.publicKey.export({ format: 'jwk' }) };
-    await assert.rejects(subjectOf({ header, signer: by(other.privateKey) }));
-    await assert.rejects(subjectOf({ header: { alg: 'none' }, signer: () => Buffer.alloc(0) }));
+    await assert.rejects(readSubject({ header, signer: signWith(other.privateKey) }));
+    await assert.rejects(readSubject({ header: { alg: 'none' }, signer: () => Buffer.alloc(0) }));
     const signer = (signed: Buffer) => createHmac('sha256', 'secret').update(signed).digest();
-    await assert.rejects(subjectOf({ header: { alg: 'HS256' }, signer }));
+    await assert.rejects(readSubject({ header: { alg: 'HS256' }, signer }));
   });
 });
 

@@ -14,7 +14,7 @@ const copies = [
 const traces = { get: async () => ({ mail: { decision: { recipients: [{ copies }] } } }) };
 
 /** Lists one row per page. */
-const queueOf = (rows: object[], gaps = {}) => ({
+const fakeQueue = (rows: object[], gaps = {}) => ({
   async listQueuedEverywhere({ after }: { after: string | null }) {
     const at = Number(after);
     const next = at + 1 < rows.length ? String(at + 1) : null;
@@ -25,7 +25,7 @@ const queueOf = (rows: object[], gaps = {}) => ({
 });
 
 it('selects by key, and by technology if an earlier version queued the message', async () => {
-  const queue = queueOf([
+  const queue = fakeQueue([
     { queueId: 'other-key', encryptedTo: ['smime/bb'] },
     { queueId: 'shared', encryptedTo: ['smime/bb', KEY.id] },
     ...['earlier', 'earlier-signed', 'earlier-openpgp'].map((queueId) => ({ queueId })),
@@ -35,7 +35,7 @@ it('selects by key, and by technology if an earlier version queued the message',
 
 it('reports what it could not check or put on hold', async () => {
   const gaps = { fresh: 2, silent: ['gw-2'], partial: ['gw-3'] };
-  const queue = queueOf([{ queueId: 'gone', encryptedTo: [KEY.id] }], gaps);
+  const queue = fakeQueue([{ queueId: 'gone', encryptedTo: [KEY.id] }], gaps);
   assert.deepEqual(await holdMessagesForKey(queue, traces, KEY, BY), {
     onHold: [],
     failed: [{ id: 'gone', problem: 'Too late' }],

@@ -90,11 +90,14 @@ it('translates the error in a rule set, and names its rule', () => {
 
 it("translates another gateway's refusal, and quotes it if its code is missing, malformed or unknown", () => {
   const { message, messageCode } = refusalText('cluster.created', { cause: refusal('no-draft') });
-  const received = (code: unknown) =>
+  const textsForCode = (code: unknown) =>
     bothTexts(quotedText(ACT_ON_MESSAGE.result.parse({ refused: 'unknown', message, messageCode: code })));
-  assert.deepEqual(received(messageCode), [message, 'Der Cluster wurde erstellt. Es gibt keinen Entwurf.']);
+  assert.deepEqual(textsForCode(messageCode), [
+    message,
+    'Der Cluster wurde erstellt. Es gibt keinen Entwurf.',
+  ]);
   for (const code of [undefined, { code: 'a', params: { b: null } }, { code: 'refused.later' }])
-    assert.deepEqual(received(code), [message, message]);
+    assert.deepEqual(textsForCode(code), [message, message]);
 });
 
 it('translates the obstacles to an upgrade', () => {

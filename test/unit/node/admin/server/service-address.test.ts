@@ -84,11 +84,14 @@ test('neither of two listeners with the same port and subnet takes the address',
 });
 
 test("a proposal may keep the virtual address, but not take a gateway's own", () => {
-  const warned = (report: ReportRow, ...addresses: string[]) =>
+  const listWarningCodes = (report: ReportRow, ...addresses: string[]) =>
     gatewayWarnings(report, { addresses }).map(({ code }) => code);
-  assert.deepEqual(warned(row(1, true), ADDRESS), []);
-  assert.throws(() => warned(row(1, true), '192.0.2.1/24'), /192\.0\.2\.1\/24 is already assigned to gw-1/);
-  assert.deepEqual(warned(row(1, true), '198.51.100.10/24'), ['no-interface']);
-  assert.deepEqual(warned(row(1, true, { hasKeepalived: false }), ADDRESS), ['keepalived-missing']);
-  assert.deepEqual(warned(SILENT, ADDRESS), ['silent']);
+  assert.deepEqual(listWarningCodes(row(1, true), ADDRESS), []);
+  assert.throws(
+    () => listWarningCodes(row(1, true), '192.0.2.1/24'),
+    /192\.0\.2\.1\/24 is already assigned to gw-1/,
+  );
+  assert.deepEqual(listWarningCodes(row(1, true), '198.51.100.10/24'), ['no-interface']);
+  assert.deepEqual(listWarningCodes(row(1, true, { hasKeepalived: false }), ADDRESS), ['keepalived-missing']);
+  assert.deepEqual(listWarningCodes(SILENT, ADDRESS), ['silent']);
 });

@@ -49,16 +49,16 @@ describe('the entries that operators may change', () => {
 
   it('give sizes and durations to forms as numbers', () => {
     const entries = listSettingsEntries('send: {lifetimeMs: 2d, retryAfterMs: [1m, 5000]}');
-    const jsonOf = (name: string) => entries.find((entry) => entry.name === name)?.json;
-    assert.equal(jsonOf('send.lifetimeMs'), '172800000');
-    assert.equal(jsonOf('send.retryAfterMs'), '[60000,5000]');
+    const getJson = (name: string) => entries.find((entry) => entry.name === name)?.json;
+    assert.equal(getJson('send.lifetimeMs'), '172800000');
+    assert.equal(getJson('send.retryAfterMs'), '[60000,5000]');
   });
 
   it('do not reveal a password embedded in a URL', () => {
     const text = 'send: {routes: [{domain: "*", host: "smtp://jo:hunter2@relay.example"}]}';
-    const shown = JSON.stringify(listSettingsEntries(text));
-    assert.match(shown, /relay\.example/);
-    assert.doesNotMatch(shown, /hunter2/);
+    const json = JSON.stringify(listSettingsEntries(text));
+    assert.match(json, /relay\.example/);
+    assert.doesNotMatch(json, /hunter2/);
   });
 });
 

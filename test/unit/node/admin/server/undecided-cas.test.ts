@@ -11,7 +11,7 @@ import { makeCertificate, NOW } from '#test/support/node/formats/crypto/x509/bui
 
 const { certificate } = makeCertificate({ name: 'Their CA' });
 
-const seen = (address: string, change: Partial<SeenCa>): SeenCa => ({
+const observedCa = (address: string, change: Partial<SeenCa>): SeenCa => ({
   sha256: certificate.sha256,
   der: toBase64Url(certificate.der),
   addresses: [address],
@@ -29,8 +29,8 @@ const gateway = (node: string, authorities: SeenCa[] | null): GatewayResponse =>
 
 it('are merged into one row, whichever gateway received the messages, even if one does not respond', async () => {
   const queryGateways = async (): Promise<GatewayResponse[]> => [
-    gateway('a', [seen('ann@x.example', { mails: 3, lastAtMs: NOW + 5 })]),
-    gateway('b', [seen('bob@x.example', { firstAtMs: NOW - 7 })]),
+    gateway('a', [observedCa('ann@x.example', { mails: 3, lastAtMs: NOW + 5 })]),
+    gateway('b', [observedCa('bob@x.example', { firstAtMs: NOW - 7 })]),
     gateway('c', null),
   ];
   const parts = { models: new ReadModels(), queryGateways } as unknown as AuthoritiesDeps;

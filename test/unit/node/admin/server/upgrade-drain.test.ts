@@ -35,7 +35,7 @@ async function inItsTurn(t: TestContext, drain: DrainMode) {
   const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-drain-')));
   t.after(() => cluster.close().then(() => rmSync(layout.root, { recursive: true })));
   const models = { gateways: new GatewaysProjection(), upgrade: new UpgradeProjection() };
-  async function reached(): Promise<void> {
+  async function updateModels(): Promise<void> {
     Object.assign(models, { gateways: new GatewaysProjection(), upgrade: new UpgradeProjection() });
     for (const event of await cluster.ledger.readStream(CLUSTER_STREAM)) models.gateways.apply(event);
     for (const event of await cluster.ledger.readStream(UPGRADE_STREAM)) models.upgrade.apply(event);
@@ -43,7 +43,7 @@ async function inItsTurn(t: TestContext, drain: DrainMode) {
   const parts = {
     layout,
     models,
-    feed: { waitForPosition: reached },
+    feed: { waitForPosition: updateModels },
     settings: { node: 'b' },
     log: pino({ level: 'silent' }),
     ledger: { ...cluster.ledger, head: async () => ({}) },
@@ -62,7 +62,7 @@ async function inItsTurn(t: TestContext, drain: DrainMode) {
   await record({ type: 'AdvanceUpgrade', revision: 1, way: { drain, byHand: false, from: '1' }, at: 3 });
   return {
     layout,
-    byOperator: (command: Parameters<typeof cluster.change>[0]) => cluster.change(command).then(reached),
+    byOperator: (command: Parameters<typeof cluster.change>[0]) => cluster.change(command).then(updateModels),
     drained: () => createDrainStep(parts, status as never, 'b')(drain, models.upgrade.last!),
     callOff: () => record({ type: 'CancelUpgrade', at: 4 }),
     /** The drained gateways and the run level, after the gateway has polled. */

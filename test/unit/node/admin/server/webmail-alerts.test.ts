@@ -17,7 +17,7 @@ const MINUTE = 60_000;
 
 const counts = { mailboxes: 1, items: 2, itemsBytes: 3, posts: 0, freeBytes: 50 * GB, freeBytesMin: GB / 4 };
 const well: WebmailServerState = { name: 'one', problem: null, seenAtMs: NOW, counts, behindSinceMs: null };
-const troubled = (kind: NonNullable<WebmailServerState['problem']>['kind'], minutes: number) => ({
+const stateWithProblem = (kind: NonNullable<WebmailServerState['problem']>['kind'], minutes: number) => ({
   ...well,
   problem: { kind, text: 'no answer', sinceMs: NOW - minutes * MINUTE },
 });
@@ -30,14 +30,18 @@ const alertsWith = (servers: WebmailServerState[], refusedPosts = 0): string[] =
 
 for (const [what, servers, expected] of [
   ['a server that answers', [well], []],
-  ['a silence of two minutes', [troubled('away', 2)], []],
-  ['a silence of three minutes', [troubled('away', 3)], ['red webmail-away']],
-  ['the silence of one of two', [troubled('away', 3), { ...well, name: 'two' }], ['amber webmail-away']],
-  ['a server that was set up anew', [troubled('unknown', 0)], ['red webmail-strange']],
-  ['another server in its place', [troubled('another', 0)], ['red webmail-strange']],
+  ['a silence of two minutes', [stateWithProblem('away', 2)], []],
+  ['a silence of three minutes', [stateWithProblem('away', 3)], ['red webmail-away']],
+  [
+    'the silence of one of two',
+    [stateWithProblem('away', 3), { ...well, name: 'two' }],
+    ['amber webmail-away'],
+  ],
+  ['a server that was set up anew', [stateWithProblem('unknown', 0)], ['red webmail-strange']],
+  ['another server in its place', [stateWithProblem('another', 0)], ['red webmail-strange']],
   ['an older release that ignores a setting', [{ ...well, isOutdated: true }], ['amber webmail-outdated']],
-  ['damaged data', [troubled('damaged', 0)], ['red webmail-damaged']],
-  ['a full disk', [troubled('full', 0)], ['red webmail-full']],
+  ['damaged data', [stateWithProblem('damaged', 0)], ['red webmail-damaged']],
+  ['a full disk', [stateWithProblem('full', 0)], ['red webmail-full']],
   ['little room', [{ ...well, counts: { ...counts, freeBytes: GB / 2 } }], ['amber webmail-full']],
   [
     'a page whose certificate ends in a week',

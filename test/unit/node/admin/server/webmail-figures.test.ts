@@ -34,9 +34,9 @@ it('counts each recipient once, and counts a reply as a read', async () => {
       silent: [],
     },
   };
-  const asked: unknown[] = [];
+  const requests: unknown[] = [];
   const search = async (request: { before: string | null; left?: string }): Promise<MessagePage> => {
-    asked.push(request.left);
+    requests.push(request.left);
     return pages[request.before ?? 'first'] as MessagePage;
   };
   assert.deepEqual(await loadMessageStatistics({ search }, NOW), {
@@ -44,5 +44,5 @@ it('counts each recipient once, and counts a reply as a read', async () => {
     readWithinDay: 2,
     answered: 1,
   });
-  assert.deepEqual(asked, ['webmail', 'webmail']);
+  assert.deepEqual(requests, ['webmail', 'webmail']);
 });

@@ -8,7 +8,7 @@ it('has one holder, is only read while it is held, and is taken over from a non-
   const etcd = new FakeQuorum();
   const members = new Set(['a', 'b']);
   let writing = 0;
-  const leaseOf = (node: string): OwnLease => {
+  const createLease = (node: string): OwnLease => {
     const quorum = etcd.client();
     const txn = quorum.txn.bind(quorum);
     quorum.txn = (request, ...rest) => {
@@ -20,8 +20,8 @@ it('has one holder, is only read while it is held, and is taken over from a non-
     t.after(() => lease.close());
     return lease;
   };
-  const a = leaseOf('a');
-  const b = leaseOf('b');
+  const a = createLease('a');
+  const b = createLease('b');
   await Promise.all([a.start(), b.start()]);
   assert.deepEqual(
     await Promise.all([a.acquireJobLock('crl'), b.acquireJobLock('crl'), a.acquireJobLock('crl')]),

@@ -45,7 +45,7 @@ it('is rejected with the reason before it is admitted, and can reuse its join to
     file: { engine: 'external' },
     keys: {},
   } as unknown as AdmissionPorts;
-  const ask = (more: object) => {
+  const requestJoin = (more: object) => {
     const request = {
       v: 1,
       tokenId: token.id,
@@ -66,8 +66,8 @@ it('is rejected with the reason before it is admitted, and can reuse its join to
     };
     return admitMember(ports, joinRequestSchema.parse({ ...request, ...more }));
   };
-  assert.deepEqual(await ask({}), { kind: 'refused', refusal: 'no-security-module', detail: '' });
+  assert.deepEqual(await requestJoin({}), { kind: 'refused', refusal: 'no-security-module', detail: '' });
   // With an HSM, it gets as far as the next error.
-  const withToken = await ask({ hasToken: true });
+  const withToken = await requestJoin({ hasToken: true });
   assert.deepEqual(withToken, { kind: 'refused', refusal: 'other-engine', detail: 'external' });
 });

@@ -4,13 +4,13 @@ import { CLUSTER_STREAM, type Cluster, clusterDecider } from '#domain/cluster/cl
 import type { ClusterCommand, MemberDetails } from '#domain/cluster/cluster-messages.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { all, openLog, removeFolder, scratchFolder } from '#test/support/consensus/scratch-log.ts';
+import { collect, openLog, removeFolder, scratchFolder } from '#test/support/consensus/scratch-log.ts';
 
 const ca = { series: 1, certificate: 'Z3c' };
 const authorities = { gateway: ca, peer: ca, client: ca };
 export const REASON = 'old machine';
 
-const factsOf = (node: string): MemberDetails => ({
+const buildMemberDetails = (node: string): MemberDetails => ({
   node,
   name: node,
   publicKey: node,
@@ -35,7 +35,7 @@ export async function recordedCluster(...nodes: readonly string[]): Promise<Reco
   const folder = await scratchFolder();
   const log = await openLog(folder);
   const ledger: RecordedCluster['ledger'] = {
-    readStream: (stream) => all(log.readStream(stream)),
+    readStream: (stream) => collect(log.readStream(stream)),
     append: (batch, expect) => log.append(batch, { expect }),
   };
   let requests = 0;
@@ -47,10 +47,16 @@ export async function recordedCluster(...nodes: readonly string[]): Promise<Reco
     return done.state;
   };
   const [founder = 'a', ...others] = nodes;
-  const forming = { clusterId: 'id', founder: factsOf(founder), authorities, external: false, at: 1 };
+  const forming = {
+    clusterId: 'id',
+    founder: buildMemberDetails(founder),
+    authorities,
+    external: false,
+    at: 1,
+  };
   await change({ type: 'FormCluster', ...forming });
   for (const node of others)
-    await change({ type: 'AdmitMember', member: factsOf(node), role: 'gateway', at: 1 });
+    await change({ type: 'AdmitMember', member: buildMemberDetails(node), role: 'gateway', at: 1 });
   const before = (await ledger.readStream(CLUSTER_STREAM)).length;
   return {
     ledger,

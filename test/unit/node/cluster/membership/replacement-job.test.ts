@@ -13,7 +13,7 @@ import { REASON, type RecordedCluster, recordedCluster } from './recorded-cluste
 let cluster: RecordedCluster;
 let nowMs: number;
 let departure: Departure | null;
-let seen: ObservedCluster;
+let observed: ObservedCluster;
 
 const member = (node: string, over: Partial<ObservedMember> = {}): ObservedMember => ({
   node,
@@ -32,12 +32,12 @@ beforeEach(async () => {
   departure = null;
   locks.clear();
   const members = [founder, member('b'), member('c')];
-  seen = { mode: 'client', members, writable: true, reason: '', settling: '' };
+  observed = { mode: 'client', members, writable: true, reason: '', settling: '' };
 });
 afterEach(() => cluster.close());
 
 /** `b` is to be replaced, and `c` has joined to replace it. */
-async function asked(withoutDrain = false): Promise<void> {
+async function requestReplacement(withoutDrain = false): Promise<void> {
   const parts = {
     node: 'b',
     name: 'b',
@@ -53,7 +53,7 @@ async function asked(withoutDrain = false): Promise<void> {
 
 /** Locks that a gateway holds, by job. */
 const locks = new Map<string, string>();
-const createJob = (node = 'a', observe = async () => seen): ReplacementJob =>
+const createJob = (node = 'a', observe = async () => observed): ReplacementJob =>
   new ReplacementJob({
     node,
     ledger: cluster.ledger,
@@ -75,10 +75,10 @@ const changes = (): Promise<string[]> => cluster.kinds(CLUSTER_STREAM);
 
 describe('a replacement', () => {
   it('asks the old gateway to leave once the new one has caught up; one gateway does this, and not the old one', async () => {
-    await asked();
-    seen = { ...seen, members: [founder, member('b'), member('c', { behind: 5000 })] };
+    await requestReplacement();
+    observed = { ...observed, members: [founder, member('b'), member('c', { behind: 5000 })] };
     await createJob().poll();
-    seen = { ...seen, members: [founder, member('b'), member('c')] };
+    observed = { ...observed, members: [founder, member('b'), member('c')] };
     locks.set('replacement/b', 'c');
     await createJob('a').poll();
     locks.clear();
@@ -90,27 +90,27 @@ describe('a replacement', () => {
   });
 
   it('does not hurry a departing gateway, and needs an operator if the departure fails', async () => {
-    await asked();
+    await requestReplacement();
     for (const givenUp of ['', 'nothing has moved for a minute']) {
       departure = { node: 'b', aim: 'out', toPair: false, at: 3, givenUp };
       await createJob().poll();
     }
     assert.deepEqual(await changes(), []);
-    await asked(true);
+    await requestReplacement(true);
     await createJob().poll();
     assert.deepEqual(await changes(), ['GatewayRemoved']);
   });
 
   it('asks a gateway that was already drained to leave', async () => {
-    await asked();
+    await requestReplacement();
     departure = { node: 'b', aim: 'empty', toPair: false, at: 1, givenUp: '' };
     await createJob().poll();
     assert.deepEqual(await changes(), ['DepartureBegun']);
   });
 
   it('does nothing more if it was cancelled while the members were being checked', async () => {
-    await asked();
-    const members = seen;
+    await requestReplacement();
+    const members = observed;
     const slow = createJob('a', async () => {
       const meta = { requestId: 'end', actor: 'operator/ada', reason: REASON, atMs: 3 };
       const end = { type: 'EndReplacement', node: null, at: 3 } as const;
@@ -123,15 +123,15 @@ describe('a replacement', () => {
 
   it('proceeds if the gateway that ran the last replacement is the next to go', async () => {
     locks.set('replacement/c', 'b'); // It has replaced `c`, and keeps that lock for as long as it runs.
-    await asked();
+    await requestReplacement();
     await createJob('b').poll();
     await createJob('a').poll();
     assert.deepEqual(await changes(), ['DepartureBegun']);
   });
 
   it('removes an unresponsive gateway only after a minute, because one that is restarting has messages to hand over', async () => {
-    await asked();
-    seen = { ...seen, members: [founder, member('b', { alive: false }), member('c')] };
+    await requestReplacement();
+    observed = { ...observed, members: [founder, member('b', { alive: false }), member('c')] };
     const going = createJob();
     await going.poll();
     nowMs = 60_000;
@@ -143,11 +143,15 @@ describe('a replacement', () => {
   });
 
   it('ends when there are as many voters as before', async () => {
-    await asked();
-    seen = { ...seen, members: [founder, member('c')], settling: 'a new voter is copying the etcd data' };
+    await requestReplacement();
+    observed = {
+      ...observed,
+      members: [founder, member('c')],
+      settling: 'a new voter is copying the etcd data',
+    };
     await createJob().poll();
     assert.deepEqual(await cluster.kinds(REPLACEMENT_STREAM), ['ReplacementBegun']);
-    seen = { ...seen, settling: '' };
+    observed = { ...observed, settling: '' };
     await createJob().poll();
     await createJob().poll();
     assert.deepEqual(await cluster.kinds(REPLACEMENT_STREAM), ['ReplacementBegun', 'ReplacementEnded']);

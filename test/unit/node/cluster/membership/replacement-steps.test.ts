@@ -8,17 +8,17 @@ import {
   replacementProgress,
 } from '#node/cluster/membership/member/replacement-steps.ts';
 import {
+  buildReplacement,
   degraded,
   newcomer,
   pairWithWitness,
-  replacementOf,
   withoutMember,
 } from '#test/support/node/admin/server/fake-cluster/cluster-states.ts';
 
 const cluster = degraded['no-second-copy']; // Three voters, two of which are down. In this test, changes are still possible.
 const threeVoters: ClusterStatus = { ...cluster, warnings: [], progress: [] };
 const lost = threeVoters.members[2]!;
-const begun = replacementOf(threeVoters, lost, 0);
+const begun = buildReplacement(threeVoters, lost, 0);
 const follower = { ...newcomer, engine: null };
 const there: Partial<ClusterMemberRow> = {
   alive: true,
@@ -33,22 +33,31 @@ const allVote = (of: ClusterStatus): ClusterStatus => {
 };
 
 describe('the replacement of a voter', () => {
-  const seen = (of: ClusterStatus): [number, ReplacementStage] => {
+  const getProgress = (of: ClusterStatus): [number, ReplacementStage] => {
     const { at, now } = replacementProgress(of, begun);
     return [at, now];
   };
 
   it('needs a token, waits until the new gateway has started and caught up, then removes the lost one', () => {
     assert.deepEqual(planReplacement(threeVoters, lost), { steps: ['token', 'out', 'votes'], spare: '' });
-    assert.deepEqual(seen(threeVoters), [0, { stage: 'token', joins: 'gateway' }]);
-    const joined = (over: Partial<ClusterMemberRow>) =>
-      seen(withMember(threeVoters, { ...follower, ...over }));
-    assert.deepEqual(joined({ alive: false, behind: null }), [0, { stage: 'starts', name: 'gw-4' }]);
-    assert.deepEqual(joined({ behind: 1200 }), [0, { stage: 'catches-up', name: 'gw-4', behind: 1200 }]);
+    assert.deepEqual(getProgress(threeVoters), [0, { stage: 'token', joins: 'gateway' }]);
+    const progressAfterJoin = (over: Partial<ClusterMemberRow>) =>
+      getProgress(withMember(threeVoters, { ...follower, ...over }));
+    assert.deepEqual(progressAfterJoin({ alive: false, behind: null }), [
+      0,
+      { stage: 'starts', name: 'gw-4' },
+    ]);
+    assert.deepEqual(progressAfterJoin({ behind: 1200 }), [
+      0,
+      { stage: 'catches-up', name: 'gw-4', behind: 1200 },
+    ]);
     // The lag seen while there is one change per second.
-    assert.deepEqual(joined({ behind: 5 }), [1, { stage: 'remove' }]);
-    assert.deepEqual(joined({ behind: null }), [0, { stage: 'catches-up', name: 'gw-4', behind: null }]);
-    assert.deepEqual(joined({}), [1, { stage: 'remove' }]);
+    assert.deepEqual(progressAfterJoin({ behind: 5 }), [1, { stage: 'remove' }]);
+    assert.deepEqual(progressAfterJoin({ behind: null }), [
+      0,
+      { stage: 'catches-up', name: 'gw-4', behind: null },
+    ]);
+    assert.deepEqual(progressAfterJoin({}), [1, { stage: 'remove' }]);
   });
 
   it('is complete when there are as many voters as before and nothing is pending', () => {
@@ -57,16 +66,16 @@ describe('the replacement of a voter', () => {
       removed.members.map(({ role }) => role),
       ['voter', 'voter', 'voter'],
     );
-    assert.deepEqual(seen(removed), [2, { stage: 'votes', there: 1, count: 3, waitsFor: '' }]);
+    assert.deepEqual(getProgress(removed), [2, { stage: 'votes', there: 1, count: 3, waitsFor: '' }]);
     const waitsFor = 'a new voter is copying the etcd data';
     const busy = { ...allVote(removed), settling: waitsFor, progress: [waitsFor] };
-    assert.deepEqual(seen(busy), [2, { stage: 'votes', there: 3, count: 3, waitsFor }]);
-    assert.deepEqual(seen({ ...allVote(removed), writable: false, reason: 'no leader' }), [
+    assert.deepEqual(getProgress(busy), [2, { stage: 'votes', there: 3, count: 3, waitsFor }]);
+    assert.deepEqual(getProgress({ ...allVote(removed), writable: false, reason: 'no leader' }), [
       2,
       { stage: 'votes', there: 3, count: 3, waitsFor: 'no leader' },
     ]);
     const renewed = 'the authorities of the cluster are renewed'; // This takes a long time, and voting does not depend on it.
-    assert.deepEqual(seen({ ...allVote(removed), progress: [renewed] }), [3, { stage: 'done' }]);
+    assert.deepEqual(getProgress({ ...allVote(removed), progress: [renewed] }), [3, { stage: 'done' }]);
   });
 
   it("relies on the recorded roles if etcd's status is unavailable", () => {
@@ -78,7 +87,7 @@ describe('the replacement of a voter', () => {
     const before = withMember(threeVoters, follower);
     const plan = planReplacement(before, lost);
     assert.deepEqual(plan, { steps: ['spare', 'out', 'votes'], spare: 'gw-4' });
-    const { steps, at, now } = replacementProgress(before, replacementOf(before, lost, 0));
+    const { steps, at, now } = replacementProgress(before, buildReplacement(before, lost, 0));
     assert.deepEqual(steps, plan.steps);
     assert.equal(at, 1);
     assert.deepEqual(now, { stage: 'remove' });
@@ -93,19 +102,19 @@ describe('the replacement of a voter', () => {
       name: 'gw-5',
     });
     assert.equal(planReplacement(before, follower).spare, '');
-    const progress = replacementProgress(before, replacementOf(before, follower, 0));
+    const progress = replacementProgress(before, buildReplacement(before, follower, 0));
     assert.deepEqual(progress.now, { stage: 'token', joins: 'gateway' });
   });
 });
 
 describe('the replacement of a witness', () => {
   const witness = pairWithWitness.members[2]!;
-  const asked = replacementOf(pairWithWitness, witness, 0);
+  const replacement = buildReplacement(pairWithWitness, witness, 0);
 
   it('removes the old witness first; one gateway votes until the new one has joined', () => {
     const steps = ['free', 'witness-token', 'votes'];
     assert.deepEqual(planReplacement(pairWithWitness, witness), { steps, spare: '' });
-    const first = replacementProgress(pairWithWitness, asked);
+    const first = replacementProgress(pairWithWitness, replacement);
     assert.equal(first.at, 0);
     assert.deepEqual(first.now, { stage: 'remove' });
     const pair = withoutMember(pairWithWitness, witness.node);
@@ -113,23 +122,28 @@ describe('the replacement of a witness', () => {
       pair.members.map(({ role }) => role),
       ['voter', 'standby'],
     );
-    const unsettled = replacementProgress({ ...pair, settling: 'a voter goes' }, asked);
+    const unsettled = replacementProgress({ ...pair, settling: 'a voter goes' }, replacement);
     assert.deepEqual(unsettled.now, { stage: 'votes', there: 1, count: 1, waitsFor: 'a voter goes' });
     assert.equal(unsettled.at, 0);
-    const free = replacementProgress(pair, asked);
+    const free = replacementProgress(pair, replacement);
     assert.equal(free.at, 1);
     assert.deepEqual(free.now, { stage: 'token', joins: 'witness' });
     const [memberA, memberB] = pair.members as [ClusterMemberRow, ClusterMemberRow];
     const again = { ...witness, node: 'witness-2-0000000a', name: 'witness-2' };
     const full = { ...pair, members: [memberA, { ...memberB, role: 'voter' as const }, again] };
-    assert.deepEqual(replacementProgress(full, asked), { steps, spare: '', at: 3, now: { stage: 'done' } });
+    assert.deepEqual(replacementProgress(full, replacement), {
+      steps,
+      spare: '',
+      at: 3,
+      now: { stage: 'done' },
+    });
   });
 
   it('is complete immediately if a follower takes its vote', () => {
     const before = withMember(pairWithWitness, follower);
     assert.deepEqual(planReplacement(before, witness), { steps: ['spare', 'out', 'votes'], spare: 'gw-4' });
     const after = allVote(withoutMember(before, witness.node));
-    const { at, now } = replacementProgress(after, replacementOf(before, witness, 0));
+    const { at, now } = replacementProgress(after, buildReplacement(before, witness, 0));
     assert.equal(at, 3);
     assert.deepEqual(now, { stage: 'done' });
   });

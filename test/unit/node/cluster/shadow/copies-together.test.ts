@@ -25,12 +25,12 @@ import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
 type Answering = (options: PeerRequestOptions) => Promise<PeerResponse>;
 
-const mailsOf = (count: number) =>
+const buildMessages = (count: number) =>
   Array.from({ length: count }, (_, n) => ({ id: newSpoolId('a', 1, n), bytes: randomBytes(10 + n) }));
 const bare = (status: number): PeerResponse => ({ status, headers: {}, body: Buffer.alloc(0) });
 
 /** A real holder for `a`, whose current epoch is 1. */
-function holderOf(t: TestContext, ownId = '') {
+function createHolder(t: TestContext, ownId = '') {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-together-'));
   const store = new CopyStore(folder, 0);
   t.after(async () => {
@@ -63,7 +63,7 @@ function holderOf(t: TestContext, ownId = '') {
   return { store, answer };
 }
 
-function ownerOf(answer: Answering) {
+function createOwner(answer: Answering) {
   const methods: string[] = [];
   const request = createCopySender({
     request(_, options) {
@@ -71,7 +71,7 @@ function ownerOf(answer: Answering) {
       return answer(options);
     },
   });
-  const copy = (mails: ReturnType<typeof mailsOf>, epoch = 1): Promise<(number | string)[]> =>
+  const copy = (mails: ReturnType<typeof buildMessages>, epoch = 1): Promise<(number | string)[]> =>
     Promise.all(
       mails.map(({ id, bytes }) =>
         request({
@@ -92,9 +92,9 @@ function ownerOf(answer: Answering) {
 
 describe('concurrent copies', () => {
   it('are sent in one request, and each is stored or rejected individually', async (t) => {
-    const mails = mailsOf(3);
-    const { store, answer } = holderOf(t, mails[1]!.id);
-    const { methods, copy } = ownerOf(answer);
+    const mails = buildMessages(3);
+    const { store, answer } = createHolder(t, mails[1]!.id);
+    const { methods, copy } = createOwner(answer);
     assert.deepEqual(await copy(mails), [204, 410, 204]);
     assert.deepEqual(methods, ['POST']);
     assert.equal(store.count, 2);
@@ -103,48 +103,53 @@ describe('concurrent copies', () => {
   });
 
   it('are split into several requests if there are too many for one', async (t) => {
-    const { methods, copy } = ownerOf(holderOf(t).answer);
-    assert.deepEqual(new Set(await copy(mailsOf(COPIES_MAX + 2))), new Set([204]));
+    const { methods, copy } = createOwner(createHolder(t).answer);
+    assert.deepEqual(new Set(await copy(buildMessages(COPIES_MAX + 2))), new Set([204]));
     assert.deepEqual(methods, ['POST', 'POST']);
   });
 
   it('are all rejected under an expired epoch', async (t) => {
-    const { store, answer } = holderOf(t);
-    assert.deepEqual(await ownerOf(answer).copy(mailsOf(2), 0), [409, 409]);
+    const { store, answer } = createHolder(t);
+    assert.deepEqual(await createOwner(answer).copy(buildMessages(2), 0), [409, 409]);
     assert.equal(store.count, 0);
   });
 
   it('are sent one by one to a holder of an earlier release', async (t) => {
-    const { store, answer } = holderOf(t);
-    const { methods, copy } = ownerOf(async (asked) => (asked.method === 'POST' ? bare(404) : answer(asked)));
-    assert.deepEqual([...(await copy(mailsOf(2))), ...(await copy(mailsOf(2)))], [204, 204, 204, 204]);
+    const { store, answer } = createHolder(t);
+    const { methods, copy } = createOwner(async (request) =>
+      request.method === 'POST' ? bare(404) : answer(request),
+    );
+    assert.deepEqual(
+      [...(await copy(buildMessages(2))), ...(await copy(buildMessages(2)))],
+      [204, 204, 204, 204],
+    );
     assert.deepEqual(methods, ['POST', 'PUT', 'PUT', 'PUT', 'PUT']);
     assert.equal(store.count, 4);
   });
 
   it('do not count as stored without their own result', async () => {
-    const short = ownerOf(async () => ({ ...bare(204), headers: { [STATUSES_HEADER]: '204' } }));
-    assert.deepEqual(await short.copy(mailsOf(2)), [204, 500]);
-    const lost = ownerOf(() => Promise.reject(new PeerError('timeout', 'no answer')));
-    assert.deepEqual(await lost.copy(mailsOf(2)), ['timeout', 'timeout']);
+    const short = createOwner(async () => ({ ...bare(204), headers: { [STATUSES_HEADER]: '204' } }));
+    assert.deepEqual(await short.copy(buildMessages(2)), [204, 500]);
+    const lost = createOwner(() => Promise.reject(new PeerError('timeout', 'no answer')));
+    assert.deepEqual(await lost.copy(buildMessages(2)), ['timeout', 'timeout']);
   });
 
   it('do not wait for a hanging request', async () => {
     const hanging = Promise.withResolvers<void>();
-    const { methods, copy } = ownerOf(async () => {
+    const { methods, copy } = createOwner(async () => {
       if (methods.length > 1) return bare(204);
       hanging.resolve();
       return new Promise(() => {});
     });
-    void copy(mailsOf(1));
+    void copy(buildMessages(1));
     await hanging.promise;
-    assert.deepEqual(await copy(mailsOf(1)), [204]);
+    assert.deepEqual(await copy(buildMessages(1)), [204]);
   });
 });
 
 describe('a holder that receives a batch of copies', () => {
-  const [first, second] = mailsOf(2).map(({ id }) => id) as [string, string];
-  const asked = (body: Buffer | Readable, copies = `${first} 2,${second} 2`): PeerRequestOptions => ({
+  const [first, second] = buildMessages(2).map(({ id }) => id) as [string, string];
+  const buildRequest = (body: Buffer | Readable, copies = `${first} 2,${second} 2`): PeerRequestOptions => ({
     method: 'POST',
     path: '/shadow/copies',
     body,
@@ -153,18 +158,18 @@ describe('a holder that receives a batch of copies', () => {
   });
 
   it('keeps none if the bytes do not match the list, or the list is invalid', async (t) => {
-    const { store, answer } = holderOf(t);
+    const { store, answer } = createHolder(t);
     for (const size of [3, 5])
-      assert.equal((await answer(asked(Buffer.alloc(size)))).headers[STATUSES_HEADER], '400,400');
+      assert.equal((await answer(buildRequest(Buffer.alloc(size)))).headers[STATUSES_HEADER], '400,400');
     for (const copies of ['', 'mail 4', first, `${first} 9999999`])
-      assert.equal((await answer(asked(Buffer.alloc(4), copies))).status, 400);
+      assert.equal((await answer(buildRequest(Buffer.alloc(4), copies))).status, 400);
     assert.equal(store.count, 0);
   });
 
   it('does not keep a copy that is discarded while the batch arrives', async (t) => {
-    const { store, answer } = holderOf(t);
+    const { store, answer } = createHolder(t);
     const body = new PassThrough();
-    const answered = answer(asked(body));
+    const answered = answer(buildRequest(body));
     await store.discard('a', [first]);
     body.end(Buffer.alloc(4));
     assert.equal((await answered).headers[STATUSES_HEADER], '400,204');

@@ -27,7 +27,7 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true }));
 
 describe('the file of a discarded copy', () => {
-  async function put(store: CopyStore, text: string) {
+  async function putCopy(store: CopyStore, text: string) {
     const id = newSpoolId('a', 1, 0);
     await store.put('a', 1, id, Promise.resolve(Buffer.from(text)), text.length);
     const path = store.copyPath('a', 1, id);
@@ -37,27 +37,27 @@ describe('the file of a discarded copy', () => {
 
   it('is reused for a copy of its size once the removal of its name is synced', async () => {
     const store = new CopyStore(folder, 0);
-    const done = await put(store, 'first');
+    const done = await putCopy(store, 'first');
     await store.discard('a', [done.id]);
-    assert.notEqual((await put(store, 'early')).inode, done.inode);
-    assert.notEqual((await put(store, 'few')).inode, done.inode);
-    assert.equal((await put(store, 'later')).inode, done.inode);
+    assert.notEqual((await putCopy(store, 'early')).inode, done.inode);
+    assert.notEqual((await putCopy(store, 'few')).inode, done.inode);
+    assert.equal((await putCopy(store, 'later')).inode, done.inode);
     await store.close();
   });
 
   it('is not overwritten while it has another link', async () => {
     const store = new CopyStore(folder, 0);
-    const done = await put(store, 'first');
+    const done = await putCopy(store, 'first');
     linkSync(done.path, join(folder, 'link'));
     await store.discard('a', [done.id]);
-    for (const text of ['early', 'later']) await put(store, text);
+    for (const text of ['early', 'later']) await putCopy(store, text);
     assert.equal(readFileSync(join(folder, 'link'), 'utf8'), 'first');
     await store.close();
   });
 
   it('is not mistaken for a copy after a crash, and is removed', async () => {
     const crashed = new CopyStore(folder, 0);
-    await crashed.discard('a', [(await put(crashed, 'first')).id]);
+    await crashed.discard('a', [(await putCopy(crashed, 'first')).id]);
     assert.equal(new CopyStore(folder, 0).count, 0);
     assert.deepEqual(readdirSync(join(folder, 'a', '1')), []);
     await crashed.close();
@@ -66,7 +66,7 @@ describe('the file of a discarded copy', () => {
   it('is removed if no copy needs it', async (t) => {
     t.mock.timers.enable({ apis: ['setInterval'] });
     const store = new CopyStore(folder, 0);
-    await store.discard('a', [(await put(store, 'first')).id]);
+    await store.discard('a', [(await putCopy(store, 'first')).id]);
     t.mock.method(performance, 'now', () => Number.MAX_SAFE_INTEGER);
     t.mock.timers.tick(60_000);
     t.mock.restoreAll();

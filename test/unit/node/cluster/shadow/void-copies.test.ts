@@ -143,13 +143,13 @@ describe('a holder that timed out', () => {
   for (const purpose of ['require', 'prefer'] as const)
     it(`gets the message again only after it has discarded the first copy: ${purpose}`, async () => {
       let discarding = false;
-      let asked = 0;
+      let requestCount = 0;
       const copies = createCopier({
         client: {
           async request() {
             assert.ok(!discarding);
-            asked += 1;
-            if (asked === 1) throw new PeerError('timeout', 'no answer');
+            requestCount += 1;
+            if (requestCount === 1) throw new PeerError('timeout', 'no answer');
             return { status: 204, headers: {}, body: Buffer.alloc(0) };
           },
         },
@@ -168,7 +168,7 @@ describe('a holder that timed out', () => {
         onDeposed: assert.fail,
       });
       assert.deepEqual(await copies.copy(ID, 4, () => Buffer.from('mail'), purpose), { holder: 'b' });
-      assert.equal(asked, 2);
+      assert.equal(requestCount, 2);
     });
 
   for (const [prefersSpeed, result, waitMs] of [

@@ -15,7 +15,7 @@ import { loadContentMatcher } from '#node/formats/content/load-matcher.ts';
 
 const SEED = 4711;
 const NO_LISTS = compileNamedLists(undefined);
-const queryOf = (written: Parameters<typeof resolveContentQuery>[0]): ContentQuery =>
+const resolveQuery = (written: Parameters<typeof resolveContentQuery>[0]): ContentQuery =>
   resolveContentQuery(written, NO_LISTS);
 
 async function counts(query: ContentQuery, ...chunks: string[]): Promise<ContentCounts> {
@@ -62,7 +62,7 @@ describe('words', () => {
   ];
   for (const [entry, found, notFound] of CASES) {
     it(`match ${entry}`, async () => {
-      const query = queryOf({ words: [entry] });
+      const query = resolveQuery({ words: [entry] });
       for (const text of found) assert.deepEqual(await counts(query, text), { words: 1 }, text);
       for (const text of notFound) assert.deepEqual(await counts(query, text), {}, text);
     });
@@ -89,7 +89,7 @@ describe('words', () => {
       async (words, parts) => {
         const text = parts.join(' ');
         const expected = words.filter((word) => ` ${text} `.includes(` ${word} `.replace(/ \*|\* /g, '')));
-        assert.equal((await counts(queryOf({ words }), text)).words ?? 0, expected.length);
+        assert.equal((await counts(resolveQuery({ words }), text)).words ?? 0, expected.length);
       },
     );
     await fc.assert(property, { seed: SEED, numRuns: 300 });
@@ -97,7 +97,7 @@ describe('words', () => {
 
   it('are still found once the cache of transitions is full', async () => {
     const words = Array.from({ length: 900 }, (_, n) => `${n} ${'abcdefghij'.repeat(5)}`);
-    const matcher = await loadContentMatcher(queryOf({ words }));
+    const matcher = await loadContentMatcher(resolveQuery({ words }));
     for (const attempt of ['cold', 'warm']) {
       const scan = matcher.scan();
       scan.write(words.join(', '));
@@ -119,7 +119,7 @@ describe('patterns', () => {
   ];
   for (const [pattern, text, count] of CASES) {
     it(`count the distinct matches of ${pattern}`, async () => {
-      assert.deepEqual(await counts(queryOf({ patterns: [pattern] }), text), { 'pattern:1': count });
+      assert.deepEqual(await counts(resolveQuery({ patterns: [pattern] }), text), { 'pattern:1': count });
     });
   }
 
@@ -128,7 +128,7 @@ describe('patterns', () => {
     const source = fc.array(part, { minLength: 1, maxLength: 4 }).map((parts) => parts.join(''));
     const text = fc.string({ unit: fc.constantFrom(...'aAb \n😀'), maxLength: 10 });
     const property = fc.property(source, text, async (pattern, characters) => {
-      const found = await counts(queryOf({ patterns: [`/${pattern}/`] }), characters);
+      const found = await counts(resolveQuery({ patterns: [`/${pattern}/`] }), characters);
       assert.equal('pattern:1' in found, new RegExp(pattern, 'imu').test(characters));
     });
     await fc.assert(property, { seed: SEED, numRuns: 1000 });
@@ -136,7 +136,7 @@ describe('patterns', () => {
 
   it('stop counting at the limit', async () => {
     const text = Array.from({ length: 3 * COUNT_MAX }, (_, n) => n).join(' ');
-    assert.deepEqual(await counts(queryOf({ patterns: ['/\\d+/'] }), text), { 'pattern:1': COUNT_MAX });
+    assert.deepEqual(await counts(resolveQuery({ patterns: ['/\\d+/'] }), text), { 'pattern:1': COUNT_MAX });
   });
 });
 
@@ -218,7 +218,7 @@ describe('detectors', () => {
   ];
   for (const [detector, found, notFound] of CASES) {
     it(`find ${detector}`, async () => {
-      const query = queryOf({ detectors: [detector] });
+      const query = resolveQuery({ detectors: [detector] });
       for (const text of found) assert.deepEqual(await counts(query, text), { [detector]: 1 }, text);
       for (const text of notFound) assert.deepEqual(await counts(query, text), {}, text);
     });
@@ -226,18 +226,22 @@ describe('detectors', () => {
 
   it('count one number in several spellings once', async () => {
     const text = 'DE89 3704 0044 0532 0130 00 or de89370400440532013000';
-    assert.deepEqual(await counts(queryOf({ detectors: DETECTORS }), text), { iban: 1 });
+    assert.deepEqual(await counts(resolveQuery({ detectors: DETECTORS }), text), { iban: 1 });
   });
 
   it('apply a heading to its own column, to the end of a long table', async () => {
     const rows = 'Jan;;;bellen\nPiet;;;telefoon\n'.repeat(10_000);
     const text = `Naam;Dossier;BSN;Notitie\n${rows}Els;123456782;111222333;\n`;
-    assert.deepEqual(await counts(queryOf({ detectors: ['nl-bsn'] }), text), { 'nl-bsn': 1 });
+    assert.deepEqual(await counts(resolveQuery({ detectors: ['nl-bsn'] }), text), { 'nl-bsn': 1 });
   });
 });
 
 describe('a scan', () => {
-  const QUERY = queryOf({ words: ['Überweisung folgt'], patterns: ['/PAT-\\d+/'], detectors: DETECTORS });
+  const QUERY = resolveQuery({
+    words: ['Überweisung folgt'],
+    patterns: ['/PAT-\\d+/'],
+    detectors: DETECTORS,
+  });
   const HITS = ' U\u0308ber\u00ad\r\nweisung folgt PAT-1234567 BSN: 111222333, DE89 3704 0044 0532 0130 00 ';
   const EXPECTED = { words: 1, 'pattern:1': 1, 'nl-bsn': 1, iban: 1 };
 

@@ -15,11 +15,11 @@ const pfx = encodeDer(sequence(integer(3), sequence(oid(OID.data))));
 const key = packet(TAG.publicKey, Buffer.alloc(140, 0x61));
 const armour = writeArmour('PUBLIC KEY BLOCK', key, true).toString('latin1').replaceAll('\r', '');
 
-const pem = (octets: Uint8Array, label = 'CERTIFICATE'): string => {
-  const lines = Buffer.from(octets).toString('base64').replace(/.{64}/g, '$&\n');
+const pem = (bytes: Uint8Array, label = 'CERTIFICATE'): string => {
+  const lines = Buffer.from(bytes).toString('base64').replace(/.{64}/g, '$&\n');
   return `-----BEGIN ${label}-----\n${lines}\n-----END ${label}-----\n`;
 };
-const partsOf = (file: string | Uint8Array): readonly KeyFilePart[] =>
+const readParts = (file: string | Uint8Array): readonly KeyFilePart[] =>
   readKeyFile(typeof file === 'string' ? Buffer.from(file) : file);
 const lines = (text: string, change: (line: string) => string): string =>
   text.split('\n').map(change).join('\n');
@@ -46,74 +46,77 @@ const VARIANTS: Readonly<Record<string, (text: string) => string | Uint8Array>> 
 describe('a certificate or key in text', () => {
   for (const [variant, change] of Object.entries(VARIANTS)) {
     it(`is found ${variant}`, () => {
-      assert.deepEqual(partsOf(change(pem(der))), [{ kind: 'certificates', octets: der }]);
-      assert.deepEqual(partsOf(change(armour)), [{ kind: 'openpgp', octets: key }]);
+      assert.deepEqual(readParts(change(pem(der))), [{ kind: 'certificates', octets: der }]);
+      assert.deepEqual(readParts(change(armour)), [{ kind: 'openpgp', octets: key }]);
     });
   }
 
   it("is found whatever the armour's empty line contains", () => {
     for (const empty of ['', '\n', '\u00a0\n', ' \t\n', 'Version: x\n', 'Version: x\nComment: y: z\n \n']) {
       const text = armour.replace('BLOCK-----\n\n', `BLOCK-----\n${empty}`);
-      assert.deepEqual(partsOf(text), [{ kind: 'openpgp', octets: key }], JSON.stringify(empty));
+      assert.deepEqual(readParts(text), [{ kind: 'openpgp', octets: key }], JSON.stringify(empty));
     }
   });
 
   it('is found as bare base64, with or without lines', () => {
     const base64 = der.toString('base64');
     for (const text of [base64, base64.replace(/.{64}/g, '$&\r\n'), `\ufeff${base64}\n`]) {
-      assert.deepEqual(partsOf(text), [{ kind: 'certificates', octets: der }]);
+      assert.deepEqual(readParts(text), [{ kind: 'certificates', octets: der }]);
     }
   });
 });
 
 describe('a file', () => {
   it('is identified by its content, not by its label', () => {
-    assert.deepEqual(partsOf(pem(p7b)), [{ kind: 'certificates', octets: p7b }]);
-    assert.deepEqual(partsOf(pem(pfx, 'PKCS12')), [{ kind: 'pkcs12', octets: pfx }]);
-    assert.deepEqual(partsOf(pem(pfx)), [{ kind: 'pkcs12', octets: pfx }]);
-    assert.deepEqual(partsOf(pfx), [{ kind: 'pkcs12', octets: pfx }]);
+    assert.deepEqual(readParts(pem(p7b)), [{ kind: 'certificates', octets: p7b }]);
+    assert.deepEqual(readParts(pem(pfx, 'PKCS12')), [{ kind: 'pkcs12', octets: pfx }]);
+    assert.deepEqual(readParts(pem(pfx)), [{ kind: 'pkcs12', octets: pfx }]);
+    assert.deepEqual(readParts(pfx), [{ kind: 'pkcs12', octets: pfx }]);
     const pkcs8 = generateKeyPairSync('ed25519').privateKey.export({ format: 'der', type: 'pkcs8' });
-    assert.deepEqual(partsOf(pkcs8), [{ kind: 'private-key', octets: pkcs8 }]);
+    assert.deepEqual(readParts(pkcs8), [{ kind: 'private-key', octets: pkcs8 }]);
   });
 
   it('may hold several items, as text or concatenated', () => {
     const text = `subject=CN = x\n${pem(der)}Bag Attributes\n    localKeyID: 01\n${pem(p7b)}${armour}`;
-    const kinds = partsOf(text).map((part) => part.kind);
+    const kinds = readParts(text).map((part) => part.kind);
     assert.deepEqual(kinds, ['certificates', 'certificates', 'openpgp']);
-    assert.deepEqual(partsOf(Buffer.concat([der, der, Buffer.from('\r\n')])), [
+    assert.deepEqual(readParts(Buffer.concat([der, der, Buffer.from('\r\n')])), [
       { kind: 'certificates', octets: der },
       { kind: 'certificates', octets: der },
     ]);
   });
 
   it('without keys or certificates gives an empty result', () => {
-    for (const none of ['', 'hello', '\ufeffhello', 'a'.repeat(300)]) assert.deepEqual(partsOf(none), []);
+    for (const none of ['', 'hello', '\ufeffhello', 'a'.repeat(300)]) assert.deepEqual(readParts(none), []);
   });
 });
 
 describe('damage', () => {
-  const damageOf = (text: string): string => {
-    const [part, ...others] = partsOf(text);
+  const getDamage = (text: string): string => {
+    const [part, ...others] = readParts(text);
     assert.equal(others.length, 0);
     return part?.kind === 'unreadable' ? part.reason : (part?.kind ?? 'nothing');
   };
 
   it('from quoted-printable is reported, and never partly read', () => {
-    const wrapped = (text: string): string => text.replace(/^(\S{50})(\S{14})$/m, '$1=\n$2');
+    const wrapLine = (text: string): string => text.replace(/^(\S{50})(\S{14})$/m, '$1=\n$2');
     for (const text of [armour, pem(der)]) {
-      assert.match(damageOf(text.replaceAll('=', '=3D')), /^damaged: it is quoted-printable encoded \("=3D"/);
-      assert.match(damageOf(wrapped(text)), /^damaged: it is quoted-printable/);
+      assert.match(
+        getDamage(text.replaceAll('=', '=3D')),
+        /^damaged: it is quoted-printable encoded \("=3D"/,
+      );
+      assert.match(getDamage(wrapLine(text)), /^damaged: it is quoted-printable/);
     }
   });
 
   it('from truncation or stray characters is reported', () => {
-    assert.match(damageOf(armour.slice(0, 120)), /^damaged: its end is missing/);
-    assert.match(damageOf(pem(der).slice(0, 120)), /^damaged: its end is missing/);
-    assert.match(damageOf(pem(der).replace('YWFh', 'YW&amp;')), /^damaged: it holds "&"/);
+    assert.match(getDamage(armour.slice(0, 120)), /^damaged: its end is missing/);
+    assert.match(getDamage(pem(der).slice(0, 120)), /^damaged: its end is missing/);
+    assert.match(getDamage(pem(der).replace('YWFh', 'YW&amp;')), /^damaged: it holds "&"/);
   });
 
   it('does not hide the next block', () => {
-    const parts = partsOf(pem(der).slice(0, 120) + pem(p7b));
+    const parts = readParts(pem(der).slice(0, 120) + pem(p7b));
     assert.deepEqual(
       parts.map((part) => part.kind),
       ['unreadable', 'certificates'],
@@ -121,8 +124,8 @@ describe('damage', () => {
   });
 
   it('is not reported for a CSR or an SSH key, which are identified instead', () => {
-    assert.match(damageOf(pem(der, 'CERTIFICATE REQUEST')), /certificate signing request/);
-    assert.match(damageOf(pem(der, 'OPENSSH PRIVATE KEY')), /SSH/);
+    assert.match(getDamage(pem(der, 'CERTIFICATE REQUEST')), /certificate signing request/);
+    assert.match(getDamage(pem(der, 'OPENSSH PRIVATE KEY')), /SSH/);
   });
 });
 
@@ -135,7 +138,7 @@ describe("an application's key store", () => {
     ['ZIP archive', Buffer.from('PK\x03\x04..'), /unpack/],
   ] as const) {
     it(`is identified, with advice on what to do: ${name}`, () => {
-      const [part, ...more] = partsOf(octets);
+      const [part, ...more] = readParts(octets);
       assert.equal(part?.kind, 'unreadable');
       assert.deepEqual(part?.kind === 'unreadable' && part.name, name);
       assert.deepEqual(more, []);

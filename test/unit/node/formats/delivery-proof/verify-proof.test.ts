@@ -35,9 +35,13 @@ const statement = sampleStatement(NOW);
 const createSigner = (): Promise<SignRequest> =>
   createProofSigner({ chain: [ca.certificate], sign: softwareSigner(ca.key) }, NOW);
 
-const writePdf = (shown: DeliveryStatement, signedStatement: Buffer, signer: SignRequest): Promise<Buffer> =>
+const writePdf = (
+  statement: DeliveryStatement,
+  signedStatement: Buffer,
+  signer: SignRequest,
+): Promise<Buffer> =>
   writeProofPdf({
-    statement: shown,
+    statement: statement,
     signedStatement,
     timeStampToken: null,
     language: 'en',

@@ -6,7 +6,7 @@ import { read } from '#test/support/node/formats/documents/read.ts';
 import { zip } from '#test/support/node/formats/documents/zip.ts';
 
 const latin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
-const wide = (text: string): Buffer => Buffer.from(text, 'utf16le');
+const toUtf16 = (text: string): Buffer => Buffer.from(text, 'utf16le');
 const uint16 = (...values: number[]): Buffer => Buffer.from(Uint16Array.from(values).buffer);
 const uint32 = (...values: number[]): Buffer => Buffer.from(Uint32Array.from(values).buffer);
 const join = (...parts: Buffer[]): Buffer => Buffer.concat(parts);
@@ -62,9 +62,9 @@ describe('Excel', () => {
       record(0xe0, uint16(0, 164)),
       record(0x203, uint16(0, 0, 0), Buffer.from(Float64Array.of(4010232137).buffer)),
       record(0xd6, uint16(0, 1, 0), string('rich'), uint16(0)),
-      record(0x100d, latin1('\0\0\x05\x01'), wide('title')),
+      record(0x100d, latin1('\0\0\x05\x01'), toUtf16('title')),
       record(0x1be, uint32(0), ...['\0', '\0', 'prompt', '\0'].map(string)),
-      record(0xec, shapeProperty(0xc0, wide('art\0'))),
+      record(0xec, shapeProperty(0xc0, toUtf16('art\0'))),
     );
     assert.equal(await readText({ Workbook }), '401 023 2137\trich\ntitle\nprompt\nart\n');
   });
@@ -185,7 +185,7 @@ describe('Word', () => {
   });
 
   it('labels a form field, and keeps its code out of the text', async () => {
-    const field = join(Buffer.alloc(0x44), uint32(0xffffffff), uint16(0, 0, 0, 3), wide('BSN\0'));
+    const field = join(Buffer.alloc(0x44), uint32(0xffffffff), uint16(0, 0, 0, 3), toUtf16('BSN\0'));
     const document = wordDocument([['No. \x13 FORMTEXT \x01\x1442\x15\r', Buffer.alloc(0)]], field);
     assert.equal(await readText(document), 'No. 42\nBSN: 42\n\n');
   });
@@ -205,7 +205,7 @@ describe('ZIP', () => {
   });
 
   it('reads the value of an ActiveX control', async () => {
-    for (const control of [latin1('\0\x02typed\0'), compoundFile({ contents: wide('typed') })])
+    for (const control of [latin1('\0\x02typed\0'), compoundFile({ contents: toUtf16('typed') })])
       assert.match(await readText(presentation({ 'ppt/activeX/activeX1.bin': control })), /typed/);
   });
 

@@ -9,7 +9,7 @@ import { readDocument } from '#node/formats/documents/read-document.ts';
 import { detectFiles } from '#node/formats/inspection/detect-files.ts';
 import { createMessageLimits } from '#node/formats/inspection/limits.ts';
 import type { DocumentPort } from '#node/formats/inspection/port.ts';
-import { parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import { parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 import { read } from '#test/support/node/formats/documents/read.ts';
 import { file, findings, part, text, withFiles } from '#test/support/node/formats/inspection/messages.ts';
 
@@ -25,7 +25,7 @@ const obx = (data: string, id = 'DOC'): string => `OBX|1|ED|${id}||^application^
 const xdt = (...fields: string[]): string =>
   fields.map((field) => `${String(field.length + 5).padStart(3, '0')}${field}\r\n`).join('');
 /** Gzip has a checksum, so a single wrong byte shows. */
-const packed = (seed: number): Buffer =>
+const gzippedText = (seed: number): Buffer =>
   gzipSync(
     `${noise(seed, 900 + seed)
       .toString('hex')
@@ -70,16 +70,20 @@ describe('a file in base64', () => {
   for (const [name, form] of Object.entries(FORMS))
     it(`is read in ${name}`, async () => {
       const samples = Array.from({ length: 12 }, (_, seed) => seed);
-      assert.equal(new Set(samples.map((seed) => packed(seed).length % 3)).size, 3, 'every kind of padding');
+      assert.equal(
+        new Set(samples.map((seed) => gzippedText(seed).length % 3)).size,
+        3,
+        'every kind of padding',
+      );
       for (const seed of samples) {
-        const result = await read(form(base64(packed(seed)), packed(seed)));
+        const result = await read(form(base64(gzippedText(seed)), gzippedText(seed)));
         assert.deepEqual(result.causes, []);
         assert.ok(result.text.includes(`discharge letter ${seed}\n`), `seed ${seed}`);
       }
     });
 
   it('is not joined to the next one', () => {
-    const files = Array.from({ length: 12 }, (_, seed) => packed(seed));
+    const files = Array.from({ length: 12 }, (_, seed) => gzippedText(seed));
     for (const source of [
       files.map(base64).join('\n'),
       files.map((bytes) => lines(base64(bytes), 76).join('\n')).join('\n\n'),
@@ -94,7 +98,7 @@ describe('a file in base64', () => {
   });
 
   it('is unreadable if it is cut off, or of a type that is not read', async () => {
-    assert.deepEqual((await read(obx(base64(packed(1)).slice(0, 400)))).causes, ['damaged']);
+    assert.deepEqual((await read(obx(base64(gzippedText(1)).slice(0, 400)))).causes, ['damaged']);
     const rar = Buffer.concat([latin1('Rar!\x1a\x07\x01\0'), noise(1, 300)]);
     assert.deepEqual((await read(`{"data":"${base64(rar)}"}`)).causes, ['unsupported']);
   });
@@ -112,8 +116,8 @@ describe('base64 in a message', () => {
   });
 
   it('is not an attachment for the conditions on attachments', async () => {
-    const octets = toOctets(Buffer.from(text(base64(packed(1)))));
-    assert.deepEqual(await detectFiles(octets, parsed(octets), noProcess), []);
+    const octets = toOctets(Buffer.from(text(base64(gzippedText(1)))));
+    assert.deepEqual(await detectFiles(octets, parseEntity(octets), noProcess), []);
   });
 
   it('is harmless as a key, a hash, a token or a link', async () => {
@@ -139,7 +143,7 @@ describe('base64 in a message', () => {
 });
 
 it('leaves the text of a preview as it was written', async () => {
-  const source = `{"path":"a\\tb"}\n"two\nlines"\n${obx(base64(packed(1)))}\n`;
+  const source = `{"path":"a\\tb"}\n"two\nlines"\n${obx(base64(gzippedText(1)))}\n`;
   let preview = '';
   await readDocument(Buffer.from(source), createMessageLimits(), {
     isPreview: true,

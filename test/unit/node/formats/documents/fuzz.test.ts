@@ -35,14 +35,14 @@ const fixture = (name: string): Buffer =>
   name.endsWith('.ppt')
     ? gunzipSync(fixture(`${name}.gz`))
     : readFileSync(`test/support/fixtures/documents/${name}`);
-const wide = (text: string): Buffer => Buffer.from(text, 'utf16le');
+const toUtf16 = (text: string): Buffer => Buffer.from(text, 'utf16le');
 
 const OUTLOOK_ITEM = compoundFile({
   '__properties_version1.0': Buffer.concat([
     Buffer.alloc(32),
     Buffer.from('0300fd3f00000000e404000000000000', 'hex'),
   ]),
-  '__substg1.0_0037001F': wide('the subject'),
+  '__substg1.0_0037001F': toUtf16('the subject'),
   '__substg1.0_1035001E': Buffer.from('<1@example.org>'),
   '__substg1.0_10090102': compressRtf(Buffer.from(String.raw`{\rtf1\ansi the \b body\par}`)),
   '__substg1.0_10130102': Buffer.from('<p>the b<i>od</i>y</p>'),

@@ -88,9 +88,10 @@ describe('RTF', () => {
   });
 
   it('keeps tabs, footnotes and nested tables out of the columns', () => {
-    const nested = (cells: string): string =>
+    const nestedTable = (cells: string): string =>
       String.raw`\pard\intbl\itap2 ${cells}{\*\nesttableprops\trowd\cellx5\cellx9\nestrow}{\nonesttables\par}`;
-    const inner = nested(String.raw`a\nestcell b\nestcell`) + nested(String.raw`c\nestcell d\nestcell`);
+    const inner =
+      nestedTable(String.raw`a\nestcell b\nestcell`) + nestedTable(String.raw`c\nestcell d\nestcell`);
     return assertText(
       rtf(
         row([10, 20], String.raw`x\tab y{\footnote\pard note\par}\cell BSN\cell`) +

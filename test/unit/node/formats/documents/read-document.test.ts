@@ -6,10 +6,10 @@ import { compoundFile } from '#test/support/node/formats/documents/compound-file
 import { read } from '#test/support/node/formats/documents/read.ts';
 
 const latin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
-const wide = (text: string): Buffer => Buffer.from(text, 'utf16le');
+const toUtf16 = (text: string): Buffer => Buffer.from(text, 'utf16le');
 const PNG = latin1('\x89PNG\r\n\x1a\n\0\0\0\rIHDR\0\0\0\x64\0\0\0\x28');
 
-async function textOf(content: Buffer | string): Promise<string> {
+async function readText(content: Buffer | string): Promise<string> {
   const { text, causes } = await read(content);
   assert.deepEqual(causes, []);
   return text;
@@ -19,9 +19,16 @@ describe('text', () => {
   const CSV = 'Name;Diagnose\r\nMüller;Übelkeit\r\n';
 
   it('is read in the encodings in which Windows saves it', async () => {
-    const forms = [CSV, `\ufeff${CSV}`, latin1(CSV), wide(CSV), wide(`\ufeff${CSV}`), wide(CSV).swap16()];
-    for (const form of forms) assert.equal(await textOf(form), CSV);
-    assert.equal(await textOf(Buffer.concat([latin1(CSV), Buffer.from(CSV)])), CSV + CSV);
+    const forms = [
+      CSV,
+      `\ufeff${CSV}`,
+      latin1(CSV),
+      toUtf16(CSV),
+      toUtf16(`\ufeff${CSV}`),
+      toUtf16(CSV).swap16(),
+    ];
+    for (const form of forms) assert.equal(await readText(form), CSV);
+    assert.equal(await readText(Buffer.concat([latin1(CSV), Buffer.from(CSV)])), CSV + CSV);
   });
 
   it('is not mistaken for a format whose signature it happens to begin with', () => {
@@ -44,7 +51,7 @@ describe('text', () => {
 
   it('has the syllables that Windows adds to EUC-KR', async () => {
     const html = '<meta charset="ks_c_5601-1987">\x81\x41\x8c\x63\xb9\xe6 \xa1\x41\xc6\x52';
-    assert.equal((await textOf(latin1(html))).trim(), '갂똠방 좥힣');
+    assert.equal((await readText(latin1(html))).trim(), '갂똠방 좥힣');
   });
 
   it('stops at the limit, and says so', async () => {
@@ -66,7 +73,7 @@ describe('text', () => {
     for (const [content, cause] of [
       [binary, 'unsupported'],
       [Buffer.concat([Buffer.from(CSV.repeat(200)), binary]), 'unsupported'],
-      [Buffer.concat([Buffer.from(CSV.repeat(200)), wide(CSV)]), 'unsupported'],
+      [Buffer.concat([Buffer.from(CSV.repeat(200)), toUtf16(CSV)]), 'unsupported'],
       ['Hello\n-----BEGIN PGP MESSAGE-----\n\nhQEM\n', 'encrypted'],
       [PNG, 'no-text'],
     ] as const)
@@ -78,17 +85,17 @@ describe('HTML', () => {
   it('joins words across inline tags, keeps columns and reads hidden text', async () => {
     const html = `<html><style>p { color: red }</style><p>Dia<b>gno</b><!-- note -->se &Uuml;bel&#107;eit<img alt="X-ray"></p>
       <table> <tr> <td><p>Name</p></td> <td></td>\n<td><p>BSN</p></td></tr><tr><td></td><td>a</td></tr></table>`;
-    assert.equal(await textOf(html), '\nDiagnose Übelkeit\nName\t\tBSN\n\ta\n note \nX-ray\n');
+    assert.equal(await readText(html), '\nDiagnose Übelkeit\nName\t\tBSN\n\ta\n note \nX-ray\n');
   });
 
   it('reads what only Outlook shows, but not the settings of Word', async () => {
     const html =
       '<html><!--[if gte mso 9]><xml><o:Words>12</o:Words></xml><![endif]--><!--[if mso]><b>for Outlook</b><![endif]-->';
-    assert.equal(await textOf(html), '\nfor Outlook\n');
+    assert.equal(await readText(html), '\nfor Outlook\n');
   });
 
   it('uses the charset that it declares', async () =>
-    assert.match(await textOf(latin1('<html><meta charset="iso-8859-2">\xa3ukasz')), /Łukasz/));
+    assert.match(await readText(latin1('<html><meta charset="iso-8859-2">\xa3ukasz')), /Łukasz/));
 
   it('is a scan if it holds only a picture', async () =>
     assert.deepEqual(
@@ -101,12 +108,12 @@ describe('XML', () => {
   it('labels values with their names, and reads a file in base64', async () => {
     const file = Buffer.from('discharge letter '.repeat(20)).toString('base64');
     const xml = `<?xml version="1.0"?><a xmlns="urn:x"><id extension="42"/><h:BSN>111222333</h:BSN><body>${file}</body></a>`;
-    assert.match(await textOf(xml), /^id extension: 42\nBSN: 111222333\ndischarge letter /);
+    assert.match(await readText(xml), /^id extension: 42\nBSN: 111222333\ndischarge letter /);
   });
 
   it('expands no entities of its own, and limits nesting', async () => {
     assert.doesNotMatch(
-      await textOf('<?xml version="1.0"?><!DOCTYPE a [<!ENTITY b "bomb">]><a>&b;&b;</a>'),
+      await readText('<?xml version="1.0"?><!DOCTYPE a [<!ENTITY b "bomb">]><a>&b;&b;</a>'),
       /bombbomb/,
     );
     assert.deepEqual((await read(`<?xml version="1.0"?>${'<a>'.repeat(2_000)}`)).causes, ['too-deep']);
@@ -119,22 +126,22 @@ it('hands over each message of an mbox file', async () => {
 });
 
 describe('objects and Outlook messages', () => {
-  const sized = (data: Buffer): Buffer =>
+  const lengthPrefixed = (data: Buffer): Buffer =>
     Buffer.concat([new Uint8Array(Uint32Array.of(data.length).buffer), data]);
   const packaged = Buffer.concat([
     latin1('\x02\0list.csv\0C:\\list.csv\0\0\0\x03\0'),
-    sized(latin1('C:\\Temp\\list.csv\0')),
-    sized(latin1('packaged text')),
+    lengthPrefixed(latin1('C:\\Temp\\list.csv\0')),
+    lengthPrefixed(latin1('packaged text')),
   ]);
 
   it('reads a file that was dragged into a document', async () => {
     assert.match(
-      await textOf(compoundFile({ '\x01Ole10Native': sized(packaged) })),
+      await readText(compoundFile({ '\x01Ole10Native': lengthPrefixed(packaged) })),
       /list\.csv\npackaged text/,
     );
     const header = latin1('\x01\x05\0\0\x02\0\0\0\x08\0\0\0Package\0\0\0\0\0\0\0\0\0');
-    const data = Buffer.concat([header, sized(packaged)]).toString('hex');
-    assert.match(await textOf(`{\\rtf1{\\object{\\*\\objdata ${data}}}}`), /packaged text/);
+    const data = Buffer.concat([header, lengthPrefixed(packaged)]).toString('hex');
+    assert.match(await readText(`{\\rtf1{\\object{\\*\\objdata ${data}}}}`), /packaged text/);
   });
 
   it('reads the subject, body, attachments and attached messages', async () => {
@@ -142,7 +149,7 @@ describe('objects and Outlook messages', () => {
     const { type, text, causes } = await read(
       compoundFile(
         item({
-          '__substg1.0_0037001F': wide('the subject'),
+          '__substg1.0_0037001F': toUtf16('the subject'),
           '__substg1.0_10130102': latin1('<p>the b<i>od</i>y</p>'),
           '__attach_version1.0_#00000000': item({ '__substg1.0_37010102': latin1('attached text') }),
           '__attach_version1.0_#00000001': item({
@@ -150,7 +157,7 @@ describe('objects and Outlook messages', () => {
           }),
           '__attach_version1.0_#00000002': item({
             '__substg1.0_37010102': PNG,
-            '__substg1.0_3712001F': wide('logo'),
+            '__substg1.0_3712001F': toUtf16('logo'),
           }),
         }),
       ),
@@ -186,11 +193,11 @@ it('recognises the archive formats of Unix', () => {
 
 it('reads a gzip file that is padded with zeros, and reports a member after them', async () => {
   const padded = Buffer.concat([gzipSync('first '), gzipSync('second'), Buffer.alloc(9)]);
-  assert.equal(await textOf(padded), 'first second\n');
+  assert.equal(await readText(padded), 'first second\n');
   assert.deepEqual((await read(Buffer.concat([padded, gzipSync('third')]))).causes, ['damaged']);
 });
 
 it('reads a gzip file that is followed by line breaks', async () => {
   for (const end of ['\r\n', '\n', '\r\n\r\n'])
-    assert.match(await textOf(Buffer.concat([gzipSync('A report'), latin1(end)])), /A report/);
+    assert.match(await readText(Buffer.concat([gzipSync('A report'), latin1(end)])), /A report/);
 });

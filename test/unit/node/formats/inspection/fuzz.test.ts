@@ -9,7 +9,7 @@ import { detectWholeEncryption } from '#domain/mail/structure/whole-encryption.t
 import { createMessageLimits } from '#node/formats/inspection/limits.ts';
 import { readMessageParts } from '#node/formats/inspection/message-parts.ts';
 import { summariseInvitation } from '#node/formats/pdf/invitation.ts';
-import { fixture, fixtureNames, mail, parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import { fixture, fixtureNames, mail, parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 import { appointment, writeTnef } from '#test/support/domain/formats/tnef/tnef-file.ts';
 import { outlookMail } from '#test/support/domain/formats/tnef/unpacked.ts';
 import { BINARY_MUTATORS, fuzz, fuzzSeed, TEXT_MUTATORS, toTokens } from '#test/support/fault/mutation.ts';
@@ -127,7 +127,7 @@ describe(`content inspection, seed ${SEED}`, () => {
     const toMessage = (calendar: Buffer): Buffer =>
       Buffer.from(encodedPart('Content-Type: text/calendar', calendar));
     const isRequest = (calendar: Buffer): boolean =>
-      isMeetingRequest(toOctets(toMessage(calendar)), parsed(toMessage(calendar)));
+      isMeetingRequest(toOctets(toMessage(calendar)), parseEntity(toMessage(calendar)));
     const corpus = [INVITATION, INVITATION.replace('UID:1', `UID:1\n${EMBEDDED_FILE}`)].map(mail);
     assert.deepEqual(corpus.map(isRequest), [true, false]);
     return fuzz({

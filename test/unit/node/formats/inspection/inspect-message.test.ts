@@ -7,7 +7,7 @@ import type { ScopedQuery } from '#domain/policy/content/inspection.ts';
 import { detectFiles } from '#node/formats/inspection/detect-files.ts';
 import { inspectMessage } from '#node/formats/inspection/inspect-message.ts';
 import type { DocumentPort } from '#node/formats/inspection/port.ts';
-import { parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import { parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 import { simpleTnef, writeTnef } from '#test/support/domain/formats/tnef/tnef-file.ts';
 import {
   encodedPart,
@@ -28,7 +28,7 @@ const noProcess: DocumentPort = async ({ task, limits }) => {
 const ONE = 'PAT-0000001';
 const TWO = 'PAT-0000002';
 const html = (body: string): string => part('Content-Type: text/html', body);
-const attached = (message: string): string => part('Content-Type: message/rfc822', message);
+const asAttachment = (message: string): string => part('Content-Type: message/rfc822', message);
 const smime = (cms: Buffer): string =>
   encodedPart('Content-Type: application/pkcs7-mime; name=smime.p7m', cms);
 const hex = (digits: string): Buffer => Buffer.from(digits, 'hex');
@@ -41,9 +41,9 @@ function cms(type: string, algorithm: Buffer, content: Buffer | null, ...rest: B
   const encapsulated = ber(0x30, hex('06092a864886f70d010701'), ...(octets ? [octets] : []));
   return ber(0x30, hex(type), ber(0xa0, ber(0x30, hex('020101'), algorithm, encapsulated, ...rest)));
 }
-const signed = (content: Buffer | string | null): Buffer =>
+const buildSigned = (content: Buffer | string | null): Buffer =>
   cms('06092a864886f70d010702', hex('3100'), content === null ? null : Buffer.from(content), hex('3100'));
-const compressed = (content: Buffer | string): Buffer =>
+const buildCompressed = (content: Buffer | string): Buffer =>
   cms('060b2a864886f70d0109100109', hex('300d060b2a864886f70d0109100308'), deflateSync(content));
 const ENVELOPED = ber(0x30, hex('06092a864886f70d010703'), Buffer.alloc(64));
 const ARMOUR = '-----BEGIN PGP MESSAGE-----\r\n\r\nhQEMAwAAAAAAAAAA\r\n-----END PGP MESSAGE-----\r\n';
@@ -58,7 +58,7 @@ function png(width: number, height: number): Buffer {
 }
 const jpeg = (size: string): Buffer =>
   Buffer.concat([hex(`ffd8ffe000040000ffc0001108${size}`), Buffer.alloc(30_000)]);
-const shown = (picture: Buffer): string =>
+const withInlinePicture = (picture: Buffer): string =>
   multipart(
     'related',
     html('<img src="cid:a">'),
@@ -173,7 +173,7 @@ const CASES: Record<string, readonly [message: string, ...expected: string[]]> =
   ],
   'an epilogue': [`${withFiles()}${ONE}\r\n`, 'body 1'],
   'a part after the closing delimiter': [`${withFiles()}${file('a.txt', ONE)}`, 'body damaged'],
-  'an attached message': [withFiles(attached(`Subject: ${ONE}\r\n${text(TWO)}`)), 'attachments 2'],
+  'an attached message': [withFiles(asAttachment(`Subject: ${ONE}\r\n${text(TWO)}`)), 'attachments 2'],
   'an encoded attached message': [withFiles(file('a.dat', withFiles(file('a.txt', ONE)))), 'attachments 1'],
   'a calendar with a folded line and a file': [
     calendar('DESCRIPTION:See\\nPAT-00', ' 00001', `ATTACH;ENCODING=BASE64;VALUE=BINARY:${btoa(TWO)}`),
@@ -208,14 +208,14 @@ const CASES: Record<string, readonly [message: string, ...expected: string[]]> =
   ],
   'a truncated winmail.dat': [withFiles(winmail(simpleTnef(ONE, []).subarray(0, -9))), 'body damaged'],
   'opaque-signed S/MIME': [
-    smime(signed(multipart('mixed', text(ONE), file('a.txt', TWO)))),
+    smime(buildSigned(multipart('mixed', text(ONE), file('a.txt', TWO)))),
     'body 1',
     'attachments 1',
   ],
-  'compressed and signed S/MIME': [smime(compressed(smime(signed(text(ONE))))), 'body 1'],
-  'a signed file': [withFiles(file('a.txt.p7m', signed(ONE))), 'attachments 1'],
+  'compressed and signed S/MIME': [smime(buildCompressed(smime(buildSigned(text(ONE))))), 'body 1'],
+  'a signed file': [withFiles(file('a.txt.p7m', buildSigned(ONE))), 'attachments 1'],
   'a detached signature': [
-    multipart('signed', text(ONE), file('smime.p7s', signed(null), 'application/pkcs7-signature')),
+    multipart('signed', text(ONE), file('smime.p7s', buildSigned(null), 'application/pkcs7-signature')),
     'body 1',
   ],
   'a text in the place of a signature': [
@@ -242,8 +242,8 @@ const CASES: Record<string, readonly [message: string, ...expected: string[]]> =
     withFiles(file('data.bin', Buffer.alloc(2000, 1))),
     'attachments unsupported',
   ],
-  'a logo': [shown(png(600, 200))],
-  'a JPEG logo with much metadata': [shown(jpeg('00c80258'))],
+  'a logo': [withInlinePicture(png(600, 200))],
+  'a JPEG logo with much metadata': [withInlinePicture(jpeg('00c80258'))],
   'a logo that Outlook has attached': [withFiles(file('image002.png', png(600, 200), 'image/png'))],
   'a logo that is marked as an attachment': [
     multipart(
@@ -252,17 +252,17 @@ const CASES: Record<string, readonly [message: string, ...expected: string[]]> =
       `Content-ID: <a>\r\n${file('a.png', png(99, 99), 'image/png')}`,
     ),
   ],
-  'a square logo': [shown(png(512, 512))],
-  'a banner for high-resolution screens': [shown(png(1200, 400))],
-  'a JPEG banner': [shown(jpeg('012c04b0'))],
-  'a narrow receipt': [shown(jpeg('04b0012c')), 'body no-text'],
+  'a square logo': [withInlinePicture(png(512, 512))],
+  'a banner for high-resolution screens': [withInlinePicture(png(1200, 400))],
+  'a JPEG banner': [withInlinePicture(jpeg('012c04b0'))],
+  'a narrow receipt': [withInlinePicture(jpeg('04b0012c')), 'body no-text'],
   'logos under the other names that Outlook gives them': [
     withFiles(
       ...['Outlook-k3bq1xzt.png', '~WRD0001.jpg', 'image482913.png'].map((name) => file(name, png(99, 99))),
     ),
   ],
-  'a pasted screenshot': [shown(png(1280, 720)), 'body no-text'],
-  'a photo in the text': [shown(jpeg('0bb80fa0')), 'body no-text'],
+  'a pasted screenshot': [withInlinePicture(png(1280, 720)), 'body no-text'],
+  'a photo in the text': [withInlinePicture(jpeg('0bb80fa0')), 'body no-text'],
   'an attached picture, however small': [
     withFiles(file('scan.png', png(300, 200), 'image/png')),
     'attachments no-text',
@@ -271,7 +271,7 @@ const CASES: Record<string, readonly [message: string, ...expected: string[]]> =
     withFiles(
       file(
         'a.p7m',
-        Array.from({ length: 10 }).reduce<Buffer>((inner) => signed(inner), Buffer.from(ONE)),
+        Array.from({ length: 10 }).reduce<Buffer>((inner) => buildSigned(inner), Buffer.from(ONE)),
       ),
     ),
     'attachments too-deep',
@@ -299,13 +299,13 @@ describe('inspecting a message', () => {
 
   it('reports ciphertext and pasted pictures to a query for attachments too', async () => {
     assert.deepEqual(await findings(smime(ENVELOPED), noProcess, ['attachments']), ['attachments encrypted']);
-    assert.deepEqual(await findings(shown(png(1280, 720)), noProcess, ['attachments']), [
+    assert.deepEqual(await findings(withInlinePicture(png(1280, 720)), noProcess, ['attachments']), [
       'attachments no-text',
     ]);
   });
 
   it('stops a compression bomb', async () => {
-    assert.deepEqual(await findings(smime(compressed(Buffer.alloc(51 << 20))), noProcess), [
+    assert.deepEqual(await findings(smime(buildCompressed(Buffer.alloc(51 << 20))), noProcess), [
       'body too-large',
     ]);
   });
@@ -325,7 +325,7 @@ describe('inspecting a message', () => {
 describe('detecting the types of attachments', () => {
   async function typesIn(message: string): Promise<string[]> {
     const octets = toOctets(Buffer.from(message));
-    const files = await detectFiles(octets, parsed(octets), noProcess);
+    const files = await detectFiles(octets, parseEntity(octets), noProcess);
     return files.map(({ name, detectedType }) => `${name}: ${detectedType}`);
   }
 
@@ -333,8 +333,8 @@ describe('detecting the types of attachments', () => {
     const packed = winmail(simpleTnef('', [{ title: 'b.txt', content: png(1, 1) }]));
     const message = multipart(
       'mixed',
-      shown(png(1280, 720)),
-      attached(withFiles(file('a.jpg', '%PDF-1.7', 'image/jpeg'))),
+      withInlinePicture(png(1280, 720)),
+      asAttachment(withFiles(file('a.jpg', '%PDF-1.7', 'image/jpeg'))),
       packed,
     );
     assert.deepEqual(await typesIn(message), [
@@ -353,23 +353,23 @@ describe('several queries', () => {
   it('share a search, and each gets the counts that it would get alone', async () => {
     const body = `Diagnosis for ${ONE}, case K-12. BSN 111222333, DE89 3704 0044 0532 0130 00.`;
     const octets = toOctets(Buffer.from(`Subject: Diagnosis\r\n${text(body)}`));
-    const words = (name: string | null, ...entries: string[]) => [{ name, entries }];
+    const wordList = (name: string | null, ...entries: string[]) => [{ name, entries }];
     const queries: ScopedQuery[] = [
       {
-        query: { words: words(null, 'diagnosis', 'case'), patterns: ['/PAT-\\d+/'], detectors: ['iban'] },
+        query: { words: wordList(null, 'diagnosis', 'case'), patterns: ['/PAT-\\d+/'], detectors: ['iban'] },
         in: ['subject', 'body'],
       },
-      { query: { words: words(null, 'diagnosis'), patterns: [], detectors: [] }, in: ['body'] },
+      { query: { words: wordList(null, 'diagnosis'), patterns: [], detectors: [] }, in: ['body'] },
       {
         query: {
-          words: words('terms', 'diagnosis'),
+          words: wordList('terms', 'diagnosis'),
           patterns: ['/x{9}/', '/K-\\d+/'],
           detectors: ['nl-bsn'],
         },
         in: ['body', 'subject'],
       },
     ];
-    const results = await inspectMessage(octets, parsed(octets), queries, { documents: noProcess });
+    const results = await inspectMessage(octets, parseEntity(octets), queries, { documents: noProcess });
     assert.deepEqual(
       results.map(({ counts }) => [counts.subject, counts.body]),
       [

@@ -6,7 +6,10 @@ import { createMessageLimits } from '#node/formats/inspection/limits.ts';
 import { withPictureReading } from '#node/formats/inspection/picture-readings.ts';
 import type { DocumentRequest } from '#node/formats/inspection/port.ts';
 import { file, findings, multipart, withFiles } from '#test/support/node/formats/inspection/messages.ts';
-import { attached, pasted } from '#test/support/node/formats/inspection/picture-messages.ts';
+import {
+  withAttachedPictures,
+  withInlinePicture,
+} from '#test/support/node/formats/inspection/picture-messages.ts';
 import { blankPicture, toPng } from '#test/support/node/formats/inspection/pictures.ts';
 
 const SCAN = toPng(blankPicture(827, 1169));
@@ -81,14 +84,17 @@ describe('reading pictures', () => {
 
   it('reports the pictures past the time limit, whether or not the others are cached', async () => {
     const { read, examined } = createReader(15_000);
-    assert.deepEqual(await findings(attached(logo(1), logo(2), logo(1)), read), []);
-    assert.deepEqual(await findings(attached(logo(1), logo(2), logo(3)), read), ['attachments no-text']);
+    assert.deepEqual(await findings(withAttachedPictures(logo(1), logo(2), logo(1)), read), []);
+    assert.deepEqual(await findings(withAttachedPictures(logo(1), logo(2), logo(3)), read), [
+      'attachments no-text',
+    ]);
     assert.equal(examined.length, 3);
   });
 
   it('judges pictures without OCR for a while longer', async () => {
     const { read } = createReader(15_000);
-    const message = (...sizes: number[]): string => multipart('mixed', ...sizes.map((n) => pasted(logo(n))));
+    const message = (...sizes: number[]): string =>
+      multipart('mixed', ...sizes.map((n) => withInlinePicture(logo(n))));
     assert.deepEqual(await findings(message(1, 2, 3), read), []);
     assert.deepEqual(await findings(message(1, 2, 3, 4), read), ['body no-text']);
   });

@@ -60,16 +60,16 @@ describe('a PDF from Chromium', () => {
   });
 
   it('is rejected if it is encrypted, or has too many pages, cycles or inconsistent streams', () => {
-    const refused = (objects: readonly string[], trailer = ''): void =>
+    const assertRefused = (objects: readonly string[], trailer = ''): void =>
       assert.equal(readPages(pdf(objects, trailer), 10), null);
-    refused(OBJECTS, '/Encrypt 9 0 R');
-    refused(OBJECTS, '/Prev 1');
+    assertRefused(OBJECTS, '/Encrypt 9 0 R');
+    assertRefused(OBJECTS, '/Prev 1');
     assert.equal(readPages(pdf(OBJECTS), 0), null);
-    refused(OBJECTS.with(1, '<</Type /Pages /Kids [2 0 R] /MediaBox [0 0 1 1]>>'));
-    refused(OBJECTS.with(3, '<</Length 99999>> stream\nx\nendstream'));
-    refused(OBJECTS.with(3, '<</Length 3 /Filter /FlateDecode>> stream\nxxx\nendstream'));
-    refused(OBJECTS.with(3, '4 0 R'));
-    refused(OBJECTS.with(4, '['.repeat(200)));
+    assertRefused(OBJECTS.with(1, '<</Type /Pages /Kids [2 0 R] /MediaBox [0 0 1 1]>>'));
+    assertRefused(OBJECTS.with(3, '<</Length 99999>> stream\nx\nendstream'));
+    assertRefused(OBJECTS.with(3, '<</Length 3 /Filter /FlateDecode>> stream\nxxx\nendstream'));
+    assertRefused(OBJECTS.with(3, '4 0 R'));
+    assertRefused(OBJECTS.with(4, '['.repeat(200)));
     assert.equal(readPages(Buffer.from('%PDF-1.4'), 10), null);
     assert.equal(readPages(Buffer.alloc(0), 10), null);
   });
@@ -82,7 +82,7 @@ describe('a PDF from Chromium', () => {
         fc.nat(whole.length),
         (changes, length) => {
           const odd = Buffer.from(whole);
-          for (const [at, octet] of changes) odd[at] = octet;
+          for (const [at, byte] of changes) odd[at] = byte;
           readPages(odd, 10);
           readPages(odd.subarray(0, length), 10);
         },

@@ -14,23 +14,23 @@ describe('the preview of a template', () => {
     const logo = { type: 'image/png', base64: pdfFixture('logo.png').toString('base64') } as const;
     const template = templateSchema.parse({ accent: '#123456', page: 'a4', logo });
     for (const sheet of ['cover', 'last'] as const) {
-      const made = renderTemplatePreview({ ...base, template, sheet }, NOW);
-      assert.ok(made.kind === 'picture');
-      assert.match(made.svg, /^<svg [^>]*viewBox="0 0 595\.28 841\.89">/);
-      assert.match(made.svg, /fill="#123456"/);
-      assert.match(made.svg, /<use href="#g0"/);
-      if (sheet === 'cover') assert.match(made.svg, /<image [^>]*href="data:image\/png;base64,/);
+      const preview = renderTemplatePreview({ ...base, template, sheet }, NOW);
+      assert.ok(preview.kind === 'picture');
+      assert.match(preview.svg, /^<svg [^>]*viewBox="0 0 595\.28 841\.89">/);
+      assert.match(preview.svg, /fill="#123456"/);
+      assert.match(preview.svg, /<use href="#g0"/);
+      if (sheet === 'cover') assert.match(preview.svg, /<image [^>]*href="data:image\/png;base64,/);
     }
   });
 
   it('reflects the typed text, and never treats it as markup', () => {
-    const typed = (coverTitle: string): string => {
+    const previewWithTitle = (coverTitle: string): string => {
       const template = templateSchema.parse({ texts: { en: { coverTitle } } });
-      const made = renderTemplatePreview({ ...base, template, sheet: 'cover' }, NOW);
-      return made.kind === 'picture' ? made.svg : assert.fail();
+      const preview = renderTemplatePreview({ ...base, template, sheet: 'cover' }, NOW);
+      return preview.kind === 'picture' ? preview.svg : assert.fail();
     };
-    assert.notEqual(typed('one'), typed('two'));
-    const odd = typed('<script>alert(1)</script><image href="http://x.example/"/>');
+    assert.notEqual(previewWithTitle('one'), previewWithTitle('two'));
+    const odd = previewWithTitle('<script>alert(1)</script><image href="http://x.example/"/>');
     assert.deepEqual([...new Set(odd.match(/<[a-z]+/g))].sort(), [
       '<defs',
       '<g',
@@ -44,12 +44,12 @@ describe('the preview of a template', () => {
   it('shows the accompanying emails in each language, without any real password', () => {
     for (const language of LANGUAGES) {
       for (const sheet of ['mail', 'notice', 'invitation'] as const) {
-        const made = renderTemplatePreview({ ...base, language, sheet }, NOW);
+        const preview = renderTemplatePreview({ ...base, language, sheet }, NOW);
         assert.ok(
-          made.kind === 'text' && made.text.length > 100 && made.subject.length > 5,
+          preview.kind === 'text' && preview.text.length > 100 && preview.subject.length > 5,
           `${language} ${sheet}`,
         );
-        if (sheet === 'notice') assert.match(made.text, /xxxx-xxxx-xxxx-xxxx/);
+        if (sheet === 'notice') assert.match(preview.text, /xxxx-xxxx-xxxx-xxxx/);
       }
     }
     const template = templateSchema.parse({ texts: { en: { mailText: 'From the house by the lake.' } } });

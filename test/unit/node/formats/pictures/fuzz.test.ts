@@ -21,7 +21,7 @@ const TOKENS = toTokens('IDAT', 'PLTE', 'tRNS', '\xff\xc0', '\xff\xda', '\xff\xd
 const OPTIONS = { share: 1 / 4, seed: SEED, tokens: TOKENS, mutators: BINARY_MUTATORS };
 
 const fixture = (name: string): Buffer => readFileSync(`test/support/fixtures/pdf/${name}`);
-const words = (...values: number[]): Buffer => Buffer.from(Uint16Array.from(values).buffer);
+const uint16s = (...values: number[]): Buffer => Buffer.from(Uint16Array.from(values).buffer);
 const longs = (...values: number[]): Buffer => Buffer.from(Uint32Array.from(values).buffer);
 
 const WRITING = drawWriting(72, 32, 1, 7);
@@ -36,13 +36,13 @@ const PICTURES = [
 
 /** Formats that are not decoded, of which only the size or the text is read. */
 const UNDECODED = [
-  Buffer.concat([Buffer.from('II*\0'), longs(8), words(2, 256, 3, 1, 0, 72, 0, 257, 4, 1, 0, 32, 0)]),
+  Buffer.concat([Buffer.from('II*\0'), longs(8), uint16s(2, 256, 3, 1, 0, 72, 0, 257, 4, 1, 0, 32, 0)]),
   Buffer.concat([Buffer.from('RIFF\0\0\0\0WEBPVP8X'), longs(10, 0), Buffer.of(71, 0, 0, 31, 0, 0)]),
   // WMF and EMF, each with a text and a bitmap.
   Buffer.concat([
-    words(1, 9, 0x0300, 0, 0, 0, 0, 0, 0, 8, 0, 0x0521, 4),
+    uint16s(1, 9, 0x0300, 0, 0, 0, 0, 0, 0, 8, 0, 0x0521, 4),
     Buffer.from('text'),
-    words(10, 7, 9, 0, 0x0a32, 10, 9, 4, 0),
+    uint16s(10, 7, 9, 0, 0x0a32, 10, 9, 4, 0),
     Buffer.from('more'),
     SMALL_BITMAP.subarray(0, 80),
   ]),

@@ -169,16 +169,16 @@ it('does not report a message as quarantined just because its sender needed no d
     rules: [{ name: 'Board', when, passes: [{ actions: [{ do: 'nothing' }] }] }, ...byGroup.rules],
   });
   assert.ok('ruleSet' in draft, JSON.stringify(draft));
-  const asked = { addresses: [alice], directory: 'Office', otherwise: 'hold' as const, waitMs: 0 };
-  const found = (because: 'not-asked' | 'silent') =>
-    trialResult('inside', draft.ruleSet, { attributes: {}, groups: [], unknown: { ...asked, because } });
-  const { changed, unknown } = found('not-asked');
+  const lookup = { addresses: [alice], directory: 'Office', otherwise: 'hold' as const, waitMs: 0 };
+  const resultWithUnknownUser = (because: 'not-asked' | 'silent') =>
+    trialResult('inside', draft.ruleSet, { attributes: {}, groups: [], unknown: { ...lookup, because } });
+  const { changed, unknown } = resultWithUnknownUser('not-asked');
   assert.equal(changed.length, 0);
   assert.deepEqual(
     unknown.map(({ asked }) => asked),
     ['*people'],
   );
-  assert.equal(found('silent').changes[0]?.effect, 'held');
+  assert.equal(resultWithUnknownUser('silent').changes[0]?.effect, 'held');
 });
 
 it('does not guess whether a new forwarding target has a key', () => {

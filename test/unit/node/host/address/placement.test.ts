@@ -46,12 +46,13 @@ test('an address of another subnet needs a named interface that has an address o
 });
 
 test('only host addresses with a prefix are accepted', () => {
-  const accepts = (address: string): boolean => serviceSettings.safeParse({ addresses: [address] }).success;
+  const isValidAddress = (address: string): boolean =>
+    serviceSettings.safeParse({ addresses: [address] }).success;
   for (const address of ['192.0.2.10/24', '192.0.2.0/32', '10.0.1.255/16', 'fd00::1/64'])
-    assert.ok(accepts(address), address);
+    assert.ok(isValidAddress(address), address);
   const rejected = `192.0.2.10 192.0.2.10/0 192.0.2.10/33 192.0.2.0/24 192.0.2.255/24 127.0.0.2/8 224.0.0.18/24
     ::1/128 ::/64 fe80::1/64 ff02::12/64 ::ffff:192.0.2.1/128 fd00::1%eth0/64 example.org/24`;
-  for (const address of rejected.split(/\s+/)) assert.ok(!accepts(address), address);
+  for (const address of rejected.split(/\s+/)) assert.ok(!isValidAddress(address), address);
 });
 
 test('a better standing always wins, and the holder wins among equals', () => {

@@ -49,7 +49,7 @@ class FakeGateway {
   }
 }
 
-const surveyOf = (all: readonly FakeGateway[]): ClusterSurvey => ({
+const buildSurvey = (all: readonly FakeGateway[]): ClusterSurvey => ({
   members: all.map(({ name, role, isUp, facts }) => ({
     node: name,
     name,
@@ -61,7 +61,7 @@ const surveyOf = (all: readonly FakeGateway[]): ClusterSurvey => ({
   hasDrainedMember: all.some(({ facts }) => facts.isDrained),
 });
 
-function upgrading(t: TestContext, ...all: FakeGateway[]) {
+function startUpgrade(t: TestContext, ...all: FakeGateway[]) {
   t.mock.timers.enable({ apis: ['Date'] });
   let upgrade: Upgrade | null = null;
   const acts: string[] = [];
@@ -91,7 +91,7 @@ function upgrading(t: TestContext, ...all: FakeGateway[]) {
         };
       },
     },
-    surveyCluster: async () => surveyOf(all),
+    surveyCluster: async () => buildSurvey(all),
     async drain(method) {
       acts.push(`${gateway.name} ${method}`);
       return DONE;
@@ -101,7 +101,7 @@ function upgrading(t: TestContext, ...all: FakeGateway[]) {
       gateway.facts.acceptsMail || gateway.facts.isDrained ? '' : 'it accepts no mail',
     isResponding: async (node) => all.some(({ name, isUp }) => name === node && isUp),
   });
-  const gateways = getUpgradeOrder(surveyOf(all), '2.0').map(({ node, name }) => ({ node, name }));
+  const gateways = getUpgradeOrder(buildSurvey(all), '2.0').map(({ node, name }) => ({ node, name }));
   void record({
     type: 'BeginUpgrade',
     version: '2.0',
@@ -120,8 +120,8 @@ function upgrading(t: TestContext, ...all: FakeGateway[]) {
         at: Date.now(),
       }),
     /** The state after each gateway has polled this many times. */
-    async after(looks = 100): Promise<string> {
-      for (let look = 0; look < looks; look++) {
+    async after(polls = 100): Promise<string> {
+      for (let poll = 0; poll < polls; poll++) {
         t.mock.timers.tick(POLL_MS);
         for (const gateway of all)
           if (gateway.isUp && gateway.role !== 'witness')
@@ -144,7 +144,7 @@ describe('the turns of an upgrade', () => {
       new FakeGateway('s', 'standby'),
       new FakeGateway('f', 'gateway'),
     ];
-    const { acts, after } = upgrading(t, new FakeGateway('v'), has, ...others);
+    const { acts, after } = startUpgrade(t, new FakeGateway('v'), has, ...others);
     assert.equal(await after(), 'complete');
     assert.deepEqual(
       acts,
@@ -154,7 +154,7 @@ describe('the turns of an upgrade', () => {
 
   it('install nothing while a member is down, even one that went down during the drain', async (t) => {
     const witness = new FakeGateway('w', 'witness');
-    const { acts, after, goOn } = upgrading(t, ...two(), witness);
+    const { acts, after, goOn } = startUpgrade(t, ...two(), witness);
     assert.equal(await after(1), 'running a drain');
     witness.isUp = false;
     assert.equal(await after(), 'stopped a drain the witness w is not responding, after 1 min');
@@ -167,7 +167,7 @@ describe('the turns of an upgrade', () => {
   it("stop with apt's error message, and retry on request", async (t) => {
     const [a, b] = two();
     a.installs = () => ({ status: 'failed', problem: 'no room' });
-    const { acts, after, goOn } = upgrading(t, a, b);
+    const { acts, after, goOn } = startUpgrade(t, a, b);
     assert.equal(await after(), 'stopped a install apt has failed: no room');
     assert.deepEqual(acts, ['a hand-over', 'a installs']);
     a.installs = () => a.restarts('2.0');
@@ -182,17 +182,17 @@ describe('the turns of an upgrade', () => {
       return {};
     };
     assert.equal(
-      await upgrading(t, a, b).after(),
+      await startUpgrade(t, a, b).after(),
       'stopped a install it is not responding to b, after 1 min',
     );
   });
 
   it('stop if a process of the new version keeps crashing', async (t) => {
     const [a, b] = two();
-    const { after } = upgrading(t, a, b);
+    const { after } = startUpgrade(t, a, b);
     assert.equal(await after(4), 'running a check');
-    for (let look = 0; look < 40; look++) {
-      a.facts.unwell = look % 2 === 0 ? 'process send: does not answer' : '';
+    for (let poll = 0; poll < 40; poll++) {
+      a.facts.unwell = poll % 2 === 0 ? 'process send: does not answer' : '';
       await after(1);
     }
     assert.match(await after(0), /^stopped a check process send/);
@@ -201,13 +201,13 @@ describe('the turns of an upgrade', () => {
   it('stop if the new version accepts no mail', async (t) => {
     const [a, b] = two();
     a.facts.acceptsMail = false;
-    assert.match(await upgrading(t, a, b).after(), /^stopped a accept it accepts no mail/);
+    assert.match(await startUpgrade(t, a, b).after(), /^stopped a accept it accepts no mail/);
   });
 
   it('wait indefinitely for a manual installation, and accept no other version', async (t) => {
     const [a, b] = two();
     a.facts.offers = null;
-    const { after, goOn } = upgrading(t, a, b);
+    const { after, goOn } = startUpgrade(t, a, b);
     assert.equal(await after(), 'running a install');
     a.restarts('1.5');
     assert.equal(await after(), 'stopped a install it runs version 1.5, not 2.0');
@@ -220,7 +220,7 @@ describe('the turns of an upgrade', () => {
   it('request a manual installation only while the other members are up', async (t) => {
     const [a, b] = two();
     a.facts.offers = null;
-    const { after } = upgrading(t, a, b, new FakeGateway('c'));
+    const { after } = startUpgrade(t, a, b, new FakeGateway('c'));
     assert.equal(await after(), 'running a install');
     assert.equal(a.chore.waitsFor, '');
     b.isUp = false;
@@ -237,7 +237,7 @@ describe('the turns of an upgrade', () => {
       Object.assign(b.facts, { isDrained: true, acceptsMail: false });
       return b.restarts('2.0');
     };
-    const { acts, after } = upgrading(t, a, b, c);
+    const { acts, after } = startUpgrade(t, a, b, c);
     assert.equal(await after(), 'complete');
     assert.deepEqual(
       acts.filter((act) => !act.endsWith('installs')),
@@ -246,7 +246,7 @@ describe('the turns of an upgrade', () => {
   });
 
   it('do not allow a manual downgrade', () => {
-    const [member] = surveyOf([new FakeGateway('a')]).members;
+    const [member] = buildSurvey([new FakeGateway('a')]).members;
     const facts = { ...WELL, version: '1.10.0+5.gabc', offers: null };
     assert.match(describeObstacle(checkVersionAvailable({ ...member!, facts }, '1.9.0')), /which is newer/);
     assert.equal(checkVersionAvailable({ ...member!, facts }, '1.10.0+6.gdef'), '');
@@ -284,6 +284,6 @@ describe('the turns of an upgrade', () => {
     const [a, b] = two();
     Object.assign(a.facts, { version: '2.0', offers: ['3.0', '4.0'] });
     b.facts.offers = ['1.5', '2.0', '3.0'];
-    assert.deepEqual(listCommonVersions(surveyOf([a, b])), ['2.0', '3.0']);
+    assert.deepEqual(listCommonVersions(buildSurvey([a, b])), ['2.0', '3.0']);
   });
 });

@@ -13,14 +13,14 @@ import { certificateDecider, certificateStream } from '#domain/pki/certificates/
 import { importDemoPartner } from '#node/mail/bootstrap/demo-partner.ts';
 import { loadDemoPartner } from '#node/mail/demo/demo-partner.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
-import { all, openLog } from '#test/support/consensus/scratch-log.ts';
+import { collect, openLog } from '#test/support/consensus/scratch-log.ts';
 
 describe('the demo partner at the first start', () => {
   const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-first-')));
   const now = Date.now();
   let log: Awaited<ReturnType<typeof openLog>>;
   const ledger = () => ({
-    readStream: (stream: string) => all(log.readStream(stream)),
+    readStream: (stream: string) => collect(log.readStream(stream)),
     append: (...[batch, expect]: Parameters<Parameters<typeof importDemoPartner>[0]['append']>) =>
       log.append(batch, { expect }),
   });
@@ -40,7 +40,7 @@ describe('the demo partner at the first start', () => {
   it('is trusted as if by an operator, with the first start as the reason', async () => {
     const { smime } = await loadDemoPartner(layout, now);
     assert.equal(await importDemoPartner(ledger(), layout, now), true);
-    const stored = await all(log.readStream(certificateStream(smime.certificate.sha256)));
+    const stored = await collect(log.readStream(certificateStream(smime.certificate.sha256)));
     const certificate = foldStream(certificateDecider, stored);
     assert.equal(certificate.status === 'known' && certificate.trust, 'trusted');
     assert.equal(stored[0]?.actor, 'system');

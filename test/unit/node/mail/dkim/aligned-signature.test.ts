@@ -8,11 +8,11 @@ import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { DKIM_RECORD, withDkim } from '#test/support/gateway/dkim-sender.ts';
 
 const DOMAIN = 'lab.partner.example';
-const mailOf = (preamble = ''): string =>
+const buildMessage = (preamble = ''): string =>
   `From: bob@${DOMAIN}\r\nTo: a@example.org\r\nSubject: s\r\nContent-Type: multipart/mixed; boundary=x\r\n\r\n` +
   `${preamble}--x\r\n\r\nhello\r\n--x--\r\n`;
 
-async function resultOf(mail: string, record: string | null = DKIM_RECORD): Promise<string> {
+async function checkSignature(mail: string, record: string | null = DKIM_RECORD): Promise<string> {
   const octets = toOctets(Buffer.from(mail));
   const parsed = parseMime(octets);
   assert.ok(parsed.kind === 'continue');
@@ -25,30 +25,36 @@ async function resultOf(mail: string, record: string | null = DKIM_RECORD): Prom
 
 it('accepts the From domain or a parent, and no other', async () => {
   for (const domain of [DOMAIN, 'partner.example'])
-    assert.equal(await resultOf(await withDkim(mailOf(), domain)), domain);
+    assert.equal(await checkSignature(await withDkim(buildMessage(), domain)), domain);
   for (const domain of [`news.${DOMAIN}`, 'ner.example', 'other.example'])
-    assert.equal(await resultOf(await withDkim(mailOf(), domain)), 'dkim-not-aligned');
+    assert.equal(await checkSignature(await withDkim(buildMessage(), domain)), 'dkim-not-aligned');
 });
 
 it('does not believe the results of other servers', async () => {
   assert.equal(
-    await resultOf(`Authentication-Results: mx; dkim=pass header.d=${DOMAIN}\r\n${mailOf()}`),
+    await checkSignature(`Authentication-Results: mx; dkim=pass header.d=${DOMAIN}\r\n${buildMessage()}`),
     'dkim-missing',
   );
 });
 
 it('tells a modified message or a testing key from a DNS failure', async () => {
-  const signed = await withDkim(mailOf(), DOMAIN);
-  assert.equal(await resultOf(signed.replace('hello', 'other')), 'dkim-failed');
-  assert.equal(await resultOf(signed, `${DKIM_RECORD}; t=y`), 'dkim-failed');
-  assert.equal(await resultOf(signed, null), 'dkim-unavailable');
+  const signed = await withDkim(buildMessage(), DOMAIN);
+  assert.equal(await checkSignature(signed.replace('hello', 'other')), 'dkim-failed');
+  assert.equal(await checkSignature(signed, `${DKIM_RECORD}; t=y`), 'dkim-failed');
+  assert.equal(await checkSignature(signed, null), 'dkim-unavailable');
 });
 
 it('rejects a length limit, and parts that could be quoted text', async () => {
-  assert.equal(await resultOf(await withDkim(mailOf(), DOMAIN, { maxBodyLength: 5 })), 'dkim-partial');
-  const quoted = mailOf('Please see the message that I forward below.\r\n'.repeat(6));
-  assert.equal(await resultOf(await withDkim(quoted, DOMAIN)), 'dkim-partial');
+  assert.equal(
+    await checkSignature(await withDkim(buildMessage(), DOMAIN, { maxBodyLength: 5 })),
+    'dkim-partial',
+  );
+  const quoted = buildMessage('Please see the message that I forward below.\r\n'.repeat(6));
+  assert.equal(await checkSignature(await withDkim(quoted, DOMAIN)), 'dkim-partial');
   const covered = await withDkim(quoted, DOMAIN, { headerList: 'From:Content-Type' });
-  assert.equal(await resultOf(covered), DOMAIN);
-  assert.equal(await resultOf(`Content-Type: multipart/mixed; boundary=x\r\n${covered}`), 'dkim-partial');
+  assert.equal(await checkSignature(covered), DOMAIN);
+  assert.equal(
+    await checkSignature(`Content-Type: multipart/mixed; boundary=x\r\n${covered}`),
+    'dkim-partial',
+  );
 });

@@ -8,7 +8,7 @@ import type { FetchPort, RecordsResult } from '#node/platform/fetch/port.ts';
 
 const HOST = 'gateway.example.org';
 
-function received(
+function receivedMessage(
   text: string,
   peerAddress = '198.51.100.7',
   sender: string | null = 'bob@partner.example',
@@ -34,14 +34,14 @@ const REJECTS = {
 describe('the authentication check of an incoming message', () => {
   it('fails a forgery', async () => {
     const { words, results, chain } = await checkMessageAuthentication(
-      received(MAIL, '8.8.8.8'),
+      receivedMessage(MAIL, '8.8.8.8'),
       HOST,
       dns(REJECTS),
     );
     assert.deepEqual(words, { spf: 'fail', dkim: 'none', dmarc: 'fail', arc: 'none' });
     assert.match(results, /^gateway\.example\.org;\r\n\t/);
     assert.equal(chain, 'none');
-    const good = await checkMessageAuthentication(received(MAIL, '8.8.4.4'), HOST, dns(REJECTS));
+    const good = await checkMessageAuthentication(receivedMessage(MAIL, '8.8.4.4'), HOST, dns(REJECTS));
     assert.equal(good.words.spf, 'pass');
     assert.equal(good.words.dmarc, 'pass');
   });
@@ -81,7 +81,7 @@ describe('the authentication check of an incoming message', () => {
         '_dmarc.other.example': 'v=DMARC1; p=reject',
         'other.example': 'v=spf1 ip4:8.8.8.8 -all',
       };
-      const mail = received(`From: ${from}\r\n\r\nHello.\r\n`, '8.8.8.8', 'eve@other.example');
+      const mail = receivedMessage(`From: ${from}\r\n\r\nHello.\r\n`, '8.8.8.8', 'eve@other.example');
       const { words, results } = await checkMessageAuthentication(mail, HOST, dns(records));
       assert.equal(words.dmarc, expected);
       assert.equal(/dmarc=(\w+)/.exec(results)?.[1] ?? 'none', expected);
@@ -89,7 +89,7 @@ describe('the authentication check of an incoming message', () => {
 
   it('does not fail a sender that only an internal server has seen', async () => {
     const { words, results } = await checkMessageAuthentication(
-      received(MAIL, '10.0.0.5'),
+      receivedMessage(MAIL, '10.0.0.5'),
       HOST,
       dns(REJECTS),
     );
@@ -103,17 +103,21 @@ describe('the authentication check of an incoming message', () => {
       resolveRecords: async () => ({ kind: 'timeout', detail: 'no answer' }),
     };
     const signed = `DKIM-Signature: v=1; a=rsa-sha256; d=partner.example; s=s; h=from; bh=eA==; b=eA==\r\n${MAIL}`;
-    const { words, chain } = await checkMessageAuthentication(received(signed, '8.8.8.8'), HOST, silent);
+    const { words, chain } = await checkMessageAuthentication(
+      receivedMessage(signed, '8.8.8.8'),
+      HOST,
+      silent,
+    );
     assert.equal(words.spf, 'temperror');
     assert.equal(words.dmarc, 'temperror');
     assert.equal(chain, null);
   });
 
   it('limits its DNS queries, however many signatures there are', async () => {
-    let asked = 0;
+    let lookupCount = 0;
     const counting: Pick<FetchPort, 'resolveRecords'> = {
       async resolveRecords() {
-        asked += 1;
+        lookupCount += 1;
         return { kind: 'none', code: 'ENOTFOUND' };
       },
     };
@@ -122,11 +126,11 @@ describe('the authentication check of an incoming message', () => {
       (_, n) => `DKIM-Signature: v=1; a=rsa-sha256; d=d${n}.example; s=s; h=from; bh=eA==; b=eA==\r\n`,
     );
     const { results } = await checkMessageAuthentication(
-      received(fields.join('') + MAIL, '8.8.8.8'),
+      receivedMessage(fields.join('') + MAIL, '8.8.8.8'),
       HOST,
       counting,
     );
-    assert.ok(asked <= 80, `${asked} questions`);
+    assert.ok(lookupCount <= 80, `${lookupCount} questions`);
     assert.ok(Math.max(...results.split('\r\n').map((line) => line.length)) <= 998);
   });
 
@@ -139,7 +143,7 @@ describe('the authentication check of an incoming message', () => {
       `ARC-Seal: i=1; cv=none\r\nARC-Seal: i=99; cv=pass\r\n${MAIL}`,
     ];
     for (const text of odd) {
-      const mail = received(text, '8.8.8.8', '"a;b\r\nX-Evil: 1"@partner.example');
+      const mail = receivedMessage(text, '8.8.8.8', '"a;b\r\nX-Evil: 1"@partner.example');
       const { results } = await checkMessageAuthentication(mail, HOST, dns(REJECTS));
       for (const line of results.split('\r\n').slice(1)) assert.match(line, /^\t[\x20-\x7e]{0,998}$/);
     }

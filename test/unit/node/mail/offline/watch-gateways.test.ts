@@ -4,7 +4,7 @@ import { it } from 'node:test';
 import { watchGateways } from '#node/mail/offline/watch-gateways.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
-function watching(untilMs: number | null) {
+function startWatching(untilMs: number | null) {
   let nowMs = 0;
   let onView: (view: ClusterView) => void = () => {};
   const follow = (handler: typeof onView) => {
@@ -26,7 +26,7 @@ function watching(untilMs: number | null) {
 const standby = (alive: boolean) => ({ node: 'b', role: 'standby', alive });
 
 it('expects changes while a gateway is unreachable, and for two minutes after its return or a start', async () => {
-  const { see, after } = watching(1);
+  const { see, after } = startWatching(1);
   for (let outage = 0; outage < 2; outage++) {
     assert.equal(await after(86_400_000), true);
     see(standby(true));
@@ -38,10 +38,10 @@ it('expects changes while a gateway is unreachable, and for two minutes after it
 });
 
 it('expects none from a witness, or if offline operation is off', async () => {
-  const alone = watching(1);
+  const alone = startWatching(1);
   alone.see({ node: 'w', role: 'witness', alive: false });
   assert.equal(await alone.after(0), false);
-  const off = watching(null);
+  const off = startWatching(null);
   off.see(standby(false));
   assert.equal(await off.after(0), false);
 });

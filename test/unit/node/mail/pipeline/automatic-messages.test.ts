@@ -37,10 +37,15 @@ import {
 } from '#test/support/node/mail/pipeline/automatic-messages.ts';
 import { factsAbout } from '#test/support/node/mail/pipeline/known-users.ts';
 
-const chosen = (choices: object): RuleSet => ruleSetFromChoices(ruleChoicesSchema.parse(choices));
-const HOSPITAL = chosen({ content: ['health'] });
+const fromChoices = (choices: object): RuleSet => ruleSetFromChoices(ruleChoicesSchema.parse(choices));
+const HOSPITAL = fromChoices({ content: ['health'] });
 const ALWAYS = ruleSetTemplate('everything-or-pdf');
-const RULE_SETS = [HOSPITAL, ALWAYS, ruleSetTemplate('where-possible'), chosen({ withoutKey: 'bounce' })];
+const RULE_SETS = [
+  HOSPITAL,
+  ALWAYS,
+  ruleSetTemplate('where-possible'),
+  fromChoices({ withoutKey: 'bounce' }),
+];
 const PROTECTED_MARKS = [
   CONVERSATION_MARK.encrypted,
   CONVERSATION_MARK.encrypted | CONVERSATION_MARK.subjectHidden,
@@ -355,7 +360,7 @@ it('a header field exempts no message from encryption, and costs none its text',
 describe('a journal report', () => {
   const archive = 'journal@archive.example';
   const text = `From: alice@example.org\nSubject: [secure] [encrypted] Offer\nX-MS-Journal-Report:\nContent-Type: message/rfc822\n\nMessage-ID: ${ORIGINAL_ID}\n\n${BODY}\n`;
-  const ruleSet = chosen({ always: true, journalArchives: [archive] });
+  const ruleSet = fromChoices({ always: true, journalArchives: [archive] });
 
   it('reaches the archive byte for byte, and only over verified TLS', async () => {
     for (const sender of ['journal-ndr@example.org', null])
@@ -373,7 +378,7 @@ describe('a journal report', () => {
   });
 
   it('needs no TLS if the administrator says so, and is encrypted for any other address', async () => {
-    const lenient = chosen({ journalArchives: [archive], journalWithoutTls: true });
+    const lenient = fromChoices({ journalArchives: [archive], journalWithoutTls: true });
     const report = { sender: 'journal-ndr@example.org', text };
     const { method, sent, original } = await send(lenient, report, {
       to: archive,

@@ -9,7 +9,8 @@ import { withCloudSizeLimit } from '#node/mail/pipeline/protect/protect.ts';
 const MEGABYTE = 1024 * 1024;
 const done = { chunks: [], sevenBit: true };
 const protector: Protector = async () => done;
-const mailOf = (megabytes: number) => ({ octets: { sizeBytes: megabytes * MEGABYTE } }) as MessageVersion;
+const buildMessage = (megabytes: number) =>
+  ({ octets: { sizeBytes: megabytes * MEGABYTE } }) as MessageVersion;
 const group = {
   recipients: [{ address: 'bob@partner.example' }],
   copy: { protection: { encrypt: 'smime' } },
@@ -17,9 +18,9 @@ const group = {
 
 it("the size limit for a message routed through a cloud is a third below the cloud's own", async () => {
   const bounded = withCloudSizeLimit(protector, { in: {}, out: 'contoso' });
-  assert.equal(await bounded(mailOf(80), group, []), done);
-  const refused = await bounded(mailOf(83), group, []);
+  assert.equal(await bounded(buildMessage(80), group, []), done);
+  const refused = await bounded(buildMessage(83), group, []);
   assert.equal('failure' in refused && refused.failure, 'message-too-large');
   const direct = withCloudSizeLimit(protector, { in: { 'alice@contoso.example': 'contoso' }, out: null });
-  assert.equal(await direct(mailOf(83), group, []), done);
+  assert.equal(await direct(buildMessage(83), group, []), done);
 });

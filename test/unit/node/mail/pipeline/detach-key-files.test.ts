@@ -19,7 +19,7 @@ const { der } = makeCertificate({
 const pem = `-----BEGIN CERTIFICATE-----\r\n${Buffer.from(der).toString('base64')}\r\n-----END CERTIFICATE-----\r\n`;
 
 /** Every queried certificate is in the store. */
-const ask = (async () => true) as unknown as CallMain;
+const callMain = (async () => true) as unknown as CallMain;
 
 async function isTaken(file: Uint8Array | string): Promise<boolean> {
   const mail = [
@@ -27,9 +27,9 @@ async function isTaken(file: Uint8Array | string): Promise<boolean> {
     '--x\r\n\r\nhello\r\n--x\r\nContent-Type: application/pkix-cert; name=bob.cer\r\n',
     `Content-Transfer-Encoding: base64\r\n\r\n${Buffer.from(file).toString('base64')}\r\n--x--\r\n`,
   ];
-  const made = parseContent(toOctets(Buffer.from(mail.join('')))) ?? assert.fail();
-  const version = { ...made, verdict: NO_PROTECTION, isUnwrapped: false };
-  return (await detachKeyFiles(version, from, ask)).removedKeyFiles !== undefined;
+  const content = parseContent(toOctets(Buffer.from(mail.join('')))) ?? assert.fail();
+  const version = { ...content, verdict: NO_PROTECTION, isUnwrapped: false };
+  return (await detachKeyFiles(version, from, callMain)).removedKeyFiles !== undefined;
 }
 
 it('a file with only a certificate is detached, as DER or PEM', async () => {

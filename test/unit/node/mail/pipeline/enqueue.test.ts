@@ -107,8 +107,8 @@ describe('an additional copy', () => {
       ...(i === 1 && { isExtraCopy: true as const }),
     }));
     await enqueue({ ...whole, outgoing }, false, { ...ports, queue } as unknown as PipelinePorts);
-    const asked = headers.map(({ kind, envelope }) => [kind, envelope.recipients[0]?.notify]);
-    assert.deepEqual(asked, [
+    const notifyOptions = headers.map(({ kind, envelope }) => [kind, envelope.recipients[0]?.notify]);
+    assert.deepEqual(notifyOptions, [
       ['mail', ['SUCCESS', 'FAILURE']],
       ['copy', ['NEVER']],
     ]);
@@ -194,7 +194,8 @@ describe('a retried message', () => {
   it('clears the quarantine entries of recipients it can now be sent to, and no others', async () => {
     const { folder, ports } = gateway();
     const { spoolQuarantine } = folder.layout;
-    const holds = (): number => readdirSync(spoolQuarantine).filter((name) => name.endsWith('.sgf')).length;
+    const countQuarantined = (): number =>
+      readdirSync(spoolQuarantine).filter((name) => name.endsWith('.sgf')).length;
     await enqueue(mail({ hold: [['z', 'of an earlier part']] }), false, ports);
     const full = { write: () => Promise.reject(new Error('the queue is full')) };
     const first = mail({
@@ -205,9 +206,9 @@ describe('a retried message', () => {
       ],
     });
     await assert.rejects(enqueue(first, false, { ...ports, queue: full } as unknown as PipelinePorts));
-    assert.equal(holds(), 3);
+    assert.equal(countQuarantined(), 3);
     await enqueue(mail({ leave: ['b', 'c'], hold: [['d', 'by rule']] }), true, ports);
-    assert.equal(holds(), 2);
+    assert.equal(countQuarantined(), 2);
     assert.equal(folder.queued().length, 2);
   });
 });

@@ -35,13 +35,13 @@ it('does not count if the rule would also have sent it unencrypted', async () =>
 });
 
 it('comes from the same message in each part of a split one, unless the subject differs', async () => {
-  const originOf = async (to: string, subject: string, id = '<1@example.org>') =>
+  const readOrigin = async (to: string, subject: string, id = '<1@example.org>') =>
     (await describeFor({ to: [to], text: `From: ${ALICE}\nMessage-ID: ${id}\nSubject: ${subject}\n\n` }))
       ?.origin;
-  const first = await originOf(BOB, SUBJECT);
-  assert.equal(await originOf('eve@partner.example', SUBJECT), first);
-  assert.notEqual(await originOf(BOB, `Re: ${SUBJECT}`), first);
-  assert.notEqual(await originOf(BOB, SUBJECT, '<2@example.org>'), first);
+  const first = await readOrigin(BOB, SUBJECT);
+  assert.equal(await readOrigin('eve@partner.example', SUBJECT), first);
+  assert.notEqual(await readOrigin(BOB, `Re: ${SUBJECT}`), first);
+  assert.notEqual(await readOrigin(BOB, SUBJECT, '<2@example.org>'), first);
 });
 
 it('is named as the cause in the bounce of a later message', async () => {

@@ -27,7 +27,7 @@ function outcome(copies, { encrypt = 'smime', header = {}, ...rest } = {}) {
   return { header, recipients: [{ plan, queued, ...rest }] };
 }
 
-const unfinished = (outcomes, ...left) =>
+const listUnfinished = (outcomes, ...left) =>
   filterUnfinishedOutcomes(outcomes, new Set([BOB]), new Set(left))
     .flatMap(({ recipients }) => recipients)
     .flatMap(({ queued, held }) => [
@@ -45,15 +45,15 @@ describe('outcomes', () => {
   });
 
   it('leave out what was sent, except a copy that may have failed over TLS', () => {
-    assert.deepEqual(unfinished([outcome({ archived: ARCHIVE, own: BOB })], 'own'), ['archived']);
-    assert.deepEqual(unfinished([outcome({ own: BOB }, { encrypt: 'tls' })], 'own'), ['own']);
+    assert.deepEqual(listUnfinished([outcome({ archived: ARCHIVE, own: BOB })], 'own'), ['archived']);
+    assert.deepEqual(listUnfinished([outcome({ own: BOB }, { encrypt: 'tls' })], 'own'), ['own']);
   });
 
   it('are replaced by a later run, except for the copies that it did not make', () => {
     const first = outcome({ archived: ARCHIVE, own: BOB });
-    assert.deepEqual(unfinished([outcome({}, { held: { reason: 'key' } }), first]), ['archived', 'own']);
+    assert.deepEqual(listUnfinished([outcome({}, { held: { reason: 'key' } }), first]), ['archived', 'own']);
     for (const later of [{ header: { tlsFailure: 'expired' } }, { decision: { served: [ARCHIVE] } }])
-      assert.deepEqual(unfinished([first, outcome({ again: BOB }, later)]), ['archived', 'again']);
+      assert.deepEqual(listUnfinished([first, outcome({ again: BOB }, later)]), ['archived', 'again']);
   });
 });
 

@@ -8,17 +8,17 @@ const copy = (queueId: string, followedBy?: OutgoingCopy[]): OutgoingCopy =>
   ({ header: { queueId }, chunks: [], ...(followedBy && { followedBy }) }) as unknown as OutgoingCopy;
 const notification = copy('told');
 const copies = [copy('one', [notification]), copy('two', [notification]), copy('notice')];
-const idsOf = (...left: string[]): string[] =>
+const getIds = (...left: string[]): string[] =>
   unsentCopies(copies, new Set(left)).map(
     ({ header, followedBy = [] }) => header.queueId + followedBy.map((next) => `+${next.header.queueId}`),
   );
 
 describe('what remains to be sent of a message', () => {
   it("is everything for one of the gateway's own messages", () => {
-    assert.deepEqual(idsOf(), ['one+told', 'two+told', 'notice']);
+    assert.deepEqual(getIds(), ['one+told', 'two+told', 'notice']);
   });
   it('is only the notification if the message is already in the mailbox', () => {
-    assert.deepEqual(idsOf('one', 'two', 'notice'), ['told']);
+    assert.deepEqual(getIds('one', 'two', 'notice'), ['told']);
   });
   it('requests no proof of delivery for the notification about a message that has bounced', () => {
     const proved = { header: { queueId: 'note', proof: { mailbox: {} } } } as OutgoingCopy;
@@ -28,6 +28,6 @@ describe('what remains to be sent of a message', () => {
     assert.equal(hasProof('one', 'one.f1.0'), false);
   });
   it('is never a second notification', () => {
-    assert.deepEqual(idsOf('one', 'told'), ['two', 'notice']);
+    assert.deepEqual(getIds('one', 'told'), ['two', 'notice']);
   });
 });

@@ -11,7 +11,7 @@ import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import { rewriteVersion } from '#node/mail/pipeline/rewrite/rewrite-version.ts';
 
-async function stamped(
+async function stamp(
   zone: 'inside' | 'outside',
   text: string,
   untouched = false,
@@ -33,7 +33,7 @@ async function stamped(
     copy: { untouched, verify: null, headerEdits: [], protection: { encrypt: null } },
   } as unknown as CopyGroup;
   const mail = { facts: { zone, commands: new Set() } } as unknown as PlannedMail;
-  const made = await rewriteVersion(
+  const rewritten = await rewriteVersion(
     group,
     mail,
     {
@@ -46,21 +46,21 @@ async function stamped(
     },
     {} as PipelinePorts,
   );
-  return Buffer.concat([...made.octets.chunks()]).toString();
+  return Buffer.concat([...rewritten.octets.chunks()]).toString();
 }
 
 describe('a subject command', () => {
   for (const zone of ['inside', 'outside'] as const) {
     it(`is removed from a message from ${zone}`, async () => {
       const mail = 'From: a@x.example\r\nSubject: {Secure} offer {1}\r\n\r\nhello\r\n';
-      assert.equal(await stamped(zone, mail), mail.replace('{Secure} ', ''));
-      assert.equal(await stamped(zone, mail, true), mail.replace('{Secure} ', ''));
+      assert.equal(await stamp(zone, mail), mail.replace('{Secure} ', ''));
+      assert.equal(await stamp(zone, mail, true), mail.replace('{Secure} ', ''));
     });
   }
 
   it('is removed in any position and spelling', async () => {
-    const of = async (subject: string): Promise<string> =>
-      (await stamped('inside', `From: a@x.example\r\n${subject}\r\n\r\nhello\r\n`)).split('\r\n')[1] ?? '';
+    const stampSubject = async (subject: string): Promise<string> =>
+      (await stamp('inside', `From: a@x.example\r\n${subject}\r\n\r\nhello\r\n`)).split('\r\n')[1] ?? '';
     for (const subject of [
       'Subject: {secure} AW: {SECURE} offer',
       'Subject: AW: { secure } offer',
@@ -68,14 +68,14 @@ describe('a subject command', () => {
       'Subject: =?utf-8?q?AW:_=7Bsec?= =?utf-8?q?ure=7D_offer?=',
       'Subject: AW: {sec{secure}ure} offer',
     ])
-      assert.equal(await of(subject), 'Subject: AW: offer', subject);
-    assert.equal(await of('Thread-Topic: {secure} offer'), 'Thread-Topic: offer');
+      assert.equal(await stampSubject(subject), 'Subject: AW: offer', subject);
+    assert.equal(await stampSubject('Thread-Topic: {secure} offer'), 'Thread-Topic: offer');
   });
 
   it('stays in an internal message that a rule leaves unchanged, so that it still applies if the colleague forwards it', async () => {
     const mail = 'From: a@x.example\r\nSubject: {secure} offer\r\n\r\nhello\r\n';
-    assert.equal(await stamped('inside', mail, true, true), mail);
-    assert.equal(await stamped('outside', mail, true, true), mail.replace('{secure} ', ''));
+    assert.equal(await stamp('inside', mail, true, true), mail);
+    assert.equal(await stamp('outside', mail, true, true), mail.replace('{secure} ', ''));
   });
 });
 
@@ -94,30 +94,30 @@ describe("the gateway's own subject tags", () => {
     for (const subject of subjects)
       for (const name of ['Subject', 'Thread-Topic'])
         assert.equal(
-          await stamped('inside', reply(`${name}: ${subject}`), true),
+          await stamp('inside', reply(`${name}: ${subject}`), true),
           reply(`${name}: RE: Order 4711`),
         );
   });
 
   it('stay in internal mail, and other tags stay everywhere', async () => {
     const tagged = reply('Subject: FW: [signature NOT valid] Order');
-    assert.equal(await stamped('inside', tagged, true, true), tagged);
+    assert.equal(await stamp('inside', tagged, true, true), tagged);
     const other = reply('Subject: [Sealgate]  [for review] signature NOT valid');
-    assert.equal(await stamped('inside', other), other);
+    assert.equal(await stamp('inside', other), other);
   });
 });
 
 describe('Bcc', () => {
   it('is removed from mail from inside, even if the message is otherwise unchanged', async () => {
     const mail = 'From: a@x.example\r\nBcc: b@x.example\r\n\r\nhello\r\n';
-    assert.equal(await stamped('inside', mail, true), mail.replace('Bcc: b@x.example\r\n', ''));
+    assert.equal(await stamp('inside', mail, true), mail.replace('Bcc: b@x.example\r\n', ''));
   });
 });
 
 describe('a forged subject tag', () => {
   it('cannot be assembled by having a command removed from it', async () => {
     const mail = 'From: a@x.example\r\nSubject: [signature {secure}valid] Pay\r\n\r\nhello\r\n';
-    assert.match(await stamped('outside', mail), /^Subject: Pay\r$/m);
+    assert.match(await stamp('outside', mail), /^Subject: Pay\r$/m);
   });
 });
 
@@ -125,6 +125,6 @@ describe('the markers of the outer subject', () => {
   it('are added to the protected subject, unless they are tags', async () => {
     const mail = 'From: a@x.example\r\nSubject: Offer\r\n\r\nhello\r\n';
     const markers = { before: ['[EXTERNAL]', '[signature valid]'], after: [] };
-    assert.match(await stamped('outside', mail, false, true, markers), /^Subject: \[EXTERNAL\] Offer\r$/m);
+    assert.match(await stamp('outside', mail, false, true, markers), /^Subject: \[EXTERNAL\] Offer\r$/m);
   });
 });

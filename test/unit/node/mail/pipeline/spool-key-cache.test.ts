@@ -18,7 +18,7 @@ import { until } from '#test/support/gateway/until.ts';
 const pair = newBoxKey();
 const privateKey = importBoxPrivateKey(pair.privateKey);
 
-function asked(keptMs?: number) {
+function createCountingCache(keptMs?: number) {
   let questions = 0;
   const open = createSpoolKeyCache(
     {
@@ -35,7 +35,7 @@ function asked(keptMs?: number) {
 
 describe('the keys of spooled messages', () => {
   it('are unsealed with one call for all that were sealed together', async () => {
-    const { open, questions } = asked();
+    const { open, questions } = createCountingCache();
     const keys = Array.from({ length: 20 }, () => randomBytes(32));
     const boxes = keys.map((key) => sealToPublicKey(pair.publicKey, key));
     assert.deepEqual(await Promise.all(boxes.map(open)), keys);
@@ -43,7 +43,7 @@ describe('the keys of spooled messages', () => {
   });
 
   it('stay sealed if the box was modified or is for another recipient', async () => {
-    const { open } = asked();
+    const { open } = createCountingCache();
     const box = sealToPublicKey(pair.publicKey, randomBytes(32));
     await open(box);
     const changed = Buffer.from(box);
@@ -96,7 +96,7 @@ describe('the keys of spooled messages', () => {
   });
 
   it('are requested again after the cached result is evicted', async () => {
-    const { open, questions } = asked(1);
+    const { open, questions } = createCountingCache(1);
     const key = randomBytes(32);
     const box = sealToPublicKey(pair.publicKey, key);
     assert.deepEqual(await open(box), key);

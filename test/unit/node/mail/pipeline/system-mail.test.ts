@@ -28,13 +28,13 @@ const file = packSystemMail(spoolId, invitation(1), 0);
 const [firstId, secondId] = file.entries.map((entry) => entry.header.queueId) as [string, string];
 const invitationId = file.entries[0]!.header.then![0]!.header.queueId;
 
-const remaining = (left: string[], bounced: string[] = []) =>
+const listRemaining = (left: string[], bounced: string[] = []) =>
   listUnsentSystemMail(
     { header: file.header, octets: toOctets(file.content) },
     { recipients: new Set(), waiting: [], sentIds: new Set(left), bounced: new Set(bounced) },
     1000,
   );
-const unsent = (left: string[]) => remaining(left).entries;
+const unsent = (left: string[]) => listRemaining(left).entries;
 const unsentIds = (left: string[]) => unsent(left).map((entry) => entry.header.queueId);
 
 it('names all entries after the spool file, and a repeated invitation alike', () => {
@@ -53,7 +53,7 @@ it('queues exactly what has not left', () => {
 });
 
 it('respects what an operator has done to the invitation', () => {
-  const { entries, toBounce } = remaining([firstId, secondId], [PATIENT]);
+  const { entries, toBounce } = listRemaining([firstId, secondId], [PATIENT]);
   assert.equal(entries[0]!.header.onHold, true);
   assert.deepEqual(toBounce, [invitationId]);
   assert.equal(unsent([firstId, secondId, onHoldMarker([PATIENT])])[0]!.header.onHold, true);

@@ -8,7 +8,7 @@ import type { SignerResult } from '#node/pki/validation/port.ts';
 
 const IDENTITY = { name: 'Bob', addresses: [], fingerprint: 'ab', issuer: 'CA', claimedAtMs: null };
 
-function counting(answers: (SignerResult | null)[]): { ask: CallMain; count: () => number } {
+function countingCaller(answers: (SignerResult | null)[]): { ask: CallMain; count: () => number } {
   let count = 0;
   const ask = (async () => answers[Math.min(count++, answers.length - 1)]) as unknown as CallMain;
   return { ask, count: () => count };
@@ -21,7 +21,7 @@ const question = (certificate: string, atMs = 1000) => ({
 });
 
 test('a validation result is valid only for the log position at which it was computed', async () => {
-  const { ask, count } = counting([
+  const { ask, count } = countingCaller([
     { problem: null, identity: IDENTITY },
     { problem: 'revoked', identity: IDENTITY },
   ]);
@@ -37,7 +37,7 @@ test('a validation result is valid only for the log position at which it was com
 });
 
 test('a different certificate, different supporting material or a different time is a cache miss', async () => {
-  const { ask, count } = counting([{ problem: null, identity: IDENTITY }]);
+  const { ask, count } = countingCaller([{ problem: null, identity: IDENTITY }]);
   await validateSigner(ask, question('two'), '20');
   await validateSigner(ask, question('three'), '20');
   await validateSigner(ask, { ...question('two'), extraCertificates: [] }, '20');
@@ -48,7 +48,7 @@ test('a different certificate, different supporting material or a different time
 });
 
 test('an announcement is reported again only if it contains something new', async () => {
-  const { ask, count } = counting([null]);
+  const { ask, count } = countingCaller([null]);
   const announced = {
     address: 'bob@partner.example',
     capabilities: [{ oid: '2.16.840.1.101.3.4.1.46', parameters: null }],

@@ -24,11 +24,11 @@ function read(chunks: readonly string[]): Read {
   const reader = new BodyReader(true);
   const pieces: Uint8Array[] = [];
   for (const [i, chunk] of chunks.entries()) {
-    const octets = Buffer.from(chunk, 'latin1');
-    const { chunks: found, end } = reader.read(octets);
+    const bytes = Buffer.from(chunk, 'latin1');
+    const { chunks: found, end } = reader.read(bytes);
     pieces.push(...found);
     if (end !== -1) {
-      const rest = octets.toString('latin1', end) + chunks.slice(i + 1).join('');
+      const rest = bytes.toString('latin1', end) + chunks.slice(i + 1).join('');
       return {
         mail: Buffer.concat(pieces).toString('latin1'),
         rest,

@@ -12,12 +12,7 @@ import {
 } from '#node/mail/receive/message-readers.ts';
 
 /** Returns null if the message is rejected. */
-function repaired(
-  text: string,
-  scope: RepairScope,
-  size: number,
-  by: 'BDAT' | 'DATA' = 'BDAT',
-): string | null {
+function repair(text: string, scope: RepairScope, size: number, by: 'BDAT' | 'DATA' = 'BDAT'): string | null {
   const pieces: Uint8Array[] = [];
   let isRejected = false;
   const sink: MessageSink = {
@@ -49,7 +44,7 @@ describe('the repair of line endings', () => {
     await fc.assert(
       fc.property(bodies, sizes, (body, size) => {
         const wanted = body.replace(/\r*\n|\r+$|\r/g, '\r\n');
-        assert.equal(repaired(HEADER + body, 'body', size), HEADER + wanted);
+        assert.equal(repair(HEADER + body, 'body', size), HEADER + wanted);
       }),
       { seed: 1, numRuns: 2000 },
     );
@@ -60,8 +55,8 @@ describe('the repair of line endings', () => {
       fc.property(bodies, sizes, (body, size) => {
         const whole = `${HEADER}${body}\r\n.\r\n`;
         const text = whole.slice(0, whole.indexOf('\r\n.\r\n') + 5);
-        const result = repaired(text, 'unambiguous', size, 'DATA');
-        assert.equal(result, repaired(text, 'unambiguous', text.length, 'DATA'));
+        const result = repair(text, 'unambiguous', size, 'DATA');
+        assert.equal(result, repair(text, 'unambiguous', text.length, 'DATA'));
         assert.doesNotMatch(result ?? '\n', /\r(?!\n)|(?<!\r)\n/);
       }),
       { seed: 1, numRuns: 2000 },
@@ -70,7 +65,7 @@ describe('the repair of line endings', () => {
 
   it('undoes dot-stuffing after a bare LF', () => {
     assert.equal(
-      repaired('A: b\n\n..c\n.\nd\r\n.\r\n', 'unambiguous', 1, 'DATA'),
+      repair('A: b\n\n..c\n.\nd\r\n.\r\n', 'unambiguous', 1, 'DATA'),
       'A: b\r\n\r\n.c\r\n.\r\nd\r\n',
     );
   });
@@ -88,7 +83,7 @@ describe('the repair of line endings', () => {
       for (const size of [1, 7, 5000]) {
         const all = ['all', 'unambiguous', 'body'] as const;
         assert.deepEqual(
-          all.filter((scope) => repaired(text, scope, size) !== null),
+          all.filter((scope) => repair(text, scope, size) !== null),
           scopes,
           JSON.stringify(text),
         );

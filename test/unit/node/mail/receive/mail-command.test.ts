@@ -7,7 +7,7 @@ import { parseMail, parseRecipient } from '#node/mail/receive/mail-command.ts';
 const HOST = 'gateway.example';
 const CLEAR = { requireTls: false };
 
-function statusOf(text: string, kind: 'MAIL' | 'RCPT' = 'MAIL'): string {
+function getStatus(text: string, kind: 'MAIL' | 'RCPT' = 'MAIL'): string {
   const parsed = kind === 'MAIL' ? parseMail(text, CLEAR) : parseRecipient(text, false, HOST);
   return parsed.ok ? 'ok' : `${parsed.reply.code} ${parsed.reply.status}`;
 }
@@ -64,7 +64,7 @@ describe('MAIL FROM', () => {
     );
     wrong['501 5.5.4']!.push(` FROM:<> ENVID=${'x'.repeat(101)}`, ' FROM:<> =1', ' FROM:<> SIZE==1');
     for (const [status, texts] of Object.entries(wrong))
-      for (const text of texts) assert.equal(statusOf(text), status, text);
+      for (const text of texts) assert.equal(getStatus(text), status, text);
   });
 });
 
@@ -85,7 +85,7 @@ describe('a sender as servers write it', () => {
 
   it('is parsed more leniently than a recipient, whose address selects keys and rules', () => {
     for (const path of ['a%x.example@b.example', 'x.example!a@b.example', 'a..b@c.example'])
-      assert.equal(statusOf(` TO:<${path}>`, 'RCPT'), '501 5.1.3', path);
+      assert.equal(getStatus(` TO:<${path}>`, 'RCPT'), '501 5.1.3', path);
     const routed = parseRecipient(' TO:<@relay.example:a@b.example>', false, HOST);
     assert.equal(routed.ok && routed.value.address, 'a@b.example');
   });
@@ -109,7 +109,7 @@ describe('RCPT TO', () => {
 
   it('is rejected with the matching reply code', () => {
     for (const text of [' TO:<>', ' TO:<b>', ' FROM:<b@x.example>', ' TO:<b@x.example>NOTIFY=NEVER']) {
-      assert.equal(statusOf(text, 'RCPT'), '501 5.1.3', text);
+      assert.equal(getStatus(text, 'RCPT'), '501 5.1.3', text);
     }
     for (const parameter of [
       'NOTIFY=',
@@ -119,9 +119,9 @@ describe('RCPT TO', () => {
       'ORCPT=b',
       'ORCPT=rfc822;+7F',
     ]) {
-      assert.equal(statusOf(` TO:<b@x.example> ${parameter}`, 'RCPT'), '501 5.5.4', parameter);
+      assert.equal(getStatus(` TO:<b@x.example> ${parameter}`, 'RCPT'), '501 5.5.4', parameter);
     }
-    assert.equal(statusOf(' TO:<ä@x.example>', 'RCPT'), '553 5.6.7');
+    assert.equal(getStatus(' TO:<ä@x.example>', 'RCPT'), '553 5.6.7');
   });
 
   it('never throws and never lets a control character through, for any input (property)', async () => {

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import pino from 'pino';
 import { SessionLog } from '#node/mail/receive/connection-policy/session-log.ts';
 
-function logged(kind: 'sessions' | 'commands', commands: readonly string[]): string {
+function runAndReadLog(kind: 'sessions' | 'commands', commands: readonly string[]): string {
   const lines: string[] = [];
   const log = pino({ base: null }, { write: (line: string) => void lines.push(line) });
   const session = new SessionLog(log, 's1', kind);
@@ -26,7 +26,7 @@ describe('the log of a session', () => {
   ];
 
   it("has commands and replies, without the client's credentials", () => {
-    const text = logged('commands', commands);
+    const text = runAndReadLog('commands', commands);
     assert.match(
       text,
       /"command":"EHLO client\.example"[\s\S]*"command":"AUTH PLAIN"[\s\S]*MAIL FROM:<a@x\.example>/,
@@ -36,7 +36,7 @@ describe('the log of a session', () => {
   });
 
   it('has one line per session if no more detail is configured', () => {
-    const lines = logged('sessions', commands).trimEnd().split('\n');
+    const lines = runAndReadLog('sessions', commands).trimEnd().split('\n');
     assert.equal(lines.length, 1);
     assert.match(lines[0] ?? '', /"peer":"192\.0\.2\.1".*"mails":1,"refused":1/);
   });

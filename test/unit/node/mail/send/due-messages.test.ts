@@ -17,7 +17,7 @@ class Waiting extends Map<string, DeferredMessage> {
   }
 }
 
-const mailOf = (given: Partial<DeferredMessage>): DeferredMessage => ({
+const buildMessage = (given: Partial<DeferredMessage>): DeferredMessage => ({
   line: '',
   nextAtMs: NOW,
   held: false,
@@ -29,8 +29,8 @@ const mailOf = (given: Partial<DeferredMessage>): DeferredMessage => ({
   ...given,
 });
 
-function queueOf(mails: Record<string, Partial<DeferredMessage>>) {
-  const waiting = new Waiting(Object.entries(mails).map(([id, given]) => [id, mailOf(given)]));
+function createQueue(mails: Record<string, Partial<DeferredMessage>>) {
+  const waiting = new Waiting(Object.entries(mails).map(([id, given]) => [id, buildMessage(given)]));
   const place = { spec: { key: 'there' }, suspendedUntilMs: 0, isFull: false };
   const destinations = { find: () => place as Destination };
   const calendar = createDueIndex({ journal: { waiting }, destinations, longestWaitMs: () => HOUR });
@@ -44,49 +44,49 @@ function queueOf(mails: Record<string, Partial<DeferredMessage>>) {
   return { waiting, place, calendar, due, looksFrom };
 }
 
-const many = (given: Partial<DeferredMessage>) =>
+const manyMessages = (given: Partial<DeferredMessage>) =>
   Object.fromEntries(Array.from({ length: 200 }, (_, n) => [`m${n}`, given]));
 
 describe('a queued message', () => {
   it('is due from its exact time until it is delivered or rescheduled', () => {
-    const { waiting, due } = queueOf({ a: { nextAtMs: NOW + 2500 }, b: { nextAtMs: NOW + 9000 } });
+    const { waiting, due } = createQueue({ a: { nextAtMs: NOW + 2500 }, b: { nextAtMs: NOW + 9000 } });
     assert.deepEqual([0, 2499, 2500, 3000, 20_000].map(due), [[], [], ['a'], ['a'], ['a', 'b']]);
     waiting.delete('a');
-    waiting.set('b', mailOf({ nextAtMs: NOW + 30_000 }));
+    waiting.set('b', buildMessage({ nextAtMs: NOW + 30_000 }));
     assert.deepEqual([21_000, 30_000].map(due), [[], ['b']]);
   });
 
   it('is due earlier if it is rescheduled, as is a new one', () => {
-    const { waiting, calendar, due } = queueOf({ a: { nextAtMs: NOW + HOUR } });
+    const { waiting, calendar, due } = createQueue({ a: { nextAtMs: NOW + HOUR } });
     due(0);
-    waiting.set('a', mailOf({})).set('b', mailOf({ nextAtMs: NOW + 5000 }));
+    waiting.set('a', buildMessage({})).set('b', buildMessage({ nextAtMs: NOW + 5000 }));
     for (const id of ['a', 'b']) calendar.reschedule(id);
     assert.deepEqual([TICK, 5000].map(due), [['a'], ['a', 'b']]);
   });
 
   it('is due if the clock jumps far forwards or backwards', () => {
     for (const jump of [2 * HOUR, -5 * HOUR])
-      assert.deepEqual([0, jump].map(queueOf({ a: { nextAtMs: NOW + HOUR } }).due), [[], ['a']]);
+      assert.deepEqual([0, jump].map(createQueue({ a: { nextAtMs: NOW + HOUR } }).due), [[], ['a']]);
   });
 
   it('is never due while it is on hold, and expires if the hold has a limit', () => {
-    const { calendar, due } = queueOf({
+    const { calendar, due } = createQueue({
       kept: { held: true },
       report: { held: true, heldUntilMs: NOW + 5000 },
     });
-    const expired = (ms: number): string[] => [...calendar.expired(NOW + ms)].map(([id]) => id);
-    assert.deepEqual([0, 4999, 5000].map(expired), [[], [], ['report']]);
+    const listExpired = (ms: number): string[] => [...calendar.expired(NOW + ms)].map(([id]) => id);
+    assert.deepEqual([0, 4999, 5000].map(listExpired), [[], [], ['report']]);
     assert.deepEqual(due(5000), []);
   });
 
   it('is not examined before it is due', () => {
-    const { due, looksFrom } = queueOf(many({ nextAtMs: NOW + HOUR }));
+    const { due, looksFrom } = createQueue(manyMessages({ nextAtMs: NOW + HOUR }));
     due(0);
     assert.equal(looksFrom(TICK), 0);
   });
 
   it('is not examined while its destination is backed off, and is due afterwards', () => {
-    const { place, due, looksFrom } = queueOf(many({ unreachable: 'there' }));
+    const { place, due, looksFrom } = createQueue(manyMessages({ unreachable: 'there' }));
     place.suspendedUntilMs = NOW + 30_000;
     assert.deepEqual(due(0), []);
     assert.equal(looksFrom(TICK), 0);
@@ -96,12 +96,12 @@ describe('a queued message', () => {
 
   it('is not examined while its destination is busy, unless a notice or its expiry is due', () => {
     const ending = { unreachable: 'there', deadlineMs: NOW + 20_000 };
-    const { place, due, looksFrom } = queueOf({ ...many({ unreachable: 'there' }), ending });
+    const { place, due, looksFrom } = createQueue({ ...manyMessages({ unreachable: 'there' }), ending });
     place.isFull = true;
     assert.deepEqual(due(0), []);
     assert.equal(looksFrom(TICK), 0);
     assert.deepEqual(due(20_000), ['ending']);
     place.isFull = false;
-    assert.deepEqual(due(21_000), ['ending', ...Object.keys(many({}))]);
+    assert.deepEqual(due(21_000), ['ending', ...Object.keys(manyMessages({}))]);
   });
 });

@@ -27,7 +27,7 @@ const headerFor = (server: string): QueueHeader =>
 
 describe('the route of a message for a mailbox', () => {
   const { privateKey, publicKey } = newBoxKey();
-  const others: Router = () => assert.fail('it never goes by the mailer table');
+  const mustNotRoute: Router = () => assert.fail('it never goes by the mailer table');
   let folder: string;
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'sealgate-ways-'));
@@ -51,7 +51,7 @@ describe('the route of a message for a mailbox', () => {
       createProcessLog('test'),
     );
     routes.stop();
-    return routes.wrapRouter(others)('mia@client.example', false, false, headerFor(server));
+    return routes.wrapRouter(mustNotRoute)('mia@client.example', false, false, headerFor(server));
   }
 
   it('waits as long as no server is known', async () => {

@@ -14,8 +14,9 @@ async function linesFor(
   credentials: Credentials = PASSWORD,
 ): Promise<string[]> {
   const lines: string[] = [];
-  const ask = async (line: string): Promise<string> => replies[lines.push(line) - 1] ?? '503 5.5.1 what?';
-  await logIn(ask, offered, credentials);
+  const sendCommand = async (line: string): Promise<string> =>
+    replies[lines.push(line) - 1] ?? '503 5.5.1 what?';
+  await logIn(sendCommand, offered, credentials);
   return lines;
 }
 

@@ -21,7 +21,7 @@ before(async () => {
 
 const elements = (path = OUTLOOK_MANIFEST) =>
   DomUtils.findAll(() => true, parseDocument(String(files.get(path)), { xmlMode: true }).children);
-const named = (name: string) => elements().filter((element) => element.name === name);
+const findElements = (name: string) => elements().filter((element) => element.name === name);
 const resources = () => elements().filter(({ name, attribs }) => name.startsWith('bt:') && attribs.id);
 const findResource = (id: string | undefined) => resources().find(({ attribs }) => attribs.id === id);
 
@@ -42,7 +42,7 @@ function assertIconSize(url: string, pixels: number): void {
 describe('Outlook’s manifest', () => {
   it('is filled in, with a version of up to four numbers', () => {
     assert.doesNotMatch(String(files.get(OUTLOOK_MANIFEST)), /\{\{/);
-    assert.match(DomUtils.textContent(named('Version')), /^[1-9]\d{0,4}(\.\d{1,5}){0,3}$/);
+    assert.match(DomUtils.textContent(findElements('Version')), /^[1-9]\d{0,4}(\.\d{1,5}){0,3}$/);
   });
 
   it('names only files that are served, as do its pages', () => {
@@ -82,9 +82,9 @@ describe('Outlook’s manifest', () => {
   });
 
   it('has icons of the declared sizes, including those of the notifications', () => {
-    assertIconSize(named('IconUrl')[0]!.attribs.DefaultValue!, 64);
-    assertIconSize(named('HighResolutionIconUrl')[0]!.attribs.DefaultValue!, 128);
-    for (const icon of named('Icon')) {
+    assertIconSize(findElements('IconUrl')[0]!.attribs.DefaultValue!, 64);
+    assertIconSize(findElements('HighResolutionIconUrl')[0]!.attribs.DefaultValue!, 128);
+    for (const icon of findElements('Icon')) {
       const images = DomUtils.getElementsByTagName('bt:Image', icon).map(({ attribs }) => attribs);
       assert.deepEqual(
         images.map(({ size }) => size),
@@ -98,7 +98,7 @@ describe('Outlook’s manifest', () => {
   });
 
   it('translates every text, within the shorter length limit', () => {
-    const texts = [...named('bt:String'), ...named('Description')].filter(
+    const texts = [...findElements('bt:String'), ...findElements('Description')].filter(
       ({ attribs }) => attribs.DefaultValue && attribs.DefaultValue !== 'Sealgate',
     );
     for (const text of texts) {
@@ -117,14 +117,14 @@ describe('Outlook’s manifest', () => {
     const { office, handlers } = officeRuntime(outlookWith(outlookDraft('alice@example.org')));
     runInNewContext(String(files.get(OUTLOOK_EVENTS_SCRIPT)), { Office: office });
     const names = [
-      ...named('FunctionName').map((element) => DomUtils.textContent(element)),
-      ...named('LaunchEvent').map(({ attribs }) => attribs.FunctionName),
+      ...findElements('FunctionName').map((element) => DomUtils.textContent(element)),
+      ...findElements('LaunchEvent').map(({ attribs }) => attribs.FunctionName),
     ];
     assert.deepEqual(new Set(names), new Set(Object.keys(handlers)));
   });
 
   it('runs when a draft is reopened, to restore its header', () => {
-    assert.ok(named('LaunchEvent').some(({ attribs }) => attribs.Type === 'OnMessageCompose'));
+    assert.ok(findElements('LaunchEvent').some(({ attribs }) => attribs.Type === 'OnMessageCompose'));
   });
 
   it('installs on Exchange Server, has no access to the mailbox, and cannot stop mail', () => {
@@ -132,8 +132,8 @@ describe('Outlook’s manifest', () => {
       ({ attribs }) => attribs.MinVersion ?? attribs.DefaultMinVersion ?? [],
     );
     assert.deepEqual(versions, ['1.5', '1.5']);
-    assert.equal(DomUtils.textContent(named('Permissions')), 'ReadWriteItem');
-    const sendEvents = named('LaunchEvent').filter(({ attribs }) => attribs.Type === 'OnMessageSend');
+    assert.equal(DomUtils.textContent(findElements('Permissions')), 'ReadWriteItem');
+    const sendEvents = findElements('LaunchEvent').filter(({ attribs }) => attribs.Type === 'OnMessageSend');
     assert.deepEqual(
       sendEvents.map(({ attribs }) => attribs.SendMode),
       ['PromptUser'],

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { createRateLimitedLookup, type Lookup } from '#node/partners/key-server/lookup/rate-limit.ts';
 
-const found = async (): Promise<string> => 'key';
+const findKey = async (): Promise<string> => 'key';
 const none = async (): Promise<null> => null;
 
 /** `tookMs` is the duration of the internal lookup. */
-function asked(): { lookUp: Lookup; clock: { ms: number }; waited: number[] } {
+function createLimitedLookup(): { lookUp: Lookup; clock: { ms: number }; waited: number[] } {
   const clock = { ms: 0 };
   const waited: number[] = [];
   const wait = async (ms: number): Promise<void> => {
@@ -30,22 +30,22 @@ async function kinds(
 
 describe('a key request', () => {
   it('is served for a partner who writes to many users', async () => {
-    const { lookUp } = asked();
-    assert.deepEqual(await kinds(lookUp, 90, found), { found: 90 });
-    assert.deepEqual(await kinds(lookUp, 90, found), { found: 90 });
+    const { lookUp } = createLimitedLookup();
+    assert.deepEqual(await kinds(lookUp, 90, findKey), { found: 90 });
+    assert.deepEqual(await kinds(lookUp, 90, findKey), { found: 90 });
   });
 
   it('is rejected for a client that guesses addresses, whether or not the key exists', async () => {
-    const { lookUp, clock } = asked();
+    const { lookUp, clock } = createLimitedLookup();
     assert.deepEqual(await kinds(lookUp, 300, none), { 'not-found': 100, 'rate-limited': 200 });
-    assert.deepEqual(await lookUp('192.0.2.1', found), { kind: 'rate-limited', waitMs: 60_000 });
+    assert.deepEqual(await lookUp('192.0.2.1', findKey), { kind: 'rate-limited', waitMs: 60_000 });
     assert.deepEqual(await kinds(lookUp, 1, none, '192.0.2.2'), { 'not-found': 1 });
     clock.ms += 60_000;
     assert.deepEqual(await kinds(lookUp, 2, none), { 'not-found': 1, 'rate-limited': 1 });
   });
 
   it('for a kind of key that a user lacks does not count as a guess, and reveals nothing either', async () => {
-    const { lookUp, waited } = asked();
+    const { lookUp, waited } = createLimitedLookup();
     const findUser = async () => ({ openPgp: null });
     for (let i = 0; i < 200; i++) {
       const answer = await lookUp('192.0.2.1', findUser, ({ openPgp }) => openPgp);
@@ -56,21 +56,21 @@ describe('a key request', () => {
   });
 
   it('is counted per IPv6 network, because one client has a whole network', async () => {
-    const { lookUp } = asked();
+    const { lookUp } = createLimitedLookup();
     assert.deepEqual(await kinds(lookUp, 100, none, '2001:db8:1:2::1'), { 'not-found': 100 });
     assert.deepEqual(await kinds(lookUp, 1, none, '2001:db8:1:2::2'), { 'rate-limited': 1 });
   });
 
   it('is rejected briefly when the global limit is exceeded', async () => {
-    const { lookUp, clock } = asked();
-    for (let client = 0; client < 20; client++) await kinds(lookUp, 50, found, `192.0.2.${client}`);
-    assert.deepEqual(await lookUp('198.51.100.1', found), { kind: 'rate-limited', waitMs: 10 });
+    const { lookUp, clock } = createLimitedLookup();
+    for (let client = 0; client < 20; client++) await kinds(lookUp, 50, findKey, `192.0.2.${client}`);
+    assert.deepEqual(await lookUp('198.51.100.1', findKey), { kind: 'rate-limited', waitMs: 10 });
     clock.ms += 10;
-    assert.deepEqual(await lookUp('198.51.100.1', found), { kind: 'found', value: 'key' });
+    assert.deepEqual(await lookUp('198.51.100.1', findKey), { kind: 'found', value: 'key' });
   });
 
   it('without a result takes the same time, however long the lookup took', async () => {
-    const { lookUp, clock, waited } = asked();
+    const { lookUp, clock, waited } = createLimitedLookup();
     for (const tookMs of [0, 3, 49, 50, 72]) {
       await lookUp('192.0.2.1', async () => {
         clock.ms += tookMs;
@@ -81,9 +81,9 @@ describe('a key request', () => {
   });
 
   it('that the back end does not answer is reported as such, and does not count as a guess', async () => {
-    const { lookUp } = asked();
-    const away = async (): Promise<null> => Promise.reject(new Error('away'));
-    assert.deepEqual(await kinds(lookUp, 100, away), { unavailable: 100 });
+    const { lookUp } = createLimitedLookup();
+    const failLookup = async (): Promise<null> => Promise.reject(new Error('away'));
+    assert.deepEqual(await kinds(lookUp, 100, failLookup), { unavailable: 100 });
     assert.deepEqual(await kinds(lookUp, 100, none), { 'not-found': 100 });
   });
 });

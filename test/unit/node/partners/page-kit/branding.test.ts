@@ -17,7 +17,7 @@ import {
 import { largeLogo } from '#test/support/node/formats/pdf/large-logo.ts';
 
 describe('a template', () => {
-  function stored(input: object): { schema: number; fields: string[] } {
+  function storeTemplate(input: object): { schema: number; fields: string[] } {
     const command = {
       type: 'SetPdfTemplate',
       domain: 'a.example',
@@ -31,7 +31,7 @@ describe('a template', () => {
   }
 
   it('stays readable for older gateways until it has contact details or a URL', () => {
-    assert.deepEqual(stored({ contact: { phone: '' }, webmailUrl: null, portalUrl: null }), {
+    assert.deepEqual(storeTemplate({ contact: { phone: '' }, webmailUrl: null, portalUrl: null }), {
       schema: 1,
       fields: ['company', 'logo', 'accent', 'page', 'texts'],
     });
@@ -40,7 +40,7 @@ describe('a template', () => {
       { webmailUrl: 'https://a.example/' },
       { portalUrl: 'https://a.example/' },
     ])
-      assert.equal(stored(input).schema, 2);
+      assert.equal(storeTemplate(input).schema, 2);
   });
 
   it('accepts only details that make a safe link', () => {
@@ -118,7 +118,7 @@ describe('the footer of a page', () => {
 });
 
 describe('a logo on screen', () => {
-  function shown(logo: Parameters<typeof scaleLogoForScreen>[0]) {
+  function scaleLogo(logo: Parameters<typeof scaleLogoForScreen>[0]) {
     const base64 = scaleLogoForScreen(logo)?.base64 ?? assert.fail();
     assert.ok(base64.length <= SCREEN_LOGO_CHARS_MAX);
     const { width, height, data } = decode(Buffer.from(base64, 'base64'));
@@ -130,7 +130,7 @@ describe('a logo on screen', () => {
   }
 
   it('is scaled down in proportion, on white', () => {
-    const { width, height, colourAt } = shown(largeLogo());
+    const { width, height, colourAt } = scaleLogo(largeLogo());
     assert.equal(width, 528);
     assert.equal(height, 132);
     assert.equal(colourAt(0.2, 0.5), 'dark');
@@ -145,7 +145,7 @@ describe('a logo on screen', () => {
     const jpeg = encode({ width: 400, height: 200, data }, 100).data;
     const exif = Buffer.from('ffe1001e4578696600004d4d002a000000080001011200030000000100060000', 'hex');
     const base64 = Buffer.concat([jpeg.subarray(0, 2), exif, jpeg.subarray(2)]).toString('base64');
-    const { width, height, colourAt } = shown({ type: 'image/jpeg', base64 });
+    const { width, height, colourAt } = scaleLogo({ type: 'image/jpeg', base64 });
     assert.equal(width, 66);
     assert.equal(height, 132);
     assert.equal(colourAt(0.5, 0.2), 'dark');
@@ -163,11 +163,11 @@ describe('a logo on screen', () => {
 });
 
 describe('the branding of a webmail page', () => {
-  const look = { organisation: 'Basic', colour: '#000000', logo: null, footer: '' };
+  const basicBranding = { organisation: 'Basic', colour: '#000000', logo: null, footer: '' };
   const site = { colour: '#111111', logo: null, footers: { en: 'By {company}', de: '', nl: '', fr: '' } };
   const shared = {
     url: 'https://mail.a.example/',
-    looks: { en: look, de: look, nl: look, fr: look },
+    looks: { en: basicBranding, de: basicBranding, nl: basicBranding, fr: basicBranding },
     domains: ['a.example', 'b.example', 'kern.example'],
     sites: [
       { ...site, organisation: '', domains: ['a.example', 'b.example'] },
@@ -184,7 +184,7 @@ describe('the branding of a webmail page', () => {
       assert.equal(footer(host), 'By a.example');
     assert.equal(
       selectBranding({ ...shared, sites: undefined }, { language: 'en', domain: 'kern.example' }),
-      look,
+      basicBranding,
     );
   });
 

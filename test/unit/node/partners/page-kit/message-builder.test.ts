@@ -25,7 +25,7 @@ interface UploadedFile {
   readonly pieces: readonly Uint8Array[];
 }
 
-function mailOf(changes: Partial<HeaderFields>, message: string, files: readonly UploadedFile[]) {
+function buildMessage(changes: Partial<HeaderFields>, message: string, files: readonly UploadedFile[]) {
   const mail = new MessageBuilder('b0undary');
   const parts = [mail.begin({ ...head, ...changes }, message)];
   for (const { name, type, pieces } of files) {
@@ -42,7 +42,7 @@ describe('the message built for a reply', () => {
   it('contains the text and each file unchanged, however they are chunked', () => {
     const photo = Buffer.from(Array.from({ length: 1000 }, (_, i) => (i * 7) % 256));
     const pieces = [photo.subarray(0, 1), photo.subarray(1, 100), photo.subarray(100)];
-    const { octets, entity } = mailOf({}, 'Grüße\nund Dank', [
+    const { octets, entity } = buildMessage({}, 'Grüße\nund Dank', [
       { name: 'Foto 1.jpg', type: 'image/jpeg', pieces },
       { name: 'leer.txt', type: 'text/plain', pieces: [] },
     ]);
@@ -63,7 +63,7 @@ describe('the message built for a reply', () => {
 
   it('allows no header injection through a subject, a name or a type', () => {
     const evil = 'x\r\nBcc: eve@evil.example\u2028';
-    const { entity } = mailOf({ subject: evil, inReplyTo: '<a\r\nBcc: eve@evil.example>' }, 'text', [
+    const { entity } = buildMessage({ subject: evil, inReplyTo: '<a\r\nBcc: eve@evil.example>' }, 'text', [
       { name: `${evil}.txt`, type: 'text/html\r\nX-Evil: 1', pieces: [Buffer.from('x')] },
     ]);
     assert.equal(firstValue(entity.header, 'bcc'), null);
@@ -80,7 +80,7 @@ describe('the message built for a reply', () => {
       pieces: [],
     }));
     assert.deepEqual(
-      listAttachments(mailOf({}, '', files).entity).map(({ name }) => name),
+      listAttachments(buildMessage({}, '', files).entity).map(({ name }) => name),
       ['image.jpg', 'Image (2).jpg', 'image (3).jpg'],
     );
   });
@@ -88,7 +88,7 @@ describe('the message built for a reply', () => {
   it("keeps the author's name as text in From", () => {
     for (const name of ['Lopez, Mia', 'Jürgen "J." Müller', 'x" <eve@evil.example>,\r\n"y']) {
       const list = parseAddressList(
-        firstValue(mailOf({ fromName: name }, '', []).entity.header, 'from') ?? '',
+        firstValue(buildMessage({ fromName: name }, '', []).entity.header, 'from') ?? '',
       );
       assert.deepEqual(list.ok && list.mailboxes.map((mailbox) => [mailbox.name, mailbox.address.text]), [
         [name.replace('\r\n', ' '), head.from],
@@ -98,7 +98,7 @@ describe('the message built for a reply', () => {
 
   it('strips paths and direction overrides from file names', () => {
     const names = ['../../etc/passwd', 'C:\\Users\\a\\b.txt', '..', '', 'a\u202egpj.exe'];
-    const { entity } = mailOf(
+    const { entity } = buildMessage(
       {},
       'text',
       names.map((name) => ({ name, type: 'text/plain', pieces: [] })),

@@ -171,7 +171,7 @@ describe('HTML quoted as text', () => {
 describe("an external user's certificate or key", () => {
   const pem = (label: string, der: Uint8Array): Buffer =>
     Buffer.from(`-----BEGIN ${label}-----\n${Buffer.from(der).toString('base64')}\n-----END ${label}-----\n`);
-  const read = (octets: Uint8Array) => checkOwnKey(octets, own.address, Date.now());
+  const read = (bytes: Uint8Array) => checkOwnKey(bytes, own.address, Date.now());
 
   it('is rejected if the file contains a private key, in any format', async () => {
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
@@ -220,7 +220,7 @@ describe('a message sealed by a session', () => {
   });
 
   let uploads = 0;
-  const uploaded = (text: string, to: readonly string[] = ['post', 'own']): string => {
+  const writeUpload = (text: string, to: readonly string[] = ['post', 'own']): string => {
     uploads += 1;
     const upload = `01JD8Z3V4YQ6T5N2K7M9P0R${String(uploads).padStart(3, '0')}`;
     for (const name of to) writeFileSync(join(session, name, 'ready', `${upload}.sgf`), text);
@@ -228,14 +228,14 @@ describe('a message sealed by a session', () => {
   };
 
   it('is sent once, however often the form is submitted, and is kept until a gateway has it', async () => {
-    const both = [calls.send({ id, upload: uploaded('x') }), calls.send({ id, upload: uploaded('x') })];
+    const both = [calls.send({ id, upload: writeUpload('x') }), calls.send({ id, upload: writeUpload('x') })];
     while (outbox.list().length === 0) await new Promise((resolve) => setImmediate(resolve));
     assert.deepEqual(calls.listPending({}), [id]);
     for (const { name } of outbox.list()) outbox.markCollected(name);
     assert.deepEqual(await Promise.all(both), [null, null]);
     assert.deepEqual(calls.listPending({}), []);
     assert.equal((await store.listItems(mailbox)).length, 1);
-    assert.equal(await calls.send({ id, upload: uploaded('x') }), null);
+    assert.equal(await calls.send({ id, upload: writeUpload('x') }), null);
     assert.deepEqual(outbox.list(), []);
     assert.deepEqual(readdirSync(join(session, 'post', 'ready')), []);
   });
@@ -243,7 +243,7 @@ describe('a message sealed by a session', () => {
   it('is saved as a draft only by a session that knew its last version', async () => {
     const name = `d.${id}`;
     const keep = (baseVersion: number): Promise<number | null> =>
-      calls.saveDraft({ name, baseVersion, upload: uploaded('draft', ['own']) });
+      calls.saveDraft({ name, baseVersion, upload: writeUpload('draft', ['own']) });
     assert.deepEqual(await Promise.all([keep(0), keep(0)]), [1, null]);
     assert.equal(await keep(1), 2);
     const row = (await store.getItem(mailbox, name)) ?? assert.fail();
@@ -255,9 +255,9 @@ describe('a message sealed by a session', () => {
     limits = { ...UNSET_SENDING_LIMITS, messagesPerHour: 1 };
     const sent = (await store.getItem(mailbox, `s.${id}`)) ?? assert.fail();
     await store.mergeItem(mailbox, { ...sent, goneAtMs: Date.now() });
-    const refused = await calls.send({ id: id.replace('S2', 'S4'), upload: uploaded('x') });
+    const refused = await calls.send({ id: id.replace('S2', 'S4'), upload: writeUpload('x') });
     assert.equal(refused?.limit, 'messages');
-    assert.equal(await calls.send({ id, upload: uploaded('x') }), null);
+    assert.equal(await calls.send({ id, upload: writeUpload('x') }), null);
     assert.deepEqual(outbox.list(), []);
     assert.deepEqual(readdirSync(join(root, 'store', 'incoming')), []);
   });
@@ -265,10 +265,10 @@ describe('a message sealed by a session', () => {
   it('is neither sent nor saved as a new draft while the mailbox is full', async () => {
     limits = { ...UNSET_SENDING_LIMITS, storedMegabytes: 1 };
     const draft = (name: string, text: string) =>
-      calls.saveDraft({ name, baseVersion: 0, upload: uploaded(text, ['own']) });
+      calls.saveDraft({ name, baseVersion: 0, upload: writeUpload(text, ['own']) });
     assert.equal(await draft('d.large', 'x'.repeat(1024 * 1024)), 1);
     await assert.rejects(draft('d.small', 'x'), /full/);
-    const refused = await calls.send({ id: id.replace('S2', 'S5'), upload: uploaded('x') });
+    const refused = await calls.send({ id: id.replace('S2', 'S5'), upload: writeUpload('x') });
     assert.deepEqual(refused, { limit: 'stored', waitMs: 0 });
     limits = UNSET_SENDING_LIMITS;
   });
@@ -281,7 +281,7 @@ describe('a message sealed by a session', () => {
     await assert.rejects(calls.send({ id: id.replace('S2', 'S3'), upload: link }), /not a file/);
     await assert.rejects(calls.send({ id, upload: '../../../foreign' }), /invalid upload name/);
     await assert.rejects(
-      calls.saveDraft({ name: 'm.1', baseVersion: 0, upload: uploaded('x', ['own']) }),
+      calls.saveDraft({ name: 'm.1', baseVersion: 0, upload: writeUpload('x', ['own']) }),
       /invalid draft name/,
     );
   });

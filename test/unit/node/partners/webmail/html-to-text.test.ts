@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { htmlToText } from '#node/partners/webmail/compose/html-to-text.ts';
 
-const tableOf = (rows: string[][]): string =>
+const buildTable = (rows: string[][]): string =>
   `<table>${rows.map((cells) => `<tr>${cells.map((cell) => `\n<td>${cell}</td>`).join('')}</tr>`).join('')}</table>`;
 
 it('marks exponents and footnote numbers, but not ordinals', () => {
@@ -20,12 +20,12 @@ it('keeps a value in its column when the cell before it is empty', () => {
     ['Iron', '1', '1'],
   ];
   assert.equal(
-    htmlToText(tableOf(rows)).text,
+    htmlToText(buildTable(rows)).text,
     'Drug | Morning | Evening\nInsulin | | 12\nAspirin | 1\nIron | 1 | 1',
   );
 });
 
 it('keeps a row of an Outlook table on one line', () => {
   const cells = ['Insulin', '&nbsp;', '12'].map((text) => `\n<p class=MsoNormal>${text}<o:p></o:p></p>\n`);
-  assert.equal(htmlToText(tableOf([cells, cells])).text, 'Insulin |   | 12\nInsulin |   | 12');
+  assert.equal(htmlToText(buildTable([cells, cells])).text, 'Insulin |   | 12\nInsulin |   | 12');
 });

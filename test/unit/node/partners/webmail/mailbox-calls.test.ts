@@ -10,8 +10,8 @@ import {
   MAILBOX,
   mailboxRecord,
   mailNamed,
-  octets,
   storeFolder,
+  streamText,
 } from '#test/support/node/partners/webmail/store-folder.ts';
 
 it('a message is marked as read only once its sender is sure to be notified', async () => {
@@ -32,7 +32,7 @@ it('a message is marked as read only once its sender is sure to be notified', as
   );
   try {
     await store.putMailbox(mailboxRecord());
-    await store.putItem(MAILBOX, mailNamed('m.1'), octets('a letter'));
+    await store.putItem(MAILBOX, mailNamed('m.1'), streamText('a letter'));
     const read = { name: 'm.1', flag: 'read' } as const;
     await assert.rejects(calls.setFlag(read), /no space left/);
     assert.equal((await store.getItem(MAILBOX, 'm.1'))?.readAtMs, undefined);

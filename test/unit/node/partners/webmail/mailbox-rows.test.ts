@@ -17,8 +17,8 @@ const isKept = (
 ): boolean => afterRemoval >= secondRemoved;
 
 const time = fc.integer({ min: 1, max: 4 });
-const maybe = <T>(arbitrary: fc.Arbitrary<T>) => fc.option(arbitrary, { nil: undefined });
-const lockOf = (box: number) => ({
+const optional = <T>(arbitrary: fc.Arbitrary<T>) => fc.option(arbitrary, { nil: undefined });
+const buildLock = (box: number) => ({
   v: 1,
   salt: 'A'.repeat(22),
   memoryKib: 65_536,
@@ -31,11 +31,11 @@ const lockOf = (box: number) => ({
 const items: fc.Arbitrary<ItemRow> = fc
   .record({
     version: time,
-    edition: maybe(fc.constantFrom('a', 'b')),
-    readAtMs: maybe(time),
-    answeredAtMs: maybe(time),
-    goneAtMs: maybe(time),
-    newAgain: maybe(fc.record({ is: fc.boolean(), atMs: time })),
+    edition: optional(fc.constantFrom('a', 'b')),
+    readAtMs: optional(time),
+    answeredAtMs: optional(time),
+    goneAtMs: optional(time),
+    newAgain: optional(fc.record({ is: fc.boolean(), atMs: time })),
     sizeBytes: time,
   })
   .map((row) => JSON.parse(JSON.stringify({ name: 'd.1', atMs: 1, expiresAtMs: null, ...row })) as ItemRow);
@@ -46,11 +46,11 @@ const mailboxes: fc.Arbitrary<MailboxRow> = fc
     changes: time,
     isOver: fc.boolean(),
     language: fc.constantFrom('en' as const, 'de' as const),
-    chosen: fc.option(time.chain((atMs) => time.map((box) => ({ atMs, lock: lockOf(box) })))),
-    second: maybe(fc.record({ atMs: time, afterRemoval: fc.integer({ min: 0, max: 2 }) })),
+    chosen: fc.option(time.chain((atMs) => time.map((box) => ({ atMs, lock: buildLock(box) })))),
+    second: optional(fc.record({ atMs: time, afterRemoval: fc.integer({ min: 0, max: 2 }) })),
   })
   .map(({ series, changes, isOver, language, chosen, second }): MailboxRow => {
-    const lock = isOver || chosen ? null : lockOf(series);
+    const lock = isOver || chosen ? null : buildLock(series);
     const about = { v: 1, mailbox: 'a'.repeat(32), publicKey: 'k'.repeat(43), isClosed: false };
     // As in a real account, it never decreases.
     const secondRemoved = series === 2 ? 2 : changes > 2 ? 1 : undefined;

@@ -19,9 +19,9 @@ import {
   MAILBOX,
   mailboxRecord,
   mailNamed,
-  octets,
   type StoreFolder,
   storeFolder,
+  streamText,
 } from '#test/support/node/partners/webmail/store-folder.ts';
 
 const DAY_MS = 86_400_000;
@@ -38,7 +38,7 @@ afterEach(async () => {
   place.remove();
 });
 
-const textOf = async (name: string): Promise<string> => {
+const readText = async (name: string): Promise<string> => {
   const row = (await store.getItem(MAILBOX, name)) ?? assert.fail(`no ${name}`);
   return readFileSync(store.filePath(MAILBOX, row), 'utf8');
 };
@@ -46,13 +46,13 @@ const names = async (): Promise<string[]> => (await store.listItems(MAILBOX)).ma
 
 describe('a message in the store', () => {
   it('is present exactly once after a restart, however often it was delivered', async () => {
-    await store.putItem(MAILBOX, mailNamed('m.1'), octets('sea', 'led'));
-    await store.putItem(MAILBOX, mailNamed('m.1'), octets('another try'));
+    await store.putItem(MAILBOX, mailNamed('m.1'), streamText('sea', 'led'));
+    await store.putItem(MAILBOX, mailNamed('m.1'), streamText('another try'));
     const { id, lastChangeNumber } = store;
     await store.close();
     store = await place.open();
     assert.deepEqual(await names(), ['m.1']);
-    assert.equal(await textOf('m.1'), 'sealed');
+    assert.equal(await readText('m.1'), 'sealed');
     assert.deepEqual(store.id, id);
     assert.deepEqual(store.lastChangeNumber, lastChangeNumber);
     assert.deepEqual(store.counts, { mailboxes: 1, items: 1, itemsBytes: 6 });
@@ -70,23 +70,23 @@ describe('a message in the store', () => {
 
   it('can be written concurrently', async () => {
     const all = Array.from({ length: 100 }, (_, i) => `m.${i}`);
-    await Promise.all(all.map((name) => store.putItem(MAILBOX, mailNamed(name), octets(name))));
+    await Promise.all(all.map((name) => store.putItem(MAILBOX, mailNamed(name), streamText(name))));
     assert.deepEqual(await names(), all.sort());
     assert.equal(store.counts.items, 100);
   });
 
   it('is deleted with its file when its owner removes it, and does not come back', async () => {
-    await store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
+    await store.putItem(MAILBOX, mailNamed('m.1'), streamText('sealed'));
     const row = (await store.getItem(MAILBOX, 'm.1')) ?? assert.fail();
     await store.mergeItem(MAILBOX, { ...row, goneAtMs: 5 });
-    await store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
+    await store.putItem(MAILBOX, mailNamed('m.1'), streamText('sealed'));
     assert.deepEqual(await names(), []);
     assert.ok(!existsSync(store.filePath(MAILBOX, row)));
   });
 
   it('is deleted when it expires, and its row when no server can still have it', async () => {
-    await store.putItem(MAILBOX, mailNamed('m.1', { expiresAtMs: 5000 }), octets('sealed'));
-    await store.putItem(MAILBOX, mailNamed('m.2', { expiresAtMs: 2 * DAY_MS }), octets('sealed'));
+    await store.putItem(MAILBOX, mailNamed('m.1', { expiresAtMs: 5000 }), streamText('sealed'));
+    await store.putItem(MAILBOX, mailNamed('m.2', { expiresAtMs: 2 * DAY_MS }), streamText('sealed'));
     await removeExpiredItems(store, DAY_MS);
     assert.deepEqual(await names(), ['m.2']);
     assert.equal((await store.getItem(MAILBOX, 'm.1'))?.goneAtMs, 5000);
@@ -100,19 +100,19 @@ describe('a message in the store', () => {
 describe('a draft in the store', () => {
   it('is the last version written, in one file', async () => {
     for (const version of [1, 2, 3])
-      await store.putItem(MAILBOX, mailNamed('d.1', { version }), octets(`text ${version}`));
-    await store.putItem(MAILBOX, mailNamed('d.1', { version: 2 }), octets('late'));
-    assert.equal(await textOf('d.1'), 'text 3');
+      await store.putItem(MAILBOX, mailNamed('d.1', { version }), streamText(`text ${version}`));
+    await store.putItem(MAILBOX, mailNamed('d.1', { version: 2 }), streamText('late'));
+    assert.equal(await readText('d.1'), 'text 3');
     assert.equal(readdirSync(store.folderPath(MAILBOX)).length, 1);
   });
 });
 
 describe('a mailbox with a new key', () => {
   it('loses only what can no longer be decrypted', async () => {
-    await store.putItem(MAILBOX, mailNamed('m.1'), octets('to the old key'));
+    await store.putItem(MAILBOX, mailNamed('m.1'), streamText('to the old key'));
     await store.setChosenPassword(MAILBOX, chosenLock, 7);
     await store.putMailbox(mailboxRecord(MAILBOX, { publicKey: 'n'.repeat(43), series: 9, changes: 9 }));
-    await store.putItem(MAILBOX, mailNamed('m.2'), octets('to the new one'));
+    await store.putItem(MAILBOX, mailNamed('m.2'), streamText('to the new one'));
     assert.deepEqual(await names(), ['m.2']);
     assert.equal((await store.getMailbox(MAILBOX))?.chosen, null);
   });
@@ -120,7 +120,8 @@ describe('a mailbox with a new key', () => {
 
 describe('a damaged disk', () => {
   it('is reported at start-up if rows are missing', async () => {
-    for (const name of ['m.1', 'm.2', 'm.3']) await store.putItem(MAILBOX, mailNamed(name), octets('sealed'));
+    for (const name of ['m.1', 'm.2', 'm.3'])
+      await store.putItem(MAILBOX, mailNamed(name), streamText('sealed'));
     await store.close();
     const rows = join(place.folder, 'rows');
     const manifest = readdirSync(rows).find((file) => file.startsWith('MANIFEST')) ?? assert.fail();
@@ -129,7 +130,7 @@ describe('a damaged disk', () => {
   });
 
   it('loses no message when the rows are rebuilt from the files', async () => {
-    await store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
+    await store.putItem(MAILBOX, mailNamed('m.1'), streamText('sealed'));
     const file = store.filePath(MAILBOX, { name: 'm.1', version: 1 });
     await store.close();
     rmSync(join(place.folder, 'rows'), { recursive: true });
@@ -142,22 +143,22 @@ describe('a damaged disk', () => {
   });
 
   it('causes messages with missing files to be reported and accepted again', async () => {
-    await store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
+    await store.putItem(MAILBOX, mailNamed('m.1'), streamText('sealed'));
     rmSync(store.filePath(MAILBOX, { name: 'm.1', version: 1 }));
     const [lost] = await reconcileFiles(store, Date.now(), DAY_MS);
     assert.equal(lost?.row.name, 'm.1');
-    await store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
-    assert.equal(await textOf('m.1'), 'sealed');
+    await store.putItem(MAILBOX, mailNamed('m.1'), streamText('sealed'));
+    assert.equal(await readText('m.1'), 'sealed');
   });
 
   it('is cleared of files that a crash left behind', async () => {
-    await store.putItem(MAILBOX, mailNamed('d.1', { version: 2 }), octets('new'));
+    await store.putItem(MAILBOX, mailNamed('d.1', { version: 2 }), streamText('new'));
     const left = store.filePath(MAILBOX, { name: 'd.1', version: 1 });
     writeFileSync(left, 'old');
     utimesSync(left, 1, 1);
     await reconcileFiles(store, Date.now(), DAY_MS);
     assert.ok(!existsSync(left));
-    assert.equal(await textOf('d.1'), 'new');
+    assert.equal(await readText('d.1'), 'new');
   });
 });
 
@@ -176,8 +177,12 @@ it("an expired message's metadata leaves the disk, and another server does not b
     const rows = join(place.folder, 'rows');
     return readdirSync(rows).some((name) => readFileSync(join(rows, name)).includes(text.slice(2, -2)));
   };
-  await store.putItem(MAILBOX, mailNamed('m.1', { about: expired, expiresAtMs: DAY_MS }), octets('a'));
-  await store.putItem(MAILBOX, mailNamed('m.2', { about: current, expiresAtMs: 9 * DAY_MS }), octets('b'));
+  await store.putItem(MAILBOX, mailNamed('m.1', { about: expired, expiresAtMs: DAY_MS }), streamText('a'));
+  await store.putItem(
+    MAILBOX,
+    mailNamed('m.2', { about: current, expiresAtMs: 9 * DAY_MS }),
+    streamText('b'),
+  );
   const replica = (await store.getItem(MAILBOX, 'm.1'))!;
   await removeExpiredItems(store, 2 * DAY_MS);
   await purgeMetadata(store, 2 * DAY_MS);

@@ -33,26 +33,27 @@ describe('a search', () => {
 });
 
 describe('an attachment', () => {
-  const of = (name: string, type: string, isLookedAt = false) => fileHeaders({ name, type }, isLookedAt);
+  const headersFor = (name: string, type: string, isLookedAt = false) =>
+    fileHeaders({ name, type }, isLookedAt);
   it('has its name for old and new browsers (RFC 6266)', () => {
     assert.equal(
-      of('Übersicht "1".pdf', 'application/pdf')['content-disposition'],
+      headersFor('Übersicht "1".pdf', 'application/pdf')['content-disposition'],
       `attachment; filename="Ubersicht _1_.pdf"; filename*=UTF-8''%C3%9Cbersicht%20%221%22.pdf`,
     );
   });
   it('is never served as a page of the site', () => {
     for (const type of ['text/html', 'image/svg+xml', 'application/xhtml+xml', 'text/xml']) {
-      const headers = of('a.html', type, true);
+      const headers = headersFor('a.html', type, true);
       assert.match(headers['content-disposition'] ?? '', /^attachment/);
       assert.match(headers['content-security-policy'] ?? '', /sandbox/);
     }
   });
   it('can be viewed inline if it is an image or a PDF', () => {
-    assert.match(of('a.jpg', 'image/jpg', true)['content-disposition'] ?? '', /^inline/);
-    assert.equal(of('a.pdf', 'application/octet-stream', true)['content-type'], 'application/pdf');
+    assert.match(headersFor('a.jpg', 'image/jpg', true)['content-disposition'] ?? '', /^inline/);
+    assert.equal(headersFor('a.pdf', 'application/octet-stream', true)['content-type'], 'application/pdf');
   });
   it('never has a type that would break the response', () =>
-    assert.equal(of('a', 'x/y\r\nset-cookie: a')['content-type'], 'application/octet-stream'));
+    assert.equal(headersFor('a', 'x/y\r\nset-cookie: a')['content-type'], 'application/octet-stream'));
 });
 
 describe('a date', () => {
@@ -68,9 +69,9 @@ describe('a date', () => {
 });
 
 describe('plain text', () => {
-  const htmlOf = (text: string): string => textHtml(parseTextLines(text, false, false)).text;
+  const toHtml = (text: string): string => textHtml(parseTextLines(text, false, false)).text;
   it('stays text, with quotations and links', () => {
-    const html = htmlOf('<b>See https://example.org/a?b=1&c=2.\n\n> earlier\n>> first');
+    const html = toHtml('<b>See https://example.org/a?b=1&c=2.\n\n> earlier\n>> first');
     assert.ok(html.includes('&lt;b&gt;See <a href="https://example.org/a?b=1&amp;c=2"'), html);
     assert.equal(html.split('<blockquote>').length, 3);
   });

@@ -11,7 +11,7 @@ const clean = (html: string, showsInternet = false): SanitisedHtml =>
     showsRemoteImages: showsInternet,
     resolveImage: (source) => (source === 'cid:logo' ? logo : undefined),
   });
-const textOf = ({ pieces }: SanitisedHtml): string =>
+const getText = ({ pieces }: SanitisedHtml): string =>
   pieces.map((piece) => (typeof piece === 'string' ? piece : 'PICTURE')).join('');
 
 const HOSTILE = [
@@ -39,7 +39,7 @@ const HOSTILE = [
 const ELEMENT = /^(?:a|b|body|br|div|font|i|bdi|img|p|span|style|table|tr|td)$/;
 const ATTRIBUTE = /^(?:href|title|target|rel|style|alt|src|color)$/;
 
-function checked(html: string): void {
+function assertSafeHtml(html: string): void {
   const parser = new Parser({
     onopentag(tag, attributes) {
       assert.match(tag, ELEMENT, html);
@@ -55,7 +55,8 @@ function checked(html: string): void {
 
 describe('the HTML of a message', () => {
   for (const sample of HOSTILE)
-    it(`is harmless: ${sample.slice(0, 60).replace(/\s/g, ' ')}`, () => checked(textOf(clean(sample))));
+    it(`is harmless: ${sample.slice(0, 60).replace(/\s/g, ' ')}`, () =>
+      assertSafeHtml(getText(clean(sample))));
 
   it('stays harmless however the samples are combined and truncated', () => {
     let seed = 20_261_220;
@@ -68,45 +69,47 @@ describe('the HTML of a message', () => {
         const sample = HOSTILE[random(HOSTILE.length)] ?? '';
         return random(2) === 0 ? sample : sample.slice(random(sample.length));
       }).join('');
-      checked(textOf(clean(mixed)));
+      assertSafeHtml(getText(clean(mixed)));
     }
   });
 
   it('keeps text, tables and styling', () => {
-    const html = textOf(clean('<style>p{color:red}</style><table><tr><td style="color:red">Clause <b>seven'));
+    const html = getText(
+      clean('<style>p{color:red}</style><table><tr><td style="color:red">Clause <b>seven'),
+    );
     assert.match(html, /p\{color:red\}.*<td style="color:red">Clause <b>seven<\/b><\/td>/);
   });
 
   it('shows embedded images, and remote images only on request', () => {
     const html = '<img src="cid:logo" alt="Logo"><img src="http://example.com/a.png" alt="Harbour">';
     const blocked = clean(html);
-    assert.match(textOf(blocked), /<img src="PICTURE" alt="Logo"><i>\[<bdi>Harbour<\/bdi>\]<\/i>/);
+    assert.match(getText(blocked), /<img src="PICTURE" alt="Logo"><i>\[<bdi>Harbour<\/bdi>\]<\/i>/);
     assert.ok(blocked.hasBlockedImages && blocked.images.has(logo));
-    const shown = clean(html, true);
-    assert.match(textOf(shown), /src="https:\/\/example\.com\/a\.png"/);
-    assert.ok(!shown.hasBlockedImages);
+    const sanitised = clean(html, true);
+    assert.match(getText(sanitised), /src="https:\/\/example\.com\/a\.png"/);
+    assert.ok(!sanitised.hasBlockedImages);
   });
 
   it('never shows tracking pixels', () => {
     const pixel = clean('<img src="https://count.example/1.gif" width="1" height="1">', true);
-    assert.equal(textOf(pixel), '');
+    assert.equal(getText(pixel), '');
     assert.ok(!pixel.hasBlockedImages);
   });
 
   it("shows a link's target, unless its text already does", () => {
-    const noted = (href: string, words: string): boolean =>
-      textOf(clean(`<a href="${href}">${words}</a>`)).includes('<bdi>');
-    assert.ok(noted('https://evil.example/', 'https://bank.example'));
-    assert.ok(noted('https://bank.example.evil.example/', 'bank.example'));
-    assert.ok(noted('https://bank.example@evil.example/', 'bank.example@evil.example'));
-    assert.ok(noted('https://evil.example/', 'click here'));
-    assert.ok(!noted('https://www.bank.example/a', 'www.bank.example'));
-    assert.ok(!noted('mailto:anna@example.org', 'anna@example.org'));
+    const hasLinkNote = (href: string, words: string): boolean =>
+      getText(clean(`<a href="${href}">${words}</a>`)).includes('<bdi>');
+    assert.ok(hasLinkNote('https://evil.example/', 'https://bank.example'));
+    assert.ok(hasLinkNote('https://bank.example.evil.example/', 'bank.example'));
+    assert.ok(hasLinkNote('https://bank.example@evil.example/', 'bank.example@evil.example'));
+    assert.ok(hasLinkNote('https://evil.example/', 'click here'));
+    assert.ok(!hasLinkNote('https://www.bank.example/a', 'www.bank.example'));
+    assert.ok(!hasLinkNote('mailto:anna@example.org', 'anna@example.org'));
   });
 
   it('is truncated with a note if it is too long', () => {
     const long = clean(`<p>${'a '.repeat(400_000)}</p>`);
-    assert.ok(long.isTruncated && textOf(long).length < 700_000);
+    assert.ok(long.isTruncated && getText(long).length < 700_000);
     assert.ok(clean('<b>'.repeat(50_000)).pieces.length < 1_000);
   });
 });

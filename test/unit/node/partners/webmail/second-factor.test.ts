@@ -26,7 +26,7 @@ describe('authenticator app codes', () => {
 describe('a passkey', () => {
   const place = toRelyingParty('https://mail.example.org/webmail');
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  const text = (octets: Uint8Array | string): string => Buffer.from(octets).toString('base64url');
+  const text = (bytes: Uint8Array | string): string => Buffer.from(bytes).toString('base64url');
   const client = (type: string, challenge: string, origin = place.origin): string =>
     text(JSON.stringify({ type, challenge, origin }));
   const data = Buffer.concat([
@@ -34,9 +34,9 @@ describe('a passkey', () => {
     Buffer.from([1, 0, 0, 0, 0]),
   ]);
   const spki = text(publicKey.export({ format: 'der', type: 'spki' }));
-  const made = (clientData: string): string =>
+  const registrationResponse = (clientData: string): string =>
     JSON.stringify({ id: 'abc', client: clientData, publicKey: spki, data: text(data) });
-  const used = (clientData: string): string => {
+  const assertionResponse = (clientData: string): string => {
     const signed = Buffer.concat([
       data,
       createHash('sha256').update(Buffer.from(clientData, 'base64url')).digest(),
@@ -47,13 +47,20 @@ describe('a passkey', () => {
 
   it('signs in only on the site where it was created, and for the issued challenge', () => {
     const passkey =
-      verifyRegistration(made(client('webauthn.create', 'q1')), 'q1', place, 5) ?? assert.fail();
-    assert.equal(verifyAssertion(used(client('webauthn.get', 'q2')), [passkey], 'q2', place), passkey);
-    assert.equal(verifyAssertion(used(client('webauthn.get', 'q2')), [passkey], 'q3', place), null);
+      verifyRegistration(registrationResponse(client('webauthn.create', 'q1')), 'q1', place, 5) ??
+      assert.fail();
+    assert.equal(
+      verifyAssertion(assertionResponse(client('webauthn.get', 'q2')), [passkey], 'q2', place),
+      passkey,
+    );
+    assert.equal(
+      verifyAssertion(assertionResponse(client('webauthn.get', 'q2')), [passkey], 'q3', place),
+      null,
+    );
     const elsewhere = client('webauthn.get', 'q2', 'https://mail.example.com');
-    assert.equal(verifyAssertion(used(elsewhere), [passkey], 'q2', place), null);
-    assert.equal(verifyAssertion(used(client('webauthn.get', 'q2')), [], 'q2', place), null);
-    const changed = JSON.parse(used(client('webauthn.get', 'q2')));
+    assert.equal(verifyAssertion(assertionResponse(elsewhere), [passkey], 'q2', place), null);
+    assert.equal(verifyAssertion(assertionResponse(client('webauthn.get', 'q2')), [], 'q2', place), null);
+    const changed = JSON.parse(assertionResponse(client('webauthn.get', 'q2')));
     assert.equal(
       verifyAssertion(JSON.stringify({ ...changed, signature: text('no') }), [passkey], 'q2', place),
       null,

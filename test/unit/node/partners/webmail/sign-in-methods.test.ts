@@ -26,7 +26,7 @@ function sessionWith(...methods: SignInMethod[]): Keyring {
 }
 
 /** The methods whose sessions hold the key. */
-function readersOf(publicKey: Uint8Array): SignInMethod[] {
+function getReaders(publicKey: Uint8Array): SignInMethod[] {
   const box = sealToPublicKey(publicKey, Buffer.from('text'));
   return [...keys.keys()].filter((method) =>
     sessionWith(method).keys.some((key) => {
@@ -53,9 +53,9 @@ function deliver(signIn: SignInMethod[], key: Uint8Array | null = linkKey) {
 
 describe('a message', () => {
   it('is sealed so that no weaker method than its rule allows has the key', () => {
-    assert.deepEqual(readersOf(deliver(['password']).publicKey), ['password']);
-    assert.deepEqual(readersOf(deliver(['password', 'sms']).publicKey), ['password', 'sms']);
-    assert.deepEqual(readersOf(deliver(['sms', 'email']).publicKey), ['password', 'sms', 'email']);
+    assert.deepEqual(getReaders(deliver(['password']).publicKey), ['password']);
+    assert.deepEqual(getReaders(deliver(['password', 'sms']).publicKey), ['password', 'sms']);
+    assert.deepEqual(getReaders(deliver(['sms', 'email']).publicKey), ['password', 'sms', 'email']);
   });
 
   it('has no new fields for an older server, which never gets one that allows a code without them', () => {
@@ -100,6 +100,6 @@ it('what a user writes is no weaker than her sign-in or the message that it quot
   for (const [proved, original, expected] of cases) {
     const { signIn, publicKey } = sessionWith(...proved).getSealingOptions(original);
     assert.deepEqual(signIn, expected);
-    assert.equal(readersOf(publicKey).at(-1), expected.at(-1));
+    assert.equal(getReaders(publicKey).at(-1), expected.at(-1));
   }
 });

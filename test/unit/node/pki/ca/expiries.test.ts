@@ -17,7 +17,7 @@ import { dataLayout } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { makeCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
-import { certificateImported, recorded, type TestEvent } from '#test/support/projections/history.ts';
+import { certificateImported, recordEvents, type TestEvent } from '#test/support/projections/history.ts';
 
 const DAY = 86_400_000;
 const NOW = 1000 * DAY;
@@ -25,7 +25,7 @@ const until = (days: number) => ({ notAfter: NOW + days * DAY });
 
 function endings(...testEvents: TestEvent[]) {
   const models = new ReadModels();
-  for (const event of recorded(...testEvents)) models.apply(event);
+  for (const event of recordEvents(...testEvents)) models.apply(event);
   const root = '/no-such-data-folder';
   return listExpiries(
     { models, settings: settingsSchema.parse({ data: root }), layout: dataLayout(root) },
@@ -42,34 +42,34 @@ describe('the list of upcoming expiries', () => {
   });
 
   it('tells what the gateway renews from what needs an operator', () => {
-    const renews = (what: ExpiryRow['what'], days: number, more = {}, byAcme = false): boolean =>
+    const isRenewed = (what: ExpiryRow['what'], days: number, more = {}, byAcme = false): boolean =>
       isAutoRenewed({ what, id: null, name: '', endsAtMs: NOW + days * DAY, ...more }, NOW, byAcme);
     const ordered = { beginsAtMs: NOW - 60 * DAY };
-    assert.equal(renews('own-list', 5), true);
-    assert.equal(renews('own-list', 1), false);
-    assert.equal(renews('own-certificate', 40), true);
-    assert.equal(renews('own-certificate', 9), false);
-    assert.equal(renews('own-openpgp', 40), true);
-    assert.equal(renews('own-openpgp', 40, { isImported: true }), false);
-    assert.equal(renews('own-imported-certificate', 40, ordered), true);
-    assert.equal(renews('own-imported-certificate', 40), false);
-    assert.equal(renews('server-file', 40, ordered, true), true);
-    assert.equal(renews('server-file', 40, ordered), false);
-    assert.equal(renews('server-file', 3, ordered, true), false);
-    assert.equal(renews('partner-certificate', 80), false);
+    assert.equal(isRenewed('own-list', 5), true);
+    assert.equal(isRenewed('own-list', 1), false);
+    assert.equal(isRenewed('own-certificate', 40), true);
+    assert.equal(isRenewed('own-certificate', 9), false);
+    assert.equal(isRenewed('own-openpgp', 40), true);
+    assert.equal(isRenewed('own-openpgp', 40, { isImported: true }), false);
+    assert.equal(isRenewed('own-imported-certificate', 40, ordered), true);
+    assert.equal(isRenewed('own-imported-certificate', 40), false);
+    assert.equal(isRenewed('server-file', 40, ordered, true), true);
+    assert.equal(isRenewed('server-file', 40, ordered), false);
+    assert.equal(isRenewed('server-file', 3, ordered, true), false);
+    assert.equal(isRenewed('partner-certificate', 80), false);
   });
 
   it('warns about a short-lived TLS certificate only once its renewal is overdue', () => {
-    const warns = (lifetime: number, left: number): boolean => {
+    const hasWarning = (lifetime: number, left: number): boolean => {
       const endsAtMs = NOW + left * DAY;
       const row = { what: 'server-file', id: null, name: 'web', endsAtMs } as const;
       return summarizeExpiring([{ ...row, beginsAtMs: endsAtMs - lifetime * DAY }], NOW) !== null;
     };
-    assert.equal(warns(6, 6), false);
-    assert.equal(warns(6, 1.9), false);
-    assert.equal(warns(6, 0.9), true);
-    assert.equal(warns(398, 15), false);
-    assert.equal(warns(398, 13), true);
+    assert.equal(hasWarning(6, 6), false);
+    assert.equal(hasWarning(6, 1.9), false);
+    assert.equal(hasWarning(6, 0.9), true);
+    assert.equal(hasWarning(398, 15), false);
+    assert.equal(hasWarning(398, 13), true);
   });
 
   it('needs an operator for an imported OpenPGP key, unless it is revoked', (t) => {

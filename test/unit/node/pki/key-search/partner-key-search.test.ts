@@ -23,13 +23,13 @@ const body = (text: string): ExchangeResult => ({
   bytes: Buffer.from(text),
 });
 
-const has = (key: string): ExchangeResult => body(`-----BEGIN PGP PUBLIC KEY BLOCK-----\n\n${key}`);
+const keyResponse = (key: string): ExchangeResult => body(`-----BEGIN PGP PUBLIC KEY BLOCK-----\n\n${key}`);
 const REFUSED = { kind: 'failed', detail: 'refused', code: 'ECONNREFUSED' } as const;
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-key-search-'));
 after(() => rmSync(folder, { recursive: true }));
 
 /** One server that responds with `answer`, and a frozen clock. */
-function searched(kind: 'vks' | 'wkd' | 'dane' = 'vks', publicHost: string | null = null) {
+function createSearch(kind: 'vks' | 'wkd' | 'dane' = 'vks', publicHost: string | null = null) {
   const stage = {
     nowMs: 1_000_000,
     asked: 0,
@@ -75,7 +75,7 @@ const methods = ['openpgp'] as const;
 
 describe('a key server', () => {
   it('without a result is queried again after an hour, also for an address with a tag', async () => {
-    const { stage, found } = searched();
+    const { stage, found } = createSearch();
     assert.deepEqual(found.listDueSources(bob, methods), ['Server']);
     await found.query('Server', 'bob+news@partner.example', 1000);
     assert.deepEqual(found.listDueSources(bob, methods), []);
@@ -85,15 +85,15 @@ describe('a key server', () => {
   });
 
   it('is queried once for many concurrent messages to the same person', async () => {
-    const { stage, found } = searched();
-    stage.answer = async () => has('key');
+    const { stage, found } = createSearch();
+    stage.answer = async () => keyResponse('key');
     const answers = await Promise.all([1, 2, 3].map(() => found.query('Server', bob, 1000)));
     assert.equal(stage.asked, 1);
     assert.ok(answers.every(({ kind }) => kind === 'success'));
   });
 
   it('that fails gets no requests for a minute, and every lookup reports the failure', async () => {
-    const { stage, found } = searched();
+    const { stage, found } = createSearch();
     stage.answer = async () => ({ kind: 'timeout', detail: 'no answer within 1000 ms' });
     for (const address of [bob, bob, 'ann@other.example']) {
       assert.deepEqual(found.listDueSources(address, methods), ['Server']);
@@ -103,7 +103,7 @@ describe('a key server', () => {
     }
     assert.equal(stage.asked, 1);
     stage.nowMs += 60_000;
-    stage.answer = async () => has('key');
+    stage.answer = async () => keyResponse('key');
     assert.equal((await found.query('Server', bob, 1000)).kind, 'success');
   });
 
@@ -113,7 +113,7 @@ describe('a key server', () => {
       [600_000, 600_000],
       [99 * HOUR, HOUR],
     ] as const) {
-      const { stage, found } = searched();
+      const { stage, found } = createSearch();
       stage.answer = async () => ({ ...nothing, status: 429, retryAtMs: stage.nowMs + afterMs });
       await found.query('Server', bob, 1000);
       stage.answer = async () => nothing;
@@ -128,7 +128,7 @@ describe('a key server', () => {
   });
 
   it('keeps its Retry-After when an earlier request succeeds afterwards', async () => {
-    const { stage, found } = searched();
+    const { stage, found } = createSearch();
     const slow = Promise.withResolvers<ExchangeResult>();
     stage.answer = () => slow.promise;
     const first = found.query('Server', bob, 1000);
@@ -141,14 +141,14 @@ describe('a key server', () => {
   });
 
   it('with an internal error for one address is still queried for others', async () => {
-    const { stage, found } = searched();
-    stage.answer = async () => (stage.url.includes('bob') ? { ...nothing, status: 500 } : has('key'));
+    const { stage, found } = createSearch();
+    stage.answer = async () => (stage.url.includes('bob') ? { ...nothing, status: 500 } : keyResponse('key'));
     assert.equal((await found.query('Server', bob, 1000)).kind, 'unavailable');
     assert.equal((await found.query('Server', 'ann@other.example', 1000)).kind, 'success');
   });
 
   it('of one partner being down does not affect those of others', async () => {
-    const { stage, found } = searched('wkd');
+    const { stage, found } = createSearch('wkd');
     stage.answer = async () => ({ kind: 'timeout', detail: 'no answer within 1000 ms' });
     await found.query('Server', bob, 1000);
     stage.answer = async () => nothing;
@@ -157,8 +157,8 @@ describe('a key server', () => {
   });
 
   it('has its result cached until the key is recorded, however often the message is retried', async () => {
-    const { stage, found } = searched();
-    stage.answer = async () => has('key');
+    const { stage, found } = createSearch();
+    stage.answer = async () => keyResponse('key');
     for (const attempt of [1, 2]) {
       assert.deepEqual(found.listDueSources(bob, methods), ['Server'], `attempt ${attempt}`);
       assert.equal((await found.query('Server', bob, 1000)).kind, 'success');
@@ -169,14 +169,14 @@ describe('a key server', () => {
   });
 
   it('that responds too late for one message has its result used for the next', async () => {
-    const { stage, found } = searched();
+    const { stage, found } = createSearch();
     let answer: (end: ExchangeResult) => void = () => {};
     stage.answer = () =>
       new Promise((resolve) => {
         answer = resolve;
       });
     assert.equal((await found.query('Server', bob, 1)).kind, 'unavailable');
-    answer(has('key'));
+    answer(keyResponse('key'));
     assert.deepEqual(found.listDueSources(bob, methods), ['Server']);
     assert.equal((await found.query('Server', bob, 1000)).kind, 'success');
     assert.equal(stage.asked, 1);
@@ -185,7 +185,7 @@ describe('a key server', () => {
 
 it('a slow key server may finish its response, and gets no further requests meanwhile', async (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
-  const { stage, found } = searched();
+  const { stage, found } = createSearch();
   const slow = Promise.withResolvers<ExchangeResult>();
   stage.answer = () => slow.promise;
   const hasNewKeys = found.hasNewKeys(bob, methods);
@@ -193,7 +193,7 @@ it('a slow key server may finish its response, and gets no further requests mean
   t.mock.timers.tick(1000);
   assert.equal(await hasNewKeys, false);
   assert.equal((await found.query('Server', 'ann@other.example', 1000)).kind, 'unavailable');
-  slow.resolve(has('key'));
+  slow.resolve(keyResponse('key'));
   assert.equal((await found.query('Server', bob, 1000)).kind, 'success');
   assert.equal(stage.asked, 1);
 });
@@ -206,9 +206,9 @@ it('an unexpected result is an outage at a Web Key Directory that has served a k
     body(''),
     { ...nothing, status: 401 },
   ]) {
-    const { stage, restart } = searched('wkd', 'roots.example');
+    const { stage, restart } = createSearch('wkd', 'roots.example');
     const lookUp = async (address: string) => (await restart().query('Server', address, 1000)).kind;
-    stage.answer = async () => has('key');
+    stage.answer = async () => keyResponse('key');
     for (const address of [bob, 'jo@control.example']) await lookUp(address);
     stage.answer = async () => (/roots|control/.test(stage.url) ? nothing : result);
     assert.equal(await lookUp('ben@partner.example'), 'unavailable');
@@ -219,7 +219,7 @@ it('an unexpected result is an outage at a Web Key Directory that has served a k
 });
 
 it('a new gateway knows from the event log which Web Key Directories have served keys', async () => {
-  const { stage, restart } = searched('wkd');
+  const { stage, restart } = createSearch('wkd');
   const key = (origin: string, ...addresses: string[]) => ({
     origin,
     importedAtMs: stage.nowMs,
@@ -239,7 +239,7 @@ it('a new gateway knows from the event log which Web Key Directories have served
 });
 
 it('a closed port is a failure while web servers that used to respond refuse too', async () => {
-  const { stage, restart, alerts } = searched('wkd');
+  const { stage, restart, alerts } = createSearch('wkd');
   const lookUp = async (name: string) => (await restart().query('Server', `jo@${name}.example`, 1000)).kind;
   for (const name of ['first', 'second']) await lookUp(name);
   stage.answer = async () => REFUSED;
@@ -266,7 +266,7 @@ describe('a closed port, on a gateway that has never reached a web server', () =
   ] as const;
   for (const [name, publicHost, response, firstFailure] of cases) {
     it(name, async () => {
-      const { stage, found, alerts } = searched('wkd', publicHost);
+      const { stage, found, alerts } = createSearch('wkd', publicHost);
       stage.answer = async () => (stage.url === 'https://roots.example/' ? response : REFUSED);
       for (let n = 1; n <= firstFailure; n++) {
         const { kind } = await found.query('Server', `jo@partner${n}.example`, 1000);
@@ -282,8 +282,8 @@ it('the home page means no key at a directory that serves its policy file, but a
     ['<html>Welcome', 'success'],
     ['<html>Database error', 'unavailable'],
   ] as const) {
-    const { stage, found } = searched('wkd');
-    stage.answer = async () => has('key');
+    const { stage, found } = createSearch('wkd');
+    stage.answer = async () => keyResponse('key');
     await found.query('Server', bob, 1000);
     stage.answer = async () => {
       if (stage.url.endsWith('/policy')) return body('');
@@ -294,8 +294,8 @@ it('the home page means no key at a directory that serves its policy file, but a
 });
 
 it('an error text or a damaged key is a failed lookup at every attempt', async () => {
-  for (const response of [body('database error'), body(''), has('cut off')]) {
-    const { stage, found } = searched();
+  for (const response of [body('database error'), body(''), keyResponse('cut off')]) {
+    const { stage, found } = createSearch();
     stage.answer = async () => response;
     const handlers: Record<string, (params: { problem?: string }) => unknown> = {
       keySources: () => ({ sources: found.listDueSources(bob, methods), waitMs: 60_000 }),
@@ -322,7 +322,7 @@ it('an error text or a damaged key is a failed lookup at every attempt', async (
 });
 
 it('a failed OPENPGPKEY query is a failed lookup although SMIMEA has a record', async () => {
-  const { found } = searched('dane');
+  const { found } = createSearch('dane');
   const answers: Record<string, () => unknown> = {
     keySources: () => ({ sources: found.listDueSources(bob, methods), waitMs: 60_000 }),
     queryKeySource: () => found.query('Server', bob, 60_000),
@@ -331,9 +331,9 @@ it('a failed OPENPGPKEY query is a failed lookup although SMIMEA has a record', 
       return { availableMethods: [] };
     },
   };
-  const ask = (async (question: string) => answers[question]!()) as unknown as CallMain;
+  const callMain = (async (question: string) => answers[question]!()) as unknown as CallMain;
   for (const spoolId of ['first', 'second']) {
-    const { failed } = await findKeys(new Map([[bob, methods]]), { spoolId, messageId: null }, 0, ask);
+    const { failed } = await findKeys(new Map([[bob, methods]]), { spoolId, messageId: null }, 0, callMain);
     assert.equal(failed.get(bob)?.why, 'Server: SERVFAIL', spoolId);
   }
 });
@@ -342,9 +342,9 @@ describe('a key in use', () => {
   const fingerprint = 'ab'.repeat(20);
 
   it('is fetched by fingerprint once a day, whatever its addresses, and read only if it has changed', async () => {
-    const { stage, found } = searched();
+    const { stage, found } = createSearch();
     const refresh = () => found.refresh(fingerprint, [bob, 'bob@other.example']);
-    stage.answer = async () => has('key');
+    stage.answer = async () => keyResponse('key');
     assert.equal((await refresh()).length, 1);
     assert.equal(stage.url, `https://keys.example/vks/v1/by-fingerprint/${'AB'.repeat(20)}`);
     const [again] = await refresh(); // The first result was not recorded.
@@ -356,7 +356,7 @@ describe('a key in use', () => {
     assert.deepEqual(await refresh(), []);
     assert.equal(stage.asked, 3);
     stage.nowMs += 20 * HOUR;
-    stage.answer = async () => has('revoked key');
+    stage.answer = async () => keyResponse('revoked key');
     assert.equal((await refresh()).length, 1);
   });
 
@@ -366,7 +366,7 @@ describe('a key in use', () => {
       ['vks', { ...nothing, status: 400 }],
       ['vks', { ...nothing, status: 500 }],
     ] as const) {
-      const { stage, found } = searched(kind);
+      const { stage, found } = createSearch(kind);
       stage.answer = async () => end;
       for (let ms = 0; ms < HOUR; ms += 5000) {
         await found.refresh(fingerprint, [bob]);
@@ -377,11 +377,11 @@ describe('a key in use', () => {
   });
 
   it('is fetched again after a failure, which does not hold up lookups by address', async () => {
-    const { stage, found } = searched();
+    const { stage, found } = createSearch();
     stage.answer = async () => ({ ...nothing, status: 429 });
     for (const id of [fingerprint, 'cd'.repeat(20)]) assert.deepEqual(await found.refresh(id, [bob]), []);
     assert.equal(stage.asked, 1);
-    stage.answer = async () => has('key');
+    stage.answer = async () => keyResponse('key');
     assert.equal((await found.query('Server', bob, 1000)).kind, 'success');
     stage.nowMs += 60_000;
     assert.equal((await found.refresh(fingerprint, [bob])).length, 1);
@@ -390,9 +390,9 @@ describe('a key in use', () => {
 
 describe('a mail that waits for a key', () => {
   it('is notified of a newly published key, and not of the same key again', async () => {
-    const { stage, found } = searched();
+    const { stage, found } = createSearch();
     await found.query('Server', bob, 1000);
-    stage.answer = async () => has('key');
+    stage.answer = async () => keyResponse('key');
     assert.equal(await found.hasNewKeys(bob, methods), false, 'within the hour nobody is asked');
     stage.nowMs += HOUR;
     assert.equal(await found.hasNewKeys(bob, methods), true);
@@ -400,7 +400,7 @@ describe('a mail that waits for a key', () => {
     found.markUsed('Server', bob);
     stage.nowMs += HOUR;
     assert.equal(await found.hasNewKeys(bob, methods), false);
-    stage.answer = async () => has('another key');
+    stage.answer = async () => keyResponse('another key');
     stage.nowMs += HOUR;
     assert.equal(await found.hasNewKeys(bob, methods), true);
   });

@@ -18,7 +18,7 @@ function source(fields: object): KeySource {
 }
 
 /** `answers` is keyed by URL prefix. Any other URL gets a 404. */
-async function ask(
+async function searchSource(
   keySource: KeySource,
   answers: Readonly<Record<string, ExchangeResult | Buffer>>,
   address: string,
@@ -40,28 +40,32 @@ describe('a Web Key Directory', () => {
   const name = 'iy9q119eutrkn8s1mk4r39qejnbu3n5q?l=Joe.Doe';
 
   it('is queried at its subdomain, and nowhere else if that exists', async () => {
-    const { asked, answer } = await ask(wkd, {}, 'Joe.Doe@example.org');
+    const { asked, answer } = await searchSource(wkd, {}, 'Joe.Doe@example.org');
     assert.deepEqual(asked, [`https://openpgpkey.example.org/.well-known/openpgpkey/example.org/hu/${name}`]);
     assert.deepEqual(answer, { kind: 'success', found: { certificates: [], openPgp: [] } });
   });
 
   it('is queried at the domain itself if the subdomain does not exist', async () => {
     const answers = { 'https://openpgpkey.': noName, 'https://example.org/': key };
-    const { asked, answer } = await ask(wkd, answers, 'Joe.Doe@example.org');
+    const { asked, answer } = await searchSource(wkd, answers, 'Joe.Doe@example.org');
     assert.equal(asked[1], `https://example.org/.well-known/openpgpkey/hu/${name}`);
     assert.deepEqual(answer, { kind: 'success', found: { certificates: [], openPgp: [key] } });
   });
 
   it('is down if its own host name refuses the connection, unless that comes from a wildcard', async () => {
     const refused = { kind: 'failed', detail: 'refused', code: 'ECONNREFUSED' } as const;
-    const own = await ask(wkd, { 'https://openpgpkey.': refused, 'https://': noName }, 'joe@example.org');
-    const wildcard = await ask(wkd, { 'https://': refused }, 'joe@example.org');
+    const own = await searchSource(
+      wkd,
+      { 'https://openpgpkey.': refused, 'https://': noName },
+      'joe@example.org',
+    );
+    const wildcard = await searchSource(wkd, { 'https://': refused }, 'joe@example.org');
     assert.equal(own.answer.kind, 'unavailable');
     assert.equal(wildcard.answer.kind, 'success');
   });
 
   it('that does not exist is not a failure', async () => {
-    const { answer } = await ask(wkd, { 'https://': noName }, 'joe@example.org');
+    const { answer } = await searchSource(wkd, { 'https://': noName }, 'joe@example.org');
     assert.equal(answer.kind, 'success');
   });
 });
@@ -75,7 +79,7 @@ describe('a key server', () => {
       ['hkps://keys.example', 'https://keys.example'],
       ['https://keys.example/', 'https://keys.example'],
     ]) {
-      const { asked } = await ask(source({ kind: 'hkp', server }), {}, 'a&b@example.org');
+      const { asked } = await searchSource(source({ kind: 'hkp', server }), {}, 'a&b@example.org');
       assert.deepEqual(asked, [base + query]);
     }
   });
@@ -83,7 +87,7 @@ describe('a key server', () => {
   it('that fails is not mistaken for one without a key', async () => {
     const busy: ExchangeResult = { kind: 'ok', status: 503, headers: {}, bytes: Buffer.alloc(0) };
     const vks = source({ kind: 'vks', server: 'https://keys.example' });
-    const { asked, answer } = await ask(vks, { 'https://': busy }, 'a@example.org');
+    const { asked, answer } = await searchSource(vks, { 'https://': busy }, 'a@example.org');
     assert.deepEqual(asked, ['https://keys.example/vks/v1/by-email/a%40example.org']);
     assert.deepEqual(answer, { kind: 'unavailable', reason: 'HTTP status 503' });
   });

@@ -10,7 +10,7 @@ import type { ReadModels } from '#projections/read-models.ts';
 const bob = 'bob@partner.example';
 const nowMs = Date.now();
 
-function known(name: string, trust: KnownCertificate['trust']): KnownCertificate {
+function knownCertificate(name: string, trust: KnownCertificate['trust']): KnownCertificate {
   const validity = { notBefore: 0, notAfter: nowMs + 1000 };
   const facts = {
     sha256: name,
@@ -37,26 +37,26 @@ const modelsWith = (certificates: readonly KnownCertificate[]): ReadModels =>
   }) as unknown as ReadModels;
 
 it('never encrypts to a revoked certificate, whoever trusts it', async () => {
-  const imported = known('imported', 'trusted');
-  const other = known('other', 'by-path');
+  const imported = knownCertificate('imported', 'trusted');
+  const other = knownCertificate('other', 'by-path');
   const revoked = new Set<string>();
   const validator = {
     isRevoked: async ({ facts }: KnownCertificate) => revoked.has(facts.sha256),
     canEncrypt: async () => true,
   };
-  const chosen = async (): Promise<string | null> => {
+  const chooseCertificate = async (): Promise<string | null> => {
     const { found } = await findEncryptionCertificate(modelsWith([imported, other]), bob, validator, nowMs);
     return found && Buffer.from(found).toString();
   };
-  assert.equal(await chosen(), 'imported');
+  assert.equal(await chooseCertificate(), 'imported');
   revoked.add('imported');
-  assert.equal(await chosen(), 'other');
+  assert.equal(await chooseCertificate(), 'other');
 });
 
 it('reports it as revoked by its CA, not as untrusted', async () => {
   const validator = { isRevoked: async () => true, canEncrypt: async () => false };
   const { reason } = await findEncryptionCertificate(
-    modelsWith([known('one', 'by-path')]),
+    modelsWith([knownCertificate('one', 'by-path')]),
     bob,
     validator,
     nowMs,

@@ -6,7 +6,7 @@ import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-fact
 import { getKnownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { makeCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
-import { certificateImported, recorded } from '#test/support/projections/history.ts';
+import { certificateImported, recordEvents } from '#test/support/projections/history.ts';
 
 it('includes the issuer that signed it, not another with the same name', () => {
   const root = makeCertificate({ name: 'Root', ca: true });
@@ -20,7 +20,7 @@ it('includes the issuer that signed it, not another with the same name', () => {
       der: toBase64Url(certificate.der),
     }),
   );
-  for (const event of recorded(...authorities)) models.apply(event);
+  for (const event of recordEvents(...authorities)) models.apply(event);
   const above = getKnownIssuerChain(models, leaf.certificate).map(({ sha256 }) => sha256);
   assert.deepEqual(above, [issuing.certificate.sha256, root.certificate.sha256]);
 });

@@ -29,7 +29,7 @@ const hsm: OwnTokenPorts['hsm'] = {
 it('a gateway with such a copy reports which trust is missing while it lacks the cluster key', async () => {
   const ledger = memoryLedger();
   const gateways = ['original', 'copy'];
-  const missing = async () =>
+  const listUnmetPrerequisites = async () =>
     findUnmetTokenPrerequisites(
       foldStream(keyStoreDecider, await ledger.readStream(KEY_STORE_STREAM)),
       gateways,
@@ -45,18 +45,18 @@ it('a gateway with such a copy reports which trust is missing while it lacks the
   } as unknown as MasterKeyJobPorts);
   await new OwnToken({ node: 'original', ledger, hsm }).publish();
   await job.poll();
-  assert.deepEqual(await missing(), []);
+  assert.deepEqual(await listUnmetPrerequisites(), []);
   const meta = { requestId: 'move', actor: 'operator/admin', reason: 'a test', atMs: 1 };
   const begin = { type: 'BeginKeyMove', to: 'token', gateways, at: 1 } as const;
   await execute(ledger, keyStoreDecider, KEY_STORE_STREAM, begin, meta);
 
-  for (let look = 0; look < 2; look++) await job.poll();
-  assert.deepEqual(await missing(), [
+  for (let poll = 0; poll < 2; poll++) await job.poll();
+  assert.deepEqual(await listUnmetPrerequisites(), [
     { node: 'original', missing: 'trust', peer: 'copy' },
     { node: 'copy', missing: 'trust', peer: 'original' },
   ]);
   // Devices in a group replicate the key automatically, shortly afterwards.
   hasKey = true;
-  for (let look = 0; look < 2; look++) await job.poll();
-  assert.deepEqual(await missing(), []);
+  for (let poll = 0; poll < 2; poll++) await job.poll();
+  assert.deepEqual(await listUnmetPrerequisites(), []);
 });

@@ -90,14 +90,19 @@ it('the folder does not grow beyond its limit', async () => {
   assert.equal((await folder.read('c'))?.octets.length, 100);
 });
 
-const served = (bytes: Uint8Array, more = {}): FetchResult => ({ kind: 'ok', bytes, mediaType: '', ...more });
+const okResponse = (bytes: Uint8Array, more = {}): FetchResult => ({
+  kind: 'ok',
+  bytes,
+  mediaType: '',
+  ...more,
+});
 
 it('a CRL is fetched again at its nextUpdate, conditionally, also after a restart', async () => {
   let nowMs = Math.floor(Date.now() / 1000) * 1000;
   const nextUpdateMs = nowMs + 50_000;
   const validators = { etag: '"1"' };
   const sent: GetRequest['validators'][] = [];
-  let response = served(makeCrl(ca, { nextUpdateMs }), { validators });
+  let response = okResponse(makeCrl(ca, { nextUpdateMs }), { validators });
   const get = async (request: GetRequest): Promise<FetchResult> => {
     sent.push(request.validators);
     return response;
@@ -106,12 +111,12 @@ it('a CRL is fetched again at its nextUpdate, conditionally, also after a restar
   const running = createCrlCache({ get }, folder, () => nowMs);
   await running.refresh([ONE]);
   nowMs = nextUpdateMs + 1;
-  response = served(new Uint8Array(), { notModified: true }); // The CA is late.
+  response = okResponse(new Uint8Array(), { notModified: true }); // The CA is late.
   for (const _ of [1, 2]) await running.refresh([ONE]);
   assert.match(running.problems([ONE]).join(), /the CRL expired at/);
 
   await folder.flush();
-  response = served(octets);
+  response = okResponse(octets);
   const restarted = createCrlCache({ get }, folder, () => nowMs);
   await restarted.refresh([ONE]);
   assert.deepEqual(sent, [undefined, validators, validators]);
@@ -129,7 +134,7 @@ it('a slow download continues in the background, and is started once', async () 
   const lists = createCrlCache({ get }, NO_FOLDER, Date.now, undefined, 1);
   for (const _ of [1, 2]) await lists.refresh([ONE]);
   assert.deepEqual(lists.problems([ONE]), [`${ONE}: the download has not finished`]);
-  download.resolve(served(octets));
+  download.resolve(okResponse(octets));
   await new Promise(setImmediate);
   assert.equal(lists.getCached([ONE]).length, 1);
   assert.deepEqual(lists.problems([ONE]), []);
@@ -140,7 +145,7 @@ it('a rate-limited CRL server is queried again as Retry-After says', async () =>
   let nowMs = Date.now();
   const retryAtMs = nowMs + 600_000;
   const get = async (): Promise<FetchResult> =>
-    nowMs < retryAtMs - 1 ? { kind: 'failed', detail: 'status 429', retryAtMs } : served(octets);
+    nowMs < retryAtMs - 1 ? { kind: 'failed', detail: 'status 429', retryAtMs } : okResponse(octets);
   const lists = createCrlCache({ get }, NO_FOLDER, () => nowMs);
   for (const [atMs, count] of [
     [nowMs, 0],

@@ -44,25 +44,25 @@ async function status(): Promise<string> {
   const question = { certificate, issuer: ca.certificate, anchor: ca.certificate, otherCertificates: [] };
   return (await checkCertificateStatus(ports, question, 0)).kind;
 }
-const put = (octets: Uint8Array | string): void => writeFileSync(join(folder, 'ca.crl'), octets);
+const writeCrl = (bytes: Uint8Array | string): void => writeFileSync(join(folder, 'ca.crl'), bytes);
 const list = (shape: CrlShape, by = ca): Uint8Array => makeCrl(by, shape);
 
 describe('a CRL in the folder', () => {
   it('reports good and revoked, in DER and PEM', async () => {
     assert.equal(await status(), 'unknown');
-    put(list({}));
+    writeCrl(list({}));
     assert.equal(await status(), 'good');
-    put(pem(list({ number: 2, revoked: [certificate] }), 'X509 CRL'));
+    writeCrl(pem(list({ number: 2, revoked: [certificate] }), 'X509 CRL'));
     assert.equal(await status(), 'revoked');
   });
   it('stays in effect while its file is damaged', async () => {
-    put('half a li');
+    writeCrl('half a li');
     assert.equal(await status(), 'revoked');
   });
   it('is ignored if it is from another issuer or has expired', async () => {
-    put(list({}, root()));
+    writeCrl(list({}, root()));
     assert.equal(await status(), 'unknown');
-    put(list({ number: 3, thisUpdateMs: NOW - 9 * DAY }));
+    writeCrl(list({ number: 3, thisUpdateMs: NOW - 9 * DAY }));
     assert.equal(await status(), 'unknown');
   });
 });

@@ -6,7 +6,7 @@ import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { LogIndex, type SavedLogIndex } from '#node/pki/revocation/log-index.ts';
 import { DAY, NOW, root, userCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import { makeCrl } from '#test/support/node/formats/crypto/x509/build-crl.ts';
-import { certificateImported, recorded } from '#test/support/projections/history.ts';
+import { certificateImported, recordEvents } from '#test/support/projections/history.ts';
 
 const PARTNERS = 5_000;
 const ca = root();
@@ -42,7 +42,7 @@ const revoked = {
 
 function ofHistory(): LogIndex {
   const knowledge = new LogIndex();
-  const history = recorded(
+  const history = recordEvents(
     {
       authority: 'internal',
       event: { type: 'AuthorityCreated', ...facts, crlUrl: 'http://ca.example/', at: NOW },
@@ -56,14 +56,17 @@ function ofHistory(): LogIndex {
   return knowledge;
 }
 
-function restored(knowledge: LogIndex): LogIndex {
+function saveAndRestore(knowledge: LogIndex): LogIndex {
   const again = new LogIndex();
   again.restore(deserialize(serialize(knowledge.save())) as SavedLogIndex);
   return again;
 }
 
 describe('the index of the log', () => {
-  for (const [how, knowledge] of Object.entries({ followed: ofHistory(), restored: restored(ofHistory()) })) {
+  for (const [how, knowledge] of Object.entries({
+    followed: ofHistory(),
+    restored: saveAndRestore(ofHistory()),
+  })) {
     it(`reports which of the gateway's certificates are revoked: ${how}`, () => {
       const status = (certificate: typeof ann) =>
         knowledge.knownCas.getStatus(certificate, ca.certificate, NOW);

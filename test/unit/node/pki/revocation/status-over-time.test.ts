@@ -179,7 +179,7 @@ it('a timeout of LDAP or a web firewall is not taken for a missing CA certificat
 describe('a CRL that is published by LDAP and by HTTP', () => {
   const LDAP = 'ldap://ca.example/cn=CA?certificateRevocationList';
   const both = userCertificate(ca, { more: [distributionPoints({ at: LDAP }, { at: CRL })] }).certificate;
-  const served = async (shape: CrlShape): Promise<FetchResult> => ({
+  const crlResponse = async (shape: CrlShape): Promise<FetchResult> => ({
     kind: 'ok',
     bytes: makeCrl(ca, shape),
     mediaType: '',
@@ -199,12 +199,15 @@ describe('a CRL that is published by LDAP and by HTTP', () => {
   it('does not delay a message when a firewall drops LDAP', { timeout: 8000 }, async (t) => {
     const ldap = Promise.withResolvers<FetchResult>();
     t.after(() => ldap.resolve({ kind: 'timeout', detail: 'dropped' }));
-    assert.equal(await statusWith(ldap.promise, served({})), 'good');
+    assert.equal(await statusWith(ldap.promise, crlResponse({})), 'good');
   });
 
   it('is taken from LDAP if that is newer, or if HTTP fails', async () => {
-    const newer = served({ revoked: [both], thisUpdateMs: NOW });
-    assert.equal(await statusWith(newer, served({})), 'revoked');
-    assert.equal(await statusWith(served({}), Promise.resolve({ kind: 'failed', detail: 'down' })), 'good');
+    const newer = crlResponse({ revoked: [both], thisUpdateMs: NOW });
+    assert.equal(await statusWith(newer, crlResponse({})), 'revoked');
+    assert.equal(
+      await statusWith(crlResponse({}), Promise.resolve({ kind: 'failed', detail: 'down' })),
+      'good',
+    );
   });
 });

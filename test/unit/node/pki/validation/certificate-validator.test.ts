@@ -16,7 +16,7 @@ import {
 } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import { localValidation } from '#test/support/node/pki/revocation/local-validation.ts';
 import { aiaExtension } from '#test/support/node/pki/revocation/openssl-responder.ts';
-import { recorded, type TestEvent } from '#test/support/projections/history.ts';
+import { recordEvents, type TestEvent } from '#test/support/projections/history.ts';
 
 const at = Date.now();
 const years = { notBefore: at - 900 * DAY, notAfter: at + 900 * DAY };
@@ -37,7 +37,7 @@ for (const type of ['CertificateDistrusted', 'CertificateRevoked'] as const) {
       { certificate, event: fields },
     ];
     const models = new ReadModels();
-    const [last, ...before] = recorded(...history).reverse();
+    const [last, ...before] = recordEvents(...history).reverse();
     for (const event of before.reverse()) models.apply(event);
     const validator = createCertificateValidator(
       models,
@@ -64,7 +64,7 @@ it('checks the revocation of a certificate from a directory, although its CA was
   const facts = toCertificateDetails(certificate, null);
   const event = { type: 'CertificateImported', origin: 'directory', ...facts, at } as const;
   const models = new ReadModels();
-  for (const stored of recorded({ certificate: facts.sha256, event })) models.apply(stored);
+  for (const stored of recordEvents({ certificate: facts.sha256, event })) models.apply(stored);
   const listed = { ...models.certificates.get(facts.sha256)!, trust: 'trusted' } as const;
   const isRevokedWith = (fetched: Uint8Array): Promise<boolean> =>
     createCertificateValidator(
@@ -92,7 +92,7 @@ it('a CA certificate that cannot be downloaded is a failed lookup, and a missing
   const { sha256, der, notAfterMs: notAfter } = top.certificate;
   const facts = toCertificateDetails(ann.certificate, null);
   const models = new ReadModels();
-  const history = recorded(
+  const history = recordEvents(
     {
       anchor: sha256,
       event: { type: 'TrustAnchorAdded', sha256, der: toBase64Url(der), subject: '', notAfter, at },
@@ -138,7 +138,7 @@ it('checks a trusted certificate again soon if its CA did not respond in time', 
   );
   const event = { type: 'CertificateImported', origin: 'directory', ...facts, at } as const;
   const models = new ReadModels();
-  for (const stored of recorded({ certificate: facts.sha256, event })) models.apply(stored);
+  for (const stored of recordEvents({ certificate: facts.sha256, event })) models.apply(stored);
   const listed = { ...models.certificates.get(facts.sha256)!, trust: 'trusted' } as const;
   let nowMs = at;
   const validator = createCertificateValidator(

@@ -20,13 +20,13 @@ const partner = (name: string, more: object = {}): TestCertificate =>
 
 it('an issuer that publishes no CRL is checked once a minute', async () => {
   let nowMs = at;
-  let asked = 0;
+  let requestCount = 0;
   const validate = localValidation(() => nowMs);
   const issuers = createNoStatusCache(() => nowMs);
-  const statusOf = async ({ certificate }: TestCertificate): Promise<CertificateStatus | undefined> => {
+  const readStatus = async ({ certificate }: TestCertificate): Promise<CertificateStatus | undefined> => {
     const path = [certificate, issuer.certificate];
     const statuses = await issuers.getStatuses(path, () => {
-      asked += 1;
+      requestCount += 1;
       return validate.getPathStatuses({
         path: path.map(({ der }) => der),
         otherCertificates: [],
@@ -35,16 +35,16 @@ it('an issuer that publishes no CRL is checked once a minute', async () => {
     });
     return statuses[0];
   };
-  const first = await statusOf(partner('bob'));
+  const first = await readStatus(partner('bob'));
   assert.ok(first?.kind === 'unknown' && first.noSource);
-  assert.deepEqual(await statusOf(partner('eve')), first);
-  assert.equal(asked, 1);
-  await statusOf(partner('dan', { more: [distributionPoints({ at: 'http://partner.example/a.crl' })] }));
-  assert.equal(asked, 2, 'who names a list is asked about');
+  assert.deepEqual(await readStatus(partner('eve')), first);
+  assert.equal(requestCount, 1);
+  await readStatus(partner('dan', { more: [distributionPoints({ at: 'http://partner.example/a.crl' })] }));
+  assert.equal(requestCount, 2, 'who names a list is asked about');
   nowMs += 61_000;
-  await statusOf(partner('eve'));
-  assert.equal(asked, 3);
+  await readStatus(partner('eve'));
+  assert.equal(requestCount, 3);
   issuers.clear();
-  await statusOf(partner('eve'));
-  assert.equal(asked, 4);
+  await readStatus(partner('eve'));
+  assert.equal(requestCount, 4);
 });

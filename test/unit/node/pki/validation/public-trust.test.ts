@@ -14,7 +14,7 @@ import {
   intermediateCa,
   makeCertificate,
   NOW,
-  reencoded,
+  reencode,
   root,
   type TestCertificate,
   userCertificate,
@@ -22,7 +22,7 @@ import {
 import { localValidation } from '#test/support/node/pki/revocation/local-validation.ts';
 import { aiaExtension } from '#test/support/node/pki/revocation/openssl-responder.ts';
 import { rootStore, toRootList } from '#test/support/node/pki/root-store.ts';
-import { recorded, type TestEvent } from '#test/support/projections/history.ts';
+import { recordEvents, type TestEvent } from '#test/support/projections/history.ts';
 
 const years = { notBefore: NOW - 900 * DAY, notAfter: NOW + 900 * DAY };
 const top = root({ name: 'Public Root', ...years });
@@ -59,16 +59,16 @@ function stage(...roots: Parameters<typeof toRootList>) {
     return (await validator.validateSigner({ ...query, atMs: NOW, ...more })).problem;
   };
   const record = (...testEvents: TestEvent[]): void => {
-    for (const event of recorded(...testEvents)) store.models.applyProvisional(event);
+    for (const event of recordEvents(...testEvents)) store.models.applyProvisional(event);
   };
   return { ...store, update, validate, validator, problemOf, unknown, record, download };
 }
 
-const anchored = ({ certificate: { sha256, der, notAfterMs: notAfter } }: TestCertificate): TestEvent => ({
+const anchorEvent = ({ certificate: { sha256, der, notAfterMs: notAfter } }: TestCertificate): TestEvent => ({
   anchor: sha256,
   event: { type: 'TrustAnchorAdded', sha256, der: toBase64Url(der), subject: '', notAfter, at: NOW },
 });
-const distrusted = ({ certificate }: TestCertificate): TestEvent[] =>
+const distrustEvents = ({ certificate }: TestCertificate): TestEvent[] =>
   [
     {
       type: 'CertificateImported',
@@ -142,7 +142,7 @@ describe('a public root', () => {
     const stamper = makeCertificate({ name: 'TSA', issuer: top, usage: ['digitalSignature'], more: [usage] });
     const { problemOf, record } = stage(top);
     assert.notEqual(await problemOf(stamper, [], { purpose: 'time-stamp' }), null);
-    record(anchored(top));
+    record(anchorEvent(top));
     assert.equal(await problemOf(stamper, [], { purpose: 'time-stamp' }), null);
   });
 
@@ -194,22 +194,22 @@ describe("an operator's decision", () => {
   it('to distrust a CA in the certificate list also wins over the public list', async () => {
     for (const ca of [top, issuing]) {
       const { problemOf, record } = stage(top, other);
-      record(...distrusted(ca));
+      record(...distrustEvents(ca));
       assert.equal(await problemOf(bob, [issuing, cross]), 'not-trusted');
     }
   });
 
   it('to distrust a root is not undone by a validation that was under way', async () => {
     const { problemOf, run, validate } = stage(top, other);
-    const asked = Promise.withResolvers<void>();
+    const requested = Promise.withResolvers<void>();
     const response = Promise.withResolvers<void>();
     const { getPathStatuses } = validate;
     validate.getPathStatuses = (request) => {
-      asked.resolve();
+      requested.resolve();
       return response.promise.then(() => getPathStatuses(request));
     };
     const early = problemOf(bob);
-    await asked.promise;
+    await requested.promise;
     run(distrust);
     assert.equal(await problemOf(bob), 'not-trusted');
     response.resolve();
@@ -221,17 +221,17 @@ describe("an operator's decision", () => {
     for (const refused of [bob, issuing]) {
       const { problemOf, record, validate } = stage(other);
       validate.fetchIssuerCertificates = async () => [];
-      record(anchored(top));
-      const problem = () => problemOf(reencoded(bob), [reencoded(issuing)]);
+      record(anchorEvent(top));
+      const problem = () => problemOf(reencode(bob), [reencode(issuing)]);
       assert.equal(await problem(), null);
-      record(...distrusted(refused));
+      record(...distrustEvents(refused));
       assert.equal(await problem(), 'not-trusted');
     }
   });
 
   it('to trust a root outlasts its distrust date and its removal from the list', async () => {
     const { problemOf, record, update } = stage({ ...top, distrustAfter: 0 }, other);
-    record(anchored(top));
+    record(anchorEvent(top));
     assert.equal(await problemOf(bob), null);
     update(other);
     assert.equal(await problemOf(bob), null);

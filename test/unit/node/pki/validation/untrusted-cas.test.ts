@@ -34,7 +34,7 @@ const signedBy = (fingerprint: string, change: Partial<Verdict> = {}): Verdict =
 type Mails = (watch: UntrustedCaTracker, later: (ms: number) => void) => void;
 
 /** The file's content after these messages and a restart. */
-function seenAfter(...runs: readonly Mails[]): SeenCa[] {
+function listCasAfter(...runs: readonly Mails[]): SeenCa[] {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-seen-'));
   const layout = { seenCas: join(folder, 'authorities.json') };
   let nowMs = 1_000_000_000_000;
@@ -52,7 +52,7 @@ function seenAfter(...runs: readonly Mails[]): SeenCa[] {
   }
 }
 
-const mailOf = (watch: UntrustedCaTracker, signer: string, authority: X509Certificate): void => {
+const recordMessage = (watch: UntrustedCaTracker, signer: string, authority: X509Certificate): void => {
   watch.recordUntrusted(certificate(signer, false), authority);
   watch.recordMessage(signedBy(signer));
 };
@@ -60,55 +60,55 @@ const mailOf = (watch: UntrustedCaTracker, signer: string, authority: X509Certif
 describe('the list of CAs awaiting a trust decision', () => {
   it('has one entry per CA, also after a restart', () => {
     const mails: Mails = (watch) => {
-      for (const signer of ['ann', 'bob', 'ann']) mailOf(watch, signer, certificate('a'));
+      for (const signer of ['ann', 'bob', 'ann']) recordMessage(watch, signer, certificate('a'));
     };
-    const [first, ...others] = seenAfter(mails, mails);
+    const [first, ...others] = listCasAfter(mails, mails);
     assert.equal(first?.mails, 6);
     assert.deepEqual(first?.addresses, ['ann@x.example', 'bob@x.example']);
     assert.deepEqual(others, []);
   });
 
   it('keeps the CAs that partners use while an attacker creates a new CA for each message', () => {
-    const seen = seenAfter((watch) => {
-      for (const _ of [1, 2]) mailOf(watch, 'ann', certificate('real'));
-      for (let i = 0; i < 500; i++) mailOf(watch, `s${i}`, certificate(`made-${i}`));
+    const cas = listCasAfter((watch) => {
+      for (const _ of [1, 2]) recordMessage(watch, 'ann', certificate('real'));
+      for (let i = 0; i < 500; i++) recordMessage(watch, `s${i}`, certificate(`made-${i}`));
     });
-    assert.equal(seen.length, 50);
-    assert.ok(seen.some(({ sha256 }) => sha256 === 'real'));
+    assert.equal(cas.length, 50);
+    assert.ok(cas.some(({ sha256 }) => sha256 === 'real'));
     assert.ok(
-      seen.some(({ sha256 }) => sha256 === 'made-499'),
+      cas.some(({ sha256 }) => sha256 === 'made-499'),
       'a new one is always seen',
     );
   });
 
   it('drops CAs that are no longer used', () => {
-    const seen = seenAfter((watch, later) => {
-      mailOf(watch, 'ann', certificate('old'));
+    const cas = listCasAfter((watch, later) => {
+      recordMessage(watch, 'ann', certificate('old'));
       later(91 * DAY_MS);
-      mailOf(watch, 'bob', certificate('new'));
+      recordMessage(watch, 'bob', certificate('new'));
     });
     assert.deepEqual(
-      seen.map(({ sha256 }) => sha256),
+      cas.map(({ sha256 }) => sha256),
       ['new'],
     );
   });
 
   it('ignores a modified message, a self-signed certificate and an oversized certificate', () => {
-    const seen = seenAfter((watch) => {
+    const cas = listCasAfter((watch) => {
       watch.recordUntrusted(certificate('ann', false), certificate('a'));
       watch.recordMessage(signedBy('ann', { problem: 'bytes-altered' }));
       const own = certificate('self');
       watch.recordUntrusted(own, own);
       watch.recordMessage(signedBy('self'));
-      mailOf(watch, 'leaf', certificate('no-authority', false));
-      mailOf(watch, 'huge', certificate('huge', true, 100_000));
+      recordMessage(watch, 'leaf', certificate('no-authority', false));
+      recordMessage(watch, 'huge', certificate('huge', true, 100_000));
     });
-    assert.deepEqual(seen, []);
+    assert.deepEqual(cas, []);
   });
 
   it('works without its file if that cannot be written, as on a full disk', () => {
     const watch = trackUntrustedCas({ seenCas: '/dev/null/authorities.json' }, () => 1_000_000_000_000);
-    mailOf(watch, 'ann', certificate('a'));
+    recordMessage(watch, 'ann', certificate('a'));
     assert.doesNotThrow(() => watch.stop());
   });
 });

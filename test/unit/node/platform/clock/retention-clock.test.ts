@@ -11,12 +11,12 @@ describe('the retention clock', () => {
   let elapsedDays: number;
   let clock: RetentionClock;
   const day = (days: number): number => 1_900_000_000_000 + days * DAY_MS;
-  const restarted = (): RetentionClock =>
+  const restartClock = (): RetentionClock =>
     createRetentionClock(join(folder, 'clock.json'), () => elapsedDays * DAY_MS);
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'sealgate-clock-'));
     elapsedDays = 0;
-    clock = restarted();
+    clock = restartClock();
     assert.ok(clock.allowsDeletion(day(0)));
   });
   afterEach(() => rmSync(folder, { recursive: true }));
@@ -24,19 +24,19 @@ describe('the retention clock', () => {
   it('accepts time that has passed, and ordinary downtime', () => {
     elapsedDays = 500;
     assert.ok(clock.allowsDeletion(day(500)));
-    assert.ok(restarted().allowsDeletion(day(560)));
+    assert.ok(restartClock().allowsDeletion(day(560)));
   });
 
   it('pauses after a jump, also across a restart, until the clock is set back', () => {
     assert.ok(!clock.allowsDeletion(day(30)));
-    assert.ok(!restarted().allowsDeletion(day(31)));
-    assert.ok(restarted().allowsDeletion(day(1)));
+    assert.ok(!restartClock().allowsDeletion(day(31)));
+    assert.ok(restartClock().allowsDeletion(day(1)));
   });
 
   it('accepts a start in another year only after three days', () => {
-    assert.ok(!restarted().allowsDeletion(day(365)));
-    assert.ok(!restarted().allowsDeletion(day(367)));
-    assert.ok(restarted().allowsDeletion(day(368)));
+    assert.ok(!restartClock().allowsDeletion(day(365)));
+    assert.ok(!restartClock().allowsDeletion(day(367)));
+    assert.ok(restartClock().allowsDeletion(day(368)));
   });
 
   it('does not take a second jump for the end of the pause', () => {

@@ -35,7 +35,7 @@ send:
       host: relay.example.org # the provider
 `;
 
-function given(text: string) {
+function createSettingsFile(text: string) {
   const file = join(mkdtempSync(join(root, 'gw-')), 'sealgate.yaml');
   writeFileSync(file, text);
   return { file, settings: loadSettings(file, undefined), text: () => readFileSync(file, 'utf8') };
@@ -44,7 +44,7 @@ const entry = (name: string, value: unknown) => ({ path: name.split('.'), value 
 
 describe('numbers in sealgate.yaml', () => {
   it('take units', () => {
-    const { settings } = given(
+    const { settings } = createSettingsFile(
       'receive: {sizeBytesMax: 50MB, idleTimeoutMs: 5 min, freeBytesMin: 1.5 GB}\n' +
         'send: {lifetimeMs: 5d, retryAfterMs: [200ms, 1h 30m]}\nprotect: {workerMemoryMb: 1GB, tracesKeptDays: 2w}\n',
     );
@@ -61,11 +61,15 @@ describe('numbers in sealgate.yaml', () => {
 
   it('are rejected with a unit of the wrong kind, or with separators', () => {
     for (const value of ['5d', '50 parsec', '1.000MB', '"50,000"', '50.000.000'])
-      assert.throws(() => given(`receive:\n  sizeBytesMax: ${value}\n`), /:2: receive.sizeBytesMax/, value);
+      assert.throws(
+        () => createSettingsFile(`receive:\n  sizeBytesMax: ${value}\n`),
+        /:2: receive.sizeBytesMax/,
+        value,
+      );
   });
 
   it('keep their meaning in an existing file, with a warning when they are implausible', () => {
-    const { settings } = given(
+    const { settings } = createSettingsFile(
       'receive:\n  sizeBytesMax: 50\n  recipientsMax: 1.000\n  idleTimeoutMs: 300.000\nsend:\n  lifetimeMs: 5\n',
     );
     assert.equal(settings.receive.sizeBytesMax, 50);
@@ -78,21 +82,27 @@ describe('numbers in sealgate.yaml', () => {
   });
 
   it('cannot be set to an implausible value, unless it has a unit', () => {
-    const { settings } = given(WRITTEN);
+    const { settings } = createSettingsFile(WRITTEN);
     assert.throws(() => draftSettings(settings, [entry('send.lifetimeMs', 5)]), /5 means 5 ms: add a unit/);
     assert.throws(() => draftSettings(settings, [entry('send.lifetimeMs', 432_000)]), /add a unit/);
     assert.equal(draftSettings(settings, [entry('send.lifetimeMs', '5ms')]).settings.send.lifetimeMs, 5);
   });
 
   it('cannot be set to a timeout that overflows the timer', () => {
-    const { settings } = given(WRITTEN);
+    const { settings } = createSettingsFile(WRITTEN);
     for (const value of ['30d', 9_999_999_999])
       assert.throws(() => draftSettings(settings, [entry('protect.mailTimeoutMs', value)]), /12d at most/);
-    assert.equal(given('send: {idleTimeoutMs: 2w, lifetimeMs: 30d}').settings.warnings?.length, 1);
+    assert.equal(
+      createSettingsFile('send: {idleTimeoutMs: 2w, lifetimeMs: 30d}').settings.warnings?.length,
+      1,
+    );
   });
 
   it('may have a no-break space before the unit', () => {
-    assert.equal(given('receive:\n  sizeBytesMax: 50\u00a0MB\n').settings.receive.sizeBytesMax, 52_428_800);
+    assert.equal(
+      createSettingsFile('receive:\n  sizeBytesMax: 50\u00a0MB\n').settings.receive.sizeBytesMax,
+      52_428_800,
+    );
   });
 
   it('are rejected in other YAML files when they are ambiguous', () => {
@@ -105,7 +115,7 @@ describe('numbers in sealgate.yaml', () => {
 
 describe('changing sealgate.yaml', () => {
   it('changes, adds and removes entries, and preserves comments and everything else', () => {
-    const { settings, text } = given(`${WRITTEN}node: gw-1\n`);
+    const { settings, text } = createSettingsFile(`${WRITTEN}node: gw-1\n`);
     const changes = [entry('hostname', 'new.example.org'), entry('web.port', 81), entry('node', undefined)];
     writeSettings(draftSettings(settings, [...changes, entry('portal.port', undefined)]));
     assert.equal(text(), `${WRITTEN.replace('old.', 'new.')}web:\n  port: 81\n`);
@@ -117,25 +127,27 @@ describe('changing sealgate.yaml', () => {
       { domain: 'a.example', host: 'mx.a.example' },
       { domain: '*', host: 'relay.example.org' },
     ];
-    const { after } = draftSettings(given(WRITTEN).settings, [entry('send.routes', rows)]);
+    const { after } = draftSettings(createSettingsFile(WRITTEN).settings, [entry('send.routes', rows)]);
     assert.match(after, /# All others.\n +- domain: "\*"\n +host: relay.example.org # the provider/);
   });
 
   it('rejects what start-up would reject or ignore, and names the entry', () => {
-    const { settings } = given(WRITTEN);
+    const { settings } = createSettingsFile(WRITTEN);
     assert.throws(() => draftSettings(settings, [entry('web.port', 'x')]), /sealgate.yaml:\d+: web.port: /);
     assert.throws(() => draftSettings(settings, [entry('fetch.allowPrivate', ['x'])]), /not an IP address/);
   });
 
   it('does not change other entries through an anchor', () => {
-    const { settings } = given('web:\n  trustedProxies: &own [10.0.0.0/8]\nfetch:\n  allowPrivate: *own\n');
+    const { settings } = createSettingsFile(
+      'web:\n  trustedProxies: &own [10.0.0.0/8]\nfetch:\n  allowPrivate: *own\n',
+    );
     const wider = ['0.0.0.0/1'];
     const draft = draftSettings(settings, [entry('web.trustedProxies', wider)]);
     assert.deepEqual(draft.settings.fetch.allowPrivate, ['10.0.0.0/8']);
   });
 
   it("keeps the previous version, the file's permissions and a symbolic link", () => {
-    const { file, text } = given(WRITTEN);
+    const { file, text } = createSettingsFile(WRITTEN);
     chmodSync(file, 0o640);
     const link = join(root, 'link.yaml');
     symlinkSync(file, link);
@@ -149,7 +161,7 @@ describe('changing sealgate.yaml', () => {
   });
 
   it('does not overwrite a concurrent change', () => {
-    const { file, settings } = given(WRITTEN);
+    const { file, settings } = createSettingsFile(WRITTEN);
     const draft = draftSettings(settings, [entry('node', 'b')]);
     writeFileSync(file, 'node: c\n');
     assert.throws(() => writeSettings(draft), /changed in the meantime/);

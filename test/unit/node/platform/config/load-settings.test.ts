@@ -16,7 +16,7 @@ function load(text: string | Uint8Array) {
   writeFileSync(file, text);
   return loadSettings(file, undefined);
 }
-const messageOf = (text: string | Uint8Array): string => {
+const expectLoadError = (text: string | Uint8Array): string => {
   try {
     load(text);
   } catch (error) {
@@ -38,17 +38,18 @@ describe('sealgate.yaml', () => {
   it('does not treat as inside an address that outsiders may appear to have behind a port mapping', (test) => {
     const listener = (more: string): string =>
       `receive:\n  listeners:\n    - {name: a, port: 25, address: 0.0.0.0, zone: outside}\n    - {name: b, port: 2525, ${more}}\n`;
-    const inside = (peers: string): string => listener(`address: 0.0.0.0, zone: inside, peers: [${peers}]`);
-    load(inside('172.16.0.0/12'));
+    const insideListener = (peers: string): string =>
+      listener(`address: 0.0.0.0, zone: inside, peers: [${peers}]`);
+    load(insideListener('172.16.0.0/12'));
     process.env[UNTRUSTED_ADDRESSES_ENV] = '172.18.0.1 fd00::1';
     test.after(() => delete process.env[UNTRUSTED_ADDRESSES_ENV]);
     for (const peers of ['', '172.18.0.1', '192.0.2.25, 172.16.0.0/12', '"::ffff:172.18.0.1"', '"fd00::/8"'])
       assert.match(
-        messageOf(inside(peers)),
+        expectLoadError(insideListener(peers)),
         /:4: receive.listeners.1.peers: \S+ would count as inside/,
         peers,
       );
-    load(inside('172.18.0.5, 192.0.2.0/24'));
+    load(insideListener('172.18.0.5, 192.0.2.0/24'));
     load(listener('address: 127.0.0.1, zone: inside'));
   });
 
@@ -62,37 +63,43 @@ describe('sealgate.yaml', () => {
   });
 
   it('names the line of an unknown key', () => {
-    const message = messageOf('node: gw-1\nreceive:\n  sizeBytesMax: 1000\n  sizeByteMax: 1000\n');
+    const message = expectLoadError('node: gw-1\nreceive:\n  sizeBytesMax: 1000\n  sizeByteMax: 1000\n');
     assert.match(message, /sealgate\.yaml:4: .*unknown key 'sizeByteMax'/);
   });
 
   it('names the line of an invalid value', () => {
-    assert.match(messageOf('node: gw-1\nweb:\n  port: 99999\n'), /sealgate\.yaml:3: web\.port:/);
-    assert.match(messageOf('node: GW\n'), /sealgate\.yaml:1: node: lower-case/);
+    assert.match(expectLoadError('node: gw-1\nweb:\n  port: 99999\n'), /sealgate\.yaml:3: web\.port:/);
+    assert.match(expectLoadError('node: GW\n'), /sealgate\.yaml:1: node: lower-case/);
   });
 
   it('requires the certificate and its key together', () => {
     const alone = 'receive:\n  tlsCertificate: tls.pem\n';
-    assert.match(messageOf(alone), /sealgate\.yaml:2: receive\.tlsCertificate: tlsCertificate and tlsKey/);
-    assert.match(messageOf('web:\n  tlsKey: tls.key\n'), /web\.tlsCertificate: tlsCertificate and tlsKey/);
+    assert.match(
+      expectLoadError(alone),
+      /sealgate\.yaml:2: receive\.tlsCertificate: tlsCertificate and tlsKey/,
+    );
+    assert.match(
+      expectLoadError('web:\n  tlsKey: tls.key\n'),
+      /web\.tlsCertificate: tlsCertificate and tlsKey/,
+    );
   });
 
   it('reports which HSM key is missing and which is superfluous', () => {
-    assert.match(messageOf('hsm:\n  module: /m.so\n'), /hsm\.token: `token` is required/);
+    assert.match(expectLoadError('hsm:\n  module: /m.so\n'), /hsm\.token: `token` is required/);
     const listener = 'receive:\n  listeners:\n    - name: a\n      port: 2525\n';
-    assert.match(messageOf(listener), /:3: receive\.listeners\.0\.zone: `zone` is required$/);
+    assert.match(expectLoadError(listener), /:3: receive\.listeners\.0\.zone: `zone` is required$/);
     assert.match(
-      messageOf(`${listener}      zone:\n`),
+      expectLoadError(`${listener}      zone:\n`),
       /one of inside, outside is expected; the value is empty/,
     );
     const both = 'hsm:\n  module: m.so\n  token: t\n  pin: {file: a, credential: b}\n';
-    assert.match(messageOf(both), /sealgate\.yaml:4: hsm\.pin: needs one of credential and file/);
-    assert.match(messageOf(both.replace('pin', 'pim')), /sealgate\.yaml:4: .*unknown key 'pim'/);
+    assert.match(expectLoadError(both), /sealgate\.yaml:4: hsm\.pin: needs one of credential and file/);
+    assert.match(expectLoadError(both.replace('pin', 'pim')), /sealgate\.yaml:4: .*unknown key 'pim'/);
   });
 
   it('names the line of broken YAML and of a duplicate key', () => {
-    assert.match(messageOf('node: gw-1\nweb: {port: 1\n'), /sealgate\.yaml:\d+: /);
-    assert.match(messageOf('node: a\nnode: b\n'), /sealgate\.yaml:2: .*unique/);
+    assert.match(expectLoadError('node: gw-1\nweb: {port: 1\n'), /sealgate\.yaml:\d+: /);
+    assert.match(expectLoadError('node: a\nnode: b\n'), /sealgate\.yaml:2: .*unique/);
   });
 
   it('describes the mistake, not the grammar rule', () => {
@@ -118,7 +125,7 @@ describe('sealgate.yaml', () => {
       ['protect:\n  tracesKeptDays: 0\n', 2, /must be at least 1d$/],
       ['web:\n  port: 80800\n', 2, /must be at most 65535$/],
     ] as const) {
-      const message = messageOf(text);
+      const message = expectLoadError(text);
       assert.match(message, new RegExp(`^[^\n]*sealgate\\.yaml:${line}: `), text);
       assert.match(message, cause, text);
     }
@@ -263,21 +270,21 @@ cluster:
   etcd: {binary: etcd}
   external: {endpoints: ['a:1'], ca: e.pem, clientCertificate: f.pem, key: f.key, prefix: /s/}
 `);
-    const beside = (name: string): string => join(folder, name);
+    const pathTo = (name: string): string => join(folder, name);
     const { receive, web, portal, send, cluster } = settings;
-    assert.deepEqual(receive.tlsCertificate, beside('a.pem'));
-    assert.deepEqual(receive.tlsKey, beside('sub/a.key'));
-    assert.deepEqual(web.tlsCertificate, beside('b.pem'));
+    assert.deepEqual(receive.tlsCertificate, pathTo('a.pem'));
+    assert.deepEqual(receive.tlsKey, pathTo('sub/a.key'));
+    assert.deepEqual(web.tlsCertificate, pathTo('b.pem'));
     assert.equal(web.tlsKey, '/etc/b.key');
-    assert.deepEqual(portal?.tlsCertificate, beside('c.pem'));
-    assert.deepEqual(portal?.tlsKey, beside('c.key'));
-    assert.deepEqual(send.tlsCaFile, beside('ca.pem'));
-    assert.deepEqual(send.routes[0]?.passwordFile, beside('relay.password'));
+    assert.deepEqual(portal?.tlsCertificate, pathTo('c.pem'));
+    assert.deepEqual(portal?.tlsKey, pathTo('c.key'));
+    assert.deepEqual(send.tlsCaFile, pathTo('ca.pem'));
+    assert.deepEqual(send.routes[0]?.passwordFile, pathTo('relay.password'));
     const { ca, clientCertificate, key } = cluster.external!;
-    assert.deepEqual(ca, beside('e.pem'));
-    assert.deepEqual(clientCertificate, beside('f.pem'));
-    assert.deepEqual(key, beside('f.key'));
-    assert.equal(settings.render?.program, beside('chromium/chrome'));
+    assert.deepEqual(ca, pathTo('e.pem'));
+    assert.deepEqual(clientCertificate, pathTo('f.pem'));
+    assert.deepEqual(key, pathTo('f.key'));
+    assert.equal(settings.render?.program, pathTo('chromium/chrome'));
     assert.equal(cluster.etcd.binary, 'etcd'); // A bare name is looked up in the search path.
   });
 

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { cacheWhileUnchanged } from '#node/platform/files/cache-while-unchanged.ts';
 
-function watched(t: TestContext) {
+function createWatchedFolder(t: TestContext) {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-still-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
   const counts = { nowMs: 0, readings: 0 };
@@ -22,8 +22,8 @@ function watched(t: TestContext) {
     counts,
     /** Repeats until the file system's clock has ticked. */
     put(text: string): void {
-      const changed = (): bigint => statSync(folder, { bigint: true }).ctimeNs;
-      for (const before = changed(); changed() === before; ) {
+      const readChangeTime = (): bigint => statSync(folder, { bigint: true }).ctimeNs;
+      for (const before = readChangeTime(); readChangeTime() === before; ) {
         writeFileSync(join(folder, 'draft'), text);
         renameSync(join(folder, 'draft'), join(folder, 'file'));
       }
@@ -37,7 +37,7 @@ function watched(t: TestContext) {
 
 describe('the cached content of a folder', () => {
   it('is kept once the folder has been unchanged for longer than one clock tick, until a file is replaced', (t) => {
-    const { counts, put, lookAfter } = watched(t);
+    const { counts, put, lookAfter } = createWatchedFolder(t);
     put('first');
     for (const ms of [0, 1000, 1000, 1000, 1000, 1000]) assert.deepEqual(lookAfter(ms), ['first']);
     assert.equal(counts.readings, 4);
@@ -46,7 +46,7 @@ describe('the cached content of a folder', () => {
   });
 
   it('is not kept if something could not be read', (t) => {
-    const { counts, put, lookAfter } = watched(t);
+    const { counts, put, lookAfter } = createWatchedFolder(t);
     put('torn');
     for (const ms of [0, 5000, 5000]) lookAfter(ms);
     assert.equal(counts.readings, 3);

@@ -8,18 +8,18 @@ const SEEDED = { seed: 33, numRuns: 500 };
 const hex = (text: string): Buffer => Buffer.from(text.replaceAll(' ', ''), 'hex');
 const TCP4 = 'c6336404 c0000219 9c40 0019';
 
-function clientOf(header: string | Buffer): string | null {
+function getClient(header: string | Buffer): string | null {
   const parsed = parseProxyHeader(Buffer.from(header));
   return parsed.kind === 'header' ? (parsed.clientAddresses?.remoteAddress ?? null) : parsed.kind;
 }
 
 it('spells each address in one way', () => {
-  assert.equal(clientOf(proxyV1('2001:0DB8:0:0:0:0:0:7')), '2001:db8::7');
-  assert.equal(clientOf(proxyV1('::ffff:198.51.100.4')), '198.51.100.4');
-  assert.equal(clientOf(proxyV1('::ffff:c633:6404')), '198.51.100.4');
+  assert.equal(getClient(proxyV1('2001:0DB8:0:0:0:0:0:7')), '2001:db8::7');
+  assert.equal(getClient(proxyV1('::ffff:198.51.100.4')), '198.51.100.4');
+  assert.equal(getClient(proxyV1('::ffff:c633:6404')), '198.51.100.4');
   const tcp6 = (source: string) => proxyV2(0x21, 0x21, hex(`${source} ${'00'.repeat(16)} 9c40 0019`));
-  assert.equal(clientOf(tcp6(`20010db8 ${'00'.repeat(11)} 07`)), '2001:db8::7');
-  assert.equal(clientOf(tcp6(`${'00'.repeat(10)} ffff c6336404`)), '198.51.100.4');
+  assert.equal(getClient(tcp6(`20010db8 ${'00'.repeat(11)} 07`)), '2001:db8::7');
+  assert.equal(getClient(tcp6(`${'00'.repeat(10)} ffff c6336404`)), '198.51.100.4');
 });
 
 it('takes no address from LOCAL, UNKNOWN, UDP or a Unix socket', () => {
@@ -32,7 +32,7 @@ it('takes no address from LOCAL, UNKNOWN, UDP or a Unix socket', () => {
     proxyV2(0x21, 0x12, hex(TCP4)),
     proxyV2(0x21, 0x31, Buffer.alloc(216)),
   ])
-    assert.equal(clientOf(header), null, String(header));
+    assert.equal(getClient(header), null, String(header));
 });
 
 it('rejects whatever departs from the specification', () => {
@@ -59,7 +59,7 @@ it('rejects whatever departs from the specification', () => {
     proxyV2(0x21, 0x11, hex(`${TCP4} 03 0004 00000000`)),
     proxyV2(0x21, 0x11, Buffer.alloc(20_000)).subarray(0, 16),
   ])
-    assert.equal(clientOf(header), 'invalid', String(header));
+    assert.equal(getClient(header), 'invalid', String(header));
 });
 
 it('waits for the whole of any header, and finds its end whatever follows', async () => {
@@ -85,7 +85,7 @@ it('waits for the whole of any header, and finds its end whatever follows', asyn
         const expected = { kind: 'header', length: header.length, clientAddresses: { ...ends } };
         assert.deepEqual(parseProxyHeader(Buffer.concat([header, rest])), expected);
         for (let end = 0; end < header.length; end++)
-          assert.equal(clientOf(header.subarray(0, end)), 'incomplete');
+          assert.equal(getClient(header.subarray(0, end)), 'incomplete');
       }
     }),
     SEEDED,

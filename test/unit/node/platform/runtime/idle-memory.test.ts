@@ -6,7 +6,7 @@ import { releaseMemoryWhenIdle, STARTUP_CHECK_INTERVALS_MS } from '#node/platfor
  * A thread that holds 20 MB and needs `needsMb`. `pass` advances the clock, and returns the seconds in which memory was
  * released.
  */
-function watched({ mock }: TestContext, earlyMs: readonly number[], needsMb = 10) {
+function startWatching({ mock }: TestContext, earlyMs: readonly number[], needsMb = 10) {
   mock.timers.enable({ apis: ['setTimeout'] });
   let second = 0;
   let usedMs = 0;
@@ -33,29 +33,29 @@ function watched({ mock }: TestContext, earlyMs: readonly number[], needsMb = 10
 
 describe('a thread releases memory', () => {
   it('soon after it starts, and then not while it is idle', (t) => {
-    const pass = watched(t, STARTUP_CHECK_INTERVALS_MS);
+    const pass = startWatching(t, STARTUP_CHECK_INTERVALS_MS);
     assert.deepEqual(pass(1000, { busyMs: 7 }), [2]);
   });
 
   it('after its start-up jobs', (t) => {
-    const pass = watched(t, STARTUP_CHECK_INTERVALS_MS);
+    const pass = startWatching(t, STARTUP_CHECK_INTERVALS_MS);
     assert.deepEqual([...pass(1, { busyMs: 200 }), ...pass(9)], [4]);
   });
 
   it('never under load or in a short lull, but when the load has ended', (t) => {
-    const pass = watched(t, []);
+    const pass = startWatching(t, []);
     const load = { busyMs: 100, growsMb: 1 };
     assert.deepEqual([...pass(50, load), ...pass(20), ...pass(50, load)], []);
     assert.deepEqual(pass(100), [150]);
   });
 
   it('only every few minutes under a trickle of mail', (t) => {
-    const pass = watched(t, []);
+    const pass = startWatching(t, []);
     assert.deepEqual(pass(700, { busyMs: 5, growsMb: 1 }), [30, 360, 690]);
   });
 
   it('not for a few megabytes of a large heap', (t) => {
-    const pass = watched(t, STARTUP_CHECK_INTERVALS_MS, 200);
+    const pass = startWatching(t, STARTUP_CHECK_INTERVALS_MS, 200);
     pass(2);
     assert.deepEqual([...pass(10, { growsMb: 1 }), ...pass(100)], []);
   });

@@ -51,7 +51,7 @@ async function written(...lines: string[]): Promise<void> {
   await records.close();
 }
 
-async function all(): Promise<string[]> {
+async function readAllLines(): Promise<string[]> {
   const files = listRecordFiles(folder).map(({ path }) => readRecordLines(path, openBox));
   return (await Promise.all(files)).flat();
 }
@@ -60,7 +60,7 @@ describe('decision records', () => {
   it('are read back in order with the key, and cannot be read without it', async () => {
     await written('first: Grüße', 'second');
     await written('third');
-    assert.deepEqual((await all()).sort(), ['first: Grüße', 'second', 'third']);
+    assert.deepEqual((await readAllLines()).sort(), ['first: Grüße', 'second', 'third']);
     const [file] = listRecordFiles(folder);
     assert.ok(!readFileSync(file!.path).includes('first'));
     const other = importBoxPrivateKey(newBoxKey().privateKey);
@@ -72,16 +72,16 @@ describe('decision records', () => {
     await written('whole');
     const [file] = listRecordFiles(folder);
     appendFileSync(file!.path, Buffer.from([0, 0, 1, 0, 7, 7]));
-    assert.deepEqual(await all(), ['whole']);
-    const octets = readFileSync(file!.path);
-    writeFileSync(file!.path, Buffer.concat([octets.subarray(0, -6), Buffer.alloc(64)]));
-    assert.deepEqual(await all(), ['whole']);
-    octets[octets.length - 1]! ^= 1; // After the last chunk.
-    writeFileSync(file!.path, octets);
-    assert.deepEqual(await all(), ['whole']);
-    octets[octets.length - 24]! ^= 1;
-    writeFileSync(file!.path, octets);
-    await assert.rejects(all());
+    assert.deepEqual(await readAllLines(), ['whole']);
+    const bytes = readFileSync(file!.path);
+    writeFileSync(file!.path, Buffer.concat([bytes.subarray(0, -6), Buffer.alloc(64)]));
+    assert.deepEqual(await readAllLines(), ['whole']);
+    bytes[bytes.length - 1]! ^= 1; // After the last chunk.
+    writeFileSync(file!.path, bytes);
+    assert.deepEqual(await readAllLines(), ['whole']);
+    bytes[bytes.length - 24]! ^= 1;
+    writeFileSync(file!.path, bytes);
+    await assert.rejects(readAllLines());
   });
 
   it('are deleted once the last record that their file could contain has expired', async () => {
@@ -90,9 +90,9 @@ describe('decision records', () => {
     await written('young');
     const spanEndMs = nowMs - DAY_MS + 6 * HOUR_MS;
     expireRecords(folder, spanEndMs);
-    assert.deepEqual(await all(), ['old', 'young']);
+    assert.deepEqual(await readAllLines(), ['old', 'young']);
     expireRecords(folder, spanEndMs + 1);
-    assert.deepEqual(await all(), ['young']);
+    assert.deepEqual(await readAllLines(), ['young']);
   });
 
   it('are deleted oldest first when there are too many', async () => {
@@ -104,7 +104,7 @@ describe('decision records', () => {
     const bytes = readFileSync(listRecordFiles(folder)[0]!.path).length;
     await writer({ totalBytesMax: bytes * 2.5 }).close();
     assert.deepEqual(
-      (await all()).map((line) => line.slice(0, 3)),
+      (await readAllLines()).map((line) => line.slice(0, 3)),
       ['two', 'thr'],
     );
   });

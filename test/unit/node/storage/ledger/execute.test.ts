@@ -10,7 +10,7 @@ import type { LevelEventLog } from '#consensus/level-event-log.ts';
 import { type MailDomainCommand, mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import { execute, RETRIES_MAX } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { all, openLog, removeFolder, scratchFolder } from '#test/support/consensus/scratch-log.ts';
+import { collect, openLog, removeFolder, scratchFolder } from '#test/support/consensus/scratch-log.ts';
 
 let folder: string;
 let log: LevelEventLog;
@@ -19,7 +19,7 @@ before(async () => {
   folder = await scratchFolder();
   log = await openLog(folder);
   ledger = {
-    readStream: (stream) => all(log.readStream(stream)),
+    readStream: (stream) => collect(log.readStream(stream)),
     append: (batch, expect) => log.append(batch, { expect }),
   };
 });

@@ -8,7 +8,7 @@ import { after, beforeEach, describe, it } from 'node:test';
 import { createTextStore, openTextFile } from '#node/storage/ledger/text-file.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import type { TextStore } from '#projections/text-store.ts';
-import { certificateImported, recorded } from '#test/support/projections/history.ts';
+import { certificateImported, recordEvents } from '#test/support/projections/history.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-texts-'));
 after(() => rmSync(folder, { recursive: true }));
@@ -58,9 +58,9 @@ describe('a file of long texts', () => {
     const first = openTextFile(path, { isPersistent: true });
     const texts = putAll(first);
     const saved = first.save();
-    const octets = readFileSync(path);
-    octets[70_000]! ^= 1;
-    writeFileSync(path, octets);
+    const bytes = readFileSync(path);
+    bytes[70_000]! ^= 1;
+    writeFileSync(path, bytes);
     const next = openTextFile(path, { isPersistent: true });
     assert.throws(() => next.restore(saved), /are missing/);
     next.restore(null);
@@ -72,8 +72,12 @@ describe('a file of long texts', () => {
   });
 
   it('keeps texts in memory if nothing can be written', { skip: process.platform !== 'linux' }, () => {
-    const full = (): number => openSync('/dev/full', 'r+'); // Every write fails with a full disk.
-    const file = createTextStore({ create: full, openExisting: full, isPersistent: true });
+    const openFullDevice = (): number => openSync('/dev/full', 'r+'); // Every write fails with a full disk.
+    const file = createTextStore({
+      create: openFullDevice,
+      openExisting: openFullDevice,
+      isPersistent: true,
+    });
     const texts = Array.from({ length: 200 }, () => text(1500)).map((content) => ({
       text: content,
       place: file.put(content),
@@ -86,12 +90,12 @@ describe('a file of long texts', () => {
 
 it('texts that did not fit on a full disk are written and saved once there is space', () => {
   let isFull = true;
-  const made = (): number => {
+  const createFile = (): number => {
     if (isFull) throw new Error('no space left');
     return openSync(path, 'wx+');
   };
   const file = createTextStore({
-    create: made,
+    create: createFile,
     openExisting: () => openSync(path, 'r+'),
     isPersistent: true,
   });
@@ -107,7 +111,7 @@ it('texts that did not fit on a full disk are written and saved once there is sp
 describe('read models with such a file', () => {
   it('give the same results as without it, also after a restart', () => {
     const der = text(900);
-    const events = recorded(
+    const events = recordEvents(
       certificateImported('aa', { der }),
       certificateImported('bb', { der: text(900) }),
     );
@@ -116,13 +120,13 @@ describe('read models with such a file', () => {
     for (const models of [there, here]) for (const event of events) models.apply(event);
     const again = new ReadModels(openTextFile(path, { isPersistent: false }));
     again.restore(structuredClone(there.save()));
-    const shown = ({ certificates }: ReadModels): unknown =>
+    const listCertificates = ({ certificates }: ReadModels): unknown =>
       [...certificates.all()].map((certificate) => ({
         ...certificate,
         facts: { ...certificate.facts, der: certificate.facts.der },
       }));
     assert.equal(there.certificates.get('aa')?.facts.der, der);
-    assert.deepEqual(shown(there), shown(here));
-    assert.deepEqual(shown(again), shown(here));
+    assert.deepEqual(listCertificates(there), listCertificates(here));
+    assert.deepEqual(listCertificates(again), listCertificates(here));
   });
 });

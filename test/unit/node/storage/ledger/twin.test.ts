@@ -22,7 +22,7 @@ const members = ['gw-1', 'gw-2'].map((node) => ({
 const gateways = {
   cluster: { status: 'formed', removed: [] },
   members,
-  findMember: (asked: string) => members.find(({ node }) => node === asked) ?? null,
+  findMember: (requested: string) => members.find(({ node }) => node === requested) ?? null,
 } as unknown as GatewaysProjection;
 const status = { mode: 'voter', generation: 1, writable: true, reason: '' } as unknown as LogStatus;
 const running: MemberCluster[] = [];
@@ -33,7 +33,7 @@ async function runs(node: string, client = quorum.client()): Promise<MemberClust
   running.push(cluster);
   return cluster;
 }
-const seenBy = async (cluster: MemberCluster, of = 'gw-1') =>
+const findMemberIn = async (cluster: MemberCluster, of = 'gw-1') =>
   (await cluster.view()).members.find(({ node }) => node === of)!;
 
 beforeEach(() => {
@@ -50,16 +50,16 @@ describe('two machines that run as one gateway', () => {
     const copy = await runs('gw-1');
     for (const cluster of [original, other, copy]) {
       await until(
-        async () => (await seenBy(cluster)).twinHosts.length === 2,
+        async () => (await findMemberIn(cluster)).twinHosts.length === 2,
         WITHIN_MS,
         () => 'nobody tells of the copy',
       );
-      assert.deepEqual((await seenBy(cluster)).twinHosts, [hostname(), hostname()]);
-      assert.deepEqual((await seenBy(cluster, 'gw-2')).twinHosts, []);
+      assert.deepEqual((await findMemberIn(cluster)).twinHosts, [hostname(), hostname()]);
+      assert.deepEqual((await findMemberIn(cluster, 'gw-2')).twinHosts, []);
     }
     await copy.close(); // Its lease expires.
     await until(
-      async () => (await seenBy(other)).twinHosts.length === 0 && (await seenBy(other)).alive,
+      async () => (await findMemberIn(other)).twinHosts.length === 0 && (await findMemberIn(other)).alive,
       WITHIN_MS,
       () => 'the original is taken for dead, or still for two',
     );
@@ -69,16 +69,16 @@ describe('two machines that run as one gateway', () => {
 describe('an upgraded gateway that starts without a quorum', () => {
   it('announces its new version when the quorum is back', async () => {
     const other = await runs('gw-2');
-    const isSeenToRead = (format: number) =>
+    const waitForLogFormat = (format: number) =>
       until(
-        async () => (await seenBy(other)).maxLogFormat === format,
+        async () => (await findMemberIn(other)).maxLogFormat === format,
         WITHIN_MS,
         () => `gw-1 is not known to read format ${format}`,
       );
     process.env.SEALGATE_TEST_READS_FORMAT = '2';
     try {
       const older = await runs('gw-1');
-      await isSeenToRead(2);
+      await waitForLogFormat(2);
       await older.close();
     } finally {
       delete process.env.SEALGATE_TEST_READS_FORMAT;
@@ -86,6 +86,6 @@ describe('an upgraded gateway that starts without a quorum', () => {
     const client = Object.assign(quorum.client(), { reachable: false });
     await runs('gw-1', client);
     client.reachable = true;
-    await isSeenToRead(LOG_FORMAT);
+    await waitForLogFormat(LOG_FORMAT);
   });
 });

@@ -20,7 +20,7 @@ afterEach(async () => {
   folder.remove();
 });
 
-async function contentOf(queueId: string): Promise<string> {
+async function readContent(queueId: string): Promise<string> {
   const path = join(folder.layout.queueReady, queueFileName(queueId));
   const mail = await openQueuedMessage(path, openQueueKey(folder.layout));
   const content = mail.content();
@@ -31,7 +31,7 @@ async function contentOf(queueId: string): Promise<string> {
 describe('a queued message', () => {
   it('can be decrypted only by the sending process, and is never stored unencrypted', async () => {
     const queueId = await folder.queue({ raw: 'Subject: canary-7391\r\n\r\ncanary-7391\r\n' });
-    assert.match(await contentOf(queueId), /canary-7391/);
+    assert.match(await readContent(queueId), /canary-7391/);
     for (const name of readdirSync(folder.root, { recursive: true, withFileTypes: true })) {
       if (!name.isFile()) continue;
       assert.ok(!readFileSync(join(name.parentPath, name.name)).includes('canary-7391'), name.name);
@@ -49,7 +49,7 @@ describe('a queued message', () => {
     await folder.writer.write([again]);
     await Promise.all([folder.writer.write([again]), createQueueWriter(folder.layout).write([again])]);
     assert.deepEqual(folder.queued(), [first.header.queueId]);
-    assert.equal(await contentOf(first.header.queueId), 'first\r\n');
+    assert.equal(await readContent(first.header.queueId), 'first\r\n');
     assert.deepEqual(readdirSync(folder.layout.queueIncoming), []);
   });
 
@@ -59,7 +59,8 @@ describe('a queued message', () => {
     );
     await folder.writer.write(copies);
     assert.equal(folder.queued().length, 3);
-    for (const copy of copies) assert.equal(await contentOf(copy.header.queueId), copy.chunks[0]?.toString());
+    for (const copy of copies)
+      assert.equal(await readContent(copy.header.queueId), copy.chunks[0]?.toString());
   });
 
   it('of several megabytes round-trips', async () => {
@@ -76,11 +77,11 @@ describe('a queued message', () => {
 
   it('that fails halfway leaves nothing behind, and the caller gets the error', async () => {
     const { header } = newCopy({}, 0);
-    function* failing(): Generator<Uint8Array> {
+    function* failingChunks(): Generator<Uint8Array> {
       yield Buffer.alloc(2_000_000);
       throw new Error('stage broke');
     }
-    await assert.rejects(folder.writer.write([{ header, chunks: failing() }]), /stage broke/);
+    await assert.rejects(folder.writer.write([{ header, chunks: failingChunks() }]), /stage broke/);
     assert.deepEqual(folder.queued(), []);
     assert.deepEqual(readdirSync(folder.layout.queueIncoming), []);
   });

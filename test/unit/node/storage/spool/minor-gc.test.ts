@@ -9,7 +9,7 @@ const PIECES = 3200; // 200 MB.
 const PEAK_BYTES_MAX = 32 * 1024 * 1024; // Without the collections, 64 MB or more.
 
 /** The peak size of off-heap buffers while the sealed chunks are created and dropped. */
-function peakOf(after: () => void): number {
+function measurePeak(after: () => void): number {
   const before = process.memoryUsage().arrayBuffers;
   const plain = randomBytes(PIECE_BYTES);
   let peak = 0;
@@ -22,6 +22,6 @@ function peakOf(after: () => void): number {
 }
 
 test('the garbage from processing a large message is collected while it is still small', () => {
-  const peak = peakOf(() => trackGarbage(PIECE_BYTES));
+  const peak = measurePeak(() => trackGarbage(PIECE_BYTES));
   assert.ok(peak < PEAK_BYTES_MAX, `${peak} octets`);
 });

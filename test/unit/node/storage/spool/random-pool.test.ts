@@ -10,6 +10,6 @@ it('random bytes differ each time, have the requested length, and are not overwr
   const salts = texts.filter((text) => text.length >= 32).map((text) => text.slice(0, 32));
   assert.equal(new Set(salts).size, salts.length);
   const counts = new Array<number>(256).fill(0);
-  for (const octet of Buffer.concat(all)) counts[octet] = (counts[octet] as number) + 1;
+  for (const byte of Buffer.concat(all)) counts[byte] = (counts[byte] as number) + 1;
   assert.ok(Math.min(...counts) > 150 && Math.max(...counts) < 450, `of 76,000 octets: ${counts}`); // 297 are expected of each; the margin is eight standard deviations.
 });

@@ -50,7 +50,7 @@ function sealedLate(header: object, headerBytesMax: number, pieces: readonly Uin
   return Buffer.concat([front, ...out]);
 }
 
-async function opened<H>(bytes: Uint8Array): Promise<OpenedFile<H>> {
+async function openSealed<H>(bytes: Uint8Array): Promise<OpenedFile<H>> {
   const path = join(folder, 'mail.sgf');
   writeFileSync(path, bytes);
   return openSealedFile<H>(path, openBox);
@@ -129,7 +129,7 @@ describe('a sealed file', () => {
         const points = [0, ...cuts.map((cut) => cut % (sizeBytes + 1)).sort((a, b) => a - b), sizeBytes];
         const pieces = points.slice(1).map((end, i) => mail.subarray(points[i], end));
         const header = { v: 1, text: 'Kopf ä' };
-        const file = await opened(seal(header, pieces));
+        const file = await openSealed(seal(header, pieces));
         try {
           assert.deepEqual(file.header, header);
           assert.equal(file.octets.sizeBytes, sizeBytes);
@@ -171,21 +171,21 @@ describe('a sealed file', () => {
       return first.every((piece, n) => piece.buffer === second[n]!.buffer);
     };
     const files: OpenedFile<unknown>[] = [];
-    for (let n = 0; n < 5; n += 1) files.push(await opened(medium).then(withOwnName));
+    for (let n = 0; n < 5; n += 1) files.push(await openSealed(medium).then(withOwnName));
     assert.deepEqual(files.map(isKept), [true, true, true, true, false]);
     for (const file of files) file.close();
     for (const [bytes, expected] of [
       [medium, true],
       [sealed({}, [Buffer.alloc(65 * CHUNK_BYTES)]), false],
     ] as const) {
-      const file = await opened(bytes);
+      const file = await openSealed(bytes);
       assert.equal(isKept(file), expected);
       file.close();
     }
   });
 
   it('rejects out-of-bounds ranges', async () => {
-    const file = await opened(sealed({}, [Buffer.from('mail')]));
+    const file = await openSealed(sealed({}, [Buffer.from('mail')]));
     for (const [start, end] of [
       [-1, 2],
       [3, 5],
@@ -200,7 +200,7 @@ describe('a sealed file', () => {
     const header = { recipients: Array.from({ length: 5000 }, (_, i) => `recipient-${i}@example.org`) };
     const headerBytes = JSON.stringify(header).length;
     const mail = randomBytes(200_000);
-    const file = await opened(sealedLate(header, headerBytes, [mail]));
+    const file = await openSealed(sealedLate(header, headerBytes, [mail]));
     assert.deepEqual(file.header, header);
     assert.ok(Buffer.concat([...file.octets.chunks()]).equals(mail));
     file.close();
@@ -212,7 +212,7 @@ describe('a sealed file', () => {
     const stride = CHUNK_BYTES + 16;
     const front = 102;
     const readAll = async (bytes: Uint8Array): Promise<void> => {
-      const file = await opened(bytes);
+      const file = await openSealed(bytes);
       try {
         for (const _ of file.octets.chunks());
       } finally {
@@ -252,8 +252,8 @@ describe('a sealed file', () => {
     const open = (): number => readdirSync('/proc/self/fd').length;
     const count = open();
     for (let i = 0; i < 5; i += 1) {
-      await assert.rejects(opened(Buffer.from('SGF1')));
-      await assert.rejects(opened(Buffer.alloc(500, 1)));
+      await assert.rejects(openSealed(Buffer.from('SGF1')));
+      await assert.rejects(openSealed(Buffer.alloc(500, 1)));
     }
     assert.equal(open(), count);
   });

@@ -111,12 +111,12 @@ describe('a sealed scratch file', () => {
   it('is closed with its last reference, even if it was abandoned, and never while it is being read', async () => {
     setFlagsFromString('--expose_gc');
     const collect = runInNewContext('gc') as () => void;
-    const half = (): Iterator<Uint8Array> => {
+    const startReading = (): Iterator<Uint8Array> => {
       const scratch = createSealedScratch(folder);
       scratch.write(Buffer.alloc(5 * MIB, 'x'));
       return scratch.octets().chunks()[Symbol.iterator]();
     };
-    let reader: Iterator<Uint8Array> | null = half();
+    let reader: Iterator<Uint8Array> | null = startReading();
     reader.next();
     createSealedScratch(folder).write(Buffer.alloc(5 * MIB)); // Abandoned halfway, as after an exception.
     const untilOpen = async (count: number): Promise<void> => {

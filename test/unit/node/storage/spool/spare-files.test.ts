@@ -45,7 +45,7 @@ afterEach(async () => {
 });
 
 /** Creates and finishes a message. Returns its inode. */
-async function ended(name: string, sizeBytes: number): Promise<number> {
+async function recycleFile(name: string, sizeBytes: number): Promise<number> {
   const path = join(ready, name);
   writeFileSync(path, randomBytes(sizeBytes));
   const { ino } = statSync(path);
@@ -53,16 +53,16 @@ async function ended(name: string, sizeBytes: number): Promise<number> {
   return ino;
 }
 
-async function written(name: string, octets: Buffer): Promise<number> {
+async function written(name: string, bytes: Buffer): Promise<number> {
   const path = join(ready, name);
-  await writeSynced(path, octets, spares);
-  assert.ok(readFileSync(path).equals(octets), name);
+  await writeSynced(path, bytes, spares);
+  assert.ok(readFileSync(path).equals(bytes), name);
   return statSync(path).ino;
 }
 
 describe('a spare file', () => {
   it('is overwritten only after a sync of the folder it came from', async () => {
-    const ino = await ended('a', 8192);
+    const ino = await recycleFile('a', 8192);
     assert.notEqual(await written('b', randomBytes(8192)), ino);
     assert.equal(readdirSync(spare).length, 1);
     await sync.sync();
@@ -72,14 +72,14 @@ describe('a spare file', () => {
 
   it('is not overwritten if it became a spare during the sync', async () => {
     const makeUsable = spares.beforeSync();
-    const ino = await ended('a', 8192);
+    const ino = await recycleFile('a', 8192);
     makeUsable?.();
     assert.notEqual(await written('b', randomBytes(8192)), ino);
   });
 
   it('holds only the bytes of the new message, whether shorter or longer', async () => {
-    await ended('a', 20_000);
-    await ended('b', 4096);
+    await recycleFile('a', 20_000);
+    await recycleFile('b', 4096);
     await sync.sync();
     await written('c', randomBytes(5000));
     await written('d', randomBytes(50_000));
@@ -87,7 +87,11 @@ describe('a spare file', () => {
   });
 
   it('of the same size is preferred', async () => {
-    const inodes = [await ended('a', 4096), await ended('b', 12_288), await ended('c', 8192)];
+    const inodes = [
+      await recycleFile('a', 4096),
+      await recycleFile('b', 12_288),
+      await recycleFile('c', 8192),
+    ];
     await sync.sync();
     assert.equal(await written('d', randomBytes(12_288)), inodes[1]);
     assert.equal(await written('e', randomBytes(8192)), inodes[2]);
@@ -95,18 +99,18 @@ describe('a spare file', () => {
 
   it('is left unchanged if another hard link to it exists', async () => {
     const kept = join(root, 'kept');
-    const octets = randomBytes(8192);
-    writeFileSync(join(ready, 'a'), octets);
+    const bytes = randomBytes(8192);
+    writeFileSync(join(ready, 'a'), bytes);
     linkSync(join(ready, 'a'), kept);
     await keeper.recycle(join(ready, 'a'));
     await sync.sync();
     await written('b', randomBytes(8192));
-    assert.ok(readFileSync(kept).equals(octets));
+    assert.ok(readFileSync(kept).equals(bytes));
   });
 
   it('is skipped if it is gone or already taken', async () => {
-    await ended('a', 8192);
-    await ended('b', 8192);
+    await recycleFile('a', 8192);
+    await recycleFile('b', 8192);
     await sync.sync();
     for (const name of readdirSync(spare)) rmSync(join(spare, name));
     await written('c', randomBytes(8192));
@@ -115,14 +119,14 @@ describe('a spare file', () => {
 
 describe('finishing a message', () => {
   it('removes a large file, and is idempotent', async () => {
-    await ended('a', 1_000_000);
+    await recycleFile('a', 1_000_000);
     assert.deepEqual(readdirSync(ready), []);
     assert.deepEqual(readdirSync(spare), []);
     await keeper.recycle(join(ready, 'a'));
   });
 
   it('keeps a limited number of spares, and none from an earlier run', async () => {
-    for (let i = 0; i < 1030; i += 1) await ended(`m${i}`, 10);
+    for (let i = 0; i < 1030; i += 1) await recycleFile(`m${i}`, 10);
     assert.deepEqual(readdirSync(ready), []);
     assert.equal(readdirSync(spare).length, 1024);
     keeper.stop();

@@ -16,7 +16,7 @@ import { type SpoolFolder, spoolFolder } from '#test/support/node/mail/receive/r
 
 const HEADER_BYTES = 2000;
 
-function headerOf(spoolId: string, sizeBytes: number): SpoolHeader {
+function buildHeader(spoolId: string, sizeBytes: number): SpoolHeader {
   return {
     v: 1,
     spoolId,
@@ -60,12 +60,12 @@ describe('the spool', () => {
     folder.remove();
   });
 
-  async function put(octets: Buffer, pieceBytes: number): Promise<string> {
+  async function writeToSpool(bytes: Buffer, pieceBytes: number): Promise<string> {
     const spoolId = newSpoolId('n', 1, Date.now());
     const mail = writer.createFile(spoolId, HEADER_BYTES);
-    for (let at = 0; at < octets.length; at += pieceBytes)
-      await mail.push(octets.subarray(at, at + pieceBytes));
-    await writer.commit(mail, headerOf(spoolId, mail.sizeBytes));
+    for (let at = 0; at < bytes.length; at += pieceBytes)
+      await mail.push(bytes.subarray(at, at + pieceBytes));
+    await writer.commit(mail, buildHeader(spoolId, mail.sizeBytes));
     return spoolId;
   }
 
@@ -74,8 +74,8 @@ describe('the spool', () => {
     const wanted = new Map<string, Buffer>();
     await Promise.all(
       sizes.map(async (size) => {
-        const octets = randomBytes(size);
-        wanted.set(await put(octets, 65_000), octets);
+        const bytes = randomBytes(size);
+        wanted.set(await writeToSpool(bytes, 65_000), bytes);
       }),
     );
     const mails = await folder.mails();
@@ -115,12 +115,12 @@ describe('the spool', () => {
   it('rejects what cannot be written, and recovers when it can', async () => {
     rmSync(folder.layout.spoolIncoming, { recursive: true });
     for (const size of [10, 2_000_000]) {
-      await assert.rejects(put(randomBytes(size), 65_000), (error) => {
+      await assert.rejects(writeToSpool(randomBytes(size), 65_000), (error) => {
         return error instanceof SpoolError && error.code === 'spool-fault';
       });
     }
     mkdirSync(folder.layout.spoolIncoming);
-    await put(randomBytes(10), 10);
+    await writeToSpool(randomBytes(10), 10);
     assert.equal((await folder.mails()).length, 1);
   });
 
@@ -128,7 +128,7 @@ describe('the spool', () => {
     const spoolId = newSpoolId('n', 1, Date.now());
     const mail = writer.createFile(spoolId, HEADER_BYTES);
     await mail.push(randomBytes(10_000));
-    const committed = writer.commit(mail, headerOf(spoolId, mail.sizeBytes));
+    const committed = writer.commit(mail, buildHeader(spoolId, mail.sizeBytes));
     mail.abort();
     await committed;
     assert.ok(readFileSync(join(folder.layout.spoolReady, `${spoolId}.sgf`)).length > 10_000);
@@ -136,7 +136,7 @@ describe('the spool', () => {
 
   it('gives the reader the existing messages, oldest first, and then new ones', async ({ mock }) => {
     mock.timers.enable({ apis: ['setTimeout'] }); // There is no second scan: new messages are announced by notification.
-    const first = [await put(randomBytes(10), 10), await put(randomBytes(10), 10)];
+    const first = [await writeToSpool(randomBytes(10), 10), await writeToSpool(randomBytes(10), 10)];
     writeFileSync(join(folder.layout.spoolReady, 'no-mail.txt'), '');
     const notified: SpooledFile[] = [];
     let wake = (): void => {};
@@ -152,7 +152,7 @@ describe('the spool', () => {
       notified.map((mail) => mail.spoolId),
       first.sort(),
     );
-    const late = await put(randomBytes(10), 10);
+    const late = await writeToSpool(randomBytes(10), 10);
     await until(3);
     const path = join(folder.layout.spoolReady, `${late}.sgf`);
     assert.deepEqual(notified.at(-1), { spoolId: late, path, sizeBytes: 4096, isRetry: false });

@@ -8,7 +8,7 @@ import { openJournal } from '#node/storage/trace/journal.ts';
 describe('a trace journal', () => {
   let folder: string;
   const fail = (error: Error): void => assert.fail(error);
-  const linesOf = (name: string): { n: number }[] =>
+  const readLines = (name: string): { n: number }[] =>
     readFileSync(join(folder, name), 'utf8')
       .trimEnd()
       .split('\n')
@@ -29,7 +29,7 @@ describe('a trace journal', () => {
     second.write({ n: 3 });
     second.close();
     assert.deepEqual(
-      linesOf('made/x.jsonl').map(({ n }) => n),
+      readLines('made/x.jsonl').map(({ n }) => n),
       [1, 2, 3],
     );
     appendFileSync(file, '{"n":4,"cut');
@@ -46,7 +46,7 @@ describe('a trace journal', () => {
       journal.close();
     }
     assert.deepEqual(readdirSync(folder).sort(), ['x.1.jsonl', 'x.2.jsonl', 'x.jsonl']);
-    const kept = ['x.2.jsonl', 'x.1.jsonl', 'x.jsonl'].flatMap(linesOf).map(({ n }) => n);
+    const kept = ['x.2.jsonl', 'x.1.jsonl', 'x.jsonl'].flatMap(readLines).map(({ n }) => n);
     assert.deepEqual(
       kept,
       Array.from({ length: kept.length }, (_, i) => 100 - kept.length + i),
@@ -66,6 +66,6 @@ describe('a trace journal', () => {
     rmSync(path);
     journal.write({ big });
     journal.close();
-    assert.equal(linesOf('blocked/x.jsonl').length, 1);
+    assert.equal(readLines('blocked/x.jsonl').length, 1);
   });
 });

@@ -30,11 +30,11 @@ async function simulate(t: TestContext, names = ['a', 'b']) {
   };
   const sent: string[] = [];
   const sentences: string[] = [];
-  const reaches = (name: string): boolean => !world.isCut && gateways[name]!.isUp;
+  const isReachable = (name: string): boolean => !world.isCut && gateways[name]!.isUp;
 
   function createGateway(name: string, index: number) {
     const nowMs = (): number => world.nowMs + index * 20_000;
-    const others = (): string[] => world.members.filter((other) => other !== name);
+    const listOtherMembers = (): string[] => world.members.filter((other) => other !== name);
     const downtimes: { -readonly [K in keyof Sample['downtimes'][0]]: Sample['downtimes'][0][K] }[] = [];
     const open = () =>
       createIncidentTracker({
@@ -47,12 +47,16 @@ async function simulate(t: TestContext, names = ['a', 'b']) {
           isMember: true,
           queryAll: (query: (node: string, isOutdated: boolean) => Promise<unknown>) =>
             Promise.all(
-              others().map(async (node) => ({ node, name: node, response: await query(node, false) })),
+              listOtherMembers().map(async (node) => ({
+                node,
+                name: node,
+                response: await query(node, false),
+              })),
             ),
         },
         peerProxy: {
           async adminRequest(node: string, request: string) {
-            if (!reaches(node)) return null;
+            if (!isReachable(node)) return null;
             const dispatch = createPeerRequestDispatcher(gateways[node]!.tracker.peerHandlers);
             return JSON.stringify(await dispatch(JSON.parse(request)));
           },
@@ -62,12 +66,12 @@ async function simulate(t: TestContext, names = ['a', 'b']) {
           cluster: {
             id: world.clusterId,
             generation: world.generation,
-            hasMajority: names.length > 2 || name === world.members[0] || reaches(world.members[0]!),
-            members: others().map((node) => ({
+            hasMajority: names.length > 2 || name === world.members[0] || isReachable(world.members[0]!),
+            members: listOtherMembers().map((node) => ({
               node,
               name: node,
               isWitness: false,
-              isResponsive: reaches(node),
+              isResponsive: isReachable(node),
             })),
             adopted: gateway.adopted,
             isHandover: false,

@@ -70,7 +70,7 @@ let service: ReturnType<typeof divergencesService>;
 let id: string;
 let from: bigint;
 /** What the old side made, by name. */
-const made: Record<string, string> = {};
+const spoolIds: Record<string, string> = {};
 
 function toSide(stage: RealParts) {
   const deps = {
@@ -155,13 +155,13 @@ async function rejoin(): Promise<void> {
 }
 
 const OTTO = client('otto');
-const holdIdOf = (name: string): string => buildQuarantineId(made[name]!, [OTTO]);
+const getHoldId = (name: string): string => buildQuarantineId(spoolIds[name]!, [OTTO]);
 
 /** The old side acts on a message that the current side has in its quarantine, unless it has delivered it. */
 async function actOnMessage(name: string, types: readonly string[], sender = SENDER): Promise<void> {
   const spoolId = newSpoolId('voter', 1, Date.now());
-  made[name] = spoolId;
-  const holdId = holdIdOf(name);
+  spoolIds[name] = spoolId;
+  const holdId = getHoldId(name);
   for (const type of types) {
     const action = { type, part: holdId, sender, recipients: [OTTO], pastRule: null, at: 1 };
     await perform(
@@ -200,9 +200,9 @@ async function actOnDomain(domain: string, acts: readonly string[]): Promise<voi
   }
 }
 
-const preserved = (): string => readFileSync(join(current.deps.layout.diverged, `${id}.json`), 'utf8');
+const readPreserved = (): string => readFileSync(join(current.deps.layout.diverged, `${id}.json`), 'utf8');
 const merge = () => service.merge({ id }, current.by());
-const countOf = (counts: readonly { kind: string; count: number }[], kind: string): number =>
+const getCount = (counts: readonly { kind: string; count: number }[], kind: string): number =>
   counts.find((entry) => entry.kind === kind)?.count ?? 0;
 
 async function assertDecryptsOpenPgp(address: string, keyId: string): Promise<void> {
@@ -232,8 +232,8 @@ before(async () => {
   old = toSide(await realParts());
   await old.stage.addOperator('root', 'administrator');
   await old.stage.addOperator('leaver', 'auditor');
-  for (const name of ['revoked-there', 'revoked-here']) made[name] = await old.smime(user(name));
-  for (const name of ['renewed', 'compromised']) made[name] = await old.openPgp(user(name));
+  for (const name of ['revoked-there', 'revoked-here']) spoolIds[name] = await old.smime(user(name));
+  for (const name of ['renewed', 'compromised']) spoolIds[name] = await old.openPgp(user(name));
   await old.pdf(client('erased-there'));
   await old.webmail(client('reset'));
   current = toSide(await realParts(null, old.deps.layout));
@@ -244,19 +244,19 @@ before(async () => {
   const { keys, ledger } = old.deps;
   const holders = [{ node: (await ledger.identity()).node, nodeKey: await keys.nodeKey({}) }];
   await keys.rotateClusterKey({ replacement: 'after-1', keyVersion: 1, holders });
-  await old.deps.ca.revoke(made['revoked-there']!, 'keyCompromise', old.by());
-  made.replacement = await old.smime(user('revoked-there'));
-  await revokeOpenPgp(old.deps, made.compromised!, 'keyCompromise', old.by());
+  await old.deps.ca.revoke(spoolIds['revoked-there']!, 'keyCompromise', old.by());
+  spoolIds.replacement = await old.smime(user('revoked-there'));
+  await revokeOpenPgp(old.deps, spoolIds.compromised!, 'keyCompromise', old.by());
   await renewOpenPgpKey(old.deps, [old.models.users.findEnrolled(user('renewed'))!.openPgp!.keyId], old.by());
-  await old.deps.ca.revoke(made['revoked-here']!, 'superseded', old.by());
-  made.successor = await old.smime(user('revoked-here'));
-  for (const name of ['both', 'erased-here']) made[name] = await old.smime(user(name));
+  await old.deps.ca.revoke(spoolIds['revoked-here']!, 'superseded', old.by());
+  spoolIds.successor = await old.smime(user('revoked-here'));
+  for (const name of ['both', 'erased-here']) spoolIds[name] = await old.smime(user(name));
   await old.stage.parts.ca.createIssuingCa('people', old.by());
-  made.domain = await old.smime(domainKeysAddress('example.org'));
-  made.openPgp = await old.openPgp(user('new'));
+  spoolIds.domain = await old.smime(domainKeysAddress('example.org'));
+  spoolIds.openPgp = await old.openPgp(user('new'));
   for (const name of ['only-there', 'both', 'erased-later'])
-    made[`pdf ${name}`] = await old.pdf(client(name));
-  for (const name of ['only-there', 'both']) made[`webmail ${name}`] = await old.webmail(client(name));
+    spoolIds[`pdf ${name}`] = await old.pdf(client(name));
+  for (const name of ['only-there', 'both']) spoolIds[`webmail ${name}`] = await old.webmail(client(name));
   const reset = { by: 'operator', spoolId: '', sender: '', reopen: false } as const;
   await resetPassword(old.deps, client('reset'), { ...POLICY, isShort: true }, reset, old.by());
   await old.pdf(client('unknown-here'));
@@ -264,11 +264,11 @@ before(async () => {
   await old.stage.addOperator('intruder', 'administrator');
   await createOperatorsService(old.deps).setEnabled({ id: 'leaver', enabled: false }, old.by());
 
-  made.currentBoth = await current.smime(user('both'));
-  await current.deps.ca.revoke(made['revoked-here']!, 'keyCompromise', current.by());
+  spoolIds.currentBoth = await current.smime(user('both'));
+  await current.deps.ca.revoke(spoolIds['revoked-here']!, 'keyCompromise', current.by());
   await current.openPgp(user('erased-here'));
   await current.erase(user('erased-here'));
-  made.currentPdf = await current.pdf(client('both'));
+  spoolIds.currentPdf = await current.pdf(client('both'));
   await current.webmail(client('both'));
   for (const name of ['deleted', 'delivered']) await actOnMessage(name, ['HeldMailDropped']);
   await actOnMessage('erased sender', ['HeldMailDropped'], user('erased-here'));
@@ -295,16 +295,16 @@ describe('diverged events', () => {
       rows.find(({ kind, name }) => kind === 'KeyGenerated' && name === user('new'))?.state,
       'pending',
     );
-    assert.doesNotMatch(preserved(), /erased-here|erased-there|unknown-here/);
-    const certificate = old.models.certificates.get(made['erased-here']!)!.facts.der;
-    assert.ok(!preserved().includes(certificate));
+    assert.doesNotMatch(readPreserved(), /erased-here|erased-there|unknown-here/);
+    const certificate = old.models.certificates.get(spoolIds['erased-here']!)!.facts.der;
+    assert.ok(!readPreserved().includes(certificate));
   });
 
   it('lose an address that is erased later', async () => {
-    assert.match(preserved(), /erased-later/);
+    assert.match(readPreserved(), /erased-later/);
     await current.erase(client('erased-later'));
     createDivergenceCleaner(current.deps)();
-    assert.doesNotMatch(preserved(), /erased-later/);
+    assert.doesNotMatch(readPreserved(), /erased-later/);
   });
 
   it('cannot be dismissed by accident before the merge', async () => {
@@ -348,9 +348,9 @@ describe('the merge', () => {
     const failed = await service.merge({ id }, current.stage.by('root'));
     assert.equal(listRequests().length, 1, 'the approvals were used');
     await requireApprovals([]);
-    assert.ok(countOf(failed.pending, 'private-key') > 0 && failed.problems.length > 0);
-    assert.equal(countOf(failed.merged, 'private-key'), 0);
-    assert.equal(countOf(failed.merged, 'erasure'), 2);
+    assert.ok(getCount(failed.pending, 'private-key') > 0 && failed.problems.length > 0);
+    assert.equal(getCount(failed.merged, 'private-key'), 0);
+    assert.equal(getCount(failed.merged, 'erasure'), 2);
     renameSync(`${keys}.away`, keys);
     const { pending, conflicts, problems } = await merge();
     assert.deepEqual(
@@ -368,21 +368,21 @@ describe('the merge', () => {
   it('removes the messages that were deleted or bounced there, and reports the delivered ones', async () => {
     const decided = { recipients: [{ recipient: OTTO, copies: [{ queueId: 'q', deliverTo: OTTO }] }] };
     const sent = [{ event: 'delivered', queueId: 'q', recipients: [OTTO] }];
-    const mails = [{ spoolId: made.delivered, parts: { decided, sent } }];
+    const mails = [{ spoolId: spoolIds.delivered, parts: { decided, sent } }];
     const traces = { handleQuery: async () => ({ sources: [{ of: null, mails }] }) };
     const queue = createLocalQueue({ ...current.deps, quarantine: {}, journal: { write() {} }, traces });
     const followUp = watchOfflineConflicts({ ...current.deps, queue, traces });
     await followUp.job.run(new AbortController().signal);
     const waiting = queue.listQuarantined().map(({ holdId }) => holdId);
-    const isWaiting = (name: string): boolean => waiting.includes(holdIdOf(name));
+    const isWaiting = (name: string): boolean => waiting.includes(getHoldId(name));
     assert.equal(isWaiting('deleted'), false);
     assert.equal(isWaiting('erased sender'), false);
     assert.equal(isWaiting('released'), true);
-    assert.equal(isBeingReleased(current.deps.layout, holdIdOf('bounced')), true);
-    assert.equal(isBeingReleased(current.deps.layout, holdIdOf('released')), false);
+    assert.equal(isBeingReleased(current.deps.layout, getHoldId('bounced')), true);
+    assert.equal(isBeingReleased(current.deps.layout, getHoldId('released')), false);
     assert.deepEqual(
       followUp.alerts().map(({ code, facts }) => [code, facts.gateway, facts.ids]),
-      [['removed-but-delivered', id, made.delivered]],
+      [['removed-but-delivered', id, spoolIds.delivered]],
     );
   });
 
@@ -391,7 +391,7 @@ describe('the merge', () => {
     assert.deepEqual(
       models.offlineMerges.listRecent(nowMs()).flatMap(({ holdChanges }) => holdChanges),
       [
-        { effect: 'hold', part: holdIdOf('on hold') },
+        { effect: 'hold', part: getHoldId('on hold') },
         { effect: 'remove', domain: 'deleted.example', at: 1 },
       ],
     );
@@ -401,7 +401,7 @@ describe('the merge', () => {
     const { models, keys, nowMs } = current.deps;
     const certificates = listDecryptionCertificates(models, user('both'));
     for (const name of ['both', 'currentBoth', 'domain']) {
-      const { keyId } = models.certificates.get(made[name]!)!.facts;
+      const { keyId } = models.certificates.get(spoolIds[name]!)!.facts;
       assert.ok(
         certificates.some((certificate) => certificate.keyId === keyId),
         name,
@@ -414,7 +414,7 @@ describe('the merge', () => {
     }
     assert.equal(
       selectCurrentSmimeKeys(models, user('both'), nowMs(), 0)?.encryption.certificate,
-      made.currentBoth,
+      spoolIds.currentBoth,
     );
     assert.equal(selectCurrentSmimeKeys(models, domainKeysAddress('example.org'), nowMs(), 0), null);
   });
@@ -424,9 +424,9 @@ describe('the merge', () => {
     for (const address of [user('new'), user('renewed')])
       await assertDecryptsOpenPgp(address, old.models.users.findEnrolled(address)!.openPgp!.keyId);
     assert.equal(current.models.users.findEnrolled(user('new')), null);
-    assert.equal(current.models.ownKeys.findByFingerprint(made.renewed!)?.facts.keyId, renewedHere);
-    await revokeOpenPgp(current.deps, made.openPgp!, 'unspecified', current.by());
-    assert.equal(current.models.ownKeys.findByFingerprint(made.openPgp!)?.status, 'revoked');
+    assert.equal(current.models.ownKeys.findByFingerprint(spoolIds.renewed!)?.facts.keyId, renewedHere);
+    await revokeOpenPgp(current.deps, spoolIds.openPgp!, 'unspecified', current.by());
+    assert.equal(current.models.ownKeys.findByFingerprint(spoolIds.openPgp!)?.status, 'revoked');
   });
 
   it('lets no new mail be encrypted to a merged certificate, and trusts no signature of a merged key', async () => {
@@ -434,7 +434,7 @@ describe('the merge', () => {
     const validator = { canEncrypt: async () => true, isRevoked: async () => false };
     const { found } = await findEncryptionCertificate(models, user('revoked-there'), validator, nowMs());
     assert.equal(found, null);
-    assert.equal(models.certificates.get(made.both!)?.trust, 'distrusted');
+    assert.equal(models.certificates.get(spoolIds.both!)?.trust, 'distrusted');
     assert.deepEqual(findOpenPgpSigners(models, { addresses: [user('new')] }).keys, []);
     assert.equal(findOpenPgpSigners(models, { addresses: [user('renewed')] }).keys.length, 1);
   });
@@ -446,8 +446,8 @@ describe('the merge', () => {
   });
 
   it('keeps certificates revocable, also those of a CA that only the old side had', async () => {
-    const { authorityId, facts } = current.models.certificates.get(made.domain!)!;
-    await current.deps.ca.revoke(made.domain!, 'unspecified', current.by());
+    const { authorityId, facts } = current.models.certificates.get(spoolIds.domain!)!;
+    await current.deps.ca.revoke(spoolIds.domain!, 'unspecified', current.by());
     const { state } = (await readCa(current.deps, authorityId))!;
     assert.ok(revokedEntries(state.revoked).some(({ serial }) => serial === facts.serial));
     assert.equal(state.crlIsDue, false);
@@ -458,10 +458,10 @@ describe('the merge', () => {
   it('applies the revocations of both sides', () => {
     const { certificates, ownKeys, operators } = current.models;
     const states = ['revoked-there', 'replacement', 'successor'].map(
-      (name) => certificates.get(made[name]!)?.status,
+      (name) => certificates.get(spoolIds[name]!)?.status,
     );
     assert.deepEqual(states, ['revoked', 'known', 'revoked']);
-    assert.equal(ownKeys.findByFingerprint(made.compromised!)?.status, 'revoked');
+    assert.equal(ownKeys.findByFingerprint(spoolIds.compromised!)?.status, 'revoked');
     assert.equal(operators.get('leaver')?.status, 'disabled');
     assert.equal(operators.get('intruder'), null);
   });
@@ -471,7 +471,7 @@ describe('the merge', () => {
     assert.doesNotMatch((await current.deps.ledger.vault.names('')).join(), /erased-/);
     for (const name of ['erased-there', 'unknown-here'])
       assert.equal(current.models.erasures.findLatest(client(name))?.inProgress, null);
-    assert.equal(current.models.certificates.get(made['erased-here']!)?.status, 'revoked');
+    assert.equal(current.models.certificates.get(spoolIds['erased-here']!)?.status, 'revoked');
   });
 
   it('lets PDF passwords open their own PDFs only', async () => {
@@ -483,12 +483,15 @@ describe('the merge', () => {
       );
     const alone = await readPair(current.deps.ledger, { sender: SENDER, recipient: client('only-there') });
     assert.deepEqual(await texts(client('only-there'), replyPasswords(alone, alone.passwords[0]!.since)), [
-      made['pdf only-there'],
+      spoolIds['pdf only-there'],
     ]);
     assert.equal(currentPassword(alone, current.deps.nowMs()), null);
     const both = await readPair(current.deps.ledger, { sender: SENDER, recipient: client('both') });
-    assert.deepEqual(await texts(client('both'), both.passwords), [made['pdf both'], made.currentPdf]);
-    assert.equal(await current.pdf(client('both')), made.currentPdf);
+    assert.deepEqual(await texts(client('both'), both.passwords), [
+      spoolIds['pdf both'],
+      spoolIds.currentPdf,
+    ]);
+    assert.equal(await current.pdf(client('both')), spoolIds.currentPdf);
   });
 
   it('keeps a webmail account readable, and sends it nothing new', async () => {
@@ -497,7 +500,7 @@ describe('the merge', () => {
       stream: webmailAccountStream(address),
       version: 1,
     });
-    assert.equal(password, made['webmail only-there']);
+    assert.equal(password, spoolIds['webmail only-there']);
     const accounts = current.models.webmail.listAccounts(address);
     assert.equal(accounts[0]?.status, 'open');
     assert.equal(currentAccount(accounts).status, 'absent');
@@ -506,7 +509,7 @@ describe('the merge', () => {
 
 it('lists a divergence whose file is damaged, and asks before dismissing it', async () => {
   const file = join(current.deps.layout.diverged, `${id}.json`);
-  const intact = preserved();
+  const intact = readPreserved();
   writeFileSync(file, intact.slice(0, 100));
   assert.equal((await service.list())[0]?.contents, null);
   await assert.rejects(service.dismiss({ id, force: false }, current.by()), /confirm the loss/);
@@ -517,6 +520,6 @@ it('deletes the events once an operator has confirmed the loss of a conflicting 
   await assert.rejects(service.dismiss({ id, force: false }, current.by()), /lost for good/);
   await service.dismiss({ id, force: true }, current.by());
   createDivergenceCleaner(current.deps)();
-  assert.throws(preserved, { code: 'ENOENT' });
+  assert.throws(readPreserved, { code: 'ENOENT' });
   assert.deepEqual(await service.list(), []);
 });

@@ -40,21 +40,21 @@ it('removes sample users, keys and CAs, and keeps what an operator added or real
   const issued = [...models.certificates.all()].map(({ facts }) => facts.sha256);
   await replaceRoot(parts, { ...SETTINGS, commonName: 'Acme Mail CA' }, async () => issued, by('olga'));
   await awaitReadModels(parts);
-  const keysOf = (address: string) => [
+  const getKeys = (address: string) => [
     models.ownKeys.listByAddress(address),
     models.certificates.listByAddress(address),
   ];
-  const kept = () => ['ann@acme.example', 'own@example.org'].map(keysOf);
-  const before = kept();
+  const listKeptKeys = () => ['ann@acme.example', 'own@example.org'].map(getKeys);
+  const before = listKeptKeys();
   assert.ok(before.flat().every(({ length }) => length > 0));
   assert.deepEqual(findSampleUsers(models), [DEMO_USER]);
   assert.deepEqual(findSamplePartners(models), [DEMO_PARTNER_PGP]);
 
   await removeSampleData(parts, findSampleUsers(models), by('olga'));
 
-  assert.deepEqual(keysOf(DEMO_USER), [[], []]);
+  assert.deepEqual(getKeys(DEMO_USER), [[], []]);
   assert.equal(models.users.findEnrolled(DEMO_USER), null);
-  assert.deepEqual(kept(), before);
+  assert.deepEqual(listKeptKeys(), before);
   assert.deepEqual(
     models.partnerKeys.listByAddress(DEMO_PARTNER_PGP).map(({ importedBy }) => importedBy),
     ['operator/olga'],

@@ -104,15 +104,15 @@ it('lists external users only from the sources that the caller may read', async 
 
 it('finds the keys of exactly one address or domain, including assigned ones', async () => {
   const certificates = certificatesService(real.parts);
-  const of = async (owner: string) =>
+  const listAddressesByOwner = async (owner: string) =>
     (await certificates.listByOwner({ owner })).flatMap((row) => row.addresses);
-  assert.deepEqual(await of('Anna@example.org'), ['anna@example.org']);
+  assert.deepEqual(await listAddressesByOwner('Anna@example.org'), ['anna@example.org']);
   assert.equal((await certificates.listByOwner({ owner: 'example.org' })).length, 1);
-  assert.deepEqual(await of('max@liberty.example'), []);
+  assert.deepEqual(await listAddressesByOwner('max@liberty.example'), []);
   const [key] = await certificates.listByOwner({ owner: 'lea@liberty.example' });
   await certificates.assign({ id: key?.id ?? '', to: 'liberty.example' }, real.by('cli'));
   for (const owner of ['max@liberty.example', 'liberty.example'])
-    assert.deepEqual(await of(owner), ['lea@liberty.example'], owner);
+    assert.deepEqual(await listAddressesByOwner(owner), ['lea@liberty.example'], owner);
 });
 
 it("shows a name from a list's name column, or from its first and last name", async (t) => {

@@ -29,9 +29,9 @@ import {
   addWebmailAccount,
   importUsers,
   PARTNER_CA,
-  pemOf,
   policyState,
   publishRules,
+  toPem,
 } from '#test/support/node/admin/server/seed.ts';
 import { addHeldMessage, eventually, HOLD_FOR_OTTO } from '#test/support/node/admin/server/seed-mail.ts';
 import { EST_USER, type EstServer, estServer } from '#test/support/node/pki/ca/est-server.ts';
@@ -40,7 +40,7 @@ import { softHsm } from '#test/support/node/pki/hsm/softhsm.ts';
 const reason = 'a test';
 const address = 'anna@example.org';
 const domain = 'example.org';
-const base64 = btoa(pemOf(PARTNER_CA));
+const base64 = btoa(toPem(PARTNER_CA));
 const pair = { sender: address, recipient: 'petra@partner.example' };
 
 const member = pairWithWitness.self;

@@ -41,10 +41,10 @@ after(async () => {
   await serverA?.dispose();
 });
 
-const by = (name: string) => serverA.by(name === 'cli' ? name : `operator/${name}`);
+const asActor = (name: string) => serverA.by(name === 'cli' ? name : `operator/${name}`);
 
 const make = (scope: string[], maker = 'anna', organisation: string | null = null) =>
-  tokensService(serverA.deps).create({ name: 'test', scope, days: 30, organisation }, by(maker));
+  tokensService(serverA.deps).create({ name: 'test', scope, days: 30, organisation }, asActor(maker));
 
 async function call(
   token: string,
@@ -64,7 +64,8 @@ async function call(
   const body = JSON.parse(await response.text());
   return { body, headers: response.headers, end: response.ok ? 'done' : `${response.status} ${body.code}` };
 }
-const endOf = async (...words: Parameters<typeof call>): Promise<string> => (await call(...words)).end;
+const callForOutcome = async (...words: Parameters<typeof call>): Promise<string> =>
+  (await call(...words)).end;
 const events = () => serverA.deps.ledger.read(1n, 1000);
 const wholeLog = async (): Promise<string> =>
   (await events()).map(({ payload }) => Buffer.from(payload)).join();
@@ -96,10 +97,10 @@ describe('a token', () => {
     assert.equal((await call(token, 'people/enroll', userInput('alice'))).body, null);
     assert.equal((await call(token, 'people/list', undefined, { at: other })).body.rows[0].name, 'alice');
     assert.equal(
-      await endOf(token, 'people/withdraw', { address: 'alice@example.org', reason: 'left' }),
+      await callForOutcome(token, 'people/withdraw', { address: 'alice@example.org', reason: 'left' }),
       '403 out-of-scope',
     );
-    assert.equal(await endOf(token, 'operators/list'), '403 out-of-scope');
+    assert.equal(await callForOutcome(token, 'operators/list'), '403 out-of-scope');
     assert.equal((await events()).at(-1)?.actor, `token/${id} of operator/anna`);
     assert.ok(!(await wholeLog()).includes(token.slice(4)));
   });
@@ -108,8 +109,9 @@ describe('a token', () => {
     const { token } = await make(['all', 'operators.create', 'tokens.make']);
     const closed =
       'tokens/make operators/create operators/resetPassword approvals/decide approvals/setPolicy session/signIn cluster/token';
-    for (const path of closed.split(' ')) assert.equal(await endOf(token, path, {}), '403 for-persons', path);
-    assert.equal(await endOf(token, 'certificates/exportPrivate', {}), '403 out-of-scope');
+    for (const path of closed.split(' '))
+      assert.equal(await callForOutcome(token, path, {}), '403 for-persons', path);
+    assert.equal(await callForOutcome(token, 'certificates/exportPrivate', {}), '403 out-of-scope');
     const page = await fetch(`${serverA.url}/trpc/people.domains`, {
       headers: { authorization: `Bearer ${token}` },
     });
@@ -120,34 +122,34 @@ describe('a token', () => {
     const operators = createOperatorsService(serverA.deps);
     await serverA.addOperator('mia', ['administrator']);
     const { token } = await make(['all'], 'mia');
-    assert.equal(await endOf(token, 'people/enroll', userInput('bob')), 'done');
-    await operators.setRoles({ id: 'mia', roles: ['auditor'] }, by('anna'));
-    assert.equal(await endOf(token, 'people/enroll', userInput('carl')), '403 out-of-scope');
-    assert.equal(await endOf(token, 'people/list'), 'done');
+    assert.equal(await callForOutcome(token, 'people/enroll', userInput('bob')), 'done');
+    await operators.setRoles({ id: 'mia', roles: ['auditor'] }, asActor('anna'));
+    assert.equal(await callForOutcome(token, 'people/enroll', userInput('carl')), '403 out-of-scope');
+    assert.equal(await callForOutcome(token, 'people/list'), 'done');
     for (const enabled of [false, true]) {
-      await operators.setEnabled({ id: 'mia', enabled }, by('anna'));
+      await operators.setEnabled({ id: 'mia', enabled }, asActor('anna'));
       assert.match((await call(token, 'people/list')).body.detail, /creator was disabled/);
     }
   });
 
   it("is confined to its own organisation and its creator's", async () => {
     for (const name of ['town', 'port'])
-      await createOrganisationsService(serverA.deps).add({ name }, by('anna'));
+      await createOrganisationsService(serverA.deps).add({ name }, asActor('anna'));
     await serverA.addOperator('tom', ['administrator']);
     const ofTown = await make(['all'], 'tom', 'town');
     const ofAll = await make(['all'], 'tom');
-    assert.equal(await endOf(ofTown.token, 'operators/list'), '403 out-of-scope');
+    assert.equal(await callForOutcome(ofTown.token, 'operators/list'), '403 out-of-scope');
     assert.deepEqual(
       (await call(ofTown.token, 'tokens/list')).body.map(({ id }: { id: string }) => id),
       [ofTown.id],
     );
     assert.equal(
-      await endOf(ofTown.token, 'tokens/revoke', { id: ofAll.id, reason: 'not mine' }),
+      await callForOutcome(ofTown.token, 'tokens/revoke', { id: ofAll.id, reason: 'not mine' }),
       '404 unknown',
     );
-    await createOperatorsService(serverA.deps).setScope({ id: 'tom', organisation: 'port' }, by('anna'));
-    assert.equal(await endOf(ofAll.token, 'operators/list'), '403 out-of-scope');
-    assert.equal(await endOf(ofTown.token, 'people/list'), '401 no-token');
+    await createOperatorsService(serverA.deps).setScope({ id: 'tom', organisation: 'port' }, asActor('anna'));
+    assert.equal(await callForOutcome(ofAll.token, 'operators/list'), '403 out-of-scope');
+    assert.equal(await callForOutcome(ofTown.token, 'people/list'), '401 no-token');
   });
 
   it('can read the metrics remotely if its scope allows it', async () => {
@@ -164,28 +166,28 @@ describe('a token', () => {
 
   it('requests an approval that another operator can give, but its creator cannot', async () => {
     const approvals = createApprovalsService(serverA.deps, ACCESS_RULES);
-    await approvals.setPolicy({ acts: ['export-private-key'] }, by('anna'));
+    await approvals.setPolicy({ acts: ['export-private-key'] }, asActor('anna'));
     const scope = ['certificates', 'certificates.exportPrivate'];
     const { token } = await make(scope);
     const [id] = (
       await call(token, 'certificates/createKeys', { address: 'alice@example.org', technology: 'openpgp' })
     ).body;
     const request = { id, password: 'export password', reason: 'new laptop' };
-    const exporting = () => call(token, 'certificates/exportPrivate', request, { key: 'export' });
-    const asked = await exporting();
-    assert.equal(asked.end, '412 needs-consent');
+    const exportPrivateKey = () => call(token, 'certificates/exportPrivate', request, { key: 'export' });
+    const pendingExport = await exportPrivateKey();
+    assert.equal(pendingExport.end, '412 needs-consent');
     const approval = {
-      id: /request (\w+)/.exec(asked.body.detail)?.[1] ?? '',
+      id: /request (\w+)/.exec(pendingExport.body.detail)?.[1] ?? '',
       decision: 'approve',
       permittedActions: ['export-private-key'],
     } as const;
-    await assert.rejects(approvals.decide(approval, by('anna')), /your own request/);
-    const ofOtto = { ...by('otto'), actor: 'token/x of operator/otto' };
+    await assert.rejects(approvals.decide(approval, asActor('anna')), /your own request/);
+    const ofOtto = { ...asActor('otto'), actor: 'token/x of operator/otto' };
     await assert.rejects(approvals.decide(approval, ofOtto), /identify yourself/);
-    await approvals.decide(approval, by('otto'));
-    assert.equal((await exporting()).end, 'done');
+    await approvals.decide(approval, asActor('otto'));
+    assert.equal((await exportPrivateKey()).end, 'done');
     assert.equal(
-      await endOf((await make(scope, 'cli')).token, 'certificates/exportPrivate', request),
+      await callForOutcome((await make(scope, 'cli')).token, 'certificates/exportPrivate', request),
       '412 not-allowed',
     );
   });
@@ -201,20 +203,23 @@ describe('an error', () => {
       { pointer: '/address', detail: 'must be an email address, such as anna@example.org' },
     ]);
     assert.match(body.remedy, /openapi\.json/);
-    assert.equal(await endOf(token, 'people/addDomain', { domain: 'example.org' }), '409 already-known');
-    assert.equal(await endOf(token, 'people/domains', { search: 'x' }), '400 invalid-input');
-    assert.equal(await endOf(token, 'people/constructor'), '404 no-such-procedure');
-    assert.equal(await endOf('sgt_unknown', 'people/list'), '401 no-token');
-    const statusOf = async (init: RequestInit, type = 'application/json'): Promise<number> =>
+    assert.equal(
+      await callForOutcome(token, 'people/addDomain', { domain: 'example.org' }),
+      '409 already-known',
+    );
+    assert.equal(await callForOutcome(token, 'people/domains', { search: 'x' }), '400 invalid-input');
+    assert.equal(await callForOutcome(token, 'people/constructor'), '404 no-such-procedure');
+    assert.equal(await callForOutcome('sgt_unknown', 'people/list'), '401 no-token');
+    const readStatus = async (init: RequestInit, type = 'application/json'): Promise<number> =>
       (
         await fetch(`${serverA.url}/api/v1/people/list`, {
           ...init,
           headers: { authorization: `Bearer ${token}`, 'content-type': type },
         })
       ).status;
-    assert.equal(await statusOf({}), 405);
-    assert.equal(await statusOf({ method: 'POST', body: '{"search":' }), 400);
-    assert.equal(await statusOf({ method: 'POST', body: 'a=b' }, 'application/x-www-form-urlencoded'), 415);
+    assert.equal(await readStatus({}), 405);
+    assert.equal(await readStatus({ method: 'POST', body: '{"search":' }), 400);
+    assert.equal(await readStatus({ method: 'POST', body: 'a=b' }, 'application/x-www-form-urlencoded'), 415);
   });
 });
 
@@ -239,38 +244,38 @@ describe('an idempotency key', () => {
     assert.equal(again.headers.get('idempotent-replayed'), 'true');
     assert.equal((await events()).length, length);
     assert.equal(
-      await endOf(token, 'people/enroll', userInput('emil'), { key: 'a', at: other }),
+      await callForOutcome(token, 'people/enroll', userInput('emil'), { key: 'a', at: other }),
       '422 key-reused',
     );
     assert.equal(
-      await endOf((await make(['all'])).token, 'people/enroll', userInput('emil'), { key: 'a' }),
+      await callForOutcome((await make(['all'])).token, 'people/enroll', userInput('emil'), { key: 'a' }),
       'done',
     );
   });
 
   it('is not consumed by invalid input', async () => {
-    assert.equal(await endOf(token, 'people/enroll', {}, { key: 'b' }), '400 invalid-input');
-    assert.equal(await endOf(token, 'people/enroll', userInput('fred'), { key: 'b' }), 'done');
+    assert.equal(await callForOutcome(token, 'people/enroll', {}, { key: 'b' }), '400 invalid-input');
+    assert.equal(await callForOutcome(token, 'people/enroll', userInput('fred'), { key: 'b' }), 'done');
   });
 
   it('generates one password, and keeps it out of the log', async () => {
     assert.equal(
-      await endOf(token, 'devices/add', {
+      await callForOutcome(token, 'devices/add', {
         name: 'scanner',
         settings: { senders: ['scan@example.org'] },
         reason: 'new',
       }),
       'done',
     );
-    const ask = (at: Pick<WebServer, 'url'>) =>
+    const requestNewPassword = (at: Pick<WebServer, 'url'>) =>
       call(token, 'devices/newPassword', { name: 'scanner', reason: 'lost' }, { key: 'c', at });
-    const first = await ask(serverA);
+    const first = await requestNewPassword(serverA);
     assert.equal(first.end, 'done');
-    const made = await count('DevicePasswordSet');
+    const eventCount = await count('DevicePasswordSet');
     assert.match(Buffer.from((await events()).at(-1)!.payload).toString(), /"answer":null/);
-    assert.deepEqual((await ask(serverA)).body, first.body);
-    assert.equal((await ask(other)).end, '409 answer-not-kept');
-    assert.equal(await count('DevicePasswordSet'), made);
+    assert.deepEqual((await requestNewPassword(serverA)).body, first.body);
+    assert.equal((await requestNewPassword(other)).end, '409 answer-not-kept');
+    assert.equal(await count('DevicePasswordSet'), eventCount);
   });
 
   it('makes the second of two gateways wait', async () => {
@@ -282,10 +287,10 @@ describe('an idempotency key', () => {
         return mayGoOn.promise;
       },
     };
-    const first = endOf(token, 'people/enroll', userInput('gina'), { key: 'd' });
+    const first = callForOutcome(token, 'people/enroll', userInput('gina'), { key: 'd' });
     await inside.promise;
     assert.equal(
-      await endOf(token, 'people/enroll', userInput('gina'), { key: 'd', at: other }),
+      await callForOutcome(token, 'people/enroll', userInput('gina'), { key: 'd', at: other }),
       '409 under-way',
     );
     mayGoOn.resolve();
@@ -301,9 +306,15 @@ describe('an idempotency key', () => {
       ['after', '409 outcome-unknown'],
     ] as const) {
       around = { [when]: fail };
-      assert.equal(await endOf(token, 'people/enroll', userInput(when), { key: when }), '503 unavailable');
+      assert.equal(
+        await callForOutcome(token, 'people/enroll', userInput(when), { key: when }),
+        '503 unavailable',
+      );
       around = {};
-      assert.equal(await endOf(token, 'people/enroll', userInput(when), { key: when, at: other }), then);
+      assert.equal(
+        await callForOutcome(token, 'people/enroll', userInput(when), { key: when, at: other }),
+        then,
+      );
     }
   });
 });
@@ -312,10 +323,10 @@ describe('the validity of a token', () => {
   it('ends when it is revoked or expires', async () => {
     const revoked = await make(['read']);
     const expiring = await make(['read']);
-    await tokensService(serverA.deps).revoke({ id: revoked.id }, by('otto'));
+    await tokensService(serverA.deps).revoke({ id: revoked.id }, asActor('otto'));
     assert.match((await call(revoked.token, 'people/list', {}, { at: other })).body.detail, /revoked/);
     serverA.advance(29 * DAY_MS);
-    assert.equal(await endOf(expiring.token, 'people/list'), 'done');
+    assert.equal(await callForOutcome(expiring.token, 'people/list'), 'done');
     serverA.advance(DAY_MS);
     assert.match((await call(expiring.token, 'people/list')).body.detail, /expired/);
   });

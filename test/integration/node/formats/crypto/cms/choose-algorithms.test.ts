@@ -18,28 +18,28 @@ const rsa = users.person('rsa-2048').certificate;
 const list = (...capabilities: DerNode[]) =>
   capabilities.map((capability) => readAlgorithm(new BerCursor(encodeDer(capability))));
 const plain = (...oids: string[]) => list(...oids.map((dotted) => algorithm(dotted, 'absent')));
-const chosen = (capabilities: ReturnType<typeof plain> | null) => {
+const chooseFor = (capabilities: ReturnType<typeof plain> | null) => {
   const { algorithm: content, recipients } = chooseEncryptionAlgorithms([{ certificate: rsa, capabilities }]);
   return [content, recipients[0]?.transport];
 };
 
 describe('the choice of algorithms (RFC 8551 §2.7)', () => {
   it('uses the most compatible algorithms for unknown recipients', () => {
-    assert.deepEqual(chosen(null), ['aes-256-cbc', 'rsa-pkcs1']);
-    assert.deepEqual(chosen([]), ['aes-256-cbc', 'rsa-pkcs1']);
+    assert.deepEqual(chooseFor(null), ['aes-256-cbc', 'rsa-pkcs1']);
+    assert.deepEqual(chooseFor([]), ['aes-256-cbc', 'rsa-pkcs1']);
   });
 
   it('is never weakened by a list with no strong algorithm', () => {
-    assert.deepEqual(chosen(plain(OID.rc2Cbc, OID.tripleDesCbc)), ['aes-256-cbc', 'rsa-pkcs1']);
+    assert.deepEqual(chooseFor(plain(OID.rc2Cbc, OID.tripleDesCbc)), ['aes-256-cbc', 'rsa-pkcs1']);
   });
 
   it('uses stronger algorithms if they were announced', () => {
-    assert.deepEqual(chosen(plain(OID.aes256Gcm, OID.aes256Cbc)), ['aes-256-gcm', 'rsa-pkcs1']);
-    assert.deepEqual(chosen(plain(OID.aes128Gcm)), ['aes-128-gcm', 'rsa-pkcs1']);
-    assert.deepEqual(chosen(plain(OID.aes128Cbc, OID.rsaOaep)), ['aes-128-cbc', 'rsa-oaep-sha1']);
+    assert.deepEqual(chooseFor(plain(OID.aes256Gcm, OID.aes256Cbc)), ['aes-256-gcm', 'rsa-pkcs1']);
+    assert.deepEqual(chooseFor(plain(OID.aes128Gcm)), ['aes-128-gcm', 'rsa-pkcs1']);
+    assert.deepEqual(chooseFor(plain(OID.aes128Cbc, OID.rsaOaep)), ['aes-128-cbc', 'rsa-oaep-sha1']);
     const sha256 = algorithm(OID.sha256, 'null');
     const oaep = sequence(explicit(0, sha256), explicit(1, algorithm(OID.mgf1, sha256)));
-    assert.deepEqual(chosen(list(algorithm(OID.rsaOaep, oaep))), ['aes-256-cbc', 'rsa-oaep-sha256']);
+    assert.deepEqual(chooseFor(list(algorithm(OID.rsaOaep, oaep))), ['aes-256-cbc', 'rsa-oaep-sha256']);
   });
 
   it('is GCM only if all recipients of the message announced it', () => {
@@ -51,7 +51,7 @@ describe('the choice of algorithms (RFC 8551 §2.7)', () => {
   });
 
   it('reads our own list as an external user would', () => {
-    assert.deepEqual(chosen(readCapabilities(readBer(encodeAnnouncedCapabilities()))), [
+    assert.deepEqual(chooseFor(readCapabilities(readBer(encodeAnnouncedCapabilities()))), [
       'aes-256-gcm',
       'rsa-oaep-sha1',
     ]);

@@ -39,7 +39,7 @@ const users = new CmsUsers();
 writeFileSync(users.path('mail'), MAIL);
 
 /** Mulberry32. */
-function randomOf(seed: number): (below: number) => number {
+function seededRandom(seed: number): (below: number) => number {
   let state = seed;
   return (below) => {
     state = (state + 0x6d2b79f5) | 0;
@@ -51,7 +51,7 @@ function randomOf(seed: number): (below: number) => number {
 
 const INTERESTING = [0x00, 0x01, 0x7f, 0x80, 0x81, 0x84, 0x88, 0xff, 0x30, 0x31, 0x24, 0xa0, 0x05];
 
-function mutated(original: Buffer, other: Buffer, random: (below: number) => number): Buffer {
+function mutate(original: Buffer, other: Buffer, random: (below: number) => number): Buffer {
   let bytes = Buffer.from(original);
   for (let count = 1 + random(4); count > 0 && bytes.length > 0; count--) {
     const at = random(bytes.length);
@@ -92,7 +92,7 @@ function mutated(original: Buffer, other: Buffer, random: (below: number) => num
   return bytes;
 }
 
-function enveloped(kind: CmsKeyKind, cipher: 'aes-256-cbc' | 'aes-128-gcm'): Buffer {
+function buildEnveloped(kind: CmsKeyKind, cipher: 'aes-256-cbc' | 'aes-128-gcm'): Buffer {
   const { certificate } = users.person(kind);
   const recipients = [
     { certificate, transport: 'rsa-oaep-sha256', identifierType: 'issuer-and-serial' },
@@ -100,7 +100,7 @@ function enveloped(kind: CmsKeyKind, cipher: 'aes-256-cbc' | 'aes-128-gcm'): Buf
   return toBuffer(createEnvelope(chunkedContent(MAIL), { recipients, algorithm: cipher }));
 }
 
-function compressed(): Buffer {
+function buildCompressed(): Buffer {
   const content = sequence(oid(OID.data), explicit(0, octetString(deflateSync(MAIL))));
   const body = sequence(integer(0), algorithm(OID.zlibCompress, 'absent'), content);
   return encodeDer(sequence(oid(OID.compressedData), explicit(0, body)));
@@ -117,9 +117,9 @@ function corpus(): Buffer[] {
     users.openssl(`${sign} rsa-1024.pem -inkey rsa-1024.key -signer p-256.pem -inkey p-256.key -nodetach`),
     users.openssl(`${encrypt} -stream -indef rsa-1024.pem p-256.pem`),
     users.openssl(`${encrypt} -keyid -recip rsa-1024.pem -keyopt rsa_padding_mode:oaep`),
-    enveloped('p-256', 'aes-256-cbc'),
-    enveloped('rsa-1024', 'aes-128-gcm'),
-    compressed(),
+    buildEnveloped('p-256', 'aes-256-cbc'),
+    buildEnveloped('rsa-1024', 'aes-128-gcm'),
+    buildCompressed(),
   ];
 }
 
@@ -143,10 +143,10 @@ async function feed(cms: Buffer, pieceBytes: number): Promise<void> {
 describe('CMS parsers', () => {
   it(`survive mutated input, seed ${SEED}`, async () => {
     const messages = corpus();
-    const random = randomOf(SEED);
+    const random = seededRandom(SEED);
     const pick = () => messages[random(messages.length)] as Buffer;
     for (const n of fuzzCases(CASES)) {
-      const cms = mutated(pick(), pick(), random);
+      const cms = mutate(pick(), pick(), random);
       const start = cpuMs();
       try {
         await feed(cms, 1 + random(500));

@@ -39,7 +39,7 @@ function watch(): void {
   peak = Math.max(peak, process.memoryUsage().rss);
 }
 
-function* watched(pieces: Iterable<Uint8Array>): Generator<Uint8Array> {
+function* watchMemory(pieces: Iterable<Uint8Array>): Generator<Uint8Array> {
   let count = 0;
   for (const piece of pieces) {
     if (count++ % 16 === 0) watch();
@@ -59,14 +59,14 @@ const request = {
 const recipients = [{ certificate, transport: 'rsa-pkcs1', identifierType: 'issuer-and-serial' }] as const;
 
 async function run(): Promise<void> {
-  const detached = await signDetached(watched(content.chunks()), request);
-  const verified = readSigned({ cms: [detached], detached: watched(content.chunks()) });
+  const detached = await signDetached(watchMemory(content.chunks()), request);
+  const verified = readSigned({ cms: [detached], detached: watchMemory(content.chunks()) });
   const signed = await signOpaque(content, request);
   const enveloped = createEnvelope(signed, { recipients, algorithm: cipher as 'aes-256-cbc' });
   const hash = createHash('sha256');
   let openedBytes = 0;
   const opened = await decryptEnvelopedData({
-    cms: () => watched(enveloped.chunks()),
+    cms: () => watchMemory(enveloped.chunks()),
     keys: [{ keyId: 'key', certificate }],
     port: {
       unwrapRsa: async ({ transport, ciphertext, lengthBytes }) =>
@@ -77,7 +77,7 @@ async function run(): Promise<void> {
     newStore: () => createSealedScratch(dirname(keyFile)),
     weakCiphers: [],
   });
-  for (const piece of watched(opened.content?.chunks() ?? [])) {
+  for (const piece of watchMemory(opened.content?.chunks() ?? [])) {
     hash.update(piece);
     openedBytes += piece.length;
   }
@@ -85,7 +85,7 @@ async function run(): Promise<void> {
   for (const piece of signed.chunks()) expected.update(piece);
   let contentBytes = 0;
   const inside = readSigned({
-    cms: watched(signed.chunks()),
+    cms: watchMemory(signed.chunks()),
     onContent: (piece) => {
       contentBytes += piece.length;
     },

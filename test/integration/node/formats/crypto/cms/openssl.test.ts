@@ -31,11 +31,11 @@ describe('signatures made here', () => {
   for (const [kind, scheme, text] of SCHEMES) {
     it(`are verified by openssl: ${kind}, ${text}`, async () => {
       const user = users.person(kind);
-      const asked = { ...request(user, scheme), otherCertificates: [users.caDer] };
-      writeFileSync(users.path('p7s'), await signDetached(chunkedContent(MAIL).chunks(), asked));
+      const signRequest = { ...request(user, scheme), otherCertificates: [users.caDer] };
+      writeFileSync(users.path('p7s'), await signDetached(chunkedContent(MAIL).chunks(), signRequest));
       users.openssl('cms -verify -binary -inform DER -in p7s -content mail -CAfile ca.pem -out out');
       assert.deepEqual(readFileSync(users.path('out')), MAIL);
-      const opaque = toBuffer(await signOpaque(chunkedContent(MAIL, 11), asked));
+      const opaque = toBuffer(await signOpaque(chunkedContent(MAIL, 11), signRequest));
       writeFileSync(users.path('p7m'), opaque);
       users.openssl('cms -verify -binary -inform DER -in p7m -CAfile ca.pem -out out');
       assert.deepEqual(readFileSync(users.path('out')), MAIL);
@@ -50,12 +50,12 @@ describe('separate certificates for signature and encryption', () => {
   it('are both sent, and the second is marked as preferred for replies (RFC 8551 §2.5.3)', async () => {
     const signer = users.person('p-256');
     const answers = users.person('rsa-2048').certificate;
-    const asked = {
+    const signRequest = {
       ...request(signer, { scheme: 'ecdsa', hash: 'sha256' }),
       otherCertificates: [answers.der, users.caDer, answers.der],
       encryptionCertificate: answers,
     } as const;
-    const cms = await signDetached([MAIL], asked);
+    const cms = await signDetached([MAIL], signRequest);
     writeFileSync(users.path('p7s'), cms);
     users.openssl('cms -verify -binary -inform DER -in p7s -content mail -CAfile ca.pem -out out');
     const report = read(cms, MAIL);
@@ -73,13 +73,13 @@ describe('separate certificates for signature and encryption', () => {
 describe('algorithms that openssl 3.0 lacks in CMS', () => {
   it('Ed25519: openssl pkeyutl verifies the signature over the attributes (RFC 8419)', async () => {
     const user = users.person('ed25519');
-    const asked = { ...request(user, { scheme: 'ed25519' }), otherCertificates: [users.caDer] };
+    const signRequest = { ...request(user, { scheme: 'ed25519' }), otherCertificates: [users.caDer] };
     let signed: Uint8Array = new Uint8Array(0);
-    const sign: typeof asked.sign = (scheme, tbs) => {
+    const sign: typeof signRequest.sign = (scheme, tbs) => {
       signed = tbs;
-      return asked.sign(scheme, tbs);
+      return signRequest.sign(scheme, tbs);
     };
-    const cms = await signDetached(chunkedContent(MAIL).chunks(), { ...asked, sign });
+    const cms = await signDetached(chunkedContent(MAIL).chunks(), { ...signRequest, sign });
     writeFileSync(users.path('tbs'), signed);
     writeFileSync(users.path('value'), cms.subarray(-64));
     users.openssl('pkeyutl -verify -rawin -pubin -inkey ed25519.pub -in tbs -sigfile value');

@@ -14,7 +14,7 @@ import { CmsUsers } from '#test/support/node/formats/crypto/cms/users.ts';
 const users = new CmsUsers();
 const alice = users.person('rsa-2048');
 const RSA: SignatureScheme = { scheme: 'rsa-pkcs1', hash: 'sha256' };
-const asked = { ...request(alice, RSA), otherCertificates: [users.caDer] };
+const signRequest = { ...request(alice, RSA), otherCertificates: [users.caDer] };
 const CIPHERS: ContentAlgorithm[] = ['aes-256-cbc', 'aes-192-cbc', 'aes-128-cbc'];
 
 writeFileSync(users.path('mail'), MAIL);
@@ -37,7 +37,7 @@ function run(
   });
 }
 
-function enveloped(algorithm: ContentAlgorithm): Buffer {
+function buildEnveloped(algorithm: ContentAlgorithm): Buffer {
   const recipients = [
     { certificate: alice.certificate, transport: 'rsa-pkcs1', identifierType: 'issuer-and-serial' },
   ] as const;
@@ -75,9 +75,9 @@ describe('gpgsm', () => {
   after(() => run('gpgconf', ['--homedir', home, '--kill', 'all']));
 
   it('verifies what was signed here, detached and opaque', async () => {
-    writeFileSync(users.path('p7s'), await signDetached(chunkedContent(MAIL).chunks(), asked));
+    writeFileSync(users.path('p7s'), await signDetached(chunkedContent(MAIL).chunks(), signRequest));
     gpgsm('--verify', 'p7s', 'mail');
-    writeFileSync(users.path('p7m'), toBuffer(await signOpaque(chunkedContent(MAIL), asked)));
+    writeFileSync(users.path('p7m'), toBuffer(await signOpaque(chunkedContent(MAIL), signRequest)));
     gpgsm('--output', 'out', '--verify', 'p7m');
     assert.deepEqual(readFileSync(users.path('out')), MAIL);
   });
@@ -93,7 +93,7 @@ describe('gpgsm', () => {
 
   for (const algorithm of CIPHERS) {
     it(`decrypts what was encrypted here, and vice versa: ${algorithm}`, async () => {
-      writeFileSync(users.path('p7m'), enveloped(algorithm));
+      writeFileSync(users.path('p7m'), buildEnveloped(algorithm));
       withSecret('--output', 'out', '--decrypt', 'p7m');
       assert.deepEqual(readFileSync(users.path('out')), MAIL);
       const cipher = algorithm.slice(0, 7).replaceAll('-', '').toUpperCase();
@@ -124,9 +124,9 @@ describe('NSS cmsutil', () => {
   const cmsutil = (...args: string[]) => run('cmsutil', ['-d', database, ...args]);
 
   it('verifies what was signed here, detached and opaque', async () => {
-    writeFileSync(users.path('p7s'), await signDetached(chunkedContent(MAIL).chunks(), asked));
+    writeFileSync(users.path('p7s'), await signDetached(chunkedContent(MAIL).chunks(), signRequest));
     cmsutil('-D', '-i', 'p7s', '-c', 'mail', '-u', '4', '-o', 'out');
-    writeFileSync(users.path('p7m'), toBuffer(await signOpaque(chunkedContent(MAIL), asked)));
+    writeFileSync(users.path('p7m'), toBuffer(await signOpaque(chunkedContent(MAIL), signRequest)));
     cmsutil('-D', '-i', 'p7m', '-u', '4', '-o', 'out');
     assert.deepEqual(readFileSync(users.path('out')), MAIL);
   });
@@ -146,7 +146,7 @@ describe('NSS cmsutil', () => {
 
   for (const algorithm of CIPHERS) {
     it(`decrypts what was encrypted here: ${algorithm}`, () => {
-      writeFileSync(users.path('p7m'), enveloped(algorithm));
+      writeFileSync(users.path('p7m'), buildEnveloped(algorithm));
       cmsutil('-D', '-i', 'p7m', '-o', 'out');
       assert.deepEqual(readFileSync(users.path('out')), MAIL);
     });

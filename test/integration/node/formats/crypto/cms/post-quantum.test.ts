@@ -38,14 +38,14 @@ const kemRecipient = (type: (typeof KEMS)[number]): TestCertificate =>
     usage: ['keyEncipherment'],
   });
 
-async function opened(
+async function decrypt(
   cms: Uint8Array,
   { certificate, key }: TestCertificate,
 ): Promise<Omit<EnvelopeDecryptionReport, 'content'> & { text: string }> {
-  const never = () => Promise.reject(new Error('not asked for'));
+  const mustNotBeCalled = () => Promise.reject(new Error('not asked for'));
   const port: UnwrapPort = {
-    unwrapRsa: never,
-    deriveSharedSecret: never,
+    unwrapRsa: mustNotBeCalled,
+    deriveSharedSecret: mustNotBeCalled,
     decapsulate: async ({ ciphertext }) => decapsulateWith({ form: 'pkcs8', key }, ciphertext),
   };
   const { content, ...report } = await decryptEnvelopedData({
@@ -66,7 +66,7 @@ describe('a message to an ML-KEM key', () => {
           { certificate: recipient.certificate, transport: 'rsa-pkcs1', identifierType } as const,
         ];
         const cms = toBuffer(createEnvelope(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
-        const report = await opened(cms, recipient);
+        const report = await decrypt(cms, recipient);
         assert.equal(report.text, MAIL.toString());
         assert.deepEqual(report.algorithms, ['AES-256-GCM', `${type.toUpperCase()}, AES-256 key wrap`]);
         assert.deepEqual(report.weak, []);
@@ -84,16 +84,16 @@ describe('a message to an ML-KEM key', () => {
       } as const,
     ];
     const cms = toBuffer(createEnvelope(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
-    const whole = await opened(cms, recipient);
+    const whole = await decrypt(cms, recipient);
     const at = cms.length - MAIL.length - 400; // Within the KEM ciphertext.
     for (const place of [at, cms.length - MAIL.length - 70]) {
       const altered = Uint8Array.from(cms);
       altered[place] = (altered[place] as number) ^ 1;
-      const report = await opened(altered, recipient);
+      const report = await decrypt(altered, recipient);
       assert.deepEqual(report, { ...whole, outcome: 'failed', text: '' });
     }
     const another = { ...kemRecipient('ml-kem-768'), certificate: recipient.certificate };
-    assert.deepEqual(await opened(cms, another), { ...whole, outcome: 'failed', text: '' });
+    assert.deepEqual(await decrypt(cms, another), { ...whole, outcome: 'failed', text: '' });
   });
 
   it('wraps its content key as in the test vectors of RFC 9936 appendix C', () => {
@@ -119,7 +119,7 @@ describe('the keys process', () => {
     const { keys, stop } = await runningKeys();
     try {
       const pair = (type: string) => generateKeyPairSync(type as 'ml-kem-768');
-      const imported = async (key: KeyObject, keyId: string): Promise<void> => {
+      const importKey = async (key: KeyObject, keyId: string): Promise<void> => {
         const pkcs8 = key.export({ format: 'der', type: 'pkcs8' });
         await keys.importPrivateKey({
           pkcs8,
@@ -128,14 +128,14 @@ describe('the keys process', () => {
         });
       };
       const kem = pair('ml-kem-768');
-      await imported(kem.privateKey, 'kem');
+      await importKey(kem.privateKey, 'kem');
       const { sharedKey, ciphertext } = encapsulate(kem.publicKey);
       assert.deepEqual(Buffer.from(await keys.decapsulate({ keyId: 'kem', ciphertext })), sharedKey);
       await assert.rejects(keys.decapsulate({ keyId: 'kem', ciphertext: ciphertext.subarray(1) }), {
         code: 'malformed',
       });
       const dsa = pair('ml-dsa-65');
-      await imported(dsa.privateKey, 'dsa');
+      await importKey(dsa.privateKey, 'dsa');
       const signature = await keys.sign({ keyId: 'dsa', scheme: { scheme: 'ml-dsa', set: 65 }, tbs: MAIL });
       assert.equal(verify(null, MAIL, dsa.publicKey, signature), true);
       const other = keys.sign({ keyId: 'dsa', scheme: { scheme: 'ml-dsa', set: 44 }, tbs: MAIL });

@@ -17,14 +17,14 @@ const users = new CmsUsers();
 const named = (['rsa-2048', 'p-256', 'x25519'] as const).map((kind) => users.person(kind));
 const stranger = users.person('p-384');
 
-function enveloped(identifierType: EnvelopeRecipient['identifierType']): Buffer {
+function buildEnveloped(identifierType: EnvelopeRecipient['identifierType']): Buffer {
   const recipients = named.map(
     ({ certificate }) => ({ certificate, transport: 'rsa-pkcs1', identifierType }) as const,
   );
   return toBuffer(createEnvelope(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
 }
 
-async function opened(cms: Buffer, { decryption }: CmsUser, recipientCache: RecipientCache) {
+async function decrypt(cms: Buffer, { decryption }: CmsUser, recipientCache: RecipientCache) {
   const request = { cms: () => [cms], keys: [decryption], port: users.port, weakCiphers: [], recipientCache };
   const report = await decryptEnvelopedData(request);
   return { ...report, content: report.content && toBuffer(report.content) };
@@ -33,13 +33,13 @@ async function opened(cms: Buffer, { decryption }: CmsUser, recipientCache: Reci
 describe('a message that was already parsed for another recipient', () => {
   for (const namedBy of ['issuer-and-serial', 'subject-key-id'] as const)
     it(`is decrypted for the recipients that it names by ${namedBy}, each with one entry, and for nobody else`, async () => {
-      const cms: Buffer = enveloped(namedBy);
-      const seen: RecipientCache = {};
+      const cms: Buffer = buildEnveloped(namedBy);
+      const cache: RecipientCache = {};
       const results: unknown[] = [];
       for (const recipient of [...named, stranger])
         results.push([
-          (await opened(cms, recipient, seen)).keyId,
-          seen.list?.findEntries([recipient.decryption]).length,
+          (await decrypt(cms, recipient, cache)).keyId,
+          cache.list?.findEntries([recipient.decryption]).length,
         ]);
       assert.deepEqual(results, [...named.map(({ name }) => [name, 1]), [null, 0]]);
     });
@@ -55,27 +55,27 @@ describe('a message that was already parsed for another recipient', () => {
       ['sha256', keyBits],
       ['sha1', 'another key'],
     ] as const) {
-      const cms = enveloped('subject-key-id');
+      const cms = buildEnveloped('subject-key-id');
       const at = cms.indexOf(extensions.subjectKeyId ?? assert.fail());
       createHash(hash).update(hashed).digest().copy(cms, at, 0, 20);
-      const seen: RecipientCache = {};
+      const cache: RecipientCache = {};
       // The second pass uses the list that the first one cached.
-      for (const _ of [1, 2]) outcomes.push((await opened(cms, user, seen)).outcome);
+      for (const _ of [1, 2]) outcomes.push((await decrypt(cms, user, cache)).outcome);
     }
     assert.deepEqual(outcomes, [...Array(6).fill('opened'), 'no-key', 'no-key']);
   });
 
   it('fails as it would for each recipient alone if an entry is damaged', async () => {
-    const whole = enveloped('issuer-and-serial');
+    const whole = buildEnveloped('issuer-and-serial');
     let differing = 0;
     for (const { certificate } of named) {
       const cms = Buffer.from(whole);
       cms[cms.indexOf(certificate.serialOctets) - 2] = 0x04; // Not an INTEGER.
-      const seen: RecipientCache = {};
+      const cache: RecipientCache = {};
       const outcomes = new Set<string>();
       for (const recipient of [...named, stranger, ...named]) {
-        const report = await opened(cms, recipient, seen);
-        assert.deepEqual(report, await opened(cms, recipient, {}));
+        const report = await decrypt(cms, recipient, cache);
+        assert.deepEqual(report, await decrypt(cms, recipient, {}));
         outcomes.add(report.outcome);
       }
       if (outcomes.size > 1) differing += 1;

@@ -43,14 +43,14 @@ const bob = users.person('p-256');
 const RSA: SignatureScheme = { scheme: 'rsa-pkcs1', hash: 'sha256' };
 const BIG = Buffer.concat([MAIL, randomBytes(3 * 1024 * 1024)]);
 
-function enveloped(cipher: ContentAlgorithm, content: Uint8Array = MAIL, user: CmsUser = alice): Buffer {
+function buildEnveloped(cipher: ContentAlgorithm, content: Uint8Array = MAIL, user: CmsUser = alice): Buffer {
   const recipients = [
     { certificate: user.certificate, transport: 'rsa-pkcs1', identifierType: 'issuer-and-serial' },
   ] as const;
   return toBuffer(createEnvelope(chunkedContent(content, 60_000), { recipients, algorithm: cipher }));
 }
 
-function flipped(bytes: Uint8Array, at: number): Buffer {
+function flipBit(bytes: Uint8Array, at: number): Buffer {
   const copy = Buffer.from(bytes);
   copy[at] = (copy[at] as number) ^ 1;
   return copy;
@@ -58,8 +58,8 @@ function flipped(bytes: Uint8Array, at: number): Buffer {
 
 describe('altered ciphertext', () => {
   it('may decrypt in CBC mode, but never counts as authenticated', async () => {
-    const cms = enveloped('aes-256-cbc');
-    const opened = await open(users, alice, flipped(cms, cms.length - 60));
+    const cms = buildEnveloped('aes-256-cbc');
+    const opened = await open(users, alice, flipBit(cms, cms.length - 60));
     assert.equal(opened.outcome, 'opened');
     assert.equal(opened.authenticated, false);
     assert.notDeepEqual(opened.content, MAIL);
@@ -75,7 +75,7 @@ describe('altered ciphertext', () => {
       transport: 'rsa-pkcs1',
       identifierType: 'issuer-and-serial',
     } as const;
-    const opened = async (...attributes: Der[]) => {
+    const decryptWithAttributes = async (...attributes: Der[]) => {
       const body = sequence(
         integer(0),
         set(encodeRecipientInfo(recipient, cipher.key)),
@@ -96,9 +96,9 @@ describe('altered ciphertext', () => {
       });
       return [content && toBuffer(content), stores];
     };
-    assert.deepEqual(await opened(attribute(OID.data)), [MAIL, 1]);
-    assert.deepEqual(await opened(attribute(OID.signedData)), [null, 0]);
-    assert.deepEqual(await opened(), [null, 0]);
+    assert.deepEqual(await decryptWithAttributes(attribute(OID.data)), [MAIL, 1]);
+    assert.deepEqual(await decryptWithAttributes(attribute(OID.signedData)), [null, 0]);
+    assert.deepEqual(await decryptWithAttributes(), [null, 0]);
   });
 
   for (const [name, content] of [
@@ -106,12 +106,12 @@ describe('altered ciphertext', () => {
     ['large', BIG],
   ] as const) {
     it(`in GCM mode releases nothing at all: ${name}`, async () => {
-      const cms = enveloped('aes-256-gcm', content);
+      const cms = buildEnveloped('aes-256-gcm', content);
       const right = await open(users, alice, cms, { pieceBytes: 50_000 });
       assert.equal(right.outcome, 'opened');
       assert.equal(Buffer.compare(right.content, content), 0);
       for (const at of [cms.length - 1, cms.length - 20, cms.length - MAIL.length]) {
-        const opened = await open(users, alice, flipped(cms, at), { pieceBytes: 50_000 });
+        const opened = await open(users, alice, flipBit(cms, at), { pieceBytes: 50_000 });
         assert.equal(opened.outcome, 'failed');
         assert.equal(opened.content.length, 0);
       }
@@ -164,24 +164,24 @@ describe('tricks with signers', () => {
   });
 
   it('a certificate other than the one that the signature names (RFC 5035)', async () => {
-    const asked = request(alice, RSA);
+    const signRequest = request(alice, RSA);
     const certificate = Object.create(alice.certificate, { sha256: { value: bob.certificate.sha256 } });
-    const cms = await signDetached([MAIL], { ...asked, certificate });
+    const cms = await signDetached([MAIL], { ...signRequest, certificate });
     assert.equal(read(cms, MAIL).problem, 'signer-certificate-missing');
   });
 
   it('altered bytes in the content, attributes or signature value', async () => {
     const cms = await signDetached([MAIL], request(alice, RSA));
     assert.equal(read(cms, MAIL).problem, null);
-    assert.equal(read(cms, flipped(MAIL, 5)).problem, 'bytes-altered');
+    assert.equal(read(cms, flipBit(MAIL, 5)).problem, 'bytes-altered');
     assert.equal(read(cms, MAIL.subarray(1)).problem, 'bytes-altered');
-    assert.equal(read(flipped(cms, cms.length - 1), MAIL).problem, 'bytes-altered');
+    assert.equal(read(flipBit(cms, cms.length - 1), MAIL).problem, 'bytes-altered');
     const digestAt = cms.lastIndexOf(encodeDer(oid(OID.messageDigest)));
-    assert.equal(read(flipped(cms, digestAt + 20), MAIL).problem, 'bytes-altered');
+    assert.equal(read(flipBit(cms, digestAt + 20), MAIL).problem, 'bytes-altered');
     // The last digit of the seconds, so that it stays a valid time on any date.
     const secondsAt = cms.indexOf(encodeDer(oid(OID.signingTime))) + 26;
     assert.match(cms.toString('latin1', secondsAt - 11, secondsAt + 2), /^\d{12}Z$/);
-    assert.equal(read(flipped(cms, secondsAt), MAIL).problem, 'bytes-altered');
+    assert.equal(read(flipBit(cms, secondsAt), MAIL).problem, 'bytes-altered');
   });
 
   it('no signed attributes', () => {
@@ -191,7 +191,7 @@ describe('tricks with signers', () => {
   it('a content type other than the signed one', async () => {
     const cms = toBuffer(await signOpaque(chunkedContent(MAIL), request(alice, RSA)));
     const typeAt = cms.indexOf(encodeDer(oid(OID.data)));
-    assert.equal(read(flipped(cms, typeAt + 10)).problem, 'bytes-altered');
+    assert.equal(read(flipBit(cms, typeAt + 10)).problem, 'bytes-altered');
   });
 });
 
@@ -221,22 +221,22 @@ describe('legacy algorithms', () => {
   });
 
   it('RSA below 1,024 bits is rejected, and above 4,096 bits is not attempted', () => {
-    const made = (bits: number) => {
+    const signWithKeySize = (bits: number) => {
       users.openssl(
         `req -x509 -newkey rsa:${bits} -nodes -keyout odd.key -out odd.pem -subj /CN=odd -days 3`,
       );
       const command = 'cms -sign -binary -in mail -outform DER -signer odd.pem -inkey odd.key -md sha256';
       return read(users.openssl(command), MAIL);
     };
-    assert.equal(made(4104).problem, 'unsupported');
-    assert.equal(made(768).problem, 'forbidden-algorithm');
+    assert.equal(signWithKeySize(4104).problem, 'unsupported');
+    assert.equal(signWithKeySize(768).problem, 'forbidden-algorithm');
     const certificate = readCertificate(users.openssl('x509 -in odd.pem -outform DER'));
-    assert.throws(() => enveloped('aes-256-cbc', MAIL, { ...alice, certificate }), RecipientKeyError);
+    assert.throws(() => buildEnveloped('aes-256-cbc', MAIL, { ...alice, certificate }), RecipientKeyError);
   });
 });
 
 describe('CompressedData', () => {
-  const compressed = (
+  const buildCompressed = (
     content: Uint8Array,
     scheme: string = OID.zlibCompress,
     wrap: (content: Uint8Array) => Der = octetString,
@@ -262,7 +262,7 @@ describe('CompressedData', () => {
   };
 
   it('is read', async () => {
-    const cms = compressed(deflateSync(MAIL));
+    const cms = buildCompressed(deflateSync(MAIL));
     assert.equal(detectCmsType([cms]), 'compressed');
     const report = await unpack(cms, MAIL.length);
     assert.equal(report.outcome, 'decompressed');
@@ -276,7 +276,7 @@ describe('CompressedData', () => {
     const parts = [packed.subarray(0, 30), packed.subarray(30), new Uint8Array(0)];
     const segments = parts.map((part) => encodeDer(octetString(part)));
     const report = await unpack(
-      compressed(
+      buildCompressed(
         Buffer.concat([Buffer.from('2480', 'hex'), ...segments, Buffer.alloc(2)]),
         OID.zlibCompress,
         (raw) => raw,
@@ -288,7 +288,7 @@ describe('CompressedData', () => {
   });
 
   it('stops at the budget, whatever size a bomb declares', async () => {
-    const bomb = compressed(deflateSync(Buffer.alloc(200 * 1024 * 1024)));
+    const bomb = buildCompressed(deflateSync(Buffer.alloc(200 * 1024 * 1024)));
     const report = await unpack(bomb, 1_000_000);
     assert.equal(report.outcome, 'failed');
     assert.equal(report.reason, 'too-large');
@@ -299,10 +299,10 @@ describe('CompressedData', () => {
   it('is rejected if it is corrupt, truncated, or uses another algorithm', async () => {
     const packed = deflateSync(MAIL);
     for (const [cms, reason] of [
-      [compressed(flipped(packed, 20)), 'malformed'],
-      [compressed(packed.subarray(0, -3)), 'malformed'],
-      [compressed(packed).subarray(0, -3), 'malformed'],
-      [compressed(packed, OID.sha256), 'unsupported-algorithm'],
+      [buildCompressed(flipBit(packed, 20)), 'malformed'],
+      [buildCompressed(packed.subarray(0, -3)), 'malformed'],
+      [buildCompressed(packed).subarray(0, -3), 'malformed'],
+      [buildCompressed(packed, OID.sha256), 'unsupported-algorithm'],
       [MAIL, 'malformed'],
     ] as const) {
       const report = await unpack(cms, 1_000_000);
@@ -313,26 +313,27 @@ describe('CompressedData', () => {
 });
 
 describe('failures after a key is used are indistinguishable', () => {
-  const failing = (cms: Buffer): [string, Buffer][] => {
+  const buildDamagedVariants = (cms: Buffer): [string, Buffer][] => {
     const keyAt = cms.indexOf(encodeDer(oid(OID.rsaEncryption))) + 30;
     return [
-      ['key octets altered', flipped(cms, keyAt)],
-      ['last octet altered', flipped(cms, cms.length - 1)],
-      ['content altered', flipped(cms, cms.length - 40)],
+      ['key octets altered', flipBit(cms, keyAt)],
+      ['last octet altered', flipBit(cms, cms.length - 1)],
+      ['content altered', flipBit(cms, cms.length - 40)],
       ['cut off', cms.subarray(0, cms.length - 20)],
     ];
   };
 
   it('AuthEnvelopedData: one outcome, no reason, no output', async () => {
     const reports = [];
-    for (const [, cms] of failing(enveloped('aes-256-gcm'))) reports.push(await open(users, alice, cms));
+    for (const [, cms] of buildDamagedVariants(buildEnveloped('aes-256-gcm')))
+      reports.push(await open(users, alice, cms));
     for (const report of reports) assert.deepEqual(report, reports[0]);
     assert.equal(reports[0]?.outcome, 'failed');
     assert.equal(reports[0]?.reason, null);
   });
 
   it('EnvelopedData: one outcome, no reason, and a random key yields noise at most', async () => {
-    for (const [name, cms] of failing(enveloped('aes-128-cbc'))) {
+    for (const [name, cms] of buildDamagedVariants(buildEnveloped('aes-128-cbc'))) {
       const report = await open(users, alice, cms);
       assert.equal(report.reason, null, name);
       assert.equal(report.keyId, 'rsa-2048', name);
@@ -341,12 +342,12 @@ describe('failures after a key is used are indistinguishable', () => {
   });
 
   it('key agreement: a wrong wrapped key and a point off the curve look like wrong content', async () => {
-    const cms = enveloped('aes-256-gcm', MAIL, bob);
+    const cms = buildEnveloped('aes-256-gcm', MAIL, bob);
     const pointAt = cms.indexOf(Buffer.from('034200', 'hex')) + 3;
     const wrappedAt = cms.indexOf(Buffer.from('0428', 'hex'), pointAt + 65) + 10;
     const reports = [];
     for (const at of [pointAt + 5, wrappedAt, cms.length - 1]) {
-      reports.push(await open(users, bob, flipped(cms, at)));
+      reports.push(await open(users, bob, flipBit(cms, at)));
     }
     for (const report of reports) assert.deepEqual(report, reports[0]);
     assert.equal(reports[0]?.outcome, 'failed');
@@ -355,7 +356,7 @@ describe('failures after a key is used are indistinguishable', () => {
 
   it('an unavailable keys process does not count as a failed decryption', async () => {
     const away = Object.assign(new Error('away'), { code: 'unavailable' });
-    const cms = enveloped('aes-256-cbc');
+    const cms = buildEnveloped('aes-256-cbc');
     const port = { ...users.port, unwrapRsa: () => Promise.reject(away) };
     await assert.rejects(open(Object.create(users, { port: { value: port } }), alice, cms), away);
   });
@@ -363,14 +364,14 @@ describe('failures after a key is used are indistinguishable', () => {
 
 describe('messages that are not addressed to us, or to anyone', () => {
   it('are reported as such without using a key', async () => {
-    const report = await open(users, bob, enveloped('aes-256-cbc'));
+    const report = await open(users, bob, buildEnveloped('aes-256-cbc'));
     assert.equal(report.outcome, 'no-key');
     assert.equal(report.keyId, null);
     assert.deepEqual(report.algorithms, ['AES-256-CBC']);
   });
 
   it('are rejected if they are not CMS, or are truncated before the content', async () => {
-    const cms = enveloped('aes-256-cbc');
+    const cms = buildEnveloped('aes-256-cbc');
     for (const broken of [MAIL, Buffer.alloc(0), cms.subarray(0, 100), Buffer.alloc(1000, 0x30)]) {
       const report = await open(users, alice, broken);
       assert.equal(report.outcome, 'failed');
@@ -382,6 +383,6 @@ describe('messages that are not addressed to us, or to anyone', () => {
   });
 
   it('a certificate that cannot encrypt is rejected when sending', () => {
-    assert.throws(() => enveloped('aes-256-cbc', MAIL, users.person('ed25519')), RecipientKeyError);
+    assert.throws(() => buildEnveloped('aes-256-cbc', MAIL, users.person('ed25519')), RecipientKeyError);
   });
 });

@@ -76,13 +76,13 @@ describe('SEIPDv2 data', () => {
   const sealed = Buffer.concat([
     ...encryptAead(new ChunkReader([plain]), plain.length, suite, createSecretKey(key)),
   ]);
-  const decrypted = (body: Buffer, sessionKey: Buffer): Buffer =>
+  const decrypt = (body: Buffer, sessionKey: Buffer): Buffer =>
     Buffer.concat([...decryptAead(new ChunkReader([body]), body.length, createSecretKey(sessionKey))]);
   const head = 36;
   const sealedChunk = CHUNK + 16;
 
   it('survives a round trip', () => {
-    assert.ok(decrypted(sealed, key).equals(plain));
+    assert.ok(decrypt(sealed, key).equals(plain));
   });
 
   it('is not released at all if it is truncated, reordered, extended or modified', () => {
@@ -107,9 +107,9 @@ describe('SEIPDv2 data', () => {
       changes[`octet ${at}`] = changed;
     }
     for (const [what, bytes] of Object.entries(changes)) {
-      assert.throws(() => decrypted(bytes, key), { code: 'malformed' }, what);
+      assert.throws(() => decrypt(bytes, key), { code: 'malformed' }, what);
     }
-    assert.throws(() => decrypted(sealed, randomBytes(32)));
-    assert.throws(() => decrypted(sealed, key.subarray(0, 16)));
+    assert.throws(() => decrypt(sealed, randomBytes(32)));
+    assert.throws(() => decrypt(sealed, key.subarray(0, 16)));
   });
 });

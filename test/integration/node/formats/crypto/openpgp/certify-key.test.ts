@@ -21,11 +21,11 @@ after(async () => {
   await ours.gateway.stop();
 });
 
-const certified = (publicKey: Uint8Array, word: Certification): Promise<Uint8Array> =>
+const certify = (publicKey: Uint8Array, word: Certification): Promise<Uint8Array> =>
   certifyKey(publicKey, ours.signer(company), word, Date.now());
 
 /** The `--check-sigs` lines for third-party signatures on user IDs: type, validity and class. */
-function seen(publicKey: Uint8Array, address: string, options: readonly string[] = []): string[] {
+function importAndList(publicKey: Uint8Array, address: string, options: readonly string[] = []): string[] {
   gpg.run(['--delete-keys', address]);
   gpg.mustRun([...options, '--import'], publicKey);
   const lines = gpg.mustRun(['--with-colons', '--check-sigs', address]).toString().split('\n');
@@ -42,18 +42,20 @@ describe('a key that we certify', () => {
   for (const algorithm of ['curve25519', 'rsa3072'] as const)
     it(`is certified for GnuPG: ${algorithm}`, async () => {
       const alice = await ours.make(algorithm);
-      assert.deepEqual(seen(await certified(alice.publicKey, 'public'), 'alice@example.org'), ['sig ! 10x']);
+      assert.deepEqual(importAndList(await certify(alice.publicKey, 'public'), 'alice@example.org'), [
+        'sig ! 10x',
+      ]);
     });
 
   it('does not export a local certification, and any certification can be revoked', async () => {
     const { publicKey } = await ours.make('curve25519', 'bob@example.org');
-    const local = await certified(publicKey, 'local');
+    const local = await certify(publicKey, 'local');
     const keepLocal = ['--import-options', 'import-local-sigs'];
-    assert.deepEqual(seen(local, 'bob@example.org'), []);
-    assert.deepEqual(seen(local, 'bob@example.org', keepLocal), ['sig ! 10l']);
-    const open = await certified(local, 'public');
-    assert.deepEqual(seen(open, 'bob@example.org', keepLocal), ['sig ! 10x']);
-    assert.deepEqual(seen(await certified(open, 'withdrawn'), 'bob@example.org'), ['rev ! 30x']);
+    assert.deepEqual(importAndList(local, 'bob@example.org'), []);
+    assert.deepEqual(importAndList(local, 'bob@example.org', keepLocal), ['sig ! 10l']);
+    const open = await certify(local, 'public');
+    assert.deepEqual(importAndList(open, 'bob@example.org', keepLocal), ['sig ! 10x']);
+    assert.deepEqual(importAndList(await certify(open, 'withdrawn'), 'bob@example.org'), ['rev ! 30x']);
   });
 
   it('is certified only for its own valid user IDs', async () => {
@@ -62,7 +64,7 @@ describe('a key that we certify', () => {
     gpg.mustRun(['--quick-revoke-uid', 'carol@example.org', 'Carol <old@example.org>']);
     const key = gpg.mustRun(['--export', 'carol@example.org']);
     const foreign = [packet(TAG.userId, Buffer.from('Eve <eve@example.org>'))];
-    const whole = await certified(Buffer.concat([key, ...foreign]), 'public');
+    const whole = await certify(Buffer.concat([key, ...foreign]), 'public');
     const signed = splitKeyParts(whole).map(({ tag, signatures }) => [tag, signatures.length]);
     const before = splitKeyParts(key).map(({ signatures }) => signatures.length);
     assert.deepEqual(signed, [

@@ -16,7 +16,7 @@ import { importPublicKeys } from '#node/formats/crypto/openpgp/public-key.ts';
 import { chooseSigner, signDetached, signedFrame } from '#node/formats/crypto/openpgp/sign.ts';
 import { verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
 import { fuzz, fuzzSeed } from '#test/support/fault/mutation.ts';
-import { OurSide, trusted } from '#test/support/node/formats/crypto/openpgp/our-side.ts';
+import { OurSide, trustedKey } from '#test/support/node/formats/crypto/openpgp/our-side.ts';
 
 const CASES = 300;
 const SEED = fuzzSeed(9580);
@@ -59,11 +59,14 @@ describe('OpenPGP parsers', () => {
         if (!(error instanceof OpenPgpError)) throw error;
       }
       await importPublicKeys(input, { atMs, selfSignaturesOnly: true });
-      const opened = await decryptOpenPgp({ ...ours.opening(own, [trusted(own.publicKey)]), message: input });
+      const opened = await decryptOpenPgp({
+        ...ours.opening(own, [trustedKey(own.publicKey)]),
+        message: input,
+      });
       // Two mutations can produce an unencrypted packet, which contains none of our plaintext.
       if (opened.kind === 'opened' && opened.layers.some((layer) => layer.kind === 'encrypted'))
         assert.deepEqual(Buffer.from(opened.content), MAIL, 'altered plaintext was released');
-      const findSigners = async () => [trusted(own.publicKey)];
+      const findSigners = async () => [trustedKey(own.publicKey)];
       const report = await verifyDetached({
         content: Buffer.from('other'),
         signature: input,
@@ -85,9 +88,9 @@ describe('OpenPGP parsers', () => {
     const encryptionKeys = await readKey({ binaryKey: Uint8Array.from(own.publicKey) });
     const pkesk = await encryptSessionKey({ data, algorithm: 'aes256', encryptionKeys, format: 'binary' });
     const suite = { cipher: enums.symmetric.aes256, aead: enums.aead.ocb };
-    const zipped = (inside: Buffer): Buffer =>
+    const zipPacket = (inside: Buffer): Buffer =>
       packet(TAG.compressed, Buffer.of(enums.compression.zip), deflateRawSync(inside));
-    const sealed = (inside: Buffer, isAead: boolean): Buffer => {
+    const encryptPacket = (inside: Buffer, isAead: boolean): Buffer => {
       const plain = new ChunkReader([inside]);
       const body = isAead
         ? encryptAead(plain, inside.length, suite, key)
@@ -95,8 +98,8 @@ describe('OpenPGP parsers', () => {
       return Buffer.concat([pkesk, packet(TAG.seipd, ...body)]);
     };
     const isValid = async (inside: Buffer, form: number): Promise<boolean> => {
-      const message = sealed(form & 1 ? zipped(inside) : inside, form >= 2);
-      const opened = await decryptOpenPgp({ ...ours.opening(own, [trusted(own.publicKey)]), message });
+      const message = encryptPacket(form & 1 ? zipPacket(inside) : inside, form >= 2);
+      const opened = await decryptOpenPgp({ ...ours.opening(own, [trustedKey(own.publicKey)]), message });
       const valid = opened.layers.some((layer) => layer.kind === 'signed' && layer.outcome === 'valid');
       if (valid)
         assert.ok(opened.kind === 'opened' && MAIL.equals(opened.content), 'altered content is valid');
@@ -106,7 +109,7 @@ describe('OpenPGP parsers', () => {
     const literal = packet(TAG.literal, Buffer.from('b\0\0\0\0\0other'));
     for (let form = 0; form < 4; form++) {
       assert.ok(await isValid(signed, form));
-      for (const extra of [literal, zipped(literal), after]) {
+      for (const extra of [literal, zipPacket(literal), after]) {
         assert.ok(!(await isValid(Buffer.concat([extra, signed]), form)));
         assert.ok(!(await isValid(Buffer.concat([signed, extra]), form)));
       }
@@ -114,7 +117,7 @@ describe('OpenPGP parsers', () => {
     await fuzz({
       cases: CASES,
       seed: SEED,
-      corpus: [signed, zipped(signed)],
+      corpus: [signed, zipPacket(signed)],
       tokens: [...tokens, literal, after, packet(TAG.padding), packet(TAG.compressed)],
       feed: async (input, random) => void (await isValid(input, random(4))),
     });

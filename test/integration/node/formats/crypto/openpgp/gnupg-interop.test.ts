@@ -11,7 +11,7 @@ import {
   knownSigners,
   type OurKey,
   OurSide,
-  trusted,
+  trustedKey,
 } from '#test/support/node/formats/crypto/openpgp/our-side.ts';
 
 const MAIL = Buffer.from('Content-Type: text/plain\r\n\r\nGr\u00fc\u00dfe from the gateway\r\n');
@@ -90,7 +90,7 @@ describe('OpenPGP with GnuPG 2', () => {
           ['--local-user', address, '--recipient', key.fingerprint, '--armor', '--sign', '--encrypt'],
           MAIL,
         );
-        const opening = await decryptOpenPgp({ ...ours.opening(key, [trusted(partner)]), message });
+        const opening = await decryptOpenPgp({ ...ours.opening(key, [trustedKey(partner)]), message });
         assert.equal(opening.kind, 'opened');
         assert.deepEqual(Buffer.from(opening.kind === 'opened' ? opening.content : ''), MAIL);
         const [encrypted, signed] = opening.layers;
@@ -112,7 +112,7 @@ describe('OpenPGP with GnuPG 2', () => {
         const signature = gpg.mustRun(['--local-user', address, '--armor', '--detach-sign'], MAIL);
         const request = {
           signature,
-          findSigners: knownSigners(trusted(partner)),
+          findSigners: knownSigners(trustedKey(partner)),
           atMs: Date.now(),
           whole: true,
         };

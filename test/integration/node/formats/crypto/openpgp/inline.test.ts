@@ -5,7 +5,7 @@ import { decryptAndVerifyInline } from '#node/formats/crypto/openpgp/inline.ts';
 import { signCleartext } from '#node/formats/crypto/openpgp/sign.ts';
 import { cpuMs } from '#test/support/cpu-clock.ts';
 import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
-import { type OurKey, OurSide, trusted } from '#test/support/node/formats/crypto/openpgp/our-side.ts';
+import { type OurKey, OurSide, trustedKey } from '#test/support/node/formats/crypto/openpgp/our-side.ts';
 
 const TEXT = Buffer.from('Hello,\r\n\r\n- a list\r\n-- \r\nFrom the partner  \r\n');
 
@@ -32,7 +32,7 @@ describe('inline PGP', () => {
   });
 
   const open = (text: Uint8Array) =>
-    decryptAndVerifyInline({ ...ours.opening(own, [trusted(partner)]), text });
+    decryptAndVerifyInline({ ...ours.opening(own, [trustedKey(partner)]), text });
 
   it('is not detected where there is none', async () => {
     for (const text of ['', 'plain', '-----BEGIN PGP MESSAGE-----', '> -----BEGIN PGP MESSAGE-----\n> x\n']) {
@@ -100,7 +100,7 @@ describe('inline PGP', () => {
   it('that we produce can be read back', async () => {
     const body = await signCleartext('Gr\u00fc\u00dfe\n- x\n\ntrailing   \n', ours.signer(own), Date.now());
     const opening = await decryptAndVerifyInline({
-      ...ours.opening(null, [trusted(own.publicKey)]),
+      ...ours.opening(null, [trustedKey(own.publicKey)]),
       text: body,
     });
     const [piece] = opening?.pieces ?? [];

@@ -21,7 +21,7 @@ import {
   knownSigners,
   type OurKey,
   OurSide,
-  trusted,
+  trustedKey,
 } from '#test/support/node/formats/crypto/openpgp/our-side.ts';
 
 const MAIL = Buffer.from(randomBytes(300_000).toString('base64').replace(/.{76}/g, '$&\r\n'));
@@ -35,14 +35,14 @@ describe('a large OpenPGP message', () => {
   let ours: OurSide;
   let own: OurKey;
   let gpg: Gnupg;
-  let partners: ReturnType<typeof trusted>[];
+  let partners: ReturnType<typeof trustedKey>[];
   before(async () => {
     ours = await OurSide.start();
     own = await ours.make('curve25519');
     gpg = new Gnupg('gpg');
     gpg.mustRun(['--import'], own.publicKey);
     partners = Object.entries(KEYS).map(([name, lines]) =>
-      trusted(gpg.makeKey(`${name}@example.net`, lines)),
+      trustedKey(gpg.makeKey(`${name}@example.net`, lines)),
     );
   });
   after(async () => {
@@ -50,7 +50,7 @@ describe('a large OpenPGP message', () => {
     await ours.gateway.stop();
   });
 
-  const encrypted = (content: Buffer, options: string): Buffer =>
+  const signAndEncrypt = (content: Buffer, options: string): Buffer =>
     gpg.mustRun(['--sign', '--encrypt', '-r', own.fingerprint, ...options.split(' ')], content);
 
   it('from GnuPG is decrypted and verified, whatever its form', async () => {
@@ -62,7 +62,7 @@ describe('a large OpenPGP message', () => {
       [MAIL, '-a -u rsa@example.net --cipher-algo TWOFISH --digest-algo SHA224'],
       [huge, '-a -u eddsa@example.net -z 0'],
     ] as const) {
-      const message = encrypted(content, options);
+      const message = signAndEncrypt(content, options);
       const request = { ...ours.opening(own, partners), message: () => splitIntoBlocks([message]) };
       const result = await decryptAndVerifyToScratch(request, () => createSealedScratch(gpg.home));
       assert.ok(result.kind === 'opened', options);
@@ -115,11 +115,15 @@ describe('a large OpenPGP message', () => {
       Buffer.from(text).fill('!', 9, 10),
     ];
     for (const name of Object.keys(KEYS)) {
-      const signed = (...mode: string[]): Buffer =>
+      const signDetached = (...mode: string[]): Buffer =>
         gpg.mustRun(['-b', '-u', `${name}@example.net`, ...mode], text);
-      assert.deepEqual(await outcomes(signed(), forms), ['valid', 'bytes-altered', 'bytes-altered']);
-      assert.deepEqual(await outcomes(signed('--textmode'), forms), ['valid', 'valid', 'bytes-altered']);
-      const forged = signed();
+      assert.deepEqual(await outcomes(signDetached(), forms), ['valid', 'bytes-altered', 'bytes-altered']);
+      assert.deepEqual(await outcomes(signDetached('--textmode'), forms), [
+        'valid',
+        'valid',
+        'bytes-altered',
+      ]);
+      const forged = signDetached();
       forged[forged.length - 1]! ^= 1; // The two octets of the digest in the packet still match.
       assert.deepEqual(await outcomes(forged, [text]), ['bytes-altered']);
     }
@@ -132,7 +136,7 @@ describe('a large OpenPGP message', () => {
     });
     const message = await createMessage({ binary: new Uint8Array(text) });
     const salted = await sign({ message, signingKeys: privateKey, detached: true, format: 'binary', config });
-    const keys = [trusted(privateKey.toPublic().write())];
+    const keys = [trustedKey(privateKey.toPublic().write())];
     assert.deepEqual(await outcomes(salted as Uint8Array, forms, keys), [
       'valid',
       'bytes-altered',
@@ -142,26 +146,26 @@ describe('a large OpenPGP message', () => {
 
   it('is inflated up to the end of its deflate stream, and only within the budget', async () => {
     const deflated = deflateRawSync(packet(TAG.literal, Buffer.from('b\0\0\0\0\0'), MAIL));
-    const kindOf = async (data: Buffer, remainingBytes = 1_000_000): Promise<string> => {
+    const decryptForOutcome = async (data: Buffer, remainingBytes = 1_000_000): Promise<string> => {
       const message = packet(TAG.compressed, Buffer.of(enums.compression.zip), data);
       return (await decryptOpenPgp({ ...ours.opening(null, [], { remainingBytes }), message })).kind;
     };
-    assert.equal(await kindOf(Buffer.concat([deflated, randomBytes(200_000)])), 'opened');
-    assert.equal(await kindOf(deflated.subarray(0, -1)), 'not-opened');
-    assert.equal(await kindOf(Buffer.from(deflated).fill(0xff, 0, 1)), 'not-opened');
-    assert.equal(await kindOf(deflated, MAIL.length), 'not-opened');
+    assert.equal(await decryptForOutcome(Buffer.concat([deflated, randomBytes(200_000)])), 'opened');
+    assert.equal(await decryptForOutcome(deflated.subarray(0, -1)), 'not-opened');
+    assert.equal(await decryptForOutcome(Buffer.from(deflated).fill(0xff, 0, 1)), 'not-opened');
+    assert.equal(await decryptForOutcome(deflated, MAIL.length), 'not-opened');
   });
 
   it('is not released if it was changed, and not reported as damaged if the disk is full', async () => {
-    const message = encrypted(MAIL, '-u eddsa@example.net --compress-algo zlib');
+    const message = signAndEncrypt(MAIL, '-u eddsa@example.net --compress-algo zlib');
     const changed = Buffer.from(message);
     changed[changed.length - 1]! ^= 1;
     assert.equal((await decryptOpenPgp({ ...ours.opening(own), message: changed })).kind, 'not-opened');
     for (const [sent, failing] of [
       [message, 2],
-      [encrypted(Buffer.alloc(IN_MEMORY_BYTES_MAX), '-z 0'), 1],
+      [signAndEncrypt(Buffer.alloc(IN_MEMORY_BYTES_MAX), '-z 0'), 1],
     ] as const) {
-      let made = 0;
+      let producedCount = 0;
       let closed = 0;
       const write = (): never => {
         throw Object.assign(new Error('no space'), { code: 'ENOSPC' });
@@ -169,12 +173,12 @@ describe('a large OpenPGP message', () => {
       const newScratch = () => ({
         ...createMemoryScratch(),
         close: () => void closed++,
-        ...(++made === failing && { write }),
+        ...(++producedCount === failing && { write }),
       });
       await assert.rejects(decryptAndVerifyToScratch({ ...ours.opening(own), message: sent }, newScratch), {
         code: 'ENOSPC',
       });
-      assert.equal(closed, made);
+      assert.equal(closed, producedCount);
     }
   });
 });

@@ -10,7 +10,7 @@ import {
   knownSigners,
   type OurKey,
   OurSide,
-  trusted,
+  trustedKey,
 } from '#test/support/node/formats/crypto/openpgp/our-side.ts';
 
 const MAIL = Buffer.from('Content-Type: text/plain\r\n\r\nAs it was in 1998\r\n');
@@ -109,7 +109,7 @@ describe('OpenPGP with GnuPG 1', () => {
       const report = await verifyDetached({
         content: MAIL,
         signature,
-        findSigners: knownSigners(trusted(partner)),
+        findSigners: knownSigners(trustedKey(partner)),
         atMs: Date.now(),
         whole: true,
       });
@@ -122,7 +122,7 @@ describe('OpenPGP with GnuPG 1', () => {
   it('version 3 signatures are reported as unsupported', async () => {
     const args = ['-u', 'rsa@example.net', '--force-v3-sigs', '--digest-algo', 'SHA256', '--detach-sign'];
     const signature = gpg1.mustRun(args, MAIL);
-    const findSigners = knownSigners(trusted(partner));
+    const findSigners = knownSigners(trustedKey(partner));
     const report = await verifyDetached({
       content: MAIL,
       signature,
@@ -152,7 +152,7 @@ describe('OpenPGP with GnuPG 1', () => {
       ['-u', 'dsa@example.net', '-r', 'dsa@example.net', '--digest-algo', 'SHA256', '-se'],
       MAIL,
     );
-    const opening = await decryptOpenPgp({ ...ours.opening(key, [trusted(dsa)]), message });
+    const opening = await decryptOpenPgp({ ...ours.opening(key, [trustedKey(dsa)]), message });
     assert.ok(opening.kind === 'opened', JSON.stringify(opening));
     const [encrypted, , signed] = opening.layers;
     assert.ok(encrypted?.kind === 'encrypted' && signed?.kind === 'signed');
@@ -172,7 +172,7 @@ it('an Ed25519 signature over SHA-1 is reported as such, not as an altered messa
     const key = gpg.makeKey('carol@example.net', ['Key-Type: EDDSA', 'Key-Curve: ed25519']);
     const signature = gpg.mustRun(['--digest-algo', 'SHA1', '--detach-sign'], MAIL);
     const request = { content: MAIL, signature, atMs: Date.now(), whole: true };
-    const report = await verifyDetached({ ...request, findSigners: knownSigners(trusted(key)) });
+    const report = await verifyDetached({ ...request, findSigners: knownSigners(trustedKey(key)) });
     assert.equal(report.problem, 'forbidden-algorithm');
   } finally {
     gpg.close();

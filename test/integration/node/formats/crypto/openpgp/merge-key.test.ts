@@ -24,41 +24,47 @@ before(async () => {
   ({ fingerprint } = await describeKey(first, Date.now()));
   gpg.mustRun(['--quick-set-expire', fingerprint, '10d']);
   gpg.mustRun(['--quick-set-expire', fingerprint, '10d', '*']);
-  first = exported();
+  first = exportKey();
 });
 after(() => gpg.close());
 
-const exported = (): Buffer => gpg.mustRun(['--export', bob]);
-const added = async (copy: Uint8Array, known: Uint8Array = first): Promise<OpenPgpKeyDescription | null> => {
+const exportKey = (): Buffer => gpg.mustRun(['--export', bob]);
+const mergeAndDescribe = async (
+  copy: Uint8Array,
+  known: Uint8Array = first,
+): Promise<OpenPgpKeyDescription | null> => {
   const whole = await mergeKey(known, copy, Date.now());
   return whole && describeKey(whole, Date.now());
 };
 
 describe('a newer copy of a known key', () => {
   it('adds nothing when it is the same, an older one, or written by another program', async () => {
-    assert.equal(await added(first), null);
-    assert.equal(await added(gpg.mustRun(['--export-options', 'export-minimal', '--export', bob])), null);
+    assert.equal(await mergeAndDescribe(first), null);
+    assert.equal(
+      await mergeAndDescribe(gpg.mustRun(['--export-options', 'export-minimal', '--export', bob])),
+      null,
+    );
   });
 
   it('extends its expiry, and an old copy does not undo that', async () => {
     gpg.mustRun(['--quick-set-expire', fingerprint, '1y']);
     gpg.mustRun(['--quick-set-expire', fingerprint, '1y', '*']);
-    const newer = exported();
-    const key = await added(newer);
+    const newer = exportKey();
+    const key = await mergeAndDescribe(newer);
     assert.ok((key?.expiresAtMs ?? 0) > Date.now() + 300 * DAY_MS);
     assert.deepEqual(key?.usages, ['sign', 'encrypt']);
-    assert.equal(await added(first, newer), null);
+    assert.equal(await mergeAndDescribe(first, newer), null);
   });
 
   it('adds a subkey', async () => {
     gpg.mustRun(['--quick-add-key', fingerprint, 'cv25519', 'encr']);
-    const key = await added(exported());
+    const key = await mergeAndDescribe(exportKey());
     assert.equal(key?.keyIds.length, 3);
   });
 
   it('does not bind it to an additional address', async () => {
     gpg.mustRun(['--quick-add-uid', fingerprint, 'Bob <director@partner.example>']);
-    assert.deepEqual((await added(exported()))?.addresses, [bob]);
+    assert.deepEqual((await mergeAndDescribe(exportKey()))?.addresses, [bob]);
   });
 
   it('revokes it', async () => {
@@ -67,7 +73,7 @@ describe('a newer copy of a known key', () => {
       'y\n0\n\ny\n',
     );
     gpg.mustRun(['--import'], certificate);
-    assert.equal((await added(exported()))?.status, 'revoked');
+    assert.equal((await mergeAndDescribe(exportKey()))?.status, 'revoked');
   });
 });
 
@@ -76,21 +82,23 @@ describe('a copy that someone else has modified', () => {
   before(() => {
     eve = gpg.makeKey('eve@evil.example', ED25519);
   });
-  const joined = (...packets: Uint8Array[]): Buffer => Buffer.concat(packets);
+  const concatPackets = (...packets: Uint8Array[]): Buffer => Buffer.concat(packets);
 
   it('adds nothing: neither a subkey, nor a revocation, nor a later binding', async () => {
     const ours = splitKeyParts(first);
     const eveParts = splitKeyParts(eve);
     const foreign = eveParts.at(-1)!;
-    assert.equal(await added(joined(first, foreign.packet, ...foreign.signatures)), null);
+    assert.equal(await mergeAndDescribe(concatPackets(first, foreign.packet, ...foreign.signatures)), null);
     const binding = Buffer.from(ours.at(-1)!.signatures[0]!);
     binding[binding.length - 1] ^= 1;
-    assert.equal(await added(joined(first, binding)), null);
+    assert.equal(await mergeAndDescribe(concatPackets(first, binding)), null);
     const revocation = packet(TAG.signature, Buffer.from('0420160800060502', 'hex'), Buffer.alloc(60));
     assert.equal(
-      await added(joined(ours[0]!.packet, revocation, first.subarray(ours[0]!.packet.length))),
+      await mergeAndDescribe(
+        concatPackets(ours[0]!.packet, revocation, first.subarray(ours[0]!.packet.length)),
+      ),
       null,
     );
-    assert.equal(await added(eve), null);
+    assert.equal(await mergeAndDescribe(eve), null);
   });
 });

@@ -83,22 +83,22 @@ describe('our own OpenPGP key', () => {
 
 describe('the session key in an RSA block', () => {
   const key = randomBytes(32);
-  const sum = key.reduce((total, octet) => (total + octet) & 0xffff, 0);
+  const sum = key.reduce((total, byte) => (total + byte) & 0xffff, 0);
   const checksum = Buffer.from([sum >> 8, sum & 0xff]);
   const block = (padding: Uint8Array, ...rest: Uint8Array[]): Buffer =>
     Buffer.concat([Buffer.from([0, 2]), padding, Buffer.from([0]), ...rest]);
-  const filled = (length: number): Buffer => Buffer.alloc(length, 0xff);
+  const filledBuffer = (length: number): Buffer => Buffer.alloc(length, 0xff);
 
   it('is found after its padding', () => {
-    assert.deepEqual(unpadSessionKey(block(filled(218), Buffer.from([9]), key, checksum), false), {
+    assert.deepEqual(unpadSessionKey(block(filledBuffer(218), Buffer.from([9]), key, checksum), false), {
       cipher: 9,
       key,
     });
-    assert.deepEqual(unpadSessionKey(block(filled(219), key, checksum), true), { cipher: null, key });
+    assert.deepEqual(unpadSessionKey(block(filledBuffer(219), key, checksum), true), { cipher: null, key });
   });
 
   it('is not found when any part is wrong', () => {
-    const good = block(filled(218), Buffer.from([9]), key, checksum);
+    const good = block(filledBuffer(218), Buffer.from([9]), key, checksum);
     for (const at of [0, 1, 2 + 218, good.length - 1, good.length - 2, good.length - 10, 2 + 218 + 1]) {
       const bad = Buffer.from(good);
       bad[at] = (bad[at] as number) ^ 0x41;
@@ -107,6 +107,6 @@ describe('the session key in an RSA block', () => {
     const zero = Buffer.from(good);
     zero[100] = 0;
     assert.equal(unpadSessionKey(zero, false), null);
-    assert.equal(unpadSessionKey(block(filled(4), Buffer.from([9]), key, checksum), false), null);
+    assert.equal(unpadSessionKey(block(filledBuffer(4), Buffer.from([9]), key, checksum), false), null);
   });
 });

@@ -15,12 +15,14 @@ import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 const HOUR_MS = 3600_000;
 const now = { atMs: Date.now() + 1000, selfSignaturesOnly: false };
 
-async function made(options: Partial<Parameters<typeof generateKey>[0]> = {}): Promise<PrivateKey> {
+async function generateTestKey(
+  options: Partial<Parameters<typeof generateKey>[0]> = {},
+): Promise<PrivateKey> {
   const userIDs = [{ name: 'Alice', email: 'alice@example.net' }];
   const { privateKey } = await generateKey({ userIDs, ...options, format: 'object' });
   return privateKey;
 }
-const publicOf = (key: PrivateKey): Uint8Array => key.toPublic().write();
+const toPublicKeyBytes = (key: PrivateKey): Uint8Array => key.toPublic().write();
 
 describe('public OpenPGP keys', () => {
   let gpg: Gnupg;
@@ -30,9 +32,9 @@ describe('public OpenPGP keys', () => {
   after(() => gpg.close());
 
   it('are read from armour and binary, several in one file, each with its own outcome', async () => {
-    const a = publicOf(await made());
-    const b = publicOf(await made({ userIDs: [{ email: 'bob@example.net' }] }));
-    const secret = await made();
+    const a = toPublicKeyBytes(await generateTestKey());
+    const b = toPublicKeyBytes(await generateTestKey({ userIDs: [{ email: 'bob@example.net' }] }));
+    const secret = await generateTestKey();
     const broken = Uint8Array.from(b);
     broken.fill(0, 60, 70);
     const files: [Uint8Array, number, string[]][] = [
@@ -59,14 +61,17 @@ describe('public OpenPGP keys', () => {
   });
 
   it('are written so that GnuPG reads them', async () => {
-    const keys = [publicOf(await made()), publicOf(await made({ userIDs: [{ email: 'bob@example.net' }] }))];
+    const keys = [
+      toPublicKeyBytes(await generateTestKey()),
+      toPublicKeyBytes(await generateTestKey({ userIDs: [{ email: 'bob@example.net' }] })),
+    ];
     const imported = gpg.run(['--import'], armourKeys(keys));
     assert.match(imported.stderr, /Total number processed: 2/);
   });
 
   it('report their properties and capabilities', async () => {
-    const key = await made({ type: 'rsa', rsaBits: 2048, keyExpirationTime: 3600 });
-    const description = await describeKey(publicOf(key), now.atMs);
+    const key = await generateTestKey({ type: 'rsa', rsaBits: 2048, keyExpirationTime: 3600 });
+    const description = await describeKey(toPublicKeyBytes(key), now.atMs);
     assert.equal(description.fingerprint, key.getFingerprint());
     assert.equal(description.keyIds.length, 2);
     assert.equal(description.algorithm, 'RSA-2048');
@@ -75,7 +80,7 @@ describe('public OpenPGP keys', () => {
     assert.deepEqual(description.addresses, ['alice@example.net']);
     assert.equal(description.status, 'valid');
     assert.equal(description.expiresAtMs, key.getCreationTime().getTime() + HOUR_MS);
-    const later = await describeKey(publicOf(key), now.atMs + 2 * HOUR_MS);
+    const later = await describeKey(toPublicKeyBytes(key), now.atMs + 2 * HOUR_MS);
     assert.equal(later.status, 'expired');
     assert.deepEqual(later.usages, []);
   });
@@ -91,8 +96,10 @@ describe('public OpenPGP keys', () => {
       format: 'object',
     });
     assert.equal((await describeKey(revoked.write(), now.atMs)).status, 'revoked');
-    const expired = publicOf(await made({ keyExpirationTime: 10, date: new Date(Date.now() - HOUR_MS) }));
-    const signingOnly = publicOf(await made({ subkeys: [] }));
+    const expired = toPublicKeyBytes(
+      await generateTestKey({ keyExpirationTime: 10, date: new Date(Date.now() - HOUR_MS) }),
+    );
+    const signingOnly = toPublicKeyBytes(await generateTestKey({ subkeys: [] }));
     assert.deepEqual((await describeKey(signingOnly, now.atMs)).usages, ['sign']);
     for (const publicKey of [revoked.write(), expired, signingOnly]) {
       const request = { content: Buffer.from('x'), signer: null, atMs: now.atMs };
@@ -103,7 +110,7 @@ describe('public OpenPGP keys', () => {
   });
 
   it('bind no address through a user ID that they did not sign', async () => {
-    const key = publicOf(await made());
+    const key = toPublicKeyBytes(await generateTestKey());
     const places = [...scanPackets(key)];
     const userId = places.find(({ tag }) => tag === TAG.userId);
     assert.ok(userId);
@@ -122,22 +129,22 @@ describe('public OpenPGP keys', () => {
   });
 
   it('are rejected if flooded, and keep only their self-signatures if they come from a key server', async () => {
-    const key = publicOf(await made());
-    const stranger = publicOf(await made());
+    const key = toPublicKeyBytes(await generateTestKey());
+    const stranger = toPublicKeyBytes(await generateTestKey());
     const foreign = [...scanPackets(stranger)].find(({ tag }) => tag === TAG.signature);
     assert.ok(foreign);
     const foreignPacket = stranger.subarray(foreign.start, foreign.end);
-    const flooded = (count: number): Buffer => {
+    const floodWithSignatures = (count: number): Buffer => {
       const places = [...scanPackets(key)];
       const at = places.findIndex(({ tag }) => tag === TAG.signature);
       const cut = places[at]?.end as number;
       const many = Array.from({ length: count }, () => foreignPacket);
       return Buffer.concat([key.subarray(0, cut), ...many, key.subarray(cut)]);
     };
-    const file = flooded(KEY_SIGNATURES_MAX + 1);
+    const file = floodWithSignatures(KEY_SIGNATURES_MAX + 1);
     const started = cpuMs();
     assert.equal((await importPublicKeys(file, now)).refused[0]?.reason, 'too-large');
-    const large = flooded(Math.ceil(KEY_BYTES_MAX / foreignPacket.length) * 3);
+    const large = floodWithSignatures(Math.ceil(KEY_BYTES_MAX / foreignPacket.length) * 3);
     const { keys } = await importPublicKeys(large, { ...now, selfSignaturesOnly: true });
     assert.deepEqual(Buffer.from(keys[0]?.publicKey as Uint8Array), Buffer.from(key));
     assert.deepEqual(keys[0]?.usages, ['sign', 'encrypt']);
@@ -147,8 +154,8 @@ describe('public OpenPGP keys', () => {
 
 describe('a file of public keys, mangled in any way (fuzz)', () => {
   it('is read or rejected, and never throws', async () => {
-    const rsa = publicOf(await made({ type: 'rsa', rsaBits: 2048 }));
-    const ecc = publicOf(await made());
+    const rsa = toPublicKeyBytes(await generateTestKey({ type: 'rsa', rsaBits: 2048 }));
+    const ecc = toPublicKeyBytes(await generateTestKey());
     for (const [seed, file] of [rsa, ecc, armourKeys([ecc])].entries()) {
       const changes = fc.array(fc.tuple(fc.nat(file.length - 1), fc.nat(255)), {
         minLength: 1,

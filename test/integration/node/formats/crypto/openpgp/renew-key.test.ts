@@ -18,7 +18,7 @@ after(async () => {
 });
 
 /** The validity and expiry of the primary key and its subkeys. */
-const seen = (address: string): (string | undefined)[][] =>
+const listGpgKeys = (address: string): (string | undefined)[][] =>
   gpg
     .mustRun(['--with-colons', '--list-keys', address])
     .toString()
@@ -37,7 +37,7 @@ describe('our own key', () => {
       const longer = await withExtendedExpiry(ours.signer(key), end, Date.now() + DAY_MS / 2);
       const later = ['--faked-system-time', `${Math.floor(Date.now() / 1000) + 86_400}`];
       gpg.mustRun([...later, '--import'], longer);
-      assert.deepEqual(seen(address), [
+      assert.deepEqual(listGpgKeys(address), [
         ['good', `${end / 1000}`],
         ['good', `${end / 1000}`],
       ]);
@@ -48,7 +48,7 @@ describe('our own key', () => {
     const key = await ours.make('curve25519', 'gone@example.org');
     gpg.mustRun(['--import'], key.publicKey);
     gpg.mustRun(['--import'], await revokeOpenPgpKey(ours.signer(key), 'superseded', Date.now()));
-    assert.equal(seen('gone@example.org')[0]?.[0], 'r');
+    assert.equal(listGpgKeys('gone@example.org')[0]?.[0], 'r');
     const listing = gpg.mustRun(['--with-colons', '--list-sigs', 'gone@example.org']).toString();
     assert.match(listing, /^rev:.*:20x,01/m);
   });

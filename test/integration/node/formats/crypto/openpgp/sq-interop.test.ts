@@ -15,7 +15,7 @@ import {
   knownSigners,
   type OurKey,
   OurSide,
-  trusted,
+  trustedKey,
 } from '#test/support/node/formats/crypto/openpgp/our-side.ts';
 
 const MAIL = Buffer.from('Content-Type: text/plain\r\n\r\nHello sequoia\r\n');
@@ -61,7 +61,7 @@ describe('OpenPGP with sq', () => {
 
       const fromSq = mustRun('sq', ['encrypt', '--recipient-cert', oursFile, '--signer-key', secret], MAIL);
       const opening = await decryptOpenPgp({
-        ...ours.opening(own, [trusted(partner.publicKey)]),
+        ...ours.opening(own, [trustedKey(partner.publicKey)]),
         message: fromSq,
       });
       assert.ok(opening.kind === 'opened', JSON.stringify(opening));
@@ -70,7 +70,7 @@ describe('OpenPGP with sq', () => {
       assert.ok(signed?.kind === 'signed' && signed.outcome === 'valid', JSON.stringify(opening.layers));
 
       const signature = mustRun('sq', ['sign', '--detached', '--signer-key', secret], MAIL);
-      const findSigners = knownSigners(trusted(partner.publicKey));
+      const findSigners = knownSigners(trustedKey(partner.publicKey));
       const report = await verifyDetached({
         content: MAIL,
         signature,
@@ -111,7 +111,7 @@ describe('RFC 9580 OpenPGP', () => {
           recipients: [{ publicKey: key.publicKey, hidden }],
         });
         assert.equal(algorithms[0], 'AES-256-OCB');
-        const opening = await decryptOpenPgp({ ...ours.opening(key, [trusted(key.publicKey)]), message });
+        const opening = await decryptOpenPgp({ ...ours.opening(key, [trustedKey(key.publicKey)]), message });
         assert.ok(opening.kind === 'opened', JSON.stringify(opening));
         assert.deepEqual(Buffer.from(opening.content), MAIL);
         const [encrypted, signed] = opening.layers;
@@ -119,7 +119,7 @@ describe('RFC 9580 OpenPGP', () => {
         assert.ok(signed?.kind === 'signed' && signed.outcome === 'valid', JSON.stringify(signed));
       }
       const { signature } = await signDetached(MAIL, ours.signer(key), Date.now());
-      const findSigners = knownSigners(trusted(key.publicKey));
+      const findSigners = knownSigners(trustedKey(key.publicKey));
       const report = await verifyDetached({
         content: MAIL,
         signature,

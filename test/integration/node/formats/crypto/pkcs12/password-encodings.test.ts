@@ -21,8 +21,8 @@ function p12(password: Buffer, options: readonly string[]): Buffer {
 
 before(() => {
   folder = mkdtempSync(join(tmpdir(), 'sealgate-p12-'));
-  const made = ['-keyout', 'key.pem', '-out', 'cert.pem', '-subj', '/CN=hans', '-newkey', 'rsa:2048'];
-  execFileSync('openssl', ['req', '-x509', '-nodes', ...made], { cwd: folder, stdio: 'ignore' });
+  const args = ['-keyout', 'key.pem', '-out', 'cert.pem', '-subj', '/CN=hans', '-newkey', 'rsa:2048'];
+  execFileSync('openssl', ['req', '-x509', '-nodes', ...args], { cwd: folder, stdio: 'ignore' });
 });
 after(() => rmSync(folder, { recursive: true }));
 

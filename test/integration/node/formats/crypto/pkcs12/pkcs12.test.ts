@@ -60,7 +60,7 @@ const ed = subject('ed', '-newkey', 'ed25519');
 
 const PASSWORD = 'Pässwörd €';
 
-function exported(who: Subject, ...args: readonly string[]): Buffer {
+function exportPkcs12(who: Subject, ...args: readonly string[]): Buffer {
   const out = path('out.p12');
   run(
     'openssl',
@@ -79,7 +79,7 @@ function exported(who: Subject, ...args: readonly string[]): Buffer {
   return readFileSync(out);
 }
 
-function isKeyOf(pkcs8: Buffer, who: Subject): void {
+function assertKeyBelongsTo(pkcs8: Buffer, who: Subject): void {
   const spki = (key: KeyObject) => createPublicKey(key).export({ format: 'der', type: 'spki' });
   const read = createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });
   assert.deepEqual(spki(read), spki(who.key));
@@ -104,10 +104,10 @@ describe('a PKCS#12 file made by OpenSSL', () => {
   ];
   for (const [kind, args] of kinds) {
     it(`is read: ${kind}`, () => {
-      const content = readPkcs12(exported(rsa, '-passout', `pass:${PASSWORD}`, ...args), PASSWORD);
+      const content = readPkcs12(exportPkcs12(rsa, '-passout', `pass:${PASSWORD}`, ...args), PASSWORD);
       assert.equal(content.keys.length, 1);
       assert.equal(content.keys[0]!.friendlyName, 'Küche');
-      isKeyOf(content.keys[0]!.pkcs8, rsa);
+      assertKeyBelongsTo(content.keys[0]!.pkcs8, rsa);
       assert.deepEqual(Buffer.from(content.keys[0]!.certificate!), rsa.der);
       assert.deepEqual(
         content.certificates.map((c) => Buffer.from(c)),
@@ -115,19 +115,19 @@ describe('a PKCS#12 file made by OpenSSL', () => {
       );
     });
     it(`is rejected with another password: ${kind}`, () => {
-      const octets = exported(rsa, '-passout', `pass:${PASSWORD}`, ...args);
+      const octets = exportPkcs12(rsa, '-passout', `pass:${PASSWORD}`, ...args);
       assert.throws(() => readPkcs12(octets, 'wrong'), code('wrong-password'));
     });
   }
   it('is read with EC and Ed25519 keys', () => {
     for (const who of [ec, ed]) {
-      const { keys } = readPkcs12(exported(who, '-passout', 'pass:x'), 'x');
-      isKeyOf(keys[0]!.pkcs8, who);
+      const { keys } = readPkcs12(exportPkcs12(who, '-passout', 'pass:x'), 'x');
+      assertKeyBelongsTo(keys[0]!.pkcs8, who);
       assert.deepEqual(Buffer.from(keys[0]!.certificate!), who.der);
     }
   });
   it('without a password is read with the empty one', () => {
-    isKeyOf(readPkcs12(exported(rsa, '-passout', 'pass:'), '').keys[0]!.pkcs8, rsa);
+    assertKeyBelongsTo(readPkcs12(exportPkcs12(rsa, '-passout', 'pass:'), '').keys[0]!.pkcs8, rsa);
   });
   it("returns the key's certificate first, whatever the order in the file", () => {
     const chain = path('chain.pem');
@@ -135,7 +135,7 @@ describe('a PKCS#12 file made by OpenSSL', () => {
       chain,
       readFileSync(ec.certificateFile, 'utf8') + readFileSync(rsa.certificateFile, 'utf8'),
     );
-    const octets = exported({ ...rsa, certificateFile: chain }, '-passout', 'pass:x');
+    const octets = exportPkcs12({ ...rsa, certificateFile: chain }, '-passout', 'pass:x');
     assert.deepEqual(
       readPkcs12(octets, 'x').certificates.map((c) => Buffer.from(c)),
       [rsa.der, ec.der],
@@ -150,8 +150,8 @@ describe('a PKCS#12 file made by others', () => {
     );
     const certificate = forge.pki.certificateFromPem(readFileSync(rsa.certificateFile, 'utf8'));
     const asn1 = forge.pkcs12.toPkcs12Asn1(privateKey, [certificate], 'forge', { algorithm: '3des' });
-    const octets = Buffer.from(forge.asn1.toDer(asn1).getBytes(), 'latin1');
-    isKeyOf(readPkcs12(octets, 'forge').keys[0]!.pkcs8, rsa);
+    const bytes = Buffer.from(forge.asn1.toDer(asn1).getBytes(), 'latin1');
+    assertKeyBelongsTo(readPkcs12(bytes, 'forge').keys[0]!.pkcs8, rsa);
   });
   it('NSS: we read what it writes today, and it reads ours', () => {
     const db = path('nss');
@@ -168,7 +168,7 @@ describe('a PKCS#12 file made by others', () => {
     assert.match(run('certutil', '-K', '-d', db), /alice before/);
     run('pk12util', '-o', path('nss.p12'), '-n', 'alice', '-d', db, '-W', 'abc');
     const { keys } = readPkcs12(readFileSync(path('nss.p12')), 'abc');
-    isKeyOf(keys[0]!.pkcs8, rsa);
+    assertKeyBelongsTo(keys[0]!.pkcs8, rsa);
     assert.equal(keys[0]!.friendlyName, 'alice');
   });
 });
@@ -180,7 +180,7 @@ describe('a PKCS#12 file that we write', () => {
       const keys = [{ pkcs8, certificates: [who.der], friendlyName: 'Alice' }];
       const octets = writePkcs12({ keys, caCertificates: [rsa.der], password: PASSWORD });
       writeFileSync(path('w.p12'), octets);
-      const shown = run(
+      const output = run(
         'openssl',
         'pkcs12',
         '-in',
@@ -190,8 +190,8 @@ describe('a PKCS#12 file that we write', () => {
         '-nodes',
         '-info',
       );
-      isKeyOf(createPrivateKey(shown).export({ format: 'der', type: 'pkcs8' }), who);
-      assert.match(shown, /friendlyName: Alice/);
+      assertKeyBelongsTo(createPrivateKey(output).export({ format: 'der', type: 'pkcs8' }), who);
+      assert.match(output, /friendlyName: Alice/);
       const content = readPkcs12(octets, PASSWORD);
       assert.deepEqual(content.keys[0]!.pkcs8, pkcs8);
       assert.equal(readCertificate(content.certificates[0]!).sha256, readCertificate(who.der).sha256);
@@ -212,7 +212,7 @@ describe('a PKCS#12 file that we write', () => {
 });
 
 describe('input that is not a PKCS#12 file', () => {
-  const good = exported(rsa, '-passout', 'pass:x');
+  const good = exportPkcs12(rsa, '-passout', 'pass:x');
   it('is malformed', () => {
     const pem = generateKeyPairSync('ed25519').privateKey.export({ format: 'pem', type: 'pkcs8' });
     for (const bad of ['', 'hello', pem as string, rsa.der, good.subarray(0, 500), Buffer.alloc(5_000_000)]) {
@@ -221,23 +221,23 @@ describe('input that is not a PKCS#12 file', () => {
   });
   it('with an absurd iteration count is rejected quickly', () => {
     const at = good.lastIndexOf(Buffer.from('02020800', 'hex'));
-    const octets = Buffer.concat([good.subarray(0, at), Buffer.from('020407ffffff', 'hex')]);
-    octets.writeUInt16BE(octets.length - 4, 2);
+    const bytes = Buffer.concat([good.subarray(0, at), Buffer.from('020407ffffff', 'hex')]);
+    bytes.writeUInt16BE(bytes.length - 4, 2);
     const started = cpuMs();
-    assert.throws(() => readPkcs12(octets, 'x'), Pkcs12Error);
+    assert.throws(() => readPkcs12(bytes, 'x'), Pkcs12Error);
     assert.ok(cpuMs() - started < 1_000);
   });
   it('never raises anything but Pkcs12Error', async () => {
-    const noMac = exported(rsa, '-passout', 'pass:x', '-nomac', '-keypbe', 'NONE', '-certpbe', 'NONE');
+    const noMac = exportPkcs12(rsa, '-passout', 'pass:x', '-nomac', '-keypbe', 'NONE', '-certpbe', 'NONE');
     const change = fc.record({ at: fc.nat(), octet: fc.nat(255) });
     const property = fc.property(
       fc.constantFrom(good, noMac),
       fc.array(change, { minLength: 1, maxLength: 3 }),
       (file, changes) => {
-        const octets = Buffer.from(file);
-        for (const { at, octet } of changes) octets[at % octets.length] = octet;
+        const bytes = Buffer.from(file);
+        for (const { at, octet } of changes) bytes[at % bytes.length] = octet;
         try {
-          readPkcs12(octets, 'x');
+          readPkcs12(bytes, 'x');
         } catch (error) {
           assert.ok(error instanceof Pkcs12Error, String(error));
         }

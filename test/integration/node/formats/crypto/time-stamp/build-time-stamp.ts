@@ -22,7 +22,10 @@ import {
 } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 /** A time-stamping certificate. */
-export const clockOf = (issuer: TestCertificate, shape: CertificateShape = {}): TestCertificate => {
+export const timeStampCertificate = (
+  issuer: TestCertificate,
+  shape: CertificateShape = {},
+): TestCertificate => {
   const usage = extension(OID.extendedKeyUsage, sequence(oid(OID.timeStamping)), true);
   return makeCertificate({ name: 'Clock', issuer, usage: ['digitalSignature'], more: [usage], ...shape });
 };

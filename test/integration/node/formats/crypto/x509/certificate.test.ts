@@ -38,7 +38,7 @@ import {
 } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 const bound = (shape: CertificateShape): string[] => certificateAddresses(makeCertificate(shape).certificate);
-const named = (...names: readonly DerNode[]): CertificateShape => ({
+const withAltNames = (...names: readonly DerNode[]): CertificateShape => ({
   more: [extension(OID.subjectAltName, sequence(...names))],
 });
 
@@ -50,9 +50,9 @@ describe('the addresses of a certificate', () => {
     ]);
   });
   it('may be internationalised only in SmtpUTF8Mailbox (RFC 9598)', () => {
-    assert.deepEqual(bound(named(smtpUtf8('δοκιμή@example.org'))), ['δοκιμή@example.org']);
-    assert.deepEqual(bound(named(smtpUtf8('alice@example.org'))), []);
-    assert.deepEqual(bound(named(rfc822('d\u00e9@example.org'))), []);
+    assert.deepEqual(bound(withAltNames(smtpUtf8('δοκιμή@example.org'))), ['δοκιμή@example.org']);
+    assert.deepEqual(bound(withAltNames(smtpUtf8('alice@example.org'))), []);
+    assert.deepEqual(bound(withAltNames(rfc822('d\u00e9@example.org'))), []);
   });
   it('bind nothing if they are malformed in any way', () => {
     for (const odd of [
@@ -81,7 +81,7 @@ describe('the addresses of a certificate', () => {
     assert.deepEqual(bound({ email: 'old@example.org' }), ['old@example.org']);
     assert.deepEqual(bound({ email: 'ceo@example.org', mail: ['x@example.net'] }), ['x@example.net']);
     assert.deepEqual(bound({ email: 'ceo@example.org', mail: ['odd one@example.net'] }), []);
-    const dns = named(implicit(2, ia5String('example.org')));
+    const dns = withAltNames(implicit(2, ia5String('example.org')));
     assert.deepEqual(bound({ email: 'old@example.org', ...dns }), ['old@example.org']);
   });
   it('match an address ignoring ASCII case, and nothing else', () => {
@@ -121,9 +121,9 @@ describe('a certificate', () => {
         '-out',
         der,
       );
-      const octets = readFileSync(der);
-      const ours = readCertificate(octets);
-      const reference = new NodeCertificate(octets);
+      const bytes = readFileSync(der);
+      const ours = readCertificate(bytes);
+      const reference = new NodeCertificate(bytes);
       assert.equal(ours.sha256, reference.fingerprint256.replaceAll(':', '').toLowerCase());
       assert.equal(ours.serial, reference.serialNumber.toLowerCase());
       assert.equal(ours.notAfterMs, Date.parse(reference.validTo));
@@ -179,44 +179,44 @@ describe('a certificate', () => {
   });
 });
 
-const bundleIn = (octets: Uint8Array) =>
+const bundleIn = (bytes: Uint8Array) =>
   readCertificateBundle(
-    readKeyFile(octets).flatMap((part) => (part.kind === 'certificates' ? [part.octets] : [])),
+    readKeyFile(bytes).flatMap((part) => (part.kind === 'certificates' ? [part.octets] : [])),
   );
 
 describe('a bundle of certificates', () => {
   const ca = root();
   const alice = userCertificate(ca);
   const both = [ca.certificate.sha256, alice.certificate.sha256];
-  const found = (octets: Uint8Array): string[] =>
-    bundleIn(octets).map((entry) => (entry.ok ? entry.certificate.sha256 : `bad ${entry.entry}`));
+  const listBundleEntries = (bytes: Uint8Array): string[] =>
+    bundleIn(bytes).map((entry) => (entry.ok ? entry.certificate.sha256 : `bad ${entry.entry}`));
   it('is PEM, with anything between the blocks', () => {
     const text = `subject=x\n${pem(ca.certificate.der)}\r\nfoo: bar\n${pem(alice.certificate.der)}`;
-    assert.deepEqual(found(Buffer.from(text)), both);
-    assert.deepEqual(found(Buffer.from(text.replaceAll('\n', '\r\n'))), both);
+    assert.deepEqual(listBundleEntries(Buffer.from(text)), both);
+    assert.deepEqual(listBundleEntries(Buffer.from(text.replaceAll('\n', '\r\n'))), both);
   });
-  it('is DER', () => assert.deepEqual(found(alice.certificate.der), [alice.certificate.sha256]));
+  it('is DER', () => assert.deepEqual(listBundleEntries(alice.certificate.der), [alice.certificate.sha256]));
   it('is P7B, binary or PEM, as OpenSSL writes it', () => {
     inFolder((folder) => {
       const path = (name: string): string => join(folder, name);
       writeFileSync(path('all.pem'), pem(ca.certificate.der) + pem(alice.certificate.der));
       for (const form of ['DER', 'PEM']) {
         openssl('crl2pkcs7', '-nocrl', '-certfile', path('all.pem'), '-outform', form, '-out', path('p7b'));
-        assert.deepEqual(found(readFileSync(path('p7b'))), both);
+        assert.deepEqual(listBundleEntries(readFileSync(path('p7b'))), both);
       }
     });
   });
   it('reports each bad entry and keeps the good ones', () => {
     const text = pem(ca.certificate.der) + pem(Buffer.from('garbage')) + pem(alice.certificate.der);
-    assert.deepEqual(found(Buffer.from(text)), [both[0], 'bad 2', both[1]]);
+    assert.deepEqual(listBundleEntries(Buffer.from(text)), [both[0], 'bad 2', both[1]]);
   });
   it('is empty if there are none', () => {
     const key = generateKeyPairSync('ed25519').privateKey.export({ format: 'pem', type: 'pkcs8' });
     for (const none of ['', 'hello', key as string]) {
-      assert.deepEqual(found(Buffer.from(none)), [], JSON.stringify(none));
+      assert.deepEqual(listBundleEntries(Buffer.from(none)), [], JSON.stringify(none));
     }
     const notSigned = encodeDer(sequence(octetString(Buffer.from('x'))));
-    assert.deepEqual(found(notSigned), ['bad 1']);
+    assert.deepEqual(listBundleEntries(notSigned), ['bad 1']);
   });
 });
 
@@ -228,10 +228,10 @@ describe('hostile input', () => {
     const crl = await issueCrl({ issuer: ca.certificate, entries: [line], ...dates }, softwareSigner(ca.key));
     const alice = userCertificate(ca, { more: [extension(OID.nameConstraints, sequence(), true)] });
     const uses = [
-      (octets: Uint8Array) => certificateAddresses(readCertificate(octets)),
-      (octets: Uint8Array) =>
-        readCrl(octets).find({ serialOctets: Buffer.from([0x4a]), issuer: ca.certificate.subject }),
-      (octets: Uint8Array) => bundleIn(octets),
+      (bytes: Uint8Array) => certificateAddresses(readCertificate(bytes)),
+      (bytes: Uint8Array) =>
+        readCrl(bytes).find({ serialOctets: Buffer.from([0x4a]), issuer: ca.certificate.subject }),
+      (bytes: Uint8Array) => bundleIn(bytes),
     ];
     const change = fc.record({ at: fc.nat(), octet: fc.nat(255), cut: fc.nat(3) });
     const property = fc.property(
@@ -239,11 +239,11 @@ describe('hostile input', () => {
       fc.array(change, { minLength: 1, maxLength: 4 }),
       fc.constantFrom(...uses),
       (original, changes, use) => {
-        const octets = Buffer.from(original);
-        for (const { at, octet } of changes) octets[at % octets.length] = octet;
-        const end = changes[0]!.cut === 0 ? changes[0]!.at % octets.length : octets.length;
+        const bytes = Buffer.from(original);
+        for (const { at, octet } of changes) bytes[at % bytes.length] = octet;
+        const end = changes[0]!.cut === 0 ? changes[0]!.at % bytes.length : bytes.length;
         try {
-          use(octets.subarray(0, end));
+          use(bytes.subarray(0, end));
         } catch (error) {
           assert.ok(error instanceof X509Error, String(error));
         }

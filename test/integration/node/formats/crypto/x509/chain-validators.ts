@@ -19,15 +19,15 @@ export interface Chain {
   readonly anchor: TestCertificate;
 }
 
-const certificatesOf = (made: readonly TestCertificate[]): X509Certificate[] =>
-  made.map(({ certificate }) => certificate);
+const getCertificates = (certificates: readonly TestCertificate[]): X509Certificate[] =>
+  certificates.map(({ certificate }) => certificate);
 
 function ourVerdict({ leaf, others, anchor }: Chain): 'ok' | PathProblem {
   const found = findPath(leaf.certificate, {
     usage: 'sign',
     atMs: NOW,
     anchors: new CertificatePool([anchor.certificate]),
-    intermediates: new CertificatePool(certificatesOf(others)),
+    intermediates: new CertificatePool(getCertificates(others)),
   });
   return found.ok ? 'ok' : found.problem;
 }
@@ -37,10 +37,10 @@ function opensslSays({ leaf, others, anchor }: Chain): string {
   const request = { usage: 'sign', atMs: NOW, anchors: new CertificatePool([anchor.certificate]) } as const;
   const found = findPath(leaf.certificate, {
     ...request,
-    intermediates: new CertificatePool(certificatesOf(others)),
+    intermediates: new CertificatePool(getCertificates(others)),
   });
   // gpgsm follows one path and never backtracks, so where there are several it is given the one that we found.
-  const known = found.ok ? found.path.slice(1, -1) : certificatesOf(others);
+  const known = found.ok ? found.path.slice(1, -1) : getCertificates(others);
   const purpose = 'smimesign';
   return opensslVerdict({ leaf: leaf.certificate, roots: [anchor.certificate], others: known, purpose });
 }
@@ -60,7 +60,7 @@ export function testChains(rows: readonly Row[], validators: { readonly gpgsm: b
     if (!validators.gpgsm) return;
     const chains = rows.map(([, , { leaf, others, anchor }]) => ({
       leaf: leaf.certificate,
-      others: certificatesOf(others),
+      others: getCertificates(others),
       anchor: anchor.certificate,
     }));
     gpgsm = gpgsmVerdicts(chains, NOW);

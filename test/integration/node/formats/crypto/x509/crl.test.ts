@@ -55,12 +55,12 @@ const issue = (entries: readonly RevokedSerial[], thisUpdateMs = NOW, number = 1
     { issuer: ca.certificate, entries, number, thisUpdateMs, nextUpdateMs: thisUpdateMs + 7 * DAY },
     softwareSigner(ca.key),
   );
-const listsOf = (...ders: readonly Uint8Array[]): VerifiedCrl[] =>
+const verifyCrls = (...ders: readonly Uint8Array[]): VerifiedCrl[] =>
   ders.map((der) => toVerifiedCrl(readCrl(der), ca.certificate) ?? assert.fail('not signed by the CA'));
-const ask = (lists: readonly VerifiedCrl[], who = alice, atMs = NOW) =>
+const checkStatus = (lists: readonly VerifiedCrl[], who = alice, atMs = NOW) =>
   checkCrlStatus(lists, who.certificate, atMs).kind;
 
-const entryOf = (crl: Crl, serial: string, issuer = ca.certificate) =>
+const getEntry = (crl: Crl, serial: string, issuer = ca.certificate) =>
   crl.find({ serialOctets: Buffer.from(serial, 'hex'), issuer: issuer.subject });
 
 describe('our own CRL', () => {
@@ -73,17 +73,17 @@ describe('our own CRL', () => {
   });
   it('has version 2, a number, the key identifier, and a reason for each entry', async () => {
     const crl = await issue([line('4a0b0c', { reason: 'superseded' }), line('00ff')], NOW, 300);
-    const shown = inFolder((folder) => {
+    const output = inFolder((folder) => {
       const file = join(folder, 'crl.pem');
       writeFileSync(file, pem(crl, 'X509 CRL'));
       writeFileSync(join(folder, 'ca.pem'), pem(ca.certificate.der));
       return openssl('crl', '-in', file, '-noout', '-text', '-CAfile', join(folder, 'ca.pem'));
     });
-    assert.match(shown, /Version 2/);
-    assert.match(shown, /CRL Number:\s+300/);
-    assert.match(shown, /Authority Key Identifier/);
-    assert.match(shown, /Serial Number: 4A0B0C\s+Revocation Date: Jan 14 00:00:00 2030 GMT[^S]+Superseded/);
-    assert.match(shown, /Serial Number: FF\s/);
+    assert.match(output, /Version 2/);
+    assert.match(output, /CRL Number:\s+300/);
+    assert.match(output, /Authority Key Identifier/);
+    assert.match(output, /Serial Number: 4A0B0C\s+Revocation Date: Jan 14 00:00:00 2030 GMT[^S]+Superseded/);
+    assert.match(output, /Serial Number: FF\s/);
   });
   it('can be read back', async () => {
     const crl = readCrl(
@@ -93,14 +93,14 @@ describe('our own CRL', () => {
     assert.equal(crl.number, 255n);
     assert.equal(crl.thisUpdateMs, NOW);
     assert.equal(crl.nextUpdateMs, NOW + 7 * DAY);
-    assert.deepEqual(entryOf(crl, '4a0b0c'), {
+    assert.deepEqual(getEntry(crl, '4a0b0c'), {
       kind: 'revoked',
       atMs: NOW - DAY,
       reason: 'affiliationChanged',
     });
     const unspecified = { kind: 'revoked', atMs: NOW - DAY, reason: 'unspecified' };
-    assert.deepEqual(entryOf(crl, '00ff'), unspecified);
-    assert.equal(entryOf(crl, '01'), null);
+    assert.deepEqual(getEntry(crl, '00ff'), unspecified);
+    assert.equal(getEntry(crl, '01'), null);
     assert.equal(readCrl(await issue([])).entryCount, 0);
   });
   it('with 20,000 entries is read and indexed', async () => {
@@ -111,7 +111,7 @@ describe('our own CRL', () => {
     const der = await issue(lines);
     const crl = readCrl(der);
     assert.equal(crl.entryCount, 20_000);
-    assert.ok(entryOf(crl, lines[19_999]!.serial));
+    assert.ok(getEntry(crl, lines[19_999]!.serial));
   });
 });
 
@@ -126,7 +126,7 @@ describe('a CRL of twenty megabytes', () => {
     for (const serialOctets of sampleSerials(lines, 97)) {
       assert.ok(crl.find({ serialOctets, issuer: ca.certificate.subject }));
     }
-    assert.equal(entryOf(crl, '01'), null);
+    assert.equal(getEntry(crl, '01'), null);
   });
 });
 
@@ -176,7 +176,7 @@ describe("another CA's CRL", () => {
       const issuer = readCertificate(readFileSync(path('ca.der')));
       assert.equal(crl.isSignedBy(issuer), true);
       assert.equal(crl.isSignedBy(ca.certificate), false);
-      const entry = entryOf(crl, '1234', issuer);
+      const entry = getEntry(crl, '1234', issuer);
       assert.equal(entry?.kind === 'revoked' && entry.reason, 'keyCompromise');
       assert.equal(crl.number, 10n);
     });
@@ -199,22 +199,22 @@ authorityKeyIdentifier = keyid
 
 describe('what CRLs say about a certificate', () => {
   it('good, revoked, or unknown without a CRL', async () => {
-    assert.equal(ask([]), 'unknown');
-    const lists = listsOf(await issue([line(alice.certificate.serial)]));
-    assert.equal(ask(lists, alice), 'revoked');
-    assert.equal(ask(lists, bob), 'good');
+    assert.equal(checkStatus([]), 'unknown');
+    const lists = verifyCrls(await issue([line(alice.certificate.serial)]));
+    assert.equal(checkStatus(lists, alice), 'revoked');
+    assert.equal(checkStatus(lists, bob), 'good');
   });
   it('an outdated CRL leaves it unknown, but its revocations still apply', async () => {
-    const lists = listsOf(await issue([line(alice.certificate.serial)]));
-    assert.equal(ask(lists, bob, NOW + 8 * DAY), 'unknown');
-    assert.equal(ask(lists, alice, NOW + 8 * DAY), 'revoked');
-    assert.equal(ask(lists, bob, NOW - DAY), 'unknown');
+    const lists = verifyCrls(await issue([line(alice.certificate.serial)]));
+    assert.equal(checkStatus(lists, bob, NOW + 8 * DAY), 'unknown');
+    assert.equal(checkStatus(lists, alice, NOW + 8 * DAY), 'revoked');
+    assert.equal(checkStatus(lists, bob, NOW - DAY), 'unknown');
   });
   it('the later CRL wins, in whatever order they arrive', async () => {
     const before = await issue([line(alice.certificate.serial)], NOW - DAY, 1);
     const after = await issue([], NOW, 2);
-    assert.equal(ask(listsOf(before, after)), 'good');
-    assert.equal(ask(listsOf(after, before)), 'good');
+    assert.equal(checkStatus(verifyCrls(before, after)), 'good');
+    assert.equal(checkStatus(verifyCrls(after, before)), 'good');
   });
   it('a CRL signed by another key, or by a CA that may not sign CRLs, is ignored', async () => {
     const list = readCrl(await issue([]));
@@ -224,7 +224,8 @@ describe('what CRLs say about a certificate', () => {
   it('a CRL with a limited scope says nothing outside it', () => {
     const scope = (...fields: DerNode[]) =>
       extension(OID.issuingDistributionPoint, sequence(...fields), true);
-    const verdict = (...extensions: ReturnType<typeof extension>[]) => ask(listsOf(bareCrl(extensions)));
+    const verdict = (...extensions: ReturnType<typeof extension>[]) =>
+      checkStatus(verifyCrls(bareCrl(extensions)));
     assert.equal(verdict(scope(implicit(1, boolean(true)))), 'good'); // users
     assert.equal(verdict(scope(implicit(2, boolean(true)))), 'unknown'); // CAs
     assert.equal(verdict(scope(implicit(3, bitString(Buffer.from([0x40]), 6)))), 'unknown'); // some reasons

@@ -54,12 +54,12 @@ describe('certificate parsers', () => {
     const times = { number: 1, thisUpdateMs: NOW, nextUpdateMs: NOW + 1_000_000 };
     const crl = await issueCrl({ issuer: top.certificate, entries, ...times }, softwareSigner(top.key));
     const p12 = inFolder((folder) => {
-      const at = (name: string): string => join(folder, name);
-      writeFileSync(at('c.pem'), pem(leaf.certificate.der));
-      writeFileSync(at('k.pem'), leaf.key.export({ type: 'pkcs8', format: 'pem' }));
-      const files = ['-inkey', at('k.pem'), '-in', at('c.pem'), '-out', at('f.p12')];
+      const pathTo = (name: string): string => join(folder, name);
+      writeFileSync(pathTo('c.pem'), pem(leaf.certificate.der));
+      writeFileSync(pathTo('k.pem'), leaf.key.export({ type: 'pkcs8', format: 'pem' }));
+      const files = ['-inkey', pathTo('k.pem'), '-in', pathTo('c.pem'), '-out', pathTo('f.p12')];
       openssl('pkcs12', '-export', ...files, '-passout', 'pass:x', '-iter', '1', '-maciter', '-nomac');
-      return readFileSync(at('f.p12'));
+      return readFileSync(pathTo('f.p12'));
     });
     const certificates = [top, issuing, leaf].map(({ certificate }) => Buffer.from(certificate.der));
     const feed = (input: Buffer): void => {

@@ -40,7 +40,7 @@ const keys: Record<string, KeyObject> = {
   x25519: generateKeyPairSync('x25519').privateKey,
 };
 
-const rootOf = (key: KeyObject, atMs = NOW): Promise<X509Certificate> =>
+const createRoot = (key: KeyObject, atMs = NOW): Promise<X509Certificate> =>
   issueRoot(
     {
       commonName: 'Example Mail CA',
@@ -75,7 +75,7 @@ describe('the built-in CA', () => {
   for (const type of ['rsa', 'P-256', 'P-384', 'ed25519']) {
     it(`signs with ${type}, for every kind of key; OpenSSL verifies it, strictly`, async () => {
       const key = keys[type]!;
-      const ca = await rootOf(key);
+      const ca = await createRoot(key);
       for (const [subject, usage] of [
         ['rsa', 'sign'],
         ['rsa', 'encrypt'],
@@ -87,8 +87,8 @@ describe('the built-in CA', () => {
         const leaf = await issueMailCertificate(request(ca, { publicKey, usage }), softwareSigner(key));
         const purpose = usage === 'sign' ? ('smimesign' as const) : ('smimeencrypt' as const);
         // OpenSSL 3.0 accepts only keyEncipherment for mail encryption, not the keyAgreement of EC keys.
-        const asked = subject === 'rsa' || usage === 'sign' ? { purpose } : {};
-        assert.equal(opensslVerdict({ leaf, roots: [ca], strict: true, ...asked }), 'OK');
+        const options = subject === 'rsa' || usage === 'sign' ? { purpose } : {};
+        assert.equal(opensslVerdict({ leaf, roots: [ca], strict: true, ...options }), 'OK');
         const found = findPath(leaf, {
           anchors: new CertificatePool([ca]),
           intermediates: new CertificatePool(),
@@ -101,8 +101,8 @@ describe('the built-in CA', () => {
   }
 
   it('lists AES, and no weak cipher, in certificates for encryption (RFC 4262)', async () => {
-    const ca = await rootOf(keys.rsa!);
-    const listed = async (usage: MailCertificateRequest['usage']): Promise<string[]> => {
+    const ca = await createRoot(keys.rsa!);
+    const issueAndListCapabilities = async (usage: MailCertificateRequest['usage']): Promise<string[]> => {
       const leaf = await issueMailCertificate(request(ca, { usage }), softwareSigner(keys.rsa!));
       const parse = (input: Uint8Array): string =>
         execFileSync('openssl', ['asn1parse', '-inform', 'DER'], { input, encoding: 'utf8' });
@@ -112,13 +112,13 @@ describe('the built-in CA', () => {
         : [];
     };
     const ciphers = ['aes-256-gcm', 'aes-128-gcm', 'aes-256-cbc', 'aes-192-cbc', 'aes-128-cbc'];
-    assert.deepEqual(await listed('encrypt'), ciphers);
-    assert.deepEqual(await listed('both'), ciphers);
-    assert.deepEqual(await listed('sign'), []);
+    assert.deepEqual(await issueAndListCapabilities('encrypt'), ciphers);
+    assert.deepEqual(await issueAndListCapabilities('both'), ciphers);
+    assert.deepEqual(await issueAndListCapabilities('sign'), []);
   });
 
   it('is trusted by NSS for signing and receiving mail', async () => {
-    const ca = await rootOf(keys.rsa!, Date.now());
+    const ca = await createRoot(keys.rsa!, Date.now());
     const atMs = Date.now();
     const issue = (usage: 'sign' | 'encrypt') =>
       issueMailCertificate(request(ca, { usage, atMs }), softwareSigner(keys.rsa!));
@@ -146,27 +146,27 @@ describe('the built-in CA', () => {
   });
 
   it('is self-signed, confined to certificates and CRLs', async () => {
-    const shown = text(await rootOf(keys.rsa!));
-    assert.match(shown, /Issuer: CN=Example Mail CA,O=Example Ltd,C=NL\n/);
-    assert.match(shown, /Subject: CN=Example Mail CA,O=Example Ltd,C=NL\n/);
-    assert.match(shown, /Basic Constraints: critical\s+CA:TRUE\s/);
-    assert.match(shown, /Key Usage: critical\s+Certificate Sign, CRL Sign\s/);
-    assert.match(shown, /Not Before: Jan 14 23:00:00 2030 GMT\s+Not After : Jan 12 22:59:59 2040 GMT/);
+    const output = text(await createRoot(keys.rsa!));
+    assert.match(output, /Issuer: CN=Example Mail CA,O=Example Ltd,C=NL\n/);
+    assert.match(output, /Subject: CN=Example Mail CA,O=Example Ltd,C=NL\n/);
+    assert.match(output, /Basic Constraints: critical\s+CA:TRUE\s/);
+    assert.match(output, /Key Usage: critical\s+Certificate Sign, CRL Sign\s/);
+    assert.match(output, /Not Before: Jan 14 23:00:00 2030 GMT\s+Not After : Jan 12 22:59:59 2040 GMT/);
   });
 
   it('issues what the S/MIME profile requires', async () => {
-    const ca = await rootOf(keys.rsa!);
+    const ca = await createRoot(keys.rsa!);
     const leaf = await issueMailCertificate(request(ca), softwareSigner(keys.rsa!));
-    const shown = text(leaf);
-    assert.match(shown, /Version: 3 /);
-    assert.match(shown, /Subject: CN=alice@example.org\n/);
-    assert.match(shown, /Key Usage: critical\s+Digital Signature\s/);
-    assert.match(shown, /Extended Key Usage:\s+E-mail Protection\s/);
-    assert.match(shown, /Subject Alternative Name:\s+email:alice@example.org\s/);
-    assert.match(shown, /Certificate Policies:\s+Policy: 2.23.140.1.5.1.3\s/);
-    assert.match(shown, /CRL Distribution Points:\s+Full Name:\s+URI:http:\/\/gateway.example.org\/ca.crl/);
-    assert.match(shown, /Authority Key Identifier/);
-    assert.match(shown, /Subject Key Identifier/);
+    const output = text(leaf);
+    assert.match(output, /Version: 3 /);
+    assert.match(output, /Subject: CN=alice@example.org\n/);
+    assert.match(output, /Key Usage: critical\s+Digital Signature\s/);
+    assert.match(output, /Extended Key Usage:\s+E-mail Protection\s/);
+    assert.match(output, /Subject Alternative Name:\s+email:alice@example.org\s/);
+    assert.match(output, /Certificate Policies:\s+Policy: 2.23.140.1.5.1.3\s/);
+    assert.match(output, /CRL Distribution Points:\s+Full Name:\s+URI:http:\/\/gateway.example.org\/ca.crl/);
+    assert.match(output, /Authority Key Identifier/);
+    assert.match(output, /Subject Key Identifier/);
     assert.deepEqual(certificateAddresses(leaf), ['alice@example.org']);
     const serials = new Set([leaf.serial]);
     for (let i = 0; i < 20; i++) {
@@ -177,10 +177,10 @@ describe('the built-in CA', () => {
   });
 
   it('separates signature and encryption', async () => {
-    const ca = await rootOf(keys['P-256']!);
+    const ca = await createRoot(keys['P-256']!);
     const usage = async (change: Partial<MailCertificateRequest>) => {
-      const made = await issueMailCertificate(request(ca, change), softwareSigner(keys['P-256']!));
-      return [...(made.extensions.keyUsage ?? [])];
+      const issued = await issueMailCertificate(request(ca, change), softwareSigner(keys['P-256']!));
+      return [...(issued.extensions.keyUsage ?? [])];
     };
     assert.deepEqual(await usage({ usage: 'sign' }), ['digitalSignature']);
     assert.deepEqual(await usage({ usage: 'encrypt' }), ['keyEncipherment']);
@@ -190,7 +190,7 @@ describe('the built-in CA', () => {
   });
 
   it('binds an internationalised address with SmtpUTF8Mailbox (RFC 9598)', async () => {
-    const ca = await rootOf(keys['P-256']!);
+    const ca = await createRoot(keys['P-256']!);
     const leaf = await issueMailCertificate(
       request(ca, { address: 'δοκιμή@example.org' }),
       softwareSigner(keys['P-256']!),
@@ -200,7 +200,7 @@ describe('the built-in CA', () => {
   });
 
   it('includes the organisation and its registration number on request', async () => {
-    const ca = await rootOf(keys['P-256']!);
+    const ca = await createRoot(keys['P-256']!);
     const issue = (change: object) =>
       issueMailCertificate(
         request(ca, {
@@ -208,9 +208,9 @@ describe('the built-in CA', () => {
         }),
         softwareSigner(keys['P-256']!),
       );
-    const shown = text(await issue({}));
-    assert.match(shown, /Subject: CN=alice@example.org,.*NTRNL-12345678,O=Example Ltd,C=NL\n/);
-    assert.match(shown, /Policy: 2.23.140.1.5.2.3\s/);
+    const output = text(await issue({}));
+    assert.match(output, /Subject: CN=alice@example.org,.*NTRNL-12345678,O=Example Ltd,C=NL\n/);
+    assert.match(output, /Policy: 2.23.140.1.5.2.3\s/);
     for (const [change, reason] of [
       [{ identifier: '12345678' }, /registration number in an unknown format/],
       [{ country: 'DE' }, /registration in another country/],
@@ -223,7 +223,7 @@ describe('the built-in CA', () => {
   });
 
   it('has a critical alternative name where the address is too long for the subject', async () => {
-    const ca = await rootOf(keys['P-256']!);
+    const ca = await createRoot(keys['P-256']!);
     const address = `${'a'.repeat(60)}@example.org`;
     const leaf = await issueMailCertificate(request(ca, { address }), softwareSigner(keys['P-256']!));
     assert.match(text(leaf), /Subject: \n[\s\S]*Subject Alternative Name: critical\s/);
@@ -231,16 +231,16 @@ describe('the built-in CA', () => {
   });
 
   it('issues nothing that outlives it', async () => {
-    const ca = await rootOf(keys['P-256']!);
+    const ca = await createRoot(keys['P-256']!);
     const late = request(ca, { atMs: ca.notAfterMs - 86_400_000 });
     const leaf = await issueMailCertificate(late, softwareSigner(keys['P-256']!));
     assert.equal(leaf.notAfterMs, ca.notAfterMs);
   });
 
   it('refuses to issue what breaks the profile, before anything is signed', async () => {
-    const ca = await rootOf(keys['P-256']!);
+    const ca = await createRoot(keys['P-256']!);
     let signatures = 0;
-    const counting = async () => {
+    const countingSigner = async () => {
       signatures += 1;
       return new Uint8Array(1);
     };
@@ -259,7 +259,7 @@ describe('the built-in CA', () => {
       [{ atMs: ca.notAfterMs + 7_200_000 }, /expired before it is issued/],
     ];
     for (const [change, reason] of bad) {
-      const issued = issueMailCertificate(request(ca, change), counting);
+      const issued = issueMailCertificate(request(ca, change), countingSigner);
       await assert.rejects(issued, (error: Error & { code: string }) => {
         assert.equal(error.code, 'profile-violation');
         assert.match(error.message, reason);
@@ -270,7 +270,7 @@ describe('the built-in CA', () => {
   });
 
   it('does not return a certificate that another key has signed', async () => {
-    const ca = await rootOf(keys['P-256']!);
+    const ca = await createRoot(keys['P-256']!);
     const stranger = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey;
     const rejected = { code: 'profile-violation' };
     await assert.rejects(issueMailCertificate(request(ca), softwareSigner(stranger)), rejected);

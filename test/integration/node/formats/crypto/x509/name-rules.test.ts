@@ -28,13 +28,13 @@ import { type Chain, type Row, testChains } from './chain-validators.ts';
 
 const dns = (name: string): DerNode => implicit(2, ia5String(name));
 const uri = (text: string): DerNode => implicit(6, ia5String(text));
-const ip = (...octets: number[]): DerNode => implicit(7, octetString(Buffer.from(octets)));
+const ip = (...sizeBytes: number[]): DerNode => implicit(7, octetString(Buffer.from(sizeBytes)));
 const directory = (name: string): DerNode => explicit(4, writeName([{ oid: OID.commonName, value: name }]));
 
 const top = root();
 
 /** A chain under a CA with these permitted and excluded names. */
-function named(
+function constrainedChain(
   permitted: readonly DerNode[],
   excluded: readonly DerNode[],
   names: readonly DerNode[],
@@ -44,8 +44,8 @@ function named(
   const more = names.length > 0 ? [extension(OID.subjectAltName, sequence(...names))] : [];
   return { leaf: makeCertificate({ name: 'Alice', issuer: ca, more, ...shape }), others: [ca], anchor: top };
 }
-const permits = (base: DerNode, ...names: DerNode[]): Chain => named([base], [], names);
-const excludes = (base: DerNode, ...names: DerNode[]): Chain => named([], [base], names);
+const permits = (base: DerNode, ...names: DerNode[]): Chain => constrainedChain([base], [], names);
+const excludes = (base: DerNode, ...names: DerNode[]): Chain => constrainedChain([], [base], names);
 const withMinimum = (minimum: number): Chain => {
   const ca = intermediateCa(top, 'Constrained', {
     more: [constraints([rfc822('example.org')], [], minimum)],
@@ -79,22 +79,22 @@ const MAIL: readonly Row[] = [
   [
     'permitted and excluded',
     NO,
-    named([rfc822('example.org')], [rfc822('a@example.org')], [rfc822('a@example.org')]),
+    constrainedChain([rfc822('example.org')], [rfc822('a@example.org')], [rfc822('a@example.org')]),
   ],
   [
     'the address in the subject, where no other is',
     NO,
-    named([rfc822('example.org')], [], [], { email: 'a@x.example' }),
+    constrainedChain([rfc822('example.org')], [], [], { email: 'a@x.example' }),
   ],
   [
     'the address in the subject is permitted',
     'ok',
-    named([rfc822('example.org')], [], [], { email: 'a@example.org' }),
+    constrainedChain([rfc822('example.org')], [], [], { email: 'a@example.org' }),
   ],
   [
     'the address in the subject binds nothing beside another',
     'ok',
-    named([rfc822('example.org')], [], [rfc822('a@example.org')], { email: 'a@x.example' }),
+    constrainedChain([rfc822('example.org')], [], [rfc822('a@example.org')], { email: 'a@x.example' }),
     { openssl: 'asks for it always; RFC 5280 only where it stands for the missing name' },
   ],
   [

@@ -18,7 +18,7 @@ const folder = mkdtempSync(join(tmpdir(), 'sealgate-nss-'));
 after(() => rmSync(folder, { recursive: true }));
 const run = (program: string, args: readonly string[], input = ''): Buffer =>
   execFileSync(program, [...args, '-d', '.'], { cwd: folder, input, stdio: ['pipe', 'pipe', 'ignore'] });
-const certificateOf = (name: string): X509Certificate =>
+const getCertificate = (name: string): X509Certificate =>
   readCertificate(Uint8Array.from(run('certutil', ['-L', '-n', name, '-r'])));
 
 before(() => {
@@ -45,12 +45,12 @@ before(() => {
 });
 
 it('certificates from certutil have a valid path, and the CRL from crlutil lists the revoked one', () => {
-  const ca = certificateOf('ca');
+  const ca = getCertificate('ca');
   const list = toVerifiedCrl(readCrl(readFileSync(join(folder, 'crl'))), ca) ?? assert.fail('not by the CA');
   const anchors = new CertificatePool([ca]);
   const intermediates = new CertificatePool();
   for (const [name, status] of Object.entries({ alice: 'good', bob: 'revoked' })) {
-    const certificate = certificateOf(name);
+    const certificate = getCertificate(name);
     assert.deepEqual(certificateAddresses(certificate), [`${name}@partner.example`]);
     assert.equal(findPath(certificate, { usage: 'sign', atMs: Date.now(), anchors, intermediates }).ok, true);
     assert.equal(checkCrlStatus([list], certificate, Date.now()).kind, status);
@@ -63,6 +63,6 @@ it('a signature from cmsutil is verified', () => {
   const pieces: Uint8Array[] = [];
   const report = readSigned({ cms: [cms], onContent: (piece) => pieces.push(Uint8Array.from(piece)) });
   assert.equal(report.problem, null);
-  assert.equal(report.signers[0]?.certificate?.sha256, certificateOf('alice').sha256);
+  assert.equal(report.signers[0]?.certificate?.sha256, getCertificate('alice').sha256);
   assert.deepEqual(Buffer.concat(pieces), readFileSync(join(folder, 'mail')));
 });

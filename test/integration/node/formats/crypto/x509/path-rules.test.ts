@@ -33,7 +33,7 @@ const GOLD = '1.2.3.1';
 const SILVER = '1.2.3.2';
 const policies = (...types: string[]): DerNode =>
   extension(OID.certificatePolicies, sequence(...types.map((type) => sequence(oid(type)))));
-const mapping = (from: string, to: string): DerNode =>
+const policyMapping = (from: string, to: string): DerNode =>
   extension(OID.policyMappings, sequence(sequence(oid(from), oid(to))), true);
 const demand = (explicit: number, mappings?: number): DerNode =>
   extension(
@@ -46,19 +46,23 @@ const demand = (explicit: number, mappings?: number): DerNode =>
   );
 const inhibitAny = (skipped: number): DerNode => extension(OID.inhibitAnyPolicy, integer(skipped), true);
 /** Critical, with a qualifier. */
-const qualified = (type: string): DerNode =>
+const policyWithQualifier = (type: string): DerNode =>
   extension(
     OID.certificatePolicies,
     sequence(sequence(oid(GOLD), sequence(sequence(oid(type), ia5String('https://ca.example/cps'))))),
     true,
   );
-const odd = (critical: boolean): DerNode =>
+const unknownExtension = (critical: boolean): DerNode =>
   extension('1.3.6.1.4.1.99999.1', octetString(Buffer.from('?')), critical);
 
 const home = root({ name: 'Home', more: [policies(OID.anyPolicy)] });
 
 /** A chain under one or more nested CAs of these shapes. */
-function under(authorities: readonly CertificateShape[], leaf: CertificateShape = {}, anchor = home): Chain {
+function buildChain(
+  authorities: readonly CertificateShape[],
+  leaf: CertificateShape = {},
+  anchor = home,
+): Chain {
   const others: TestCertificate[] = [];
   for (const [depth, shape] of authorities.entries()) {
     others.push(intermediateCa(others.at(-1) ?? anchor, shape.name ?? `CA ${depth}`, shape));
@@ -66,83 +70,87 @@ function under(authorities: readonly CertificateShape[], leaf: CertificateShape 
   return { leaf: userCertificate(others.at(-1) ?? anchor, leaf), others, anchor };
 }
 /** The same, specified by extensions only. */
-const having = (authorities: readonly DerNode[][], leaf: readonly DerNode[]): Chain =>
-  under(
+const chainWithExtensions = (authorities: readonly DerNode[][], leaf: readonly DerNode[]): Chain =>
+  buildChain(
     authorities.map((more) => ({ more })),
     { more: leaf },
   );
 
 /** Signed with the key of `home`, but with this issuer name. */
-const calling = (name: string): Chain => ({
+const chainWithIssuerName = (name: string): Chain => ({
   leaf: userCertificate({ certificate: makeCertificate({ name }).certificate, key: home.key }),
   others: [],
   anchor: home,
 });
 
 /** Home → bridge → partner. `back` adds the reverse certificates, which form loops. */
-function bridged(shape: CertificateShape, back: boolean): Chain {
+function bridgedChain(shape: CertificateShape, back: boolean): Chain {
   const bridge = root({ name: 'Bridge' });
   const partner = root({ name: 'Partner' });
-  const certified = (
+  const crossCertify = (
     issuer: TestCertificate,
     name: string,
     { key }: TestCertificate,
     more: CertificateShape = {},
   ): TestCertificate => intermediateCa(issuer, name, { key, ...more });
   const others = [
-    ...(back ? [certified(partner, 'Bridge', bridge), certified(bridge, 'Home', home)] : []),
-    certified(home, 'Bridge', bridge, shape),
-    certified(bridge, 'Partner', partner),
+    ...(back ? [crossCertify(partner, 'Bridge', bridge), crossCertify(bridge, 'Home', home)] : []),
+    crossCertify(home, 'Bridge', bridge, shape),
+    crossCertify(bridge, 'Partner', partner),
   ];
   return { leaf: userCertificate(partner), others, anchor: home };
 }
 
 const BASIC: readonly Row[] = [
-  ['a.1 the signature is the issuer’s', 'ok', under([{}])],
-  ['a.1 not some octets', 'bad-signature', under([{}], { signature: new Uint8Array(70) })],
+  ['a.1 the signature is the issuer’s', 'ok', buildChain([{}])],
+  ['a.1 not some octets', 'bad-signature', buildChain([{}], { signature: new Uint8Array(70) })],
   [
     'a.1 not one with SHA-1',
     'weak-algorithm',
-    under([], { scheme: { scheme: 'ecdsa', hash: 'sha1' } }),
+    buildChain([], { scheme: { scheme: 'ecdsa', hash: 'sha1' } }),
     { openssl: 'takes it at its default level; RFC 8550 §4.3 does not', gpgsm: 'takes it in certificates' },
   ],
-  ['a.2 each certificate is valid now', 'ok', under([{ notAfter: NOW + DAY }], { notBefore: NOW })],
-  ['a.2 the last one has ended', 'expired', under([{}], { notAfter: NOW - DAY })],
-  ['a.2 the last one has not begun', 'not-yet-valid', under([{}], { notBefore: NOW + DAY })],
-  ['a.2 the one in between has ended', 'expired', under([{ notAfter: NOW - DAY }])],
+  ['a.2 each certificate is valid now', 'ok', buildChain([{ notAfter: NOW + DAY }], { notBefore: NOW })],
+  ['a.2 the last one has ended', 'expired', buildChain([{}], { notAfter: NOW - DAY })],
+  ['a.2 the last one has not begun', 'not-yet-valid', buildChain([{}], { notBefore: NOW + DAY })],
+  ['a.2 the one in between has ended', 'expired', buildChain([{ notAfter: NOW - DAY }])],
   [
     'a.4 the issuer is the subject above, whatever its case (§7.1)',
     'ok',
-    calling('HOME'),
+    chainWithIssuerName('HOME'),
     { gpgsm: 'compares names octet by octet' },
   ],
-  ['a.4 another name with the same key', 'no-path', calling('House')],
-  ['f an extension that is not known', 'ok', having([[odd(false)]], [odd(false)])],
-  ['f not a critical one', 'unknown-critical-extension', having([[]], [odd(true)])],
-  ['o nor in a CA', 'unknown-critical-extension', having([[odd(true)]], [])],
-  ['k the issuer is a CA', 'ok', under([{}, {}])],
-  ['k one that says it is none', 'not-a-ca', under([{ ca: false }])],
-  ['k one that does not say', 'not-a-ca', under([{ ca: 'absent' }])],
-  ['l, m as many CAs below it as it permits', 'ok', under([{ pathLength: 1 }, {}])],
-  ['l, m one more', 'path-too-long', under([{ pathLength: 0 }, {}])],
+  ['a.4 another name with the same key', 'no-path', chainWithIssuerName('House')],
+  [
+    'f an extension that is not known',
+    'ok',
+    chainWithExtensions([[unknownExtension(false)]], [unknownExtension(false)]),
+  ],
+  ['f not a critical one', 'unknown-critical-extension', chainWithExtensions([[]], [unknownExtension(true)])],
+  ['o nor in a CA', 'unknown-critical-extension', chainWithExtensions([[unknownExtension(true)]], [])],
+  ['k the issuer is a CA', 'ok', buildChain([{}, {}])],
+  ['k one that says it is none', 'not-a-ca', buildChain([{ ca: false }])],
+  ['k one that does not say', 'not-a-ca', buildChain([{ ca: 'absent' }])],
+  ['l, m as many CAs below it as it permits', 'ok', buildChain([{ pathLength: 1 }, {}])],
+  ['l, m one more', 'path-too-long', buildChain([{ pathLength: 0 }, {}])],
   [
     'l, m a CA that certifies its new key is not counted',
     'ok',
-    under([{ pathLength: 0, name: 'A' }, { name: 'A' }]),
+    buildChain([{ pathLength: 0, name: 'A' }, { name: 'A' }]),
     { gpgsm: 'counts self-issued certificates' },
   ],
-  ['n the key may sign certificates', 'ok', under([{ usage: ['keyCertSign'] }])],
+  ['n the key may sign certificates', 'ok', buildChain([{ usage: ['keyCertSign'] }])],
   [
     'n it may not',
     'not-a-ca',
-    under([{ usage: ['cRLSign', 'digitalSignature'] }]),
+    buildChain([{ usage: ['cRLSign', 'digitalSignature'] }]),
     { gpgsm: 'looks at the usage of a CA when it verifies a mail, not in a list of certificates' },
   ],
-  ['§4.2.1.12 a CA for mail', 'ok', under([{ extendedUsage: [OID.emailProtection, OID.clientAuth] }])],
+  ['§4.2.1.12 a CA for mail', 'ok', buildChain([{ extendedUsage: [OID.emailProtection, OID.clientAuth] }])],
   [
     '§4.2.1.12 a CA for servers',
     'wrong-usage',
-    under([{ extendedUsage: [OID.serverAuth] }]),
+    buildChain([{ extendedUsage: [OID.serverAuth] }]),
     { gpgsm: 'does not read a purpose of a CA as one of what it issues; RFC 5280 leaves it open' },
   ],
 ];
@@ -151,14 +159,18 @@ const confined = root({ name: 'Confined', more: [constraints([rfc822('example.or
 
 /** RFC 5937 §3.2: the constraints of a trust anchor apply. */
 const ANCHORS: readonly Row[] = [
-  ['for the names that it permits', 'ok', under([], {}, confined)],
-  ['for others', 'name-constraints', under([], { mail: ['a@x.example'] }, confined)],
-  ['for more CAs than it permits', 'path-too-long', under([{}], {}, root({ name: 'Short', pathLength: 0 }))],
-  ['after its end', 'expired', under([], {}, root({ name: 'Old', notAfter: NOW - DAY }))],
+  ['for the names that it permits', 'ok', buildChain([], {}, confined)],
+  ['for others', 'name-constraints', buildChain([], { mail: ['a@x.example'] }, confined)],
+  [
+    'for more CAs than it permits',
+    'path-too-long',
+    buildChain([{}], {}, root({ name: 'Short', pathLength: 0 })),
+  ],
+  ['after its end', 'expired', buildChain([], {}, root({ name: 'Old', notAfter: NOW - DAY }))],
   [
     'signed by itself with SHA-1, which proves nothing',
     'ok',
-    under([], {}, root({ name: 'SHA-1', scheme: { scheme: 'ecdsa', hash: 'sha1' } })),
+    buildChain([], {}, root({ name: 'SHA-1', scheme: { scheme: 'ecdsa', hash: 'sha1' } })),
   ],
 ];
 
@@ -166,67 +178,81 @@ const CROSSED: readonly Row[] = [
   [
     'a bridge between two companies, with loops',
     'ok',
-    bridged({}, true),
+    bridgedChain({}, true),
     { gpgsm: 'follows one way up, and stops at a loop' },
   ],
-  ['a bridge that may certify no CA', 'path-too-long', bridged({ pathLength: 0 }, false)],
+  ['a bridge that may certify no CA', 'path-too-long', bridgedChain({ pathLength: 0 }, false)],
   [
     'a bridge for other addresses',
     'name-constraints',
-    bridged({ more: [constraints([rfc822('example.net')])] }, false),
+    bridgedChain({ more: [constraints([rfc822('example.net')])] }, false),
   ],
 ];
 
 const POLICIES: readonly Row[] = [
-  ['none in common, and nobody asks', 'ok', having([[policies(GOLD)]], [policies(SILVER)])],
-  ['f one that a CA demands', 'ok', having([[policies(GOLD), demand(0)]], [policies(GOLD)])],
-  ['f another one', 'policy', having([[policies(GOLD), demand(0)]], [policies(SILVER)])],
-  ['f none', 'policy', having([[policies(GOLD), demand(0)]], [])],
-  ['i a demand from the third certificate on', 'ok', having([[policies(GOLD), demand(2)]], [])],
-  ['i from the second on', 'policy', having([[policies(GOLD), demand(1)]], [])],
+  ['none in common, and nobody asks', 'ok', chainWithExtensions([[policies(GOLD)]], [policies(SILVER)])],
+  ['f one that a CA demands', 'ok', chainWithExtensions([[policies(GOLD), demand(0)]], [policies(GOLD)])],
+  ['f another one', 'policy', chainWithExtensions([[policies(GOLD), demand(0)]], [policies(SILVER)])],
+  ['f none', 'policy', chainWithExtensions([[policies(GOLD), demand(0)]], [])],
+  ['i a demand from the third certificate on', 'ok', chainWithExtensions([[policies(GOLD), demand(2)]], [])],
+  ['i from the second on', 'policy', chainWithExtensions([[policies(GOLD), demand(1)]], [])],
   [
     '§6.1.5 b the demand of the last one',
     'policy',
-    having([[policies(GOLD)]], [policies(SILVER), demand(0)]),
+    chainWithExtensions([[policies(GOLD)]], [policies(SILVER), demand(0)]),
   ],
   [
     'b under the name that a CA maps it to',
     'ok',
-    having([[policies(GOLD), demand(0), mapping(GOLD, SILVER)]], [policies(SILVER)]),
+    chainWithExtensions([[policies(GOLD), demand(0), policyMapping(GOLD, SILVER)]], [policies(SILVER)]),
   ],
   [
     'b under the old name',
     'policy',
-    having([[policies(GOLD), demand(0), mapping(GOLD, SILVER)]], [policies(GOLD)]),
+    chainWithExtensions([[policies(GOLD), demand(0), policyMapping(GOLD, SILVER)]], [policies(GOLD)]),
   ],
   [
     'b mapped where a CA above inhibits it',
     'policy',
-    having(
+    chainWithExtensions(
       [
         [policies(GOLD), demand(0, 0)],
-        [policies(GOLD), mapping(GOLD, SILVER)],
+        [policies(GOLD), policyMapping(GOLD, SILVER)],
       ],
       [policies(SILVER)],
     ),
   ],
-  ['§4.2.1.4 critical ones with a qualifier', 'ok', having([], [qualified(OID.policyQualifierCps)])],
+  [
+    '§4.2.1.4 critical ones with a qualifier',
+    'ok',
+    chainWithExtensions([], [policyWithQualifier(OID.policyQualifierCps)]),
+  ],
   [
     '§4.2.1.4 with one that is not known',
     'unknown-critical-extension',
-    having([], [qualified('1.3.6.1.4.1.99999.2')]),
+    chainWithExtensions([], [policyWithQualifier('1.3.6.1.4.1.99999.2')]),
     { openssl: 'passes over it' },
   ],
-  ['a any policy mapped', 'policy', having([[policies(OID.anyPolicy), mapping(OID.anyPolicy, SILVER)]], [])],
+  [
+    'a any policy mapped',
+    'policy',
+    chainWithExtensions([[policies(OID.anyPolicy), policyMapping(OID.anyPolicy, SILVER)]], []),
+  ],
   [
     'd any policy for one more certificate',
     'ok',
-    having([[policies(GOLD), demand(0), inhibitAny(1)], [policies(OID.anyPolicy)]], [policies(GOLD)]),
+    chainWithExtensions(
+      [[policies(GOLD), demand(0), inhibitAny(1)], [policies(OID.anyPolicy)]],
+      [policies(GOLD)],
+    ),
   ],
   [
     'd and not for the one after it',
     'policy',
-    having([[policies(GOLD), demand(0), inhibitAny(1)], [policies(GOLD)]], [policies(OID.anyPolicy)]),
+    chainWithExtensions(
+      [[policies(GOLD), demand(0), inhibitAny(1)], [policies(GOLD)]],
+      [policies(OID.anyPolicy)],
+    ),
   ],
 ];
 

@@ -18,19 +18,20 @@ import {
   userCertificate,
 } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
-interface Ask {
+interface PathOptions {
   readonly usage?: MailUsage | null;
   readonly atMs?: number;
 }
 
-function ours(
+function validatePath(
   leaf: TestCertificate,
   roots: readonly TestCertificate[],
   others: readonly TestCertificate[] = [],
-  ask: Ask = {},
+  options: PathOptions = {},
 ) {
-  const pool = (made: readonly TestCertificate[]) => new CertificatePool(made.map((m) => m.certificate));
-  const { usage = 'sign', atMs = NOW } = ask;
+  const pool = (certificates: readonly TestCertificate[]) =>
+    new CertificatePool(certificates.map((m) => m.certificate));
+  const { usage = 'sign', atMs = NOW } = options;
   const request = { anchors: pool(roots), intermediates: pool(others), usage, atMs } as const;
   return findPath(leaf.certificate, request);
 }
@@ -39,12 +40,12 @@ function verifyWithOpenssl(
   leaf: TestCertificate,
   roots: readonly TestCertificate[],
   others: readonly TestCertificate[] = [],
-  ask: Ask = {},
+  options: PathOptions = {},
 ): string {
   const purpose = { sign: 'smimesign', encrypt: 'smimeencrypt' } as const;
-  const { usage = 'sign', atMs = NOW } = ask;
-  const certificates = (made: readonly TestCertificate[]): X509Certificate[] =>
-    made.map((m) => m.certificate);
+  const { usage = 'sign', atMs = NOW } = options;
+  const certificates = (certificates: readonly TestCertificate[]): X509Certificate[] =>
+    certificates.map((m) => m.certificate);
   return opensslVerdict({
     leaf: leaf.certificate,
     roots: certificates(roots),
@@ -54,27 +55,27 @@ function verifyWithOpenssl(
   });
 }
 
-function holds(
+function assertValid(
   leaf: TestCertificate,
   roots: readonly TestCertificate[],
   others: readonly TestCertificate[] = [],
-  ask: Ask = {},
+  options: PathOptions = {},
 ): void {
-  const result = ours(leaf, roots, others, ask);
+  const result = validatePath(leaf, roots, others, options);
   assert.equal(result.ok, true, result.ok ? '' : result.problem);
-  assert.equal(verifyWithOpenssl(leaf, roots, others, ask), 'OK');
+  assert.equal(verifyWithOpenssl(leaf, roots, others, options), 'OK');
 }
 
-function fails(
+function assertInvalid(
   problem: string,
   leaf: TestCertificate,
   roots: readonly TestCertificate[],
   others: readonly TestCertificate[] = [],
-  ask: Ask = {},
+  options: PathOptions = {},
 ): void {
-  const result = ours(leaf, roots, others, ask);
+  const result = validatePath(leaf, roots, others, options);
   assert.equal(result.ok ? 'ok' : result.problem, problem);
-  assert.notEqual(verifyWithOpenssl(leaf, roots, others, ask), 'OK');
+  assert.notEqual(verifyWithOpenssl(leaf, roots, others, options), 'OK');
 }
 
 const top = root();
@@ -85,30 +86,30 @@ const chain = [middle, issuing];
 
 describe('a path to a trust anchor', () => {
   it('goes through intermediates', () => {
-    holds(alice, [top], chain);
-    const result = ours(alice, [top], chain);
+    assertValid(alice, [top], chain);
+    const result = validatePath(alice, [top], chain);
     const names = result.ok ? result.path.map((c) => c.subject.rdns[0]?.[0]?.value) : [];
     assert.deepEqual(names, ['Alice', 'Issuing', 'Middle', 'Test Root']);
   });
   it('may end at an intermediate that an operator trusts', () => {
-    assert.equal(ours(alice, [middle], [issuing]).ok, true);
+    assert.equal(validatePath(alice, [middle], [issuing]).ok, true);
   });
   it('is not found when a link or the anchor is missing', () => {
-    fails('no-path', alice, [top], [middle]);
-    fails('no-path', alice, [root({ name: 'Other Root' })], chain);
+    assertInvalid('no-path', alice, [top], [middle]);
+    assertInvalid('no-path', alice, [root({ name: 'Other Root' })], chain);
   });
   it('needs a valid signature, not just a matching name', () => {
     const forged = userCertificate(
       { certificate: issuing.certificate, key: makeCertificate({}).key },
       { keyIds: false },
     );
-    fails('bad-signature', forged, [top], chain);
-    fails('bad-signature', userCertificate(issuing, { signature: new Uint8Array(70) }), [top], chain);
+    assertInvalid('bad-signature', forged, [top], chain);
+    assertInvalid('bad-signature', userCertificate(issuing, { signature: new Uint8Array(70) }), [top], chain);
   });
   it('finds the right one of two CAs with the same name', () => {
     const twin = intermediateCa(top, 'Issuing', { notAfter: NOW - DAY });
-    holds(alice, [top], [twin, middle, issuing]);
-    holds(userCertificate(issuing, { keyIds: false }), [top], [twin, middle, issuing]);
+    assertValid(alice, [top], [twin, middle, issuing]);
+    assertValid(userCertificate(issuing, { keyIds: false }), [top], [twin, middle, issuing]);
   });
   it('terminates quickly in a mesh with loops', () => {
     const a = intermediateCa(top, 'A');
@@ -119,7 +120,7 @@ describe('a path to a trust anchor', () => {
     }
     const lost = root({ name: 'Nobody' });
     const started = cpuMs();
-    assert.equal(ours(userCertificate(b), [lost], mesh).ok, false);
+    assert.equal(validatePath(userCertificate(b), [lost], mesh).ok, false);
     assert.ok(cpuMs() - started < 2_000);
   });
 });
@@ -127,34 +128,34 @@ describe('a path to a trust anchor', () => {
 describe('validity', () => {
   it('lasts through the second of notAfter (RFC 5280 §4.1.2.5)', () => {
     const end = alice.certificate.notAfterMs;
-    assert.equal(ours(alice, [top], chain, { atMs: end + 999 }).ok, true);
-    fails('expired', alice, [top], chain, { atMs: end + 1_000 });
-    fails('not-yet-valid', alice, [top], chain, { atMs: alice.certificate.notBeforeMs - 1_000 });
+    assert.equal(validatePath(alice, [top], chain, { atMs: end + 999 }).ok, true);
+    assertInvalid('expired', alice, [top], chain, { atMs: end + 1_000 });
+    assertInvalid('not-yet-valid', alice, [top], chain, { atMs: alice.certificate.notBeforeMs - 1_000 });
   });
   it('is checked for each certificate', () => {
     const old = intermediateCa(top, 'Old', { notAfter: NOW - DAY });
-    fails('expired', userCertificate(old), [top], [old]);
+    assertInvalid('expired', userCertificate(old), [top], [old]);
     const oldRoot = root({ name: 'Old Root', notAfter: NOW - DAY });
-    fails('expired', userCertificate(oldRoot), [oldRoot]);
+    assertInvalid('expired', userCertificate(oldRoot), [oldRoot]);
   });
 });
 
 describe('usage for mail (RFC 8550 §4.4)', () => {
   const encrypts = userCertificate(issuing, { usage: ['keyEncipherment'] });
   it('separates signature and encryption', () => {
-    fails('wrong-usage', alice, [top], chain, { usage: 'encrypt' });
-    fails('wrong-usage', encrypts, [top], chain, { usage: 'sign' });
-    holds(encrypts, [top], chain, { usage: 'encrypt' });
-    assert.equal(ours(encrypts, [top], chain, { usage: null }).ok, true);
+    assertInvalid('wrong-usage', alice, [top], chain, { usage: 'encrypt' });
+    assertInvalid('wrong-usage', encrypts, [top], chain, { usage: 'sign' });
+    assertValid(encrypts, [top], chain, { usage: 'encrypt' });
+    assert.equal(validatePath(encrypts, [top], chain, { usage: null }).ok, true);
   });
   it('is unrestricted if the certificate does not specify it', () => {
     const free = makeCertificate({ name: 'Free', issuer: issuing, ca: 'absent', mail: ['a@example.org'] });
-    holds(free, [top], chain, { usage: 'sign' });
-    holds(free, [top], chain, { usage: 'encrypt' });
+    assertValid(free, [top], chain, { usage: 'sign' });
+    assertValid(free, [top], chain, { usage: 'encrypt' });
   });
   it('needs emailProtection or any', () => {
-    fails('wrong-usage', userCertificate(issuing, { extendedUsage: [OID.serverAuth] }), [top], chain);
+    assertInvalid('wrong-usage', userCertificate(issuing, { extendedUsage: [OID.serverAuth] }), [top], chain);
     const any = userCertificate(issuing, { extendedUsage: [OID.anyExtendedKeyUsage] });
-    assert.equal(ours(any, [top], chain).ok, true);
+    assert.equal(validatePath(any, [top], chain).ok, true);
   });
 });

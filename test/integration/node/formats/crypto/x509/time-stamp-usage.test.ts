@@ -35,7 +35,8 @@ function verdictFor(
   others: readonly TestCertificate[] = [],
   otherwise?: 'OK',
 ): string {
-  const pool = (made: readonly TestCertificate[]) => new CertificatePool(made.map((m) => m.certificate));
+  const pool = (certificates: readonly TestCertificate[]) =>
+    new CertificatePool(certificates.map((m) => m.certificate));
   const found = findPath(leaf.certificate, {
     usage: 'time-stamp',
     atMs: NOW,

@@ -15,7 +15,7 @@ import {
 } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import { distributionPoints } from '#test/support/node/formats/crypto/x509/build-crl.ts';
 import { localValidation } from '#test/support/node/pki/revocation/local-validation.ts';
-import { recorded } from '#test/support/projections/history.ts';
+import { recordEvents } from '#test/support/projections/history.ts';
 
 const now = Date.now();
 const years = { notBefore: now - 900 * DAY, notAfter: now + 900 * DAY };
@@ -23,7 +23,7 @@ const top = root(years);
 const models = new ReadModels();
 const { sha256, der } = top.certificate;
 const anchor = { sha256, der: toBase64Url(der), subject: '', notAfter: years.notAfter, at: now };
-for (const event of recorded({ anchor: sha256, event: { type: 'TrustAnchorAdded', ...anchor } }))
+for (const event of recordEvents({ anchor: sha256, event: { type: 'TrustAnchorAdded', ...anchor } }))
   models.apply(event);
 
 const nowMs = (): number => now;
@@ -34,19 +34,19 @@ const handle = createRequestHandler({
   clock: { uncertainty: () => ({ earlierMs: 0, laterMs: 2 * HOUR_MS }), slackMs: () => 2 * HOUR_MS },
 } as unknown as HandlerPorts);
 
-async function problemOf(shape: CertificateShape): Promise<SignerResult['problem']> {
+async function readProblem(shape: CertificateShape): Promise<SignerResult['problem']> {
   const { certificate } = userCertificate(top, { ...years, ...shape });
   const query = { certificate: certificate.der, extraCertificates: [], atMs: now + 2 * HOUR_MS };
   return ((await handle('signer', query)) as SignerResult).problem;
 }
 
 it('gives the verdict that does not depend on the clock', async () => {
-  assert.equal(await problemOf({}), null);
-  assert.equal(await problemOf({ notAfter: now - DAY }), 'expired');
+  assert.equal(await readProblem({}), null);
+  assert.equal(await readProblem({ notAfter: now - DAY }), 'expired');
 });
 
 it('defers the message if the certificate begins or expires in the disputed time, or no CRL is current', async () => {
   const unreachable = { more: [distributionPoints({ at: 'http://ca.example/crl' })] };
   for (const shape of [{ notBefore: now + HOUR_MS }, { notAfter: now + HOUR_MS }, unreachable])
-    await assert.rejects(problemOf(shape), { code: 'unavailable', message: /clock is in doubt/ });
+    await assert.rejects(readProblem(shape), { code: 'unavailable', message: /clock is in doubt/ });
 });

@@ -33,14 +33,20 @@ const MEMBER: LogStatus = {
 };
 
 async function grantsLease(status: LogStatus, position: bigint): Promise<boolean> {
-  let asked = 0;
-  const ask = async (): Promise<LogStatus> => {
-    asked += 1;
+  let callCount = 0;
+  const getLogStatus = async (): Promise<LogStatus> => {
+    callCount += 1;
     return status;
   };
-  const stop = await servePolicyLease(layout, { position }, ask, async () => {}, createProcessLog('test'));
+  const stop = await servePolicyLease(
+    layout,
+    { position },
+    getLogStatus,
+    async () => {},
+    createProcessLog('test'),
+  );
   await until(
-    () => asked > 1,
+    () => callCount > 1,
     20_000,
     () => 'no second look',
   );

@@ -29,7 +29,7 @@ after(async () => {
 const ROUGH = new URL('../../workers/rough-worker.ts', import.meta.url);
 
 function pool(timeoutMs = 20_000, entry = ROUGH, isSmall = (_: SpooledJob) => false) {
-  const made = createWorkerPool<SpooledJob, string>({
+  const workerPool = createWorkerPool<SpooledJob, string>({
     entry,
     workers: 2,
     perWorkerMax: 4,
@@ -42,8 +42,8 @@ function pool(timeoutMs = 20_000, entry = ROUGH, isSmall = (_: SpooledJob) => fa
       return 'answered';
     },
   });
-  stops.push(() => made.stop());
-  return made;
+  stops.push(() => workerPool.stop());
+  return workerPool;
 }
 
 let isWaiting = false;

@@ -12,9 +12,9 @@ it('the reason for which a message waits names a process that is not running, wi
   const root = mkdtempSync(join(tmpdir(), 'sealgate-fault-'));
   t.after(() => rmSync(root, { recursive: true }));
   const layout = dataLayout(root);
-  const reasonOf = (call: Promise<unknown>): Promise<string> => call.then(() => assert.fail(), waitReason);
+  const readReason = (call: Promise<unknown>): Promise<string> => call.then(() => assert.fail(), waitReason);
   const keys = createKeysClient(layout, 0);
-  assert.equal(await reasonOf(keys.hsmKeyUsage({})), 'the keys process is not responding');
+  assert.equal(await readReason(keys.hsmKeyUsage({})), 'the keys process is not responding');
   const sockets = {
     ledger: layout.ledgerSocket,
     keys: layout.keysPdfSocket,
@@ -25,6 +25,6 @@ it('the reason for which a message waits names a process that is not running, wi
   for (const [name, socket] of Object.entries(sockets))
     for (const tokenFile of [undefined, null]) {
       const call = createIpcClient<{ status(): void }>(socket, tokenFile).call('status', null);
-      assert.equal(await reasonOf(call), `the ${name} process is not responding`);
+      assert.equal(await readReason(call), `the ${name} process is not responding`);
     }
 });

@@ -7,7 +7,7 @@ import type { OwnHost } from '#node/mail/send/connections/mx-records.ts';
 import { DialError, dialHost, type SourceAddressOptions } from '#node/mail/smtp-client/dial-host.ts';
 import type { StsPolicy } from '#node/mail/smtp-client/tls/sts-policy.ts';
 import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
-import { soon } from '#test/support/node/mail/send/running-send.ts';
+import { waitUntil } from '#test/support/node/mail/send/running-send.ts';
 
 const hops: NextHop[] = [];
 afterEach(async () => {
@@ -57,7 +57,7 @@ async function dialTo(domain: string, records: Records, port: number, wanted: Wa
   return dialled;
 }
 
-async function refusalOf(domain: string, records: Records, port: number, wanted: Wanted = {}) {
+async function expectDialError(domain: string, records: Records, port: number, wanted: Wanted = {}) {
   const error = await dialTo(domain, records, port, wanted).catch((e: unknown) => e);
   assert.ok(error instanceof DialError);
   return error.result;
@@ -83,7 +83,7 @@ describe('without a row in the mailer table', () => {
     const both = { ...records, 'A a.example': [HERE] };
     assert.equal((await dialTo('o.example', both, port)).hostname, 'a.example');
     assert.equal(
-      (await refusalOf('o.example', both, port, { avoid: [`[${HERE}]:${port}`] })).outcome,
+      (await expectDialError('o.example', both, port, { avoid: [`[${HERE}]:${port}`] })).outcome,
       'deferred',
     );
   });
@@ -108,10 +108,10 @@ describe('without a row in the mailer table', () => {
 
   it('a null MX and a domain that does not exist are permanent failures (RFC 7505)', async () => {
     const { port } = await ownHop();
-    const nullMx = await refusalOf('o.example', { 'MX o.example': mx(['', 0]) }, port);
+    const nullMx = await expectDialError('o.example', { 'MX o.example': mx(['', 0]) }, port);
     assert.equal(nullMx.outcome, 'refused');
     assert.equal(nullMx.status, '5.1.10');
-    const unknown = await refusalOf('o.example', {}, port);
+    const unknown = await expectDialError('o.example', {}, port);
     assert.equal(unknown.outcome, 'refused');
     assert.equal(unknown.status, '5.1.2');
   });
@@ -119,7 +119,7 @@ describe('without a row in the mailer table', () => {
   it('a DNS failure is temporary', async () => {
     const { port } = await ownHop();
     for (const code of ['ETIMEOUT', 'ESERVFAIL']) {
-      const answer = await refusalOf('o.example', { 'MX o.example': code }, port);
+      const answer = await expectDialError('o.example', { 'MX o.example': code }, port);
       assert.equal(answer.outcome, 'deferred', code);
       assert.equal(answer.status, '4.4.3', code);
     }
@@ -135,7 +135,7 @@ describe('without a row in the mailer table', () => {
       [`[${HERE}]`, {}],
     ];
     for (const [domain, records] of cases) {
-      const answer = await refusalOf(domain, records, hop.port, { blockLocalAddresses: true });
+      const answer = await expectDialError(domain, records, hop.port, { blockLocalAddresses: true });
       assert.equal(answer.outcome, 'refused', JSON.stringify(records));
       assert.equal(answer.status, '5.1.2', JSON.stringify(records));
       assert.match(answer.text, /127\.0\.0\.1.*loopback/);
@@ -150,7 +150,7 @@ describe('without a row in the mailer table', () => {
       'A m.example': [HERE],
       'A n.example': 'ESERVFAIL',
     };
-    const answer = await refusalOf('o.example', records, port, { blockLocalAddresses: true });
+    const answer = await expectDialError('o.example', records, port, { blockLocalAddresses: true });
     assert.equal(answer.outcome, 'deferred');
   });
 });
@@ -172,7 +172,7 @@ describe('an MX that is the gateway itself', () => {
     ];
     for (const [own, records] of cases) {
       for (const blockLocalAddresses of [true, false]) {
-        const answer = await refusalOf('o.example', { ...hosts, ...records }, hop.port, {
+        const answer = await expectDialError('o.example', { ...hosts, ...records }, hop.port, {
           own,
           blockLocalAddresses,
         });
@@ -200,7 +200,7 @@ describe('the source address of connections', () => {
       source,
     );
     const { socket } = await dial(spec, { connectTimeoutMs: 3000, excludedServers: [] });
-    await soon(() => hop.sessions === 2, 'both connections');
+    await waitUntil(() => hop.sessions === 2, 'both connections');
     socket.destroy();
     assert.deepEqual(hop.clients, ['127.0.0.7', '127.0.0.7']);
   });
@@ -213,8 +213,10 @@ describe('the source address of connections', () => {
     };
     const ipv4 = { source: { ipVersions: 'ipv4' } } as const;
     const answers = [
-      await refusalOf('o.example', records, hop.port, ipv4),
-      await refusalOf('o.example', { 'A o.example': [HERE] }, hop.port, { source: { ipVersions: 'ipv6' } }),
+      await expectDialError('o.example', records, hop.port, ipv4),
+      await expectDialError('o.example', { 'A o.example': [HERE] }, hop.port, {
+        source: { ipVersions: 'ipv6' },
+      }),
     ];
     for (const { outcome, text } of answers)
       assert.match(`${outcome} ${text}`, /^deferred .*send\.ipVersions/);
@@ -240,7 +242,7 @@ describe('with an enforced MTA-STS policy', () => {
   it('mail waits if it lists none of them', async () => {
     const hop = await ownHop();
     for (const records of [hosts, { ...hosts, 'MX o.example': mx(['evil.example', 1]) }]) {
-      const answer = await refusalOf('o.example', records, hop.port, { policy });
+      const answer = await expectDialError('o.example', records, hop.port, { policy });
       assert.equal(answer.outcome, 'deferred');
       assert.match(answer.text, /MTA-STS/);
     }

@@ -32,7 +32,7 @@ const url = (): string => `ldap://127.0.0.1:${directory.port}`;
 const ldapsearch = (...args: string[]): Promise<ProgramResult> =>
   runProgram('ldapsearch', ['-x', '-LLL', '-H', url(), ...args]);
 /** The addresses of the entries that a filter finds, under any base. */
-async function found(filter: string, base = ''): Promise<string[]> {
+async function searchAddresses(filter: string, base = ''): Promise<string[]> {
   const { output } = await ldapsearch('-b', base, filter, 'mail');
   return [...output.matchAll(/^mail: (.*)$/gm)].map(([, mail]) => mail as string);
 }
@@ -48,7 +48,7 @@ describe('the directory', () => {
       `(|(displayName=*${ALICE}*)(mail=*${ALICE}*))`,
       `(&(objectClass=inetOrgPerson)(rfc822Mailbox=${ALICE}))`,
     ];
-    for (const filter of filters) assert.deepEqual(await found(filter), [ALICE], filter);
+    for (const filter of filters) assert.deepEqual(await searchAddresses(filter), [ALICE], filter);
     const { output } = await ldapsearch('-b', '', `(mail=${ALICE})`, 'userCertificate;binary', 'cn');
     const known = await users.keys.findByAddress({ address: ALICE });
     const values = [...output.replace(/\n /g, '').matchAll(/^userCertificate;binary:: (.*)$/gm)];
@@ -62,7 +62,7 @@ describe('the directory', () => {
 
   it('finds them under any base, and each entry by its name', async () => {
     for (const base of ['o=keys', 'dc=example,dc=org', 'ou=People,o=Example\\, Inc.'])
-      assert.deepEqual(await found(`(mail=${ALICE})`, base), [ALICE]);
+      assert.deepEqual(await searchAddresses(`(mail=${ALICE})`, base), [ALICE]);
     const { output } = await ldapsearch('-b', `mail=${ALICE},o=keys`, '-s', 'base', 'cn');
     assert.match(output, /^dn: mail=alice@example\.org,o=keys\ncn: Alice Adams$/m);
   });
@@ -82,11 +82,14 @@ describe('the directory', () => {
       '(mail=no@example.org)',
       `(&(mail=${ALICE})(mail=${BERT}))`,
     );
-    for (const filter of filters) assert.deepEqual(await found(filter), [], filter);
+    for (const filter of filters) assert.deepEqual(await searchAddresses(filter), [], filter);
   });
 
   it('answers a query for a few users at once, but not for many', async () => {
-    assert.deepEqual(await found(`(|(mail=${ALICE})(mail=${BERT})(mail=no@example.org))`), [ALICE, BERT]);
+    assert.deepEqual(await searchAddresses(`(|(mail=${ALICE})(mail=${BERT})(mail=no@example.org))`), [
+      ALICE,
+      BERT,
+    ]);
     const many = Array.from({ length: 21 }, (_, i) => `(mail=p${i}@example.org)`).join('');
     const { code, output } = await ldapsearch('-b', '', `(|${many})`);
     assert.equal(code, 11, output);

@@ -56,20 +56,20 @@ const startTls = message(7, tlv(0x77, tlv(0x80, Buffer.from(START_TLS))));
 function answersTo(port: number, pieces: readonly Buffer[]): Promise<string[]> {
   return new Promise((resolve, reject) => {
     const socket = connect(port, '127.0.0.1');
-    let octets = Buffer.alloc(0);
+    let bytes = Buffer.alloc(0);
     socket.on('data', (piece) => {
-      octets = Buffer.concat([octets, piece]);
+      bytes = Buffer.concat([bytes, piece]);
     });
     socket.on('error', reject);
-    socket.on('close', () => resolve(describeResponses(octets)));
+    socket.on('close', () => resolve(describeResponses(bytes)));
     socket.setNoDelay(true);
     for (const piece of pieces) socket.write(piece);
   });
 }
 
-function describeResponses(octets: Buffer): string[] {
+function describeResponses(bytes: Buffer): string[] {
   const found: string[] = [];
-  for (let rest = octets; rest.length > 0; rest = rest.subarray(peekMessageSize(rest) ?? rest.length)) {
+  for (let rest = bytes; rest.length > 0; rest = rest.subarray(peekMessageSize(rest) ?? rest.length)) {
     const parts = new BerCursor(rest).sequence();
     parts.number();
     const operation = parts.next();
@@ -86,7 +86,7 @@ describe('the LDAP protocol', () => {
   });
   after(() => directory?.stop());
   const unbind = message(9, tlv(0x42));
-  const asked = (...pieces: Buffer[]): Promise<string[]> => answersTo(directory.port, pieces);
+  const sendRequests = (...pieces: Buffer[]): Promise<string[]> => answersTo(directory.port, pieces);
 
   it('accepts fragmented and pipelined messages, and answers them in order', async () => {
     const all = Buffer.concat([
@@ -95,8 +95,8 @@ describe('the LDAP protocol', () => {
       unbind,
     ]);
     const wanted = ['entry', '65 0', '65 0'];
-    assert.deepEqual(await asked(all), wanted);
-    assert.deepEqual(await asked(...[...all].map((octet) => Buffer.of(octet))), wanted);
+    assert.deepEqual(await sendRequests(all), wanted);
+    assert.deepEqual(await sendRequests(...[...all].map((byte) => Buffer.of(byte))), wanted);
   });
 
   it('disconnects a client that does not speak it', async () => {
@@ -113,24 +113,27 @@ describe('the LDAP protocol', () => {
       'a filter in a filter in a filter': search(1, deep),
       'a filter of no kind': search(1, context(12)),
     };
-    for (const [what, octets] of Object.entries(wrong)) assert.deepEqual(await asked(octets), ['78 2'], what);
+    for (const [what, octets] of Object.entries(wrong))
+      assert.deepEqual(await sendRequests(octets), ['78 2'], what);
   });
 
   it('supports neither SASL passwords nor other extensions', async () => {
     const sasl = message(1, tlv(0x60, integer(3), text(''), context(3, text('PLAIN'), text('\0a\0b'))));
     const whoAmI = message(2, tlv(0x77, tlv(0x80, Buffer.from('1.3.6.1.4.1.4203.1.11.3'))));
-    assert.deepEqual(await asked(sasl, whoAmI, unbind), ['61 7', '78 2']);
+    assert.deepEqual(await sendRequests(sasl, whoAmI, unbind), ['61 7', '78 2']);
   });
 
   it('does not treat plaintext sent after StartTLS as encrypted', async () => {
-    assert.deepEqual(await asked(Buffer.concat([startTls, search(1, equal('alice@example.org'))])), ['78 0']);
+    assert.deepEqual(await sendRequests(Buffer.concat([startTls, search(1, equal('alice@example.org'))])), [
+      '78 0',
+    ]);
   });
 
   it('does not wait forever for the next request or the rest of one', async (test) => {
     test.mock.timers.enable({ apis: ['setTimeout'] });
     for (const octets of [unbind.subarray(0, 3), Buffer.alloc(0)]) {
       let isOver = false;
-      const over = asked(octets).finally(() => {
+      const over = sendRequests(octets).finally(() => {
         isOver = true;
       });
       while (!isOver) {

@@ -160,7 +160,7 @@ export const degraded: Readonly<Record<Exclude<ClusterCondition, 'well' | 'alone
 };
 
 /** What is recorded when `lost` is to be replaced. */
-export function replacementOf(cluster: ClusterStatus, lost: ClusterMemberRow, atMs: number): Replacement {
+export function buildReplacement(cluster: ClusterStatus, lost: ClusterMemberRow, atMs: number): Replacement {
   const { node, name, role } = lost;
   const known = cluster.members.map((m) => m.node);
   return { node, name, role, voters: countVoters(cluster), known, withoutDrain: false, at: atMs };
@@ -182,7 +182,7 @@ export function withoutMember(cluster: ClusterStatus, node: string): ClusterStat
 }
 
 /** The gateway is being drained. */
-export function leaving(
+export function withDeparture(
   cluster: ClusterStatus,
   node: string,
   aim: DepartureGoal,
@@ -196,13 +196,18 @@ export function leaving(
 export const newcomer = member('gw-4', { role: 'gateway', site: 'Bremen', version: '0.2.0' });
 
 /** The same, as the health endpoint reports it. */
-export function glanceOf({ condition, generation, members, room }: ClusterStatus): ClusterSummary | null {
+export function summariseCluster({
+  condition,
+  generation,
+  members,
+  room,
+}: ClusterStatus): ClusterSummary | null {
   const offline = { active: false, untilMs: null, changes: 0, upToDateAtMs: null, isStuck: false };
   return condition && { condition, generation, members, room, engineFault: '', offline };
 }
 
 /** Every gateway that is up has every history. */
-export function historyOf({ members }: ClusterStatus): HistoryStatus {
+export function buildHistoryStatus({ members }: ClusterStatus): HistoryStatus {
   const gateways = members.filter(({ role }) => role !== 'witness');
   const holders = gateways.filter(({ alive }) => alive !== false).map(({ name }) => name);
   const rows = gateways.map(({ node, name, alive }) => {

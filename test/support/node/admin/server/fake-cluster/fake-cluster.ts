@@ -11,7 +11,13 @@ import type { AdminServices } from '#node/admin/server/api/context.ts';
 import { planReplacement, toReplacementRow } from '#node/cluster/membership/member/replacement-steps.ts';
 import type { DrainState } from '#node/cluster/shadow/protocol/drain-protocol.ts';
 import type { RunningWeb } from '../running-web.ts';
-import { historyOf, leaving, pairWithWitness, replacementOf, withoutMember } from './cluster-states.ts';
+import {
+  buildHistoryStatus,
+  buildReplacement,
+  pairWithWitness,
+  withDeparture,
+  withoutMember,
+} from './cluster-states.ts';
 import { fakeDivergences } from './fake-divergences.ts';
 import { fakeDrill } from './fake-drill.ts';
 import { fakeEndpoints } from './fake-endpoints.ts';
@@ -40,14 +46,14 @@ export function fakeCluster({ services }: RunningWeb): FakeCluster {
     keyHome: { home: 'software', move: null, gateways: [], missing: [], surplus: [] },
     commands: [],
   };
-  const done: Done = (name, by) => void state.commands.push({ name, by });
+  const recordCommand: Done = (name, by) => void state.commands.push({ name, by });
   Object.assign(services, {
-    cluster: fakeMembership(state, done),
-    masterKey: fakeMasterKey(state, done),
-    upgrade: fakeUpgrade(state, done),
-    divergences: fakeDivergences(state, done),
-    drill: fakeDrill(done),
-    serviceAddress: fakeServiceAddress(done),
+    cluster: fakeMembership(state, recordCommand),
+    masterKey: fakeMasterKey(state, recordCommand),
+    upgrade: fakeUpgrade(state, recordCommand),
+    divergences: fakeDivergences(state, recordCommand),
+    drill: fakeDrill(recordCommand),
+    serviceAddress: fakeServiceAddress(recordCommand),
     endpoints: fakeEndpoints,
   });
   return state;
@@ -61,7 +67,7 @@ function fakeMembership(state: FakeCluster, done: Done): AdminServices['cluster'
       const { cluster, replacing } = advance(state);
       return { ...cluster, replacement: replacing && toReplacementRow(cluster, replacing) };
     },
-    history: async () => historyOf(state.cluster),
+    history: async () => buildHistoryStatus(state.cluster),
     plan: async () => ['etcd 3.5.33 is started on 127.0.0.1:2379 and 127.0.0.1:2380'],
     init: async (_, by) => {
       state.cluster = pairWithWitness;
@@ -70,7 +76,7 @@ function fakeMembership(state: FakeCluster, done: Done): AdminServices['cluster'
     drain: async ({ member, on }, by) => {
       done(`drain ${member}${on ? '' : ' ended'}`, by);
       state.cluster = on
-        ? leaving(state.cluster, member, 'empty', by)
+        ? withDeparture(state.cluster, member, 'empty', by)
         : { ...state.cluster, departure: null };
       state.drain = { ...state.drain, draining: on };
       return state.drain;
@@ -80,7 +86,7 @@ function fakeMembership(state: FakeCluster, done: Done): AdminServices['cluster'
       done(`take out ${member}${withoutDrain ? ' without drain' : ''}`, by);
       const leaves = !withoutDrain && findMember(member).alive;
       state.cluster = leaves
-        ? leaving(state.cluster, member, 'out', by)
+        ? withDeparture(state.cluster, member, 'out', by)
         : withoutMember(state.cluster, member);
       state.drain = { ...state.drain, draining: leaves === true };
       return { leaves: leaves === true };
@@ -98,7 +104,7 @@ function fakeMembership(state: FakeCluster, done: Done): AdminServices['cluster'
     },
     replace: async ({ member, withoutDrain }, by) => {
       const lost = findMember(member);
-      const begun = state.replacing ?? replacementOf(state.cluster, lost, by.atMs);
+      const begun = state.replacing ?? buildReplacement(state.cluster, lost, by.atMs);
       state.replacing = { ...begun, withoutDrain, reason: by.reason };
       state.cluster = { ...state.cluster, departure: null };
       done(`replace ${member}${withoutDrain ? ' without drain' : ''}`, by);
@@ -142,7 +148,7 @@ function advance(state: FakeCluster): FakeCluster {
   const member = state.cluster.members.find((member) => member.node === node);
   const leaves = role !== 'witness' && member?.alive === true && !withoutDrain;
   const by = { reason, atMs };
-  state.cluster = leaves ? leaving(state.cluster, node, 'out', by) : withoutMember(state.cluster, node);
+  state.cluster = leaves ? withDeparture(state.cluster, node, 'out', by) : withoutMember(state.cluster, node);
   return state;
 }
 

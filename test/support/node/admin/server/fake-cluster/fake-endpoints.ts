@@ -12,7 +12,7 @@ import { settingsSchema } from '#node/platform/config/settings.ts';
 const open = { address: '0.0.0.0', proxyProtocol: ['10.1.0.5'] };
 
 /** Gateway number `n`, with its SMTP listeners open to a load balancer. `settings` replace whole sections. */
-export function gatewayOf(n: number, settings: object = {}): Gateway {
+export function buildGateway(n: number, settings: object = {}): Gateway {
   const listeners = [
     { name: 'inside', zone: 'inside', port: 2525, peers: ['10.1.0.25'], ...open },
     { name: 'outside', zone: 'outside', port: 25, ...open },
@@ -30,7 +30,7 @@ export function gatewayOf(n: number, settings: object = {}): Gateway {
   };
 }
 
-const PAIR = [gatewayOf(1), gatewayOf(2)];
+const PAIR = [buildGateway(1), buildGateway(2)];
 
 export const fakeEndpoints: AdminServices['endpoints'] = {
   haproxy: async ({ bind }) => generateHaproxyConfig(PAIR, bind),

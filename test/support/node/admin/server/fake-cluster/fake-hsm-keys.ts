@@ -6,7 +6,7 @@ import { perform } from '#node/admin/server/api/service-deps.ts';
 import type { RunningWeb } from '../running-web.ts';
 import { pairWithWitness } from './cluster-states.ts';
 
-const nodeOf = (name: string): string =>
+const getNode = (name: string): string =>
   pairWithWitness.members.find((member) => member.name === name)?.node ?? name;
 
 /** Makes gw-1 and gw-2 the gateways that hold keys. */
@@ -30,7 +30,7 @@ export async function addHsmKey(
     usage: 'encrypt',
     owner: { kind: 'person', address },
     publicKey: 'MAA',
-    resident: Object.fromEntries(gateways.map((name) => [nodeOf(name), `pkcs11:token=${name}`])),
+    resident: Object.fromEntries(gateways.map((name) => [getNode(name), `pkcs11:token=${name}`])),
     ...change,
   };
   const command = { type: 'RecordGeneratedKey', ...details, at: 1 } as const;

@@ -8,7 +8,7 @@ export function fakeServiceAddress(done: (name: string, by: Actor) => void): Adm
     name: 'mail.example.org',
     addresses: ['192.0.2.10/24', '2001:db8::10/64'],
   };
-  const stateOf = (isHolder: boolean): GatewayAddressState => ({
+  const getState = (isHolder: boolean): GatewayAddressState => ({
     addresses: service.addresses,
     held: isHolder ? service.addresses : [],
     interface: 'eth0',
@@ -25,8 +25,8 @@ export function fakeServiceAddress(done: (name: string, by: Actor) => void): Adm
       ...service,
       routerId: null,
       gateways: [
-        { name: 'gw-1', isThis: true, state: stateOf(true) },
-        { name: 'gw-2', isThis: false, state: stateOf(false) },
+        { name: 'gw-1', isThis: true, state: getState(true) },
+        { name: 'gw-2', isThis: false, state: getState(false) },
       ],
     }),
     check: async () => [{ code: 'unreachable', gateway: 'gw-2', detail: 'web 127.0.0.1:8080' }],

@@ -75,7 +75,7 @@ export class OurSide {
   }
 }
 
-export const trusted = (publicKey: Uint8Array): VerificationKey => ({ publicKey, trusted: true });
+export const trustedKey = (publicKey: Uint8Array): VerificationKey => ({ publicKey, trusted: true });
 
 export const knownSigners =
   (...keys: readonly VerificationKey[]): FindSigners =>

@@ -227,7 +227,7 @@ export function opensslVerdict(options: OpensslVerifyOptions): string {
 }
 
 /** The same certificate with another fingerprint: its outer length, which is not signed, has a leading zero. */
-export function reencoded(original: TestCertificate): TestCertificate {
+export function reencode(original: TestCertificate): TestCertificate {
   const { der } = original.certificate;
   const padded = Buffer.concat([Buffer.of(der[0]!, der[1]! + 1, 0), der.subarray(2)]);
   return { ...original, certificate: readCertificate(padded) };

@@ -12,12 +12,14 @@ import { settingsSchema } from '#node/platform/config/settings.ts';
 const sinceMs = Date.UTC(2026, 11, 26, 16, 22, 28);
 const local = settingsSchema.parse({ timeZone: 'Europe/Berlin' });
 const settings = { ...local, alarms: { ...local.alarms, pageUrl: 'https://admin.example.org/' } };
-const raised = (alert: ReturnType<typeof createAlert>) =>
+const raisedMessage = (alert: ReturnType<typeof createAlert>) =>
   toAlertMessage('raised', { alarm: alert, sinceMs, endedAtMs: null }, settings);
 
 it('an alert email has a sentence as its subject, local times and a link', () => {
-  const expiring = raised(createAlert('amber', 'authority-ending', { name: 'Mail CA', day: '2027-01-07' }));
-  const offline = raised(createAlert('red', 'offline-limit', { time: '2026-12-27 08:00:00 UTC' }));
+  const expiring = raisedMessage(
+    createAlert('amber', 'authority-ending', { name: 'Mail CA', day: '2027-01-07' }),
+  );
+  const offline = raisedMessage(createAlert('red', 'offline-limit', { time: '2026-12-27 08:00:00 UTC' }));
   assert.equal(
     formatSubject([expiring]),
     '[Sealgate gateway-1] Warning: The CA Mail CA expires on 7 January 2027',

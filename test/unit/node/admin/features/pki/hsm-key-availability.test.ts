@@ -15,14 +15,15 @@ import { buildDrillFacts } from '#node/admin/features/system/drill/drill-facts.t
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { healthy } from '#test/support/node/admin/server/sample-status.ts';
-import { certificateImported, recorded, type TestEvent } from '#test/support/projections/history.ts';
+import { certificateImported, recordEvents, type TestEvent } from '#test/support/projections/history.ts';
 
 const NOW = 100 * DAY_MS;
 const ANNA = 'anna@example.org';
 const SETTINGS = settingsSchema.parse({});
 const SEALED = { subject: 'import/k', ciphertext: 'AA' } as KeyDetails['secret'];
 
-const on = (...nodes: string[]) => Object.fromEntries(nodes.map((node) => [node, 'pkcs11:token=shared']));
+const residentOn = (...nodes: string[]) =>
+  Object.fromEntries(nodes.map((node) => [node, 'pkcs11:token=shared']));
 
 /** By default a signing key of Anna's that only gateway `a` has. */
 const key = (keyId: string, change: Partial<KeyDetails> = {}, at = 1): TestEvent => ({
@@ -34,22 +35,22 @@ const key = (keyId: string, change: Partial<KeyDetails> = {}, at = 1): TestEvent
     usage: 'sign',
     owner: { kind: 'person', address: ANNA },
     publicKey: 'MAA',
-    resident: on('a'),
+    resident: residentOn('a'),
     ...change,
     at,
   },
 });
-const retired = (keyId: string): TestEvent => ({ key: keyId, event: { type: 'KeyRetired', at: 2 } });
-const revoked = (keyId: string): TestEvent => ({
+const retiredEvent = (keyId: string): TestEvent => ({ key: keyId, event: { type: 'KeyRetired', at: 2 } });
+const revokedEvent = (keyId: string): TestEvent => ({
   key: keyId,
   event: { type: 'KeyRevoked', reason: 'compromised', at: 2 },
 });
-const accepted = (change: Partial<AcceptedKeyRisks>): TestEvent => ({
+const risksAcceptedEvent = (change: Partial<AcceptedKeyRisks>): TestEvent => ({
   keyRisks: true,
   event: { type: 'AcceptedKeyRisksSet', kinds: [], keyIds: [], lostKeyIds: [], ...change, at: 3 },
 });
 
-function ca(authorityId: string, notAfter: number, resident = on('a')): TestEvent[] {
+function ca(authorityId: string, notAfter: number, resident = residentOn('a')): TestEvent[] {
   const certificate = { der: 'MAA', sha256: authorityId, subject: '', crlUrl: '', notAfter };
   return [
     key(authorityId, { usage: 'authority', owner: { kind: 'authority', id: authorityId }, resident }),
@@ -86,8 +87,8 @@ function judge(events: readonly TestEvent[], members: Record<string, number> = {
     ),
   ];
   const models = new ReadModels();
-  for (const event of recorded(...cluster)) models.applyProvisional(event);
-  for (const event of events) models.applyProvisional(recorded(event)[0]!);
+  for (const event of recordEvents(...cluster)) models.applyProvisional(event);
+  for (const event of events) models.applyProvisional(recordEvents(event)[0]!);
   const judged = judgeKeys(models, models.gateways.members, NOW);
   const status = { ...healthy, hsmKeys: summarizeRisks(judged) };
   const { obstacles } = buildDrillFacts(SETTINGS, status, { rows: [] } as never, true);
@@ -108,7 +109,7 @@ function judge(events: readonly TestEvent[], members: Record<string, number> = {
 describe('the availability of an HSM key', () => {
   it('is fine on two gateways that share a token, and on the only gateway', () => {
     for (const { alerts, obstacles } of [
-      judge([key('k', { resident: on('a', 'b') })]),
+      judge([key('k', { resident: residentOn('a', 'b') })]),
       judge([key('k')], { a: 1 }),
     ]) {
       assert.deepEqual(alerts, []);
@@ -118,8 +119,8 @@ describe('the availability of an HSM key', () => {
 
   it('counts only current members', () => {
     const events = [
-      key('single', { resident: on('a', 'removed') }),
-      key('lost', { resident: on('removed') }),
+      key('single', { resident: residentOn('a', 'removed') }),
+      key('lost', { resident: residentOn('removed') }),
     ];
     assert.deepEqual(judge(events).states, { single: 'single', lost: 'lost' });
     assert.deepEqual(judge(events, { a: 1 }).states, { single: 'available', lost: 'lost' });
@@ -128,10 +129,10 @@ describe('the availability of an HSM key', () => {
   it('matters for an old key only if it decrypts', () => {
     const { states } = judge(
       [
-        [key('retired'), retired('retired'), key('revoked', { resident: {} }), revoked('revoked')],
-        [key('decrypts', { usage: 'encrypt' }), retired('decrypts')],
-        [key('both', { usage: 'both', resident: {} }), revoked('both')],
-        [key('superseded', { usage: 'both', technology: 'openpgp' }), retired('superseded')],
+        [key('retired'), retiredEvent('retired'), key('revoked', { resident: {} }), revokedEvent('revoked')],
+        [key('decrypts', { usage: 'encrypt' }), retiredEvent('decrypts')],
+        [key('both', { usage: 'both', resident: {} }), revokedEvent('both')],
+        [key('superseded', { usage: 'both', technology: 'openpgp' }), retiredEvent('superseded')],
       ].flat(),
     );
     assert.deepEqual(states, { retired: 'unused', revoked: 'unused', decrypts: 'single', both: 'lost' });
@@ -187,10 +188,10 @@ describe('the alerts about HSM keys', () => {
         'amber',
         /replace-keys/,
       ],
-      [[key('k', { usage: 'encrypt' }), retired('k')], 'amber', /Back up that token.*hsm accept/],
+      [[key('k', { usage: 'encrypt' }), retiredEvent('k')], 'amber', /Back up that token.*hsm accept/],
       [[key('k', { resident: {}, wrappable: true })], 'red', /Restore the token.*hsm replace-keys/],
       [[key('k', { resident: {}, secret: SEALED })], 'red', /sealed copy.*hsm find-keys/],
-      [[key('k', { resident: {}, usage: 'encrypt' }), retired('k')], 'amber', /hsm accept with --lost/],
+      [[key('k', { resident: {}, usage: 'encrypt' }), retiredEvent('k')], 'amber', /hsm accept with --lost/],
     ];
     for (const [events, severity, remedy] of cases) {
       const { alerts, obstacles, status } = judge(events);
@@ -213,11 +214,11 @@ describe('the alerts about HSM keys', () => {
   });
 
   it('wait for the others to find a key that was just generated or moved, and so does the drill', () => {
-    const moved = (at: number): TestEvent[] => [
+    const movedEvents = (at: number): TestEvent[] => [
       { key: 'k', event: { ...key('k', { secret: SEALED }).event, resident: undefined } as never },
       { key: 'k', event: { type: 'KeyMovedToHsm', gateway: 'a', uri: 'u', at } },
     ];
-    for (const events of [[key('k', {}, NOW - 5_000)], moved(NOW - 5_000)]) {
+    for (const events of [[key('k', {}, NOW - 5_000)], movedEvents(NOW - 5_000)]) {
       const { alerts, obstacles } = judge(events);
       assert.deepEqual(alerts, []);
       assert.deepEqual(obstacles, ['keys-pending']);
@@ -225,7 +226,7 @@ describe('the alerts about HSM keys', () => {
     for (const events of [
       [key('k', {}, NOW - MINUTE_MS)],
       [key('k', {}, NOW + DAY_MS)],
-      moved(NOW - MINUTE_MS),
+      movedEvents(NOW - MINUTE_MS),
     ])
       assert.equal(judge(events).states.k, 'single');
   });
@@ -274,7 +275,7 @@ describe('a token that does not trust another, while replication is chosen', () 
 describe('the acceptance of a risk', () => {
   it('covers named keys, and the keys of a kind that cannot be wrapped, but never their loss', () => {
     const { states } = judge([
-      accepted({ kinds: ['signing'], keyIds: ['named', 'named-lost'] }),
+      risksAcceptedEvent({ kinds: ['signing'], keyIds: ['named', 'named-lost'] }),
       key('of-kind'),
       key('wrappable', { wrappable: true }),
       key('openpgp', { technology: 'openpgp', usage: 'both' }),
@@ -288,7 +289,7 @@ describe('the acceptance of a risk', () => {
       named: 'accepted',
       'named-lost': 'lost',
     });
-    const { alerts, obstacles } = judge([accepted({ kinds: ['signing'] }), key('k', {}, NOW)]);
+    const { alerts, obstacles } = judge([risksAcceptedEvent({ kinds: ['signing'] }), key('k', {}, NOW)]);
     assert.deepEqual(alerts, []);
     assert.deepEqual(obstacles, []);
   });
@@ -296,7 +297,7 @@ describe('the acceptance of a risk', () => {
   it('of replaced keys leaves the keys in use, and that of a requested CA, at risk', () => {
     const { plan } = judge([
       key('old', { usage: 'encrypt' }),
-      retired('old'),
+      retiredEvent('old'),
       key('current', { usage: 'encrypt' }),
       key('requested', { usage: 'authority', owner: { kind: 'authority', id: 'people-2' } }),
       {
@@ -314,8 +315,8 @@ describe('the acceptance of a risk', () => {
   });
 
   it("of a kind does not cover the root's key", () => {
-    const owned = (id) => key(id, { owner: { kind: 'authority', id }, usage: 'sign' });
-    const { states } = judge([accepted({ kinds: ['dkim'] }), owned('internal'), owned('other')]);
+    const caKey = (id) => key(id, { owner: { kind: 'authority', id }, usage: 'sign' });
+    const { states } = judge([risksAcceptedEvent({ kinds: ['dkim'] }), caKey('internal'), caKey('other')]);
     assert.deepEqual(states, { internal: 'single', other: 'accepted' });
   });
 
@@ -326,7 +327,7 @@ describe('the acceptance of a risk', () => {
       kinds: ['dkim'],
       keyIds: ['k'],
     });
-    const { plan } = judge([key('k'), accepted(before)]);
+    const { plan } = judge([key('k'), risksAcceptedEvent(before)]);
     assert.deepEqual(plan('withdraw', 'dkim'), { ...before, kinds: ['signing'], keyIds: ['k'] });
     assert.deepEqual(plan('withdraw', 'all'), { kinds: [], keyIds: [], lostKeyIds: [] });
     assert.throws(() => plan('single', 'nobody@example.org'), /is not a key or an owner/);
@@ -337,8 +338,8 @@ describe('the acceptance of a risk', () => {
     const lost = key('k', { usage: 'encrypt', resident: {} });
     assert.throws(() => judge([lost]).plan('lost', 'all'), /anna@example.org is still in use/);
     assert.throws(() => judge([key('k')]).plan('lost', 'all'), /None of these keys is lost/);
-    const value = judge([lost, retired('k')]).plan('lost', 'all');
-    assert.deepEqual(judge([lost, retired('k'), accepted(value)]).alerts, []);
+    const value = judge([lost, retiredEvent('k')]).plan('lost', 'all');
+    assert.deepEqual(judge([lost, retiredEvent('k'), risksAcceptedEvent(value)]).alerts, []);
   });
 
   it('is refused if it would not fit into an event', () => {
@@ -352,14 +353,14 @@ describe('the acceptance of a risk', () => {
 it('names the keys that only the leaving gateways have, even accepted and new ones', () => {
   const { judged } = judge(
     [
-      accepted({ keyIds: ['accepted'] }),
+      risksAcceptedEvent({ keyIds: ['accepted'] }),
       key('accepted'),
       key('new', {}, NOW),
       key('sealed', { secret: SEALED }),
-      key('twice', { resident: on('a', 'b') }),
+      key('twice', { resident: residentOn('a', 'b') }),
       key('already-lost', { resident: {} }),
       key('unused'),
-      retired('unused'),
+      retiredEvent('unused'),
     ],
     { a: 1, b: 1, c: 1 },
   );

@@ -28,7 +28,7 @@ import {
 } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import { ccadbReport, ccadbTlsReport } from '#test/support/node/pki/root-lists.ts';
 import { rootStore, toRootList } from '#test/support/node/pki/root-store.ts';
-import { recorded, type TestEvent } from '#test/support/projections/history.ts';
+import { recordEvents, type TestEvent } from '#test/support/projections/history.ts';
 
 /** Oldest first. */
 const ROOTS = Array.from({ length: 11 }, (_, i) =>
@@ -93,14 +93,18 @@ describe('a new list', () => {
   });
 });
 
-const served = (roots: readonly TestCertificate[]): FetchResult => ({
+const reportResponse = (roots: readonly TestCertificate[]): FetchResult => ({
   kind: 'ok',
   mediaType: 'text/csv',
   bytes: Buffer.from(ccadbReport(...roots.map(({ certificate }) => ({ certificate: certificate.der })))),
 });
 
-function maintained(store: ReturnType<typeof rootStore>, mayDownload = true, purpose: RootPurpose = 'smime') {
-  const world = { nowMs: NOW, leads: true, response: served(TEN), requests: [] as string[] };
+function createMaintenanceJob(
+  store: ReturnType<typeof rootStore>,
+  mayDownload = true,
+  purpose: RootPurpose = 'smime',
+) {
+  const world = { nowMs: NOW, leads: true, response: reportResponse(TEN), requests: [] as string[] };
   const { job, alerts } = createRootMaintenance(
     {
       ...store,
@@ -130,7 +134,7 @@ function maintained(store: ReturnType<typeof rootStore>, mayDownload = true, pur
 describe('the background job', () => {
   it('writes, fetches and reports nothing on an upgraded gateway', async () => {
     const store = rootStore();
-    const { world, pass } = maintained(store);
+    const { world, pass } = createMaintenanceJob(store);
     assert.deepEqual(await pass(3 * DAY_MS), []);
     assert.deepEqual(world.requests, []);
     assert.deepEqual(store.events, []);
@@ -138,11 +142,11 @@ describe('the background job', () => {
 
   it('downloads daily, and records an unchanged list once a month', async () => {
     const store = storeWith(toRootList(...TEN));
-    const { world, pass } = maintained(store);
+    const { world, pass } = createMaintenanceJob(store);
     assert.deepEqual(await pass(65 * DAY_MS), []);
     assert.deepEqual(world.requests, Array(65).fill(`${CCADB_URL} no-downgrade`));
     assert.equal(store.events.length, 2 + 2);
-    world.response = served(ROOTS.slice(1));
+    world.response = reportResponse(ROOTS.slice(1));
     await pass(DAY_MS);
     assert.deepEqual(store.state().roots.at(-1)?.subject, 'CN=Root 10');
   });
@@ -167,14 +171,14 @@ describe('the background job', () => {
       certificate: pinned.certificate.sha256,
       event: { type: 'CertificateTrusted', at: NOW },
     };
-    for (const event of recorded(...imported, trusted)) store.models.applyProvisional(event);
+    for (const event of recordEvents(...imported, trusted)) store.models.applyProvisional(event);
     assert.equal(countLosingTrust(store.models, toRootList(...TEN.slice(3)), NOW), 2);
-    const { world, pass } = maintained(store);
-    world.response = served(TEN.slice(1));
+    const { world, pass } = createMaintenanceJob(store);
+    world.response = reportResponse(TEN.slice(1));
     assert.deepEqual(await pass(2 * HOUR_MS), []);
-    world.response = served(TEN.slice(2));
+    world.response = reportResponse(TEN.slice(2));
     assert.deepEqual(await pass(2 * DAY_MS), ['public-roots-removed']);
-    const restarted = maintained(store, false);
+    const restarted = createMaintenanceJob(store, false);
     restarted.world.nowMs = world.nowMs;
     restarted.world.leads = false;
     assert.deepEqual(await restarted.pass(HOUR_MS), ['public-roots-removed']);
@@ -185,7 +189,7 @@ describe('the background job', () => {
     const stores = [0, 1, 2].map(() => storeWith(toRootList(...TEN)));
     stores[2]!.run({ type: 'ConfigurePublicRoots', url: null, at: NOW });
     for (const [index, store] of stores.entries()) {
-      const { world, pass } = maintained(store, index !== 1);
+      const { world, pass } = createMaintenanceJob(store, index !== 1);
       world.leads = index !== 0;
       assert.deepEqual(await pass(179 * DAY_MS), []);
       assert.deepEqual(await pass(2 * DAY_MS), ['public-roots-stale']);
@@ -194,21 +198,21 @@ describe('the background job', () => {
   });
 
   it('keeps the list and raises an alert after a bad download, until a good one', async () => {
-    const empty = { ...served([]), bytes: new Uint8Array() };
+    const empty = { ...reportResponse([]), bytes: new Uint8Array() };
     const cases: [FetchResult, number][] = [
       [{ kind: 'timeout', detail: 'no response' }, 8],
       [empty, 8],
-      [served([]), 8],
-      [served(TEN.slice(5)), 1],
+      [reportResponse([]), 8],
+      [reportResponse(TEN.slice(5)), 1],
     ];
     for (const [response, days] of cases) {
       const store = storeWith(toRootList(...TEN));
-      const { world, pass } = maintained(store);
+      const { world, pass } = createMaintenanceJob(store);
       world.response = response;
       if (days > 1) assert.deepEqual(await pass(6 * DAY_MS), []);
       assert.deepEqual(await pass(2 * DAY_MS), ['public-roots-not-updated']);
       assert.equal(store.events.length, 2);
-      world.response = served(TEN);
+      world.response = reportResponse(TEN);
       assert.deepEqual(await pass(DAY_MS), []);
     }
   });
@@ -216,8 +220,8 @@ describe('the background job', () => {
   it('reports roots that await approval until they are decided', async () => {
     const store = storeWith(toRootList(...TEN));
     store.run({ type: 'ConfigurePublicRoots', additions: 'approved', at: NOW });
-    const { world, pass } = maintained(store);
-    world.response = served(ROOTS);
+    const { world, pass } = createMaintenanceJob(store);
+    world.response = reportResponse(ROOTS);
     assert.deepEqual(await pass(DAY_MS), ['public-roots-pending']);
     store.run({ type: 'DistrustPublicRoot', sha256: ROOTS[10]!.certificate.sha256, at: NOW });
     assert.deepEqual(await pass(DAY_MS), []);
@@ -231,7 +235,7 @@ describe('the background job', () => {
     ] as const) {
       const list = toRootList(...TEN);
       const store = storeWith({ ...list, origin: { ...list.origin, asOf: shipped.origin.asOf + offset } });
-      await maintained(store, false).pass(HOUR_MS);
+      await createMaintenanceJob(store, false).pass(HOUR_MS);
       assert.equal(store.state().roots.length, count);
     }
   });
@@ -241,14 +245,14 @@ describe('the background job', () => {
     const store = storeWith(shipped);
     const list = toRootList(...TEN);
     store.update({ ...list, origin: { ...list.origin, asOf: shipped.origin.asOf - 1 } }, true);
-    await maintained(store, false).pass(HOUR_MS);
+    await createMaintenanceJob(store, false).pass(HOUR_MS);
     assert.equal(store.state().roots.length, TEN.length);
   });
 
   it('gives a new gateway two days to replace an old snapshot', async () => {
     const store = rootStore();
     await enablePublicRoots(store.ledger, NOW);
-    const { pass } = maintained(store, false);
+    const { pass } = createMaintenanceJob(store, false);
     assert.deepEqual(await pass(DAY_MS), []);
     assert.deepEqual(await pass(2 * DAY_MS), ['public-roots-stale']);
     assert.ok(store.models.publicRoots.store.roots.every(({ needsApproval }) => !needsApproval));
@@ -283,7 +287,7 @@ describe('a root that Mozilla has removed', () => {
 
   it('is removed at an upgrade even from a list with a later date', async () => {
     const store = storeWith(await outdatedList());
-    await maintained(store, false).pass(HOUR_MS);
+    await createMaintenanceJob(store, false).pass(HOUR_MS);
     assert.deepEqual(
       store.state().removed.map(({ subject }) => subject),
       ['CN=Root 0'],
@@ -294,7 +298,7 @@ describe('a root that Mozilla has removed', () => {
     const list = await outdatedList();
     const store = storeWith({ ...list, roots: list.roots.slice(1) });
     store.update(await markForApproval(store.models, 'smime', list));
-    const { pass } = maintained(store, false);
+    const { pass } = createMaintenanceJob(store, false);
     assert.deepEqual(await pass(HOUR_MS), ['public-roots-pending']);
     store.run({ type: 'TrustPublicRoot', sha256: list.roots[0]!.sha256, at: NOW });
     assert.deepEqual(await pass(HOUR_MS), []);
@@ -305,7 +309,7 @@ describe('a root that Mozilla has removed', () => {
 describe('the background job for TLS', () => {
   it('reports an old list, but writes and fetches nothing, while the S/MIME roots are off', async () => {
     const store = rootStore();
-    const { world, pass } = maintained(store, true, 'tls');
+    const { world, pass } = createMaintenanceJob(store, true, 'tls');
     world.nowMs = (await loadShippedSummary('tls')).asOf + 179 * DAY_MS;
     assert.deepEqual(await pass(HOUR_MS), []);
     assert.deepEqual(await pass(DAY_MS), ['tls-roots-stale']);
@@ -316,7 +320,7 @@ describe('the background job for TLS', () => {
   it('compares the first download with the shipped list, and follows the shared settings', async () => {
     const store = storeWith(toRootList(...TEN));
     store.run({ type: 'ConfigurePublicRoots', additions: 'approved', at: NOW });
-    const { world, pass } = maintained(store, true, 'tls');
+    const { world, pass } = createMaintenanceJob(store, true, 'tls');
     const shipped = (await loadShippedList('tls')).roots.map(({ der, distrustAfter }) => ({
       distrustAfter: distrustAfter === null ? '' : new Date(distrustAfter).toISOString().slice(0, 10),
       certificate: Buffer.from(der, 'base64url'),

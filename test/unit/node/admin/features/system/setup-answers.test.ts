@@ -17,22 +17,22 @@ import { memoryLedger } from '#test/support/node/pki/keys/running-keys.ts';
 const UNPRIVILEGED = { smtp: 2526, http: 8088, https: 8445 };
 const DEMO = settingsSchema.parse({ tryOut: true });
 
-const answered = (answers: object) =>
+const answeredEvent = (answers: object) =>
   ({ type: 'FirstRunAnswered', answers: answersSchema.parse(answers), at: 0 }) as const;
 
 describe('stored answers', () => {
   it('need the newer schema only if an earlier release would not understand them', () => {
-    assert.equal(firstRunDecider.minSchemaVersion?.(answered({ rules: { book: 'where-possible' } })), 1);
-    assert.equal(firstRunDecider.minSchemaVersion?.(answered({ encryption: {} })), 2);
+    assert.equal(firstRunDecider.minSchemaVersion?.(answeredEvent({ rules: { book: 'where-possible' } })), 1);
+    assert.equal(firstRunDecider.minSchemaVersion?.(answeredEvent({ encryption: {} })), 2);
   });
 
   it('have either a template or choices, whichever came last', () => {
-    const template = answered({ rules: { book: 'where-possible' } });
-    const choices = answered({ encryption: {} });
-    const after = (...events: (typeof template)[]): Answers =>
+    const template = answeredEvent({ rules: { book: 'where-possible' } });
+    const choices = answeredEvent({ encryption: {} });
+    const answersAfter = (...events: (typeof template)[]): Answers =>
       events.reduce(firstRunDecider.evolve, firstRunDecider.initialState).answers;
-    assert.deepEqual(after(template, choices), { ...choices.answers, rules: null });
-    assert.deepEqual(after(choices, template), { ...template.answers, encryption: null });
+    assert.deepEqual(answersAfter(template, choices), { ...choices.answers, rules: null });
+    assert.deepEqual(answersAfter(choices, template), { ...template.answers, encryption: null });
   });
 });
 
@@ -47,7 +47,10 @@ describe('a repeated setup', () => {
   const applied = toRouteTargets([{ domain: 'edited.example', host: 'mail.example' }]);
 
   function listHosts(laterAnswers: object): Record<string, string> {
-    const events = [answered({ mailServer, nextHop: { kind: 'mx' } }), { ...answered(laterAnswers), at: 20 }];
+    const events = [
+      answeredEvent({ mailServer, nextHop: { kind: 'mx' } }),
+      { ...answeredEvent(laterAnswers), at: 20 },
+    ];
     const run = events.reduce(firstRunDecider.evolve, firstRunDecider.initialState);
     const { send } = settingsSchema.parse({ send: { routes } });
     const changes = settingsFromAnswers(run.answers, {
@@ -87,7 +90,7 @@ describe('routes that differ from the answers', () => {
   ];
   const run = firstRunDecider.evolve(
     firstRunDecider.initialState,
-    answered({
+    answeredEvent({
       mailServer: { kind: 'other', host: 'mail.example', peers: ['192.0.2.1'] },
       nextHop: { kind: 'relay', host: 'smart.example' },
     }),

@@ -11,7 +11,7 @@ async function watch(
   run: (ledger: { head: bigint; quorumHead: bigint; changes: number }) => void,
 ) {
   const state = { head: 10n, quorumHead: 10n, changes: 0 };
-  const asked: string[] = [];
+  const requests: string[] = [];
   const members = ['self', 'fine', 'slow', 'down', 'witness'].map((node) => ({
     node,
     name: node,
@@ -30,13 +30,13 @@ async function watch(
     },
     peerProxy: {
       async waitUntilStored(node, position) {
-        asked.push(node);
+        requests.push(node);
         return node === 'fine' || position <= 10n;
       },
     },
   });
   const change = await (await watchChange(async () => run(state))).findUnconfirmed();
-  assert.ok(!asked.includes('down'), 'it waited for a gateway that is known to be down');
+  assert.ok(!requests.includes('down'), 'it waited for a gateway that is known to be down');
   return change;
 }
 

@@ -28,17 +28,17 @@ it('checks again before a later attempt, as long as the fence is closed', async 
     nowNs: () => process.hrtime.bigint(),
     log: pino({ level: 'silent' }),
   });
-  const asked = async (): Promise<string> => {
+  const checkVerdict = async (): Promise<string> => {
     fence.verdict('a.1.01');
     fence.tick();
     await setImmediate();
     return fence.verdict('a.1.01');
   };
-  assert.equal(await asked(), 'proceed');
+  assert.equal(await checkVerdict(), 'proceed');
   answer = 'wait';
   nowMs += 2100;
   assert.equal(fence.verdict('a.1.01'), 'wait');
-  assert.equal(await asked(), 'wait');
+  assert.equal(await checkVerdict(), 'wait');
 });
 
 it('is rewritten at the next renewal if its file was lost', (t) => {
@@ -72,7 +72,7 @@ it('follows a renewed lease without a write, and forgets it when the fence is cl
     nowNs: () => nowNs,
     log: pino({ level: 'silent' }),
   });
-  const becomes = (verdict: Verdict): Promise<void> =>
+  const waitForVerdict = (verdict: Verdict): Promise<void> =>
     until(
       () => fence.verdict('a.1.01') === verdict,
       20_000,
@@ -80,13 +80,13 @@ it('follows a renewed lease without a write, and forgets it when the fence is cl
     );
   assert.equal(fence.verdict('a.1.01'), 'wait');
   openUntil(30n);
-  await becomes('proceed');
+  await waitForVerdict('proceed');
   assert.equal(readFileSync(path, 'utf8'), written);
   nowNs = 30n;
   assert.equal(fence.verdict('a.1.01'), 'wait');
   openUntil(50n);
-  await becomes('proceed');
+  await waitForVerdict('proceed');
   isAnswering = false;
   openUntil(0n);
-  await becomes('wait');
+  await waitForVerdict('wait');
 });

@@ -13,7 +13,7 @@ import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 const MAIL = 'a.1.01';
 
 /** The view of `a`, whose spool belongs to `owner` under `epoch`. */
-function viewOf(epoch: number, owner: string): ClusterView {
+function buildView(epoch: number, owner: string): ClusterView {
   const members = [{ node: 'a', spoolEpoch: epoch, spoolOwner: owner }];
   const leaseUntilNs = process.hrtime.bigint() + 60_000_000_000n;
   return { self: 'a', quorum: true, spoolEpoch: epoch, leaseUntilNs, members } as unknown as ClusterView;
@@ -66,7 +66,7 @@ describe('a gateway without a lease', () => {
     const log = pino({ level: 'silent' });
     const reconcile = new CopyReconciler({ registry, notifier, log } as unknown as CopyReconcilerPorts);
     const { spool } = ownSpool({ registry, mayHaveUnknownCopy: (id) => reconcile.mayHaveUnknownCopy(id) });
-    spool.onView({ ...viewOf(1, 'a'), leaseUntilNs: 0n });
+    spool.onView({ ...buildView(1, 'a'), leaseUntilNs: 0n });
     assert.equal(spool.verdict(MAIL), 'wait');
     reconcile.onHolderLost('b'); // The holder may return and claim the message.
     assert.equal(registry.get(MAIL)?.holder, null);
@@ -80,9 +80,9 @@ describe("the gateway's own notifications", () => {
   it('need no lease, and alerts leave a removed gateway too', () => {
     const { spool } = ownSpool({ isRegistryComplete: () => false });
     const verdicts = () => [MAIL, 'a.0.pdf-code.0.1f', 'a.0.endings.0.1f'].map((id) => spool.verdict(id));
-    spool.onView({ ...viewOf(1, 'a'), leaseUntilNs: 0n });
+    spool.onView({ ...buildView(1, 'a'), leaseUntilNs: 0n });
     assert.deepEqual(verdicts(), ['wait', 'proceed', 'proceed']);
-    spool.onView({ ...viewOf(1, 'a'), leaseUntilNs: 0n, superseded: true });
+    spool.onView({ ...buildView(1, 'a'), leaseUntilNs: 0n, superseded: true });
     assert.deepEqual(verdicts(), ['wait', 'wait', 'proceed']);
   });
 });
@@ -98,10 +98,10 @@ describe('possible duplicates', () => {
       isRegistryComplete: () => false,
       onPossibleDuplicates: (ids) => (count += ids.length),
     });
-    spool.onView(viewOf(1, 'a'));
+    spool.onView(buildView(1, 'a'));
     spool.onDelivered(MAIL);
     assert.equal(count, 0);
-    spool.onView({ ...viewOf(1, 'a'), leaseUntilNs: 0n });
+    spool.onView({ ...buildView(1, 'a'), leaseUntilNs: 0n });
     assert.equal(spool.verdict(MAIL), 'wait');
     assert.equal(spool.verdict('a.1.02'), 'proceed');
     for (const id of [MAIL, MAIL, 'a.1.02']) spool.onDelivered(id);
@@ -112,7 +112,7 @@ describe('possible duplicates', () => {
 describe('a returning gateway', () => {
   it('does not reclaim its spool from an owner it does not know of, because it must ask who adopted what', async () => {
     const etcd = { epoch: 3, owner: 'c' };
-    const asked: string[] = [];
+    const requests: string[] = [];
     const { spool, state } = ownSpool({
       cluster: {
         async renewSpool(epoch) {
@@ -122,17 +122,17 @@ describe('a returning gateway', () => {
         },
       },
       queryAdopted: async (node) => {
-        asked.push(node);
+        requests.push(node);
         return { ids: [], claimants: [] };
       },
     });
-    spool.onView(viewOf(2, 'b')); // `c` has already taken over from `b`.
+    spool.onView(buildView(2, 'b')); // `c` has already taken over from `b`.
     await spool.tick();
     assert.equal(etcd.owner, 'c');
     assert.equal(spool.verdict(MAIL), 'wait');
-    spool.onView(viewOf(3, 'c'));
+    spool.onView(buildView(3, 'c'));
     await spool.tick();
-    assert.deepEqual([asked, state().epoch, state().returning], [['b', 'c'], 4, null]);
+    assert.deepEqual([requests, state().epoch, state().returning], [['b', 'c'], 4, null]);
   });
 
   it('remembers that it was taken over again before it had returned', async () => {
@@ -141,12 +141,12 @@ describe('a returning gateway', () => {
       async listMessagesOnDisk() {
         if (state().returning?.renewed && !claimed) {
           claimed = true;
-          spool.onView(viewOf(4, 'c'));
+          spool.onView(buildView(4, 'c'));
         }
         return [MAIL];
       },
     });
-    spool.onView(viewOf(2, 'b'));
+    spool.onView(buildView(2, 'b'));
     await spool.tick();
     assert.ok(claimed);
     assert.equal(spool.verdict(MAIL), 'wait');

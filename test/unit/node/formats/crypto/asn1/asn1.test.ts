@@ -32,7 +32,7 @@ import { findOidName, OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 
 const hex = (der: Der) => encodeDer(der).toString('hex');
-const fails = (code: string) => (error: unknown) => error instanceof Asn1Error && error.code === code;
+const hasErrorCode = (code: string) => (error: unknown) => error instanceof Asn1Error && error.code === code;
 const read = (text: string) => readBer(Buffer.from(text, 'hex'));
 
 describe('the DER writer', () => {
@@ -141,27 +141,27 @@ describe('the BER reader', () => {
     assert.equal(text(TAG.utcTime, '260101000000+0100'), Date.UTC(2025, 11, 31, 23));
     assert.equal(text(TAG.generalizedTime, '20260101000000.5Z'), Date.UTC(2026, 0, 1));
     for (const wrong of ['260230000000Z', '261301000000Z', '260101250000Z', '20260101000000Z', '']) {
-      assert.throws(() => text(TAG.utcTime, wrong), fails('malformed'), wrong);
+      assert.throws(() => text(TAG.utcTime, wrong), hasErrorCode('malformed'), wrong);
     }
   });
 
   it('rejects an element that extends beyond its container', () => {
-    assert.throws(() => read('3003020501').children().integer(), fails('truncated'));
-    assert.throws(() => read('0485ffffffffff'), fails('truncated'));
-    assert.throws(() => read('0489ffffffffffffffffff'), fails('too-large'));
-    assert.throws(() => read('3080020101'), fails('truncated'));
-    assert.throws(() => read('30'), fails('truncated'));
-    assert.throws(() => read('0480610000'), fails('malformed'));
-    assert.throws(() => read('02010102'), fails('malformed'));
-    assert.throws(() => read('1f8101'), fails('unsupported'));
+    assert.throws(() => read('3003020501').children().integer(), hasErrorCode('truncated'));
+    assert.throws(() => read('0485ffffffffff'), hasErrorCode('truncated'));
+    assert.throws(() => read('0489ffffffffffffffffff'), hasErrorCode('too-large'));
+    assert.throws(() => read('3080020101'), hasErrorCode('truncated'));
+    assert.throws(() => read('30'), hasErrorCode('truncated'));
+    assert.throws(() => read('0480610000'), hasErrorCode('malformed'));
+    assert.throws(() => read('02010102'), hasErrorCode('malformed'));
+    assert.throws(() => read('1f8101'), hasErrorCode('unsupported'));
   });
 
   it('rejects nesting bombs without recursion', () => {
     const indefinite = Buffer.from('3080'.repeat(100_000), 'hex');
-    assert.throws(() => readBer(indefinite), fails('too-deep'));
+    assert.throws(() => readBer(indefinite), hasErrorCode('too-deep'));
     let definite: Der = octetString();
     for (let i = 0; i < 40; i++) definite = tlv(0x24, definite);
-    assert.throws(() => readBer(encodeDer(definite)).octets(), fails('too-deep'));
+    assert.throws(() => readBer(encodeDer(definite)).octets(), hasErrorCode('too-deep'));
   });
 
   it('throws only Asn1Error, for any bytes', async () => {
@@ -213,7 +213,7 @@ describe('object identifiers', () => {
 
   it('are rejected if the encoding is invalid', () => {
     for (const wrong of ['', '80', '8001', 'ff']) {
-      assert.throws(() => decodeOid(Buffer.from(wrong, 'hex')), fails('malformed'));
+      assert.throws(() => decodeOid(Buffer.from(wrong, 'hex')), hasErrorCode('malformed'));
     }
   });
 });

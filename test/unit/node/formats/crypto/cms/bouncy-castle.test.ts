@@ -35,13 +35,13 @@ describe('Bouncy Castle', () => {
   it('its ML-KEM messages are decrypted', async () => {
     const { pkcs8 } = parseAndValidateKey(file('recipient.p8'));
     const key = createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });
-    const never = () => Promise.reject(new Error('not asked for'));
+    const mustNotBeCalled = () => Promise.reject(new Error('not asked for'));
     const report = await decryptEnvelopedData({
       cms: () => [file('encrypted.p7m')],
       keys: [{ keyId: 'one', certificate: readCertificate(file('recipient.der')) }],
       port: {
-        unwrapRsa: never,
-        deriveSharedSecret: never,
+        unwrapRsa: mustNotBeCalled,
+        deriveSharedSecret: mustNotBeCalled,
         decapsulate: async ({ ciphertext }) => decapsulateWith({ form: 'pkcs8', key }, ciphertext),
       },
       weakCiphers: [],

@@ -19,7 +19,7 @@ const noise = (sizeBytes: number): Buffer =>
   createCipheriv('aes-128-ctr', Buffer.alloc(16), Buffer.alloc(16)).update(Buffer.alloc(sizeBytes));
 
 /** Every piece is in the same memory, which the next one overwrites. */
-function* borrowed(whole: Uint8Array, pieceBytes: number): Generator<Uint8Array> {
+function* borrowedChunks(whole: Uint8Array, pieceBytes: number): Generator<Uint8Array> {
   const shared = Buffer.alloc(pieceBytes);
   for (let at = 0; at < whole.length; at += pieceBytes) {
     const piece = whole.subarray(at, at + pieceBytes);
@@ -28,19 +28,19 @@ function* borrowed(whole: Uint8Array, pieceBytes: number): Generator<Uint8Array>
   }
 }
 
-const joined = (pieces: Iterable<Uint8Array>): Buffer => Buffer.concat([...pieces]);
+const concatChunks = (pieces: Iterable<Uint8Array>): Buffer => Buffer.concat([...pieces]);
 const pieceSizes = fc.constantFrom(1, 7, 66, 1000, 4097, BLOCK_BYTES_MAX + 1);
 
 describe('armour in pieces', () => {
   it('has the checksum of RFC 9580 §6.1.1', () => {
     for (const size of [0, 1, 7, 8, 9, 57, 1003]) {
       let crc = 0xb704ce;
-      for (const octet of noise(size)) {
-        crc ^= octet << 16;
+      for (const byte of noise(size)) {
+        crc ^= byte << 16;
         for (let bit = 0; bit < 8; bit++) crc = crc & 0x800000 ? (crc << 1) ^ 0x1864cfb : crc << 1;
       }
       const line = `\r\n=${Buffer.of(crc >> 16, crc >> 8, crc).toString('base64')}\r\n-----END`;
-      const written = joined(armourMessage(borrowed(noise(size), 21), true));
+      const written = concatChunks(armourMessage(borrowedChunks(noise(size), 21), true));
       assert.ok(written.includes(line));
       assert.ok(writeArmour('MESSAGE', noise(size), true).includes(line));
       assert.deepEqual(dearmour(written), noise(size));
@@ -58,7 +58,7 @@ describe('armour in pieces', () => {
       fc.property(forms, pieceSizes, ([size, checksum, lineEnd, field], pieceBytes) => {
         const text = writeArmour('MESSAGE', noise(size), checksum).toString().replace('\n', `\n${field}`);
         const message = Buffer.from(text.replaceAll('\r\n', lineEnd));
-        assert.deepEqual(joined(dearmourChunks(borrowed(message, pieceBytes))), noise(size));
+        assert.deepEqual(concatChunks(dearmourChunks(borrowedChunks(message, pieceBytes))), noise(size));
       }),
       { seed, numRuns: 100 },
     );
@@ -92,7 +92,7 @@ describe('armour in pieces', () => {
         const message = Buffer.from(text, 'latin1');
         let read: Buffer;
         try {
-          read = joined(dearmourChunks(borrowed(message, Math.max(66, pieceBytes))));
+          read = concatChunks(dearmourChunks(borrowedChunks(message, Math.max(66, pieceBytes))));
         } catch (error) {
           assert.ok(error instanceof IrregularArmourError);
           return;
@@ -119,7 +119,7 @@ describe('SEIPDv1 data in pieces', () => {
   it('is what OpenSSL makes of it in one piece, and is decrypted only unchanged', () => {
     for (const [i, size] of sizes.entries()) {
       const key = createSecretKey(noise(16 + 8 * (i % 3)));
-      const body = joined(encryptCfb(new ChunkReader(borrowed(noise(size), 1000)), size, key));
+      const body = concatChunks(encryptCfb(new ChunkReader(borrowedChunks(noise(size), 1000)), size, key));
       assert.equal(body.length, cfbBodyBytes(size));
       const plain = createDecipheriv(`aes-${128 + 64 * (i % 3)}-cfb`, key, Buffer.alloc(16)).update(
         body.subarray(1),
@@ -127,14 +127,14 @@ describe('SEIPDv1 data in pieces', () => {
       assert.deepEqual(plain.subarray(14, 16), plain.subarray(16, 18));
       assert.ok(plain.subarray(18, -22).equals(noise(size)));
       assert.equal(plain.subarray(-20).toString('hex'), hash('sha1', plain.subarray(0, -20)));
-      const decrypted = (data: Buffer): Buffer =>
-        joined(decryptCfb(new ChunkReader(borrowed(data, 777)), data.length, key));
-      assert.ok(decrypted(body).equals(noise(size)));
-      assert.throws(() => decrypted(body.subarray(0, -1)), { code: 'malformed' });
+      const decrypt = (data: Buffer): Buffer =>
+        concatChunks(decryptCfb(new ChunkReader(borrowedChunks(data, 777)), data.length, key));
+      assert.ok(decrypt(body).equals(noise(size)));
+      assert.throws(() => decrypt(body.subarray(0, -1)), { code: 'malformed' });
       for (const at of [0, 1, 18, body.length >> 1, body.length - 21, body.length - 20, body.length - 1]) {
         const changed = Buffer.from(body);
         changed[at]! ^= 1;
-        assert.throws(() => decrypted(changed), { code: 'malformed' });
+        assert.throws(() => decrypt(changed), { code: 'malformed' });
       }
     }
   });
@@ -144,9 +144,9 @@ describe('packets in pieces', () => {
   const hex = (text: string): Buffer => Buffer.from(text, 'hex');
   const split = (message: Uint8Array, pieceBytes: number): [number, number][] => {
     const found: [number, number][] = [];
-    for (const { tag, isStart, octets } of splitPackets(borrowed(message, pieceBytes))) {
+    for (const { tag, isStart, octets } of splitPackets(borrowedChunks(message, pieceBytes))) {
       if (isStart) found.push([tag, 0]);
-      assert.ok(octets.every((octet) => octet === 0x55));
+      assert.ok(octets.every((byte) => byte === 0x55));
       found.at(-1)![1] += octets.length;
     }
     return found;
@@ -154,7 +154,7 @@ describe('packets in pieces', () => {
   const body = (sizeBytes: number): Buffer => Buffer.alloc(sizeBytes, 0x55);
 
   it('have every form of length (RFC 9580 §4.2.3)', () => {
-    const message = joined([
+    const message = concatChunks([
       hex('c264'),
       body(100),
       hex('c2c5fb'),
@@ -213,9 +213,9 @@ describe('packets in pieces', () => {
     await fc.assert(
       fc.property(fc.array(parts, { maxLength: 5 }), fc.integer({ min: 1, max: 9 }), (list, pieceBytes) => {
         const message = hex(list.join(''));
-        const starts = () =>
-          [...splitPackets(borrowed(message, pieceBytes))].filter(({ isStart }) => isStart);
-        const found = tagsOrCode(starts);
+        const listPacketStarts = () =>
+          [...splitPackets(borrowedChunks(message, pieceBytes))].filter(({ isStart }) => isStart);
+        const found = tagsOrCode(listPacketStarts);
         if (Array.isArray(found)) accepted += 1;
         assert.deepEqual(
           found,

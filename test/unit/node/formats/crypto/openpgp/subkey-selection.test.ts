@@ -6,19 +6,19 @@ import type { Key } from 'openpgp';
 import { cachedPerMinute } from '#node/formats/crypto/openpgp/key-cache.ts';
 
 const key = {} as Key;
-const at = (seconds: number): Date => new Date(seconds * 1000);
+const dateAt = (seconds: number): Date => new Date(seconds * 1000);
 
 /** A key whose subkeys expire one after another, at the given seconds. */
 function parts(...endsAt: readonly number[]) {
   const all = endsAt.map((end) => ({ end, selectedKey: {} as Key }));
-  let looks = 0;
+  let readCount = 0;
   const find = cachedPerMinute(async (_key, date) => {
-    looks += 1;
-    const found = all.find(({ end }) => date < at(end));
+    readCount += 1;
+    const found = all.find(({ end }) => date < dateAt(end));
     if (!found) throw new Error('no valid part');
     return found;
   });
-  return { find: (seconds: number) => find(key, at(seconds)), looks: () => looks, all };
+  return { find: (seconds: number) => find(key, dateAt(seconds)), looks: () => readCount, all };
 }
 
 describe('the selected subkey', () => {

@@ -33,13 +33,13 @@ it('the log line of a delivery attempt has a code only where a server replied', 
 
 it('does not count the result of a decryption request as unprotected outgoing mail', () => {
   const copies = [{ deliverTo: 'anna@example.org', protection: 'clear' }];
-  const keysOf = (code: string) => {
+  const getKeys = (code: string) => {
     const recipients = [
       { recipient: 'x@gateway.example.org', end: 'delivered', reasonCodes: [{ code }], copies },
     ];
     const line = JSON.stringify({ event: 'decided', atMs: 0, zone: 'inside', recipients });
     return countLine('protect', line, () => false)?.keys;
   };
-  assert.deepEqual(keysOf('decrypt.requested'), ['decided internal clear passed']);
-  assert.deepEqual(keysOf('step.rule'), ['decided outgoing clear passed']);
+  assert.deepEqual(getKeys('decrypt.requested'), ['decided internal clear passed']);
+  assert.deepEqual(getKeys('step.rule'), ['decided outgoing clear passed']);
 });

@@ -40,7 +40,7 @@ function stage(t: TestContext) {
   };
 }
 
-const to = (recipient: string, protection: string) => ({
+const recipientRecord = (recipient: string, protection: string) => ({
   recipient,
   end: 'delivered',
   copies: [{ deliverTo: recipient, protection }],
@@ -50,13 +50,17 @@ it('counts each recipient by how the message was sent or received', async (t) =>
   const { write, open, file } = stage(t);
   const quarantined = { recipient: 'd@x.example', end: 'hold', copies: [] };
   const recipients = [
-    to('b@x.example', 'smime signed and encrypted'),
-    to('c@example.org', 'clear'),
+    recipientRecord('b@x.example', 'smime signed and encrypted'),
+    recipientRecord('c@example.org', 'clear'),
     quarantined,
   ];
   write('protect', { event: 'decided', zone: 'inside', verdict: NO_PROTECTION, recipients });
   appendFileSync(file('protect'), '{"atMs":1,"event":"dec\n');
-  const inward = { event: 'decided', zone: 'outside', recipients: [to('a@example.org', 'clear')] };
+  const inward = {
+    event: 'decided',
+    zone: 'outside',
+    recipients: [recipientRecord('a@example.org', 'clear')],
+  };
   write('protect', {
     ...inward,
     verdict: { ...NO_PROTECTION, layers: [{ kind: 'encrypted', technology: 'openpgp' }] },

@@ -11,14 +11,14 @@ import type { QueryGateways } from '#node/history/traces/queries/cluster-traces.
 
 const DIGEST = 'ab'.repeat(32);
 
-const decided = (recipient: string, deliverTo: string[], ciphertexts?: string[]): DecisionRecord =>
+const decidedRecord = (recipient: string, deliverTo: string[], ciphertexts?: string[]): DecisionRecord =>
   ({
     atMs: 5,
     ciphertexts,
     recipients: [{ recipient, copies: deliverTo.map((to) => ({ deliverTo: to })) }],
   }) as DecisionRecord;
 
-const partsOf = (...records: DecisionRecord[]): MessageRecords =>
+const toMessageRecords = (...records: DecisionRecord[]): MessageRecords =>
   withRecords(
     NO_PARTS,
     records.map((record) => ({ source: 'protect', spoolId: '', record })),
@@ -46,26 +46,26 @@ const recipientsIn = async (gateways: QueryGateways): Promise<string[]> =>
 
 describe('the deliveries of encrypted data', () => {
   it('are found on every gateway and page', async () => {
-    const [a, b, c] = ['a', 'b', 'c'].map((name) => partsOf(decided(name, [name], [DIGEST]))) as [
-      MessageRecords,
-      MessageRecords,
-      MessageRecords,
-    ];
+    const [a, b, c] = ['a', 'b', 'c'].map((name) =>
+      toMessageRecords(decidedRecord(name, [name], [DIGEST])),
+    ) as [MessageRecords, MessageRecords, MessageRecords];
     assert.deepEqual(await recipientsIn(cluster([], [a, b], [c])), ['a', 'b', 'c']);
   });
 
   it('exclude other data, and recipients who were quarantined or redirected', async () => {
     const mails = [
-      decided('a', ['a'], ['cd'.repeat(32)]),
-      decided('b', [], [DIGEST]),
-      decided('c', ['d'], [DIGEST]),
+      decidedRecord('a', ['a'], ['cd'.repeat(32)]),
+      decidedRecord('b', [], [DIGEST]),
+      decidedRecord('c', ['d'], [DIGEST]),
     ];
-    assert.deepEqual(await recipientsIn(cluster(mails.map((mail) => partsOf(mail)))), []);
+    assert.deepEqual(await recipientsIn(cluster(mails.map((mail) => toMessageRecords(mail)))), []);
   });
 
   it("survive the release of another recipient's copy", async () => {
     assert.deepEqual(
-      await recipientsIn(cluster([partsOf(decided('a', ['a'], [DIGEST]), decided('b', []))])),
+      await recipientsIn(
+        cluster([toMessageRecords(decidedRecord('a', ['a'], [DIGEST]), decidedRecord('b', []))]),
+      ),
       ['a'],
     );
   });

@@ -21,7 +21,7 @@ function read(journal: 'protect' | 'send', record: object): TraceRecord {
   return found;
 }
 
-function decided(queueIdOf: (address: string) => string, end = 'delivered', atMs = 1): TraceRecord {
+function decidedRecord(queueIdOf: (address: string) => string, end = 'delivered', atMs = 1): TraceRecord {
   const recipients = USERS.map((recipient) => ({
     recipient,
     rule: null,
@@ -46,31 +46,37 @@ const sent = (queueId: string, event: string, atMs: number, recipients: string[]
     ...more,
   });
 
-const blind = decided((address) => address);
+const blind = decidedRecord((address) => address);
 const delivered = OTHERS.map((address, n) => sent(address, 'delivered', 100 + n, [address]));
 
 /** Adds the records one at a time, as the index does. */
-const partsOf = (...records: TraceRecord[]): MessageRecords =>
+const toMessageRecords = (...records: TraceRecord[]): MessageRecords =>
   records.reduce((parts, record) => withRecords(parts, [record]), NO_PARTS);
-const stateOf = (parts: MessageRecords): string => buildTrace(MAIL_ID, parts).state;
+const getState = (parts: MessageRecords): string => buildTrace(MAIL_ID, parts).state;
 
 describe('the trace of a message with many recipients', () => {
   it('says sent when every blind copy has been delivered', () => {
-    assert.equal(stateOf(partsOf(blind, ...delivered)), 'sending');
-    assert.equal(stateOf(partsOf(blind, sent(FIRST, 'delivered', 2, [FIRST]), ...delivered)), 'sent');
+    assert.equal(getState(toMessageRecords(blind, ...delivered)), 'sending');
+    assert.equal(
+      getState(toMessageRecords(blind, sent(FIRST, 'delivered', 2, [FIRST]), ...delivered)),
+      'sent',
+    );
   });
 
   it('remembers that the first copy bounced, or was stopped before its first attempt', () => {
-    assert.equal(stateOf(partsOf(blind, sent(FIRST, 'bounced', 2, [FIRST]), ...delivered)), 'returned');
-    assert.equal(stateOf(partsOf(blind, sent(FIRST, 'held', 2, []), ...delivered)), 'held');
+    assert.equal(
+      getState(toMessageRecords(blind, sent(FIRST, 'bounced', 2, [FIRST]), ...delivered)),
+      'returned',
+    );
+    assert.equal(getState(toMessageRecords(blind, sent(FIRST, 'held', 2, []), ...delivered)), 'held');
   });
 
   it('has all transactions of one copy that end in the same millisecond', () => {
     const ends = USERS.map((address) => sent('q', 'delivered', 2, [address]));
     assert.equal(
-      stateOf(
-        partsOf(
-          decided(() => 'q'),
+      getState(
+        toMessageRecords(
+          decidedRecord(() => 'q'),
           ...ends,
         ),
       ),
@@ -79,32 +85,35 @@ describe('the trace of a message with many recipients', () => {
   });
 
   it('is complete from two gateways, whatever the first says about the takeover', () => {
-    const first = partsOf(
+    const first = toMessageRecords(
       blind,
       sent(FIRST, 'bounced', 2, [FIRST]),
       sent(FIRST, 'removed', 3, [FIRST], { by: 'cluster' }),
     );
-    const second = partsOf(blind, ...delivered);
-    assert.equal(stateOf(mergeParts(first, second)), 'returned');
-    assert.equal(stateOf(mergeParts(second, first)), 'returned');
+    const second = toMessageRecords(blind, ...delivered);
+    assert.equal(getState(mergeParts(first, second)), 'returned');
+    assert.equal(getState(mergeParts(second, first)), 'returned');
   });
 
   it("keeps the last forty retries and each recipient's outcome, even if old lines are read again", () => {
     const retries = Array.from({ length: 120 }, (_, n) => sent(FIRST, 'deferred', 1000 + n, [FIRST]));
-    const parts = partsOf(blind, ...delivered, ...retries, sent(FIRST, 'delivered', 2000, [FIRST]));
+    const parts = toMessageRecords(blind, ...delivered, ...retries, sent(FIRST, 'delivered', 2000, [FIRST]));
     assert.equal(parts.sent.length, OTHERS.length + 40);
-    assert.equal(stateOf(parts), 'sent');
+    assert.equal(getState(parts), 'sent');
     assert.deepEqual(withRecords(parts, retries), parts);
   });
 
   it('shows for each recipient that the message was quarantined before it was sent', () => {
-    const parts = partsOf(decided(String, 'hold', 1), decided(String, 'delivered', 2));
+    const parts = toMessageRecords(decidedRecord(String, 'hold', 1), decidedRecord(String, 'delivered', 2));
     assert.deepEqual(buildTimeline(parts).find(({ what }) => what === 'hold')?.recipients, USERS);
   });
 });
 
 it('the timeline shows a message as queued before it is delivered, even if the decision was recorded later', () => {
-  const parts = withRecords(NO_PARTS, [decided(() => 'q', 'delivered', 6), sent('q', 'delivered', 5, USERS)]);
+  const parts = withRecords(NO_PARTS, [
+    decidedRecord(() => 'q', 'delivered', 6),
+    sent('q', 'delivered', 5, USERS),
+  ]);
   assert.deepEqual(
     buildTimeline(parts).map(({ what }) => what),
     ['queued', 'attempt-delivered'],

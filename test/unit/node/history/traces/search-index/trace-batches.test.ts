@@ -38,12 +38,12 @@ it('puts the records of a message into one batch although one journal lags', () 
 
 it('loses no record when reading resumes after any batch, and advances within a long backlog', () => {
   writeBacklog(2500);
-  const seen: string[] = [];
+  const received: string[] = [];
   const saved: Checkpoints = {};
   const remaining = read({}).map(({ names, checkpoints }) => {
-    seen.push(...names);
+    received.push(...names);
     const rest = read(Object.assign(saved, checkpoints)).flatMap((batch) => batch.names);
-    assert.equal(new Set([...seen, ...rest]).size, 5000);
+    assert.equal(new Set([...received, ...rest]).size, 5000);
     return rest.length;
   });
   assert.deepEqual([...new Set(remaining)], [5000, 5000 - 2 * 2048, 0]);

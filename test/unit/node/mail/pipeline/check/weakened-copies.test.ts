@@ -40,7 +40,7 @@ const editText =
 const showSubject = (text: string): string => text.replace(/^Subject: .*/m, `Subject: ${SUBJECT}`);
 
 /** Protects the message, which must pass, and then checks its changed copies. */
-async function passes(scenario: Scenario, change: Change = () => ({})): Promise<boolean> {
+async function passesCheck(scenario: Scenario, change: Change = () => ({})): Promise<boolean> {
   using pipeline = new CheckedPipeline();
   const decided = await pipeline.decide(scenario);
   const rewritten = await pipeline.rewrite(decided);
@@ -53,7 +53,7 @@ async function passes(scenario: Scenario, change: Change = () => ({})): Promise<
 
 it('passes a header that has outgrown the limit for input by being encoded', async () => {
   const fields = Array.from({ length: 200 }, (_, n) => `X-Note-${n}: ${'ü '.repeat(270)}\n`).join('');
-  assert.equal(await passes({ ...encryptWith('smime'), text: `${fields}${PLAIN}` }), true);
+  assert.equal(await passesCheck({ ...encryptWith('smime'), text: `${fields}${PLAIN}` }), true);
 });
 
 it('replaces a repeated subject that the sender has left outside their own encryption', async () => {
@@ -98,9 +98,9 @@ describe('an encrypted copy', () => {
   };
   for (const [name, scenario] of Object.entries(scenarios))
     it(`passes as ${name}, but not with the original's bytes`, async () => {
-      assert.equal(await passes(scenario), true);
-      assert.equal(await passes(scenario, withText(PLAIN)), false);
-      assert.equal(await passes(scenario, withText(PLAIN.replace(SUBJECT, '[...]'))), false);
+      assert.equal(await passesCheck(scenario), true);
+      assert.equal(await passesCheck(scenario, withText(PLAIN)), false);
+      assert.equal(await passesCheck(scenario, withText(PLAIN.replace(SUBJECT, '[...]'))), false);
     });
 
   it('passes in chunks of any size, and loses no byte to the check', async () => {
@@ -122,7 +122,7 @@ describe('an encrypted copy', () => {
 
   it('needs ciphertext behind the S/MIME type', async () => {
     const replaceBody = (text: string): string => text.replace(/\r\n\r\n.*/s, `\r\n\r\n${btoa(PLAIN)}\r\n`);
-    assert.equal(await passes(encryptWith('smime'), editText(replaceBody)), false);
+    assert.equal(await passesCheck(encryptWith('smime'), editText(replaceBody)), false);
   });
 
   it('needs an encrypted message, and nothing else, inside PGP/MIME', async () => {
@@ -135,14 +135,14 @@ describe('an encrypted copy', () => {
       );
     const sessionKey = 0xc1;
     const literalData = 0xcb;
-    assert.equal(await passes(encryptWith('smime'), pgpMime('', sessionKey)), true);
-    assert.equal(await passes(encryptWith('smime'), pgpMime('', literalData)), false);
-    assert.equal(await passes(encryptWith('smime'), pgpMime(`${SECRET}\n`, sessionKey)), false);
+    assert.equal(await passesCheck(encryptWith('smime'), pgpMime('', sessionKey)), true);
+    assert.equal(await passesCheck(encryptWith('smime'), pgpMime('', literalData)), false);
+    assert.equal(await passesCheck(encryptWith('smime'), pgpMime(`${SECRET}\n`, sessionKey)), false);
   });
 
   it('is no PDF carrier just because the original has a PDF attached', async () => {
     const original = withFile('application/pdf', '%PDF-').replace(SUBJECT, 'Hello');
-    assert.equal(await passes(encryptWith('pdf'), withText(original)), false);
+    assert.equal(await passesCheck(encryptWith('pdf'), withText(original)), false);
   });
 
   it('is checked without generating its PDF', async () => {
@@ -154,7 +154,7 @@ describe('an encrypted copy', () => {
   });
 
   it('is not sealed for webmail unless it goes to a webmail server', async () => {
-    assert.equal(await passes(encryptWith('webmail'), () => ({ mailbox: undefined })), false);
+    assert.equal(await passesCheck(encryptWith('webmail'), () => ({ mailbox: undefined })), false);
   });
 });
 
@@ -163,10 +163,10 @@ describe('a hidden subject', () => {
 
   for (const method of ['smime', 'pdf'])
     it(`must be in no outer field of ${method}`, async () => {
-      assert.equal(await passes(encryptWith(method), editText(showSubject)), false);
+      assert.equal(await passesCheck(encryptWith(method), editText(showSubject)), false);
       for (const field of fields)
         assert.equal(
-          await passes(
+          await passesCheck(
             encryptWith(method),
             editText((text) => `${field}\r\n${text}`),
           ),
@@ -186,9 +186,9 @@ describe('a hidden subject', () => {
           },
         };
       };
-    assert.equal(await passes(encryptWith('webmail'), withNotification(showSubject)), false);
+    assert.equal(await passesCheck(encryptWith('webmail'), withNotification(showSubject)), false);
     assert.equal(
-      await passes(
+      await passesCheck(
         encryptWith('webmail'),
         withNotification(() => `Subject: Hello\r\n\r\n${SECRET}`),
       ),
@@ -215,7 +215,7 @@ describe('a hidden subject', () => {
       )!;
       for (const subject of [standard, 'e', 'Outlook', ALICE, ''])
         assert.ok(
-          await passes({
+          await passesCheck({
             ...encryptWith(method),
             text: `X-Mailer: Outlook\n${PLAIN.replace(SUBJECT, subject)}`,
           }),
@@ -229,15 +229,15 @@ describe('a copy', () => {
     const withLevel =
       (tlsLevel: 'mta-sts' | undefined): Change =>
       ({ copy }) => ({ copy: { ...copy, protection: { ...copy.protection, tlsLevel } } });
-    assert.equal(await passes(encryptWith('tls')), true);
-    assert.equal(await passes(encryptWith('tls'), withLevel(undefined)), false);
-    assert.equal(await passes(encryptWith('tls'), withLevel('mta-sts')), false);
+    assert.equal(await passesCheck(encryptWith('tls')), true);
+    assert.equal(await passesCheck(encryptWith('tls'), withLevel(undefined)), false);
+    assert.equal(await passesCheck(encryptWith('tls'), withLevel('mta-sts')), false);
   });
 
   it('must have exactly the planned envelope recipients', async () => {
     const stranger = { address: 'eve@partner.example' };
     for (const recipients of [[{ address: BOB }, stranger], [stranger], []])
-      assert.equal(await passes(encryptWith('smime'), () => ({ recipients })), false);
+      assert.equal(await passesCheck(encryptWith('smime'), () => ({ recipients })), false);
   });
 
   it('must leave its linked files in a sealed mailbox', async () => {
@@ -249,9 +249,9 @@ describe('a copy', () => {
     const unsealed: Change = (copy) => (copy.mailbox ? withText(PLAIN)(copy) : {});
     using pipeline = new CheckedPipeline();
     const [version] = (await pipeline.decide(scenario)).mail.versions.values();
-    assert.equal(await passes(scenario), true);
-    assert.equal(await passes(scenario, unsealed), false);
-    assert.equal(await passes(scenario, () => ({ mailboxCopyIndex: undefined, version })), false);
+    assert.equal(await passesCheck(scenario), true);
+    assert.equal(await passesCheck(scenario, unsealed), false);
+    assert.equal(await passesCheck(scenario, () => ({ mailboxCopyIndex: undefined, version })), false);
   });
 });
 
@@ -265,9 +265,9 @@ describe('an automatic reply that is to be stripped', () => {
   };
 
   it('passes only with the standard text and subject', async () => {
-    assert.equal(await passes(scenario), true);
-    assert.equal(await passes(scenario, withText(text)), false);
-    assert.equal(await passes(scenario, editText(showSubject)), false);
+    assert.equal(await passesCheck(scenario), true);
+    assert.equal(await passesCheck(scenario, withText(text)), false);
+    assert.equal(await passesCheck(scenario, editText(showSubject)), false);
   });
 
   it('passes with a From and a Subject that its rule has replaced', async () => {
@@ -278,7 +278,7 @@ describe('an automatic reply that is to be stripped', () => {
       ],
     );
     const edited = { ...scenario, passes: encryptWith('webmail', ...edits).passes };
-    assert.equal(await passes(edited), true);
-    assert.equal(await passes(edited, editText(showSubject)), false);
+    assert.equal(await passesCheck(edited), true);
+    assert.equal(await passesCheck(edited, editText(showSubject)), false);
   });
 });

@@ -37,7 +37,8 @@ function withPlan(decided: Decided, change: (plan: RecipientPlan) => Partial<Rec
 const withCopies = (decided: Decided, change: (copy: Copy) => Partial<Copy>): Decided =>
   withPlan(decided, ({ copies }) => ({ copies: copies.map((copy) => ({ ...copy, ...change(copy) })) }));
 
-const unencrypted = (decided: Decided): Decided => withCopies(decided, () => ({ protection: UNPROTECTED }));
+const removeEncryption = (decided: Decided): Decided =>
+  withCopies(decided, () => ({ protection: UNPROTECTED }));
 
 async function run(scenario: Scenario, weaken: (decided: Decided) => Decided = (decided) => decided) {
   using pipeline = new CheckedPipeline();
@@ -79,7 +80,7 @@ describe('an unencrypted plan', () => {
       );
       assert.deepEqual(intact.quarantine, []);
 
-      const { queued, quarantine, result } = await run(scenario, unencrypted);
+      const { queued, quarantine, result } = await run(scenario, removeEncryption);
       const reason = `below-floor-${source}`;
       assert.deepEqual(queued, []);
       assert.deepEqual(
@@ -125,13 +126,13 @@ describe('a plan', () => {
 
   it('is not also bounced once it is quarantined', async () => {
     const end = { kind: 'back-to-sender', failure: 'no-rule-matches', text: '' } as const;
-    const bounce = (decided: Decided): Decided => withPlan(unencrypted(decided), () => ({ end }));
+    const bounce = (decided: Decided): Decided => withPlan(removeEncryption(decided), () => ({ end }));
     assert.deepEqual(await reasons({ to: [BOB], passes: ENCRYPTS }, bounce), ['below-floor-rule']);
   });
 
   it('sends no keys once it is quarantined', async () => {
     const addKeys = (decided: Decided): Decided =>
-      withPlan(unencrypted(decided), () => ({ keysApart: ['smime'] }));
+      withPlan(removeEncryption(decided), () => ({ keysApart: ['smime'] }));
     assert.deepEqual(await reasons({ to: [BOB], passes: ENCRYPTS }, addKeys), ['below-floor-rule']);
   });
 });
@@ -143,7 +144,10 @@ describe('the other recipients', () => {
   ];
 
   it('get the copies that they shared with the quarantined one, and the sender learns the truth', async () => {
-    const { queued, quarantine, result } = await run({ to: [BOB, NOBODY, OTHER_BOB], passes }, unencrypted);
+    const { queued, quarantine, result } = await run(
+      { to: [BOB, NOBODY, OTHER_BOB], passes },
+      removeEncryption,
+    );
     assert.deepEqual(
       queued.map(({ to, text }) => [to, text.includes(SECRET)]),
       [
@@ -195,7 +199,7 @@ describe('a handover', () => {
   it('keeps the recipient in the quarantine, and does not carry out the weakened plan', async () => {
     using pipeline = new CheckedPipeline();
     const decided = await pipeline.decide({ to: [BOB, OTHER_BOB], passes: ENCRYPTS });
-    const outcome = await firstRun(pipeline, unencrypted(decided));
+    const outcome = await firstRun(pipeline, removeEncryption(decided));
     assert.deepEqual(await resume(decided, outcome), {
       queued: [OTHER_BOB],
       quarantine: [[[BOB], 'below-floor-rule']],

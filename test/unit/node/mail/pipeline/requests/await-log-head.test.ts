@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { awaitLogHead } from '#node/mail/pipeline/requests/await-log-head.ts';
 
-const accepted = (position: number) => ({ position: String(position), hash: '0'.repeat(16) });
+const logHead = (position: number) => ({ position: String(position), hash: '0'.repeat(16) });
 
 function portsWith(head: () => Promise<{ position: bigint }>) {
   const awaited: bigint[] = [];
@@ -23,7 +23,7 @@ describe('a message that was accepted after a change', () => {
   it('waits until the read models have everything in the local log', async () => {
     const { ports, awaited, applied } = portsWith(async () => ({ position: 8n }));
     let isDone = false;
-    const waiting = awaitLogHead(ports, accepted(500)).then(() => {
+    const waiting = awaitLogHead(ports, logHead(500)).then(() => {
       isDone = true;
     });
     await setImmediate();
@@ -35,12 +35,12 @@ describe('a message that was accepted after a change', () => {
 
   it('costs no call once they have that change', async () => {
     const { ports, awaited } = portsWith(async () => ({ position: 9n }));
-    await awaitLogHead(ports, accepted(7));
+    await awaitLogHead(ports, logHead(7));
     assert.deepEqual(awaited, []);
   });
 
   it('proceeds if the log is unavailable', async () => {
     const { ports } = portsWith(() => Promise.reject(new Error('not running')));
-    await assert.doesNotReject(awaitLogHead(ports, accepted(8)));
+    await assert.doesNotReject(awaitLogHead(ports, logHead(8)));
   });
 });

@@ -95,7 +95,7 @@ const models = {
   directory,
 } as unknown as ReadModels;
 
-async function keysOf(
+async function readKeys(
   address: string,
   deliveries: Deliveries['deliveries'] = [],
   isComplete = true,
@@ -110,39 +110,39 @@ async function keysOf(
 
 describe('the keys for an old message', () => {
   it('include those of a former address, which in turn stands only for itself', async () => {
-    assert.equal(await keysOf(anna), 'anna maiden');
-    assert.equal(await keysOf(maidenName), 'maiden');
+    assert.equal(await readKeys(anna), 'anna maiden');
+    assert.equal(await readKeys(maidenName), 'maiden');
   });
 
   it("exclude the keys and deliveries of an address's previous owner", async () => {
-    assert.equal(await keysOf(carol, [{ recipient: carol, atMs: CAROL_JOINED_MS - 1 }]), 'carol');
-    assert.equal(await keysOf(carol, [{ recipient: carol, atMs: CAROL_JOINED_MS }]), 'carol domain');
+    assert.equal(await readKeys(carol, [{ recipient: carol, atMs: CAROL_JOINED_MS - 1 }]), 'carol');
+    assert.equal(await readKeys(carol, [{ recipient: carol, atMs: CAROL_JOINED_MS }]), 'carol domain');
   });
 
   it("include the domain key only after a delivery to one of the user's addresses", async () => {
     for (const recipient of ['anna+lab@example.org', maidenName])
-      assert.equal(await keysOf(anna, [{ recipient, atMs: 1 }]), 'anna domain maiden');
-    assert.equal(await keysOf(anna, [{ recipient: carol, atMs: 1 }]), 'anna maiden');
-    assert.equal(await keysOf(anna, [], false), 'anna maiden ?');
+      assert.equal(await readKeys(anna, [{ recipient, atMs: 1 }]), 'anna domain maiden');
+    assert.equal(await readKeys(anna, [{ recipient: carol, atMs: 1 }]), 'anna maiden');
+    assert.equal(await readKeys(anna, [], false), 'anna maiden ?');
   });
 
   it('include an assigned key, even if someone else has its address now', async () => {
-    assert.equal(await keysOf(renamed), 'predecessor');
+    assert.equal(await readKeys(renamed), 'predecessor');
   });
 
   it("keep two users apart if one's address looks like a subaddress of the other's", async () => {
-    assert.equal(await keysOf('anna-lab@example.org'), 'anna maiden');
-    assert.equal(await keysOf(annaMaria, [{ recipient: anna, atMs: 1 }]), '');
-    assert.equal(await keysOf(anna, [{ recipient: annaMaria, atMs: 1 }]), 'anna maiden');
+    assert.equal(await readKeys('anna-lab@example.org'), 'anna maiden');
+    assert.equal(await readKeys(annaMaria, [{ recipient: anna, atMs: 1 }]), '');
+    assert.equal(await readKeys(anna, [{ recipient: annaMaria, atMs: 1 }]), 'anna maiden');
   });
 
   it("exclude those of an alias that is another user's primary address", async () => {
-    assert.equal(await keysOf(eve, [{ recipient: dora, atMs: 200 }]), '');
-    assert.equal(await keysOf(dora), 'dora');
+    assert.equal(await readKeys(eve, [{ recipient: dora, atMs: 200 }]), '');
+    assert.equal(await readKeys(dora), 'dora');
   });
 
   it("are none for the domain key's own address", async () => {
-    assert.equal(await keysOf(DOMAIN), '');
+    assert.equal(await readKeys(DOMAIN), '');
   });
 });
 

@@ -8,7 +8,7 @@ import type { FactsRequest } from '#node/mail/pipeline/contracts/facts.ts';
 import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
 import { type PolicyScope, resolvePolicyScope } from '#node/mail/pipeline/requests/policy-scope.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { recorded, type TestEvent } from '#test/support/projections/history.ts';
+import { recordEvents, type TestEvent } from '#test/support/projections/history.ts';
 
 const ruleSetNamed = (name: string): RuleSet => ({
   version: 1,
@@ -38,7 +38,7 @@ const TOWN = '2';
 
 function rulingFor(question: Partial<FactsRequest>, boundTo: string | null = null): PolicyScope {
   const models = new ReadModels();
-  for (const event of recorded(...HISTORY)) models.apply(event);
+  for (const event of recordEvents(...HISTORY)) models.apply(event);
   const base = {
     sender: null,
     claim: directClaim(null),
@@ -52,7 +52,7 @@ function rulingFor(question: Partial<FactsRequest>, boundTo: string | null = nul
 describe('the owners of mail domains', () => {
   it('are sent to a worker once, and again when a domain changes', async () => {
     const models = new ReadModels();
-    const events = recorded(...HISTORY, ...domain('library.example', 'town'));
+    const events = recordEvents(...HISTORY, ...domain('library.example', 'town'));
     for (const event of events.slice(0, HISTORY.length)) models.apply(event);
     const sent: number[] = [];
     const answer = async (_: 'facts', question: FactsRequest): Promise<object> => {
@@ -111,16 +111,17 @@ describe('the applicable rule set', () => {
     );
   });
   it('is found from any sender information in a message from inside', () => {
-    const of = (question: Partial<FactsRequest>): string => rulingFor(question).ruleSetRef.organisation;
-    assert.equal(of({ sender: 'invoice-17@bounces.town.example' }), 'town');
-    assert.equal(of({ claim: directClaim('postmaster@town.example') }), 'town');
-    assert.equal(of({ sender: 'x@partner.example' }), 'first');
+    const getRulingOrganisation = (question: Partial<FactsRequest>): string =>
+      rulingFor(question).ruleSetRef.organisation;
+    assert.equal(getRulingOrganisation({ sender: 'invoice-17@bounces.town.example' }), 'town');
+    assert.equal(getRulingOrganisation({ claim: directClaim('postmaster@town.example') }), 'town');
+    assert.equal(getRulingOrganisation({ sender: 'x@partner.example' }), 'first');
     const passedOn = {
       ...directClaim('mayor@town.example'),
       isForwarded: true,
       addressedTo: ['a@school.example'],
     };
-    assert.equal(of({ sender: 'x@partner.example', claim: passedOn }), 'school'); // The From address is external.
+    assert.equal(getRulingOrganisation({ sender: 'x@partner.example', claim: passedOn }), 'school'); // The From address is external.
   });
   it("is that of the listener's organisation, whoever the message claims to be from", () => {
     const ruling = rulingFor({ sender: 'mayor@town.example', recipients: ['clerk@town.example'] }, 'first');

@@ -81,7 +81,12 @@ it('waits only briefly for other gateways', async () => {
 });
 
 it('defers a message that contains the subject of one in the spool, but not the rest of a mailing', async () => {
-  async function waits(first: string, text: string, sender = 'ann@a', recipient = 'gp@b'): Promise<boolean> {
+  async function mustWait(
+    first: string,
+    text: string,
+    sender = 'ann@a',
+    recipient = 'gp@b',
+  ): Promise<boolean> {
     const order = new ReplyOrder();
     order.enter(original);
     order.enter(reply);
@@ -91,13 +96,16 @@ it('defers a message that contains the subject of one in the spool, but not the 
     order.identify(original, { ...identity('<original@a>'), subject });
     return (await reason) !== null;
   }
-  assert.ok(await waits('Jane Wombat HIV clinic', 'About Jane Wombat HIV clinic', 'bob@a', 'lab@c'));
-  assert.ok(await waits('[secure] Jane Wombat HIV clinic', 'Jane Wombat HIV clinic'));
-  assert.ok(await waits('Biopsy', 'Read: Biopsy', 'bob@a'));
-  assert.ok(await waits('Biopsy', 'Read: Biopsy', 'ann@a', 'lab@c'));
-  assert.equal(await waits('Biopsy', 'Read: Biopsy', 'bob@a', 'lab@c'), false);
-  assert.equal(await waits('[#1] Your request has been closed', '[#2] Your request has been closed'), false);
+  assert.ok(await mustWait('Jane Wombat HIV clinic', 'About Jane Wombat HIV clinic', 'bob@a', 'lab@c'));
+  assert.ok(await mustWait('[secure] Jane Wombat HIV clinic', 'Jane Wombat HIV clinic'));
+  assert.ok(await mustWait('Biopsy', 'Read: Biopsy', 'bob@a'));
+  assert.ok(await mustWait('Biopsy', 'Read: Biopsy', 'ann@a', 'lab@c'));
+  assert.equal(await mustWait('Biopsy', 'Read: Biopsy', 'bob@a', 'lab@c'), false);
+  assert.equal(
+    await mustWait('[#1] Your request has been closed', '[#2] Your request has been closed'),
+    false,
+  );
   const long = 'Biopsy of Mrs Jane Wombat, born 3 April 1955, shows a carcinoma';
-  assert.ok(await waits(long, `${long} - please ignore`));
-  assert.equal(await waits(long, `${long} of the liver`, 'ann@a', 'lab@c'), false);
+  assert.ok(await mustWait(long, `${long} - please ignore`));
+  assert.equal(await mustWait(long, `${long} of the liver`, 'ann@a', 'lab@c'), false);
 });

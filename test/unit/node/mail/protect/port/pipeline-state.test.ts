@@ -12,12 +12,12 @@ describe('messages waiting in the pipeline', () => {
     t.after(() => rmSync(folder, { recursive: true }));
     const layout = { pipelineState: join(folder, 'state.json') };
     const { setWaitReason } = createPipelineStateWriter(layout);
-    const waits = () => readPipelineState(layout).waits.map(({ reason, mails }) => `${mails} ${reason}`);
+    const listWaits = () => readPipelineState(layout).waits.map(({ reason, mails }) => `${mails} ${reason}`);
     for (const id of ['a', 'b', 'c', 'a']) setWaitReason(id, 'no keys');
     setWaitReason('b', 'no disk');
     setWaitReason('never waited', null);
-    assert.deepEqual(waits(), ['2 no keys', '1 no disk']);
+    assert.deepEqual(listWaits(), ['2 no keys', '1 no disk']);
     for (const id of ['b', 'c']) setWaitReason(id, null);
-    assert.deepEqual(waits(), ['1 no keys']);
+    assert.deepEqual(listWaits(), ['1 no keys']);
   });
 });

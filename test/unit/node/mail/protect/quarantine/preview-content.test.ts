@@ -14,9 +14,12 @@ const asText: PreviewOptions['readFile'] = async (bytes) => ({
   isCut: false,
   unreadable: [],
 });
-const octets = (source: string) => toOctets(Buffer.from(source.replaceAll('\n', '\r\n')));
+const toCrlfBytes = (source: string) => toOctets(Buffer.from(source.replaceAll('\n', '\r\n')));
 const preview = (source: string, readFile = asText) =>
-  previewContent(parseContent(octets(source))!, { readFile, secretCommands: new Set(['pdf-password=']) });
+  previewContent(parseContent(toCrlfBytes(source))!, {
+    readFile,
+    secretCommands: new Set(['pdf-password=']),
+  });
 const multipart = (type: string, ...parts: string[]): string =>
   `Content-Type: multipart/${type}; boundary=${type}\n\n${parts.map((part) => `--${type}\n${part}\n`).join('')}--${type}--\n`;
 const file = (name: string, text: string): string =>
@@ -59,15 +62,18 @@ describe('a preview', () => {
     const { fields, parts } = await preview(
       `Subject: ${encoded}\n${multipart('mixed', `\n${hostile}`, file(encoded, '\u001b[2J'))}`,
     );
-    const shown = [...fields.map(({ value }) => value), ...parts.flatMap(({ name, text }) => [name, text])];
+    const visibleTexts = [
+      ...fields.map(({ value }) => value),
+      ...parts.flatMap(({ name, text }) => [name, text]),
+    ];
     assert.match(parts[0]!.text, /exe/);
-    assert.doesNotMatch(shown.join(''), /[\p{Cc}\u202e]/u);
+    assert.doesNotMatch(visibleTexts.join(''), /[\p{Cc}\u202e]/u);
   });
 
   it('omits a PDF password from the subject, also if the message cannot be parsed', async () => {
     const source = 'Subject: Result\n {pdf-password=hunter2} {secure}\n\nhello';
     assert.deepEqual((await preview(source)).fields, [{ name: 'Subject', value: 'Result {secure}' }]);
-    assert.equal(previewSource(octets(source)).parts[0]?.text, 'Subject: …\n\nhello');
+    assert.equal(previewSource(toCrlfBytes(source)).parts[0]?.text, 'Subject: …\n\nhello');
   });
 
   it('says what it has cut or skipped in a huge message, and keeps the subject', async () => {

@@ -6,7 +6,7 @@ import { describe, it } from 'node:test';
 import type { CloudPeer } from '#node/mail/receive/cloud/cloud-servers.ts';
 import { identifyCloudTenant, recogniseCloud } from '#node/mail/receive/cloud/identify-tenant.ts';
 
-const listOf = (...addresses: string[]): BlockList => {
+const buildBlockList = (...addresses: string[]): BlockList => {
   const list = new BlockList();
   for (const address of addresses) list.addAddress(address);
   return list;
@@ -18,8 +18,8 @@ const contoso: CloudPeer = {
   domains: new Set(['contoso.example']),
   tenantId: TENANT,
   proofs: [],
-  ranges: listOf('192.0.2.1'),
-  unverified: listOf(),
+  ranges: buildBlockList('192.0.2.1'),
+  unverified: buildBlockList(),
 };
 const school: CloudPeer = {
   ...contoso,
@@ -27,8 +27,8 @@ const school: CloudPeer = {
   kind: 'google-workspace',
   tenantId: null,
   proofs: ['old', 'new'].map((word) => createHash('sha256').update(word).digest()),
-  ranges: listOf('192.0.2.2'),
-  unverified: listOf('192.0.2.3'),
+  ranges: buildBlockList('192.0.2.2'),
+  unverified: buildBlockList('192.0.2.3'),
 };
 const tls = { protocol: 'TLSv1.3', cipher: 'TLS_AES_256_GCM_SHA384' };
 const certificate = {
@@ -42,22 +42,22 @@ const certificate = {
 const exchange = { peerAddress: '192.0.2.1', tls, clientCertificate: certificate };
 
 describe('a connection from a cloud', () => {
-  const kindOf = (session: Parameters<typeof recogniseCloud>[1]): string =>
+  const getKind = (session: Parameters<typeof recogniseCloud>[1]): string =>
     recogniseCloud([contoso, school], session).kind;
 
   it("must have the cloud's IP address and, for Exchange Online, its certificate", () => {
-    assert.equal(kindOf(exchange), 'cloud');
-    assert.equal(kindOf({ ...exchange, peerAddress: '198.51.100.1' }), 'none');
-    assert.equal(kindOf({ ...exchange, tls: null }), 'unverified');
+    assert.equal(getKind(exchange), 'cloud');
+    assert.equal(getKind({ ...exchange, peerAddress: '198.51.100.1' }), 'none');
+    assert.equal(getKind({ ...exchange, tls: null }), 'unverified');
     assert.equal(
-      kindOf({ ...exchange, clientCertificate: { ...certificate, authority: null } }),
+      getKind({ ...exchange, clientCertificate: { ...certificate, authority: null } }),
       'unverified',
     );
     assert.equal(
-      kindOf({ ...exchange, clientCertificate: { ...certificate, names: ['a.example'] } }),
+      getKind({ ...exchange, clientCertificate: { ...certificate, names: ['a.example'] } }),
       'unverified',
     );
-    assert.equal(kindOf({ peerAddress: '192.0.2.2', tls }), 'cloud');
+    assert.equal(getKind({ peerAddress: '192.0.2.2', tls }), 'cloud');
     assert.equal(recogniseCloud([], exchange).kind, 'none');
   });
 });

@@ -5,7 +5,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { AwaitedRowCopier } from '#node/mail/send/webmail/awaited-row-copier.ts';
 import { AWAITED_ROWS_MAX } from '#node/partners/webmail/protocol/poll.ts';
 
-const rowsOf = (poll: number) =>
+const buildRows = (poll: number) =>
   Array.from({ length: 20 }, (_, i) => ({ id: `${poll} ${i}`, key: 'mailbox/a', row: {} }));
 
 it('copies a row once while it is in progress, and a limited number at a time', async (t) => {
@@ -14,7 +14,7 @@ it('copies a row once while it is in progress, and a limited number at a time', 
   const mergeRows = t.mock.fn(async () => ({ wanted: [] }));
   const copier = new AwaitedRowCopier();
   async function poll(number: number): Promise<number> {
-    copier.copy(from, [{ mergeRows }], rowsOf(number));
+    copier.copy(from, [{ mergeRows }], buildRows(number));
     await nextTurn();
     return mergeRows.mock.callCount();
   }

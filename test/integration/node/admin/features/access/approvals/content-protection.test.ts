@@ -39,12 +39,12 @@ const ALL = ACCESS_RULES.allowedProcedures(RIGHTS);
 const NEEDED = { code: 'needs-consent' };
 
 let stage: RealParts;
-let services: ReturnType<typeof servicesOf>;
+let services: ReturnType<typeof createServices>;
 const retried: string[] = [];
 
 /** This gateway's IDs begin with `here`, the other's with `there`. The `bad` ones are undeliverable. */
 function twoQueues(): QueueService {
-  const queueOf = (name: string) =>
+  const fakeQueue = (name: string) =>
     ({
       findCandidates: (where: string, input: string) =>
         (where === 'held' ? [`${name}-bad`] : [`${name}-bad`, `${name}-on-hold`])
@@ -58,12 +58,12 @@ function twoQueues(): QueueService {
       { node: 'two', name: 'gw-2', response: await query('two') },
     ],
   } as unknown as OtherGateways;
-  return createClusterQueue(queueOf('here'), gateways, async (_, query) =>
-    JSON.stringify(await createPeerRequestDispatcher(queueHandlers(queueOf('there')))(JSON.parse(query))),
+  return createClusterQueue(fakeQueue('here'), gateways, async (_, query) =>
+    JSON.stringify(await createPeerRequestDispatcher(queueHandlers(fakeQueue('there')))(JSON.parse(query))),
   ) as QueueService;
 }
 
-const servicesOf = ({ parts }: RealParts) => ({
+const createServices = ({ parts }: RealParts) => ({
   approvals: createApprovalsService(parts, ACCESS_RULES),
   certificates: certificatesService(parts),
   guard: createGuardService(parts),
@@ -74,7 +74,7 @@ const servicesOf = ({ parts }: RealParts) => ({
 
 before(async () => {
   stage = await realParts();
-  services = servicesOf(stage);
+  services = createServices(stage);
   for (const id of ['admin', 'anna']) await stage.addOperator(id, 'administrator');
 });
 after(() => stage?.stop());
@@ -198,7 +198,7 @@ it('keeps the approval used if the action may have had an effect', async () => {
 });
 
 it('raises the alert for turning previews on, but not for an approved preview', async () => {
-  async function approved(procedure: string): Promise<string> {
+  async function requestAndApprove(procedure: string): Promise<string> {
     const action = { kind: 'preview-message', about: { procedure } } as const;
     const attempt = () => withApproval(stage.parts, action, stage.by('anna'), async () => {});
     await assert.rejects(attempt(), NEEDED);
@@ -206,8 +206,8 @@ it('raises the alert for turning previews on, but not for an approved preview', 
     await attempt();
     return alerts();
   }
-  assert.doesNotMatch(await approved('queue.preview'), /Preview a quarantined message/);
-  assert.match(await approved('queue.setPreview'), /Preview a quarantined message/);
+  assert.doesNotMatch(await requestAndApprove('queue.preview'), /Preview a quarantined message/);
+  assert.match(await requestAndApprove('queue.setPreview'), /Preview a quarantined message/);
 });
 
 it('raises the alert when the local command line changes an operator or turns protection off', async () => {
@@ -223,7 +223,7 @@ it('raises the alert when the local command line changes an operator or turns pr
 it('leaves it to the requester to apply what may concern one gateway of a cluster', async () => {
   await call('anna', 'approvals.setProtection', { enabled: true });
   const domain = 'cluster.example';
-  async function approved(kind: 'change-system' | 'change-keys'): Promise<string> {
+  async function requestAndApprove(kind: 'change-system' | 'change-keys'): Promise<string> {
     const stored = { procedure: 'any', input: '{}' };
     const request = withApproval(
       stage.parts,
@@ -239,8 +239,8 @@ it('leaves it to the requester to apply what may concern one gateway of a cluste
   await assert.rejects(call('anna', 'people.addDomain', { domain }), /has to approve/);
   await approveNewest();
   const mailFlow = (await requests())[0]!.id;
-  const local = [mailFlow, await approved('change-system')];
-  const shared = await approved('change-keys');
+  const local = [mailFlow, await requestAndApprove('change-system')];
+  const shared = await requestAndApprove('change-keys');
   for (const id of local) assert.equal((await asApprover(id)).requester, 'operator/anna');
 
   const ca = { series: 1, certificate: 'Z3c' };

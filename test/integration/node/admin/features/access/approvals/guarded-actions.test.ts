@@ -166,14 +166,14 @@ describe('with four-eyes approval', () => {
         ids.map((id) => ({ id, problem: done.push(`${act} ${id}`) ? null : '' })),
     };
     const queue = withReleaseApproval(acting as QueueService, stage.parts);
-    const many = (act: 'release' | 'pastRule', ...ids: string[]) =>
+    const actOnMany = (act: 'release' | 'pastRule', ...ids: string[]) =>
       queue.actOnMany({ act, ids, text: '' }, stage.by('paul'));
     await queue.act({ act: 'sendBack', id: 'c' }, stage.by('paul'));
-    await assert.rejects(many('release', 'a', 'b'), NEEDED);
+    await assert.rejects(actOnMany('release', 'a', 'b'), NEEDED);
     await approveNewest();
-    await assert.rejects(many('pastRule', 'a', 'b'), NEEDED);
+    await assert.rejects(actOnMany('pastRule', 'a', 'b'), NEEDED);
     await assert.rejects(queue.act({ act: 'release', id: 'd' }, stage.by('paul')), NEEDED);
-    await many('release', 'b', 'a');
+    await actOnMany('release', 'b', 'a');
     assert.deepEqual(done, ['sendBack c', 'release b', 'release a']);
   });
 });

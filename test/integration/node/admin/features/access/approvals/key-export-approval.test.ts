@@ -131,8 +131,8 @@ describe('with four-eyes approval', () => {
   it('two concurrent calls use an approval only once', async () => {
     const id = (await listFor('otto')).find((row) => row.state === 'waiting' && row.mayApprove)?.id ?? '';
     await decide('otto', id, 'approve');
-    const asked = (await listFor('anna')).find((row) => row.id === id)?.about.key ?? '';
-    const ends = await Promise.allSettled([exportBy('anna', asked), exportBy('anna', asked)]);
+    const requestedKey = (await listFor('anna')).find((row) => row.id === id)?.about.key ?? '';
+    const ends = await Promise.allSettled([exportBy('anna', requestedKey), exportBy('anna', requestedKey)]);
     assert.deepEqual(ends.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
   });
 

@@ -41,7 +41,8 @@ after(async () => {
 
 const create = (technology: 'smime' | 'openpgp', address = ALICE): Promise<string[]> =>
   certificates.createKeys({ address, technology }, stage.by('anna'));
-const found = (): Promise<readonly RecoverableKey[]> => certificates.recoverable({ address: ALICE });
+const listRecoverable = (): Promise<readonly RecoverableKey[]> =>
+  certificates.recoverable({ address: ALICE });
 const recover = (keyIds: readonly string[], who = 'anna') =>
   certificates.recover({ address: ALICE, keyIds, password: PASSWORD }, stage.by(who, 'Alice has left'));
 
@@ -49,7 +50,7 @@ describe("a user's decryption keys", () => {
   it('include retired keys and domain keys', async () => {
     await create('smime');
     await create('openpgp');
-    const [first] = await found();
+    const [first] = await listRecoverable();
     assert.ok(first);
     const retire = { type: 'RetireKey' as const, at: Date.now() };
     await perform(stage.parts, keyRecordDecider, keyStream(first.keyId), retire, stage.by('anna'));
@@ -57,7 +58,7 @@ describe("a user's decryption keys", () => {
     const [office = ''] = (await create('smime', 'office@example.org')).slice(-1);
     await certificates.assign({ id: office, to: 'example.org' }, stage.by('anna'));
     await certificates.unassign({ id: office, to: 'example.org' }, stage.by('anna'));
-    const keys = await found();
+    const keys = await listRecoverable();
     assert.deepEqual(
       keys.map(({ id, state, reach, alsoFor }) => [id.split('/')[0], state, reach, alsoFor]),
       [
@@ -74,15 +75,15 @@ describe("a user's decryption keys", () => {
   });
 
   it('are exported in one file that OpenSSL, NSS and GnuPG can read', async () => {
-    const keys = await found();
+    const keys = await listRecoverable();
     const { fileName, bytes } = await recover(keys.map(({ keyId }) => keyId));
     assert.equal(fileName, `${ALICE}.zip`);
     writeFileSync(path('keys.zip'), bytes);
     run('unzip', '-q', 'keys.zip');
     const p12 = `${ALICE}.p12`;
-    const shown = run('openssl', 'pkcs12', '-in', p12, '-passin', `pass:${PASSWORD}`, '-nodes');
-    assert.equal(shown.match(/BEGIN PRIVATE KEY/g)?.length, 3);
-    assert.equal(shown.match(/BEGIN CERTIFICATE/g)?.length, 5, 'three of persons, and who issued them');
+    const output = run('openssl', 'pkcs12', '-in', p12, '-passin', `pass:${PASSWORD}`, '-nodes');
+    assert.equal(output.match(/BEGIN PRIVATE KEY/g)?.length, 3);
+    assert.equal(output.match(/BEGIN CERTIFICATE/g)?.length, 5, 'three of persons, and who issued them');
     run('mkdir', 'nss');
     run('certutil', '-N', '-d', 'nss', '--empty-password');
     run('pk12util', '-i', p12, '-d', 'nss', '-W', PASSWORD);
@@ -102,8 +103,8 @@ describe("a user's decryption keys", () => {
     const { bytes } = await certificates.exportMany({ search: '@example.org', kind: 'own' });
     writeFileSync(path('public.zip'), bytes);
     run('unzip', '-q', 'public.zip');
-    const shown = run('openssl', 'pkcs7', '-inform', 'DER', '-in', 'certificates.p7b', '-print_certs');
-    assert.match(shown, /alice@example\.org[\s\S]*office@example\.org/);
+    const output = run('openssl', 'pkcs7', '-inform', 'DER', '-in', 'certificates.p7b', '-print_certs');
+    assert.match(output, /alice@example\.org[\s\S]*office@example\.org/);
     assert.match(run('gpg', '--show-keys', 'openpgp-keys.asc'), /alice@example\.org/);
     await assert.rejects(
       certificates.exportMany({ search: 'nobody', kind: 'partner' }),
@@ -112,7 +113,7 @@ describe("a user's decryption keys", () => {
   });
 
   it('show in their history when they were created and exported', async () => {
-    const [key] = await found();
+    const [key] = await listRecoverable();
     const record = await certificates.get(key?.id ?? '');
     const kinds = record?.history.map(({ kind }) => kind);
     assert.deepEqual(kinds, ['PrivateKeyExported', 'KeyRetired', 'CertificateIssued', 'KeyGenerated']);
@@ -121,7 +122,7 @@ describe("a user's decryption keys", () => {
   });
 
   it('are exported as PKCS#12 if none is an OpenPGP key, and unrelated keys are rejected', async () => {
-    const keys = await found();
+    const keys = await listRecoverable();
     const smime = keys.filter(({ id }) => id.startsWith('smime/')).map(({ keyId }) => keyId);
     assert.equal((await recover(smime)).fileName, `${ALICE}.p12`);
     await assert.rejects(recover([...smime, 'another']), /Some of these keys were never/);
@@ -130,7 +131,7 @@ describe("a user's decryption keys", () => {
   it('need four-eyes approval, if required, for exactly these keys', async () => {
     const approvals = createApprovalsService(stage.parts, ACCESS_RULES);
     await approvals.setPolicy({ acts: ['export-private-key'] }, stage.by('anna'));
-    const ids = (await found()).map(({ keyId }) => keyId);
+    const ids = (await listRecoverable()).map(({ keyId }) => keyId);
     await assert.rejects(recover(ids), { code: 'needs-consent' });
     const permittedActions = ['export-private-key'] as const;
     const [request] = await approvals.list({ actor: 'operator/otto', permittedActions, canViewAll: false });

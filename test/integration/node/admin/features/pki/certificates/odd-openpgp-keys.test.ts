@@ -36,7 +36,7 @@ async function importOne(bytes: Uint8Array): Promise<ImportEntry> {
   return entries[0]!;
 }
 
-const fingerprintOf = (address: string): string =>
+const getFingerprint = (address: string): string =>
   /^fpr:+(\w+):/m.exec(gpg.mustRun(['--with-colons', '--list-keys', address]).toString())?.[1] ?? '';
 
 describe('an import accepts', () => {
@@ -108,7 +108,7 @@ describe('an import reports', () => {
   it('that a key with only an authentication subkey cannot be used for encryption', async () => {
     const address = 'ssh@auth.example';
     gpg.makeKey(address, SIGNS);
-    gpg.mustRun(['--quick-add-key', fingerprintOf(address), 'ed25519', 'auth']);
+    gpg.mustRun(['--quick-add-key', getFingerprint(address), 'ed25519', 'auth']);
     const { outcome, note } = await importOne(gpg.mustRun(['--export', address]));
     assert.equal(outcome, 'imported');
     assert.match(note, /but not for encryption. It has no valid key for encryption/);

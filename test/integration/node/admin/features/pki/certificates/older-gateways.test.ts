@@ -28,16 +28,19 @@ it('a key is renewed, and can be revoked', async () => {
   };
   const ports = { keys, ledger: old };
   const atMs = Date.now();
-  const made = await provisionOpenPgpKey(ports, ALICE, meta({ atMs }));
-  assert.ok(made.kind === 'done');
-  assert.deepEqual(await provisionOpenPgpKey(ports, ALICE, meta({ atMs: atMs + 720 * DAY_MS })), made);
+  const provisioned = await provisionOpenPgpKey(ports, ALICE, meta({ atMs }));
+  assert.ok(provisioned.kind === 'done');
+  assert.deepEqual(await provisionOpenPgpKey(ports, ALICE, meta({ atMs: atMs + 720 * DAY_MS })), provisioned);
 
   const models = new ReadModels();
   for (const event of await gateway.events()) models.apply(event);
   const parts = { ...ports, models, feed: { waitForPosition: async () => {} } };
   const head = async () => ({ position: 0n });
   const all = { ...parts, ledger: { ...old, head } } as unknown as ServiceDeps;
-  await revokeOpenPgp(all, made.fingerprint, 'keyCompromise', { ...meta({ atMs }), roles: [] } as never);
+  await revokeOpenPgp(all, provisioned.fingerprint, 'keyCompromise', {
+    ...meta({ atMs }),
+    roles: [],
+  } as never);
   for (const event of (await gateway.events()).slice(-1)) models.apply(event);
-  assert.equal(models.ownKeys.findByFingerprint(made.fingerprint)?.status, 'revoked');
+  assert.equal(models.ownKeys.findByFingerprint(provisioned.fingerprint)?.status, 'revoked');
 });

@@ -41,8 +41,8 @@ const subkeys = (address: string): string[] =>
     .split('\n')
     .flatMap((line) => (line.startsWith('sub:') ? [line.split(':')[1] === 'r' ? 'revoked' : 'good'] : []));
 
-async function importKey(octets: Uint8Array): Promise<ImportEntry> {
-  const file = { fileName: 'key.asc', bytes: octets, password: '' };
+async function importKey(bytes: Uint8Array): Promise<ImportEntry> {
+  const file = { fileName: 'key.asc', bytes: bytes, password: '' };
   const { entries } = await certificates.import(file, stage.by('anna'));
   assert.equal(entries.length, 1, JSON.stringify(entries));
   return entries[0]!;

@@ -10,7 +10,7 @@ import { requireProxyProtocol } from '#node/platform/proxy-protocol/listener.ts'
 import { freePort } from '#test/support/free-port.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { runHaproxy } from '#test/support/haproxy.ts';
-import { gatewayOf } from '#test/support/node/admin/server/fake-cluster/fake-endpoints.ts';
+import { buildGateway } from '#test/support/node/admin/server/fake-cluster/fake-endpoints.ts';
 
 const HOST = '127.0.0.1';
 const REQUEST = 'GET / HTTP/1.1\r\nHost: a\r\n\r\n';
@@ -25,7 +25,7 @@ it("closes a browser's open connection to a gateway that has fallen silent", asy
   const web = { address: HOST, port, proxyProtocol: [HOST] };
   const front = await freePort();
   const haproxy = await runHaproxy(
-    generateHaproxyConfig([gatewayOf(1, { web })], [HOST])
+    generateHaproxyConfig([buildGateway(1, { web })], [HOST])
       .text.split('\n\n')
       .filter((block) => /^(global|defaults)/.test(block) || block.includes(`:${port}\n`))
       .join('\n\n')

@@ -95,11 +95,11 @@ const set = (...given: Parameters<typeof settings>) =>
   directories.set({ settings: settings(...given) }, stage.by('uwe'));
 const sync = (confirmed = false) => directories.sync({ name: 'Cloud', confirmed }, stage.by('uwe'));
 const connect = (...given: Parameters<typeof settings>) => set(...given).then(() => sync(true));
-const finding = async (...given: Parameters<typeof settings>): Promise<string> => {
+const testConnection = async (...given: Parameters<typeof settings>): Promise<string> => {
   const [server] = (await directories.test({ settings: settings(...given) })).servers;
   return `${server?.finding}: ${server?.detail}`;
 };
-const about = (address: string) => stage.parts.models.directory.getUserFacts([address]);
+const getUserFacts = (address: string) => stage.parts.models.directory.getUserFacts([address]);
 const seats = (): string[] =>
   [...stage.parts.models.users.listEnrolledUsers()].map(({ address }) => address.split('@')[0]!).sort();
 const user = (id: string) => cloud.users.find((account) => account.id === id)!;
@@ -123,12 +123,12 @@ for (const provider of ['entra', 'google'] as const)
       await assert.rejects(sync(), /has not been synchronised before/);
       await sync(true);
       assert.deepEqual(seats(), ['anna.berg', 'bert', 'carl', 'dora']);
-      const { groups, attributes } = about('ab@example.org');
+      const { groups, attributes } = getUserFacts('ab@example.org');
       assert.deepEqual(groups, ['Board, R&D; Köln', 'Staff']);
       assert.deepEqual(attributes.department, ['Ärzte']);
       assert.deepEqual(attributes.mobile, ['+49 170 1234567']);
       for (const address of ['board@example.org', 'guest@partner.example'])
-        assert.deepEqual(about(address).groups, groups);
+        assert.deepEqual(getUserFacts(address).groups, groups);
       for (const address of ['login-anna@example.org', 'login-admin@example.org', 'visitor@partner.example'])
         assert.equal(stage.parts.models.directory.findPrimaryAddress(address), null);
     });
@@ -154,10 +154,10 @@ for (const provider of ['entra', 'google'] as const)
       const { warnings } = await connect(provider, {}, { groupsFilter: "a eq 'b&c'" });
       assert.deepEqual(warnings, [{ kind: 'same-name', names: { count: 1, first: ['Staff'] } }]);
       const inParis = ['bert', 'carl', 'emil'].filter((id) =>
-        about(`${id}@example.org`).groups.includes('Paris'),
+        getUserFacts(`${id}@example.org`).groups.includes('Paris'),
       );
       assert.deepEqual(inParis, ['carl', 'emil']);
-      assert.deepEqual(about('carl@example.org').groups, ['Paris', 'Staff']);
+      assert.deepEqual(getUserFacts('carl@example.org').groups, ['Paris', 'Staff']);
     });
 
     it("halts before a group that a user may have created joins a rule's group", async () => {
@@ -184,7 +184,7 @@ for (const provider of ['entra', 'google'] as const)
       for (const name of [' STAFF', 'Ward 7']) {
         team.name = name;
         await assert.rejects(sync(), /has halted: group (Staff|Ward 7) would gain members/);
-        assert.deepEqual(about('emil@example.org').groups, ['Chess']);
+        assert.deepEqual(getUserFacts('emil@example.org').groups, ['Chess']);
       }
       const [problem] = findDirectoryProblems(stage.parts.models.directories.all(), 0);
       assert.equal(problem?.code, 'directory-namesake');
@@ -192,14 +192,14 @@ for (const provider of ['entra', 'google'] as const)
       await sync(true);
       team.members.push('bert');
       await sync();
-      assert.deepEqual(about('bert@example.org').groups, ['Staff', 'Ward 7']);
+      assert.deepEqual(getUserFacts('bert@example.org').groups, ['Staff', 'Ward 7']);
     });
 
     it('lets no group take or change the groups of a user or group whose name it copies', async () => {
       const names = ['bert@example.org', 'board@example.org', 'CN=Staff,DC=cloud', 'Board, R&D; Köln'];
       cloud.groups.push(...names.map((name, n) => ({ id: `team${n}`, name, members: ['emil'] })));
       await connect(provider);
-      const isStaff = (id: string): boolean => about(`${id}@example.org`).groups.includes('Staff');
+      const isStaff = (id: string): boolean => getUserFacts(`${id}@example.org`).groups.includes('Staff');
       assert.equal(isStaff('emil'), false);
       assert.equal(isStaff('bert'), true);
       assert.equal(isStaff('ab'), true);
@@ -224,14 +224,14 @@ for (const provider of ['entra', 'google'] as const)
         await assert.rejects(sync(true), /could not be read/);
       }
       assert.deepEqual(seats(), EVERYBODY);
-      assert.deepEqual(about('dora@example.org').groups, ['Staff']);
+      assert.deepEqual(getUserFacts('dora@example.org').groups, ['Staff']);
     });
 
     it('waits as long as it is told to, and retries passing failures', async () => {
       const limit = provider === 'google' ? apiError(403, 'userRateLimitExceeded') : apiError(503, 'busy');
       replyFirst(isMembers, apiError(429, 'TooManyRequests', { 'Retry-After': '100' }), limit, 'lost');
       await connect(provider);
-      assert.deepEqual(about('dora@example.org').groups, ['Staff']);
+      assert.deepEqual(getUserFacts('dora@example.org').groups, ['Staff']);
       const [first, second] = cloud.requests.filter(({ url }) => isMembers(url));
       assert.ok(second!.atMs - first!.atMs >= 100_000);
     });
@@ -248,7 +248,7 @@ for (const provider of ['entra', 'google'] as const)
       await connect(provider);
       cloud.isSecretExpired = true;
       await assert.rejects(sync(), /has expired.*enter a new one/);
-      assert.match(await finding(provider, { secret: '' }), /^secret-expired/);
+      assert.match(await testConnection(provider, { secret: '' }), /^secret-expired/);
       assert.match(
         findDirectoryProblems(stage.parts.models.directories.all(), 0)[0]?.why ?? '',
         /has expired/,
@@ -265,7 +265,7 @@ for (const provider of ['entra', 'google'] as const)
       await sync();
       for (const field of ['signInUrl', 'apiUrl'])
         await assert.rejects(
-          finding(provider, { secret: '', [field]: 'https://other.invalid' }),
+          testConnection(provider, { secret: '', [field]: 'https://other.invalid' }),
           /Enter the secret/,
         );
       await assert.rejects(set(provider, { secret: '' }, { authority: null }), /Enter the secret/);
@@ -278,7 +278,7 @@ describe('Entra ID', () => {
     await connect('entra');
     const job = createDirectorySyncJob({ ...deps(), isLeader: async () => true });
     const names = () =>
-      ['bert', 'shared'].map((id) => findPersonalName(about(`${id}@example.org`).attributes));
+      ['bert', 'shared'].map((id) => findPersonalName(getUserFacts(`${id}@example.org`).attributes));
     const changeIssuer = (command: object) =>
       perform(
         stage.parts,
@@ -313,7 +313,7 @@ describe('Entra ID', () => {
     user('guest').mail = 'guest@example.org';
     assert.deepEqual((await connect('entra')).warnings, []);
     assert.deepEqual(seats(), [...EVERYBODY, ...kinds]);
-    assert.deepEqual(about('bert@example.org').attributes, { extensionAttribute2: ['ward 3'] });
+    assert.deepEqual(getUserFacts('bert@example.org').attributes, { extensionAttribute2: ['ward 3'] });
 
     for (const [id, mailbox] of Object.entries({ shared: 503, room: 401, left: 403 }))
       user(id).mailbox = mailbox;
@@ -381,19 +381,25 @@ describe('Entra ID', () => {
   });
 
   it('explains each mistake in its set-up', async () => {
-    assert.equal(await finding('entra'), 'well: ');
-    assert.match(await finding('entra', { tenant: 'other.example' }), /^sign-in: the tenant does not exist/);
-    assert.match(await finding('entra', { clientId: CLIENT_ID.replace('0', '9') }), /no application/);
-    assert.match(await finding('entra', { secret: 'wrong' }), /^sign-in: the client secret is not valid/);
-    await assert.rejects(finding('entra', { secret: CLIENT_ID }), /ID of the client secret/);
+    assert.equal(await testConnection('entra'), 'well: ');
+    assert.match(
+      await testConnection('entra', { tenant: 'other.example' }),
+      /^sign-in: the tenant does not exist/,
+    );
+    assert.match(await testConnection('entra', { clientId: CLIENT_ID.replace('0', '9') }), /no application/);
+    assert.match(
+      await testConnection('entra', { secret: 'wrong' }),
+      /^sign-in: the client secret is not valid/,
+    );
+    await assert.rejects(testConnection('entra', { secret: CLIENT_ID }), /ID of the client secret/);
     await assert.rejects(
-      finding('entra', { secret: cloud.trust }),
+      testConnection('entra', { secret: cloud.trust }),
       /certificate and its unencrypted RSA key/,
     );
-    assert.match(await finding('entra', {}, { authority: null }), /^certificate/);
+    assert.match(await testConnection('entra', {}, { authority: null }), /^certificate/);
     for (const permission of ['User.Read.All', 'GroupMember.Read.All', 'MailboxSettings.Read']) {
       cloud.denied = new Set([permission]);
-      assert.match(await finding('entra'), new RegExp(`^permission: .*${permission}`));
+      assert.match(await testConnection('entra'), new RegExp(`^permission: .*${permission}`));
     }
   });
 });
@@ -406,18 +412,18 @@ describe('Google Workspace', () => {
   });
 
   it('explains each mistake in its set-up', async () => {
-    assert.equal(await finding('google'), 'well: ');
-    assert.match(await finding('google', { admin: 'nobody@example.org' }), /account does not exist/);
-    await assert.rejects(finding('google', { secret: '{"web":{}}' }), /not the JSON key/);
+    assert.equal(await testConnection('google'), 'well: ');
+    assert.match(await testConnection('google', { admin: 'nobody@example.org' }), /account does not exist/);
+    await assert.rejects(testConnection('google', { secret: '{"web":{}}' }), /not the JSON key/);
     replyFirst(
       (url) => url.pathname.endsWith('/users'),
       apiError(403, 'forbidden'),
       apiError(403, 'quotaExceeded'),
     );
-    assert.match(await finding('google'), /^permission: .*role that may read users/);
-    assert.match(await finding('google'), /^throttled/);
+    assert.match(await testConnection('google'), /^permission: .*role that may read users/);
+    assert.match(await testConnection('google'), /^throttled/);
     cloud.denied.add('https://www.googleapis.com/auth/admin.directory.group.readonly');
-    assert.match(await finding('google'), /^permission: delegate the scopes/);
+    assert.match(await testConnection('google'), /^permission: delegate the scopes/);
   });
 });
 
@@ -433,5 +439,5 @@ it("reads a nested Google group in a secondary domain, and keeps only the addres
   };
   await connect('google', {}, { groupsFilter: 'name=Staff' });
   for (const address of ['emil@example.org', 'auditors@other.example'])
-    assert.deepEqual(about(address).groups, ['Staff']);
+    assert.deepEqual(getUserFacts(address).groups, ['Staff']);
 });

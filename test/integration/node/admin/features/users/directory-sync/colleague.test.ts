@@ -80,10 +80,10 @@ before(async () => {
     fetch: {
       modifyDirectory: () => assert.fail('nothing is written here'),
       exchange: () => assert.fail('only LDAP is used here'),
-      async searchDirectory(asked: DirectorySearch) {
-        const most = asked.attributes.includes('userCertificate') ? certificateBytesMax : asked.bytesMax;
-        const bytesMax = Math.min(most, asked.bytesMax);
-        const end = await searchDirectory({ ...asked, bytesMax }, parseAllowedRanges(['127.0.0.0/8']));
+      async searchDirectory(search: DirectorySearch) {
+        const most = search.attributes.includes('userCertificate') ? certificateBytesMax : search.bytesMax;
+        const bytesMax = Math.min(most, search.bytesMax);
+        const end = await searchDirectory({ ...search, bytesMax }, parseAllowedRanges(['127.0.0.0/8']));
         if (end.kind === 'too-large') tooLarge += 1;
         return end;
       },
@@ -96,12 +96,17 @@ after(async () => {
   await stage?.stop();
 });
 
-const by = () => ({ actor: 'operator/uwe', reason: 'test', requestId: `${++requests}`, atMs: Date.now() });
-const sync = (confirmed = false) => directories.sync({ name: 'Office', confirmed }, by());
-const dnOf = (uid: string): string => `uid=${uid},${LDAP_BASE}`;
+const asActor = () => ({
+  actor: 'operator/uwe',
+  reason: 'test',
+  requestId: `${++requests}`,
+  atMs: Date.now(),
+});
+const sync = (confirmed = false) => directories.sync({ name: 'Office', confirmed }, asActor());
+const getDn = (uid: string): string => `uid=${uid},${LDAP_BASE}`;
 const hire = (uid: string): void =>
   slapd.add(
-    `dn: ${dnOf(uid)}\nobjectClass: inetOrgPerson\nuid: ${uid}\ncn: ${uid}\nsn: ${uid}\nmail: ${uid}@example.org\n`,
+    `dn: ${getDn(uid)}\nobjectClass: inetOrgPerson\nuid: ${uid}\ncn: ${uid}\nsn: ${uid}\nmail: ${uid}@example.org\n`,
   );
 const staff = (change: string): void =>
   slapd.modify(`dn: cn=Staff,${LDAP_BASE}\nchangetype: modify\n${change}\n`);
@@ -122,18 +127,18 @@ async function read(subject: string, address: string, sha256: string): Promise<R
 
 it('an employee joins, sends encrypted mail, changes her name and leaves, and her successor reads later mail', async () => {
   hire('omar');
-  slapd.add(`dn: cn=Staff,${LDAP_BASE}\nobjectClass: groupOfNames\ncn: Staff\nmember: ${dnOf('omar')}\n`);
+  slapd.add(`dn: cn=Staff,${LDAP_BASE}\nobjectClass: groupOfNames\ncn: Staff\nmember: ${getDn('omar')}\n`);
   const settings = directorySchema.parse({
     name: 'Office',
     servers: [slapd.url],
     user: LDAP_ADMIN,
     seats: { groups: ['Staff'] },
   });
-  await directories.set({ settings }, by());
+  await directories.set({ settings }, asActor());
   await sync(true);
 
   hire('nina');
-  staff(`add: member\nmember: ${dnOf('nina')}`);
+  staff(`add: member\nmember: ${getDn('nina')}`);
   await sync();
   const messageFrom = (from: string) =>
     `From: ${from}\nTo: ${bob}\nSubject: [encrypt] plan\n\nthe first draft\n`;
@@ -145,12 +150,12 @@ it('an employee joins, sends encrypted mail, changes her name and leaves, and he
   assert.match(opened.toString(), /the first draft/);
   const certificate = stage.models.users.findEnrolled(nina)!.smime!.encryption.certificate;
 
-  slapd.modify(`dn: ${dnOf('nina')}\nchangetype: modify\nreplace: mail\nmail: ${married}\n`);
+  slapd.modify(`dn: ${getDn('nina')}\nchangetype: modify\nreplace: mail\nmail: ${married}\n`);
   await sync();
   assert.match((await read('to the new name', married, certificate))[married]!, /the secret plan/);
   assert.match((await read('to the old name', nina, certificate))[nina]!, /the secret plan/);
 
-  staff(`delete: member\nmember: ${dnOf('nina')}`);
+  staff(`delete: member\nmember: ${getDn('nina')}`);
   await sync();
   const last = await stage.send(messageFrom(married), [bob], married);
   assert.equal(stage.models.users.findEnrolled(married), null, 'no certificate is made for her any more');
@@ -166,21 +171,21 @@ it('an employee joins, sends encrypted mail, changes her name and leaves, and he
 describe('mail client certificates in the directory', () => {
   const paula = 'paula@example.org';
   const valid = { notBefore: Date.now() - 2 * DAY, notAfter: Date.now() + DAY };
-  const made = (address: string, shape: CertificateShape = {}) =>
+  const createCertificate = (address: string, shape: CertificateShape = {}) =>
     makeCertificate({ ...valid, mail: [address], usage: ['keyAgreement'], ...shape });
-  const derOf = (address: string, shape: CertificateShape = {}): Uint8Array =>
-    made(address, shape).certificate.der;
+  const createCertificateDer = (address: string, shape: CertificateShape = {}): Uint8Array =>
+    createCertificate(address, shape).certificate.der;
   const write = (uid: string, values: readonly Uint8Array[], attribute = 'userCertificate;binary'): void => {
     const lines = values.map((value) => `${attribute}:: ${Buffer.from(value).toString('base64')}\n`);
-    slapd.modify(`dn: ${dnOf(uid)}\nchangetype: modify\nreplace: ${attribute}\n${lines.join('')}`);
+    slapd.modify(`dn: ${getDn(uid)}\nchangetype: modify\nreplace: ${attribute}\n${lines.join('')}`);
   };
   const read = (readsCertificates: boolean): Promise<void> => {
     const given = { name: 'Office', servers: [slapd.url], user: LDAP_ADMIN, readsCertificates };
-    return directories.set({ settings: directorySchema.parse(given) }, by());
+    return directories.set({ settings: directorySchema.parse(given) }, asActor());
   };
-  const looked = async () => (await directories.preview({ name: 'Office' })).certificates;
+  const previewCertificates = async () => (await directories.preview({ name: 'Office' })).certificates;
   /** Null if there is no key to encrypt to. */
-  async function arriving(address: string, from = bob): Promise<Buffer | null> {
+  async function sendAndReceive(address: string, from = bob): Promise<Buffer | null> {
     const mail = `From: ${from}\nTo: ${address}\nSubject: plan\n\nthe secret plan\n`;
     const { mails } = await stage.send(mail, [address], from, from === bob ? 'outside' : 'inside');
     return mails.find(({ to }) => to === address)?.octets ?? null;
@@ -192,7 +197,7 @@ describe('mail client certificates in the directory', () => {
   }
   let program: OpensslPartner;
   let own: Buffer;
-  const opened = (mail: Buffer | null): string =>
+  const decrypt = (mail: Buffer | null): string =>
     program.run(['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'], mail ?? '').toString();
 
   before(async () => {
@@ -211,7 +216,7 @@ describe('mail client certificates in the directory', () => {
       ],
     });
     for (const uid of ['paula', 'quinn', 'rosa', 'sam', '_tim']) hire(uid);
-    slapd.modify(`dn: ${dnOf('paula')}\nchangetype: modify\nadd: mail\nmail: p.roth@example.org\n`);
+    slapd.modify(`dn: ${getDn('paula')}\nchangetype: modify\nadd: mail\nmail: p.roth@example.org\n`);
   });
   after(() => program?.remove());
 
@@ -219,12 +224,12 @@ describe('mail client certificates in the directory', () => {
     write('paula', [own]);
     assert.equal((await sync()).certificates, null);
     await read(true);
-    assert.deepEqual((await looked())?.taken.first, [paula]);
+    assert.deepEqual((await previewCertificates())?.taken.first, [paula]);
     await assert.rejects(sync(), /Review the preview/);
-    assert.equal(await arriving(paula), null);
+    assert.equal(await sendAndReceive(paula), null);
     await sync(true);
     for (const address of [paula, 'p.roth@example.org'])
-      assert.match(opened(await arriving(address)), /the secret plan/);
+      assert.match(decrypt(await sendAndReceive(address)), /the secret plan/);
     const { position } = stage.models;
     await sync();
     assert.equal(stage.models.position, position, 'nothing is recorded again');
@@ -233,7 +238,7 @@ describe('mail client certificates in the directory', () => {
   it('stop being used when they are removed, and are used again in the format that Outlook writes', async () => {
     write('paula', []);
     assert.deepEqual((await sync()).certificates?.gone.first, [paula]);
-    assert.equal(await arriving(paula), null);
+    assert.equal(await sendAndReceive(paula), null);
     const signed = [
       'cms',
       '-sign',
@@ -247,17 +252,17 @@ describe('mail client certificates in the directory', () => {
     ];
     write('paula', [program.run(signed, 'x')], 'userSMIMECertificate');
     await sync();
-    assert.match(opened(await arriving(paula)), /the secret plan/);
+    assert.match(decrypt(await sendAndReceive(paula)), /the secret plan/);
   });
 
   it("exclude the gateway's own and unusable certificates, and the preview says why", async () => {
     const published = stage.models.users.findEnrolled(omar)!.smime!.encryption.certificate;
     write('omar', [fromBase64Url(stage.models.certificates.get(published)!.facts.der)]);
     write('quinn', [
-      derOf(paula),
-      derOf('quinn@example.org', { usage: ['digitalSignature'] }),
-      derOf('quinn@example.org', { notAfter: Date.now() - DAY }),
-      derOf('quinn@example.org', {
+      createCertificateDer(paula),
+      createCertificateDer('quinn@example.org', { usage: ['digitalSignature'] }),
+      createCertificateDer('quinn@example.org', { notAfter: Date.now() - DAY }),
+      createCertificateDer('quinn@example.org', {
         key: generateKeyPairSync('rsa', { modulusLength: 1024 }).privateKey,
         issuer: root(valid),
       }),
@@ -273,22 +278,22 @@ describe('mail client certificates in the directory', () => {
       'unreadable',
       'weak-key',
     ]);
-    for (const address of [omar, 'quinn@example.org']) assert.equal(await arriving(address), null);
-    assert.match(opened(await arriving(paula)), /the secret plan/);
+    for (const address of [omar, 'quinn@example.org']) assert.equal(await sendAndReceive(address), null);
+    assert.match(decrypt(await sendAndReceive(paula)), /the secret plan/);
   });
 
   it('do not apply to other addresses that they name, and are not trusted for signatures', async () => {
     const rosa = 'rosa@example.org';
     const carl = 'carl@partner.example';
-    const { certificate, key } = made(rosa, {
+    const { certificate, key } = createCertificate(rosa, {
       mail: [rosa, omar, carl],
       usage: ['keyAgreement', 'digitalSignature'],
     });
     write('rosa', [certificate.der]);
     await sync();
-    assert.ok(await arriving(rosa));
-    assert.equal(await arriving(omar), null);
-    assert.equal(await arriving(carl, omar), null);
+    assert.ok(await sendAndReceive(rosa));
+    assert.equal(await sendAndReceive(omar), null);
+    assert.equal(await sendAndReceive(carl, omar), null);
     assert.deepEqual(listUndecidedKeys(stage.models, Date.now()), []);
     assert.deepEqual(stage.models.certificates.listAddressesByKey(certificate.publicKeySha256), []);
     program.file(
@@ -304,26 +309,26 @@ describe('mail client certificates in the directory', () => {
     assert.match(mails[0]!.octets.toString(), /not-trusted/);
     await stage.publish(published!.book);
     await distrust(certificate.sha256);
-    assert.equal(await arriving(rosa), null, 'the word of an operator counts at once');
+    assert.equal(await sendAndReceive(rosa), null, 'the word of an operator counts at once');
   });
 
   it('are read in batches if one response cannot hold them, and a mass removal needs confirmation', async () => {
     const uids = ['rosa', 'sam', '_tim'];
-    for (const uid of uids) write(uid, [derOf(`${uid}@example.org`)]);
+    for (const uid of uids) write(uid, [createCertificateDer(`${uid}@example.org`)]);
     certificateBytesMax = 5000;
     assert.equal((await sync()).certificates?.size, 4);
     assert.equal(tooLarge, 1);
     certificateBytesMax = Number.POSITIVE_INFINITY;
     for (const uid of uids) write(uid, []);
     await assert.rejects(sync(), /certificates Office: 4 → 1/);
-    assert.ok(await arriving('sam@example.org'));
+    assert.ok(await sendAndReceive('sam@example.org'));
     await sync(true);
-    assert.equal(await arriving('sam@example.org'), null);
+    assert.equal(await sendAndReceive('sam@example.org'), null);
   });
 
   it('stop being used when an operator distrusts their CA', async () => {
     const issuer = root({ ...valid, name: 'Outer gateway' });
-    write('sam', [derOf('sam@example.org', { issuer })]);
+    write('sam', [createCertificateDer('sam@example.org', { issuer })]);
     await stage.importCertificate(issuer.certificate.der);
     assert.deepEqual((await sync()).certificates?.taken.first, ['sam@example.org']);
     await distrust(issuer.certificate.sha256);
@@ -332,11 +337,11 @@ describe('mail client certificates in the directory', () => {
 
   describe('and their owners', () => {
     const change = (uid: string, lines: string): void =>
-      slapd.modify(`dn: ${dnOf(uid)}\nchangetype: modify\n${lines}\n`);
+      slapd.modify(`dn: ${getDn(uid)}\nchangetype: modify\n${lines}\n`);
     const enter = (uid: string, addresses: readonly string[], der?: Uint8Array): void =>
       slapd.add(
         [
-          `dn: ${dnOf(uid)}\nobjectClass: inetOrgPerson\nuid: ${uid}\ncn: ${uid}\nsn: ${uid}`,
+          `dn: ${getDn(uid)}\nobjectClass: inetOrgPerson\nuid: ${uid}\ncn: ${uid}\nsn: ${uid}`,
           ...addresses.map((address) => `mail: ${address}`),
           ...(der ? [`userCertificate;binary:: ${Buffer.from(der).toString('base64')}`] : []),
           '',
@@ -346,8 +351,8 @@ describe('mail client certificates in the directory', () => {
     it('stay with a group member throughout a change of her primary address', async () => {
       const before = 'ute@example.org';
       const later = 'ute.falk@example.org';
-      enter('ute', [before], derOf(before));
-      staff(`add: member\nmember: ${dnOf('ute')}`);
+      enter('ute', [before], createCertificateDer(before));
+      staff(`add: member\nmember: ${getDn('ute')}`);
       await sync(true);
       const { position } = stage.models;
       change('ute', `replace: mail\nmail: ${later}\nmail: ${before}`);
@@ -360,19 +365,19 @@ describe('mail client certificates in the directory', () => {
         if (models.directory.findPrimaryAddress(later))
           assert.deepEqual(models.directory.getUserFacts([later]).groups, ['Staff']);
       }
-      assert.ok(await arriving(later));
+      assert.ok(await sendAndReceive(later));
     });
 
     it('are not used for a colleague who shares a team address with their owner', async () => {
       const team = 'desk@example.org';
       const vera = 'vera@example.org';
       enter('vera', [team, vera]);
-      enter('trainee', [team], derOf(team));
+      enter('trainee', [team], createCertificateDer(team));
       const named = (await sync(true)).certificates?.passedOver.first.filter(
         ({ address }) => address === team,
       );
       assert.deepEqual(named, [{ address: team, why: 'shared-address' }]);
-      assert.equal(await arriving(vera), null);
+      assert.equal(await sendAndReceive(vera), null);
     });
 
     it("are not used for a colleague whose address looks like their owner's with a tag", async () => {
@@ -392,18 +397,18 @@ describe('mail client certificates in the directory', () => {
       const marie = 'paula-marie@example.org';
       enter('marie', [marie]);
       await sync(true);
-      assert.match(opened(await arriving('paula-news@example.org')), /the secret plan/);
-      assert.equal(await arriving(marie), null);
-      write('marie', [derOf(marie)]);
+      assert.match(decrypt(await sendAndReceive('paula-news@example.org')), /the secret plan/);
+      assert.equal(await sendAndReceive(marie), null);
+      write('marie', [createCertificateDer(marie)]);
       await sync(true);
-      const hers = await arriving(marie);
+      const hers = await sendAndReceive(marie);
       assert.ok(hers);
-      assert.throws(() => opened(hers));
+      assert.throws(() => decrypt(hers));
     });
 
     it('are not exported as certificates of the external users that they name', async () => {
       const dora = 'dora@partner.example';
-      enter('wim', ['wim@example.org'], derOf(dora, { mail: ['wim@example.org', dora] }));
+      enter('wim', ['wim@example.org'], createCertificateDer(dora, { mail: ['wim@example.org', dora] }));
       await sync(true);
       const parts = { models: stage.models } as ServiceDeps;
       await assert.rejects(
@@ -415,7 +420,7 @@ describe('mail client certificates in the directory', () => {
     it('do not hide the certificate that a directory contact sends with his own mail', async () => {
       const { models, gateway, refresh } = stage;
       const address = 'xaver@partner.example';
-      const { certificate } = made(address);
+      const { certificate } = createCertificate(address);
       enter('xaver', [address, 'xaver@example.org'], certificate.der);
       await sync(true);
       const { position } = models;
@@ -452,12 +457,12 @@ describe('mail client certificates in the directory', () => {
       const { models } = stage;
       const text = (value: string): Uint8Array[] => [Buffer.from(value)];
       const entries: DirectoryEntry[] = [
-        { dn: dnOf('yara'), attributes: { mail: text('yara@example.org') } },
+        { dn: getDn('yara'), attributes: { mail: text('yara@example.org') } },
         {
-          dn: dnOf('zeno'),
+          dn: getDn('zeno'),
           attributes: {
             mail: text('zeno@example.org'),
-            displayname: text(dnOf('yara')),
+            displayname: text(getDn('yara')),
             nsaccountlock: text('true'),
           },
         },
@@ -476,11 +481,11 @@ describe('mail client certificates in the directory', () => {
   it('stop being used when the import is turned off or the directory is disconnected', async () => {
     await read(false);
     assert.ok((await sync(true)).certificates?.gone.first.includes(paula));
-    assert.equal(await arriving(paula), null);
+    assert.equal(await sendAndReceive(paula), null);
     await read(true);
     await sync(true);
-    assert.ok(await arriving(paula));
-    await directories.remove({ name: 'Office' }, by());
-    assert.equal(await arriving(paula), null);
+    assert.ok(await sendAndReceive(paula));
+    await directories.remove({ name: 'Office' }, asActor());
+    assert.equal(await sendAndReceive(paula), null);
   });
 });

@@ -28,14 +28,14 @@ let stage: RealParts;
 let slapd: Slapd;
 let directories: DirectoriesService;
 let files: DirectoryService;
-let look: () => Promise<void>;
+let poll: () => Promise<void>;
 const network = { isUp: true, isInLocalSpool: true, questions: 0 };
 
 const ou = (name: string): string =>
   `dn: ou=${name},${LDAP_BASE}\nobjectClass: organizationalUnit\nou: ${name}\n\n`;
-const dnOf = (uid: string): string => `uid=${uid},ou=People,${LDAP_BASE}`;
+const getDn = (uid: string): string => `uid=${uid},ou=People,${LDAP_BASE}`;
 const userLdif = (uid: string): string =>
-  `dn: ${dnOf(uid)}\nobjectClass: inetOrgPerson\nuid: ${uid}\ncn: ${uid}\nsn: ${uid}\nmail: ${uid}@example.org\n\n`;
+  `dn: ${getDn(uid)}\nobjectClass: inetOrgPerson\nuid: ${uid}\ncn: ${uid}\nsn: ${uid}\nmail: ${uid}@example.org\n\n`;
 const group = (name: string, members: readonly string[]): string =>
   [
     `dn: cn=${name},ou=Groups,${LDAP_BASE}\nobjectClass: groupOfNames\ncn: ${name}`,
@@ -44,7 +44,7 @@ const group = (name: string, members: readonly string[]): string =>
   ].join('\n');
 const changeMember = (how: 'add' | 'delete', uid: string): void =>
   slapd.modify(
-    `dn: cn=Mail,ou=Groups,${LDAP_BASE}\nchangetype: modify\n${how}: member\nmember: ${dnOf(uid)}\n`,
+    `dn: cn=Mail,ou=Groups,${LDAP_BASE}\nchangetype: modify\n${how}: member\nmember: ${getDn(uid)}\n`,
   );
 
 const settings = () =>
@@ -67,8 +67,8 @@ before(async () => {
       ou('Groups'),
       ...staff.map(userLdif),
       userLdif('guest'),
-      group('Team', staff.slice(1).map(dnOf)),
-      group('Mail', [dnOf('p0'), `cn=Team,ou=Groups,${LDAP_BASE}`]),
+      group('Team', staff.slice(1).map(getDn)),
+      group('Mail', [getDn('p0'), `cn=Team,ou=Groups,${LDAP_BASE}`]),
     ].join(''),
   );
   const fetch = {
@@ -83,7 +83,7 @@ before(async () => {
   };
   const parts = { ...stage.parts, fetch, readScheduler: createReadScheduler(), isLeader: async () => true };
   directories = directoriesService(parts);
-  look = createDirectorySyncJob(parts);
+  poll = createDirectorySyncJob(parts);
   files = directoryService({ ...stage.parts, fetch, directoryCache: createDirectoryCache(parts) });
 });
 after(async () => {
@@ -93,20 +93,20 @@ after(async () => {
 
 describe('a company directory', () => {
   it('can be tested, with a specific cause for each kind of failure', async () => {
-    const finding = async (over: object) => {
+    const testConnection = async (over: object) => {
       const { servers } = await directories.test({ settings: { ...settings(), ...over } });
       return servers.map((server) => server.finding);
     };
-    assert.deepEqual(await finding({}), ['well']);
-    assert.deepEqual(await finding({ servers: ['ldap://127.0.0.1:1', slapd.url] }), [
+    assert.deepEqual(await testConnection({}), ['well']);
+    assert.deepEqual(await testConnection({ servers: ['ldap://127.0.0.1:1', slapd.url] }), [
       'no-connection',
       'well',
     ]);
-    assert.deepEqual(await finding({ servers: [slapd.secureUrl] }), ['certificate']);
-    assert.deepEqual(await finding({ user: { ...LDAP_ADMIN, password: 'x' } }), ['sign-in']);
-    assert.deepEqual(await finding({ base: `ou=Nowhere,${LDAP_BASE}` }), ['base']);
-    assert.deepEqual(await finding({ base: 'ou=People, partner' }), ['base']);
-    assert.deepEqual(await finding({ peopleFilter: '(uid=nobody)' }), ['nobody']);
+    assert.deepEqual(await testConnection({ servers: [slapd.secureUrl] }), ['certificate']);
+    assert.deepEqual(await testConnection({ user: { ...LDAP_ADMIN, password: 'x' } }), ['sign-in']);
+    assert.deepEqual(await testConnection({ base: `ou=Nowhere,${LDAP_BASE}` }), ['base']);
+    assert.deepEqual(await testConnection({ base: 'ou=People, partner' }), ['base']);
+    assert.deepEqual(await testConnection({ peopleFilter: '(uid=nobody)' }), ['nobody']);
   });
 
   it('reports referrals that are not followed, and never sends a password to them silently', async () => {
@@ -155,7 +155,7 @@ describe('a company directory', () => {
     assert.deepEqual(beside?.given.count, STAFF, 'groups are beside the people');
     assert.deepEqual(beside?.emptyGroups, ['Mial'], 'groups are beside the people');
     await directories.set({ settings: settings() }, stage.by('uwe'));
-    await look();
+    await poll();
     await assert.rejects(sync(), /not been synchronised before/);
     assert.equal(findUser('p0@example.org'), null);
     await sync(true);
@@ -170,7 +170,7 @@ describe('a company directory', () => {
   it('records nothing when nothing has changed', async () => {
     const before = await headNow();
     await sync();
-    await look();
+    await poll();
     assert.equal(await headNow(), before);
   });
 
@@ -195,7 +195,7 @@ describe('a company directory', () => {
       'replace: mail\nmail: ann.new@example.org',
       'replace: displayName\ndisplayName: Ann New',
     ];
-    slapd.modify(`dn: ${dnOf('p1')}\nchangetype: modify\n${changes.join('\n-\n')}\n`);
+    slapd.modify(`dn: ${getDn('p1')}\nchangetype: modify\n${changes.join('\n-\n')}\n`);
     assert.deepEqual((await sync()).seats?.renamed.first, [
       { from: 'p1@example.org', to: 'ann.new@example.org' },
     ]);
@@ -207,7 +207,7 @@ describe('a company directory', () => {
     await usersService(stage.parts).enroll({ address: 'boss@example.org', name: 'Boss' }, stage.by('uwe'));
     const moves = { p12: 'p13', p13: 'p12', p14: 'p15', p15: 'p15.new', p16: 'boss' };
     for (const [uid, to] of Object.entries(moves))
-      slapd.modify(`dn: ${dnOf(uid)}\nchangetype: modify\nreplace: mail\nmail: ${to}@example.org\n`);
+      slapd.modify(`dn: ${getDn(uid)}\nchangetype: modify\nreplace: mail\nmail: ${to}@example.org\n`);
     await sync();
     const names = ['p12', 'p13', 'p14', 'p15', 'p15.new', 'p16', 'boss'].map(
       (uid) => findUser(`${uid}@example.org`)?.name,
@@ -220,9 +220,9 @@ describe('a company directory', () => {
   });
 
   it('halts if many users would be removed, until an operator confirms', async () => {
-    for (let n = 2; n < 12; n++) slapd.modify(`dn: ${dnOf(`p${n}`)}\nchangetype: delete\n`);
+    for (let n = 2; n < 12; n++) slapd.modify(`dn: ${getDn(`p${n}`)}\nchangetype: delete\n`);
     stage.advance(HOUR_MS);
-    await look();
+    await poll();
     const [row] = await directories.list();
     const reasons = row?.condition.kind === 'halted' ? row.condition.reasons.map(({ what }) => what) : [];
     assert.deepEqual(reasons, ['people', 'group', 'seats']);
@@ -234,15 +234,15 @@ describe('a company directory', () => {
   });
 
   it('is synchronised at once when its connection settings change', async () => {
-    await look();
+    await poll();
     const { questions } = network;
-    await look();
+    await poll();
     assert.equal(network.questions, questions);
     await directories.set({ settings: { ...settings(), patienceHours: 71 } }, stage.by('uwe'));
-    await look();
+    await poll();
     assert.ok(network.questions > questions);
     await directories.set({ settings: settings() }, stage.by('uwe'));
-    await look();
+    await poll();
   });
 
   it('loses no data during an outage, and is retried with back-off', async () => {
@@ -252,7 +252,7 @@ describe('a company directory', () => {
     for (let minute = 1; minute <= 240; minute++) {
       stage.advance(MINUTE_MS);
       const { questions } = network;
-      await look();
+      await poll();
       if (network.questions > questions) tries.push(minute);
     }
     const pauses = tries.slice(1).map((minute, n) => minute - tries[n]!);
@@ -265,24 +265,24 @@ describe('a company directory', () => {
     assert.equal(await stale(), true);
     const condition = async () => (await directories.list())[0]?.condition.kind;
     network.isUp = true;
-    await look();
+    await poll();
     assert.equal(await condition(), 'well');
     network.isInLocalSpool = false;
     for (let hour = 1; hour <= 2; hour++) {
       stage.advance(HOUR_MS);
-      await look();
+      await poll();
     }
     assert.equal(await condition(), 'silent', 'whatever the fault is');
     network.isInLocalSpool = true;
     stage.advance(HOUR_MS);
-    await look();
+    await poll();
     assert.equal(await condition(), 'well');
   });
 
   it('keeps users who share an address separate', async () => {
     for (const uid of ['p20', 'p21', 'p22']) {
       const mails = ['info', uid].map((name) => `mail: ${name}@example.org`).join('\n');
-      slapd.modify(`dn: ${dnOf(uid)}\nchangetype: modify\nreplace: mail\n${mails}\n`);
+      slapd.modify(`dn: ${getDn(uid)}\nchangetype: modify\nreplace: mail\n${mails}\n`);
     }
     const { renamed, retired } = (await sync()).seats!;
     assert.equal(renamed.count, 0);
@@ -291,23 +291,23 @@ describe('a company directory', () => {
 });
 
 describe('imported files alongside a directory', () => {
-  const importing = (text: string, list = '') =>
+  const importText = (text: string, list = '') =>
     files.import(
       { bytes: Buffer.from(text), encoding: null, columns: [], list, isPartial: false, confirmed: true },
       stage.by('uwe'),
     );
-  const groupsOf = (address: string) => stage.parts.models.directory.getUserFacts([address]).groups;
+  const getGroups = (address: string) => stage.parts.models.directory.getUserFacts([address]).groups;
   const members = ['p23', 'p24', 'p25', 'p26'].map((uid) => `Mail;${uid}@example.org\n`);
   const groupsFile = `Group;Member\n${members.join('')}`;
 
   it('get their own list, so that neither overwrites the other', async () => {
-    const { list } = await importing('Mail;Groups\np23@example.org;Board\n');
+    const { list } = await importText('Mail;Groups\np23@example.org;Board\n');
     assert.equal(list, 'people of files');
-    await assert.rejects(importing(groupsFile, 'groups'), /The directory Office maintains the list groups/);
+    await assert.rejects(importText(groupsFile, 'groups'), /The directory Office maintains the list groups/);
     const before = await headNow();
     await sync();
     assert.equal(await headNow(), before);
-    assert.deepEqual(groupsOf('p23@example.org'), ['Board', 'Mail', 'Team']);
+    assert.deepEqual(getGroups('p23@example.org'), ['Board', 'Mail', 'Team']);
   });
 
   it('supply the groups once the directory has none, and do not halt a synchronisation', async () => {
@@ -315,11 +315,11 @@ describe('imported files alongside a directory', () => {
       slapd.modify(`dn: cn=${name},ou=Groups,${LDAP_BASE}\nchangetype: delete\n`);
     await assert.rejects(sync(), /group Mail: \d+ → 0/);
     await sync(true);
-    assert.deepEqual(groupsOf('p24@example.org'), []);
-    assert.equal((await importing(groupsFile)).list, 'groups');
+    assert.deepEqual(getGroups('p24@example.org'), []);
+    assert.equal((await importText(groupsFile)).list, 'groups');
     const { halts, seats } = await sync();
     assert.deepEqual(halts, []);
     assert.deepEqual(seats?.given.count, members.length);
-    assert.deepEqual(groupsOf('p24@example.org'), ['Mail']);
+    assert.deepEqual(getGroups('p24@example.org'), ['Mail']);
   });
 });

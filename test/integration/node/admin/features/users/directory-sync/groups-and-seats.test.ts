@@ -30,7 +30,7 @@ import { type RealParts, realParts } from '#test/support/node/admin/server/real-
 const DAY_MS = 86_400_000;
 const STAFF = `ou=Staff,${LDAP_BASE}`;
 const GROUPS = `ou=Groups,${LDAP_BASE}`;
-const userOf = (name: string) => ({ dn: `cn=${name},${LDAP_BASE}`, password: 'secret' });
+const buildCredentials = (name: string) => ({ dn: `cn=${name},${LDAP_BASE}`, password: 'secret' });
 const CONFIG = [
   'include /etc/ldap/schema/nis.schema',
   // As in Active Directory, the password policy overlay and 389 Directory Server.
@@ -42,9 +42,9 @@ const CONFIG = [
   "attributetype ( 1.3.6.1.4.1.32473.1 NAME 'msExchRecipientTypeDetails' SYNTAX 1.3.6.1.4.1.1466.115.121.1.27 )",
   "objectclass ( 1.3.6.1.4.1.32473.2 NAME 'msExchDynamicDistributionList' SUP top STRUCTURAL MUST cn )",
   'include /etc/ldap/schema/dyngroup.schema',
-  `limits dn.exact="${userOf('limited').dn}" size=3`,
+  `limits dn.exact="${buildCredentials('limited').dn}" size=3`,
   `access to dn.subtree="${STAFF}" by * read`,
-  `access to * by dn.exact="${userOf('narrow').dn}" none by dn.exact="${userOf('refused').dn}" disclose by * read`,
+  `access to * by dn.exact="${buildCredentials('narrow').dn}" none by dn.exact="${buildCredentials('refused').dn}" disclose by * read`,
   'moduleload dynlist',
   'overlay dynlist',
   'dynlist-attrset groupOfURLs memberURL member',
@@ -61,10 +61,10 @@ const fetch = {
 
 const entry = (dn: string, kind: string, ...lines: readonly string[]): string =>
   [`dn: ${dn}`, `objectClass: ${kind}`, ...lines, '\n'].join('\n');
-const dnOf = (uid: string): string => `uid=${uid},${STAFF}`;
+const getDn = (uid: string): string => `uid=${uid},${STAFF}`;
 const userLdif = (uid: string, ...lines: readonly string[]): string =>
   entry(
-    dnOf(uid),
+    getDn(uid),
     'inetOrgPerson',
     'objectClass: extensibleObject',
     `cn: ${uid}\nsn: ${uid}\nmail: ${uid}@example.org`,
@@ -80,13 +80,18 @@ async function connect(over: object = {}) {
   await directories.set({ settings: settings(over) }, stage.by('uwe'));
   return sync(true);
 }
-const groupsOf = (uid: string) => stage.parts.models.directory.getUserFacts([`${uid}@example.org`]).groups;
+const getGroups = (uid: string) => stage.parts.models.directory.getUserFacts([`${uid}@example.org`]).groups;
 /** Checks both the synchronised groups and those from an on-demand lookup. */
 async function assertGroups(uid: string, expected: readonly string[], user = LDAP_ADMIN): Promise<void> {
   const address = `${uid}@example.org`;
-  const asked = await lookUpUsers(fetch, { ...settings(), server: slapd.url, user }, [address], 30_000);
-  assert.deepEqual(groupsOf(uid), expected);
-  assert.deepEqual(asked.get(address)?.groups, expected);
+  const lookupResult = await lookUpUsers(
+    fetch,
+    { ...settings(), server: slapd.url, user },
+    [address],
+    30_000,
+  );
+  assert.deepEqual(getGroups(uid), expected);
+  assert.deepEqual(lookupResult.get(address)?.groups, expected);
 }
 
 before(async () => {
@@ -95,11 +100,11 @@ before(async () => {
     [
       ...[STAFF, GROUPS].map((dn) => entry(dn, 'organizationalUnit')),
       ...['narrow', 'refused', 'limited'].map((name) =>
-        entry(userOf(name).dn, 'person', 'sn: x\nuserPassword: secret'),
+        entry(buildCredentials(name).dn, 'person', 'sn: x\nuserPassword: secret'),
       ),
       userLdif('jo'),
       userLdif('kim'),
-      group(`cn=Local,${STAFF}`, dnOf('jo')),
+      group(`cn=Local,${STAFF}`, getDn('jo')),
       group(`cn=Mid,${GROUPS}`, `cn=Local,${STAFF}`),
       group(`cn=Top,${GROUPS}`, `cn=Mid,${GROUPS}`),
     ].join(''),
@@ -119,25 +124,28 @@ describe('groups outside the user search base', () => {
 
   it('keep the members of nested groups that the group filter omits', async () => {
     await connect({ groupsFilter: '(cn=Top)' });
-    assert.deepEqual(groupsOf('jo'), ['Top']);
-    assert.deepEqual(groupsOf('kim'), []);
+    assert.deepEqual(getGroups('jo'), ['Top']);
+    assert.deepEqual(getGroups('kim'), []);
     await connect();
   });
 
   it('add no members through a name that they share with another group', async () => {
-    slapd.add(group(`cn=Local,${GROUPS}`, dnOf('kim')) + group(`cn=Paris,${GROUPS}`, `cn=Local,${GROUPS}`));
+    slapd.add(group(`cn=Local,${GROUPS}`, getDn('kim')) + group(`cn=Paris,${GROUPS}`, `cn=Local,${GROUPS}`));
     await sync();
     await assertGroups('jo', ['Local', 'Mid', 'Top']);
-    assert.ok(groupsOf('kim').includes('Paris'));
+    assert.ok(getGroups('kim').includes('Paris'));
   });
 
   it('are not dropped because of a server limit', async () => {
-    await assert.rejects(connect({ user: userOf('limited') }), /groups of all dc=partner.*size limit/);
-    assert.deepEqual(groupsOf('jo'), ['Local', 'Mid', 'Top']);
+    await assert.rejects(
+      connect({ user: buildCredentials('limited') }),
+      /groups of all dc=partner.*size limit/,
+    );
+    assert.deepEqual(getGroups('jo'), ['Local', 'Mid', 'Top']);
   });
 
   it('are skipped if the bind user has no access to them', async () => {
-    for (const user of ['narrow', 'refused'].map(userOf)) {
+    for (const user of ['narrow', 'refused'].map(buildCredentials)) {
       await connect({ user });
       await assertGroups('jo', ['Local'], user);
     }
@@ -211,7 +219,7 @@ it('an expired or permanently locked account has no seat', async () => {
 });
 
 describe('seats assigned by a group file', () => {
-  async function importing(name: string, ...uids: readonly string[]): Promise<void> {
+  async function importGroup(name: string, ...uids: readonly string[]): Promise<void> {
     const parts = { ...stage.parts, fetch };
     const bytes = Buffer.from(`Group;Member\n${uids.map((uid) => `${name};${uid}@example.org\n`).join('')}`);
     await directoryService({ ...parts, directoryCache: createDirectoryCache(parts) }).import(
@@ -221,30 +229,30 @@ describe('seats assigned by a group file', () => {
   }
   async function rename(uid: string, ...names: readonly string[]): Promise<void> {
     const mails = names.map((name) => `mail: ${name}@example.org\n`).join('');
-    slapd.modify(`dn: ${dnOf(uid)}\nchangetype: modify\nreplace: mail\n${mails}`);
+    slapd.modify(`dn: ${getDn(uid)}\nchangetype: modify\nreplace: mail\n${mails}`);
     const { seats } = await sync();
     assert.equal(seats?.renamed.count, 1);
     assert.equal(seats?.retired.count, 0);
-    assert.deepEqual(groupsOf(names[0]!), ['Filed']);
+    assert.deepEqual(getGroups(names[0]!), ['Filed']);
   }
 
   it('follow a user to a new address, as do the groups, until the file says otherwise', async () => {
     slapd.add(userLdif('ann') + userLdif('bea'));
-    await importing('Filed', 'ann', 'bea');
+    await importGroup('Filed', 'ann', 'bea');
     await connect({ groupsFilter: '(cn=none)', groupsList: 'filed', seats: { groups: ['Filed'] } });
     await rename('ann', 'ann.berg', 'ann');
     await rename('bea', 'bea.falk');
     await rename('bea', 'bea.roth');
     assert.equal((await sync()).seats?.size, 2);
-    await importing('Filed', 'ann.berg');
+    await importGroup('Filed', 'ann.berg');
     assert.deepEqual(
-      [(await sync()).seats?.retired.first, groupsOf('bea.roth')],
+      [(await sync()).seats?.retired.first, getGroups('bea.roth')],
       [['bea.roth@example.org'], []],
     );
   });
 
   it('are not silently removed when the file renames the group', async () => {
-    await importing('Renamed', 'ann.berg');
+    await importGroup('Renamed', 'ann.berg');
     await assert.rejects(sync(), /group Filed: 1 → 0/);
   });
 });
@@ -252,7 +260,7 @@ describe('seats assigned by a group file', () => {
 it('a small group with seats halts the synchronisation when it disappears, but not when its members leave', async () => {
   const mail = `cn=Mail,${STAFF}`;
   const renamed = `cn=Post,${STAFF}`;
-  slapd.add(group(mail, dnOf('jo'), dnOf('kim')));
+  slapd.add(group(mail, getDn('jo'), getDn('kim')));
   await connect({ seats: { groups: ['Mail', 'Never there'] } });
   slapd.modify(`dn: ${mail}\nchangetype: modrdn\nnewrdn: cn=Post\ndeleteoldrdn: 1\n`);
   await assert.rejects(sync(), /too much: group Mail: 2 → 0\./);
@@ -270,16 +278,16 @@ it('a small group with seats halts the synchronisation when it disappears, but n
 });
 
 describe('former addresses', () => {
-  const at = (name: string): string => `${name}@example.org`;
+  const toAddress = (name: string): string => `${name}@example.org`;
   const mails = (uid: string, ...names: readonly string[]) =>
     slapd.modify(
-      `dn: ${dnOf(uid)}\nchangetype: modify\nreplace: mail\n${names.map((name) => `mail: ${at(name)}\n`).join('')}`,
+      `dn: ${getDn(uid)}\nchangetype: modify\nreplace: mail\n${names.map((name) => `mail: ${toAddress(name)}\n`).join('')}`,
     );
   const appoint = (name: string) =>
     delegatesService(stage.parts).appoint(
       {
-        address: at(name),
-        deputy: at('jo'),
+        address: toAddress(name),
+        deputy: toAddress('jo'),
         keepsMail: false,
         withPrivate: false,
         fromMs: stage.parts.nowMs(),
@@ -293,28 +301,28 @@ describe('former addresses', () => {
     const ruling = { isInternal: () => true } as unknown as PolicyScope;
     const keys = async () => ({}) as RecipientKeys;
     const found = await Promise.all(
-      names.map((name) => findAbsence(stage.parts.models, at(name), question, ruling, keys)),
+      names.map((name) => findAbsence(stage.parts.models, toAddress(name), question, ruling, keys)),
     );
     return names.filter((_, n) => found[n] !== undefined);
   }
 
   it('keep their groups and attributes, even without a seat, until they are reassigned', async () => {
-    slapd.add(userLdif('hal', 'title: Clerk') + group(`cn=HR,${GROUPS}`, dnOf('hal')));
+    slapd.add(userLdif('hal', 'title: Clerk') + group(`cn=HR,${GROUPS}`, getDn('hal')));
     await connect();
     for (const name of ['hal.b', 'hal.c']) {
       mails('hal', name);
       await sync();
     }
-    const about = (name: string) => stage.parts.models.directory.getUserFacts([at(name)]);
+    const getUserFacts = (name: string) => stage.parts.models.directory.getUserFacts([toAddress(name)]);
     const clerk = { attributes: { title: ['Clerk'] }, groups: ['HR'] };
-    assert.deepEqual(['hal', 'hal.b', 'hal.c'].map(about), [clerk, clerk, clerk]);
+    assert.deepEqual(['hal', 'hal.b', 'hal.c'].map(getUserFacts), [clerk, clerk, clerk]);
     slapd.add(userLdif('hal2').replace('mail: hal2@', 'mail: hal@'));
     await sync();
-    assert.deepEqual(groupsOf('hal'), []);
-    assert.deepEqual(groupsOf('hal.b'), ['HR']);
-    slapd.modify(`dn: ${dnOf('hal2')}\nchangetype: delete\n`);
+    assert.deepEqual(getGroups('hal'), []);
+    assert.deepEqual(getGroups('hal.b'), ['HR']);
+    slapd.modify(`dn: ${getDn('hal2')}\nchangetype: delete\n`);
     await sync();
-    assert.deepEqual(groupsOf('hal'), [], 'it does not fall back to the one before');
+    assert.deepEqual(getGroups('hal'), [], 'it does not fall back to the one before');
   });
 
   it('lead to the delegate, even for a deleted user, until they are reassigned', async () => {
@@ -325,7 +333,7 @@ describe('former addresses', () => {
     await sync();
     await appoint('eva');
     assert.deepEqual(await passedOn(...all), all);
-    slapd.modify(`dn: ${dnOf('eva')}\nchangetype: delete\n`);
+    slapd.modify(`dn: ${getDn('eva')}\nchangetype: delete\n`);
     await sync();
     assert.deepEqual(await passedOn(...all), all);
     const { layout, models, log } = stage.parts;
@@ -336,7 +344,7 @@ describe('former addresses', () => {
     mkdirSync(dirname(layout.receivePolicy), { recursive: true });
     receiveConfigJob(layout, models, log).publishRecipients();
     assert.match(readFileSync(layout.receivePolicy, 'utf8'), /eva\.first@.*eva\.old@/, 'and are let in');
-    await usersService(stage.parts).enroll({ address: at('eva.desk'), name: 'Desk' }, stage.by('uwe'));
+    await usersService(stage.parts).enroll({ address: toAddress('eva.desk'), name: 'Desk' }, stage.by('uwe'));
     mails('kim', 'kim', 'eva.old');
     await sync();
     assert.deepEqual(await passedOn(...all, 'kim'), ['eva', 'eva.first']);
@@ -356,14 +364,14 @@ describe('former addresses', () => {
       mails(name, name, `${name}.desk`);
     }
     await sync();
-    await users.enroll({ address: at('ivy'), name: 'Ivy' }, stage.by('uwe'));
+    await users.enroll({ address: toAddress('ivy'), name: 'Ivy' }, stage.by('uwe'));
     await users.setRecipientCheck({ domain: 'example.org', check: 'people' }, stage.by('uwe'));
     mkdirSync(dirname(layout.receivePolicy), { recursive: true });
     receiveConfigJob(layout, models, log).publishRecipients();
     const accepted = JSON.parse(readFileSync(layout.receivePolicy, 'utf8')).people;
     assert.deepEqual(
       accepted.filter((address) => /^(ivy|jon)/.test(address)),
-      [at('ivy.desk'), at('ivy')],
+      [toAddress('ivy.desk'), toAddress('ivy')],
     );
   });
 });

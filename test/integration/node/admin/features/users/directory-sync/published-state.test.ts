@@ -21,17 +21,18 @@ import { type RealParts, realParts } from '#test/support/node/admin/server/real-
 let stage: RealParts;
 let slapd: Slapd;
 let directories: DirectoriesService;
-let look: () => Promise<void>;
+let poll: () => Promise<void>;
 let isUp = true;
 
 const JO = `uid=jo,${LDAP_BASE}`;
 const sync = (confirmed = false) => directories.sync({ name: 'Office', confirmed }, stage.by('uwe'));
-const concerns = () =>
+const listProblemCodes = () =>
   findDirectoryProblems(stage.parts.models.directories.all(), stage.parts.nowMs()).map(({ code }) => code);
 const rename = (from: string, to: string) =>
   slapd.modify(`dn: cn=${from},${LDAP_BASE}\nchangetype: modrdn\nnewrdn: cn=${to}\ndeleteoldrdn: 1\n`);
 
-const listed = async (): Promise<string> => (await runWith(() => directories.list(), 'directories')).text;
+const runListCommand = async (): Promise<string> =>
+  (await runWith(() => directories.list(), 'directories')).text;
 
 before(async () => {
   [stage, slapd] = await Promise.all([realParts(), startSlapd()]);
@@ -49,7 +50,7 @@ before(async () => {
   };
   const parts = { ...stage.parts, fetch, readScheduler: createReadScheduler(), isLeader: async () => true };
   directories = directoriesService(parts);
-  look = createDirectorySyncJob(parts);
+  poll = createDirectorySyncJob(parts);
   const settings = directorySchema.parse({ name: 'Office', servers: [slapd.url], user: LDAP_ADMIN });
   await directories.set({ settings }, stage.by('uwe'));
   await sync(true);
@@ -76,31 +77,31 @@ it('a rule that would match no user must be changed first, and cannot be overrid
     await perform(stage.parts, ruleSetDecider, RULE_SET_STREAM, command, stage.by('uwe'));
   rename('Board', 'Directors');
   await assert.rejects(sync(), /Board signs.*Change the rule first[^.]*\.$/);
-  assert.deepEqual(concerns(), ['directory-ends-rule']);
-  assert.match(await listed(), /halted: .*change the rule first/);
+  assert.deepEqual(listProblemCodes(), ['directory-ends-rule']);
+  assert.match(await runListCommand(), /halted: .*change the rule first/);
   rename('Directors', 'Board');
   await sync();
-  assert.deepEqual(concerns(), []);
+  assert.deepEqual(listProblemCodes(), []);
 });
 
 it('an outage raises a warning at once, which clears a minute after the directory is back', async () => {
-  await look();
+  await poll();
   isUp = false;
   await assert.rejects(sync(), /did not respond/);
-  assert.deepEqual(concerns(), ['directory-silent']);
+  assert.deepEqual(listProblemCodes(), ['directory-silent']);
   isUp = true;
   stage.advance(60_000);
-  await look();
-  assert.deepEqual(concerns(), []);
+  await poll();
+  assert.deepEqual(listProblemCodes(), []);
 });
 
 it('ambiguous members from an hourly synchronisation are counted while there are any', async () => {
   const member = `member: cn=Board,ou=Services,${LDAP_BASE}`;
   slapd.add(`dn: cn=Night,${LDAP_BASE}\nobjectClass: groupOfNames\nmember: ${JO}\n${member}\n\n`);
   stage.advance(3_600_000);
-  await look();
-  assert.match(await listed(), /ok; 1 member in doubt: sealgate directories preview Office/);
+  await poll();
+  assert.match(await runListCommand(), /ok; 1 member in doubt: sealgate directories preview Office/);
   slapd.modify(`dn: cn=Night,${LDAP_BASE}\nchangetype: delete\n`);
   await sync();
-  assert.doesNotMatch(await listed(), /doubt/);
+  assert.doesNotMatch(await runListCommand(), /doubt/);
 });

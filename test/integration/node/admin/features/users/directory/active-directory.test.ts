@@ -125,7 +125,7 @@ const search = (wanted: DirectorySearch): Promise<DirectoryResult> => searchDire
 const change = (wanted: DirectoryModifyRequest): Promise<DirectoryChangeResult> =>
   modifyDirectory(wanted, loopback);
 
-const asked = (over: Partial<ServerRequest> = {}): ServerRequest => ({
+const buildRequest = (over: Partial<ServerRequest> = {}): ServerRequest => ({
   server: samba.secureUrl,
   startTls: false,
   authority: samba.certificate,
@@ -138,8 +138,8 @@ const asked = (over: Partial<ServerRequest> = {}): ServerRequest => ({
   ...over,
 });
 
-async function taken(over: Partial<ServerRequest> = {}): Promise<ImportPreview> {
-  const wanted = asked(over);
+async function readAndImport(over: Partial<ServerRequest> = {}): Promise<ImportPreview> {
+  const wanted = buildRequest(over);
   const { file: bytes } = await directory.read(wanted);
   const file = { bytes, encoding: null, columns: wanted.columns };
   return directory.import({ ...file, list: '', isPartial: false, confirmed: true }, stage.by('uwe'));
@@ -147,7 +147,7 @@ async function taken(over: Partial<ServerRequest> = {}): Promise<ImportPreview> 
 
 describe('an Active Directory domain', () => {
   it('yields users by primary address, with their aliases and primary group, and no computers', async () => {
-    const { added, problems } = await taken();
+    const { added, problems } = await readAndImport();
     assert.deepEqual(problems.first, []);
     assert.deepEqual(added.first.toSorted(), [
       ALICE,
@@ -165,7 +165,7 @@ describe('an Active Directory domain', () => {
 
   it('yields nested groups, and reports members from another forest until that is read too', async () => {
     const groups = { what: 'groups', base: STAFF } as const;
-    const { problems } = await taken(groups);
+    const { problems } = await readAndImport(groups);
     assert.deepEqual(
       problems.first.map(({ message }) => message),
       [`no user is known as ${FOREIGN}; import the user list first`],
@@ -175,19 +175,19 @@ describe('an Active Directory domain', () => {
     const other = `mail,objectSid\nana@forest.example,${FOREIGN}\n`;
     const list = { bytes: Buffer.from(other), encoding: null, columns: [], list: 'forest', isPartial: false };
     await directory.import({ ...list, confirmed: false }, stage.by('uwe'));
-    assert.deepEqual((await taken(groups)).problems.first, []);
+    assert.deepEqual((await readAndImport(groups)).problems.first, []);
     assert.deepEqual((await directory.about({ address: 'ana@forest.example' })).groups, ['House']);
   });
 
   it('treats the sign-in name as an address only if configured to', async () => {
-    const { added, gone } = await taken({ columns: ['userPrincipalName'] });
+    const { added, gone } = await readAndImport({ columns: ['userPrincipalName'] });
     assert.deepEqual(added.first, ['login@ad.example']);
     assert.equal(gone.count, 0);
   });
 
   it('yields all members of a group that is returned in ranges, including nested members', async () => {
     const limits = { timeoutMs: 20_000, bytesMax: 10_000_000, entriesMax: 1000 };
-    const { server, authority, user } = asked();
+    const { server, authority, user } = buildRequest();
     const common = {
       server,
       trust: authority!,
@@ -211,17 +211,19 @@ describe('an Active Directory domain', () => {
 
   it('can be read through its global catalogue, and with StartTLS', async () => {
     for (const over of [{ server: samba.globalCatalogue }, { server: samba.url, startTls: true }])
-      assert.ok((await directory.read(asked(over))).file.length > 0);
+      assert.ok((await directory.read(buildRequest(over))).file.length > 0);
   });
 
   it('explains why a bind is rejected', async () => {
-    const refused = (over: Partial<ServerRequest>, message: RegExp): Promise<void> =>
-      assert.rejects(directory.read(asked(over)), { message });
-    await refused({ server: samba.url }, /TLS: use ldaps/);
-    const as = (name: string, secret: string) => ({ user: { dn: `${name}@ad.example`, password: secret } });
-    await refused(as('administrator', 'wrong'), /wrong user or password/);
-    await refused(as('left', 'Passw0rd-left'), /this account is disabled/);
-    await refused(as('new', 'Passw0rd-new'), /has to change its password first/);
+    const assertReadRefused = (over: Partial<ServerRequest>, message: RegExp): Promise<void> =>
+      assert.rejects(directory.read(buildRequest(over)), { message });
+    await assertReadRefused({ server: samba.url }, /TLS: use ldaps/);
+    const bindAs = (name: string, secret: string) => ({
+      user: { dn: `${name}@ad.example`, password: secret },
+    });
+    await assertReadRefused(bindAs('administrator', 'wrong'), /wrong user or password/);
+    await assertReadRefused(bindAs('left', 'Passw0rd-left'), /this account is disabled/);
+    await assertReadRefused(bindAs('new', 'Passw0rd-new'), /has to change its password first/);
   });
 });
 
@@ -235,7 +237,7 @@ describe('Exchange mailboxes', () => {
       return { dn: `CN=${name},${AD_BASE}`, attributes: Object.fromEntries(octets) };
     });
     const fetch = { searchDirectory: async () => ({ kind: 'ok', entries }) as const };
-    const end = await searchServer(fetch, asked({ base: AD_BASE }));
+    const end = await searchServer(fetch, buildRequest({ base: AD_BASE }));
     const file = entriesToLdif(
       end.kind === 'ok' ? end.entries : [],
       'people',
@@ -257,8 +259,8 @@ describe('Exchange mailboxes', () => {
 describe("users' certificates in Active Directory", () => {
   const keys = { openToken: async () => Buffer.from(AD_ADMIN.password) };
   /** As a gateway or Outlook would find them. */
-  async function found(): Promise<number[]> {
-    const { server, authority } = asked();
+  async function searchKeys(): Promise<number[]> {
+    const { server, authority } = buildRequest();
     const user = { dn: AD_ADMIN.dn, password: 'token' };
     const source = keySourceSchema.parse({ name: 'ad', kind: 'ldap', server, authority, user });
     const fetch = { searchDirectory: search } as FetchPort;
@@ -274,7 +276,7 @@ describe("users' certificates in Active Directory", () => {
       certificates.get(users.findEnrolled(ALICE)!.smime!.encryption.certificate)!.facts.der,
     );
   }
-  const request = (over: Partial<ServerRequest> = {}) => ({ ...asked(over), alsoSmime: false });
+  const request = (over: Partial<ServerRequest> = {}) => ({ ...buildRequest(over), alsoSmime: false });
   const counts = ({ added, removed, refused }: CertificatesPreview) =>
     [added, removed, refused].map(({ count }) => count);
 
@@ -284,12 +286,12 @@ describe("users' certificates in Active Directory", () => {
       stage.by('uwe'),
     );
     assert.deepEqual((await directory.certificates(request())).added.first, [ALICE]);
-    assert.deepEqual(await found(), [1, 0]);
+    assert.deepEqual(await searchKeys(), [1, 0]);
     const reader = { dn: 'reader@ad.example', password: 'Passw0rd-reader' };
     const refused = await directory.writeCertificates(request({ user: reader }), stage.by('uwe'));
     assert.match(refused.refused.first.join(), /alice@example.org: this user has insufficient access rights/);
     assert.deepEqual(counts(await directory.writeCertificates(request(), stage.by('uwe'))), [1, 0, 0]);
-    assert.deepEqual(await found(), [1, 1]);
+    assert.deepEqual(await searchKeys(), [1, 1]);
     assert.deepEqual(counts(await directory.writeCertificates(request(), stage.by('uwe'))), [0, 0, 0]);
     const events = await stage.parts.ledger.readStream('directory-certificates');
     assert.deepEqual(
@@ -302,32 +304,32 @@ describe("users' certificates in Active Directory", () => {
     const both = { ...request(), alsoSmime: true };
     assert.deepEqual(counts(await directory.writeCertificates(both, stage.by('uwe'))), [1, 0, 0]);
     assert.deepEqual(counts(await directory.writeCertificates(both, stage.by('uwe'))), [0, 0, 0]);
-    assert.ok((await found())[1]! > 2);
+    assert.ok((await searchKeys())[1]! > 2);
   });
 
   it('are written at each synchronisation, and never read back as mail client certificates', async () => {
     const { models } = stage.parts;
     const fetch = { searchDirectory: search, modifyDirectory: change, exchange: () => assert.fail() };
     const directories = directoriesService({ ...stage.parts, fetch, readScheduler: createReadScheduler() });
-    const { server, authority } = asked();
+    const { server, authority } = buildRequest();
     const set = (over: object) => {
       const given = { name: 'AD', servers: [server], authority, user: AD_ADMIN, readsCertificates: true };
       const settings = directorySchema.parse({ ...given, publishes: 'outlook', ...over });
       return directories.set({ settings }, stage.by('uwe'));
     };
     const sync = () => directories.sync({ name: 'AD', confirmed: true }, stage.by('uwe'));
-    const concerns = () =>
+    const listProblemCodes = () =>
       findDirectoryProblems(models.directories.all(), Date.now()).map(({ code }) => code);
     const values = [{ attribute: 'userCertificate', add: [], remove: [gatewayCertificate()] }];
-    await change({ ...toDirectoryServer(asked()), changes: [{ dn: `CN=Alice,${STAFF}`, values }] });
+    await change({ ...toDirectoryServer(buildRequest()), changes: [{ dn: `CN=Alice,${STAFF}`, values }] });
     await assert.rejects(set({ servers: [samba.url] }), /requires a bind user and either ldaps/);
     await set({ user: { dn: 'reader@ad.example', password: 'Passw0rd-reader' } });
     assert.deepEqual((await directories.preview({ name: 'AD' })).published?.added.first, [ALICE]);
     assert.deepEqual(counts((await sync()).published!), [1, 0, 1]);
-    assert.deepEqual(concerns(), ['directory-unwritten']);
+    assert.deepEqual(listProblemCodes(), ['directory-unwritten']);
     await set({});
     assert.deepEqual(counts((await sync()).published!), [1, 0, 0]);
-    assert.deepEqual(concerns(), []);
+    assert.deepEqual(listProblemCodes(), []);
     const { published, certificates } = await sync();
     assert.deepEqual(counts(published!), [0, 0, 0]);
     assert.equal(certificates?.passedOver.count, 0);
@@ -339,11 +341,11 @@ describe("users' certificates in Active Directory", () => {
   it('are removed when they have expired', async () => {
     stage.advance(5 * 365 * DAY);
     assert.deepEqual(counts(await directory.writeCertificates(request(), stage.by('uwe'))), [0, 1, 0]);
-    assert.deepEqual(await found(), [1, 0]);
+    assert.deepEqual(await searchKeys(), [1, 0]);
   });
 
   it('are never written without TLS', async () => {
-    const { server: _, ...rest } = asked();
+    const { server: _, ...rest } = buildRequest();
     const end = await change({
       ...rest,
       server: samba.url,

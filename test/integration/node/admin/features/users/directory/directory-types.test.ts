@@ -42,7 +42,7 @@ const request = (text: string, over: { list?: string; isPartial?: boolean } = {}
 });
 const take = (text: string, over: { list?: string; isPartial?: boolean; confirmed?: boolean } = {}) =>
   directory.import({ confirmed: false, ...request(text, over), ...over }, stage.by('uwe'));
-const groupsOf = async (address: string) => (await directory.about({ address })).groups;
+const readGroups = async (address: string) => (await directory.about({ address })).groups;
 
 const staff = (department: string, who = 'jo') =>
   `mail;department;memberOf\n${who}@example.org;${department};${department} team\n${Array.from({ length: 20 }, (_, n) => `p${n}@example.org;IT;IT team`).join('\n')}\n`;
@@ -59,14 +59,14 @@ describe('the user directory', () => {
       attributes: { department: ['HR'] },
       groups: ['HR team'],
     });
-    assert.deepEqual(await groupsOf('jo+news@example.org'), ['HR team'], 'a tag leads to the same person');
+    assert.deepEqual(await readGroups('jo+news@example.org'), ['HR team'], 'a tag leads to the same person');
   });
 
   it('adds nested groups from a second file, and breaks and reports cycles', async () => {
     const groups = 'Group,Member\nBoard,HR team\nEverybody,Board\nBoard,Everybody\nBoard,ceo@example.org\n';
     assert.deepEqual((await take(groups)).circles, [['Board', 'Everybody']]);
-    assert.deepEqual(await groupsOf('jo@example.org'), ['Board', 'Everybody', 'HR team']);
-    assert.deepEqual(await groupsOf('ceo@example.org'), ['Board', 'Everybody']);
+    assert.deepEqual(await readGroups('jo@example.org'), ['Board', 'Everybody', 'HR team']);
+    assert.deepEqual(await readGroups('ceo@example.org'), ['Board', 'Everybody']);
     assert.deepEqual(
       (await directory.lists()).lists.map(({ name, size }) => [name, size]),
       [
@@ -108,7 +108,7 @@ describe('the user directory', () => {
     assert.equal((await take(few, { isPartial: true })).gone.count, 0);
     await assert.rejects(take('Group,Member\nA,b@example.org\n', { list: 'People' }), /another list name/);
     assert.equal((await take(few, { confirmed: true })).size, 1);
-    assert.deepEqual(await groupsOf('p1@example.org'), []);
+    assert.deepEqual(await readGroups('p1@example.org'), []);
   });
 
   it('records nothing for the same file again, and one batch for 20,000 users', async () => {
@@ -118,7 +118,7 @@ describe('the user directory', () => {
         `partner.${n}@partner.example,Dept ${n % 40},Title ${n % 500},"CN=Team ${n % 200},OU=Groups,DC=partner,DC=example;CN=All,OU=Groups,DC=partner,DC=example"`,
     ).join('\n')}\n`;
     await take(many, { list: 'partners' });
-    assert.deepEqual(await groupsOf('partner.19999@partner.example'), ['All', 'Team 199']);
+    assert.deepEqual(await readGroups('partner.19999@partner.example'), ['All', 'Team 199']);
     const { position } = await stage.parts.ledger.head();
     await take(many, { list: 'partners' });
     assert.equal((await stage.parts.ledger.head()).position, position);
@@ -131,7 +131,7 @@ describe('the user directory', () => {
 
   it('forgets a removed list', async () => {
     await directory.remove({ list: 'partners' }, stage.by('uwe'));
-    assert.deepEqual(await groupsOf('partner.1@partner.example'), []);
+    assert.deepEqual(await readGroups('partner.1@partner.example'), []);
   });
 });
 
@@ -210,9 +210,9 @@ describe('users from an LDAP server', () => {
         assert.equal(done.size, what === 'people' ? USER_COUNT + 4 : 6);
       }
       for (const who of ['p1', 'al', 'bo'])
-        assert.deepEqual(await groupsOf(`${who}@staff.example`), ['Night']);
-      assert.deepEqual(await groupsOf('eve@staff.example'), []);
-      assert.deepEqual(await groupsOf('physicians@staff.example'), ['Clinic', 'Physicians']);
+        assert.deepEqual(await readGroups(`${who}@staff.example`), ['Night']);
+      assert.deepEqual(await readGroups('eve@staff.example'), []);
+      assert.deepEqual(await readGroups('physicians@staff.example'), ['Clinic', 'Physicians']);
       for (const over of [{ server: slapd.secureUrl }, { startTls: true }])
         await assert.rejects(
           directory.read({ ...asked, ...over, what: 'people' }),

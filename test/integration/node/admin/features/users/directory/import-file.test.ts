@@ -15,7 +15,7 @@ before(async () => {
 });
 after(() => stage?.stop());
 
-const fileOf = (text: string, list = '') => ({
+const buildListFile = (text: string, list = '') => ({
   bytes: Buffer.from(text),
   encoding: null,
   columns: [],
@@ -23,7 +23,7 @@ const fileOf = (text: string, list = '') => ({
   isPartial: false,
 });
 const commit = (confirmed = false) => ({ actor: stage.by('cli'), confirmed });
-const nameOf = (address: string) => stage.parts.models.users.findEnrolled(address)?.name;
+const getName = (address: string) => stage.parts.models.users.findEnrolled(address)?.name;
 
 describe('a file of users', () => {
   it('has a result for each row, which the preview predicts', async () => {
@@ -43,7 +43,7 @@ e3@example.org;;Service;True;
 ;rex@example.org;Rex;True;
 ;long@example.org;${'n'.repeat(65)};True;
 ;jo@example.org;Jo Doe;True;IT`;
-    const request = { ...fileOf(text, 'staff'), seats: true, allRows: true };
+    const request = { ...buildListFile(text, 'staff'), seats: true, allRows: true };
     const { position } = stage.parts.models;
     const preview = await importFile(stage.parts, request, null);
     assert.equal((await stage.parts.ledger.head()).position, position);
@@ -65,7 +65,7 @@ e3@example.org;;Service;True;
     );
     assert.deepEqual(await importFile(stage.parts, request, commit()), preview);
     const names = ['jo', 'off', 'e1', 'e3', 'ida', 'rex', 'long'].map(
-      (user) => nameOf(`${user}@example.org`) ?? '-',
+      (user) => getName(`${user}@example.org`) ?? '-',
     );
     assert.deepEqual(names, ['Jo Doe', '-', '-', '-', 'Ida Kühn', 'Rex', '-']);
     assert.deepEqual(stage.parts.models.directory.getUserFacts(['jo@example.org']).groups, ['Board', 'IT']);
@@ -85,7 +85,7 @@ e3@example.org;;Service;True;
     const scope = createOrganisationScope(stage.parts.models, 'town');
     const town = scopedImport(directoryService(stage.parts as never), scope);
     const file = {
-      ...fileOf('mail,name\nnew@example.org,New\nnew@unknown.example,New'),
+      ...buildListFile('mail,name\nnew@example.org,New\nnew@unknown.example,New'),
       seats: true,
       confirmed: true,
     };
@@ -93,7 +93,7 @@ e3@example.org;;Service;True;
     await assert.rejects(town.import(file, stage.by('cli')), /whole gateway/);
     const { rows, list } = await town.import({ ...file, forRules: false }, stage.by('cli'));
     assert.deepEqual([list, ...rows.map(({ seat }) => seat)], ['', 'external', 'external']);
-    assert.equal(nameOf('new@example.org'), undefined);
+    assert.equal(getName('new@example.org'), undefined);
   });
 
   it('is recorded in parts if it is large, and is completed after an interruption', async () => {
@@ -109,12 +109,12 @@ e3@example.org;;Service;True;
         : ledger.append(...call);
     const failing = { ...stage.parts, ledger: { ...ledger, append } };
     await assert.rejects(
-      importFile(failing, fileOf(text, 'large'), commit()),
+      importFile(failing, buildListFile(text, 'large'), commit()),
       /Only part of the file.*no majority/,
     );
     const { added, sizeBefore, rows, rowCount } = await importFile(
       stage.parts,
-      fileOf(text, 'large'),
+      buildListFile(text, 'large'),
       commit(),
     );
     assert.ok(sizeBefore > 0);
@@ -122,7 +122,7 @@ e3@example.org;;Service;True;
     assert.equal(rows.length, 5);
     assert.deepEqual(rowCount, count);
     assert.equal(models.directory.list('large')?.entries.size, count);
-    await importFile(stage.parts, fileOf('mail\nlast@customer.example', 'large'), commit(true));
+    await importFile(stage.parts, buildListFile('mail\nlast@customer.example', 'large'), commit(true));
     assert.deepEqual([...(models.directory.list('large')?.entries.keys() ?? [])], ['last@customer.example']);
   });
 });

@@ -157,7 +157,7 @@ function question(recipient: string): PdfPasswordRequest {
 }
 
 /** The messages queued since the last call, as text, by recipient. */
-async function queued(): Promise<{ header: QueueHeader; text: string }[]> {
+async function listQueued(): Promise<{ header: QueueHeader; text: string }[]> {
   const found: { header: QueueHeader; text: string }[] = [];
   for (const name of readdirSync(gateway.layout.queueReady).sort()) {
     const file = await openSealedFile<QueueHeader>(join(gateway.layout.queueReady, name), async (box) =>
@@ -186,7 +186,7 @@ describe('an open invitation', () => {
       nowMs = AT + day * DAY;
       await Promise.all([mailings(), other()]);
     }
-    const reminders = await queued();
+    const reminders = await listQueued();
     assert.equal(reminders.length, 2);
     for (const { header, text } of reminders) {
       assert.equal(header.envelope.sender, alice);
@@ -206,11 +206,11 @@ describe('a password that is delivered by the messenger', () => {
   it('waits until the messenger has accepted it, and the request is signed', async () => {
     await setPolicy({ delivery: 'messenger', messengerUrl });
     messengerStatus = 503;
-    const ask = question('carol@partner.example');
-    const first = await createPdfPasswordHandler(ports)(ask);
+    const request = question('carol@partner.example');
+    const first = await createPdfPasswordHandler(ports)(request);
     assert.ok(first.kind === 'deferred' && first.reason === 'messenger');
     messengerStatus = 204;
-    const second = await createPdfPasswordHandler(ports)(ask);
+    const second = await createPdfPasswordHandler(ports)(request);
     assert.ok(second.kind === 'ready' && second.isNew && second.delivery === 'messenger');
     assert.equal(orders.length, 2);
     const [refused, taken] = orders;
@@ -247,12 +247,12 @@ describe('a password that the messenger accepts while there is no quorum', () =>
     await setPolicy({ delivery: 'messenger', messengerUrl });
     const before = orders.length;
     messengerStatus = 503;
-    const ask = question('greta@partner.example');
-    const first = await createPdfPasswordHandler(ports)(ask);
+    const request = question('greta@partner.example');
+    const first = await createPdfPasswordHandler(ports)(request);
     assert.ok(first.kind === 'deferred' && first.reason === 'messenger', 'made, and not taken yet');
     cutOff = true;
     messengerStatus = 204;
-    const second = await createPdfPasswordHandler(ports)(ask);
+    const second = await createPdfPasswordHandler(ports)(request);
     assert.equal(second.kind, 'ready');
     assert.equal((await createPdfPasswordHandler(ports)(question('greta@partner.example'))).kind, 'ready');
     assert.equal(orders.length, before + 2, 'refused once, taken once');
@@ -292,12 +292,12 @@ describe('without a quorum', () => {
 
 describe('two gateways', () => {
   it('that send to the same new recipient at the same time create one password', async () => {
-    const asked = await Promise.all(
+    const responses = await Promise.all(
       [1, 2, 3].map((n) =>
         createPdfPasswordHandler({ ...ports, node: `gateway-${n}` })(question('fritz@partner.example')),
       ),
     );
-    const ready = asked.filter((a) => a.kind === 'ready');
+    const ready = responses.filter((a) => a.kind === 'ready');
     assert.equal(ready.length, 3);
     assert.deepEqual(new Set(ready.map((a) => a.version)), new Set([1]));
     assert.equal(ready.filter((a) => a.isNew).length, 1, 'one sender is told');

@@ -132,7 +132,7 @@ after(async () => {
 });
 
 let mails = 0;
-const ask = (recipient: string, reset = false, sender = alice) => {
+const requestMailbox = (recipient: string, reset = false, sender = alice) => {
   mails += 1;
   return createMailboxHandler(ports)({ spoolId: `gateway-1.1.MAIL${mails}`, sender, recipient, reset });
 };
@@ -161,11 +161,11 @@ describe('an external user who is to choose a password', () => {
   it('is invited once, is reminded, and the invitation expires', async () => {
     await setPolicy({ selfRegistration: true, portalUrl: 'https://portal.example.org/' });
     const mia = 'mia@client.example';
-    const first = await ask(mia);
+    const first = await requestMailbox(mia);
     assert.ok(
       first.kind === 'deferred' && first.reason === 'registration' && first.untilMs === nowMs + 14 * DAY,
     );
-    assert.equal((await ask(mia)).kind, 'deferred');
+    assert.equal((await requestMailbox(mia)).kind, 'deferred');
     const [invitation, ...more] = await publishedNotices();
     assert.ok(invitation?.mail.includes('/welcome/') && more.length === 0);
     assert.deepEqual(await publishedNotices(), []);
@@ -178,13 +178,13 @@ describe('an external user who is to choose a password', () => {
     // The servers are notified, but the external user gets no email about it.
     assert.deepEqual(await publishedNotices(), [{ isClosed: true, mail: '' }]);
     nowMs += 1;
-    assert.equal((await ask(mia)).kind, 'deferred', 'a later mail invites anew');
+    assert.equal((await requestMailbox(mia)).kind, 'deferred', 'a later mail invites anew');
     await publishedNotices();
   });
 
   it('gets one from the sender once self-registration is turned off', async () => {
     await setPolicy({});
-    const answer = await ask('mia@client.example');
+    const answer = await requestMailbox('mia@client.example');
     assert.ok(answer.kind === 'ready' && answer.isNew && answer.sharedBy === alice);
   });
 
@@ -217,13 +217,13 @@ describe('the messenger', () => {
   it('gets the password once, and messages wait until it has accepted it', async () => {
     await setPolicy({ delivery: 'messenger', messengerUrl: 'https://sms.example.org/orders' });
     messengerAnswers = false;
-    const first = await ask('noah@client.example');
+    const first = await requestMailbox('noah@client.example');
     assert.ok(first.kind === 'deferred' && first.reason === 'messenger');
     messengerAnswers = true;
-    const next = await ask('noah@client.example');
+    const next = await requestMailbox('noah@client.example');
     assert.ok(next.kind === 'ready' && next.sharedBy === null);
     const before = orders.length;
-    assert.equal((await ask('noah@client.example')).kind, 'ready');
+    assert.equal((await requestMailbox('noah@client.example')).kind, 'ready');
     assert.equal(orders.length, before);
     assert.match(orders[0] ?? '', /^webmail-account\/noah@client\.example#1 .*"password":"\d{25}"/);
   });
@@ -232,20 +232,20 @@ describe('the messenger', () => {
 describe('while the log is read-only', () => {
   it('messages to known recipients continue, and messages to new ones wait', async () => {
     await setPolicy({});
-    await ask('known@client.example');
+    await requestMailbox('known@client.example');
     cutOff = true;
-    const known = await ask('known@client.example');
-    const unknown = await ask('new@client.example');
+    const known = await requestMailbox('known@client.example');
+    const unknown = await requestMailbox('new@client.example');
     cutOff = false;
     assert.equal(known.kind, 'ready');
     assert.ok(unknown.kind === 'deferred' && unknown.reason === 'quorum');
-    assert.equal((await ask('new@client.example')).kind, 'ready');
+    assert.equal((await requestMailbox('new@client.example')).kind, 'ready');
   });
 });
 
 describe('an external user to whom two organisations write', () => {
   const clerk = 'clerk@town.example';
-  const accountOf = (recipient: string, sender: string) =>
+  const getAccount = (recipient: string, sender: string) =>
     getCurrentAccountForSender(models, recipient, sender);
   const changeDomain = async (domain: string, command: MailDomainCommand): Promise<void> => {
     await execute(gateway.ports.ledger, mailDomainDecider, mailDomainStream(domain), command, meta());
@@ -263,7 +263,7 @@ describe('an external user to whom two organisations write', () => {
 
   it('has an account for each, also if their first messages arrive at the same time', async () => {
     const ida = 'ida.both@client.example';
-    const [first, second] = await Promise.all([ask(ida), ask(ida, false, clerk)]);
+    const [first, second] = await Promise.all([requestMailbox(ida), requestMailbox(ida, false, clerk)]);
     assert.ok(first.kind === 'ready' && second.kind === 'ready' && first.isNew && second.isNew);
     assert.notEqual(first.record.publicKey, second.record.publicKey);
     await publishedNotices();
@@ -278,25 +278,25 @@ describe('an external user to whom two organisations write', () => {
   it("keeps one's password when the other resets its own, and one's closed account when the other writes", async () => {
     const eva = 'eva.both@client.example';
     const tom = 'tom.both@client.example';
-    for (const recipient of [eva, tom]) await ask(recipient);
-    await ask(eva, false, clerk);
-    await ask(eva, true, clerk);
+    for (const recipient of [eva, tom]) await requestMailbox(recipient);
+    await requestMailbox(eva, false, clerk);
+    await requestMailbox(eva, true, clerk);
     assert.deepEqual(
-      [alice, clerk].map((sender) => accountOf(eva, sender).password),
+      [alice, clerk].map((sender) => getAccount(eva, sender).password),
       [1, 2],
     );
     await closeAccount(ports, tom, meta());
     await feed();
-    const closed = accountOf(tom, alice);
-    await ask(tom, false, clerk);
+    const closed = getAccount(tom, alice);
+    await requestMailbox(tom, false, clerk);
     assert.equal(closed.status, 'closed');
-    assert.deepEqual(accountOf(tom, alice), closed);
+    assert.deepEqual(getAccount(tom, alice), closed);
   });
 
   it("does not get other messages in a removed domain's account", async () => {
     const una = 'una.both@client.example';
-    await ask(una, false, clerk);
+    await requestMailbox(una, false, clerk);
     await changeDomain('town.example', { type: 'RemoveMailDomain', at: nowMs });
-    assert.equal(accountOf(una, alice).status, 'absent');
+    assert.equal(getAccount(una, alice).status, 'absent');
   });
 });

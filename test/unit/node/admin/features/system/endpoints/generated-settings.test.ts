@@ -7,13 +7,13 @@ import {
   buildMailServerSettings,
   sharedTlsName,
 } from '#node/admin/features/system/endpoints/mail-server-settings.ts';
-import { gatewayOf } from '#test/support/node/admin/server/fake-cluster/fake-endpoints.ts';
+import { buildGateway } from '#test/support/node/admin/server/fake-cluster/fake-endpoints.ts';
 
-const PAIR = [gatewayOf(1), gatewayOf(2)];
-const withListeners = (n: number, ...listeners: object[]) => gatewayOf(n, { receive: { listeners } });
+const PAIR = [buildGateway(1), buildGateway(2)];
+const withListeners = (n: number, ...listeners: object[]) => buildGateway(n, { receive: { listeners } });
 
 describe('mail server settings', () => {
-  const textsOf = (gateways: Gateway[], serviceName?: string): Record<string, string> =>
+  const generateTexts = (gateways: Gateway[], serviceName?: string): Record<string, string> =>
     Object.fromEntries(
       buildMailServerSettings(gateways, ['ours.example'], serviceName).products.map(({ product, text }) => [
         product,
@@ -22,7 +22,7 @@ describe('mail server settings', () => {
     );
 
   it('name every gateway, or the service name where only one host fits', () => {
-    const texts = textsOf(PAIR, 'mail.example.org');
+    const texts = generateTexts(PAIR, 'mail.example.org');
     assert.match(
       texts.postfix!,
       /^postconf -e 'relayhost = \[gw1.example.org\]:2525, \[gw2.example.org\]:2525'$/m,
@@ -41,23 +41,23 @@ describe('mail server settings', () => {
     );
     assert.match(texts.dns!, /^; a:gw1.example.org a:gw2.example.org$/m);
     assert.equal(texts.other, 'mail.example.org:2525');
-    assert.equal(textsOf(PAIR).other, undefined);
+    assert.equal(generateTexts(PAIR).other, undefined);
   });
 
   it("shorten Postfix's timeouts for the gateways' transport only, and only if there is another gateway", () => {
-    const { postfix = '' } = textsOf(PAIR);
+    const { postfix = '' } = generateTexts(PAIR);
     assert.match(
       postfix,
       /^postconf -M 'sealgate\/unix = sealgate unix .* smtp -o smtp_connect_timeout=5s -o smtp_helo_timeout=10s'$/m,
     );
     assert.match(postfix, /^postconf -e 'default_transport = sealgate'$/m);
     assert.doesNotMatch(postfix, /^postconf -e .*timeout/m);
-    assert.doesNotMatch(textsOf([gatewayOf(1)]).postfix!, /timeout|transport/);
+    assert.doesNotMatch(generateTexts([buildGateway(1)]).postfix!, /timeout|transport/);
   });
 
   it('use addresses for gateways that share a host name, and say so', () => {
-    const twins = [gatewayOf(1), gatewayOf(2, { hostname: 'gw1.example.org' })];
-    assert.match(textsOf(twins).postfix!, /\[10.1.0.11\]:2525, \[10.1.0.12\]:2525/);
+    const twins = [buildGateway(1), buildGateway(2, { hostname: 'gw1.example.org' })];
+    assert.match(generateTexts(twins).postfix!, /\[10.1.0.11\]:2525, \[10.1.0.12\]:2525/);
     assert.match(
       buildMailServerSettings(twins, [], undefined).warnings.join(),
       /gateway-2 has the same hostname as gateway-1/,
@@ -65,24 +65,24 @@ describe('mail server settings', () => {
   });
 
   it('give Exchange no host on another port', () => {
-    const { exchange = '' } = textsOf([
-      gatewayOf(1),
+    const { exchange = '' } = generateTexts([
+      buildGateway(1),
       withListeners(2, { name: 'a', zone: 'inside', address: '::', port: 26 }),
     ]);
     assert.match(exchange, /-SmartHosts 'gw1.example.org' -Port 2525 .*# gw2.example.org is left out/s);
   });
 
   it('keep a host name that is none out of the commands', () => {
-    const gateways = [gatewayOf(1), gatewayOf(2, { hostname: "a'; reboot; '" })];
-    assert.doesNotMatch(JSON.stringify(textsOf(gateways)), /reboot/);
+    const gateways = [buildGateway(1), buildGateway(2, { hostname: "a'; reboot; '" })];
+    assert.doesNotMatch(JSON.stringify(generateTexts(gateways)), /reboot/);
     assert.match(buildMailServerSettings(gateways, [], undefined).warnings.join(), /host name of gateway-2/);
   });
 
   it('expect the service name only of gateways whose own certificates have no domain in common', () => {
     assert.equal(sharedTlsName(['a.example.org', 'b.example.org'], 'mail.example.net'), '*.example.org');
-    const apart = [gatewayOf(1), gatewayOf(2, { hostname: 'gw2.example.net' })];
+    const apart = [buildGateway(1), buildGateway(2, { hostname: 'gw2.example.net' })];
     assert.match(
-      textsOf(apart, 'mail.example.org')['exchange-online']!,
+      generateTexts(apart, 'mail.example.org')['exchange-online']!,
       /for its own host name. That certificate must .* mail.example.org.\n.*-TlsDomain 'mail.example.org'/,
     );
   });
@@ -110,7 +110,10 @@ describe('mail server settings', () => {
 describe('the HAProxy configuration', () => {
   it('leaves out loopback listeners, and names those that lack the PROXY protocol', () => {
     const { text, warnings } = generateHaproxyConfig(
-      [gatewayOf(1), withListeners(2, { name: 'inside', zone: 'inside', address: '2001:db8::2', port: 26 })],
+      [
+        buildGateway(1),
+        withListeners(2, { name: 'inside', zone: 'inside', address: '2001:db8::2', port: 26 }),
+      ],
       [],
     );
     assert.match(text, /server gateway-1 10.1.0.11:2525\n +server gateway-2 \[2001:db8::2\]:26\n/);
@@ -141,10 +144,10 @@ describe('the HAProxy configuration', () => {
 
   it('leads port 80 to whatever answers ACME challenges', () => {
     const open = { address: '0.0.0.0', proxyProtocol: ['10.1.0.5'] };
-    const configOf = (settings: object) =>
-      generateHaproxyConfig([gatewayOf(1, settings), gatewayOf(2, settings)], []);
+    const generateConfig = (settings: object) =>
+      generateHaproxyConfig([buildGateway(1, settings), buildGateway(2, settings)], []);
     const onPort80 = (settings: object): string =>
-      configOf(settings)
+      generateConfig(settings)
         .text.split('\n\n')
         .filter((block) => /bind \*:80\n/.test(block))
         .join('\n\n');
@@ -157,17 +160,20 @@ describe('the HAProxy configuration', () => {
       onPort80({ web: { crl: { ...open, port: 8082 } } }),
       /^listen crl\n +bind \*:8082\n.*10.1.0.12:8082\n$/s,
     );
-    assert.match(configOf({ portal: { ...open, port: 80 } }).warnings.join(), /ACME challenges do not reach/);
+    assert.match(
+      generateConfig({ portal: { ...open, port: 80 } }).warnings.join(),
+      /ACME challenges do not reach/,
+    );
   });
 
   it('makes the portal follow readiness only if every gateway exposes it', () => {
     const open = { address: '0.0.0.0' };
-    const both = (health: object) =>
+    const generateWithHealth = (health: object) =>
       generateHaproxyConfig(
-        [gatewayOf(1, { portal: open, health: open }), gatewayOf(2, { portal: open, health })],
+        [buildGateway(1, { portal: open, health: open }), buildGateway(2, { portal: open, health })],
         [],
       ).text;
-    assert.match(both(open), /connect port 8081\n.*\/readyz/);
-    assert.doesNotMatch(both({}), /readyz/);
+    assert.match(generateWithHealth(open), /connect port 8081\n.*\/readyz/);
+    assert.doesNotMatch(generateWithHealth({}), /readyz/);
   });
 });

@@ -28,7 +28,7 @@ after(() => rmSync(root, { recursive: true }));
 
 const forAll = (name: string, value: string): SharedValue => ({ scope: 'cluster', name, value });
 
-const stateOf = (values: readonly SharedValue[], isDefault = true): SharedSettings => ({
+const buildState = (values: readonly SharedValue[], isDefault = true): SharedSettings => ({
   ...sharedSettingsDecider.initialState,
   isDefault,
   values,
@@ -139,17 +139,17 @@ describe('a change', () => {
   const mtaSts = { path: ['send', 'mtaSts'], value: false };
 
   it('goes to the cluster if that has the setting, or shares by default and the file does not have it', () => {
-    const scopeOf = (text: string, shared: SharedSettings): string =>
+    const getScope = (text: string, shared: SharedSettings): string =>
       planChange(gateway(text, shared.values), shared, [mtaSts]).difference[0]?.scope ?? 'file';
     const written = 'send: { mtaSts: true }';
-    assert.equal(scopeOf('', stateOf([], false)), 'file');
-    assert.equal(scopeOf('', stateOf([])), 'cluster');
-    assert.equal(scopeOf(written, stateOf([])), 'file');
-    assert.equal(scopeOf(written, stateOf([forAll('send.mtaSts', 'true')], false)), 'cluster');
+    assert.equal(getScope('', buildState([], false)), 'file');
+    assert.equal(getScope('', buildState([])), 'cluster');
+    assert.equal(getScope(written, buildState([])), 'file');
+    assert.equal(getScope(written, buildState([forAll('send.mtaSts', 'true')], false)), 'cluster');
   });
 
   it('from the setup wizard goes to where the value comes from', () => {
-    const shared = stateOf([forAll('send.mtaSts', 'true'), ...SHARED_RELAY]);
+    const shared = buildState([forAll('send.mtaSts', 'true'), ...SHARED_RELAY]);
     const text = 'send: { mtaSts: true }';
     const changes = [
       mtaSts,
@@ -193,25 +193,25 @@ describe('a change', () => {
       ['receive.listeners', '[{ name: mx, address: 10.0.0.1, port: 25, zone: outside }]', /only one gateway/],
     ] as const) {
       const change = { path: name.split('.'), value: parse(value), scope: 'site:south' };
-      assert.throws(() => planChange(running, stateOf([]), [change]), problem);
+      assert.throws(() => planChange(running, buildState([]), [change]), problem);
     }
   });
 
   it('cannot make every gateway listen on the virtual address, which only one has', () => {
     const running = gateway('service: { addresses: [192.0.2.10/24] }');
     const change = { path: ['web', 'address'], value: '192.0.2.10' };
-    assert.throws(() => planChange(running, stateOf([]), [change]), /only one gateway can listen/);
+    assert.throws(() => planChange(running, buildState([]), [change]), /only one gateway can listen/);
   });
 
   it('can replace a shared value with which this gateway cannot start', () => {
     const change = { path: ['protect', 'workers'], value: 4 };
-    const { values } = planChange(gateway(''), stateOf([forAll('protect.workers', 'many')]), [change]);
+    const { values } = planChange(gateway(''), buildState([forAll('protect.workers', 'many')]), [change]);
     assert.deepEqual(values, [forAll('protect.workers', '4')]);
   });
 
   it('is refused if it is based on an older revision, and rolled back only once', () => {
     const { decide, evolve } = sharedSettingsDecider;
-    const before = stateOf([forAll('send.mtaSts', 'true')]);
+    const before = buildState([forAll('send.mtaSts', 'true')]);
     const values = [forAll('send.mtaSts', 'false'), forAll('protect.workers', '4')];
     const change = {
       type: 'ChangeSharedSettings',
@@ -249,9 +249,9 @@ web: { address: 0.0.0.0, tlsCertificate: /web.pem, tlsKey: /web.key }
 portal: { address: 0.0.0.0, filesMax: 5, tlsCertificate: /portal.pem, tlsKey: /portal.key }
 `;
 
-const shareFirst = () => planShare(gateway(FIRST), stateOf([], false), { isFirstToShare: true });
+const shareFirst = () => planShare(gateway(FIRST), buildState([], false), { isFirstToShare: true });
 
-function differing(...gateways: readonly (readonly [string, readonly SharedValue[]])[]): string[] {
+function listDifferences(...gateways: readonly (readonly [string, readonly SharedValue[]])[]): string[] {
   const progress = { revision: 1, state: 'applied', problem: '' } as const;
   const reports = gateways.map(([text, values]) => {
     const running = gateway(text, values);
@@ -285,7 +285,7 @@ describe('sharing the settings of a gateway', () => {
     ];
     assert.deepEqual(behaviour(gateway(draft.after, values)), behaviour(gateway(FIRST)));
     assert.deepEqual(
-      planShare(gateway(draft.after, values), stateOf(values), { isFirstToShare: false }).rows,
+      planShare(gateway(draft.after, values), buildState(values), { isFirstToShare: false }).rows,
       [],
     );
   });
@@ -300,7 +300,7 @@ describe('sharing the settings of a gateway', () => {
     assert.equal(web.tls, 'own-ca');
     assert.equal(receive.listeners[0]?.address, '127.0.0.1');
     const first = [draft.after, values] as const;
-    assert.deepEqual(differing(first, ['node: b', values]), [
+    assert.deepEqual(listDifferences(first, ['node: b', values]), [
       'receive.listeners',
       'portal',
       'send.routes password (gw, relay.example:587)',
@@ -311,7 +311,7 @@ describe('sharing the settings of a gateway', () => {
       return text.replace('/secret', join(root, name));
     };
     assert.deepEqual(
-      differing([withPassword(first[0], 'one'), values], [withPassword(complete, 'other'), values]),
+      listDifferences([withPassword(first[0], 'one'), values], [withPassword(complete, 'other'), values]),
       [],
     );
   });
@@ -320,7 +320,7 @@ describe('sharing the settings of a gateway', () => {
     const { values } = shareFirst();
     const text = `${FIRST.replace('node: a', 'node: b').replace('10.0.0.1', '10.0.0.2').replace('mandatory', 'none')}protect: { workers: 8 }`;
     const plan = (target?: 'gateway') =>
-      planShare(gateway(text, values), stateOf(values), { isFirstToShare: false, differing: target });
+      planShare(gateway(text, values), buildState(values), { isFirstToShare: false, differing: target });
     const left = plan().rows.filter(({ action }) => action !== 'dropped');
     assert.deepEqual(
       left.map(({ name, action }) => `${name} ${action}`),
@@ -336,14 +336,14 @@ describe('sharing the settings of a gateway', () => {
   it('keeps an address of this machine, and shares a copy of a proxy without its password file', () => {
     const text =
       'web: { address: 10.0.0.1 }\nfetch: { proxy: { url: "http://p.example", user: a, passwordFile: b } }';
-    const { rows, draft, values } = planShare(gateway(text), stateOf([], false), { isFirstToShare: true });
+    const { rows, draft, values } = planShare(gateway(text), buildState([], false), { isFirstToShare: true });
     assert.deepEqual(
       rows.map(({ action }) => action),
       ['kept', 'shared'],
     );
     assert.deepEqual(draft.after, text);
     assert.deepEqual(gateway('', values).fetch.proxy, { url: 'http://p.example', user: 'a', except: [] });
-    const again = planShare(gateway(text, values), stateOf(values, true), { isFirstToShare: false });
+    const again = planShare(gateway(text, values), buildState(values, true), { isFirstToShare: false });
     assert.equal(again.rows.length, 1);
     assert.deepEqual(again.values, []);
   });
@@ -354,17 +354,17 @@ describe('differences between gateways', () => {
     const routes = (tls: string): string => `[{ domain: "*", host: relay.example, tls: ${tls} }]`;
     const first = [`node: a\nsend: { routes: ${routes('mandatory')} }`, []] as const;
     const second = `node: b\nsend: { routes: ${routes('none')}, tlsCaFile: /missing }`;
-    assert.deepEqual(differing(first, [second, []]), ['send.routes', 'send.tlsCaFile']);
+    assert.deepEqual(listDifferences(first, [second, []]), ['send.routes', 'send.tlsCaFile']);
     const override = { scope: 'gateway:b', name: 'send.routes', value: routes('none') };
-    assert.deepEqual(differing(first, ['node: b', [override]]), []);
+    assert.deepEqual(listDifferences(first, ['node: b', [override]]), []);
   });
 
   it('include a password that every gateway lacks, and files that stay on their machine', () => {
-    assert.deepEqual(differing(['node: a', SHARED_RELAY], ['node: b', SHARED_RELAY]), [
+    assert.deepEqual(listDifferences(['node: a', SHARED_RELAY], ['node: b', SHARED_RELAY]), [
       'send.routes password (gw, relay.example:587)',
     ]);
     const files = 'statusKeyFile: a\nreceive: { tlsCertificate: b, tlsKey: c }\nvalidate: { listsFolder: d }';
-    assert.deepEqual(differing([`node: a\n${files}`, []], ['node: b', []]), [
+    assert.deepEqual(listDifferences([`node: a\n${files}`, []], ['node: b', []]), [
       'receive.tlsCertificate',
       'statusKeyFile',
       'validate.listsFolder',

@@ -24,7 +24,7 @@ const group = (name: string, values: Values) => entry(`cn=${name},ou=Groups,o=x`
 const none = new DirectoryProjection();
 const withList = (lists: DirectoryProjection, name: string, entries: readonly ListEntry[]) =>
   copyDirectoryWithList(lists, name, new Map(entries.map((entry) => [entryKey(entry.name), entry])));
-const listOf = (...users: DirectoryEntry[]) =>
+const buildList = (...users: DirectoryEntry[]) =>
   withList(none, 'people', readRows(entriesToTable(users, 'people', [], none), [], none).entries);
 
 function rowsIn(text: string): TableRow[] {
@@ -34,7 +34,7 @@ function rowsIn(text: string): TableRow[] {
 }
 
 /** `groups` is either the entries from a server or the text of a file. */
-function after(users: DirectoryProjection, groups: DirectoryEntry[] | string) {
+function importGroups(users: DirectoryProjection, groups: DirectoryEntry[] | string) {
   const { entries, problems } =
     typeof groups === 'string'
       ? readRows(rowsIn(groups), [], users)
@@ -65,41 +65,41 @@ describe('a name that a user has chosen', () => {
   ]) {
     it(`neither removes nor grants groups as ${JSON.stringify(name)}`, () => {
       const eve = userEntry('eve', { displayname: [name], cn: [name] });
-      assert.deepEqual(after(listOf(userEntry('jo'), eve), groups).of('jo', 'eve'), ['A,B', '']);
+      assert.deepEqual(importGroups(buildList(userEntry('jo'), eve), groups).of('jo', 'eve'), ['A,B', '']);
     });
   }
 
   it('has lower priority than accounts and groups in a file', () => {
-    const users = listOf(
+    const users = buildList(
       userEntry('jo'),
       userEntry('ann', { memberof: ['cn=HR,o=x'] }),
       userEntry('eve', { cn: ['jo', 'HR'] }),
     );
-    const { of, told } = after(users, 'Group,Member\nA,jo\nA,HR\n');
+    const { of, told } = importGroups(users, 'Group,Member\nA,jo\nA,HR\n');
     assert.deepEqual(of('jo', 'ann', 'eve'), ['A', 'A,HR', '']);
     assert.match(told, /^HR is both a group and a user/);
   });
 
   it('identifies a user in a file, and is reported if several have it', () => {
-    const users = listOf(
+    const users = buildList(
       userEntry('jo', { cn: ['Jo Doe'] }),
       userEntry('eve', { displayname: ['Jo Doe'] }),
       userEntry('ann', { cn: ['Ann Lee'] }),
     );
-    const { of, told } = after(users, 'Group,Member\nA,Jo Doe\nA,Ann Lee\n');
+    const { of, told } = importGroups(users, 'Group,Member\nA,Jo Doe\nA,Ann Lee\n');
     assert.deepEqual(of('jo', 'eve', 'ann'), ['', '', 'A']);
     assert.match(told, /several users are named Jo Doe \(jo@example.org, eve@example.org\)/);
   });
 
   it('for a group does not displace a user', () => {
     const file = 'DN;cn;displayName;member\ncn=A,o=x;A;uid=jo,o=x;\ncn=B,o=x;B;;uid=jo,o=x\n';
-    assert.deepEqual(after(listOf(userEntry('jo')), file).of('jo'), ['B']);
+    assert.deepEqual(importGroups(buildList(userEntry('jo')), file).of('jo'), ['B']);
   });
 });
 
 describe('a member', () => {
   it('whose account name several users share means all of them, and is reported', () => {
-    const { of, told } = after(listOf(userEntry('jo'), userEntry('jo2', { uid: ['jo'] })), [
+    const { of, told } = importGroups(buildList(userEntry('jo'), userEntry('jo2', { uid: ['jo'] })), [
       group('A', { memberuid: ['jo'] }),
     ]);
     assert.deepEqual(of('jo', 'jo2'), ['A', 'A']);
@@ -109,7 +109,7 @@ describe('a member', () => {
   it('is found in a list that preserves all names as written', () => {
     const jo = { name: 'jo@example.org', also: ['uid=jo,o=x', 'jo', 'jo doe'], attributes: {}, groups: [] };
     const file = 'Group;Member;memberUid\nA;uid=jo,o=x;\nB;Jo Doe;\nC;;jo\n';
-    assert.deepEqual(after(withList(none, 'people', [jo]), file).of('jo'), ['A,B,C']);
+    assert.deepEqual(importGroups(withList(none, 'people', [jo]), file).of('jo'), ['A,B,C']);
   });
 
   for (const dn of [
@@ -120,8 +120,8 @@ describe('a member', () => {
     'uid=jo,o=a@example.org',
   ]) {
     it(`is found as ${dn}, which is not an address`, () => {
-      const users = listOf(userEntry('jo', {}, dn), userEntry('ann', { uid: ['a@b'] }));
-      const { of, told, lists } = after(users, [group('A', { memberuid: ['a@b'], member: [dn] })]);
+      const users = buildList(userEntry('jo', {}, dn), userEntry('ann', { uid: ['a@b'] }));
+      const { of, told, lists } = importGroups(users, [group('A', { memberuid: ['a@b'], member: [dn] })]);
       assert.deepEqual(of('jo', 'ann'), ['A', 'A']);
       assert.equal(told, '');
       assert.deepEqual([...new Set(lists.listAddresses('jo@example.org'))], ['jo@example.org']);
@@ -134,17 +134,17 @@ describe('a member', () => {
     assert.deepEqual(parseCellNames(names.slice(2).join()), names.slice(2));
   });
 
-  const board = listOf(userEntry('jo', { memberof: ['cn=Board,ou=Groups,o=x'] }), userEntry('ann'));
+  const board = buildList(userEntry('jo', { memberof: ['cn=Board,ou=Groups,o=x'] }), userEntry('ann'));
 
   it("that merely has a group's name is not that group", () => {
     const admins = group('Admins', { member: ['cn=Board,ou=Services,o=x'] });
-    const { of, told } = after(board, [group('Board', { member: ['uid=jo,o=x'] }), admins]);
+    const { of, told } = importGroups(board, [group('Board', { member: ['uid=jo,o=x'] }), admins]);
     assert.deepEqual(of('jo'), ['Board']);
     assert.match(told, /ou=Services,o=x; the group Board is a different entry/);
   });
 
   it('may be a group that is not imported, which is reported', () => {
-    const { of, told } = after(board, [group('All', { member: ['cn=Board,ou=Groups,o=x'] })]);
+    const { of, told } = importGroups(board, [group('All', { member: ['cn=Board,ou=Groups,o=x'] })]);
     assert.deepEqual(of('jo'), ['All,Board']);
     assert.match(told, /was matched to the group Board by name only/);
   });
@@ -156,17 +156,17 @@ describe('the address of a group', () => {
 
   it('belongs to the group and its parents, from a server and from a file', () => {
     const groups = [group('Board', { ...addresses, member: ['uid=jo,o=x'] }), all];
-    assert.deepEqual(after(listOf(userEntry('jo')), groups).of('board', 'chiefs'), [
+    assert.deepEqual(importGroups(buildList(userEntry('jo')), groups).of('board', 'chiefs'), [
       'All,Board',
       'All,Board',
     ]);
     const file = 'Group,Mail,Member\nBoard,board@example.org,jo@example.org\nAll,,board@example.org\n';
-    assert.deepEqual(after(none, file).of('board', 'jo'), ['All,Board', 'All,Board']);
+    assert.deepEqual(importGroups(none, file).of('board', 'jo'), ['All,Board', 'All,Board']);
   });
 
   it('does not hide that the group has become empty', () => {
     assert.deepEqual(
-      after(listOf(userEntry('jo')), [group('Board', addresses), all])
+      importGroups(buildList(userEntry('jo')), [group('Board', addresses), all])
         .lists.names()
         .groups.includes('Board'),
       false,
@@ -174,7 +174,10 @@ describe('the address of a group', () => {
   });
 
   it('does not add a user who shares the address to the group', () => {
-    const users = listOf(userEntry('jo', { mail: ['jo@example.org', 'board@example.org'] }));
-    assert.deepEqual(after(users, [group('Board', addresses), all]).of('jo', 'board'), ['', 'All,Board']);
+    const users = buildList(userEntry('jo', { mail: ['jo@example.org', 'board@example.org'] }));
+    assert.deepEqual(importGroups(users, [group('Board', addresses), all]).of('jo', 'board'), [
+      '',
+      'All,Board',
+    ]);
   });
 });

@@ -22,7 +22,7 @@ const toUserList = (users: DirectoryEntry[], columns: string[] = []) =>
   readRows(entriesToTable(users, 'people', columns, nobody), columns, nobody).entries;
 
 /** Returns `member group` pairs, which must be the same for a connected directory and for an import. */
-function membersOf(users: DirectoryEntry[], groups: DirectoryEntry[]): string[] {
+function getMembers(users: DirectoryEntry[], groups: DirectoryEntry[]): string[] {
   const listed = toUserList(users);
   const known: KnownNames = {
     isGroup: () => false,
@@ -48,7 +48,7 @@ describe('a group member', () => {
       userEntry('uid=m', 'm', { cn: ['Max'] }),
     ];
     const groups = [group('jo'), group('HR'), group('staff', { memberuid: ['jo', 'max', 'hr'] })];
-    assert.deepEqual(membersOf(users, groups), ['jo@example.org staff', 'max@example.org staff']);
+    assert.deepEqual(getMembers(users, groups), ['jo@example.org staff', 'max@example.org staff']);
   });
 
   for (const [rdn, member] of [
@@ -62,7 +62,7 @@ describe('a group member', () => {
   ] as const) {
     it(`is found as ${member}`, () => {
       const users = [userEntry(rdn, 'jo')];
-      assert.deepEqual(membersOf(users, [group('Board', { uniquemember: [member] })]), [
+      assert.deepEqual(getMembers(users, [group('Board', { uniquemember: [member] })]), [
         'jo@example.org Board',
       ]);
       assert.ok(toUserList(users)[0]?.also.includes(users[0]!.dn.toLowerCase()), 'a seat needs this name');
@@ -71,7 +71,7 @@ describe('a group member', () => {
 
   it('is in a renamed group under its new name if the group has kept the old one', () => {
     const renamed = group('Legal', { cn: ['Recht', 'Legal'], member: ['uid=jo,ou=People,o=x'] });
-    assert.deepEqual(membersOf([userEntry('uid=jo', 'jo')], [renamed]), ['jo@example.org Legal']);
+    assert.deepEqual(getMembers([userEntry('uid=jo', 'jo')], [renamed]), ['jo@example.org Legal']);
   });
 
   it('does not get its account name as an address', () => {

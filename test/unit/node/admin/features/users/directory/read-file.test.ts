@@ -19,7 +19,7 @@ const rowsIn = async (content: string | Buffer, choices: Partial<ListFile> = {})
   (await read(content, choices)).rows.map(({ line, kind, address, name }) =>
     `${line} ${kind} ${address} ${name}`.trim(),
   );
-const warningsOf = async (content: string | Buffer, choices: Partial<ListFile> = {}) =>
+const readWarnings = async (content: string | Buffer, choices: Partial<ListFile> = {}) =>
   (await read(content, choices)).file.warnings.map(({ message }) => message).join('\n');
 
 /** Each has Zoë, who works in Radiology, and Piet, whose account is disabled. */
@@ -218,7 +218,7 @@ describe('a guess or doubt', () => {
     ['dn: uid=jo\ncn: Jo\nmail: jo@example.org\nmail j@example.org', /Line 4 is not LDIF/],
   ] as const)
     it(`is reported: ${warning.source}`, async () =>
-      assert.match(await warningsOf(text, { seats: true }), warning));
+      assert.match(await readWarnings(text, { seats: true }), warning));
 
   it('is settled by a mapping', async () => {
     const text = 'Staff\nE-Mail,Dienstlich,Wer,Station\njo@home.example,jo@example.org,Jo,B2';
@@ -244,7 +244,7 @@ it('does not take a table for LDIF because its title names a version', async () 
 
 it('warns of the letters that "CSV (MS-DOS)" loses', async () => {
   const file = Buffer.from('Name;Mail\nJ\x81rgen;jo@example.org\n', 'latin1');
-  assert.match(await warningsOf(file), /Line 2: “J\?rgen” seems to have lost letters/);
+  assert.match(await readWarnings(file), /Line 2: “J\?rgen” seems to have lost letters/);
 });
 
 describe('a workbook', () => {
@@ -266,7 +266,7 @@ describe('a workbook', () => {
     );
     assert.deepEqual(await rowsIn(file), ["7 disabled jo@example.org Jo O'Doe"]);
     assert.deepEqual((await read(file)).entries[0]?.attributes, { costCenter: ['4711'] });
-    assert.match(await warningsOf(file), /also has: Old.*\nRow 7 is hidden.*\nThe cells D7:D8/);
+    assert.match(await readWarnings(file), /also has: Old.*\nRow 7 is hidden.*\nThe cells D7:D8/);
     assert.deepEqual(await rowsIn(file, { sheet: 'old' }), ['2 user old@example.org']);
     await assert.rejects(read(file, { sheet: 'New' }), /It has: Staff, Old/);
   });
@@ -288,10 +288,10 @@ describe('a workbook', () => {
       assert.deepEqual(entries[0]?.attributes, { department: [shown] });
     }
     const failed = await fileWith('<c t="e"><f>VLOOKUP(A2,D:E,2)</f><v>#N/A</v></c>');
-    assert.match(await warningsOf(failed), /Line 2 has the formula error #N\/A in the column Department/);
-    assert.match(await warningsOf('Mail;Gruppen\njo@example.org;#NV\n'), /formula error #NV/);
-    assert.match(await warningsOf(await fileWith('<c><f>D2</f><v/></c>')), /Row 2 .* never calculated/);
-    assert.equal(await warningsOf(await fileWith('<c t="str"><f>""</f><v/></c>')), '');
+    assert.match(await readWarnings(failed), /Line 2 has the formula error #N\/A in the column Department/);
+    assert.match(await readWarnings('Mail;Gruppen\njo@example.org;#NV\n'), /formula error #NV/);
+    assert.match(await readWarnings(await fileWith('<c><f>D2</f><v/></c>')), /Row 2 .* never calculated/);
+    assert.equal(await readWarnings(await fileWith('<c t="str"><f>""</f><v/></c>')), '');
   });
 
   it('is refused if it is damaged, too large or something else', async () => {
@@ -313,17 +313,20 @@ describe('a workbook', () => {
 
 it('warns of rows that a spreadsheet has moved into a cell, but not of a cell with several lines', async () => {
   const savedWith = (cell: string) => `mail;department\nzoe@example.org;"${cell}"\n`;
-  assert.match(await warningsOf(savedWith('Lab\nPiet Bos,piet@example.org,Ward')), /^Line 2 .* further rows/);
-  assert.equal(await warningsOf(savedWith('Lab\nlab@example.org, ward@example.org\nWard, Floor 2')), '');
+  assert.match(
+    await readWarnings(savedWith('Lab\nPiet Bos,piet@example.org,Ward')),
+    /^Line 2 .* further rows/,
+  );
+  assert.equal(await readWarnings(savedWith('Lab\nlab@example.org, ward@example.org\nWard, Floor 2')), '');
 });
 
 it('warns of a shared address that is only a name', async () => {
   const file = (values: string): string => `Email,Sign as\njo@example.org,${values}`;
   assert.match(
-    await warningsOf(file('lab@example.org|Radiology')),
+    await readWarnings(file('lab@example.org|Radiology')),
     /^Line 2: “Radiology” is not an email address/,
   );
-  assert.equal(await warningsOf(file('lab@example.org|Ward@example.org')), '');
+  assert.equal(await readWarnings(file('lab@example.org|Ward@example.org')), '');
 });
 
 it('removes invisible characters from groups and attributes, but keeps the joiners of Persian', async () => {
@@ -333,7 +336,7 @@ it('removes invisible characters from groups and attributes, but keeps the joine
   const [entry] = (await read(text)).entries;
   assert.deepEqual(entry?.attributes, { department: ['Radiology'] });
   assert.deepEqual(entry?.groups, ['Board', persian, 'Ward']);
-  assert.match(await warningsOf(text), /^Line 2 has invisible characters .* affected: 2/);
+  assert.match(await readWarnings(text), /^Line 2 has invisible characters .* affected: 2/);
   const { entries } = await read('group,member\nBoard\u2060,jo@example.org');
   assert.deepEqual(entries[0]?.groups, ['Board']);
 });
@@ -344,12 +347,12 @@ it("removes Excel's text prefix from an address, but no other apostrophe", async
     (await read(text)).entries.map(({ name }) => name),
     ['jo@example.org', "o'brien@example.org", "o'neil@example.org", "'t.hart@example.org"],
   );
-  assert.match(await warningsOf(text), /^Line 2: the apostrophe .* affected: 2/);
+  assert.match(await readWarnings(text), /^Line 2: the apostrophe .* affected: 2/);
 });
 
 it("warns of an alias that is another row's primary address", async () => {
   const text = 'mail,aliases\njo@example.org,Al@example.org\nal@example.org,al@example.org;a@example.org';
-  assert.match(await warningsOf(text), /^Line 2 has the alias al@example.org, .* affected: 1/);
+  assert.match(await readWarnings(text), /^Line 2 has the alias al@example.org, .* affected: 1/);
 });
 
 it('reads a quoted cell that follows a space', async () => {

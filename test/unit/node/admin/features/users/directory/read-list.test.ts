@@ -149,9 +149,13 @@ describe('a directory export', () => {
   });
 
   it('is rejected if ldapsearch marks it as incomplete, or if it has change records', async () => {
-    const ending = (result: string) => `${userLdif('jo')}# search result\nsearch: 2\nresult: ${result}\n`;
-    assert.equal((await read(ending('0 Success'))).withoutAddress, 0);
-    await assert.rejects(() => read(ending('4 Size limit exceeded')), /line 9: .*Size limit exceeded/);
+    const ldifWithResult = (result: string) =>
+      `${userLdif('jo')}# search result\nsearch: 2\nresult: ${result}\n`;
+    assert.equal((await read(ldifWithResult('0 Success'))).withoutAddress, 0);
+    await assert.rejects(
+      () => read(ldifWithResult('4 Size limit exceeded')),
+      /line 9: .*Size limit exceeded/,
+    );
     const change = 'dn: uid=jo,o=x\nchangetype: modify\ndelete: mail\nmail: jo@example.org\n';
     await assert.rejects(() => read(change), /line 2: this file contains changes/);
   });

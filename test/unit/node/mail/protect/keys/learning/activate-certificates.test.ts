@@ -18,12 +18,12 @@ import { ReadModels } from '#projections/read-models.ts';
 import {
   DAY,
   makeCertificate,
-  reencoded,
+  reencode,
   root,
   userCertificate,
 } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import { localValidation } from '#test/support/node/pki/revocation/local-validation.ts';
-import { recorded } from '#test/support/projections/history.ts';
+import { recordEvents } from '#test/support/projections/history.ts';
 
 const at = Date.now();
 const address = 'bob@partner.example';
@@ -102,7 +102,7 @@ function gateway(layout = newLayout()) {
         notAfter,
         at,
       } as const;
-      for (const stored of recorded({ anchor: sha256, event })) models.apply(stored);
+      for (const stored of recordEvents({ anchor: sha256, event })) models.apply(stored);
     },
   };
 }
@@ -193,8 +193,8 @@ it('does not import another encoding of a stored certificate', async () => {
   const { models, signed, trustRoot, run, state } = gateway();
   const facts = toCertificateDetails(bob.certificate, null);
   const event = { type: 'CertificateImported', origin: 'signed-mail', ...facts, at } as const;
-  for (const stored of recorded({ certificate: facts.sha256, event })) models.applyProvisional(stored);
-  signed(bob, [reencoded(bob), issuing]);
+  for (const stored of recordEvents({ certificate: facts.sha256, event })) models.applyProvisional(stored);
+  signed(bob, [reencode(bob), issuing]);
   trustRoot();
   await run();
   assert.deepEqual(state.imported, [issuing.certificate.sha256]);

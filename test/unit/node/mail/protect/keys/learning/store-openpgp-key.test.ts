@@ -7,7 +7,7 @@ import type { ReceivedOpenPgpKey } from '#node/mail/pipeline/contracts/discovere
 import { createOpenPgpKeyImporter } from '#node/mail/protect/keys/learning/store-openpgp-key.ts';
 import type { Fact } from '#node/mail/protect/outbox/outbox.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { recorded, type TestEvent } from '#test/support/projections/history.ts';
+import { recordEvents, type TestEvent } from '#test/support/projections/history.ts';
 
 const bob = 'bob@partner.example';
 const facts = (address = bob): PartnerKeyDetails => ({
@@ -18,7 +18,7 @@ const facts = (address = bob): PartnerKeyDetails => ({
   expiresAt: null,
   usages: ['sign', 'encrypt'],
 });
-const known = (fingerprint: string, address = bob, atMs = 1000): TestEvent => ({
+const importedEvent = (fingerprint: string, address = bob, atMs = 1000): TestEvent => ({
   openpgp: fingerprint,
   atMs,
   event: { type: 'PartnerKeyImported', fingerprint, origin: 'mail', ...facts(address), at: atMs },
@@ -35,11 +35,11 @@ const sent = (change: Partial<ReceivedOpenPgpKey> = {}): ReceivedOpenPgpKey => (
   ...change,
 });
 
-const keptOf = (key: ReceivedOpenPgpKey, ...history: TestEvent[]): string[] => keptOfAll([key], ...history);
+const listKept = (key: ReceivedOpenPgpKey, ...history: TestEvent[]): string[] => keptOfAll([key], ...history);
 
 function keptOfAll(keys: readonly ReceivedOpenPgpKey[], ...history: TestEvent[]): string[] {
   const models = new ReadModels();
-  for (const event of recorded(...history)) models.apply(event);
+  for (const event of recordEvents(...history)) models.apply(event);
   const kept: string[] = [];
   const record = async (fact: Fact): Promise<'recorded'> => {
     kept.push(fact.of === 'partner-key' ? `${fact.command.fingerprint} ${fact.meta.reason}` : fact.of);
@@ -55,36 +55,36 @@ function keptOfAll(keys: readonly ReceivedOpenPgpKey[], ...history: TestEvent[])
 
 describe('a key received in a message', () => {
   it('is stored, and the log names the message', () => {
-    assert.deepEqual(keptOf(sent()), ['b0b came with the message s']);
-    assert.deepEqual(keptOf(sent({ signed: true })), ['b0b came with the signed message s']);
+    assert.deepEqual(listKept(sent()), ['b0b came with the message s']);
+    assert.deepEqual(listKept(sent({ signed: true })), ['b0b came with the signed message s']);
   });
 
   it('is ignored if it is unsigned and another key is known, and stored next to that key if it is signed', () => {
-    assert.deepEqual(keptOf(sent(), known('01d')), []);
-    assert.equal(keptOf(sent({ signed: true }), known('01d')).length, 1);
+    assert.deepEqual(listKept(sent(), importedEvent('01d')), []);
+    assert.equal(listKept(sent({ signed: true }), importedEvent('01d')).length, 1);
   });
 
   it('is ignored if an old message brings it again', () => {
-    assert.deepEqual(keptOf(sent({ signed: true, sentAtMs: 500 }), known('01d')), []);
+    assert.deepEqual(listKept(sent({ signed: true, sentAtMs: 500 }), importedEvent('01d')), []);
   });
 
   it('is ignored if it is unusable', () => {
     for (const change of [{ revoked: true }, { facts: { ...facts(), usages: [] } }])
-      assert.deepEqual(keptOf(sent({ signed: true, ...change })), []);
-    assert.deepEqual(keptOf(sent({ facts: { ...facts(), usages: ['sign'] } })), []);
+      assert.deepEqual(listKept(sent({ signed: true, ...change })), []);
+    assert.deepEqual(listKept(sent({ facts: { ...facts(), usages: ['sign'] } })), []);
   });
 
   it('is updated at most once a day and only if trusted, but a revocation is always recorded', () => {
     const copy = (publicKey: string): ReceivedOpenPgpKey => sent({ facts: { ...facts(), publicKey } });
     const trusted: TestEvent = { openpgp: 'b0b', atMs: 1000, event: { type: 'PartnerKeyTrusted', at: 1000 } };
-    assert.deepEqual(keptOfAll([copy('AAAB'), copy('AAAC')], known('b0b')), []);
-    assert.equal(keptOfAll([copy('AAAB'), copy('AAAC')], known('b0b'), trusted).length, 1);
-    assert.equal(keptOf({ ...copy('AAAB'), revoked: true }, known('b0b')).length, 1);
+    assert.deepEqual(keptOfAll([copy('AAAB'), copy('AAAC')], importedEvent('b0b')), []);
+    assert.equal(keptOfAll([copy('AAAB'), copy('AAAC')], importedEvent('b0b'), trusted).length, 1);
+    assert.equal(listKept({ ...copy('AAAB'), revoked: true }, importedEvent('b0b')).length, 1);
   });
 
   it('cannot crowd out signed keys if it is unsigned', () => {
-    const flood = Array.from({ length: 100 }, (_, i) => known(`f${i}`, `x${i}@evil.example`));
-    assert.deepEqual(keptOf(sent(), ...flood), []);
-    assert.equal(keptOf(sent({ signed: true }), ...flood).length, 1);
+    const flood = Array.from({ length: 100 }, (_, i) => importedEvent(`f${i}`, `x${i}@evil.example`));
+    assert.deepEqual(listKept(sent(), ...flood), []);
+    assert.equal(listKept(sent({ signed: true }), ...flood).length, 1);
   });
 });

@@ -27,7 +27,7 @@ import { localValidation } from '#test/support/node/pki/revocation/local-validat
 const at = Date.now();
 const bob = 'bob@partner.example';
 const partnerRoot = root({ name: 'Theirs', notBefore: at - DAY, notAfter: at + 900 * DAY });
-const certificateOf = (mail = [bob], days = 30): TestCertificate =>
+const createCertificate = (mail = [bob], days = 30): TestCertificate =>
   userCertificate(partnerRoot, {
     mail,
     usage: ['digitalSignature', 'keyAgreement'],
@@ -101,14 +101,14 @@ const meta = (requestId: string) => ({ requestId, actor: 'operator/anna', reason
 
 it('accepts one of two certificates that arrive at once', async () => {
   const { offer, isUsed } = gateway();
-  const both = [certificateOf(), certificateOf()];
+  const both = [createCertificate(), createCertificate()];
   assert.deepEqual(await Promise.all(both.map((candidate) => offer(candidate))), ['accepted', 'has-key']);
   assert.deepEqual(await Promise.all(both.map(isUsed)), [true, false]);
 });
 
 it('is used while its revocation status is unknown, and not once its CA revokes it', async () => {
   const { offer, isUsed, state } = gateway();
-  const first = certificateOf();
+  const first = createCertificate();
   await offer(first);
   assert.ok(await isUsed(first));
   state.status = { kind: 'revoked', atMs: at, reason: 'keyCompromise' };
@@ -118,7 +118,7 @@ it('is used while its revocation status is unknown, and not once its CA revokes 
 
 it('is not used once its CA is distrusted', async () => {
   const { offer, isUsed, ledger } = gateway();
-  const first = certificateOf();
+  const first = createCertificate();
   await offer(first);
   const facts = toCertificateDetails(partnerRoot.certificate, null);
   const stream = certificateStream(facts.sha256);
@@ -136,12 +136,12 @@ it('is not used once its CA is distrusted', async () => {
 
 it('is not replaced when it expires, and at most three successors await review', async () => {
   const { offer, isUsed, state, models } = gateway();
-  const first = certificateOf();
-  const second = certificateOf([bob], 90);
+  const first = createCertificate();
+  const second = createCertificate([bob], 90);
   await offer(first);
   state.nowMs += 31 * DAY;
   const outcomes = [await offer(second)];
-  for (let n = 0; n < 3; n++) outcomes.push(await offer(certificateOf([bob], 90)));
+  for (let n = 0; n < 3; n++) outcomes.push(await offer(createCertificate([bob], 90)));
   assert.deepEqual(outcomes, ['changed', 'changed', 'changed', 'rate-limited']);
   assert.equal(await isUsed(first), false);
   assert.equal(await isUsed(second), false);
@@ -153,7 +153,7 @@ it('is not replaced when it expires, and at most three successors await review',
 
 it('is not used once its owner is erased', async () => {
   const { offer, isUsed, ledger } = gateway();
-  const first = certificateOf();
+  const first = createCertificate();
   await offer(first);
   await execute(ledger, partnerDecider, partnerStream(bob), { type: 'ErasePartner', at }, meta('1'));
   assert.equal(await isUsed(first), false);
@@ -161,21 +161,21 @@ it('is not used once its owner is erased', async () => {
 
 it('records nothing for a certificate with other addresses, a webmail user, or without a majority', async (t) => {
   const { offer, models, state } = gateway();
-  assert.equal(await offer(certificateOf([bob, 'ceo@bank.example'])), 'other-addresses');
+  assert.equal(await offer(createCertificate([bob, 'ceo@bank.example'])), 'other-addresses');
   state.hasMajority = false;
-  assert.equal(await offer(certificateOf()), 'log-unavailable');
+  assert.equal(await offer(createCertificate()), 'log-unavailable');
   state.hasMajority = true;
   t.mock.method(models.webmail, 'listAccounts', () => [{ status: 'open' }]);
-  assert.equal(await offer(certificateOf()), 'has-password');
+  assert.equal(await offer(createCertificate()), 'has-password');
   assert.equal(models.position, 0n);
 });
 
 it('limits what one domain can record in a day', async () => {
   const { offer, state } = gateway();
-  const from = (address: string) => offer(certificateOf([address]), address, address.split('@')[1]);
-  for (let n = 0; n < PER_DOMAIN_MAX; n++) assert.equal(await from(`${n}@flood.example`), 'accepted');
-  assert.equal(await from('more@flood.example'), 'rate-limited');
-  assert.equal(await from(bob), 'accepted');
+  const offerFrom = (address: string) => offer(createCertificate([address]), address, address.split('@')[1]);
+  for (let n = 0; n < PER_DOMAIN_MAX; n++) assert.equal(await offerFrom(`${n}@flood.example`), 'accepted');
+  assert.equal(await offerFrom('more@flood.example'), 'rate-limited');
+  assert.equal(await offerFrom(bob), 'accepted');
   state.nowMs += DAY;
-  assert.equal(await from('more@flood.example'), 'accepted');
+  assert.equal(await offerFrom('more@flood.example'), 'accepted');
 });

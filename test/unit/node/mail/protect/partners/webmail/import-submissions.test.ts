@@ -28,7 +28,7 @@ it('sends sign-in codes while the log accepts no changes', async () => {
       join(folder, `n.${`${i}`.repeat(26)}.sgf`),
       Buffer.concat(new Sealer(publicKey).sealAll({ v: 1, told: note }, [])),
     );
-  const asked: string[] = [];
+  const requests: string[] = [];
   let isAway = true;
   const key = importBoxPrivateKey(privateKey);
   const stop = startSubmissionImport({
@@ -37,22 +37,22 @@ it('sends sign-in codes while the log accepts no changes', async () => {
     keys: { openSealedKey: async ({ box }: { box: Uint8Array }) => openWithPrivateKey(key, box) },
     models: { webmail: { findAccountByName: () => ({}) } },
     async handleNotification({ note }: Note) {
-      asked.push(note);
+      requests.push(note);
       if (isAway && note !== 'code') throw Object.assign(new Error('cut off'), { code: 'no-quorum' });
     },
   } as unknown as SubmissionPorts);
-  const left = (): string[] => readdirSync(folder).filter((name) => name.endsWith('.sgf'));
+  const listSealedFiles = (): string[] => readdirSync(folder).filter((name) => name.endsWith('.sgf'));
   await until(
-    () => left().length === 2,
+    () => listSealedFiles().length === 2,
     10_000,
-    () => left().join(' '),
+    () => listSealedFiles().join(' '),
   );
-  deepEqual(asked.slice(0, 3), ['closed', 'language', 'code'], 'one that waits does not block the next');
+  deepEqual(requests.slice(0, 3), ['closed', 'language', 'code'], 'one that waits does not block the next');
   isAway = false;
   await until(
-    () => left().length === 0,
+    () => listSealedFiles().length === 0,
     10_000,
-    () => left().join(' '),
+    () => listSealedFiles().join(' '),
   );
   await stop();
   rmSync(folder, { recursive: true });
@@ -60,21 +60,21 @@ it('sends sign-in codes while the log accepts no changes', async () => {
 
 it('sets aside only submissions that are themselves invalid', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-posts-'));
-  const nameOf = (id: string): string => `a.${id.repeat(26)}.${'0'.repeat(32)}.sgf`;
-  mkdirSync(join(folder, nameOf('1'))); // Reading it fails as it would on a bad disk.
-  writeFileSync(join(folder, nameOf('2')), 'no sealed file');
+  const getName = (id: string): string => `a.${id.repeat(26)}.${'0'.repeat(32)}.sgf`;
+  mkdirSync(join(folder, getName('1'))); // Reading it fails as it would on a bad disk.
+  writeFileSync(join(folder, getName('2')), 'no sealed file');
   const log = pino({ level: 'silent' });
   const stop = startSubmissionImport({
     layout: { webmailSubmissions: folder },
     log,
   } as unknown as SubmissionPorts);
-  const found = (): string[] => readdirSync(folder).sort();
+  const listFiles = (): string[] => readdirSync(folder).sort();
   await until(
-    () => found().some((name) => name.endsWith('.refused')),
+    () => listFiles().some((name) => name.endsWith('.refused')),
     10_000,
-    () => found().join(' '),
+    () => listFiles().join(' '),
   );
   await stop();
-  deepEqual(found(), [nameOf('1'), `${nameOf('2')}.refused`]);
+  deepEqual(listFiles(), [getName('1'), `${getName('2')}.refused`]);
   rmSync(folder, { recursive: true });
 });
