@@ -2,25 +2,14 @@
  * Runs the queue commands that other processes leave as files (node/storage/queue/queue-command.ts), in the order of their names.
  */
 
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import type { DeliveryFence } from '#node/cluster/shadow/clients/delivery-fence.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import {
-  FLUSH_REQUEST_SUFFIX,
-  flushRequestSchema,
-  writeFlushResponse,
-} from '#node/storage/queue/flush-request.ts';
-import {
-  COMMAND_SUFFIX,
-  type CommandResult,
-  parseCommandTime,
-  type QueueCommand,
-  queueCommandSchema,
-  resultFilePath,
-} from '#node/storage/queue/queue-command.ts';
+import { FLUSH_REQUEST } from '#node/storage/queue/flush-request.ts';
+import { type CommandResult, QUEUE_COMMAND, type QueueCommand } from '#node/storage/queue/queue-command.ts';
 import { isQuarantined } from '#node/storage/queue/queue-state.ts';
+import { parseRequestTime, serveRequests, takeRequest } from '#node/storage/queue/send-request.ts';
 import { toSpoolId } from '#node/storage/spool/spool-id.ts';
 import { parseDomainPattern } from './domain-pattern.ts';
 import { type AppliedCommand, applyCommand, type MessageCommandPorts } from './message-command.ts';
@@ -45,7 +34,7 @@ const BATCH_SIZE = 500; // Messages whose changes share one sync of the journal.
 
 export function createCommandRunner(ports: CommandPorts): CommandRunner {
   const { folder, journal, scheduler, log } = ports;
-  const isCommand = (name: string): boolean => name.endsWith(COMMAND_SUFFIX);
+  const isCommand = (name: string): boolean => name.endsWith(QUEUE_COMMAND.suffix);
   const backlog = new Set(readdirSync(folder).filter(isCommand));
   const pending = new Set(backlog);
   let isRunning = false;
@@ -67,21 +56,20 @@ export function createCommandRunner(ports: CommandPorts): CommandRunner {
   }
 
   async function runFile(name: string): Promise<void> {
-    const path = join(folder, name);
-    let text: string;
-    try {
-      text = readFileSync(path, 'utf8');
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return; // The watcher reports our own removal of the file.
-      throw error;
-    }
-    const command = queueCommandSchema.safeParse(parseJsonOrNull(text)).data;
+    const taken = takeRequest(QUEUE_COMMAND, join(folder, name));
+    if (taken === null) return;
+    const command = taken.request;
     if (!command) log.warn('unreadable queue command dropped');
-    const queuedBeforeMs = backlog.has(name) ? parseCommandTime(name) : Number.POSITIVE_INFINITY;
+    const queuedBeforeMs = backlog.has(name) ? parseRequestTime(name) : Number.POSITIVE_INFINITY;
     const applied = command ? await run(command, queuedBeforeMs) : [];
     if (isStopped) return; // It may be incomplete, and runs again at the next start.
-    rmSync(path, { force: true });
-    void report(path, applied); // The next command does not wait for running SMTP transactions.
+    taken.remove();
+    // The next command does not wait for running SMTP transactions.
+    countOutcomes(applied)
+      .then(taken.answer)
+      .catch((error: Error) =>
+        log.warn({ error: error.message }, 'cannot write the result of a queue command'),
+      );
   }
 
   /** `queuedBeforeMs`: a command for a domain skips the messages that were queued after this time. */
@@ -121,20 +109,6 @@ export function createCommandRunner(ports: CommandPorts): CommandRunner {
     return applied;
   }
 
-  async function report(commandFile: string, applied: readonly AppliedCommand[]): Promise<void> {
-    const result: CommandResult = {};
-    for (const command of applied) {
-      const outcome = await command.outcome;
-      result[outcome] = (result[outcome] ?? 0) + 1;
-    }
-    try {
-      writeFileSync(resultFilePath(commandFile), JSON.stringify(result), { flag: 'r+' });
-    } catch (error) {
-      const { code, message } = error as NodeJS.ErrnoException;
-      if (code !== 'ENOENT') log.warn({ error: message }, 'cannot write the result of a queue command');
-    }
-  }
-
   return {
     onFile(name) {
       if (isCommand(name)) pending.add(name);
@@ -147,36 +121,35 @@ export function createCommandRunner(ports: CommandPorts): CommandRunner {
   };
 }
 
+async function countOutcomes(applied: readonly AppliedCommand[]): Promise<CommandResult> {
+  const result: CommandResult = {};
+  for (const command of applied) {
+    const outcome = await command.outcome;
+    result[outcome] = (result[outcome] ?? 0) + 1;
+  }
+  return result;
+}
+
 /**
  * Flushes the queue for a domain when `receive` requests it (ETRN, RFC 1985), and responds with the number of messages.
  * The returned function takes the name of a file in the folder.
- *
- * These requests have their own folder and format, because `receive` is exposed to the Internet and must not be able to
- * hold or delete mail (node/storage/queue/flush-request.ts).
  */
 export function createEtrnRequestHandler(
   folder: string,
   scheduler: Pick<Scheduler, 'tryNow'>,
   log: Log,
 ): (name: string) => void {
-  return (name) => {
-    if (!name.endsWith(FLUSH_REQUEST_SUFFIX)) return;
-    const path = join(folder, name);
-    try {
-      const { domain } = flushRequestSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
-      rmSync(path, { force: true });
-      const pattern = parseDomainPattern(domain);
-      let waiting = 0;
-      scheduler.tryNow((message) => {
-        const matches = pattern.hasWaitingRecipient(message);
-        if (matches) waiting += 1;
-        return matches;
-      });
-      writeFlushResponse(folder, name, waiting);
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return; // The watcher reports our own removal of the file.
-      rmSync(path, { force: true });
-      log.warn({ error: (error as Error).message }, 'cannot handle ETRN request');
-    }
-  };
+  function flush({ domain }: { domain: string }): { waiting: number } {
+    const pattern = parseDomainPattern(domain);
+    let waiting = 0;
+    scheduler.tryNow((message) => {
+      const matches = pattern.hasWaitingRecipient(message);
+      if (matches) waiting += 1;
+      return matches;
+    });
+    return { waiting };
+  }
+  return serveRequests(FLUSH_REQUEST, folder, flush, (error) =>
+    log.warn({ error: error.message }, 'cannot handle ETRN request'),
+  );
 }

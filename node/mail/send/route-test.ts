@@ -3,8 +3,7 @@
  * TLS policy and credentials, and quits before MAIL.
  */
 import { hash } from 'node:crypto';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { KeyedLock } from '#domain/kernel/lock.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import {
@@ -15,12 +14,12 @@ import {
 } from '#node/mail/routing/mailer-table.ts';
 import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
-import { resultFilePath } from '#node/storage/queue/queue-command.ts';
 import {
   ROUTE_TEST_MS_MAX,
-  ROUTE_TEST_SUFFIX,
+  ROUTE_TEST_REQUEST,
   type RouteResult,
 } from '#node/storage/queue/route-test-request.ts';
+import { serveRequests } from '#node/storage/queue/send-request.ts';
 import type { AccessTokenSource } from './connections/access-tokens.ts';
 import { type ConnectorPorts, createConnector } from './connections/connector.ts';
 
@@ -134,16 +133,10 @@ async function testRoutes(
 /** The returned function takes the name of a file in the folder. */
 export function createRouteTestHandler(folder: string, ports: RouteTestPorts): (name: string) => void {
   const testConnection = createConnectionTest(ports);
-  async function respond(path: string): Promise<void> {
-    rmSync(path);
-    const results = await testRoutes(ports.listRoutes(), testConnection);
-    writeFileSync(resultFilePath(path), JSON.stringify(results), { flag: 'r+' });
-  }
-  return (name) => {
-    if (!name.endsWith(ROUTE_TEST_SUFFIX)) return;
-    respond(join(folder, name)).catch(({ code, message }: NodeJS.ErrnoException) => {
-      // The watcher also reports our own removal of the request, and the caller may have given up.
-      if (code !== 'ENOENT') ports.log.warn({ error: message }, 'cannot test the routes');
-    });
-  };
+  return serveRequests(
+    ROUTE_TEST_REQUEST,
+    folder,
+    () => testRoutes(ports.listRoutes(), testConnection),
+    (error) => ports.log.warn({ error: error.message }, 'cannot test the routes'),
+  );
 }

@@ -1,27 +1,18 @@
 /**
- * Commands for the sending process: small JSON files in a folder, which is the only way to talk to it.
+ * The requests (send-request.ts) that act on queued messages.
  *
- * A file is complete once it has its final name. The sender executes commands in name order and deletes each file when
- * its effect is durable. A command for a message that has already left does nothing. A caller that wants the result
- * first creates an empty result file, which the sender fills and the caller deletes.
+ * `send` runs them in the order of their file names, and deletes each file when its effect is durable. A command for a
+ * message that has already left does nothing.
  */
 
-import { randomBytes } from 'node:crypto';
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
-import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { isQueueId } from './queue-header.ts';
+import { type RequestKind, submitAndWait, submitRequest } from './send-request.ts';
 
 const DOMAIN_CHARS_MAX = 255; // RFC 5321 §4.5.3.1.2
 const ACTOR_CHARS_MAX = 200;
 const REASON_CHARS_MAX = 500;
-const RESULT_TIMEOUT_MS = 7000; // Shorter than the timeout of a gateway that forwards the command.
-const POLL_MS = 20;
 
 const actor = z.string().max(ACTOR_CHARS_MAX);
 const auditFields = { by: actor, reason: z.string().max(REASON_CHARS_MAX).optional() };
@@ -93,44 +84,21 @@ export function sumCommandResults(results: readonly CommandResult[]): CommandRes
   return sum;
 }
 
-export const COMMAND_SUFFIX = '.json';
-export const resultFilePath = (commandFile: string): string => `${commandFile}.result`;
+export const QUEUE_COMMAND: RequestKind<QueueCommand, CommandResult> = {
+  suffix: '.json',
+  requestSchema: queueCommandSchema,
+  responseSchema: z.record(z.string(), z.number()),
+  timeoutMs: 7000, // Shorter than the timeout of a gateway that forwards the command.
+  afterTimeout: 'durable',
+};
 
-/** File names begin with the time at which the command was given. */
-export const parseCommandTime = (name: string): number => Number.parseInt(name, 10);
+/** Leaves a command for `send` without syncing it, for callers that repeat it after a crash. */
+export const submitQueueCommand = (layout: Layout, command: QueueCommand, nowMs: number): void =>
+  submitRequest(QUEUE_COMMAND, layout.queueCommands, command, nowMs);
 
-function newCommandFile(layout: Layout, nowMs: number): string {
-  mkdirSync(layout.queueCommands, { recursive: true, mode: FOLDER_MODE });
-  const name = `${nowMs.toString().padStart(15, '0')}-${randomBytes(6).toString('hex')}`;
-  return join(layout.queueCommands, `${name}${COMMAND_SUFFIX}`);
-}
-
-/** Leaves a command for the sender without syncing it, for callers that repeat it after a crash. */
-export function submitQueueCommand(layout: Layout, command: QueueCommand, nowMs: number): void {
-  const text = JSON.stringify(queueCommandSchema.parse(command));
-  replaceFile(newCommandFile(layout, nowMs), text, FILE_MODE);
-}
-
-/** Returns null when the sender does not respond in time. The command is durable then, and runs before the next delivery. */
-export async function runQueueCommand(
+/** Returns null if `send` does not respond in time. The command then runs before the next delivery. */
+export const runQueueCommand = (
   layout: Layout,
   command: QueueCommand,
   nowMs: number,
-): Promise<CommandResult | null> {
-  const text = JSON.stringify(queueCommandSchema.parse(command));
-  const path = newCommandFile(layout, nowMs);
-  const resultFile = resultFilePath(path);
-  writeFileSync(resultFile, '', { mode: FILE_MODE });
-  try {
-    writeDurable(path, text);
-    const deadlineMs = performance.now() + RESULT_TIMEOUT_MS;
-    while (performance.now() < deadlineMs) {
-      await sleep(POLL_MS);
-      const result = readFileSync(resultFile, 'utf8');
-      if (result.endsWith('}')) return JSON.parse(result) as CommandResult;
-    }
-    return null;
-  } finally {
-    rmSync(resultFile, { force: true });
-  }
-}
+): Promise<CommandResult | null> => submitAndWait(QUEUE_COMMAND, layout.queueCommands, command, nowMs);
