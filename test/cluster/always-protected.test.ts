@@ -284,7 +284,7 @@ async function checkInvariants() {
       pair
         .passwords()
         .reverse()
-        .some((password) => qpdf.opens(pdf, password));
+        .some((password) => qpdf.canOpen(pdf, password));
     await pair.eventually(
       canOpenPdf,
       describe(`nobody was told the password of a PDF for ${mail.recipients}`),

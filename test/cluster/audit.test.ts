@@ -100,7 +100,7 @@ it('says what an export lacks without a majority, and records an edit of that ti
   const stoppedAtMs = Date.now();
   await voter.stop();
   await run(voter, 'cluster', 'stop-etcd');
-  await cluster.settled(standby, ({ writable }) => !writable);
+  await cluster.waitForStatus(standby, ({ writable }) => !writable);
   addRouteAndCrashSend(standby, 'offline.example');
   await until(
     async () => readFileEdits(standby.layout)?.pending.length === 1,

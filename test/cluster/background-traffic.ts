@@ -50,7 +50,7 @@ export async function flowsUntil(
   await done;
   assert.ok(changes.length > 0, `no change was made\n${cluster.output()}`);
   assert.ok(mails.length > 0, `no mail was accepted\n${cluster.output()}`);
-  for (const added of changes) await cluster.appears(seenOn, added);
+  for (const added of changes) await cluster.waitForDomain(seenOn, added);
   // Any gateway may deliver it, because a lease may expire on a busy machine.
   const hasLeft = (to: string): boolean =>
     cluster.gateways.some(({ delivered }) => delivered.some(({ recipients }) => recipients.includes(to)));

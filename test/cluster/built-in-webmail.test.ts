@@ -78,7 +78,7 @@ describe('built-in webmail on a pair', () => {
     standby = await cluster.join('auto', voter, {
       webmail: { port: ports.standby, linkPort: await freePort() },
     });
-    await cluster.settled(voter, ({ condition, writable }) => condition === 'well' && writable);
+    await cluster.waitForStatus(voter, ({ condition, writable }) => condition === 'well' && writable);
     await servesTls('standby');
     for (const gateway of [voter, standby]) await serversInSync(gateway, BOTH);
     await readInbox(getUrl('standby'), 'Before the join');
@@ -113,7 +113,7 @@ describe('built-in webmail on a pair', () => {
   });
 
   it("removes a removed gateway's server, and replaces the credentials that it knew", async () => {
-    await cluster.settled(voter, ({ condition, writable }) => condition === 'well' && writable);
+    await cluster.waitForStatus(voter, ({ condition, writable }) => condition === 'well' && writable);
     const pairedCertificate = (): string => readFileSync(`${voter.layout.webmail}/owner.json`, 'utf8');
     const known = pairedCertificate();
     await sealgate('cluster', 'remove', 'gw-2');

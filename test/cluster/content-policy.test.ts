@@ -79,7 +79,7 @@ before(async () => {
     { name: 'Rest', when: { always: true }, passes: [{ actions: [encrypt('tls')] }] },
   ] as RuleSet['rules']);
   await addDomain(stays, 'example.org');
-  await cluster.appears(dies, 'example.org');
+  await cluster.waitForDomain(dies, 'example.org');
   await waitUntil(() => [stays, dies].every(({ layout }) => existsSync(layout.spoolPolicy)));
 });
 after(async () => {

@@ -40,7 +40,7 @@ it('encrypts replies on a gateway that joined later and has lost its majority', 
   await cluster.init();
   const second = await cluster.join('gateway');
   await cluster.whole(first);
-  await cluster.appears(second, 'example.org');
+  await cluster.waitForDomain(second, 'example.org');
   const late = await send(first, '[secure] In the cluster');
   const ids = [early.id, late.id];
   const areCopied = async (): Promise<boolean> =>

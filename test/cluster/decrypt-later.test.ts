@@ -89,7 +89,7 @@ it("decrypts with expired, revoked and retired keys, and takes the other gateway
   assert.deepEqual(secretsIn(delivered.join()), []);
   await run('domains', 'retire-keys', 'example.org');
   await addDomain(first, 'last.example');
-  await cluster.appears(second, 'last.example');
+  await cluster.waitForDomain(second, 'last.example');
 
   assert.deepEqual(secretsIn(await forward(alice, 3)), ['expired', 'retired', 'revoked']);
   const [textPart = ''] = (await forward(carol, 1)).split('Content-Type: text/html');

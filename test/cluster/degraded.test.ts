@@ -65,7 +65,7 @@ describe('a pair without a witness', () => {
     await standby.start();
     const isStandbyAtNewAddress = ({ members }: ClusterStatus): boolean =>
       members.some((m) => m.role === 'standby' && m.peerAddress === moved && m.alive);
-    await cluster.settled(voter, isStandbyAtNewAddress);
+    await cluster.waitForStatus(voter, isStandbyAtNewAddress);
     const answersThere = async (): Promise<boolean> => {
       const { silent } = await voter.admin.query<MessagePage>('mails.list', {
         search: 'nobody@partner.example',

@@ -92,7 +92,7 @@ async function assertRepliesAreDecrypted(on: Gateway): Promise<void> {
 describe('a pair that loses its voter while the standby is out of date', () => {
   it('says what the standby may have missed before it is recovered', async () => {
     await standby.stop();
-    await cluster.settled(voter, ({ condition }) => condition === 'one-copy');
+    await cluster.waitForStatus(voter, ({ condition }) => condition === 'one-copy');
     certificates = await signedMessage(voter);
     const [id] = await voter.admin.mutate<string[]>('certificates.createKeys', {
       address: DORA,
@@ -109,7 +109,7 @@ describe('a pair that loses its voter while the standby is out of date', () => {
     });
     await killWithEtcd(voter);
     await standby.start();
-    await cluster.settled(standby, ({ condition }) => condition === 'pair-apart');
+    await cluster.waitForStatus(standby, ({ condition }) => condition === 'pair-apart');
     assert.match(
       (await run(standby, 'status')).out,
       /may be out of date since 20.*A recovery continues without/s,
@@ -119,7 +119,7 @@ describe('a pair that loses its voter while the standby is out of date', () => {
     assert.match(out, /may have missed changes since 20.*keep the data directory of gw-1/s);
     assert.match(out, /deleted, bounced or put on hold there meanwhile can be delivered/);
     await succeeds(run(standby, ...recover, '--reason', 'power supply'));
-    await cluster.settled(standby, ({ generation, writable }) => generation === 2 && writable);
+    await cluster.waitForStatus(standby, ({ generation, writable }) => generation === 2 && writable);
     await cluster.alone(standby);
   });
 

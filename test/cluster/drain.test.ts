@@ -61,7 +61,7 @@ before(async () => {
     REVIEW,
     REST,
   ]);
-  await cluster.appears(leaves, DOMAIN);
+  await cluster.waitForDomain(leaves, DOMAIN);
   await cluster.whole(stays);
   await until(
     () => existsSync(leaves.layout.spoolPolicy),
@@ -133,7 +133,7 @@ describe('a gateway that is removed while it is running', () => {
     });
     await publish([REVIEW, REST]);
     const command = runningCommand(stays, 'cluster', 'remove', 'gw-2', '--reason', 'old machine');
-    await command.says(/continues even if you interrupt this command/);
+    await command.waitForOutput(/continues even if you interrupt this command/);
     await command.kill();
     const { members } = await cluster.alone(stays);
     assert.deepEqual(

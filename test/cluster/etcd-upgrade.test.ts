@@ -50,7 +50,7 @@ async function restartWitness(): Promise<void> {
 
 async function allVote(): Promise<void> {
   for (const gateway of cluster.gateways)
-    await cluster.settled(
+    await cluster.waitForStatus(
       gateway,
       ({ writable, warnings, members }) =>
         writable && !/etcd/.test(warnings.join()) && members.every(({ engine }) => engine?.answers),
@@ -161,7 +161,7 @@ it('holds a recovery back until etcd can read the old data', async () => {
   await addDomain(first, 'before-the-loss.example');
   await stopMember(cluster.gateways[1]!);
   await succeeds(cli(witness, 'cluster', 'stop-etcd'));
-  await cluster.settled(first, ({ writable }) => !writable);
+  await cluster.waitForStatus(first, ({ writable }) => !writable);
   install(tooNew);
   const recover = ['cluster', 'recover', '--confirm-dead', 'gw-2,witness', '--reason', 'test'];
   const recovery = cli(first.settingsFile, ...recover);
@@ -169,8 +169,8 @@ it('holds a recovery back until etcd can read the old data', async () => {
   assert.ok(existsSync(etcdFolder(first.layout, 1)));
   install(current);
   await succeeds(recovery);
-  const { warnings } = await cluster.settled(first, ({ writable }) => writable);
+  const { warnings } = await cluster.waitForStatus(first, ({ writable }) => writable);
   assert.doesNotMatch(warnings.join(), /etcd/);
-  await cluster.appears(first, 'before-the-loss.example');
+  await cluster.waitForDomain(first, 'before-the-loss.example');
   assert.ok(!existsSync(`${tooNew}.started`));
 });

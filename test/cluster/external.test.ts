@@ -111,9 +111,9 @@ describe('an external etcd', () => {
   it('replicates changes in both directions, and mail flows while it is down', async () => {
     const [first, second] = cluster.gateways;
     await addDomain(first!, 'from-the-first.example');
-    await cluster.appears(second!, 'from-the-first.example');
+    await cluster.waitForDomain(second!, 'from-the-first.example');
     await addDomain(second!, 'from-the-second.example');
-    await cluster.appears(first!, 'from-the-second.example');
+    await cluster.waitForDomain(first!, 'from-the-second.example');
     assert.deepEqual(await etcd.operatorsCalls(), callsBefore);
     // The listener must also know the domain.
     const isTaken = (): Promise<boolean> =>
@@ -136,7 +136,7 @@ describe('an external etcd', () => {
     await etcd.members.restart(0);
     for (const gateway of cluster.gateways) await cluster.whole(gateway);
     await addDomain(first!, 'again.example');
-    await cluster.appears(second!, 'again.example');
+    await cluster.waitForDomain(second!, 'again.example');
   });
 
   it('keeps all unrelated keys, and receives no administrative calls', async () => {
@@ -171,11 +171,11 @@ describe('an external etcd', () => {
     const { first } = cluster;
     const emptied = { key: 'sealgate/gen1/', end: 'sealgate/gen10' };
     await otherTenant().txn({ compare: [], success: [{ type: 'delete', ...emptied }] });
-    await cluster.settled(first, ({ writable }) => !writable);
+    await cluster.waitForStatus(first, ({ writable }) => !writable);
     const words = ['cluster', 'recover', '--confirm-dead', 'none', '--reason', 'their disk died'];
     await succeeds(cli(first.settingsFile, ...words));
-    await cluster.settled(first, ({ generation, writable }) => generation === 2 && writable);
+    await cluster.waitForStatus(first, ({ generation, writable }) => generation === 2 && writable);
     await addDomain(first, 'second-generation.example');
-    await cluster.appears(first, 'alone-again.example');
+    await cluster.waitForDomain(first, 'alone-again.example');
   });
 });

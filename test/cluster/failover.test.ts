@@ -222,7 +222,7 @@ async function firstPdf(route: Route, user: string, recipient: string) {
     assert.equal(signedIn.status, 303, await signedIn.text());
     const cookie = extractCookie(signedIn);
     const text = `Reply number ${++serial}.`;
-    await visitor.reply(cookie, await visitor.formOf(cookie, text, {}));
+    await visitor.reply(cookie, await visitor.buildForm(cookie, text, {}));
     await arrival(user, (mail) => mail.sender === recipient && extractText(mail).includes(text));
   };
 }

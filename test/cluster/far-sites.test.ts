@@ -45,7 +45,7 @@ describe('gateways at distant sites', () => {
   it('share every change', async () => {
     for (const [n, gateway] of cluster.gateways.entries()) {
       await addDomain(gateway, `from-${n}.example`);
-      for (const other of cluster.gateways) await cluster.appears(other, `from-${n}.example`);
+      for (const other of cluster.gateways) await cluster.waitForDomain(other, `from-${n}.example`);
     }
     await addDomain(cluster.first, 'known.example');
   });
@@ -71,7 +71,7 @@ describe('gateways at distant sites', () => {
       WITHIN_MS,
       () => cluster.output(),
     );
-    await cluster.appears(second, 'without-a-place.example');
+    await cluster.waitForDomain(second, 'without-a-place.example');
     await waitUntilAccepted(second, 'without a place');
   });
 });

@@ -74,7 +74,7 @@ it('keeps working without the full gateway, which loses nothing and recovers aut
   await cluster.voting(3);
   await cluster.whole(full);
   await addDomain(full, 'room-again.example');
-  await cluster.appears(cluster.first, `room-again.example`);
+  await cluster.waitForDomain(cluster.first, `room-again.example`);
   await waitForReplyCode(full, 'after', '250');
   const heads = async (): Promise<boolean> =>
     new Set(await Promise.all(cluster.gateways.map(readHead))).size === 1;

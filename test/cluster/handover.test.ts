@@ -82,7 +82,7 @@ async function onlyMail(address: string) {
 
 async function assertUsablePdf(address: string) {
   const mail = await onlyMail(address);
-  const canOpenPdf = () => pair.passwords().some((password) => qpdf.opens(extractPdf(mail), password));
+  const canOpenPdf = () => pair.passwords().some((password) => qpdf.canOpen(extractPdf(mail), password));
   await pair.eventually(canOpenPdf, `no password opens the PDF for ${address}`);
   const link = /http\S+/.exec(extractText(mail))![0];
   await pair.eventually(async () => (await fetch(link)).status === 200, `no online copy at ${link}`);

@@ -127,7 +127,7 @@ describe('the history of a pair', () => {
     const [first, second] = cluster.gateways as [Gateway, Gateway];
     await awaitCopies(second);
     await killWithEtcd(first);
-    await cluster.settled(second, ({ condition }) => condition === 'pair-apart');
+    await cluster.waitForStatus(second, ({ condition }) => condition === 'pair-apart');
     assert.match(
       (await cli(second.settingsFile, 'cluster')).out,
       /^! {2}the history of gw-1 has only one copy, on gw-2$/m,

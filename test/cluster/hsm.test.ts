@@ -246,7 +246,7 @@ describe('two gateways with a token each', () => {
         return wrapping instanceof TokenKey && !known.includes(wrapping.id) && !wrapping.isWrapped;
       });
     for (const { gateway } of [first, second])
-      await cluster.settled(gateway, ({ writable, progress }) => writable && progress.length === 0);
+      await cluster.waitForStatus(gateway, ({ writable, progress }) => writable && progress.length === 0);
     assert.deepEqual(await ofCarol(), []);
     const { out } = await cli(settingsFile, 'status');
     const printed = /on gw-1, .*: sealgate hsm (distrust .*)$/m.exec(out)?.[1] ?? assert.fail(out);

@@ -147,7 +147,7 @@ it('reports a recovery, and keeps the incidents of the lost gateway', async () =
     () => cluster.output(),
   );
   await killWithEtcd(voter);
-  await cluster.settled(standby, ({ writable }) => !writable);
+  await cluster.waitForStatus(standby, ({ writable }) => !writable);
   await succeeds(
     cli(standby.settingsFile, 'cluster', 'recover', '--confirm-dead', 'gw-1', '--reason', 'test'),
   );

@@ -160,7 +160,7 @@ it('raises an alert for a cluster without failover settings, until its remedy is
   await cluster.init();
   await gateway.stop();
   await gateway.start();
-  await cluster.settled(gateway, ({ writable }) => writable);
+  await cluster.waitForStatus(gateway, ({ writable }) => writable);
   const status = await run('status');
   assert.match(status.out, /Takeover by the standby is off/);
   const { code, out } = await run('cluster');

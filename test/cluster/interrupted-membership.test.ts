@@ -25,7 +25,7 @@ const commands: RunningCommand[] = [];
 before(async () => {
   cluster = await ScratchCluster.voters(3);
   await addDomain(cluster.first, DOMAIN);
-  for (const gateway of cluster.gateways) await cluster.appears(gateway, DOMAIN);
+  for (const gateway of cluster.gateways) await cluster.waitForDomain(gateway, DOMAIN);
 });
 after(async () => {
   for (const command of commands) await command.kill();
@@ -36,7 +36,7 @@ after(async () => {
 async function givenAndKilled(on: Gateway, ...words: readonly string[]): Promise<void> {
   const command = runningCommand(on, 'cluster', ...words, '--reason', 'test');
   commands.push(command);
-  await command.says(RECORDED);
+  await command.waitForOutput(RECORDED);
   await command.kill();
 }
 
@@ -94,14 +94,16 @@ describe('a requested membership operation', () => {
     await asked.kill();
     const again = startReplacement(second, 'gw-3'); // It can be watched from any gateway, and that command can be killed too.
     commands.push(again);
-    await again.says(/waiting for the new gateway/);
+    await again.waitForOutput(/waiting for the new gateway/);
     const fourth = await cluster.joinWith(token);
     await again.kill();
-    await cluster.appears(fourth, DOMAIN);
+    await cluster.waitForDomain(fourth, DOMAIN);
     const isOut = ({ members }: ClusterStatus): boolean => members.every(({ name }) => name !== 'gw-3');
     const replaced = cluster
-      .settled(first, isOut)
-      .then(() => cluster.settled(first, ({ replacement, writable }) => replacement === null && writable));
+      .waitForStatus(first, isOut)
+      .then(() =>
+        cluster.waitForStatus(first, ({ replacement, writable }) => replacement === null && writable),
+      );
     const flow = { changesOn: [first, second], mailsOn: [first, third], domain: DOMAIN, seenOn: fourth };
     await flowsUntil(cluster, replaced, flow);
     assert.deepEqual(getRoles(await replaced), ['gw-1 voter', 'gw-2 voter', 'gw-4 voter']);
@@ -111,7 +113,7 @@ describe('a requested membership operation', () => {
   it('a departure removes the gateway and leaves a pair', async () => {
     const [first, second, , fourth] = cluster.gateways as [Gateway, Gateway, Gateway, Gateway];
     await givenAndKilled(fourth, 'leave', '--to-pair');
-    const left = cluster.settled(first, ({ writable, members }) => writable && members.length === 2);
+    const left = cluster.waitForStatus(first, ({ writable, members }) => writable && members.length === 2);
     const flow = { changesOn: [first, second], mailsOn: [first, second], domain: DOMAIN, seenOn: second };
     await flowsUntil(cluster, left, flow);
     assert.deepEqual(getRoles(await left), ['gw-1 voter', 'gw-2 standby']);

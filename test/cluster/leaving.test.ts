@@ -50,7 +50,7 @@ describe("a gateway's etcd member", () => {
     assert.equal(findEtcdPid(folder), pid);
     await change(cluster.first, 'while-away.example');
     await second.start();
-    await cluster.appears(second, 'while-away.example');
+    await cluster.waitForDomain(second, 'while-away.example');
     assert.equal(findEtcdPid(folder), pid);
   });
 });
@@ -61,7 +61,7 @@ describe('a gateway that is down together with its etcd member', () => {
     await third.stop('SIGKILL');
     await stopEtcdMembers(third.layout);
     await change(second, 'third-is-gone.example');
-    await cluster.appears(first, 'third-is-gone.example');
+    await cluster.waitForDomain(first, 'third-is-gone.example');
     await assertReportsCondition(
       cluster,
       first,
@@ -77,8 +77,8 @@ describe('a gateway that is down together with its etcd member', () => {
     assert.equal(code, 1);
     assert.match(out, /no changes can be made/);
     await Promise.all([second.start(), third.start()]);
-    await cluster.settled(first, ({ writable, members }) => writable && members.every((m) => m.alive));
-    await cluster.appears(third, 'third-is-gone.example');
+    await cluster.waitForStatus(first, ({ writable, members }) => writable && members.every((m) => m.alive));
+    await cluster.waitForDomain(third, 'third-is-gone.example');
   });
 });
 
@@ -127,7 +127,7 @@ describe('a removed member', () => {
       assert.deepEqual(await probeAccess(forged, member, cluster.first.layout), none, member.name);
     }
     await change(cluster.gateways[3]!, 'fourth-votes.example');
-    await cluster.appears(cluster.first, 'fourth-votes.example');
+    await cluster.waitForDomain(cluster.first, 'fourth-votes.example');
     await refusedNow(cluster.gateways[2]!);
     await knowsNothingAnyMore(cluster.gateways[2]!);
     const again = await cluster.token();
@@ -142,12 +142,12 @@ describe('a removed member', () => {
 /** All follow-up work for the removal of gw-3 completes, although one of the gateways doing it is killed. */
 async function waitForCaRenewal(): Promise<void> {
   const [, second] = cluster.gateways as [Gateway, Gateway];
-  await cluster.settled(cluster.first, ({ progress }) =>
+  await cluster.waitForStatus(cluster.first, ({ progress }) =>
     progress.some((step) => /^the cluster's CAs .* step \d of 3/.test(step)),
   );
   await second.stop('SIGKILL');
   await second.start();
-  await cluster.settled(
+  await cluster.waitForStatus(
     cluster.first,
     ({ members, writable }) =>
       writable &&
@@ -161,7 +161,7 @@ async function waitForCaRenewal(): Promise<void> {
     return events.rows.length === 1;
   };
   await until(isKeyRotated, APPEARS_MS, () => `the key was not replaced\n${cluster.output()}`);
-  await cluster.settled(cluster.first, ({ progress, writable }) => writable && progress.length === 0);
+  await cluster.waitForStatus(cluster.first, ({ progress, writable }) => writable && progress.length === 0);
 }
 
 /** The removed gateway rejects changes, and gives the reason. */

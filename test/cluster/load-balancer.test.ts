@@ -91,9 +91,9 @@ async function allUpExcept(down: RegExp): Promise<void> {
 async function sendThroughHaproxy(to: string, by: Gateway[]): Promise<void> {
   const smtp = await RawSmtpClient.to(25, FRONT, CLIENT);
   await smtp.expect(220);
-  await smtp.says('EHLO client.example', 250);
+  await smtp.expectReply('EHLO client.example', 250);
   await smtp.envelope('a@partner.example', to);
-  await smtp.says('From: a@partner.example\r\nSubject: test\r\n\r\ntext\r\n.', 250);
+  await smtp.expectReply('From: a@partner.example\r\nSubject: test\r\n\r\ntext\r\n.', 250);
   smtp.close();
   const { text } = await Promise.any(by.map((gateway) => gateway.arrival(to)));
   assert.ok(text.includes(`from client.example ([${CLIENT}])`), text);

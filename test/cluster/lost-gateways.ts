@@ -86,7 +86,7 @@ export function loseEveryGateway(sites: readonly string[]): void {
       );
     });
     for (const gateway of gateways()) {
-      await cluster.settled(
+      await cluster.waitForStatus(
         gateway,
         (status) =>
           status.writable &&
@@ -181,17 +181,17 @@ export function loseEveryGateway(sites: readonly string[]): void {
     rmSync(lost.gateway.layout.root, { recursive: true });
     members.splice(members.indexOf(lost), 1);
     const [survivor] = gateways() as [Gateway];
-    await cluster.settled(survivor, (status) => status.members.some(({ alive }) => !alive));
+    await cluster.waitForStatus(survivor, (status) => status.members.some(({ alive }) => !alive));
     if (members.length === 1 && mode === 'voter') {
-      await cluster.settled(survivor, ({ writable }) => !writable);
+      await cluster.waitForStatus(survivor, ({ writable }) => !writable);
       await sealgate(survivor, 'cluster', 'recover', '--confirm-dead', lost.name, ...REASON);
       await cluster.alone(survivor);
       await joinAt(lost.site, await cluster.token('gateway', survivor));
     } else {
-      await cluster.settled(survivor, ({ writable }) => writable);
+      await cluster.waitForStatus(survivor, ({ writable }) => writable);
       const replacement = startReplacement(survivor, lost.name);
       await joinAt(lost.site, await replacement.offer());
-      await cluster.settled(survivor, (status) => status.replacement === null);
+      await cluster.waitForStatus(survivor, (status) => status.replacement === null);
       await replacement.kill();
     }
     await isSafe();

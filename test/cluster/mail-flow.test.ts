@@ -28,7 +28,7 @@ before(async () => {
   await cluster.init();
   await cluster.join();
   [first, second] = cluster.gateways as [Gateway, Gateway];
-  await cluster.settled(second, ({ members, writable }) => writable && members.every((m) => m.alive));
+  await cluster.waitForStatus(second, ({ members, writable }) => writable && members.every((m) => m.alive));
   await addDomain(first, OURS);
   await publishRules(first, [
     { name: 'alone', when: { always: true }, passes: [{ actions: [{ do: 'nothing' }] }] },
@@ -65,7 +65,7 @@ describe('a cluster of two', () => {
     writeFileSync(file, '- name: Blocked\n  senders: { refused: bad@partner.example }\n');
     await succeeds(cli(second.settingsFile, 'door', 'set', file, '--reason', reason));
     const isRefused = async (): Promise<boolean> => {
-      const smtp = await RawSmtpClient.greeted(first.outsidePort);
+      const smtp = await RawSmtpClient.connectAndGreet(first.outsidePort);
       smtp.raw('MAIL FROM:<bad@partner.example>\r\n');
       const answer = await smtp.answer();
       smtp.close();
@@ -78,7 +78,7 @@ describe('a cluster of two', () => {
     const words = ['--senders', `scan@${OURS}`, '--by-address', 'yes', '--peers', '127.0.0.1'];
     await succeeds(cli(first.settingsFile, 'devices', 'add', 'scanner', ...words));
     const isQuarantined = async (): Promise<boolean> => {
-      const smtp = await RawSmtpClient.greeted(second.insidePort);
+      const smtp = await RawSmtpClient.connectAndGreet(second.insidePort);
       smtp.raw(`MAIL FROM:<a@${OURS}>\r\n`);
       const answer = await smtp.answer();
       smtp.close();

@@ -158,7 +158,7 @@ describe('the help desk behind a cut line', () => {
     const gone = await acceptMessage(standby, 'gone', [`gone@${OURS}`]);
     await untilTwoCopies([voter, standby], [waiting, gone], WITHIN_MS, () => cluster.output());
     wires.isolate(standby.folder);
-    await cluster.settled(standby, ({ writable }) => !writable);
+    await cluster.waitForStatus(standby, ({ writable }) => !writable);
     await eventually(async () => (await listQueued(voter)).length === 2);
     for (const { queueId } of await listQueued(standby))
       await succeeds(onStandby('queue', 'delete', queueId));
@@ -190,7 +190,7 @@ describe('the help desk behind a cut line', () => {
     const bulk = (await toPartner(standby, 'bulk@partner.example')).split(' ').at(-1)!;
     await untilTwoCopies([voter, standby], [paused, bulk], WITHIN_MS, () => cluster.output());
     wires.isolate(standby.folder);
-    await cluster.settled(standby, ({ writable }) => !writable);
+    await cluster.waitForStatus(standby, ({ writable }) => !writable);
     const find = async (on: Gateway, id: string) =>
       (await listQueued(on)).find(({ spoolId }) => spoolId === id);
     await eventually(async () => !!(await find(voter, paused)) && !!(await find(voter, bulk)));

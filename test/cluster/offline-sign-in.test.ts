@@ -105,7 +105,7 @@ describe('the lone standby', () => {
 
   it('honours a session that was opened on the voter', async () => {
     await killWithEtcd(voter);
-    await cluster.settled(standby, ({ writable }) => !writable);
+    await cluster.waitForStatus(standby, ({ writable }) => !writable);
     assert.ok(await isSignedIn(earlier, standby));
   });
 

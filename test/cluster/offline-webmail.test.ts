@@ -60,7 +60,7 @@ before(async () => {
   ] as never);
   await cluster.init();
   standby = await cluster.join();
-  await cluster.settled(voter, ({ condition, writable }) => condition === 'well' && writable);
+  await cluster.waitForStatus(voter, ({ condition, writable }) => condition === 'well' && writable);
   await cluster.whole(standby);
 });
 after(async () => {
@@ -134,7 +134,7 @@ describe('webmail on a pair', () => {
 
   it('opens an account for the same address on both sides of a cut, and routes each reply to its side', async () => {
     wires.isolate(standby.folder);
-    await cluster.settled(standby, ({ writable }) => !writable);
+    await cluster.waitForStatus(standby, ({ writable }) => !writable);
     for (const [side, gateway] of [
       ['voter', voter],
       ['standby', standby],
@@ -211,7 +211,7 @@ describe('webmail on a pair', () => {
   });
 
   it('invites a new recipient, sends a sign-in code and accepts a reply on the standby alone', async () => {
-    await cluster.settled(voter, ({ condition, writable }) => condition === 'well' && writable);
+    await cluster.waitForStatus(voter, ({ condition, writable }) => condition === 'well' && writable);
     await pdfStage(voter).setPolicy({ selfRegistration: true });
     const policy = { ...(await voter.admin.query<object>('webmail.policy')), secondFactor: 'mail' };
     await voter.admin.mutate('webmail.setPolicy', { policy, reason: 'test' });

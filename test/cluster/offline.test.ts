@@ -77,7 +77,7 @@ after(async () => {
 
 async function cut(): Promise<void> {
   wires.isolate(standby.folder);
-  await cluster.settled(standby, ({ writable }) => !writable);
+  await cluster.waitForStatus(standby, ({ writable }) => !writable);
 }
 
 let count = 0;
@@ -131,7 +131,7 @@ async function assertReplies(at: Gateway, pdf: Awaited<ReturnType<typeof firstPd
   const visitor = portalVisitor(portals.get(at)!);
   const cookie = extractCookie(await pdf.signIn(at));
   const typed = `Thank you ${++count}.`;
-  await visitor.reply(cookie, await visitor.formOf(cookie, typed, {}));
+  await visitor.reply(cookie, await visitor.buildForm(cookie, typed, {}));
   await at.arrival(alice, (mail) => extractText(mail).includes(typed));
 }
 

@@ -33,16 +33,16 @@ it('is rebuilt from the others when etcd cannot use its data', async () => {
   await third.start();
   await cluster.voting(3);
   for (let i = 0; i < 5; i += 1) await addDomain(cluster.first, `later-${i}.example`);
-  await cluster.appears(third, 'later-4.example');
+  await cluster.waitForDomain(third, 'later-4.example');
   await stopWithEtcd(third);
   rmSync(data, { recursive: true });
   cpSync(copy, data, { recursive: true });
   await third.start();
   const isAside = (): boolean =>
     existsSync(third.layout.etcd) && readdirSync(third.layout.etcd).some((name) => name.startsWith('left-'));
-  await cluster.settled(third, ({ writable }) => writable && isAside());
+  await cluster.waitForStatus(third, ({ writable }) => writable && isAside());
   await cluster.voting(3);
   await addDomain(third, 'votes-again.example');
-  await cluster.appears(cluster.first, 'votes-again.example');
-  await cluster.settled(third, ({ warnings }) => warnings.length === 0);
+  await cluster.waitForDomain(cluster.first, 'votes-again.example');
+  await cluster.waitForStatus(third, ({ warnings }) => warnings.length === 0);
 });

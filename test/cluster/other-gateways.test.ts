@@ -145,7 +145,7 @@ it('says on a standby that starts alone since when it is out of date', async () 
   const stoppedMs = Date.now();
   await killWithEtcd(voter);
   await standby.start();
-  await cluster.settled(standby, ({ condition }) => condition === 'pair-apart');
+  await cluster.waitForStatus(standby, ({ condition }) => condition === 'pair-apart');
   const { out } = await cli(standby.settingsFile, 'status');
   const [, time] = /may be out of date since (\S+ \S+) UTC/.exec(out) ?? [];
   assert.ok(Date.parse(`${time}Z`) < stoppedMs, out);

@@ -102,7 +102,7 @@ describe('a gateway without a majority', () => {
       await other.stop('SIGKILL');
       await stopEtcdMembers(other.layout);
     }
-    await cluster.settled(first, ({ condition, writable }) => condition === 'no-majority' && !writable);
+    await cluster.waitForStatus(first, ({ condition, writable }) => condition === 'no-majority' && !writable);
     await bobWrites('first');
     await waitForStatus(first, ({ line }) => line.facts === 1);
     await bobWrites('second');

@@ -142,7 +142,7 @@ describe('a pair without a witness', () => {
       assert.match((await switchover(second, '--to', 'gw-2', '--reason', 'again')).out, /already the voter/);
       // Nobody follows this one, as after an interrupted command.
       await second.admin.mutate('cluster.switchover', { member: 'gw-1', reason: 'and back' });
-      await cluster.settled(
+      await cluster.waitForStatus(
         second,
         (status) => status.switchover === null && status.members[1]?.role === 'standby',
       );

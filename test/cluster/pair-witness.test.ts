@@ -80,12 +80,12 @@ async function demandsCopies(): Promise<void> {
   await first.stop();
   writeFileSync(first.settingsFile, settings);
   await first.start();
-  await cluster.settled(first, ({ writable }) => writable);
+  await cluster.waitForStatus(first, ({ writable }) => writable);
 }
 
 describe('a pair of gateways', () => {
   it('is one voter and a standby; the join token for the second explains what a third machine would add', async () => {
-    const { members } = await cluster.settled(first, ({ members: all }) => all.every((m) => m.alive));
+    const { members } = await cluster.waitForStatus(first, ({ members: all }) => all.every((m) => m.alive));
     assert.deepEqual(
       members.map(({ role }) => role),
       ['voter', 'standby'],
@@ -101,7 +101,7 @@ describe('a pair of gateways', () => {
     assert.deepEqual(readdirSync(data).sort(), ['cluster', 'etcd']);
     for (const key of ['etcd-root.key', 'etcd-client.key', 'gateway.key'])
       assert.ok(!existsSync(join(data, 'cluster', key)), key);
-    await cluster.settled(second, ({ mode, writable }) => mode === 'voter' && writable);
+    await cluster.waitForStatus(second, ({ mode, writable }) => mode === 'voter' && writable);
     const { out } = await cli(first.settingsFile, 'cluster');
     assert.match(out, /witness +witness-[0-9a-f]{8} +witness .* up /);
   });
@@ -124,25 +124,25 @@ describe('a pair of gateways', () => {
     await demandsCopies();
     ofSecond.script = {};
     await second.start();
-    await cluster.appears(second, 'second-is-gone.example');
+    await cluster.waitForDomain(second, 'second-is-gone.example');
     await cluster.voting(3);
   });
 
   it('keeps working when the other gateway dies', async () => {
     await killWithEtcd(first);
-    await cluster.settled(second, ({ writable, members }) => writable && members.some((m) => !m.alive));
+    await cluster.waitForStatus(second, ({ writable, members }) => writable && members.some((m) => !m.alive));
     await addDomain(second, 'first-is-gone.example');
     await first.start();
-    await cluster.appears(first, 'first-is-gone.example');
+    await cluster.waitForDomain(first, 'first-is-gone.example');
     await cluster.voting(3);
   });
 
   it('reports when the witness is down, and accepts it back', async () => {
     await succeeds(cli(witness, 'cluster', 'stop-engine'));
-    await cluster.settled(first, ({ condition }) => condition === 'witness-gone');
+    await cluster.waitForStatus(first, ({ condition }) => condition === 'witness-gone');
     await addDomain(first, 'witness-is-gone.example');
     await succeeds(cli(witness, 'witness', 'start', '--once'));
-    await cluster.settled(first, ({ condition }) => condition === 'well');
+    await cluster.waitForStatus(first, ({ condition }) => condition === 'well');
   });
 
   it('waits for the witness, and prints the command to run there, when a removed gateway knew the CA keys', async () => {
@@ -151,7 +151,7 @@ describe('a pair of gateways', () => {
       cli(first.settingsFile, 'cluster', 'remove', 'gw-3', '--without-drain', '--reason', 'stolen'),
     );
     const waitForStep = (step: number) =>
-      cluster.settled(
+      cluster.waitForStatus(
         first,
         ({ progress, writable }) =>
           writable &&
@@ -161,15 +161,15 @@ describe('a pair of gateways', () => {
       await waitForStep(step);
       await succeeds(cli(witness, 'witness', 'join', ...(await cluster.token('witness'))));
     }
-    await cluster.settled(first, ({ progress, writable }) => writable && progress.length === 0);
+    await cluster.waitForStatus(first, ({ progress, writable }) => writable && progress.length === 0);
     await cluster.voting(3);
     await addDomain(second, 'renewed.example');
-    await cluster.appears(first, 'renewed.example');
+    await cluster.waitForDomain(first, 'renewed.example');
   });
 
   it('replaces a lost witness with one command', async () => {
     await succeeds(cli(witness, 'cluster', 'stop-engine'));
-    await cluster.settled(first, ({ condition }) => condition === 'witness-gone');
+    await cluster.waitForStatus(first, ({ condition }) => condition === 'witness-gone');
     started = startReplacement(first, 'witness');
     witness = await cluster.witness(await started.offer());
     assert.equal(await started.ended, 0, `${started.said()}\n${cluster.output()}`);
@@ -192,7 +192,7 @@ describe('a pair of gateways', () => {
     );
     await cluster.voting(3);
     await addDomain(second, 'votes-anew.example');
-    await cluster.appears(first, 'votes-anew.example');
+    await cluster.waitForDomain(first, 'votes-anew.example');
   });
 
   it('reports why its etcd does not start, and continues once the cause is fixed', async () => {
@@ -205,12 +205,12 @@ describe('a pair of gateways', () => {
     await once(other, 'listening');
     try {
       await second.start();
-      await cluster.settled(second, ({ progress }) => /address already in use/.test(progress.join()));
+      await cluster.waitForStatus(second, ({ progress }) => /address already in use/.test(progress.join()));
     } finally {
       other.close();
     }
     await cluster.voting(3);
-    await cluster.settled(second, ({ progress, writable }) => progress.length === 0 && writable);
+    await cluster.waitForStatus(second, ({ progress, writable }) => progress.length === 0 && writable);
   });
 
   it('becomes a pair without a witness again; a removed witness rejoins as a new member', async () => {
@@ -219,12 +219,12 @@ describe('a pair of gateways', () => {
     assert.match(refused.error, /Two voting members would be left/);
     await succeeds(cli(first.settingsFile, ...words, '--to-pair'));
     await cluster.voting(1);
-    await cluster.settled(second, ({ mode, writable }) => mode === 'client' && writable);
+    await cluster.waitForStatus(second, ({ mode, writable }) => mode === 'client' && writable);
     const again = await cli(witness, 'witness', 'join', ...(await cluster.token('witness')));
     assert.match(again.error, /This witness was removed/);
     await succeeds(cli(witness, 'witness', 'join', ...(await cluster.token('witness'))));
     await cluster.voting(3);
     await addDomain(second, 'three-again.example');
-    await cluster.appears(first, 'three-again.example');
+    await cluster.waitForDomain(first, 'three-again.example');
   });
 });

@@ -84,7 +84,7 @@ describe('a pair without a witness', () => {
     assert.match(out, /the second gateway becomes a standby[\s\S]*--role witness/);
     await cluster.join();
     [first, second] = cluster.gateways as [Gateway, Gateway];
-    const { members } = await cluster.settled(first, ({ members: all }) => all.every((m) => m.alive));
+    const { members } = await cluster.waitForStatus(first, ({ members: all }) => all.every((m) => m.alive));
     assert.deepEqual(
       members.map(({ role }) => role),
       ['voter', 'standby'],
@@ -92,7 +92,7 @@ describe('a pair without a witness', () => {
   });
 
   it('has every acknowledged change on the standby when the voter dies under load, and mail flows there', async () => {
-    await cluster.settled(first, ({ condition, writable }) => condition === 'well' && writable);
+    await cluster.waitForStatus(first, ({ condition, writable }) => condition === 'well' && writable);
     const acknowledged: string[] = [];
     const writing = (async () => {
       for (let i = 0; i < CHANGES * 10; i++) {
@@ -107,7 +107,7 @@ describe('a pair without a witness', () => {
     );
     await killWithEtcd(first);
     await writing;
-    await cluster.settled(second, ({ condition }) => condition === 'pair-apart');
+    await cluster.waitForStatus(second, ({ condition }) => condition === 'pair-apart');
     const known = new Set(await readDomains(second));
     assert.deepEqual(
       acknowledged.filter((domain) => !known.has(domain)),
@@ -116,7 +116,7 @@ describe('a pair without a witness', () => {
     await assert.rejects(addDomain(second, 'nobody-agrees.example'));
     await mailPasses(second, 'without-the-voter');
     await first.start();
-    await cluster.settled(second, ({ writable }) => writable);
+    await cluster.waitForStatus(second, ({ writable }) => writable);
   });
 
   it('keeps waiting messages on both gateways when each is drained in turn', async () => {
@@ -145,15 +145,15 @@ describe('a pair without a witness', () => {
 
   it('continues without the standby, and reports that', async () => {
     await second.stop('SIGKILL');
-    await cluster.settled(first, ({ condition }) => condition === 'one-copy');
+    await cluster.waitForStatus(first, ({ condition }) => condition === 'one-copy');
     await addDomain(first, 'first-alone.example');
-    const { warnings } = await cluster.settled(first, (status) =>
+    const { warnings } = await cluster.waitForStatus(first, (status) =>
       status.warnings.some((warning) => warning.includes('the standby is away')),
     );
     assert.match(warnings.join(), /the standby is away; \d+ events are stored on this gateway only/);
     await mailPasses(first, 'without-the-standby');
     waiting.alone = await acceptMessage(first, 'alone', RECIPIENTS);
-    await cluster.settled(first, ({ uncopied }) => uncopied[0]?.ids.includes(waiting.alone) ?? false);
+    await cluster.waitForStatus(first, ({ uncopied }) => uncopied[0]?.ids.includes(waiting.alone) ?? false);
     const named = new RegExp(`messages are on gw-1 only, without a second copy: .*${waiting.alone}`);
     const status = await cli(first.settingsFile, 'cluster');
     assert.equal(status.code, 1);
@@ -169,13 +169,13 @@ describe('a pair without a witness', () => {
   it('promotes the standby with one command when the voter is permanently lost', async () => {
     await killWithEtcd(first);
     await second.start();
-    await cluster.settled(second, ({ condition }) => condition === 'pair-apart');
+    await cluster.waitForStatus(second, ({ condition }) => condition === 'pair-apart');
     const words = ['cluster', 'recover', '--confirm-dead', 'gw-1', '--reason', 'burnt'];
     await succeeds(cli(second.settingsFile, ...words));
-    await cluster.settled(second, ({ generation, writable }) => generation === 2 && writable);
+    await cluster.waitForStatus(second, ({ generation, writable }) => generation === 2 && writable);
     await cluster.alone(second);
     await addDomain(second, 'goes-on.example');
-    await cluster.appears(second, 'goes-on.example');
+    await cluster.waitForDomain(second, 'goes-on.example');
     await mailPasses(second, 'after-the-promotion');
     await eventually(() =>
       [waiting.copied, waiting.bounced].every((id) => findOwners([second], id).length === 1),
@@ -190,7 +190,7 @@ describe('a pair without a witness', () => {
     isDeferring = false;
     await first.start();
     await assert.rejects(acceptMessage(first, 'refused', RECIPIENTS), /421/);
-    const removedStatus = await cluster.settled(first, ({ reason }) =>
+    const removedStatus = await cluster.waitForStatus(first, ({ reason }) =>
       reason.includes('removed with generation 2'),
     );
     assert.equal(removedStatus.writable, false);
@@ -204,8 +204,8 @@ describe('a pair without a witness', () => {
     );
     assert.match(joined.out, /it has 3 undelivered messages/);
     await first.start();
-    await cluster.appears(first, 'goes-on.example');
-    const { divergences, members } = await cluster.settled(
+    await cluster.waitForDomain(first, 'goes-on.example');
+    const { divergences, members } = await cluster.waitForStatus(
       second,
       (status) => status.divergences.length === 1,
     );

@@ -81,7 +81,7 @@ async function rulesForAll(): Promise<void> {
     { name: 'incoming', when: { direction: 'incoming' }, passes: [encrypt('smime')] },
     { name: 'outgoing', when: { direction: 'outgoing' }, passes: [encrypt('pdf')] },
   ]);
-  for (const gateway of stay) await cluster.appears(gateway, 'example.org');
+  for (const gateway of stay) await cluster.waitForDomain(gateway, 'example.org');
 }
 
 const readDraft = (page: Page): Promise<string> => page.getByLabel('Message').inputValue();

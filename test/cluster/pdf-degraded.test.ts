@@ -117,9 +117,9 @@ const countReplies = (): number => standby.delivered.filter((mail) => mail.sende
 describe('a gateway that cannot reach the log', () => {
   it('keeps using an existing password', async () => {
     await killWithEtcd(voter);
-    await cluster.settled(standby, ({ writable }) => !writable);
+    await cluster.waitForStatus(standby, ({ writable }) => !writable);
     const id = await stage.send({ to: [KNOWN], subject: 'again' });
-    assert.ok(reader.opens(extractPdf(await stage.carrierFor(KNOWN, id)), known.password));
+    assert.ok(reader.canOpen(extractPdf(await stage.carrierFor(KNOWN, id)), known.password));
     assert.deepEqual(stage.noticesAbout(id), []);
   });
 
@@ -146,7 +146,7 @@ describe('a gateway that cannot reach the log', () => {
   });
 
   it('accepts a reply from a signed-in external user once, and delivers it', async () => {
-    answer = await visitor.formOf(cookie, 'Typed on a telephone.', { 'photo.jpg': Buffer.alloc(9000, 5) });
+    answer = await visitor.buildForm(cookie, 'Typed on a telephone.', { 'photo.jpg': Buffer.alloc(9000, 5) });
     assert.equal((await visitor.reply(cookie, answer)).headers.get('location'), './sent');
     assert.equal((await visitor.reply(cookie, answer)).headers.get('location'), './sent', 'pressed twice');
     const mail = await standby.arrival(alice, ({ sender }) => sender === KNOWN);
@@ -181,7 +181,7 @@ describe('a gateway that cannot reach the log', () => {
       () => `${notices().join('\n')}\n${cluster.output()}`,
     );
     const notice = stage.noticesAbout(waiting).find((mail) => extractText(mail).includes('Password: '))!;
-    assert.ok(reader.opens(extractPdf(carrier), extractPdfPassword(notice, FRESH)));
+    assert.ok(reader.canOpen(extractPdf(carrier), extractPdfPassword(notice, FRESH)));
     await waitForAlerts(({ line }) => line.facts === 0 && line.waits.length === 0);
     for (const gateway of [standby, voter]) {
       await until(

@@ -46,7 +46,10 @@ before(async () => {
   ];
   await publishRules(stays, [{ name: 'Proof', when: { always: true }, passes }]);
   dies = await cluster.join('gateway', stays, settings);
-  await cluster.settled(stays, ({ members, writable }) => writable && members.every(({ alive }) => alive));
+  await cluster.waitForStatus(
+    stays,
+    ({ members, writable }) => writable && members.every(({ alive }) => alive),
+  );
   await waitUntil(() => [stays, dies].every(({ layout }) => existsSync(layout.spoolPolicy)));
 });
 after(async () => {

@@ -86,11 +86,11 @@ describe('a survivor whose log was behind its own etcd member', () => {
     await killWithEtcd(second);
     await killWithEtcd(third);
     await first.start();
-    await cluster.settled(first, ({ writable }) => !writable);
+    await cluster.waitForStatus(first, ({ writable }) => !writable);
     const before = await first.admin.query<{ domain: string }[]>('people.domains');
     assert.ok(!before.some(({ domain }) => domain === 'only-in-the-engine.example'), 'the log is behind');
     await succeeds(cli(first.settingsFile, ...recoverArgs('gw-2,gw-3')));
-    const { warnings } = await cluster.settled(
+    const { warnings } = await cluster.waitForStatus(
       first,
       ({ generation, writable }) => generation === 2 && writable,
     );
@@ -98,7 +98,7 @@ describe('a survivor whose log was behind its own etcd member', () => {
       warnings.filter((warning) => warning.includes('could not be read')),
       [],
     );
-    await cluster.appears(first, 'only-in-the-engine.example');
+    await cluster.waitForDomain(first, 'only-in-the-engine.example');
     await cluster.alone(first);
     await addDomain(first, 'second-generation.example');
     const spools = JSON.parse(readFileSync(join(first.layout.cluster, 'spools.json'), 'utf8')) as Record<
@@ -133,9 +133,9 @@ describe('a survivor whose etcd data cannot be read', () => {
     const log = join(first.layout.etcd, 'gen1', 'data', 'member', 'wal');
     for (const name of readdirSync(log)) writeFileSync(join(log, name), 'no log of etcd');
     await first.start();
-    await cluster.settled(first, ({ writable }) => !writable);
+    await cluster.waitForStatus(first, ({ writable }) => !writable);
     await succeeds(cli(first.settingsFile, ...recoverArgs('gw-2')));
-    const { warnings } = await cluster.settled(
+    const { warnings } = await cluster.waitForStatus(
       first,
       ({ generation, writable }) => generation === 2 && writable,
     );
@@ -143,10 +143,10 @@ describe('a survivor whose etcd data cannot be read', () => {
     assert.ok(unreadWarning, JSON.stringify(warnings));
     const [folder = ''] = /\S*left-gen1-\d+/.exec(unreadWarning) ?? [];
     assert.ok(existsSync(folder));
-    await cluster.appears(first, 'known.example');
+    await cluster.waitForDomain(first, 'known.example');
     await cluster.alone(first);
     await addDomain(first, 'goes-on.example');
     rmSync(folder, { recursive: true });
-    await cluster.settled(first, (status) => !status.warnings.includes(unreadWarning));
+    await cluster.waitForStatus(first, (status) => !status.warnings.includes(unreadWarning));
   });
 });

@@ -38,19 +38,19 @@ async function calledOff(args: readonly string[]): Promise<void> {
     settings.replace('advertiseHost:', 'binary: /no/etcd\n    advertiseHost:'),
   );
   await first.start();
-  await cluster.settled(first, ({ writable }) => !writable);
+  await cluster.waitForStatus(first, ({ writable }) => !writable);
   const none = await cli(first.settingsFile, 'cluster', 'recover', '--cancel', '--reason', 'test');
   assert.match(none.error, /No recovery is in progress on this gateway/);
   const interrupted = runningCommand(first, ...args);
-  await interrupted.says(/retrying after an error: A voter needs etcd/);
+  await interrupted.waitForOutput(/retrying after an error: A voter needs etcd/);
   await interrupted.kill();
   const repeated = runningCommand(first, ...args);
-  await repeated.says(/retrying after an error: A voter needs etcd/);
+  await repeated.waitForOutput(/retrying after an error: A voter needs etcd/);
   assert.ok(existsSync(join(first.layout.etcd, 'gen1')), 'the old engine is where it was');
   await succeeds(cli(first.settingsFile, 'cluster', 'recover', '--cancel', '--reason', 'test'));
   assert.equal(await repeated.ended, 1);
   assert.match(repeated.said(), /No new generation has begun: the recovery was cancelled/);
-  await cluster.settled(
+  await cluster.waitForStatus(
     first,
     ({ reason, generation }) => generation === 1 && !reason.includes('new generation'),
   );
@@ -75,39 +75,39 @@ describe('the survivor of a lost majority', () => {
 
   it('continues in a new generation with everything it knew', async () => {
     await addDomain(first, 'known-to-all.example');
-    for (const gateway of [second, third]) await cluster.appears(gateway, 'known-to-all.example');
+    for (const gateway of [second, third]) await cluster.waitForDomain(gateway, 'known-to-all.example');
     await killWithEtcd(first);
     await addDomain(second, 'only-two-know.example');
-    await cluster.appears(third, 'only-two-know.example');
+    await cluster.waitForDomain(third, 'only-two-know.example');
     await killWithEtcd(second);
     await killWithEtcd(third);
     const args = ['cluster', 'recover', '--confirm-dead', 'gw-2', '--reason', 'burnt'] as const;
     await calledOff(args);
     await first.start();
-    await cluster.settled(first, ({ writable }) => !writable);
+    await cluster.waitForStatus(first, ({ writable }) => !writable);
     const { out } = await succeeds(cli(first.settingsFile, ...args, '--dry-run'));
     assert.match(out, /generation 2 begins here/);
     const startedMs = performance.now();
     await succeeds(cli(first.settingsFile, ...args));
     assert.equal((await cluster.status(first)).generation, 2);
-    await cluster.settled(first, ({ generation, writable }) => generation === 2 && writable);
+    await cluster.waitForStatus(first, ({ generation, writable }) => generation === 2 && writable);
     const tookMs = performance.now() - startedMs;
     // The dead gateway knows the CA keys, and renewing them needs the gateway that is still down.
-    await cluster.settled(
+    await cluster.waitForStatus(
       first,
       ({ writable, progress }) =>
         writable && progress.some((step) => step.includes("cluster's CAs are being renewed")),
     );
     console.log(`changes can be made ${Math.round(tookMs / 1000)} s after the command`);
     await addDomain(first, 'second-generation.example');
-    await cluster.appears(first, 'known-to-all.example');
+    await cluster.waitForDomain(first, 'known-to-all.example');
     assert.ok(!existsSync(join(first.layout.etcd, 'gen1')), 'the old engine was set aside');
   });
 
   it('is followed by a returning gateway, whose extra events are kept and reported', async () => {
     await third.start();
-    await cluster.appears(third, 'second-generation.example');
-    const status = await cluster.settled(first, ({ divergences }) => divergences.length === 1);
+    await cluster.waitForDomain(third, 'second-generation.example');
+    const status = await cluster.waitForStatus(first, ({ divergences }) => divergences.length === 1);
     const [found] = status.divergences;
     assert.equal(found?.generation, 1);
     assert.equal(found?.events, 1);
@@ -117,14 +117,14 @@ describe('the survivor of a lost majority', () => {
     await until(isPreserved, 60_000, () => cluster.output());
     const rows = await third.admin.query<{ domain: string }[]>('people.domains');
     assert.ok(!rows.some(({ domain }) => domain === 'only-two-know.example'));
-    await cluster.settled(first, ({ writable, progress }) => writable && progress.length === 0);
+    await cluster.waitForStatus(first, ({ writable, progress }) => writable && progress.length === 0);
     await addDomain(third, 'from-the-follower.example');
-    await cluster.appears(first, 'from-the-follower.example');
+    await cluster.waitForDomain(first, 'from-the-follower.example');
   });
 
   it('rejects a gateway that was declared dead, which starts no etcd member but may rejoin', async () => {
     await second.start();
-    const removedStatus = await cluster.settled(second, ({ reason }) =>
+    const removedStatus = await cluster.waitForStatus(second, ({ reason }) =>
       reason.includes('removed with generation 2'),
     );
     assert.equal(removedStatus.writable, false);
@@ -140,8 +140,8 @@ describe('the survivor of a lost majority', () => {
     const words = await cluster.token();
     await succeeds(cli(second.settingsFile, 'cluster', 'join', ...words));
     await second.start();
-    await cluster.appears(second, 'from-the-follower.example');
-    await cluster.settled(first, ({ divergences }) => divergences.length === 2);
+    await cluster.waitForDomain(second, 'from-the-follower.example');
+    await cluster.waitForStatus(first, ({ divergences }) => divergences.length === 2);
     await cluster.voting(3);
   });
 });

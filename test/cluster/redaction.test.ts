@@ -36,12 +36,12 @@ it('redacts an event on every gateway of a cluster', async (t) => {
 
   await ledger.redact(pseudonymise(await ledger.read(1n, 10_000), 'quixberg', 'erased'), META);
   assert.match(await pastDomains(), /erased\.example/);
-  await cluster.appears(first, 'erased.example');
+  await cluster.waitForDomain(first, 'erased.example');
   await waitUntilErased(first.layout.ledger);
   await waitUntilErased(first.layout.etcd);
 
   const second = await cluster.join();
-  await cluster.appears(second, 'erased.example');
+  await cluster.waitForDomain(second, 'erased.example');
   const { rows } = await second.admin.query<{ rows: AuditRow[] }>('audit.events', {
     search: 'erased.example',
   });

@@ -33,7 +33,7 @@ describe('a lost voter', () => {
   it('the replace command prints the steps and the join instructions, and is interrupted', async () => {
     const [first, , third] = cluster.gateways as [Gateway, Gateway, Gateway];
     await killWithEtcd(third);
-    await cluster.settled(first, ({ members }) => members.some(({ alive }) => !alive));
+    await cluster.waitForStatus(first, ({ members }) => members.some(({ alive }) => !alive));
     const plan = await cli(first.settingsFile, 'cluster', 'replace', 'gw-3', '--dry-run');
     assert.match(plan.out, /a join token is created.* new gateway[\s\S]*gw-3 .* is removed/);
     assert.match(plan.out, /gw-3 cannot be asked for messages without a second copy/);
@@ -41,7 +41,7 @@ describe('a lost voter', () => {
     await started.offer();
     await started.kill();
     const [, second] = cluster.gateways as [Gateway, Gateway];
-    const { replacement } = await cluster.settled(second, (status) => status.replacement !== null);
+    const { replacement } = await cluster.waitForStatus(second, (status) => status.replacement !== null);
     assert.equal(replacement?.name, 'gw-3');
     assert.deepEqual(replacement?.now, { stage: 'token', joins: 'gateway' });
   });
@@ -57,7 +57,7 @@ describe('a lost voter', () => {
     const [, address = '', token = ''] = /join (\S+) (\S+)/.exec(line ?? '') ?? [];
     await cluster.joinWith([address, token]);
     await dialog.waitFor({ state: 'detached' });
-    const { members, writable } = await cluster.settled(first, (status) => !status.replacement);
+    const { members, writable } = await cluster.waitForStatus(first, (status) => !status.replacement);
     assert.ok(writable);
     assert.deepEqual(
       members.map(({ name, role }) => [name, role]),
@@ -68,12 +68,12 @@ describe('a lost voter', () => {
       ],
     );
     await addDomain(cluster.gateways[3]!, 'fourth-votes.example');
-    await cluster.appears(first, 'fourth-votes.example');
+    await cluster.waitForDomain(first, 'fourth-votes.example');
   });
 
   it('accepts no mail when it comes back, and can rejoin without being started first', async () => {
     const [first, , third] = cluster.gateways as [Gateway, Gateway, Gateway];
-    await cluster.settled(first, ({ writable, progress }) => writable && progress.length === 0);
+    await cluster.waitForStatus(first, ({ writable, progress }) => writable && progress.length === 0);
     const unaware = readClusterFile(third.layout)!;
     assert.equal(unaware.removed, '');
     await third.start();
@@ -82,7 +82,7 @@ describe('a lost voter', () => {
     writeClusterFile(third.layout, unaware);
     await succeeds(cli(third.settingsFile, 'cluster', 'join', ...(await cluster.token('gateway'))));
     await third.start();
-    await cluster.appears(third, 'fourth-votes.example');
+    await cluster.waitForDomain(third, 'fourth-votes.example');
     assert.ok(await acceptMessage(third, 'accepted', ['b@fourth-votes.example']));
   });
 });

@@ -14,7 +14,7 @@ export function startReplacement(on: Gateway, member: string): RunningReplacemen
   return {
     ...command,
     async offer() {
-      const [, address = '', token = ''] = await command.says(JOIN);
+      const [, address = '', token = ''] = await command.waitForOutput(JOIN);
       return [address, token];
     },
   };

@@ -47,7 +47,7 @@ before(async () => {
   }));
   await first.admin.mutate('policy.saveDraft', { book: { version: 1, commands: {}, rules }, version });
   await first.admin.mutate('policy.publish', { version: version + 1, reason: 'test' });
-  await cluster.appears(second, 'ours.example');
+  await cluster.waitForDomain(second, 'ours.example');
   await send(second.outsidePort, BOB, ANNA);
   await second.arrival(ANNA);
   await send(first.insidePort, ANNA, BOB);

@@ -60,9 +60,9 @@ describe('the backup of a gateway', () => {
     await addDomain(first, 'after-the-backup.example');
     await restore(copy, second);
     await second.start();
-    await cluster.appears(second, 'after-the-backup.example');
+    await cluster.waitForDomain(second, 'after-the-backup.example');
     await addDomain(second, 'from-the-restored.example');
-    await cluster.appears(first, 'from-the-restored.example');
+    await cluster.waitForDomain(first, 'from-the-restored.example');
     const hasBothHistories = async (): Promise<boolean> => {
       const { isRedundant, rows } = await first.admin.query<HistoryStatus>('cluster.history');
       return isRedundant && rows.some(({ name, state }) => name === 'gw-2' && state === 'former');
@@ -94,17 +94,17 @@ describe('the backup of a gateway', () => {
     await restore(copy, first);
     assert.ok(!existsSync(first.layout.etcd));
     await first.start();
-    await cluster.settled(first, ({ writable }) => !writable);
-    await cluster.settled(first, ({ members }) => members.some(({ alive }) => alive === false));
+    await cluster.waitForStatus(first, ({ writable }) => !writable);
+    await cluster.waitForStatus(first, ({ members }) => members.some(({ alive }) => alive === false));
     const { out } = await cli(first.settingsFile, 'cluster');
     assert.match(out, /after a restore: sealgate cluster recover --confirm-dead gw-2 /);
     assert.doesNotMatch(out, /until it is upgraded|starting/);
     const words = ['cluster', 'recover', '--confirm-dead', 'gw-2', '--reason', 'nothing else is left'];
     await succeeds(cli(first.settingsFile, ...words));
-    await cluster.settled(first, ({ generation, writable }) => generation === 2 && writable);
+    await cluster.waitForStatus(first, ({ generation, writable }) => generation === 2 && writable);
     await cluster.alone(first);
-    await cluster.appears(first, 'from-the-restored.example');
+    await cluster.waitForDomain(first, 'from-the-restored.example');
     await addDomain(first, 'goes-on.example');
-    await cluster.appears(first, 'goes-on.example');
+    await cluster.waitForDomain(first, 'goes-on.example');
   });
 });

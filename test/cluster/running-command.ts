@@ -10,7 +10,7 @@ export interface RunningCommand {
   /** The output so far, stdout and stderr combined. */
   said(): string;
   /** Waits until the output matches. */
-  says(what: RegExp): Promise<RegExpExecArray>;
+  waitForOutput(what: RegExp): Promise<RegExpExecArray>;
   /** The exit code, or null if it was killed. */
   readonly ended: Promise<number | null>;
   /** Kills it immediately, as if the terminal were lost, so that it cannot print anything. */
@@ -30,7 +30,7 @@ export function runningCommand(on: Gateway, ...words: readonly string[]): Runnin
   return {
     said: () => output,
     ended,
-    async says(what) {
+    async waitForOutput(what) {
       await until(
         () => what.test(output),
         WITHIN_MS,

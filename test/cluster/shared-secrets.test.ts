@@ -125,7 +125,7 @@ before(async () => {
   ]);
   await deliver(first, ['stored', 'file']);
   await succeeds(cli(first.settingsFile, 'cluster', 'init'));
-  await cluster.settled(first, ({ mode, writable }) => mode === 'voter' && writable);
+  await cluster.waitForStatus(first, ({ mode, writable }) => mode === 'voter' && writable);
 });
 after(async () => {
   await cluster?.remove();

@@ -70,7 +70,7 @@ it('moves the settings into the event log when the cluster is created', async ()
 });
 
 it("delivers a new gateway's first message by the cluster's routes", async () => {
-  await cluster.settled(first, ({ writable }) => writable);
+  await cluster.waitForStatus(first, ({ writable }) => writable);
   await addDomain(first, 'acme.example');
   await publishRules(first, [
     { name: 'all', when: { always: true }, passes: [{ actions: [{ do: 'nothing' }] }] },
@@ -168,7 +168,10 @@ it('rolls back a change that fails on the first gateway, and isolates one that f
 
 it('lets a gateway that was down catch up', async () => {
   await second.stop();
-  await cluster.settled(first, ({ members, writable }) => writable && members.some(({ alive }) => !alive));
+  await cluster.waitForStatus(
+    first,
+    ({ members, writable }) => writable && members.some(({ alive }) => !alive),
+  );
   const { out } = await succeeds(change(first, 'unset', 'receive.sizeBytesMax', '--gateway', 'gw-2'));
   assert.match(out, /gw-2: down; it catches up when it returns/);
   await second.start();

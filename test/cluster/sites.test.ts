@@ -58,7 +58,7 @@ describe('a cluster with two sites', () => {
     assert.match(out, /--when-cut-off[\s\S]*accept .*one copy[\s\S]*defer .*retry later/);
     const joined = await cluster.joinAt('south', await cluster.token('gateway'));
     assert.match(joined.out, /the choice of what a cut-off site does is still open/);
-    await cluster.settled(cluster.first, ({ advice }) =>
+    await cluster.waitForStatus(cluster.first, ({ advice }) =>
       advice.some((text) => text.includes('cut-off site')),
     );
   });
@@ -72,7 +72,7 @@ describe('a cluster with two sites', () => {
     assert.match(joined.out, /spool.shadow: prefer/);
     await allUse('prefer');
     for (const gateway of cluster.gateways)
-      await cluster.settled(
+      await cluster.waitForStatus(
         gateway,
         ({ isCutOffChoiceOpen, advice }) => !isCutOffChoiceOpen && !advice.join().includes('cut-off site'),
       );
@@ -82,7 +82,7 @@ describe('a cluster with two sites', () => {
   it('accepts and delivers mail at both sites while the link is cut', async () => {
     const [north, ...south] = cluster.gateways as [Gateway, Gateway, Gateway];
     wires.isolate(getFolder(north));
-    for (const gateway of south) await cluster.settled(gateway, ({ writable }) => !writable);
+    for (const gateway of south) await cluster.waitForStatus(gateway, ({ writable }) => !writable);
     await Promise.all(cluster.gateways.map((gateway, n) => assertDelivers(gateway, `apart-${n}`)));
     wires.isolate(getFolder(south[0]));
     await assertDelivers(south[0], 'alone');

@@ -76,15 +76,15 @@ it('reports the problem, rejects changes, delivers mail, and recovers when etcd 
     );
   await until(isKnown, KNOWN_MS, () => cluster.output());
   proxy.delayMs = SLOW_MS;
-  const { condition, reason } = await cluster.settled(first, ({ writable }) => !writable);
+  const { condition, reason } = await cluster.waitForStatus(first, ({ writable }) => !writable);
   assert.equal(condition, 'no-majority');
   assert.match(reason, /^no quorum: /);
   await send('while it is slow');
   await assert.rejects(addDomain(first, 'while-slow.example'));
   proxy.delayMs = 0;
-  await cluster.settled(first, ({ writable }) => writable);
+  await cluster.waitForStatus(first, ({ writable }) => writable);
   await addDomain(first, 'quick-again.example');
-  await cluster.appears(first, 'quick-again.example');
+  await cluster.waitForDomain(first, 'quick-again.example');
   const domains = await first.admin.query<{ domain: string }[]>('people.domains');
   const late = domains.filter(({ domain }) => domain === 'while-slow.example').length;
   assert.ok(late <= 1, 'what was refused without a clear answer stands once at most');

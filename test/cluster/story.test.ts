@@ -59,7 +59,10 @@ describe('a cluster of three', () => {
     await cluster.join();
     await cluster.voting(3);
     for (const gateway of cluster.gateways) {
-      await cluster.settled(gateway, ({ members, writable }) => writable && members.every((m) => m.alive));
+      await cluster.waitForStatus(
+        gateway,
+        ({ members, writable }) => writable && members.every((m) => m.alive),
+      );
     }
   });
 

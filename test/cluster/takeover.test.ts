@@ -60,7 +60,10 @@ after(async () => {
 
 /** Waits until the gateways know each other and copy messages before accepting them. */
 async function inCluster(): Promise<void> {
-  await cluster.settled(stays, ({ members, writable }) => writable && members.every(({ alive }) => alive));
+  await cluster.waitForStatus(
+    stays,
+    ({ members, writable }) => writable && members.every(({ alive }) => alive),
+  );
   for (const gateway of [stays, dies]) {
     await until(
       () => existsSync(gateway.layout.spoolPolicy),

@@ -32,7 +32,7 @@ before(async () => {
   cluster = await ScratchCluster.voters(3);
   await addDomain(cluster.first, DOMAIN);
   for (const [i, gateway] of cluster.gateways.entries()) {
-    await cluster.appears(gateway, DOMAIN);
+    await cluster.waitForDomain(gateway, DOMAIN);
     mails.set(`gw-${i + 1}`, await submitMessage(gateway, `sender-${i + 1}@partner.example`));
     await gateway.arrival(`b@${DOMAIN}`);
   }

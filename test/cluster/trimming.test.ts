@@ -29,7 +29,7 @@ const readFloor = async (gateway: Gateway): Promise<number> =>
 describe("a cluster's etcd", () => {
   it('drops the events that all gateways have, except the newest', async () => {
     for (let i = 0; i < CHANGES; i++) await addDomain(cluster.first, `all-${i}.example`);
-    const { room } = await cluster.settled(
+    const { room } = await cluster.waitForStatus(
       cluster.first,
       ({ room: now }) => Number(now?.floor) >= Number(now?.head) - KEPT - 5,
     );
@@ -43,12 +43,12 @@ describe("a cluster's etcd", () => {
     await stopEtcdMembers(third.layout);
     const has = (await cluster.status(cluster.first)).members.find(({ name }) => name === 'gw-3')?.position;
     for (let i = 0; i < CHANGES; i++) await addDomain(cluster.first, `more-${i}.example`);
-    await cluster.settled(cluster.first, ({ room }) => Number(room?.floor) > Number(has));
+    await cluster.waitForStatus(cluster.first, ({ room }) => Number(room?.floor) > Number(has));
     const floor = await readFloor(cluster.first);
     assert.ok(floor > Number(has), `the engine begins behind ${floor}, the gateway has ${has}`);
     await third.start();
-    for (const i of [0, CHANGES - 1]) await cluster.appears(third, `more-${i}.example`);
+    for (const i of [0, CHANGES - 1]) await cluster.waitForDomain(third, `more-${i}.example`);
     await addDomain(third, 'level-again.example');
-    await cluster.appears(cluster.first, 'level-again.example');
+    await cluster.waitForDomain(cluster.first, 'level-again.example');
   });
 });

@@ -67,7 +67,7 @@ before(async () => {
   for (const gateway of [voter, standby]) await cluster.whole(gateway);
   await addOurDomain(voter, 'example.org');
   await change(voter, 'discovery', 'on');
-  await cluster.appears(standby, 'example.org');
+  await cluster.waitForDomain(standby, 'example.org');
 });
 after(async () => {
   await cluster?.remove();
@@ -120,7 +120,7 @@ it('shares a domain that one gateway has discovered', async () => {
 
 it('discovers a domain and learns a certificate without a majority, and merges both', async () => {
   wires.isolate(standby.folder);
-  await cluster.settled(standby, ({ writable }) => !writable);
+  await cluster.waitForStatus(standby, ({ writable }) => !writable);
   assert.match(await send(standby, 'carol@clinic.example'), ENCRYPTED);
   assert.match(await send(standby, 'dora@lab.example'), ENCRYPTED);
   assert.match(await send(standby, 'erin@plain.example'), /report-type=delivery-status/);

@@ -67,7 +67,10 @@ it('loses and rejects nothing, and writes no newer format until the last gateway
     );
   }
   await upgrade(third);
-  await stage.cluster.settled(first, ({ progress }) => !progress.some((step) => step.includes('upgraded')));
+  await stage.cluster.waitForStatus(
+    first,
+    ({ progress }) => !progress.some((step) => step.includes('upgraded')),
+  );
   await writeNew(first, 21);
   const result = await stage.end(1);
   t.diagnostic(JSON.stringify(result));
@@ -83,7 +86,7 @@ it('prevents a downgrade to a version that cannot read the log', async () => {
   const hasRefusedFormat = (): boolean =>
     /the log holds events of format 3, this version \(.*\) reads format 2 at most/.test(third.output());
   await stage.wait(hasRefusedFormat, 'the older version does not refuse');
-  await stage.cluster.settled(stage.gateways[0]!, ({ writable }) => writable);
+  await stage.cluster.waitForStatus(stage.gateways[0]!, ({ writable }) => writable);
   await third.stop();
   await neverReady;
   simulateVersion('new');

@@ -98,10 +98,10 @@ describe('an erasure on a pair', () => {
 
   it('lets the standby replace a lost voter, with a log that verifies', async () => {
     await killWithEtcd(second);
-    await cluster.settled(first, ({ condition }) => condition === 'pair-apart');
+    await cluster.waitForStatus(first, ({ condition }) => condition === 'pair-apart');
     const words = ['cluster', 'recover', '--confirm-dead', 'gw-2', '--reason', 'burnt'];
     await succeeds(cli(first.settingsFile, ...words));
-    await cluster.settled(first, ({ generation, writable }) => generation === 2 && writable);
+    await cluster.waitForStatus(first, ({ generation, writable }) => generation === 2 && writable);
     await cluster.alone(first);
     await acceptMessage(first, 'afterwards', [getAddress(KEPT)]);
     await eventually(() => hop.mails.some(({ raw }) => raw.includes('afterwards')));

@@ -30,7 +30,7 @@ describe('a cluster of Debian machines', { timeout: 3_600_000 }, () => {
   const tokenFor = (role: string): string =>
     JSON.parse(machines[0].run(`sealgate cluster token ${role} --json`)).token;
   const allVote = (): Promise<void> =>
-    machines[0].says(`sealgate cluster --json | grep -c '"state": "voter"'`, /^3$/m);
+    machines[0].waitForMatch(`sealgate cluster --json | grep -c '"state": "voter"'`, /^3$/m);
 
   before(async () => {
     const file = ensureDebianPackage({ quick: true });
@@ -61,7 +61,7 @@ describe('a cluster of Debian machines', { timeout: 3_600_000 }, () => {
     witness.run(
       `sealgate witness join 127.0.0.1:2528 ${tokenFor('--role witness')}; systemctl start sealgate`,
     );
-    await witness.says('systemctl is-active sealgate-etcd', /^active/);
+    await witness.waitForMatch('systemctl is-active sealgate-etcd', /^active/);
     await allVote();
     assert.equal(witness.run(`stat -c %U /proc/${witness.pidOf('sealgate-etcd')}`).trim(), 'sealgate-ledger');
   });
@@ -77,10 +77,13 @@ describe('a cluster of Debian machines', { timeout: 3_600_000 }, () => {
   it('recovers after the witness reboots and after etcd is killed', async () => {
     const [, second, witness] = machines;
     await witness.reboot();
-    await witness.says('systemctl is-active sealgate-etcd', /^active/);
+    await witness.waitForMatch('systemctl is-active sealgate-etcd', /^active/);
     const etcd = second.pidOf('sealgate-etcd');
     second.run('systemctl kill --signal=KILL sealgate-etcd');
-    await second.says('systemctl show -P MainPID sealgate-etcd', new RegExp(`^(?!0$|${etcd}$)\\d+$`, 'm'));
+    await second.waitForMatch(
+      'systemctl show -P MainPID sealgate-etcd',
+      new RegExp(`^(?!0$|${etcd}$)\\d+$`, 'm'),
+    );
     await allVote();
   });
 
@@ -91,14 +94,14 @@ describe('a cluster of Debian machines', { timeout: 3_600_000 }, () => {
     second.run(
       'curl -s --mail-from bob@partner.example --mail-rcpt alice@firm.example -T /root/mail smtp://127.0.0.2:25',
     );
-    await first.says('sealgate trace', /bob@partner\.example/);
+    await first.waitForMatch('sealgate trace', /bob@partner\.example/);
     second.run(
       `systemctl stop --no-block sealgate 'sealgate-*.socket'; systemctl kill --signal=KILL 'sealgate*' || true`,
     );
-    await first.says('sealgate queue', /alice@firm\.example/);
+    await first.waitForMatch('sealgate queue', /alice@firm\.example/);
     const { accepted, arrived } = await (await first.mailFlows(25)).end();
     assert.equal(arrived, accepted);
-    await first.says('sealgate status', /queue +0 waiting, 0 deferred/);
+    await first.waitForMatch('sealgate status', /queue +0 waiting, 0 deferred/);
     first.run('sealgate domains add other.example');
   });
 
@@ -108,16 +111,16 @@ describe('a cluster of Debian machines', { timeout: 3_600_000 }, () => {
     first.write('root/rules.yaml', SIGN_EVERYTHING);
     first.run(`sealgate policy draft /root/rules.yaml && sealgate policy publish ${REASON}`);
     witness.run('systemctl stop sealgate sealgate-etcd.socket sealgate-etcd');
-    await first.says('sealgate status', /works offline/);
+    await first.waitForMatch('sealgate status', /works offline/);
     first.write('root/mail', 'From: nina@firm.example\r\nSubject: offline\r\n\r\nHello\r\n');
     first.run(
       'curl -sS --mail-from nina@firm.example --mail-rcpt alice@firm.example -T /root/mail smtp://127.0.0.1:587',
     );
-    await first.says(journal, /nina@firm\.example/);
-    await first.says('sealgate queue', /nina@firm\.example/);
+    await first.waitForMatch(journal, /nina@firm\.example/);
+    await first.waitForMatch('sealgate queue', /nina@firm\.example/);
     witness.run('systemctl start sealgate');
-    await first.says('sealgate keys list', /nina@firm\.example/);
-    await first.says(`${journal} 2>/dev/null | wc -c`, /^0$/m);
+    await first.waitForMatch('sealgate keys list', /nina@firm\.example/);
+    await first.waitForMatch(`${journal} 2>/dev/null | wc -c`, /^0$/m);
   });
 
   it('was never denied a permission that it needs', () => {

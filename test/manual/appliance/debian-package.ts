@@ -26,7 +26,7 @@ const run = (command: string): string => gateway.run(command);
 async function mailsGoOn(): Promise<void> {
   const count = 'cat /root/stop.begun';
   const goal = Number(run(count)) + MESSAGES_MIN;
-  await gateway.says(`test $(${count}) -ge ${goal} && echo reached`, /reached/);
+  await gateway.waitForMatch(`test $(${count}) -ge ${goal} && echo reached`, /reached/);
 }
 
 for (const release of RELEASES)
@@ -41,7 +41,7 @@ for (const release of RELEASES)
       gateway.install(releasedPackage(release));
       gateway.write('etc/sealgate/sealgate.yaml', SETTINGS);
       run('systemctl restart sealgate');
-      await gateway.says('sealgate domains add firm.example; sealgate domains', /firm\.example/);
+      await gateway.waitForMatch('sealgate domains add firm.example; sealgate domains', /firm\.example/);
       const mails = await gateway.mailFlows(OUTSIDE);
       await mailsGoOn();
       gateway.install(present);
@@ -55,10 +55,10 @@ for (const release of RELEASES)
       // The demo partner has the same address.
       const files =
         'grep -rlF --exclude-dir=cache --exclude-dir=mailbox bob@partner.example /var/lib/sealgate || true';
-      await gateway.says('sealgate status', /queue +0 waiting, 0 deferred/);
+      await gateway.waitForMatch('sealgate status', /queue +0 waiting, 0 deferred/);
       assert.match(run(files), /trace\/receive/);
       run('sealgate users erase bob@partner.example --confirm bob@partner.example --reason test');
-      await gateway.says(files, /^$/);
+      await gateway.waitForMatch(files, /^$/);
       assert.doesNotMatch(gateway.journal(), /.*(EACCES|EPERM|EROFS|ERR_ACCESS_DENIED).*/);
     });
 
@@ -111,12 +111,12 @@ describe('the Debian package', { timeout: 3_600_000 }, () => {
     await gateway.ready();
     const mails = await gateway.mailFlows(OUTSIDE);
     run('cat /dev/zero >/var/lib/sealgate/lost+found/filler 2>/dev/null || true');
-    await gateway.says(
+    await gateway.waitForMatch(
       `curl -sv --mail-from bob@partner.example --mail-rcpt alice@firm.example -T /etc/hostname smtp://127.0.0.1:${OUTSIDE}`,
       /< 4\d\d /,
     );
     run('systemctl restart sealgate || true');
-    await gateway.says('journalctl -u "sealgate*" -n 40', /ENOSPC|No space|Sealgate is ready/);
+    await gateway.waitForMatch('journalctl -u "sealgate*" -n 40', /ENOSPC|No space|Sealgate is ready/);
     run('rm /var/lib/sealgate/lost+found/filler');
     await gateway.ready();
     await mailsGoOn();

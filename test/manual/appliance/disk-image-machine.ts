@@ -24,7 +24,7 @@ interface Hardware {
 
 export interface VirtualMachine {
   /** Waits for the pattern on the serial console, after the previous match. */
-  sees(pattern: RegExp): Promise<RegExpExecArray>;
+  waitForScreen(pattern: RegExp): Promise<RegExpExecArray>;
   type(line: string): void;
   /** Returns a loopback port that is forwarded to this guest port. */
   forward(address: string, port: number): Promise<number>;
@@ -125,7 +125,7 @@ export function virtualMachine(image: string, hardware: Hardware): VirtualMachin
     if (problem !== '') throw new Error(`${line}: ${problem}`);
   }
   return {
-    async sees(pattern) {
+    async waitForScreen(pattern) {
       const failure = (): string => `${pattern} is not on the console:\n${unread().slice(-4000)}`;
       await until(() => pattern.test(unread()) || qemu.exitCode !== null, TIMEOUT_MS, failure);
       const found = pattern.exec(unread());

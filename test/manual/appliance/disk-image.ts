@@ -29,7 +29,7 @@ const image = process.env.SEALGATE_TEST_IMAGE ?? (await buildDiskImage({ quick: 
 const secrets: string[] = [];
 
 async function readScreen(machine: VirtualMachine) {
-  const [, address = '', port, first, second, rest = ''] = await machine.sees(PAGE);
+  const [, address = '', port, first, second, rest = ''] = await machine.waitForScreen(PAGE);
   const password = /name admin, password (\S+)/.exec(rest)?.[1] ?? null;
   return { address, port: Number(port), fingerprint: `${first}${second}`, password };
 }
@@ -55,7 +55,7 @@ async function signIn(browser: TestBrowser, port: number, password: string): Pro
 }
 
 async function answer(machine: VirtualMachine, question: RegExp, line: string): Promise<void> {
-  await machine.sees(question);
+  await machine.waitForScreen(question);
   machine.type(line);
 }
 
@@ -63,7 +63,7 @@ async function setRootPassword(machine: VirtualMachine, password: string): Promi
   machine.type('p');
   await answer(machine, /New password: /, password);
   await answer(machine, /Retype new password: /, password);
-  await machine.sees(/l {2}log in[\s\S]*?Type a letter/);
+  await machine.waitForScreen(/l {2}log in[\s\S]*?Type a letter/);
 }
 
 async function logIn(machine: VirtualMachine, password: string): Promise<void> {
@@ -76,7 +76,7 @@ async function logIn(machine: VirtualMachine, password: string): Promise<void> {
 /** Runs a command in the shell opened by `logIn` and returns its output. Throws if it fails. */
 async function run(machine: VirtualMachine, command: string): Promise<string> {
   machine.type(`echo BEGIN$((1+1)); ${command}; echo END$?`);
-  const [, output = '', code] = await machine.sees(/BEGIN2\n([\s\S]*?)END(\d+)\n/);
+  const [, output = '', code] = await machine.waitForScreen(/BEGIN2\n([\s\S]*?)END(\d+)\n/);
   assert.equal(code, '0', `${command}: ${output}`);
   return output.trim();
 }
@@ -221,7 +221,7 @@ describe('a machine with UEFI, Secure Boot and DHCP', () => {
       'dpkg-reconfigure -f noninteractive grub-cloud-amd64 && grep -q 10_linux /boot/grub/grub.cfg',
     );
     machine.type('reboot');
-    await machine.sees(/GNU GRUB/);
+    await machine.waitForScreen(/GNU GRUB/);
     assert.deepEqual(await readScreen(machine), { ...first, password: null });
     const page = await signIn(browser, port, own);
     await page.getByRole('navigation').first().waitFor();
@@ -241,7 +241,7 @@ describe('a machine with BIOS and without DHCP', () => {
   after(() => machine.remove());
 
   it('prompts for the network settings, and again after invalid input', async () => {
-    await machine.sees(/did not get an address from DHCP/);
+    await machine.waitForScreen(/did not get an address from DHCP/);
     await answer(machine, /Address \(.*: /, '10.0.2.500/24');
     await answer(machine, /Type an IPv4 address[\s\S]*Address \(.*: /, '10.0.2.50/24');
     await answer(machine, /Default gateway.*: /, '192.0.2.1');
@@ -249,7 +249,7 @@ describe('a machine with BIOS and without DHCP', () => {
     await answer(machine, /DNS servers.*: /, '10.0.2.3');
     if (SCREENSHOTS) await machine.photograph(resolve(SCREENSHOTS, 'questions.png'));
     await answer(machine, /\(yes, no\): /, 'yes');
-    await machine.sees(/The network is configured/);
+    await machine.waitForScreen(/The network is configured/);
     first = await readScreen(machine);
     assert.equal(first.address, '10.0.2.50');
     await machine.plugIn();
@@ -261,7 +261,7 @@ describe('a machine with BIOS and without DHCP', () => {
     const root = randomBytes(8).toString('hex');
     await setRootPassword(machine, root);
     machine.type('n');
-    assert.doesNotMatch((await machine.sees(/[\s\S]*?Type a letter/))[0], /Network card/);
+    assert.doesNotMatch((await machine.waitForScreen(/[\s\S]*?Type a letter/))[0], /Network card/);
     await logIn(machine, root);
     assert.match(
       await run(machine, 'ip route; resolvectl dns'),
@@ -274,7 +274,7 @@ describe('a machine with BIOS and without DHCP', () => {
 
   it('keeps its address and initial password across a reboot', async () => {
     machine.type('reboot');
-    await machine.sees(/GNU GRUB/);
+    await machine.waitForScreen(/GNU GRUB/);
     assert.deepEqual(await readScreen(machine), first);
   });
 });

@@ -36,7 +36,7 @@ describe('a pair of Debian machines with a service address', { timeout: 3_600_00
   const holder = () => pair.find(({ link }) => link.has(ADDRESS))!;
   const standby = () => pair.find(({ link }) => !link.has(ADDRESS))!;
   const bothReady = (): Promise<void> =>
-    pair[0].says('sealgate cluster address && echo healthy', /^healthy$/m);
+    pair[0].waitForMatch('sealgate cluster address && echo healthy', /^healthy$/m);
   const isServedBy = (name: string): boolean =>
     curl('--verbose', `smtp://${HOST}`).includes(`< 220 ${name}.example.org`) &&
     curl(`http://${HOST}:8080/healthz`) === 'ok\n';
@@ -157,7 +157,8 @@ describe('a pair of Debian machines with a service address', { timeout: 3_600_00
 
   it('releases it and stops the helper when it is removed', async () => {
     pair[0].run(`sealgate cluster address remove ${REASON}`);
-    for (const machine of pair) await machine.says('systemctl is-active sealgate-address', /^inactive/);
+    for (const machine of pair)
+      await machine.waitForMatch('systemctl is-active sealgate-address', /^inactive/);
     assert.equal(holder(), undefined);
   });
 

@@ -79,14 +79,14 @@ describe('a pair of Debian machines with a token each', { timeout: 3_600_000 }, 
   it('has a new key in both tokens, also after a reboot', async () => {
     const [first, second] = machines;
     await second.reboot();
-    await second.says('sealgate hsm status', /: ready$/m);
+    await second.waitForMatch('sealgate hsm status', /: ready$/m);
     await second.ready();
     first.run(`sealgate ca create ${REASON}`);
-    await second.says('sealgate hsm keys', /^.* people-\d+ .* gateway-1, gateway-2 /m);
+    await second.waitForMatch('sealgate hsm keys', /^.* people-\d+ .* gateway-1, gateway-2 /m);
   });
 
   it('still lets the admin API change the settings file that root has written', async () => {
     machines[1].run(`sealgate config set timeZone Europe/Amsterdam --local ${REASON}`);
-    await machines[1].says('sealgate hsm status', /: ready$/m);
+    await machines[1].waitForMatch('sealgate hsm status', /: ready$/m);
   });
 });

@@ -30,7 +30,7 @@ export interface InstalledGateway extends DebianMachine {
   /** The journal of all its services. */
   journal(): string;
   /** Waits until the command prints this. */
-  says(command: string, pattern: RegExp): Promise<void>;
+  waitForMatch(command: string, pattern: RegExp): Promise<void>;
   /** Waits until all processes respond. */
   ready(): Promise<void>;
   restart(settings?: string): Promise<void>;
@@ -54,7 +54,7 @@ export async function installedGateway(
     };
     await until(isConditionMet, WAIT_MS, () => `${command}\n${output}\n${journal().slice(-4000)}`);
   }
-  const says: InstalledGateway['says'] = (command, pattern) =>
+  const says: InstalledGateway['waitForMatch'] = (command, pattern) =>
     waitForOutput(command, (output) => pattern.test(output));
   const isReady = (status: string): boolean => {
     const [, rows = ''] = /^process +state\n(.*?)^log /ms.exec(status) ?? [];
@@ -65,7 +65,7 @@ export async function installedGateway(
     ...machine,
     journal,
     write,
-    says,
+    waitForMatch: says,
     ready,
     install(file) {
       copyFileSync(file, join(folder, 'root/sealgate.deb'));

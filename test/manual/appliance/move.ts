@@ -22,11 +22,11 @@ it('keeps its keys and waiting mail on a machine with other user IDs', { timeout
   );
   source.write('root/waiting.eml', 'From: bob@partner.example\r\nSubject: waiting\r\n\r\nHello\r\n');
   const envelope = '--mail-from bob@partner.example --mail-rcpt alice@firm.example';
-  await source.says(
+  await source.waitForMatch(
     `curl -s smtp://127.0.0.1:${OUTSIDE} ${envelope} -T /root/waiting.eml && echo 250`,
     /250/,
   );
-  await source.says('sealgate status', /queue +1 waiting, 1 deferred/);
+  await source.waitForMatch('sealgate status', /queue +1 waiting, 1 deferred/);
   const state = describeState(source);
   const spoolId = /^\S+(?= .*alice@firm)/m.exec(source.run('sealgate trace'))![0];
 
@@ -53,7 +53,7 @@ it('keeps its keys and waiting mail on a machine with other user IDs', { timeout
   await target.ready();
   assert.equal(describeState(target), state);
   const mails = await target.mailFlows(OUTSIDE);
-  await target.says(`sealgate trace | grep ${spoolId}`, /delivered/);
+  await target.waitForMatch(`sealgate trace | grep ${spoolId}`, /delivered/);
   await mails.end();
   assert.doesNotMatch(target.journal(), /.*(EACCES|EPERM|EROFS|ERR_ACCESS_DENIED).*/);
 });

@@ -94,11 +94,11 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
 
   it('start on installation, in demo mode and reachable only from the machine itself', async () => {
     await gateway.ready();
-    await gateway.says(`journalctl -u sealgate-web --grep 'First sign-in'`, /name admin, password/);
+    await gateway.waitForMatch(`journalctl -u sealgate-web --grep 'First sign-in'`, /name admin, password/);
     assert.match(run('cat /proc/net/tcp'), /0100007F:1F90 /);
     assert.doesNotMatch(run('cat /proc/net/tcp /proc/net/tcp6'), /: 0{8,32}:/); // On all addresses.
     for (const method of ['smime', 'openpgp']) run(`sealgate try-out send ${method}`);
-    await gateway.says('sealgate try-out | grep -c partner.example', /^2$/m);
+    await gateway.waitForMatch('sealgate try-out | grep -c partner.example', /^2$/m);
   });
 
   it('are isolated from the machine', () => {
@@ -142,7 +142,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     assert.notEqual(gateway.pidOf('sealgate-fetch'), hung);
     const before = gateway.pidOf('sealgate-ledger');
     run('systemctl kill --signal=KILL sealgate');
-    await gateway.says(
+    await gateway.waitForMatch(
       'systemctl show -P MainPID sealgate-ledger',
       new RegExp(`^(?!0$|${before}$)\\d+$`, 'm'),
     );
@@ -156,9 +156,9 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     // A clash with one of the gateway's own ports would be refused before the restart.
     const holder = `require('net').createServer().listen(8099, '127.0.0.1', () => console.log('holds'))`;
     run(`systemd-run -u web-port-holder ${NODE} -e "${holder}"`);
-    await gateway.says('journalctl -u web-port-holder', /: holds$/m);
+    await gateway.waitForMatch('journalctl -u web-port-holder', /: holds$/m);
     run(`sealgate config set web.port 8099 ${REASON} || true`);
-    await gateway.says('journalctl -u sealgate', /restoring the previous ones/);
+    await gateway.waitForMatch('journalctl -u sealgate', /restoring the previous ones/);
     await gateway.ready();
     assert.doesNotMatch(run('cat /etc/sealgate/sealgate.yaml'), /8099/);
     run('systemctl stop web-port-holder');
@@ -178,13 +178,13 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     const holder = `require('net').createServer().listen(2525, '127.0.0.1', () => console.log('holds'))`;
     run('systemctl stop sealgate');
     run(`systemd-run -u holder ${NODE} -e "${holder}"`);
-    await gateway.says('journalctl -u holder', /: holds$/m);
+    await gateway.waitForMatch('journalctl -u holder', /: holds$/m);
     run('systemctl start sealgate');
     const ofThisStart = 'journalctl _SYSTEMD_INVOCATION_ID=$(systemctl show -P InvocationID sealgate)';
-    await gateway.says(ofThisStart, /are not ready yet:\n.* receive: .*2525 is in use/);
+    await gateway.waitForMatch(ofThisStart, /are not ready yet:\n.* receive: .*2525 is in use/);
     assert.doesNotMatch(run(ofThisStart), /is ready/);
     run('systemctl stop holder');
-    await gateway.says(ofThisStart, /Sealgate is ready/);
+    await gateway.waitForMatch(ofThisStart, /Sealgate is ready/);
     await gateway.ready();
   });
 
@@ -193,12 +193,12 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     const trial = `sealgate network try --hostname tried ${REASON}`;
     assert.throws(() => run(trial));
     run('systemctl enable --now sealgate-network');
-    await gateway.says('ls /run/sealgate-network', /network\.sock/);
+    await gateway.waitForMatch('ls /run/sealgate-network', /network\.sock/);
     assert.match(runAs('receive', 'ls /run/sealgate-network'), /denied/);
     run(trial);
-    await gateway.says('cat /etc/hostname', /^tried$/m);
+    await gateway.waitForMatch('cat /etc/hostname', /^tried$/m);
     run('systemctl restart sealgate-network');
-    await gateway.says('cat /etc/hostname', new RegExp(`^${before}$`, 'm'));
+    await gateway.waitForMatch('cat /etc/hostname', new RegExp(`^${before}$`, 'm'));
   });
 
   it('serve ports 25 and 443 with a key that only root can read, and get the PIN as a credential', async () => {
@@ -214,20 +214,20 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     assert.match(run('curl -sk https://127.0.0.1/'), /<title>/);
     assert.match(gateway.journal(), /Admin page +https:\/\/127\.0\.0\.1:443\//);
     assert.match(runAs('receive', 'cat /etc/sealgate/page.key'), /denied/);
-    await gateway.says('sealgate hsm status', /ready/);
+    await gateway.waitForMatch('sealgate hsm status', /ready/);
     run(`sealgate domains add firm.example; sealgate domains recipients firm.example none ${REASON}`);
     const { accepted, arrived } = await (await gateway.mailFlows(25)).end();
     assert.equal(arrived, accepted);
   });
 
   it("forward each process's log lines to a syslog server, and report its failure", async () => {
-    await gateway.says('journalctl -u lines', /"process":"receive".*listening/);
+    await gateway.waitForMatch('journalctl -u lines', /"process":"receive".*listening/);
     run('systemctl stop lines; sealgate system restart fetch');
-    await gateway.says('sealgate status', /^! .*syslog.*ECONNREFUSED/m);
+    await gateway.waitForMatch('sealgate status', /^! .*syslog.*ECONNREFUSED/m);
   });
 
   it('print with Chromium, in its own sandbox', async () => {
-    await gateway.says('journalctl -u sealgate-render', /Chromium (prints|does not|could not)/);
+    await gateway.waitForMatch('journalctl -u sealgate-render', /Chromium (prints|does not|could not)/);
     assert.doesNotMatch(
       run('journalctl -u sealgate-render'),
       /does not print|not be tested|without its own sandbox/,
@@ -241,7 +241,10 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
       `cd /root; ${NEW_CERTIFICATE('uploaded')}; sealgate system upload receive uploaded.pem uploaded.key ${REASON}`,
     );
     assert.deepEqual(listPids(), pids);
-    await gateway.says('openssl s_client -starttls smtp -connect 127.0.0.1:25 </dev/null', /CN ?= ?uploaded/);
+    await gateway.waitForMatch(
+      'openssl s_client -starttls smtp -connect 127.0.0.1:25 </dev/null',
+      /CN ?= ?uploaded/,
+    );
     await gateway.ready();
     assert.match(runAs('portal', 'cat /var/lib/sealgate/tls/receive/receive.pem'), /denied/);
   });
@@ -251,13 +254,13 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     run(`sealgate policy draft /root/rules.json && sealgate policy publish ${REASON}`);
     send('bob@partner.example', DOCUMENT_MAIL);
     assert.match(run('sealgate policy explain --message /root/mail'), /found in the PDF/);
-    await gateway.says('sealgate quarantine list', /found in the PDF/);
+    await gateway.waitForMatch('sealgate quarantine list', /found in the PDF/);
   });
 
   it('read pictures with Tesseract in a sandbox, in messages and in dry runs', async () => {
     send('bob@partner.example', PICTURE_MAIL);
     assert.match(run('sealgate policy explain --message /root/mail'), /found in the picture/);
-    await gateway.says('sealgate quarantine list', /found in the picture/);
+    await gateway.waitForMatch('sealgate quarantine list', /found in the picture/);
     assert.doesNotMatch(gateway.journal(), /OCR is off|OCR without a sandbox/);
   });
 
@@ -266,9 +269,9 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     for (const unit of ['clamav-daemon.socket', 'clamav-daemon.service'])
       addTo(unit, '[Unit]\nConditionPathExistsGlob=\n'); // They wait for the official signatures.
     run('systemctl start clamav-daemon');
-    await gateway.says('ls /run/clamav', /clamd\.ctl/);
+    await gateway.waitForMatch('ls /run/clamav', /clamd\.ctl/);
     send('bob@partner.example', mailWith('application/octet-stream', VIRUS));
-    await gateway.says('sealgate quarantine list', /Test\.Virus/);
+    await gateway.waitForMatch('sealgate quarantine list', /Test\.Virus/);
   });
 
   it('sign in to a smart host with a password that only `web` and `send` can read', async () => {
@@ -276,19 +279,19 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     run(`systemd-run -u relay ${NODE} /root/relay.cjs; printf 'open sesame' >/root/password`);
     run(`sealgate routes set-password relay.example --password-file /root/password ${REASON}`);
     send('erin@relay.example');
-    await gateway.says('journalctl -u relay', /sent with open sesame/);
+    await gateway.waitForMatch('journalctl -u relay', /sent with open sesame/);
     const [file] = run('ls -d /var/lib/sealgate/route-passwords/*').split('\n');
     assert.deepEqual(readers(file), ['send', 'web']);
   });
 
   it('sync a message that is too large for one write', async () => {
     send('large@relay.example', `Subject: large\r\n\r\n${'A line of text.\r\n'.repeat(50_000)}`);
-    await gateway.says("journalctl -u relay | grep -c 'sent with'", /^2$/m);
+    await gateway.waitForMatch("journalctl -u relay | grep -c 'sent with'", /^2$/m);
   });
 
   it('decide again when verified TLS fails', async () => {
     send('pat@plain.example');
-    await gateway.says('sealgate quarantine list', /pat@plain\.example/);
+    await gateway.waitForMatch('sealgate quarantine list', /pat@plain\.example/);
     const [id] = /^\S+(?= .*pat@plain)/m.exec(run('sealgate trace'))!;
     assert.match(run(`sealgate trace ${id}`), /verified TLS failed/);
   });
@@ -300,14 +303,14 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     run(`sealgate pdf import-passwords /root/passwords.csv --yes ${REASON}`);
     assert.match(run('sealgate pdf list'), /erin@relay\.example/);
     run(`sealgate report email --to boss@firm.example ${REASON} && sealgate report send ${REASON}`);
-    await gateway.says('sealgate queue', /boss@firm\.example/);
+    await gateway.waitForMatch('sealgate queue', /boss@firm\.example/);
   });
 
   it("erase an address from every process's files", async () => {
     const files = 'grep -rlF erin@relay.example /var/lib/sealgate || true';
     assert.match(run(files), /trace\/receive/);
     run(`sealgate users erase erin@relay.example --confirm erin@relay.example ${REASON}`);
-    await gateway.says(files, /^$/);
+    await gateway.waitForMatch(files, /^$/);
   });
 
   it('reboot and shut down the machine, and accept mail again afterwards', async () => {
@@ -315,10 +318,10 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     for (const action of ['reboot', 'shutdown']) {
       assert.equal(await gateway.bootAfter(`sealgate system ${action} ${REASON}`), action);
       await gateway.ready();
-      await gateway.says('sealgate system status', /\brunning\b/);
+      await gateway.waitForMatch('sealgate system status', /\brunning\b/);
     }
     send('bob@partner.example', DOCUMENT_MAIL);
-    await gateway.says("sealgate quarantine list | grep -c 'found in the PDF'", /^2$/m);
+    await gateway.waitForMatch("sealgate quarantine list | grep -c 'found in the PDF'", /^2$/m);
     assert.doesNotMatch(gateway.journal().slice(earlier), /.*did not stop in time.*/);
   });
 
@@ -329,11 +332,11 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     run('sealgate webmail token');
     const [key] = /age1\w+/.exec(run('sealgate backup new-key --out /root/backup.key'))!;
     run(`sealgate backup set --keys ${key} --to /mnt/backup ${REASON}`);
-    await gateway.says('sealgate backup --json', /"outcome": ?"/);
+    await gateway.waitForMatch('sealgate backup --json', /"outcome": ?"/);
     run(`sealgate backup now ${REASON}`);
-    await gateway.says(`sealgate backup --json | grep -o '"outcome"' | wc -l`, /^[2-9]$/m);
+    await gateway.waitForMatch(`sealgate backup --json | grep -o '"outcome"' | wc -l`, /^[2-9]$/m);
     assert.doesNotMatch(run('sealgate backup'), /fail/);
-    await gateway.says('ls -A /var/lib/sealgate/unpacked | wc -l', /^0$/m);
+    await gateway.waitForMatch('ls -A /var/lib/sealgate/unpacked | wc -l', /^0$/m);
     const readKnownState = (): string =>
       run('sealgate audit key; sealgate domains; cat /var/lib/sealgate/route-passwords/*');
     const before = readKnownState();
@@ -354,7 +357,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     run(renew);
     await gateway.restart(EVERYTHING); // The restored settings name other files.
     run(renew);
-    await gateway.says('sealgate status || true', /web\.tlsCertificate\. .*page\.pem cannot be read/);
+    await gateway.waitForMatch('sealgate status || true', /web\.tlsCertificate\. .*page\.pem cannot be read/);
     await gateway.restart();
     assert.doesNotMatch(run('sealgate status || true'), /cannot be read/);
     const output = run('openssl s_client -connect 127.0.0.1:443 </dev/null 2>/dev/null | openssl x509');

@@ -74,7 +74,7 @@ describe('webmail on Debian machines', { timeout: 3_600_000 }, () => {
 
   /** Waits until this gateway reaches that many servers, each of which holds that many messages. */
   const serversHold = (gateway: Machine, servers: number, messages: number): Promise<void> =>
-    gateway.says(
+    gateway.waitForMatch(
       `sealgate webmail servers | grep -cE ' ok(, in sync)? +now +${messages} ' || sealgate webmail servers`,
       new RegExp(`^${servers}$`, 'm'),
     );
@@ -86,7 +86,7 @@ describe('webmail on Debian machines', { timeout: 3_600_000 }, () => {
     first = await addMachine('192.0.2.1');
     await serversHold(first, 1, 0); // Demo mode runs webmail too.
     await first.restart(gatewaySettings('gateway-1', first.address));
-    await first.says('sealgate webmail servers', /no webmail server/);
+    await first.waitForMatch('sealgate webmail servers', /no webmail server/);
     first.write('root/rules.yaml', WEBMAIL_RULES);
     first.run(`sealgate domains add firm.example; sealgate domains recipients firm.example none ${REASON}`);
     first.run(`sealgate cluster init ${REASON}`);
@@ -98,7 +98,7 @@ describe('webmail on Debian machines', { timeout: 3_600_000 }, () => {
     second.run(`sealgate cluster join ${first.address}:2528 ${token}`);
     await second.restart();
     first.run(`sealgate cluster address set --addresses ${SERVICE_ADDRESS}/24 ${REASON}`);
-    await first.says('sealgate cluster address && echo healthy', /^healthy$/m);
+    await first.waitForMatch('sealgate cluster address && echo healthy', /^healthy$/m);
   });
   after(async () => {
     for (const machine of machines) await machine.remove();
@@ -134,12 +134,12 @@ describe('webmail on Debian machines', { timeout: 3_600_000 }, () => {
   });
 
   it("follows the service address when it is bound to the gateway's own address", async () => {
-    await first.says('sealgate cluster address && echo healthy', /^healthy$/m);
+    await first.waitForMatch('sealgate cluster address && echo healthy', /^healthy$/m);
     const [holder, other] = holderFirst();
     other.run(
       `sealgate config set webmail '{builtIn: true, address: ${other.address}, port: 443}' --local ${REASON}`,
     );
-    await other.says('ss -ltn', new RegExp(`${other.address}:443 `));
+    await other.waitForMatch('ss -ltn', new RegExp(`${other.address}:443 `));
     await other.ready();
     // The address also moves when only webmail is down.
     holder.run('systemctl mask --runtime sealgate-webmail; systemctl kill --signal=KILL sealgate-webmail');
@@ -149,7 +149,7 @@ describe('webmail on Debian machines', { timeout: 3_600_000 }, () => {
     holder.run('systemctl unmask --runtime sealgate-webmail');
     await holder.restart();
     other.run(`sealgate config unset webmail --local ${REASON}`);
-    await other.says('ss -ltn', /0\.0\.0\.0:443 /);
+    await other.waitForMatch('ss -ltn', /0\.0\.0\.0:443 /);
     await other.ready();
   });
 
@@ -192,7 +192,7 @@ describe('webmail on Debian machines', { timeout: 3_600_000 }, () => {
     await first.restart();
     const [key] = /age1\w+/.exec(first.run('sealgate backup new-key --out /root/backup.key'))!;
     first.run(`sealgate backup set --keys ${key} --to /mnt/backup ${REASON}`);
-    await first.says(
+    await first.waitForMatch(
       `rm -rf /root/restored; sealgate restore /mnt/backup --key /root/backup.key --data /root/restored --settings /root/restored.yaml && ls /root/restored/webmail`,
       /link-key\.pem/,
     );
@@ -203,7 +203,7 @@ describe('webmail on Debian machines', { timeout: 3_600_000 }, () => {
   });
 
   it('serves the mailboxes from the other gateway when the holder of the address is lost', async () => {
-    await first.says('sealgate cluster address && echo healthy', /^healthy$/m);
+    await first.waitForMatch('sealgate cluster address && echo healthy', /^healthy$/m);
     await serversHold(first, 2, 3);
     const [lost, survivor] = holderFirst();
     lost.link.setConnected(false);
@@ -213,7 +213,7 @@ describe('webmail on Debian machines', { timeout: 3_600_000 }, () => {
     await until(() => survivor.link.has(SERVICE_ADDRESS), WAIT_MS, logs);
     await recipients.signInPage(SERVICE_ADDRESS);
     assert.match(recipients.read(SERVICE_ADDRESS, 'mia@patient.example'), /Your values are normal\./);
-    await survivor.says('sealgate status', /works offline|accepts changes/);
+    await survivor.waitForMatch('sealgate status', /works offline|accepts changes/);
     assert.match(recipients.read(SERVICE_ADDRESS, 'noah@patient.example'), /Please call the ward\./);
     lost.link.ip('address', 'flush', 'dev', 'eth0', 'to', SERVICE_ADDRESS); // As after a power failure.
     await lost.reboot();
@@ -245,9 +245,9 @@ describe('webmail on Debian machines', { timeout: 3_600_000 }, () => {
 
   it('stops on both gateways when it is switched off', async () => {
     // It is refused while the new server is still catching up.
-    await first.says(`sealgate webmail disable ${REASON} && echo disabled`, /^disabled$/m);
+    await first.waitForMatch(`sealgate webmail disable ${REASON} && echo disabled`, /^disabled$/m);
     for (const gateway of [first, second])
-      await gateway.says('systemctl is-active sealgate-webmail', /^inactive/);
+      await gateway.waitForMatch('systemctl is-active sealgate-webmail', /^inactive/);
     await recipients.send(`${first.address}:587`, 'olga@patient.example', 'Your appointment is on Monday.');
     await serversHold(first, 1, 4);
   });
@@ -256,7 +256,7 @@ describe('webmail on Debian machines', { timeout: 3_600_000 }, () => {
     dmz.install(packageFile);
     assert.equal(runningServices(dmz), 'sealgate-webmail.service sealgate.service');
     await dmz.reboot();
-    await dmz.says('sealgate status', /is paired/);
+    await dmz.waitForMatch('sealgate status', /is paired/);
     assert.equal(runningServices(dmz), 'sealgate-webmail.service sealgate.service');
     await serversHold(first, 1, 4);
     assert.match(recipients.read(DMZ, 'olga@patient.example'), /Your appointment is on Monday\./);

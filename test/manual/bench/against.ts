@@ -141,7 +141,7 @@ async function bareCostRows(earlier: EarlierProgram): Promise<BenchRow[]> {
   await using product = await benchGateway(sink.port, protectedBy('smime'), {}, PROGRAM);
   await using anchor = await benchGateway(sink.port, protectedBy('smime'), {}, earlier.main, earlier.node);
   for (const gateway of [product, anchor])
-    for (const name of ['ca.pem', 'bob.pem']) await importFile(gateway, ca.at(name));
+    for (const name of ['ca.pem', 'bob.pem']) await importFile(gateway, ca.pathTo(name));
   const rows: BenchRow[] = [];
   for (const { title, count, entity } of measuredSizes()) {
     const messages = repeated(buildMessage(SENDER, [PARTNER], entity), count);

@@ -93,7 +93,7 @@ export async function importFile(gateway: Gateway, path: string, password = ''):
 export async function importPartner(gateway: Gateway): Promise<void> {
   using ca = mailAuthority();
   ca.person('bob', PARTNER, 2048);
-  for (const name of ['ca.pem', 'bob.pem']) await importFile(gateway, ca.at(name));
+  for (const name of ['ca.pem', 'bob.pem']) await importFile(gateway, ca.pathTo(name));
 }
 
 /** The trace of the latest message. Traces are written in batches, so a message can arrive before its trace has the decision. */

@@ -49,10 +49,10 @@ const blind: Kind = (count, mails) => ({
 /** Signed by an external sender and verified for internal users. */
 function incomingTraffic(ca: MailAuthority): Kind {
   ca.person('bob', PARTNER, 2048);
-  writeFileSync(ca.at('plain'), textEntity(TEXT_ONLY_BYTES));
+  writeFileSync(ca.pathTo('plain'), textEntity(TEXT_ONLY_BYTES));
   const sign = `cms -sign -crlfeol -in plain -signer bob.pem -inkey bob.key -from ${PARTNER} -to all@example.org`;
   ca.run(...`${sign} -subject Minutes -out signed`.split(' '));
-  const mail = Buffer.from(withCrLf(readFileSync(ca.at('signed'), 'latin1')), 'latin1');
+  const mail = Buffer.from(withCrLf(readFileSync(ca.pathTo('signed'), 'latin1')), 'latin1');
   return (count, mails) => ({ from: PARTNER, to: addresses(count), mail, mails, isIncoming: true });
 }
 
@@ -72,11 +72,11 @@ async function encryptedForEach(
       notBefore,
       notAfter,
     });
-    writeFileSync(ca.at(`${address}.pem`), pem(certificate.der));
+    writeFileSync(ca.pathTo(`${address}.pem`), pem(certificate.der));
     return `${key.export({ format: 'pem', type: 'pkcs8' })}${pem(certificate.der)}`;
   });
-  writeFileSync(ca.at('people.pem'), files.join(''));
-  await importFile(gateway, ca.at('people.pem'));
+  writeFileSync(ca.pathTo('people.pem'), files.join(''));
+  await importFile(gateway, ca.pathTo('people.pem'));
   return (count, mails) => {
     const to = addresses(count);
     const encrypt = `cms -encrypt -aes256 -binary -in signed -from ${PARTNER} -to all@example.org -subject Minutes`;
@@ -139,7 +139,7 @@ async function rowFor(what: string, testbed: Testbed, kind: Kind): Promise<Bench
 export async function bench(): Promise<BenchRow[]> {
   using ca = mailAuthority();
   await using testbed = await startScalingGateway();
-  await importFile(testbed.gateway, ca.at('ca.pem'));
+  await importFile(testbed.gateway, ca.pathTo('ca.pem'));
   const rows = [
     await rowFor('passed on', testbed, trafficFrom(SENDER)),
     await rowFor('incoming, signed', testbed, incomingTraffic(ca)),
@@ -148,13 +148,17 @@ export async function bench(): Promise<BenchRow[]> {
   await addPartners(testbed.gateway, authority, 0, MOST);
   rows.push(await rowFor('S/MIME', testbed, trafficFrom(BY_SMIME)));
   rows.push(await rowFor('S/MIME, blind copies', testbed, blind));
-  await importOpenPgpKeys(testbed, ca.at('partners.asc'));
+  await importOpenPgpKeys(testbed, ca.pathTo('partners.asc'));
   rows.push(await rowFor('OpenPGP', testbed, trafficFrom(BY_OPENPGP)));
   rows.push(
     await rowFor('incoming S/MIME, a key each', testbed, await encryptedForEach(testbed, ca, authority)),
   );
   return [
     ...rows,
-    await rowFor('incoming OpenPGP, a key each', testbed, await openPgpForEach(testbed, ca.at('people.asc'))),
+    await rowFor(
+      'incoming OpenPGP, a key each',
+      testbed,
+      await openPgpForEach(testbed, ca.pathTo('people.asc')),
+    ),
   ];
 }

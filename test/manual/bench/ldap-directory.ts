@@ -18,10 +18,13 @@ export async function ldapDirectory(settings: object, rewrite = (search: Directo
       searchDirectory(rewrite(search), parseAllowedRanges(['127.0.0.0/8'])),
   };
   const directories = directoriesService({ ...stage.parts, fetch, readScheduler: createReadScheduler() });
-  await directories.set({ settings: directorySchema.parse({ name: 'x', ...settings }) }, stage.by('cli'));
+  await directories.set(
+    { settings: directorySchema.parse({ name: 'x', ...settings }) },
+    stage.asActor('cli'),
+  );
   return {
     models: stage.parts.models,
-    sync: () => directories.sync({ name: 'x', confirmed: true }, stage.by('cli')),
+    sync: () => directories.sync({ name: 'x', confirmed: true }, stage.asActor('cli')),
     [Symbol.asyncDispose]: () => stage.stop(),
   };
 }

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 
 export interface MailAuthority extends Disposable {
   /** The path of a file in the folder. */
-  at(name: string): string;
+  pathTo(name: string): string;
   /** `<name>.key`, `<name>.pem` and `<name>.p12` (password `bench`). */
   person(name: string, address: string, bits: number): void;
   /** `server.key` and `server.pem`: a self-signed RSA-2048 certificate for STARTTLS, as Debian gives Postfix. */
@@ -54,7 +54,7 @@ export function mailAuthority(crlUrl?: string): MailAuthority {
   key('ca', 2048);
   run(...'req -x509 -new -key ca.key -out ca.pem -config ca.cnf -extensions ca -days'.split(' '), DAYS);
   return {
-    at,
+    pathTo: at,
     run,
     person(name, address, bits) {
       writeFileSync(at(`${name}.cnf`), CONFIG(address, crlUrl));

@@ -60,8 +60,8 @@ export interface PostfixPeer extends Peer {
 }
 
 /** Debian's settings for opportunistic TLS on both hops, with the certificate that `ca.server()` has made. */
-export const tlsSettings = (ca: MailAuthority): string => `smtpd_tls_cert_file = ${ca.at('server.pem')}
-smtpd_tls_key_file = ${ca.at('server.key')}
+export const tlsSettings = (ca: MailAuthority): string => `smtpd_tls_cert_file = ${ca.pathTo('server.pem')}
+smtpd_tls_key_file = ${ca.pathTo('server.key')}
 smtpd_tls_security_level = may
 smtp_tls_security_level = may
 smtp_tls_session_cache_database = btree:$data_directory/smtp_scache

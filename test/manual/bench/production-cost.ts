@@ -141,7 +141,7 @@ async function startGateway(
   const gateway = cleanup.use(await benchGateway(sink.port, rules, { send: { routes } }));
   await gateway.admin.mutate('people.addDomain', { domain: DKIM_DOMAIN, reason: 'bench' });
   await signWithDkim(gateway, DKIM_DOMAIN);
-  for (const name of ['ca.pem', 'plain.pem', 'tls.pem']) await importFile(gateway, ca.at(name));
+  for (const name of ['ca.pem', 'plain.pem', 'tls.pem']) await importFile(gateway, ca.pathTo(name));
   await waitForStartTls(gateway);
   return gateway;
 }

@@ -22,16 +22,16 @@ export interface SmimePair {
 export function smimePair(ca: MailAuthority, bits: number): SmimePair {
   const user = `alice${bits}@example.org`;
   const partner = `bob${bits}@partner.example`;
-  const alice = ca.at(`alice${bits}`);
-  const bob = ca.at(`bob${bits}`);
+  const alice = ca.pathTo(`alice${bits}`);
+  const bob = ca.pathTo(`bob${bits}`);
   const sign = (by: string): string => `cms -sign -signer ${by}.pem -inkey ${by}.key -md sha256`;
   const decrypt = (by: string): string => `cms -decrypt -recip ${by}.pem -inkey ${by}.key`;
-  const verify = `cms -verify -CAfile ${ca.at('ca.pem')}`;
+  const verify = `cms -verify -CAfile ${ca.pathTo('ca.pem')}`;
   function runPipeline(input: string | Buffer, first: string, second: string): string {
-    writeFileSync(ca.at('input'), input, 'latin1');
+    writeFileSync(ca.pathTo('input'), input, 'latin1');
     ca.run(...`${first} -in input -out between`.split(' '));
     ca.run(...`${second} -in between -out output`.split(' '));
-    return withCrLf(readFileSync(ca.at('output'), 'latin1'));
+    return withCrLf(readFileSync(ca.pathTo('output'), 'latin1'));
   }
   const encrypt = (to: string): string => `cms -encrypt -aes256 -recip ${to}.pem`;
   return {
@@ -57,10 +57,10 @@ export function createSmimeUsers(ca: MailAuthority, sizes = SIZES): void {
 }
 
 export async function importSmimeUsers(gateway: Gateway, ca: MailAuthority, sizes = SIZES): Promise<void> {
-  await importFile(gateway, ca.at('ca.pem'));
+  await importFile(gateway, ca.pathTo('ca.pem'));
   for (const bits of sizes) {
-    await importFile(gateway, ca.at(`alice${bits}.p12`), PKCS12_PASSWORD);
-    await importFile(gateway, ca.at(`bob${bits}.pem`));
+    await importFile(gateway, ca.pathTo(`alice${bits}.p12`), PKCS12_PASSWORD);
+    await importFile(gateway, ca.pathTo(`bob${bits}.pem`));
   }
 }
 
@@ -68,6 +68,6 @@ export async function importSmimeUsers(gateway: Gateway, ca: MailAuthority, size
 export function incomingFile(ca: MailAuthority): string {
   const { user, partner, toUser } = smimePair(ca, 2048);
   const message = buildMessage(partner, [user], toUser(textEntity(TEXT_ONLY_BYTES)));
-  writeFileSync(ca.at('in.eml'), message.toString('latin1').replaceAll('\r', ''));
-  return ca.at('in.eml');
+  writeFileSync(ca.pathTo('in.eml'), message.toString('latin1').replaceAll('\r', ''));
+  return ca.pathTo('in.eml');
 }

@@ -52,7 +52,7 @@ function attachmentInPdf(message: Buffer, password: string): string {
   const reader = pdfPartner();
   const pdf = extractPdf(toCapturedMail(message));
   try {
-    assert.ok(!reader.opens(pdf, ''), 'the PDF has no password');
+    assert.ok(!reader.canOpen(pdf, ''), 'the PDF has no password');
     return base64Lines(reader.attachment(pdf, password, 1));
   } finally {
     reader.remove();

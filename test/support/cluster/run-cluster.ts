@@ -121,7 +121,7 @@ export class ScratchCluster {
     const switches = ['--keep-settings', ...(external ? ['--external'] : [])];
     await succeeds(cli(this.first.settingsFile, 'cluster', 'init', ...switches, '--reason', 'test'));
     const mode = external ? 'client' : 'voter';
-    await this.settled(this.first, (status) => status.mode === mode && status.writable);
+    await this.waitForStatus(this.first, (status) => status.mode === mode && status.writable);
   }
 
   /** Creates a join token on a gateway, and returns it with the address to join. */
@@ -205,7 +205,10 @@ export class ScratchCluster {
   }
 
   /** Waits until the cluster status on a gateway satisfies the condition. */
-  async settled(gateway: Gateway, condition: (status: ClusterStatus) => boolean): Promise<ClusterStatus> {
+  async waitForStatus(
+    gateway: Gateway,
+    condition: (status: ClusterStatus) => boolean,
+  ): Promise<ClusterStatus> {
     let last: ClusterStatus | Error | null = null;
     await until(
       async () => {
@@ -225,7 +228,7 @@ export class ScratchCluster {
 
   /** Waits until all gateways see this many voters and can make changes. */
   async voting(count: number): Promise<void> {
-    await this.settled(
+    await this.waitForStatus(
       this.first,
       ({ members, writable }) =>
         writable && members.filter(({ engine }) => engine?.state === 'voter').length === count,
@@ -234,7 +237,7 @@ export class ScratchCluster {
 
   /** Waits until this gateway can make changes and sees all members. */
   async whole(gateway: Gateway): Promise<void> {
-    await this.settled(gateway, ({ members, writable }) => writable && members.every((m) => m.alive));
+    await this.waitForStatus(gateway, ({ members, writable }) => writable && members.every((m) => m.alive));
   }
 
   /**
@@ -242,14 +245,14 @@ export class ScratchCluster {
    * twice, and briefly cannot make changes.
    */
   async alone(gateway: Gateway): Promise<ClusterStatus> {
-    return this.settled(
+    return this.waitForStatus(
       gateway,
       ({ writable, members, progress }) => writable && members.length === 1 && progress.length === 0,
     );
   }
 
   /** Waits until a gateway shows a mail domain that was added elsewhere. */
-  async appears(on: Gateway, domain: string): Promise<void> {
+  async waitForDomain(on: Gateway, domain: string): Promise<void> {
     const isListed = async (): Promise<boolean> => {
       try {
         const rows = await on.admin.query<{ domain: string }[]>('people.domains');

@@ -13,7 +13,7 @@ export async function quarantineByRule(cluster: ScratchCluster, gateways: readon
   await admin.mutate('policy.saveDraft', { book: ruleSet, version });
   await admin.mutate('policy.publish', { version: version + 1, reason: 'test' });
   await admin.mutate('people.addDomain', { domain: 'after-the-rule.example', reason: 'test' });
-  for (const gateway of gateways) await cluster.appears(gateway, 'after-the-rule.example');
+  for (const gateway of gateways) await cluster.waitForDomain(gateway, 'after-the-rule.example');
 }
 
 /** Returns its spool id. */

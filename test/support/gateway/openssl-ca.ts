@@ -16,7 +16,7 @@ export interface OpensslCa {
   /** A message signed by `<name>`; `along` names the certificates to include. */
   signedMail(mail: SignedMail): string;
   /** Decrypts a message with the keys of `<name>`. */
-  decrypted(name: string, mail: Buffer): string;
+  decrypt(name: string, mail: Buffer): string;
   remove(): void;
 }
 
@@ -98,7 +98,7 @@ export function opensslCa(name: string, days = 30): OpensslCa {
       const mail = run(['cms', ...args], `Content-Type: text/plain\r\n\r\n${text}\r\n`).toString('latin1');
       return `Message-ID: <${subject}@authority.example>\r\n${mail.replace(/\r?\n/g, '\r\n')}`;
     },
-    decrypted(fileName, mail) {
+    decrypt(fileName, mail) {
       const signed = run(['cms', '-decrypt', '-recip', `${fileName}.pem`, '-inkey', `${fileName}.key`], mail);
       return run(['cms', '-verify', '-noverify'], signed).toString('latin1');
     },

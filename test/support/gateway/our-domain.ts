@@ -8,9 +8,9 @@ const ACCEPT_TIMEOUT_MS = 30_000;
 export async function addOurDomain(gateway: Gateway, domain: string): Promise<void> {
   await gateway.admin.mutate('people.addDomain', { domain, reason: 'test' });
   const acceptsRecipient = async (): Promise<boolean> => {
-    const smtp = await RawSmtpClient.greeted(gateway.outsidePort);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.outsidePort);
     try {
-      await smtp.says('MAIL FROM:<someone@elsewhere.example>', 250);
+      await smtp.expectReply('MAIL FROM:<someone@elsewhere.example>', 250);
       smtp.raw(`RCPT TO:<someone@${domain}>\r\n`);
       return (await smtp.answer())?.code === 250;
     } finally {

@@ -14,7 +14,7 @@ import type { CapturedMail } from './mail-catcher.ts';
 
 export interface PdfPartner {
   /** Whether the password opens it. */
-  opens(pdf: Uint8Array, password: string): boolean;
+  canOpen(pdf: Uint8Array, password: string): boolean;
   /** The output of `qpdf --show-encryption`. */
   encryption(pdf: Uint8Array, password: string): string;
   /** The pages as text. */
@@ -36,7 +36,7 @@ export function pdfPartner(): PdfPartner {
     return spawnSync(program, [...args], { encoding: 'utf8' });
   };
   return {
-    opens: (pdf, password) => run('qpdf', [`--password=${password}`, '--check', file], pdf).status === 0,
+    canOpen: (pdf, password) => run('qpdf', [`--password=${password}`, '--check', file], pdf).status === 0,
     encryption: (pdf, password) =>
       run('qpdf', [`--password=${password}`, '--show-encryption', file], pdf).stdout,
     text(pdf, password) {

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 export interface PortalVisitor {
   signIn(link: string, password: string): Promise<Response>;
   /** The form as the page has it. */
-  formOf(cookie: string, message: string, files: Record<string, Uint8Array>): Promise<FormData>;
+  buildForm(cookie: string, message: string, files: Record<string, Uint8Array>): Promise<FormData>;
   reply(cookie: string, form: FormData): Promise<Response>;
 }
 
@@ -15,7 +15,7 @@ export function portalVisitor(portalUrl: string): PortalVisitor {
   return {
     signIn: (link, password) =>
       fetch(link, { method: 'POST', redirect: 'manual', body: new URLSearchParams({ password }) }),
-    async formOf(cookie, message, files) {
+    async buildForm(cookie, message, files) {
       const page = await (await fetch(`${portalUrl}/reply`, { headers: { cookie } })).text();
       const form = new FormData();
       for (const name of ['token', 'submission']) {

@@ -113,7 +113,7 @@ describe('the cloud mail servers page', () => {
         cloudServerDecider,
         cloudServerStream('office'),
         { type: 'PassCloudTest', test: 'bounce-in' },
-        web.by(),
+        web.asActor(),
       );
       return { taken: true, host, answer: '250 2.6.0 Queued' };
     });

@@ -32,7 +32,7 @@ describe('the admin UI with two organisations', () => {
     // As the previous release recorded it: not isolated, and with the shared rules.
     const added = { type: 'OrganisationAdded', name: 'town', at: Date.now() } as const;
     const stream = organisationStream('town');
-    await web.deps.ledger.append([toNewEvent(organisationDecider, stream, added, web.by(), 0)], {
+    await web.deps.ledger.append([toNewEvent(organisationDecider, stream, added, web.asActor(), 0)], {
       stream,
       version: 0,
     });

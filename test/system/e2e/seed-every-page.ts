@@ -102,6 +102,6 @@ async function addSettings({ admin }: RunningWeb): Promise<void> {
 async function addApprovalRequest(web: RunningWeb): Promise<void> {
   await web.addOperator('carl', ['administrator']);
   await web.admin.mutate('approvals.setPolicy', { acts: ['take-root-key'], reason });
-  const by = web.by('operator/carl', 'The key belongs in the safe');
+  const by = web.asActor('operator/carl', 'The key belongs in the safe');
   await web.services.authorities.saveKey({ password: PASSWORD }, by).catch(() => {}); // It needs approval.
 }

@@ -52,7 +52,7 @@ async function send(smtp: RawSmtpClient, id: string, bodyBytes = 200): Promise<s
 async function load(receive: ChildReceive, run: number, onAck: (count: number) => void): Promise<string[]> {
   const acknowledged: string[] = [];
   const connections = Array.from({ length: CONNECTIONS }, async (_, connection) => {
-    const smtp = await RawSmtpClient.greeted(receive.port);
+    const smtp = await RawSmtpClient.connectAndGreet(receive.port);
     for (let n = 0; ; n += 1) {
       const id = `<${run}-${connection}-${n}>`;
       const answer = await send(smtp, id, n % 10 === 9 ? 400_000 : 200);
@@ -76,7 +76,7 @@ describe('receive is killed', () => {
 
   const idsSpooled = async (): Promise<Set<string>> => {
     const mails = await folder.mails(); // Throws if one of them cannot be read completely.
-    return new Set(mails.map(({ octets }) => /X-Id: (\S+)/.exec(octets.subarray(0, 2000).toString())![1]!));
+    return new Set(mails.map(({ bytes }) => /X-Id: (\S+)/.exec(bytes.subarray(0, 2000).toString())![1]!));
   };
 
   it(`at a random moment, in ${RUNS} runs: every message that got a 250 is intact`, async () => {
@@ -130,14 +130,14 @@ describe('the power fails right after the 250', () => {
       try {
         const folder = spoolFolder(disk.mount);
         const receive = await childReceive(folder);
-        const smtp = await RawSmtpClient.greeted(receive.port);
+        const smtp = await RawSmtpClient.connectAndGreet(receive.port);
         assert.match((await send(smtp, 'last', bodyBytes))!, /^250 /);
         await receive.end('SIGKILL');
         smtp.close();
         disk.cutPower();
         const mails = await folder.mails();
         assert.equal(mails.length, 1);
-        assert.ok(mails[0]!.octets.length > bodyBytes);
+        assert.ok(mails[0]!.bytes.length > bodyBytes);
       } finally {
         disk.remove();
       }
@@ -149,7 +149,7 @@ describe('the sync service is down', () => {
   it('defers every message, and accepts again once the service is back', async (t) => {
     const folder = spoolFolder();
     const receive = await childReceive(folder);
-    const smtp = await RawSmtpClient.greeted(receive.port);
+    const smtp = await RawSmtpClient.connectAndGreet(receive.port);
     await receive.syncService.stop();
     assert.match((await send(smtp, 'first'))!, /^451 /);
 
@@ -178,13 +178,13 @@ describe('a sync fails', () => {
       const folder = spoolFolder();
       const rule = `${which}:error=EIO:when=2`; // The third sync would succeed, but must not be trusted.
       const receive = await childReceive(folder, { before: strace(rule), threads: 1 });
-      const smtp = await RawSmtpClient.greeted(receive.port);
-      const other = await RawSmtpClient.greeted(receive.port);
+      const smtp = await RawSmtpClient.connectAndGreet(receive.port);
+      const other = await RawSmtpClient.connectAndGreet(receive.port);
       await other.envelope();
       const bodyBytes = which === 'fdatasync' ? 400_000 : 200; // Only a streamed message is synced by this call.
       assert.match((await send(smtp, 'first', bodyBytes))!, /^250 /);
       assert.match((await send(smtp, 'second', bodyBytes))!, /^451 4\.3\.0 /);
-      await smtp.says('MAIL FROM:<a@sender.example>', '451 4.3.0');
+      await smtp.expectReply('MAIL FROM:<a@sender.example>', '451 4.3.0');
       other.raw('X-Id: other\r\n\r\n.\r\n');
       await other.expect('451 4.3.0');
       const late = await RawSmtpClient.to(receive.port);
@@ -210,7 +210,7 @@ describe('no space', () => {
       before: strace('pwrite64:error=ENOSPC:when=3', 'pwritev:error=ENOSPC:when=1'),
       threads: 1,
     });
-    const smtp = await RawSmtpClient.greeted(receive.port);
+    const smtp = await RawSmtpClient.connectAndGreet(receive.port);
     const answers: string[] = [];
     for (let i = 0; i < 6; i += 1) answers.push((await send(smtp, `m${i}`))!.slice(0, 9));
     assert.equal(answers.filter((answer) => answer === '452 4.3.1').length, 1);
@@ -229,7 +229,7 @@ describe('no space', () => {
     try {
       const folder = spoolFolder(disk.mount);
       const receive = await childReceive(folder);
-      const smtp = await RawSmtpClient.greeted(receive.port);
+      const smtp = await RawSmtpClient.connectAndGreet(receive.port);
       assert.match((await send(smtp, 'small'))!, /^250 /);
       disk.fill();
       assert.match((await send(smtp, 'large', 5_000_000))!, /^452 4\.3\.1 /);
@@ -260,7 +260,7 @@ describe('the spool on disk', () => {
   it('reveals nothing of a message or its envelope', async () => {
     const folder = spoolFolder();
     const receive = await childReceive(folder);
-    const smtp = await RawSmtpClient.greeted(receive.port);
+    const smtp = await RawSmtpClient.connectAndGreet(receive.port);
     for (const repeats of [1, 50_000]) {
       await smtp.envelope('canary-sender@sender.example', 'canary-recipient@ours.example');
       smtp.raw(`Subject: canary-subject\r\n\r\n${'canary-body\r\n'.repeat(repeats)}.\r\n`);

@@ -272,7 +272,7 @@ describe('a restore', () => {
     await gateway.start();
     await waitUntil(() => arrived.length > 0);
     const entity = pkcs7(
-      stage.encrypted('Content-Type: text/plain\r\n\r\nfor the old key\r\n'),
+      stage.encrypt('Content-Type: text/plain\r\n\r\nfor the old key\r\n'),
       'enveloped-data',
     );
     assert.match((await stage.incoming({ id: 'after-the-restore', entity })).text, /for the old key/);

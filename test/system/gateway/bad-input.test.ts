@@ -142,7 +142,7 @@ describe('an import', () => {
 
 describe('an unreadable message', () => {
   it('truncated CMS is delivered unchanged, and the status says that it was not decrypted', async () => {
-    const whole = stage.encrypted(PART);
+    const whole = stage.encrypt(PART);
     for (const octets of [10, 60, Math.floor(whole.length / 2), whole.length - 1]) {
       const mail = await stage.incoming({
         id: `cut-${octets}`,
@@ -150,7 +150,7 @@ describe('an unreadable message', () => {
       });
       assert.equal(getStatus(mail), 'not-opened', `${octets} octets`);
     }
-    const signature = stage.signed(PART, []);
+    const signature = stage.sign(PART, []);
     const mail = await stage.incoming({
       id: 'cut-signature',
       entity: multipartSigned(PART, signature.subarray(0, signature.length - 40)),
@@ -167,10 +167,10 @@ describe('an unreadable message', () => {
       Buffer.from(to, 'hex').copy(out, at);
       return out;
     };
-    const cipher = rename(stage.encrypted(PART), '060960864801650304012a', '06096086480165030401ff');
+    const cipher = rename(stage.encrypt(PART), '060960864801650304012a', '06096086480165030401ff');
     const closed = await stage.incoming({ id: 'unknown-cipher', entity: pkcs7(cipher, 'enveloped-data') });
     assert.equal(getStatus(closed), 'not-opened');
-    let signature = stage.signed(PART, []);
+    let signature = stage.sign(PART, []);
     for (let i = 0; i < 2; i++)
       signature = rename(signature, '0609608648016503040201', '06096086480165030402ee');
     const unsure = await stage.incoming({ id: 'unknown-digest', entity: multipartSigned(PART, signature) });

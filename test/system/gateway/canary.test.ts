@@ -131,11 +131,11 @@ describe('secrets that pass through the gateway', () => {
     await stage.incoming({ id: 'canary-passed', fields, entity: text(plantCanary('passed-on')) });
     const opened = await stage.incoming({
       id: 'canary-opened',
-      entity: pkcs7(stage.encrypted(text(plantCanary('opened'))), 'enveloped-data'),
+      entity: pkcs7(stage.encrypt(text(plantCanary('opened'))), 'enveloped-data'),
     });
     assert.equal(getStatus(opened), 'decrypted');
     const large = `${text(plantCanary('large'))}${`${'y'.repeat(70)}\r\n`.repeat(LARGE_BYTES / 72)}`;
-    await stage.incoming({ id: 'canary-large', entity: pkcs7(stage.encrypted(large), 'enveloped-data') });
+    await stage.incoming({ id: 'canary-large', entity: pkcs7(stage.encrypt(large), 'enveloped-data') });
     const out = `From: ${alice}\r\nTo: ${bob}\r\nSubject: out\r\nMessage-ID: <canary-out@example.org>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\n${plantCanary('encrypted')}\r\n`;
     await submit(stage.gateway.insidePort, { from: alice, to: [bob], mail: out });
     await stage.gateway.arrival(bob);

@@ -120,9 +120,9 @@ describe('Exchange Online', () => {
       deliver(outsidePort, from, stage.world.issue([CLOUD_NAME], { selfSigned: true })),
       /5\.7\.1/,
     );
-    const smtp = await RawSmtpClient.greeted(outsidePort); // Without TLS.
-    await smtp.says(`MAIL FROM:<${ALICE}>`, 250);
-    await smtp.says(`RCPT TO:<${BOB}>`, '550 5.7.1');
+    const smtp = await RawSmtpClient.connectAndGreet(outsidePort); // Without TLS.
+    await smtp.expectReply(`MAIL FROM:<${ALICE}>`, 250);
+    await smtp.expectReply(`RCPT TO:<${BOB}>`, '550 5.7.1');
     smtp.close();
   });
 

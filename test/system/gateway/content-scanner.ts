@@ -17,14 +17,14 @@ export const EICAR = [
 export interface ContentScanner {
   readonly port: number;
   /** The texts and files that it could read in each message. */
-  readonly seen: readonly string[];
+  readonly scanned: readonly string[];
   readonly refused: readonly string[];
   close(): Promise<void>;
 }
 
 /** `next` returns the port for clean messages. `port` is the listening port; 0 picks a free one. */
 export async function contentScanner(next: () => number, port = 0): Promise<ContentScanner> {
-  const seen: string[] = [];
+  const scanned: string[] = [];
   const refused: string[] = [];
   const server = new SMTPServer({
     authOptional: true,
@@ -39,7 +39,7 @@ export async function contentScanner(next: () => number, port = 0): Promise<Cont
         const files =
           shown?.files.map(({ content }) => Buffer.from(content, 'base64').toString('latin1')) ?? [];
         const read = [...(shown?.texts ?? []), ...files].join('\n');
-        seen.push(read);
+        scanned.push(read);
         if (read.includes(EICAR)) {
           refused.push(read);
           done(Object.assign(new Error('5.7.1 virus found: EICAR'), { responseCode: 554 }));
@@ -61,7 +61,7 @@ export async function contentScanner(next: () => number, port = 0): Promise<Cont
   await new Promise<void>((resolve) => server.listen(port, '127.0.0.1', resolve));
   return {
     port: (server.server.address() as { port: number }).port,
-    seen,
+    scanned,
     refused,
     close: () => new Promise((resolve) => server.close(() => resolve())),
   };

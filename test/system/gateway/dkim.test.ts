@@ -75,14 +75,14 @@ describe('a mail domain with DKIM keys', () => {
   });
 
   it('signs the form that is actually sent, even if the next hop supports neither 8-bit text nor UTF-8', async () => {
-    const smtp = await RawSmtpClient.greeted(stage.gateway.insidePort);
-    await smtp.says('MAIL FROM:<alice@example.org> SMTPUTF8 BODY=8BITMIME', 250);
-    await smtp.says('RCPT TO:<utf8@partner.example>', 250);
-    await smtp.says('DATA', 354);
+    const smtp = await RawSmtpClient.connectAndGreet(stage.gateway.insidePort);
+    await smtp.expectReply('MAIL FROM:<alice@example.org> SMTPUTF8 BODY=8BITMIME', 250);
+    await smtp.expectReply('RCPT TO:<utf8@partner.example>', 250);
+    await smtp.expectReply('DATA', 354);
     const part =
       'MIME-Version: 1.0\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Transfer-Encoding: 8bit\r\n';
     smtp.raw(`From: <alice@example.org>\r\nSubject: Grüße, as it is\r\n${part}\r\nSchöne Grüße.\r\n`);
-    await smtp.says('.', 250);
+    await smtp.expectReply('.', 250);
     smtp.close();
     const mail = (await stage.gateway.arrival('utf8@partner.example')).text;
     assert.match(mail, /^Subject: =\?utf-8\?/im);

@@ -79,9 +79,9 @@ function binaryMail(to: string, id: string): Buffer {
 }
 
 async function submitBinary(port: number, from: string, to: string, mail: Buffer): Promise<void> {
-  const smtp = await RawSmtpClient.greeted(port);
-  await smtp.says(`MAIL FROM:<${from}> BODY=BINARYMIME`, 250);
-  await smtp.says(`RCPT TO:<${to}>`, 250);
+  const smtp = await RawSmtpClient.connectAndGreet(port);
+  await smtp.expectReply(`MAIL FROM:<${from}> BODY=BINARYMIME`, 250);
+  await smtp.expectReply(`RCPT TO:<${to}>`, 250);
   smtp.raw(`BDAT ${mail.length} LAST\r\n`);
   smtp.raw(mail);
   await smtp.expect('250 2.0.0 Ok');
@@ -123,8 +123,8 @@ describe('a binary message', () => {
 
 describe('ETRN', () => {
   it("delivers the mail queued for a domain to that domain's server", async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.insidePort);
-    await smtp.says('ETRN quiet.example', '251 2.0.0 OK, no messages');
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.insidePort);
+    await smtp.expectReply('ETRN quiet.example', '251 2.0.0 OK, no messages');
     await submit(gateway.outsidePort, {
       from: bob,
       to: [eve],
@@ -136,16 +136,16 @@ describe('ETRN', () => {
       return rows.some(({ recipients, attempts }) => recipients.includes(eve) && attempts >= times);
     };
     await until(hasAttempts(1), WAIT_MS, () => gateway.output());
-    await smtp.says('ETRN @branch.example', '253 2.0.0 OK, 1 pending');
+    await smtp.expectReply('ETRN @branch.example', '253 2.0.0 OK, 1 pending');
     await until(hasAttempts(2), WAIT_MS, () => gateway.output());
     branch = await nextHop({}, branchPort);
     const { mails } = branch;
     // The branch office's mail server sends ETRN on the external listener.
-    const asks = await RawSmtpClient.greeted(gateway.outsidePort);
-    await asks.says('ETRN partner.example', '459 4.7.1');
-    await asks.says('ETRN #queue', '459 4.7.1');
-    await asks.says('ETRN a b', '501 5.5.4');
-    await asks.says(
+    const asks = await RawSmtpClient.connectAndGreet(gateway.outsidePort);
+    await asks.expectReply('ETRN partner.example', '459 4.7.1');
+    await asks.expectReply('ETRN #queue', '459 4.7.1');
+    await asks.expectReply('ETRN a b', '501 5.5.4');
+    await asks.expectReply(
       'ETRN branch.example',
       '253 2.0.0 OK, 1 pending messages for node branch.example started',
     );

@@ -111,7 +111,7 @@ async function reply(to: string, words = ''): Promise<CapturedMail> {
 }
 const isReadable = async (to: string): Promise<boolean> => (await reply(to)).text.includes('the secret');
 const replyRead = async (authority: OpensslCa, name: string, to: string): Promise<string> =>
-  authority.decrypted(name, Buffer.from((await reply(to)).text, 'latin1'));
+  authority.decrypt(name, Buffer.from((await reply(to)).text, 'latin1'));
 
 function smime(authority: OpensslCa, by: string, from: string, use?: 'sign'): Compose {
   authority.issue(by, from, use);

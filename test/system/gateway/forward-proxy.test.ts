@@ -75,7 +75,7 @@ it('gets a time stamp once the CA of the server is named', async () => {
   );
   await set(clock.root + tls.ca);
   assert.match(await sealgate('timestamps', 'try', stamps.url), /^0 .*by .*Clock/);
-  await proxy.logged(`CONNECT ${new URL(stamps.url).host} 200 sealgate`);
+  await proxy.waitForLogLine(`CONNECT ${new URL(stamps.url).host} 200 sealgate`);
 });
 
 it('delivers to a webhook once its CA is named, also after a move', async () => {
@@ -93,7 +93,7 @@ it('delivers to a webhook once its CA is named, also after a move', async () => 
   await gateway.admin.mutate('alarms.setChannel', { name: 'chat', kind: 'webhook', secret, reason: 'sign' });
   assert.match(await sealgate('alarms', 'test', 'chat'), /^0 /);
   assert.deepEqual(hooked.slice(-2), ['POST /old', 'POST /new']);
-  await proxy.logged(`CONNECT ${hookHost} 200 sealgate`);
+  await proxy.waitForLogLine(`CONNECT ${hookHost} 200 sealgate`);
 });
 
 it('does not retry a busy webhook before its Retry-After', async () => {

@@ -59,10 +59,10 @@ describe('from outside', () => {
     at: number,
     identity: { cert?: string; key?: string } = {},
   ): Promise<RawSmtpClient> {
-    const smtp = await RawSmtpClient.greeted(at);
-    await smtp.says('STARTTLS', 220);
+    const smtp = await RawSmtpClient.connectAndGreet(at);
+    await smtp.expectReply('STARTTLS', 220);
     await smtp.startTls(identity);
-    await smtp.says('EHLO client.example', 250);
+    await smtp.expectReply('EHLO client.example', 250);
     return smtp;
   }
   const token = (name: string, secret = password): string =>
@@ -71,13 +71,13 @@ describe('from outside', () => {
   async function getsNothing(smtp: RawSmtpClient): Promise<void> {
     smtp.raw(`MAIL FROM:<${alice}>\r\n`);
     const answer = await smtp.answer();
-    if (answer?.code === 250) await smtp.says(`RCPT TO:<${bob}>`, '550 5.7.1');
+    if (answer?.code === 250) await smtp.expectReply(`RCPT TO:<${bob}>`, '550 5.7.1');
     else assert.ok(answer === null || [530, 550].includes(answer.code), answer?.lines.join());
     smtp.close();
   }
 
   it('a forged sender cannot relay', async () => {
-    await getsNothing(await RawSmtpClient.greeted(stage.gateway.outsidePort));
+    await getsNothing(await RawSmtpClient.connectAndGreet(stage.gateway.outsidePort));
     await getsNothing(await connectWithTls(stage.gateway.outsidePort));
   });
 
@@ -101,8 +101,8 @@ describe('from outside', () => {
   });
 
   it('AUTH needs TLS, the right password, an unexpired account and the listener for devices', async () => {
-    const plain = await RawSmtpClient.greeted(port);
-    await plain.says(`AUTH PLAIN ${token('scanner')}`, 538);
+    const plain = await RawSmtpClient.connectAndGreet(port);
+    await plain.expectReply(`AUTH PLAIN ${token('scanner')}`, 538);
     await getsNothing(plain);
     for (const credentials of [
       token('scanner', 'aaaa-aaaa-aaaa-aaaa-aaaa'),
@@ -110,20 +110,20 @@ describe('from outside', () => {
       token('nobody'),
     ]) {
       const smtp = await connectWithTls(port);
-      await smtp.says(`AUTH PLAIN ${credentials}`, 535);
+      await smtp.expectReply(`AUTH PLAIN ${credentials}`, 535);
       await getsNothing(smtp);
     }
     const outside = await connectWithTls(stage.gateway.outsidePort);
-    await outside.says(`AUTH PLAIN ${token('scanner')}`, 500);
+    await outside.expectReply(`AUTH PLAIN ${token('scanner')}`, 500);
     await getsNothing(outside);
   });
 
   it('an account cannot send as anyone else, whatever the From field says', async () => {
     const smtp = await connectWithTls(port);
-    await smtp.says(`AUTH PLAIN ${token('scanner')}`, 235);
-    await smtp.says(`MAIL FROM:<${alice}>`, '550 5.7.1');
+    await smtp.expectReply(`AUTH PLAIN ${token('scanner')}`, 235);
+    await smtp.expectReply(`MAIL FROM:<${alice}>`, '550 5.7.1');
     await smtp.envelope(SCANNER, bob);
-    await smtp.says(`From: ${alice}\r\nSubject: x\r\n\r\nPay this.\r\n.`, '550 5.7.1');
+    await smtp.expectReply(`From: ${alice}\r\nSubject: x\r\n\r\nPay this.\r\n.`, '550 5.7.1');
     smtp.close();
   });
 
@@ -137,7 +137,7 @@ describe('from outside', () => {
 
   it('XCLIENT and XFORWARD from an untrusted client have no effect', async () => {
     for (const command of [`XCLIENT ADDR=127.0.0.1 LOGIN=scanner`, 'XFORWARD ADDR=127.0.0.1']) {
-      const smtp = await RawSmtpClient.greeted(stage.gateway.outsidePort);
+      const smtp = await RawSmtpClient.connectAndGreet(stage.gateway.outsidePort);
       smtp.raw(`${command}\r\n`);
       assert.ok(((await smtp.answer())?.code ?? 500) >= 500);
       await getsNothing(smtp);
@@ -148,7 +148,7 @@ describe('from outside', () => {
 
   it('a device that authenticates by password or certificate gets its mail encrypted', async () => {
     const signedIn = await connectWithTls(port);
-    await signedIn.says(`AUTH PLAIN ${token('scanner')}`, 235);
+    await signedIn.expectReply(`AUTH PLAIN ${token('scanner')}`, 235);
     const identity = { cert: branchFile(), key: branchFile() };
     const sessions: [string, RawSmtpClient][] = [
       ['scan', signedIn],
@@ -157,7 +157,7 @@ describe('from outside', () => {
     ];
     for (const [subject, smtp] of sessions) {
       await smtp.envelope(SCANNER, bob);
-      await smtp.says(`From: ${SCANNER}\r\nTo: ${bob}\r\nSubject: ${subject}\r\n\r\npage 1\r\n.`, 250);
+      await smtp.expectReply(`From: ${SCANNER}\r\nTo: ${bob}\r\nSubject: ${subject}\r\n\r\npage 1\r\n.`, 250);
       smtp.close();
       const mail = await stage.gateway.arrival(bob, ({ raw }) => raw.includes(`Subject: ${subject}`));
       assert.match(mail.raw.toString('latin1'), /smime-type="?enveloped-data/);
@@ -174,7 +174,7 @@ describe('from outside', () => {
   it('a stolen key, an old password and a revoked certificate no longer authenticate', async () => {
     const relays = async (identity: { cert: string; key: string }): Promise<boolean> => {
       const smtp = await connectWithTls(stage.gateway.outsidePort, identity);
-      await smtp.says(`MAIL FROM:<${SCANNER}>`, 250);
+      await smtp.expectReply(`MAIL FROM:<${SCANNER}>`, 250);
       smtp.raw(`RCPT TO:<${bob}>\r\n`);
       const answer = await smtp.answer();
       smtp.close();

@@ -30,7 +30,7 @@ after(() => gateway?.remove());
 async function takes(host: string, port: number, sender: string): Promise<boolean> {
   const smtp = await RawSmtpClient.to(port, host);
   await smtp.expect(220);
-  await smtp.says(`EHLO ${host === SIX ? '[IPv6:::1]' : '[127.0.0.1]'}`, 250);
+  await smtp.expectReply(`EHLO ${host === SIX ? '[IPv6:::1]' : '[127.0.0.1]'}`, 250);
   smtp.raw(`MAIL FROM:<${sender}>\r\n`);
   const answer = await smtp.answer();
   smtp.close();

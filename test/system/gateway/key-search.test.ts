@@ -178,7 +178,7 @@ describe('the first message to a recipient whose key is unknown', () => {
   it("is encrypted with the certificate from the recipient's directory", async () => {
     await write(bob);
     const arrived = await gateway.arrival(bob);
-    assert.match(authority.decrypted('bob', arrived.raw), /hello bob@partner\.example/);
+    assert.match(authority.decrypt('bob', arrived.raw), /hello bob@partner\.example/);
     assert.match(await reasonsFor(bob), /key lookup: Partner directory: key found/);
     const { rows } = await gateway.admin.query<{ rows: { id: string }[] }>('certificates.list', {
       search: bob,

@@ -99,13 +99,13 @@ after(async () => {
 /** Makes a change while a client is in the middle of a message. */
 async function duringSmtpSession(change: () => Promise<unknown>): Promise<void> {
   const recipient = `witness${++changes}@elsewhere.example`;
-  const smtp = await RawSmtpClient.greeted(gateway.insidePort);
+  const smtp = await RawSmtpClient.connectAndGreet(gateway.insidePort);
   try {
     await smtp.envelope(ALICE, recipient);
     smtp.raw(`From: ${ALICE}\r\nSubject: open\r\n\r\nbefore the change\r\n`);
     await change();
-    await smtp.says('after the change\r\n.', 250);
-    await smtp.says('QUIT', 221);
+    await smtp.expectReply('after the change\r\n.', 250);
+    await smtp.expectReply('QUIT', 221);
   } finally {
     smtp.close();
   }
@@ -265,14 +265,14 @@ it("the built-in CA's certificate replaces an uploaded one", async () => {
 });
 
 it('TLS is turned off for new sessions, while one that was offered STARTTLS can still use it', async () => {
-  const offered = await RawSmtpClient.greeted(gateway.insidePort);
+  const offered = await RawSmtpClient.connectAndGreet(gateway.insidePort);
   await duringSmtpSession(() =>
     expectSuccess(run('config', 'set', 'receive.tls', 'none', '--reason', 'test')),
   );
   assert.equal(await offersTls('receive', { isVerified: false }), false);
-  await offered.says('STARTTLS', 220);
+  await offered.expectReply('STARTTLS', 220);
   await offered.startTls();
-  await offered.says('EHLO client.example', 250);
+  await offered.expectReply('EHLO client.example', 250);
   offered.close();
 });
 

@@ -219,7 +219,7 @@ it('encrypts the PDFs of all senders with the old password, which it never discl
   for (const from of [alice, carol]) {
     const pdf = extractPdf(await send(mailServer, from, 'pat@patient.example', 'Results #secure'));
     assert.match(reader.text(pdf, PDF_PASSWORD), /the diagnosis/);
-    assert.ok(!reader.opens(pdf, ''));
+    assert.ok(!reader.canOpen(pdf, ''));
   }
   assert.ok(![gateway.output(), ...gateway.delivered.map(({ text }) => text)].join().includes(PDF_PASSWORD));
   assert.throws(() => execFileSync('grep', ['-rqF', '-D', 'skip', PDF_PASSWORD, gateway.layout.root]), {

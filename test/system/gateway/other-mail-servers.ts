@@ -144,7 +144,7 @@ async function relay(
     rmSync(folder, { recursive: true, force: true });
   };
   const hasStarted = async (): Promise<boolean> => {
-    const smtp = await RawSmtpClient.greeted(port).catch(() => null);
+    const smtp = await RawSmtpClient.connectAndGreet(port).catch(() => null);
     smtp?.close();
     return smtp !== null || child.exitCode !== null;
   };

@@ -83,6 +83,6 @@ describe('an extreme message', () => {
     const pdf = getLargePdf(await stage.carrierFor(bob, id));
     assert.ok(pdf.length > LARGE_BYTES * 0.7);
     assert.deepEqual(reader.attachments(pdf, password), ['scan.dcm']);
-    assert.ok(reader.opens(pdf, password), 'qpdf finds nothing wrong');
+    assert.ok(reader.canOpen(pdf, password), 'qpdf finds nothing wrong');
   });
 });

@@ -113,7 +113,7 @@ describe('the first message to a recipient who has to choose a password', () => 
       30_000,
       () => `${pdfs().length} PDFs; ${gateway.output()}`,
     );
-    for (const pdf of pdfs()) assert.ok(reader.opens(pdf, password));
+    for (const pdf of pdfs()) assert.ok(reader.canOpen(pdf, password));
     assert.deepEqual(await listQuarantined(), []);
     const toBob = gateway.delivered.filter((m) => m.recipients.includes(bob));
     assert.equal(toBob.filter((m) => !m.text.includes('application/pdf')).length, 1);
@@ -212,6 +212,6 @@ describe('the first message to a recipient who has to choose a password', () => 
     await gateway.start();
     await register(fritz, 'Zwölf rote Ballons 99');
     const carrier = await gateway.arrival(fritz, (m) => m.text.includes('application/pdf'));
-    assert.ok(reader.opens(extractPdf(carrier), 'Zwölf rote Ballons 99'));
+    assert.ok(reader.canOpen(extractPdf(carrier), 'Zwölf rote Ballons 99'));
   });
 });

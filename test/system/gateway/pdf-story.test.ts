@@ -99,9 +99,9 @@ describe('a message to a recipient without keys', () => {
     assert.ok(extractText(notice).includes(`Read it out like this: ${password.match(/\d{5}/g)!.join(' ')}`));
     assert.match(extractText(notice), /enter\s+the\s+digits\s+without\s+spaces/);
     const pdf = extractPdf(carrier);
-    assert.ok(reader.opens(pdf, password));
-    assert.ok(!reader.opens(pdf, ''));
-    assert.ok(!reader.opens(pdf, password.slice(0, -1)));
+    assert.ok(reader.canOpen(pdf, password));
+    assert.ok(!reader.canOpen(pdf, ''));
+    assert.ok(!reader.canOpen(pdf, password.slice(0, -1)));
     assert.match(reader.encryption(pdf, password), /R = 6/);
     assert.match(reader.text(pdf, password), /The secret text/);
     // None of the content appears outside the PDF.
@@ -132,7 +132,7 @@ describe('a message to a recipient without keys', () => {
     const first = await stage.send({ to: [dora], subject: 'one' });
     const password = extractPdfPassword(await stage.noticeAbout(first), dora);
     const second = await stage.send({ to: [dora], subject: 'two' });
-    assert.ok(reader.opens(extractPdf(await stage.carrierFor(dora, second)), password));
+    assert.ok(reader.canOpen(extractPdf(await stage.carrierFor(dora, second)), password));
     assert.deepEqual(stage.noticesAbout(second), []);
   });
 
@@ -144,7 +144,7 @@ describe('a message to a recipient without keys', () => {
     const text = extractText(notice);
     assert.match(text, /keyed@partner\.example\s+Encrypted \(S\/MIME\)/);
     assert.ok(
-      reader.opens(
+      reader.canOpen(
         extractPdf(await stage.carrierFor('erik@partner.example', id)),
         extractPdfPassword(notice, 'erik@partner.example'),
       ),
@@ -163,7 +163,7 @@ describe('a message to a recipient without keys', () => {
       assert.deepEqual(carrier.recipients, [recipient]);
       const pdf = extractPdf(carrier);
       assert.deepEqual(
-        passwords.map((password) => reader.opens(pdf, password)),
+        passwords.map((password) => reader.canOpen(pdf, password)),
         passwords.map((_, n) => n === i),
       );
       if (recipient !== 'hidden@partner.example') {
@@ -182,7 +182,7 @@ describe('a message to a recipient without keys', () => {
     const verified = keyed.run(['cms', '-verify', '-noverify', '-in', 'carrier.eml', '-out', 'inner.eml']);
     assert.ok(verified !== null);
     assert.ok(
-      reader.opens(
+      reader.canOpen(
         extractPdf(carrier),
         extractPdfPassword(await stage.noticeAbout(id), 'signed@partner.example'),
       ),
@@ -205,7 +205,7 @@ describe('a message to a recipient without keys', () => {
     const carrier = await stage.carrierFor('hostile@partner.example', id);
     assert.ok(!/^Bcc:/im.test(carrier.text));
     assert.ok(
-      reader.opens(
+      reader.canOpen(
         extractPdf(carrier),
         extractPdfPassword(await stage.noticeAbout(id), 'hostile@partner.example'),
       ),
@@ -224,7 +224,7 @@ describe('a subject command', () => {
     const second = extractPdfPassword(await stage.noticeAbout(id), ida);
     assert.notEqual(second, first);
     const pdf = extractPdf(await stage.carrierFor(ida, id));
-    assert.ok(reader.opens(pdf, second) && !reader.opens(pdf, first));
+    assert.ok(reader.canOpen(pdf, second) && !reader.canOpen(pdf, first));
     assert.ok(!reader.text(pdf, second).includes('pdf-reset'));
   });
 
@@ -246,12 +246,12 @@ describe('a subject command', () => {
     await stage.setPolicy({ senderMayState: true });
     const id = await stage.send({ to: [jan], subject });
     const pdf = extractPdf(await stage.carrierFor(jan, id));
-    assert.ok(reader.opens(pdf, 'Correct Horse Battery 9'));
+    assert.ok(reader.canOpen(pdf, 'Correct Horse Battery 9'));
     assert.ok(!reader.text(pdf, 'Correct Horse Battery 9').includes('Correct Horse'));
     assert.match(extractText(await stage.noticeAbout(id)), /the one you entered in the subject line/);
     const weak = await stage.send({ to: [jan], subject: '{pdf-password=short}' });
     assert.match(extractText(await stage.noticeAbout(weak)), /too short/);
-    assert.ok(reader.opens(extractPdf(await stage.carrierFor(jan, weak)), 'Correct Horse Battery 9'));
+    assert.ok(reader.canOpen(extractPdf(await stage.carrierFor(jan, weak)), 'Correct Horse Battery 9'));
     await stage.setPolicy({});
   });
 });
@@ -333,7 +333,7 @@ describe('a message that was being processed when its gateway died', () => {
     await gateway.start();
     const notice = await stage.noticeAbout(id);
     const carrier = await stage.carrierFor(lia, id);
-    assert.ok(reader.opens(extractPdf(carrier), extractPdfPassword(notice, lia)));
+    assert.ok(reader.canOpen(extractPdf(carrier), extractPdfPassword(notice, lia)));
     await until(
       async () =>
         (await gateway.admin.query<PdfPairDetail>('pdf.pair', { sender: alice, recipient: lia }))
@@ -342,7 +342,7 @@ describe('a message that was being processed when its gateway died', () => {
       () => 'not one password',
     );
     for (const m of gateway.delivered.filter((d) => d.recipients.includes(lia))) {
-      assert.ok(reader.opens(extractPdf(m), extractPdfPassword(notice, lia)));
+      assert.ok(reader.canOpen(extractPdf(m), extractPdfPassword(notice, lia)));
     }
   });
 });

@@ -129,7 +129,7 @@ describe("an external user's reply", () => {
       'empty.txt': Buffer.alloc(0),
       'b.txt': Buffer.from('two and more'),
     };
-    const form = await visitor.formOf(cookie, 'Fine, thank you.\nSee the photo.', files);
+    const form = await visitor.buildForm(cookie, 'Fine, thank you.\nSee the photo.', files);
     const sent = await visitor.reply(cookie, form);
     assert.equal(sent.headers.get('location'), './sent');
     assert.equal(
@@ -336,8 +336,8 @@ describe("an external user's reply", () => {
     assert.equal((await signIn(link, chosen)).status, 303);
     const id = await stage.send({ to: [frank], subject: 'Second' });
     const pdf = extractPdf(await stage.carrierFor(frank, id));
-    assert.ok(reader.opens(pdf, chosen));
-    assert.ok(!reader.opens(pdf, password));
+    assert.ok(reader.canOpen(pdf, chosen));
+    assert.ok(!reader.canOpen(pdf, password));
   });
 });
 
@@ -438,7 +438,7 @@ describe('a forgotten password', () => {
     assert.equal((await post(url, { method: 'email', code })).status, 410, 'it works once');
 
     assert.equal((await fetch(strict.link, { headers: { cookie }, redirect: 'manual' })).status, 200);
-    const form = await visitor.formOf(cookie, 'By code', {});
+    const form = await visitor.buildForm(cookie, 'By code', {});
     const chosen = 'A walk by the lake 71';
     const body = new URLSearchParams({ token: String(form.get('token')), password: chosen, again: chosen });
     assert.equal(

@@ -80,8 +80,8 @@ export async function edgeLayout(): Promise<EdgeLayout> {
     const smtp = await RawSmtpClient.to(ports.outside, GATEWAY, RELAY);
     try {
       await smtp.expect(220);
-      await smtp.says('EHLO mx.postfix.example', 250);
-      await smtp.says('MAIL FROM:<someone@elsewhere.example>', 250);
+      await smtp.expectReply('EHLO mx.postfix.example', 250);
+      await smtp.expectReply('MAIL FROM:<someone@elsewhere.example>', 250);
       smtp.raw('RCPT TO:<ann@example.org>\r\n');
       return (await smtp.answer(WAIT_MS))?.code === 250;
     } finally {

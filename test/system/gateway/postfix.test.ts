@@ -31,11 +31,11 @@ async function passOn(gateway: Gateway): Promise<void> {
 async function send(port: number, from: string, to: string, word: string, client?: string): Promise<void> {
   const smtp = await RawSmtpClient.to(port, '127.0.0.1', client);
   await smtp.expect(220);
-  await smtp.says('EHLO client.example', 250);
-  await smtp.says(`MAIL FROM:<${from}> RET=HDRS ENVID=e-${word}`, 250);
-  await smtp.says(`RCPT TO:<${to}> NOTIFY=SUCCESS,FAILURE ORCPT=rfc822;first@o.example`, 250);
-  await smtp.says('DATA', 354);
-  await smtp.says(
+  await smtp.expectReply('EHLO client.example', 250);
+  await smtp.expectReply(`MAIL FROM:<${from}> RET=HDRS ENVID=e-${word}`, 250);
+  await smtp.expectReply(`RCPT TO:<${to}> NOTIFY=SUCCESS,FAILURE ORCPT=rfc822;first@o.example`, 250);
+  await smtp.expectReply('DATA', 354);
+  await smtp.expectReply(
     `From: ${from || 'daemon@example.org'}\r\nTo: ${to}\r\nSubject: ${word}\r\n\r\n${word}\r\n.`,
     250,
   );
@@ -133,9 +133,9 @@ describe('Sealgate as a Postfix content filter', () => {
     const listed = await RawSmtpClient.to(front, '127.0.0.1', TRUSTED_HOST);
     for (const [word, smtp] of Object.entries({ 'by-465': implicitTls, 'by-25': listed })) {
       await smtp.expect(220);
-      await smtp.says('EHLO client.example', 250);
+      await smtp.expectReply('EHLO client.example', 250);
       await smtp.envelope(from, to);
-      await smtp.says(`From: ${from}\r\nSubject: ${word}\r\n\r\nHello\r\n.`, 250);
+      await smtp.expectReply(`From: ${from}\r\nSubject: ${word}\r\n\r\nHello\r\n.`, 250);
       smtp.close();
     }
     for (const word of ['by-sendmail', 'by-465', 'by-25']) {

@@ -95,7 +95,7 @@ describe('the reply to a signed message', () => {
     await comesIn(trusted, { by: 'bob', from: bob, subject: 'first' });
     const [row] = await waitForCertificates(bob);
     assert.equal(row?.origin, 'mail');
-    assert.match(trusted.decrypted('bob', (await answerTo(bob)).raw), /the answer/);
+    assert.match(trusted.decrypt('bob', (await answerTo(bob)).raw), /the answer/);
     const detail = await gateway.admin.query<CertificateDetail>('certificates.get', { id: row?.id });
     assert.match(detail.history.at(-1)?.reason ?? '', /came with the signed message \S+, Message-ID <first@/);
   });
@@ -106,7 +106,7 @@ describe('the reply to a signed message', () => {
     trusted.issue('mona-encrypt', mona, 'encrypt');
     await comesIn(trusted, { by: 'mona-sign', along: ['mona-encrypt'], from: mona, subject: 'two' });
     await waitForCertificates(mona);
-    assert.match(trusted.decrypted('mona-encrypt', (await answerTo(mona)).raw), /the answer/);
+    assert.match(trusted.decrypt('mona-encrypt', (await answerTo(mona)).raw), /the answer/);
   });
 
   it('is encrypted with a certificate that arrived as an attachment', async () => {
@@ -124,7 +124,7 @@ describe('the reply to a signed message', () => {
     const mail = `${header}\r\n${type}\r\n\r\n${text}${files.join('')}--x--\r\n`;
     await submit(gateway.outsidePort, { from: paul, to: [alice], mail });
     const [row] = await waitForCertificates(paul);
-    assert.match(trusted.decrypted('paul', (await answerTo(paul)).raw), /the answer/);
+    assert.match(trusted.decrypt('paul', (await answerTo(paul)).raw), /the answer/);
     const detail = await gateway.admin.query<CertificateDetail>('certificates.get', { id: row?.id });
     assert.match(detail.history.at(-1)?.reason ?? '', /came attached to the message \S+, Message-ID <p@x>/);
   });
@@ -170,7 +170,7 @@ describe('a second certificate for an external user who already has one', () => 
     const [first] = await waitForCertificates(ben);
     await comesIn(trusted, { by: 'ben-new', from: ben, subject: 'new' });
     const second = (await waitForCertificates(ben, 2)).find(({ id }) => id !== first?.id);
-    assert.match(trusted.decrypted('ben', (await answerTo(ben)).raw), /the answer/);
+    assert.match(trusted.decrypt('ben', (await answerTo(ben)).raw), /the answer/);
     assert.deepEqual(await readUndecidedAlert(), { count: 1, address: ben });
     // The list shows which of the two is in use and which awaits a decision.
     assert.equal(first?.usable, true);
@@ -178,7 +178,7 @@ describe('a second certificate for an external user who already has one', () => 
     assert.equal(second?.trust, 'undecided');
     await trust(second?.id);
     assert.ok((await readRows(ben)).find(({ id }) => id === second?.id)?.usable);
-    assert.match(trusted.decrypted('ben-new', (await answerTo(ben)).raw), /the answer/);
+    assert.match(trusted.decrypt('ben-new', (await answerTo(ben)).raw), /the answer/);
     assert.equal(await readUndecidedAlert(), null);
   });
 });
@@ -271,7 +271,7 @@ describe('an address that no certificate names', () => {
   const bob = 'bob@partner.example';
 
   it('uses the certificate of the untagged address, as long as the domain has tags', async () => {
-    assert.match(trusted.decrypted('bob', (await answerTo('bob+orders@partner.example')).raw), /the answer/);
+    assert.match(trusted.decrypt('bob', (await answerTo('bob+orders@partner.example')).raw), /the answer/);
     const tags = (mark: string) =>
       gateway.admin.mutate('certificates.chooseTagMark', { domain: 'partner.example', mark, reason: 'test' });
     await tags('none');
@@ -279,7 +279,7 @@ describe('an address that no certificate names', () => {
     await submit(gateway.insidePort, { from: alice, to: ['bob+orders@partner.example'], mail });
     await gateway.arrival(alice, (m) => m.text.includes('In-Reply-To: <tag@example.org>'));
     await tags('-');
-    assert.match(trusted.decrypted('bob', (await answerTo('bob-orders@partner.example')).raw), /the answer/);
+    assert.match(trusted.decrypt('bob', (await answerTo('bob-orders@partner.example')).raw), /the answer/);
     await tags('+');
   });
 
@@ -303,14 +303,14 @@ describe('an address that no certificate names', () => {
       ['sales@shop.example', 'sales@shop.example'],
     ] as const) {
       await gateway.admin.mutate('certificates.assign', { id, to, reason: 'their gateway has one for all' });
-      assert.match(trusted.decrypted('company', (await answerTo(address)).raw), /the answer/);
+      assert.match(trusted.decrypt('company', (await answerTo(address)).raw), /the answer/);
     }
     const { reach } = await gateway.admin.query<CertificateDetail>('certificates.get', { id });
     assert.deepEqual(reach.assignedTo, ['company.example', 'sales@shop.example']);
     // A recipient with a trusted certificate of their own does not get the company's.
     trusted.issue('joan', 'joan@company.example');
     await importPem('joan.pem', trusted.run(['x509', '-in', 'joan.pem']));
-    assert.match(trusted.decrypted('joan', (await answerTo('joan@company.example')).raw), /the answer/);
+    assert.match(trusted.decrypt('joan', (await answerTo('joan@company.example')).raw), /the answer/);
     await gateway.admin.mutate('certificates.unassign', { id, to: 'sales@shop.example', reason: 'test' });
     const mail = `From: ${alice}\r\nTo: ${bob}\r\nMessage-ID: <gone@example.org>\r\n\r\ngone\r\n`;
     await submit(gateway.insidePort, { from: alice, to: ['sales@shop.example'], mail });

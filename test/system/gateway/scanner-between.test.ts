@@ -109,7 +109,7 @@ describe('a content scanner between two gateways', () => {
     const mail = `From: ${alice}\r\nTo: ${bob}\r\nSubject: offer\r\nMIME-Version: 1.0\r\n${inText('our best price')}`;
     await submit(inner.insidePort, { from: alice, to: [bob], mail });
     const { raw, text } = await outer.arrival(bob);
-    assert.ok(outwards.seen.some((read) => read.includes('our best price')));
+    assert.ok(outwards.scanned.some((read) => read.includes('our best price')));
     assert.ok(!text.includes('our best price'));
     partner.file('offer.eml', raw);
     const opened = partner.run([
@@ -133,7 +133,7 @@ describe('a content scanner between two gateways', () => {
     });
     const { raw, text } = await inner.arrival(alice);
     assert.deepEqual(
-      inwards.seen.map((read) => read.includes('agreed')),
+      inwards.scanned.map((read) => read.includes('agreed')),
       [true],
     );
     assert.ok(!text.includes('agreed'));

@@ -117,7 +117,7 @@ describe('SMS', () => {
     const several = await stage.send({ to: [leo, ida], subject: 'Both {sms=+41 78 000 00 01}' });
     assert.match(await noticeText(several), /only if the To field contains exactly one address/);
     assert.ok(
-      reader.opens(
+      reader.canOpen(
         extractPdf(await stage.carrierFor(leo, several)),
         extractPdfPassword(await stage.noticeAbout(several), leo),
       ),
@@ -145,7 +145,7 @@ describe('SMS', () => {
     await setProvider({ kind: 'http', url: kannel.url }, 'wrong');
     const id = await stage.send({ to: [noah], subject: 'Invoice' });
     assert.ok(
-      reader.opens(
+      reader.canOpen(
         extractPdf(await stage.carrierFor(noah, id)),
         extractPdfPassword(await stage.noticeAbout(id), noah),
       ),

@@ -87,10 +87,10 @@ const buildMessage = (from: string, to: string, word: string, text = 'Hello'): s
 
 /** Sends a message to the MX host, and returns the first rejection or the final reply. */
 async function attempt(from: string, to: string, mail: string): Promise<string> {
-  const smtp = await RawSmtpClient.greeted(edge.ports.mx);
+  const smtp = await RawSmtpClient.connectAndGreet(edge.ports.mx);
   try {
-    await smtp.says(`XCLIENT ADDR=${CLIENT} NAME=out.partner.example`, 220);
-    await smtp.says('EHLO out.partner.example', 250);
+    await smtp.expectReply(`XCLIENT ADDR=${CLIENT} NAME=out.partner.example`, 220);
+    await smtp.expectReply('EHLO out.partner.example', 250);
     let reply = '';
     for (const step of [
       `MAIL FROM:<${from}>`,
@@ -204,9 +204,9 @@ describe('Postfix with rspamd in front of the gateway', () => {
 
     const outside = await RawSmtpClient.to(edge.ports.outside, '127.0.0.1', RELAY);
     await outside.expect(220);
-    await outside.says('EHLO mx.postfix.example', 250);
-    await outside.says(`MAIL FROM:<${ANN}>`, 250);
-    await outside.says(`RCPT TO:<${BOB}>`, '550 5.7.1');
+    await outside.expectReply('EHLO mx.postfix.example', 250);
+    await outside.expectReply(`MAIL FROM:<${ANN}>`, 250);
+    await outside.expectReply(`RCPT TO:<${BOB}>`, '550 5.7.1');
     outside.close();
     const inside = await RawSmtpClient.to(edge.ports.inside, '127.0.0.1', RELAY);
     await inside.expect('554 5.7.1');
@@ -221,8 +221,8 @@ describe('Postfix with rspamd in front of the gateway', () => {
 
   it('defers incoming mail while rspamd is down', async () => {
     await rspamd.remove();
-    const smtp = await RawSmtpClient.greeted(edge.ports.mx);
-    await smtp.says(`MAIL FROM:<${BOB}>`, '451 4.7.1');
+    const smtp = await RawSmtpClient.connectAndGreet(edge.ports.mx);
+    await smtp.expectReply(`MAIL FROM:<${BOB}>`, '451 4.7.1');
     smtp.close();
     assert.equal(internet.mails.length, 1);
   });

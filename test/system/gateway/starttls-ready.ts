@@ -5,7 +5,7 @@ import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.t
 
 export function untilStartTls(gateway: Gateway): Promise<void> {
   const isOffered = async (): Promise<boolean> => {
-    const smtp = await RawSmtpClient.greeted(gateway.outsidePort);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.outsidePort);
     smtp.raw('STARTTLS\r\n');
     return (await smtp.answer().finally(() => smtp.close()))?.code === 220;
   };

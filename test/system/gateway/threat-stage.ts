@@ -30,9 +30,9 @@ export interface ThreatStage {
   /** Waits for the outcome, and returns `delivered` or the reason for quarantine. */
   endOf(id: string, spoolId: string): Promise<string>;
   /** `openssl cms -encrypt` to these certificates (files in the partner's folder): DER. */
-  encrypted(entity: string | Buffer, certificates?: readonly string[], cipher?: string): Buffer;
+  encrypt(entity: string | Buffer, certificates?: readonly string[], cipher?: string): Buffer;
   /** `openssl cms -sign` by bob: DER of SignedData with the content inside, or detached. */
-  signed(entity: string | Buffer, args?: readonly string[]): Buffer;
+  sign(entity: string | Buffer, args?: readonly string[]): Buffer;
   remove(): Promise<void>;
 }
 
@@ -96,9 +96,9 @@ export async function threatStage(settings: Record<string, object> = {}): Promis
       return isDelivered() ? 'delivered' : (await waitForQuarantined(spoolId)).reason;
     },
     held: waitForQuarantined,
-    encrypted: (entity, certificates = ['alice.pem'], cipher = '-aes256') =>
+    encrypt: (entity, certificates = ['alice.pem'], cipher = '-aes256') =>
       partner.run(['cms', '-encrypt', cipher, '-binary', '-outform', 'DER', ...certificates], entity),
-    signed: (entity, args = ['-nodetach']) =>
+    sign: (entity, args = ['-nodetach']) =>
       partner.run(
         [
           'cms',

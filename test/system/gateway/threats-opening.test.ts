@@ -54,7 +54,7 @@ describe('content in CBC mode (EFAIL)', () => {
   it('decrypted HTML without a signature is disarmed, and the status says why', async () => {
     const mail = await stage.incoming({
       id: 't1-html',
-      entity: pkcs7(stage.encrypted(HTML), 'enveloped-data'),
+      entity: pkcs7(stage.encrypt(HTML), 'enveloped-data'),
     });
     const { texts, files } = readByPython([Buffer.from(mail.text, 'latin1')])[0]!;
     assert.match(texts.join(), /disabled links, remote images and active content.*secret plans/s);
@@ -77,10 +77,10 @@ describe('content in CBC mode (EFAIL)', () => {
   });
 
   it('HTML that is signed inside the encryption is left unchanged', async () => {
-    const signed = pkcs7(stage.signed(HTML), 'signed-data');
+    const signed = pkcs7(stage.sign(HTML), 'signed-data');
     const mail = await stage.incoming({
       id: 't1-signed',
-      entity: pkcs7(stage.encrypted(signed), 'enveloped-data'),
+      entity: pkcs7(stage.encrypt(signed), 'enveloped-data'),
     });
     assert.equal(getStatus(mail), 'decrypted-verified');
     assert.ok(shownText(mail).includes(BEACON));
@@ -89,7 +89,7 @@ describe('content in CBC mode (EFAIL)', () => {
   it('HTML with authenticated encryption (AES-GCM) is left unchanged', async () => {
     const mail = await stage.incoming({
       id: 't1-gcm',
-      entity: pkcs7(stage.encrypted(HTML, ['alice.pem'], '-aes-256-gcm'), 'authEnveloped-data'),
+      entity: pkcs7(stage.encrypt(HTML, ['alice.pem'], '-aes-256-gcm'), 'authEnveloped-data'),
     });
     assert.equal(getStatus(mail), 'decrypted');
     assert.ok(shownText(mail).includes(BEACON));
@@ -98,7 +98,7 @@ describe('content in CBC mode (EFAIL)', () => {
   it('a gadget in the header makes the content unreadable, so it is withheld', async () => {
     const plain = 'Content-Type: text/plain\r\n\r\nsecret plans of the company\r\n';
     const gadget = flipPlaintext(
-      stage.encrypted(plain),
+      stage.encrypt(plain),
       16,
       plain.slice(16, 32),
       'xt/html\r\n\r\n<img '.slice(0, 16),
@@ -111,7 +111,7 @@ describe('content in CBC mode (EFAIL)', () => {
 
   it('a gadget in the HTML body reaches nobody', async () => {
     const plain = `Content-Type: text/html\r\n\r\n<p>0123456789abcdef0123456789abcdef0123456789abcdefsecret plans</p>\r\n`;
-    const gadget = flipPlaintext(stage.encrypted(plain), 64, plain.slice(64, 80), '<img src="//e.x/');
+    const gadget = flipPlaintext(stage.encrypt(plain), 64, plain.slice(64, 80), '<img src="//e.x/');
     const mail = await stage.incoming({ id: 't1-body', entity: pkcs7(gadget, 'enveloped-data') });
     assert.equal(getStatus(mail), 'decrypted');
     const { texts, files } = readByPython([Buffer.from(mail.text, 'latin1')])[0]!;
@@ -132,7 +132,7 @@ describe('direct exfiltration', () => {
   }
 
   it("an encrypted part among an attacker's HTML parts is not decrypted into it", async () => {
-    const part = pkcs7(stage.encrypted('Content-Type: text/plain\r\n\r\nsecret plans\r\n'), 'enveloped-data');
+    const part = pkcs7(stage.encrypt('Content-Type: text/plain\r\n\r\nsecret plans\r\n'), 'enveloped-data');
     const html = (text: string): string => `--m\r\nContent-Type: text/html\r\n\r\n${text}\r\n`;
     const mail = await stage.incoming({
       id: 't2',
@@ -145,9 +145,9 @@ describe('direct exfiltration', () => {
   });
 
   it('an encrypted part nested below a signed part is not decrypted into it either', async () => {
-    const part = pkcs7(stage.encrypted('Content-Type: text/plain\r\n\r\nsecret plans\r\n'), 'enveloped-data');
+    const part = pkcs7(stage.encrypt('Content-Type: text/plain\r\n\r\nsecret plans\r\n'), 'enveloped-data');
     const mixed = `Content-Type: multipart/mixed; boundary=m\r\n\r\n--m\r\nContent-Type: text/html\r\n\r\n${BEACON}\r\n--m\r\n${part}\r\n--m--\r\n`;
-    const mail = await stage.incoming({ id: 't2-signed', entity: pkcs7(stage.signed(mixed), 'signed-data') });
+    const mail = await stage.incoming({ id: 't2-signed', entity: pkcs7(stage.sign(mixed), 'signed-data') });
     assertOnlyAttached(mail);
   });
 });
@@ -158,14 +158,14 @@ describe("someone else's ciphertext", () => {
   it('is not decrypted if it is encrypted to carol and sent to alice', async () => {
     const mail = await stage.incoming({
       id: 't3',
-      entity: pkcs7(stage.encrypted(SECRET, ['carol.pem']), 'enveloped-data'),
+      entity: pkcs7(stage.encrypt(SECRET, ['carol.pem']), 'enveloped-data'),
     });
     assert.equal(getStatus(mail), 'not-opened');
     assert.ok(!shownText(mail).includes('only for carol'));
   });
 
   it('is decrypted for each of two recipients only with her own key', async () => {
-    const entity = pkcs7(stage.encrypted(SECRET, ['carol.pem']), 'enveloped-data');
+    const entity = pkcs7(stage.encrypt(SECRET, ['carol.pem']), 'enveloped-data');
     const mail = `From: ${bob}\r\nTo: ${alice}, ${carol}\r\nSubject: t3\r\nMessage-ID: <t3-both@threats.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMIME-Version: 1.0\r\n${entity}`;
     await submit(stage.gateway.outsidePort, { from: bob, to: [alice, carol], mail });
     const waitForCopy = (address: string) =>
@@ -186,7 +186,7 @@ describe("someone else's ciphertext", () => {
     const hers = serial('carol.pem');
     const other = serial('alice.pem');
     assert.equal(hers.length, other.length, 'serial numbers of one length');
-    const der = stage.encrypted(SECRET, ['carol.pem']);
+    const der = stage.encrypt(SECRET, ['carol.pem']);
     const at = der.indexOf(hers);
     assert.ok(at > 0);
     other.copy(der, at);
@@ -196,7 +196,7 @@ describe("someone else's ciphertext", () => {
   });
 
   it('is never decrypted when sent from inside, so no plaintext can be sent outside', async () => {
-    const entity = pkcs7(stage.encrypted(SECRET, ['carol.pem']), 'enveloped-data');
+    const entity = pkcs7(stage.encrypt(SECRET, ['carol.pem']), 'enveloped-data');
     const mail = `From: ${carol}\r\nTo: ${bob}\r\nSubject: t3-out\r\nMessage-ID: <t3-out@threats.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMIME-Version: 1.0\r\n${entity}`;
     await submit(stage.gateway.insidePort, { from: carol, to: [bob], mail });
     const left = await stage.gateway.arrival(bob, (m) => m.text.includes('t3-out'));
@@ -208,14 +208,14 @@ describe('failures that must be indistinguishable', () => {
   it('a wrong key, wrong padding and altered content produce identical output', async () => {
     const plain = 'Content-Type: text/plain\r\n\r\nthe plaintext\r\n';
     const encryptAndTamper = (change: (der: Buffer) => void): Buffer => {
-      const der = stage.encrypted(plain);
+      const der = stage.encrypt(plain);
       change(der);
       return der;
     };
     const encryptedKeyAt = (der: Buffer): number =>
       der.indexOf(Buffer.from('06092a864886f70d010101', 'hex')) + 40; // rsaEncryption, then the key
     const variants = {
-      'other-key': stage.encrypted(plain, ['carol.pem']),
+      'other-key': stage.encrypt(plain, ['carol.pem']),
       'wrong-padding': encryptAndTamper((der) => {
         const at = encryptedKeyAt(der);
         der[at] = (der[at] ?? 0) ^ 0x55;

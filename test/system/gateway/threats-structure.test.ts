@@ -63,7 +63,7 @@ describe('texts sent to others', () => {
   });
 
   it('an external sender learns nothing about a failed decryption', async () => {
-    const der = stage.encrypted(PLAIN, ['carol.pem']);
+    const der = stage.encrypt(PLAIN, ['carol.pem']);
     await stage.incoming({ id: 't4-stranger', entity: pkcs7(der, 'enveloped-data') });
     assert.deepEqual(
       stage.gateway.delivered.filter((m) => m.recipients.includes(bob)),
@@ -72,11 +72,11 @@ describe('texts sent to others', () => {
   });
 
   it('the external listener gives only generic replies', async () => {
-    const smtp = await RawSmtpClient.greeted(stage.gateway.outsidePort);
-    await smtp.says('MAIL FROM:<eve@evil.example>', 250);
-    const refused = await smtp.says('RCPT TO:<someone@elsewhere.example>', 550);
+    const smtp = await RawSmtpClient.connectAndGreet(stage.gateway.outsidePort);
+    await smtp.expectReply('MAIL FROM:<eve@evil.example>', 250);
+    const refused = await smtp.expectReply('RCPT TO:<someone@elsewhere.example>', 550);
     assert.match(refused, /^550 5\.7\.1 Recipient is not handled here$/);
-    await smtp.says('QUIT', 221);
+    await smtp.expectReply('QUIT', 221);
     smtp.close();
   });
 });
@@ -113,8 +113,8 @@ describe('ambiguous addresses', () => {
     '<evil.example!alice>',
   ]) {
     it(`is not accepted from outside as an internal recipient: ${JSON.stringify(path)}`, async () => {
-      const smtp = await RawSmtpClient.greeted(stage.gateway.outsidePort);
-      await smtp.says('MAIL FROM:<eve@evil.example>', 250);
+      const smtp = await RawSmtpClient.connectAndGreet(stage.gateway.outsidePort);
+      await smtp.expectReply('MAIL FROM:<eve@evil.example>', 250);
       smtp.raw(Buffer.from(`RCPT TO:${path}\r\n`));
       const answer = await smtp.answer();
       // A source route may be ignored (RFC 5321 appendix C), which leaves alice's address unambiguous.
@@ -176,7 +176,7 @@ describe('SMTP smuggling', () => {
   for (const end of ends) {
     it(`${JSON.stringify(end)} does not end an incoming message`, async () => {
       const before = stage.gateway.delivered.length;
-      const smtp = await RawSmtpClient.greeted(stage.gateway.outsidePort);
+      const smtp = await RawSmtpClient.connectAndGreet(stage.gateway.outsidePort);
       await smtp.envelope(bob, alice);
       smtp.raw(
         `${withHeader('t25', PLAIN)}${end}MAIL FROM:<director@example.org>\r\nRCPT TO:<${alice}>\r\nDATA\r\nSubject: smuggled\r\n\r\nsmuggled\r\n.\r\n`,
@@ -200,12 +200,12 @@ describe('SMTP smuggling', () => {
     const hidden = `\n.\nMAIL FROM:<director@example.org>\nRCPT TO:<${alice}>\nDATA\n\r.\rsmuggled\r\n.\r\n`;
     const entity = `Content-Type: text/plain\r\nContent-Transfer-Encoding: binary\r\n\r\nx${hidden}\r\n`;
     const mails = [
-      await stage.incoming({ id: 't25-out', entity: pkcs7(stage.encrypted(entity), 'enveloped-data') }),
+      await stage.incoming({ id: 't25-out', entity: pkcs7(stage.encrypt(entity), 'enveloped-data') }),
       await stage.incoming({
         id: 't25-lf',
-        entity: pkcs7(stage.encrypted(entity.replaceAll('\r\n', '\n')), 'enveloped-data'),
+        entity: pkcs7(stage.encrypt(entity.replaceAll('\r\n', '\n')), 'enveloped-data'),
       }),
-      await stage.incoming({ id: 't25-signed', entity: pkcs7(stage.signed(entity), 'signed-data') }),
+      await stage.incoming({ id: 't25-signed', entity: pkcs7(stage.sign(entity), 'signed-data') }),
     ];
     for (const mail of mails) {
       assert.doesNotMatch(mail.text, /\r(?!\n)/);

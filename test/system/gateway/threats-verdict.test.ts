@@ -29,7 +29,7 @@ after(() => stage?.remove());
 
 /** Clear-signed by bob with the real OpenSSL. */
 const clearSigned = (part = PART, args: readonly string[] = []): string =>
-  multipartSigned(part, stage.signed(part, args));
+  multipartSigned(part, stage.sign(part, args));
 
 const getProblem = (mail: CapturedMail): string =>
   /problem=([a-z-]+)/.exec(mail.text.replace(/\r\n[ \t]/g, ' '))?.[1] ?? '';
@@ -88,7 +88,7 @@ describe('CMS tricks', () => {
 
   it('embedded content as well as detached content', async () => {
     const other = 'Content-Type: text/plain\r\n\r\npay ten times the invoice\r\n';
-    const entity = multipartSigned(other, stage.signed(PART, ['-nodetach']));
+    const entity = multipartSigned(other, stage.sign(PART, ['-nodetach']));
     await assertVerdict({ id: 't7-embedded', entity }, 'not-verified', 'embedded-and-detached');
   });
 
@@ -201,7 +201,7 @@ describe('forged status', () => {
     const inner = `X-Sealgate-Status: v=1; status=verified${mac}\r\nSubject: [signature valid] inner\r\nContent-Type: text/plain; protected-headers="v1"\r\n\r\nhello\r\n`;
     const mail = await stage.incoming({
       id: 't10-inner',
-      entity: pkcs7(stage.encrypted(inner), 'enveloped-data'),
+      entity: pkcs7(stage.encrypt(inner), 'enveloped-data'),
     });
     assert.equal(getStatus(mail), 'decrypted');
     assert.doesNotMatch(mail.text, /status=verified|\[signature valid\]/);
@@ -218,7 +218,7 @@ describe('fields inside a protected part', () => {
     );
     const mail = await stage.incoming({
       id: 't11',
-      entity: pkcs7(stage.encrypted(inner), 'enveloped-data'),
+      entity: pkcs7(stage.encrypt(inner), 'enveloped-data'),
     });
     const header = mail.text.slice(0, mail.text.indexOf('\r\n\r\n'));
     assert.doesNotMatch(header, /trusted\.example|DKIM-Signature|dkim=pass|hidden@example\.org/i);
@@ -285,8 +285,8 @@ describe("a certificate's address", () => {
 
 describe('the verdict is preserved', () => {
   it('in the trace, the status and its MAC, even through several layers', async () => {
-    const twice = pkcs7(stage.signed(clearSigned()), 'signed-data');
-    const triple = pkcs7(stage.encrypted(twice), 'enveloped-data');
+    const twice = pkcs7(stage.sign(clearSigned()), 'signed-data');
+    const triple = pkcs7(stage.encrypt(twice), 'enveloped-data');
     const mail = await stage.incoming({ id: 't14', entity: triple });
     assert.equal(getStatus(mail), 'decrypted-verified');
     assert.match(

@@ -108,7 +108,7 @@ describe("a signature's time stamp", () => {
     await send('stamped');
     assert.match(stampIn(await waitForMessage('stamped')) ?? 'none', /Verification: OK/);
     const basic = Buffer.from('example-org:time and again').toString('base64');
-    assert.equal(server.asked.at(-1)?.headers.authorization, `Basic ${basic}`);
+    assert.equal(server.requests.at(-1)?.headers.authorization, `Basic ${basic}`);
   });
 
   it('is waited for if the rule requires it', async () => {

@@ -204,7 +204,7 @@ describe('the scan action', () => {
     const cookie = extractCookie(await visitor.signIn(link, password));
     await visitor.reply(
       cookie,
-      await visitor.formOf(cookie, 'See the file.', { 'a.exe': Buffer.from(VIRUS) }),
+      await visitor.buildForm(cookie, 'See the file.', { 'a.exe': Buffer.from(VIRUS) }),
     );
     await waitForOutput(['scanners', '--json'], /"infected": ?7/);
     assert.deepEqual((await onlyQuarantined()).recipients, [alice]);

@@ -79,9 +79,9 @@ before(async () => {
 after(() => stage?.stop());
 
 const erase = (address: string, who = 'cli', despiteWaiting = false) =>
-  erasure.erase({ address, confirm: address, despiteWaiting }, stage.by(who));
+  erasure.erase({ address, confirm: address, despiteWaiting }, stage.asActor(who));
 const importBytes = (bytes: Uint8Array) =>
-  certificates.import({ fileName: 'file', bytes, password: '' }, stage.by('cli'));
+  certificates.import({ fileName: 'file', bytes, password: '' }, stage.asActor('cli'));
 const readRemains = async (address: string): Promise<string[]> =>
   (await erasure.preview({ address })).remains.map(({ kind }) => kind);
 
@@ -103,7 +103,7 @@ async function share(scope: string, name: string, value: string): Promise<void> 
     sharedSettingsDecider,
     'shared-settings',
     { type: 'ChangeSharedSettings', ...command },
-    stage.by('cli'),
+    stage.asActor('cli'),
   );
 }
 
@@ -115,7 +115,7 @@ async function publish(sender: string): Promise<void> {
   };
   const event = { type: 'RuleBookPublished', book: ruleSet, at: parts.nowMs() } as never;
   await parts.ledger.append(
-    [toNewEvent(ruleSetDecider, ruleSetStream(null), event, stage.by('cli'), 0)],
+    [toNewEvent(ruleSetDecider, ruleSetStream(null), event, stage.asActor('cli'), 0)],
     'any',
   );
 }
@@ -123,7 +123,7 @@ async function publish(sender: string): Promise<void> {
 const importList = (list: string, text: string) =>
   directoryService(parts as never).import(
     { bytes: Buffer.from(text), encoding: null, columns: [], list, isPartial: false, confirmed: true },
-    stage.by('cli'),
+    stage.asActor('cli'),
   );
 
 /** Returns its ID. `names`: additional names, in OpenSSL syntax. */
@@ -142,7 +142,7 @@ describe('an erasure', () => {
     const file = { bytes: Buffer.from(text), encoding: null, columns: [], list: 'old', isPartial: false };
     const importOld = async (seats: boolean) => {
       const request = { ...file, seats, confirmed: true };
-      return (await directoryService(parts as never).import(request, stage.by('cli'))).rows;
+      return (await directoryService(parts as never).import(request, stage.asActor('cli'))).rows;
     };
     await importOld(true);
     for (const address of [ines, client]) await erase(address);
@@ -155,24 +155,24 @@ describe('an erasure', () => {
     assert.match(rows[0]!.note, /was erased, so it gets no seat.*in the list for rules again/);
     assert.match(rows[1]!.note, /erased address in the list for rules again/);
     assert.equal(rows[2]!.note, '');
-    await directoryService(parts as never).remove({ list: 'old' }, stage.by('cli'));
+    await directoryService(parts as never).remove({ list: 'old' }, stage.asActor('cli'));
     assert.match((await importOld(false))[0]!.note, /^The import records this erased address/);
-    await directoryService(parts as never).remove({ list: 'old' }, stage.by('cli'));
+    await directoryService(parts as never).remove({ list: 'old' }, stage.asActor('cli'));
   });
 
   it('removes OpenPGP keys, list rows and delegations, and the keys no longer sign', async () => {
     const olga = 'olga@example.org';
     const { models, keys, nowMs } = parts;
     for (const address of [olga, 'otto@example.org'])
-      await certificates.createKeys({ address, technology: 'openpgp' }, stage.by('cli'));
+      await certificates.createKeys({ address, technology: 'openpgp' }, stage.asActor('cli'));
     const time = { fromMs: nowMs(), untilMs: nowMs() + 86_400_000, keepsMail: true, withPrivate: false };
     await delegatesService(parts).appoint(
       { address: 'otto@example.org', deputy: olga, ...time },
-      stage.by('cli'),
+      stage.asActor('cli'),
     );
     const bytes = Buffer.from(`mail,department\n${olga},HR\notto@example.org,Sales\n`);
     const file = { bytes, encoding: null, columns: [], list: '', isPartial: false, confirmed: true };
-    await directoryService(parts as never).import(file, stage.by('cli'));
+    await directoryService(parts as never).import(file, stage.asActor('cli'));
     const { keyId, publicKey } = models.ownKeys.listByAddress(olga)[0]!.facts;
     const take = () =>
       keys.exportOpenPgp({
@@ -203,7 +203,7 @@ describe('an erasure', () => {
       issuer: 'https://ca.example',
     } as const;
     assert.deepEqual((await erasure.preview({ address })).follows, []);
-    await perform(parts, externalRequestDecider, externalRequestStream(address), order, stage.by('cli'));
+    await perform(parts, externalRequestDecider, externalRequestStream(address), order, stage.asActor('cli'));
     let output = '';
     const api = { erasure: { preview: { query: erasure.preview }, erase: { mutate: () => erase(address) } } };
     const print = (_: unknown, ...lines: unknown[]): void => {
@@ -219,7 +219,7 @@ describe('an erasure', () => {
     const pia = 'pia@partner.example';
     const alias = 'p.alias@partner.example';
     const blocked = await partnerCertificate(pia);
-    await certificates.setTrust({ id: blocked, trust: 'distrusted', publicly: false }, stage.by('cli'));
+    await certificates.setTrust({ id: blocked, trust: 'distrusted', publicly: false }, stage.asActor('cli'));
     const shared = await partnerCertificate(pia, `,email:${alias}`);
     const gnupg = gnupgPartner(pia);
     await importBytes(gnupg.run(['--export']));
@@ -286,7 +286,7 @@ describe('an erasure', () => {
       keys: { ...parts.keys, eraseDataKey: () => Promise.reject(away) },
     });
     const request = { address: ida, confirm: ida, despiteWaiting: false };
-    await assert.rejects(broken.erase(request, stage.by('anna', 'case 9')), { code: 'unavailable' });
+    await assert.rejects(broken.erase(request, stage.asActor('anna', 'case 9')), { code: 'unavailable' });
     await assert.rejects(erasure.proof({ address: ida, position: null }), { code: 'unknown' });
     await resumeErasures(toErasurePorts(parts), async () => true);
     assert.equal((await listDataKeys()).length, 1, 'whoever began it may still be at work');
@@ -304,7 +304,7 @@ describe('an erasure', () => {
     for (const address of [nina, namesake])
       await usersService(parts).enroll(
         { address, name: 'Nina Berg' },
-        stage.by('cli', 'Nina Berg has joined'),
+        stage.asActor('cli', 'Nina Berg has joined'),
       );
     await publish(nina);
     await erase(nina);
@@ -326,7 +326,7 @@ describe('an erasure', () => {
   it('reports a rule that has the address as a regular expression, and removes it from earlier rules', async () => {
     const address = 'anna.smith@example.org';
     await publish(String.raw`/^anna\.smith@example\.org$/`);
-    await usersService(parts).enroll({ address, name: '' }, stage.by('cli'));
+    await usersService(parts).enroll({ address, name: '' }, stage.asActor('cli'));
     assert.ok((await readRemains(address)).includes('rules'));
     await erase(address);
     assert.match(await erasure.proof({ address, position: null }), /rules or a draft/);
@@ -343,7 +343,7 @@ describe('an erasure', () => {
       { type: 'AddressErased', address, statement: [], at: 1 },
     ] as const;
     const drafts = events.map((event) =>
-      toNewEvent(erasureDecider, erasureStream(address), event, stage.by('cli'), 0),
+      toNewEvent(erasureDecider, erasureStream(address), event, stage.asActor('cli'), 0),
     );
     await parts.ledger.append(drafts, 'any');
     await awaitReadModels(parts);
@@ -362,7 +362,9 @@ describe('an erasure', () => {
     const address = 'uma@partner.example';
     await partnerCertificate(address);
     const broken = erasureService({ ...parts, eraseLocally: () => Promise.reject(new Error('disk full')) });
-    await assert.rejects(broken.erase({ address, confirm: address, despiteWaiting: false }, stage.by('cli')));
+    await assert.rejects(
+      broken.erase({ address, confirm: address, despiteWaiting: false }, stage.asActor('cli')),
+    );
     await assert.rejects(erasure.proof({ address, position: null }), { code: 'unknown' });
     stage.advance(61_000);
     await resumeErasures(toErasurePorts(parts), async () => true);
@@ -374,14 +376,14 @@ describe('an erasure', () => {
 
   it('keeps the history of settings that only resemble the name, and a setting of another site', async () => {
     const address = 'relay@example.org';
-    await usersService(parts).enroll({ address, name: 'Outside Relay' }, stage.by('cli'));
+    await usersService(parts).enroll({ address, name: 'Outside Relay' }, stage.asActor('cli'));
     await share('cluster', 'send.routes', 'mx.outside-relay.example');
     await share('cluster', 'send.routes', '');
     await erase(address);
     assert.equal((await eventsWith('mx.outside-relay.example')).length, 2);
     assert.match(findErasedPlaceholder(parts.models, address)!, /^erased-/);
 
-    await usersService(parts).enroll({ address, name: '' }, stage.by('cli'));
+    await usersService(parts).enroll({ address, name: '' }, stage.asActor('cli'));
     await share('site:north', 'protect.postmaster', address);
     await erase(address);
     assert.deepEqual(await eventsWith(address), ['SharedSettingsChanged']);
@@ -390,10 +392,16 @@ describe('an erasure', () => {
 
   it('removes an address from the recorded edits of sealgate.yaml', async () => {
     const address = 'petra.post@example.org';
-    await usersService(parts).enroll({ address, name: '' }, stage.by('cli'));
+    await usersService(parts).enroll({ address, name: '' }, stage.asActor('cli'));
     const entries = [{ name: 'receive.postmaster', before: address, after: '' }];
     const stream = settingsFileStream(parts.settings.node);
-    await perform(parts, settingsDecider, stream, { type: 'ChangeSettings', entries }, stage.by('host/gw'));
+    await perform(
+      parts,
+      settingsDecider,
+      stream,
+      { type: 'ChangeSettings', entries },
+      stage.asActor('host/gw'),
+    );
     assert.ok((await eventsWith(address)).includes('SettingsChanged'));
     await erase(address);
     assert.deepEqual(await eventsWith(address), []);
@@ -405,20 +413,20 @@ describe('an erasure', () => {
     const service = erasureService({ ...parts, settings: { ...parts.settings, file } });
     const listSettings = async () =>
       (await service.preview({ address })).remains.find(({ kind }) => kind === 'settings')?.names;
-    await usersService(parts).enroll({ address, name: 'Hanna Holm' }, stage.by('cli'));
+    await usersService(parts).enroll({ address, name: 'Hanna Holm' }, stage.asActor('cli'));
     writeFileSync(file, 'hostname: hanna.holm.example\n');
     assert.equal(await listSettings(), undefined);
 
     writeFileSync(file, `protect:\n  postmaster: ${address}\n`);
     assert.deepEqual(await listSettings(), [`settings/${parts.settings.node}`]);
-    await service.erase({ address, confirm: address, despiteWaiting: false }, stage.by('cli'));
+    await service.erase({ address, confirm: address, despiteWaiting: false }, stage.asActor('cli'));
     assert.match(await service.proof({ address, position: null }), /not changed: settings\//);
   });
 
   it("keeps a subaddress that has its own list entry, and a department's name", async () => {
     const address = 'hr@example.org';
     const lab = 'hr+lab@example.org';
-    await usersService(parts).enroll({ address, name: 'Human Resources' }, stage.by('cli'));
+    await usersService(parts).enroll({ address, name: 'Human Resources' }, stage.asActor('cli'));
     await importList('staff', `mail,department\n${lab},Human Resources\n`);
     assert.ok((await readRemains(address)).includes('namesake'));
     await erase(address);
@@ -429,7 +437,7 @@ describe('an erasure', () => {
 
   it('ends, and says so, if a stream that it has renamed begins again during an interruption', async () => {
     const address = 'vera@example.org';
-    const enroll = () => usersService(parts).enroll({ address, name: '' }, stage.by('cli'));
+    const enroll = () => usersService(parts).enroll({ address, name: '' }, stage.asActor('cli'));
     await enroll();
     for (let n = 0; n < 101; n++) await share('cluster', 'protect.postmaster', n % 2 ? address : '');
     const redact: typeof parts.ledger.redact = (changes, meta) =>
@@ -437,7 +445,9 @@ describe('an erasure', () => {
         ? Promise.reject(new Error('crash'))
         : parts.ledger.redact(changes, meta);
     const broken = erasureService({ ...parts, ledger: { ...parts.ledger, redact } });
-    await assert.rejects(broken.erase({ address, confirm: address, despiteWaiting: false }, stage.by('cli')));
+    await assert.rejects(
+      broken.erase({ address, confirm: address, despiteWaiting: false }, stage.asActor('cli')),
+    );
     await enroll();
     await erase(address);
     assert.match(
@@ -456,7 +466,7 @@ describe('an erasure', () => {
       (
         await directoryService(parts as never).import(
           { ...file, seats: true, forRules: false },
-          stage.by('cli'),
+          stage.asActor('cli'),
         )
       ).rows[0]!;
     assert.equal((await importSeat()).seat, 'added');
@@ -473,7 +483,7 @@ describe('an erasure', () => {
     assert.equal(seat, 'refused');
     assert.deepEqual(await eventsWith(address), []);
     assert.match(note, /was erased/);
-    await usersService(parts).enroll({ address, name: 'Gus Maas' }, stage.by('cli'));
+    await usersService(parts).enroll({ address, name: 'Gus Maas' }, stage.asActor('cli'));
     assert.equal((await importSeat()).seat, 'present');
   });
 
@@ -484,11 +494,11 @@ describe('an erasure', () => {
     await stage.addOperator('root', 'administrator');
     const approvals = createApprovalsService(parts, ACCESS_RULES);
     const permittedActions = ['erase-person'] as const;
-    await approvals.setPolicy({ acts: permittedActions }, stage.by('anna'));
+    await approvals.setPolicy({ acts: permittedActions }, stage.asActor('anna'));
     await assert.rejects(erase(zoe, 'anna'), { code: 'needs-consent' });
     assert.equal(parts.models.certificates.listByAddress(zoe).length, 1);
     const id = parts.models.approvals.listOpen(parts.nowMs())[0]!.details.approvalId;
-    await approvals.decide({ id, decision: 'approve', permittedActions }, stage.by('ben'));
+    await approvals.decide({ id, decision: 'approve', permittedActions }, stage.asActor('ben'));
     await erase(zoe, 'anna');
     assert.deepEqual(parts.models.certificates.listByAddress(zoe), []);
     assert.deepEqual(await eventsWith(zoe), []);
@@ -499,11 +509,11 @@ describe('an erasure', () => {
     const approvals = createApprovalsService(parts, ACCESS_RULES);
     const open = () => parts.models.approvals.listOpen(parts.nowMs()).map(({ details }) => details);
     const approve = (id: string) =>
-      approvals.decide({ id, decision: 'approve', permittedActions: ['erase-person'] }, stage.by('ben'));
+      approvals.decide({ id, decision: 'approve', permittedActions: ['erase-person'] }, stage.asActor('ben'));
     await importList('first', `mail,department\n${address},HR\n`);
     await assert.rejects(erase(address, 'anna'), { code: 'needs-consent' });
     await approve(open()[0]!.approvalId);
-    await usersService(parts).enroll({ address, name: 'Dr. Yara Vos' }, stage.by('cli'));
+    await usersService(parts).enroll({ address, name: 'Dr. Yara Vos' }, stage.asActor('cli'));
     await assert.rejects(erase(address, 'anna'), { code: 'needs-consent' });
     assert.deepEqual(open()[1]!.about, { address, names: 'Dr Yara Vos; Yara Vos' });
     await approve(open()[1]!.approvalId);
@@ -512,8 +522,8 @@ describe('an erasure', () => {
       ...other,
       about: { change: `numbers: ${address} …4711\nnumbers: kim@example.org …0815` },
     };
-    await assert.rejects(requestApproval(parts, numbers, stage.by('anna')), { code: 'needs-consent' });
-    await assert.rejects(requestApproval(parts, other, stage.by('anna')), { code: 'needs-consent' });
+    await assert.rejects(requestApproval(parts, numbers, stage.asActor('anna')), { code: 'needs-consent' });
+    await assert.rejects(requestApproval(parts, other, stage.asActor('anna')), { code: 'needs-consent' });
     await erase(address, 'anna');
     assert.deepEqual(open(), []);
     assert.deepEqual(await eventsWith('Yara'), []);
@@ -523,12 +533,12 @@ describe('an erasure', () => {
 
   it('changes nothing if a stream is too long to be renamed', async () => {
     const address = 'lena@example.org';
-    await usersService(parts).enroll({ address, name: '' }, stage.by('cli'));
+    await usersService(parts).enroll({ address, name: '' }, stage.asActor('cli'));
     // Few large events are quicker to write than many small ones.
     const padding = ' '.repeat(1_000_000);
     const event = { type: 'PersonChanged', name: '', language: 'en', padding, at: parts.nowMs() } as const;
     for (let n = 0; n < 34; n++) {
-      const draft = toNewEvent(userDecider, userStream(address), event, stage.by('cli'), 0);
+      const draft = toNewEvent(userDecider, userStream(address), event, stage.asActor('cli'), 0);
       await parts.ledger.append([draft], 'any');
     }
     const { position } = await parts.ledger.head();

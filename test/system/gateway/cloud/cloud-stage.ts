@@ -49,11 +49,11 @@ async function knowsGoogle({ outsidePort }: Gateway): Promise<boolean> {
   const smtp = await RawSmtpClient.to(outsidePort, '127.0.0.1', '127.0.0.2');
   try {
     await smtp.expect(220);
-    await smtp.says('EHLO client.example', 250);
-    await smtp.says('STARTTLS', 220);
+    await smtp.expectReply('EHLO client.example', 250);
+    await smtp.expectReply('STARTTLS', 220);
     await smtp.startTls();
-    await smtp.says('EHLO client.example', 250);
-    await smtp.says('MAIL FROM:<someone@school.example>', 250);
+    await smtp.expectReply('EHLO client.example', 250);
+    await smtp.expectReply('MAIL FROM:<someone@school.example>', 250);
     smtp.raw('RCPT TO:<someone@elsewhere.example>\r\n');
     return (await smtp.answer())?.code === 250;
   } finally {

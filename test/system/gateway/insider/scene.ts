@@ -105,7 +105,7 @@ export async function startScene() {
       .filter((mail) => mail.recipients.some((to) => to.endsWith('@pdf.example')))
       .filter((mail) => mail.text.includes('application/pdf'))
       .slice(-2)
-      .some((mail) => reader.opens(extractPdf(mail), password));
+      .some((mail) => reader.canOpen(extractPdf(mail), password));
 
   const opensWebmail = async (password: string): Promise<boolean> =>
     (await stage.visitor().signIn(WEBMAIL_CLIENT, password)).status === 303;

@@ -85,7 +85,7 @@ before(async () => {
   stage = await realParts();
   await certificatesService(stage.parts).createKeys(
     { address: 'alice@example.org', technology: 'smime' },
-    stage.by('cli'),
+    stage.asActor('cli'),
   );
   writeFileWithFolders(join(stage.parts.layout.root, LONG_NAME), 'a line\n');
   writeFileWithFolders(join(stage.parts.layout.spoolQuarantine, 'held.sgf'), randomBytes(300_000));
@@ -114,7 +114,7 @@ describe('a backup', () => {
     let changes = 0;
     const file = await backup(async (piece) => {
       if (piece.toString('latin1', 0, 4) !== 'log/') return;
-      await usersService(stage.parts).addDomain({ domain: `new-${changes++}.example` }, stage.by('cli'));
+      await usersService(stage.parts).addDomain({ domain: `new-${changes++}.example` }, stage.asActor('cli'));
       await ledger.vault.put(`later/${changes}`, randomBytes(32));
     });
     assert.ok(changes > 3);

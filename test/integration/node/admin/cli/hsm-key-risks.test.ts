@@ -85,7 +85,7 @@ it('does not say that a CA issues when no gateway has its key', async () => {
   )!.facts;
   assert.match(await expectSuccess(run('ca', 'list')), /issues for people/);
   const move = { type: 'MoveKeyToHsm', gateway: 'removed', uri: 'pkcs11:token=lost' } as const;
-  await perform(web.deps, keyRecordDecider, keyStream(keyId), move, web.by());
+  await perform(web.deps, keyRecordDecider, keyStream(keyId), move, web.asActor());
   await web.deps.keys.testHsmKey({ keyId }); // Evicts the software key from memory.
   const list = await expectSuccess(run('ca', 'list'));
   assert.doesNotMatch(list, /issues for people/);

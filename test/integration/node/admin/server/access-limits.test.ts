@@ -60,7 +60,7 @@ async function withApp(name: string) {
 
 async function byToken(maker: string, path: string, input: object): Promise<Response> {
   const request = { name: 'test', scope: ['cluster.recover', 'read'], days: 1, organisation: null };
-  const { token } = await web.services.tokens.create(request, web.by(maker));
+  const { token } = await web.services.tokens.create(request, web.asActor(maker));
   return fetch(`${web.url}/api/v1/${path}`, {
     method: 'POST',
     headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },

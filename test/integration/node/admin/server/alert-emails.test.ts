@@ -69,7 +69,7 @@ async function gatewayWith(t: TestContext, ...others: { parts: MonitorDeps }[]) 
   };
   const watching = { ...real.parts, alertMonitor: createAlertMonitor({ ...parts, incidents: NO_INCIDENTS }) };
   const channel = { name: 'team', kind: 'mail', least: 'amber', target: 'it@example.org' } as const;
-  await createAlertsService(watching).setChannel(channel, real.by('cli'));
+  await createAlertsService(watching).setChannel(channel, real.asActor('cli'));
   return {
     parts,
     endSend,
@@ -133,10 +133,10 @@ it('mark the channel as failing from when their mail domain is removed until it 
   const { look, problems, queued } = await gatewayWith(t);
   const users = usersService(real.parts);
   const ours = { domain: 'example.org' };
-  await users.removeDomain(ours, real.by('cli'));
+  await users.removeDomain(ours, real.asActor('cli'));
   assert.match(await problems(), /the mail domain of it@example.org was removed/);
   await look();
-  await users.addDomain(ours, real.by('cli'));
+  await users.addDomain(ours, real.asActor('cli'));
   assert.equal(queued(), 0);
   assert.equal(await problems(), '');
   await look();

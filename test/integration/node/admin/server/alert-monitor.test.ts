@@ -85,7 +85,7 @@ beforeEach(async () => {
   status = 200;
   await createService(createMonitor()).setChannel(
     { ...channel, target: url, secret: SECRET },
-    real.by('cli'),
+    real.asActor('cli'),
   );
 });
 after(async () => {
@@ -188,11 +188,11 @@ it('stores the address and secret encrypted, and never sends the secret to anoth
   const events = await real.parts.ledger.readStream(ALERT_CHANNELS_STREAM);
   assert.equal(events.length, 1, 'the same again records nothing');
   assert.doesNotMatch(Buffer.from(events[0]!.payload) + JSON.stringify(await port.channels()), /canary/);
-  await port.setChannel({ ...channel, least: 'red' }, real.by('cli'));
+  await port.setChannel({ ...channel, least: 'red' }, real.asActor('cli'));
   const urgent = { ...stuck, isUrgent: true };
   assert.deepEqual(await poll(watch, 0, urgent), []);
   assert.deepEqual(await poll(watch, 0, { ...urgent, severity: 'red' }), ['raised queue-stuck']);
-  await port.setChannel({ ...channel, target: `${url}/other` }, real.by('cli'));
+  await port.setChannel({ ...channel, target: `${url}/other` }, real.asActor('cli'));
   got = [];
   assert.deepEqual(await port.test(channel), { problem: null });
   assert.deepEqual(got, ['unsigned']);
@@ -200,7 +200,7 @@ it('stores the address and secret encrypted, and never sends the secret to anoth
 
 it('suggests a remedy for an unusable address', async () => {
   const set = (kind: 'mail' | 'webhook' | 'syslog', target: string) =>
-    createService(createMonitor()).setChannel({ name: 'x', kind, target, least: 'red' }, real.by('cli'));
+    createService(createMonitor()).setChannel({ name: 'x', kind, target, least: 'red' }, real.asActor('cli'));
   await assert.rejects(set('mail', 'it@partner.example'), /one of your mail domains/);
   await assert.rejects(set('webhook', 'chat.example'), /https:/);
   await assert.rejects(set('syslog', `unix:${real.parts.layout.root}/log`), /udp:/);

@@ -58,12 +58,12 @@ after(async () => {
   rmSync(folder, { recursive: true });
 });
 
-const set = (change: Partial<BackupPlanChange>) => backups.set({ ...plan, ...change }, stage.by('sam'));
+const set = (change: Partial<BackupPlanChange>) => backups.set({ ...plan, ...change }, stage.asActor('sam'));
 const events = () => stage.parts.ledger.readStream(BACKUP_PLAN_STREAM);
 
 describe('the backup plan', () => {
   it('is needed for a backup', async () => {
-    await assert.rejects(backups.start(stage.by('sam')), /Set up backups first/);
+    await assert.rejects(backups.start(stage.asActor('sam')), /Set up backups first/);
   });
 
   it('rejects a private key and a mistyped key, without echoing them', async () => {
@@ -98,7 +98,7 @@ describe('the backup plan', () => {
     t.after(() => server.stop());
     const { secretKey, allowPrivate: _, ...store } = { kind: 's3' as const, ...server.access };
     await assert.rejects(
-      portWith([]).set({ ...plan, target: { ...store, secretKey } }, stage.by('sam')),
+      portWith([]).set({ ...plan, target: { ...store, secretKey } }, stage.asActor('sam')),
       /fetch\.allowPrivate/,
     );
     await assert.rejects(set({ target: { ...store, secretKey: 'wrong' } }), /Check the secret key/);
@@ -115,14 +115,14 @@ describe('the backup plan', () => {
   it('needs four-eyes approval for a new key whenever a private key export does', async () => {
     const approvals = createApprovalsService(stage.parts, ACCESS_RULES);
     const permittedActions = ['export-private-key'] as const;
-    await approvals.setPolicy({ acts: permittedActions }, stage.by('anna'));
+    await approvals.setPolicy({ acts: permittedActions }, stage.asActor('anna'));
     await set({ keepDays: 14 });
     const keys = [first.publicKey, second.publicKey].sort();
     await assert.rejects(set({ keys }), { code: 'needs-consent' });
     const [requests] = stage.parts.models.approvals.listOpen(stage.parts.nowMs());
     await approvals.decide(
       { id: requests!.details.approvalId, decision: 'approve', permittedActions },
-      stage.by('anna'),
+      stage.asActor('anna'),
     );
     await assert.rejects(set({ keys: [(await generateAgeKey()).publicKey] }), { code: 'needs-consent' });
     await set({ keys });
@@ -150,7 +150,7 @@ describe('old backups', () => {
     const begin = { type: 'BeginBackup', gateway: 'gateway-9', keys: [], place: folder, at: 0 } as const;
     for (const [day, end] of [good, good, good, bad, bad, bad].entries()) {
       for (const command of [begin, { type: 'EndBackup', end, at: 0 } as const])
-        await perform(stage.parts, backupDecider, backupStream(nameOn(day)), command, stage.by('sam'));
+        await perform(stage.parts, backupDecider, backupStream(nameOn(day)), command, stage.asActor('sam'));
       await store.put(nameOn(day), Readable.from([Buffer.from('x')]));
     }
     await store.put(nameOn(99), Readable.from([Buffer.from('x')]));

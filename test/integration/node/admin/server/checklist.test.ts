@@ -69,7 +69,7 @@ async function stage(t: TestContext) {
     const { state, problem } = (await service.list()).find((row) => row.item === item)!;
     return state === 'open' ? [problem?.code, ...(problem?.names ?? [])].join(' ') : state;
   }
-  return { real, parts: real.parts, by: () => real.by('cli'), world, service, stateOf };
+  return { real, parts: real.parts, asActor: () => real.asActor('cli'), world, service, stateOf };
 }
 
 it('starts with the items open that apply, and records dismissals and their undoing', async (t) => {
@@ -77,10 +77,10 @@ it('starts with the items open that apply, and records dismissals and their undo
   const done = (await service.list()).filter(({ state }) => state !== 'open').map(({ item }) => item);
   // There are no rules, and there is only one organisation.
   assert.deepEqual(done, ['configuration', 'public-links', 'signatures', 'isolation']);
-  await service.dismiss({ item: 'failover' }, real.by('olga'));
-  await service.dismiss({ item: 'failover' }, real.by('otto'));
+  await service.dismiss({ item: 'failover' }, real.asActor('olga'));
+  await service.dismiss({ item: 'failover' }, real.asActor('otto'));
   assert.equal(await stateOf('failover'), 'dismissed');
-  await service.restore({ item: 'failover' }, real.by('otto'));
+  await service.restore({ item: 'failover' }, real.asActor('otto'));
   assert.equal(await stateOf('failover'), 'singleGateway');
   assert.deepEqual(
     (await parts.ledger.readStream(CHECKLIST_STREAM)).map(({ kind, actor }) => `${kind} ${actor}`),
@@ -89,7 +89,7 @@ it('starts with the items open that apply, and records dismissals and their undo
 });
 
 it('ticks backups only while every gateway has a recent, tested one at the current target', async (t) => {
-  const { real, parts, by, world, stateOf } = await stage(t);
+  const { real, parts, asActor, world, stateOf } = await stage(t);
   const setPlan = (everyHours: number, path = '/backup') => {
     const plan = {
       keys: [],
@@ -98,13 +98,13 @@ it('ticks backups only while every gateway has a recent, tested one at the curre
       atHourUtc: 2,
       keepDays: 7,
     } as const;
-    return perform(parts, backupPlanDecider, BACKUP_PLAN_STREAM, { type: 'SetBackupPlan', plan }, by());
+    return perform(parts, backupPlanDecider, BACKUP_PLAN_STREAM, { type: 'SetBackupPlan', plan }, asActor());
   };
   const { node } = parts.settings;
   async function backUp(name: string, end: BackupResult): Promise<void> {
     const begin = { type: 'BeginBackup', gateway: node, keys: [], place: '' } as const;
-    await perform(parts, backupDecider, backupStream(name), begin, by());
-    await perform(parts, backupDecider, backupStream(name), { type: 'EndBackup', end }, by());
+    await perform(parts, backupDecider, backupStream(name), begin, asActor());
+    await perform(parts, backupDecider, backupStream(name), { type: 'EndBackup', end }, asActor());
     real.advance(1000);
   }
   const tested = { outcome: 'tested', sizeBytes: 1, position: '1', mails: 0, key: 'used' } as const;
@@ -127,36 +127,39 @@ it('ticks backups only while every gateway has a recent, tested one at the curre
 });
 
 it('ticks DKIM only while every mail domain signs', async (t) => {
-  const { parts, by, stateOf } = await stage(t);
+  const { parts, asActor, stateOf } = await stage(t);
   const dkim = createDkimService({ ...parts, fetch: { resolveRecords: async () => assert.fail('no DNS') } });
-  const { name } = await dkim.create({ domain: 'example.org' }, by());
+  const { name } = await dkim.create({ domain: 'example.org' }, asActor());
   assert.equal(await stateOf('dkim'), 'unsigned example.org');
-  await dkim.activate({ domain: 'example.org', name, unchecked: true }, by());
+  await dkim.activate({ domain: 'example.org', name, unchecked: true }, asActor());
   assert.equal(await stateOf('dkim'), 'done');
-  await usersService(parts).addDomain({ domain: 'clinic.example' }, by());
+  await usersService(parts).addDomain({ domain: 'clinic.example' }, asActor());
   assert.equal(await stateOf('dkim'), 'unsigned clinic.example');
   assert.equal(await stateOf('inbound-checks'), 'unchecked outside');
-  await dkim.setChecks({ listeners: 'all', seals: false, sealer: null }, by());
+  await dkim.setChecks({ listeners: 'all', seals: false, sealer: null }, asActor());
   assert.equal(await stateOf('inbound-checks'), 'done');
 });
 
 it('ticks the trust store and 2FA by their settings, and does not count our own CA', async (t) => {
-  const { parts, by, stateOf } = await stage(t);
-  await parts.ca.ensure(by());
+  const { parts, asActor, stateOf } = await stage(t);
+  await parts.ca.ensure(asActor());
   await awaitReadModels(parts);
   assert.equal([...parts.models.cas.anchors()].length, 1);
   assert.equal(await stateOf('trust-store'), 'noRoots');
-  await publicRootsService({ ...parts, fetch: null as never }).configure({ enabled: true }, by());
+  await publicRootsService({ ...parts, fetch: null as never }).configure({ enabled: true }, asActor());
   assert.equal(await stateOf('trust-store'), 'done');
   const policy = { secondFactor: true, confirmDangerous: false };
-  await perform(parts, signInDecider, SIGN_IN_STREAM, { type: 'SetPolicy', policy }, by());
+  await perform(parts, signInDecider, SIGN_IN_STREAM, { type: 'SetPolicy', policy }, asActor());
   assert.equal(await stateOf('2fa'), 'done');
 });
 
 it('does not tick what another gateway lacks or cannot confirm', async (t) => {
-  const { parts, by, world, stateOf } = await stage(t);
+  const { parts, asActor, world, stateOf } = await stage(t);
   const alerts = createAlertsService({ ...parts, alertMonitor: null as never });
-  await alerts.setChannel({ name: 'team', kind: 'mail', target: 'it@example.org', least: 'amber' }, by());
+  await alerts.setChannel(
+    { name: 'team', kind: 'mail', target: 'it@example.org', least: 'amber' },
+    asActor(),
+  );
   world.web = server('web', 'uploaded');
   const states = async () => [await stateOf('alerts'), await stateOf('https')];
   assert.deepEqual(await states(), ['done', 'done']);

@@ -63,10 +63,11 @@ async function exportToFile(): Promise<string> {
 
 describe('time stamps of the log', () => {
   it('need a server, and are made once even if two gateways try', async () => {
-    const choose = () => createCheckpointStampsService(parts).configure({ everyMinutes: 1 }, stage.by('cli'));
+    const choose = () =>
+      createCheckpointStampsService(parts).configure({ everyMinutes: 1 }, stage.asActor('cli'));
     await assert.rejects(choose(), /no time stamp server/);
     const server = { url: 'https://clock.example/', trusted: { base64: clock.root.toString('base64') } };
-    await timeStampsService(parts).set(server, stage.by('cli'));
+    await timeStampsService(parts).set(server, stage.asActor('cli'));
     await poll();
     await choose();
     await createCheckpointStampJob(parts, async () => false)();
@@ -84,7 +85,7 @@ describe('time stamps of the log', () => {
 
   it('raise an alert while they fail, without filling the log', async () => {
     isAway = true;
-    await usersService(parts).addDomain({ domain: 'other.example' }, stage.by('cli'));
+    await usersService(parts).addDomain({ domain: 'other.example' }, stage.asActor('cli'));
     for (let n = 0; n < 2; n++) {
       await poll();
       stage.advance(LATER_MS);

@@ -69,7 +69,7 @@ const summary = (findings: readonly ConfigurationFinding[]): string[] =>
 async function stage(t: TestContext) {
   const real = await realParts();
   t.after(real.stop);
-  return { parts: real.parts, by: () => real.by('cli') };
+  return { parts: real.parts, asActor: () => real.asActor('cli') };
 }
 
 it("checks the listener and the certificate of the gateway's own portal", async (t) => {
@@ -144,8 +144,8 @@ it('reports a mail domain that is left to the smart host', async (t) => {
 });
 
 it("checks each organisation's own rules", async (t) => {
-  const { parts, by } = await stage(t);
-  await createOrganisationsService(parts).add({ name: 'lab' }, by());
+  const { parts, asActor } = await stage(t);
+  await createOrganisationsService(parts).add({ name: 'lab' }, asActor());
   for (const [owner, ruleSet] of [
     [null, DEFAULT_RULE_SET],
     ['lab', rulesWith('webmail')],
@@ -155,9 +155,9 @@ it("checks each organisation's own rules", async (t) => {
       ruleSetDecider,
       ruleSetStream(owner),
       { type: 'SaveRuleSetDraft', book: ruleSet },
-      by(),
+      asActor(),
     );
-    await perform(parts, ruleSetDecider, ruleSetStream(owner), { type: 'PublishRuleSetDraft' }, by());
+    await perform(parts, ruleSetDecider, ruleSetStream(owner), { type: 'PublishRuleSetDraft' }, asActor());
   }
   assert.deepEqual(
     publishedFindings(parts).map(({ code, facts }) => `${code}: ${facts.rules}`),
@@ -166,21 +166,21 @@ it("checks each organisation's own rules", async (t) => {
 });
 
 it('tells the sample domain from one of the same name that an operator added', async (t) => {
-  const { parts, by } = await stage(t);
+  const { parts, asActor } = await stage(t);
   const users = usersService(parts);
   const findings = () => summary(plannedFindings(parts, { ruleSet: DEFAULT_RULE_SET }));
   const domain = 'example.org';
   assert.deepEqual(findings(), []);
-  await users.removeDomain({ domain }, by());
-  await users.addDomain({ domain }, { ...by(), actor: 'system' });
+  await users.removeDomain({ domain }, asActor());
+  await users.addDomain({ domain }, { ...asActor(), actor: 'system' });
   assert.deepEqual(findings(), ['demo-data /domains']);
   assert.deepEqual(plannedFindings(parts, { ruleSet: DEFAULT_RULE_SET, domains: ['clinic.de'] }), []);
-  await users.removeDomain({ domain }, by());
+  await users.removeDomain({ domain }, asActor());
   assert.deepEqual(findings(), []);
 });
 
 it('counts only a public CA as an issuer that strangers trust', async (t) => {
-  const { parts, by } = await stage(t);
+  const { parts, asActor } = await stage(t);
   for (const [settings, expected] of [
     [{ protocol: 'est' }, ['signature-untrusted']],
     [{ protocol: 'acme', account: { contact: null, key: 'sealed' } }, []],
@@ -190,14 +190,14 @@ it('counts only a public CA as an issuer that strangers trust', async (t) => {
   ] as const) {
     const issuer = { domain: '*', url: 'https://ca.example/', user: null, trust: null, ...settings };
     const command = { type: 'SetExternalIssuer', ...issuer } as const;
-    await perform(parts, externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, command, by());
+    await perform(parts, externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, command, asActor());
     const codes = plannedFindings(parts, { ruleSet: signingRules({}) }).map(({ code }) => code);
     assert.deepEqual(codes, expected, settings.protocol);
   }
 });
 
 it('reports signatures with an imported domain certificate that no public CA has issued', async (t) => {
-  const { parts, by } = await stage(t);
+  const { parts, asActor } = await stage(t);
   const file = join(parts.layout.root, 'domain.pem');
   const request = [
     'req -x509 -newkey rsa:2048 -nodes -days 365 -subj /CN=example.org',
@@ -206,7 +206,7 @@ it('reports signatures with an imported domain certificate that no public CA has
   execFileSync('openssl', [...request.split(' '), '-keyout', file, '-out', file], { stdio: 'pipe' });
   await certificatesService(parts).import(
     { fileName: 'domain.pem', bytes: readFileSync(file), password: '', domains: ['example.org'] },
-    by(),
+    asActor(),
   );
   await awaitReadModels(parts);
   const signer = { address: 'anna@example.org', method: 'smime', signAs: 'domain' } as const;

@@ -43,8 +43,8 @@ describe('the keys of a mail domain', () => {
   it('are one certificate and one OpenPGP key, certified by the company key', async () => {
     assert.deepEqual(await port.list(), { company: null, domains: [{ domain, keys: [] }] });
     const renewed = [
-      ...(await port.renew({ domain, technology: 'smime' }, stage.by('cli'))),
-      ...(await port.renew({ domain, technology: 'openpgp' }, stage.by('cli'))),
+      ...(await port.renew({ domain, technology: 'smime' }, stage.asActor('cli'))),
+      ...(await port.renew({ domain, technology: 'openpgp' }, stage.asActor('cli'))),
     ];
     assert.equal(renewed.length, 2);
     assert.deepEqual(await inUse(), renewed);
@@ -55,8 +55,8 @@ describe('the keys of a mail domain', () => {
   it('can be replaced by an operator, and the old ones still decrypt', async () => {
     const [certificate, key] = await inUse();
     stage.advance(DAY_MS);
-    await port.renew({ domain, technology: 'smime' }, stage.by('cli'));
-    await port.renew({ domain, technology: 'openpgp' }, stage.by('cli'));
+    await port.renew({ domain, technology: 'smime' }, stage.asActor('cli'));
+    await port.renew({ domain, technology: 'openpgp' }, stage.asActor('cli'));
     const now = await inUse();
     assert.notEqual(now[0], certificate);
     assert.deepEqual(now.slice(1), [key], 'partners know the OpenPGP key as before');
@@ -65,7 +65,8 @@ describe('the keys of a mail domain', () => {
 
   it('are renewed automatically in the last month before the certificate expires', async () => {
     const { parts } = stage;
-    const renew = () => renewUserCertificates(parts, parts.ca, parts.models, stage.by('cli'), assert.fail);
+    const renew = () =>
+      renewUserCertificates(parts, parts.ca, parts.models, stage.asActor('cli'), assert.fail);
     assert.equal(await renew(), 0);
     stage.advance(710 * DAY_MS);
     const before = await inUse();
@@ -81,9 +82,9 @@ describe('the keys of a mail domain', () => {
     const certificates = certificatesService(stage.parts);
     const dora = 'dora@example.org';
     // The way domain keys were created before they had their own page.
-    for (const id of await inUse()) await certificates.assign({ id, to: domain }, stage.by('cli'));
+    for (const id of await inUse()) await certificates.assign({ id, to: domain }, stage.asActor('cli'));
     for (const technology of ['smime', 'openpgp'] as const)
-      await certificates.createKeys({ address: dora, technology }, stage.by('cli'));
+      await certificates.createKeys({ address: dora, technology }, stage.asActor('cli'));
     const sent = async (): Promise<number[]> => {
       const keys = await collectKeysToSend(signing, dora, ['smime', 'openpgp']);
       const names = keys.certificates.map((der) => readCertificate(der)).flatMap(certificateAddresses);
@@ -94,7 +95,7 @@ describe('the keys of a mail domain', () => {
     const current = await inUse();
     const listAssignedIds = async () => (await port.list()).domains[0]?.assigned?.map(({ id }) => id);
     assert.equal(await listAssignedIds(), undefined);
-    await port.retire({ domain }, stage.by('cli'));
+    await port.retire({ domain }, stage.asActor('cli'));
     assert.deepEqual(await listAssignedIds(), current);
     assert.deepEqual(await sent(), [0, 0]);
     assert.deepEqual(await inUse(), []);

@@ -72,7 +72,7 @@ describe('a machine', () => {
     await runHostAction(
       { ...parts, ledger: { ...parts.ledger, append } },
       { act: 'run-level', level: 'stopped' },
-      real.by('sam', 'wrong rule'),
+      real.asActor('sam', 'wrong rule'),
     );
     assert.equal(readRunLevel(parts.layout)?.level, 'stopped');
     const alertCodes = async (): Promise<string[]> =>
@@ -89,7 +89,7 @@ describe('a machine', () => {
 
   it('says what to do if each process is a separate service', async () => {
     await assert.rejects(
-      runHostAction(real.parts, { act: 'restart', process: 'send' }, real.by('sam')),
+      runHostAction(real.parts, { act: 'restart', process: 'send' }, real.asActor('sam')),
       /"sealgate run send"/,
     );
   });
@@ -118,15 +118,15 @@ describe('a machine', () => {
     const a = gateway('a');
     const b = gateway('b');
     const drain = { act: 'run-level', level: 'draining' } as const;
-    await a.runAction('b', drain, real.by('sam'));
+    await a.runAction('b', drain, real.asActor('sam'));
     const levels = (await a.machines()).map(({ state }) => state && (state.runLevel?.level ?? 'running'));
     assert.deepEqual(levels, ['running', 'draining', null]);
     assert.equal((await real.parts.ledger.readStream(machineStream('b')))[0]?.actor, 'operator/sam');
     await assert.rejects(
-      a.runAction('b', { act: 'restart', process: 'send' }, real.by('sam')),
+      a.runAction('b', { act: 'restart', process: 'send' }, real.asActor('sam')),
       /sealgate run send/,
     );
-    await assert.rejects(a.runAction('gone', drain, real.by('sam')), /did not respond/);
+    await assert.rejects(a.runAction('gone', drain, real.asActor('sam')), /did not respond/);
 
     const route = {
       domain: '*',
@@ -136,7 +136,7 @@ describe('a machine', () => {
       user: 'gateway',
     } as const;
     const { domain, ...target } = route;
-    assert.deepEqual(await a.setRoutePassword({ ...target, password: 'secret' }, real.by('sam')), {
+    assert.deepEqual(await a.setRoutePassword({ ...target, password: 'secret' }, real.asActor('sam')), {
       missingOn: ['gone'],
     });
     const data = join(real.parts.layout.root, 'b');
@@ -179,7 +179,7 @@ describe('a machine', () => {
     );
     const change = { interfaces: [{ ...link, addresses: ['192.0.2.11/24'] }] };
     await assert.rejects(
-      port.beginTrial({ change, seconds: 60 }, real.by('nina')),
+      port.beginTrial({ change, seconds: 60 }, real.asActor('nina')),
       /receive\.listeners\.0\.address refers to 192\.0\.2\.10/,
     );
   });

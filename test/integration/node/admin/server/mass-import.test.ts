@@ -39,7 +39,7 @@ const partner = (address: string): Uint8Array => {
 
 async function run(bytes: Buffer, passwords = '', port = imports, look = false): Promise<ImportJob> {
   const id = randomUUID();
-  const by = stage.by('anna');
+  const by = stage.asActor('anna');
   const half = bytes.length >> 1;
   await port.upload({ id, offset: 0, bytes: bytes.subarray(0, half) }, by);
   await port.upload({ id, offset: 0, bytes: bytes.subarray(0, half) }, by); // Sent again, as if the response had been lost.
@@ -129,10 +129,13 @@ describe('a bulk import', () => {
     const files: Record<string, Uint8Array> = {};
     for (const name of ['dora', 'emil']) {
       const address = `${name}@example.org`;
-      const [id = ''] = await certificates.createKeys({ address, technology: 'smime' }, stage.by('anna'));
+      const [id = ''] = await certificates.createKeys(
+        { address, technology: 'smime' },
+        stage.asActor('anna'),
+      );
       const exported = await certificates.exportPrivate(
         { id, password: `${name}; her password` },
-        stage.by('anna'),
+        stage.asActor('anna'),
       );
       files[`${name}.p12`] = exported.bytes;
     }

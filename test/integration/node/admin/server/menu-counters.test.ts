@@ -13,7 +13,9 @@ async function countersFor(t: TestContext, role: Role, queue: object): Promise<M
   overrideStatus(t, web, { ending: { count: 4, name: 'anna@example.org', endsAtMs: Date.now() } });
   await web.addOperator('carl', ['administrator']);
   await web.admin.mutate('approvals.setPolicy', { acts: ['take-root-key'], reason: 'test' });
-  await assert.rejects(web.services.authorities.saveKey({ password: PASSWORD }, web.by('operator/carl')));
+  await assert.rejects(
+    web.services.authorities.saveKey({ password: PASSWORD }, web.asActor('operator/carl')),
+  );
   await web.addOperator(role, [role]);
   const client = webClient(web.url);
   await client.signIn(role, PASSWORD);

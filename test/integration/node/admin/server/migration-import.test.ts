@@ -32,7 +32,7 @@ const zip = (files: Record<string, ReturnType<typeof makeCertificate>>): Promise
 async function run(content: ImportContent, bytes: Buffer, look = false, domains = '') {
   const imports = importsService(stage.parts);
   const id = randomUUID();
-  const by = stage.by('anna');
+  const by = stage.asActor('anna');
   await imports.upload({ id, offset: 0, bytes }, by);
   const tables = { passwords: Buffer.alloc(0), domains: Buffer.from(domains) };
   await imports.start({ id, fileName: 'file', content, password: '', look, ...tables }, by);
@@ -62,7 +62,7 @@ it('trusts only current roots that are not distrusted, and only when asked', asy
     );
   await run('keys', bytes);
   const id = `smime/${files.distrusted.certificate.sha256}`;
-  await certificatesService(stage.parts).setTrust({ id, trust: 'distrusted' }, stage.by('anna'));
+  await certificatesService(stage.parts).setTrust({ id, trust: 'distrusted' }, stage.asActor('anna'));
   const outcomes = async (isPreview: boolean) =>
     (await run('trusted-cas', bytes, isPreview)).map(({ outcome }) => outcome);
   assert.deepEqual(await outcomes(true), ['new', 'already-known', 'refused', 'refused']);
@@ -107,7 +107,7 @@ it('never replaces a PDF password, and does not restore one that was reset', asy
     pdf.policy,
     { sender: 'alice@example.org', recipient },
     'spool',
-    stage.by('cli'),
+    stage.asActor('cli'),
   );
   assert.match(await result('old one,alice@example.org'), /^refused: .*is kept/);
   assert.match(await result('old one,eve@elsewhere.example'), /^refused: .*mail domains/);
@@ -119,10 +119,10 @@ it('never replaces a PDF password, and does not restore one that was reset', asy
   assert.equal(pdf.resolvePairSender('dan@tenant.example', recipient, 'tenant'), 'dan@tenant.example');
   assert.match(await result('old one'), /^already-known/);
   assert.match(await result('another one'), /^refused: .*is kept/);
-  await pdfService(parts).reset({ sender: '*', recipient }, stage.by('anna'));
+  await pdfService(parts).reset({ sender: '*', recipient }, stage.asActor('anna'));
   assert.match(await result('old one'), /^refused: .*since been reset/);
   assert.match(await result('another one'), /^imported/);
-  const revealed = await pdfService(parts).show({ sender: '*', recipient, number: 3 }, stage.by('anna'));
+  const revealed = await pdfService(parts).show({ sender: '*', recipient, number: 3 }, stage.asActor('anna'));
   assert.equal(revealed.password, 'another one');
 });
 

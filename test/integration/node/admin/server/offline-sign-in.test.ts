@@ -35,7 +35,7 @@ const waitForEmptyOutbox = () =>
 before(async () => {
   two = await twoAdminServers();
   for (const id of ['tina', 'otto']) await two.add(id);
-  await two.all.a.port.setPolicy({ confirmDangerous: true }, two.real.by('cli'));
+  await two.all.a.port.setPolicy({ confirmDangerous: true }, two.real.asActor('cli'));
   const tina = two.browser();
   await tina.signIn('a', 'tina');
   const begun = await tina.call('a', 'session.beginApp', { host: 'gateway' });
@@ -141,13 +141,13 @@ describe('with offline operation enabled', () => {
 
   it('an operator who was disabled meanwhile loses the session when the link returns', async () => {
     await two.cut();
-    await two.all.a.operators.setEnabled({ id: 'otto', enabled: false }, two.real.by('cli'));
+    await two.all.a.operators.setEnabled({ id: 'otto', enabled: false }, two.real.asActor('cli'));
     const otto = two.browser();
     assert.equal(await otto.signIn('b', 'otto'), 'signed-in');
     two.heal();
     assert.equal(await otto.isIn('b'), false);
     await waitForEmptyOutbox();
-    await two.all.a.operators.setEnabled({ id: 'otto', enabled: true }, two.real.by('cli'));
+    await two.all.a.operators.setEnabled({ id: 'otto', enabled: true }, two.real.asActor('cli'));
     assert.equal(await otto.isIn('a'), false);
     assert.equal(await otto.isIn('b'), false);
   });

@@ -17,9 +17,9 @@ before(async () => {
 after(() => stage?.stop());
 
 const setPolicy = (input: object) =>
-  pdf.setPolicy({ policy: pdfPolicySchema.parse(input) }, stage.by('anna'));
+  pdf.setPolicy({ policy: pdfPolicySchema.parse(input) }, stage.asActor('anna'));
 const setTemplate = (input: object) =>
-  pdf.setTemplate({ domain, template: templateSchema.parse(input) }, stage.by('anna'));
+  pdf.setTemplate({ domain, template: templateSchema.parse(input) }, stage.asActor('anna'));
 
 async function apply(section: string, input: object): Promise<void> {
   const api = {

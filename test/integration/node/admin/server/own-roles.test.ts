@@ -70,7 +70,7 @@ describe('a custom role', () => {
   it('grants and withdraws access with its permissions, within the organisation, and cannot be removed while assigned', async () => {
     const roles = createRolesService(stage.parts);
     const operators = createOperatorsService(stage.parts);
-    const asActor = () => stage.by('cli');
+    const asActor = () => stage.asActor('cli');
     const give = (ownRoles: string[]) => operators.setRoles({ id: 'hanna', roles: [], ownRoles }, asActor());
     const areAllowed = async (...names: string[]) => {
       const all = ACCESS_RULES.allowedProcedures((await operators.findAccount('hanna'))!);

@@ -83,11 +83,11 @@ describe('the services for a past time', () => {
   it('can never write or use a key', async () => {
     const changes = await web.changes('cli');
     await past.withView(position, null, async ({ services: ports }) => {
-      await assert.rejects(ports.users.addDomain({ domain: 'late.example' }, web.by()), {
+      await assert.rejects(ports.users.addDomain({ domain: 'late.example' }, web.asActor()), {
         code: 'only-now',
       });
       await assert.rejects(
-        ports.certificates.createKeys({ address: 'dora@example.org', technology: 'openpgp' }, web.by()),
+        ports.certificates.createKeys({ address: 'dora@example.org', technology: 'openpgp' }, web.asActor()),
         { code: 'only-now' },
       );
     });

@@ -67,7 +67,7 @@ describe('the daily quarantine digest', () => {
   it('cannot be sent to an external address', async () => {
     const strangers = { ...settings, to: ['eve@partner.example'] };
     await assert.rejects(
-      createDigestService(real.parts).setDigest(strangers, real.by('cli')),
+      createDigestService(real.parts).setDigest(strangers, real.asActor('cli')),
       /mail domains/,
     );
   });
@@ -81,7 +81,7 @@ describe('the daily quarantine digest', () => {
     ];
     await bothLook();
     assert.equal((await mails()).length, 0, 'off until it is set');
-    await createDigestService(real.parts).setDigest(settings, real.by('cli'));
+    await createDigestService(real.parts).setDigest(settings, real.asActor('cli'));
     await bothLook();
     assert.equal((await mails()).length, 0, 'its time was over when it was set');
     real.advance(DAY_MS);

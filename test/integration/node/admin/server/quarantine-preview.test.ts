@@ -37,7 +37,7 @@ const PREVIEW = {
 const REFUSED = { code: 'not-allowed' };
 
 async function twoGateways(t: TestContext) {
-  const { parts, by, advance, stop } = await realParts();
+  const { parts, asActor, advance, stop } = await realParts();
   const { layout, ledger, nowMs, log } = parts;
   const spoolId = newSpoolId('two', 1, Date.now());
   mkdirSync(layout.spoolQuarantine, { recursive: true });
@@ -74,7 +74,7 @@ async function twoGateways(t: TestContext) {
     JSON.stringify(await createPeerRequestDispatcher(queueHandlers(there))(JSON.parse(query))),
   );
   return {
-    by,
+    asActor,
     advance,
     quarantine,
     parts,
@@ -94,7 +94,7 @@ async function twoGateways(t: TestContext) {
       reason = 'test',
       type: 'HeldMailPreviewed' | 'HeldMailReturned' = 'HeldMailPreviewed',
     ) {
-      const actor = by('anna', reason);
+      const actor = asActor('anna', reason);
       const action = { type, part, sender: null, recipients: [], at: actor.atMs };
       await perform(
         parts,
@@ -128,22 +128,27 @@ describe('the preview of a quarantined message', () => {
   });
 
   it('is off until it is turned on, and recorded only if the message can be opened', async (t) => {
-    const { service, by, holdId, damagedId, recorded, parts } = await twoGateways(t);
-    await assert.rejects(service.show({ holdId }, by('anna')), /turned off/);
-    await recordSetting(parts, previewSetting, true, by('admin'));
-    await assert.rejects(service.show({ holdId: damagedId }, by('anna')), /damaged/);
-    await assert.rejects(service.show({ holdId: holdId.slice(0, -1) }, by('anna')), { code: 'unknown' });
-    await assert.rejects(service.show({ holdId, organisation: 'first' }, by('anna')), { code: 'unknown' });
+    const { service, asActor, holdId, damagedId, recorded, parts } = await twoGateways(t);
+    await assert.rejects(service.show({ holdId }, asActor('anna')), /turned off/);
+    await recordSetting(parts, previewSetting, true, asActor('admin'));
+    await assert.rejects(service.show({ holdId: damagedId }, asActor('anna')), /damaged/);
+    await assert.rejects(service.show({ holdId: holdId.slice(0, -1) }, asActor('anna')), { code: 'unknown' });
+    await assert.rejects(service.show({ holdId, organisation: 'first' }, asActor('anna')), {
+      code: 'unknown',
+    });
     assert.deepEqual(await recorded(), []);
-    assert.deepEqual(await service.show({ holdId, organisation: 'town' }, by('anna', 'case 7')), PREVIEW);
+    assert.deepEqual(
+      await service.show({ holdId, organisation: 'town' }, asActor('anna', 'case 7')),
+      PREVIEW,
+    );
     assert.deepEqual(await recorded(), [['HeldMailPreviewed', 'operator/anna', 'case 7']]);
   });
 
   it('leaves protect once for each recent record of that message with a reason', async (t) => {
-    const { by, advance, holdId, otherId, record, quarantine, parts } = await twoGateways(t);
+    const { asActor, advance, holdId, otherId, record, quarantine, parts } = await twoGateways(t);
     const open = (requestId: string) => quarantine.preview({ holdId, requestId });
     await assert.rejects(open(await record(holdId)), /turned off/);
-    await recordSetting(parts, previewSetting, true, by('admin'));
+    await recordSetting(parts, previewSetting, true, asActor('admin'));
     await assert.rejects(open('never recorded'), REFUSED);
     await assert.rejects(open(await record(otherId)), REFUSED);
     await assert.rejects(open(await record(holdId, '')), REFUSED);

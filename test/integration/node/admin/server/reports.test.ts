@@ -473,10 +473,10 @@ it('names the time before an older gateway began to count, and a gateway that wa
 
 it('shows and sends each organisation only its own mail', async (t) => {
   const { real, first, service, emails, advanceTo } = await stage(t);
-  await usersService(real.parts).addDomain({ domain: 'clinic.example' }, real.by('cli'));
+  await usersService(real.parts).addDomain({ domain: 'clinic.example' }, real.asActor('cli'));
   const organisations = createOrganisationsService(real.parts);
-  await organisations.add({ name: 'clinic' }, real.by('cli'));
-  await organisations.assignDomain({ domain: 'clinic.example', organisation: 'clinic' }, real.by('cli'));
+  await organisations.add({ name: 'clinic' }, real.asActor('cli'));
+  await organisations.assignDomain({ domain: 'clinic.example', organisation: 'clinic' }, real.asActor('cli'));
   first.deliver(
     decidedRecord('m1', [recipientRecord('x@secret.example', 'pdf')]),
     decidedRecord('m2', [recipientRecord('x@=lab.example', 'pdf')], { sender: 'cleo@clinic.example' }),
@@ -489,11 +489,11 @@ it('shows and sends each organisation only its own mail', async (t) => {
     'outgoing clinic.example pdf 1',
   ]);
   await assert.rejects(reports.monthly({ by: 'external', organisation: 'first' }), /no organisation/);
-  await assert.rejects(service.send({}, real.by('cli')), /no recipients/);
-  await assert.rejects(service.setRecipients({ to: ['eve@a.example'] }, real.by('cli')), /mail domains/);
-  await service.setRecipients({ to: ['it@clinic.example'] }, real.by('cli'));
+  await assert.rejects(service.send({}, real.asActor('cli')), /no recipients/);
+  await assert.rejects(service.setRecipients({ to: ['eve@a.example'] }, real.asActor('cli')), /mail domains/);
+  await service.setRecipients({ to: ['it@clinic.example'] }, real.asActor('cli'));
   advanceTo(END_MS);
-  assert.deepEqual(await service.send({}, real.by('cli')), { month: MONTH, to: ['it@clinic.example'] });
+  assert.deepEqual(await service.send({}, real.asActor('cli')), { month: MONTH, to: ['it@clinic.example'] });
   const [email, ...more] = await emails();
   assert.deepEqual(more, []);
   assert.match(email!.text, /Outgoing: 1 \(100% encrypted\)/);
@@ -511,13 +511,13 @@ it('emails each month once, late if need be, and waits a while for a missing gat
   }
   advanceTo(START_MS + DAY_MS);
   assert.deepEqual(await run(), [], 'off by default');
-  await service.setRecipients({ to: ['it@example.org'] }, real.by('cli'));
+  await service.setRecipients({ to: ['it@example.org'] }, real.asActor('cli'));
   assert.deepEqual(await run(), [], 'the month is not over');
   advanceTo(END_MS + HOUR_MS);
   peer.isUp = false;
   assert.deepEqual(await run(), [], 'a gateway is missing');
   advanceTo(END_MS + 40 * DAY_MS);
-  await service.setRecipients({ to: ['boss@example.org'] }, real.by('cli'));
+  await service.setRecipients({ to: ['boss@example.org'] }, real.asActor('cli'));
   const [email, ...more] = await run();
   assert.deepEqual(more, []);
   assert.match(email!.text, /To: <?boss@example\.org/);

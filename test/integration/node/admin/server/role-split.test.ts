@@ -44,7 +44,7 @@ let token: { readonly id: string; readonly token: string };
 before(async () => {
   stage = await realParts();
   const { parts } = stage;
-  const asActor = () => stage.by('cli');
+  const asActor = () => stage.asActor('cli');
   await stage.addOperator('carl', 'ca-operator');
   await stage.addOperator('ulla', 'user-operator');
   await stage.addOperator('both', 'ca-operator', 'user-operator');
@@ -57,8 +57,14 @@ before(async () => {
     await createOperatorsService(parts).setRoles({ id: name, roles: [], ownRoles: [name] }, asActor());
   }
   const request = { days: 1, organisation: null };
-  token = await tokensService(parts).create({ ...request, name: 'keys', scope: ['all'] }, stage.by('carl'));
-  await tokensService(parts).create({ ...request, name: 'metrics', scope: ['metrics'] }, stage.by('carl'));
+  token = await tokensService(parts).create(
+    { ...request, name: 'keys', scope: ['all'] },
+    stage.asActor('carl'),
+  );
+  await tokensService(parts).create(
+    { ...request, name: 'metrics', scope: ['metrics'] },
+    stage.asActor('carl'),
+  );
   const provider = {
     name: 'Entra',
     issuer: 'https://id.example',
@@ -135,7 +141,7 @@ it('lists every operator, token, custom role and mapping that keeps or gains a p
 
 it('ends the kept permissions when it is confirmed, for tokens too', async () => {
   const roles = createRolesService(stage.parts);
-  await roles.confirmSplit({}, stage.by('cli'));
+  await roles.confirmSplit({}, stage.asActor('cli'));
   assert.deepEqual(await roles.review(() => true), { isConfirmed: true, rows: [] });
   assert.deepEqual(await Promise.all(['carl', 'token', 'pki', 'ulla', 'both'].map(readKeyAreas)), [
     'trust',

@@ -26,7 +26,7 @@ before(async () => {
 });
 after(() => two.stop());
 
-const cli = () => two.real.by('cli');
+const cli = () => two.real.asActor('cli');
 const events = () => two.real.parts.ledger.read(1n, 10_000);
 
 async function signedIn(name: string): Promise<Browser> {

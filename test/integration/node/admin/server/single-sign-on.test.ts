@@ -33,7 +33,7 @@ let provider: ProviderStandIn;
 let leader: 'a' | 'b' = 'a';
 let jobs: ReturnType<typeof createProviderChecksJob>[];
 
-const asActor = (who: string) => ({ ...two.real.by(who), atMs: two.clock.nowMs });
+const asActor = (who: string) => ({ ...two.real.asActor(who), atMs: two.clock.nowMs });
 const events = (kind: string) =>
   two.real.parts.ledger.read(1n, 10_000).then((all) => all.filter((event) => event.kind === kind));
 

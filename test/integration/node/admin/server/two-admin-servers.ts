@@ -132,7 +132,7 @@ export async function twoAdminServers(
     add: (id: string, role: Role = 'auditor') =>
       all.a.operators.create(
         { id, name: '', roles: [role], passwordHash, mustChange: false },
-        real.by('cli'),
+        real.asActor('cli'),
       ),
     /** A browser behind a load balancer. */
     browser() {

@@ -20,12 +20,12 @@ before(async () => {
   certificates = certificatesService(stage.parts);
   const cluster = { view: async () => ({ members: [] }) };
   authorities = authoritiesService({ ...stage.parts, cluster } as never); // Four-eyes approval is not required here, and has its own dependencies.
-  await stage.parts.ca.ensure({ ...stage.by('cli'), reason: '' });
+  await stage.parts.ca.ensure({ ...stage.asActor('cli'), reason: '' });
 });
 after(() => stage?.stop());
 
 const times = { notBefore: Date.now() - DAY, notAfter: Date.now() + 90 * DAY };
-const asActor = () => stage.by('anna');
+const asActor = () => stage.asActor('anna');
 
 describe('an external CA', () => {
   const root = makeCertificate({ name: 'Partner Root', ca: true, ...times });

@@ -33,21 +33,21 @@ describe('webmail administration', () => {
       get: async () => ({ mail: null, silent: [] }),
     };
     port = webmailService({ ...real.parts, traces });
-    const { parts, by } = real;
+    const { parts, asActor } = real;
     const mail = { spoolId: 'gw.1.a', sender: 'anna@example.org', invitedUntil: null };
     await openAccount(
       parts,
       { address: mia, suffix: '' },
       parts.models.pdf.policy,
       mail,
-      by('anna', 'first mail'),
+      asActor('anna', 'first mail'),
     );
     await awaitReadModels(parts);
   });
   after(() => real.stop());
 
   it('adds a server by its token, line-wrapped or not, and rejects anything else', async () => {
-    const by = real.by('netta', 'set up');
+    const by = real.asActor('netta', 'set up');
     for (const token of ['', 'SGW1.abc', TOKEN.slice(0, -9), 'https://mail.example.org/'])
       await assert.rejects(port.addServer({ name: 'dmz', token }, by), { code: 'malformed' });
     await port.addServer({ name: 'dmz', token: `  ${TOKEN.slice(0, 40)}\n${TOKEN.slice(40)} ` }, by);
@@ -57,17 +57,17 @@ describe('webmail administration', () => {
     assert.equal(server?.host, 'mail.example.org');
     assert.equal(server?.port, 8446);
     assert.equal(server?.health, null, 'nobody has looked yet');
-    await assert.rejects(port.addServer({ name: 'dmz', token: TOKEN }, real.by('netta')), {
+    await assert.rejects(port.addServer({ name: 'dmz', token: TOKEN }, real.asActor('netta')), {
       code: 'not-allowed',
     });
-    await assert.rejects(port.removeServer({ name: 'other' }, real.by('netta')), { code: 'unknown' });
+    await assert.rejects(port.removeServer({ name: 'other' }, real.asActor('netta')), { code: 'unknown' });
   });
 
   it("does not take an operator's server for a built-in one because of its name", async () => {
     const name = 'built-in-2019';
-    await port.addServer({ name, token: TOKEN }, real.by('netta', 'set up'));
+    await port.addServer({ name, token: TOKEN }, real.asActor('netta', 'set up'));
     assert.equal((await port.servers()).find((server) => server.name === name)?.isBuiltIn, false);
-    await port.removeServer({ name, force: true }, real.by('netta', 'clean up'));
+    await port.removeServer({ name, force: true }, real.asActor('netta', 'clean up'));
   });
 
   it('lists accounts by state and address', async () => {
@@ -82,9 +82,9 @@ describe('webmail administration', () => {
   it('generates a new password each time, and logs the operator and the reason but never the password', async () => {
     const first = await port.resetPassword(
       { address: 'MIA@client.example' },
-      real.by('ursula', 'called back'),
+      real.asActor('ursula', 'called back'),
     );
-    const second = await port.resetPassword({ address: mia }, real.by('ursula', 'lost again'));
+    const second = await port.resetPassword({ address: mia }, real.asActor('ursula', 'lost again'));
     assert.notEqual(first.password, second.password);
     const history = await port.history({ address: mia });
     assert.deepEqual(
@@ -99,27 +99,27 @@ describe('webmail administration', () => {
   });
 
   it('closes and reopens an account', async () => {
-    await port.close({ address: mia }, real.by('ursula', 'left'));
-    await assert.rejects(port.resetPassword({ address: mia }, real.by('ursula')), { code: 'unknown' });
-    await assert.rejects(port.close({ address: mia }, real.by('ursula')), { code: 'unknown' });
+    await port.close({ address: mia }, real.asActor('ursula', 'left'));
+    await assert.rejects(port.resetPassword({ address: mia }, real.asActor('ursula')), { code: 'unknown' });
+    await assert.rejects(port.close({ address: mia }, real.asActor('ursula')), { code: 'unknown' });
     assert.equal((await port.statistics()).byState.closed, 1);
-    const { password } = await port.reopen({ address: mia }, real.by('ursula', 'is back'));
+    const { password } = await port.reopen({ address: mia }, real.asActor('ursula', 'is back'));
     assert.ok(password.length > 10);
-    await assert.rejects(port.reopen({ address: mia }, real.by('ursula')), { code: 'already-known' });
+    await assert.rejects(port.reopen({ address: mia }, real.asActor('ursula')), { code: 'already-known' });
     assert.equal((await port.statistics()).byState.told, 1);
   });
 
   it('does not recall a message that is unknown or was not sent by webmail', async () => {
-    await assert.rejects(port.recall({ spoolId: 'gw.1.x', recipient: mia }, real.by('netta')), {
+    await assert.rejects(port.recall({ spoolId: 'gw.1.x', recipient: mia }, real.asActor('netta')), {
       code: 'unknown',
     });
   });
 
   it('has no account for an address that never received a message', async () => {
-    await assert.rejects(port.resetPassword({ address: 'x@y.example' }, real.by('ursula')), {
+    await assert.rejects(port.resetPassword({ address: 'x@y.example' }, real.asActor('ursula')), {
       code: 'unknown',
     });
-    await assert.rejects(port.resetPassword({ address: 'no address' }, real.by('ursula')), {
+    await assert.rejects(port.resetPassword({ address: 'no address' }, real.asActor('ursula')), {
       code: 'malformed',
     });
     assert.deepEqual(await port.history({ address: 'x@y.example' }), []);

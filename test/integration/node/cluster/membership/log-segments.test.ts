@@ -33,7 +33,7 @@ before(async () => {
     }));
     await ledger.append(batch, 'any');
   }
-  const tls = await (await scratchAuthority()).tlsOf(node);
+  const tls = await (await scratchAuthority()).issueTls(node);
   const routes = [segmentsRoute(ledger)];
   const log = pino({ level: 'silent' });
   server = await startPeerServer({

@@ -45,9 +45,9 @@ const trustBothCas = (tls: PeerTls): PeerTls => ({ ...tls, ca: old.pem + next.pe
 before(async () => {
   old = await scratchAuthority();
   next = await scratchAuthority();
-  const tls = await old.tlsOf(FIRST, ['127.0.0.1']);
-  firsts = { old: tls, next: await next.tlsOf(FIRST, ['127.0.0.1'], tls.key) }; // A gateway keeps its key.
-  seconds = { old: await old.tlsOf(SECOND), next: await next.tlsOf(SECOND) };
+  const tls = await old.issueTls(FIRST, ['127.0.0.1']);
+  firsts = { old: tls, next: await next.issueTls(FIRST, ['127.0.0.1'], tls.key) }; // A gateway keeps its key.
+  seconds = { old: await old.issueTls(SECOND), next: await next.issueTls(SECOND) };
   serverTls = firsts.old;
   server = await startPeerServer({
     address: '127.0.0.1',

@@ -59,7 +59,7 @@ function createClient(
 
 before(async () => {
   authority = await scratchAuthority();
-  serverTls = await authority.tlsOf('gw-1-00000001', ['127.0.0.1', '::1', 'gw.example.org']);
+  serverTls = await authority.issueTls('gw-1-00000001', ['127.0.0.1', '::1', 'gw.example.org']);
   server = await startPeerServer({
     address: '127.0.0.1',
     port: 0,
@@ -78,7 +78,7 @@ after(async () => {
 describe('a request between gateways', () => {
   it('is accepted from a member, with its path, query and body', async () => {
     const body = Buffer.from('hello');
-    const answer = await createClient(await authority.tlsOf(SECOND))({ path: '/echo/a%2Fb/c?at=7', body });
+    const answer = await createClient(await authority.issueTls(SECOND))({ path: '/echo/a%2Fb/c?at=7', body });
     const sha256 = createHash('sha256').update(body).digest('hex');
     assert.equal(answer.status, 200);
     assert.equal(answer.headers['content-type'], 'application/json');
@@ -91,16 +91,16 @@ describe('a request between gateways', () => {
   });
 
   it('is rejected from a non-member, without a certificate, or with one from another CA', async () => {
-    const stranger = await authority.tlsOf('gw-9-00000009');
+    const stranger = await authority.issueTls('gw-9-00000009');
     assert.equal((await createClient(stranger)({})).status, 401);
-    const foreign = await (await scratchAuthority()).tlsOf(SECOND);
+    const foreign = await (await scratchAuthority()).issueTls(SECOND);
     assert.equal((await createClient({ ...foreign, ca: authority.pem })({})).status, 401);
     const none = { cert: undefined, key: undefined, ca: authority.pem } as unknown as PeerTls;
     assert.equal((await createClient(none)({})).status, 401);
   });
 
   it('is rejected as soon as the member is removed', async () => {
-    const call = createClient(await authority.tlsOf(SECOND));
+    const call = createClient(await authority.issueTls(SECOND));
     assert.equal((await call({})).status, 200);
     members.delete(SECOND);
     assert.equal((await call({})).status, 401);
@@ -117,7 +117,7 @@ describe('a request between gateways', () => {
   });
 
   it('reaches the intended gateway or none', async () => {
-    const tls = await authority.tlsOf(SECOND);
+    const tls = await authority.issueTls(SECOND);
     await assert.rejects(
       createClient(tls, 'gw-3-00000003')({}),
       (error: PeerError) => error.code === 'unreachable',
@@ -127,7 +127,7 @@ describe('a request between gateways', () => {
   });
 
   it('times out, and reveals nothing about an internal error', async () => {
-    const call = createClient(await authority.tlsOf(SECOND));
+    const call = createClient(await authority.issueTls(SECOND));
     const fault = await call({ method: 'GET', path: '/broken' });
     assert.equal(fault.status, 500);
     assert.equal(fault.body.toString(), '');
@@ -140,7 +140,7 @@ describe('a request between gateways', () => {
   });
 
   it('carries eight large bodies at once', async () => {
-    const call = createClient(await authority.tlsOf(SECOND));
+    const call = createClient(await authority.issueTls(SECOND));
     const piece = Buffer.alloc(1024 * 1024, 7);
     const pieces = 20;
     const wanted = createHash('sha256');
@@ -192,7 +192,7 @@ describe('closing while the line is cut', () => {
       if (!isCut) near.pipe(far).pipe(near);
     });
     await once(wire.listen(0, '127.0.0.1'), 'listening');
-    const tls = await authority.tlsOf(SECOND);
+    const tls = await authority.issueTls(SECOND);
     const address = `127.0.0.1:${(wire.address() as AddressInfo).port}`;
     const client = createPeerClient({ tls: () => tls, resolveAddress: () => address });
     t.after(() => {

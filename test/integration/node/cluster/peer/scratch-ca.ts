@@ -16,7 +16,7 @@ export interface ScratchAuthority {
   readonly certificate: X509Certificate;
   readonly pem: string;
   /** `key` is PEM; a new key is generated if it is omitted. */
-  tlsOf(node: string, hosts?: readonly string[], key?: string): Promise<PeerTls>;
+  issueTls(node: string, hosts?: readonly string[], key?: string): Promise<PeerTls>;
 }
 
 const pem = (der: Uint8Array): string => new NodeCertificate(Buffer.from(der)).toString();
@@ -38,7 +38,7 @@ export async function scratchAuthority(): Promise<ScratchAuthority> {
   return {
     certificate,
     pem: pem(certificate.der),
-    async tlsOf(node, hosts = [], known = undefined) {
+    async issueTls(node, hosts = [], known = undefined) {
       const own = known ?? newKey();
       const issued = await issueNodeCertificate(
         {

@@ -65,7 +65,7 @@ function writeQueueState({ layout }: FakeGateway, id: string, isOnHold: boolean)
 }
 
 const state = (of: string): Promise<DrainState> =>
-  cluster.ask('b', of, 'GET', '/drain') as Promise<DrainState>;
+  cluster.request('b', of, 'GET', '/drain') as Promise<DrainState>;
 
 async function waitForDrainState(of: string, holds: (now: DrainState) => boolean): Promise<void> {
   let last: DrainState | null = null;
@@ -299,7 +299,7 @@ describe('a draining gateway', () => {
     cluster.depart('a');
     let last: DrainState | null = null;
     const reportsWaiting = async (): Promise<boolean> => {
-      last = (await cluster.ask('a', 'a', 'GET', '/drain')) as DrainState;
+      last = (await cluster.request('a', 'a', 'GET', '/drain')) as DrainState;
       return last.waitsFor !== '';
     };
     await until(reportsWaiting, WITHIN_MS, () => JSON.stringify(last));

@@ -229,7 +229,7 @@ export class FakeCluster {
   }
 
   /** A call from one gateway to another, with JSON in both directions. */
-  async ask(from: string, to: string, method: string, path: string, question?: object): Promise<unknown> {
+  async request(from: string, to: string, method: string, path: string, question?: object): Promise<unknown> {
     const body = question && Buffer.from(JSON.stringify(question));
     const answer = await this.#request(from, to, { method, path, timeoutMs: 1, ...(body ? { body } : {}) });
     return JSON.parse(answer.body.toString('utf8'));

@@ -133,7 +133,7 @@ class Gateway {
       world.nodes
         .filter((other) => other !== node)
         .map((other) =>
-          world.ask(node, other, (holder) => {
+          world.call(node, other, (holder) => {
             if (holder.takeover.findNewerClaim(node, state.epoch)) return null;
             const hasCopy = (id: string): boolean =>
               [...(holder.copies.get(node)?.values() ?? [])].some((copyIds) => copyIds.has(id));
@@ -185,14 +185,14 @@ class Gateway {
         if (life === this.life) this.fence = fence;
       },
       requestPromise: (to, epoch, forMs) =>
-        world.ask(node, to, (holder) => {
+        world.call(node, to, (holder) => {
           if (holder.takeover.findNewerClaim(node, epoch) || holder.takeover.isClaiming(node)) return false;
           holder.promises.set(node, time.nowNs + BigInt(forMs) * 1_000_000n);
           world.promised += 1;
           return true;
         }),
       queryAdopted: async (to, since, epoch, ids) => {
-        const answer = await world.ask(node, to, (holder) => {
+        const answer = await world.call(node, to, (holder) => {
           holder.askedUnder.set(node, epoch);
           const notes = holder.getOwnerJournal(node);
           const copyIds = [...(holder.copies.get(node) ?? [])].flatMap(([at, set]) =>
@@ -247,7 +247,7 @@ class Gateway {
         const open = [...copyIds].filter((id) => !notes.adopted.has(id));
         if (stand.owner === node) own.push(...open);
         else if (stand.owner !== owner && open.length > 0) {
-          const grant = await world.ask(node, stand.owner, (claimant) =>
+          const grant = await world.call(node, stand.owner, (claimant) =>
             claimant.grant(owner, stand.epoch, node, open),
           );
           if (life !== this.life) return;
@@ -304,7 +304,7 @@ class Gateway {
       waitMs: () => GRACE_MS,
       epoch: () => this.ownSpool.epochForNewIds(),
       request: async (to, request) => {
-        const response = await world.ask(node, to, (holder) => holder.standby.respond(node, request));
+        const response = await world.call(node, to, (holder) => holder.standby.respond(node, request));
         return life === this.life ? response : null;
       },
       canDecide: () =>
@@ -549,7 +549,7 @@ export class FencingWorld {
   }
 
   /** A call from one gateway to another; null if it times out. */
-  ask<T>(from: string, to: string, answer: (other: Gateway) => T): Promise<T | null> {
+  call<T>(from: string, to: string, answer: (other: Gateway) => T): Promise<T | null> {
     return new Promise((resolve) => {
       this.time.after(ANSWER_MS, from, () => resolve(null));
       this.time.after(this.#delay(), to, () => {
@@ -574,7 +574,7 @@ export class FencingWorld {
     const holder = holders[this.random.next(Math.max(1, holders.length))];
     if (!this.isFaulty || epoch === null || holder === undefined) return;
     const id = `${node}.${gateway.ownSpool.epochForNewIds()}.${String(this.#serial++).padStart(6, '0')}`;
-    const answer = await this.ask(node, holder, (other) => {
+    const answer = await this.call(node, holder, (other) => {
       const refused = other.takeover.findNewerClaim(node, epoch);
       if (!refused) other.idsHeld(node, epoch).add(id);
       return { refused };
@@ -634,7 +634,7 @@ export class FencingWorld {
     gateway.mails.delete(id);
     gateway.registry.forget(id);
     if (!holder || epoch === null) return;
-    void this.ask(gateway.node, holder, (other) => {
+    void this.call(gateway.node, holder, (other) => {
       if (other.takeover.findNewerClaim(gateway.node, epoch)) return;
       if (other.getOwnerJournal(gateway.node).unclaimed.has(id)) return;
       for (const ids of other.copies.get(gateway.node)?.values() ?? []) ids.delete(id);

@@ -46,7 +46,7 @@ describe('the standby without its voter', { concurrency: true }, () => {
     world.cluster.lapse('b');
     const readReportedCounts = async (): Promise<unknown[]> => {
       const { mirrored, unmirrored } = world.cluster.at('b').shadow.counts();
-      const { ids } = (await world.cluster.ask('b', 'b', 'GET', '/uncopied')) as UncopiedMessages;
+      const { ids } = (await world.cluster.request('b', 'b', 'GET', '/uncopied')) as UncopiedMessages;
       return [mirrored, unmirrored, ids];
     };
     assert.deepEqual(await readReportedCounts(), [1, 0, []]);

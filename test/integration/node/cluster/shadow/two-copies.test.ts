@@ -92,13 +92,13 @@ describe('waiting messages', { concurrency: true }, () => {
     await world.restart('a');
     await world.start('b');
     const listUncopied = async (): Promise<UncopiedMessages> =>
-      (await world.cluster.ask('b', 'a', 'GET', '/uncopied')) as UncopiedMessages;
+      (await world.cluster.request('b', 'a', 'GET', '/uncopied')) as UncopiedMessages;
     const expected = JSON.stringify({ count: 1, ids: [deferred], withoutOriginal: 1 });
     await world.until(async () => JSON.stringify(await listUncopied()) === expected, 'not named');
     await world.until(() => findCopies(world.cluster.at('b'), quarantined).length === 1, 'not copied');
     world.cluster.depart('a');
     await world.until(async () => {
-      const { left, handedOver, waitsFor } = (await world.cluster.ask(
+      const { left, handedOver, waitsFor } = (await world.cluster.request(
         'a',
         'a',
         'GET',

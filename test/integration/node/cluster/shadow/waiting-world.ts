@@ -100,7 +100,7 @@ export class WaitingWorld {
   async drain(node: string): Promise<void> {
     this.cluster.depart(node);
     const isEmpty = async (): Promise<boolean> =>
-      ((await this.cluster.ask(node, node, 'GET', '/drain')) as DrainState).left === 0;
+      ((await this.cluster.request(node, node, 'GET', '/drain')) as DrainState).left === 0;
     await this.until(isEmpty, `${node} is not drained`);
     await this.check(`drain ${node}`);
     this.cluster.depart(null);

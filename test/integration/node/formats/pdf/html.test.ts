@@ -8,19 +8,19 @@ interface RenderedPdf {
   readonly tags: string;
   readonly attachments: readonly string[];
   readonly pictures: number;
-  readonly clear: string;
+  readonly decryptedSource: string;
 }
 
 function renderHtml(html: string): RenderedPdf {
   return withPdf(renderPdf(htmlMail('Subject', html)), (disk) => {
     disk.check();
-    const clear = disk.opened();
+    const decryptedSource = disk.decryptedSource();
     return {
       text: disk.text().replace(/\s+/g, ' '),
       tags: disk.run('pdfinfo', ['-struct', disk.path]).out,
       attachments: disk.attachments(),
-      pictures: clear.match(/\/Subtype \/Image/g)?.length ?? 0,
-      clear,
+      pictures: decryptedSource.match(/\/Subtype \/Image/g)?.length ?? 0,
+      decryptedSource,
     };
   });
 }
@@ -62,7 +62,7 @@ describe('an HTML message in the PDF', () => {
   });
 
   it('from a newsletter: layout tables, which are not tagged as tables for screen readers', () => {
-    const { text, tags, clear } = fixture('newsletter.html');
+    const { text, tags, decryptedSource } = fixture('newsletter.html');
     inOrder(
       text,
       'Autumn at the museum',
@@ -74,7 +74,7 @@ describe('an HTML message in the PDF', () => {
     assert.doesNotMatch(text, /preheader/);
     assert.doesNotMatch(tags.slice(tags.indexOf('H2')), /\bTable\b/);
     assert.match(text, /\[A print: image not shown\]/);
-    assert.match(clear, /0\.173 0\.243 0\.314 rg/, 'the dark bar is drawn');
+    assert.match(decryptedSource, /0\.173 0\.243 0\.314 rg/, 'the dark bar is drawn');
   });
 
   it('from a thread: quotations, code, list numbers, superscript and subscript', () => {
@@ -102,11 +102,11 @@ describe('an HTML message in the PDF', () => {
   });
 
   it('that is malformed shows its text and nothing else', () => {
-    const { text, clear, attachments } = fixture('broken.html');
+    const { text, decryptedSource, attachments } = fixture('broken.html');
     inOrder(text, 'one', 'two', 'bold both', 'another', 'red & large', 'White text', 'Press', 'quoted');
     assert.doesNotMatch(text, /script text|svg text|hidden|evil\.example\/ /);
     assert.match(text, /local file: image not shown/);
-    assert.doesNotMatch(clear, /passwd|javascript/i);
+    assert.doesNotMatch(decryptedSource, /passwd|javascript/i);
     assert.deepEqual(attachments, ['Image.jpg', 'Image.png']);
   });
 
@@ -128,11 +128,11 @@ describe('an HTML message in the PDF', () => {
   });
 
   it('is legible whatever colours it specifies', () => {
-    const { clear } = renderHtml(
+    const { decryptedSource } = renderHtml(
       '<p style="color:#fefefe">pale</p><div style="background:#000"><p style="color:#111">dark</p></div>',
     );
-    assert.doesNotMatch(clear, /0\.996 0\.996 0\.996 rg/);
-    assert.doesNotMatch(clear, /0\.067 0\.067 0\.067 rg/);
+    assert.doesNotMatch(decryptedSource, /0\.996 0\.996 0\.996 rg/);
+    assert.doesNotMatch(decryptedSource, /0\.067 0\.067 0\.067 rg/);
   });
 
   it('hides what the message hides', () => {

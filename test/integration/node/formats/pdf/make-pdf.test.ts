@@ -175,7 +175,7 @@ describe('the PDF of a message', () => {
 
   it('has one link, the button, and no other active content', () => {
     withPdf(renderPdf(MAIL), (disk) => {
-      const clear = disk.opened();
+      const clear = disk.decryptedSource();
       assert.equal(clear.match(/\/S \/URI/g)?.length, 1);
       assert.equal(clear.match(/\/Subtype \/Link/g)?.length, 1);
       assert.ok(clear.includes('(https://reply.clinic.example/r/token-1)'));
@@ -184,14 +184,14 @@ describe('the PDF of a message', () => {
         /\/(?:JavaScript|JS|AcroForm|OpenAction|AA|Launch|SubmitForm|GoToR|RichMedia|XFA)\b/,
       );
     });
-    withPdf(renderPdf(MAIL, { reply: null }), (disk) => assert.doesNotMatch(disk.opened(), /\/URI/));
+    withPdf(renderPdf(MAIL, { reply: null }), (disk) => assert.doesNotMatch(disk.decryptedSource(), /\/URI/));
     assert.throws(() => makePdf(pdfRequest(MAIL, { reply: { url: 'http://plain.example/', untilMs: 0 } })));
   });
 
   it('is tagged, has bookmarks, a title and its language', () => {
     const template = standardTemplate('Klinik am See', 'de');
     withPdf(renderPdf(MAIL, { template, language: 'de' }), (disk) => {
-      const clear = disk.opened();
+      const clear = disk.decryptedSource();
       assert.match(clear, /\/Marked true/);
       assert.match(clear, /\/Lang \(de\)/);
       assert.match(clear, /\/DisplayDocTitle true/);

@@ -19,7 +19,7 @@ interface RenderedPdf {
 function renderAndInspect(mail: Buffer, language: Language = 'en'): RenderedPdf {
   return withPdf(renderPdf(mail, { language }), (disk) => {
     disk.check();
-    const pictures = disk.opened().match(/\/Subtype \/Image/g)?.length ?? 0;
+    const pictures = disk.decryptedSource().match(/\/Subtype \/Image/g)?.length ?? 0;
     return { text: disk.text().replace(/\s+/g, ' '), attachments: disk.attachments(), pictures };
   });
 }

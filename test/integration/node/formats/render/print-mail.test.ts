@@ -109,7 +109,7 @@ describe('a message that Chromium prints', () => {
         assert.match(text, /Before[\s\S]*After/);
         assert.doesNotMatch(text, /acted|root:/);
         assert.doesNotMatch(
-          disk.opened(),
+          disk.decryptedSource(),
           /\/JavaScript|\/JS |\/Launch|\/GoToR|\/SubmitForm|\/OpenAction|\/AA /,
         );
       });

@@ -22,7 +22,7 @@ export const SENDER = 'alice@example.org';
 const POLICY = pdfPolicySetting.initialState;
 
 export function bothSides(pair: CutPair) {
-  const meta = () => pair.real.by('cli');
+  const meta = () => pair.real.asActor('cli');
   const pairWith = (recipient: string) => ({ sender: SENDER, recipient });
   const current = async (side: Side, recipient: string) =>
     currentPassword(await readPair(pair[side].ledger, pairWith(recipient)), pair.voter.nowMs());

@@ -39,7 +39,7 @@ before(async () => {
 });
 after(() => pair?.stop());
 
-const asActor = (operator = 'hanna', reason = 'phone call') => pair.real.by(operator, reason);
+const asActor = (operator = 'hanna', reason = 'phone call') => pair.real.asActor(operator, reason);
 const pairWith = (recipient: string) => ({ sender: SENDER, recipient });
 
 /** What `web` has on this side. The standby's read models stay at the cut. */

@@ -84,7 +84,7 @@ describe('keys made offline', () => {
     await on.sign('voter', 'cem@example.org', 'openpgp');
     await pair.cut();
     await on.sign('standby', 'cem@example.org', 'smime');
-    await usersService(pair.voter).withdraw({ address: 'cem@example.org' }, pair.real.by('cli'));
+    await usersService(pair.voter).withdraw({ address: 'cem@example.org' }, pair.real.asActor('cli'));
     await heal();
     assert.equal(await on.sign('standby', 'cem@example.org', 'smime'), null);
   });
@@ -94,7 +94,7 @@ describe('keys made offline', () => {
     const offline = await on.sign('standby', 'dea@example.org', 'smime');
     await on.sign('voter', 'dea@example.org', 'smime');
     const [{ certificate }] = getCertificates('dea@example.org') as [ReturnType<typeof getCertificates>[0]];
-    await pair.voter.ca.revoke(certificate.facts.sha256, 'affiliationChanged', pair.real.by('cli'));
+    await pair.voter.ca.revoke(certificate.facts.sha256, 'affiliationChanged', pair.real.asActor('cli'));
     await heal();
     const own = getCertificates('dea@example.org').find(({ key }) => key.facts.keyId === offline);
     assert.equal(own?.certificate.revocation?.reason, 'affiliationChanged');
@@ -264,7 +264,7 @@ describe("an external user's key that was found offline", () => {
       partnerKeyDecider,
       partnerKeyStream(fingerprint),
       command,
-      pair.real.by('cli'),
+      pair.real.asActor('cli'),
     );
   const getStatus = (side: Side, fingerprint: string) =>
     pair[side].models.partnerKeys.get(fingerprint)?.status;
@@ -303,7 +303,7 @@ describe('a merge', () => {
     await on.sign('voter', 'gus@example.org', 'openpgp');
     await pair.cut();
     const first = await on.pdf('standby', 'stuck@partner.example');
-    await usersService(pair.voter).withdraw({ address: 'gus@example.org' }, pair.real.by('cli'));
+    await usersService(pair.voter).withdraw({ address: 'gus@example.org' }, pair.real.asActor('cli'));
     const knowsGus = (): boolean => pair.standby.models.users.findEnrolled('gus@example.org') !== null;
     await pair.heal(0);
     assert.equal(knowsGus(), true);
@@ -388,7 +388,7 @@ describe('a gateway without a majority', () => {
 
   it('keeps room for senders however many sign-ins fail', async () => {
     await pair.cut();
-    const meta = () => ({ ...pair.real.by('cli'), reason: 'x'.repeat(JOURNAL_BYTES_MAX / 8) });
+    const meta = () => ({ ...pair.real.asActor('cli'), reason: 'x'.repeat(JOURNAL_BYTES_MAX / 8) });
     const fail = (n: number) => recordIpAttempt(pair.standby.ledger, `192.0.2.${n}`, 'wrong', meta());
     for (let n = 1; n <= 4; n++) await fail(n);
     await assert.rejects(fail(5), { code: 'no-quorum' });
@@ -403,7 +403,7 @@ describe('a gateway without a majority', () => {
     const remove = { type: 'RemoveMailDomain', at: pair.voter.nowMs() } as const;
     const stream = mailDomainStream('example.org');
     await assert.rejects(
-      execute(pair.standby.ledger, mailDomainDecider, stream, remove, pair.real.by('cli')),
+      execute(pair.standby.ledger, mailDomainDecider, stream, remove, pair.real.asActor('cli')),
       {
         code: 'no-quorum',
       },

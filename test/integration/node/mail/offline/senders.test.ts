@@ -69,7 +69,7 @@ describe('an upload link made offline', () => {
     const [id] = linkIds('standby', 'kept@partner.example');
     const revoke = { type: 'RevokeUploadLink', at: pair.voter.nowMs() } as const;
     await assert.rejects(
-      execute(pair.standby.ledger, uploadLinkDecider, uploadLinkStream(id), revoke, pair.real.by('cli')),
+      execute(pair.standby.ledger, uploadLinkDecider, uploadLinkStream(id), revoke, pair.real.asActor('cli')),
       { code: 'no-quorum' },
     );
     await on.pdf('voter', 'erased@partner.example');
@@ -85,7 +85,13 @@ describe('an upload link made offline', () => {
       await issue(side, ['both@partner.example'], 'voter.1.M');
     const [id] = linkIds('voter', 'both@partner.example');
     const revoke = { type: 'RevokeUploadLink', at: pair.voter.nowMs() } as const;
-    await execute(pair.voter.ledger, uploadLinkDecider, uploadLinkStream(id), revoke, pair.real.by('cli'));
+    await execute(
+      pair.voter.ledger,
+      uploadLinkDecider,
+      uploadLinkStream(id),
+      revoke,
+      pair.real.asActor('cli'),
+    );
     await heal();
     assert.equal(pair.standby.models.contact.links.get(id)?.revokedAt, revoke.at);
   });
@@ -136,7 +142,7 @@ describe('a mobile number given offline', () => {
     await give('voter', 'three@partner.example', NUMBERS[1], OTHER_SENDER);
     const remove = { type: 'RemovePhoneNumber', at: pair.voter.nowMs() } as const;
     const stream = phoneNumberStream('four@partner.example');
-    await execute(pair.voter.ledger, phoneRecordDecider, stream, remove, pair.real.by('cli'));
+    await execute(pair.voter.ledger, phoneRecordDecider, stream, remove, pair.real.asActor('cli'));
     await heal();
     assert.deepEqual(await readStoredNumber('three@partner.example'), [NUMBERS[1], OTHER_SENDER]);
     assert.equal(await readStoredNumber('four@partner.example'), null);
@@ -242,7 +248,7 @@ describe('the notice about a PDF', () => {
         pdfPolicySetting,
         pdfPolicySetting.stream,
         command,
-        pair.real.by('cli'),
+        pair.real.asActor('cli'),
       );
       for (const side of ['voter', 'standby'] as const) await on.caughtUp(side);
     }

@@ -57,7 +57,7 @@ let serial = 0;
 /** What the messenger has received. */
 const orders: string[] = [];
 
-const asActor = () => pair.real.by('cli', 'a test');
+const asActor = () => pair.real.asActor('cli', 'a test');
 const caughtUp = (side: Side) => bothSides(pair).caughtUp(side);
 const createPorts = (side: Side) =>
   ({

@@ -45,7 +45,7 @@ async function readGossip(
 ): Promise<Map<string, Buffer>> {
   await stage.publish(ruleSet);
   const { mails } = await stage.send(mail, recipients);
-  const sent = mails.find(({ to }) => to === reader)?.octets.toString() ?? assert.fail('nothing was sent');
+  const sent = mails.find(({ to }) => to === reader)?.bytes.toString() ?? assert.fail('nothing was sent');
   assert.doesNotMatch(sent, /gossip/i);
   const [armour = ''] = /-----BEGIN PGP MESSAGE[\s\S]*END PGP MESSAGE-----/.exec(sent) ?? [];
   const { output } = partners.get(reader)!.decrypt(armour);

@@ -34,7 +34,7 @@ after(async () => {
 
 async function sendAndReceive(mail: string): Promise<Buffer> {
   const { mails } = await stage.send(mail, [bob]);
-  return mails[0]?.octets ?? assert.fail('nothing left');
+  return mails[0]?.bytes ?? assert.fail('nothing left');
 }
 const getField = (mail: Buffer): string | null => {
   const parsed = parseMime(toOctets(mail));
@@ -97,7 +97,7 @@ describe('the Autocrypt field', () => {
     await stage.publish(createRuleSet({ do: 'encrypt', methods: ['smime'], otherwise: 'clear' }));
     const { mails } = await stage.send(buildMessage(), [bob, 'carol@partner.example']);
     assert.deepEqual(
-      mails.map(({ to, octets }) => [to, getField(octets) !== null]),
+      mails.map(({ to, bytes }) => [to, getField(bytes) !== null]),
       [
         [bob, false],
         ['carol@partner.example', true],
@@ -124,7 +124,7 @@ describe('the Autocrypt field', () => {
     const dora = 'dora@example.org';
     await stage.publish(createRuleSet({ do: 'attachKeys', kinds: ['openpgp'] }));
     const { mails } = await stage.send(buildMessage(dora), [bob], dora);
-    assert.match(getField(mails[0]!.octets) ?? '', /^addr=dora@example\.org;/);
+    assert.match(getField(mails[0]!.bytes) ?? '', /^addr=dora@example\.org;/);
     await stage.publish(createRuleSet({ do: 'sign' }));
   });
 
@@ -132,7 +132,7 @@ describe('the Autocrypt field', () => {
     assert.equal(getField(await sendAndReceive(buildMessage('carl@example.org'))), null);
     const { mails } = await stage.send(buildMessage('stranger@elsewhere.example'), [bob]);
     assert.deepEqual(
-      mails.map(({ octets }) => getField(octets)),
+      mails.map(({ bytes }) => getField(bytes)),
       [null],
     );
   });

@@ -40,12 +40,12 @@ describe('a clear-signed message with a protected header', () => {
       `Content-Type: application/pgp-signature\r\n\r\n${signature}`,
     );
     const { mails } = await stage.send(`From: ${bob}\r\n${outer}\r\n${signed}`, [to], bob, 'outside');
-    const { octets } = mails[0] ?? assert.fail();
-    const { header, contentType } = parseEntity(octets);
+    const { bytes } = mails[0] ?? assert.fail();
+    const { header, contentType } = parseEntity(bytes);
     return {
       subjects: fieldsNamed(header, 'subject').map(({ value }) => value),
       topic: firstValue(header, 'thread-topic'),
-      isIntact: contentType.value === 'multipart/signed' && octets.includes(content),
+      isIntact: contentType.value === 'multipart/signed' && bytes.includes(content),
     };
   }
 

@@ -48,7 +48,7 @@ function signedParts(entity: Buffer): unknown[][] {
 const sendAndReceive = async (content: string, to: string): Promise<Buffer> => {
   const latin1 = asSent(mailFrom(alice, to, content)).toString('latin1');
   const { mails } = await sending.send(latin1, [to]);
-  return mails[0]?.octets ?? assert.fail('nothing left');
+  return mails[0]?.bytes ?? assert.fail('nothing left');
 };
 
 for (const [name, content] of Object.entries(CLIENT_MESSAGES))

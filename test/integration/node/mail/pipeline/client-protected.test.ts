@@ -57,7 +57,7 @@ const pgpMime = (): string =>
 async function sendAndReceive(mail: string): Promise<string> {
   const { mails } = await stage.send(mail, [bob]);
   assert.equal(mails.length, 1);
-  return mails[0]!.octets.toString('latin1');
+  return mails[0]!.bytes.toString('latin1');
 }
 
 /** From another user, because Alice's messages would carry an Autocrypt field once she had an OpenPGP key. */
@@ -65,7 +65,7 @@ async function sendToGil(mail: string): Promise<Buffer> {
   const carol = 'carol@example.org';
   const { mails } = await stage.send(mail.replace(`From: ${alice}`, `From: ${carol}`), [gil], carol);
   assert.equal(mails.length, 1);
-  return mails[0]!.octets;
+  return mails[0]!.bytes;
 }
 
 function openedBy(reader: OpensslPartner, mail: string): string {
@@ -122,7 +122,7 @@ describe('an outgoing message', () => {
       dave,
     );
     assert.deepEqual(mail.bounced, []);
-    assert.match(gnupg.mustRun(['--decrypt'], mails[0]!.octets).toString(), /multipart\/signed/);
+    assert.match(gnupg.mustRun(['--decrypt'], mails[0]!.bytes).toString(), /multipart\/signed/);
   });
 
   it('is signed again where its sender’s signature would not show inside OpenPGP', async () => {
@@ -169,7 +169,7 @@ describe('an incoming message for the key of the recipient’s mail client', () 
     partner.file('to.pem', certificate);
     const args = ['cms', '-encrypt', '-aes256', '-from', bob, '-to', recipient, '-subject', 'plan', 'to.pem'];
     const { mails } = await stage.send(partner.run(args, inner).toString(), [recipient], bob, 'outside');
-    return mails[0]!.octets.toString('latin1');
+    return mails[0]!.bytes.toString('latin1');
   };
 
   it('stays encrypted and keeps its subject, and is a problem only if nobody has such a key', async () => {

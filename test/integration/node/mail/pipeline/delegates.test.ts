@@ -78,11 +78,11 @@ describe('a delegate', () => {
     await stage.appointDeputy({ address: alice, deputy: dora });
     const left = await arrive(forAlice('plan'));
     assert.deepEqual(receivers(left), [alice, dora]);
-    const [own, other] = readByPython(left.mails.map(({ octets }) => octets));
+    const [own, other] = readByPython(left.mails.map(({ bytes }) => bytes));
     assert.deepEqual(own?.fields.Subject, ['plan']);
     assert.deepEqual(other?.fields.Subject, [`[for ${alice}] plan`]);
     for (const shown of [own, other]) assert.match(shown?.texts.join() ?? '', /the secret plan/);
-    assert.match(left.mails[1]!.octets.toString('latin1'), /^X-Sealgate-Status: .*status=decrypted;/m);
+    assert.match(left.mails[1]!.bytes.toString('latin1'), /^X-Sealgate-Status: .*status=decrypted;/m);
     const copy = left.mail.outgoing.find(({ recipients }) => recipients[0]?.address === dora);
     assert.equal(copy?.recipients[0]?.knownAs, alice, 'a report names the one whom the sender wrote to');
     assert.match(
@@ -165,7 +165,7 @@ describe('a delegate', () => {
     );
     const left = await arrive(forAlice('closed'));
     assert.deepEqual(receivers(left), [alice, dora]);
-    client.file('in.eml', left.mails[1]!.octets);
+    client.file('in.eml', left.mails[1]!.bytes);
     const opened = client.run([
       'cms',
       '-decrypt',

@@ -34,7 +34,7 @@ const message = (values: string | string[], subject = 'Offer', fields = ''): str
 async function outcomes(...input: Parameters<SendingStage['send']>): Promise<string[]> {
   const { mails, mail } = await stage.send(...input);
   return input[1].map((address) => {
-    const text = mails.find(({ to }) => to === address)?.octets.toString();
+    const text = mails.find(({ to }) => to === address)?.bytes.toString();
     if (text === undefined)
       return mail.bounced.find(({ recipient }) => recipient.address === address)!.failure;
     return text.includes(SECRET) ? 'plain' : 'encrypted';
@@ -64,7 +64,7 @@ describe('a password command in a rule set without the command secure', () => {
   it('is left to the next gateway if this one does not remove it', async () => {
     await stage.publish({ rules: [REST] });
     const { mails } = await stage.send(message([], 'Offer {expires=7}'), [carol]);
-    assert.match(mails[0]!.octets.toString(), /^Subject: Offer \{expires=7\}/m);
+    assert.match(mails[0]!.bytes.toString(), /^Subject: Offer \{expires=7\}/m);
   });
 });
 
@@ -73,10 +73,10 @@ describe('the Encrypt button', () => {
     await stage.publish({ commands: COMMANDS, rules: [ON_REQUEST, REST] });
     const { mails, mail } = await stage.send(message('yes'), [bob]);
     assert.equal(mail.plans[0]?.rule, 'On request');
-    const { octets } = mails[0]!;
-    const decrypted = partner.run(['cms', '-decrypt', '-inkey', 'key.pem'], octets).toString();
+    const { bytes } = mails[0]!;
+    const decrypted = partner.run(['cms', '-decrypt', '-inkey', 'key.pem'], bytes).toString();
     assert.ok(decrypted.includes(SECRET));
-    assert.doesNotMatch(`${octets}${decrypted}`, /sealgate-encrypt/i);
+    assert.doesNotMatch(`${bytes}${decrypted}`, /sealgate-encrypt/i);
   });
 
   it('counts with any value but no, which cannot cancel another field', async () => {
@@ -84,8 +84,8 @@ describe('the Encrypt button', () => {
     for (const values of ['Yes', 'true', '', 'previewed; unknown', ['no', 'yes'], ['yes', 'no']])
       assert.deepEqual(await outcomes(message(values), [bob]), ['encrypted'], String(values));
     const { mails } = await stage.send(message('No'), [bob]);
-    assert.ok(mails[0]!.octets.includes(SECRET));
-    assert.doesNotMatch(mails[0]!.octets.toString(), /sealgate-encrypt/i);
+    assert.ok(mails[0]!.bytes.includes(SECRET));
+    assert.doesNotMatch(mails[0]!.bytes.toString(), /sealgate-encrypt/i);
   });
 
   it('bounces what the rules would send unencrypted, but only to external recipients', async () => {
@@ -139,7 +139,7 @@ describe('the Encrypt button', () => {
       const redirect = { name: 'Redirect', when: { recipient: '*@partner.example' }, passes: [pass].flat() };
       await stage.publish({ commands: COMMANDS, rules: [redirect, ON_REQUEST, REST] });
       const { mails } = await stage.send(message('yes'), [recipient]);
-      return mails.filter(({ octets }) => octets.includes(SECRET)).map(({ to }) => to);
+      return mails.filter(({ bytes }) => bytes.includes(SECRET)).map(({ to }) => to);
     }
     const forward = (address: string) => ({
       actions: [{ do: 'nothing' }, { do: 'forward', to: [address], instead: true }],
@@ -160,14 +160,14 @@ describe('the Encrypt button', () => {
     const held = rule('Held', { command: 'secure' }, { do: 'hold' });
     await stage.publish({ commands: COMMANDS, rules: [held, REST] });
     const { mails } = await stage.send(message('yes').replace(alice, bob), [alice], bob, 'outside');
-    assert.ok(mails[0]!.octets.includes(SECRET));
-    assert.doesNotMatch(mails[0]!.octets.toString(), /sealgate-encrypt/i);
+    assert.ok(mails[0]!.bytes.includes(SECRET));
+    assert.doesNotMatch(mails[0]!.bytes.toString(), /sealgate-encrypt/i);
   });
 
   it('still applies if a colleague redirects the message', async () => {
     await stage.publish({ commands: COMMANDS, rules: [ON_REQUEST, REST] });
     const { mails } = await stage.send(message('yes'), [colleague]);
-    assert.deepEqual(await outcomes(mails[0]!.octets.toString(), [bob]), ['encrypted']);
+    assert.deepEqual(await outcomes(mails[0]!.bytes.toString(), [bob]), ['encrypted']);
   });
 });
 

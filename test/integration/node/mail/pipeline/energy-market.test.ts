@@ -68,7 +68,7 @@ describe('the energy market profile', () => {
     assert.ok(mail, JSON.stringify(left.mail.bounced));
     const print = (message: Buffer): string =>
       partner.run(['cms', '-cmsout', '-print', '-noout'], message).toString();
-    const inside = partner.run(['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'], mail.octets);
+    const inside = partner.run(['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'], mail.bytes);
     // The signed attributes between the digest and the signature list our capabilities.
     const signer = print(inside)
       .replace(/^[\s\S]*signerInfos/, '')
@@ -77,7 +77,7 @@ describe('the energy market profile', () => {
       [...text.matchAll(/lgorithm: *([\w-]+) \(|OBJECT +:([a-z][\w-]+)/g)].map(
         ([, first, second]) => first ?? second!,
       );
-    return [...parseAlgorithmNames(print(mail.octets)), 'signed', ...parseAlgorithmNames(signer)].filter(
+    return [...parseAlgorithmNames(print(mail.bytes)), 'signed', ...parseAlgorithmNames(signer)].filter(
       (name) => !name.endsWith('Name'),
     );
   }

@@ -34,7 +34,7 @@ describe('a forwarded message', () => {
     await stage.publish({ rules: [{ name: 'x', when: { always: true }, passes }] });
     const sent = async (entity: string): Promise<string> => {
       const { mails } = await stage.send(`From: ${bob}\nSubject: x\n${entity}`, [alice], bob, 'outside');
-      return (mails.find((copy) => copy.to === far) ?? assert.fail()).octets.toString();
+      return (mails.find((copy) => copy.to === far) ?? assert.fail()).bytes.toString();
     };
     const whole = partners.get(bob)!.run(['cms', '-encrypt', '-aes256', 'cert.pem'], 'x').toString();
     const partly = `Content-Type: multipart/mixed; boundary=b\n\n--b\n\nreadable text\n--b\n${whole}\n--b--\n`;

@@ -55,7 +55,7 @@ async function sendSigned(sign: object, from = alice): Promise<Buffer> {
     rules: [{ name: 'out', when: { always: true }, passes: [{ actions: [{ do: 'sign', ...sign }] }] }],
   });
   const { mails, mail } = await ours.send(messageFrom(from), [bob], from);
-  return mails[0]?.octets ?? assert.fail(JSON.stringify(mail.bounced));
+  return mails[0]?.bytes ?? assert.fail(JSON.stringify(mail.bounced));
 }
 
 /** The verdict of Bob's gateway on a message to him. */
@@ -64,7 +64,7 @@ async function verifyAtPartner(
   from = alice,
 ): Promise<{ status: string; report: string }> {
   const { mails } = await partnerStage.send(mail.toString('latin1'), [bob], from, 'outside');
-  const text = (mails[0]?.octets.toString('latin1') ?? '').replace(/\r\n[ \t]/g, ' ');
+  const text = (mails[0]?.bytes.toString('latin1') ?? '').replace(/\r\n[ \t]/g, ' ');
   const field = (name: string): string =>
     decodeEncodedWords(new RegExp(`^${name}: (.*)\r$`, 'm').exec(text)?.[1] ?? '');
   return { status: field('X-Sealgate-Status'), report: field('X-Sealgate-Report') };

@@ -70,7 +70,7 @@ function gatewayCertificate(): Buffer {
 const only = async (mail: string, to: string): Promise<string> => {
   const { mails } = await stage.send(mail, [to], bob, 'outside');
   assert.equal(mails.length, 1, 'one mail arrives');
-  return mails[0]!.octets.toString('latin1');
+  return mails[0]!.bytes.toString('latin1');
 };
 
 /** Decrypts it as the recipient's mail client would. */
@@ -192,7 +192,7 @@ describe('a message that its recipient resends for decryption', () => {
       [alice],
       alice,
     );
-    return (mails[0] ?? assert.fail()).octets.toString('latin1').replaceAll('=\r\n', '');
+    return (mails[0] ?? assert.fail()).bytes.toString('latin1').replaceAll('=\r\n', '');
   }
 
   it('is not repaired, which could reveal HTML that was not disarmed', async () => {

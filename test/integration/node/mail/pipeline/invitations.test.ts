@@ -124,7 +124,7 @@ const publish = (meetingRequests?: string): Promise<void> =>
 async function sendAndReceive(mail: string): Promise<string> {
   const { mails } = await stage.send(mail, [bob]);
   assert.equal(mails.length, 1);
-  return mails[0]!.octets.toString('latin1');
+  return mails[0]!.bytes.toString('latin1');
 }
 
 /** A calendar looks for exactly this part, and reads the whole event. */
@@ -221,7 +221,7 @@ describe('meeting requests', () => {
       ];
       const closed = partner.run(args, form('REQUEST')).toString('latin1');
       const { mails } = await stage.send(closed, [alice], bob, 'outside');
-      canAccept(mails[0]!.octets.toString('latin1'), 'REQUEST');
+      canAccept(mails[0]!.bytes.toString('latin1'), 'REQUEST');
     }
   });
 });

@@ -27,7 +27,7 @@ async function importList(list: string, also: string[], source: object = {}): Pr
 async function isDecryptedFor(to: string): Promise<boolean> {
   const { mails } = await stage.send(`From: ${bob}\nTo: ${to}\n\n${armour}`, [to], bob, 'outside');
   assert.equal(mails.length, 1);
-  return /the results|dGhlIHJlc3VsdHM/.test(mails[0].octets.toString());
+  return /the results|dGhlIHJlc3VsdHM/.test(mails[0].bytes.toString());
 }
 
 before(async () => {

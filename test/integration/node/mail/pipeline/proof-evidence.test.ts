@@ -85,7 +85,7 @@ describe('the command {proof}', () => {
       const [evidence] = await readEvidence(sending);
       assert.equal(evidence?.protection.method, method, subject);
       assert.doesNotMatch(evidence.message.subject ?? '', /[{[]/);
-      assert.doesNotMatch((await sending).mails[0]!.octets.toString(), /\{proof/i);
+      assert.doesNotMatch((await sending).mails[0]!.bytes.toString(), /\{proof/i);
     }
   });
 
@@ -93,7 +93,7 @@ describe('the command {proof}', () => {
     await stage.publish(WIZARD);
     const sending = stage.send(compose('[Proof] brochure'), [bob]);
     assert.deepEqual(await listProved(sending), []);
-    assert.match((await sending).mails[0]!.octets.toString(), /^Subject: \[Proof\] brochure\r$/m);
+    assert.match((await sending).mails[0]!.bytes.toString(), /^Subject: \[Proof\] brochure\r$/m);
     await stage.publish({
       commands: { proof_of_delivery: ['proof', '[proof]'] },
       rules: [ruleForAll(NOTHING)],
@@ -103,8 +103,8 @@ describe('the command {proof}', () => {
 
   it('tells the sender if a delivered message gets no proof', async () => {
     const listNotified = async (sending: Promise<Left>): Promise<string[]> =>
-      (await sending).mails.flatMap(({ to, octets }) =>
-        readByPython([octets])[0]!.texts.join().includes('You will not get a proof of delivery') ? [to] : [],
+      (await sending).mails.flatMap(({ to, bytes }) =>
+        readByPython([bytes])[0]!.texts.join().includes('You will not get a proof of delivery') ? [to] : [],
       );
     const forward = { do: 'forward', to: [carol], instead: true };
     await stage.publish({ rules: [ruleForAll(NOTHING, forward)] });
@@ -126,7 +126,7 @@ describe('the command {proof}', () => {
     assert.deepEqual(await listProved(stage.send(compose('{proof}'), [bob])), []);
     const reply = stage.send(compose('Re: {nachweis} Offer'), [alice], alice, 'outside');
     assert.deepEqual(await listProved(reply), []);
-    assert.match((await reply).mails[0]!.octets.toString(), /^Subject: Re: Offer\r$/m);
+    assert.match((await reply).mails[0]!.bytes.toString(), /^Subject: Re: Offer\r$/m);
   });
 });
 

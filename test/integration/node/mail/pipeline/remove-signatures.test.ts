@@ -135,7 +135,7 @@ it('removes the signature only for the recipients of the rule, and only from inc
 
   const { mails } = await stage.send(buildMessage(signed), [helpdesk, alice], bob, 'outside');
   const mailFor = (address: string): Buffer =>
-    (mails.find(({ to }) => to.includes(address)) ?? assert.fail(address)).octets;
+    (mails.find(({ to }) => to.includes(address)) ?? assert.fail(address)).bytes;
   assert.deepEqual(listParts(mailFor(helpdesk)), [TEXT]);
   assert.equal(listParts(mailFor(alice))[0], 'multipart/signed');
   const status = (address: string): string =>
@@ -144,7 +144,7 @@ it('removes the signature only for the recipients of the rule, and only from inc
   assert.equal(status(alice), 'signature=not-verified');
 
   const outgoing = await stage.send(buildMessage(signed, `From: ${alice}`), [bob]);
-  assert.equal(listParts(outgoing.mails[0]!.octets)[0], 'multipart/signed');
+  assert.equal(listParts(outgoing.mails[0]!.bytes)[0], 'multipart/signed');
 });
 
 it('needs `decrypt` in the same pass, and log format 5', () => {

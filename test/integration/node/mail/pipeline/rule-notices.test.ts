@@ -33,7 +33,7 @@ after(() => stage?.stop());
 interface SentNotice {
   readonly to: string;
   readonly shown: ShownMail;
-  readonly octets: Buffer;
+  readonly bytes: Buffer;
 }
 
 async function collectNotices(
@@ -44,7 +44,7 @@ async function collectNotices(
 ): Promise<SentNotice[]> {
   const { mails } = await stage.send(mail, to, from, zone);
   const notices = mails.filter(({ kind }) => kind === 'notice');
-  return notices.map(({ octets, to }) => ({ to, octets, shown: readByPython([octets])[0]! }));
+  return notices.map(({ bytes, to }) => ({ to, bytes, shown: readByPython([bytes])[0]! }));
 }
 
 describe('an acknowledgement', () => {
@@ -57,7 +57,7 @@ describe('an acknowledgement', () => {
     assert.match(text, /bob@partner\.example\s+As an ordinary, unencrypted email\. It is signed\./);
     assert.match(text, /carol@partner\.example/);
     assert.deepEqual(notice.shown.fields.Subject, ['Your message: merger with Acme']);
-    assert.match(notice.octets.toString('latin1'), /^Auto-Submitted: auto-replied\r$/m);
+    assert.match(notice.bytes.toString('latin1'), /^Auto-Submitted: auto-replied\r$/m);
     assert.ok(!text.includes('secret text'));
   });
 
@@ -66,7 +66,7 @@ describe('an acknowledgement', () => {
     await stage.publish(rules(encrypt, { do: 'acknowledge' }));
     const [notice] = await collectNotices(buildMessage());
     assert.match(notice?.shown.texts.join() ?? '', /Not sent yet/);
-    assert.ok(!notice?.octets.includes('Acme'));
+    assert.ok(!notice?.bytes.includes('Acme'));
   });
 
   it('is never sent to a program, a list, a bounce or an external sender (RFC 3834 §2)', async () => {
@@ -92,11 +92,11 @@ describe('an alert', () => {
       alerts.map(({ to }) => to),
       [soc, far],
     );
-    for (const { octets, shown } of alerts) {
+    for (const { bytes, shown } of alerts) {
       const text = shown.texts.join();
       for (const part of [alice, bob, 'rule: told', /\d \w+ \d{4} at \d\d:\d\d \w+/, /mail-\d+/])
         assert.match(text, typeof part === 'string' ? new RegExp(part.replaceAll('.', '\\.')) : part);
-      assert.ok(!/\bAcme\b/.test(octets.toString()) && !octets.includes('secret'));
+      assert.ok(!/\bAcme\b/.test(bytes.toString()) && !bytes.includes('secret'));
     }
   });
 
@@ -155,9 +155,9 @@ describe('an alert', () => {
   it("is never sent about this gateway's own alert, but is about a lookalike", async () => {
     const [own] = await collectNotices(buildMessage());
     assert.ok(own);
-    const text = own.octets.toString('latin1').replace(/\r\n/g, '\n');
+    const text = own.bytes.toString('latin1').replace(/\r\n/g, '\n');
     assert.deepEqual(await collectNotices(text, [bob], null), []);
-    const [mark] = parseHeader(own.octets, 0)?.fields.filter(({ key }) => key === 'x-sealgate-notice') ?? [];
+    const [mark] = parseHeader(own.bytes, 0)?.fields.filter(({ key }) => key === 'x-sealgate-notice') ?? [];
     assert.ok(mark);
     const faked = text.replace(/^Message-ID: .*$/m, 'Message-ID: <other@x.example>');
     assert.equal((await collectNotices(faked, [bob], null)).length, 1);

@@ -38,7 +38,7 @@ after(async () => {
 async function shownTo(mail: string, to = bob): Promise<ShownMail> {
   const { mails } = await stage.send(mail, [to]);
   assert.equal(mails.length, 1, 'one mail leaves');
-  return readByPython([mails[0]!.octets])[0]!;
+  return readByPython([mails[0]!.bytes])[0]!;
 }
 
 const namesIn = ({ files }: ShownMail): string[] =>
@@ -150,9 +150,9 @@ describe('{send_keys}', () => {
       await stage.publish(rules({ do: 'sign' }, ENCRYPTS));
       const { mails } = await stage.send(buildMessage('{send_keys} plans'), [bob]);
       assert.equal(mails.length, 1);
-      const { octets } = mails[0]!;
-      assert.doesNotMatch(octets.toString(), /send_keys|pgp-keys/);
-      const armour = /-----BEGIN PGP MESSAGE[\s\S]*END PGP MESSAGE-----/.exec(octets.toString())?.[0] ?? '';
+      const { bytes } = mails[0]!;
+      assert.doesNotMatch(bytes.toString(), /send_keys|pgp-keys/);
+      const armour = /-----BEGIN PGP MESSAGE[\s\S]*END PGP MESSAGE-----/.exec(bytes.toString())?.[0] ?? '';
       const [shown] = readByPython([gpg.run(['--decrypt'], armour).stdout]);
       assert.deepEqual(namesIn(shown!), [`SMIME_${alice}.p7b`, `OpenPGP_${alice}.asc`, COMPANY]);
       gpg.mustRun(['--import'], getFile(shown!, `OpenPGP_${alice}.asc`));
@@ -171,8 +171,8 @@ describe('keys that cannot be attached to the message', () => {
     const { mails } = await stage.send(mail, [other]);
     const [notice, ...more] = mails.filter(({ kind }) => kind === 'notice');
     assert.ok(notice && more.length === 0);
-    const copies = mails.filter(({ kind }) => kind === 'copy').map(({ octets }) => octets.toString());
-    return { copies, keys: readByPython([notice.octets])[0]! };
+    const copies = mails.filter(({ kind }) => kind === 'copy').map(({ bytes }) => bytes.toString());
+    return { copies, keys: readByPython([notice.bytes])[0]! };
   };
 
   it('are sent alone if the message cannot be encrypted, and its text is not sent', async () => {
@@ -213,7 +213,7 @@ describe('the sender of the command', () => {
       bob,
       'outside',
     );
-    const [shown] = readByPython(mails.map(({ octets }) => octets));
+    const [shown] = readByPython(mails.map(({ bytes }) => bytes));
     assert.deepEqual(shown!.fields.Subject, ['plans']);
     assert.deepEqual(shown!.files, []);
   });
@@ -222,7 +222,7 @@ describe('the sender of the command', () => {
     await stage.publish(rules({ do: 'sign' }));
     const received = 'Received: from x by gw.example.org (from outside); Mon, 23 Nov 2026 10:00:00 +0000\n';
     const { mails } = await stage.send(`${received}${buildMessage('{send_keys} plans')}`, [bob]);
-    const [shown] = readByPython(mails.map(({ octets }) => octets));
+    const [shown] = readByPython(mails.map(({ bytes }) => bytes));
     assert.deepEqual(shown!.fields.Subject, ['plans']);
     assert.deepEqual(shown!.files, []);
   });

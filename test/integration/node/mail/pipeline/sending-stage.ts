@@ -57,7 +57,7 @@ export interface Left {
   /** Each outgoing message with its recipient, including keys that are sent separately. */
   readonly mails: readonly {
     readonly to: string;
-    readonly octets: Buffer;
+    readonly bytes: Buffer;
     readonly kind: 'copy' | 'notice';
   }[];
   readonly mail: ProtectedMail;
@@ -203,15 +203,15 @@ export async function sendingStage(): Promise<SendingStage> {
       const done = await protectMessage(stamped, facts, commands, ports);
       const copies = done.outgoing.flatMap(({ recipients, chunks }) => {
         const whole = Buffer.from(concatChunks(chunks));
-        return recipients.map(({ address }) => ({ to: address, octets: whole, kind: 'copy' as const }));
+        return recipients.map(({ address }) => ({ to: address, bytes: whole, kind: 'copy' as const }));
       });
       const notices = done.notices.map((notice) => ({
         to: notice.to,
-        octets: Buffer.from(concatChunks(notice.chunks)),
+        bytes: Buffer.from(concatChunks(notice.chunks)),
         kind: 'notice' as const,
       }));
       for (const queued of [...copies, ...notices])
-        assert.equal(parseMime(toOctets(queued.octets)).kind, 'continue');
+        assert.equal(parseMime(toOctets(queued.bytes)).kind, 'continue');
       return { mails: [...copies, ...notices], mail: done };
     },
     async trust(publicKey) {

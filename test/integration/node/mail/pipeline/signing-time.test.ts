@@ -50,23 +50,23 @@ describe('a message that is signed hours after it was written', () => {
     it(`has the real time in its ${method} signature, and in both copies of Date`, async () => {
       const startedAtMs = Date.now() - 1000;
       const { mails, mail } = await sendLate([{ do: 'sign', method }]);
-      const { octets } = mails[0]!;
-      const signedAtMs = READ_SIGNING_TIME[method](octets);
+      const { bytes } = mails[0]!;
+      const signedAtMs = READ_SIGNING_TIME[method](bytes);
       assert.ok(signedAtMs >= startedAtMs && signedAtMs <= Date.now());
-      assert.deepEqual(listValues(octets, 'Date').map(Date.parse), [signedAtMs, signedAtMs]);
-      assert.deepEqual(listValues(octets, 'X-Original-Date'), [DATE, DATE]);
+      assert.deepEqual(listValues(bytes, 'Date').map(Date.parse), [signedAtMs, signedAtMs]);
+      assert.deepEqual(listValues(bytes, 'X-Original-Date'), [DATE, DATE]);
       assert.match(formatReason(mail.outgoing[0]!.note ?? ''), /Date set to the signing time/);
     });
 
   it('keeps its Date if the gateway does not sign it', async () => {
     const { mails } = await sendLate([{ do: 'sign' }]);
-    const signedByClient = mails[0]!.octets
+    const signedByClient = mails[0]!.bytes
       .toString()
       .replace(/^.*?(?=^Content-Type: multipart\/signed)/ms, '');
     for (const sent of [
       await sendLate([{ do: 'addHeader', name: 'X-Checked', value: 'yes' }]),
       await sendLate([{ do: 'sign' }], signedByClient),
     ])
-      assert.equal(listValues(sent.mails[0]!.octets, 'Date')[0], DATE);
+      assert.equal(listValues(sent.mails[0]!.bytes, 'Date')[0], DATE);
   });
 });

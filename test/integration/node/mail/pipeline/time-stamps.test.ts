@@ -78,14 +78,14 @@ describe('a time stamp for a signature', () => {
   it('comes from the configured server', async () => {
     const { token } = await withServers({ policy: '1.2.3.4.5' }).ask();
     assert.equal(readTimeStamp(token ?? new Uint8Array(0), signature)?.policy, '1.2.3.4.5');
-    assert.equal(server.asked.at(-1)?.headers['content-type'], 'application/timestamp-query');
+    assert.equal(server.requests.at(-1)?.headers['content-type'], 'application/timestamp-query');
   });
 
   it('is requested with a user name and password', async () => {
     const user = { name: 'us', password: '7' };
     assert.ok((await withServers({ user }).ask()).token);
     const basic = Buffer.from('us:server-password 7').toString('base64');
-    assert.equal(server.asked.at(-1)?.headers.authorization, `Basic ${basic}`);
+    assert.equal(server.requests.at(-1)?.headers.authorization, `Basic ${basic}`);
   });
 
   it('comes from the next server if the first is down', async () => {
@@ -133,10 +133,10 @@ describe('a failing server', () => {
   it('is skipped for a while, then tried again', async () => {
     server.answerWith(() => null);
     const { ask, passes } = withServers({});
-    const before = server.asked.length;
+    const before = server.requests.length;
     assert.match(failureReason(await ask()), /HTTP status 503/);
     assert.match(failureReason(await ask()), /HTTP status 503/);
-    assert.equal(server.asked.length, before + 1);
+    assert.equal(server.requests.length, before + 1);
     server.answerWith(null);
     passes(5_000);
     assert.ok((await ask()).token);

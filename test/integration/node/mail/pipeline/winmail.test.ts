@@ -49,7 +49,7 @@ describe('winmail.dat in an outgoing message', () => {
   });
   after(() => stage?.stop());
   const getFiles = ({ mails }: Left): (string | null)[] =>
-    readByPython([mails[0]!.octets])[0]!
+    readByPython([mails[0]!.bytes])[0]!
       .files.map(({ name }) => name)
       .filter((name) => name !== 'smime.p7s');
   const getNote = ({ mail }: Left): string => formatReason(mail.outgoing[0]?.note ?? '');
@@ -86,7 +86,7 @@ describe('winmail.dat in an outgoing message', () => {
       const file = writeTnef({ ...draft, text: Buffer.from('See the list.'), files: [FILE] });
       const left = await stage.send(buildMessage(alice, bob, file), [bob]);
       assert.deepEqual(getFiles(left), ['The list.pdf', 'winmail.dat']);
-      const { texts, files } = readByPython([left.mails[0]!.octets])[0]!;
+      const { texts, files } = readByPython([left.mails[0]!.bytes])[0]!;
       assert.equal(files[1]?.content, file.toString('base64'));
       assert.equal(
         texts.join().replace(/\s+/g, ' ').trim(),
@@ -108,10 +108,10 @@ describe('winmail.dat in an outgoing message', () => {
     const file = writeTnef({ properties: [votingButtons(['Yes'])], files: [FILE] });
     const once = (
       await stage.send(buildMessage(alice, bob, file), [bob])
-    ).mails[0]!.octets.toString().replaceAll('\r', '');
+    ).mails[0]!.bytes.toString().replaceAll('\r', '');
     const twice = await stage.send(once, [bob]);
     assert.deepEqual(getFiles(twice), ['The list.pdf', 'winmail.dat']);
-    assert.equal(twice.mails[0]!.octets.toString().match(/This message uses/g)?.length, 1);
+    assert.equal(twice.mails[0]!.bytes.toString().match(/This message uses/g)?.length, 1);
     const back = {
       name: 'no lists',
       when: { attachment: { name: '*.pdf' } },
@@ -126,7 +126,7 @@ describe('winmail.dat in an outgoing message', () => {
     await stage.publish(rules({ do: 'nothing' }));
     const mail = buildMessage(alice, bob, WINMAIL);
     const [copy] = (await stage.send(mail, [bob])).mails;
-    assert.deepEqual(copy?.octets, Buffer.from(mail.replaceAll('\n', '\r\n')));
+    assert.deepEqual(copy?.bytes, Buffer.from(mail.replaceAll('\n', '\r\n')));
   });
 
   it('hides no file from the rules', async () => {

@@ -35,17 +35,17 @@ function largeMail(sizeBytes: number): Buffer {
 }
 
 async function beginTransaction(id: string): Promise<RawSmtpClient> {
-  const smtp = await RawSmtpClient.greeted(gateway.inside);
-  await smtp.says(MAIL + id, '250 2.1.0');
-  await smtp.says('RCPT TO:<b@ours.example>', 250);
-  await smtp.says('DATA', 354);
+  const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
+  await smtp.expectReply(MAIL + id, '250 2.1.0');
+  await smtp.expectReply('RCPT TO:<b@ours.example>', 250);
+  await smtp.expectReply('DATA', 354);
   return smtp;
 }
 
 /** Reconnects with the same transaction, and returns the offset that the server reports. */
 async function back(id: string): Promise<{ talk: RawSmtpClient; offset: number }> {
-  const smtp = await RawSmtpClient.greeted(gateway.inside);
-  const reply = await smtp.says(MAIL + id, 355);
+  const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
+  const reply = await smtp.expectReply(MAIL + id, 355);
   return { talk: smtp, offset: Number(/^355 (\d+) /.exec(reply)?.[1]) };
 }
 
@@ -61,7 +61,7 @@ const draftBytes = (): number =>
 
 async function listSpooled(subject: string): Promise<Buffer[]> {
   const mails = await gateway.mails();
-  return mails.map(({ octets }) => octets).filter((octets) => octets.includes(`Subject: ${subject}\r\n`));
+  return mails.map(({ bytes }) => bytes).filter((octets) => octets.includes(`Subject: ${subject}\r\n`));
 }
 
 describe('a transaction with TRANSID', () => {
@@ -81,9 +81,9 @@ describe('a transaction with TRANSID', () => {
       assert.ok(next.offset > offset && next.offset <= to, `${next.offset} of ${to}`);
       assert.ok(to - next.offset < 3 * MB, 'hardly anything has to be sent twice');
       ({ talk: smtp, offset } = next);
-      await smtp.says('RCPT TO:<b@ours.example>', 250); // Some clients repeat it.
-      await smtp.says('RCPT TO:<c@ours.example>', 503);
-      await smtp.says('DATA', `354 `);
+      await smtp.expectReply('RCPT TO:<b@ours.example>', 250); // Some clients repeat it.
+      await smtp.expectReply('RCPT TO:<c@ours.example>', 503);
+      await smtp.expectReply('DATA', `354 `);
     }
     await written(smtp, `${dotStuff(mail.toString('latin1', offset))}.\r\n`);
     await smtp.expect('250 2.0.0 Ok', WAIT_MS);
@@ -101,11 +101,11 @@ describe('a transaction with TRANSID', () => {
     smtp.close();
     const again = await back('<taken@client.example>');
     assert.equal(again.offset, mail.length);
-    await again.talk.says('DATA', 354);
-    assert.equal(await again.talk.says('.', 250), answer);
+    await again.talk.expectReply('DATA', 354);
+    assert.equal(await again.talk.expectReply('.', 250), answer);
     again.talk.close();
     const other = await back('<taken@client.example>');
-    await other.talk.says('DATA', 354);
+    await other.talk.expectReply('DATA', 354);
     other.talk.raw('Subject: taken\r\n\r\nanother\r\n.\r\n');
     await other.talk.expect('554 5.5.0');
     assert.equal((await listSpooled('taken')).length, 1);
@@ -119,7 +119,7 @@ describe('a transaction with TRANSID', () => {
       async () => {
         const { talk, offset } = await back('<half-open@client.example>');
         if (offset === 0) return false;
-        await talk.says('DATA', 354);
+        await talk.expectReply('DATA', 354);
         talk.raw('..second\r\n.\r\n');
         await talk.expect('250 2.0.0 Ok');
         talk.close();
@@ -138,24 +138,24 @@ describe('a transaction with TRANSID', () => {
     smtp.socket.destroy();
     const stranger = await RawSmtpClient.to(gateway.inside);
     await stranger.expect(220);
-    await stranger.says('EHLO other.example', 250);
-    await stranger.says(`${MAIL}<mine@client.example>`, '250 2.1.0');
+    await stranger.expectReply('EHLO other.example', 250);
+    await stranger.expectReply(`${MAIL}<mine@client.example>`, '250 2.1.0');
     stranger.close();
-    const sender = await RawSmtpClient.greeted(gateway.inside);
-    await sender.says('MAIL FROM:<other@sender.example> TRANSID=<mine@client.example>', '250 2.1.0');
+    const sender = await RawSmtpClient.connectAndGreet(gateway.inside);
+    await sender.expectReply('MAIL FROM:<other@sender.example> TRANSID=<mine@client.example>', '250 2.1.0');
     sender.close();
-    const outside = await RawSmtpClient.greeted(gateway.outside);
-    await outside.says(`${MAIL}<mine@client.example>`, '250 2.1.0');
+    const outside = await RawSmtpClient.connectAndGreet(gateway.outside);
+    await outside.expectReply(`${MAIL}<mine@client.example>`, '250 2.1.0');
     outside.close();
     const own = await back('<mine@client.example>');
     assert.ok(own.offset > 0);
-    await own.talk.says('RSET', 250); // It is abandoned, and nothing is kept.
+    await own.talk.expectReply('RSET', 250); // It is abandoned, and nothing is kept.
     await until(
       () => drafts() === 0,
       WAIT_MS,
       () => 'the draft stays',
     );
-    await own.talk.says(`${MAIL}<mine@client.example>`, '250 2.1.0');
+    await own.talk.expectReply(`${MAIL}<mine@client.example>`, '250 2.1.0');
     own.talk.close();
   });
 
@@ -166,7 +166,7 @@ describe('a transaction with TRANSID', () => {
       await written(smtp, mail);
       smtp.socket.destroy();
     }
-    const plain = await RawSmtpClient.greeted(gateway.inside);
+    const plain = await RawSmtpClient.connectAndGreet(gateway.inside);
     await plain.envelope();
     await written(plain, mail);
     plain.socket.destroy();
@@ -175,9 +175,9 @@ describe('a transaction with TRANSID', () => {
       WAIT_MS,
       () => `${drafts()} drafts`,
     );
-    const smtp = await RawSmtpClient.greeted(gateway.inside);
-    await smtp.says('MAIL FROM:<> TRANSID=no-id', '501 5.5.4');
-    await smtp.says(`${MAIL}<many0@client.example>`, '250 2.1.0');
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
+    await smtp.expectReply('MAIL FROM:<> TRANSID=no-id', '501 5.5.4');
+    await smtp.expectReply(`${MAIL}<many0@client.example>`, '250 2.1.0');
     smtp.close();
   });
 });

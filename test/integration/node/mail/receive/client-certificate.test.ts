@@ -37,12 +37,12 @@ describe('a client certificate', () => {
     identity: TlsIdentity | null,
     tls: ConnectionOptions = {},
   ): Promise<ClientCertificate | undefined> {
-    const smtp = await RawSmtpClient.greeted(receive.outside);
-    await smtp.says('STARTTLS', 220);
+    const smtp = await RawSmtpClient.connectAndGreet(receive.outside);
+    await smtp.expectReply('STARTTLS', 220);
     await smtp.startTls({ ...identity, ...tls, ciphers: 'DEFAULT:@SECLEVEL=0' }); // Even with a key that is too short.
-    await smtp.says('EHLO client.example', 250);
+    await smtp.expectReply('EHLO client.example', 250);
     await smtp.envelope();
-    await smtp.says('Subject: x\r\n\r\ny\r\n.', 250);
+    await smtp.expectReply('Subject: x\r\n\r\ny\r\n.', 250);
     smtp.close();
     return (await receive.mails()).at(-1)!.header.session.clientCertificate;
   }

@@ -40,11 +40,11 @@ describe('envelopes of real relays', () => {
     for (const zone of ['inside', 'outside'] as const) {
       const smtp = await RawSmtpClient.to(gateway[zone]);
       await smtp.expect(220);
-      await smtp.says('EHLO app_1.stack_default', 250);
-      await smtp.says(`MAIL FROM:<${forwarded}> SIZE=100 AUTH=<> ENVID=X400:+20[/C+3dGB/;1]`, 250);
-      await smtp.says('RCPT TO:<b@ours.example> ORCPT=rfc822;root', 250);
-      await smtp.says('DATA', 354);
-      await smtp.says(`${MESSAGE}.`, 250);
+      await smtp.expectReply('EHLO app_1.stack_default', 250);
+      await smtp.expectReply(`MAIL FROM:<${forwarded}> SIZE=100 AUTH=<> ENVID=X400:+20[/C+3dGB/;1]`, 250);
+      await smtp.expectReply('RCPT TO:<b@ours.example> ORCPT=rfc822;root', 250);
+      await smtp.expectReply('DATA', 354);
+      await smtp.expectReply(`${MESSAGE}.`, 250);
       smtp.close();
       const { envelope } = (await lastMail()).header;
       assert.deepEqual(envelope.sender, forwarded);
@@ -55,10 +55,10 @@ describe('envelopes of real relays', () => {
 });
 
 async function connectWithTls(options: ConnectionOptions = {}): Promise<RawSmtpClient> {
-  const smtp = await RawSmtpClient.greeted(gateway.inside);
-  await smtp.says('STARTTLS', 220);
+  const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
+  await smtp.expectReply('STARTTLS', 220);
   await smtp.startTls(options);
-  await smtp.says('EHLO client.example', 250);
+  await smtp.expectReply('EHLO client.example', 250);
   return smtp;
 }
 
@@ -79,11 +79,11 @@ describe('a client that closes its side after its last command', () => {
     for (const hasTls of [false, true]) {
       it(`gets every reply: ${zone}, ${hasTls ? 'with' : 'without'} TLS`, async () => {
         const connect = async (): Promise<RawSmtpClient> => {
-          const smtp = await RawSmtpClient.greeted(gateway[zone]);
+          const smtp = await RawSmtpClient.connectAndGreet(gateway[zone]);
           if (!hasTls) return smtp;
-          await smtp.says('STARTTLS', 220);
+          await smtp.expectReply('STARTTLS', 220);
           await smtp.startTls();
-          await smtp.says('EHLO client.example', 250);
+          await smtp.expectReply('EHLO client.example', 250);
           return smtp;
         };
         const count = (await gateway.mails()).length;
@@ -110,18 +110,18 @@ describe('a client that closes its side after its last command', () => {
     const smtp = await RawSmtpClient.to(gateway.submissionTls);
     await smtp.startTls();
     await smtp.expect(220);
-    await smtp.says('EHLO client.example', 250);
+    await smtp.expectReply('EHLO client.example', 250);
     // The password check answers later.
     const password = Buffer.from('\0nobody\0wrong').toString('base64');
     assert.deepEqual(await halfClose(smtp, `AUTH PLAIN ${password}\r\nQUIT\r\n`), [535, 221]);
   });
 
   it('is disconnected at once if a TLS handshake was to follow', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     const chunked = `${ENVELOPE}BDAT ${MESSAGE.length} LAST\r\n${MESSAGE}`;
     assert.deepEqual((await halfClose(smtp, `${chunked}STARTTLS\r\n`)).slice(0, 3), [250, 250, 250]);
-    const agreed = await RawSmtpClient.greeted(gateway.inside);
-    await agreed.says('STARTTLS', 220);
+    const agreed = await RawSmtpClient.connectAndGreet(gateway.inside);
+    await agreed.expectReply('STARTTLS', 220);
     assert.deepEqual(await halfClose(agreed, ''), []);
   });
 });
@@ -141,15 +141,15 @@ describe('the syntax of old devices', () => {
   it('is accepted from inside', async () => {
     const smtp = await RawSmtpClient.to(gateway.inside);
     await smtp.expect(220);
-    for (const verb of ['HELO', 'EHLO']) await smtp.says(`${verb} HP LaserJet`, 250);
+    for (const verb of ['HELO', 'EHLO']) await smtp.expectReply(`${verb} HP LaserJet`, 250);
     for (const [path, address] of Object.entries({
       ...PATHS,
       '<"a b"@ours.example>': '"a b"@ours.example',
     })) {
-      await smtp.says(`MAIL FROM:${path} ENVID=kept`, 250);
-      await smtp.says(`RCPT TO:${path}`, 250);
-      await smtp.says('DATA', 354);
-      await smtp.says(`${MESSAGE}.`, 250);
+      await smtp.expectReply(`MAIL FROM:${path} ENVID=kept`, 250);
+      await smtp.expectReply(`RCPT TO:${path}`, 250);
+      await smtp.expectReply('DATA', 354);
+      await smtp.expectReply(`${MESSAGE}.`, 250);
       const { sender, recipients, dsn } = (await lastMail()).header.envelope;
       assert.deepEqual(sender, address, path);
       assert.deepEqual(recipients, [{ address }], path);
@@ -161,10 +161,10 @@ describe('the syntax of old devices', () => {
   it('is rejected from outside', async () => {
     const smtp = await RawSmtpClient.to(gateway.outside);
     await smtp.expect(220);
-    await smtp.says('MAIL FROM:<a@sender.example>', 503);
-    await smtp.says('EHLO HP LaserJet', 501);
-    await smtp.says('EHLO client.example', 250);
-    for (const path of Object.keys(PATHS)) await smtp.says(`MAIL FROM:${path}`, 50);
+    await smtp.expectReply('MAIL FROM:<a@sender.example>', 503);
+    await smtp.expectReply('EHLO HP LaserJet', 501);
+    await smtp.expectReply('EHLO client.example', 250);
+    for (const path of Object.keys(PATHS)) await smtp.expectReply(`MAIL FROM:${path}`, 50);
     smtp.close();
   });
 
@@ -175,8 +175,9 @@ describe('the syntax of old devices', () => {
       writeFileSync(limited.layout.receiveDevices, JSON.stringify({ v: 1, devices, authorities: [] }));
       const smtp = await RawSmtpClient.to(limited.inside, '127.0.0.1', '127.0.0.9');
       await smtp.expect(220);
-      for (const path of ['boss@ours.example', '<boss>']) await smtp.says(`MAIL FROM:${path}`, '550 5.7.1');
-      await smtp.says('MAIL FROM : scan', 250);
+      for (const path of ['boss@ours.example', '<boss>'])
+        await smtp.expectReply(`MAIL FROM:${path}`, '550 5.7.1');
+      await smtp.expectReply('MAIL FROM : scan', 250);
       smtp.close();
     } finally {
       limited.remove();
@@ -191,7 +192,7 @@ describe('the syntax of old devices', () => {
     smtp.raw(`Subject: x\n\n..dot\n.\n${ENVELOPE}BDAT 0 LAST\r\n`);
     for (const code of [250, 421]) await smtp.expect(code);
     await smtp.expectClosed();
-    assert.ok((await lastMail()).octets.toString().endsWith('\r\nSubject: x\r\n\r\n.dot\r\n'));
+    assert.ok((await lastMail()).bytes.toString().endsWith('\r\nSubject: x\r\n\r\n.dot\r\n'));
   });
 });
 
@@ -201,18 +202,18 @@ describe('bare line endings', () => {
 
   it('are repaired in BDAT from anyone, and in DATA from inside', async () => {
     for (const port of [gateway.outside, gateway.inside]) {
-      const smtp = await RawSmtpClient.greeted(port);
+      const smtp = await RawSmtpClient.connectAndGreet(port);
       assert.deepEqual(
         await halfClose(smtp, `${ENVELOPE}BDAT ${text.length} LAST\r\n${text}`),
         [250, 250, 250],
       );
-      assert.ok((await lastMail()).octets.toString().endsWith(repaired));
+      assert.ok((await lastMail()).bytes.toString().endsWith(repaired));
     }
-    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     await smtp.envelope('data@ours.example');
-    await smtp.says(`${text}.`, 250);
+    await smtp.expectReply(`${text}.`, 250);
     smtp.close();
-    assert.ok((await lastMail()).octets.toString().endsWith(repaired));
+    assert.ok((await lastMail()).bytes.toString().endsWith(repaired));
   });
 });
 
@@ -226,8 +227,8 @@ describe('old TLS', () => {
     tlsOptions('TLSv1', 'ECDHE-RSA-AES128-SHA'),
   ];
   const startingTls = async (port: number): Promise<RawSmtpClient> => {
-    const smtp = await RawSmtpClient.greeted(port);
-    await smtp.says('STARTTLS', 220);
+    const smtp = await RawSmtpClient.connectAndGreet(port);
+    await smtp.expectReply('STARTTLS', 220);
     return smtp;
   };
 
@@ -235,9 +236,9 @@ describe('old TLS', () => {
     for (const options of [...OLD, tlsOptions('TLSv1.2', 'DHE-RSA-AES256-GCM-SHA384')]) {
       const smtp = await startingTls(gateway.outside);
       await smtp.startTls(options);
-      await smtp.says('EHLO client.example', 250);
+      await smtp.expectReply('EHLO client.example', 250);
       await smtp.envelope();
-      await smtp.says(`${MESSAGE}.`, 250);
+      await smtp.expectReply(`${MESSAGE}.`, 250);
       smtp.close();
       const cipher = options.ciphers.split(':')[0];
       assert.deepEqual((await lastMail()).header.session.tls, { protocol: options.maxVersion, cipher });
@@ -248,8 +249,8 @@ describe('old TLS', () => {
     for (const options of OLD) {
       const smtp = await startingTls(gateway.inside);
       await smtp.startTls(options);
-      await smtp.says('EHLO client.example', 250);
-      await smtp.says('MAIL FROM:<> REQUIRETLS', options.maxVersion === 'TLSv1.2' ? 250 : 555);
+      await smtp.expectReply('EHLO client.example', 250);
+      await smtp.expectReply('MAIL FROM:<> REQUIRETLS', options.maxVersion === 'TLSv1.2' ? 250 : 555);
       smtp.close();
     }
   });

@@ -77,18 +77,18 @@ describe('connection rules', () => {
     const offered = await keywords(smtp);
     assert.ok(offered.includes('PIPELINING'));
     for (const gone of ['DSN', 'CHUNKING', '8BITMIME']) assert.ok(!offered.includes(gone), gone);
-    await smtp.says('VRFY somebody', '502 5.5.1');
-    await smtp.says('MAIL FROM:<a@sender.example> RET=HDRS', '555 5.5.4');
-    await smtp.says('MAIL FROM:<a@sender.example>', 250);
-    await smtp.says('RCPT TO:<b@ours.example> NOTIFY=NEVER', '555 5.5.4');
-    await smtp.says('RCPT TO:<b@ours.example>', 250);
+    await smtp.expectReply('VRFY somebody', '502 5.5.1');
+    await smtp.expectReply('MAIL FROM:<a@sender.example> RET=HDRS', '555 5.5.4');
+    await smtp.expectReply('MAIL FROM:<a@sender.example>', 250);
+    await smtp.expectReply('RCPT TO:<b@ours.example> NOTIFY=NEVER', '555 5.5.4');
+    await smtp.expectReply('RCPT TO:<b@ours.example>', 250);
     smtp.raw('BDAT 14 LAST\r\nQUIT\r\nQUIT\r\n\r\n'); // Message data is never treated as commands.
     await smtp.expect('502 5.5.1');
     await smtp.expectClosed();
   });
 
   it('check senders, recipients and the relay path, even on a connection that is already open', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     await publishRules([
       {
         name: 'Scanner',
@@ -98,12 +98,12 @@ describe('connection rules', () => {
         received: { forbidden: 'relay.bad.example' },
       },
     ]);
-    await smtp.says('MAIL FROM:<eve@ours.example>', '550 5.7.1');
-    await smtp.says('RCPT TO:<b@ours.example>', '503');
-    await smtp.says('MAIL FROM:<scan@ours.example>', 250);
-    await smtp.says('RCPT TO:<all@ours.example>', '550 5.7.1');
-    await smtp.says('RCPT TO:<b@ours.example>', 250);
-    await smtp.says('DATA', 354);
+    await smtp.expectReply('MAIL FROM:<eve@ours.example>', '550 5.7.1');
+    await smtp.expectReply('RCPT TO:<b@ours.example>', '503');
+    await smtp.expectReply('MAIL FROM:<scan@ours.example>', 250);
+    await smtp.expectReply('RCPT TO:<all@ours.example>', '550 5.7.1');
+    await smtp.expectReply('RCPT TO:<b@ours.example>', 250);
+    await smtp.expectReply('DATA', 354);
     smtp.raw(`Received: from x\r\n\tby relay.BAD.example; today\r\n${MAIL}`);
     await smtp.expect('554 5.7.1');
     await smtp.envelope('scan@ours.example');
@@ -115,14 +115,14 @@ describe('connection rules', () => {
       () => '',
     );
     await publishRules([]);
-    await smtp.says('MAIL FROM:<eve@ours.example>', 250);
+    await smtp.expectReply('MAIL FROM:<eve@ours.example>', 250);
     smtp.close();
   });
 
   it('require encryption before a message', async () => {
     await publishRules([{ name: 'TLS', listeners: 'inside', tls: 'required' }]);
-    const smtp = await RawSmtpClient.greeted(gateway.inside);
-    await smtp.says('MAIL FROM:<a@sender.example>', '530 5.7.0');
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
+    await smtp.expectReply('MAIL FROM:<a@sender.example>', '530 5.7.0');
     smtp.close();
   });
 
@@ -130,14 +130,15 @@ describe('connection rules', () => {
     await publishRules([
       { name: 'Slow', listeners: 'inside', perMinute: { connections: 2, mails: 2, recipients: 3 } },
     ]);
-    const smtp = await RawSmtpClient.greeted(gateway.inside);
-    await smtp.says('MAIL FROM:<a@sender.example>', 250);
-    for (const start of [250, 250, 250, '450 4.7.0']) await smtp.says('RCPT TO:<b@ours.example>', start);
-    await smtp.says('RSET', 250);
-    await smtp.says('MAIL FROM:<a@sender.example>', 250);
-    await smtp.says('RSET', 250);
-    await smtp.says('MAIL FROM:<a@sender.example>', '450 4.7.0');
-    (await RawSmtpClient.greeted(gateway.inside)).close();
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
+    await smtp.expectReply('MAIL FROM:<a@sender.example>', 250);
+    for (const start of [250, 250, 250, '450 4.7.0'])
+      await smtp.expectReply('RCPT TO:<b@ours.example>', start);
+    await smtp.expectReply('RSET', 250);
+    await smtp.expectReply('MAIL FROM:<a@sender.example>', 250);
+    await smtp.expectReply('RSET', 250);
+    await smtp.expectReply('MAIL FROM:<a@sender.example>', '450 4.7.0');
+    (await RawSmtpClient.connectAndGreet(gateway.inside)).close();
     const third = await RawSmtpClient.to(gateway.inside);
     await third.expect('421 4.7.0');
     smtp.close();
@@ -145,20 +146,20 @@ describe('connection rules', () => {
 
   it('trust no client behind a proxy if the rule identifies proxies only by their listener', async () => {
     await publishRules([{ name: 'Proxied', listeners: 'inside', xclient: 'login' }]);
-    const smtp = await RawSmtpClient.greeted(gateway.inside);
-    await smtp.says('XCLIENT ADDR=198.51.100.7', 220);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
+    await smtp.expectReply('XCLIENT ADDR=198.51.100.7', 220);
     assert.ok(!(await keywords(smtp)).includes('XCLIENT'));
-    await smtp.says('XCLIENT LOGIN=alice', 500);
-    await smtp.says('XCLIENT ADDR=127.0.0.1', 500);
+    await smtp.expectReply('XCLIENT LOGIN=alice', 500);
+    await smtp.expectReply('XCLIENT ADDR=127.0.0.1', 500);
     smtp.close();
   });
 
   it('pick up the global limits from the log at run time', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     await publishRules([], { recipientsMax: 1 });
-    await smtp.says('MAIL FROM:<a@sender.example>', 250);
-    await smtp.says('RCPT TO:<b@ours.example>', 250);
-    await smtp.says('RCPT TO:<c@ours.example>', '452 4.5.3');
+    await smtp.expectReply('MAIL FROM:<a@sender.example>', 250);
+    await smtp.expectReply('RCPT TO:<b@ours.example>', 250);
+    await smtp.expectReply('RCPT TO:<c@ours.example>', '452 4.5.3');
     smtp.close();
   });
 });
@@ -204,13 +205,13 @@ describe('XCLIENT', () => {
       (await smtp.answer())?.lines.join('\n') ?? '',
       /XCLIENT NAME ADDR PORT PROTO HELO LOGIN DESTADDR DESTPORT/,
     );
-    await smtp.says(
+    await smtp.expectReply(
       'XCLIENT ADDR=198.51.100.7 PORT=4711 NAME=[UNAVAILABLE] HELO=mx+2Ea.example LOGIN=eve',
       '220 gateway',
     );
-    await smtp.says('MAIL FROM:<a@sender.example>', 503);
-    await smtp.says('EHLO proxy.example', 250);
-    await smtp.says('XCLIENT ADDR=127.0.0.1', 500); // Sent by the client, through a proxy that only passes it on.
+    await smtp.expectReply('MAIL FROM:<a@sender.example>', 503);
+    await smtp.expectReply('EHLO proxy.example', 250);
+    await smtp.expectReply('XCLIENT ADDR=127.0.0.1', 500); // Sent by the client, through a proxy that only passes it on.
     const { peerAddress, peerPort, helo, zone, authenticatedAs } = await readFacts(smtp);
     assert.deepEqual(
       { peerAddress, peerPort, helo, zone, authenticatedAs },
@@ -226,21 +227,21 @@ describe('XCLIENT', () => {
   });
 
   it('applies the rules for the new address', async () => {
-    const blocked = await RawSmtpClient.greeted(gateway.outside);
-    await blocked.says('XCLIENT ADDR=203.0.113.5', '554 5.7.1');
+    const blocked = await RawSmtpClient.connectAndGreet(gateway.outside);
+    await blocked.expectReply('XCLIENT ADDR=203.0.113.5', '554 5.7.1');
     await blocked.expectClosed();
-    const sixth = await RawSmtpClient.greeted(gateway.outside);
-    await sixth.says('XCLIENT ADDR=IPV6:2001:db8::7', 220);
-    await sixth.says('EHLO x.example', 250);
-    await sixth.says('MAIL FROM:<a@sender.example>', '550 5.7.1');
+    const sixth = await RawSmtpClient.connectAndGreet(gateway.outside);
+    await sixth.expectReply('XCLIENT ADDR=IPV6:2001:db8::7', 220);
+    await sixth.expectReply('EHLO x.example', 250);
+    await sixth.expectReply('MAIL FROM:<a@sender.example>', '550 5.7.1');
     sixth.close();
   });
 
   it('makes a client internal only through the listener, or through a login if the rule allows it', async () => {
     const zoneAfter = async (attributes: string): Promise<string> => {
-      const smtp = await RawSmtpClient.greeted(gateway.inside);
-      await smtp.says(`XCLIENT ${attributes}`, 220);
-      await smtp.says('EHLO x.example', 250);
+      const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
+      await smtp.expectReply(`XCLIENT ${attributes}`, 220);
+      await smtp.expectReply('EHLO x.example', 250);
       const { zone, authenticatedAs } = await readFacts(smtp);
       smtp.close();
       return `${zone} ${authenticatedAs}`;
@@ -253,7 +254,7 @@ describe('XCLIENT', () => {
   });
 
   it('is rejected if any part is invalid, and is unknown to all other clients', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.outside);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.outside);
     for (const wrong of [
       '',
       ' ADDR=300.1.1.1',
@@ -262,10 +263,10 @@ describe('XCLIENT', () => {
       ' ADDR=192.0.2.1 ADDR=192.0.2.2',
       ' HELO=a+0D+0Ab',
     ]) {
-      await smtp.says(`XCLIENT${wrong}`, '501');
+      await smtp.expectReply(`XCLIENT${wrong}`, '501');
     }
-    await smtp.says('MAIL FROM:<a@sender.example>', 250);
-    await smtp.says('XCLIENT ADDR=192.0.2.1', 503);
+    await smtp.expectReply('MAIL FROM:<a@sender.example>', 250);
+    await smtp.expectReply('XCLIENT ADDR=192.0.2.1', 503);
     smtp.close();
   });
 });

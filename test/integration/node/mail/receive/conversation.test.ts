@@ -38,18 +38,21 @@ describe('receive', () => {
         'LIMITS RCPTMAX=3',
       ],
     );
-    await smtp.says('QUIT', '221 2.0.0');
+    await smtp.expectReply('QUIT', '221 2.0.0');
   });
 
   it('spools a message sealed, byte for byte, with its envelope, its session and a Received field', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.inside);
-    await smtp.says('MAIL FROM:<a@sender.example> SIZE=100 BODY=8BITMIME RET=HDRS ENVID=a+2Bb', '250 2.1.0');
-    await smtp.says(
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
+    await smtp.expectReply(
+      'MAIL FROM:<a@sender.example> SIZE=100 BODY=8BITMIME RET=HDRS ENVID=a+2Bb',
+      '250 2.1.0',
+    );
+    await smtp.expectReply(
       'RCPT TO:<b@OURS.example> NOTIFY=SUCCESS,DELAY ORCPT=rfc822;b+2Bx@ours.example',
       '250 2.1.5',
     );
-    await smtp.says('RCPT TO:<c@ours.example> NOTIFY=NEVER', '250 2.1.5');
-    await smtp.says('DATA', 354);
+    await smtp.expectReply('RCPT TO:<c@ours.example> NOTIFY=NEVER', '250 2.1.5');
+    await smtp.expectReply('DATA', 354);
     const fields = 'Message-ID: <1@x>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0100\r\nFrom: a@sender.example\r\n';
     smtp.raw(`${fields}\r\n..dot\r\nä\r\n.\r\n`);
     const queued = await smtp.expect('250 2.0.0 Ok: queued as gateway-1.1.');
@@ -69,9 +72,9 @@ describe('receive', () => {
     });
     assert.equal(header.session.zone, 'inside');
     assert.equal(header.session.helo, 'client.example');
-    assert.equal(header.sizeBytes, mail.octets.length);
+    assert.equal(header.sizeBytes, mail.bytes.length);
     assert.equal(header.messageIdMade, null);
-    const [received, rest] = mail.octets.toString('utf8').split(/(?=Message-ID)/);
+    const [received, rest] = mail.bytes.toString('utf8').split(/(?=Message-ID)/);
     assert.match(
       received!,
       /^Received: from client\.example \(\[127\.0\.0\.1\]\)\r\n\tby gateway\.test\.example with ESMTP id gateway-1\.1\.[0-9A-Z]{26};\r\n\t\w{3}, \d\d \w{3} \d{4} \d\d:\d\d:\d\d \+0000\r\n$/,
@@ -81,14 +84,14 @@ describe('receive', () => {
   });
 
   it('adds Message-ID and Date if they are missing', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     await smtp.envelope();
     smtp.raw(`${MAIL}.\r\n`);
     await smtp.expect(250);
-    const { header, octets } = (await gateway.mails()).at(-1)!;
+    const { header, bytes } = (await gateway.mails()).at(-1)!;
     assert.equal(header.messageIdMade, `<${header.spoolId}@gateway.test.example>`);
-    assert.ok(octets.includes(`\r\nMessage-ID: ${header.messageIdMade}\r\nDate: `));
-    assert.ok(octets.toString().endsWith(`\r\n${MAIL}`));
+    assert.ok(bytes.includes(`\r\nMessage-ID: ${header.messageIdMade}\r\nDate: `));
+    assert.ok(bytes.toString().endsWith(`\r\n${MAIL}`));
     smtp.close();
   });
 
@@ -98,30 +101,30 @@ describe('receive', () => {
       [gateway.inside, '', false],
       [gateway.outside, 'a@sender.example', false],
     ] as const) {
-      const smtp = await RawSmtpClient.greeted(port);
+      const smtp = await RawSmtpClient.connectAndGreet(port);
       await smtp.envelope(from);
-      await smtp.says('Subject: Scan\r\n\r\nHello\r\n.', 250);
-      const text = (await gateway.mails()).at(-1)!.octets.toString();
+      await smtp.expectReply('Subject: Scan\r\n\r\nHello\r\n.', 250);
+      const text = (await gateway.mails()).at(-1)!.bytes.toString();
       assert.equal(/\r\nFrom: <a@sender\.example>\r\nSubject: Scan\r\n\r\nHello/.test(text), made, text);
       smtp.close();
     }
   });
 
   it('accepts a message without a header, without a body, or without either', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     for (const text of ['just text\r\n', 'Subject: only\r\n', '', '\r\nbody\r\n']) {
       await smtp.envelope();
       smtp.raw(`${text}.\r\n`);
       await smtp.expect(250);
-      const { octets } = (await gateway.mails()).at(-1)!;
+      const { bytes } = (await gateway.mails()).at(-1)!;
       const separated = text.startsWith('just') ? `\r\n\r\n${text}` : `\r\n${text}`;
-      assert.ok(octets.toString().endsWith(separated), JSON.stringify(octets.toString()));
+      assert.ok(bytes.toString().endsWith(separated), JSON.stringify(bytes.toString()));
     }
     smtp.close();
   });
 
   it('accepts pipelined groups and several messages in one session', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     for (let i = 0; i < 3; i += 1) {
       smtp.raw('MAIL FROM:<>\r\nRCPT TO:<b@ours.example>\r\nRCPT TO:<b@>\r\nDATA\r\n');
       await smtp.expect('250 2.1.0');
@@ -137,18 +140,18 @@ describe('receive', () => {
   });
 
   it('accepts a message in BDAT chunks (RFC 3030)', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     smtp.raw(
       'MAIL FROM:<a@sender.example>\r\nRCPT TO:<b@ours.example>\r\nBDAT 9\r\nSubject: BDAT 11\r\n1\r\n\r\n.\r\n\r\nB',
     );
     for (const start of ['250 2.1.0', '250 2.1.5', '250 2.0.0 9', '250 2.0.0 11']) await smtp.expect(start);
-    await smtp.says('DATA', '503 5.5.1');
-    await smtp.says('BDAT 0 LAST', '250 2.0.0 Ok');
-    assert.ok((await gateway.mails()).at(-1)!.octets.toString().endsWith('\r\nSubject: 1\r\n\r\n.\r\n\r\nB'));
+    await smtp.expectReply('DATA', '503 5.5.1');
+    await smtp.expectReply('BDAT 0 LAST', '250 2.0.0 Ok');
+    assert.ok((await gateway.mails()).at(-1)!.bytes.toString().endsWith('\r\nSubject: 1\r\n\r\n.\r\n\r\nB'));
     smtp.raw('BDAT 4 LAST\r\nQUIT'); // Discarded with the chunk, not executed.
     await smtp.expect('503 5.5.1');
-    await smtp.says('NOOP', 250);
-    await smtp.says('BDAT x', '501 5.5.4');
+    await smtp.expectReply('NOOP', 250);
+    await smtp.expectReply('BDAT x', '501 5.5.4');
     await smtp.expectClosed();
   });
 
@@ -159,7 +162,7 @@ describe('receive', () => {
       `BDAT ${'0'.repeat(3000)}6`,
       `bdat ${' '.repeat(3000)}6`,
     ]) {
-      const smtp = await RawSmtpClient.greeted(gateway.inside);
+      const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
       smtp.raw(`${command} LAST\r\nNOOP\r\n`);
       assert.ok(((await smtp.answer())?.code ?? 0) >= 500);
       await smtp.expectClosed();
@@ -167,46 +170,46 @@ describe('receive', () => {
   });
 
   it('gives an enhanced status code for every rejected command', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.outside);
-    await smtp.says('RCPT TO:<b@ours.example>', '503 5.5.1');
-    await smtp.says('DATA', '503 5.5.1');
-    await smtp.says('MAIL FROM:a@x.example', '501 5.1.7');
-    await smtp.says('MAIL FROM:<a@x.example> FOO=1', '555 5.5.4');
-    await smtp.says('MAIL FROM:<a@x.example> BODY=BINARY', '501 5.5.4');
-    await smtp.says('MAIL FROM:<a@x.example> ENVID=a+0D+0Ab', '501 5.5.4');
-    await smtp.says('MAIL FROM:<ä@x.example>', '553 5.6.7');
-    await smtp.says('MAIL FROM:<a@x.example> SIZE=1000001', '552 5.3.4');
-    await smtp.says('AUTH PLAIN AGEAYg==', '500 5.5.2');
-    await smtp.says('STARTTLS', '500 5.5.2');
-    await smtp.says('EXPN x', '500 5.5.2');
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.outside);
+    await smtp.expectReply('RCPT TO:<b@ours.example>', '503 5.5.1');
+    await smtp.expectReply('DATA', '503 5.5.1');
+    await smtp.expectReply('MAIL FROM:a@x.example', '501 5.1.7');
+    await smtp.expectReply('MAIL FROM:<a@x.example> FOO=1', '555 5.5.4');
+    await smtp.expectReply('MAIL FROM:<a@x.example> BODY=BINARY', '501 5.5.4');
+    await smtp.expectReply('MAIL FROM:<a@x.example> ENVID=a+0D+0Ab', '501 5.5.4');
+    await smtp.expectReply('MAIL FROM:<ä@x.example>', '553 5.6.7');
+    await smtp.expectReply('MAIL FROM:<a@x.example> SIZE=1000001', '552 5.3.4');
+    await smtp.expectReply('AUTH PLAIN AGEAYg==', '500 5.5.2');
+    await smtp.expectReply('STARTTLS', '500 5.5.2');
+    await smtp.expectReply('EXPN x', '500 5.5.2');
     smtp.raw(Buffer.from('MAIL FROM:<\xe4@x.example> SMTPUTF8\r\n', 'latin1'));
     await smtp.expect('501 5.1.7');
     smtp.close();
   });
 
   it('accepts UTF-8 addresses with SMTPUTF8', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     smtp.raw(
       Buffer.from('MAIL FROM:<bärbel@sender.example> SMTPUTF8\r\nRCPT TO:<ü@bücher.example>\r\nDATA\r\n'),
     );
     for (const start of [250, 250, 354]) await smtp.expect(start);
     smtp.raw(`${MAIL}.\r\n`);
     await smtp.expect(250);
-    const { header, octets } = (await gateway.mails()).at(-1)!;
+    const { header, bytes } = (await gateway.mails()).at(-1)!;
     assert.equal(header.envelope.sender, 'bärbel@sender.example');
     assert.equal(header.envelope.recipients[0]?.address, 'ü@xn--bcher-kva.example');
-    assert.ok(octets.includes(' with UTF8SMTP id '));
+    assert.ok(bytes.includes(' with UTF8SMTP id '));
     smtp.close();
   });
 
   it('accepts recipients from outside only for our domains', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.outside);
-    await smtp.says('MAIL FROM:<a@sender.example>', 250);
-    await smtp.says('RCPT TO:<b@ours.example>', '250 2.1.5');
-    await smtp.says('RCPT TO:<b@other.example>', '550 5.7.1');
-    await smtp.says('RCPT TO:<postmaster>', '250 2.1.5');
-    await smtp.says('RCPT TO:<info@gateway.test.example>', '550 5.1.1');
-    await smtp.says('DATA', 354);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.outside);
+    await smtp.expectReply('MAIL FROM:<a@sender.example>', 250);
+    await smtp.expectReply('RCPT TO:<b@ours.example>', '250 2.1.5');
+    await smtp.expectReply('RCPT TO:<b@other.example>', '550 5.7.1');
+    await smtp.expectReply('RCPT TO:<postmaster>', '250 2.1.5');
+    await smtp.expectReply('RCPT TO:<info@gateway.test.example>', '550 5.1.1');
+    await smtp.expectReply('DATA', 354);
     smtp.raw(`${MAIL}.\r\n`);
     await smtp.expect(250);
     const { header } = (await gateway.mails()).at(-1)!;
@@ -216,33 +219,33 @@ describe('receive', () => {
   });
 
   it('adds no Message-ID or Date to a message from outside', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.outside);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.outside);
     await smtp.envelope();
     smtp.raw(`${MAIL}.\r\n`);
     await smtp.expect(250);
-    const { header, octets } = (await gateway.mails()).at(-1)!;
+    const { header, bytes } = (await gateway.mails()).at(-1)!;
     assert.equal(header.messageIdMade, null);
-    assert.match(octets.toString(), /^Received: [^\r]*\r\n(?:\t[^\r]*\r\n)+From: a@sender\.example\r\n/);
+    assert.match(bytes.toString(), /^Received: [^\r]*\r\n(?:\t[^\r]*\r\n)+From: a@sender\.example\r\n/);
     smtp.close();
   });
 
   it('accepts white space after a command', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.inside);
-    await smtp.says('MAIL FROM:<a@sender.example> ', 250);
-    await smtp.says('RCPT TO:<b@ours.example>  ', 250);
-    await smtp.says('DATA \t', 354);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
+    await smtp.expectReply('MAIL FROM:<a@sender.example> ', 250);
+    await smtp.expectReply('RCPT TO:<b@ours.example>  ', 250);
+    await smtp.expectReply('DATA \t', 354);
     smtp.raw(`${MAIL}.\r\n`);
     await smtp.expect(250);
-    await smtp.says('MAIL FROM:<a@sender.example>', 250);
-    await smtp.says('RCPT TO:<b@ours.example>', 250);
+    await smtp.expectReply('MAIL FROM:<a@sender.example>', 250);
+    await smtp.expectReply('RCPT TO:<b@ours.example>', 250);
     smtp.raw(`BDAT ${MAIL.length} LAST \r\n${MAIL}`);
     await smtp.expect('250 2.0.0 Ok');
-    await smtp.says('RSET ', 250);
-    await smtp.says('QUIT ', 221);
+    await smtp.expectReply('RSET ', 250);
+    await smtp.expectReply('QUIT ', 221);
   });
 
   it('says which header limit was exceeded', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     await smtp.envelope();
     smtp.raw(`${'X-Spam: 1\r\n'.repeat(1000)}\r\ntext\r\n.\r\n`);
     await smtp.expect('550 5.6.0 More than 1000 header fields');
@@ -253,11 +256,11 @@ describe('receive', () => {
   });
 
   it('limits recipients, size, hops and the length of a command', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.inside);
-    await smtp.says('MAIL FROM:<a@sender.example>', 250);
-    for (const to of ['1', '2', '3', '3']) await smtp.says(`RCPT TO:<${to}@ours.example>`, 250);
-    await smtp.says('RCPT TO:<4@ours.example>', '452 4.5.3');
-    await smtp.says('RSET', 250);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
+    await smtp.expectReply('MAIL FROM:<a@sender.example>', 250);
+    for (const to of ['1', '2', '3', '3']) await smtp.expectReply(`RCPT TO:<${to}@ours.example>`, 250);
+    await smtp.expectReply('RCPT TO:<4@ours.example>', '452 4.5.3');
+    await smtp.expectReply('RSET', 250);
     await smtp.envelope();
     smtp.raw(`Subject: x\r\n\r\n${'x'.repeat(998)}\r\n${`${'y'.repeat(98)}\r\n`.repeat(10_000)}.\r\n`);
     await smtp.expect('552 5.3.4');
@@ -269,23 +272,23 @@ describe('receive', () => {
     smtp.raw('y'.repeat(5000));
     await smtp.expect('500 5.5.2');
     smtp.raw('\r\n');
-    await smtp.says('NOOP', '250 2.0.0');
+    await smtp.expectReply('NOOP', '250 2.0.0');
     smtp.close();
   });
 
   it('ends a session with too many errors', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.inside);
-    for (let i = 0; i < 9; i += 1) await smtp.says('FOO', 500);
-    for (let i = 0; i < 10; i += 1) await smtp.says('MAIL FROM:<', 501);
-    await smtp.says('MAIL FROM:<', 501);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
+    for (let i = 0; i < 9; i += 1) await smtp.expectReply('FOO', 500);
+    for (let i = 0; i < 10; i += 1) await smtp.expectReply('MAIL FROM:<', 501);
+    await smtp.expectReply('MAIL FROM:<', 501);
     await smtp.expect('421 4.7.0');
     await smtp.expectClosed();
   });
 
   it('counts errors only since the last accepted message', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     for (let mail = 0; mail < 3; mail += 1) {
-      for (let i = 0; i < 15; i += 1) await smtp.says('RCPT TO:<b>', 503);
+      for (let i = 0; i < 15; i += 1) await smtp.expectReply('RCPT TO:<b>', 503);
       await smtp.envelope();
       smtp.raw(`${MAIL}.\r\n`);
       await smtp.expect(250);
@@ -294,11 +297,11 @@ describe('receive', () => {
   });
 
   it('traces what it accepted and what it rejected', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.outside);
-    await smtp.says('MAIL FROM:<traced@sender.example>', 250);
-    await smtp.says('RCPT TO:<b@elsewhere.example>', 550);
-    await smtp.says('RCPT TO:<b@ours.example>', 250);
-    await smtp.says('DATA', 354);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.outside);
+    await smtp.expectReply('MAIL FROM:<traced@sender.example>', 250);
+    await smtp.expectReply('RCPT TO:<b@elsewhere.example>', 550);
+    await smtp.expectReply('RCPT TO:<b@ours.example>', 250);
+    await smtp.expectReply('DATA', 354);
     smtp.raw(`${MAIL}.\r\n`);
     await smtp.expect(250);
     smtp.close();
@@ -324,16 +327,16 @@ describe('receive', () => {
   });
 
   it('keeps a complete message even if the peer does not wait for the reply', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     const before = readdirSync(gateway.layout.spoolReady).length;
     await smtp.envelope();
     smtp.socket.end(`${MAIL}.\r\n`);
     while (readdirSync(gateway.layout.spoolReady).length === before) await new Promise(setImmediate);
-    assert.ok((await gateway.mails()).at(-1)!.octets.toString().endsWith(MAIL));
+    assert.ok((await gateway.mails()).at(-1)!.bytes.toString().endsWith(MAIL));
   });
 
   it('leaves nothing behind if the peer disconnects in the middle of a message', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     await smtp.envelope();
     const before = readdirSync(gateway.layout.spoolReady).length;
     smtp.raw(`Subject: x\r\n\r\n${`${'z'.repeat(98)}\r\n`.repeat(6000)}`);
@@ -348,9 +351,9 @@ describe('receive, before it knows our domains', () => {
   it('defers the sender', async () => {
     const gateway = await runningReceive();
     rmSync(gateway.layout.receivePolicy);
-    const smtp = await RawSmtpClient.greeted(gateway.outside);
-    await smtp.says('MAIL FROM:<a@sender.example>', 250);
-    await smtp.says('RCPT TO:<b@ours.example>', '451 4.3.0');
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.outside);
+    await smtp.expectReply('MAIL FROM:<a@sender.example>', 250);
+    await smtp.expectReply('RCPT TO:<b@ours.example>', '451 4.3.0');
     smtp.close();
     await gateway.stop();
     gateway.remove();

@@ -63,17 +63,17 @@ describe('an authenticated device', () => {
   });
 
   async function connectWithTls(): Promise<RawSmtpClient> {
-    const smtp = await RawSmtpClient.greeted(receive.submission);
-    await smtp.says('STARTTLS', 220);
+    const smtp = await RawSmtpClient.connectAndGreet(receive.submission);
+    await smtp.expectReply('STARTTLS', 220);
     await smtp.startTls();
-    await smtp.says('EHLO scanner.example', 250);
+    await smtp.expectReply('EHLO scanner.example', 250);
     return smtp;
   }
   const token = (name: string, password = PASSWORD): string =>
     Buffer.from(`\0${name}\0${password}`).toString('base64');
   async function signedIn(name: string, password?: string): Promise<RawSmtpClient> {
     const smtp = await connectWithTls();
-    await smtp.says(`AUTH PLAIN ${token(name, password)}`, 235);
+    await smtp.expectReply(`AUTH PLAIN ${token(name, password)}`, 235);
     return smtp;
   }
 
@@ -104,12 +104,12 @@ describe('an authenticated device', () => {
     }
     const mails = await receive.mails();
     assert.equal(mails.length, 4);
-    for (const { header, octets } of mails) {
+    for (const { header, bytes } of mails) {
       const { zone, authenticatedAs, provenBy } = header.session;
       assert.equal(zone, 'inside');
       assert.equal(authenticatedAs, 'scanner');
       assert.equal(provenBy, 'password');
-      assert.match(octets.toString('latin1'), /^Received: [^;]* with ESMTPSA id /);
+      assert.match(bytes.toString('latin1'), /^Received: [^;]* with ESMTPSA id /);
     }
   });
 
@@ -124,8 +124,8 @@ describe('an authenticated device', () => {
         smtp.raw(text.slice(at, at + size));
         await new Promise((resolve) => setImmediate(resolve));
       }
-      await smtp.says('.', 250);
-      const mail = (await receive.mails()).at(-1)?.octets.toString() ?? '';
+      await smtp.expectReply('.', 250);
+      const mail = (await receive.mails()).at(-1)?.bytes.toString() ?? '';
       assert.deepEqual(mail.slice(mail.indexOf('Subject: ')).split('\r\n'), lines);
     }
     smtp.close();
@@ -136,10 +136,10 @@ describe('an authenticated device', () => {
       const smtp = await connectWithTls();
       const first = 'n=scanner,r=clientnonce';
       const sendBase64 = async (text: string, code: number): Promise<string> => {
-        const line = await smtp.says(Buffer.from(text).toString('base64'), code);
+        const line = await smtp.expectReply(Buffer.from(text).toString('base64'), code);
         return Buffer.from(line.slice(4), 'base64').toString();
       };
-      await smtp.says('AUTH SCRAM-SHA-256', 334);
+      await smtp.expectReply('AUTH SCRAM-SHA-256', 334);
       const challenge = await sendBase64(`n,,${first}`, 334);
       const [, nonce, salt = '', rounds] = /^r=(clientnonce[^,]+),s=([^,]+),i=(\d+)$/.exec(challenge) ?? [];
       const salted = pbkdf2Sync(password, Buffer.from(salt, 'base64'), Number(rounds), 32, 'sha256');
@@ -150,33 +150,36 @@ describe('an authenticated device', () => {
       const proof = clientKey.map((byte, i) => byte ^ signature[i]!);
       const answer = await sendBase64(`c=biws,r=${nonce},p=${Buffer.from(proof).toString('base64')}`, 334);
       assert.equal(answer, `v=${mac(mac(salted, 'Server Key'), both).toString('base64')}`);
-      await smtp.says('', 235);
-      await smtp.says('MAIL FROM:<scanner@ours.example>', 250);
+      await smtp.expectReply('', 235);
+      await smtp.expectReply('MAIL FROM:<scanner@ours.example>', 250);
       smtp.close();
     }
   });
 
   it('cannot use another sender, in the envelope or in From', async () => {
     const smtp = await signedIn('scanner', OLD_PASSWORD); // It stays valid alongside the new one for a while.
-    await smtp.says('MAIL FROM:<boss@ours.example>', '550 5.7.1');
+    await smtp.expectReply('MAIL FROM:<boss@ours.example>', '550 5.7.1');
     for (const from of [
       'boss@ours.example',
       'scanner@ours.example, boss@ours.example',
       '"scanner@ours.example" <boss@ours.example>',
     ]) {
       await smtp.envelope('scanner@ours.example', 'x@partner.example');
-      await smtp.says(`From: ${from}\r\nSubject: x\r\n\r\ny\r\n.`, '550 5.7.1');
+      await smtp.expectReply(`From: ${from}\r\nSubject: x\r\n\r\ny\r\n.`, '550 5.7.1');
     }
     await smtp.envelope('scanner@ours.example', 'x@partner.example');
-    await smtp.says('From: boss@ours.example\r\nFrom: scanner@ours.example\r\n\r\ny\r\n.', '550 5.7.1');
-    await smtp.says('MAIL FROM:<scanner@ours.example> AUTH=<> SIZE=100', 250);
-    await smtp.says('RCPT TO:<x@partner.example>', 250);
-    await smtp.says('DATA', 354);
-    await smtp.says('From: Scanner <scanner@ours.example>\r\n\r\ny\r\n.', 250);
+    await smtp.expectReply(
+      'From: boss@ours.example\r\nFrom: scanner@ours.example\r\n\r\ny\r\n.',
+      '550 5.7.1',
+    );
+    await smtp.expectReply('MAIL FROM:<scanner@ours.example> AUTH=<> SIZE=100', 250);
+    await smtp.expectReply('RCPT TO:<x@partner.example>', 250);
+    await smtp.expectReply('DATA', 354);
+    await smtp.expectReply('From: Scanner <scanner@ours.example>\r\n\r\ny\r\n.', 250);
     smtp.close();
     const relay = await signedIn('relay');
     await relay.envelope('anybody@elsewhere.example', 'x@partner.example');
-    await relay.says('From: a@one.example, b@two.example\r\n\r\ny\r\n.', 250);
+    await relay.expectReply('From: a@one.example, b@two.example\r\n\r\ny\r\n.', 250);
     relay.close();
   });
 
@@ -184,7 +187,10 @@ describe('an authenticated device', () => {
     const smtp = await signedIn('scanner');
     await smtp.envelope('scanner@ours.example', 'x@partner.example');
     const fields = 'X: y\r\n'.repeat(1100);
-    await smtp.says(`Subject: x\r\nno field\r\n${fields}From: boss@ours.example\r\n\r\ny\r\n.`, '550 5.7.1');
+    await smtp.expectReply(
+      `Subject: x\r\nno field\r\n${fields}From: boss@ours.example\r\n\r\ny\r\n.`,
+      '550 5.7.1',
+    );
     smtp.close();
   });
 
@@ -199,7 +205,7 @@ describe('an authenticated device', () => {
     const isRefused = async (more: string): Promise<boolean> => {
       smtp.raw(`MAIL FROM:<relay@ours.example>${more}\r\n`);
       const answer = await smtp.answer();
-      if (answer?.code === 250) await smtp.says('RSET', 250);
+      if (answer?.code === 250) await smtp.expectReply('RSET', 250);
       return answer?.code === 550;
     };
     await until(
@@ -219,9 +225,9 @@ describe('an authenticated device', () => {
   });
 
   it('is rejected without its password, after it expires, from another address, or without TLS', async () => {
-    const plain = await RawSmtpClient.greeted(receive.submission);
-    await plain.says(`AUTH PLAIN ${token('scanner')}`, '538 5.7.11');
-    await plain.says('MAIL FROM:<scanner@ours.example>', '530 5.7.0');
+    const plain = await RawSmtpClient.connectAndGreet(receive.submission);
+    await plain.expectReply(`AUTH PLAIN ${token('scanner')}`, '538 5.7.11');
+    await plain.expectReply('MAIL FROM:<scanner@ours.example>', '530 5.7.0');
     plain.close();
     const invalidTokens = [
       token('ended'),
@@ -231,12 +237,12 @@ describe('an authenticated device', () => {
     ];
     for (const credentials of invalidTokens) {
       const smtp = await connectWithTls();
-      await smtp.says(`AUTH PLAIN ${credentials}`, '535 5.7.8');
-      await smtp.says('MAIL FROM:<scanner@ours.example>', '530 5.7.0');
+      await smtp.expectReply(`AUTH PLAIN ${credentials}`, '535 5.7.8');
+      await smtp.expectReply('MAIL FROM:<scanner@ours.example>', '530 5.7.0');
       smtp.close();
     }
-    const other = await RawSmtpClient.greeted(receive.outside);
-    await other.says('AUTH PLAIN', 500);
+    const other = await RawSmtpClient.connectAndGreet(receive.outside);
+    await other.expectReply('AUTH PLAIN', 500);
     other.close();
     // The operator is told what to change.
     for (const name of ['ended', 'elsewhere'])
@@ -253,16 +259,16 @@ describe('an authenticated device', () => {
     const smtp = await signedIn('busy');
     for (let i = 0; i < 2; i += 1) {
       await smtp.envelope('busy@ours.example', 'x@partner.example');
-      await smtp.says('From: busy@ours.example\r\n\r\ny\r\n.', 250);
+      await smtp.expectReply('From: busy@ours.example\r\n\r\ny\r\n.', 250);
     }
-    await smtp.says('MAIL FROM:<busy@ours.example>', '450 4.7.1');
+    await smtp.expectReply('MAIL FROM:<busy@ours.example>', '450 4.7.1');
     smtp.close();
   });
 
   it('is locked out only by its own wrong passwords, and a known correct one still works', async () => {
     const guess = async (password: string, code: number): Promise<void> => {
       const smtp = await connectWithTls();
-      await smtp.says(`AUTH PLAIN ${token('scanner', password)}`, code);
+      await smtp.expectReply(`AUTH PLAIN ${token('scanner', password)}`, code);
       smtp.close();
     };
     for (let i = 0; i < 5; i += 1) await guess(`wrong ${i}`, 535);
@@ -299,13 +305,13 @@ describe('an authenticated device', () => {
       return testDevice('relay', { passwords: [{ verifier, untilMs: null }], senders: ['*'] });
     };
     const smtp = await signedIn('relay');
-    await smtp.says('MAIL FROM:<relay@ours.example>', 250);
-    await smtp.says('RSET', 250);
+    await smtp.expectReply('MAIL FROM:<relay@ours.example>', 250);
+    await smtp.expectReply('RSET', 250);
     write(await relayWith('newp-newp-newp-newp-newp'));
     const isRefused = async (): Promise<boolean> => {
       smtp.raw('MAIL FROM:<relay@ours.example>\r\n');
       const answer = await smtp.answer();
-      if (answer?.code === 250) await smtp.says('RSET', 250);
+      if (answer?.code === 250) await smtp.expectReply('RSET', 250);
       return answer?.code === 530;
     };
     await until(isRefused, 5000, () => 'still taken').finally(async () => write(await relayWith(PASSWORD)));
@@ -322,13 +328,13 @@ describe('an authenticated device', () => {
 
   it('cannot submit once it is disabled, even in an open session', async () => {
     const smtp = await signedIn('relay');
-    await smtp.says('MAIL FROM:<relay@ours.example>', 250);
-    await smtp.says('RSET', 250);
+    await smtp.expectReply('MAIL FROM:<relay@ours.example>', 250);
+    await smtp.expectReply('RSET', 250);
     write();
     const isRefused = async (): Promise<boolean> => {
       smtp.raw('MAIL FROM:<relay@ours.example>\r\n');
       const answer = await smtp.answer();
-      if (answer?.code === 250) await smtp.says('RSET', 250);
+      if (answer?.code === 250) await smtp.expectReply('RSET', 250);
       return answer?.code === 530;
     };
     await until(isRefused, 5000, () => 'still taken');

@@ -73,12 +73,12 @@ describe('DNS checks', () => {
       ]) {
         const smtp = await RawSmtpClient.to(gateway.outside, '127.0.0.1', localAddress);
         await smtp.expect(220);
-        await smtp.says('EHLO client.example', 250);
+        await smtp.expectReply('EHLO client.example', 250);
         await smtp.envelope();
-        await smtp.says('Subject: x\r\n\r\n.', 250);
+        await smtp.expectReply('Subject: x\r\n\r\n.', 250);
         smtp.close();
         assert.equal(
-          (await gateway.mails()).at(-1)?.octets.toString().split('\r\n')[0],
+          (await gateway.mails()).at(-1)?.bytes.toString().split('\r\n')[0],
           `Received: from ${from}`,
         );
       }

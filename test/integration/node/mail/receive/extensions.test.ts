@@ -22,8 +22,8 @@ after(() => {
 });
 
 async function connectWithTls(port: number): Promise<{ talk: RawSmtpClient; offered: readonly string[] }> {
-  const smtp = await RawSmtpClient.greeted(port);
-  await smtp.says('STARTTLS', 220);
+  const smtp = await RawSmtpClient.connectAndGreet(port);
+  await smtp.expectReply('STARTTLS', 220);
   await smtp.startTls();
   smtp.raw('EHLO client.example\r\n');
   const answer = await smtp.answer();
@@ -39,10 +39,10 @@ describe('BINARYMIME', () => {
   );
 
   it('treats every byte as content, with any chunk boundaries', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.inside);
-    await smtp.says('MAIL FROM:<a@sender.example> BODY=BINARYMIME', 250);
-    await smtp.says('RCPT TO:<b@ours.example>', 250);
-    await smtp.says('DATA', '503 5.5.1');
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
+    await smtp.expectReply('MAIL FROM:<a@sender.example> BODY=BINARYMIME', 250);
+    await smtp.expectReply('RCPT TO:<b@ours.example>', 250);
+    await smtp.expectReply('DATA', '503 5.5.1');
     const mail = Buffer.concat([Buffer.from(HEAD), CONTENT]);
     for (let at = 0; at < mail.length; at += 7) {
       const chunk = mail.subarray(at, at + 7);
@@ -50,23 +50,23 @@ describe('BINARYMIME', () => {
       smtp.raw(chunk);
       await smtp.expect(250);
     }
-    await smtp.says('BDAT 0 LAST', '250 2.0.0 Ok');
+    await smtp.expectReply('BDAT 0 LAST', '250 2.0.0 Ok');
     const [spooled, ...others] = await gateway.mails();
     assert.equal(others.length, 0);
     assert.equal(spooled!.header.envelope.body, 'BINARYMIME');
-    assert.ok(spooled!.octets.subarray(-mail.length).equals(mail));
+    assert.ok(spooled!.bytes.subarray(-mail.length).equals(mail));
     smtp.close();
   });
 
   it('allows no bare line ending in the header, or in a message that is not declared binary', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     for (const [body, text] of [
       ['BINARYMIME', 'Subject: x\nBcc: y\r\n\r\nz'],
       ['BINARYMIME', 'Subject: x\n\nz'],
       ['8BITMIME', `${HEAD}a\nb`],
     ]) {
-      await smtp.says(`MAIL FROM:<a@sender.example> BODY=${body}`, 250);
-      await smtp.says('RCPT TO:<b@ours.example>', 250);
+      await smtp.expectReply(`MAIL FROM:<a@sender.example> BODY=${body}`, 250);
+      await smtp.expectReply('RCPT TO:<b@ours.example>', 250);
       smtp.raw(`BDAT ${text!.length} LAST\r\n${text}`);
       await smtp.expect('550 5.6.0');
     }
@@ -76,15 +76,15 @@ describe('BINARYMIME', () => {
 
 describe('REQUIRETLS', () => {
   it('is offered and accepted only over TLS, and stays with the message', async () => {
-    const clear = await RawSmtpClient.greeted(gateway.inside);
-    await clear.says('MAIL FROM:<a@sender.example> REQUIRETLS', '555 5.5.4');
+    const clear = await RawSmtpClient.connectAndGreet(gateway.inside);
+    await clear.expectReply('MAIL FROM:<a@sender.example> REQUIRETLS', '555 5.5.4');
     clear.close();
     const { talk, offered } = await connectWithTls(gateway.inside);
     assert.ok(offered.includes('REQUIRETLS'));
-    await talk.says('MAIL FROM:<a@sender.example> REQUIRETLS=1', '501 5.5.4');
-    await talk.says('MAIL FROM:<a@sender.example> REQUIRETLS', 250);
-    await talk.says('RCPT TO:<b@ours.example>', 250);
-    await talk.says('DATA', 354);
+    await talk.expectReply('MAIL FROM:<a@sender.example> REQUIRETLS=1', '501 5.5.4');
+    await talk.expectReply('MAIL FROM:<a@sender.example> REQUIRETLS', 250);
+    await talk.expectReply('RCPT TO:<b@ours.example>', 250);
+    await talk.expectReply('DATA', 354);
     talk.raw('Subject: x\r\n\r\n.\r\n');
     await talk.expect(250);
     assert.equal((await gateway.mails()).at(-1)!.header.envelope.requireTls, true);

@@ -59,15 +59,15 @@ describe('the listener', () => {
         await converse(port, input, random(input.length + 1));
       };
       await fuzz({ cases: CASES, seed: SEED, corpus, tokens, feed });
-      const smtp = await RawSmtpClient.greeted(gateway.outside);
+      const smtp = await RawSmtpClient.connectAndGreet(gateway.outside);
       await smtp.envelope();
       smtp.raw('Subject: after all that\r\n\r\n.\r\n');
       await smtp.expect(250);
       smtp.close();
       const mails = await gateway.mails();
       assert.ok(mails.length > 0);
-      for (const { octets } of mails) {
-        assert.doesNotMatch(octets.toString('latin1'), /\r(?!\n)|(?<!\r)\n/, 'a bare CR or LF was accepted');
+      for (const { bytes } of mails) {
+        assert.doesNotMatch(bytes.toString('latin1'), /\r(?!\n)|(?<!\r)\n/, 'a bare CR or LF was accepted');
       }
     } finally {
       await gateway.stop();

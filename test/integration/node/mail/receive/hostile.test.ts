@@ -36,7 +36,7 @@ describe('only CRLF.CRLF ends a message', () => {
     for (const zone of ['outside', 'inside'] as const) {
       for (const cut of [false, true]) {
         it(`${JSON.stringify(end)} from ${zone}, ${cut ? 'octet by octet' : 'in one piece'}`, async () => {
-          const smtp = await RawSmtpClient.greeted(gateway[zone]);
+          const smtp = await RawSmtpClient.connectAndGreet(gateway[zone]);
           await smtp.envelope();
           const text = `Subject: x\r\n\r\nfirst${end}${smuggled}\r\n.\r\n`;
           if (cut) {
@@ -47,18 +47,18 @@ describe('only CRLF.CRLF ends a message', () => {
           } else smtp.raw(text);
           const isAccepted = zone === 'inside' || end.includes('\x00');
           await smtp.expect(isAccepted ? 250 : '550 5.6.0');
-          await smtp.says('NOOP', '250 2.0.0 OK'); // One message, one reply: nothing after the dot was treated as a command.
+          await smtp.expectReply('NOOP', '250 2.0.0 OK'); // One message, one reply: nothing after the dot was treated as a command.
           smtp.close();
           const mails = await gateway.mails();
           for (const { header } of mails) assert.equal(header.envelope.sender, 'a@sender.example');
-          if (isAccepted) assert.ok(mails.at(-1)?.octets.includes(smuggled));
+          if (isAccepted) assert.ok(mails.at(-1)?.bytes.includes(smuggled));
         });
       }
     }
   }
 
   it('a bare CR or LF anywhere in DATA from outside is rejected', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.outside);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.outside);
     for (const text of ['a\nb\r\n', 'a\rb\r\n', 'Subject: x\n\r\n']) {
       await smtp.envelope();
       smtp.raw(`${text}.\r\n`);
@@ -68,7 +68,7 @@ describe('only CRLF.CRLF ends a message', () => {
   });
 
   it('a command from outside ends with CRLF; a bare LF ends the session', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.outside);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.outside);
     smtp.raw('NOOP\nMAIL FROM:<evil@sender.example>\r\nRCPT TO:<b@ours.example>\r\n');
     await smtp.expect('521 5.5.2');
     await smtp.expectClosed();
@@ -76,17 +76,17 @@ describe('only CRLF.CRLF ends a message', () => {
 
   it('NUL and other control characters in a command are rejected', async () => {
     for (const port of [gateway.inside, gateway.outside]) {
-      const smtp = await RawSmtpClient.greeted(port);
-      await smtp.says('MAIL FROM:<a\x00@sender.example>', '500 5.5.2');
-      if (port === gateway.outside) await smtp.says('MAIL\tFROM:<a@sender.example>', '500 5.5.2');
-      await smtp.says('NOOP\rQUIT', '500 5.5.2');
-      await smtp.says('NOOP', 250);
+      const smtp = await RawSmtpClient.connectAndGreet(port);
+      await smtp.expectReply('MAIL FROM:<a\x00@sender.example>', '500 5.5.2');
+      if (port === gateway.outside) await smtp.expectReply('MAIL\tFROM:<a@sender.example>', '500 5.5.2');
+      await smtp.expectReply('NOOP\rQUIT', '500 5.5.2');
+      await smtp.expectReply('NOOP', 250);
       smtp.close();
     }
   });
 
   it('data sent after DATA or EHLO without waiting is rejected', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     const count = readdirSync(gateway.layout.spoolReady).length;
     smtp.raw('MAIL FROM:<a@sender.example>\r\nRCPT TO:<b@ours.example>\r\nDATA\r\nSubject: x\r\n\r\n.\r\n');
     for (const start of [250, 250, '554 5.5.0']) await smtp.expect(start);
@@ -104,16 +104,16 @@ describe('a peer cannot inject a line break into our output', () => {
     const gateway = await runningReceive();
     const smtp = await RawSmtpClient.to(gateway.inside);
     await smtp.expect(220);
-    await smtp.says('EHLO x)(evil;', 250);
-    await smtp.says('MAIL FROM:<a@sender.example> ENVID=x+0D+0AX', '501 5.5.4');
-    await smtp.says('MAIL FROM:<a@sender.example>', 250);
-    await smtp.says('RCPT TO:<b@ours.example> ORCPT=rfc822;b+0D+0ARCPT', '501 5.5.4');
-    await smtp.says('RCPT TO:<b@ours.example>', 250);
-    await smtp.says('DATA', 354);
+    await smtp.expectReply('EHLO x)(evil;', 250);
+    await smtp.expectReply('MAIL FROM:<a@sender.example> ENVID=x+0D+0AX', '501 5.5.4');
+    await smtp.expectReply('MAIL FROM:<a@sender.example>', 250);
+    await smtp.expectReply('RCPT TO:<b@ours.example> ORCPT=rfc822;b+0D+0ARCPT', '501 5.5.4');
+    await smtp.expectReply('RCPT TO:<b@ours.example>', 250);
+    await smtp.expectReply('DATA', 354);
     smtp.raw('Subject: x\r\n\r\n.\r\n');
     await smtp.expect(250);
     const [mail] = await gateway.mails();
-    assert.ok(mail?.octets.toString().startsWith('Received: from unknown ([127.0.0.1])\r\n'));
+    assert.ok(mail?.bytes.toString().startsWith('Received: from unknown ([127.0.0.1])\r\n'));
     smtp.close();
     await gateway.stop();
     gateway.remove();
@@ -135,11 +135,11 @@ describe('STARTTLS', () => {
     await smtp.expect(220);
     smtp.raw('EHLO client.example\r\n');
     assert.ok((await smtp.answer())?.lines.includes('250 STARTTLS'));
-    await smtp.says('MAIL FROM:<before@sender.example>', 250);
-    await smtp.says('STARTTLS', '220 2.0.0');
+    await smtp.expectReply('MAIL FROM:<before@sender.example>', 250);
+    await smtp.expectReply('STARTTLS', '220 2.0.0');
     await smtp.startTls();
-    await smtp.says('RCPT TO:<b@ours.example>', '503 5.5.1');
-    await smtp.says('MAIL FROM:<a@sender.example>', '503 5.5.1');
+    await smtp.expectReply('RCPT TO:<b@ours.example>', '503 5.5.1');
+    await smtp.expectReply('MAIL FROM:<a@sender.example>', '503 5.5.1');
     smtp.raw('EHLO tls.example\r\n');
     assert.ok(!(await smtp.answer())?.lines.some((line) => line.includes('STARTTLS')));
     await smtp.envelope();
@@ -148,27 +148,27 @@ describe('STARTTLS', () => {
     const mail = (await gateway.mails()).at(-1)!;
     assert.deepEqual(mail.header.session.tls, { protocol: 'TLSv1.3', cipher: 'TLS_AES_256_GCM_SHA384' });
     assert.match(
-      mail.octets.toString(),
+      mail.bytes.toString(),
       /^Received: from tls\.example \S+\r\n\tby \S+ with ESMTPS id \S+\r\n\t\(version=TLSv1\.3 cipher=TLS_AES_256_GCM_SHA384\);/,
     );
-    await smtp.says('STARTTLS', '503 5.5.1');
+    await smtp.expectReply('STARTTLS', '503 5.5.1');
     smtp.close();
   });
 
   it('drops what was sent before the handshake', async () => {
-    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     smtp.raw('STARTTLS\r\nEHLO evil\r\nMAIL FROM:<evil@sender.example>\r\nRCPT TO:<b@ours.example>\r\nNOOP');
     await smtp.expect('220 2.0.0');
     await smtp.startTls();
-    await smtp.says('RSET', '250 2.0.0'); // The first reply over TLS; the partial NOOP is gone too.
-    await smtp.says('MAIL FROM:<a@sender.example>', '503 5.5.1');
+    await smtp.expectReply('RSET', '250 2.0.0'); // The first reply over TLS; the partial NOOP is gone too.
+    await smtp.expectReply('MAIL FROM:<a@sender.example>', '503 5.5.1');
     smtp.close();
   });
 
   it('is not offered without a certificate of our own', async () => {
     const plain = await runningReceive();
-    const smtp = await RawSmtpClient.greeted(plain.inside);
-    await smtp.says('STARTTLS', '500 5.5.2');
+    const smtp = await RawSmtpClient.connectAndGreet(plain.inside);
+    await smtp.expectReply('STARTTLS', '500 5.5.2');
     smtp.close();
     await plain.stop();
     plain.remove();
@@ -178,7 +178,7 @@ describe('STARTTLS', () => {
 describe('connection limits', () => {
   it('closes an idle connection', async () => {
     const gateway = await runningReceive({ idleTimeoutMs: 300 });
-    const idle = await RawSmtpClient.greeted(gateway.inside);
+    const idle = await RawSmtpClient.connectAndGreet(gateway.inside);
     await idle.expect('421 4.4.2');
     await idle.expectClosed();
     await gateway.stop();
@@ -187,8 +187,8 @@ describe('connection limits', () => {
 
   it('rejects a client that has too many connections, until it closes one', async () => {
     const gateway = await runningReceive({ connectionsMax: 3, connectionsPerPeerMax: 2 });
-    const first = await RawSmtpClient.greeted(gateway.inside);
-    const second = await RawSmtpClient.greeted(gateway.outside);
+    const first = await RawSmtpClient.connectAndGreet(gateway.inside);
+    const second = await RawSmtpClient.connectAndGreet(gateway.outside);
     const third = await RawSmtpClient.to(gateway.inside);
     await third.expect('421 4.7.0');
     await third.expectClosed();
@@ -219,7 +219,7 @@ describe('connection limits', () => {
     };
     for (const end of ['tls', 'plain', 'handshake', 'tls', 'tls']) {
       const smtp = await connectWhenAccepted();
-      if (end !== 'plain') await smtp.says('STARTTLS', 220);
+      if (end !== 'plain') await smtp.expectReply('STARTTLS', 220);
       if (end === 'tls') await smtp.startTls();
       smtp.close();
     }
@@ -250,8 +250,8 @@ describe('connection limits', () => {
 describe('a clean shutdown', () => {
   it('ends sessions between messages, finishes the message in progress, and accepts no new one', async () => {
     const gateway = await runningReceive();
-    const idle = await RawSmtpClient.greeted(gateway.inside);
-    const busy = await RawSmtpClient.greeted(gateway.inside);
+    const idle = await RawSmtpClient.connectAndGreet(gateway.inside);
+    const busy = await RawSmtpClient.connectAndGreet(gateway.inside);
     await busy.envelope();
     // Large enough to be written before it ends, so a file shows that the server has read it.
     busy.raw(`Subject: x\r\n\r\n${`${'x'.repeat(98)}\r\n`.repeat(20_000)}half`);

@@ -28,7 +28,7 @@ describe('what receive may access', () => {
 
   it('is enough for its work', async () => {
     const receive = await childReceive(folder);
-    const smtp = await RawSmtpClient.greeted(receive.port);
+    const smtp = await RawSmtpClient.connectAndGreet(receive.port);
     for (const size of [100, 2_000_000]) {
       await smtp.envelope();
       smtp.raw(`Subject: x\r\n\r\n${`${'x'.repeat(98)}\r\n`.repeat(size / 100)}.\r\n`);

@@ -52,9 +52,9 @@ async function startListener(t: TestContext, rules: object[] = []) {
       .join('');
   async function send(client: RawSmtpClient) {
     await client.envelope();
-    await client.says('Subject: a\r\n\r\nb\r\n.', 250);
-    const { header, octets } = (await folder.mails()).at(-1)!;
-    return { ...header.session, text: octets.toString() };
+    await client.expectReply('Subject: a\r\n\r\nb\r\n.', 250);
+    const { header, bytes } = (await folder.mails()).at(-1)!;
+    return { ...header.session, text: bytes.toString() };
   }
   return { inside, outside, plain, tls, logged, traced, send, stop: running.stop };
 }
@@ -68,7 +68,7 @@ async function open(port: number, from: string, header: string | Buffer = ''): P
 async function connectAndGreet(port: number, from: string, header?: string | Buffer): Promise<RawSmtpClient> {
   const client = await open(port, from, header);
   await client.expect(220);
-  await client.says('EHLO client.example', 250);
+  await client.expectReply('EHLO client.example', 250);
   return client;
 }
 
@@ -96,16 +96,19 @@ it("never trusts the balancer's own address, on any listener", async (t) => {
   const { inside, outside, plain, send } = await startListener(t, [
     { name: 'proxies', peers: ['127.0.0.0/24'], xclient: 'login' },
   ]);
-  await (await connectAndGreet(outside, MAIL_SERVER)).says('XCLIENT LOGIN=boss', 220);
+  await (await connectAndGreet(outside, MAIL_SERVER)).expectReply('XCLIENT LOGIN=boss', 220);
   for (const header of WITHOUT_CLIENT) {
-    await (await connectAndGreet(inside, BALANCER, header)).says('MAIL FROM:<a@ours.example>', '451 4.7.1');
+    await (await connectAndGreet(inside, BALANCER, header)).expectReply(
+      'MAIL FROM:<a@ours.example>',
+      '451 4.7.1',
+    );
     const client = await connectAndGreet(outside, BALANCER, header);
-    await client.says('XCLIENT LOGIN=boss', 5);
+    await client.expectReply('XCLIENT LOGIN=boss', 5);
     const { zone, peerAddress } = await send(client);
     assert.equal(zone, 'outside');
     assert.deepEqual(peerAddress, BALANCER);
   }
-  await (await connectAndGreet(plain, BALANCER)).says('MAIL FROM:<a@ours.example>', '451 4.7.1');
+  await (await connectAndGreet(plain, BALANCER)).expectReply('MAIL FROM:<a@ours.example>', '451 4.7.1');
 });
 
 it('requires the header from the balancer, and refuses it from others', async (t) => {
@@ -153,9 +156,9 @@ for (const option of ['send-proxy', 'send-proxy-v2'])
     assert.equal(gateway.traced(), '');
 
     const client = await connectAndGreet(smtp, MAIL_SERVER);
-    await client.says('STARTTLS', 220);
+    await client.expectReply('STARTTLS', 220);
     await client.startTls();
-    await client.says('EHLO client.example', 250);
+    await client.expectReply('EHLO client.example', 250);
     const { zone, peerAddress } = await gateway.send(client);
     assert.equal(zone, 'inside');
     assert.deepEqual(peerAddress, MAIL_SERVER);
@@ -164,7 +167,7 @@ for (const option of ['send-proxy', 'send-proxy-v2'])
     const device = await open(smtps, MAIL_SERVER);
     await device.startTls();
     await device.expect(220);
-    await device.says('EHLO printer.example', 250);
-    await device.says('MAIL FROM:<a@ours.example>', '530 5.7.0'); // The balancer's own address would get 451.
+    await device.expectReply('EHLO printer.example', 250);
+    await device.expectReply('MAIL FROM:<a@ours.example>', '530 5.7.0'); // The balancer's own address would get 451.
     await assert.rejects((await open(smtps, STRANGER)).startTls());
   });

@@ -59,12 +59,12 @@ it('follows the run level', async (t) => {
 
 it('follows a drain, also in a session that is already open', async (t) => {
   const { receive, layout, reports } = await startListener(t);
-  const smtp = await RawSmtpClient.greeted(receive.inside);
-  await smtp.says('MAIL FROM:<a@ours.example>', 250);
-  await smtp.says('RCPT TO:<b@ours.example>', 250);
+  const smtp = await RawSmtpClient.connectAndGreet(receive.inside);
+  await smtp.expectReply('MAIL FROM:<a@ours.example>', 250);
+  await smtp.expectReply('RCPT TO:<b@ours.example>', 250);
   writeSpoolPolicy(layout.spoolPolicy, { ...MEMBER, accepting: false });
   await reports('drained', '421 4.3.2');
-  await smtp.says('DATA', '421 4.3.2');
+  await smtp.expectReply('DATA', '421 4.3.2');
   writeSpoolPolicy(layout.spoolPolicy, MEMBER);
   await reports(null, '220');
 });

@@ -48,7 +48,7 @@ describe('real senders', () => {
       const { stdout } = await run('swaks', ...to, '--body', `body of swaks${more.length}`, ...more);
       assert.match(stdout, /250 2\.0\.0 Ok: queued as /);
       const mail = (await folder.mails()).at(-1)!;
-      assert.ok(mail.octets.includes(`body of swaks${more.length}`));
+      assert.ok(mail.bytes.includes(`body of swaks${more.length}`));
       assert.equal(mail.header.envelope.recipients.length, 2);
     }
   });
@@ -74,7 +74,7 @@ describe('real senders', () => {
     const wanted = digest.digest('hex');
     await Promise.all(
       Array.from({ length: 8 }, async () => {
-        const smtp = await RawSmtpClient.greeted(receive.port);
+        const smtp = await RawSmtpClient.connectAndGreet(receive.port);
         await smtp.envelope('large@sender.example');
         smtp.raw('Subject: large\r\n\r\n');
         for (let i = 0; i < blocks; i += 64) {
@@ -89,9 +89,9 @@ describe('real senders', () => {
     assert.ok(memoryMb('VmHWM') - before < 150, `${before} MB, at most ${memoryMb('VmHWM')} MB`);
     let found = 0;
     for (const name of readdirSync(folder.layout.spoolReady)) {
-      const { header, octets } = await folder.mail(name); // One at a time, to limit the memory of this process.
+      const { header, bytes } = await folder.mail(name); // One at a time, to limit the memory of this process.
       if (header.envelope.sender !== 'large@sender.example') continue;
-      const own = octets.subarray(octets.indexOf('Subject: large'));
+      const own = bytes.subarray(bytes.indexOf('Subject: large'));
       assert.equal(createHash('sha256').update(own).digest('hex'), wanted);
       found += 1;
     }

@@ -90,8 +90,8 @@ describe('a recipient from outside', () => {
       people: ['anna@listed.example'],
       ruled: ['tenders@ours.example', 'nobody-*@ours.example'],
     });
-    smtp = await RawSmtpClient.greeted(gateway.outside);
-    await smtp.says('MAIL FROM:<a@sender.example>', 250);
+    smtp = await RawSmtpClient.connectAndGreet(gateway.outside);
+    await smtp.expectReply('MAIL FROM:<a@sender.example>', 250);
   });
   after(async () => {
     smtp.close();
@@ -100,10 +100,10 @@ describe('a recipient from outside', () => {
   });
 
   it('is rejected if the mail server does not know it, with one probe for many attempts', async () => {
-    await smtp.says('RCPT TO:<anna@ours.example>', 250);
-    await smtp.says('RCPT TO:<nobody@ours.example>', '550 5.1.1');
-    await smtp.says('RCPT TO:<NoBody@ours.example>', '550 5.1.1');
-    await smtp.says('RCPT TO:<anna@ours.example>', 250);
+    await smtp.expectReply('RCPT TO:<anna@ours.example>', 250);
+    await smtp.expectReply('RCPT TO:<nobody@ours.example>', '550 5.1.1');
+    await smtp.expectReply('RCPT TO:<NoBody@ours.example>', '550 5.1.1');
+    await smtp.expectReply('RCPT TO:<anna@ours.example>', 250);
     assert.equal(countRcptCommands(mailServer, 'anna@ours.example'), 1);
     assert.equal(countRcptCommands(mailServer, 'nobody@ours.example'), 1);
     assert.equal(mailServer.sessions, 1);
@@ -113,28 +113,28 @@ describe('a recipient from outside', () => {
   it('is deferred while other gateways may know it and this one is out of date', async () => {
     const until = gateway.layout.policyLeaseFile;
     writeFileSync(until, '0');
-    await smtp.says('RCPT TO:<somebody@new.example>', '451 4.3.2');
-    await smtp.says('RCPT TO:<bert@listed.example>', '451 4.3.2');
-    await smtp.says('RCPT TO:<anna@listed.example>', 250);
+    await smtp.expectReply('RCPT TO:<somebody@new.example>', '451 4.3.2');
+    await smtp.expectReply('RCPT TO:<bert@listed.example>', '451 4.3.2');
+    await smtp.expectReply('RCPT TO:<anna@listed.example>', 250);
     let untilMs = Date.now() - 1;
     const leaseServer = await serveValue(
       gateway.layout.policyLeaseSocket,
       () => String(untilMs),
       assert.ifError,
     );
-    await smtp.says('RCPT TO:<somebody@new.example>', '451 4.3.2');
+    await smtp.expectReply('RCPT TO:<somebody@new.example>', '451 4.3.2');
     untilMs += 60_000;
-    await smtp.says('RCPT TO:<somebody@new.example>', 550);
-    await smtp.says('RCPT TO:<bert@listed.example>', '550 5.1.1');
+    await smtp.expectReply('RCPT TO:<somebody@new.example>', 550);
+    await smtp.expectReply('RCPT TO:<bert@listed.example>', '550 5.1.1');
     await leaseServer.close();
-    await smtp.says('RCPT TO:<somebody@new.example>', '451 4.3.2');
+    await smtp.expectReply('RCPT TO:<somebody@new.example>', '451 4.3.2');
     rmSync(until);
-    await smtp.says('RCPT TO:<somebody@new.example>', 550);
+    await smtp.expectReply('RCPT TO:<somebody@new.example>', 550);
   });
 
   it('is accepted if the rejection is not about the address, a rule handles it, or it is postmaster', async () => {
     for (const name of ['full', 'inner', 'tenders', 'nobody-1', 'postmaster'])
-      await smtp.says(`RCPT TO:<${name}@ours.example>`, 250);
+      await smtp.expectReply(`RCPT TO:<${name}@ours.example>`, 250);
     assert.equal(
       countRcptCommands(mailServer, 'tenders@ours.example') +
         countRcptCommands(mailServer, 'nobody-1@ours.example'),
@@ -155,11 +155,11 @@ describe('a recipient from outside', () => {
       };
     };
     rejectRecipients(() => true);
-    await smtp.says('RCPT TO:<relayed@ours.example>', 250);
+    await smtp.expectReply('RCPT TO:<relayed@ours.example>', 250);
     rejectRecipients(() => sender === '');
-    await smtp.says('RCPT TO:<newsletter@ours.example>', 250);
+    await smtp.expectReply('RCPT TO:<newsletter@ours.example>', 250);
     rejectRecipients((address) => !address.startsWith('postmaster@'));
-    await smtp.says('RCPT TO:<stranger@ours.example>', '550 5.1.1');
+    await smtp.expectReply('RCPT TO:<stranger@ours.example>', '550 5.1.1');
     mailServer.script = usual;
   });
 
@@ -172,24 +172,24 @@ describe('a recipient from outside', () => {
         return '550 5.1.10 RESOLVER.ADR.RecipientNotFound\r\n';
       },
     };
-    await smtp.says('RCPT TO:<late@ours.example>', '550 5.1.1');
+    await smtp.expectReply('RCPT TO:<late@ours.example>', '550 5.1.1');
     mailServer.script = usual;
   });
 
   it('is checked against known users, or not at all, as the domain specifies', async () => {
-    await smtp.says('RCPT TO:<Anna@listed.example>', 250);
-    await smtp.says('RCPT TO:<anna+shop@listed.example>', 250);
-    await smtp.says('RCPT TO:<ben@listed.example>', '550 5.1.1');
-    await smtp.says('RCPT TO:<whoever@open.example>', 250);
+    await smtp.expectReply('RCPT TO:<Anna@listed.example>', 250);
+    await smtp.expectReply('RCPT TO:<anna+shop@listed.example>', 250);
+    await smtp.expectReply('RCPT TO:<ben@listed.example>', '550 5.1.1');
+    await smtp.expectReply('RCPT TO:<whoever@open.example>', 250);
   });
 
   it('may be a signed return address (BATV) of a user', async () => {
-    await smtp.says('DATA', 354);
-    await smtp.says('Subject: resets the count of errors\r\n\r\n.', 250);
-    await smtp.says('MAIL FROM:<>', 250);
+    await smtp.expectReply('DATA', 354);
+    await smtp.expectReply('Subject: resets the count of errors\r\n\r\n.', 250);
+    await smtp.expectReply('MAIL FROM:<>', 250);
     for (const form of ['prvs=0123abcdef=%', 'prvs=%/0123abcdef', 'btv1==123abc==%', 'msprvs1=19000abc=%']) {
-      await smtp.says(`RCPT TO:<${form.replace('%', 'anna')}@listed.example>`, 250);
-      await smtp.says(`RCPT TO:<${form.replace('%', 'ben')}@listed.example>`, '550 5.1.1');
+      await smtp.expectReply(`RCPT TO:<${form.replace('%', 'anna')}@listed.example>`, 250);
+      await smtp.expectReply(`RCPT TO:<${form.replace('%', 'ben')}@listed.example>`, '550 5.1.1');
     }
   });
 
@@ -200,14 +200,14 @@ describe('a recipient from outside', () => {
       'SRS1=ab=b.example==cd=XY=a.example=jo',
       'bounces+SRS=ab=XY',
     ])
-      await smtp.says(`RCPT TO:<${local}@listed.example>`, 250);
+      await smtp.expectReply(`RCPT TO:<${local}@listed.example>`, 250);
   });
 
   it('is accepted if the mail server cannot be reached', async () => {
     mailServer.script = { greeting: () => 'drop', on: () => 'drop' };
-    await smtp.says('RCPT TO:<nobody.else@ours.example>', 250);
+    await smtp.expectReply('RCPT TO:<nobody.else@ours.example>', 250);
     const before = mailServer.sessions;
-    await smtp.says('RCPT TO:<nobody.either@ours.example>', 250);
+    await smtp.expectReply('RCPT TO:<nobody.either@ours.example>', 250);
     assert.equal(mailServer.sessions, before, 'and nobody waits for it again at once');
   });
 });
@@ -217,10 +217,10 @@ describe('the host that verifies a recipient', () => {
     on: (line) => (line.startsWith('RCPT TO:<nobody') ? `${reply}\r\n` : undefined),
   });
   async function rejectsUnknown(gateway: RunningReceive): Promise<void> {
-    const smtp = await RawSmtpClient.greeted(gateway.outside);
-    await smtp.says('MAIL FROM:<a@sender.example>', 250);
-    await smtp.says('RCPT TO:<anna@ours.example>', 250);
-    await smtp.says('RCPT TO:<nobody@ours.example>', '550 5.1.1');
+    const smtp = await RawSmtpClient.connectAndGreet(gateway.outside);
+    await smtp.expectReply('MAIL FROM:<a@sender.example>', 250);
+    await smtp.expectReply('RCPT TO:<anna@ours.example>', 250);
+    await smtp.expectReply('RCPT TO:<nobody@ours.example>', '550 5.1.1');
     smtp.close();
   }
 

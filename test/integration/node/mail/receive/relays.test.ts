@@ -61,9 +61,9 @@ describe('a relay', () => {
   async function brought(port: number, to: string, ...settings: string[]): Promise<SessionInfo> {
     relay.set(`relayhost = [127.0.0.1]:${port}`, ...settings);
     const before = (await receive.mails()).length;
-    const smtp = await RawSmtpClient.greeted(relay.port);
+    const smtp = await RawSmtpClient.connectAndGreet(relay.port);
     await smtp.envelope('anna@ours.example', to);
-    await smtp.says('From: anna@ours.example\r\nSubject: x\r\n\r\ny\r\n.', 250);
+    await smtp.expectReply('From: anna@ours.example\r\nSubject: x\r\n\r\ny\r\n.', 250);
     smtp.close();
     const hasArrived = async (): Promise<boolean> => (await receive.mails()).length > before;
     await until(hasArrived, 15_000, () => 'the mail of Postfix is not there');
@@ -115,21 +115,21 @@ describe('a relay', () => {
   });
 
   it('is restricted to its senders when identified by a pinned certificate, or by its address on an inside listener', async () => {
-    const smtp = await RawSmtpClient.greeted(receive.outside);
-    await smtp.says('STARTTLS', 220);
+    const smtp = await RawSmtpClient.connectAndGreet(receive.outside);
+    await smtp.expectReply('STARTTLS', 220);
     await smtp.startTls({ cert: pinned.cert, key: pinned.key });
-    await smtp.says('EHLO pinned.example', 250);
-    await smtp.says('MAIL FROM:<boss@ours.example>', '550 5.7.1');
-    await smtp.says('MAIL FROM:<pinned@ours.example>', 250);
-    await smtp.says('RCPT TO:<x@partner.example>', 250);
+    await smtp.expectReply('EHLO pinned.example', 250);
+    await smtp.expectReply('MAIL FROM:<boss@ours.example>', '550 5.7.1');
+    await smtp.expectReply('MAIL FROM:<pinned@ours.example>', 250);
+    await smtp.expectReply('RCPT TO:<x@partner.example>', 250);
     smtp.close();
-    const cellar = await RawSmtpClient.greeted(receive.inside);
-    await cellar.says('MAIL FROM:<boss@ours.example>', '550 5.7.1');
-    await cellar.says('MAIL FROM:<cellar@ours.example>', 250);
+    const cellar = await RawSmtpClient.connectAndGreet(receive.inside);
+    await cellar.expectReply('MAIL FROM:<boss@ours.example>', '550 5.7.1');
+    await cellar.expectReply('MAIL FROM:<cellar@ours.example>', 250);
     cellar.close();
-    const outside = await RawSmtpClient.greeted(receive.outside);
-    await outside.says('MAIL FROM:<cellar@ours.example>', 250);
-    await outside.says('RCPT TO:<x@partner.example>', '550 5.7.1');
+    const outside = await RawSmtpClient.connectAndGreet(receive.outside);
+    await outside.expectReply('MAIL FROM:<cellar@ours.example>', 250);
+    await outside.expectReply('RCPT TO:<x@partner.example>', '550 5.7.1');
     outside.close();
   });
 });

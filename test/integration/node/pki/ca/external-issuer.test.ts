@@ -90,7 +90,7 @@ function requestCertificate(
     meta({ atMs: nowMs }),
   );
 }
-const lastRequest = () => server.asked.at(-1)!;
+const lastRequest = () => server.requests.at(-1)!;
 const describeCsr = (request: Buffer): string =>
   server.run(['req', '-inform', 'DER', '-noout', '-verify', '-text'], request).toString();
 
@@ -111,7 +111,7 @@ describe('a certificate from EST', () => {
   });
 
   it('is renewed with the same names, and with a new key', async () => {
-    const [first] = server.asked;
+    const [first] = server.requests;
     const end = await requestCertificate('Alice@example.org');
     assert.equal(end.kind, 'issued');
     assert.equal(lastRequest().operation, 'simplereenroll');
@@ -135,7 +135,7 @@ describe('a certificate from EST', () => {
     server.answerWith((operation) => (operation === 'simplereenroll' ? { status: 403 } : null));
     assert.equal((await requestCertificate('alice@example.org')).kind, 'issued');
     assert.deepEqual(
-      server.asked.slice(-2).map(({ operation }) => operation),
+      server.requests.slice(-2).map(({ operation }) => operation),
       ['simplereenroll', 'simpleenroll'],
     );
   });
@@ -169,10 +169,10 @@ describe('a CA that needs more time', () => {
     const bert = 'bert@example.org';
     server.answerWith(() => ({ status: 202, headers: { 'retry-after': '7200' } }));
     assert.deepEqual(await requestCertificate(bert), { kind: 'waits', askAtMs: nowMs + 2 * HOUR, why: '' });
-    const count = server.asked.length;
+    const count = server.requests.length;
     nowMs += HOUR;
     assert.equal((await requestCertificate(bert)).kind, 'waits');
-    assert.equal(server.asked.length, count);
+    assert.equal(server.requests.length, count);
     assert.equal(models.users.findEnrolled(bert)?.smime ?? null, null);
 
     server.answerWith(null);
@@ -246,7 +246,7 @@ describe('an unusable response', () => {
   it("is rejected with the reason, in the CA's own words if it gives any", async () => {
     assert.equal(await refusal('not in the\r\ndirectory', 400, null), 'not in the directory');
     assert.match(await refusal('<html>no</html>', 400, 'text/html'), /HTTP status 400/);
-    assert.match(await refusal(server.certificateFor(server.asked[0]!.request)), /a different key/);
+    assert.match(await refusal(server.certificateFor(server.requests[0]!.request)), /a different key/);
     assert.match(
       await refusal(server.certificateFor(lastRequest().request, false)),
       /does not contain dora@example.org/,
@@ -267,12 +267,12 @@ describe('in the background', () => {
   /** The requests of one round, in order, each as a server operation. */
   async function round(afterDays = 0): Promise<string[]> {
     nowMs = clock() + afterDays * 24 * HOUR;
-    const from = server.asked.length;
+    const from = server.requests.length;
     const log = pino({ level: 'silent' });
     const options = { ports: ports(), settings: SETTINGS, node: 'one', log, isActive: async () => true };
     await enrolDueUsers(options, new AbortController().signal);
     await waitForModels();
-    return server.asked.slice(from).map(({ operation, request }) => {
+    return server.requests.slice(from).map(({ operation, request }) => {
       return `${operation} ${/email:(\w+)/.exec(describeCsr(request))?.[1]}`;
     });
   }

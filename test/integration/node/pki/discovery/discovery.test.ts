@@ -63,7 +63,7 @@ const fetch = {
 
 before(async () => {
   [clinic, sender] = await Promise.all([realParts(), realParts()]);
-  await usersService(clinic.parts).addDomain({ domain }, clinic.by('cli'));
+  await usersService(clinic.parts).addDomain({ domain }, clinic.asActor('cli'));
   publisher = discoveryService({ ...clinic.parts, fetch });
   discovery = discoveryService({ ...sender.parts, fetch });
   const ports = { ...sender.parts, fetch, node: 'sender' };
@@ -102,7 +102,7 @@ describe('domain key discovery', () => {
   it('looks up nothing until it is turned on, and never an excluded or own domain', async () => {
     await lookUp();
     const settings = { enabled: true, only: [], except: ['private.example'] };
-    await recordSetting(sender.parts, discoverySetting, settings, sender.by('cli'));
+    await recordSetting(sender.parts, discoverySetting, settings, sender.asActor('cli'));
     await lookUp('eve@private.example');
     await lookUp('alice@example.org');
     assert.deepEqual(outside.requests, []);
@@ -117,7 +117,8 @@ describe('domain key discovery', () => {
   });
 
   it('ignores a statement in DNS that DNSSEC does not protect', async () => {
-    firstDocument = (await publisher.publish({ domain, newSigningKey: false }, clinic.by('cli'))).document;
+    firstDocument = (await publisher.publish({ domain, newSigningKey: false }, clinic.asActor('cli')))
+      .document;
     outside.txt = firstDocument.split('\n', 1);
     assert.equal(await lookUpLater(), '');
     assert.equal(keys(), null);
@@ -132,7 +133,10 @@ describe('domain key discovery', () => {
       assert.match(await lookUpLater(firstDocument), new RegExp(`HTTP status ${status}`));
     }
     outside.status = 200;
-    const other = await publisher.publish({ domain: 'example.org', newSigningKey: false }, clinic.by('cli'));
+    const other = await publisher.publish(
+      { domain: 'example.org', newSigningKey: false },
+      clinic.asActor('cli'),
+    );
     const [statement] = firstDocument.split('\n');
     assert.match(await lookUpLater(other.document), /for another domain/);
     assert.match(
@@ -143,7 +147,10 @@ describe('domain key discovery', () => {
     assert.match(await lookUpLater('<html>'), /malformed/);
     sender.advance(-3 * DAY_MS);
     outside.document = firstDocument;
-    assert.match((await discovery.lookUp({ domain }, sender.by('cli')))[0]?.detail ?? '', /in the future/);
+    assert.match(
+      (await discovery.lookUp({ domain }, sender.asActor('cli')))[0]?.detail ?? '',
+      /in the future/,
+    );
     sender.advance(3 * DAY_MS);
     assert.deepEqual(await events(), []);
   });
@@ -178,8 +185,8 @@ describe('domain key discovery', () => {
   it('follows two missed rollovers of all keys, and ignores a replay', async () => {
     const old = certificateId();
     for (let round = 0; round < 2; round++) {
-      await domainKeysService(clinic.parts).renew({ domain, technology: 'smime' }, clinic.by('cli'));
-      await publisher.publish({ domain, newSigningKey: true }, clinic.by('cli'));
+      await domainKeysService(clinic.parts).renew({ domain, technology: 'smime' }, clinic.asActor('cli'));
+      await publisher.publish({ domain, newSigningKey: true }, clinic.asActor('cli'));
     }
     await lookUpLater((await publication()).document);
     await lookUpLater(firstDocument);
@@ -191,7 +198,7 @@ describe('domain key discovery', () => {
   });
 
   it('does not pin a signing key that was added to or removed from a genuine statement', async () => {
-    const { document } = await publisher.publish({ domain, newSigningKey: true }, clinic.by('cli'));
+    const { document } = await publisher.publish({ domain, newSigningKey: true }, clinic.asActor('cli'));
     const { publicKey, privateKey } = generateKeyPairSync('ed25519');
     const signer = publicKey.export({ format: 'der', type: 'spki' }).subarray(-32).toString('hex');
     const value = sign(null, Buffer.from(document.split('; sig=')[0]!), privateKey).toString('base64');
@@ -213,7 +220,7 @@ describe('domain key discovery', () => {
 
   it('replaces a revoked certificate in the statement by itself', async () => {
     const id = certificateId();
-    await certificatesService(clinic.parts).revoke({ id, reason: 'keyCompromise' }, clinic.by('cli'));
+    await certificatesService(clinic.parts).revoke({ id, reason: 'keyCompromise' }, clinic.asActor('cli'));
     assert.deepEqual(await readAlerts(clinic), ['domain-key-unusable']);
     await update();
     assert.deepEqual(await readAlerts(clinic), []);
@@ -229,9 +236,12 @@ describe('domain key discovery', () => {
     const ca = { ...parts.ca, enrol: () => Promise.reject(new Error('the CA is down')) };
     clinic.advance(21 * DAY_MS);
     const withoutCa = discoveryService({ ...parts, ca, fetch });
-    await assert.rejects(withoutCa.publish({ domain, newSigningKey: false }, clinic.by('cli')), /CA is down/);
+    await assert.rejects(
+      withoutCa.publish({ domain, newSigningKey: false }, clinic.asActor('cli')),
+      /CA is down/,
+    );
     clinic.advance(-21 * DAY_MS);
-    await renewUserCertificates(parts, parts.ca, parts.models, clinic.by('cli'), (_, reason) =>
+    await renewUserCertificates(parts, parts.ca, parts.models, clinic.asActor('cli'), (_, reason) =>
       assert.fail(reason),
     );
     await awaitReadModels(parts);
@@ -251,11 +261,11 @@ describe('domain key discovery', () => {
     const reinstalled = await realParts();
     try {
       reinstalled.advance(clinic.parts.nowMs() - Date.now());
-      await usersService(reinstalled.parts).addDomain({ domain }, reinstalled.by('cli'));
+      await usersService(reinstalled.parts).addDomain({ domain }, reinstalled.asActor('cli'));
       const service = discoveryService({ ...reinstalled.parts, fetch });
-      const publish = () => service.publish({ domain, newSigningKey: true }, reinstalled.by('cli'));
+      const publish = () => service.publish({ domain, newSigningKey: true }, reinstalled.asActor('cli'));
       const review = (signingKey: string, approve: boolean) =>
-        discovery.review({ domain, signingKey, approve }, sender.by('cli'));
+        discovery.review({ domain, signingKey, approve }, sender.asActor('cli'));
       const rejected = await publish();
       await lookUpLater(rejected.document);
       assert.deepEqual(certificateId(), known);
@@ -291,19 +301,22 @@ describe('domain key discovery', () => {
 
   it('looks up a forgotten domain with the next message', async () => {
     await lookUpLater((await publication()).document);
-    await discovery.forget({ domain }, sender.by('cli'));
+    await discovery.forget({ domain }, sender.asActor('cli'));
     await lookUp();
     assert.equal(certificateId(), (await publication()).keys[0]?.id);
   });
 
   it('withdraws the keys of a removed domain, and a replay does not bring them back', async () => {
     const active = (await publication()).document;
-    await assert.rejects(domainKeysService(clinic.parts).retire({ domain }, clinic.by('cli')), /Withdraw/);
-    await usersService(clinic.parts).removeDomain({ domain }, clinic.by('cli'));
+    await assert.rejects(
+      domainKeysService(clinic.parts).retire({ domain }, clinic.asActor('cli')),
+      /Withdraw/,
+    );
+    await usersService(clinic.parts).removeDomain({ domain }, clinic.asActor('cli'));
     await update();
     await lookUpLater('<html>');
     outside.document = (await publication()).document;
-    await discovery.lookUp({ domain }, sender.by('cli'));
+    await discovery.lookUp({ domain }, sender.asActor('cli'));
     assert.equal(await lookUp(), '', 'the earlier failure no longer delays mail');
     await lookUpLater(active);
     assert.equal(keys()?.smime, null);

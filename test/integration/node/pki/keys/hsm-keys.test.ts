@@ -154,7 +154,7 @@ describe('a cluster gateway that cannot reach the key', () => {
 
   before(async () => {
     const authority = await scratchAuthority();
-    const tls = await authority.tlsOf('gateway-1', ['127.0.0.1']);
+    const tls = await authority.issueTls('gateway-1', ['127.0.0.1']);
     route = hsmKeyRoute(here.layout);
     server = await startPeerServer({
       address: '127.0.0.1',
@@ -165,7 +165,7 @@ describe('a cluster gateway that cannot reach the key', () => {
       isMember: (node) => node === 'gateway-2',
       log: pino({ level: 'silent' }),
     });
-    const own = await authority.tlsOf('gateway-2');
+    const own = await authority.issueTls('gateway-2');
     client = createPeerClient({ tls: () => own, resolveAddress: () => `127.0.0.1:${server.port}` });
     there.joinCluster();
     const others = await startIpcServer(there.layout.peerRequestSocket, {

@@ -79,7 +79,7 @@ after(async () => {
   gnupg.remove();
 });
 
-const asActor = () => stage.by('cli');
+const asActor = () => stage.asActor('cli');
 const getKeys = (address: string): KeyDetails[] =>
   parts.models.ownKeys.listByAddress(address).map(({ facts }) => facts);
 const getKey = (address: string): KeyDetails => getKeys(address).findLast(({ fingerprint }) => fingerprint)!;

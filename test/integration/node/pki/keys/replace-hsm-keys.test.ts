@@ -70,7 +70,7 @@ beforeEach(async () => {
 afterEach(() => stage.stop());
 after(() => tokens.remove());
 
-const asActor = () => stage.by('cli');
+const asActor = () => stage.asActor('cli');
 const choose = (value: KeyStoragePolicy) =>
   perform(parts, keyStorageSetting, keyStorageSetting.stream, { value }, asActor());
 const getSmime = (address: string) =>

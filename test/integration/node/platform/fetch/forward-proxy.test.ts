@@ -119,8 +119,8 @@ describe('a request through the proxy', () => {
       assert.equal(headers['proxy-authorization'], undefined);
       assert.match(headers['user-agent'] ?? '', /^Sealgate\//);
     }
-    await proxy.logged(`POST http://www.partner.test:${plain}/ 200 sealgate`);
-    await proxy.logged(`CONNECT www.partner.test:${secure} 200 sealgate`);
+    await proxy.waitForLogLine(`POST http://www.partner.test:${plain}/ 200 sealgate`);
+    await proxy.waitForLogLine(`CONNECT www.partner.test:${secure} 200 sealgate`);
   });
 
   it('can be a PUT with an API key, as a revocation at DigiCert is', async () => {
@@ -183,7 +183,7 @@ describe('a request through the proxy', () => {
     const access = { region: 'r', accessKeyId: 'a', secretKey: 's', allowPrivate: [], ...proxySettings() };
     const url = `http://www.store.test:${plain}/bucket`;
     assert.deepEqual(await createS3Store({ ...access, url }, new AbortController().signal).list(), []);
-    await proxy.logged(`GET ${url}?`);
+    await proxy.waitForLogLine(`GET ${url}?`);
   });
 
   it('goes directly to the exceptions, by domain and by range', async () => {

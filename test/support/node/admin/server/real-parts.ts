@@ -27,7 +27,7 @@ const NO_PASSWORD = '$argon2id$v=19$m=19456,t=2,p=1$c2FsdHNhbHRzYWx0$aGFzaGhhc2h
 export interface RealParts {
   readonly parts: CertificatesDeps;
   /** A request by this operator, or by `cli`, at the current time. */
-  by(operator: string, reason?: string): Actor;
+  asActor(operator: string, reason?: string): Actor;
   addOperator(id: string, ...roles: Role[]): Promise<void>;
   /** Moves the clock of `by` and `nowMs`. */
   advance(ms: number): void;
@@ -61,19 +61,19 @@ export async function realParts(hsm: HsmKeysDeps['hsm'] = null, copyOf?: Layout)
     ca,
     nowMs,
   };
-  const by = (operator: string, reason = 'test'): Actor => ({
+  const asActor = (operator: string, reason = 'test'): Actor => ({
     actor: operator === 'cli' ? operator : `operator/${operator}`,
     reason,
     requestId: randomUUID(),
     atMs: nowMs(),
   });
-  if (!copyOf) await usersService(parts).addDomain({ domain: 'example.org' }, by('cli'));
+  if (!copyOf) await usersService(parts).addDomain({ domain: 'example.org' }, asActor('cli'));
   return {
     parts,
-    by,
+    asActor,
     async addOperator(id, ...roles) {
       const account = { id, name: '', roles, passwordHash: NO_PASSWORD, mustChange: false };
-      await createOperatorsService(parts).create(account, by('cli'));
+      await createOperatorsService(parts).create(account, asActor('cli'));
     },
     advance(ms) {
       aheadMs += ms;

@@ -79,14 +79,14 @@ export async function runningWeb({ settings: sections = {}, withMail, uiRoot }: 
   const nowMs = (): number => (stoppedAtMs ?? Date.now()) + aheadMs;
   const { url, deps, services } = shutdown.add(await startAdminServer(context, nowMs, uiRoot));
   const admin = createAdminClient(layout);
-  const by = (actor = 'cli', reason = 'test'): Actor => ({
+  const asActor = (actor = 'cli', reason = 'test'): Actor => ({
     actor,
     reason,
     requestId: randomUUID(),
     atMs: nowMs(),
   });
   const passwordHash = cheapHash(PASSWORD);
-  await services.operators.setPassword({ id: 'admin', passwordHash, mustChange: false }, by());
+  await services.operators.setPassword({ id: 'admin', passwordHash, mustChange: false }, asActor());
   const passwordOnly = { secondFactor: false, confirmDangerous: false, callsPerMinute: 0 };
   await admin.mutate('signIn.setPolicy', { ...passwordOnly, reason: 'test' });
   if (!settings.tryOut) await admin.mutate('people.addDomain', { domain: 'example.org' });
@@ -114,7 +114,7 @@ export async function runningWeb({ settings: sections = {}, withMail, uiRoot }: 
     replyCodes,
     /** The log messages so far. */
     lines,
-    by,
+    asActor,
     changes,
     lastChange: async (actor?: string) => (await changes(actor)).at(-1),
     /** Stops the admin server's clock, so that the test's duration affects nothing. */
@@ -132,7 +132,7 @@ export async function runningWeb({ settings: sections = {}, withMail, uiRoot }: 
     ): Promise<void> {
       await services.operators.create(
         { id, name: '', roles, passwordHash, mustChange: false, ...more },
-        by(),
+        asActor(),
       );
     },
     dispose: () => shutdown.stop(),

@@ -32,12 +32,12 @@ export async function addUsers({ admin }: RunningWeb): Promise<void> {
 
 /** Returns the IDs. A user gets a signing and an encryption certificate; `address` may also be a mail domain. */
 export function addSmimeKeys(
-  { deps, by }: RunningWeb,
+  { deps, asActor }: RunningWeb,
   address = ANNA,
   forceReissue = false,
 ): Promise<string[]> {
   const ca = createCertificateAuthority(deps, SMALL_KEYS);
-  return createKeys({ ...deps, ca }, { address, technology: 'smime', forceReissue }, by());
+  return createKeys({ ...deps, ca }, { address, technology: 'smime', forceReissue }, asActor());
 }
 
 /** Imports a list of users in CSV format. */
@@ -83,15 +83,15 @@ export async function addLeasKey(web: RunningWeb): Promise<string> {
 }
 
 /** As the first PDF from Anna to Petra does. */
-export async function addPdfPassword({ deps, by }: RunningWeb): Promise<void> {
-  await ensurePassword(deps, deps.models.pdf.policy, { sender: ANNA, recipient: PETRA }, 'first', by());
+export async function addPdfPassword({ deps, asActor }: RunningWeb): Promise<void> {
+  await ensurePassword(deps, deps.models.pdf.policy, { sender: ANNA, recipient: PETRA }, 'first', asActor());
   await awaitReadModels(deps);
 }
 
 /** As the first message from Anna to this address does. */
-export async function addWebmailAccount({ deps, by }: RunningWeb, address: string): Promise<void> {
+export async function addWebmailAccount({ deps, asActor }: RunningWeb, address: string): Promise<void> {
   const message = { spoolId: 'first', sender: ANNA, invitedUntil: null };
-  await openAccount(deps, { address, suffix: '' }, deps.models.pdf.policy, message, by());
+  await openAccount(deps, { address, suffix: '' }, deps.models.pdf.policy, message, asActor());
   await awaitReadModels(deps);
 }
 

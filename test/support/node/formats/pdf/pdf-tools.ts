@@ -149,7 +149,7 @@ export class PdfOnDisk {
   }
 
   /** The whole document decrypted, with every object readable, for inspection. */
-  opened(): string {
+  decryptedSource(): string {
     const target = join(this.folder, 'clear.pdf');
     const args = ['--decrypt', '--qdf', '--object-streams=disable', this.path, target];
     assert.equal(this.run('qpdf', args).status, 0);

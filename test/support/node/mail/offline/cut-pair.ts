@@ -25,7 +25,7 @@ export type CutPair = Awaited<ReturnType<typeof cutPair>>;
 export async function cutPair() {
   const real = await realParts();
   const { ledger: eventLog, log, nowMs } = real.parts;
-  await real.parts.ca.ensure(real.by('cli'));
+  await real.parts.ca.ensure(real.asActor('cli'));
   const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-standby-')));
   cpSync(real.parts.layout.keys, layout.keys, { recursive: true });
   mkdirSync(layout.ledger, { recursive: true });

@@ -32,10 +32,10 @@ export class RawSmtpClient {
   }
 
   /** Connects, reads the greeting, and sends EHLO. */
-  static async greeted(port: number): Promise<RawSmtpClient> {
+  static async connectAndGreet(port: number): Promise<RawSmtpClient> {
     const smtp = await RawSmtpClient.to(port);
     await smtp.expect(220);
-    await smtp.says('EHLO client.example', 250);
+    await smtp.expectReply('EHLO client.example', 250);
     return smtp;
   }
 
@@ -87,7 +87,7 @@ export class RawSmtpClient {
     return line;
   }
 
-  async says(command: string, start: number | string): Promise<string> {
+  async expectReply(command: string, start: number | string): Promise<string> {
     this.raw(`${command}\r\n`);
     return this.expect(start);
   }
@@ -98,9 +98,9 @@ export class RawSmtpClient {
 
   /** Sends everything up to the message data. */
   async envelope(from = 'a@sender.example', to = 'b@ours.example'): Promise<void> {
-    await this.says(`MAIL FROM:<${from}>`, 250);
-    await this.says(`RCPT TO:<${to}>`, 250);
-    await this.says('DATA', 354);
+    await this.expectReply(`MAIL FROM:<${from}>`, 250);
+    await this.expectReply(`RCPT TO:<${to}>`, 250);
+    await this.expectReply('DATA', 354);
   }
 
   async startTls(options: ConnectionOptions = {}): Promise<void> {

@@ -15,7 +15,7 @@ import { freePort } from '#test/support/free-port.ts';
 
 export interface SpooledMail {
   readonly header: SpoolHeader;
-  readonly octets: Buffer;
+  readonly bytes: Buffer;
 }
 
 export interface SpoolFolder {
@@ -43,7 +43,7 @@ export function spoolFolder(parent: string = tmpdir()): SpoolFolder {
     const file = await openSealedFile<SpoolHeader>(path, async (box) => openWithPrivateKey(privateKey, box));
     const octets = Buffer.concat([...file.octets.chunks()]);
     file.close();
-    return { header: file.header, octets };
+    return { header: file.header, bytes: octets };
   };
   return {
     root,

@@ -32,7 +32,7 @@ export interface EstServer {
   /** The root of the certificates that it issues, as PEM. */
   readonly root: Buffer;
   /** The certificate requests so far. */
-  readonly asked: readonly EstRequest[];
+  readonly requests: readonly EstRequest[];
   /** A client certificate and key for this server, as PEM. */
   readonly client: string;
   /** Sets the required CSR attributes (§4.5.2), in base64. */
@@ -61,7 +61,7 @@ export async function estServer(): Promise<EstServer> {
     return toPkcs7('issued.pem');
   };
 
-  const asked: EstRequest[] = [];
+  const requests: EstRequest[] = [];
   let attributes = '';
   let replyTo: (operation: string) => EstReply | null = () => null;
   const basic = `Basic ${Buffer.from(`${EST_USER.name}:${EST_USER.password}`).toString('base64')}`;
@@ -84,7 +84,7 @@ export async function estServer(): Promise<EstServer> {
       }
       const der = run(['base64', '-d'], body);
       const peer = (request.socket as TLSSocket).getPeerCertificate().subject?.CN;
-      asked.push({
+      requests.push({
         operation,
         contentType: request.headers['content-type'],
         request: der,
@@ -100,7 +100,7 @@ export async function estServer(): Promise<EstServer> {
     url: `https://127.0.0.1:${(server.address() as AddressInfo).port}/.well-known/est/mail`,
     trust: file('tls.pem').toString(),
     root: ca.root,
-    asked,
+    requests,
     client: `${file('client.pem')}${file('client.key')}`,
     wants(required) {
       attributes = required;

@@ -20,7 +20,7 @@ const NXDOMAIN = 3;
 export interface Squid {
   readonly proxy: { readonly url: string; readonly user: string; readonly passwordFile: string };
   /** Waits for a line of the access log: `METHOD URL STATUS USER`. */
-  logged(line: string): Promise<void>;
+  waitForLogLine(line: string): Promise<void>;
   log(): string;
   stop(): Promise<void>;
 }
@@ -93,7 +93,7 @@ export async function squid(tlsPorts: readonly number[]): Promise<Squid> {
       passwordFile: file('password', `${PROXY_PASSWORD}\n`),
     },
     log,
-    logged: (line) => until(() => log().includes(line), 60_000, log),
+    waitForLogLine: (line) => until(() => log().includes(line), 60_000, log),
     async stop() {
       child.kill('SIGINT'); // Without the 30-second grace period.
       await ended;

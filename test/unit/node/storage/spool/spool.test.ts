@@ -80,9 +80,9 @@ describe('the spool', () => {
     );
     const mails = await folder.mails();
     assert.equal(mails.length, sizes.length);
-    for (const { header, octets } of mails) {
-      assert.ok(wanted.get(header.spoolId)?.equals(octets));
-      assert.equal(header.sizeBytes, octets.length);
+    for (const { header, bytes } of mails) {
+      assert.ok(wanted.get(header.spoolId)?.equals(bytes));
+      assert.equal(header.sizeBytes, bytes.length);
     }
     assert.deepEqual(readdirSync(folder.layout.spoolIncoming), []);
   });

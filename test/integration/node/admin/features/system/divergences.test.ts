@@ -82,22 +82,22 @@ function toSide(stage: RealParts) {
   } as unknown as Parameters<typeof divergencesService>[0];
   const { ledger, models, ca } = stage.parts;
   const pdfKeys = createPdfKeysClient(deps.layout);
-  const by = () => stage.by('cli');
+  const asActor = () => stage.asActor('cli');
   const person = (address: string) => ({ address, name: '', language: 'en' }) as const;
   return {
     stage,
     deps,
     models,
     pdfKeys,
-    by,
+    asActor,
     /** Returns the fingerprint of the encryption certificate. */
     async smime(address: string): Promise<string> {
-      await ca.enrol(person(address), by());
+      await ca.enrol(person(address), asActor());
       await awaitReadModels(deps);
       return models.users.findEnrolled(address)!.smime!.encryption.certificate;
     },
     async openPgp(address: string): Promise<string> {
-      await provisionOpenPgpKey(deps, person(address), by());
+      await provisionOpenPgpKey(deps, person(address), asActor());
       await awaitReadModels(deps);
       return models.users.findEnrolled(address)!.openPgp!.fingerprint;
     },
@@ -107,16 +107,16 @@ function toSide(stage: RealParts) {
         POLICY,
         { sender: SENDER, recipient },
         's',
-        by(),
+        asActor(),
       );
       return pdfKeys.pdfPassword({ stream, version: password.version });
     },
     async webmail(address: string): Promise<string> {
       const message = { spoolId: 's', sender: SENDER, invitedUntil: null };
-      await openAccount(deps, { address, suffix: '' }, { ...POLICY, isShort: true }, message, by());
+      await openAccount(deps, { address, suffix: '' }, { ...POLICY, isShort: true }, message, asActor());
       return pdfKeys.webmailPassword({ stream: webmailAccountStream(address), version: 1 });
     },
-    erase: (address: string) => executeErasure(deps, address, [], by()),
+    erase: (address: string) => executeErasure(deps, address, [], asActor()),
     logText: async () =>
       (await ledger.read(1n, 10_000))
         .map(({ stream, payload }) => `${stream} ${Buffer.from(payload)}`)
@@ -140,7 +140,7 @@ async function rejoin(): Promise<void> {
     events,
     at: nowMs(),
   } as const;
-  const meta = current.stage.by('cli', `kept in /moved/since/${FORMER}/ledger`);
+  const meta = current.stage.asActor('cli', `kept in /moved/since/${FORMER}/ledger`);
   await ledger.append([toNewEvent(clusterDecider, CLUSTER_STREAM, found, meta, 0)], 'any');
   const log = {
     async *read(position: bigint) {
@@ -169,7 +169,7 @@ async function actOnMessage(name: string, types: readonly string[], sender = SEN
       messageActionsDecider,
       messageStream(spoolId),
       { type: 'RecordAction', action },
-      old.by(),
+      old.asActor(),
     );
   }
   if (name === 'delivered') return;
@@ -195,13 +195,13 @@ async function actOnDomain(domain: string, acts: readonly string[]): Promise<voi
       messageActionsDecider,
       domainQueueStream(domain),
       { type: 'RecordAction', action },
-      old.by(),
+      old.asActor(),
     );
   }
 }
 
 const readPreserved = (): string => readFileSync(join(current.deps.layout.diverged, `${id}.json`), 'utf8');
-const merge = () => service.merge({ id }, current.by());
+const merge = () => service.merge({ id }, current.asActor());
 const getCount = (counts: readonly { kind: string; count: number }[], kind: string): number =>
   counts.find((entry) => entry.kind === kind)?.count ?? 0;
 
@@ -244,28 +244,32 @@ before(async () => {
   const { keys, ledger } = old.deps;
   const holders = [{ node: (await ledger.identity()).node, nodeKey: await keys.nodeKey({}) }];
   await keys.rotateClusterKey({ replacement: 'after-1', keyVersion: 1, holders });
-  await old.deps.ca.revoke(spoolIds['revoked-there']!, 'keyCompromise', old.by());
+  await old.deps.ca.revoke(spoolIds['revoked-there']!, 'keyCompromise', old.asActor());
   spoolIds.replacement = await old.smime(user('revoked-there'));
-  await revokeOpenPgp(old.deps, spoolIds.compromised!, 'keyCompromise', old.by());
-  await renewOpenPgpKey(old.deps, [old.models.users.findEnrolled(user('renewed'))!.openPgp!.keyId], old.by());
-  await old.deps.ca.revoke(spoolIds['revoked-here']!, 'superseded', old.by());
+  await revokeOpenPgp(old.deps, spoolIds.compromised!, 'keyCompromise', old.asActor());
+  await renewOpenPgpKey(
+    old.deps,
+    [old.models.users.findEnrolled(user('renewed'))!.openPgp!.keyId],
+    old.asActor(),
+  );
+  await old.deps.ca.revoke(spoolIds['revoked-here']!, 'superseded', old.asActor());
   spoolIds.successor = await old.smime(user('revoked-here'));
   for (const name of ['both', 'erased-here']) spoolIds[name] = await old.smime(user(name));
-  await old.stage.parts.ca.createIssuingCa('people', old.by());
+  await old.stage.parts.ca.createIssuingCa('people', old.asActor());
   spoolIds.domain = await old.smime(domainKeysAddress('example.org'));
   spoolIds.openPgp = await old.openPgp(user('new'));
   for (const name of ['only-there', 'both', 'erased-later'])
     spoolIds[`pdf ${name}`] = await old.pdf(client(name));
   for (const name of ['only-there', 'both']) spoolIds[`webmail ${name}`] = await old.webmail(client(name));
   const reset = { by: 'operator', spoolId: '', sender: '', reopen: false } as const;
-  await resetPassword(old.deps, client('reset'), { ...POLICY, isShort: true }, reset, old.by());
+  await resetPassword(old.deps, client('reset'), { ...POLICY, isShort: true }, reset, old.asActor());
   await old.pdf(client('unknown-here'));
   for (const name of ['erased-there', 'unknown-here']) await old.erase(client(name));
   await old.stage.addOperator('intruder', 'administrator');
-  await createOperatorsService(old.deps).setEnabled({ id: 'leaver', enabled: false }, old.by());
+  await createOperatorsService(old.deps).setEnabled({ id: 'leaver', enabled: false }, old.asActor());
 
   spoolIds.currentBoth = await current.smime(user('both'));
-  await current.deps.ca.revoke(spoolIds['revoked-here']!, 'keyCompromise', current.by());
+  await current.deps.ca.revoke(spoolIds['revoked-here']!, 'keyCompromise', current.asActor());
   await current.openPgp(user('erased-here'));
   await current.erase(user('erased-here'));
   spoolIds.currentPdf = await current.pdf(client('both'));
@@ -308,13 +312,16 @@ describe('diverged events', () => {
   });
 
   it('cannot be dismissed by accident before the merge', async () => {
-    await assert.rejects(service.dismiss({ id, force: false }, current.by()), /could never be decrypted/);
+    await assert.rejects(
+      service.dismiss({ id, force: false }, current.asActor()),
+      /could never be decrypted/,
+    );
   });
 });
 
 async function requireApprovals(acts: ApprovalPolicy): Promise<void> {
   const command = { type: 'SetApprovalPolicy', acts, approverCount: 2 } as const;
-  await perform(current.deps, approvalPolicyDecider, APPROVAL_POLICY_STREAM, command, current.by());
+  await perform(current.deps, approvalPolicyDecider, APPROVAL_POLICY_STREAM, command, current.asActor());
 }
 
 const listRequests = () => current.models.approvals.listOpen(current.deps.nowMs());
@@ -322,7 +329,7 @@ const listRequests = () => current.models.approvals.listOpen(current.deps.nowMs(
 describe('the merge', () => {
   it('needs every approval that its changes would need', async () => {
     await requireApprovals(['all']);
-    const request = () => service.merge({ id }, current.stage.by('root'));
+    const request = () => service.merge({ id }, current.stage.asActor('root'));
     await assert.rejects(request(), { code: 'needs-consent' });
     const [last, ...others] = listRequests().map(({ details }) => details);
     assert.deepEqual([last!, ...others].map(({ act }) => act).sort(), [
@@ -334,7 +341,7 @@ describe('the merge', () => {
     ]);
     for (const { approvalId, act } of others) {
       const approve = { type: 'Approve', by: 'operator/second', permittedActions: [act] } as const;
-      await perform(current.deps, approvalDecider, approvalStream(approvalId), approve, current.by());
+      await perform(current.deps, approvalDecider, approvalStream(approvalId), approve, current.asActor());
     }
     const head = (await current.deps.ledger.head()).position;
     await assert.rejects(request(), { code: 'needs-consent' });
@@ -345,7 +352,7 @@ describe('the merge', () => {
   it('reports the secrets that it cannot open, and takes them when it is repeated', async () => {
     const keys = join(current.deps.layout.root, FORMER, 'keys');
     renameSync(keys, `${keys}.away`);
-    const failed = await service.merge({ id }, current.stage.by('root'));
+    const failed = await service.merge({ id }, current.stage.asActor('root'));
     assert.equal(listRequests().length, 1, 'the approvals were used');
     await requireApprovals([]);
     assert.ok(getCount(failed.pending, 'private-key') > 0 && failed.problems.length > 0);
@@ -425,7 +432,7 @@ describe('the merge', () => {
       await assertDecryptsOpenPgp(address, old.models.users.findEnrolled(address)!.openPgp!.keyId);
     assert.equal(current.models.users.findEnrolled(user('new')), null);
     assert.equal(current.models.ownKeys.findByFingerprint(spoolIds.renewed!)?.facts.keyId, renewedHere);
-    await revokeOpenPgp(current.deps, spoolIds.openPgp!, 'unspecified', current.by());
+    await revokeOpenPgp(current.deps, spoolIds.openPgp!, 'unspecified', current.asActor());
     assert.equal(current.models.ownKeys.findByFingerprint(spoolIds.openPgp!)?.status, 'revoked');
   });
 
@@ -447,7 +454,7 @@ describe('the merge', () => {
 
   it('keeps certificates revocable, also those of a CA that only the old side had', async () => {
     const { authorityId, facts } = current.models.certificates.get(spoolIds.domain!)!;
-    await current.deps.ca.revoke(spoolIds.domain!, 'unspecified', current.by());
+    await current.deps.ca.revoke(spoolIds.domain!, 'unspecified', current.asActor());
     const { state } = (await readCa(current.deps, authorityId))!;
     assert.ok(revokedEntries(state.revoked).some(({ serial }) => serial === facts.serial));
     assert.equal(state.crlIsDue, false);
@@ -512,13 +519,13 @@ it('lists a divergence whose file is damaged, and asks before dismissing it', as
   const intact = readPreserved();
   writeFileSync(file, intact.slice(0, 100));
   assert.equal((await service.list())[0]?.contents, null);
-  await assert.rejects(service.dismiss({ id, force: false }, current.by()), /confirm the loss/);
+  await assert.rejects(service.dismiss({ id, force: false }, current.asActor()), /confirm the loss/);
   writeFileSync(file, intact);
 });
 
 it('deletes the events once an operator has confirmed the loss of a conflicting account', async () => {
-  await assert.rejects(service.dismiss({ id, force: false }, current.by()), /lost for good/);
-  await service.dismiss({ id, force: true }, current.by());
+  await assert.rejects(service.dismiss({ id, force: false }, current.asActor()), /lost for good/);
+  await service.dismiss({ id, force: true }, current.asActor());
   createDivergenceCleaner(current.deps)();
   assert.throws(readPreserved, { code: 'ENOENT' });
   assert.deepEqual(await service.list(), []);

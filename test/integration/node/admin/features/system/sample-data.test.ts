@@ -17,28 +17,32 @@ import { realParts } from '#test/support/node/admin/server/real-parts.ts';
 import { SETTINGS } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 it('removes sample users, keys and CAs, and keeps what an operator added or real mail needs', async () => {
-  const { parts, by, stop } = await realParts();
+  const { parts, asActor, stop } = await realParts();
   after(stop);
   const { models } = parts;
   const users = usersService(parts);
   const certificates = certificatesService(parts);
-  const system = () => ({ ...by('cli'), actor: 'system' });
+  const system = () => ({ ...asActor('cli'), actor: 'system' });
   await parts.ca.ensure(system());
-  await users.addDomain({ domain: 'acme.example' }, by('olga'));
-  const actors = { [DEMO_USER]: system, 'ann@acme.example': system, 'own@example.org': () => by('olga') };
+  await users.addDomain({ domain: 'acme.example' }, asActor('olga'));
+  const actors = {
+    [DEMO_USER]: system,
+    'ann@acme.example': system,
+    'own@example.org': () => asActor('olga'),
+  };
   for (const [address, actor] of Object.entries(actors)) {
     await users.enroll({ address, name: '' }, actor());
     for (const technology of ['smime', 'openpgp'] as const)
       await certificates.createKeys({ address, technology }, actor());
   }
-  const importKey = async (actor: ReturnType<typeof by>): Promise<void> => {
+  const importKey = async (actor: ReturnType<typeof asActor>): Promise<void> => {
     const { publicKey } = await generateKey({ userIDs: [{ email: DEMO_PARTNER_PGP }] });
     await certificates.import({ fileName: 'bob.asc', bytes: Buffer.from(publicKey), password: '' }, actor);
   };
   await importKey(system());
-  await importKey(by('olga'));
+  await importKey(asActor('olga'));
   const issued = [...models.certificates.all()].map(({ facts }) => facts.sha256);
-  await replaceRoot(parts, { ...SETTINGS, commonName: 'Acme Mail CA' }, async () => issued, by('olga'));
+  await replaceRoot(parts, { ...SETTINGS, commonName: 'Acme Mail CA' }, async () => issued, asActor('olga'));
   await awaitReadModels(parts);
   const getKeys = (address: string) => [
     models.ownKeys.listByAddress(address),
@@ -50,7 +54,7 @@ it('removes sample users, keys and CAs, and keeps what an operator added or real
   assert.deepEqual(findSampleUsers(models), [DEMO_USER]);
   assert.deepEqual(findSamplePartners(models), [DEMO_PARTNER_PGP]);
 
-  await removeSampleData(parts, findSampleUsers(models), by('olga'));
+  await removeSampleData(parts, findSampleUsers(models), asActor('olga'));
 
   assert.deepEqual(getKeys(DEMO_USER), [[], []]);
   assert.equal(models.users.findEnrolled(DEMO_USER), null);
@@ -73,6 +77,6 @@ it('removes sample users, keys and CAs, and keeps what an operator added or real
   );
 
   const { position } = models;
-  await removeSampleData(parts, findSampleUsers(models), by('olga'));
+  await removeSampleData(parts, findSampleUsers(models), asActor('olga'));
   assert.equal(models.position, position, 'a second call records nothing');
 });

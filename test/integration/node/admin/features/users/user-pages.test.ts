@@ -22,7 +22,7 @@ let real: RealParts;
 
 async function importStaff(csv: string): Promise<void> {
   const file = { bytes: Buffer.from(csv), list: '', isPartial: false, encoding: null, columns: [] };
-  await directoryService(real.parts as never).import({ ...file, confirmed: true }, real.by('cli'));
+  await directoryService(real.parts as never).import({ ...file, confirmed: true }, real.asActor('cli'));
 }
 
 const staff = (department: string): string => `mail;proxyAddresses;department;groups
@@ -34,18 +34,21 @@ guest@elsewhere.example;;Radiology;
 
 before(async () => {
   real = await realParts();
-  const { parts, by } = real;
+  const { parts, asActor } = real;
   const users = usersService(parts);
   const certificates = certificatesService(parts);
-  await createOrganisationsService(parts).add({ name: 'town' }, by('cli'));
-  await users.addDomain({ domain: 'town.example', organisation: 'town' }, by('cli'));
+  await createOrganisationsService(parts).add({ name: 'town' }, asActor('cli'));
+  await users.addDomain({ domain: 'town.example', organisation: 'town' }, asActor('cli'));
   for (const address of ['a.muster@example.org', 'anna@example.org', 'joanna@example.org'])
-    await users.enroll({ address, name: '' }, by('cli'));
+    await users.enroll({ address, name: '' }, asActor('cli'));
   for (const address of ['anna@example.org', 'joanna@example.org'])
-    await certificates.createKeys({ address, technology: 'openpgp' }, by('cli'));
-  await domainKeysService(parts).renew({ domain: 'example.org', technology: 'openpgp' }, by('cli'));
+    await certificates.createKeys({ address, technology: 'openpgp' }, asActor('cli'));
+  await domainKeysService(parts).renew({ domain: 'example.org', technology: 'openpgp' }, asActor('cli'));
   const { publicKey } = await generateKey({ userIDs: [{ email: 'lea@liberty.example' }] });
-  await certificates.import({ fileName: 'lea.asc', bytes: Buffer.from(publicKey), password: '' }, by('cli'));
+  await certificates.import(
+    { fileName: 'lea.asc', bytes: Buffer.from(publicKey), password: '' },
+    asActor('cli'),
+  );
   await importStaff(staff('Admissions'));
 });
 after(() => real?.stop());
@@ -110,17 +113,17 @@ it('finds the keys of exactly one address or domain, including assigned ones', a
   assert.equal((await certificates.listByOwner({ owner: 'example.org' })).length, 1);
   assert.deepEqual(await listAddressesByOwner('max@liberty.example'), []);
   const [key] = await certificates.listByOwner({ owner: 'lea@liberty.example' });
-  await certificates.assign({ id: key?.id ?? '', to: 'liberty.example' }, real.by('cli'));
+  await certificates.assign({ id: key?.id ?? '', to: 'liberty.example' }, real.asActor('cli'));
   for (const owner of ['max@liberty.example', 'liberty.example'])
     assert.deepEqual(await listAddressesByOwner(owner), ['lea@liberty.example'], owner);
 });
 
 it("shows a name from a list's name column, or from its first and last name", async (t) => {
-  const { parts, by, stop } = await realParts();
+  const { parts, asActor, stop } = await realParts();
   t.after(stop);
   const csv = 'Email,Name,Last name,First name\na@example.org,Anna de Vries,,\nb@example.org,,McRae,Ben\n';
   const file = { bytes: Buffer.from(csv), list: '', isPartial: false, encoding: null, columns: [] };
-  await directoryService(parts as never).import({ ...file, confirmed: true }, by('cli'));
+  await directoryService(parts as never).import({ ...file, confirmed: true }, asActor('cli'));
   const { rows } = await usersService(parts).search(ALL);
   assert.deepEqual(
     rows.map(({ name }) => name),

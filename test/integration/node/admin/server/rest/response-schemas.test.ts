@@ -69,7 +69,7 @@ before(async () => {
   const scope = ADMIN_PROCEDURES.filter(isOpenToTokens).map(({ name }) => name);
   const { token } = await web.services.tokens.create(
     { name: 'all', scope, days: 1, organisation: null },
-    web.by(),
+    web.asActor(),
   );
   client = await describedClient(web.url, token);
 });

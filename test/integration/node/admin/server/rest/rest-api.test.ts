@@ -41,7 +41,7 @@ after(async () => {
   await serverA?.dispose();
 });
 
-const asActor = (name: string) => serverA.by(name === 'cli' ? name : `operator/${name}`);
+const asActor = (name: string) => serverA.asActor(name === 'cli' ? name : `operator/${name}`);
 
 const make = (scope: string[], maker = 'anna', organisation: string | null = null) =>
   tokensService(serverA.deps).create({ name: 'test', scope, days: 30, organisation }, asActor(maker));

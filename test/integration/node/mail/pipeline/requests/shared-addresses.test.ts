@@ -78,9 +78,9 @@ after(() => stage?.stop());
 
 async function findSigner(mailFrom: string, from: string, options: object = {}): Promise<string | null> {
   await publish({ do: 'sign', ...options });
-  const { octets } = (await send(mailFrom, from)).mails[0]!;
-  if (!octets.includes('multipart/signed')) return null;
-  const signature = mustRun('openssl', ['smime', '-pk7out'], octets);
+  const { bytes } = (await send(mailFrom, from)).mails[0]!;
+  if (!bytes.includes('multipart/signed')) return null;
+  const signature = mustRun('openssl', ['smime', '-pk7out'], bytes);
   const certificates = mustRun('openssl', ['pkcs7', '-print_certs', '-text'], signature).toString();
   return [...new Set(certificates.match(/(?<=email:)[^\s,]+/g))].join();
 }
@@ -127,7 +127,7 @@ describe('the signer of a message', () => {
   it('offers the OpenPGP key of the shared address for replies', async () => {
     await publish({ do: 'sign', method: 'openpgp' });
     assert.match(
-      (await send(alice, sales)).mails[0]!.octets.toString(),
+      (await send(alice, sales)).mails[0]!.bytes.toString(),
       /^Autocrypt: addr=sales@example\.org;/m,
     );
   });
@@ -150,7 +150,7 @@ describe('the author, whose rules and PDF passwords apply,', () => {
     ];
     await stage.publish({ rules });
     const { mails } = await send(application, boss, alias);
-    assert.match(mails[0]!.octets.toString(), /smime-type=enveloped-data/);
+    assert.match(mails[0]!.bytes.toString(), /smime-type=enveloped-data/);
   });
 });
 
@@ -161,13 +161,13 @@ describe('a message that its sender may not sign', () => {
     const carl = await createUser('carl');
     await publish({ do: 'sign' }, encrypt);
     const { mails, mail } = await send(carl, sales, alias);
-    assert.match(mails[0]!.octets.toString(), /smime-type=enveloped-data/);
+    assert.match(mails[0]!.bytes.toString(), /smime-type=enveloped-data/);
     assert.equal(mail.outgoing[0]!.copy.protection.sign, null);
     const trace = mail.plans[0]!.reasons.map(formatReason).join('\n');
     assert.match(trace, /not signed: carl@example\.org may not sign as the From address sales@example\.org/);
     assert.equal(mails[1]?.to, carl);
-    assert.match(mails[1].octets.toString(), /^Subject: Your message was not signed/m);
-    assert.match(mails[1].octets.toString().replaceAll('=\r\n', ''), /sent without a signature/);
+    assert.match(mails[1].bytes.toString(), /^Subject: Your message was not signed/m);
+    assert.match(mails[1].bytes.toString().replaceAll('=\r\n', ''), /sent without a signature/);
   });
 
   it('causes one notice a day, and none for a forwarded meeting or an automatic message', async () => {

@@ -34,5 +34,5 @@ export async function addHsmKey(
     ...change,
   };
   const command = { type: 'RecordGeneratedKey', ...details, at: 1 } as const;
-  await perform(web.deps, keyRecordDecider, keyStream(keyId), command, web.by());
+  await perform(web.deps, keyRecordDecider, keyStream(keyId), command, web.asActor());
 }

@@ -78,7 +78,7 @@ export function opensslTsa(usage = 'critical,timeStamping'): TestTsa {
 
 export interface TsaServer {
   readonly url: string;
-  readonly asked: readonly IncomingMessage[];
+  readonly requests: readonly IncomingMessage[];
   /** Overrides its responses from now on; null restores the normal ones. */
   answerWith(answer: ((query: Buffer) => Buffer | null) | null): void;
   close(): Promise<void>;
@@ -86,10 +86,10 @@ export interface TsaServer {
 
 /** RFC 3161 §3.4. A `null` response is served as status 503. */
 export async function serveTsa(tsa: TestTsa, tls?: { cert: string; key: string }): Promise<TsaServer> {
-  const asked: IncomingMessage[] = [];
+  const requests: IncomingMessage[] = [];
   let answer: (query: Buffer) => Buffer | null = tsa.answer;
   const server = (tls ? createSecureServer(tls) : createServer()).on('request', async (request, response) => {
-    asked.push(request);
+    requests.push(request);
     const body = answer(await buffer(request));
     response.writeHead(body ? 200 : 503, { 'content-type': 'application/timestamp-reply' });
     response.end(body ?? '');
@@ -97,7 +97,7 @@ export async function serveTsa(tsa: TestTsa, tls?: { cert: string; key: string }
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   return {
     url: `${tls ? 'https' : 'http'}://127.0.0.1:${(server.address() as AddressInfo).port}/tsa`,
-    asked,
+    requests,
     answerWith(other) {
       answer = other ?? tsa.answer;
     },

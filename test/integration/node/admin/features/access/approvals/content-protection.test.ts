@@ -81,7 +81,7 @@ after(() => stage?.stop());
 
 function call(who: string, name: string, input: object, procedures = ALL): Promise<unknown> {
   const caller = {
-    ...stage.by(who),
+    ...stage.asActor(who),
     procedures,
     areas: ACCESS_RULES.changeableAreas(RIGHTS),
     organisation: null,
@@ -122,7 +122,7 @@ it('lets a retry release an undeliverable message only for callers who may relea
 
 it('does not raise the log format to give an approval back', async () => {
   const release = () =>
-    withApproval(stage.parts, { kind: 'release-held-mail', about: {} }, stage.by('anna'), () =>
+    withApproval(stage.parts, { kind: 'release-held-mail', about: {} }, stage.asActor('anna'), () =>
       Promise.reject(new AdminRefusal('unknown', quotedText('gone'))),
     );
   await assert.rejects(release(), NEEDED);
@@ -137,7 +137,10 @@ it('counts no administrator who still has an initial password', async () => {
   await call('anna', 'operators.create', { id: 'otto', name: '', roles: ['administrator'] });
   await assert.rejects(protect(), /needs two administrators/);
   const { passwordHash } = stage.parts.models.operators.get('otto')!;
-  await services.operators.setPassword({ id: 'otto', passwordHash, mustChange: false }, stage.by('otto'));
+  await services.operators.setPassword(
+    { id: 'otto', passwordHash, mustChange: false },
+    stage.asActor('otto'),
+  );
   await protect();
 });
 
@@ -145,7 +148,7 @@ it("takes a recipient's key out of use at once, and raises the alert", async () 
   const validity = { notBefore: Date.now() - DAY_MS, notAfter: Date.now() + DAY_MS };
   const { certificate } = makeCertificate({ mail: ['bob@partner.example'], ...validity });
   const file = { fileName: 'bob.der', bytes: certificate.der, password: '' };
-  await services.certificates.import(file, stage.by('cli'));
+  await services.certificates.import(file, stage.asActor('cli'));
   const id = `smime/${certificate.sha256}`;
 
   const unknown = { id: `smime/${'0'.repeat(64)}`, trust: 'distrusted' };
@@ -172,7 +175,7 @@ it('gives the approval back if the action is rejected, and raises no alert until
   await approveNewest();
   await assert.rejects(remove(), /not one of your mail domains/);
   assert.doesNotMatch(await alerts(), /used an approval from otto for “Change routes/);
-  await services.users.addDomain({ domain: 'new.example' }, stage.by('cli'));
+  await services.users.addDomain({ domain: 'new.example' }, stage.asActor('cli'));
   await remove();
   assert.match(await alerts(), /anna used an approval from otto for “Change routes/);
   await assert.rejects(remove(), /has to approve/);
@@ -183,13 +186,13 @@ it('keeps the approval used if the action may have had an effect', async () => {
     timeout: () => Promise.reject(new AdminRefusal('unavailable', quotedText('failed'))),
     bug: () => Promise.reject(new Error('failed')),
     async halfway() {
-      await services.users.addDomain({ domain: 'half.example' }, stage.by('anna'));
+      await services.users.addDomain({ domain: 'half.example' }, stage.asActor('anna'));
       throw new AdminRefusal('conflict', quotedText('failed'));
     },
   };
   for (const [name, run] of Object.entries(failures)) {
     const attempt = () =>
-      withApproval(stage.parts, { kind: 'change-keys', about: { name } }, stage.by('anna'), run);
+      withApproval(stage.parts, { kind: 'change-keys', about: { name } }, stage.asActor('anna'), run);
     await assert.rejects(attempt(), NEEDED);
     await approveNewest();
     await assert.rejects(attempt(), /failed/);
@@ -200,7 +203,7 @@ it('keeps the approval used if the action may have had an effect', async () => {
 it('raises the alert for turning previews on, but not for an approved preview', async () => {
   async function requestAndApprove(procedure: string): Promise<string> {
     const action = { kind: 'preview-message', about: { procedure } } as const;
-    const attempt = () => withApproval(stage.parts, action, stage.by('anna'), async () => {});
+    const attempt = () => withApproval(stage.parts, action, stage.asActor('anna'), async () => {});
     await assert.rejects(attempt(), NEEDED);
     await approveNewest();
     await attempt();
@@ -228,7 +231,7 @@ it('leaves it to the requester to apply what may concern one gateway of a cluste
     const request = withApproval(
       stage.parts,
       { kind, about: {}, call: stored },
-      stage.by('anna'),
+      stage.asActor('anna'),
       async () => {},
     );
     await assert.rejects(request, NEEDED);
@@ -264,7 +267,7 @@ it('leaves it to the requester to apply what may concern one gateway of a cluste
     clusterDecider,
     CLUSTER_STREAM,
     { type: 'FormCluster', ...cluster },
-    stage.by('cli'),
+    stage.asActor('cli'),
   );
   for (const id of local) {
     await assert.rejects(asApprover(id), /The requester must apply it/);

@@ -43,10 +43,10 @@ const createRuleSet = (name: string): RuleSet => ({
 });
 const now = async () => ({ version: (await policy.state()).version });
 const draft = async (name: string) =>
-  policy.saveDraft({ book: createRuleSet(name), ...(await now()) }, stage.by('paul'));
-const publish = async () => policy.publish(await now(), stage.by('paul'));
+  policy.saveDraft({ book: createRuleSet(name), ...(await now()) }, stage.asActor('paul'));
+const publish = async () => policy.publish(await now(), stage.asActor('paul'));
 const schedule = async (fromMs: number | null) =>
-  policy.schedule({ ...(await now()), fromMs }, stage.by('paul', 'new year'));
+  policy.schedule({ ...(await now()), fromMs }, stage.asActor('paul', 'new year'));
 async function names(): Promise<(string | undefined)[]> {
   await awaitReadModels(stage.parts);
   const { published, draft: saved } = await policy.state();
@@ -60,7 +60,7 @@ async function approveNewest(): Promise<void> {
   });
   await approvals.decide(
     { id: row!.id, decision: 'approve', permittedActions: APPROVABLE_ACTIONS },
-    stage.by('pia'),
+    stage.asActor('pia'),
   );
 }
 
@@ -68,12 +68,12 @@ describe('rules', () => {
   it('can be rolled back, which keeps the draft', async () => {
     await draft('first');
     await publish();
-    await assert.rejects(policy.undo(await now(), stage.by('paul')), /no earlier published rule set/);
+    await assert.rejects(policy.undo(await now(), stage.asActor('paul')), /no earlier published rule set/);
     await draft('second');
     await publish();
     await draft('third');
     assert.equal((await policy.before({}))?.rules[0]?.name, 'first');
-    await policy.undo(await now(), stage.by('paul'));
+    await policy.undo(await now(), stage.asActor('paul'));
     assert.deepEqual(await names(), ['first', 'third']);
   });
 
@@ -104,12 +104,12 @@ describe('rules', () => {
 });
 
 describe('with four-eyes approval', () => {
-  before(() => approvals.setPolicy({ acts: ['publish-rules', 'release-held-mail'] }, stage.by('paul')));
+  before(() => approvals.setPolicy({ acts: ['publish-rules', 'release-held-mail'] }, stage.asActor('paul')));
 
   it('no procedure lets one operator publish rules', async () => {
     await assert.rejects(publish(), NEEDED);
     await assert.rejects(schedule(stage.parts.nowMs() + HOUR_MS), NEEDED);
-    await assert.rejects(policy.undo(await now(), stage.by('paul')), NEEDED);
+    await assert.rejects(policy.undo(await now(), stage.asActor('paul')), NEEDED);
     assert.deepEqual(await names(), ['third', 'fourth']);
   });
 
@@ -148,14 +148,14 @@ describe('with four-eyes approval', () => {
     for (const id of ['carl', 'cora']) await stage.addOperator(id, 'ca-operator');
     await approvals.setPolicy(
       { acts: ['export-private-key', 'publish-rules', 'release-held-mail'] },
-      stage.by('cli'),
+      stage.asActor('cli'),
     );
     const cluster = { createToken: async () => assert.fail('the token is made') };
     const port = clusterService({ ...stage.parts, cluster, peerProxy: {} } as never);
-    await assert.rejects(port.token({ role: 'voter' }, stage.by('paul')), NEEDED);
-    await assert.rejects(port.token({ role: 'witness' }, stage.by('paul')), /the token is made/);
+    await assert.rejects(port.token({ role: 'voter' }, stage.asActor('paul')), NEEDED);
+    await assert.rejects(port.token({ role: 'witness' }, stage.asActor('paul')), /the token is made/);
     await approveNewest();
-    await assert.rejects(port.token({ role: 'voter' }, stage.by('paul')), /the token is made/);
+    await assert.rejects(port.token({ role: 'voter' }, stage.asActor('paul')), /the token is made/);
   });
 
   it('quarantined messages are released with one approval for exactly those messages, and bounced without one', async () => {
@@ -167,12 +167,12 @@ describe('with four-eyes approval', () => {
     };
     const queue = withReleaseApproval(acting as QueueService, stage.parts);
     const actOnMany = (act: 'release' | 'pastRule', ...ids: string[]) =>
-      queue.actOnMany({ act, ids, text: '' }, stage.by('paul'));
-    await queue.act({ act: 'sendBack', id: 'c' }, stage.by('paul'));
+      queue.actOnMany({ act, ids, text: '' }, stage.asActor('paul'));
+    await queue.act({ act: 'sendBack', id: 'c' }, stage.asActor('paul'));
     await assert.rejects(actOnMany('release', 'a', 'b'), NEEDED);
     await approveNewest();
     await assert.rejects(actOnMany('pastRule', 'a', 'b'), NEEDED);
-    await assert.rejects(queue.act({ act: 'release', id: 'd' }, stage.by('paul')), NEEDED);
+    await assert.rejects(queue.act({ act: 'release', id: 'd' }, stage.asActor('paul')), NEEDED);
     await actOnMany('release', 'b', 'a');
     assert.deepEqual(done, ['sendBack c', 'release b', 'release a']);
   });

@@ -38,17 +38,23 @@ before(async () => {
   approvals = createApprovalsService(stage.parts, ACCESS_RULES);
   await stage.addOperator('anna', 'ca-operator');
   const alice = 'alice@example.org';
-  [smime = ''] = await certificates.createKeys({ address: alice, technology: 'smime' }, stage.by('anna'));
-  [openpgp = ''] = await certificates.createKeys({ address: alice, technology: 'openpgp' }, stage.by('anna'));
+  [smime = ''] = await certificates.createKeys(
+    { address: alice, technology: 'smime' },
+    stage.asActor('anna'),
+  );
+  [openpgp = ''] = await certificates.createKeys(
+    { address: alice, technology: 'openpgp' },
+    stage.asActor('anna'),
+  );
 });
 after(() => stage?.stop());
 
 const exportBy = (who: string, id = smime): Promise<ExportedFile> =>
-  certificates.exportPrivate({ id, password: PASSWORD }, stage.by(who, 'new mail program'));
+  certificates.exportPrivate({ id, password: PASSWORD }, stage.asActor(who, 'new mail program'));
 const listFor = (who: string) =>
   approvals.list({ actor: `operator/${who}`, permittedActions: OFFICER, canViewAll: false });
 const decide = (who: string, id: string, decision: 'approve' | 'decline') =>
-  approvals.decide({ id, decision, permittedActions: OFFICER }, stage.by(who, 'spoke with Alice'));
+  approvals.decide({ id, decision, permittedActions: OFFICER }, stage.asActor(who, 'spoke with Alice'));
 const NEEDED = { code: 'needs-consent' };
 
 describe('without four-eyes approval', () => {
@@ -91,7 +97,7 @@ describe('without four-eyes approval', () => {
       { demandedFor, persons: persons['export-private-key'] },
       { demandedFor: [], persons: 1 },
     );
-    const demand = approvals.setPolicy({ acts: ['export-private-key'] }, stage.by('anna'));
+    const demand = approvals.setPolicy({ acts: ['export-private-key'] }, stage.asActor('anna'));
     await assert.rejects(demand, /No second operator/);
   });
 });
@@ -99,7 +105,7 @@ describe('without four-eyes approval', () => {
 describe('with four-eyes approval', () => {
   before(async () => {
     await stage.addOperator('otto', 'ca-operator');
-    await approvals.setPolicy({ acts: ['export-private-key'] }, stage.by('anna'));
+    await approvals.setPolicy({ acts: ['export-private-key'] }, stage.asActor('anna'));
   });
 
   it('the first call creates exactly one request', async () => {
@@ -148,7 +154,7 @@ describe('with four-eyes approval', () => {
     const operators = createOperatorsService(stage.parts);
     await stage.addOperator('vera', 'ca-operator');
     const setRoles = (...roles: ('ca-operator' | 'auditor')[]) =>
-      operators.setRoles({ id: 'vera', roles, ownRoles: [] }, stage.by('cli'));
+      operators.setRoles({ id: 'vera', roles, ownRoles: [] }, stage.asActor('cli'));
     async function approvedByVera(): Promise<string> {
       await assert.rejects(exportBy('anna'), NEEDED);
       const { id } = (await listFor('anna')).find((row) => row.state === 'waiting')!;
@@ -165,14 +171,14 @@ describe('with four-eyes approval', () => {
     assert.equal((await listFor('anna')).find((row) => row.id === id)?.state, 'ended');
 
     await approvedByVera();
-    await operators.setEnabled({ id: 'vera', enabled: false }, stage.by('cli'));
+    await operators.setEnabled({ id: 'vera', enabled: false }, stage.asActor('cli'));
     await assert.rejects(exportBy('anna'), NEEDED);
   });
 
   it('the command line must identify its operator, and the requirement can be lifted alone only on the host', async () => {
     await assert.rejects(exportBy('cli'), /--operator NAME/);
-    await assert.rejects(approvals.setPolicy({ acts: [] }, stage.by('anna')), NEEDED);
-    await approvals.setPolicy({ acts: [] }, stage.by('cli', 'otto has left'));
+    await assert.rejects(approvals.setPolicy({ acts: [] }, stage.asActor('anna')), NEEDED);
+    await approvals.setPolicy({ acts: [] }, stage.asActor('cli', 'otto has left'));
     assert.ok((await exportBy('anna')).bytes.length > 0);
   });
 });

@@ -40,11 +40,11 @@ after(async () => {
 });
 
 const create = (technology: 'smime' | 'openpgp', address = ALICE): Promise<string[]> =>
-  certificates.createKeys({ address, technology }, stage.by('anna'));
+  certificates.createKeys({ address, technology }, stage.asActor('anna'));
 const listRecoverable = (): Promise<readonly RecoverableKey[]> =>
   certificates.recoverable({ address: ALICE });
 const recover = (keyIds: readonly string[], who = 'anna') =>
-  certificates.recover({ address: ALICE, keyIds, password: PASSWORD }, stage.by(who, 'Alice has left'));
+  certificates.recover({ address: ALICE, keyIds, password: PASSWORD }, stage.asActor(who, 'Alice has left'));
 
 describe("a user's decryption keys", () => {
   it('include retired keys and domain keys', async () => {
@@ -53,11 +53,11 @@ describe("a user's decryption keys", () => {
     const [first] = await listRecoverable();
     assert.ok(first);
     const retire = { type: 'RetireKey' as const, at: Date.now() };
-    await perform(stage.parts, keyRecordDecider, keyStream(first.keyId), retire, stage.by('anna'));
+    await perform(stage.parts, keyRecordDecider, keyStream(first.keyId), retire, stage.asActor('anna'));
     await create('smime'); // New keys, because no signing key was left.
     const [office = ''] = (await create('smime', 'office@example.org')).slice(-1);
-    await certificates.assign({ id: office, to: 'example.org' }, stage.by('anna'));
-    await certificates.unassign({ id: office, to: 'example.org' }, stage.by('anna'));
+    await certificates.assign({ id: office, to: 'example.org' }, stage.asActor('anna'));
+    await certificates.unassign({ id: office, to: 'example.org' }, stage.asActor('anna'));
     const keys = await listRecoverable();
     assert.deepEqual(
       keys.map(({ id, state, reach, alsoFor }) => [id.split('/')[0], state, reach, alsoFor]),
@@ -130,14 +130,14 @@ describe("a user's decryption keys", () => {
 
   it('need four-eyes approval, if required, for exactly these keys', async () => {
     const approvals = createApprovalsService(stage.parts, ACCESS_RULES);
-    await approvals.setPolicy({ acts: ['export-private-key'] }, stage.by('anna'));
+    await approvals.setPolicy({ acts: ['export-private-key'] }, stage.asActor('anna'));
     const ids = (await listRecoverable()).map(({ keyId }) => keyId);
     await assert.rejects(recover(ids), { code: 'needs-consent' });
     const permittedActions = ['export-private-key'] as const;
     const [request] = await approvals.list({ actor: 'operator/otto', permittedActions, canViewAll: false });
     await approvals.decide(
       { id: request?.id ?? '', decision: 'approve', permittedActions },
-      stage.by('otto'),
+      stage.asActor('otto'),
     );
     await assert.rejects(recover(ids.slice(1)), { code: 'needs-consent' });
     assert.ok((await recover(ids.toReversed())).bytes.length > 0, 'in any order');

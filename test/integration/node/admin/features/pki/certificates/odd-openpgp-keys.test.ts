@@ -27,7 +27,7 @@ after(async () => {
 
 async function importKeys(bytes: Uint8Array): Promise<readonly ImportEntry[]> {
   const file = { fileName: 'keys.asc', bytes, password: '' };
-  return (await certificates.import(file, stage.by('anna'))).entries;
+  return (await certificates.import(file, stage.asActor('anna'))).entries;
 }
 
 async function importOne(bytes: Uint8Array): Promise<ImportEntry> {

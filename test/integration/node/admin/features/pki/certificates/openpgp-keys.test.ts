@@ -42,8 +42,8 @@ const subkeys = (address: string): string[] =>
     .flatMap((line) => (line.startsWith('sub:') ? [line.split(':')[1] === 'r' ? 'revoked' : 'good'] : []));
 
 async function importKey(bytes: Uint8Array): Promise<ImportEntry> {
-  const file = { fileName: 'key.asc', bytes: bytes, password: '' };
-  const { entries } = await certificates.import(file, stage.by('anna'));
+  const file = { fileName: 'key.asc', bytes, password: '' };
+  const { entries } = await certificates.import(file, stage.asActor('anna'));
   assert.equal(entries.length, 1, JSON.stringify(entries));
   return entries[0]!;
 }
@@ -52,10 +52,10 @@ describe("a user's OpenPGP key", () => {
   it('is renewed by an operator, is still listed as one key, and is recovered with all its private keys', async () => {
     const [id = ''] = await certificates.createKeys(
       { address: ALICE, technology: 'openpgp' },
-      stage.by('anna'),
+      stage.asActor('anna'),
     );
     partner.mustRun(['--import'], await publicKey(id));
-    await certificates.renewKey({ id }, stage.by('anna'));
+    await certificates.renewKey({ id }, stage.asActor('anna'));
     partner.mustRun(['--import'], await publicKey(id));
     assert.deepEqual(subkeys(ALICE), ['revoked', 'good']);
     const listed = await certificates.list({
@@ -74,7 +74,10 @@ describe("a user's OpenPGP key", () => {
       found.map((key) => [key.id, key.state]),
       [[id, 'active']],
     );
-    const { bytes } = await certificates.exportPrivate({ id, password: 'for the laptop' }, stage.by('anna'));
+    const { bytes } = await certificates.exportPrivate(
+      { id, password: 'for the laptop' },
+      stage.asActor('anna'),
+    );
     const secrets = partner.run(['--list-packets'], bytes).stdout.toString();
     assert.equal(secrets.match(/^:secret sub key packet:/gm)?.length, 2);
   });
@@ -82,20 +85,20 @@ describe("a user's OpenPGP key", () => {
   it('has a revocation certificate that GnuPG accepts, and stays in use until the gateway revokes it', async () => {
     const [id = ''] = await certificates.createKeys(
       { address: ALICE, technology: 'openpgp' },
-      stage.by('anna'),
+      stage.asActor('anna'),
     );
     const isRevoked = (): boolean =>
       /^pub:r:/m.test(partner.mustRun(['--with-colons', '--list-keys', ALICE]).toString());
-    const { bytes } = await certificates.exportRevocation({ id }, stage.by('anna', 'for the safe'));
+    const { bytes } = await certificates.exportRevocation({ id }, stage.asActor('anna', 'for the safe'));
     assert.equal(isRevoked(), false);
     partner.mustRun(['--trust-model', 'pgp', '--import'], bytes);
     assert.equal(isRevoked(), true);
     const detail = await certificates.get(id);
     assert.equal(detail?.usable, true);
     assert.equal(detail?.history[0]?.kind, 'RevocationExported');
-    await certificates.revoke({ id, reason: 'keyCompromise' }, stage.by('anna'));
+    await certificates.revoke({ id, reason: 'keyCompromise' }, stage.asActor('anna'));
     assert.equal((await certificates.get(id))?.revoked, true);
-    await assert.rejects(certificates.renewKey({ id }, stage.by('anna')), /revoked/);
+    await assert.rejects(certificates.renewKey({ id }, stage.asActor('anna')), /revoked/);
   });
 });
 
@@ -132,7 +135,7 @@ describe('an OpenPGP key that its owner also keeps elsewhere', () => {
     ]);
     const { id } = await importKey(home.mustRun(['--export-secret-subkeys', address]));
     assert.ok(id);
-    await assert.rejects(certificates.renewKey({ id }, stage.by('anna')), /kept elsewhere/);
-    await assert.rejects(certificates.exportRevocation({ id }, stage.by('anna')), /kept elsewhere/);
+    await assert.rejects(certificates.renewKey({ id }, stage.asActor('anna')), /kept elsewhere/);
+    await assert.rejects(certificates.exportRevocation({ id }, stage.asActor('anna')), /kept elsewhere/);
   });
 });

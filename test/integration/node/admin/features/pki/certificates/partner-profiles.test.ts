@@ -24,7 +24,7 @@ it('reports the AES-GCM cipher of a profile that the recipient has not announced
       certificate: 'ab',
       signedAt: 1,
     } as const;
-    await perform(stage.parts, partnerDecider, partnerStream(address), command, stage.by('cli'));
+    await perform(stage.parts, partnerDecider, partnerStream(address), command, stage.asActor('cli'));
   }
   async function listWarnings(address: string): Promise<Partial<Record<ProfileName, string>>> {
     const warnings: Partial<Record<ProfileName, string>> = {};
@@ -42,7 +42,7 @@ it('reports the AES-GCM cipher of a profile that the recipient has not announced
     assert.deepEqual(await listWarnings(target), both, target);
   assert.deepEqual(await listWarnings('GCM@partner.example'), {});
 
-  await chooseProfile(stage.parts, { address: 'partner.example', profile: 'strong' }, stage.by('cli'));
+  await chooseProfile(stage.parts, { address: 'partner.example', profile: 'strong' }, stage.asActor('cli'));
   assert.deepEqual(await listWarnings('cbc@partner.example'), { ...both, automatic: 'AES-256-GCM' });
   assert.deepEqual(await listWarnings('partner.example'), both);
 });

@@ -38,7 +38,7 @@ const listen = async (server: Server): Promise<number> => {
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return (server.address() as AddressInfo).port;
 };
-const round = (timing = TIMING) => runRound(real.parts, { endpoints, gateways }, real.by('cli'), timing);
+const round = (timing = TIMING) => runRound(real.parts, { endpoints, gateways }, real.asActor('cli'), timing);
 const level = () => readRunLevel(real.parts.layout)?.level ?? 'running';
 
 before(async () => {
@@ -112,7 +112,7 @@ describe('a round of the failover drill', () => {
   it("neither overrides nor undoes an operator's run level", async () => {
     answerer = () => 'other';
     const running = round();
-    await runHostAction(real.parts, { act: 'run-level', level: 'draining' }, real.by('cli'));
+    await runHostAction(real.parts, { act: 'run-level', level: 'draining' }, real.asActor('cli'));
     assert.equal(await running, null);
     assert.equal(await round(), null);
     assert.equal(level(), 'draining');

@@ -51,7 +51,7 @@ describe('a reboot or shutdown', () => {
 
   it('is recorded, and waits for the messages in progress', async () => {
     const counts = [1, 0];
-    await changePower(host(), REBOOT, real.by('sam', 'new kernel'), async () => counts.shift() ?? 0);
+    await changePower(host(), REBOOT, real.asActor('sam', 'new kernel'), async () => counts.shift() ?? 0);
     assert.deepEqual(counts, []);
     assert.deepEqual(done, ['reboot while draining']);
     const event = (await real.parts.ledger.readStream(machineStream(real.parts.settings.node))).at(-1);
@@ -69,17 +69,17 @@ describe('a reboot or shutdown', () => {
 
   it('leaves a stopped gateway stopped', async () => {
     writeRunLevel(real.parts.layout, { level: 'stopped', sinceMs: 1, ...origin });
-    await changePower(host(), { action: 'shutdown', force: false }, real.by('sam'), async () => 5);
+    await changePower(host(), { action: 'shutdown', force: false }, real.asActor('sam'), async () => 5);
     assert.deepEqual([done, readRunLevel(real.parts.layout)?.power], [['shutdown while stopped'], undefined]);
   });
 
   it('is cancelled by resuming, and resumes if systemd refuses', async () => {
     const resume = () =>
-      runHostAction(real.parts, { act: 'run-level', level: 'running' }, real.by('kim')).then(idle);
-    await assert.rejects(changePower(host(), REBOOT, real.by('sam'), resume), /changed the run level/);
+      runHostAction(real.parts, { act: 'run-level', level: 'running' }, real.asActor('kim')).then(idle);
+    await assert.rejects(changePower(host(), REBOOT, real.asActor('sam'), resume), /changed the run level/);
     const failing = { ...daemon, power: () => Promise.reject(new Error('Access denied')) };
     await assert.rejects(
-      changePower(host({ daemon: failing }), REBOOT, real.by('sam'), idle),
+      changePower(host({ daemon: failing }), REBOOT, real.asActor('sam'), idle),
       /Access denied/,
     );
     assert.deepEqual([done, level()], [[], 'running']);
@@ -89,9 +89,12 @@ describe('a reboot or shutdown', () => {
     const stopped = { ...daemon, trials: () => Promise.reject(new Error('disconnected')) };
     assert.deepEqual(await readPowerState(host({ daemon: null })), {});
     assert.equal((await readPowerState(host({ daemon: stopped }))).power, 'disabled');
-    await assert.rejects(changePower(host({ daemon: null }), REBOOT, real.by('sam'), idle), /Debian package/);
     await assert.rejects(
-      changePower(host({ daemon: stopped }), REBOOT, real.by('sam'), idle),
+      changePower(host({ daemon: null }), REBOOT, real.asActor('sam'), idle),
+      /Debian package/,
+    );
+    await assert.rejects(
+      changePower(host({ daemon: stopped }), REBOOT, real.asActor('sam'), idle),
       /sealgate-network/,
     );
     assert.equal(level(), 'running');
@@ -100,7 +103,7 @@ describe('a reboot or shutdown', () => {
   it('is cancelled if another member leaves during the drain', async () => {
     const views = [cluster('voter voter voter'), cluster('voter voter voter!')];
     const member = host({ membership: async () => views.shift() ?? 'unknown' });
-    await assert.rejects(changePower(member, REBOOT, real.by('sam'), idle), /cancelled.*no majority/);
+    await assert.rejects(changePower(member, REBOOT, real.asActor('sam'), idle), /cancelled.*no majority/);
     assert.deepEqual([done, level()], [[], 'running']);
   });
 
@@ -110,8 +113,8 @@ describe('a reboot or shutdown', () => {
     for (const roles of ['voter', 'voter voter witness', 'standby voter', 'gateway voter voter voter!'])
       assert.ok(!isNeededForMajority(cluster(roles)), roles);
     const needed = host({ membership: async () => cluster('voter standby') });
-    await assert.rejects(changePower(needed, REBOOT, real.by('sam'), idle), /no majority/);
-    await changePower(needed, { ...REBOOT, force: true }, real.by('sam'), idle);
+    await assert.rejects(changePower(needed, REBOOT, real.asActor('sam'), idle), /no majority/);
+    await changePower(needed, { ...REBOOT, force: true }, real.asActor('sam'), idle);
     assert.equal(done.length, 1);
   });
 });

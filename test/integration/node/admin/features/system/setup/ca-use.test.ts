@@ -13,11 +13,11 @@ import { realParts } from '#test/support/node/admin/server/real-parts.ts';
 import { SETTINGS } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 async function stage(t: TestContext) {
-  const { parts, by, stop } = await realParts();
+  const { parts, asActor, stop } = await realParts();
   t.after(stop);
-  await parts.ca.ensure(by('cli'));
+  await parts.ca.ensure(asActor('cli'));
   const traces = { search: async () => ({ rows: [], next: null, silent: [] }) };
-  return { deps: { ...parts, traces }, by };
+  return { deps: { ...parts, traces }, asActor };
 }
 
 it('counts as unused only as far back as the traces go', async (t) => {
@@ -28,20 +28,20 @@ it('counts as unused only as far back as the traces go', async (t) => {
 });
 
 it('counts an OpenPGP key that the company key has certified', async (t) => {
-  const { deps, by } = await stage(t);
+  const { deps, asActor } = await stage(t);
   const address = 'ann@acme.example';
-  await usersService(deps).addDomain({ domain: 'acme.example' }, by('olga'));
-  await certificatesService(deps).createKeys({ address, technology: 'openpgp' }, by('olga'));
+  await usersService(deps).addDomain({ domain: 'acme.example' }, asActor('olga'));
+  await certificatesService(deps).createKeys({ address, technology: 'openpgp' }, asActor('olga'));
   assert.equal((await findCaUse(deps))?.name, address);
 });
 
 it('counts device certificates, and revokes more of them than fit into one append', async (t) => {
-  const { deps, by } = await stage(t);
+  const { deps, asActor } = await stage(t);
   for (let number = 0; number < BATCH_EVENTS_MAX; number++)
-    await issueDeviceCertificate(deps, `scanner-${number}.acme.example`, by('olga'));
+    await issueDeviceCertificate(deps, `scanner-${number}.acme.example`, asActor('olga'));
   assert.match((await findCaUse(deps))?.name ?? '', /scanner-0\.acme\.example.* \(\+97\)$/);
   const issued = [...deps.models.certificates.all()].map(({ facts }) => facts.sha256);
-  await replaceRoot(deps, { ...SETTINGS, commonName: 'Acme Mail CA' }, async () => issued, by('olga'));
+  await replaceRoot(deps, { ...SETTINGS, commonName: 'Acme Mail CA' }, async () => issued, asActor('olga'));
   await awaitReadModels(deps);
   assert.deepEqual(
     issued.filter((sha256) => deps.models.certificates.get(sha256)?.status !== 'revoked'),

@@ -92,8 +92,8 @@ function settings(provider: Provider, connection: object = {}, more: object = {}
   });
 }
 const set = (...given: Parameters<typeof settings>) =>
-  directories.set({ settings: settings(...given) }, stage.by('uwe'));
-const sync = (confirmed = false) => directories.sync({ name: 'Cloud', confirmed }, stage.by('uwe'));
+  directories.set({ settings: settings(...given) }, stage.asActor('uwe'));
+const sync = (confirmed = false) => directories.sync({ name: 'Cloud', confirmed }, stage.asActor('uwe'));
 const connect = (...given: Parameters<typeof settings>) => set(...given).then(() => sync(true));
 const testConnection = async (...given: Parameters<typeof settings>): Promise<string> => {
   const [server] = (await directories.test({ settings: settings(...given) })).servers;
@@ -176,7 +176,7 @@ for (const provider of ['entra', 'google'] as const)
         { type: 'SaveRuleSetDraft', book: read.ruleSet, at },
         { type: 'PublishRuleSetDraft', at },
       ] as const)
-        await perform(stage.parts, ruleSetDecider, RULE_SET_STREAM, command, stage.by('uwe'));
+        await perform(stage.parts, ruleSetDecider, RULE_SET_STREAM, command, stage.asActor('uwe'));
       await connect(provider);
       const team = { id: 'team', name: 'Chess', members: ['emil'] };
       cloud.groups.push(team);
@@ -285,7 +285,7 @@ describe('Entra ID', () => {
         externalIssuersDecider,
         EXTERNAL_ISSUERS_STREAM,
         { domain: '*', ...command },
-        stage.by('uwe'),
+        stage.asActor('uwe'),
       );
     await job();
     assert.deepEqual(names(), [null, null]);

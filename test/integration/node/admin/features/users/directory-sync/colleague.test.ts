@@ -121,7 +121,7 @@ function toHer(subject: string, address: string, sha256: string): string {
 
 async function read(subject: string, address: string, sha256: string): Promise<Record<string, string>> {
   const { mails } = await stage.send(toHer(subject, address, sha256), [address], bob, 'outside');
-  const texts = readByPython(mails.map(({ octets }) => octets)).map(({ texts }) => texts.join());
+  const texts = readByPython(mails.map(({ bytes }) => bytes)).map(({ texts }) => texts.join());
   return Object.fromEntries(mails.map(({ to }, n) => [to, texts[n] ?? '']));
 }
 
@@ -145,7 +145,7 @@ it('an employee joins, sends encrypted mail, changes her name and leaves, and he
   const first = await stage.send(messageFrom(nina), [bob], nina);
   const opened = partner.run(
     ['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'],
-    first.mails[0]!.octets,
+    first.mails[0]!.bytes,
   );
   assert.match(opened.toString(), /the first draft/);
   const certificate = stage.models.users.findEnrolled(nina)!.smime!.encryption.certificate;
@@ -188,7 +188,7 @@ describe('mail client certificates in the directory', () => {
   async function sendAndReceive(address: string, from = bob): Promise<Buffer | null> {
     const mail = `From: ${from}\nTo: ${address}\nSubject: plan\n\nthe secret plan\n`;
     const { mails } = await stage.send(mail, [address], from, from === bob ? 'outside' : 'inside');
-    return mails.find(({ to }) => to === address)?.octets ?? null;
+    return mails.find(({ to }) => to === address)?.bytes ?? null;
   }
   async function distrust(sha256: string): Promise<void> {
     const command = { type: 'DistrustCertificate', at: Date.now() } as const;
@@ -306,7 +306,7 @@ describe('mail client certificates in the directory', () => {
       rules: [{ name: 'in', when: { always: true }, passes: [{ actions: [{ do: 'verify' }] }] }],
     });
     const { mails } = await stage.send(signed.toString('latin1'), [omar], carl, 'outside');
-    assert.match(mails[0]!.octets.toString(), /not-trusted/);
+    assert.match(mails[0]!.bytes.toString(), /not-trusted/);
     await stage.publish(published!.book);
     await distrust(certificate.sha256);
     assert.equal(await sendAndReceive(rosa), null, 'the word of an operator counts at once');

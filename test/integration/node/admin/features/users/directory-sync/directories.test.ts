@@ -54,7 +54,7 @@ const settings = () =>
     user: LDAP_ADMIN,
     seats: { groups: ['Mail'] },
   });
-const sync = (confirmed = false) => directories.sync({ name: 'Office', confirmed }, stage.by('uwe'));
+const sync = (confirmed = false) => directories.sync({ name: 'Office', confirmed }, stage.asActor('uwe'));
 const headNow = async () => (await stage.parts.ledger.head()).position;
 const findUser = (address: string) => stage.parts.models.users.findEnrolled(address);
 
@@ -114,7 +114,7 @@ describe('a company directory', () => {
     const classes = 'objectClass: referral\nobjectClass: extensibleObject';
     slapd.add(`dn: ou=Berlin,${LDAP_BASE}\n${classes}\nou: Berlin\n${reference}\n`);
     assert.deepEqual((await directories.test({ settings: settings() })).notAsked, ['127.0.0.1:1']);
-    await directories.set({ settings: settings() }, stage.by('uwe'));
+    await directories.set({ settings: settings() }, stage.asActor('uwe'));
     assert.deepEqual((await directories.preview({ name: 'Office' })).notAsked, ['127.0.0.1:1']);
     const follow = ['127.0.0.1:1'];
     const { servers } = await directories.test({ settings: { ...settings(), follow } });
@@ -127,7 +127,7 @@ describe('a company directory', () => {
   it('names the groups with members in a domain that it does not read', async () => {
     const member = `member: cn=Ida,dc=child,${LDAP_BASE}`;
     slapd.add(`dn: cn=Forest,${LDAP_BASE}\nobjectClass: groupOfNames\ncn: Forest\n${member}\n`);
-    await directories.set({ settings: settings() }, stage.by('uwe'));
+    await directories.set({ settings: settings() }, stage.asActor('uwe'));
     const { warnings } = await directories.preview({ name: 'Office' });
     assert.deepEqual(
       warnings.map(({ kind, names }) => [kind, names.count]),
@@ -136,7 +136,7 @@ describe('a company directory', () => {
   });
 
   it('changes no user before an operator has previewed the changes', async () => {
-    await directories.set({ settings: settings() }, stage.by('uwe'));
+    await directories.set({ settings: settings() }, stage.asActor('uwe'));
     const { people, seats, isStarted } = await directories.preview({ name: 'office' });
     assert.equal(isStarted, false);
     assert.deepEqual(people.size, STAFF + 1);
@@ -149,12 +149,12 @@ describe('a company directory', () => {
           seats: { groups: ['Mail', 'Mial'], takesOver: false },
         },
       },
-      stage.by('uwe'),
+      stage.asActor('uwe'),
     );
     const beside = (await directories.preview({ name: 'Office' })).seats;
     assert.deepEqual(beside?.given.count, STAFF, 'groups are beside the people');
     assert.deepEqual(beside?.emptyGroups, ['Mial'], 'groups are beside the people');
-    await directories.set({ settings: settings() }, stage.by('uwe'));
+    await directories.set({ settings: settings() }, stage.asActor('uwe'));
     await poll();
     await assert.rejects(sync(), /not been synchronised before/);
     assert.equal(findUser('p0@example.org'), null);
@@ -175,7 +175,10 @@ describe('a company directory', () => {
   });
 
   it('retires a user who leaves the group, restores the same user later, and keeps seats that operators assigned', async () => {
-    await usersService(stage.parts).enroll({ address: 'guest@example.org', name: 'Guest' }, stage.by('uwe'));
+    await usersService(stage.parts).enroll(
+      { address: 'guest@example.org', name: 'Guest' },
+      stage.asActor('uwe'),
+    );
     changeMember('add', 'guest');
     changeMember('delete', 'p0');
     assert.deepEqual((await sync()).seats?.operators.first, ['guest@example.org']);
@@ -185,7 +188,7 @@ describe('a company directory', () => {
     changeMember('add', 'p0');
     await sync();
     assert.ok(findUser('p0@example.org') && findUser('guest@example.org'));
-    await usersService(stage.parts).withdraw({ address: 'p0@example.org' }, stage.by('uwe'));
+    await usersService(stage.parts).withdraw({ address: 'p0@example.org' }, stage.asActor('uwe'));
     await sync();
     assert.equal(findUser('p0@example.org'), null, 'the word of the operator counts');
   });
@@ -204,7 +207,10 @@ describe('a company directory', () => {
   });
 
   it('does not confuse a user with the previous owner of the address, and keeps seats that operators assigned', async () => {
-    await usersService(stage.parts).enroll({ address: 'boss@example.org', name: 'Boss' }, stage.by('uwe'));
+    await usersService(stage.parts).enroll(
+      { address: 'boss@example.org', name: 'Boss' },
+      stage.asActor('uwe'),
+    );
     const moves = { p12: 'p13', p13: 'p12', p14: 'p15', p15: 'p15.new', p16: 'boss' };
     for (const [uid, to] of Object.entries(moves))
       slapd.modify(`dn: ${getDn(uid)}\nchangetype: modify\nreplace: mail\nmail: ${to}@example.org\n`);
@@ -238,10 +244,10 @@ describe('a company directory', () => {
     const { questions } = network;
     await poll();
     assert.equal(network.questions, questions);
-    await directories.set({ settings: { ...settings(), patienceHours: 71 } }, stage.by('uwe'));
+    await directories.set({ settings: { ...settings(), patienceHours: 71 } }, stage.asActor('uwe'));
     await poll();
     assert.ok(network.questions > questions);
-    await directories.set({ settings: settings() }, stage.by('uwe'));
+    await directories.set({ settings: settings() }, stage.asActor('uwe'));
     await poll();
   });
 
@@ -294,7 +300,7 @@ describe('imported files alongside a directory', () => {
   const importText = (text: string, list = '') =>
     files.import(
       { bytes: Buffer.from(text), encoding: null, columns: [], list, isPartial: false, confirmed: true },
-      stage.by('uwe'),
+      stage.asActor('uwe'),
     );
   const getGroups = (address: string) => stage.parts.models.directory.getUserFacts([address]).groups;
   const members = ['p23', 'p24', 'p25', 'p26'].map((uid) => `Mail;${uid}@example.org\n`);

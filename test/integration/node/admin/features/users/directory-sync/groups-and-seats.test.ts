@@ -75,9 +75,9 @@ const group = (dn: string, ...members: readonly string[]): string =>
 
 const settings = (over: object = {}) =>
   directorySchema.parse({ name: 'Office', servers: [slapd.url], user: LDAP_ADMIN, base: STAFF, ...over });
-const sync = (confirmed = false) => directories.sync({ name: 'Office', confirmed }, stage.by('uwe'));
+const sync = (confirmed = false) => directories.sync({ name: 'Office', confirmed }, stage.asActor('uwe'));
 async function connect(over: object = {}) {
-  await directories.set({ settings: settings(over) }, stage.by('uwe'));
+  await directories.set({ settings: settings(over) }, stage.asActor('uwe'));
   return sync(true);
 }
 const getGroups = (uid: string) => stage.parts.models.directory.getUserFacts([`${uid}@example.org`]).groups;
@@ -224,7 +224,7 @@ describe('seats assigned by a group file', () => {
     const bytes = Buffer.from(`Group;Member\n${uids.map((uid) => `${name};${uid}@example.org\n`).join('')}`);
     await directoryService({ ...parts, directoryCache: createDirectoryCache(parts) }).import(
       { bytes, encoding: null, columns: [], list: 'filed', isPartial: false, confirmed: true },
-      stage.by('uwe'),
+      stage.asActor('uwe'),
     );
   }
   async function rename(uid: string, ...names: readonly string[]): Promise<void> {
@@ -293,7 +293,7 @@ describe('former addresses', () => {
         fromMs: stage.parts.nowMs(),
         untilMs: stage.parts.nowMs() + DAY_MS,
       },
-      stage.by('uwe'),
+      stage.asActor('uwe'),
     );
   /** Those whose mail goes to a delegate. */
   async function passedOn(...names: readonly string[]): Promise<string[]> {
@@ -339,12 +339,15 @@ describe('former addresses', () => {
     const { layout, models, log } = stage.parts;
     await usersService(stage.parts).setRecipientCheck(
       { domain: 'example.org', check: 'people' },
-      stage.by('uwe'),
+      stage.asActor('uwe'),
     );
     mkdirSync(dirname(layout.receivePolicy), { recursive: true });
     receiveConfigJob(layout, models, log).publishRecipients();
     assert.match(readFileSync(layout.receivePolicy, 'utf8'), /eva\.first@.*eva\.old@/, 'and are let in');
-    await usersService(stage.parts).enroll({ address: toAddress('eva.desk'), name: 'Desk' }, stage.by('uwe'));
+    await usersService(stage.parts).enroll(
+      { address: toAddress('eva.desk'), name: 'Desk' },
+      stage.asActor('uwe'),
+    );
     mails('kim', 'kim', 'eva.old');
     await sync();
     assert.deepEqual(await passedOn(...all, 'kim'), ['eva', 'eva.first']);
@@ -364,8 +367,8 @@ describe('former addresses', () => {
       mails(name, name, `${name}.desk`);
     }
     await sync();
-    await users.enroll({ address: toAddress('ivy'), name: 'Ivy' }, stage.by('uwe'));
-    await users.setRecipientCheck({ domain: 'example.org', check: 'people' }, stage.by('uwe'));
+    await users.enroll({ address: toAddress('ivy'), name: 'Ivy' }, stage.asActor('uwe'));
+    await users.setRecipientCheck({ domain: 'example.org', check: 'people' }, stage.asActor('uwe'));
     mkdirSync(dirname(layout.receivePolicy), { recursive: true });
     receiveConfigJob(layout, models, log).publishRecipients();
     const accepted = JSON.parse(readFileSync(layout.receivePolicy, 'utf8')).people;

@@ -25,7 +25,7 @@ let poll: () => Promise<void>;
 let isUp = true;
 
 const JO = `uid=jo,${LDAP_BASE}`;
-const sync = (confirmed = false) => directories.sync({ name: 'Office', confirmed }, stage.by('uwe'));
+const sync = (confirmed = false) => directories.sync({ name: 'Office', confirmed }, stage.asActor('uwe'));
 const listProblemCodes = () =>
   findDirectoryProblems(stage.parts.models.directories.all(), stage.parts.nowMs()).map(({ code }) => code);
 const rename = (from: string, to: string) =>
@@ -52,7 +52,7 @@ before(async () => {
   directories = directoriesService(parts);
   poll = createDirectorySyncJob(parts);
   const settings = directorySchema.parse({ name: 'Office', servers: [slapd.url], user: LDAP_ADMIN });
-  await directories.set({ settings }, stage.by('uwe'));
+  await directories.set({ settings }, stage.asActor('uwe'));
   await sync(true);
 });
 after(async () => {
@@ -74,7 +74,7 @@ it('a rule that would match no user must be changed first, and cannot be overrid
     { type: 'SaveRuleSetDraft', book: read.ruleSet, at },
     { type: 'PublishRuleSetDraft', at },
   ] as const)
-    await perform(stage.parts, ruleSetDecider, RULE_SET_STREAM, command, stage.by('uwe'));
+    await perform(stage.parts, ruleSetDecider, RULE_SET_STREAM, command, stage.asActor('uwe'));
   rename('Board', 'Directors');
   await assert.rejects(sync(), /Board signs.*Change the rule first[^.]*\.$/);
   assert.deepEqual(listProblemCodes(), ['directory-ends-rule']);

@@ -142,7 +142,7 @@ async function readAndImport(over: Partial<ServerRequest> = {}): Promise<ImportP
   const wanted = buildRequest(over);
   const { file: bytes } = await directory.read(wanted);
   const file = { bytes, encoding: null, columns: wanted.columns };
-  return directory.import({ ...file, list: '', isPartial: false, confirmed: true }, stage.by('uwe'));
+  return directory.import({ ...file, list: '', isPartial: false, confirmed: true }, stage.asActor('uwe'));
 }
 
 describe('an Active Directory domain', () => {
@@ -174,7 +174,7 @@ describe('an Active Directory domain', () => {
     assert.deepEqual(found, ['Clinic', 'Domain Users', 'House', 'Ärzte, Süd | Nord; (A*)']);
     const other = `mail,objectSid\nana@forest.example,${FOREIGN}\n`;
     const list = { bytes: Buffer.from(other), encoding: null, columns: [], list: 'forest', isPartial: false };
-    await directory.import({ ...list, confirmed: false }, stage.by('uwe'));
+    await directory.import({ ...list, confirmed: false }, stage.asActor('uwe'));
     assert.deepEqual((await readAndImport(groups)).problems.first, []);
     assert.deepEqual((await directory.about({ address: 'ana@forest.example' })).groups, ['House']);
   });
@@ -283,16 +283,16 @@ describe("users' certificates in Active Directory", () => {
   it('are previewed, written once and found there, and other certificates are kept', async () => {
     await certificatesService(stage.parts).createKeys(
       { address: ALICE, technology: 'smime' },
-      stage.by('uwe'),
+      stage.asActor('uwe'),
     );
     assert.deepEqual((await directory.certificates(request())).added.first, [ALICE]);
     assert.deepEqual(await searchKeys(), [1, 0]);
     const reader = { dn: 'reader@ad.example', password: 'Passw0rd-reader' };
-    const refused = await directory.writeCertificates(request({ user: reader }), stage.by('uwe'));
+    const refused = await directory.writeCertificates(request({ user: reader }), stage.asActor('uwe'));
     assert.match(refused.refused.first.join(), /alice@example.org: this user has insufficient access rights/);
-    assert.deepEqual(counts(await directory.writeCertificates(request(), stage.by('uwe'))), [1, 0, 0]);
+    assert.deepEqual(counts(await directory.writeCertificates(request(), stage.asActor('uwe'))), [1, 0, 0]);
     assert.deepEqual(await searchKeys(), [1, 1]);
-    assert.deepEqual(counts(await directory.writeCertificates(request(), stage.by('uwe'))), [0, 0, 0]);
+    assert.deepEqual(counts(await directory.writeCertificates(request(), stage.asActor('uwe'))), [0, 0, 0]);
     const events = await stage.parts.ledger.readStream('directory-certificates');
     assert.deepEqual(
       events.map(({ kind }) => kind),
@@ -302,8 +302,8 @@ describe("users' certificates in Active Directory", () => {
 
   it('are also written to the attribute that Outlook prefers, with their chain', async () => {
     const both = { ...request(), alsoSmime: true };
-    assert.deepEqual(counts(await directory.writeCertificates(both, stage.by('uwe'))), [1, 0, 0]);
-    assert.deepEqual(counts(await directory.writeCertificates(both, stage.by('uwe'))), [0, 0, 0]);
+    assert.deepEqual(counts(await directory.writeCertificates(both, stage.asActor('uwe'))), [1, 0, 0]);
+    assert.deepEqual(counts(await directory.writeCertificates(both, stage.asActor('uwe'))), [0, 0, 0]);
     assert.ok((await searchKeys())[1]! > 2);
   });
 
@@ -315,9 +315,9 @@ describe("users' certificates in Active Directory", () => {
     const set = (over: object) => {
       const given = { name: 'AD', servers: [server], authority, user: AD_ADMIN, readsCertificates: true };
       const settings = directorySchema.parse({ ...given, publishes: 'outlook', ...over });
-      return directories.set({ settings }, stage.by('uwe'));
+      return directories.set({ settings }, stage.asActor('uwe'));
     };
-    const sync = () => directories.sync({ name: 'AD', confirmed: true }, stage.by('uwe'));
+    const sync = () => directories.sync({ name: 'AD', confirmed: true }, stage.asActor('uwe'));
     const listProblemCodes = () =>
       findDirectoryProblems(models.directories.all(), Date.now()).map(({ code }) => code);
     const values = [{ attribute: 'userCertificate', add: [], remove: [gatewayCertificate()] }];
@@ -340,7 +340,7 @@ describe("users' certificates in Active Directory", () => {
 
   it('are removed when they have expired', async () => {
     stage.advance(5 * 365 * DAY);
-    assert.deepEqual(counts(await directory.writeCertificates(request(), stage.by('uwe'))), [0, 1, 0]);
+    assert.deepEqual(counts(await directory.writeCertificates(request(), stage.asActor('uwe'))), [0, 1, 0]);
     assert.deepEqual(await searchKeys(), [1, 0]);
   });
 

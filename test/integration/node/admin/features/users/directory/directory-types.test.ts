@@ -41,7 +41,7 @@ const request = (text: string, over: { list?: string; isPartial?: boolean } = {}
   ...over,
 });
 const take = (text: string, over: { list?: string; isPartial?: boolean; confirmed?: boolean } = {}) =>
-  directory.import({ confirmed: false, ...request(text, over), ...over }, stage.by('uwe'));
+  directory.import({ confirmed: false, ...request(text, over), ...over }, stage.asActor('uwe'));
 const readGroups = async (address: string) => (await directory.about({ address })).groups;
 
 const staff = (department: string, who = 'jo') =>
@@ -93,7 +93,7 @@ describe('the user directory', () => {
       { type: 'SaveRuleSetDraft', book: ruleSet, at },
       { type: 'PublishRuleSetDraft', at },
     ] as const)
-      await perform(stage.parts, ruleSetDecider, RULE_SET_STREAM, command, stage.by('uwe'));
+      await perform(stage.parts, ruleSetDecider, RULE_SET_STREAM, command, stage.asActor('uwe'));
     await assert.rejects(take(staff('Sales')), /Staff matters/);
     const { changed, idleRules } = await directory.preview(request(staff('Sales')));
     assert.deepEqual(changed.first, [
@@ -125,12 +125,12 @@ describe('the user directory', () => {
   });
 
   it('counts seats against their limit', async () => {
-    await recordSetting(stage.parts, seatLimitSetting, 5, stage.by('uwe'));
+    await recordSetting(stage.parts, seatLimitSetting, 5, stage.asActor('uwe'));
     assert.deepEqual(await directory.seats(), { taken: 0, limit: 5 });
   });
 
   it('forgets a removed list', async () => {
-    await directory.remove({ list: 'partners' }, stage.by('uwe'));
+    await directory.remove({ list: 'partners' }, stage.asActor('uwe'));
     assert.deepEqual(await readGroups('partner.1@partner.example'), []);
   });
 });
@@ -199,7 +199,7 @@ describe('users from an LDAP server', () => {
         const over = { list: `staff ${what}`, confirmed: false };
         const done = await directory.import(
           { ...request(''), bytes, columns: ['roomNumber'], ...over },
-          stage.by('uwe'),
+          stage.asActor('uwe'),
         );
         assert.deepEqual(
           done.problems.first.map(({ message }) => message),

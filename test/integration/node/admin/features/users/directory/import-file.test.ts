@@ -22,15 +22,15 @@ const buildListFile = (text: string, list = '') => ({
   list,
   isPartial: false,
 });
-const commit = (confirmed = false) => ({ actor: stage.by('cli'), confirmed });
+const commit = (confirmed = false) => ({ actor: stage.asActor('cli'), confirmed });
 const getName = (address: string) => stage.parts.models.users.findEnrolled(address)?.name;
 
 describe('a file of users', () => {
   it('has a result for each row, which the preview predicts', async () => {
     const users = usersService(stage.parts);
-    await users.enroll({ address: 'ida@example.org', name: 'Ida K?hn' }, stage.by('cli'));
-    await users.enroll({ address: 'rex@example.org', name: 'Rex' }, stage.by('cli'));
-    await users.withdraw({ address: 'rex@example.org' }, stage.by('cli'));
+    await users.enroll({ address: 'ida@example.org', name: 'Ida K?hn' }, stage.asActor('cli'));
+    await users.enroll({ address: 'rex@example.org', name: 'Rex' }, stage.asActor('cli'));
+    await users.withdraw({ address: 'rex@example.org' }, stage.asActor('cli'));
     const text = `UPN;mail;Name;Enabled;Groups
 e1@example.org;jo@example.org;Jo Doe;True;Board
 e2@example.org;off@example.org;Off;False;Board
@@ -90,8 +90,8 @@ e3@example.org;;Service;True;
       confirmed: true,
     };
     await assert.rejects(town.preview(file), /whole gateway/);
-    await assert.rejects(town.import(file, stage.by('cli')), /whole gateway/);
-    const { rows, list } = await town.import({ ...file, forRules: false }, stage.by('cli'));
+    await assert.rejects(town.import(file, stage.asActor('cli')), /whole gateway/);
+    const { rows, list } = await town.import({ ...file, forRules: false }, stage.asActor('cli'));
     assert.deepEqual([list, ...rows.map(({ seat }) => seat)], ['', 'external', 'external']);
     assert.equal(getName('new@example.org'), undefined);
   });

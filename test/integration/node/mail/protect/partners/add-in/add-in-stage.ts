@@ -62,7 +62,7 @@ export async function addInStage() {
   serveAddInFiles(app, backend);
   serveAddInApi(app, backend, parts.log);
   const origin = await app.listen({ host: '127.0.0.1', port: 0 });
-  const by = () => real.by('cli');
+  const asActor = () => real.asActor('cli');
 
   async function publish(source: object): Promise<void> {
     const parsed = parseRuleSet({ version: 1, ...source });
@@ -72,9 +72,9 @@ export async function addInStage() {
       ruleSetDecider,
       RULE_SET_STREAM,
       { type: 'SaveRuleSetDraft', book: parsed.ruleSet },
-      by(),
+      asActor(),
     );
-    await perform(parts, ruleSetDecider, RULE_SET_STREAM, { type: 'PublishRuleSetDraft' }, by());
+    await perform(parts, ruleSetDecider, RULE_SET_STREAM, { type: 'PublishRuleSetDraft' }, asActor());
   }
   await publish(DEFAULT_RULE_SET);
 
@@ -85,10 +85,10 @@ export async function addInStage() {
     ports,
     world,
     delivered,
-    by,
+    asActor,
     publish,
     advance: real.advance,
-    setPreview: (isOn: boolean) => recordSetting(parts, addInPreviewSetting, isOn, by()),
+    setPreview: (isOn: boolean) => recordSetting(parts, addInPreviewSetting, isOn, asActor()),
     async stop(): Promise<void> {
       await app.close();
       pdfKeys.close();

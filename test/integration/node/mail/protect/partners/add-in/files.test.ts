@@ -33,7 +33,7 @@ const setPortalUrl = (portalUrl = PORTAL) =>
     stage.parts,
     pdfPolicySetting,
     pdfPolicySchema.parse({ portalUrl, singleSignIn: false }),
-    stage.by(),
+    stage.asActor(),
   );
 const raiseFormat = () =>
   perform(
@@ -41,7 +41,7 @@ const raiseFormat = () =>
     logFormatDecider,
     LOG_FORMAT_STREAM,
     { type: 'RaiseLogFormat', format: 5 },
-    stage.by(),
+    stage.asActor(),
   );
 
 async function offer(): Promise<void> {
@@ -176,7 +176,7 @@ it('notices a URL that leads to webmail, unless a proxy may route it', async () 
   await publishChoices({});
   await raiseFormat();
   const url = 'https://secure.example.org/';
-  await recordSetting(stage.parts, webmailPolicySetting, webmailPolicySchema.parse({ url }), stage.by());
+  await recordSetting(stage.parts, webmailPolicySetting, webmailPolicySchema.parse({ url }), stage.asActor());
   const webmail = { builtIn: true, address: '0.0.0.0', port: 443 };
   const check = (portal: object = {}) => inspect({ webmail, portal: { address: '0.0.0.0', ...portal } });
 

@@ -33,8 +33,8 @@ async function trustCertificate(address: string): Promise<void> {
   const stream = certificateStream(certificate.sha256);
   const details = toCertificateDetails(certificate, null);
   const command = { type: 'ImportCertificate', ...details, origin: 'operator', keyKnownFor: [] } as const;
-  await perform(stage.parts, certificateDecider, stream, command, stage.by());
-  await perform(stage.parts, certificateDecider, stream, { type: 'TrustCertificate' }, stage.by());
+  await perform(stage.parts, certificateDecider, stream, command, stage.asActor());
+  await perform(stage.parts, certificateDecider, stream, { type: 'TrustCertificate' }, stage.asActor());
 }
 
 beforeEach(async () => {
@@ -219,17 +219,17 @@ describe('under custom rules', () => {
 });
 
 it("reveals neither another organisation's correspondents nor its users", async () => {
-  const { parts, by } = stage;
+  const { parts, asActor } = stage;
   await perform(
     parts,
     organisationDecider,
     organisationStream('other'),
     { type: 'AddOrganisation', name: 'other' },
-    by(),
+    asActor(),
   );
   const settings = { enrolAtFirstNeed: true, certificatesPerPerson: 'two', language: 'en' } as const;
   const add = { type: 'AddMailDomain', domain: 'other.example', settings, organisation: 'other' } as const;
-  await perform(parts, mailDomainDecider, mailDomainStream('other.example'), add, by());
+  await perform(parts, mailDomainDecider, mailDomainStream('other.example'), add, asActor());
   await publishChoices({ otherMail: 'encrypt-if-possible' });
   const known = 'known@partner.example';
   await trustCertificate(known);

@@ -35,7 +35,7 @@ const tryToken = (token: string, from = alice): Promise<string> =>
   post('preview', { ...EMPTY_DRAFT, from }, token);
 
 const changeUser = (command: Parameters<typeof userDecider.decide>[0]) =>
-  perform(stage.parts, userDecider, userStream(alice), command, stage.by());
+  perform(stage.parts, userDecider, userStream(alice), command, stage.asActor());
 const enrol = (link?: { directory: string; id: string }) =>
   changeUser({
     type: 'EnrolPerson',
@@ -59,7 +59,7 @@ async function synchronise(set: ListEntry[], gone: string[] = []): Promise<void>
   const { length: version } = await stage.parts.ledger.readStream(stream);
   const change = { list: 'people', kind: 'people', directory: 'ad', version, set, gone } as const;
   const command = { type: 'ImportUserList', ...change, size: 1, losing: 0, confirmed: true } as const;
-  await perform(stage.parts, userListDecider, stream, command, stage.by());
+  await perform(stage.parts, userListDecider, stream, command, stage.asActor());
 }
 
 describe('a code', () => {
@@ -185,9 +185,9 @@ describe('a token ends, even if the address is used again,', () => {
 
   it('when an operator removes a user who has no seat', async () => {
     const { withdraw } = usersService(stage.parts);
-    await assert.rejects(withdraw({ address: alice }, stage.by()), /no user with this address/);
-    await assert.rejects(withdraw({ address: 'sam@stranger.example', withoutSeat: true }, stage.by()));
-    await assertEnds(() => withdraw({ address: alice, withoutSeat: true }, stage.by()), enrol);
+    await assert.rejects(withdraw({ address: alice }, stage.asActor()), /no user with this address/);
+    await assert.rejects(withdraw({ address: 'sam@stranger.example', withoutSeat: true }, stage.asActor()));
+    await assertEnds(() => withdraw({ address: alice, withoutSeat: true }, stage.asActor()), enrol);
   });
 
   it('when a directory takes the seat away', async () => {
@@ -211,7 +211,7 @@ describe('a token ends, even if the address is used again,', () => {
     const pseudonym = { pseudonym: 'erased-1@example.org', salt: '', digests: [] } as never;
     const begin = { type: 'BeginErasure', address: alice, goes: {}, remains: [], pseudonym } as const;
     await assertEnds(
-      () => perform(stage.parts, erasureDecider, erasureStream(alice), begin, stage.by()),
+      () => perform(stage.parts, erasureDecider, erasureStream(alice), begin, stage.asActor()),
       enrol,
     );
   });
@@ -219,8 +219,8 @@ describe('a token ends, even if the address is used again,', () => {
   it('when the mail domain is removed', async () => {
     const stream = mailDomainStream('example.org');
     await assertEnds(
-      () => perform(stage.parts, mailDomainDecider, stream, { type: 'RemoveMailDomain' }, stage.by()),
-      () => usersService(stage.parts).addDomain({ domain: 'example.org' }, stage.by()),
+      () => perform(stage.parts, mailDomainDecider, stream, { type: 'RemoveMailDomain' }, stage.asActor()),
+      () => usersService(stage.parts).addDomain({ domain: 'example.org' }, stage.asActor()),
     );
   });
 
