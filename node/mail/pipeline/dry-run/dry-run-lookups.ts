@@ -3,8 +3,8 @@
 import { selectKeySources } from '#domain/pki/partners/key-search.ts';
 import type { MailContext } from '#node/mail/context/context.ts';
 import type { MainPort } from '#node/mail/pipeline/contracts/requests.ts';
+import { createRequestHandler, type HandlerPorts } from '#node/mail/pipeline/requests/lookup-handlers.ts';
 import { createListenerOrganisationLookup } from '#node/mail/pipeline/requests/policy-scope.ts';
-import { createRequestHandler, type HandlerPorts } from '#node/mail/pipeline/requests/request-handlers.ts';
 import type { TlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
 import { listDiscoverySources } from '#node/pki/discovery/discovering-search.ts';
 import { withOverrides } from '#node/platform/ipc/port.ts';

@@ -7,7 +7,7 @@ import { createRuleSetCache } from '#node/mail/pipeline/classify/rule-set-cache.
 import type { CallMain, MainPort } from '#node/mail/pipeline/contracts/requests.ts';
 import { createDryRunLookups } from '#node/mail/pipeline/dry-run/dry-run-lookups.ts';
 import { type CorrespondenceCheck, restrictFacts } from '#node/mail/pipeline/dry-run/restricted-facts.ts';
-import type { HandlerPorts } from '#node/mail/pipeline/requests/request-handlers.ts';
+import type { HandlerPorts } from '#node/mail/pipeline/requests/lookup-handlers.ts';
 import type { TlsLookupResult } from '#node/mail/tls-method/tls-lookup.ts';
 import type { Draft, Preview } from '#node/partners/add-in/port.ts';
 import { withOverrides } from '#node/platform/ipc/port.ts';

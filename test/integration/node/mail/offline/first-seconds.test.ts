@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { after, afterEach, before, it } from 'node:test';
-import { retryUntilOffline } from '#node/mail/pipeline/requests/await-offline.ts';
+import { retryUntilOffline } from '#node/mail/protect/partners/await-offline.ts';
 import { createPdfPasswordHandler } from '#node/mail/protect/partners/pdf/pdf-passwords.ts';
 import { createMailboxHandler } from '#node/mail/protect/partners/webmail/mailbox-requests.ts';
 import { exportRawPublicKey, importBoxPrivateKey, newBoxKey } from '#node/storage/spool/sealed-box.ts';

@@ -32,7 +32,7 @@ import { offlineKeySearch } from '#node/mail/pipeline/dry-run/dry-run-lookups.ts
 import { parseMail } from '#node/mail/pipeline/parse/parse.ts';
 import { planWithFloors } from '#node/mail/pipeline/plan/decide.ts';
 import { protectMessage } from '#node/mail/pipeline/protect/protect.ts';
-import { createRequestHandler } from '#node/mail/pipeline/requests/request-handlers.ts';
+import { createRequestHandler } from '#node/mail/pipeline/requests/lookup-handlers.ts';
 import { rewriteGroups } from '#node/mail/pipeline/rewrite/rewrite.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { provisionOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';

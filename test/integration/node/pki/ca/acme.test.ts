@@ -10,7 +10,7 @@ import {
   EXTERNAL_ISSUERS_STREAM,
   externalIssuersDecider,
 } from '#domain/pki/certificates/external-issuers.ts';
-import { createChallengeHandler } from '#node/mail/pipeline/requests/acme-challenges.ts';
+import { createChallengeHandler } from '#node/mail/protect/keys/acme-challenges.ts';
 import { acme } from '#node/pki/ca/connectors/acme.ts';
 import {
   type EnrolmentResult,

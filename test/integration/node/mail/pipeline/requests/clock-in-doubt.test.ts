@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
-import { createRequestHandler, type HandlerPorts } from '#node/mail/pipeline/requests/request-handlers.ts';
+import { createRequestHandler, type HandlerPorts } from '#node/mail/pipeline/requests/lookup-handlers.ts';
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import type { SignerResult } from '#node/pki/validation/port.ts';
 import { ReadModels } from '#projections/read-models.ts';

@@ -46,6 +46,7 @@ import type {
   RecallRequest,
   RecallResponse,
 } from '#node/mail/pipeline/contracts/requests.ts';
+import type { ChallengeHandler } from '#node/mail/protect/keys/acme-challenges.ts';
 import type { NumberPorts } from '#node/mail/sms/phone-numbers.ts';
 import type { TlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
 import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
@@ -67,7 +68,6 @@ import { callHandlers, type Handlers, type Request, type Result } from '#node/pl
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import type { FindDeliveries } from '#node/storage/trace/deliveries.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { ChallengeHandler } from './acme-challenges.ts';
 import type { CertificateWaits } from './await-certificate.ts';
 import { createTenantUserFilter, findCloudOrganisation, resolveCloudRouting } from './cloud-routes.ts';
 import { hasContentConditions, listContentDrafts } from './content-drafts.ts';

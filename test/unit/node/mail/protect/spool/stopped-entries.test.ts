@@ -4,7 +4,7 @@ import { it } from 'node:test';
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import { domainQueueStream, messageActionsDecider, messageStream } from '#domain/mail/message-actions.ts';
 import { withRecordedHolds } from '#node/mail/pipeline/handover/queue-holds.ts';
-import { findStoppedEntries } from '#node/mail/pipeline/requests/stopped-entries.ts';
+import { findStoppedEntries } from '#node/mail/protect/spool/stopped-entries.ts';
 import { buildQueueId } from '#node/storage/queue/queue-header.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
