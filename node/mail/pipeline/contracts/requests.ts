@@ -1,6 +1,6 @@
 /**
  * The requests that a worker sends to the main thread of `protect`: facts from a single log position, and the few
- * operations that need the event log. `worker.ts` sends them and `request-handlers.ts` serves them.
+ * operations that need the event log.
  */
 
 import type { LogHead } from '#domain/formats/smtp/envelope.ts';
@@ -87,20 +87,8 @@ export interface HiddenSubject {
   readonly isRepeated: boolean;
 }
 
-export interface MainPort {
-  /** Whether an order is waiting for this message. */
-  challengeExpected(request: ChallengeMessage): boolean;
-  /**
-   * `token` is the token part in the message; `problem` tells operators why the message is invalid. The response is
-   * null if it is invalid, already answered or no longer expected.
-   */
-  challengeResponse(
-    request: ChallengeMessage & {
-      readonly token: string;
-      readonly spoolId: string;
-      readonly problem: string | null;
-    },
-  ): { readonly response: string | null };
+/** Served by `requests/lookup-handlers.ts`, for a dry run as well. */
+export interface LookupRequests {
   facts(request: FactsRequest): FactsResponse;
   /** The facts as of `request.receivedAtMs`, after a directory lookup of `users`. Null if no rules are known for then. */
   factsAtAcceptance(request: {
@@ -121,16 +109,6 @@ export interface MainPort {
   /** Reads one file in a confined process. */
   readDocuments(request: DocumentRequest): DocumentResponse;
   timeStamp(request: TimeStampRequest): TimeStampResponse;
-  /** Resolves immediately, without waiting for anything to be recorded. */
-  announceSigner(request: SignerAnnouncement): null;
-  /** Resolves immediately, like `announceSigner`. */
-  recordReceivedKey(request: ReceivedOpenPgpKey): null;
-  /** Whether trust on first use is enabled for the address, and the key is neither decided nor pinned. */
-  isEligibleForFirstUse(request: { address: string; id: string }): boolean;
-  /** Resolves once an accepted key is recorded. */
-  trustOnFirstUse(request: FirstUseOffer): FirstUseOutcome;
-  /** Whether all these keys (by SHA-256 or fingerprint) are stored. Waits a few seconds for imports in progress. */
-  areKeysStored(request: { ids: readonly string[] }): boolean;
   /** The sources to query for this address, in order, and the total time that a message waits for them. `hasKey`: another message has just found a key. */
   keySources(request: { address: string; methods: readonly SignMethod[] }): {
     sources: readonly string[];
@@ -143,10 +121,6 @@ export interface MainPort {
   partnerKey(request: { fingerprint: string }): Uint8Array | null;
   /** Resolves once the keys are recorded. Returns the methods now available for the recipient. */
   recordFoundKeys(request: FoundKeys): { availableMethods: readonly SignMethod[] };
-  /** Returns null if there is nothing to report to the sender. */
-  recordPhoneNumber(request: PhoneNumberRequest): NumberOutcome | null;
-  pdfPassword(request: PdfPasswordRequest): PdfPasswordResponse;
-  mailbox(request: MailboxRequest): MailboxResponse;
   /** Not part of `facts`, because a logo is large and most messages cause no notice. */
   letterhead(request: Pick<Notice, 'from' | 'to' | 'language'>): Letterhead;
   /** Remembered for later emails to this recipient. */
@@ -158,17 +132,6 @@ export interface MainPort {
   }): {
     hasOtherGateways: boolean;
   };
-  /** Resolves once the recall is recorded for the webmail servers. */
-  recall(request: RecallRequest): RecallResponse;
-  /** The recipients for whom the sender recalled the message while it was in the quarantine. */
-  findRecalledRecipients(request: { spoolId: string; recipients: readonly string[] }): readonly string[];
-  /** The ids of those queue entries of an adopted message that must be put on hold although no hold names them. */
-  findStoppedEntries(request: {
-    spoolId: string;
-    entries: readonly { queueId: string; kind: string; recipients: readonly string[]; createdAtMs: number }[];
-  }): readonly string[];
-  /** Creates a link for each recipient, notifies the sender, and returns the text to add to each copy. */
-  uploadLinks(request: UploadLinksRequest): ReadonlyMap<string, BodyNotice>;
   /** The drafts with conditions on content that may apply to an organisation. `ruleSet` is left out for the cached ones. */
   contentDrafts(request: {
     organisation: string;
@@ -187,6 +150,58 @@ export interface MainPort {
   /** Returns null if this version is still current. */
   mailSigning(request: { version: string }): MailSigning | null;
 }
+
+/** Served by `node/mail/protect/keys/`. */
+export interface KeyRequests {
+  /** Whether an order is waiting for this message. */
+  challengeExpected(request: ChallengeMessage): boolean;
+  /**
+   * `token` is the token part in the message; `problem` tells operators why the message is invalid. The response is
+   * null if it is invalid, already answered or no longer expected.
+   */
+  challengeResponse(
+    request: ChallengeMessage & {
+      readonly token: string;
+      readonly spoolId: string;
+      readonly problem: string | null;
+    },
+  ): { readonly response: string | null };
+  /** Resolves immediately, without waiting for anything to be recorded. */
+  announceSigner(request: SignerAnnouncement): null;
+  /** Resolves immediately, like `announceSigner`. */
+  recordReceivedKey(request: ReceivedOpenPgpKey): null;
+  /** Whether trust on first use is enabled for the address, and the key is neither decided nor pinned. */
+  isEligibleForFirstUse(request: { address: string; id: string }): boolean;
+  /** Resolves once an accepted key is recorded. */
+  trustOnFirstUse(request: FirstUseOffer): FirstUseOutcome;
+  /** Whether all these keys (by SHA-256 or fingerprint) are stored. Waits a few seconds for imports in progress. */
+  areKeysStored(request: { ids: readonly string[] }): boolean;
+}
+
+/** Served by `node/mail/protect/partners/`. */
+export interface PartnerRequests {
+  /** Returns null if there is nothing to report to the sender. */
+  recordPhoneNumber(request: PhoneNumberRequest): NumberOutcome | null;
+  pdfPassword(request: PdfPasswordRequest): PdfPasswordResponse;
+  mailbox(request: MailboxRequest): MailboxResponse;
+  /** Resolves once the recall is recorded for the webmail servers. */
+  recall(request: RecallRequest): RecallResponse;
+  /** The recipients for whom the sender recalled the message while it was in the quarantine. */
+  findRecalledRecipients(request: { spoolId: string; recipients: readonly string[] }): readonly string[];
+  /** Creates a link for each recipient, notifies the sender, and returns the text to add to each copy. */
+  uploadLinks(request: UploadLinksRequest): ReadonlyMap<string, BodyNotice>;
+}
+
+/** Served by `node/mail/protect/spool/`. */
+export interface SpoolRequests {
+  /** The ids of those queue entries of an adopted message that must be put on hold although no hold names them. */
+  findStoppedEntries(request: {
+    spoolId: string;
+    entries: readonly { queueId: string; kind: string; recipients: readonly string[]; createdAtMs: number }[];
+  }): readonly string[];
+}
+
+export type MainPort = LookupRequests & KeyRequests & PartnerRequests & SpoolRequests;
 
 export type CallMain = Call<MainPort>;
 

@@ -31,9 +31,11 @@ export interface OutlineJob {
   readonly outline: string;
 }
 
+export type QuarantinePool = WorkerPool<OutlineJob, MessageOutline> & WorkerPool<PreviewJob, MessagePreview>;
+
 export function serveQuarantine(
   layout: Layout,
-  pool: WorkerPool<OutlineJob, MessageOutline> & WorkerPool<PreviewJob, MessagePreview>,
+  pool: QuarantinePool,
   authorizePreview: PreviewGate,
   otherCalls: SpoolCalls & ArchiveClient & OfflineActionCalls & OcrCalls,
   log: Log,

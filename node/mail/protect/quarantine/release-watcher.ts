@@ -13,10 +13,11 @@ import { isSignMethod, type Method, type SignMethod } from '#domain/policy/facts
 import { BOUNCE_PENDING_REASON, type QuarantineCause } from '#domain/policy/planning/quarantine-reason.ts';
 import { type MailContext, withSealedFile } from '#node/mail/context/context.ts';
 import type { FactsRequest } from '#node/mail/pipeline/contracts/facts.ts';
-import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
+import type { LookupRequests } from '#node/mail/pipeline/contracts/requests.ts';
 import { type QuarantineReason, writeToQuarantine } from '#node/mail/pipeline/enqueue/quarantine.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import type { Call } from '#node/platform/ipc/port.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import {
   cancelRelease,
@@ -127,7 +128,10 @@ function release({ layout, log }: ReleasePorts, holdId: string, reason: string):
 
 /** Determines the methods now available for a quarantined recipient, with the same request as the pipeline. */
 export const createMethodFinder =
-  ({ webmail }: Pick<ReadModels, 'webmail'>, callMain: CallMain): ReleasePorts['findAvailableMethods'] =>
+  (
+    { webmail }: Pick<ReadModels, 'webmail'>,
+    lookUp: Call<LookupRequests>,
+  ): ReleasePorts['findAvailableMethods'] =>
   async (
     address,
     cause,
@@ -137,7 +141,7 @@ export const createMethodFinder =
     const base = { sender, claim: directClaim(null), zone: 'inside', receivedAtMs } as const;
     const request: FactsRequest = { ...base, recipients: [address], cachedRuleSets: [] };
     // The message keeps waiting while a certificate's revocation status is unavailable.
-    const facts = await callMain('facts', request).catch(nullIfUnavailable);
+    const facts = await lookUp('facts', request).catch(nullIfUnavailable);
     const [recipientFacts] = facts?.recipients ?? [];
     const clientKeysOnly = cause === 'client-key-missing';
     const keys = clientKeysOnly ? recipientFacts?.client : recipientFacts;

@@ -6,7 +6,7 @@
  */
 
 import { randomUUID } from 'node:crypto';
-import { addressKey } from '#domain/formats/address/address.ts';
+import { addressKey, getDomain } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { certificateDecider, isNewCertificate } from '#domain/pki/certificates/certificate.ts';
 import type { FirstUseOutcome } from '#domain/pki/partners/first-use.ts';
@@ -204,4 +204,18 @@ function createDailyQuota(nowMs: () => number): (domain: string) => boolean {
     day.total += 1;
     return true;
   };
+}
+
+/** Whether the setting covers this address, and nothing has been decided about the key. */
+export function isEligibleForFirstUse(models: ReadModels, address: string, id: string): boolean {
+  if (!models.keyAssignments.trustsFirstUse(getDomain(address)) || models.users.findDomain(address) !== null)
+    return false;
+  const fingerprint = id.slice(id.indexOf('/') + 1);
+  const certificate = models.certificates.get(fingerprint);
+  const key = models.partnerKeys.get(fingerprint);
+  if (!certificate && !key) return true;
+  const isUndecided = key
+    ? key.status === 'untrusted'
+    : certificate?.trust === 'by-path' && certificate.status === 'known';
+  return isUndecided && models.partners.pinnedKey(address) !== id;
 }

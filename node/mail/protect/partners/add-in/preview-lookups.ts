@@ -4,13 +4,13 @@ import { memoised } from '#domain/kernel/memoised.ts';
 import { HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { MailContext } from '#node/mail/context/context.ts';
 import { createRuleSetCache } from '#node/mail/pipeline/classify/rule-set-cache.ts';
-import type { CallMain, MainPort } from '#node/mail/pipeline/contracts/requests.ts';
+import type { CallMain, LookupRequests, MainPort } from '#node/mail/pipeline/contracts/requests.ts';
 import { createDryRunLookups } from '#node/mail/pipeline/dry-run/dry-run-lookups.ts';
 import { type CorrespondenceCheck, restrictFacts } from '#node/mail/pipeline/dry-run/restricted-facts.ts';
-import type { HandlerPorts } from '#node/mail/pipeline/requests/lookup-handlers.ts';
+import type { LookupPorts } from '#node/mail/pipeline/requests/lookup-handlers.ts';
 import type { TlsLookupResult } from '#node/mail/tls-method/tls-lookup.ts';
 import type { Draft, Preview } from '#node/partners/add-in/port.ts';
-import { withOverrides } from '#node/platform/ipc/port.ts';
+import { type Call, withOverrides } from '#node/platform/ipc/port.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { type PreviewPorts, previewDraft } from './preview-draft.ts';
@@ -23,9 +23,9 @@ const TLS_PENDING: TlsLookupResult = { level: null, cause: '', error: 'the looku
 
 export interface PreviewerPorts
   extends Pick<MailContext, 'models' | 'settings' | 'layout' | 'hostname' | 'nowMs'>,
-    Pick<HandlerPorts, 'keys' | 'validator' | 'directory' | 'conversations'> {
-  /** The pipeline's own handler. */
-  readonly handleRequest: CallMain;
+    Pick<LookupPorts, 'keys' | 'validator' | 'directory' | 'conversations'> {
+  /** The pipeline's own lookups. */
+  readonly lookUp: Call<LookupRequests>;
   readonly hasCorrespondedWith: CorrespondenceCheck;
 }
 
@@ -35,7 +35,7 @@ export function createPreviewer(
 ): (draft: Draft, organisation: string, endStep: () => Promise<void>) => Promise<Preview> {
   const { models, hostname, nowMs } = ports;
   // The facts are restricted below, where it is known which keys that withholds.
-  const lookups = createDryRunLookups(
+  const dryRun = createDryRunLookups(
     ports,
     ports.validator,
     ports.directory,
@@ -43,7 +43,7 @@ export function createPreviewer(
     async () => TLS_PENDING,
     ports.conversations.find,
   );
-  const requestFacts = createRuleSetCache(lookups);
+  const requestFacts = createRuleSetCache(dryRun);
   const hasCorrespondedWith = withCache(ports.hasCorrespondedWith);
 
   function restrictTo(organisation: string): Pick<PreviewPorts, 'requestFacts' | 'hasWithheldKeys'> {
@@ -74,7 +74,7 @@ export function createPreviewer(
     return previewDraft(draft, {
       requestFacts: restricted?.requestFacts ?? requestFacts,
       hasWithheldKeys: restricted?.hasWithheldKeys,
-      callMain: withShortTimeouts(ports.handleRequest, lookups),
+      callMain: withShortTimeouts(ports.lookUp, dryRun),
       endStep,
       hostname,
       atMs: nowMs(),
@@ -83,18 +83,18 @@ export function createPreviewer(
 }
 
 /** For one preview. A lookup that is late once is not awaited again. */
-function withShortTimeouts(handleRequest: CallMain, lookups: CallMain): CallMain {
+function withShortTimeouts(lookUp: Call<LookupRequests>, dryRun: CallMain): CallMain {
   const tlsResults = new Map<string, Promise<TlsLookupResult>>();
   const userResults = new Map<string, Promise<null>>();
-  return withOverrides<MainPort>(lookups, {
-    keySources: (request) => handleRequest('keySources', request),
+  return withOverrides<MainPort>(dryRun, {
+    keySources: (request) => lookUp('keySources', request),
     lookUpUsers: (request) =>
       memoised(userResults, request.addresses.join(), () =>
-        withTimeout(handleRequest('lookUpUsers', request), LOOKUP_WAIT_MS),
+        withTimeout(lookUp('lookUpUsers', request), LOOKUP_WAIT_MS),
       ),
     tlsMethod: (request) =>
       memoised(tlsResults, request.address, () =>
-        withTimeout(handleRequest('tlsMethod', request), LOOKUP_WAIT_MS, () => TLS_PENDING),
+        withTimeout(lookUp('tlsMethod', request), LOOKUP_WAIT_MS, () => TLS_PENDING),
       ),
   });
 }

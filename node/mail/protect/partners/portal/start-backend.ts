@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
 import { createSpoolReplicator } from '#node/cluster/shadow/clients/spool-replicator.ts';
 import type { MailContext } from '#node/mail/context/context.ts';
-import { createSystemMailWriter, type SystemMailSigner } from '#node/mail/notices/system-mail.ts';
+import type { WriteSystemMail } from '#node/mail/notices/system-mail.ts';
 import { ADD_IN_REQUESTS, type AddInBackend } from '#node/partners/add-in/port.ts';
 import { type PortalBackend, SESSIONS_MAX } from '#node/partners/portal/backend/port.ts';
 import { startIpcServer } from '#node/platform/ipc/server.ts';
@@ -46,20 +46,20 @@ const REQUESTS: RequestSchemas<PortalBackend> = {
   }),
 };
 
-interface Deps extends MailContext, Pick<BackendDeps, 'ledger' | 'keys' | 'pdfKeys' | 'sms' | 'outbox'> {
-  readonly signSystemMail: SystemMailSigner;
+interface Ports extends MailContext, Pick<BackendDeps, 'ledger' | 'keys' | 'pdfKeys' | 'sms' | 'outbox'> {
+  readonly write: WriteSystemMail;
 }
 
-export async function startPortalBackend(deps: Deps, addIn: AddInBackend): Promise<RunningProcess> {
-  const { layout, node, log } = deps;
-  const spool = await openPartnerSpool(deps, {
+export async function startPortalBackend(ports: Ports, addIn: AddInBackend): Promise<RunningProcess> {
+  const { layout, node, log } = ports;
+  const spool = await openPartnerSpool(ports, {
     incoming: layout.portalBackendIncoming,
     spare: layout.portalSpare,
     contentLabel: 'portal replies',
   });
   const replicator = createSpoolReplicator(layout, node, log);
-  const submit = createReplySubmitter({ ...deps, spool, folder: layout.portalReady, replicator });
-  const backend = createPortalBackend({ ...deps, submit, write: createSystemMailWriter(deps) });
+  const submit = createReplySubmitter({ ...ports, spool, folder: layout.portalReady, replicator });
+  const backend = createPortalBackend({ ...ports, submit });
   const server = await startIpcServer<PortalBackend & AddInBackend>(layout.portalSocket, {
     calls: {
       ...validatedCalls<PortalBackend>(REQUESTS, backend),

@@ -2,7 +2,7 @@
 
 import { createSpoolReplicator } from '#node/cluster/shadow/clients/spool-replicator.ts';
 import { catchUp, type MailContext } from '#node/mail/context/context.ts';
-import { createSystemMailWriter, type SystemMailSigner } from '#node/mail/notices/system-mail.ts';
+import type { WriteSystemMail } from '#node/mail/notices/system-mail.ts';
 import { createContactCodes } from '#node/mail/protect/partners/contact/contact-codes.ts';
 import { manageUploadLink, type UploadLinkPorts } from '#node/mail/protect/partners/contact/upload-links.ts';
 import {
@@ -37,27 +37,25 @@ import { codeHandlers } from './serve-codes.ts';
 import { recallPageHandler } from './serve-recall-page.ts';
 import { defineHandler, type RequestHandler, serveRequests } from './serve-requests.ts';
 
-interface Deps extends MailContext, Pick<PasswordDeliveryPorts, 'fetch' | 'outbox'> {
+interface Ports extends MailContext, Pick<PasswordDeliveryPorts, 'fetch' | 'outbox'> {
   readonly ledger: LedgerPort;
   readonly keys: KeysPort;
   readonly pdfKeys: PdfKeysPort;
   readonly journal: Journal;
   readonly sentMessages: SentMessages;
   readonly sms: Sms;
-  /** Signs the messages that the gateway generates. */
-  readonly signSystemMail: SystemMailSigner;
+  readonly write: WriteSystemMail;
 }
 
-export async function startWebmail(deps: Deps): Promise<RunningProcess> {
-  const { layout, node, log } = deps;
-  const publishing = startJobs(log, [webmailServersJob(deps)]);
-  const spool = await openPartnerSpool(deps, {
+export async function startWebmail(ports: Ports): Promise<RunningProcess> {
+  const { layout, node, log } = ports;
+  const publishing = startJobs(log, [webmailServersJob(ports)]);
+  const spool = await openPartnerSpool(ports, {
     incoming: layout.webmailIncoming,
     spare: layout.webmailSpare,
     contentLabel: 'webmail messages',
   });
   const replicator = createSpoolReplicator(layout, node, log);
-  const ports = { ...deps, write: createSystemMailWriter(deps) };
   const handleNotification = createNotificationHandler(ports);
   const stopImport = startSubmissionImport({ ...ports, spool, replicator, handleNotification });
   const stopServing = serveRequests(ports, [
@@ -74,9 +72,9 @@ export async function startWebmail(deps: Deps): Promise<RunningProcess> {
 }
 
 /** A password may have been issued a moment ago, on another gateway. */
-const afterCatchingUp = (deps: Deps, { name, run }: RequestHandler): RequestHandler => ({
+const afterCatchingUp = (ports: Ports, { name, run }: RequestHandler): RequestHandler => ({
   name,
-  run: (params) => catchUp(deps).then(() => run(params)),
+  run: (params) => catchUp(ports).then(() => run(params)),
 });
 
 /** The gateway's handlers for the requests of the contact page and of upload links. */

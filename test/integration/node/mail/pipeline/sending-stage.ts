@@ -26,18 +26,20 @@ import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-fact
 import { createDirectoryCache } from '#node/mail/directory/directory-cache.ts';
 import { classify } from '#node/mail/pipeline/classify/gather-facts.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
-import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
+import type { CallMain, MainPort } from '#node/mail/pipeline/contracts/requests.ts';
 import { decryptMessage } from '#node/mail/pipeline/decrypt/decrypt.ts';
 import { offlineKeySearch } from '#node/mail/pipeline/dry-run/dry-run-lookups.ts';
+import { INERT_HANDLERS } from '#node/mail/pipeline/dry-run/inert-handlers.ts';
 import { parseMail } from '#node/mail/pipeline/parse/parse.ts';
 import { planWithFloors } from '#node/mail/pipeline/plan/decide.ts';
 import { protectMessage } from '#node/mail/pipeline/protect/protect.ts';
-import { createRequestHandler } from '#node/mail/pipeline/requests/lookup-handlers.ts';
+import { createLookupHandlers } from '#node/mail/pipeline/requests/lookup-handlers.ts';
 import { rewriteGroups } from '#node/mail/pipeline/rewrite/rewrite.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { provisionOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
 import { createPdfKeysClient } from '#node/pki/keys/client.ts';
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import { callHandlers } from '#node/platform/ipc/port.ts';
 import { openMarkStore } from '#node/storage/conversations/mark-store.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';
@@ -110,16 +112,13 @@ export async function sendingStage(): Promise<SendingStage> {
   await publish(DEFAULT_RULE_SET);
   const nowMs = (): number => Date.now();
   const fetch = { searchDirectory: () => assert.fail('no directory here') };
-  const answer = createRequestHandler({
+  const lookups = createLookupHandlers({
     models,
     keys,
     validator: createCertificateValidator(models, localValidation(nowMs), nowMs),
     directory: createDirectoryCache({ models, fetch, keys, nowMs }),
     settings: { hostname: 'gw.example.org' },
     conversations: openMarkStore(gateway.layout.conversations, nowMs),
-    handleAnnouncement: () => {},
-    importOpenPgpKey: () => {},
-    areKeysStored: async () => false,
     async provision(address, method) {
       if (!models.users.mayHaveSeat(address)) return;
       const user = { address, name: 'Alice', isOnDemand: true };
@@ -127,18 +126,14 @@ export async function sendingStage(): Promise<SendingStage> {
       else await provisionOpenPgpKey(gateway.ports, { ...user, language: 'en' }, meta());
       await refresh();
     },
-    pdfPassword: () => assert.fail('no PDF here'),
-    mailbox: () => assert.fail('no webmail here'),
     findDeliveries: () => assert.fail('no traces here'),
-    recall: async () => 'message',
-    findRecalledRecipients: async () => [],
     search: offlineKeySearch(models),
     importFoundKeys: async () => {},
     timeStamp: () => assert.fail('no time stamp here'),
     findListenerOrganisation: () => null,
-    challenges: { isExpected: async () => false, respond: () => assert.fail('nothing is ordered here') },
     nowMs,
   });
+  const answer = callHandlers<MainPort>({ ...lookups, ...INERT_HANDLERS });
   const callMain = answer as unknown as CallMain;
   const settings = {
     layout: gateway.layout,

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
-import { createRequestHandler, type HandlerPorts } from '#node/mail/pipeline/requests/lookup-handlers.ts';
+import { createLookupHandlers, type LookupPorts } from '#node/mail/pipeline/requests/lookup-handlers.ts';
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import type { SignerResult } from '#node/pki/validation/port.ts';
 import { ReadModels } from '#projections/read-models.ts';
@@ -27,17 +27,17 @@ for (const event of recordEvents({ anchor: sha256, event: { type: 'TrustAnchorAd
   models.apply(event);
 
 const nowMs = (): number => now;
-const handle = createRequestHandler({
+const lookups = createLookupHandlers({
   models,
   nowMs,
   validator: createCertificateValidator(models, localValidation(nowMs, new Map()), nowMs),
   clock: { uncertainty: () => ({ earlierMs: 0, laterMs: 2 * HOUR_MS }), slackMs: () => 2 * HOUR_MS },
-} as unknown as HandlerPorts);
+} as unknown as LookupPorts);
 
 async function readProblem(shape: CertificateShape): Promise<SignerResult['problem']> {
   const { certificate } = userCertificate(top, { ...years, ...shape });
   const query = { certificate: certificate.der, extraCertificates: [], atMs: now + 2 * HOUR_MS };
-  return ((await handle('signer', query)) as SignerResult).problem;
+  return (await lookups.signer(query)).problem;
 }
 
 it('gives the verdict that does not depend on the clock', async () => {

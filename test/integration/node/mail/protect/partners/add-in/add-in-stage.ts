@@ -47,7 +47,7 @@ export async function addInStage() {
     }),
     hasCorrespondedWith: async (_organisation, address) => world.correspondents.has(address),
     // Any other request, such as one that queries a key server, fails the test.
-    handleRequest: withOverrides<MainPort>(rejectUnknownMethod, {
+    lookUp: withOverrides<MainPort>(rejectUnknownMethod, {
       keySources: () => ({ sources: world.keySources, waitMs: 0 }),
       tlsMethod: () => world.lookUpTls(),
     }),

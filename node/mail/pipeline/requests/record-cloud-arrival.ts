@@ -3,8 +3,8 @@
 import type { CloudOrigin } from '#domain/formats/smtp/envelope.ts';
 import { cloudServerDecider, cloudServerStream } from '#domain/mail/cloud/cloud-server.ts';
 import { type MailContext, nodeMeta } from '#node/mail/context/context.ts';
-import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
-import { withOverrides } from '#node/platform/ipc/port.ts';
+import type { LookupRequests } from '#node/mail/pipeline/contracts/requests.ts';
+import type { Handlers } from '#node/platform/ipc/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -14,11 +14,11 @@ interface Ports extends Pick<MailContext, 'node' | 'nowMs' | 'log'> {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
 }
 
-/** Wraps a request handler and watches `facts` requests for messages from cloud mail servers. */
+/** Watches `facts` requests for messages from cloud mail servers. */
 export function withArrivalRecording(
   { models, ledger, node, nowMs, log }: Ports,
-  handle: CallMain,
-): CallMain {
+  handlers: Handlers<LookupRequests>,
+): Handlers<LookupRequests> {
   const inFlight = new Set<string>();
   function record({ server, by }: CloudOrigin): void {
     const cloudServer = models.cloudServers.get(server);
@@ -36,10 +36,11 @@ export function withArrivalRecording(
       .finally(() => inFlight.delete(server));
   }
 
-  return withOverrides(handle, {
+  return {
+    ...handlers,
     facts(request) {
       if (request.cloud) record(request.cloud);
-      return handle('facts', request);
+      return handlers.facts(request);
     },
-  });
+  };
 }
