@@ -1,3 +1,5 @@
+/** Limits the alerts that rules send. */
+
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { MainPort } from '#node/mail/pipeline/contracts/requests.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';

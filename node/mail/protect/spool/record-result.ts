@@ -1,7 +1,7 @@
 /** Writes the trace and the decision records of a message that has been through the pipeline. */
 
 import type { MailContext } from '#node/mail/context/context.ts';
-import type { PipelineResult } from '#node/mail/pipeline/pipeline.ts';
+import type { PipelineResult } from '#node/mail/pipeline/contracts/result.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import { noticeTraceId, traceNotice } from '#node/storage/trace/notice-trace.ts';
 

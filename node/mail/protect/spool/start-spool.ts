@@ -7,7 +7,7 @@ import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { MailContext } from '#node/mail/context/context.ts';
 import type { SpooledJob } from '#node/mail/pipeline/contracts/ports.ts';
 import type { MainPort, SpoolRequests } from '#node/mail/pipeline/contracts/requests.ts';
-import type { PipelineResult } from '#node/mail/pipeline/pipeline.ts';
+import type { PipelineResult } from '#node/mail/pipeline/contracts/result.ts';
 import { LOOKUP_PENDING } from '#node/mail/pipeline/plan/pending-lookups.ts';
 import type { ReplyOrder } from '#node/mail/pipeline/requests/reply-order.ts';
 import { refreshPartnerKeysJob } from '#node/mail/protect/keys/learning/refresh-partner-keys.ts';

@@ -13,9 +13,9 @@ import { importKeyUpdates } from '#node/mail/pipeline/classify/find-keys.ts';
 import { createRuleSetCache } from '#node/mail/pipeline/classify/rule-set-cache.ts';
 import type { PipelineSettings, RenderPdf } from '#node/mail/pipeline/contracts/ports.ts';
 import type { MainPort } from '#node/mail/pipeline/contracts/requests.ts';
+import { createJobRouter } from '#node/mail/pipeline/jobs/route-job.ts';
 import { decryptArchived } from '#node/mail/pipeline/later/archived-message.ts';
 import { readOutline } from '#node/mail/pipeline/parse/parse.ts';
-import { createPipeline } from '#node/mail/pipeline/pipeline.ts';
 import { serveJobs } from '#node/mail/workers/worker-jobs.ts';
 import { createKeysClient } from '#node/pki/keys/client.ts';
 import type { Handlers } from '#node/platform/ipc/port.ts';
@@ -38,11 +38,11 @@ const renderPdf: RenderPdf = lazy(async (): Promise<RenderPdf> => {
 releaseMemoryWhenIdle([]);
 
 serveJobs<ProtectJob, unknown, MainPort>((callMain) => {
-  const runPipeline = createPipeline(settings, callMain, renderPdf);
+  const routeJob = createJobRouter(settings, callMain, renderPdf);
   const keys = createKeysClient(settings.layout);
   const requestFacts = createRuleSetCache(callMain);
   const jobs: Handlers<ProtectJobs> = {
-    message: runPipeline,
+    message: routeJob,
     keyUpdate: (job) => importKeyUpdates(job, Date.now(), callMain),
     outline: (job) => readOutline(job.outline, keys),
     async preview(job) {

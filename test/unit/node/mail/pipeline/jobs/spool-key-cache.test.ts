@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
-import { createSpoolKeyCache } from '#node/mail/pipeline/spool-key-cache.ts';
+import { createSpoolKeyCache } from '#node/mail/pipeline/jobs/spool-key-cache.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import { FIRST_KEY_VERSION, SealingKeys } from '#node/pki/keys/process/cluster-secrets.ts';
 import {
