@@ -9,6 +9,7 @@
 import { KEY_NOT_IN_HSM_MESSAGE } from '#domain/policy/planning/quarantine-reason.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { type ClosableRoute, jsonReply, readWholeBody } from '#node/cluster/peer/link/peer-route.ts';
+import { parseHsmProblem } from '#node/pki/hsm/hsm-problem.ts';
 import {
   type ForwardedOperationsPort,
   type ForwardRequest,
@@ -94,7 +95,11 @@ export async function requestHsmOperation(
     }
   }
   const detail = reasons.length === 0 ? KEY_NOT_IN_HSM_MESSAGE : reasons.join('; ');
-  throw new KeysError('unavailable', `the key is in the HSM of another gateway: ${detail}`);
+  throw new KeysError(
+    'unavailable',
+    `the key is in the HSM of another gateway: ${detail}`,
+    parseHsmProblem(detail),
+  );
 }
 
 /** Returns null if the bytes are not a frame. */

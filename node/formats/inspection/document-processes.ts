@@ -4,7 +4,6 @@
  */
 
 import { fileURLToPath } from 'node:url';
-import { READER_STARVED } from '#domain/policy/planning/quarantine-reason.ts';
 import { detectConfinement } from '#node/platform/runtime/confinement.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { type ChildOptions, type DocumentChild, startChild } from './document-child.ts';
@@ -16,6 +15,7 @@ import {
   type DocumentRequest,
   type DocumentResponse,
   READER_NOT_STARTED,
+  readerStarved,
   readerUnavailable,
 } from './port.ts';
 import { createTesseract } from './tesseract.ts';
@@ -103,7 +103,7 @@ export function createDocumentProcesses(options: Options = {}): DocumentProcesse
     // An earlier document may have caused the failure, so retry in a new process.
     if (reused && result !== 'time' && result !== 'starved' && !isStopped)
       return readWith(undefined, request, deadlineMs);
-    if (result === 'starved' || result === 'killed') throw readerUnavailable(READER_STARVED);
+    if (result === 'starved' || result === 'killed') throw readerStarved();
     if (result === 'stopped') throw readerUnavailable('the document reader was stopped');
     log?.warn({ cause: result }, 'the document reader ended while it read a file');
     return {

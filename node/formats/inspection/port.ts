@@ -1,10 +1,13 @@
 /** The interface to the confined process that reads documents. */
+
 import type { FoundValues } from '#domain/policy/content/content-matcher.ts';
 import type { ContentCounts } from '#domain/policy/content/content-query.ts';
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
+import { READER_STARVED } from '#domain/policy/planning/quarantine-reason.ts';
 import type { DocumentLimits, PicturePlacement } from '#node/formats/documents/reader-context.ts';
 import type { PictureExamination, PictureFeatures } from '#node/formats/pictures/examine-picture.ts';
 import type { RecognisedText } from '#node/formats/pictures/recognised-text.ts';
+import type { ErrorSubcode } from '#node/platform/ipc/error-subcode.ts';
 import type { PackedQuery } from './packed-query.ts';
 
 /** A query, with the hashes of the values already found in the message. They are not counted again. */
@@ -85,3 +88,6 @@ export const READER_NOT_STARTED = 'the document reader cannot be started';
 
 export const readerUnavailable = (message: string): Error =>
   Object.assign(new Error(message), { code: 'unavailable' });
+
+export const readerStarved = (): Error =>
+  Object.assign(readerUnavailable(READER_STARVED), { subcode: 'reader-starved' satisfies ErrorSubcode });

@@ -5,14 +5,13 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { setPriority } from 'node:os';
-import { READER_STARVED } from '#domain/policy/planning/quarantine-reason.ts';
 import type { GreyPicture } from '#node/formats/pictures/grey-picture.ts';
 import { detectConfinement } from '#node/platform/runtime/confinement.ts';
 import { findProgram } from '#node/platform/runtime/find-program.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { DOCUMENT_MS_MAX } from './limits.ts';
 import type { OcrState } from './ocr-state.ts';
-import { readerUnavailable } from './port.ts';
+import { readerStarved, readerUnavailable } from './port.ts';
 import { preferForOomKill, readResidentMb, startCpuClock } from './process-usage.ts';
 
 const LANGUAGES = ['eng', 'deu', 'nld', 'fra'];
@@ -183,8 +182,7 @@ async function supervise(
   clearInterval(poll);
   const cpuTimeMs = usedMs();
   if (isOverLimit) return { output: null, cpuTimeMs, hasCrashed: false };
-  if (child.signalCode === 'SIGKILL' || child.signalCode === 'SIGTERM')
-    throw readerUnavailable(READER_STARVED);
+  if (child.signalCode === 'SIGKILL' || child.signalCode === 'SIGTERM') throw readerStarved();
   const hasCrashed = child.exitCode !== 0;
   return { output: hasCrashed ? null : Buffer.concat(chunks).toString(), cpuTimeMs, hasCrashed };
 }

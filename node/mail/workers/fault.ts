@@ -3,7 +3,7 @@
  * a crash.
  */
 
-import { KEY_NOT_IN_HSM_MESSAGE, READER_STARVED } from '#domain/policy/planning/quarantine-reason.ts';
+import type { ErrorSubcode } from '#node/platform/ipc/error-subcode.ts';
 import { READ_ONLY_CODES } from '#node/storage/ledger/execute.ts';
 
 /** The rule requires a time stamp and no TSA provides one (node/mail/pipeline/protect/smime.ts). */
@@ -72,14 +72,8 @@ export function classifyFault(code: string | undefined): Fault {
  * The key may be lost for good, or a document may be what overloads the host, so an operator must eventually be able to
  * inspect, bounce or delete the message.
  */
-export const mayBePermanent = ({
-  message,
-  code,
-}: {
-  readonly message: string;
-  readonly code?: string;
-}): boolean =>
-  code === 'unavailable' && (message.endsWith(KEY_NOT_IN_HSM_MESSAGE) || message === READER_STARVED);
+export const mayBePermanent = (subcode: ErrorSubcode | undefined): boolean =>
+  subcode === 'hsm-key-lost' || subcode === 'reader-starved';
 
 /** The deferral reason shown to operators. Messages that wait for the same thing get the same text. */
 export function waitReason({ name, message, code }: Error & { readonly code?: string }): string {

@@ -1,9 +1,10 @@
 /** The worker side of `worker-pool.ts`: receives jobs, sends requests to the main thread and reports results. */
 
 import { parentPort, receiveMessageOnPort } from 'node:worker_threads';
+import { errorSubcode } from '#node/platform/ipc/error-subcode.ts';
 import type { Call } from '#node/platform/ipc/port.ts';
 import { batchPerTick } from '#node/platform/runtime/batch.ts';
-import { classifyFault, mayBePermanent, waitReason } from './fault.ts';
+import { classifyFault, waitReason } from './fault.ts';
 import type { FromWorker, ToWorker } from './worker-pool.ts';
 
 export function serveJobs<Job, Report, Port = unknown>(
@@ -42,7 +43,7 @@ export function serveJobs<Job, Report, Port = unknown>(
               deferred: job,
               reason,
               isUncertain: fault === 'uncertain',
-              mayBePermanent: mayBePermanent(error),
+              subcode: errorSubcode(error),
             });
         },
       );
@@ -51,6 +52,9 @@ export function serveJobs<Job, Report, Port = unknown>(
     const pendingCall = pending.get(message.response);
     pending.delete(message.response);
     if (message.error === undefined) pendingCall?.resolve(message.value);
-    else pendingCall?.reject(Object.assign(new Error(message.error.text), { code: message.error.code }));
+    else {
+      const { text, code, subcode } = message.error;
+      pendingCall?.reject(Object.assign(new Error(text), { code, subcode }));
+    }
   }
 }

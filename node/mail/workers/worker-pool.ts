@@ -6,6 +6,7 @@
  */
 
 import { Worker } from 'node:worker_threads';
+import type { ErrorSubcode } from '#node/platform/ipc/error-subcode.ts';
 import type { Call, Method } from '#node/platform/ipc/port.ts';
 import { batchPerTick } from '#node/platform/runtime/batch.ts';
 import { isModuleMissing } from './fault.ts';
@@ -45,8 +46,7 @@ export type JobResult<R> =
       readonly reason: string;
       /** The message may be at fault after all, so retries are limited. */
       readonly isUncertain: boolean;
-      /** The dependency may never return. */
-      readonly mayBePermanent?: boolean;
+      readonly subcode?: ErrorSubcode;
     }
   | { readonly kind: 'crashed'; readonly reason: string };
 
@@ -71,12 +71,16 @@ export interface WorkerPool<J, R> {
 export type FromWorker =
   | { done: number; report: unknown }
   | { call: number; method: string; params: unknown }
-  | { deferred: number; reason: string; isUncertain: boolean; mayBePermanent?: boolean }
+  | { deferred: number; reason: string; isUncertain: boolean; subcode?: ErrorSubcode }
   | { failed: number; reason: string };
 /** Main thread to worker. */
 export type ToWorker =
   | { job: number; input: unknown }
-  | { response: number; value?: unknown; error?: { code?: string | undefined; text: string } };
+  | {
+      response: number;
+      value?: unknown;
+      error?: { code?: string | undefined; subcode?: ErrorSubcode; text: string };
+    };
 
 interface Slot extends WorkerLoad {
   readonly worker: Worker;
@@ -150,17 +154,12 @@ export function createWorkerPool<J, R, Port = unknown>(
       const { post } = slot;
       options.onRequest(message.method as Method<Port>, message.params as never).then(
         (value) => post({ response: message.call, value }),
-        ({ code, message: text }: Error & { code?: string }) =>
-          post({ response: message.call, error: { code, text } }),
+        ({ code, subcode, message: text }: Error & { code?: string; subcode?: ErrorSubcode }) =>
+          post({ response: message.call, error: { code, subcode, text } }),
       );
     } else if ('deferred' in message) {
-      const { deferred, reason, isUncertain, mayBePermanent } = message;
-      slot.jobs.get(deferred)?.({
-        kind: 'deferred',
-        reason,
-        isUncertain,
-        mayBePermanent,
-      });
+      const { deferred, reason, isUncertain, subcode } = message;
+      slot.jobs.get(deferred)?.({ kind: 'deferred', reason, isUncertain, subcode });
     } else if ('failed' in message) {
       slot.jobs.get(message.failed)?.({ kind: 'crashed', reason: message.reason });
     } else {

@@ -9,8 +9,8 @@ import {
   crlEntries,
   nextCrlNumber,
 } from '#domain/pki/certificates/certificate-authority.ts';
-import { KEY_NOT_IN_HSM_MESSAGE } from '#domain/policy/planning/quarantine-reason.ts';
 import { issueCrl } from '#node/formats/crypto/x509/crl-writer.ts';
+import { errorSubcode } from '#node/platform/ipc/error-subcode.ts';
 import {
   type CommandMeta,
   errorCode,
@@ -48,7 +48,7 @@ export async function ensureCrls(ports: CaPorts, meta: CommandMeta): Promise<boo
 
 /** An offline root, or a CA whose token is lost. Waiting would not help, and alerts report both. */
 const isKeyAbsent = (error: unknown): boolean =>
-  errorCode(error) === 'no-such-key' || (error as Error).message.endsWith(KEY_NOT_IN_HSM_MESSAGE);
+  errorCode(error) === 'no-such-key' || errorSubcode(error) === 'hsm-key-lost';
 
 /** `isGoingOffline`: the CA's key is about to be taken offline. */
 export async function ensureCrl(

@@ -11,6 +11,7 @@
 
 import type { KeyTransport, SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import type { KeyAlgorithm, WrappedKey } from '#node/pki/keys/port.ts';
+import type { ErrorSubcode } from '#node/platform/ipc/error-subcode.ts';
 
 export type HsmErrorCode =
   /** The key was removed or never created here, or the URI names another token. */
@@ -200,10 +201,12 @@ export interface HsmConsolePort {
 /** The error with which the `hsm` process rejects a call. */
 export class HsmError extends Error {
   readonly code: HsmErrorCode;
+  readonly subcode: ErrorSubcode | undefined;
   /** `message` is for operators and must not contain a secret or PIN. */
-  constructor(code: HsmErrorCode, message: string) {
+  constructor(code: HsmErrorCode, message: string, subcode?: ErrorSubcode) {
     super(message);
     this.name = 'HsmError';
     this.code = code;
+    this.subcode = subcode;
   }
 }

@@ -1,4 +1,7 @@
 /** The error codes of the `keys` process, documented in port.ts. */
+
+import type { ErrorSubcode } from '#node/platform/ipc/error-subcode.ts';
+
 type KeysErrorCode =
   | 'no-such-key'
   | 'wrong-key-type'
@@ -8,15 +11,14 @@ type KeysErrorCode =
   /** The key is in an HSM and cannot be exported. */
   | 'key-stays';
 
-/** The start of an `unavailable` message when this gateway's token fails. */
-export const HSM_UNAVAILABLE_MESSAGE = 'the HSM cannot be used';
-
 export class KeysError extends Error {
   readonly code: KeysErrorCode;
+  readonly subcode: ErrorSubcode | undefined;
   /** `message` is for operators and must not contain a secret or password. */
-  constructor(code: KeysErrorCode, message: string) {
+  constructor(code: KeysErrorCode, message: string, subcode?: ErrorSubcode) {
     super(message);
     this.name = 'KeysError';
     this.code = code;
+    this.subcode = subcode;
   }
 }

@@ -7,6 +7,7 @@
 
 import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
+import type { ErrorSubcode } from './error-subcode.ts';
 import { createFrameReader, encodeFrame } from './frame.ts';
 import type { Call, Method, Request, Result } from './port.ts';
 import { tokenFilePath } from './server.ts';
@@ -15,10 +16,12 @@ import { socketServerName } from './socket-server.ts';
 /** An error returned by the other process. `code` is one of its documented codes. */
 export class IpcError extends Error {
   readonly code: string;
-  constructor(code: string, message: string) {
+  readonly subcode: ErrorSubcode | undefined;
+  constructor(code: string, message: string, subcode?: ErrorSubcode) {
     super(message);
     this.name = 'IpcError';
     this.code = code;
+    this.subcode = subcode;
   }
 }
 
@@ -81,7 +84,7 @@ export function createIpcClient<Port, Streams = unknown>(
       id: number;
       ok?: unknown;
       item?: unknown;
-      error?: { code: string; message: string };
+      error?: { code: string; message: string; subcode?: ErrorSubcode };
     };
     const call = pending.get(frame.id);
     if (!call) return;
@@ -97,7 +100,7 @@ export function createIpcClient<Port, Streams = unknown>(
       return;
     }
     pending.delete(frame.id);
-    if (frame.error) call.reject(new IpcError(frame.error.code, frame.error.message));
+    if (frame.error) call.reject(new IpcError(frame.error.code, frame.error.message, frame.error.subcode));
     else call.resolve(frame.ok);
   }
 

@@ -10,6 +10,7 @@
 
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { Socket } from 'node:net';
+import { errorSubcode } from './error-subcode.ts';
 import { createFrameReader, encodeFrame, FRAME_BYTES_MAX } from './frame.ts';
 import { findHandler, type Handlers, type Request, type Result } from './port.ts';
 import { listenOnUnixSocket } from './unix-listener.ts';
@@ -114,7 +115,7 @@ function serveConnection<Port, Streams>(
     } catch (error) {
       const code = (error as { code?: unknown }).code;
       if (typeof code === 'string' && !code.startsWith('ERR_')) {
-        send({ id, error: { code, message: (error as Error).message } });
+        send({ id, error: { code, message: (error as Error).message, subcode: errorSubcode(error) } });
       } else {
         service.onError(error, method);
         send({ id, error: { code: 'internal', message: 'internal error' } });

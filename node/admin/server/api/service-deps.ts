@@ -6,8 +6,8 @@
 import { isMajorityMissing } from '#consensus/event-log.ts';
 import type { Decider } from '#domain/kernel/decider.ts';
 import type { Setting } from '#domain/kernel/setting.ts';
-import { HSM_UNAVAILABLE_MESSAGE } from '#node/pki/keys/keys-error.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
+import { type ErrorSubcode, errorSubcode } from '#node/platform/ipc/error-subcode.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { execute, isOutcomeUnknown } from '#node/storage/ledger/execute.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
@@ -15,7 +15,6 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { SystemQueuePorts } from '#node/storage/queue/queue-writer.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type Actor, AdminRefusal, type RefusalCode } from './admin-request.ts';
-import { MISSING_KEY_TEXTS } from './missing-key.ts';
 import { type PlainTextCode, quotedText } from './refusal-text.ts';
 import { sortedRows } from './sorted-rows.ts';
 
@@ -165,15 +164,18 @@ export function toRefusal(error: Error & { code?: string }): Error {
     : known;
 }
 
+function toUnavailableRefusal(subcode: ErrorSubcode | undefined): AdminRefusal {
+  if (subcode === 'hsm-key-lost' || subcode === 'hsm-key-missing')
+    return new AdminRefusal('unavailable', 'hsm.keyLost');
+  if (subcode === 'hsm-failed') return new AdminRefusal('unavailable', 'hsm.unavailable');
+  return new AdminRefusal('unavailable', 'general.processNotResponding');
+}
+
 function toKnownRefusal(error: Error & { code?: string }): Error {
   switch (error.code) {
     case 'disconnected':
     case 'unavailable':
-      if (MISSING_KEY_TEXTS.some((text) => error.message.includes(text)))
-        return new AdminRefusal('unavailable', 'hsm.keyLost');
-      if (error.message.includes(HSM_UNAVAILABLE_MESSAGE))
-        return new AdminRefusal('unavailable', 'hsm.unavailable');
-      return new AdminRefusal('unavailable', 'general.processNotResponding');
+      return toUnavailableRefusal(errorSubcode(error));
     case 'version-conflict':
       return new AdminRefusal('conflict', 'general.changed');
     case 'unresolved':

@@ -8,12 +8,13 @@
 import type { ArchiveJob, ArchiveResult } from '#node/mail/pipeline/later/archived-message.ts';
 import { type ArchiveClient, CHUNK_BYTES } from '#node/mail/protect/port/archive-calls.ts';
 import type { WorkerPool } from '#node/mail/workers/worker-pool.ts';
+import type { ErrorSubcode } from '#node/platform/ipc/error-subcode.ts';
 
 /** After this, the worker ends and the last message is dropped from memory. */
 const IDLE_TIMEOUT_MS = 60_000;
 
-const unavailableError = (message: string): Error =>
-  Object.assign(new Error(message), { code: 'unavailable' });
+const unavailableError = (message: string, subcode?: ErrorSubcode): Error =>
+  Object.assign(new Error(message), { code: 'unavailable', subcode });
 
 export function createArchiveCalls(createPool: () => WorkerPool<ArchiveJob, ArchiveResult>): {
   readonly calls: ArchiveClient;
@@ -46,7 +47,8 @@ export function createArchiveCalls(createPool: () => WorkerPool<ArchiveJob, Arch
       pool ??= createPool();
       const result = await pool.run({ ...job, archived }, 'shared');
       idleTimer.refresh();
-      if (result.kind === 'deferred' && !result.isUncertain) throw unavailableError(result.reason);
+      if (result.kind === 'deferred' && !result.isUncertain)
+        throw unavailableError(result.reason, result.subcode);
       if (result.kind !== 'done')
         return { facts: { outcome: 'failed', notes: [result.reason] }, sizeBytes: null };
       decrypted = result.report.decrypted;

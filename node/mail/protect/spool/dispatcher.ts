@@ -10,6 +10,7 @@
 import { closeSync, existsSync, openSync, readFileSync, rmSync, writeFileSync, writeSync } from 'node:fs';
 import { Lock } from '#domain/kernel/lock.ts';
 import type { SpooledJob } from '#node/mail/pipeline/contracts/ports.ts';
+import { mayBePermanent } from '#node/mail/workers/fault.ts';
 import type { JobResult, WorkerPool } from '#node/mail/workers/worker-pool.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -118,7 +119,7 @@ export function createDispatcher<R>(
         return;
       }
       if (result.kind === 'deferred' && withdrawals.has(spoolId)) continue;
-      blockedMs = result.kind === 'deferred' && result.mayBePermanent ? blockedMs + waitMs : 0;
+      blockedMs = result.kind === 'deferred' && mayBePermanent(result.subcode) ? blockedMs + waitMs : 0;
       if (blockedMs > GIVE_UP_MS) {
         reason = result.reason;
         break;

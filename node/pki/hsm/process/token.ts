@@ -114,7 +114,7 @@ export function createHsmToken(pool: SessionPool, options: TokenOptions): Token 
   ): Promise<Result<ThreadPort[Name]>> {
     const result = await run({ operation, request } as ThreadJob, limitMs, threadId);
     if (result.kind === 'done') return result.value as Result<ThreadPort[Name]>;
-    if (result.kind === 'refused') throw new HsmError(result.code, result.message);
+    if (result.kind === 'refused') throw new HsmError(result.code, result.message, result.subcode);
     if (result.kind === 'absent') throw unavailable('absent', result.message);
     if (result.kind === 'login-required') throw new LoginRequiredError(result.threadId);
     log.error({ operation, module: result.message }, 'the module failed');

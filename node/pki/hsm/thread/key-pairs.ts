@@ -1,5 +1,7 @@
 /** Generates, finds and removes key pairs in the token. */
+
 import pkcs11, { type Handle, type KeyPair, type Template } from 'pkcs11js';
+import { KEY_NOT_IN_TOKEN } from '#node/pki/hsm/hsm-problem.ts';
 import { keyUri, parseKeyUri } from '#node/pki/hsm/key-uri.ts';
 import { HsmError, type HsmKey, type KeyOptions } from '#node/pki/hsm/port.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
@@ -186,7 +188,7 @@ function findPrivateKey(session: TokenSession, uri: string): PrivateKey {
   const labelled =
     found.length > 1 ? findObjects(session, [...template, { type: pkcs11.CKA_LABEL, value: LABEL }]) : [];
   const handle = labelled[0] ?? found[0];
-  if (!handle) throw new HsmError('no-such-key', 'the token has no such private key');
+  if (!handle) throw new HsmError('no-such-key', KEY_NOT_IN_TOKEN, 'hsm-key-missing');
   const [type] = readAttributes(session, handle, [pkcs11.CKA_KEY_TYPE]);
   const kind = type!.readUInt32LE(0) === pkcs11.CKK_RSA ? 'rsa' : 'curve';
   const attribute = kind === 'rsa' ? pkcs11.CKA_MODULUS : pkcs11.CKA_EC_PARAMS;

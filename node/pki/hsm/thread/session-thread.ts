@@ -9,6 +9,7 @@
 import { parentPort, threadId, workerData } from 'node:worker_threads';
 import pkcs11, { type PKCS11 } from 'pkcs11js';
 import { HsmError, type HsmErrorCode } from '#node/pki/hsm/port.ts';
+import type { ErrorSubcode } from '#node/platform/ipc/error-subcode.ts';
 import type { Method, Request } from '#node/platform/ipc/port.ts';
 import { CKR_CURVE_NOT_SUPPORTED } from './constants.ts';
 import { logIn, OPERATIONS, type ThreadPort } from './operations.ts';
@@ -36,7 +37,12 @@ export type ThreadJob = {
 
 export type ThreadResult =
   | { readonly kind: 'done'; readonly value: unknown }
-  | { readonly kind: 'refused'; readonly code: HsmErrorCode; readonly message: string }
+  | {
+      readonly kind: 'refused';
+      readonly code: HsmErrorCode;
+      readonly message: string;
+      readonly subcode?: ErrorSubcode;
+    }
   | { readonly kind: 'login-required'; readonly threadId: number }
   | { readonly kind: 'absent'; readonly message: string }
   | { readonly kind: 'no-session'; readonly message: string }
@@ -152,7 +158,12 @@ function perform({ operation, request }: ThreadJob): ThreadResult {
   return { kind: 'done', value };
 }
 
-const refused = (code: HsmErrorCode, message: string): ThreadResult => ({ kind: 'refused', code, message });
+const refused = (code: HsmErrorCode, message: string, subcode?: ErrorSubcode): ThreadResult => ({
+  kind: 'refused',
+  code,
+  message,
+  subcode,
+});
 
 function runJob(job: ThreadJob): ThreadResult {
   for (let attempt = 1; ; attempt++) {
@@ -162,7 +173,7 @@ function runJob(job: ThreadJob): ThreadResult {
       const rv = pkcs11ErrorCode(error);
       if (error instanceof NotLoggedInError) return { kind: 'login-required', threadId };
       if (error instanceof TokenAbsentError) return { kind: 'absent', message: error.message };
-      if (error instanceof HsmError) return refused(error.code, error.message);
+      if (error instanceof HsmError) return refused(error.code, error.message, error.subcode);
       const { message } = error as Error;
       if (rv === null) return { kind: 'failed', message };
       if (rv === pkcs11.CKR_USER_NOT_LOGGED_IN) return { kind: 'login-required', threadId };

@@ -12,6 +12,7 @@ import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { HsmKeyUris, HsmParts, MovedKey } from '#domain/pki/keys/key-record.ts';
 import { KEY_NOT_IN_HSM_MESSAGE } from '#domain/policy/planning/quarantine-reason.ts';
 import { verifySignature } from '#node/formats/crypto/x509/signature-algorithm.ts';
+import { KEY_WITHOUT_HSM, NO_HSM_ANYWHERE } from '#node/pki/hsm/hsm-problem.ts';
 import { hsmKeyType, toHsmKeyType } from '#node/pki/hsm/key-types.ts';
 import type { HsmKeyType, HsmPort } from '#node/pki/hsm/port.ts';
 import type { ForwardedOperationsPort, HsmOperation, HsmResult } from '#node/pki/keys/forwarding-port.ts';
@@ -26,6 +27,7 @@ import type {
 } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { createIpcClient } from '#node/platform/ipc/client.ts';
+import { errorSubcode } from '#node/platform/ipc/error-subcode.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { decryptsWithKey, holdsKey, type KeyOperation } from './hsm-proof.ts';
@@ -44,7 +46,7 @@ export function createForwardingClient(layout: Pick<Layout, 'clusterFile' | 'pee
   return {
     async forward(gateways, operation) {
       if (!existsSync(layout.clusterFile))
-        throw new KeysError('unavailable', 'no HSM is set up on this gateway, and there is no other gateway');
+        throw new KeysError('unavailable', NO_HSM_ANYWHERE, 'hsm-key-missing');
       const request = { gateways, operation };
       const timeoutMs = operationTimeoutMs(operation) + EXTRA_TIMEOUT_MS;
       try {
@@ -54,7 +56,7 @@ export function createForwardingClient(layout: Pick<Layout, 'clusterFile' | 'pee
       } catch (error) {
         const { code, message } = error as Error & { readonly code?: string };
         if (code === 'malformed' || code === 'wrong-key-type') throw error;
-        throw new KeysError('unavailable', message);
+        throw new KeysError('unavailable', message, errorSubcode(error));
       }
     },
     close: () => ipc.close(),
@@ -174,7 +176,7 @@ export class HsmKeys {
       }
     }
     try {
-      if (otherGateways.length === 0) throw new KeysError('unavailable', unreachableMessage(keyId, hsm));
+      if (otherGateways.length === 0) throw unreachableKeyError(keyId, hsm);
       return verifyResult(key, operation, (await this.#forward(otherGateways, operation)) as Uint8Array);
     } catch (error) {
       if ((error as KeysError).code !== 'unavailable' || uri !== undefined || !hsm) throw error;
@@ -307,10 +309,14 @@ export function createHsmKeyRef(keyId: string, publicKey: Uint8Array, uriByGatew
   return { form: 'hsm', keyId, publicKey: parseSpki(publicKey), uriByGateway };
 }
 
-const unreachableMessage = (keyId: string, hsm: Hsm | null): string =>
+const unreachableKeyError = (keyId: string, hsm: Hsm | null): KeysError =>
   hsm
-    ? `key ${keyId} was made in an HSM, and ${KEY_NOT_IN_HSM_MESSAGE}`
-    : `key ${keyId} is in an HSM, and no HSM is set up on this gateway`;
+    ? new KeysError(
+        'unavailable',
+        `key ${keyId} was made in an HSM, and ${KEY_NOT_IN_HSM_MESSAGE}`,
+        'hsm-key-lost',
+      )
+    : new KeysError('unavailable', `key ${keyId} ${KEY_WITHOUT_HSM}`, 'hsm-key-missing');
 
 async function importIntoToken(hsm: Hsm, id: string, key: KeyObject, wrappable: boolean): Promise<string> {
   const pkcs8 = key.export({ type: 'pkcs8', format: 'der' });

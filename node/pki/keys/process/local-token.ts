@@ -1,8 +1,11 @@
 /** Operations on a key in this gateway's own token, with the token's errors as those of the `keys` process. */
+
 import { createPublicKey, type KeyObject, randomBytes } from 'node:crypto';
+import { HSM_FAILED } from '#node/pki/hsm/hsm-problem.ts';
 import type { HsmPort } from '#node/pki/hsm/port.ts';
-import { HSM_UNAVAILABLE_MESSAGE, KeysError } from '#node/pki/keys/keys-error.ts';
+import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { HsmKeyTestResult } from '#node/pki/keys/port.ts';
+import { errorSubcode } from '#node/platform/ipc/error-subcode.ts';
 import { holdsKey, type KeyOperation } from './hsm-proof.ts';
 
 type Hsm = Pick<HsmPort, 'findKey' | 'sign' | 'unwrapRsa' | 'deriveSharedSecret'>;
@@ -51,7 +54,8 @@ export async function performLocally(hsm: Hsm, uri: string, operation: KeyOperat
  * A module that lacks a key the log says it has is the wrong one or was wiped. Treat it as unavailable until the right
  * one is installed.
  */
-export function rethrowAsKeysError({ code, message }: Error & { readonly code?: string }): never {
+export function rethrowAsKeysError(error: Error & { readonly code?: string }): never {
+  const { code, message } = error;
   switch (code) {
     case 'malformed':
     case 'wrong-key-type':
@@ -59,7 +63,7 @@ export function rethrowAsKeysError({ code, message }: Error & { readonly code?: 
     case 'not-supported':
       throw new KeysError('wrong-key-type', message);
     default:
-      throw new KeysError('unavailable', `${HSM_UNAVAILABLE_MESSAGE}: ${message}`);
+      throw new KeysError('unavailable', `${HSM_FAILED}: ${message}`, errorSubcode(error) ?? 'hsm-failed');
   }
 }
 

@@ -5,10 +5,12 @@
  * CACHE_MS_MAX so that messages rarely wait for the token. Erasure is unaffected, because callers always read the vault
  * first. While the token is unreachable, operations reject with `unavailable` and callers wait.
  */
+
 import { randomBytes } from 'node:crypto';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { HsmPort } from '#node/pki/hsm/port.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
+import { errorSubcode } from '#node/platform/ipc/error-subcode.ts';
 import type { WrappingKey } from './wrapping.ts';
 
 const VERSION = 2;
@@ -61,7 +63,7 @@ export class TokenKeys {
       return await call(this.#hsm);
     } catch (error) {
       if (expected.includes((error as { code?: string }).code ?? '')) throw error;
-      throw new KeysError('unavailable', `HSM error: ${(error as Error).message}`);
+      throw new KeysError('unavailable', `HSM error: ${(error as Error).message}`, errorSubcode(error));
     }
   }
 

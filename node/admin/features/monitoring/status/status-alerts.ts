@@ -4,30 +4,19 @@
  */
 
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
-import { reason as createReason, formatReason } from '#domain/policy/reasons.ts';
 import { seatUsageWarning } from '#domain/users/seats.ts';
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
-import { MISSING_KEY_TEXTS } from '#node/admin/server/api/missing-key.ts';
-import { READER_NOT_STARTED } from '#node/formats/inspection/port.ts';
 import { getMailFlowRole } from '#node/host/supervisor/process-table.ts';
-import { SCAN_PENDING } from '#node/platform/fetch/scanners/port.ts';
 import { conditionAlert, memberAlerts, offlineAlerts } from './cluster-alerts.ts';
 import { hsmKeyAlerts } from './hsm-key-alerts.ts';
 import type { GatewayStatus } from './status-types.ts';
+import { parseWaitCause } from './wait-cause.ts';
 import { webmailAlerts } from './webmail-health.ts';
 
 const MEGABYTE = 1024 * 1024;
 const FREE_BYTES_WARN = 1024 * MEGABYTE; // Ten messages of the maximum size, which leaves time to free up space.
 const QUEUE_OLD_MS = HOUR_MS; // Longer than greylisting lasts (RFC 6647 §5).
 const NAMED_DUPLICATES_MAX = 10; // The status lists more.
-const REVOCATION_FAILED = formatReason(createReason('step.revocation-unknown', { cause: '' })).trim();
-/** The causes of `mails-waiting` that have texts of their own. */
-const WAIT_CAUSES = [
-  { context: 'reader', text: READER_NOT_STARTED },
-  { context: 'revocation', text: REVOCATION_FAILED },
-  { context: 'scan', text: SCAN_PENDING },
-  ...MISSING_KEY_TEXTS.map((text) => ({ context: 'key', text })),
-];
 
 /** Critical ones first. */
 export function statusAlerts(status: GatewayStatus, nowMs: number): Alert[] {
@@ -107,7 +96,7 @@ export function statusAlerts(status: GatewayStatus, nowMs: number): Alert[] {
     raise('amber', 'queue-stuck', { count: queue.waiting, hours });
   }
   for (const { reason, mails } of status.line.waits) {
-    const context = WAIT_CAUSES.find(({ text }) => reason.includes(text))?.context;
+    const context = parseWaitCause(reason);
     raise('amber', 'mails-waiting', { count: mails, reason, ...(context && { context }) });
   }
   if (status.line.facts > 0) raise('amber', 'facts-waiting', { count: status.line.facts });

@@ -1,4 +1,5 @@
 /** The confined process: what it reads, what it may do, and what happens past its limits. */
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { chmodSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -20,6 +21,7 @@ import { extractDocumentText } from '#node/formats/inspection/document-text.ts';
 import { createMessageLimits } from '#node/formats/inspection/limits.ts';
 import type { DocumentRequest } from '#node/formats/inspection/port.ts';
 import { classifyFault, mayBePermanent } from '#node/mail/workers/fault.ts';
+import { errorSubcode } from '#node/platform/ipc/error-subcode.ts';
 import { detectConfinement } from '#node/platform/runtime/confinement.ts';
 import { parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 import { until } from '#test/support/gateway/until.ts';
@@ -267,7 +269,7 @@ describe('a document process', () => {
   it('makes mail wait if the host denies it processor time or memory', async (t) => {
     const { read } = startProcesses(t);
     const isDeferred = (error: NodeJS.ErrnoException): boolean =>
-      classifyFault(error.code) === 'dependency' && mayBePermanent(error);
+      classifyFault(error.code) === 'dependency' && mayBePermanent(errorSubcode(error));
     const pid = Number((await read(request('pid'))).text);
     process.kill(pid, 'SIGSTOP');
     await assert.rejects(read(request('pid', { timeoutMs: 500, waitMs: 0 })), isDeferred);

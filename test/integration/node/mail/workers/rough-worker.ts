@@ -30,7 +30,7 @@ function take(message: ToWorker): void {
   else if (path === 'thread') post({ done: message.job, report: `thread ${threadId}` });
   else if (path === 'doubtful') post({ deferred: message.job, reason: 'internal', isUncertain: true });
   else if (path === 'lost')
-    post({ deferred: message.job, reason: 'key lost', isUncertain: false, mayBePermanent: true });
+    post({ deferred: message.job, reason: 'key lost', isUncertain: false, subcode: 'hsm-key-lost' });
   else if (path === 'ask') {
     pendingCalls.set(message.job, message.job);
     post({ call: message.job, method: 'facts', params: 'x' });

@@ -178,7 +178,7 @@ describe('a token', () => {
     await token.remove({ uri });
     await token.remove({ uri });
     for (let session = 0; session < 2 * SESSIONS; session++)
-      await assert.rejects(signOnce(), hasErrorCode('no-such-key'));
+      await assert.rejects(signOnce(), { code: 'no-such-key', subcode: 'hsm-key-missing' });
   });
 
   it('that is a copy has the keys, but another serial number', async () => {

@@ -99,7 +99,11 @@ describe("a gateway's key handles", () => {
       assert.deepEqual(await checkAfter(MINUTE_MS), { added: 0, lacking: 0, withdrawn: 2 });
       assert.deepEqual(ownKeys().get('older')?.facts.resident, {});
       await putIn(empty.hsm);
-      await assert.rejects(signOnce, { code: 'unavailable', message: /no gateway has a token with it$/ });
+      await assert.rejects(signOnce, {
+        code: 'unavailable',
+        subcode: 'hsm-key-lost',
+        message: /no gateway has a token with it$/,
+      });
       for (let day = 0; day < 12; day++) await checkAfter(24 * 60 * MINUTE_MS);
       await putIn(first.hsm);
       assert.ok(verify('sha256', tbs, key, await signOnce()));

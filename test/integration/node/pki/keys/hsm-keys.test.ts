@@ -92,7 +92,7 @@ describe('a key in an HSM', () => {
 
   it('is waited for while the module is unavailable, and no other key signs instead', async () => {
     module.isDelayed = true;
-    await assert.rejects(signedBy(here), { code: 'unavailable' });
+    await assert.rejects(signedBy(here), { code: 'unavailable', subcode: 'hsm-failed' });
     const eventRef = keyEventRef('another');
     const { secret } = await here.keys.generate({
       algorithm: { type: 'ed25519' },
@@ -123,7 +123,7 @@ describe('a key in an HSM', () => {
   });
 
   it('cannot be used by a standalone gateway that cannot reach it', async () => {
-    await assert.rejects(signedBy(there), { code: 'unavailable' });
+    await assert.rejects(signedBy(there), { code: 'unavailable', subcode: 'hsm-key-missing' });
   });
 });
 
@@ -224,6 +224,7 @@ describe('a cluster gateway that cannot reach the key', () => {
     assert.deepEqual(candidateGateways({ self: 'gateway-2', members }), ['running', 'dead']);
     const operation = { do: 'sign', keyId: 'resident', scheme: PKCS1, tbs: TBS } as const;
     await assert.rejects(requestHsmOperation(client, ['running'], { gateways: ['gateway-1'], operation }), {
+      subcode: 'hsm-key-lost',
       message: /no gateway has a token with it$/,
     });
   });
@@ -244,7 +245,7 @@ describe('a cluster gateway that cannot reach the key', () => {
 
   it('waits while the remote module is unavailable', async () => {
     module.isDelayed = true;
-    await assert.rejects(signedBy(there), { code: 'unavailable' });
+    await assert.rejects(signedBy(there), { code: 'unavailable', subcode: 'hsm-failed' });
     module.isDelayed = false;
     assert.equal(await signedBy(there), true);
   });

@@ -24,7 +24,7 @@ before(async () => {
     calls: {
       echo: (params: unknown) => params,
       refuse: () => {
-        throw Object.assign(new Error('not today'), { code: 'no-such-key' });
+        throw Object.assign(new Error('not today'), { code: 'no-such-key', subcode: 'hsm-key-lost' });
       },
       crash: () => {
         throw new Error('the secret is 42');
@@ -62,7 +62,11 @@ describe('processes of one gateway', () => {
 
   it('get errors by code, and the text of an unexpected error is not passed on', async () => {
     const client = createIpcClient(path);
-    await assert.rejects(client.call('refuse', {}), { code: 'no-such-key', message: 'not today' });
+    await assert.rejects(client.call('refuse', {}), {
+      code: 'no-such-key',
+      subcode: 'hsm-key-lost',
+      message: 'not today',
+    });
     await assert.rejects(client.call('crash', {}), (error: Error & { code: string }) => {
       return error.code === 'internal' && !error.message.includes('42');
     });
