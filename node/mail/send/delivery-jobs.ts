@@ -19,7 +19,7 @@ import { type Settle, transmitMessage } from './attempts/transmit.ts';
 import type { Job, Slot } from './destinations/destination.ts';
 import type { OpenBox } from './queue/queue-key.ts';
 import { openQueuedMessage, type QueuedMessage } from './queue/queued-message.ts';
-import type { Settlement } from './settlement.ts';
+import type { Settlement } from './settlement/settlement.ts';
 
 const CACHED_BYTES_MAX = 32 * 1024 * 1024; // The memory budget for waiting messages. Beyond it, they are read again when their turn comes.
 export const DAMAGED = 'the queued message is damaged';

@@ -10,11 +10,11 @@ import type { CommandOutcome } from '#node/storage/queue/queue-command.ts';
 import type { Cancellation, QueuedState } from '#node/storage/queue/queue-state.ts';
 import { toSpoolId } from '#node/storage/spool/spool-id.ts';
 import { type Attempt, toInterimState } from './attempts/attempt.ts';
-import { parseDomainPattern } from './domain-pattern.ts';
+import { parseDomainPattern } from './queue/domain-pattern.ts';
 import type { SendTrace, SendTraceRecord } from './queue/send-trace.ts';
 import { parseQueuedState, type StateJournal } from './queue/state-journal.ts';
 import type { Scheduler } from './scheduler.ts';
-import type { Settlement } from './settlement.ts';
+import type { Settlement } from './settlement/settlement.ts';
 
 const TRANSACTION_WAIT_MS = 2000; // Most transactions end sooner, and then the outcome is final.
 

@@ -11,8 +11,8 @@ import { type CommandResult, QUEUE_COMMAND, type QueueCommand } from '#node/stor
 import { isQuarantined } from '#node/storage/queue/queue-state.ts';
 import { parseRequestTime, serveRequests, takeRequest } from '#node/storage/queue/send-request.ts';
 import { toSpoolId } from '#node/storage/spool/spool-id.ts';
-import { parseDomainPattern } from './domain-pattern.ts';
 import { type AppliedCommand, applyCommand, type MessageCommandPorts } from './message-command.ts';
+import { parseDomainPattern } from './queue/domain-pattern.ts';
 import { parseQueuedState } from './queue/state-journal.ts';
 import type { Scheduler } from './scheduler.ts';
 

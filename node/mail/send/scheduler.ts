@@ -28,7 +28,7 @@ import { createDueIndex } from './due-messages.ts';
 import type { OpenBox } from './queue/queue-key.ts';
 import { openQueuedMessage, type QueuedMessage } from './queue/queued-message.ts';
 import { type DeferredMessage, parseQueuedState, type StateJournal } from './queue/state-journal.ts';
-import type { Settlement } from './settlement.ts';
+import type { Settlement } from './settlement/settlement.ts';
 
 const OPEN_BATCH_SIZE = 8; // Messages opened per event loop turn; a few milliseconds of work.
 const DUE_BATCH_SIZE = 250; // Retries per tick, which is a thousand per second.

@@ -17,7 +17,7 @@ import { getAddressLanguage, type MailContext, withSealedFile } from '#node/mail
 import { wasQuarantined } from '#node/mail/pipeline/contracts/ports.ts';
 import { parseHeaderOnly } from '#node/mail/pipeline/enqueue/manual-bounce.ts';
 import { buildQueueHeader } from '#node/mail/pipeline/enqueue/queue-header.ts';
-import { createReportEnqueuer, UNPROCESSED_TEXTS } from '#node/mail/send/reports.ts';
+import { createReportEnqueuer, UNPROCESSED_TEXTS } from '#node/mail/send/settlement/reports.ts';
 import { localResult } from '#node/mail/smtp-client/delivery-result.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';

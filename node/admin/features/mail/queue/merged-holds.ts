@@ -9,7 +9,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { HoldChange } from '#domain/mail/message-actions.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { readTraceLine, type SendRecord } from '#node/history/traces/model/trace-records.ts';
-import { parseDomainPattern } from '#node/mail/send/domain-pattern.ts';
+import { parseDomainPattern } from '#node/mail/send/queue/domain-pattern.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { parseSpoolIdTime, toSpoolId, unprocessedQueueId } from '#node/storage/spool/spool-id.ts';
 import { readNewLines, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';

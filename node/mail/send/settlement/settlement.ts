@@ -7,6 +7,23 @@
 
 import type { RetryPolicyLookup } from '#node/mail/routing/mailer-table.ts';
 import {
+  type Attempt,
+  recipientAt,
+  recordResult,
+  toFinalState,
+  toInterimState,
+  waitingIndices,
+} from '#node/mail/send/attempts/attempt.ts';
+import { createAttemptCheckpointer } from '#node/mail/send/attempts/attempt-checkpoints.ts';
+import { type FollowUpPorts, queueFollowUps } from '#node/mail/send/attempts/follow-up.ts';
+import { type ProofPorts, requestProofs } from '#node/mail/send/attempts/request-proofs.ts';
+import { planNextStep } from '#node/mail/send/attempts/retry-schedule.ts';
+import { type FallbackPorts, fallBack } from '#node/mail/send/attempts/tls-fallback.ts';
+import type { Connection } from '#node/mail/send/connections/connection.ts';
+import { parseDomainPattern } from '#node/mail/send/queue/domain-pattern.ts';
+import type { SendTrace, SendTraceRecord } from '#node/mail/send/queue/send-trace.ts';
+import type { StateJournal } from '#node/mail/send/queue/state-journal.ts';
+import {
   type DeliveryResult,
   localResult,
   parseReplyResult,
@@ -18,23 +35,6 @@ import type { Cancellation, QueuedState } from '#node/storage/queue/queue-state.
 import { QueueWriteError } from '#node/storage/queue/queue-writer.ts';
 import type { FileRecycler } from '#node/storage/spool/spare-files.ts';
 import { extractSpoolId, toSpoolId } from '#node/storage/spool/spool-id.ts';
-import {
-  type Attempt,
-  recipientAt,
-  recordResult,
-  toFinalState,
-  toInterimState,
-  waitingIndices,
-} from './attempts/attempt.ts';
-import { createAttemptCheckpointer } from './attempts/attempt-checkpoints.ts';
-import { type FollowUpPorts, queueFollowUps } from './attempts/follow-up.ts';
-import { type ProofPorts, requestProofs } from './attempts/request-proofs.ts';
-import { planNextStep } from './attempts/retry-schedule.ts';
-import { type FallbackPorts, fallBack } from './attempts/tls-fallback.ts';
-import type { Connection } from './connections/connection.ts';
-import { parseDomainPattern } from './domain-pattern.ts';
-import type { SendTrace, SendTraceRecord } from './queue/send-trace.ts';
-import type { StateJournal } from './queue/state-journal.ts';
 import { CANCELLED_TEXTS, type EnqueueReport, isReportRequested, type ReportKind } from './reports.ts';
 
 /** RFC 7372: DKIM, SPF and reverse DNS. 5.7.27 is a sender domain with a null MX (RFC 7505). */

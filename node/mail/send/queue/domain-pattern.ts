@@ -1,7 +1,7 @@
 /** A domain in a queue command or ETRN: `example.org`, or `.example.org` to include its subdomains (RFC 1985 §5.3.1). */
 
 import { getDomain } from '#node/mail/routing/mailer-table.ts';
-import { type DeferredMessage, parseQueuedState } from './queue/state-journal.ts';
+import { type DeferredMessage, parseQueuedState } from './state-journal.ts';
 
 export interface DomainPattern {
   /** Whether the address is in the domain. */
