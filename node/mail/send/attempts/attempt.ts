@@ -82,6 +82,10 @@ export function recipientAt(attempt: Attempt, index: number): EnvelopeRecipient 
   return attempt.header.envelope.recipients[index] as EnvelopeRecipient;
 }
 
+export function addressesAt(attempt: Attempt, indices: readonly number[]): string[] {
+  return indices.map((index) => recipientAt(attempt, index).address);
+}
+
 const STATES = { accepted: 'delivered', refused: 'failed', deferred: 'waiting' } as const;
 
 export function recordResult(attempt: Attempt, index: number, result: DeliveryResult): void {
@@ -96,6 +100,14 @@ export function recordResult(attempt: Attempt, index: number, result: DeliveryRe
     ...(authFailedAt && { authFailedAt }),
   };
   if (outcome === 'deferred') attempt.lastReply = text;
+}
+
+export function recordResults(
+  attempt: Attempt,
+  indices: readonly number[],
+  results: readonly DeliveryResult[],
+): void {
+  for (const [i, index] of indices.entries()) recordResult(attempt, index, results[i] as DeliveryResult);
 }
 
 /** The journal record after the attempt. */
