@@ -2,7 +2,7 @@
 
 import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
 import { type RetrySettings, retryDelayMs } from '../attempts/retry-schedule.ts';
-import { createDestination, type Destination, type DestinationPorts } from './destination.ts';
+import { Destination, type DestinationPorts } from './destination.ts';
 
 const CONNECTIONS_MAX = 500; // The default limit is 1,024 file descriptors, shared between message files and sockets.
 const FAIR_SHARE_CONNECTIONS = 2; // Per destination, once half of all connections are in use.
@@ -47,7 +47,7 @@ export function createDestinationSet(
     getOrCreate(spec) {
       const existing = destinations.get(spec.key);
       if (existing) return existing;
-      const created = createDestination(spec, {
+      const created = new Destination(spec, {
         ...shared,
         ...hooks,
         retryDelayMs: (failures) => Math.min(retryDelayMs(failures, retry), SUSPEND_MS_MAX),

@@ -12,8 +12,18 @@ import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
 import type { DeliveryResult } from '#node/mail/smtp-client/delivery-result.ts';
 import { DialError } from '#node/mail/smtp-client/dial-host.ts';
 import type { Connection } from '../connections/connection.ts';
-import { type ConnectedServer, type ConnectorPorts, createConnector } from '../connections/connector.ts';
-import { createDestinationLimits, isThrottling, type LimitPorts } from './throttle.ts';
+import {
+  type ConnectedServer,
+  type Connector,
+  type ConnectorPorts,
+  createConnector,
+} from '../connections/connector.ts';
+import {
+  createDestinationLimits,
+  type DestinationLimits,
+  isThrottling,
+  type LimitPorts,
+} from './throttle.ts';
 
 const IDLE_TIMEOUT_MS = 5000; // Slightly longer than Postfix's 2 s, because bursts recur within seconds.
 const MESSAGES_PER_CONNECTION_MAX = 1000; // Reconnecting lets a load balancer rebalance.
@@ -65,172 +75,230 @@ export interface DestinationPorts extends LimitPorts, ConnectorPorts {
   readonly onReachable: (key: string) => void;
 }
 
-export interface Destination {
+export class Destination {
   readonly spec: DestinationSpec;
-  add(job: Job): void;
-  /** Has no effect on a job that is being transmitted or has ended. */
-  withdraw(job: Job): void;
-  /** Further jobs should wait on disk. */
-  readonly isFull: boolean;
-  /** 0 if it is not suspended. */
-  readonly suspendedUntilMs: number;
-  /** Connections open or being opened. */
-  readonly openConnections: number;
-  /** It has no jobs, no connections and no state to remember. */
-  readonly isDisposable: boolean;
-  /** Starts runnable jobs, for example after another destination has released connections. */
-  pump(): void;
-  /** Lifts the suspension, on an operator's request. */
-  resume(): void;
-  /**
-   * The routes have changed. Waiting jobs are handed back, and each connection closes after the message that it is
-   * transmitting. No job may be added afterwards.
-   */
-  retire(): void;
-  /** Stops starting jobs. Resolves when running deliveries have ended or were cut off after `timeoutMs`. */
-  stop(timeoutMs: number): Promise<void>;
-}
-
-export function createDestination(spec: DestinationSpec, ports: DestinationPorts): Destination {
-  const { now } = ports;
-  const waiting: Job[] = [];
-  const idle: { server: ConnectedServer; timer: NodeJS.Timeout }[] = [];
-  const live = new Set<Connection>();
-  const runs = new Set<Promise<unknown>>();
-  let dialling = 0;
-  let largeRunning = 0;
+  readonly #ports: DestinationPorts;
+  readonly #limits: DestinationLimits;
+  readonly #connector: Connector;
+  readonly #waiting: Job[] = [];
+  readonly #idle: { server: ConnectedServer; timer: NodeJS.Timeout }[] = [];
+  readonly #live = new Set<Connection>();
+  readonly #runs = new Set<Promise<unknown>>();
   /** Jobs that wait for a connection to another server. */
-  const failingOver = new Set<Job>();
+  readonly #failingOver = new Set<Job>();
+  #dialling = 0;
   /** Connections being opened for a message that another server has deferred. */
-  let redialling = 0;
-  let failures = 0;
-  let suspended: { untilMs: number; result: DeliveryResult } | null = null;
-  let stopped = false;
-  let isRetired = false;
+  #redialling = 0;
+  #largeRunning = 0;
+  #failures = 0;
+  #suspended: { untilMs: number; result: DeliveryResult } | null = null;
+  #stopped = false;
+  #isRetired = false;
 
-  const limits = createDestinationLimits(spec, ports, () => pump());
-  const connector = createConnector(spec, ports);
+  constructor(spec: DestinationSpec, ports: DestinationPorts) {
+    this.spec = spec;
+    this.#ports = ports;
+    this.#limits = createDestinationLimits(spec, ports, () => this.pump());
+    this.#connector = createConnector(spec, ports);
+  }
 
-  function pump(): void {
-    if (isRetired && !stopped) for (const job of waiting.splice(0)) job.onRerouted();
-    while (mayStart()) {
-      const cached = idle.pop();
+  add(job: Job): void {
+    if (this.#suspended !== null && this.#ports.now() < this.#suspended.untilMs) {
+      job.onUnreachable(this.#suspended.result, this.#suspended.untilMs);
+      return;
+    }
+    this.#waiting.push(job);
+    this.pump();
+  }
+
+  /** Has no effect on a job that is being transmitted or has ended. */
+  withdraw(job: Job): void {
+    const index = this.#waiting.indexOf(job);
+    if (index >= 0) this.#waiting.splice(index, 1)[0]?.onWithdrawn();
+    else if (this.#failingOver.delete(job)) job.onWithdrawn();
+  }
+
+  /** Further jobs should wait on disk. */
+  get isFull(): boolean {
+    if (this.#failures > 0) return this.#waiting.length >= PROBES_MAX;
+    return this.#waiting.length >= (this.#limits.isRateLimited ? WAITING_SLOW_MAX : WAITING_MAX);
+  }
+
+  /** 0 if it is not suspended. */
+  get suspendedUntilMs(): number {
+    return this.#suspended !== null && this.#ports.now() < this.#suspended.untilMs
+      ? this.#suspended.untilMs
+      : 0;
+  }
+
+  /** Connections open or being opened. */
+  get openConnections(): number {
+    return this.#live.size + this.#dialling + this.#redialling;
+  }
+
+  /** It has no jobs, no connections and no state to remember. */
+  get isDisposable(): boolean {
+    if (this.#isRetired) return this.openConnections === 0 && this.#runs.size === 0;
+    const isBackoffOver =
+      this.#suspended === null || this.#ports.now() >= this.#suspended.untilMs + FAILURE_TTL_MS;
+    return (
+      this.#waiting.length === 0 &&
+      this.openConnections === 0 &&
+      isBackoffOver &&
+      this.#limits.isIdle &&
+      this.#connector.isIdle
+    );
+  }
+
+  /** Starts runnable jobs, for example after another destination has released connections. */
+  pump(): void {
+    if (this.#isRetired && !this.#stopped) for (const job of this.#waiting.splice(0)) job.onRerouted();
+    while (this.#mayStart()) {
+      const cached = this.#idle.pop();
       if (cached) {
         clearTimeout(cached.timer);
-        track(transmit(cached.server, false, false));
-      } else if (dialling < waiting.length && limits.mayOpen(openCount()) && ports.mayOpen(openCount()))
-        void connectAndSend();
+        this.#track(this.#transmit(cached.server, false, false));
+      } else if (
+        this.#dialling < this.#waiting.length &&
+        this.#limits.mayOpen(this.openConnections) &&
+        this.#ports.mayOpen(this.openConnections)
+      )
+        void this.#connectAndSend();
       else return;
     }
   }
 
+  /** Lifts the suspension, on an operator's request. */
+  resume(): void {
+    this.#suspended = null;
+  }
+
+  /**
+   * The routes have changed. Waiting jobs are handed back, and each connection closes after the message that it is
+   * transmitting. No job may be added afterwards.
+   */
+  retire(): void {
+    this.#isRetired = true;
+    this.#quitIdle();
+    this.pump();
+  }
+
+  /** Stops starting jobs. Resolves when running deliveries have ended or were cut off after `timeoutMs`. */
+  async stop(timeoutMs: number): Promise<void> {
+    this.#stopped = true;
+    this.#waiting.length = 0; // The messages stay in the queue and are found at the next start.
+    this.#quitIdle();
+    const timer = setTimeout(() => {
+      for (const connection of this.#live) connection.drop();
+    }, timeoutMs);
+    await Promise.all(this.#runs);
+    clearTimeout(timer);
+    for (const connection of this.#live) connection.drop();
+  }
+
   /** `hasRateToken`: the rate limit has already admitted the next message. */
-  function mayStart(hasRateToken = false): boolean {
-    if (stopped || waiting.length === 0 || !ports.canSend()) return false;
-    return (hasRateToken || limits.canStart()) && firstRunnable() >= 0;
+  #mayStart(hasRateToken = false): boolean {
+    if (this.#stopped || this.#waiting.length === 0 || !this.#ports.canSend()) return false;
+    return (hasRateToken || this.#limits.canStart()) && this.#firstRunnable() >= 0;
   }
 
   /** Usually 0. Returns -1 if no job may run. */
-  function firstRunnable(): number {
-    const { connectionsMax } = limits;
-    const mayBeLarge = largeRunning < connectionsMax - Math.ceil((connectionsMax - 1) * RESERVED_SHARE);
-    return waiting.findIndex((job) => (mayBeLarge || job.sizeBytes <= LARGE_BYTES) && job.mayRun());
+  #firstRunnable(): number {
+    const { connectionsMax } = this.#limits;
+    const mayBeLarge = this.#largeRunning < connectionsMax - Math.ceil((connectionsMax - 1) * RESERVED_SHARE);
+    return this.#waiting.findIndex((job) => (mayBeLarge || job.sizeBytes <= LARGE_BYTES) && job.mayRun());
   }
 
-  function nextJob(): Job | undefined {
-    const index = firstRunnable();
-    return index < 0 ? undefined : waiting.splice(index, 1)[0];
+  #nextJob(): Job | undefined {
+    const index = this.#firstRunnable();
+    return index < 0 ? undefined : this.#waiting.splice(index, 1)[0];
   }
 
-  async function runJob(job: Job, slot: Slot, connected: ConnectedServer): ReturnType<Job['run']> {
+  async #runJob(job: Job, slot: Slot, connected: ConnectedServer): ReturnType<Job['run']> {
     const isLarge = job.sizeBytes > LARGE_BYTES;
-    if (isLarge) largeRunning += 1;
+    if (isLarge) this.#largeRunning += 1;
     try {
       if (!slot.isFresh) {
         if (!(await connected.meetsPolicy())) {
-          quit(connected.connection);
+          this.#quit(connected.connection);
           return 'reconnect';
         }
         // The check may have waited for DNS.
-        if (!mayTransmit(job)) return 'reconnect';
+        if (!this.#mayTransmit(job)) return 'reconnect';
       }
       return await job.run(slot);
     } finally {
-      if (isLarge) largeRunning -= 1;
+      if (isLarge) this.#largeRunning -= 1;
     }
   }
 
-  function mayTransmit(job: Job): boolean {
-    return !stopped && !isRetired && ports.canSend() && job.mayRun();
+  #mayTransmit(job: Job): boolean {
+    return !this.#stopped && !this.#isRetired && this.#ports.canSend() && job.mayRun();
   }
 
-  function openCount(): number {
-    return live.size + dialling + redialling;
+  #track(run: Promise<unknown>): void {
+    this.#runs.add(run);
+    void run.finally(() => this.#runs.delete(run));
   }
 
-  function track(run: Promise<unknown>): void {
-    runs.add(run);
-    void run.finally(() => runs.delete(run));
-  }
-
-  async function connectAndSend(): Promise<void> {
+  async #connectAndSend(): Promise<void> {
     // Under a rate limit, opening a connection uses up one message's slot, so none is opened for messages that must
     // wait.
-    const hasRateToken = limits.isRateLimited;
-    if (hasRateToken) limits.countMessage();
-    dialling += 1;
-    const connected = await connect([], () => waiting.some((job) => job.failedHandshake));
-    dialling -= 1;
-    if (stopped) return;
-    if (connected instanceof DialError) return onConnectFailed(connected.result);
-    onConnected();
-    track(transmit(connected, true, hasRateToken));
+    const hasRateToken = this.#limits.isRateLimited;
+    if (hasRateToken) this.#limits.countMessage();
+    this.#dialling += 1;
+    const connected = await this.#connect([], () => this.#waiting.some((job) => job.failedHandshake));
+    this.#dialling -= 1;
+    if (this.#stopped) return;
+    if (connected instanceof DialError) return this.#onConnectFailed(connected.result);
+    this.#onConnected();
+    this.#track(this.#transmit(connected, true, hasRateToken));
   }
 
-  async function connect(
+  async #connect(
     excludedServers: readonly string[],
     failedBefore: () => boolean,
   ): Promise<ConnectedServer | DialError> {
-    limits.onOpened();
+    this.#limits.onOpened();
     let connected: ConnectedServer;
     try {
-      connected = await connector.connect(excludedServers, failedBefore);
+      connected = await this.#connector.connect(excludedServers, failedBefore);
     } catch (error) {
-      limits.onClosed();
+      this.#limits.onClosed();
       if (error instanceof DialError) return error;
       throw error;
     }
     const { connection } = connected;
-    live.add(connection);
+    this.#live.add(connection);
     connection.onEnd(() => {
-      limits.onClosed();
-      live.delete(connection);
-      const index = idle.findIndex((cached) => cached.server === connected);
-      if (index >= 0) clearTimeout(idle.splice(index, 1)[0]?.timer);
+      this.#limits.onClosed();
+      this.#live.delete(connection);
+      const index = this.#idle.findIndex((cached) => cached.server === connected);
+      if (index >= 0) clearTimeout(this.#idle.splice(index, 1)[0]?.timer);
     });
-    if (stopped) connection.drop();
+    if (this.#stopped) connection.drop();
     return connected;
   }
 
-  function onConnected(): void {
-    failures = 0;
-    suspended = null;
-    ports.onReachable(spec.key);
+  #onConnected(): void {
+    this.#failures = 0;
+    this.#suspended = null;
+    this.#ports.onReachable(this.spec.key);
   }
 
-  function onConnectFailed(result: DeliveryResult): void {
-    if (live.size > 0 && result.outcome === 'deferred') {
-      limits.capConnections(live.size);
+  #onConnectFailed(result: DeliveryResult): void {
+    if (this.#live.size > 0 && result.outcome === 'deferred') {
+      this.#limits.capConnections(this.#live.size);
       return;
     }
-    failures += 1;
-    const untilMs = now() + ports.retryDelayMs(failures);
+    this.#failures += 1;
+    const untilMs = this.#ports.now() + this.#ports.retryDelayMs(this.#failures);
     // A message that is bound to TLS gets no second attempt, so it must not be given an earlier message's result.
-    suspended = result.isUnverified ? null : { untilMs, result };
-    for (const job of waiting.splice(0)) job.onUnreachable(result, untilMs);
+    this.#suspended = result.isUnverified ? null : { untilMs, result };
+    for (const job of this.#waiting.splice(0)) job.onUnreachable(result, untilMs);
   }
 
-  async function transmit(
+  async #transmit(
     connected: ConnectedServer,
     isNewConnection: boolean,
     hasRateToken: boolean,
@@ -238,49 +306,47 @@ export function createDestination(spec: DestinationSpec, ports: DestinationPorts
     const { connection } = connected;
     for (let isFirst = true; ; isFirst = false) {
       const needsRateToken = !(isFirst && hasRateToken);
-      const job = mayStart(!needsRateToken) ? nextJob() : undefined;
+      const job = this.#mayStart(!needsRateToken) ? this.#nextJob() : undefined;
       if (job === undefined) break;
-      if (needsRateToken) limits.countMessage();
-      const result = await runJob(job, createSlot(connected, isNewConnection && isFirst, 1), connected);
-      if (result === 'reconnect') waiting.unshift(job);
+      if (needsRateToken) this.#limits.countMessage();
+      const result = await this.#runJob(
+        job,
+        this.#createSlot(connected, isNewConnection && isFirst, 1),
+        connected,
+      );
+      if (result === 'reconnect') this.#waiting.unshift(job);
       if (result === 'next-server') {
-        quit(connection);
-        void tryOtherServers(job, connected.server);
+        this.#quit(connection);
+        void this.#tryOtherServers(job, connected.server);
       }
       if (result !== 'done' || !connection.usable) break;
-      if (
-        connection.sentCount >= MESSAGES_PER_CONNECTION_MAX ||
-        performance.now() - connection.openedAtMs > CONNECTION_AGE_MAX_MS
-      ) {
-        quit(connection);
+      if (isWornOut(connection)) {
+        this.#quit(connection);
         break;
       }
     }
-    if (!connection.usable) live.delete(connection);
-    if (live.has(connection)) cacheConnection(connected);
-    pump();
+    if (!connection.usable) this.#live.delete(connection);
+    if (this.#live.has(connection)) this.#cacheConnection(connected);
+    this.pump();
   }
 
   /** `serverCount` counts the servers tried for this message in this attempt, including this one. */
-  function createSlot(
-    { connection, hasOtherServers }: ConnectedServer,
-    isFresh: boolean,
-    serverCount: number,
-  ): Slot {
+  #createSlot({ connection, hasOtherServers }: ConnectedServer, isFresh: boolean, serverCount: number): Slot {
     return {
       connection,
       isFresh,
-      onResults: limits.onResults,
-      shouldTryNextServer(deferrals) {
+      onResults: this.#limits.onResults,
+      shouldTryNextServer: (deferrals) => {
         // All hosts in a route are worth trying.
         const isSameReplyLikely =
-          !spec.fallbackHops && deferrals.every((result) => result.stage === 'rcpt' || isThrottling(result));
+          !this.spec.fallbackHops &&
+          deferrals.every((result) => result.stage === 'rcpt' || isThrottling(result));
         // A server that did not reply to the content may have delivered it, and so may each further one.
         const mayBeDelivered = deferrals.some(({ stage, remote }) => stage === 'data' && !remote);
         return (
           hasOtherServers &&
-          !isRetired &&
-          !spec.webmail &&
+          !this.#isRetired &&
+          !this.spec.webmail &&
           serverCount < (isSameReplyLikely || mayBeDelivered ? SERVERS_REDUCED_MAX : SERVERS_MAX)
         );
       },
@@ -291,114 +357,68 @@ export function createDestination(spec: DestinationSpec, ports: DestinationPorts
    * Each connection replaces the previous one and carries only this message. The next message starts at the preferred
    * server again.
    */
-  async function tryOtherServers(job: Job, firstServer: string): Promise<void> {
+  async #tryOtherServers(job: Job, firstServer: string): Promise<void> {
     const tried = [firstServer];
-    ports.log.info({ destination: spec.key, server: firstServer }, 'deferred, trying the next server');
+    this.#ports.log.info(
+      { destination: this.spec.key, server: firstServer },
+      'deferred, trying the next server',
+    );
     for (let outcome = 'next-server'; outcome !== 'done'; ) {
-      redialling += 1;
-      failingOver.add(job);
-      const connected = await connect(tried, () => job.failedHandshake);
-      redialling -= 1;
-      if (stopped) return; // The message stays queued, and its delivered recipients are journaled.
-      const isStillQueued = failingOver.delete(job);
-      if (!isStillQueued || connected instanceof DialError || !mayTransmit(job)) {
+      this.#redialling += 1;
+      this.#failingOver.add(job);
+      const connected = await this.#connect(tried, () => job.failedHandshake);
+      this.#redialling -= 1;
+      if (this.#stopped) return; // The message stays queued, and its delivered recipients are journaled.
+      const isStillQueued = this.#failingOver.delete(job);
+      if (!isStillQueued || connected instanceof DialError || !this.#mayTransmit(job)) {
         if (isStillQueued) job.onWithdrawn();
         outcome = 'done';
       } else {
-        const run = runJob(job, createSlot(connected, true, tried.length + 1), connected);
-        track(run);
+        const run = this.#runJob(job, this.#createSlot(connected, true, tried.length + 1), connected);
+        this.#track(run);
         outcome = await run;
         if (outcome === 'next-server') tried.push(connected.server);
       }
-      if (!(connected instanceof DialError)) quit(connected.connection);
-      if (stopped) return;
+      if (!(connected instanceof DialError)) this.#quit(connected.connection);
+      if (this.#stopped) return;
     }
-    pump();
+    this.pump();
   }
 
-  function quit(connection: Connection): void {
-    live.delete(connection);
+  #quit(connection: Connection): void {
+    this.#live.delete(connection);
     if (connection.usable) connection.quit();
   }
 
-  function cacheConnection(connected: ConnectedServer): void {
-    if (stopped) {
+  #cacheConnection(connected: ConnectedServer): void {
+    if (this.#stopped) {
       connected.connection.quit();
       return;
     }
-    if (isRetired) {
-      quit(connected.connection);
+    if (this.#isRetired) {
+      this.#quit(connected.connection);
       return;
     }
     // An idle connection would block the other domains that share a limit with this one.
-    if (waiting.length === 0 && !limits.mayOpen(0)) {
-      quit(connected.connection);
+    if (this.#waiting.length === 0 && !this.#limits.mayOpen(0)) {
+      this.#quit(connected.connection);
       return;
     }
     const timer = setTimeout(() => {
-      const index = idle.findIndex((cached) => cached.server === connected);
-      if (index >= 0) idle.splice(index, 1);
-      quit(connected.connection);
+      const index = this.#idle.findIndex((cached) => cached.server === connected);
+      if (index >= 0) this.#idle.splice(index, 1);
+      this.#quit(connected.connection);
     }, IDLE_TIMEOUT_MS);
-    idle.push({ server: connected, timer });
+    this.#idle.push({ server: connected, timer });
   }
 
-  function quitIdle(): void {
-    for (const { server, timer } of idle.splice(0)) {
+  #quitIdle(): void {
+    for (const { server, timer } of this.#idle.splice(0)) {
       clearTimeout(timer);
       server.connection.quit();
     }
   }
-
-  return {
-    spec,
-    add(job) {
-      if (suspended !== null && now() < suspended.untilMs) {
-        job.onUnreachable(suspended.result, suspended.untilMs);
-        return;
-      }
-      waiting.push(job);
-      pump();
-    },
-    withdraw(job) {
-      const index = waiting.indexOf(job);
-      if (index >= 0) waiting.splice(index, 1)[0]?.onWithdrawn();
-      else if (failingOver.delete(job)) job.onWithdrawn();
-    },
-    get isFull() {
-      if (failures > 0) return waiting.length >= PROBES_MAX;
-      return waiting.length >= (limits.isRateLimited ? WAITING_SLOW_MAX : WAITING_MAX);
-    },
-    get suspendedUntilMs() {
-      return suspended !== null && now() < suspended.untilMs ? suspended.untilMs : 0;
-    },
-    get openConnections() {
-      return openCount();
-    },
-    get isDisposable() {
-      if (isRetired) return openCount() === 0 && runs.size === 0;
-      const isBackoffOver = suspended === null || now() >= suspended.untilMs + FAILURE_TTL_MS;
-      return waiting.length === 0 && openCount() === 0 && isBackoffOver && limits.isIdle && connector.isIdle;
-    },
-    pump,
-    resume() {
-      suspended = null;
-    },
-    retire() {
-      isRetired = true;
-      quitIdle();
-      pump();
-    },
-    async stop(timeoutMs) {
-      stopped = true;
-      waiting.length = 0; // The messages stay in the queue and are found at the next start.
-      quitIdle();
-      const timer = setTimeout(() => {
-        for (const connection of live) connection.drop();
-      }, timeoutMs);
-      await Promise.all(runs);
-      clearTimeout(timer);
-      for (const connection of live) connection.drop();
-    },
-  };
 }
+
+const isWornOut = ({ sentCount, openedAtMs }: Connection): boolean =>
+  sentCount >= MESSAGES_PER_CONNECTION_MAX || performance.now() - openedAtMs > CONNECTION_AGE_MAX_MS;
