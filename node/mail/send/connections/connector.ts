@@ -143,6 +143,21 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
     return async () => ((await dialled.isRequirementCurrent?.()) ?? true) && getTrustedCas() === trustedCas;
   }
 
+  /** Resolves to null when no server is left, and rejects if there was none to begin with. */
+  function dialNext(
+    excludedServers: readonly string[],
+    failed: readonly FailedServer[],
+  ): Promise<DialedConnection | null> {
+    const options = {
+      connectTimeoutMs: connectionSettings.connectTimeoutMs,
+      excludedServers: [...excludedServers, ...failed.map(({ server }) => server)],
+    };
+    return ports.dial(spec, options).catch((error: unknown) => {
+      if (failed.length === 0) throw asUnverifiedIfBound(spec, error);
+      return null; // An earlier server's reply is more useful than `no address is left`.
+    });
+  }
+
   /** Tries the servers in turn. Those in `plainTextServers` are tried without TLS, unless their domain requires it. */
   async function search(
     excludedServers: readonly string[],
@@ -152,45 +167,20 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
     let isClassicRetry = false;
     pruneExpired();
     while (failed.length < FAILED_SERVERS_MAX) {
-      const options = {
-        connectTimeoutMs: connectionSettings.connectTimeoutMs,
-        excludedServers: [...excludedServers, ...failed.map(({ server }) => server)],
-      };
-      const dialled = await ports.dial(spec, options).catch((error: unknown) => {
-        // 4.7.5: the domain's policy allows none of its servers.
-        if (
-          failed.length === 0 &&
-          spec.requiredTlsLevel &&
-          error instanceof DialError &&
-          error.result.status === '4.7.5'
-        )
-          throw unverifiedError(error.result);
-        if (failed.length === 0) throw error;
-        return null; // An earlier server's reply is more useful than `no address is left`.
-      });
+      const dialled = await dialNext(excludedServers, failed);
       if (dialled === null) break;
       const server = formatServer(dialled);
       const level = effectiveTlsLevel(dialled.requirement, spec.tls);
-      if (
-        spec.requiredTlsLevel &&
-        !meetsLevel(getPeerAuthentication(dialled.requirement, level), spec.requiredTlsLevel)
-      ) {
+      const error = checkServerAuthentication(spec, dialled, level);
+      if (error) {
         dialled.socket.destroy();
-        const text = `${dialled.hostname} is not covered by ${spec.requiredTlsLevel === 'dane' ? 'DANE' : 'DANE or MTA-STS'}`;
-        failed.push({ server, error: unverifiedError({ text }), mayFallBack: false });
-        continue;
-      }
-      if (spec.requiresTls && !hasAuthenticName(dialled)) {
-        dialled.socket.destroy();
-        const error = requireTlsError(`${dialled.hostname} is not covered by DANE or MTA-STS`);
         failed.push({ server, error, mayFallBack: false });
         continue;
       }
-      const isOptional = level === 'opportunistic';
-      const isPlainText = isOptional && plainTextServers.includes(server);
+      const sessionLevel = plainTextServers.includes(server) ? withoutOptionalTls(level) : level;
       const keyExchange = isClassicRetry || classicServers.has(server) ? 'classic' : 'hybrid';
       const meetsPolicy = createPolicyCheck(dialled, level, keyExchange);
-      const connection = await open(dialled, isPlainText ? 'none' : level, keyExchange);
+      const connection = await open(dialled, sessionLevel, keyExchange);
       if (!(connection instanceof ConnectionError))
         return {
           connection,
@@ -200,25 +190,10 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
           meetsPolicy,
         };
       if (connection.code === ANCHOR_LEARNED) continue;
-      if (needsClassicRetry(connection.code, keyExchange)) {
-        isClassicRetry = true;
-        continue;
-      }
-      const error = spec.requiresTls
-        ? requireTlsFailure(connection)
-        : withPolicyHint(connection, dialled.requirement);
-      // A password is never sent in plain text.
-      const mayFallBack = isOptional && connection.isTlsFailure && spec.user === null;
-      const isUnverified =
-        spec.requiredTlsLevel && error.result.outcome === 'deferred' && isTlsRelatedError(connection);
-      failed.push({ server, error: isUnverified ? unverifiedError(error.result) : error, mayFallBack });
+      if (needsClassicRetry(connection.code, keyExchange)) isClassicRetry = true;
+      else failed.push(toFailedServer(spec, dialled, level, connection));
     }
-    // Report a failed handshake first, because the next attempt must know of it, and then any temporary failure.
-    const reportedFailure =
-      failed.find(({ mayFallBack }) => mayFallBack) ??
-      failed.findLast(({ error }) => error.result.outcome === 'deferred' && !error.result.isUnverified) ??
-      (failed.at(-1) as FailedServer);
-    return { error: reportedFailure.error, failed };
+    return { error: chooseReportedFailure(failed).error, failed };
   }
 
   return {
@@ -256,6 +231,53 @@ interface FailedServer {
   /** Its handshake failed, and nothing requires TLS. */
   readonly mayFallBack: boolean;
 }
+
+/** Returns an error if the message demands an authenticated server, and TLS would not authenticate this one. */
+function checkServerAuthentication(
+  { requiredTlsLevel, requiresTls }: DestinationSpec,
+  dialled: DialedConnection,
+  level: TlsLevel,
+): DialError | null {
+  if (requiredTlsLevel && !meetsLevel(getPeerAuthentication(dialled.requirement, level), requiredTlsLevel)) {
+    const text = `${dialled.hostname} is not covered by ${requiredTlsLevel === 'dane' ? 'DANE' : 'DANE or MTA-STS'}`;
+    return unverifiedError({ text });
+  }
+  if (requiresTls && !hasAuthenticName(dialled))
+    return requireTlsError(`${dialled.hostname} is not covered by DANE or MTA-STS`);
+  return null;
+}
+
+/** A message that is bound to TLS takes another method if the domain's policy allows none of its servers (4.7.5). */
+function asUnverifiedIfBound({ requiredTlsLevel }: DestinationSpec, error: unknown): unknown {
+  return requiredTlsLevel && error instanceof DialError && error.result.status === '4.7.5'
+    ? unverifiedError(error.result)
+    : error;
+}
+
+/** What a failed session means for the message, given what its sender, its rule and the domain require of TLS. */
+function toFailedServer(
+  { requiredTlsLevel, requiresTls, user }: DestinationSpec,
+  dialled: DialedConnection,
+  level: TlsLevel,
+  failure: ConnectionError,
+): FailedServer {
+  const error = requiresTls ? requireTlsFailure(failure) : withPolicyHint(failure, dialled.requirement);
+  const isUnverified = requiredTlsLevel && error.result.outcome === 'deferred' && isTlsRelatedError(failure);
+  return {
+    server: formatServer(dialled),
+    error: isUnverified ? unverifiedError(error.result) : error,
+    // A password is never sent in plain text.
+    mayFallBack: level === 'opportunistic' && failure.isTlsFailure && user === null,
+  };
+}
+
+const withoutOptionalTls = (level: TlsLevel): TlsLevel => (level === 'opportunistic' ? 'none' : level);
+
+/** A failed handshake comes first, because the next attempt must know of it, and then any temporary failure. */
+const chooseReportedFailure = (failed: readonly FailedServer[]): FailedServer =>
+  failed.find(({ mayFallBack }) => mayFallBack) ??
+  failed.findLast(({ error }) => error.result.outcome === 'deferred' && !error.result.isUnverified) ??
+  (failed.at(-1) as FailedServer);
 
 const needsClassicRetry = (code: string, keyExchange: KeyExchange): boolean =>
   code === LARGE_HELLO_FAILED && keyExchange === 'hybrid';
