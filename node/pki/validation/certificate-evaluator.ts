@@ -1,0 +1,326 @@
+/**
+ * Reaches the verdict on one certificate: path to a trust anchor, validity period, usage and revocation, as of now or of
+ * the time that a time stamp proves.
+ *
+ * Revocation status comes only from the `validate` process. Verdicts are cached for VERDICT_TTL_MS, or until the CAs change
+ * or that process goes down. An operator's trust replaces the path check, but not a revocation by the certificate's CA.
+ */
+
+import { createHash } from 'node:crypto';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
+import type { SignatureProblem } from '#domain/mail/structure/verdict.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
+import { type CertificatePath, findPath, findPaths } from '#node/formats/crypto/x509/path-builder.ts';
+import { allowsUsage, type PathUsage } from '#node/formats/crypto/x509/path-validation.ts';
+import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
+import { findOwnIssuer } from '#node/pki/ca/own-issuer.ts';
+import type { ValidateClient } from '#node/pki/revocation/client.ts';
+import { type CertificateStatus, ISSUER_UNAVAILABLE } from '#node/pki/revocation/port.ts';
+import type { KnownCertificate } from '#projections/certificates.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import { resolveCertificateForOrganisation } from '#projections/upload-trust.ts';
+import { findRecord, isDistrustedOrRevoked, KnownCas } from './known-cas.ts';
+import { buildIssuerChain, fetchMissingIssuers } from './missing-issuers.ts';
+import { createNoStatusCache, type NoStatusCache } from './no-status-cache.ts';
+import { evaluatePaths, isRevokedAsOf, noPathVerdict, type PathVerdict } from './path-verdict.ts';
+
+const VERDICT_TTL_MS = 5 * MINUTE_MS; // A revocation takes effect within five minutes of `validate` learning of it.
+const UNKNOWN_VERDICT_TTL_MS = 10_000; // Short: `validate` spaces out its own requests, and a download may finish at any time.
+const VERDICTS_MAX = 20_000; // The external users of a large company, at about 4 KB each.
+const TIMEOUT_MS = 12_000; // How long a message may wait for a third-party CA's servers.
+const TRUSTED_TIMEOUT_MS = 1_000; // For a certificate that an operator trusts, only a prompt revocation response affects this message.
+
+export interface ValidationRequest {
+  readonly leaf: X509Certificate;
+  readonly otherCertificates: readonly X509Certificate[];
+  readonly usage: PathUsage;
+  readonly atMs: number;
+  /** Equal to `atMs` if a time stamp proves that time. */
+  readonly provenAtMs: number | null;
+  /** Restricts the anchors to these CAs. By default, all trusted CAs. */
+  readonly allowedAnchors?: readonly X509Certificate[];
+}
+
+export interface ValidationResult extends PathVerdict {
+  /** The statuses from `validate` for the certificates on the paths tried. */
+  readonly statuses?: readonly CertificateStatus[];
+  /** Set if there is no path because a missing CA certificate could not be fetched. */
+  readonly issuerProblem?: string;
+  /** Its chain, leaf first, if the only known fault is that nobody has trusted or distrusted a CA in it. */
+  readonly unknownChain?: readonly X509Certificate[];
+}
+
+/** Called for a signer whose chain ends at an untrusted CA. */
+export type UntrustedListener = (signer: X509Certificate, ca: X509Certificate) => void;
+
+export class CertificateEvaluator {
+  readonly #models: ReadModels;
+  readonly #validate: Omit<ValidateClient, 'close'>;
+  readonly #nowMs: () => number;
+  readonly #onUntrusted: UntrustedListener;
+  readonly #cas: KnownCas;
+  readonly #noStatusCache: NoStatusCache;
+  readonly #verdicts = new Map<string, ValidationResult & { readonly untilMs: number }>();
+  #cachedRevision = '';
+
+  constructor(
+    models: ReadModels,
+    validate: Omit<ValidateClient, 'close'>,
+    nowMs: () => number,
+    onUntrusted: UntrustedListener,
+  ) {
+    this.#models = models;
+    this.#validate = validate;
+    this.#nowMs = nowMs;
+    this.#onUntrusted = onUntrusted;
+    this.#cas = new KnownCas(models);
+    this.#noStatusCache = createNoStatusCache(nowMs);
+  }
+
+  /** Changes whenever earlier verdicts may be stale. */
+  get revision(): string {
+    const { cas, certificates, timeStamps, publicRoots } = this.#models;
+    return [
+      cas.revision,
+      certificates.caRevision,
+      timeStamps.version,
+      publicRoots.store.version,
+      this.#validate.revision,
+    ].join(' ');
+  }
+
+  /** Rejects with `unavailable` if the `validate` process is down. `isExplicitlyTrusted` skips the path check. */
+  async evaluate(request: ValidationRequest, isExplicitlyTrusted = false): Promise<ValidationResult> {
+    this.#refresh();
+    const revisionBefore = this.#cachedRevision;
+    const recorded = findRecordedVerdict(this.#models, request, isExplicitlyTrusted);
+    if (recorded !== 'by-path' && recorded !== 'trusted') return noPathVerdict(recorded);
+    const key = `${recorded}|${cacheKey(request)}`;
+    const cached = this.#verdicts.get(key);
+    if (cached && cached.untilMs > this.#nowMs()) return cached;
+    const checked = await (recorded === 'trusted'
+      ? this.#validateTrusted(request)
+      : this.#validateByPath(request));
+    // CRLs may omit expired certificates (RFC 5280 §3.3), so for one validated as of an earlier time, absence proves
+    // nothing.
+    const isExpired = checked.problem === null && request.leaf.notAfterMs < this.#nowMs();
+    const verdict = isExpired ? { ...checked, isRevocationUnchecked: true } : checked;
+    if (this.revision === revisionBefore) this.#cacheVerdict(key, verdict); // Otherwise it predates a change.
+    return verdict;
+  }
+
+  /** Downloads nothing and ignores revocation. All certificates are in DER. */
+  findKnownPath(
+    der: Uint8Array,
+    suppliedCertificates: readonly Uint8Array[],
+    usage: PathUsage,
+  ): readonly X509Certificate[] | null {
+    this.#refresh();
+    const [leaf] = parseIfReadable(der);
+    if (!leaf || isDistrustedOrRevoked(findRecord(this.#models, leaf))) return null;
+    const result = findPath(leaf, {
+      usage,
+      atMs: this.#nowMs(),
+      anchors: this.#cas.anchors,
+      intermediates: this.#cas.buildIntermediatePool(suppliedCertificates.flatMap(parseIfReadable)),
+      checkPath: this.#cas.createPublicRootCheck(),
+    });
+    return result.ok ? result.path : null;
+  }
+
+  /** Discards cached state if anything it depends on has changed. */
+  #refresh(): void {
+    if (this.revision === this.#cachedRevision) return;
+    this.#cachedRevision = this.revision;
+    this.#verdicts.clear();
+    this.#noStatusCache.clear();
+    this.#cas.reload();
+  }
+
+  #cacheVerdict(key: string, verdict: ValidationResult): void {
+    this.#verdicts.delete(key); // Keeps the map in order of age.
+    this.#dropOldVerdicts();
+    const isPending = verdict.statuses?.some((status) => status.kind === 'unknown' && !status.noSource);
+    const ttlMs = isPending || verdict.issuerProblem ? UNKNOWN_VERDICT_TTL_MS : VERDICT_TTL_MS;
+    const expiries = (verdict.statuses ?? []).flatMap((status) =>
+      status.kind === 'good' ? [status.untilMs] : [],
+    );
+    this.#verdicts.set(key, { ...verdict, untilMs: Math.min(this.#nowMs() + ttlMs, ...expiries) });
+  }
+
+  /** Each holds its parsed certificates, so expired ones do not stay until the cache is full. */
+  #dropOldVerdicts(): void {
+    for (const [key, { untilMs }] of this.#verdicts) {
+      if (untilMs > this.#nowMs() && this.#verdicts.size < VERDICTS_MAX) return;
+      this.#verdicts.delete(key);
+    }
+  }
+
+  /** Adds to `problems` if the server is unreachable. */
+  async #fetchIssuers(
+    { der: certificate }: X509Certificate,
+    problems: string[] = [],
+  ): Promise<readonly X509Certificate[]> {
+    try {
+      return (await this.#validate.fetchIssuerCertificates({ certificate })).flatMap(parseIfReadable);
+    } catch (error) {
+      const { code, message } = error as Error & { code?: unknown };
+      if (code !== ISSUER_UNAVAILABLE) throw error;
+      problems.push(message);
+      return [];
+    }
+  }
+
+  async #validateByPath(query: ValidationRequest): Promise<ValidationResult> {
+    const { leaf, otherCertificates: suppliedCertificates, usage, atMs, provenAtMs, allowedAnchors } = query;
+    const isTimeStamp = usage === 'time-stamp';
+    const trusted = isTimeStamp ? this.#cas.timeStampAnchors : this.#cas.anchors;
+    const checkPublicRoot = isTimeStamp || allowedAnchors ? null : this.#cas.createPublicRootCheck();
+    let isDistrusted = false;
+    const constraints = {
+      checkPath(path: CertificatePath) {
+        const fault = checkPublicRoot?.(path) ?? null;
+        isDistrusted ||= fault?.problem === 'distrusted';
+        return fault;
+      },
+      usage,
+      atMs,
+      anchors: allowedAnchors ? new CertificatePool(allowedAnchors) : trusted,
+    };
+    const request = { ...constraints, intermediates: this.#cas.buildIntermediatePool(suppliedCertificates) };
+    const problems: string[] = [];
+    const fetched = await fetchMissingIssuers(leaf, request, (item, isRequired) =>
+      this.#fetchIssuers(item, isRequired ? problems : []),
+    );
+    const others = [...suppliedCertificates, ...fetched];
+    const intermediates = this.#cas.buildIntermediatePool(others);
+    const statuses: CertificateStatus[] = [];
+    const paths = findPaths(leaf, { ...constraints, intermediates });
+    const verdict = await evaluatePaths(paths, provenAtMs, async (path) => {
+      const pathStatuses = await this.#noStatusCache.getStatuses(path, () =>
+        this.#validate.getPathStatuses({
+          path: toDerList(path),
+          otherCertificates: toDerList(others),
+          timeoutMs: TIMEOUT_MS,
+        }),
+      );
+      statuses.push(...pathStatuses);
+      return pathStatuses;
+    });
+    if (verdict.problem !== 'not-trusted' || isDistrusted) return { ...verdict, statuses };
+    const chain = buildIssuerChain(leaf, intermediates);
+    if (usage === 'sign' && !allowedAnchors) this.#onUntrusted(leaf, chain.at(-1)!);
+    const [issuerProblem] = problems;
+    const isUnknown =
+      verdict.isUnanchored &&
+      checkValidityAndUsage(leaf, usage, atMs) === null &&
+      !chain.some((item) => this.#cas.hasRejectedIssuer(item));
+    return {
+      ...verdict,
+      statuses,
+      ...(issuerProblem && { issuerProblem }),
+      ...(isUnknown && { unknownChain: chain }),
+    };
+  }
+
+  async #validateTrusted(query: ValidationRequest): Promise<ValidationResult> {
+    const { leaf, otherCertificates, usage, atMs, provenAtMs } = query;
+    const valid: PathVerdict = {
+      problem: null,
+      isRevocationUnchecked: false,
+      revokedLaterAtMs: null,
+      path: [leaf],
+    };
+    const problem = checkValidityAndUsage(leaf, usage, atMs);
+    if (problem !== null) return { ...valid, problem };
+    const issuers = [
+      ...this.#cas.anchors.findIssuers(leaf),
+      ...this.#cas.buildIntermediatePool(otherCertificates).findIssuers(leaf),
+    ];
+    const isIssuer = (candidate: X509Certificate): boolean =>
+      candidate.sha256 !== leaf.sha256 && leaf.isSignedBy(candidate);
+    // These are stored without a chain, and no operator has reviewed them.
+    const origin = this.#models.certificates.get(leaf.sha256)?.origin;
+    const shouldFetchIssuer = (origin === 'directory' || origin === 'first-use') && !leaf.isSelfIssued;
+    const issuer =
+      issuers.find(isIssuer) ??
+      (shouldFetchIssuer ? (await this.#fetchIssuers(leaf)).find(isIssuer) : undefined);
+    if (!issuer) return valid;
+    const request = { path: toDerList([leaf, issuer]), otherCertificates: toDerList(otherCertificates) };
+    const [status] = await this.#noStatusCache.getStatuses([leaf, issuer], () =>
+      this.#validate.getPathStatuses({ ...request, timeoutMs: TRUSTED_TIMEOUT_MS }),
+    );
+    if (status?.kind !== 'revoked') return { ...valid, statuses: status ? [status] : [] };
+    return isRevokedAsOf(status, provenAtMs)
+      ? { ...valid, problem: 'revoked' }
+      : { ...valid, revokedLaterAtMs: status.atMs };
+  }
+}
+
+/** A problem that is on record, or else how the certificate is to be validated. */
+type RecordedVerdict = SignatureProblem | 'trusted' | 'by-path';
+
+function findRecordedVerdict(
+  models: ReadModels,
+  { leaf, provenAtMs, allowedAnchors }: ValidationRequest,
+  isExplicitlyTrusted: boolean,
+): RecordedVerdict {
+  const record = findRecord(models, leaf);
+  const verdict = getRecordedVerdict(
+    record && resolveCertificateForOrganisation(models, record, null),
+    provenAtMs,
+  );
+  // Our own certificates are trusted without a path, which would have shown this.
+  const issuer = record && findOwnIssuer(models, record);
+  if (getRecordedVerdict(issuer, provenAtMs) === 'revoked') return 'revoked';
+  if (verdict === 'trusted' && allowedAnchors !== undefined) return 'by-path';
+  return verdict === 'by-path' && isExplicitlyTrusted ? 'trusted' : verdict;
+}
+
+/** The verdict recorded by an operator or our own CA. */
+function getRecordedVerdict(record: KnownCertificate | null, provenAtMs: number | null): RecordedVerdict {
+  if (!record) return 'by-path';
+  const { revocation } = record;
+  const result = revocation && ({ kind: 'revoked', atMs: revocation.at, reason: revocation.reason } as const);
+  if (record.status === 'revoked' && (!result || isRevokedAsOf(result, provenAtMs))) return 'revoked';
+  if (record.trust === 'distrusted') return 'not-trusted';
+  return record.trust === 'trusted' ? 'trusted' : 'by-path';
+}
+
+function checkValidityAndUsage(
+  leaf: X509Certificate,
+  usage: PathUsage,
+  atMs: number,
+): SignatureProblem | null {
+  if (atMs < leaf.notBeforeMs || atMs > leaf.notAfterMs) return 'expired';
+  return allowsUsage(leaf, usage) ? null : 'wrong-usage';
+}
+
+const toDerList = (certificates: readonly X509Certificate[]): Uint8Array[] =>
+  certificates.map(({ der }) => der);
+
+export function parseIfReadable(der: Uint8Array): X509Certificate[] {
+  const certificate = tryParse(() => readCertificateCached(der));
+  return certificate instanceof X509Error ? [] : [certificate]; // Unreadable input cannot help to build a path.
+}
+
+function cacheKey({
+  leaf,
+  otherCertificates,
+  usage,
+  atMs,
+  provenAtMs,
+  allowedAnchors,
+}: ValidationRequest): string {
+  const ids = (certificates: readonly X509Certificate[]): string =>
+    certificates.map(({ sha256 }) => sha256).join();
+  // Certificates from a sender must not share a cache key with CAs that an operator chose.
+  const context = allowedAnchors
+    ? `${ids(otherCertificates)} below ${ids(allowedAnchors)}`
+    : ids(otherCertificates);
+  const hash = context === '' ? '' : createHash('sha256').update(context).digest('base64');
+  const time = provenAtMs === null ? Math.floor(atMs / VERDICT_TTL_MS) : `at ${provenAtMs}`;
+  return `${leaf.sha256}|${usage}|${hash}|${time}`;
+}
