@@ -17,6 +17,8 @@ export type QuarantineCause =
   | 'client-key-missing'
   /** Only an SMS code would open the message. */
   | 'sms-impossible'
+  /** The recipient has been asked to choose a password. */
+  | 'invitation-pending'
   /** The protection of the first decision is no longer possible. */
   | 'protection-unavailable'
   /** The message would have left with less protection than its floor. */
@@ -52,7 +54,8 @@ export const SMS_FAILURES = {
   'no-number': 'phone-number-missing',
 } as const;
 
-/** Ends the reason, after the description of the key. */
+// Details precede these.
+export const INVITATION_PENDING = 'the recipient was asked to choose a password';
 export const KEY_NOT_IN_HSM_MESSAGE = 'no gateway has a token with it';
 
 const BELOW_FLOOR = 'below-floor-';
@@ -80,8 +83,13 @@ const CAUSE_BY_PREFIX: readonly (readonly [string, QuarantineCause])[] = [
   [BELOW_FLOOR, 'below-floor'],
 ];
 
-export function parseQuarantineReason(reason: string): QuarantineCause {
-  const cause =
-    CAUSE_BY_REASON.get(reason) ?? CAUSE_BY_PREFIX.find(([prefix]) => reason.startsWith(prefix))?.[1];
-  return cause ?? (reason.endsWith(KEY_NOT_IN_HSM_MESSAGE) ? 'hsm-key-lost' : 'other');
-}
+const CAUSE_BY_SUFFIX: readonly (readonly [string, QuarantineCause])[] = [
+  [INVITATION_PENDING, 'invitation-pending'],
+  [KEY_NOT_IN_HSM_MESSAGE, 'hsm-key-lost'],
+];
+
+export const parseQuarantineReason = (reason: string): QuarantineCause =>
+  CAUSE_BY_REASON.get(reason) ??
+  CAUSE_BY_PREFIX.find(([prefix]) => reason.startsWith(prefix))?.[1] ??
+  CAUSE_BY_SUFFIX.find(([suffix]) => reason.endsWith(suffix))?.[1] ??
+  'other';

@@ -1,9 +1,9 @@
 /** `sealgate status`, `alerts` (API router `alarms`) and `stats`. A channel's `least` is its minimum severity. */
 
 import { nullIfFailed } from '#node/admin/client/admin-client.ts';
-import { PROTECTION_KINDS } from '#node/history/traces/model/trace-terms.ts';
 import { readConfigText } from '#node/platform/config/read-config-text.ts';
 import { isWebmailOnly } from '#node/platform/config/webmail-only.ts';
+import { PROTECTION_KINDS } from '#node/storage/trace/protection-label.ts';
 import { formatAlertLines } from '../core/alert-lines.ts';
 import { arg, type Commands, command, flag, option, optionalReason, UsageError } from '../core/command.ts';
 import { listRows, mutate, withOtherGateways } from '../core/handlers.ts';

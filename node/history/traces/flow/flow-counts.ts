@@ -3,14 +3,15 @@
  *
  * Apart from the names of monitor rules, all labels come from fixed lists, so no address ends up in a counter or in these log entries.
  */
+
 import type { Verdict } from '#domain/mail/structure/verdict.ts';
 import { getDirection } from '#domain/policy/facts.ts';
 import { monitorMatches } from '#domain/policy/planning/monitor-rules.ts';
 import { isDecryptRequest } from '#node/history/traces/model/explain-outcome.ts';
-import { classifyProtection, type ProtectionKind } from '#node/history/traces/model/trace-terms.ts';
 import type { MessageReport, RecipientReport } from '#node/mail/pipeline/contracts/report.ts';
 import type { SendTraceRecord } from '#node/mail/send/queue/send-trace.ts';
 import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
+import { classifyProtection, type ProtectionKind } from '#node/storage/trace/protection-label.ts';
 
 export const COUNTED_JOURNALS = ['receive', 'protect', 'send'] as const;
 export type CountedJournal = (typeof COUNTED_JOURNALS)[number];

@@ -1,7 +1,8 @@
 /** Mail flow over time, as exchanged between gateways and shown in charts. Pure. */
+
 import { z } from 'zod';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
-import { PROTECTION_KINDS, type ProtectionKind } from '#node/history/traces/model/trace-terms.ts';
+import { PROTECTION_KINDS, type ProtectionKind } from '#node/storage/trace/protection-label.ts';
 import type { FlowCounts } from './flow-counts.ts';
 
 const STEPS_MAX = 31;

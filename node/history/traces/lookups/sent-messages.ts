@@ -4,6 +4,7 @@ import { addressKey } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { CopyTrace, MessageTrace, RecipientTrace } from '#node/history/traces/model/trace-model.ts';
 import type { ClusterTraces } from '#node/history/traces/queries/cluster-traces.ts';
+import { classifyProtection } from '#node/storage/trace/protection-label.ts';
 import type {
   OnlineCopy,
   SentMessage,
@@ -92,7 +93,7 @@ export function toOnlineCopies(copies: readonly CopyTrace[]): OnlineCopy[] {
     if (webmail) return [{ ...webmail, ...copy }];
     // A trace of an earlier version does not name the mailbox, without which a PDF's online copy cannot be found.
     const email = copies.find((other) => other.deliverTo === address && other.protection !== 'webmail');
-    if (email?.protection.startsWith('pdf')) return [];
+    if (email && classifyProtection(email.protection) === 'pdf') return [];
     return [{ ...copy, ...(email && { part: 'files' }) }];
   });
 }

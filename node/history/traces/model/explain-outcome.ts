@@ -6,8 +6,8 @@
 import type { Message } from '#domain/kernel/text/message.ts';
 import { methodName, reason } from '#domain/policy/reasons.ts';
 import { ALREADY_PROCESSED } from '#node/mail/pipeline/contracts/report.ts';
+import { classifyProtection } from '#node/storage/trace/protection-label.ts';
 import { type CopyTrace, failureCause, mayBeDueToRule, type RecipientTrace } from './trace-model.ts';
-import { classifyProtection } from './trace-terms.ts';
 
 /** `method` is smime, openpgp or pdf. `rule` is empty if the outcome is not due to a rule. */
 export type OutcomeExplanation =

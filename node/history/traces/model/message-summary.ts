@@ -1,9 +1,9 @@
 /** A message's direction, and its protection between the organisation and the outside world. Pure. */
 
 import type { Verdict } from '#domain/mail/structure/verdict.ts';
+import { classifyProtection } from '#node/storage/trace/protection-label.ts';
 import { hasStep, isDecryptRequest, isEncryptedBySender, isSecondPass } from './explain-outcome.ts';
 import type { CopyTrace, MessageTrace, RecipientTrace } from './trace-model.ts';
-import { classifyProtection } from './trace-terms.ts';
 
 /** `outbound`: at least one recipient is external, or a rule sent a message from inside to an external address. */
 export const DIRECTIONS = ['inbound', 'outbound', 'internal'] as const;

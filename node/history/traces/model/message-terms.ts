@@ -3,12 +3,13 @@
 import { monitorMatches } from '#domain/policy/planning/monitor-rules.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { isSystemMailId, toSpoolId } from '#node/storage/spool/spool-id.ts';
+import { classifyProtection } from '#node/storage/trace/protection-label.ts';
 import { buildTrace } from './build-trace.ts';
 import { STATE_BY_STATUS } from './message-status.ts';
 import { isSentOutside, matchingEncryptionFilters, summarizeMessage } from './message-summary.ts';
 import { toNoticeTrace } from './recipient-notices.ts';
 import type { MessageRecords } from './trace-records.ts';
-import { bareMessageId, classifyProtection, type TermField, toTerm } from './trace-terms.ts';
+import { bareMessageId, type TermField, toTerm } from './trace-terms.ts';
 
 const NEXT_HOP_PATTERN = /^(?<name>[^[\]]*?)(?:\[(?<address>[^\]]+)\])?(?::\d+)?$/;
 

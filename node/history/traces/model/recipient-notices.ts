@@ -2,7 +2,9 @@
  * The notices that a recipient needs to open a message: its notification, an invitation, a password or a code. Until
  * they have arrived or the message has been read, it does not count as delivered. Pure.
  */
+
 import { addressKey } from '#domain/formats/address/address.ts';
+import { parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
 import { NOTICE_PURPOSES } from '#node/storage/trace/notice-trace.ts';
 import { summarizeDelivery } from './delivery-attempts.ts';
 import { mostUrgent } from './message-status.ts';
@@ -11,8 +13,6 @@ import type { DecisionRecord, MessageRecords, NoticeParts, SendRecord } from './
 
 type DecidedRecipient = DecisionRecord['recipients'][number];
 
-/** Ends the reason of a message that waits for an invitation to be accepted (pipeline/protect/protect.ts). */
-const INVITED_SUFFIX = 'the recipient was asked to choose a password';
 const READ_EVENTS: readonly MailboxEvent['act'][] = ['read', 'answered', 'was-read', 'withdrawn'];
 
 /** The records of the notice itself. Those of its bounce have a longer queue id. */
@@ -63,7 +63,8 @@ export type FindRecords = (...names: string[]) => SendRecord[];
 function queuedNotices(decided: DecidedRecipient, find: FindRecords): NonNullable<typeof decided.notices> {
   const findEntries = (purpose: NoticeTrace['purpose'], to: string) =>
     [...new Set(find(to).map(({ queueId }) => queueId))].map((queueId) => ({ purpose, queueId, to }));
-  if (decided.why.endsWith(INVITED_SUFFIX)) return findEntries('invitation', decided.recipient);
+  if (parseQuarantineReason(decided.why) === 'invitation-pending')
+    return findEntries('invitation', decided.recipient);
   return (
     decided.notices ??
     webmailOnlyAddresses(decided.copies).flatMap((to) => findEntries('notification', to).slice(-1))

@@ -1,19 +1,6 @@
 /** Search terms: pairs of field and lower-case value. Pure. */
 
-import { TLS_LABEL } from '#node/mail/pipeline/contracts/report.ts';
-
-/** The protection with which a copy left. `untouched`: unchanged, and possibly protected by its sender. */
-export const PROTECTION_KINDS = [
-  'smime',
-  'openpgp',
-  'pdf',
-  'webmail',
-  'signed',
-  'clear',
-  'untouched',
-  'tls',
-] as const;
-export type ProtectionKind = (typeof PROTECTION_KINDS)[number];
+import { PROTECTION_KINDS, type ProtectionKind } from '#node/storage/trace/protection-label.ts';
 
 /** Search values: one protection, or `unencrypted` for all those where this gateway did not encrypt. */
 export const PROTECTION_FILTERS = [...PROTECTION_KINDS, 'unencrypted'] as const;
@@ -58,16 +45,6 @@ export const termPrefix = (term: string): string => `term!${term}\u0000`;
 
 /** Accepts a Message-ID with or without angle brackets. */
 export const bareMessageId = (text: string): string => text.trim().replace(/^<|>$/g, '');
-
-/** Classifies the protection string that the pipeline recorded (node/mail/pipeline/enqueue/enqueue.ts). */
-export function classifyProtection(protection: string): ProtectionKind {
-  if (protection.startsWith('pdf')) return 'pdf';
-  if (protection === 'webmail') return 'webmail';
-  if (protection.startsWith(TLS_LABEL)) return 'tls';
-  if (protection.endsWith('encrypted')) return protection.startsWith('openpgp') ? 'openpgp' : 'smime';
-  if (protection.endsWith('signed')) return 'signed';
-  return protection === 'clear' ? 'clear' : 'untouched';
-}
 
 export function normaliseValue(value: string): string {
   return value

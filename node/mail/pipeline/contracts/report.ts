@@ -23,9 +23,6 @@ import type { RuleSetRef } from './facts.ts';
 /** The reason recorded for a message that a cloud mail server routed through the gateway a second time. */
 export const ALREADY_PROCESSED = 'already processed by this gateway';
 
-/** Begins the `protection` of a copy that is bound to verified TLS. */
-export const TLS_LABEL = 'verified TLS';
-
 export interface RecipientReport {
   readonly recipient: string;
   readonly rule: string | null;

@@ -2,7 +2,7 @@
 
 import type { OutgoingMail, ProtectedMail } from '#domain/mail/stages.ts';
 import type { RecipientFacts } from '#domain/policy/facts.ts';
-import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { missingKeyNotes } from '#domain/policy/planning/plan-first-decision.ts';
 import { parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
 import { describeReasons, type Reason, reason, uniqueReasons } from '#domain/policy/reasons.ts';
@@ -11,8 +11,8 @@ import {
   indexRecipientResults,
   type RecipientReport,
   type RecipientResult,
-  TLS_LABEL,
 } from '#node/mail/pipeline/contracts/report.ts';
+import { formatProtectionLabel } from '#node/storage/trace/protection-label.ts';
 import type { NeededNotices } from './needed-notices.ts';
 import type { QueueIdsByCopy } from './queue-ids.ts';
 import { createWebmailTracer } from './webmail-copies.ts';
@@ -75,16 +75,6 @@ function findDestination(
     ({ deliverTo }) => addresses.has(deliverTo) && !(outgoing.isExtraCopy && deliverTo === plan.recipient),
   );
   return (plannedCopy ?? outgoing.copy).deliverTo;
-}
-
-function formatProtectionLabel(copy: Copy): string {
-  const { sign, encrypt } = copy.protection;
-  if (copy.untouched && encrypt !== 'tls') return 'untouched';
-  if (encrypt === 'pdf') return sign ? `pdf, carrier signed with ${sign}` : 'pdf';
-  if (encrypt === 'webmail') return 'webmail';
-  if (encrypt === 'tls') return sign ? `${TLS_LABEL}, ${sign} signed` : TLS_LABEL;
-  if (encrypt) return sign ? `${encrypt} signed and encrypted` : `${encrypt} encrypted`;
-  return sign ? `${sign} signed` : 'clear';
 }
 
 /** The distinct notes on how the copies differ from what was requested. */

@@ -9,6 +9,7 @@
 import type { ClassifiedMail } from '#domain/mail/stages.ts';
 import type { FailedLookup } from '#domain/policy/facts.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { LOOKUP_PENDING } from '#domain/policy/planning/quarantine-reason.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 
 /** Defers the message (node/mail/workers/fault.ts). */
@@ -16,12 +17,9 @@ class DirectoryPendingError extends Error {
   readonly code = 'person-unknown-yet';
 }
 
-/** The reason for a quarantine entry that only separates waiting recipients from the others. */
-export const LOOKUP_PENDING = 'lookup-pending';
-
 /** The message is retried (node/mail/workers/fault.ts). */
 class LookupPendingError extends Error {
-  readonly code = LOOKUP_PENDING;
+  readonly code = 'lookup-pending';
 }
 
 /** Adds failed key searches (by address) and the administrator's choice to what the rules see. */

@@ -24,7 +24,7 @@ import {
 } from '#domain/mail/stages.ts';
 import type { Method } from '#domain/policy/facts.ts';
 import { type Copy, contentEncryption } from '#domain/policy/planning/plan.ts';
-import { parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
+import { INVITATION_PENDING, parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
 import { joinReasons, type Reason } from '#domain/policy/reasons.ts';
 import { checkCopies } from '#node/mail/pipeline/check/check-copies.ts';
 import { withoutBackscatter } from '#node/mail/pipeline/contracts/bounce-policy.ts';
@@ -58,7 +58,7 @@ const CLOUD_SIZE_BYTES_MAX = 112 * 1024 * 1024; // Exchange Online's limit for e
 const BASE64_EXPANSION = 1.37; // Base64 including line endings (RFC 2045 §6.8).
 
 const WAIT_TEXTS = {
-  registration: 'the recipient was asked to choose a password',
+  registration: INVITATION_PENDING,
   quorum: 'no password can be generated while the event log is read-only',
   messenger: 'the password delivery service (messenger) has not accepted the password yet',
 } as const;

@@ -3,12 +3,12 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { MailContext } from '#node/mail/context/context.ts';
 import type { SpooledJob } from '#node/mail/pipeline/contracts/ports.ts';
 import type { MainPort, SpoolRequests } from '#node/mail/pipeline/contracts/requests.ts';
 import type { PipelineResult } from '#node/mail/pipeline/contracts/result.ts';
-import { LOOKUP_PENDING } from '#node/mail/pipeline/plan/pending-lookups.ts';
 import type { ReplyOrder } from '#node/mail/pipeline/requests/reply-order.ts';
 import { refreshPartnerKeysJob } from '#node/mail/protect/keys/learning/refresh-partner-keys.ts';
 import type { KeyServices } from '#node/mail/protect/keys/start-keys.ts';
@@ -188,4 +188,5 @@ function startWorkers(ports: Ports, inFlight: InFlight, recordsDecisions: boolea
 
 /** Whether the message left recipients in the quarantine whose wait may already be over. */
 const mayBeReleasable = ({ report, hasRestoredQuarantineEntries }: PipelineResult): boolean =>
-  hasRestoredQuarantineEntries === true || report.recipients.some(({ why }) => why === LOOKUP_PENDING);
+  hasRestoredQuarantineEntries === true ||
+  report.recipients.some(({ why }) => parseQuarantineReason(why) === 'lookup-pending');

@@ -2,8 +2,8 @@
 
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { PAGE_ROWS_MAX } from '#node/admin/server/api/page-input.ts';
-import { classifyProtection } from '#node/history/traces/model/trace-terms.ts';
 import type { ClusterTraces } from '#node/history/traces/queries/cluster-traces.ts';
+import { classifyProtection } from '#node/storage/trace/protection-label.ts';
 import type { ClusterQueueList, QueuedRow, QueueService } from './queue-types.ts';
 import { NO_QUEUE_FILTERS } from './queued-messages.ts';
 

@@ -2,8 +2,9 @@
  * Mail flow counters in the Prometheus text format. Pure. They are counted from the traces rather than in this
  * process's memory, and are formatted here because the library cannot be given a precomputed histogram.
  */
+
 import { type FlowTotals, TRANSIT_BOUNDS_SECONDS } from '#node/history/traces/flow/flow-tally.ts';
-import { PROTECTION_KINDS } from '#node/history/traces/model/trace-terms.ts';
+import { PROTECTION_KINDS } from '#node/storage/trace/protection-label.ts';
 
 interface Counter {
   readonly name: string;

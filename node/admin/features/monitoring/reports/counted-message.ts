@@ -22,7 +22,7 @@ import type {
   SendRecord,
   TraceRecord,
 } from '#node/history/traces/model/trace-records.ts';
-import { classifyProtection } from '#node/history/traces/model/trace-terms.ts';
+import { classifyProtection } from '#node/storage/trace/protection-label.ts';
 import { isEncrypted, type ReportDirection, type ReportMethod } from './report-methods.ts';
 import { toMonth } from './report-month.ts';
 

@@ -1,4 +1,5 @@
 /** The trace index: finds the journal entries of a message by address, domain, ID and state. */
+
 import assert from 'node:assert/strict';
 import { appendFileSync, renameSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -9,7 +10,7 @@ import { ClassicLevel } from 'classic-level';
 import pino from 'pino';
 import { buildTrace, spoolIdFromTimeKey } from '#node/history/traces/model/build-trace.ts';
 import type { MessageTrace } from '#node/history/traces/model/trace-model.ts';
-import { PROTECTION_KINDS, type ProtectionKind, toTerm } from '#node/history/traces/model/trace-terms.ts';
+import { toTerm } from '#node/history/traces/model/trace-terms.ts';
 import { openTraceIndex, type TraceIndex } from '#node/history/traces/search-index/trace-index.ts';
 import {
   matchesSearch,
@@ -17,6 +18,7 @@ import {
   type TraceSearch,
 } from '#node/history/traces/search-index/trace-search.ts';
 import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
+import { PROTECTION_KINDS, type ProtectionKind } from '#node/storage/trace/protection-label.ts';
 import {
   journals,
   MAIL_ID,

@@ -13,6 +13,7 @@ const RELEASED: Record<QuarantineCause, readonly string[]> = {
   ],
   'client-key-missing': ['client-key-missing', 'client-key-missing, and there is no sender to return it to'],
   'sms-impossible': ['sms-unavailable', 'phone-number-missing'],
+  'invitation-pending': ['PDF for bob@partner.example waits: the recipient was asked to choose a password'],
   'protection-unavailable': ['protection-unavailable'],
   'below-floor': ['below-floor-rule', 'below-floor-unknown'],
   'content-unreadable': ['content-unreadable'],
