@@ -13,8 +13,8 @@ import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { flowsUntil } from './background-traffic.ts';
-import { type RunningReplacement, startReplacement } from './replacing.ts';
 import { type RunningCommand, runningCommand } from './running-command.ts';
+import { type RunningReplacement, startReplacement } from './running-replacement.ts';
 
 const WITHIN_MS = 180_000;
 const DOMAIN = 'ours.example';

@@ -25,7 +25,7 @@ import { type FakeClock, fakeClock } from '#test/support/week/fake-clock.ts';
 import { isIdle, sendTraffic, setUpHospital, withSmime } from '#test/support/week/hospital.ts';
 import { type SmartHost, smartHost } from '#test/support/week/smart-host.ts';
 import { BUSY_DOMAIN, DOMAIN, traffic, USERS, WITH_SMIME } from '#test/support/week/traffic.ts';
-import { startReplacement } from './replacing.ts';
+import { startReplacement } from './running-replacement.ts';
 
 const MESSAGES = Number(process.env.SEALGATE_TEST_WEEK_MESSAGES ?? 100);
 const WITHIN_MS = 240_000;

@@ -18,7 +18,7 @@ import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import { assertReportsCondition } from './assert-condition.ts';
-import { type RunningReplacement, startReplacement } from './replacing.ts';
+import { type RunningReplacement, startReplacement } from './running-replacement.ts';
 
 const WITHIN_MS = 120_000;
 const OURS = 'ours.example';

@@ -14,7 +14,7 @@ import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/
 import { acceptMessage } from '#test/support/cluster/waiting-messages.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { type OpenClusterPage, openClusterPage } from './cluster-page.ts';
-import { type RunningReplacement, startReplacement } from './replacing.ts';
+import { type RunningReplacement, startReplacement } from './running-replacement.ts';
 
 let cluster: ScratchCluster;
 let started: RunningReplacement | null = null;

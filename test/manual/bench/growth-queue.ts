@@ -5,10 +5,10 @@
 import { PARTNER, SENDER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
 import { carry, mailCost, slopeRow, type Testbed } from './growth-cost.ts';
-import { startScalingGateway } from './growth-stand.ts';
 import { fillQueue } from './queue.ts';
 import { textMessage } from './sample-messages.ts';
 import { scaled } from './scale.ts';
+import { startScalingGateway } from './scaling-gateway.ts';
 
 const SIZES = [10_000, 100_000].map(scaled);
 const MAILS = 1000; // Twenty seconds, the longest interval between queue scans.

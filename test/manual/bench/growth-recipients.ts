@@ -11,11 +11,11 @@ import {
 import { importFile, PARTNER, SENDER } from './bench-gateway.ts';
 import { type BenchRow, inRounds, median } from './bench-row.ts';
 import { type Costs, carry, mailCost, slopeRow, type Testbed, type Traffic } from './growth-cost.ts';
-import { BY_OPENPGP, BY_SMIME, startScalingGateway } from './growth-stand.ts';
 import { type MailAuthority, mailAuthority } from './mail-authority.ts';
 import { addPartners, addressOfPartner, trustedAuthority } from './many-partners.ts';
 import { TEXT_ONLY_BYTES, textEntity, textMessage, withCrLf } from './sample-messages.ts';
 import { ROUNDS, scaled } from './scale.ts';
+import { BY_OPENPGP, BY_SMIME, startScalingGateway } from './scaling-gateway.ts';
 
 const MOST = scaled(1000);
 /** The number of recipients, and enough messages to take about a second. */

@@ -8,11 +8,11 @@ import { PASS_THROUGH, publish, SENDER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
 import { buildCondition } from './decision.ts';
 import { type Costs, carry, mailCost, slopeRow } from './growth-cost.ts';
-import { startScalingGateway } from './growth-stand.ts';
 import { addressOfPartner } from './many-partners.ts';
 import { measureCost } from './processor-time.ts';
 import { textMessage } from './sample-messages.ts';
 import { scaled } from './scale.ts';
+import { startScalingGateway } from './scaling-gateway.ts';
 
 const SIZES = [500, 5000].map(scaled);
 const RECIPIENTS = 20;

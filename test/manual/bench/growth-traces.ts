@@ -3,10 +3,10 @@
 import { PARTNER, SENDER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
 import { type Costs, carry, mailCost, slopeRow } from './growth-cost.ts';
-import { startScalingGateway } from './growth-stand.ts';
 import { measureCost } from './processor-time.ts';
 import { textMessage } from './sample-messages.ts';
 import { scaled } from './scale.ts';
+import { startScalingGateway } from './scaling-gateway.ts';
 import { appendTraces, question } from './traces.ts';
 
 const MAILS_A_DAY = scaled(200);

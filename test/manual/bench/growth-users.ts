@@ -7,10 +7,10 @@ import { PARTNER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
 import { byOperator, record } from './bulk-events.ts';
 import { type Costs, carry, mailCost, slopeRow, type Traffic } from './growth-cost.ts';
-import { BY_SMIME, startScalingGateway } from './growth-stand.ts';
 import { addPartners, addressOfPartner, trustedAuthority } from './many-partners.ts';
 import { textMessage } from './sample-messages.ts';
 import { scaled } from './scale.ts';
+import { BY_SMIME, startScalingGateway } from './scaling-gateway.ts';
 
 const SIZES = [3000, 30_000].map(scaled);
 const MAILS = 400;

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { after, it } from 'node:test';
 
-const folder = mkdtempSync(resolve('.build/same-octets-'));
+const folder = mkdtempSync(resolve('.build/reproducible-build-'));
 after(() => rmSync(folder, { recursive: true, force: true }));
 
 function build(place: string, umask: string, env: Record<string, string>): string {
