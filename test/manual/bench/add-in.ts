@@ -1,4 +1,4 @@
-/** P42: a preview of the mail add-in for 20 recipients with certificates, over HTTP. */
+/** The add-in benchmark: a preview of the mail add-in for 20 recipients with certificates, over HTTP. */
 import { ruleChoicesSchema, ruleSetFromChoices } from '#domain/policy/templates/rule-set-choices.ts';
 import { CONTENT_TEMPLATES } from '#domain/policy/templates/template-names.ts';
 import { runAddInGateway } from '#test/support/gateway/add-in.ts';

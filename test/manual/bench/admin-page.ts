@@ -1,5 +1,5 @@
 /**
- * P25 for the admin UI: the compressed size of a running gateway's overview with all its resources, and its largest
+ * The admin UI benchmark: the compressed size of a running gateway's overview with all its resources, and its largest
  * contentful paint.
  */
 import { testBrowser } from '#test/support/e2e/browser.ts';

@@ -1,6 +1,7 @@
 /**
- * Runs P1 to P6, and the bare path of P41, against an earlier commit, alternating the two gateways on this machine, to show
- * whether a change has cost speed. Ratios against other programs cannot show that: they vary by a fifth between machines.
+ * Runs the pass-through, S/MIME and OpenPGP benchmarks, and the bare path of the production benchmark, against an
+ * earlier commit, alternating the two gateways on this machine, to show whether a change has cost speed. Ratios against
+ * other programs cannot show that: they vary by a fifth between machines.
  */
 
 import { execFileSync } from 'node:child_process';

@@ -1,6 +1,6 @@
 /**
- * P40: how long an administrator waits for a command. The built program runs as the package's `sealgate` runs it,
- * without a compile cache, in turns with an empty Node.js process.
+ * The CLI benchmark: how long an administrator waits for a command. The built program runs as the package's `sealgate`
+ * runs it, without a compile cache, in turns with an empty Node.js process.
  */
 import { execFile } from 'node:child_process';
 import { runGateway } from '#test/support/gateway/run-gateway.ts';

@@ -1,6 +1,6 @@
 /**
- * P7 and P8: the CMS kernel (10 KB, signed detached and encrypted for one recipient) against the core's own RSA limit,
- * and two threads against one.
+ * The CMS benchmark: the CMS kernel (10 KB, signed detached and encrypted for one recipient) against the core's own RSA
+ * limit, and two threads against one.
  */
 
 import { execFileSync } from 'node:child_process';

@@ -1,7 +1,7 @@
 /**
- * P16 and P17: committing an event to a three-member replicated log (on a majority and on the local disk), against bare
- * etcd. The baseline is a transaction that puts the same number of bytes and advances a head (one writer), or one put
- * per event (32 writers).
+ * The commit benchmark: committing an event to a three-member replicated log (on a majority and on the local disk),
+ * against bare etcd. The baseline is a transaction that puts the same number of bytes and advances a head (one writer),
+ * or one put per event (32 writers).
  */
 
 import { alternate, type BenchRow, quantile, type Round, ratioRow } from './bench-row.ts';

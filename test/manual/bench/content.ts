@@ -1,4 +1,4 @@
-/** P35: the CPU time of content rules, in the matcher alone and per message through a gateway. */
+/** The content rule benchmark: the CPU time of content rules, in the matcher alone and per message through a gateway. */
 
 import { compileNamedLists } from '#domain/policy/conditions/named-lists.ts';
 import { resolveContentQuery } from '#domain/policy/conditions/raw-content-query.ts';

@@ -1,6 +1,7 @@
 /**
- * P26: CPU time per message across all gateway processes, which is more stable than throughput on a shared machine.
- * P38: the same by process and main thread, per message and per megabyte, and the limits that follow for more cores.
+ * The CPU benchmark: CPU time per message across all gateway processes, which is more stable than throughput on a
+ * shared machine. Also the same by process and main thread, per message and per megabyte, and the limits that follow
+ * for more cores.
  */
 import { alternate, digits, figureRow, inRounds, median, type Result, ratioRow } from './bench-row.ts';
 import { postfixPeer } from './peer-postfix.ts';

@@ -1,4 +1,7 @@
-/** P22: the decision for 20 recipients under a rule set of 1,000 rules, of which only the last matches. */
+/**
+ * The decision benchmark: the decision for 20 recipients under a rule set of 1,000 rules, of which only the last
+ * matches.
+ */
 
 import type { Condition } from '#domain/policy/conditions/condition.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';

@@ -1,4 +1,4 @@
-/** P32: reads and licenses 20,000 users from OpenLDAP, initially and without changes. */
+/** The directory benchmark: reads and licenses 20,000 users from OpenLDAP, initially and without changes. */
 import { LDAP_ADMIN, LDAP_BASE, startSlapd } from '#test/support/gateway/slapd.ts';
 import { type BenchRow, figureRow } from './bench-row.ts';
 import { ldapDirectory } from './ldap-directory.ts';

@@ -1,4 +1,7 @@
-/** P36: previews and erases a user in a long event log, on a complete gateway that passes mail and is polled meanwhile. */
+/**
+ * The erasure benchmark: previews and erases a user in a long event log, on a complete gateway that passes mail and is
+ * polled meanwhile.
+ */
 
 import assert from 'node:assert/strict';
 import { disclosureDecider, disclosureStream } from '#domain/admin/audit/disclosure.ts';

@@ -1,7 +1,7 @@
 /**
- * P18: the leader is killed under load. Measures the time until an append started after the kill is committed, for the
- * replicated log and, in the same run, for bare etcd (a separate put every 50 ms). Both contact a follower first, like
- * a gateway with its own member.
+ * The failover benchmark: the leader is killed under load. Measures the time until an append started after the kill is
+ * committed, for the replicated log and, in the same run, for bare etcd (a separate put every 50 ms). Both contact a
+ * follower first, like a gateway with its own member.
  */
 
 import { setTimeout as pause } from 'node:timers/promises';

@@ -1,4 +1,7 @@
-/** P32: previews and imports a PowerShell export of users with 20 groups each, on a complete gateway that is polled meanwhile. */
+/**
+ * The file import benchmark: previews and imports a PowerShell export of users with 20 groups each, on a complete
+ * gateway that is polled meanwhile.
+ */
 
 import assert from 'node:assert/strict';
 import { gzipSync } from 'node:zlib';

@@ -1,4 +1,7 @@
-/** The measurement shared by all parts of P27: CPU time per message across all gateway processes, and how it scales. */
+/**
+ * The measurement shared by the scaling benchmarks: CPU time per message across all gateway processes, and how it
+ * scales.
+ */
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { type BenchRow, digits, figureRow } from './bench-row.ts';
 import { measureCost } from './processor-time.ts';

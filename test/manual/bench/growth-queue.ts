@@ -1,6 +1,7 @@
 /**
- * P27: a message that is relayed while 10,000 or 100,000 others are queued for a server that is down. Messages arrive at
- * a steady rate, so that the gateway's periodic work on the queue is included. Both gateways run at the same time.
+ * A scaling benchmark: a message that is relayed while 10,000 or 100,000 others are queued for a server that is down.
+ * Messages arrive at a steady rate, so that the gateway's periodic work on the queue is included. Both gateways run at
+ * the same time.
  */
 import { PARTNER, SENDER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';

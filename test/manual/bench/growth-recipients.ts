@@ -1,4 +1,4 @@
-/** P27: a 10 KB message to 100 and 1,000 recipients. */
+/** A scaling benchmark: a 10 KB message to 100 and 1,000 recipients. */
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createMessage, encrypt, generateKey, type PrivateKey } from 'openpgp';

@@ -1,6 +1,6 @@
 /**
- * P27: a message under a rule set of 500 or 5,000 rules (the maximum), of which only the last matches, and publishing
- * that rule set.
+ * A scaling benchmark: a message under a rule set of 500 or 5,000 rules (the maximum), of which only the last matches,
+ * and publishing that rule set.
  */
 
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';

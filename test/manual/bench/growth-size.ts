@@ -1,4 +1,4 @@
-/** P27: a message of 5 and 50 MB for one recipient. */
+/** A scaling benchmark: a message of 5 and 50 MB for one recipient. */
 import type { BenchRow } from './bench-row.ts';
 import { type Costs, slopeRow } from './growth-cost.ts';
 import { measureCost } from './processor-time.ts';

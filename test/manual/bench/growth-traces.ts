@@ -1,4 +1,7 @@
-/** P27: a message and a search at a gateway with five weeks or a year of traces, at 200 messages per day. */
+/**
+ * A scaling benchmark: a message and a search at a gateway with five weeks or a year of traces, at 200 messages per
+ * day.
+ */
 
 import { PARTNER, SENDER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';

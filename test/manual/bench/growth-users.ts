@@ -1,4 +1,4 @@
-/** P27: a message at a gateway with 3,000 or 30,000 users and as many external certificates. */
+/** A scaling benchmark: a message at a gateway with 3,000 or 30,000 users and as many external certificates. */
 
 import type { NewEvent } from '#consensus/event-log.ts';
 import { encodeEvent } from '#domain/kernel/decider.ts';

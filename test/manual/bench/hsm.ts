@@ -1,6 +1,7 @@
 /**
- * P10: RSA-2048 signatures through the `hsm` process and its socket, against a C program that calls the module
- * directly, both with 8 SoftHSM sessions. Also measures the process's event loop delay, and then P3 with HSM keys.
+ * The HSM benchmark: RSA-2048 signatures through the `hsm` process and its socket, against a C program that calls the
+ * module directly, both with 8 SoftHSM sessions. Also measures the process's event loop delay, and then S/MIME with HSM
+ * keys.
  */
 
 import { execFileSync, spawn } from 'node:child_process';

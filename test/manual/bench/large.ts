@@ -1,4 +1,7 @@
-/** P34: messages with attachments, of every kind, beside Postfix, Postfix with a filter, and the floor. */
+/**
+ * The large message benchmark: messages with attachments, of every kind, beside Postfix, Postfix with a filter, and the
+ * floor.
+ */
 import assert from 'node:assert/strict';
 import {
   alternate,

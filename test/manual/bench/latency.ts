@@ -1,6 +1,6 @@
 /**
- * P11 and P12: the time from a message's first command to its 250 (ack) and to its arrival at the next hop (delivery),
- * at fixed rates.
+ * The latency benchmark: the time from a message's first command to its 250 (ack) and to its arrival at the next hop
+ * (delivery), at fixed rates.
  */
 import {
   benchGateway,

@@ -1,5 +1,5 @@
 /**
- * P15: replay of the event log with its chain checked, against a raw read + parse + SHA-256 fold of the same bytes;
+ * The event log benchmark: replay of the event log with its chain checked, against a raw read + parse + SHA-256 fold of the same bytes;
  * and the start of a log with a snapshot of a projection.
  *
  * Both sides read the same records and parse every payload as JSON; the raw side takes them from one flat file, with

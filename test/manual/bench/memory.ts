@@ -1,4 +1,7 @@
-/** P13 and P14: the memory of an idle gateway, and its additional peak while large messages are signed and encrypted. */
+/**
+ * The memory benchmark: the memory of an idle gateway, and its additional peak while large messages are signed and
+ * encrypted.
+ */
 import { setTimeout as wait } from 'node:timers/promises';
 import { STARTUP_CHECK_INTERVALS_MS } from '#node/platform/runtime/idle-memory.ts';
 import { freePort } from '#test/support/free-port.ts';

@@ -1,4 +1,7 @@
-/** P37: whether small messages wait for large ones. The mix is sent at half of the rate that the gateway can sustain. */
+/**
+ * The mixed latency benchmark: whether small messages wait for large ones. The mix is sent at half of the rate that the
+ * gateway can sustain.
+ */
 import { figureRow, inRounds, median, quantile, type Result } from './bench-row.ts';
 import { mixSizes, SMALLEST_OF_MIX } from './sample-messages.ts';
 import { ROUNDS, scaled } from './scale.ts';

@@ -1,5 +1,5 @@
 /**
- * P32: a group of 2,000 nested four levels deep, read from a Samba domain controller. Fails if any member is missing.
+ * The nested group benchmark: a group of 2,000 nested four levels deep, read from a Samba domain controller. Fails if any member is missing.
  *
  * Windows returns group members in ranges of 1,500 by default; Samba has to be asked for the first range.
  */

@@ -1,4 +1,7 @@
-/** P5: OpenPGP sign + encrypt end to end, against Postfix with a `gpg` filter of 8 processes with keys of the same kind. */
+/**
+ * The OpenPGP benchmark: OpenPGP sign + encrypt end to end, against Postfix with a `gpg` filter of 8 processes with
+ * keys of the same kind.
+ */
 import assert from 'node:assert/strict';
 import { benchGateway, importFile, latestMessage, PARTNER, protectedBy, SENDER } from './bench-gateway.ts';
 import { alternate, type BenchRow, ratioRow } from './bench-row.ts';

@@ -1,6 +1,6 @@
 /**
- * P24: a gateway with 100,000 external certificates. Measures startup, total memory, the pipeline's recipient lookup,
- * and search as you type.
+ * The external certificate benchmark: a gateway with 100,000 external certificates. Measures startup, total memory, the
+ * pipeline's recipient lookup, and search as you type.
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { findEncryptionCertificate } from '#node/pki/keyring/encryption-keys.ts';

@@ -1,4 +1,7 @@
-/** P1 and P2: messages relayed unchanged, durable before the 250 and counted at the next hop, against Haraka and Postfix. */
+/**
+ * The pass-through benchmark: messages relayed unchanged, durable before the 250 and counted at the next hop, against
+ * Haraka and Postfix.
+ */
 import { benchGateway, PARTNER, PASS_THROUGH, SENDER } from './bench-gateway.ts';
 import { alternate, type BenchRow, pairRounds, ratioRow } from './bench-row.ts';
 import { countingSink, throughput } from './mail-load.ts';

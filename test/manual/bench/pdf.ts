@@ -1,6 +1,6 @@
 /**
- * P9: converting a 10 KB message to an encrypted PDF, in one thread and through the whole gateway, against one `qpdf
- * --encrypt` process per already rendered PDF.
+ * The PDF benchmark: converting a 10 KB message to an encrypted PDF, in one thread and through the whole gateway,
+ * against one `qpdf --encrypt` process per already rendered PDF.
  */
 
 import { execFileSync } from 'node:child_process';

@@ -1,5 +1,5 @@
 /**
- * P25 for the portal: the compressed size of its largest page with all resources, and its largest contentful paint in
+ * The portal benchmark: the compressed size of its largest page with all resources, and its largest contentful paint in
  * Debian's Chromium.
  */
 import type { PortalBackend } from '#node/partners/portal/backend/port.ts';

@@ -1,8 +1,8 @@
 /**
- * P41: the CPU time of an S/MIME message with the default keys and a connection per message, as STARTTLS, DKIM and the
- * wizard's rules with `health` are added one after the other. The recipient's domain selects a route with or without TLS,
- * and the sender's domain has DKIM keys or none. The wizard's rules have a gateway of their own, because publishing them
- * for each turn would measure their compilation.
+ * The production cost benchmark: the CPU time of an S/MIME message with the default keys and a connection per message,
+ * as STARTTLS, DKIM and the wizard's rules with `health` are added one after the other. The recipient's domain selects
+ * a route with or without TLS, and the sender's domain has DKIM keys or none. The wizard's rules have a gateway of
+ * their own, because publishing them for each turn would measure their compilation.
  */
 import assert from 'node:assert/strict';
 import { createSecureContext } from 'node:tls';

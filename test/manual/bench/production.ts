@@ -1,6 +1,6 @@
 /**
- * P41: a gateway as it is really run, alone and as a pair, against Postfix with TLS, OpenDKIM and an `openssl cms` filter.
- * docs/development/benchmarks.md describes the settings and the messages.
+ * The production benchmark: a gateway as it is really run, alone and as a pair, against Postfix with TLS, OpenDKIM and
+ * an `openssl cms` filter. docs/development/benchmarks.md describes the settings and the messages.
  */
 import assert from 'node:assert/strict';
 import { createSecureContext } from 'node:tls';

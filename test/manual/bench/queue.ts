@@ -1,6 +1,6 @@
 /**
- * P21: a gateway with 100,000 messages queued for a server that is down. Measures startup, total memory, the queue list in
- * the admin UI, and the effect on other mail.
+ * The queue benchmark: a gateway with 100,000 messages queued for a server that is down. Measures startup, total
+ * memory, the queue list in the admin UI, and the effect on other mail.
  */
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';

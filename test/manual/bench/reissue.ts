@@ -1,4 +1,7 @@
-/** P31: reissuing many users' certificates with the real log and `keys` process, with new keys and with existing ones. */
+/**
+ * The reissue benchmark: reissuing many users' certificates with the real log and `keys` process, with new keys and
+ * with existing ones.
+ */
 
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';

@@ -1,6 +1,7 @@
 /**
- * P20: replying 250 only once two gateways have the message, against a standalone gateway. Measures throughput and the
- * time to 250 for sequential messages. The cluster has one voter and one follower; both sides deliver to the same sink.
+ * The replicated spool benchmark: replying 250 only once two gateways have the message, against a standalone gateway.
+ * Measures throughput and the time to 250 for sequential messages. The cluster has one voter and one follower; both
+ * sides deliver to the same sink.
  */
 
 import { ScratchCluster } from '#test/support/cluster/run-cluster.ts';

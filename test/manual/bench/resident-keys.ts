@@ -1,6 +1,6 @@
 /**
- * P3 with HSM keys: S/MIME sign + encrypt end to end with an RSA-2048 signing key in SoftHSM, against a sender on the
- * same gateway whose key is in the log.
+ * The HSM key benchmark: S/MIME sign + encrypt end to end with an RSA-2048 signing key in SoftHSM, against a sender on
+ * the same gateway whose key is in the log.
  */
 
 import type { HsmKeysOverview } from '#node/admin/features/pki/hsm-keys/hsm-keys-service.ts';

@@ -1,4 +1,7 @@
-/** P29: parsing and querying a CRL with half a million entries, the size of those from the largest public CAs. */
+/**
+ * The revocation benchmark: parsing and querying a CRL with half a million entries, the size of those from the largest
+ * public CAs.
+ */
 
 import { execFileSync } from 'node:child_process';
 import { randomBytes, sign } from 'node:crypto';

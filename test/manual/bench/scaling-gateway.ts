@@ -1,4 +1,7 @@
-/** The gateway for P27. The sender address selects the protection, so that one gateway serves all kinds of message. */
+/**
+ * The gateway of the scaling benchmarks. The sender address selects the protection, so that one gateway serves all
+ * kinds of message.
+ */
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { benchGateway, PASS_THROUGH, protectedBy } from './bench-gateway.ts';
 import type { Testbed } from './growth-cost.ts';

@@ -1,6 +1,6 @@
 /**
- * P19: messages accepted per second over 20 connections when each disk sync takes 20 ms longer. One sync has to serve
- * all concurrent writers. A preloaded library slows the disk down, so this needs `gcc`.
+ * The slow disk benchmark: messages accepted per second over 20 connections when each disk sync takes 20 ms longer. One
+ * sync has to serve all concurrent writers. A preloaded library slows the disk down, so this needs `gcc`.
  */
 
 import assert from 'node:assert/strict';

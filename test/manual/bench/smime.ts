@@ -1,5 +1,5 @@
 /**
- * P3, P4, P6: S/MIME end to end. Outgoing: sign and encrypt with RSA-2048 and RSA-3072, against Postfix with an
+ * The S/MIME benchmark: S/MIME end to end. Outgoing: sign and encrypt with RSA-2048 and RSA-3072, against Postfix with an
  * 8-process `openssl cms` filter. Incoming: decrypt, verify and validate the certificate path with a cached CRL,
  * against the outgoing rate.
  */

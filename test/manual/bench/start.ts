@@ -1,5 +1,5 @@
 /**
- * P33: the time from the command to "Sealgate is ready" and to the first accepted message, and each process's CPU time
+ * The start-up benchmark: the time from the command to "Sealgate is ready" and to the first accepted message, and each process's CPU time
  * until then.
  *
  * The built program is started the way the package's `sealgate` starts it. A first start has no data folder.

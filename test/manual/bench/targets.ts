@@ -146,7 +146,7 @@ const TARGETS: readonly Target[] = [
   less('P40', '', 0.4, 0.25),
   // STARTTLS, DKIM and content rules: CPU time against the same message without them.
   less('P41', 'against none', 1.6, 1.3),
-  // A gateway with those settings against Postfix with OpenDKIM and a filter; a pair as in P20; figures without a target.
+  // A gateway with those settings against Postfix with OpenDKIM and a filter; a pair against a single gateway; figures without a target.
   atLeast('P41', 'one gateway, against', null, 5),
   atLeast('P41', 'against one gateway', 0.5, 0.8),
   atLeast('P41', '', null, null),

@@ -1,4 +1,7 @@
-/** P43: messages relayed unchanged, with STARTTLS on both hops and a connection per message, against Postfix. */
+/**
+ * The TLS relay benchmark: messages relayed unchanged, with STARTTLS on both hops and a connection per message, against
+ * Postfix.
+ */
 import { createSecureContext } from 'node:tls';
 import { TlsClient } from './bare-smtp.ts';
 import { benchGateway, PARTNER, PASS_THROUGH, SENDER } from './bench-gateway.ts';

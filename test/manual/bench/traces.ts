@@ -1,4 +1,7 @@
-/** P23: typical searches in the traces of a million messages, by address, ID, state, rule and time, and in combination. */
+/**
+ * The trace search benchmark: typical searches in the traces of a million messages, by address, ID, state, rule and
+ * time, and in combination.
+ */
 
 import { createWriteStream, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,7 @@
-/** P25 for webmail: the page of a message, as an external user sees it after signing in. P28: opening a large mailbox. */
+/**
+ * The webmail page benchmark: the page of a message, as an external user sees it after signing in. Also opens a large
+ * mailbox.
+ */
 import assert from 'node:assert/strict';
 import { testBrowser } from '#test/support/e2e/browser.ts';
 import { type MailboxStage, mailboxStage } from '#test/support/node/partners/webmail/mailbox-stage.ts';

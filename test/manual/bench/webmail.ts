@@ -1,6 +1,6 @@
 /**
- * P28: the rate of durable delivery into 10,000 mailboxes on an installed webmail server, and the growth of its memory
- * meanwhile. The gateway uses its usual number of connections for one destination.
+ * The webmail benchmark: the rate of durable delivery into 10,000 mailboxes on an installed webmail server, and the
+ * growth of its memory meanwhile. The gateway uses its usual number of connections for one destination.
  */
 
 import { type ChildProcess, spawn } from 'node:child_process';
