@@ -22,7 +22,7 @@ export function saveDurations(measured: Durations): void {
   writeFileSync(DURATIONS_FILE, rows.sort().join(''));
 }
 
-export function totalSeconds(names: readonly string[], durations: Durations): number {
+function totalSeconds(names: readonly string[], durations: Durations): number {
   return names.reduce((sum, name) => sum + (durations.get(name) ?? DEFAULT_SECONDS), 0);
 }
 
