@@ -1,15 +1,16 @@
 /**
  * The admin UI, the CLI and the API have the same capabilities: the UI and a command call each procedure, and each
- * command calls one. The test searches the sources, so procedure names must be written out in full.
+ * command calls one. The test reads syntax trees, so procedure names must be written out in full.
  */
 import assert from 'node:assert/strict';
-import { globSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
+import ts from 'typescript';
 import { LOG_SETTINGS } from '#domain/admin/settings/log-settings.ts';
 import { SETTING_SECTIONS } from '#node/admin/apply/setting-sections.ts';
 import { loadAllCommands } from '#node/admin/cli/topics.ts';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
 import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
+import { findNodes, findProcedureCalls, parseFiles, parseFunction } from './syntax-trees.ts';
 
 /** Names, by the reason for the exception. */
 type Exceptions = Readonly<Record<string, string>>;
@@ -50,77 +51,91 @@ const WITHOUT_PROCEDURE: Exceptions = {
     'cluster stop-etcd, witness join, witness start, webmail token, webmail-only enable, webmail-only status',
 };
 
-const readSources = (pattern: string): string =>
-  globSync(pattern)
-    .map((file) => readFileSync(file, 'utf8'))
-    .join('\n');
-const findNames = (text: string, pattern: RegExp): Set<string> =>
-  new Set([...text.matchAll(pattern)].map(([, name = '']) => name));
 const procedures = ADMIN_PROCEDURES.map(({ name }) => name);
-const commandText = readSources('node/admin/{cli,apply}/**/*.ts');
+const commandFiles = parseFiles('node/admin/{cli,apply}/**/*.ts');
 
 /** The missing names must equal the exceptions exactly, so that obsolete exceptions are removed. */
-function assertOnly(lacking: readonly string[], exceptions: Exceptions): void {
+function assertOnlyExceptions(missing: readonly string[], exceptions: Exceptions): void {
   const named = Object.values(exceptions)
     .flatMap((names) => names.split(/,|(?<=\.\S+)\s/).map((name) => name.trim()))
     .filter(Boolean);
   const covers = (exception: string, name: string): boolean =>
     exception === name || exception === name.replace(/\..*/, '.*');
-  const unexplained = lacking.filter((name) => !named.some((exception) => covers(exception, name)));
-  const needless = named.filter((exception) => !lacking.some((name) => covers(exception, name)));
-  assert.deepEqual({ unexplained, needless }, { unexplained: [], needless: [] });
+  const unexplained = missing.filter((name) => !named.some((exception) => covers(exception, name)));
+  const obsolete = named.filter((exception) => !missing.some((name) => covers(exception, name)));
+  assert.deepEqual({ unexplained, obsolete }, { unexplained: [], obsolete: [] });
 }
 
-/** The text of each top-level declaration, by name. Declarations with the same name are concatenated. */
-const declarations = new Map<string, string>();
-for (const text of commandText.split(/^(?=(?:export )?(?:async )?(?:function|const) )/m)) {
-  const name = /^(?:export )?(?:async )?(?:function|const) (\w+)/.exec(text)?.[1] ?? '';
-  declarations.set(name, (declarations.get(name) ?? '') + text);
+/** The top-level functions and constants of the command line. Several files may declare the same name. */
+const declarationsByName = Map.groupBy(
+  commandFiles
+    .flatMap((file) => file.statements)
+    .flatMap((statement): readonly (ts.FunctionDeclaration | ts.VariableDeclaration)[] => {
+      if (ts.isVariableStatement(statement)) return statement.declarationList.declarations;
+      return ts.isFunctionDeclaration(statement) ? [statement] : [];
+    }),
+  ({ name }) => name?.getText(),
+);
+
+const COMMANDS = [...(await loadAllCommands())].flatMap(([name, { run }]) => (run ? { name, run } : []));
+
+/** These reach the API through callbacks, which `callsProcedure` cannot follow. */
+const INDIRECT_CALLERS = ['query', 'applyToOne', 'planFile', 'exportState'];
+
+/** Whether this code sends a query or a mutation, itself or through the functions that it calls. */
+function callsProcedure(code: ts.Node, visited = new Set<string>()): boolean {
+  const members = findNodes(code, ts.isPropertyAccessExpression).map(({ name }) => name.text);
+  if (members.includes('query') || members.includes('mutate')) return true;
+  const callees = findNodes(code, ts.isCallExpression)
+    .flatMap(({ expression }) => (ts.isIdentifier(expression) ? expression.text : []))
+    .filter((name) => !visited.has(name));
+  if (callees.some((name) => INDIRECT_CALLERS.includes(name))) return true;
+  for (const name of callees) visited.add(name);
+  return callees
+    .flatMap((name) => declarationsByName.get(name) ?? [])
+    .some((declaration) => callsProcedure(declaration, visited));
 }
 
-const COMMANDS = [...(await loadAllCommands())].filter(([, { run }]) => run);
-
-function callsGateway(code: string, seen = new Set<string>()): boolean {
-  if (/\.(?:query|mutate)[()]|\bquery\(api\)|\bapplyToOne\(|\bplanFile\(|\bexportState\(/.test(code))
-    return true;
-  const called = [...findNames(code, /(?<![.\w])(\w+)\s*\(/g)].filter((name) => !seen.has(name));
-  for (const name of called) seen.add(name);
-  return called.some((name) => callsGateway(declarations.get(name) ?? '', seen));
-}
+/** A command can also pass a procedure's name as a string. A string in a type calls nothing. */
+const findStringValues = (file: ts.SourceFile): string[] =>
+  findNodes(file, ts.isStringLiteral).flatMap(({ parent, text }) =>
+    ts.isLiteralTypeNode(parent) ? [] : text,
+  );
 
 describe('procedures, the admin UI and commands', () => {
   it('each procedure is called by a command', () => {
-    const called = findNames(commandText.replace(/\s+\./g, '.'), /(?:\bapi\.|(?<!put<)')(\w+\.\w+)/g);
+    const called = new Set([
+      ...commandFiles.flatMap(findProcedureCalls),
+      ...commandFiles.flatMap(findStringValues),
+    ]);
     // `sealgate apply` calls the procedures that its sections' settings declare.
     for (const { name, admin } of LOG_SETTINGS)
       if (SETTING_SECTIONS.some((section) => section.name === name))
         for (const declared of [admin.read, admin.change]) if (declared) called.add(declared.name);
-    assertOnly(
+    assertOnlyExceptions(
       procedures.filter((name) => !called.has(name)),
       WITHOUT_COMMAND,
     );
   });
 
   it('each procedure is called by the admin UI', () => {
-    const page = readSources('admin-ui/src/**/*.{ts,tsx}').replace(/\s+\./g, '.');
-    // Invalidating a query, or building a key from it, does not call it.
-    const called = findNames(page, /(?<!typeof )\b(?:api|trpc(?=\.\w+\.\w+\.queryOptions))\.(\w+\.\w+)/g);
-    assertOnly(
+    const called = new Set(parseFiles('admin-ui/src/**/*.{ts,tsx}').flatMap(findProcedureCalls));
+    assertOnlyExceptions(
       procedures.filter((name) => !called.has(name)),
       WITHOUT_PAGE,
     );
   });
 
   it('each command calls a procedure', () => {
-    const lacking = COMMANDS.filter(([, { run }]) => !callsGateway(String(run)));
-    assertOnly(
-      lacking.map(([words]) => words),
+    const missing = COMMANDS.filter(({ run }) => !callsProcedure(parseFunction(run)));
+    assertOnlyExceptions(
+      missing.map(({ name }) => name),
       WITHOUT_PROCEDURE,
     );
   });
 
   it('no command has the name of a process, except those that node/main.ts distinguishes', () => {
-    const firstWords = COMMANDS.map(([words]) => words.split(' ')[0]);
+    const firstWords = COMMANDS.map(({ name }) => name.split(' ')[0]);
     assert.deepEqual(PROCESS_NAMES.filter((name) => firstWords.includes(name)).sort(), [
       'hsm',
       'keys',

@@ -1,9 +1,12 @@
 /** A reason is demanded only where docs/reference/audit.md says so, and the API, the commands and the dialogs agree. */
 import assert from 'node:assert/strict';
-import { globSync, readFileSync } from 'node:fs';
 import { it } from 'node:test';
+import ts from 'typescript';
 import { z } from 'zod';
+import { type Command, dryRunOptions } from '#node/admin/cli/core/command.ts';
+import { loadAllCommands } from '#node/admin/cli/topics.ts';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
+import { findNodes, findProcedureCalls, parseFiles, parseFunction } from './syntax-trees.ts';
 
 const REQUIRED = {
   'access to content or secrets': `certificates.exportPrivate certificates.recover certificates.exportRevocation authorities.saveKey
@@ -28,7 +31,9 @@ const REQUIRED = {
     devices.dropPasswords devices.distrust devices.switch webmail.resetPassword webmail.resetForSender webmail.reopen webmail.removeSecondStep`,
 };
 /** Whether these need a reason depends on the rest of their input. */
-const CONDITIONAL = /^(?:queue\.(?:release|actOn\w+|applyToDomain)|imports\.start|publicRoots\.update)$/;
+const isConditional = (name: string): boolean =>
+  name.startsWith('queue.actOn') ||
+  ['queue.release', 'queue.applyToDomain', 'imports.start', 'publicRoots.update'].includes(name);
 
 const isRequiredBy = new Map(
   ADMIN_PROCEDURES.flatMap(({ name, input }) => {
@@ -38,48 +43,64 @@ const isRequiredBy = new Map(
 );
 
 /** Whether the procedures that this code calls need a reason. Null if that cannot be told from the code. */
-function needsReason(code: string): boolean | null {
-  const names = [...code.matchAll(/\bapi\.(\w+\.\w+)/g)].map(([, name = '']) => name);
-  if (names.some((name) => CONDITIONAL.test(name))) return null;
+function needsReason(code: ts.Node): boolean | null {
+  const names = findProcedureCalls(code);
+  if (names.some(isConditional)) return null;
   const needs = new Set(names.flatMap((name) => isRequiredBy.get(name) ?? []));
   return needs.size === 1 ? needs.has(true) : null;
 }
 
 it('the API requires a reason for exactly the documented kinds of action', () => {
   const required = [...isRequiredBy].flatMap(([name, isRequired]) =>
-    isRequired && !CONDITIONAL.test(name) ? name : [],
+    isRequired && !isConditional(name) ? name : [],
   );
   assert.deepEqual(required.sort(), Object.values(REQUIRED).join(' ').split(/\s+/).sort());
 });
 
-it('no command demands a reason that the API does not require', () => {
-  const demand =
-    /options: \{[^}]*\sreason(?:,| \})|^ {6}reason,$|need\((?:input\.)?reason|\.\.\.dryRunOptions/m;
-  const commands = globSync('node/admin/cli/commands/*.ts')
-    .flatMap(
-      (file) =>
-        readFileSync(file, 'utf8').match(
-          /\bcommand\(\{$[\s\S]*?^(?: {2})?\}\)[,;]$(?=\n(?:\n|\}| {2}['\w]|$))/gm,
-        ) ?? [],
-    )
-    .filter((code) => demand.test(code) && needsReason(code) !== null);
-  assert.ok(commands.length > 30);
+const demandsReason = ({ options }: Command): boolean =>
+  options?.reason?.isRequired === true || options?.reason === dryRunOptions.reason;
+
+it('no command demands a reason that the API does not require', async () => {
+  const commands = [...(await loadAllCommands())].flatMap(([name, command]) =>
+    command.run && demandsReason(command)
+      ? { name, isRequired: needsReason(parseFunction(command.run)) }
+      : [],
+  );
+  assert.ok(commands.filter(({ isRequired }) => isRequired).length > 30);
   assert.deepEqual(
-    commands.filter((code) => !needsReason(code)),
+    commands.filter(({ isRequired }) => isRequired === false),
     [],
   );
 });
 
+function isReasonDialog(node: ts.Node): node is ts.JsxOpeningLikeElement {
+  return (
+    ts.isJsxOpeningLikeElement(node) && ['ReasonDialog', 'ReasonButton'].includes(node.tagName.getText())
+  );
+}
+
+/** The value of a dialog's `needsReason`, which is true by default. Null if it is computed. */
+function dialogDemandsReason({ attributes }: ts.JsxOpeningLikeElement): boolean | null {
+  const attribute = attributes.properties
+    .filter(ts.isJsxAttribute)
+    .find(({ name }) => name.getText() === 'needsReason');
+  if (!attribute?.initializer) return true;
+  return attribute.initializer.getText() === '{false}' ? false : null;
+}
+
 it('a dialog demands a reason exactly if the API requires one', () => {
-  const dialogs = globSync('admin-ui/src/pages/**/*.tsx')
-    .flatMap((file) => [
-      ...readFileSync(file, 'utf8').matchAll(/^( *)<Reason(?:Dialog|Button)$[\s\S]*?^\1\/?>/gm),
-    ])
-    .map(([code]) => code)
-    .filter((code) => needsReason(code) !== null && !/needsReason=\{(?!false)/.test(code));
+  const dialogs = parseFiles('admin-ui/src/pages/**/*.tsx')
+    .flatMap((file) => findNodes(file, isReasonDialog))
+    .map((dialog) => ({
+      file: dialog.getSourceFile().fileName,
+      procedures: findProcedureCalls(dialog),
+      isDemanded: dialogDemandsReason(dialog),
+      isRequired: needsReason(dialog),
+    }))
+    .filter(({ isDemanded, isRequired }) => isDemanded !== null && isRequired !== null);
   assert.ok(dialogs.length > 30);
   assert.deepEqual(
-    dialogs.filter((code) => needsReason(code) === code.includes('needsReason={false}')),
+    dialogs.filter(({ isDemanded, isRequired }) => isDemanded !== isRequired),
     [],
   );
 });
