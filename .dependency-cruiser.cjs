@@ -83,10 +83,16 @@ module.exports = {
       },
     },
     {
-      name: 'history-and-privacy-are-outside-protect',
+      name: 'protect-is-reached-through-its-port',
       severity: 'error',
-      from: { path: '^node/(history|privacy)/' },
-      to: { path: '^node/mail/protect/' },
+      from: { path: '^node/', pathNot: '^node/(mail/protect/|programs/protect\\.ts$)' },
+      to: { path: '^node/mail/protect/', pathNot: '^node/mail/protect/port/' },
+    },
+    {
+      name: 'web-runs-no-stage-but-a-dry-run',
+      severity: 'error',
+      from: { path: '^node/(history|privacy|admin)/' },
+      to: { path: '^node/mail/pipeline/', pathNot: '^node/mail/pipeline/(contracts|dry-run|requests)/' },
     },
     {
       name: 'not-to-dev-dep',

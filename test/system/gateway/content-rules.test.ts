@@ -16,9 +16,9 @@ import type {
   Replay,
   RuleHits,
 } from '#node/admin/features/policy/decisions/decisions-service.ts';
-import type { DryRunDecision } from '#node/admin/features/policy/rules/policy-types.ts';
 import type { MessageTraceResult } from '#node/history/traces/queries/cluster-traces.ts';
 import { parseContent } from '#node/mail/pipeline/content/content.ts';
+import type { DryRunDecision } from '#node/mail/pipeline/dry-run/results.ts';
 import { opensslPartner } from '#test/support/gateway/openssl.ts';
 import { addOurDomain } from '#test/support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';

@@ -5,11 +5,11 @@
 
 import { CONDITION_KINDS, type Condition } from '#domain/policy/conditions/condition.ts';
 import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
-import { dryRunMessage } from '#node/admin/features/policy/rules/dry-run-message.ts';
-import type { DryRunDecision } from '#node/admin/features/policy/rules/policy-types.ts';
 import type { FactsRequest } from '#node/mail/pipeline/contracts/facts.ts';
 import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
 import type { DryRunMail } from '#node/mail/pipeline/dry-run/described-mail.ts';
+import { dryRunMessage } from '#node/mail/pipeline/dry-run/dry-run-message.ts';
+import type { DryRunDecision } from '#node/mail/pipeline/dry-run/results.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { runWith } from '#test/support/node/admin/cli/run-with.ts';
 import { factsAbout } from '#test/support/node/mail/pipeline/known-users.ts';

@@ -28,3 +28,11 @@ export interface DryRunMail extends DryRunArrival {
   readonly headers: readonly { name: string; value: string }[];
   readonly attachments: readonly { name: string; type: string }[];
 }
+
+/** A message file (.eml). */
+export interface DryRunFile extends DryRunArrival {
+  readonly bytes: Uint8Array;
+  /** The envelope sender. If empty, it is taken from the header. */
+  readonly sender: string;
+  readonly recipients: readonly string[];
+}

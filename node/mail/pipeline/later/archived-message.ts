@@ -4,13 +4,13 @@ import { firstValue } from '#domain/formats/mime/header.ts';
 import { sanitizeLine } from '#domain/formats/mime/subject.ts';
 import { concatChunks } from '#domain/formats/mime/text.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import type { SignatureProblem, Verdict } from '#domain/mail/structure/verdict.ts';
 import { WEAK_CIPHERS } from '#domain/policy/rules/rule-set.ts';
 import { type MailContent, parseContent } from '#node/mail/pipeline/content/content.ts';
 import { detectPartProtection } from '#node/mail/pipeline/content/protected-part.ts';
-import type { DecryptKeys, PolicySnapshot, RequestFacts } from '#node/mail/pipeline/contracts/facts.ts';
+import type { ArchiveJob, ArchiveResult } from '#node/mail/pipeline/contracts/archive-job.ts';
+import type { PolicySnapshot, RequestFacts } from '#node/mail/pipeline/contracts/facts.ts';
 import type { UnwrapPorts } from '#node/mail/pipeline/decrypt/layer.ts';
-import { type DecryptionOutcome, decryptStoredMessage, hasPlaintext } from './decrypt-stored-message.ts';
+import { decryptStoredMessage, hasPlaintext } from './decrypt-stored-message.ts';
 import { findForwardedItems } from './forwarded-items.ts';
 import { normaliseSavedMessage } from './saved-message.ts';
 
@@ -18,33 +18,6 @@ const FIELD_CHARS_MAX = 300;
 const DEPTH_MAX = 10;
 /** A file without any of these is not a message, even if its first line has a colon. */
 const MESSAGE_FIELD = /^(?:from|date|message-id|received|subject|content-type)$/;
-
-export interface ArchiveJob {
-  readonly archived: Uint8Array;
-  /** One of the custodians. */
-  readonly recipient: string;
-  readonly keys: DecryptKeys;
-}
-
-export interface ArchivedMessageFacts {
-  /** `unreadable`: not a message, or beyond the limits of the parser. */
-  readonly outcome: DecryptionOutcome | 'unreadable';
-  readonly messageId?: string;
-  readonly from?: string;
-  readonly date?: string;
-  /** As of now, not as of the message's date. */
-  readonly signature?: Verdict['signature'];
-  readonly signatureProblem?: SignatureProblem;
-  readonly signer?: string;
-  /** What was changed besides decrypting, and why something was not decrypted. */
-  readonly notes: readonly string[];
-}
-
-export interface ArchiveResult {
-  readonly facts: ArchivedMessageFacts;
-  /** Null if nothing was decrypted. */
-  readonly decrypted: Uint8Array | null;
-}
 
 export async function decryptArchived(
   { archived, recipient, keys }: ArchiveJob,

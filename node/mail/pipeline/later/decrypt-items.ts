@@ -16,17 +16,13 @@ import type { ClassifiedMail } from '#domain/mail/stages.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { type MailContent, parseContent } from '#node/mail/pipeline/content/content.ts';
 import { detectPartProtection } from '#node/mail/pipeline/content/protected-part.ts';
+import type { DecryptionOutcome } from '#node/mail/pipeline/contracts/archive-job.ts';
 import type { PolicySnapshot, RequestFacts } from '#node/mail/pipeline/contracts/facts.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
 import type { KeyResolver } from '#node/mail/pipeline/decrypt/layer.ts';
 import { withOverrides } from '#node/platform/ipc/port.ts';
-import {
-  type DecryptedMessage,
-  type DecryptionOutcome,
-  decryptStoredMessage,
-  hasPlaintext,
-} from './decrypt-stored-message.ts';
+import { type DecryptedMessage, decryptStoredMessage, hasPlaintext } from './decrypt-stored-message.ts';
 import { type ForwardedItem, findForwardedItems } from './forwarded-items.ts';
 
 /** Each costs private key operations, and all must finish within the time limit of one message. */

@@ -6,6 +6,7 @@ import type { DecryptedMail, MessageVersion } from '#domain/mail/stages.ts';
 import type { Verdict } from '#domain/mail/structure/verdict.ts';
 import { classify } from '#node/mail/pipeline/classify/gather-facts.ts';
 import type { MailContent } from '#node/mail/pipeline/content/content.ts';
+import type { DecryptionOutcome } from '#node/mail/pipeline/contracts/archive-job.ts';
 import type { PolicyContext, PolicySnapshot, RequestFacts } from '#node/mail/pipeline/contracts/facts.ts';
 import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
 import { type DecryptPolicy, decryptMessage } from '#node/mail/pipeline/decrypt/decrypt.ts';
@@ -23,15 +24,6 @@ export interface OldMessage {
   /** Defaults to the recipient's rule set. */
   readonly policy?: DecryptPolicy;
 }
-
-export type DecryptionOutcome =
-  | 'decrypted'
-  | 'partly-decrypted'
-  | 'not-encrypted'
-  | 'no-key'
-  | 'weak-cipher'
-  /** Damaged, or in a form that is not supported. */
-  | 'failed';
 
 export interface DecryptedMessage extends PolicyContext<PolicySnapshot> {
   readonly mail: DecryptedMail;

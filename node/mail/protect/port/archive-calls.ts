@@ -8,7 +8,7 @@ import type {
   ArchivedMessageFacts,
   ArchiveJob,
   ArchiveResult,
-} from '#node/mail/pipeline/later/archived-message.ts';
+} from '#node/mail/pipeline/contracts/archive-job.ts';
 
 export const CHUNK_BYTES = 16 * 1024 * 1024;
 

@@ -5,7 +5,7 @@
  * Errors: `unavailable` if a process that decryption needs is down, or if chunks were lost in a restart.
  */
 
-import type { ArchiveJob, ArchiveResult } from '#node/mail/pipeline/later/archived-message.ts';
+import type { ArchiveJob, ArchiveResult } from '#node/mail/pipeline/contracts/archive-job.ts';
 import { type ArchiveClient, CHUNK_BYTES } from '#node/mail/protect/port/archive-calls.ts';
 import type { WorkerPool } from '#node/mail/workers/worker-pool.ts';
 import type { ErrorSubcode } from '#node/platform/ipc/error-subcode.ts';

@@ -2,11 +2,11 @@
 
 import type { MessageOutline } from '#domain/mail/quarantine/message-outline.ts';
 import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
+import type { ArchiveJob, ArchiveResult } from '#node/mail/pipeline/contracts/archive-job.ts';
 import type { KeyUpdateJob } from '#node/mail/pipeline/contracts/discovered-keys.ts';
 import type { SpooledJob } from '#node/mail/pipeline/contracts/ports.ts';
 import type { MainPort } from '#node/mail/pipeline/contracts/requests.ts';
 import type { PipelineResult } from '#node/mail/pipeline/contracts/result.ts';
-import type { ArchiveJob, ArchiveResult } from '#node/mail/pipeline/later/archived-message.ts';
 import type { OutlineJob } from '#node/mail/protect/quarantine/quarantine-server.ts';
 import type { PreviewJob } from '#node/mail/protect/quarantine/read-preview.ts';
 import { createWorkerPool, type PoolOptions, type WorkerPool } from '#node/mail/workers/worker-pool.ts';

@@ -19,7 +19,7 @@ import type {
   ArchivedMessageFacts,
   ArchiveJob,
   ArchiveResult,
-} from '#node/mail/pipeline/later/archived-message.ts';
+} from '#node/mail/pipeline/contracts/archive-job.ts';
 import { collectDecryptKeys, listUserAddresses } from '#node/mail/pipeline/requests/entitled-keys.ts';
 import { type ArchiveClient, decryptInChunks } from '#node/mail/protect/port/archive-calls.ts';
 import { DIGEST_BYTES, inputDigest, MESSAGE_BYTES_MAX, messageDigest } from './archive-limits.ts';

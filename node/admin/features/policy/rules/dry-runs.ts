@@ -6,12 +6,16 @@ import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { lazyDocumentProcesses } from '#node/formats/inspection/lazy-processes.ts';
 import { MESSAGE_MS_MAX } from '#node/formats/inspection/limits.ts';
 import type { CallMain, MainPort } from '#node/mail/pipeline/contracts/requests.ts';
-import type { DryRunMail } from '#node/mail/pipeline/dry-run/described-mail.ts';
+import type { DryRunFile, DryRunMail } from '#node/mail/pipeline/dry-run/described-mail.ts';
+import type {
+  CandidateRuleSet,
+  DryRunRequest,
+  DryRunResult,
+} from '#node/mail/pipeline/dry-run/dry-run-message.ts';
+import type { PictureRequest, PictureResult } from '#node/mail/pipeline/dry-run/find-pictures.ts';
+import type { FoundPicture } from '#node/mail/pipeline/dry-run/results.ts';
 import { createWorkerPool } from '#node/mail/workers/worker-pool.ts';
 import { withOverrides } from '#node/platform/ipc/port.ts';
-import type { CandidateRuleSet, DryRunRequest, DryRunResult } from './dry-run-message.ts';
-import type { PictureRequest, PictureResult } from './find-pictures.ts';
-import type { DryRunFile, FoundPicture } from './policy-types.ts';
 
 const MEMORY_MB = 256; // Enough for the facts of a 100 MB message; its bytes do not count.
 const TIMEOUT_MS = 20_000 + MESSAGE_MS_MAX; // Longer than any message and its documents take; an operator is waiting.

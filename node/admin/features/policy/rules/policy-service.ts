@@ -25,14 +25,15 @@ import {
 import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, requireKnownOrganisation, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import type { DryRunMail } from '#node/mail/pipeline/dry-run/described-mail.ts';
+import type { DryRunFile, DryRunMail } from '#node/mail/pipeline/dry-run/described-mail.ts';
+import type { DryRunDecision } from '#node/mail/pipeline/dry-run/results.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { SavedRuleSet } from '#projections/policy.ts';
 import { describeRuleChange } from './describe-rule-change.ts';
 import type { DryRuns } from './dry-runs.ts';
 import { listRouteNames, requireKnownRoutes } from './named-routes.ts';
-import type { DryRunDecision, DryRunFile, RuleSetOwner, RuleSetState } from './policy-types.ts';
+import type { RuleSetOwner, RuleSetState } from './policy-types.ts';
 
 interface ExplainRequest extends RuleSetOwner {
   /** Rejects the request if another organisation's rules would apply. */

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { formatReason } from '#domain/policy/reasons.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
-import { dryRunMessage, readMessageFile } from '#node/admin/features/policy/rules/dry-run-message.ts';
+import { dryRunMessage, readMessageFile } from '#node/mail/pipeline/dry-run/dry-run-message.ts';
 
 const read = (text: string) => {
   const file = readMessageFile(Buffer.from(text));

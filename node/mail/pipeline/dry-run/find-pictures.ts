@@ -9,7 +9,7 @@ import { inspectMessage } from '#node/formats/inspection/inspect-message.ts';
 import { identifyPicture } from '#node/formats/inspection/picture-judge.ts';
 import type { DocumentPort } from '#node/formats/inspection/port.ts';
 import { readMessageFile } from './dry-run-message.ts';
-import type { FoundPicture } from './policy-types.ts';
+import type { FoundPicture } from './results.ts';
 
 const PICTURES_MAX = 100; // An operator has to choose among them.
 

@@ -23,15 +23,15 @@ import { readClaimedResults } from '#node/mail/dkim/forged-results.ts';
 import { classify, listMissingKeys } from '#node/mail/pipeline/classify/gather-facts.ts';
 import type { RequestFacts, RuleSetRef } from '#node/mail/pipeline/contracts/facts.ts';
 import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
-import type { DryRunMail } from '#node/mail/pipeline/dry-run/described-mail.ts';
-import { composedInput, type RawMessage, toSpooledMail } from '#node/mail/pipeline/dry-run/spooled-mail.ts';
 import { parseMail } from '#node/mail/pipeline/parse/parse.ts';
 import { planMessage } from '#node/mail/pipeline/plan/decide.ts';
 import { withContentFindings } from '#node/mail/pipeline/plan/search-content.ts';
 import { withTlsFacts } from '#node/mail/pipeline/plan/tls-facts.ts';
 import { HeaderEndFinder, readHeader } from '#node/mail/receive/trace-fields.ts';
+import type { DryRunFile, DryRunMail } from './described-mail.ts';
 import { dryRunCopies } from './dry-run-copies.ts';
-import type { DryRunDecision, DryRunFile } from './policy-types.ts';
+import type { DryRunDecision } from './results.ts';
+import { composedInput, type RawMessage, toSpooledMail } from './spooled-mail.ts';
 
 /** `sender` is undefined if the header names no usable address, as in an Outlook draft. */
 type MessageFile = Omit<RawMessage, 'sender'> & { readonly sender: string | null | undefined };
@@ -140,7 +140,7 @@ export async function dryRunMessage(
         direction === 'relay'
           ? []
           : explainRules(ruleSet, effectiveFacts(facts, plan), recipient, [], plan.rule).map(toRuleResult),
-      ...(plan.content && { content: plan.content.findings }),
+      content: plan.content?.findings,
       copies: await dryRunCopies(plan, { ...deps, ruleSet }),
       ...describePlan(plan),
     };
@@ -165,7 +165,7 @@ const toRuleResult = ({
   matched: holds,
   why: `its condition ${holds ? 'holds' : 'does not hold'}`,
   when,
-  ...(isMonitor && { isMonitor }),
+  isMonitor,
 });
 
 /** Notes that a key lookup would come first, and could change the decision. */

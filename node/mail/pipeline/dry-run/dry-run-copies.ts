@@ -18,7 +18,7 @@ import { buildInnerEntity } from '#node/mail/pipeline/content/inner-entity.ts';
 import type { FactsResponse } from '#node/mail/pipeline/contracts/facts.ts';
 import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
 import { rewriteVersion } from '#node/mail/pipeline/rewrite/rewrite-version.ts';
-import type { DryRunCopy, DryRunKey } from './policy-types.ts';
+import type { DryRunCopy, DryRunKey } from './results.ts';
 
 export interface CopyDeps {
   readonly mail: ClassifiedMail;
