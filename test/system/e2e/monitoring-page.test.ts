@@ -1,3 +1,4 @@
+/** The monitoring page in a real browser: traffic, alert channels and expiring items. */
 import assert from 'node:assert/strict';
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';

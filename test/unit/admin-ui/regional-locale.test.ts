@@ -1,3 +1,4 @@
+/** The locale in which the admin UI formats dates. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { regionalLocale } from '../../../admin-ui/src/components/regional-locale.ts';

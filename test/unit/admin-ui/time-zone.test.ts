@@ -1,3 +1,4 @@
+/** The admin UI shows and reads times in the gateway's time zone. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { fromWallTime, setTimeZone, toWallTime } from '../../../admin-ui/src/components/time-zone.ts';

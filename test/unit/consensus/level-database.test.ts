@@ -1,3 +1,4 @@
+/** How corruption of a LevelDB table is reported. */
 import assert from 'node:assert/strict';
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+/** Generating the admin UI's field limits from the procedures' input schemas. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { z } from 'zod';

@@ -1,3 +1,4 @@
+/** Attributing keys that external users uploaded to an organisation. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { partnerKeyStream } from '#domain/pki/keys/partner-key.ts';

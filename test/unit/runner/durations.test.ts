@@ -1,3 +1,4 @@
+/** Ordering and sharding test files by their recorded durations. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { longestFirst, splitByDuration } from '#test/support/runner/durations.ts';

@@ -1,3 +1,4 @@
+/** Selecting test files and packages from the runner's command line. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { select } from '#test/support/runner/selection.ts';

@@ -1,3 +1,4 @@
+/** The list of third-party components in a package, with their licences. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,4 @@
+/** The shell completion and documentation that the Debian package installs. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';

@@ -1,3 +1,4 @@
+/** Publishing checkpoints to the other members of a cluster. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { QuorumError } from '#consensus/key-value-quorum.ts';

@@ -1,3 +1,4 @@
+/** The lock that runs asynchronous tasks one at a time. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';

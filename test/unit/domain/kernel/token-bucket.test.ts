@@ -1,3 +1,4 @@
+/** The token bucket behind rate limits. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type Rate, TokenBucket } from '#domain/kernel/token-bucket.ts';

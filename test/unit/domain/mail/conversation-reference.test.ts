@@ -1,3 +1,4 @@
+/** The reference that ties a message to its conversation. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { firstValue, parseHeader } from '#domain/formats/mime/header.ts';

@@ -1,3 +1,4 @@
+/** The keys by which a reply is matched to its original. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';

@@ -1,3 +1,4 @@
+/** Replies in a protected conversation stay encrypted. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';

@@ -1,3 +1,4 @@
+/** Appointing and dismissing a user's delegate. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {

@@ -1,3 +1,4 @@
+/** Splitting a user's name into given name and surname. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { findPersonalName } from '#domain/users/personal-name.ts';

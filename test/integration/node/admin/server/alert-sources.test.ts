@@ -1,3 +1,4 @@
+/** What all alert sources have in common: isolated failures, valid links, and respect for permissions. */
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { it } from 'node:test';

@@ -1,3 +1,4 @@
+/** The counters in the admin UI's menu, by role and when a gateway or a count is missing. */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import type { Role } from '#domain/admin/operators/role.ts';

@@ -1,3 +1,4 @@
+/** Starting the process that prints with Chromium. */
 import assert from 'node:assert/strict';
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

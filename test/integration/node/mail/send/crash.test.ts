@@ -1,3 +1,4 @@
+/** `send` loses no message when it is killed or stopped. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';

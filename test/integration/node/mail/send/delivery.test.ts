@@ -1,3 +1,4 @@
+/** Delivering queued messages to a next hop. */
 import assert from 'node:assert/strict';
 import { after, afterEach, describe, it } from 'node:test';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';

@@ -1,3 +1,4 @@
+/** `send` against next hops that stall or violate SMTP. */
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'node:test';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';

@@ -1,3 +1,4 @@
+/** TLS on outgoing connections, at each level that a route can require. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';

@@ -1,3 +1,4 @@
+/** A queue file that cannot be read for a while. */
 import assert from 'node:assert/strict';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

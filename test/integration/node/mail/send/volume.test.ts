@@ -1,3 +1,4 @@
+/** `send` with large messages and long queues. */
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

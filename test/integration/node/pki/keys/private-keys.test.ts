@@ -1,3 +1,4 @@
+/** The operations of the `keys` process on private keys. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import {

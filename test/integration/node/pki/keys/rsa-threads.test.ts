@@ -1,3 +1,4 @@
+/** RSA operations on the threads of the `keys` process. */
 import assert from 'node:assert/strict';
 import { constants, generateKeyPairSync, publicEncrypt, randomBytes } from 'node:crypto';
 import { it } from 'node:test';

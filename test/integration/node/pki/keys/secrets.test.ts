@@ -1,3 +1,4 @@
+/** The `keys` process never stores or logs a secret unencrypted. */
 import assert from 'node:assert/strict';
 import { createPrivateKey, generateKeyPairSync, randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';

@@ -1,3 +1,4 @@
+/** Restarting `keys` and `ledger` together. */
 import assert from 'node:assert/strict';
 import { createPublicKey, generateKeyPairSync, randomUUID, verify } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';

@@ -1,3 +1,4 @@
+/** Requests to untrusted URLs never reach an internal address. */
 import assert from 'node:assert/strict';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';

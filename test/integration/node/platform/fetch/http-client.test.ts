@@ -1,3 +1,4 @@
+/** The HTTP client for outgoing requests, against real servers. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type IncomingHttpHeaders, type Server, type ServerResponse } from 'node:http';

@@ -1,3 +1,4 @@
+/** An HTTP response that is cut short is never taken as complete. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';

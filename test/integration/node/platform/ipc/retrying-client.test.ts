@@ -1,3 +1,4 @@
+/** Closing an IPC client that retries its calls. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,4 @@
+/** Releasing the memory of V8's young generation. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { describe, it } from 'node:test';

@@ -1,3 +1,4 @@
+/** Finding portal and webmail URLs that recipients cannot use. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { findLinkProblem } from '#domain/admin/configuration-check/link-host.ts';

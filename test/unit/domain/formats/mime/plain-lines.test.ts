@@ -1,3 +1,4 @@
+/** The fast path that skips lines of equal length in a message body. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { endOfPlainLines, toDataView } from '#domain/formats/mime/plain-lines.ts';

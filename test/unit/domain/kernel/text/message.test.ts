@@ -1,3 +1,4 @@
+/** Formatting translated messages with placeholders. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { createFormatter } from '#domain/kernel/text/message.ts';

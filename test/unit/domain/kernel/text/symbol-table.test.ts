@@ -1,3 +1,4 @@
+/** Saving and restoring a symbol table. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { createSymbolTable } from '#domain/kernel/text/symbol-table.ts';

@@ -1,3 +1,4 @@
+/** Finding OpenPGP armour in quoted-printable text. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import * as fc from 'fast-check';

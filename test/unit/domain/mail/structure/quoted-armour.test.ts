@@ -1,3 +1,4 @@
+/** Recovering OpenPGP armour that a mail client has quoted. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';

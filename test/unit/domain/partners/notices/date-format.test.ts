@@ -1,3 +1,4 @@
+/** Formatting the date of a message for notices. */
 import assert from 'node:assert/strict';
 import { after, describe, it } from 'node:test';
 import { formatDateField, formatZonedTime, parseDateFieldMs } from '#domain/partners/notices/date-format.ts';

@@ -1,3 +1,4 @@
+/** Choosing the sources of a key lookup. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {

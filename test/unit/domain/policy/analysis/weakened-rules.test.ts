@@ -1,3 +1,4 @@
+/** Finding the rules that another rule weakens. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { findWeakenedRules } from '#domain/policy/analysis/weakened-rules.ts';

@@ -1,3 +1,4 @@
+/** The floor: the least protection that a message must get, whatever the rules say. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';

@@ -1,3 +1,4 @@
+/** How the result of a virus scan affects the plan. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { PlanContext } from '#domain/policy/planning/context.ts';

@@ -1,3 +1,4 @@
+/** Planning a recipient's copies from a rule set. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';

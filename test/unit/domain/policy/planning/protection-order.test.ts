@@ -1,3 +1,4 @@
+/** Ranking protections and plans by strength. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Method } from '#domain/policy/facts.ts';

@@ -1,3 +1,4 @@
+/** Which missing keys are looked up before a decision. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';

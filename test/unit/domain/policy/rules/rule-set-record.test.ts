@@ -1,3 +1,4 @@
+/** Saving and publishing a rule set in the event log. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { encodeEvent } from '#domain/kernel/decider.ts';

@@ -1,3 +1,4 @@
+/** Adding and removing the rules of demo mode. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { isProtective } from '#domain/policy/rules/protection-downgrades.ts';

@@ -1,3 +1,4 @@
+/** The guard that refuses calls which would weaken protection. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {

@@ -1,3 +1,4 @@
+/** Requests between the admin servers of two gateways. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { z } from 'zod';

@@ -1,3 +1,4 @@
+/** Unwrapping a content key that was encrypted with RSA. */
 import assert from 'node:assert/strict';
 import { constants, createPublicKey, generateKeyPairSync, publicEncrypt, randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';

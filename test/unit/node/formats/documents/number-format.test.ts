@@ -1,3 +1,4 @@
+/** Showing spreadsheet values in their number formats. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { createNumberFormat } from '#node/formats/documents/number-format.ts';

@@ -1,3 +1,4 @@
+/** Extracting the text of documents for content rules. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { gzipSync } from 'node:zlib';

@@ -1,3 +1,4 @@
+/** The conversation of an attached Outlook message that cannot be read. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';

@@ -1,3 +1,4 @@
+/** Composing a notification when its sender's keys are unavailable. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { buildLetterhead } from '#domain/partners/pdf/template-letterhead.ts';

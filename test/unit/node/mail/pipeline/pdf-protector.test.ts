@@ -1,3 +1,4 @@
+/** When the PDF for a recipient is rendered. */
 import assert from 'node:assert/strict';
 import { tmpdir } from 'node:os';
 import { describe, it } from 'node:test';

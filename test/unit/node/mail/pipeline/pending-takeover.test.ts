@@ -1,3 +1,4 @@
+/** A message that waits for a takeover which does not come. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,4 @@
+/** Choosing the certificate to which replies to a signed message are encrypted. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';

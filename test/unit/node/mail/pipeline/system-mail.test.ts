@@ -1,3 +1,4 @@
+/** Queueing the messages that the gateway itself writes, also after an interruption. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';

@@ -1,3 +1,4 @@
+/** Reading a large message does not block other SMTP connections. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { it } from 'node:test';

@@ -1,3 +1,4 @@
+/** Changing the rate limit of a connection rule while clients use it. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { RateLimiter } from '#node/mail/receive/connection-policy/rate-limiter.ts';

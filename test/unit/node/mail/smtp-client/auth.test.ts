@@ -1,3 +1,4 @@
+/** SMTP authentication to a next hop. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type Credentials, logIn } from '#node/mail/smtp-client/auth.ts';

@@ -1,3 +1,4 @@
+/** Whether an exception in the pipeline is the message's fault. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { classifyFault, waitReason } from '#node/mail/workers/fault.ts';

@@ -1,3 +1,4 @@
+/** Choosing a worker for a message, so that small ones do not wait for large ones. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { chooseWorker } from '#node/mail/workers/worker-placement.ts';

@@ -1,3 +1,4 @@
+/** Building the MIME message for a reply that was written in a browser. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseAddressList } from '#domain/formats/address/address-list.ts';

@@ -1,3 +1,4 @@
+/** Verifying a partner domain's statement of its keys. */
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import { it } from 'node:test';

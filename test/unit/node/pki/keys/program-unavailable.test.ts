@@ -1,3 +1,4 @@
+/** Importing an OpenPGP key while the parser cannot be loaded. */
 import assert from 'node:assert/strict';
 import { registerHooks } from 'node:module';
 import { it } from 'node:test';

@@ -1,3 +1,4 @@
+/** The clock for retention, which ignores jumps of the system time. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,4 @@
+/** Editing `sealgate.yaml`, and the units that its numbers take. */
 import assert from 'node:assert/strict';
 import {
   chmodSync,

@@ -1,3 +1,4 @@
+/** Loading and validating `sealgate.yaml`. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,4 @@
+/** Interpreting the response to a DNS query. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { decode, encode, type Packet, TRUNCATED_RESPONSE } from 'dns-packet';

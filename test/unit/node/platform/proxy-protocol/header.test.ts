@@ -1,3 +1,4 @@
+/** Parsing the header of the PROXY protocol. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import * as fc from 'fast-check';

@@ -1,3 +1,4 @@
+/** Batching the work that arrives in one turn of the event loop. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';

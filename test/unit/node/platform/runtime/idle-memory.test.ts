@@ -1,3 +1,4 @@
+/** When a thread releases unused memory. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { releaseMemoryWhenIdle, STARTUP_CHECK_INTERVALS_MS } from '#node/platform/runtime/idle-memory.ts';

@@ -1,3 +1,4 @@
+/** Functions whose code is loaded on their first call. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { classifyFault } from '#node/mail/workers/fault.ts';

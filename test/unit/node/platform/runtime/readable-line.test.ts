@@ -1,3 +1,4 @@
+/** Formatting a log line for a terminal. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { formatReadableLine } from '#node/platform/runtime/readable-line.ts';

@@ -1,3 +1,4 @@
+/** Scheduling background jobs. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { setImmediate as settle } from 'node:timers/promises';

@@ -1,3 +1,4 @@
+/** Sharing traits between schemas does not change their classes. */
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
 import { z } from 'zod';

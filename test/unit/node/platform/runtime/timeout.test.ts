@@ -1,3 +1,4 @@
+/** Limiting the time of asynchronous work. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';

@@ -1,3 +1,4 @@
+/** Storing the marks of protected conversations. */
 import assert from 'node:assert/strict';
 import { appendFileSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,4 @@
+/** Random bytes that are drawn from a pool. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { pooledRandomBytes } from '#node/storage/spool/random-pool.ts';

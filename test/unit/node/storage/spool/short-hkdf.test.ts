@@ -1,3 +1,4 @@
+/** The HKDF for short inputs, checked against OpenSSL. */
 import assert from 'node:assert/strict';
 import { createHash, hkdfSync } from 'node:crypto';
 import { test } from 'node:test';

@@ -1,3 +1,4 @@
+/** Reading a trace journal from a saved position. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,4 @@
+/** Choosing CMS algorithms from the recipients' capabilities (RFC 8551 §2.7). */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { algorithm, readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';

@@ -1,3 +1,4 @@
+/** SEIPDv2 encryption and decryption, checked against OpenPGP.js. */
 import assert from 'node:assert/strict';
 import { createSecretKey, randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';

@@ -1,3 +1,4 @@
+/** OpenPGP messages and keys, exchanged with GnuPG 2. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';

@@ -1,3 +1,4 @@
+/** Modified and malformed OpenPGP messages are rejected without releasing plaintext. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';

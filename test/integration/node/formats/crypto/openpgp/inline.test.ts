@@ -1,3 +1,4 @@
+/** Detecting, decrypting and verifying inline PGP. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import * as fc from 'fast-check';

@@ -1,3 +1,4 @@
+/** OpenPGP messages, exchanged with GnuPG 1 and its older algorithms. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';

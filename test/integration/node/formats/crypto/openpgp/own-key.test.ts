@@ -1,3 +1,4 @@
+/** Importing and using the gateway's own OpenPGP keys. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';

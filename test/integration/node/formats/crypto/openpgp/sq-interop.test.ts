@@ -1,3 +1,4 @@
+/** OpenPGP messages, exchanged with Sequoia's `sq`. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,4 @@
+/** The worker pool of `protect`, and the dispatcher that feeds it from the spool. */
 import assert from 'node:assert/strict';
 import fs, { existsSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';

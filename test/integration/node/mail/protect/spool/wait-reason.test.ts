@@ -1,3 +1,4 @@
+/** The reason that is shown for a message that waits in the spool. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,4 @@
+/** The texts of alert emails. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import {

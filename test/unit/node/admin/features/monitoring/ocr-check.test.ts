@@ -1,3 +1,4 @@
+/** The warning about gateways without OCR. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { Rule } from '#domain/policy/rules/rule.ts';

@@ -1,3 +1,4 @@
+/** Writing and reading ASN.1. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';

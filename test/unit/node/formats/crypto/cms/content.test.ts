@@ -1,3 +1,4 @@
+/** CMS content of known size that is read more than once. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createSizedContent, toBuffer } from '#node/formats/crypto/cms/content.ts';

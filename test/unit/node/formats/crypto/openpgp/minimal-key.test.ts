@@ -1,3 +1,4 @@
+/** Reducing an OpenPGP key to what one address needs. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { generateKey, readKey } from 'openpgp';

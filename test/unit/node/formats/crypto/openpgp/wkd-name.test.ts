@@ -1,3 +1,4 @@
+/** The name of an address in a Web Key Directory. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { wkdName } from '#node/formats/crypto/openpgp/wkd-name.ts';

@@ -1,3 +1,4 @@
+/** Counting the mail flow from trace records. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { countLine } from '#node/history/traces/flow/flow-counts.ts';

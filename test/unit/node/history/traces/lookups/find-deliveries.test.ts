@@ -1,3 +1,4 @@
+/** Finding to whom encrypted data was delivered. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { findDeliveries } from '#node/history/traces/lookups/find-deliveries.ts';

@@ -1,3 +1,4 @@
+/** Reading the trace journals in batches for the search index. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,4 @@
+/** A message is decided with every change that was recorded before it was accepted. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate } from 'node:timers/promises';

@@ -1,3 +1,4 @@
+/** The keys with which a recipient may decrypt an old message. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { encodeEvent } from '#domain/kernel/decider.ts';

@@ -1,3 +1,4 @@
+/** Recognising a hidden subject in a later message. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,4 @@
+/** When a reply is presumed to belong to a protected conversation. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ruleSetTemplate } from '#domain/policy/templates/rule-set-templates.ts';

@@ -1,3 +1,4 @@
+/** A reply is decided only after its original. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { listCandidates } from '#domain/mail/subject-phrases.ts';

@@ -1,3 +1,4 @@
+/** Replacing a file atomically. */
 import assert from 'node:assert/strict';
 import {
   mkdtempSync,

@@ -1,3 +1,4 @@
+/** The server that answers ACME HTTP challenges, on its own port or through a listener of the gateway. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';

@@ -1,3 +1,4 @@
+/** Describing a change of the rule set in words. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { Rule } from '#domain/policy/rules/rule.ts';

@@ -1,3 +1,4 @@
+/** The settings that are generated for mail servers and load balancers. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { googleHostFields } from '#domain/mail/cloud-setup/google-steps.ts';
