@@ -187,7 +187,7 @@ it('keeps subjects hidden after their gateway has been removed, and after a rest
   for (const subject of subjects) await pair.send(second, [PATIENT], { subject: `[secure] ${subject}` });
   await pair.eventually(() => pair.mails(PATIENT).length === subjects.length, 'not sent');
 
-  async function leaves(subject: string): Promise<string> {
+  async function sendAndReceive(subject: string): Promise<string> {
     const to = 'lab@client.example';
     const { messageId } = await pair.send(first, [to], { subject });
     const find = () => pair.mails(to).find(({ text }) => text.includes(messageId));
@@ -195,8 +195,9 @@ it('keeps subjects hidden after their gateway has been removed, and after a rest
     return readableText(find()!);
   }
   async function assertHidden(): Promise<void> {
-    for (const subject of subjects) assert.doesNotMatch(await leaves(`About ${subject}`), /Wombat|Biopsy/);
-    assert.match(await leaves('About lunch'), /About lunch/);
+    for (const subject of subjects)
+      assert.doesNotMatch(await sendAndReceive(`About ${subject}`), /Wombat|Biopsy/);
+    assert.match(await sendAndReceive('About lunch'), /About lunch/);
   }
   await sealgate('cluster', 'remove', 'gw-2', '--reason', 'test');
   await cluster.alone(first);

@@ -66,13 +66,13 @@ describe('a pair without a witness', () => {
     const isStandbyAtNewAddress = ({ members }: ClusterStatus): boolean =>
       members.some((m) => m.role === 'standby' && m.peerAddress === moved && m.alive);
     await cluster.waitForStatus(voter, isStandbyAtNewAddress);
-    const answersThere = async (): Promise<boolean> => {
+    const isStandbyResponding = async (): Promise<boolean> => {
       const { silent } = await voter.admin.query<MessagePage>('mails.list', {
         search: 'nobody@partner.example',
       });
       return silent.length === 0;
     };
-    await until(answersThere, WITHIN_MS, () => cluster.output());
+    await until(isStandbyResponding, WITHIN_MS, () => cluster.output());
     await assertReportsCondition(cluster, voter, 'well', null);
   });
 

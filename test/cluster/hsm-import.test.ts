@@ -34,8 +34,8 @@ function token(label: string) {
   return { hsm: modules.at(-1)!.makeToken(label).settings };
 }
 
-const waitUntil = (holds: () => Promise<boolean> | boolean): Promise<void> =>
-  until(holds, 120_000, () => cluster.output());
+const waitUntil = (condition: () => Promise<boolean> | boolean): Promise<void> =>
+  until(condition, 120_000, () => cluster.output());
 const hsm = ({ settingsFile }: Gateway, ...words: string[]) => cli(settingsFile, 'hsm', ...words);
 const readKey = async ({ admin }: Gateway, address: string) =>
   (await admin.query<HsmKeysOverview>('residentKeys.read')).keys.find(({ owner }) => owner === address);

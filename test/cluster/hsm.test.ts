@@ -84,8 +84,8 @@ after(async () => {
   for (const soft of modules) soft.remove();
 });
 
-const waitUntil = (holds: () => Promise<boolean> | boolean): Promise<void> =>
-  until(holds, WITHIN_MS, () => cluster.output());
+const waitUntil = (condition: () => Promise<boolean> | boolean): Promise<void> =>
+  until(condition, WITHIN_MS, () => cluster.output());
 const readKeyStoreStatus = ({ gateway }: Site) => gateway.admin.query<MasterKeyStatus>('keyHome.status');
 const residents = ({ gateway }: Site) => gateway.admin.query<HsmKeysOverview>('residentKeys.read');
 const hsm = ({ gateway }: Site, ...words: string[]) => cli(gateway.settingsFile, 'hsm', ...words);
@@ -230,8 +230,9 @@ describe('two gateways with a token each', () => {
     await cluster.whole(third.gateway);
     await write(third, 'by-the-third', carol);
     await leavesSigned('by-the-third');
-    const ofCarol = async () => (await residents(first)).keys.find(({ owner }) => owner === carol)?.gateways;
-    await waitUntil(async () => isDeepStrictEqual(await ofCarol(), ['gw-3']));
+    const listCarolsGateways = async () =>
+      (await residents(first)).keys.find(({ owner }) => owner === carol)?.gateways;
+    await waitUntil(async () => isDeepStrictEqual(await listCarolsGateways(), ['gw-3']));
 
     const known = (await readKeys(third)).inToken;
     await third.gateway.stop();
@@ -247,7 +248,7 @@ describe('two gateways with a token each', () => {
       });
     for (const { gateway } of [first, second])
       await cluster.waitForStatus(gateway, ({ writable, progress }) => writable && progress.length === 0);
-    assert.deepEqual(await ofCarol(), []);
+    assert.deepEqual(await listCarolsGateways(), []);
     const { out } = await cli(settingsFile, 'status');
     const printed = /on gw-1, .*: sealgate hsm (distrust .*)$/m.exec(out)?.[1] ?? assert.fail(out);
     await asOfficer(first, ...printed.split(' '));

@@ -59,7 +59,11 @@ async function startGateway(t: TestContext): Promise<ScratchCluster> {
   return cluster;
 }
 
-async function reach(gateway: Gateway, command: RunningCommand, isReached: (layout: Layout) => boolean) {
+async function waitForStep(
+  gateway: Gateway,
+  command: RunningCommand,
+  isReached: (layout: Layout) => boolean,
+) {
   let hasEnded = false;
   void command.ended.then(() => {
     hasEnded = true;
@@ -126,7 +130,7 @@ for (const [victim, kill] of Object.entries(VICTIMS)) {
     it(`survives a kill of ${victim} when ${step}`, async (t) => {
       const cluster = await startGateway(t);
       const command = runningCommand(cluster.first, 'cluster', 'init');
-      await reach(cluster.first, command, isReached);
+      await waitForStep(cluster.first, command, isReached);
       await kill(cluster.first, command);
       const code = await command.ended;
       const outcome = await assertWorking(cluster, 'interrupted.example');

@@ -33,7 +33,7 @@ after(async () => {
 });
 
 /** Runs the command on this gateway, and kills it as soon as it reports that the request is recorded. */
-async function givenAndKilled(on: Gateway, ...words: readonly string[]): Promise<void> {
+async function startAndKill(on: Gateway, ...words: readonly string[]): Promise<void> {
   const command = runningCommand(on, 'cluster', ...words, '--reason', 'test');
   commands.push(command);
   await command.waitForOutput(RECORDED);
@@ -55,7 +55,7 @@ const getRoles = ({ members }: ClusterStatus): string[] => members.map(({ name, 
 describe('a requested membership operation', () => {
   it('a drain keeps the gateway empty and not accepting mail, even across a kill and restart, until it is cancelled', async () => {
     const [first, second, third] = cluster.gateways as [Gateway, Gateway, Gateway];
-    await givenAndKilled(first, 'drain', 'gw-2');
+    await startAndKill(first, 'drain', 'gw-2');
     await second.stop('SIGKILL');
     await second.start();
     const emptied = until(
@@ -112,7 +112,7 @@ describe('a requested membership operation', () => {
 
   it('a departure removes the gateway and leaves a pair', async () => {
     const [first, second, , fourth] = cluster.gateways as [Gateway, Gateway, Gateway, Gateway];
-    await givenAndKilled(fourth, 'leave', '--to-pair');
+    await startAndKill(fourth, 'leave', '--to-pair');
     const left = cluster.waitForStatus(first, ({ writable, members }) => writable && members.length === 2);
     const flow = { changesOn: [first, second], mailsOn: [first, second], domain: DOMAIN, seenOn: second };
     await flowsUntil(cluster, left, flow);

@@ -129,7 +129,7 @@ describe('a removed member', () => {
     await change(cluster.gateways[3]!, 'fourth-votes.example');
     await cluster.waitForDomain(cluster.first, 'fourth-votes.example');
     await refusedNow(cluster.gateways[2]!);
-    await knowsNothingAnyMore(cluster.gateways[2]!);
+    await assertLockedOut(cluster.gateways[2]!);
     const again = await cluster.token();
     const data = cluster.gateways[2]!.layout.root;
     assert.ok(existsSync(join(data, 'cluster', 'cluster.json')));
@@ -170,11 +170,11 @@ async function refusedNow(removed: Gateway): Promise<void> {
     change(removed, 'i-am-gone.example'),
     /Changes cannot be saved at the moment|is not responding/,
   );
-  await assert.rejects(appearsSoon(cluster.first, 'i-am-gone.example'));
+  await assert.rejects(waitForDomain(cluster.first, 'i-am-gone.example'));
 }
 
 /** Its files give no access to etcd or the other gateways, and decrypt none of their messages. */
-async function knowsNothingAnyMore({ layout }: Gateway): Promise<void> {
+async function assertLockedOut({ layout }: Gateway): Promise<void> {
   const file = readClusterFile(layout)!;
   const endpoints = etcdEndpoints({ ...file, members: file.members.filter(({ name }) => name === 'gw-1') });
   for (const as of ['etcd-client', 'etcd-root'] as const) {
@@ -204,7 +204,7 @@ async function knowsNothingAnyMore({ layout }: Gateway): Promise<void> {
   }
 }
 
-async function appearsSoon(on: Gateway, domain: string): Promise<void> {
+async function waitForDomain(on: Gateway, domain: string): Promise<void> {
   const rows = await on.admin.query<{ domain: string }[]>('people.domains');
   if (!rows.some((row) => row.domain === domain)) throw new Error('not there');
 }

@@ -46,7 +46,7 @@ export function loseEveryGateway(sites: readonly string[]): void {
   let internet: SmartHost;
   let clock: FakeClock;
   let authority: OpensslCa;
-  let mementos: Awaited<ReturnType<typeof leaveMementos>>;
+  let mementos: Awaited<ReturnType<typeof createLastingState>>;
   let history: Awaited<ReturnType<typeof readHistory>>;
 
   const output = (): string =>
@@ -116,7 +116,7 @@ export function loseEveryGateway(sites: readonly string[]): void {
   }
 
   /** What people keep and use later, and what waits on each gateway. */
-  async function leaveMementos() {
+  async function createLastingState() {
     const [first, second] = members as [Member, Member];
     await openMailbox(first.gateway, webmailUrl(first), 'Old results');
     const stage = pdfStage(second.gateway);
@@ -239,7 +239,7 @@ export function loseEveryGateway(sites: readonly string[]): void {
     await sendTraffic(gateways(), authority, messages, clock);
     weekEndMs = Date.now();
     clock.set(weekEndMs);
-    mementos = await leaveMementos();
+    mementos = await createLastingState();
     await eventually(async () => {
       const histories = await Promise.all(gateways().map(readHistory));
       history = histories[0]!;

@@ -36,8 +36,8 @@ let server: WebmailServer;
 let voter: Gateway;
 let standby: Gateway;
 
-const waitUntil = (holds: () => boolean | Promise<boolean>): Promise<void> =>
-  until(holds, WITHIN_MS, () => `${cluster.output()}\n${server.output()}`);
+const waitUntil = (condition: () => boolean | Promise<boolean>): Promise<void> =>
+  until(condition, WITHIN_MS, () => `${cluster.output()}\n${server.output()}`);
 
 before(async () => {
   server = await webmailServer();

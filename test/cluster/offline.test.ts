@@ -75,7 +75,7 @@ after(async () => {
   reader?.remove();
 });
 
-async function cut(): Promise<void> {
+async function isolateStandby(): Promise<void> {
   wires.isolate(standby.folder);
   await cluster.waitForStatus(standby, ({ writable }) => !writable);
 }
@@ -150,7 +150,7 @@ describe('a pair whose line is cut', () => {
   const pdfs: Awaited<ReturnType<typeof firstPdf>>[] = [];
 
   it('gives the same user keys, and the same recipient a password, on both sides', async () => {
-    await cut();
+    await isolateStandby();
     for (const side of [standby, voter]) {
       certificates.push(await firstMessage(side, 'dora@example.org'));
       pdfs.push(await firstPdf(side, CLIENT));
@@ -184,7 +184,7 @@ describe('a pair whose line is cut', () => {
   });
 
   it('loses nothing if the standby is removed meanwhile and joins again', async () => {
-    await cut();
+    await isolateStandby();
     const file = await firstMessage(standby, 'emil@example.org');
     const pdf = await firstPdf(standby, 'other@clients.example');
     const pair = { sender: alice, recipient: 'other@clients.example', reason: 'test' };

@@ -65,7 +65,7 @@ async function waitForStatus(
   return last as unknown as GatewayStatus;
 }
 
-async function learnt(gateway: Gateway): Promise<number> {
+async function countLearntEvents(gateway: Gateway): Promise<number> {
   const search = { search: 'PartnerCapabilitiesLearnt' };
   return (await gateway.admin.query<Page<AuditRow>>('audit.events', search)).rows.length;
 }
@@ -119,7 +119,7 @@ describe('a gateway without a majority', () => {
     );
     await bobWrites('third');
     await waitForStatus(first, ({ line }) => line.facts > 0);
-    assert.equal(await learnt(first), 0);
+    assert.equal(await countLearntEvents(first), 0);
   });
 
   it('defers a message that needs a new key, reports it separately, and rejects changes with 503', async () => {
@@ -152,9 +152,9 @@ describe('a gateway without a majority', () => {
       [],
       'its sender was not bothered',
     );
-    assert.equal(await learnt(first), 1);
+    assert.equal(await countLearntEvents(first), 1);
     await until(
-      async () => (await learnt(second)) === 1,
+      async () => (await countLearntEvents(second)) === 1,
       WITHIN_MS,
       () => cluster.output(),
     );

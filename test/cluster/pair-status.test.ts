@@ -59,11 +59,11 @@ after(async () => {
 /** Waits for this output, which must come with exit code 1. */
 async function reports(settingsFile: string, command: string, expected: RegExp): Promise<string> {
   let last = { code: 0, out: '' };
-  const appears = async (): Promise<boolean> => {
+  const outputMatches = async (): Promise<boolean> => {
     last = await cli(settingsFile, command);
     return expected.test(last.out);
   };
-  await until(appears, WITHIN_MS, () => `${last.out}\n${cluster.output()}`);
+  await until(outputMatches, WITHIN_MS, () => `${last.out}\n${cluster.output()}`);
   assert.equal(last.code, 1);
   return last.out;
 }

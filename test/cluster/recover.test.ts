@@ -31,7 +31,7 @@ before(async () => {
 after(() => cluster?.remove());
 
 /** If etcd cannot be started, nothing irreversible happens and the operator can cancel the recovery. */
-async function calledOff(args: readonly string[]): Promise<void> {
+async function assertRecoveryAborts(args: readonly string[]): Promise<void> {
   const settings = readFileSync(first.settingsFile, 'utf8');
   writeFileSync(
     first.settingsFile,
@@ -82,7 +82,7 @@ describe('the survivor of a lost majority', () => {
     await killWithEtcd(second);
     await killWithEtcd(third);
     const args = ['cluster', 'recover', '--confirm-dead', 'gw-2', '--reason', 'burnt'] as const;
-    await calledOff(args);
+    await assertRecoveryAborts(args);
     await first.start();
     await cluster.waitForStatus(first, ({ writable }) => !writable);
     const { out } = await succeeds(cli(first.settingsFile, ...args, '--dry-run'));

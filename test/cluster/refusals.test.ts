@@ -96,9 +96,9 @@ describe('a join', () => {
   it('is rejected with the name of a member, a wrong clock or an older version', async () => {
     const words = await cluster.token('gateway');
     await assertJoinRefused(byCommand(...words), /Another member has this name\. Set another `node`/, 'gw-1');
-    const ahead = (): number => Date.now() + 2 * 60_000;
+    const skewedClock = (): number => Date.now() + 2 * 60_000;
     await assertJoinRefused(
-      joinAt(await cluster.token('gateway'), ahead),
+      joinAt(await cluster.token('gateway'), skewedClock),
       /clock .* differs by 1\d\d s .* Set it, then join/,
     );
     const [address, token] = await cluster.token('gateway');

@@ -31,7 +31,7 @@ class DelayingProxy {
         [far, near],
       ] as const) {
         this.#sockets.add(from);
-        from.on('data', (octets) => setTimeout(() => on.write(octets), this.delayMs));
+        from.on('data', (bytes) => setTimeout(() => on.write(bytes), this.delayMs));
         from.on('close', () => on.destroy());
         from.on('error', () => on.destroy());
       }

@@ -52,11 +52,14 @@ async function submitMessage(gateway: Gateway, from: string): Promise<string> {
 }
 
 /** Waits until a search on this gateway satisfies the predicate. */
-async function waitForMessageList(on: Gateway, holds: (page: MessagePage) => boolean): Promise<MessagePage> {
+async function waitForMessageList(
+  on: Gateway,
+  condition: (page: MessagePage) => boolean,
+): Promise<MessagePage> {
   let page: MessagePage | null = null;
   const isConditionMet = async (): Promise<boolean> => {
     page = await on.admin.query<MessagePage>('mails.list', { search: '@partner.example' });
-    return holds(page);
+    return condition(page);
   };
   await until(isConditionMet, WITHIN_MS, () => `${JSON.stringify(page, null, 1)}\n${cluster.output()}`);
   return page as unknown as MessagePage;

@@ -34,8 +34,8 @@ let publicCa: OpensslCa;
 
 const change = async ({ settingsFile }: Gateway, ...words: string[]): Promise<string> =>
   (await succeeds(cli(settingsFile, ...words, '--reason', 'test'))).out;
-const waitUntil = (holds: () => Promise<boolean>): Promise<void> =>
-  until(holds, 120_000, () => cluster.output());
+const waitUntil = (condition: () => Promise<boolean>): Promise<void> =>
+  until(condition, 120_000, () => cluster.output());
 const listDiscoveredDomains = async ({ admin }: Gateway): Promise<string[]> =>
   (await admin.query<DiscoveryState>('discovery.state')).discovered.map(({ domain }) => domain);
 

@@ -77,7 +77,7 @@ describe('links between gateways', () => {
     say('two');
     received[0]!.socket.write('answer');
     await waitForText(heard, 'answer');
-    await silent();
+    await waitOutSilence();
     assert.equal(received[0]!.text, 'one');
     wires.heal();
     await waitForText(() => received[0]?.text, 'onetwo');
@@ -90,11 +90,11 @@ describe('links between gateways', () => {
     const nobody = await dialer('/folder/of/nobody');
     nobody.say('free');
     await waitForText(() => received.at(-1)?.text, 'free');
-    await silent();
+    await waitOutSilence();
     assert.ok(received.every(({ text }) => !text.includes('late')));
     wires.heal();
     await waitForText(() => received.at(-1)?.text, 'late');
   });
 });
 
-const silent = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, SILENT_MS));
+const waitOutSilence = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, SILENT_MS));

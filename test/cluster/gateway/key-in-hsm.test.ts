@@ -30,7 +30,7 @@ after(async () => {
 const readKeyStoreStatus = () => gateway.admin.query<MasterKeyStatus>('keyHome.status');
 
 /** Whether these bytes occur in any file of the log or its vault. */
-function lies(bytes: Buffer): boolean {
+function isOnDisk(bytes: Buffer): boolean {
   const files = readdirSync(gateway.layout.ledger, { recursive: true, withFileTypes: true });
   return files.some(
     (file) => file.isFile() && readFileOrEmpty(join(file.parentPath, file.name)).includes(bytes),
@@ -90,13 +90,13 @@ describe('a gateway with an HSM', () => {
     const [name = ''] = await ledger.vault.names('cluster-key/');
     const box = Buffer.from((await ledger.vault.get(name)) ?? []).subarray(48);
     ledger.close();
-    assert.ok(lies(box));
+    assert.ok(isOnDisk(box));
     const begun = await cli(gateway.settingsFile, 'hsm', 'move-in', '--reason', 'not on disk');
     assert.equal(begun.code, 0, begun.error);
     await until(async () => (await readKeyStoreStatus()).home === 'token', MOVED_MS, gateway.output);
     // This copy can be decrypted with the node key stored next to it.
     await until(
-      () => !lies(box),
+      () => !isOnDisk(box),
       MOVED_MS,
       () => 'the database still has the old key',
     );

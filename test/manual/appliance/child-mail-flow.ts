@@ -76,10 +76,16 @@ await Promise.all(
       await deliver(`mail-${process.pid}-${first}-${number}@firm.example`, first);
   }),
 );
-const lost = (): number => [...waiting].filter((to) => !arrived.has(to)).length;
-for (const endMs = Date.now() + SETTLE_MS; lost() > 0 && Date.now() < endMs; ) await sleep(PAUSE_MS);
+const countLost = (): number => [...waiting].filter((to) => !arrived.has(to)).length;
+for (const endMs = Date.now() + SETTLE_MS; countLost() > 0 && Date.now() < endMs; ) await sleep(PAUSE_MS);
 const twice = [...arrived].flatMap(([to, times]) => (times > 1 ? [to] : []));
 console.log(
-  JSON.stringify({ accepted, lost: lost(), twice, refusedForGood, triedAgain: retries } satisfies MailFlow),
+  JSON.stringify({
+    accepted,
+    lost: countLost(),
+    twice,
+    refusedForGood,
+    triedAgain: retries,
+  } satisfies MailFlow),
 );
 process.exit(0);

@@ -23,7 +23,7 @@ let gateway: InstalledGateway;
 const run = (command: string): string => gateway.run(command);
 
 /** Waits until more messages have been delivered. */
-async function mailsGoOn(): Promise<void> {
+async function assertMailFlows(): Promise<void> {
   const count = 'cat /root/stop.begun';
   const goal = Number(run(count)) + MESSAGES_MIN;
   await gateway.waitForMatch(`test $(${count}) -ge ${goal} && echo reached`, /reached/);
@@ -43,10 +43,10 @@ for (const release of RELEASES)
       run('systemctl restart sealgate');
       await gateway.waitForMatch('sealgate domains add firm.example; sealgate domains', /firm\.example/);
       const mails = await gateway.mailFlows(OUTSIDE);
-      await mailsGoOn();
+      await assertMailFlows();
       gateway.install(present);
       await gateway.ready();
-      await mailsGoOn();
+      await assertMailFlows();
       assertNoneLost(await mails.end());
       assert.equal(run('stat -c %U /var/lib/sealgate/keys/*').split('\n')[0], 'sealgate-keys');
     });
@@ -90,7 +90,7 @@ describe('the Debian package', { timeout: 3_600_000 }, () => {
     const mails = await gateway.mailFlows(OUTSIDE);
     gateway.install(present);
     await gateway.ready();
-    await mailsGoOn();
+    await assertMailFlows();
     assertNoneLost(await mails.end());
   });
 
@@ -119,7 +119,7 @@ describe('the Debian package', { timeout: 3_600_000 }, () => {
     await gateway.waitForMatch('journalctl -u "sealgate*" -n 40', /ENOSPC|No space|Sealgate is ready/);
     run('rm /var/lib/sealgate/lost+found/filler');
     await gateway.ready();
-    await mailsGoOn();
+    await assertMailFlows();
     assertNoneLost(await mails.end());
   });
 

@@ -54,7 +54,7 @@ export async function installedGateway(
     };
     await until(isConditionMet, WAIT_MS, () => `${command}\n${output}\n${journal().slice(-4000)}`);
   }
-  const says: InstalledGateway['waitForMatch'] = (command, pattern) =>
+  const waitForMatch: InstalledGateway['waitForMatch'] = (command, pattern) =>
     waitForOutput(command, (output) => pattern.test(output));
   const isReady = (status: string): boolean => {
     const [, rows = ''] = /^process +state\n(.*?)^log /ms.exec(status) ?? [];
@@ -65,7 +65,7 @@ export async function installedGateway(
     ...machine,
     journal,
     write,
-    waitForMatch: says,
+    waitForMatch: waitForMatch,
     ready,
     install(file) {
       copyFileSync(file, join(folder, 'root/sealgate.deb'));
@@ -84,7 +84,7 @@ export async function installedGateway(
         'rm -f /root/stop /root/stop.begun; cp /usr/lib/sealgate/node_modules/node-linux-*/bin/node /root/node',
       );
       const mails = machine.start(`/root/node /root/mail-beside.mjs ${port} ${SINK} /root/stop`);
-      await says('ls /root', /stop\.begun/);
+      await waitForMatch('ls /root', /stop\.begun/);
       return {
         async end() {
           run('touch /root/stop');

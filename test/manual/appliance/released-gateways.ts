@@ -24,10 +24,10 @@ export function releasedGateways(release: string) {
   const getProgram = (n: number): string => join(folder, `program-${n}.ts`);
   const nodeLink = (n: number): string => join(folder, `node-${n}`);
   const output = (): string => gateways.map((gateway) => gateway.output()).join('\n');
-  const eventually = (holds: () => Promise<unknown>): Promise<void> =>
+  const eventually = (condition: () => Promise<unknown>): Promise<void> =>
     until(
       () =>
-        holds().then(
+        condition().then(
           (result) => result !== false,
           () => false,
         ),

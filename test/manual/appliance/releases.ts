@@ -40,7 +40,7 @@ export function releasedPackage(release: string): string {
   if (release === FIRST_RELEASE)
     return process.env.SEALGATE_TEST_RELEASED ?? ensureDebianPackage({ commit: release, quick: true });
   const tree = releasedTree(release);
-  const built = (): string | undefined => globSync(join(tree, '.build/packages/quick/*.deb'))[0];
-  if (!built()) run(tree, 'npm', 'run', 'package', '--', '--quick');
-  return built()!;
+  const findBuiltPackage = (): string | undefined => globSync(join(tree, '.build/packages/quick/*.deb'))[0];
+  if (!findBuiltPackage()) run(tree, 'npm', 'run', 'package', '--', '--quick');
+  return findBuiltPackage()!;
 }

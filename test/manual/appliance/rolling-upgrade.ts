@@ -47,8 +47,8 @@ const getPackage = (version: string): string => packages.get(version)!;
 const machines: DebianMachine[] = [];
 const runOn = (index: number, command: string): string => machines[index]!.run(command);
 const journals = (): string => machines.map(({ run }) => run("journalctl -u 'sealgate*' -n 40")).join('\n');
-const waitUntil = (holds: () => boolean): Promise<void> =>
-  until(async () => holds() || sleep(POLL_MS, false), WITHIN_MS, journals);
+const waitUntil = (condition: () => boolean): Promise<void> =>
+  until(async () => condition() || sleep(POLL_MS, false), WITHIN_MS, journals);
 const waitForOutput = (index: number, command: string, pattern: RegExp): Promise<void> =>
   waitUntil(() => pattern.test(runOn(index, `${command} 2>&1 || true`)));
 const queryJson = <T>(index: number, words: string): T =>
@@ -80,7 +80,7 @@ async function addMachine(version: string): Promise<void> {
 }
 
 /** A real package with one file replaced. */
-function broken(version: string, path: string, contents: string): string {
+function buildBrokenPackage(version: string, path: string, contents: string): string {
   const tree = join(scratch, version);
   execFileSync('dpkg-deb', ['--raw-extract', getPackage('0.1.2'), tree]);
   execFileSync('sed', ['-i', `s/0\\.1\\.2/${version}/`, 'control', 'preinst'], { cwd: join(tree, 'DEBIAN') });
@@ -192,7 +192,7 @@ describe('sealgate cluster upgrade', { timeout: 3_600_000 }, () => {
   });
 
   it('stops at the first gateway if the package cannot be installed, which accepts mail again after cancelling', async (t) => {
-    offer(broken('0.1.4', 'DEBIAN/preinst', '#!/bin/sh\necho "no room for it" >&2; exit 1\n'));
+    offer(buildBrokenPackage('0.1.4', 'DEBIAN/preinst', '#!/bin/sh\necho "no room for it" >&2; exit 1\n'));
     await waitForOutput(0, 'sealgate cluster upgrade --dry-run && echo possible', /possible/);
     await withMail(t, async () => {
       const output = await upgrade(1, '0.1.4 --reason broken');
@@ -230,7 +230,7 @@ describe('sealgate cluster upgrade', { timeout: 3_600_000 }, () => {
   });
 
   it('stops at a gateway that does not come back, while the others keep handling mail', async (t) => {
-    offer(broken('0.1.6', 'usr/lib/sealgate/dist/main.js', 'process.exit(1);\n'));
+    offer(buildBrokenPackage('0.1.6', 'usr/lib/sealgate/dist/main.js', 'process.exit(1);\n'));
     await withMail(t, async () => {
       const output = await upgrade(1, '0.1.6 --minutes 1 --reason "does not start"');
       assert.match(

@@ -35,7 +35,7 @@ interface Measure extends Pick<Load, 'from' | 'to' | 'keepConnections' | 'file'>
 
 interface Setting {
   readonly rules: RuleSet['rules'];
-  readonly furnish?: (gateway: Gateway) => Promise<void>;
+  readonly configure?: (gateway: Gateway) => Promise<void>;
   readonly measures: readonly Measure[];
 }
 
@@ -84,7 +84,7 @@ function buildSettings(ca: MailAuthority, openPgpKey: string): Setting[] {
     },
     {
       rules: protectedBy('smime'),
-      furnish: (gateway) => importSmimeUsers(gateway, ca),
+      configure: (gateway) => importSmimeUsers(gateway, ca),
       measures: [
         { id: 'P3', ...smime(2048) },
         { id: 'P4', ...smime(3072) },
@@ -93,7 +93,7 @@ function buildSettings(ca: MailAuthority, openPgpKey: string): Setting[] {
     },
     {
       rules: protectedBy('openpgp'),
-      furnish: (gateway) => importFile(gateway, openPgpKey),
+      configure: (gateway) => importFile(gateway, openPgpKey),
       measures: [{ id: 'P5', text: 'OpenPGP sign + encrypt', ...out }],
     },
   ];
@@ -117,10 +117,10 @@ async function rateRows(earlier: EarlierProgram): Promise<BenchRow[]> {
   using ca = mailAuthority();
   createSmimeUsers(ca);
   const rows: BenchRow[] = [];
-  for (const { rules, furnish, measures } of buildSettings(ca, home.publicKey)) {
+  for (const { rules, configure, measures } of buildSettings(ca, home.publicKey)) {
     await using product = await benchGateway(sink.port, rules, {}, PROGRAM);
     await using anchor = await benchGateway(sink.port, rules, {}, earlier.main, earlier.node);
-    for (const gateway of [product, anchor]) await furnish?.(gateway);
+    for (const gateway of [product, anchor]) await configure?.(gateway);
     for (const measure of measures) {
       const rate = ({ insidePort, outsidePort }: Gateway, mails: number): Promise<number> =>
         throughput({ ...measure, port: measure.file ? outsidePort : insidePort, sink, mails });

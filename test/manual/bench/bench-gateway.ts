@@ -53,7 +53,7 @@ export async function benchGateway(
   const routes = [{ domain: '*', host: '127.0.0.1', port: nextHopPort, tls: 'none' }];
   const gateway = await runGateway({ send: { routes }, ...settings }, undefined, undefined, program, node);
   try {
-    await furnish(gateway, rules);
+    await configureGateway(gateway, rules);
     return { ...gateway, [Symbol.asyncDispose]: gateway.remove };
   } catch (error) {
     await gateway.remove();
@@ -62,7 +62,7 @@ export async function benchGateway(
 }
 
 /** Sets up the benchmark's domain and rules. */
-export async function furnish(gateway: Gateway, rules: RuleSet | RuleSet['rules']): Promise<void> {
+export async function configureGateway(gateway: Gateway, rules: RuleSet | RuleSet['rules']): Promise<void> {
   await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'bench' });
   await publish(gateway, rules);
 }

@@ -5,7 +5,7 @@
 import { execFile } from 'node:child_process';
 import { runGateway } from '#test/support/gateway/run-gateway.ts';
 import { PROGRAM } from '#test/support/program.ts';
-import { furnish, PASS_THROUGH } from './bench-gateway.ts';
+import { configureGateway, PASS_THROUGH } from './bench-gateway.ts';
 import { alternate, type BenchRow, figureRow, pairRounds, ratioRow } from './bench-row.ts';
 
 const ROUNDS = 7;
@@ -26,7 +26,7 @@ function timeCommand(...args: string[]): Promise<number> {
 export async function bench(): Promise<BenchRow[]> {
   const gateway = await runGateway();
   try {
-    await furnish(gateway, PASS_THROUGH);
+    await configureGateway(gateway, PASS_THROUGH);
     const command = (name: string) => () =>
       timeCommand(PROGRAM, ...name.split(' '), '--config', gateway.settingsFile);
     const sides: Record<string, () => Promise<number>> = {

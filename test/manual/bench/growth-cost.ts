@@ -22,14 +22,14 @@ export interface Traffic extends Pick<Load, 'from' | 'to' | 'perSecond' | 'arriv
   readonly isIncoming?: boolean;
 }
 
-export async function carry({ gateway, sink }: Testbed, traffic: Traffic): Promise<void> {
+export async function sendTraffic({ gateway, sink }: Testbed, traffic: Traffic): Promise<void> {
   const port = traffic.isIncoming ? gateway.outsidePort : gateway.insidePort;
   const messages = repeated(traffic.mail, scaled(traffic.mails));
   await sendLoad(sink, { ...traffic, port, messages, connections: CONNECTIONS });
 }
 
 export const mailCost = (what: string, testbed: Testbed, traffic: Traffic): Promise<number> =>
-  measureCost(what, testbed.gateway, scaled(traffic.mails), () => carry(testbed, traffic));
+  measureCost(what, testbed.gateway, scaled(traffic.mails), () => sendTraffic(testbed, traffic));
 
 /** Milliseconds at two sizes, the smaller first. */
 export type Costs = Map<number, number>;

@@ -5,7 +5,7 @@
  */
 import { PARTNER, SENDER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
-import { carry, mailCost, slopeRow, type Testbed } from './growth-cost.ts';
+import { mailCost, sendTraffic, slopeRow, type Testbed } from './growth-cost.ts';
 import { fillQueue } from './queue.ts';
 import { textMessage } from './sample-messages.ts';
 import { scaled } from './scale.ts';
@@ -25,7 +25,7 @@ export async function bench(): Promise<BenchRow[]> {
     fillQueue(testbed.gateway, size);
     await testbed.gateway.start();
     await testbed.gateway.admin.query('queue.queuedEverywhere', {}); // The admin side reads the journal once.
-    await carry(testbed, { ...TRAFFIC, mails: WARM_UP_MAILS });
+    await sendTraffic(testbed, { ...TRAFFIC, mails: WARM_UP_MAILS });
     testbeds.set(size, testbed);
   }
   const steady = { ...TRAFFIC, mails: MAILS, perSecond: 50 };

@@ -10,7 +10,7 @@ import {
 } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import { importFile, PARTNER, SENDER } from './bench-gateway.ts';
 import { type BenchRow, inRounds, median } from './bench-row.ts';
-import { type Costs, carry, mailCost, slopeRow, type Testbed, type Traffic } from './growth-cost.ts';
+import { type Costs, mailCost, sendTraffic, slopeRow, type Testbed, type Traffic } from './growth-cost.ts';
 import { type MailAuthority, mailAuthority } from './mail-authority.ts';
 import { addPartners, addressOfPartner, trustedAuthority } from './many-partners.ts';
 import { TEXT_ONLY_BYTES, textEntity, textMessage, withCrLf } from './sample-messages.ts';
@@ -39,7 +39,7 @@ const trafficFrom =
   (count, mails) => ({ from, to: partners(count), mail: textMessage(from, partners(count)), mails });
 
 /** Each Bcc recipient gets a separate ciphertext, which multiplies the work. */
-const blind: Kind = (count, mails) => ({
+const bccTraffic: Kind = (count, mails) => ({
   from: BY_SMIME,
   to: partners(count),
   mail: textMessage(BY_SMIME, [BY_SMIME]),
@@ -125,8 +125,8 @@ async function importOpenPgpKeys({ gateway }: Testbed, path: string): Promise<vo
 }
 
 async function rowFor(what: string, testbed: Testbed, kind: Kind): Promise<BenchRow> {
-  await carry(testbed, kind(WARM_UP_RECIPIENTS, WARM_UP_MAILS));
-  await carry(testbed, kind(MOST, 2)); // Each certificate is validated once, and parsed once by each worker.
+  await sendTraffic(testbed, kind(WARM_UP_RECIPIENTS, WARM_UP_MAILS));
+  await sendTraffic(testbed, kind(MOST, 2)); // Each certificate is validated once, and parsed once by each worker.
   // In a single run, a pause for compilation or garbage collection can double the cost of so few messages.
   const costs: Costs = new Map();
   for (const [count, mails] of STEPS) {
@@ -147,7 +147,7 @@ export async function bench(): Promise<BenchRow[]> {
   const authority = await trustedAuthority(testbed.gateway);
   await addPartners(testbed.gateway, authority, 0, MOST);
   rows.push(await rowFor('S/MIME', testbed, trafficFrom(BY_SMIME)));
-  rows.push(await rowFor('S/MIME, blind copies', testbed, blind));
+  rows.push(await rowFor('S/MIME, blind copies', testbed, bccTraffic));
   await importOpenPgpKeys(testbed, ca.pathTo('partners.asc'));
   rows.push(await rowFor('OpenPGP', testbed, trafficFrom(BY_OPENPGP)));
   rows.push(

@@ -7,7 +7,7 @@ import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { PASS_THROUGH, publish, SENDER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
 import { buildCondition } from './decision.ts';
-import { type Costs, carry, mailCost, slopeRow } from './growth-cost.ts';
+import { type Costs, mailCost, sendTraffic, slopeRow } from './growth-cost.ts';
 import { addressOfPartner } from './many-partners.ts';
 import { measureCost } from './processor-time.ts';
 import { textMessage } from './sample-messages.ts';
@@ -41,18 +41,18 @@ export async function bench(): Promise<BenchRow[]> {
   await using testbed = await startScalingGateway();
   const to = Array.from({ length: RECIPIENTS }, (_, n) => addressOfPartner(n));
   const traffic = { from: SENDER, to, mail: textMessage(SENDER, to), mails: MAILS };
-  await carry(testbed, { ...traffic, mails: 2 * MAILS });
+  await sendTraffic(testbed, { ...traffic, mails: 2 * MAILS });
   const measurePublishing = (what: string, rules: RuleSet['rules']): Promise<number> =>
     measureCost(`${rules.length} ${what} published`, testbed.gateway, 1, async () => {
       await publish(testbed.gateway, rules);
-      await carry(testbed, { ...traffic, mails: 1 });
+      await sendTraffic(testbed, { ...traffic, mails: 1 });
     });
   const mail: Costs = new Map();
   const publication: Costs = new Map();
   const forwards: Costs = new Map();
   for (const size of SIZES) {
     publication.set(size, await measurePublishing('rules', buildRules(size)));
-    await carry(testbed, { ...traffic, mails: MAILS / 4 }); // Every worker has compiled it.
+    await sendTraffic(testbed, { ...traffic, mails: MAILS / 4 }); // Every worker has compiled it.
     mail.set(size, await mailCost(`${size} rules`, testbed, traffic));
   }
   await publish(testbed.gateway, PASS_THROUGH); // Publishing also reads the previous rule set.

@@ -5,7 +5,7 @@
 
 import { PARTNER, SENDER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
-import { type Costs, carry, mailCost, slopeRow } from './growth-cost.ts';
+import { type Costs, mailCost, sendTraffic, slopeRow } from './growth-cost.ts';
 import { measureCost } from './processor-time.ts';
 import { textMessage } from './sample-messages.ts';
 import { scaled } from './scale.ts';
@@ -26,13 +26,13 @@ export async function bench(): Promise<BenchRow[]> {
   const search: Costs = new Map();
   const timing = { startMs: Date.now() - Math.max(...DAYS) * DAY_MS, minIntervalMs: DAY_MS / MAILS_A_DAY };
   let known = 0;
-  await carry(testbed, traffic);
+  await sendTraffic(testbed, traffic);
   for (const days of DAYS) {
     const mails = days * MAILS_A_DAY;
     await appendTraces(gateway.layout.trace, known, mails, timing);
     known = mails;
     await gateway.admin.query('mails.list', {}); // Returns once all traces are indexed.
-    await carry(testbed, traffic);
+    await sendTraffic(testbed, traffic);
     mail.set(days, await mailCost(`${days} days of traces, a message`, testbed, traffic));
     const runSearches = async (): Promise<void> => {
       for (let n = 0; n < QUESTIONS; n++) await gateway.admin.query('mails.list', question(n, mails, timing));

@@ -6,7 +6,7 @@ import { userDecider, userStream } from '#domain/users/user.ts';
 import { PARTNER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
 import { byOperator, record } from './bulk-events.ts';
-import { type Costs, carry, mailCost, slopeRow, type Traffic } from './growth-cost.ts';
+import { type Costs, mailCost, sendTraffic, slopeRow, type Traffic } from './growth-cost.ts';
 import { addPartners, addressOfPartner, trustedAuthority } from './many-partners.ts';
 import { textMessage } from './sample-messages.ts';
 import { scaled } from './scale.ts';
@@ -47,7 +47,7 @@ export async function bench(): Promise<BenchRow[]> {
     await testbed.gateway.start();
     const toPartner = trafficBetween(BY_SMIME, addressOfPartner(size - 1));
     const toUser = { ...trafficBetween(PARTNER, userAddress(size - 1)), isIncoming: true };
-    for (const traffic of [toPartner, toUser]) await carry(testbed, traffic);
+    for (const traffic of [toPartner, toUser]) await sendTraffic(testbed, traffic);
     out.set(size, await mailCost(`${size} internal and external users, S/MIME`, testbed, toPartner));
     incoming.set(size, await mailCost(`${size} internal and external users, incoming`, testbed, toUser));
   }

@@ -102,18 +102,18 @@ function buildDetailRows(
   kinds: readonly Kind[],
   rounds: readonly Round[],
 ): DetailRow[] {
-  const middle = (of: (round: Round) => number): string => digits(median(rounds.map(of)));
+  const formatMedian = (of: (round: Round) => number): string => digits(median(rounds.map(of)));
   const meanMb = sizes.reduce((sum, size) => sum + size) / sizes.length / MB;
   const formatSide = (side: string): string =>
-    `${middle((round) => round[side]!.perSecond)}/s, ${middle((round) => round[side]!.cpuMs)} ms`;
+    `${formatMedian((round) => round[side]!.perSecond)}/s, ${formatMedian((round) => round[side]!.cpuMs)} ms`;
   return kinds.map(({ name, filter, title: kind }) => {
     const ratio = (side: string, figure: keyof Figures): string =>
-      middle((round) => round[name]![figure] / round[side]![figure]);
+      formatMedian((round) => round[name]![figure] / round[side]![figure]);
     const cells = {
       size: title,
       mail: kind,
       Sealgate: formatSide(name),
-      'MB/s': middle((round) => round[name]!.perSecond * meanMb),
+      'MB/s': formatMedian((round) => round[name]!.perSecond * meanMb),
       Postfix: formatSide('postfix'),
       filter: filter ? formatSide(`${name} filter`) : '–',
       floor: formatSide(`${name} floor`),

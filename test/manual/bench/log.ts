@@ -114,18 +114,18 @@ async function rawFold(flat: string, events: number): Promise<number> {
   let rest: Buffer = Buffer.alloc(0);
   let count = 0;
   for await (const chunk of createReadStream(flat, { highWaterMark: 1024 * 1024 }) as AsyncIterable<Buffer>) {
-    const octets = rest.length > 0 ? Buffer.concat([rest, chunk]) : chunk;
+    const bytes = rest.length > 0 ? Buffer.concat([rest, chunk]) : chunk;
     let at = 0;
-    while (at + 4 <= octets.length) {
-      const end = at + 4 + octets.readUInt32BE(at);
-      if (end > octets.length) break;
-      const record = octets.subarray(at + 4, end);
+    while (at + 4 <= bytes.length) {
+      const end = at + 4 + bytes.readUInt32BE(at);
+      if (end > bytes.length) break;
+      const record = bytes.subarray(at + 4, end);
       fold.update(record);
       JSON.parse(Buffer.from(decodeRecord(record).payload).toString('utf8'));
       count += 1;
       at = end;
     }
-    rest = octets.subarray(at);
+    rest = bytes.subarray(at);
   }
   fold.digest();
   if (count < events) throw new Error(`${count} events`);

@@ -2,7 +2,7 @@
 import { ScratchCluster } from '#test/support/cluster/run-cluster.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { type Resolver, startResolver } from '#test/support/gateway/validating-resolver.ts';
-import { benchGateway, furnish } from './bench-gateway.ts';
+import { benchGateway, configureGateway } from './bench-gateway.ts';
 import type { MailAuthority } from './mail-authority.ts';
 import { openDkimPeer } from './peer-opendkim.ts';
 import { postfixPeer, tlsSettings } from './peer-postfix.ts';
@@ -92,7 +92,7 @@ export async function gatewayPair(around: Surroundings): Promise<Side> {
   const cluster = around.cleanup.adopt(await ScratchCluster.start({ settings }), (started) =>
     started.remove(),
   );
-  await furnish(cluster.first, wizardRules());
+  await configureGateway(cluster.first, wizardRules());
   const signatures = await provision(cluster.first, around, resolver);
   await cluster.init();
   await cluster.join('gateway');

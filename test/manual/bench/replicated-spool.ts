@@ -7,7 +7,7 @@
 import { ScratchCluster } from '#test/support/cluster/run-cluster.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { bareConnection } from './bare-smtp.ts';
-import { benchGateway, furnish, PARTNER, PASS_THROUGH, SENDER } from './bench-gateway.ts';
+import { benchGateway, configureGateway, PARTNER, PASS_THROUGH, SENDER } from './bench-gateway.ts';
 import { alternate, type BenchRow, median, type Round, ratioRow } from './bench-row.ts';
 import { countingSink, throughput } from './mail-load.ts';
 import { textMessage } from './sample-messages.ts';
@@ -29,7 +29,7 @@ export async function bench(): Promise<BenchRow[]> {
   try {
     await using single = await benchGateway(sink.port, PASS_THROUGH);
     await cluster.init();
-    await furnish(cluster.first, PASS_THROUGH);
+    await configureGateway(cluster.first, PASS_THROUGH);
     const second = await cluster.join('gateway');
     await cluster.whole(second);
     const ports = [cluster.first.insidePort, single.insidePort];

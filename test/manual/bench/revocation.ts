@@ -29,10 +29,10 @@ export async function bench(): Promise<BenchRow[]> {
     notAfter: nowMs + 200 * DAY,
   });
   const serials = Array.from({ length: ENTRIES }, () => randomBytes(16));
-  const entries = serials.map((octets): RevokedSerial => {
-    octets[0] = (octets[0]! & 0x7f) | 0x40;
+  const entries = serials.map((bytes): RevokedSerial => {
+    bytes[0] = (bytes[0]! & 0x7f) | 0x40;
     const notAfter = nowMs + 100 * DAY;
-    return { serial: octets.toString('hex'), reason: 'superseded', revokedAt: nowMs - DAY, notAfter };
+    return { serial: bytes.toString('hex'), reason: 'superseded', revokedAt: nowMs - DAY, notAfter };
   });
   const validity = { number: 1, thisUpdateMs: nowMs, nextUpdateMs: nowMs + 7 * DAY };
   const der = await issueCrl({ issuer: ca.certificate, entries, ...validity }, async (_, tbs) =>

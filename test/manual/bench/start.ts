@@ -12,7 +12,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 import { PROGRAM } from '#test/support/program.ts';
-import { furnish, listProcesses, PARTNER, PASS_THROUGH, SENDER } from './bench-gateway.ts';
+import { configureGateway, listProcesses, PARTNER, PASS_THROUGH, SENDER } from './bench-gateway.ts';
 import { type BenchRow, figureRow, median } from './bench-row.ts';
 import { threadTime } from './processor-time.ts';
 import { ROUNDS } from './scale.ts';
@@ -61,13 +61,13 @@ async function timedStart(gateway: Gateway, then: () => Promise<void> = async ()
     env: { ...process.env, NODE_COMPILE_CACHE: undefined, SEALGATE_LOG_LEVEL: 'error' },
   });
   const ended = once(child, 'exit');
-  const atReady = (): Omit<Start, 'acceptedS'> => ({
+  const measureAtReady = (): Omit<Start, 'acceptedS'> => ({
     readyS: seconds(),
     cpuMs: new Map([...listProcesses({ process: () => child })].map(([name, pid]) => [name, readCpuMs(pid)])),
   });
   try {
     const [start, acceptedS] = await Promise.all([
-      ready(child, signal).then(atReady),
+      ready(child, signal).then(measureAtReady),
       waitUntilAccepted(gateway.insidePort, signal).then(seconds),
     ]);
     await then();
@@ -110,7 +110,7 @@ export async function bench(): Promise<BenchRow[]> {
     const later: Start[] = [];
     for (let round = 0; round < ROUNDS; round++) {
       rmSync(gateway.layout.root, { recursive: true });
-      first.push(await timedStart(gateway, () => furnish(gateway, PASS_THROUGH)));
+      first.push(await timedStart(gateway, () => configureGateway(gateway, PASS_THROUGH)));
       later.push(await timedStart(gateway));
     }
     return [...buildRows('start', later), ...buildRows('first start', first)];

@@ -206,8 +206,11 @@ export async function startTrafficTestbed(names?: readonly string[]): Promise<Tr
       // The PDF filter attaches the whole message rather than its attachment.
       const isFiltered = port !== undefined && kind.name === 'pdf-out';
       const content = isFiltered ? Buffer.from(opened, 'base64').toString('latin1') : opened;
-      const flat = (text: string): string => text.replace(/\s/g, '');
-      assert.ok(flat(content).includes(flat(lines)), `${kind.title}: the attachment is damaged`);
+      const stripSpaces = (text: string): string => text.replace(/\s/g, '');
+      assert.ok(
+        stripSpaces(content).includes(stripSpaces(lines)),
+        `${kind.title}: the attachment is damaged`,
+      );
     },
   };
 }

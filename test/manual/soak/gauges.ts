@@ -53,11 +53,11 @@ export function readGauges(gateway: Gateway, printed: string): Gauge[] {
       { of, unit: 'threads', value: readdirSync(`/proc/${pid}/task`).length },
     ];
   });
-  return [...ofProcesses, ...ofFolders(gateway.layout.root)];
+  return [...ofProcesses, ...measureFolders(gateway.layout.root)];
 }
 
 /** Recursive totals for the first two levels of the data folder. */
-function ofFolders(root: string): Gauge[] {
+function measureFolders(root: string): Gauge[] {
   const sizes = new Map<string, number[]>();
   const walk = (folder: string): void => {
     const name = `${relative(root, folder).split('/').slice(0, 2).join('/')}/`;

@@ -65,7 +65,7 @@ export async function mailKinds(gateway: Gateway): Promise<MailKind[]> {
   const openPgp = { ...out, to: () => PARTNER, arrivesAs: closedAs('BEGIN PGP MESSAGE') };
   const into = { zone: 'outside', arrivesAs: isOpen } as const;
   // Never repeats an address and uses many domains, so that any cache of them has to evict entries.
-  const anybody = (serial: number): string => `person-${serial}@domain-${serial % 1000}.example`;
+  const uniqueAddress = (serial: number): string => `person-${serial}@domain-${serial % 1000}.example`;
   // Only `health` encrypts mail to this recipient.
   const health = { ...out, from: PDF_SENDER, to: () => 'relative@partner.example' };
   const isEncryptedPdf = (text: string): boolean =>
@@ -89,12 +89,12 @@ export async function mailKinds(gateway: Gateway): Promise<MailKind[]> {
       ...out,
       name: 'passed on, with a PDF',
       share: 3,
-      to: anybody,
+      to: uniqueAddress,
       entity: withPdf(),
       arrivesAs: (text) => text.includes(PDF_NAME),
     },
-    { ...out, name: 'passed on', share: 60, to: anybody, entity: plain(2) },
-    { ...out, name: 'passed on, 2 MB', share: 1, to: anybody, entity: plain(2000) },
+    { ...out, name: 'passed on', share: 60, to: uniqueAddress, entity: plain(2) },
+    { ...out, name: 'passed on, 2 MB', share: 1, to: uniqueAddress, entity: plain(2000) },
     { ...smime, name: 'S/MIME out', share: 30 },
     { ...smime, name: 'S/MIME out, 10 MB', share: 1, entity: plain(10_000) },
     { ...openPgp, name: 'OpenPGP out', share: 30 },

@@ -5,7 +5,7 @@ import { poll } from '#node/platform/runtime/poll.ts';
 import { waitForDiskIdle } from '#test/support/gateway/disk-changes.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { until } from '#test/support/gateway/until.ts';
-import { furnish, listProcesses } from '../bench/bench-gateway.ts';
+import { configureGateway, listProcesses } from '../bench/bench-gateway.ts';
 import { signWithDkim, waitForStartTls } from '../bench/production-settings.ts';
 import { heapProbe, readGauges } from './gauges.ts';
 import { type Growth, growthIn, isTooMuch, type Sample } from './growth.ts';
@@ -47,7 +47,7 @@ export async function soak(plan: SoakPlan): Promise<SoakResult> {
     const growth = growthIn(await underLoad(gateway, account, operator, plan));
     for (const { of, unit } of growth.filter(isTooMuch)) fault(`${of} has grown: ${unit}`);
     const restMs = Math.min(forMs / 10, REST_MS_MAX);
-    await atRest(gateway, operator, restMs).catch((error: Error) => fault(error.message));
+    await assertIdle(gateway, operator, restMs).catch((error: Error) => fault(error.message));
     if (pids() !== first) fault(`a process was started again: ${first}, then ${pids()}`);
     for (const [line] of gateway.output().matchAll(/^\{"level":[56]0,.*/gm)) fault(`in the log: ${line}`);
     return { arrived: account.arrived, changes: operator.changes(), growth, restMs };
@@ -64,7 +64,7 @@ async function underLoad(
   plan: SoakPlan,
 ): Promise<Sample[]> {
   const { forMs, perSecond, fault } = plan;
-  await furnish(gateway, RULES);
+  await configureGateway(gateway, RULES);
   await signWithDkim(gateway, 'example.org');
   await waitForStartTls(gateway);
   const kinds = await mailKinds(gateway);
@@ -93,7 +93,7 @@ async function underLoad(
 }
 
 /** Checks that no messages remain and nothing is written, even with an open admin UI and a metrics collector polling. */
-async function atRest({ layout }: Gateway, operator: Operator, restMs: number): Promise<void> {
+async function assertIdle({ layout }: Gateway, operator: Operator, restMs: number): Promise<void> {
   const folders = [
     layout.spoolIncoming,
     layout.spoolReady,

@@ -112,8 +112,8 @@ export class Wires {
       far.on('error', () => this.#end(connection));
       far.on('close', () => this.#end(connection));
       const lengthMs = dialer === '' || dialer === end.folder ? 0 : this.#lengthMs;
-      carry(near, far, lengthMs);
-      carry(far, near, lengthMs);
+      forwardTraffic(near, far, lengthMs);
+      forwardTraffic(far, near, lengthMs);
     }
     flow(near, connection.far, isForwardUp);
     flow(connection.far, near, isReverseUp);
@@ -138,7 +138,7 @@ export class Wires {
 const wire = (from: string, to: string): string => `${from} > ${to}`;
 
 /** Forwards data and the end of the stream, delayed by the link's length. */
-function carry(from: Socket, to: Socket, lengthMs: number): void {
+function forwardTraffic(from: Socket, to: Socket, lengthMs: number): void {
   const forwardAfterDelay = (forward: () => void): void => {
     if (lengthMs === 0) forward();
     else setTimeout(forward, lengthMs);

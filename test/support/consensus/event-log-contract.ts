@@ -30,7 +30,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
     let subject: LogUnderTest;
     let log: EventLog;
     let streams = 0;
-    const fresh = (): string => `thing/${++streams}`;
+    const newStream = (): string => `thing/${++streams}`;
     before(async () => {
       subject = await factory();
       log = subject.log;
@@ -45,7 +45,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
     });
 
     it('returns what was appended, field by field', async () => {
-      const stream = fresh();
+      const stream = newStream();
       const event = draft(stream, {
         reason: 'Grüße, 鍵 — 🔑',
         actor: 'node/gateway-1',
@@ -67,7 +67,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
     });
 
     it('chains and signs every event', async () => {
-      await log.append([draft(fresh()), draft(fresh())], { expect: 'any' });
+      await log.append([draft(newStream()), draft(newStream())], { expect: 'any' });
       let prev = NO_HASH;
       let position = 0n;
       for await (const event of log.read(1n)) {
@@ -84,8 +84,8 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
     });
 
     it('counts versions in each stream, also when batches mix streams', async () => {
-      const a = fresh();
-      const b = fresh();
+      const a = newStream();
+      const b = newStream();
       await log.append([draft(a), draft(b), draft(a)], { expect: { stream: a, version: 0 } });
       await log.append([draft(b), draft(a)], { expect: { stream: a, version: 2 } });
       const versions = async (stream: string): Promise<number[]> =>
@@ -95,14 +95,14 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
     });
 
     it('never confuses streams with similar names', async () => {
-      const a = fresh();
+      const a = newStream();
       await log.append([draft(a), draft(`${a}\0`), draft(`${a}/x`)], { expect: 'any' });
       assert.equal((await collect(log.readStream(a))).length, 1);
       assert.equal((await collect(log.readStream(`${a}\0`))).length, 1);
     });
 
     it('rejects a wrong expected version, records nothing, and reports the right one', async () => {
-      const stream = fresh();
+      const stream = newStream();
       await log.append([draft(stream), draft(stream)], { expect: { stream, version: 0 } });
       const { position } = await log.head('local');
       for (const version of [0, 1, 3]) {
@@ -116,16 +116,16 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
 
     it('can expect the head of the whole log', async () => {
       const { position } = await log.head('local');
-      const { first } = await log.append([draft(fresh())], { expect: { head: position } });
+      const { first } = await log.append([draft(newStream())], { expect: { head: position } });
       assert.equal(first, position + 1n);
       await assert.rejects(
-        log.append([draft(fresh())], { expect: { head: position } }),
+        log.append([draft(newStream())], { expect: { head: position } }),
         (e: LogError) => e.code === 'version-conflict' && e.actual === position + 1n,
       );
     });
 
     it('records the same IDs once and gives the same response', async () => {
-      const stream = fresh();
+      const stream = newStream();
       const batch = [draft(stream), draft(stream)];
       const once = await log.append(batch, { expect: { stream, version: 0 } });
       const again = await log.append(batch, { expect: { stream, version: 0 } });
@@ -134,7 +134,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
     });
 
     it('records the same IDs once for ten concurrent requests', async () => {
-      const stream = fresh();
+      const stream = newStream();
       const batch = [draft(stream), draft(stream)];
       const ten = Array.from({ length: 10 }, () => log.append(batch, { expect: { stream, version: 0 } }));
       const results = await Promise.all(ten);
@@ -144,7 +144,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
     });
 
     it('rejects a batch that only partly repeats another', async () => {
-      const stream = fresh();
+      const stream = newStream();
       const a = draft(stream);
       const b = draft(stream);
       const c = draft(stream);
@@ -162,11 +162,11 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
     it('rejects what is too large', async () => {
       const payload = Buffer.alloc(PAYLOAD_BYTES_MAX + 1);
       const large = { code: 'too-large' };
-      await assert.rejects(log.append([draft(fresh(), { payload })], { expect: 'any' }), large);
-      const many = Array.from({ length: BATCH_EVENTS_MAX + 1 }, () => draft(fresh()));
+      await assert.rejects(log.append([draft(newStream(), { payload })], { expect: 'any' }), large);
+      const many = Array.from({ length: BATCH_EVENTS_MAX + 1 }, () => draft(newStream()));
       await assert.rejects(log.append(many, { expect: 'any' }), large);
       const heavy = Array.from({ length: 9 }, () =>
-        draft(fresh(), { payload: Buffer.alloc(PAYLOAD_BYTES_MAX) }),
+        draft(newStream(), { payload: Buffer.alloc(PAYLOAD_BYTES_MAX) }),
       );
       await assert.rejects(log.append(heavy, { expect: 'any' }), large);
       await assert.rejects(log.append([draft('x'.repeat(600))], { expect: 'any' }), large);
@@ -174,7 +174,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
 
     it('accepts the largest payload', async () => {
       const payload = Buffer.alloc(PAYLOAD_BYTES_MAX, 0x5a);
-      const { first } = await log.append([draft(fresh(), { payload })], { expect: 'any' });
+      const { first } = await log.append([draft(newStream(), { payload })], { expect: 'any' });
       const [stored] = await collect(log.read(first, first));
       assert.ok(Buffer.from(stored!.payload).equals(payload));
     });
@@ -184,18 +184,18 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       await assert.rejects(log.append([draft('a\ud800')], { expect: 'any' }), TypeError);
       await assert.rejects(log.append([draft('')], { expect: 'any' }), TypeError);
       await assert.rejects(log.append([draft('a', { atMs: Number.NaN })], { expect: 'any' }), TypeError);
-      await log.append([draft(fresh())], { expect: 'any' });
+      await log.append([draft(newStream())], { expect: 'any' });
     });
 
     it('does not start an aborted append', async () => {
-      const stream = fresh();
+      const stream = newStream();
       const signal = AbortSignal.abort(new Error('called off'));
       await assert.rejects(log.append([draft(stream)], { expect: 'any', signal }), /called off/);
       assert.deepEqual(await collect(log.readStream(stream)), []);
     });
 
     it('reads any range', async () => {
-      await log.append([draft(fresh()), draft(fresh()), draft(fresh())], { expect: 'any' });
+      await log.append([draft(newStream()), draft(newStream()), draft(newStream())], { expect: 'any' });
       const { position } = await log.head('local');
       const positions = async (from: bigint, to?: bigint): Promise<bigint[]> =>
         (await collect(log.read(from, to))).map((e) => e.position);
@@ -215,7 +215,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
         positions.push(event.position);
         if (event.position === lastPosition) resolve();
       });
-      const writers = Array.from({ length: 300 }, () => log.append([draft(fresh())], { expect: 'any' }));
+      const writers = Array.from({ length: 300 }, () => log.append([draft(newStream())], { expect: 'any' }));
       await Promise.all([...writers, promise]);
       subscription.stop();
       await subscription.done;
@@ -248,8 +248,8 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       const { position } = await log.head('local');
       const { promise, resolve } = Promise.withResolvers<bigint>();
       const subscription = log.subscribe(position + 2n, (event) => resolve(event.position));
-      await log.append([draft(fresh())], { expect: 'any' });
-      await log.append([draft(fresh())], { expect: 'any' });
+      await log.append([draft(newStream())], { expect: 'any' });
+      await log.append([draft(newStream())], { expect: 'any' });
       assert.equal(await promise, position + 2n);
       subscription.stop();
       await subscription.done;
@@ -286,7 +286,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
     });
 
     it('orders an append after one that was already acknowledged', async () => {
-      const streamNames = Array.from({ length: 8 }, () => fresh());
+      const streamNames = Array.from({ length: 8 }, () => newStream());
       await Promise.all(
         streamNames.map(async (stream) => {
           let last = 0n;
@@ -299,10 +299,11 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       );
     });
 
-    it('keeps streams contiguous under concurrent writers (property)', () => concurrentWriters(log, fresh));
+    it('keeps streams contiguous under concurrent writers (property)', () =>
+      concurrentWriters(log, newStream));
 
     it('is unchanged after it is closed and reopened', async () => {
-      const stream = fresh();
+      const stream = newStream();
       const batch = [draft(stream), draft(stream)];
       const once = await log.append(batch, { expect: { stream, version: 0 } });
       const before = await collect(log.read(1n));

@@ -43,27 +43,27 @@ export interface FaultRates {
 
 /** Random faults; `random` in [0, 1) makes them repeatable. */
 export function randomFaults(rates: FaultRates, random: () => number): QuorumFaults {
-  const happens = (rate: number): boolean => random() < rate;
+  const occursAtRate = (rate: number): boolean => random() < rate;
   const pickChanges = (history: readonly Revision[]): readonly WatchChange[] =>
     history[Math.floor(random() * history.length)]?.changes ?? [];
   return {
     latencyMs: () => random() * rates.latencyMsMax,
     lateMs: () => random() * 40 * rates.latencyMsMax,
     fate() {
-      if (happens(rates.lost)) return 'lost';
-      if (!happens(rates.unclear)) return 'ok';
+      if (occursAtRate(rates.lost)) return 'lost';
+      if (!occursAtRate(rates.unclear)) return 'ok';
       const kinds = ['unclear-undone', 'unclear-done', 'unclear-late'] as const;
       return kinds[Math.floor(random() * kinds.length)]!;
     },
     deliver({ changes }, history) {
-      if (happens(rates.watchLost)) return [];
+      if (occursAtRate(rates.watchLost)) return [];
       const pieces: (readonly WatchChange[])[] = [];
-      if (happens(rates.watchOld)) pieces.push(pickChanges(history));
-      pieces.push(happens(rates.watchShuffled) ? [...changes].reverse() : changes);
-      if (happens(rates.watchRepeated)) pieces.push(changes);
-      if (happens(rates.watchOld)) pieces.push(pickChanges(history));
+      if (occursAtRate(rates.watchOld)) pieces.push(pickChanges(history));
+      pieces.push(occursAtRate(rates.watchShuffled) ? [...changes].reverse() : changes);
+      if (occursAtRate(rates.watchRepeated)) pieces.push(changes);
+      if (occursAtRate(rates.watchOld)) pieces.push(pickChanges(history));
       return pieces;
     },
-    breakWatch: () => happens(rates.watchBroken),
+    breakWatch: () => occursAtRate(rates.watchBroken),
   };
 }

@@ -65,7 +65,7 @@ export function traffic(count: number, nowMs: number): SampleMessage[] {
     seed = (seed * 48_271) % 2_147_483_647;
     return seed / 2_147_483_647;
   };
-  const any = (list: readonly string[]): string => list[Math.floor(random() * list.length)] ?? '';
+  const pickOne = (list: readonly string[]): string => list[Math.floor(random() * list.length)] ?? '';
   const staff = USERS.map(({ address }) => address);
   const writers = staff.slice(0, 48); // Each of them gets keys, which takes most of the time.
   const times: number[] = [];
@@ -77,10 +77,10 @@ export function traffic(count: number, nowMs: number): SampleMessage[] {
   }
   return times.sort().map((atMs) => {
     const lot = random() * 100;
-    const out = (subject: string, ...to: string[]): SampleMessage => ({
+    const outgoingMessage = (subject: string, ...to: string[]): SampleMessage => ({
       atMs,
       kind: 'outgoing',
-      from: any(writers),
+      from: pickOne(writers),
       to,
       subject,
     });
@@ -88,20 +88,22 @@ export function traffic(count: number, nowMs: number): SampleMessage[] {
       atMs,
       kind,
       from,
-      to: [any(staff)],
+      to: [pickOne(staff)],
       subject,
     });
-    if (lot < 2 && atMs > nowMs - 5 * HOUR_MS) return out('Discharge letter', `reception@${BUSY_DOMAIN}`);
-    if (lot < 35) return out('Referral', any(WITH_SMIME));
-    if (lot < 41) return out('Study data', any(WITH_OPENPGP));
-    if (lot < 48) return out('{secure} Your results', any(PATIENTS));
-    if (lot < 57) return out('Order', any(SUPPLIERS));
-    if (lot < 58) return out('Minutes', any(WITH_SMIME), any(SUPPLIERS));
-    if (lot < 58.4) return out('Order', UNKNOWN_ADDRESS);
-    if (lot < 80) return { ...incomingMessage('smime', any(WITH_SMIME), 'Findings'), to: [any(writers)] };
-    if (lot < 96) return incomingMessage('incoming', any([...SUPPLIERS, ...PATIENTS]), 'Appointment');
+    if (lot < 2 && atMs > nowMs - 5 * HOUR_MS)
+      return outgoingMessage('Discharge letter', `reception@${BUSY_DOMAIN}`);
+    if (lot < 35) return outgoingMessage('Referral', pickOne(WITH_SMIME));
+    if (lot < 41) return outgoingMessage('Study data', pickOne(WITH_OPENPGP));
+    if (lot < 48) return outgoingMessage('{secure} Your results', pickOne(PATIENTS));
+    if (lot < 57) return outgoingMessage('Order', pickOne(SUPPLIERS));
+    if (lot < 58) return outgoingMessage('Minutes', pickOne(WITH_SMIME), pickOne(SUPPLIERS));
+    if (lot < 58.4) return outgoingMessage('Order', UNKNOWN_ADDRESS);
+    if (lot < 80)
+      return { ...incomingMessage('smime', pickOne(WITH_SMIME), 'Findings'), to: [pickOne(writers)] };
+    if (lot < 96) return incomingMessage('incoming', pickOne([...SUPPLIERS, ...PATIENTS]), 'Appointment');
     if (lot < 96.8 && atMs > nowMs - 2 * DAY_MS)
-      return incomingMessage('executable', any(SUPPLIERS), 'Viewer update');
+      return incomingMessage('executable', pickOne(SUPPLIERS), 'Viewer update');
     return incomingMessage('spam', `offers${Math.floor(random() * 9)}@deals.example`, 'Offer');
   });
 }

@@ -79,7 +79,8 @@ describeInOwnNetwork('going live with the wizard', import.meta.filename, { [HOST
     files?.remove();
   });
 
-  const waitUntil = (holds: () => boolean | Promise<boolean>) => until(holds, WAIT_MS, gateway.output);
+  const waitUntil = (condition: () => boolean | Promise<boolean>) =>
+    until(condition, WAIT_MS, gateway.output);
   const waitForText = (content: string) => page.getByText(content).first().waitFor();
   const textbox = (name: string) => page.getByRole('textbox', { name, exact: true });
   const initialPassword = () => /password (\S+) \(shown only now\)/.exec(gateway.output())?.[1] ?? '';

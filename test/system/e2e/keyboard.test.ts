@@ -41,7 +41,7 @@ describe('the admin UI by keyboard alone', () => {
   const link = findByRole('link');
   const field = findByRole('textbox');
   const heading = findByRole('heading');
-  const drawn = () =>
+  const waitUntilDrawn = () =>
     until(
       () => page.evaluate<boolean>(IS_DRAWN),
       TIMEOUT_MS,
@@ -54,7 +54,7 @@ describe('the admin UI by keyboard alone', () => {
   async function open(place: string): Promise<void> {
     await keys.press(link(place));
     await keys.rest(heading(place));
-    await drawn();
+    await waitUntilDrawn();
   }
   /** The button that opened the dialog is gone afterwards. */
   async function giveReason(): Promise<void> {
@@ -86,7 +86,7 @@ describe('the admin UI by keyboard alone', () => {
     const faults: string[] = [];
     for (const path of paths) {
       await page.evaluate(`history.pushState({}, '', ${JSON.stringify(path)})`);
-      await drawn();
+      await waitUntilDrawn();
       await keys.rest(page.locator('h1'));
       const currentPath = page.url().slice(gateway.webUrl.length); // A menu entry may redirect.
       if (titles.has(currentPath)) continue;

@@ -62,13 +62,13 @@ const buildMessage = (from: string, to: string, more = '') => ({
 async function answerWhen<T>(
   { now, gateway }: ChangeContext,
   [procedure, input]: readonly [string, object?],
-  holds: (answer: T) => boolean,
+  condition: (answer: T) => boolean,
 ): Promise<T> {
   let answer: T | undefined;
   await until(
     async () => {
       answer = await now.query<T>(procedure, input);
-      return holds(answer);
+      return condition(answer);
     },
     WAIT_MS,
     () => `${procedure}: ${JSON.stringify(answer)}\n${gateway.output()}`,

@@ -42,7 +42,7 @@ describe('a replacement on the cluster page', () => {
   /** Looks for the toast, because the page beneath may briefly show the same text. */
   const waitForAlert = (text: string): Promise<void> =>
     page.getByRole('alert').getByText(text).first().waitFor();
-  const joins = (member: ClusterMemberRow): void => {
+  const addMember = (member: ClusterMemberRow): void => {
     const { cluster } = fake;
     fake.cluster = { ...cluster, members: [...cluster.members, member] };
   };
@@ -76,7 +76,7 @@ describe('a replacement on the cluster page', () => {
     assert.equal(await isOffered(page, 'gw-2', 'Replace'), false, 'one at a time');
     await stage.check('replace-notice', NARROW);
 
-    joins({ ...newcomer, engine: null, alive: false, behind: null });
+    addMember({ ...newcomer, engine: null, alive: false, behind: null });
     await page.getByText('gw-4 has joined but is not running yet').waitFor();
     fake.cluster = { ...three, members: [...three.members, { ...newcomer, behind: 1200 }] };
     await page.reload();

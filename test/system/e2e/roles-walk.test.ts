@@ -38,7 +38,7 @@ describe('the pages in each role', () => {
   after(() => stage?.dispose());
 
   /** The session stays valid, because roles are looked up on each request. */
-  async function become(rights: object): Promise<void> {
+  async function setRights(rights: object): Promise<void> {
     await stage.web.admin.mutate('operators.setRoles', {
       id: 'walker',
       ownRoles: [],
@@ -65,7 +65,7 @@ describe('the pages in each role', () => {
 
   for (const role of ROLES.slice(1)) {
     it(`${role}: opens the pages offered, and is denied the rest`, async () => {
-      await become({ roles: [role] });
+      await setRights({ roles: [role] });
       const offered = await walk();
       const others = everyPage.filter((path) => !offered.includes(path));
       if (role === 'auditor') assert.deepEqual(others, ['/system/setup']);
@@ -90,7 +90,7 @@ describe('the pages in each role', () => {
         permissions: [permission],
         reason: 'test',
       });
-      await become({ roles: [], ownRoles: ['single'] });
+      await setRights({ roles: [], ownRoles: ['single'] });
       const offered = await walk().catch((error: Error) => assert.fail(`${permission}: ${error.message}`));
       // E-discovery runs on the command line, and only its approval is in the admin UI.
       const isOwnPage = (path: string): boolean =>

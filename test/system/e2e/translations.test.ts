@@ -22,16 +22,16 @@ import { translateRulePhrase } from '../../../admin-ui/src/pages/approvals/chang
 
 type Texts = { readonly [key: string]: string | Texts };
 
-function flat(texts: Texts, prefix = ''): Map<string, string> {
+function flatten(texts: Texts, prefix = ''): Map<string, string> {
   const all = new Map<string, string>();
   for (const [key, value] of Object.entries(texts)) {
     if (typeof value === 'string') all.set(prefix + key, value);
-    else for (const [inner, text] of flat(value, `${prefix}${key}.`)) all.set(inner, text);
+    else for (const [inner, text] of flatten(value, `${prefix}${key}.`)) all.set(inner, text);
   }
   return all;
 }
 
-const read = (language: string): Map<string, string> => flat(adminTexts(language));
+const read = (language: string): Map<string, string> => flatten(adminTexts(language));
 const listPlaceholders = (text: string): string[] =>
   [...text.matchAll(/\{\{(\w+)\}\}/g)].map((m) => m[1]!).sort();
 

@@ -143,12 +143,12 @@ describe('an import', () => {
 describe('an unreadable message', () => {
   it('truncated CMS is delivered unchanged, and the status says that it was not decrypted', async () => {
     const whole = stage.encrypt(PART);
-    for (const octets of [10, 60, Math.floor(whole.length / 2), whole.length - 1]) {
+    for (const bytes of [10, 60, Math.floor(whole.length / 2), whole.length - 1]) {
       const mail = await stage.incoming({
-        id: `cut-${octets}`,
-        entity: pkcs7(whole.subarray(0, octets), 'enveloped-data'),
+        id: `cut-${bytes}`,
+        entity: pkcs7(whole.subarray(0, bytes), 'enveloped-data'),
       });
-      assert.equal(getStatus(mail), 'not-opened', `${octets} octets`);
+      assert.equal(getStatus(mail), 'not-opened', `${bytes} octets`);
     }
     const signature = stage.sign(PART, []);
     const mail = await stage.incoming({

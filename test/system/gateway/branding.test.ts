@@ -37,8 +37,8 @@ let files: ServerFiles;
 let pebble: ChildProcess;
 let ports: Record<'portal' | 'webmail' | 'acme' | 'challenge', number>;
 
-const waitUntil = (holds: () => Promise<boolean>): Promise<void> =>
-  until(holds, WAIT_MS, () => gateway.output() + dmz.output());
+const waitUntil = (condition: () => Promise<boolean>): Promise<void> =>
+  until(condition, WAIT_MS, () => gateway.output() + dmz.output());
 const sealgate = async (...words: string[]): Promise<string> =>
   (await promisify(execFile)(process.execPath, [PROGRAM, ...words, '--config', gateway.settingsFile])).stdout;
 const hosts = async () => (await gateway.admin.query<ServerList>('serverCertificates.list')).hosts;

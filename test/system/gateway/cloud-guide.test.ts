@@ -15,7 +15,7 @@ import { until } from '#test/support/gateway/until.ts';
 import { type CliRunResult, cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
 import { type CloudStage, CONTOSO, cloudStage, STRANGER } from './cloud/cloud-stage.ts';
 
-const SOON_MS = 60_000;
+const WAIT_MS = 60_000;
 const ALICE = 'alice@contoso.example';
 const BOB = 'bob@partner.example';
 const REASON = ['--reason', 'a test'] as const;
@@ -31,8 +31,8 @@ const buildMessage = (from: string, to: string, id: string): string =>
 const sendFrom = (tenant: Tenant, mail: string): Promise<string> =>
   stage.exchange.send(stage.gateway.outsidePort, tenant, { from: ALICE, to: [BOB], mail });
 
-const givenBack = (id: string) => stage.exchange.returned.find(({ text }) => text.includes(`<${id}`));
-const everyMail = (act: 'nothing' | 'backToSender'): Promise<void> =>
+const findReturned = (id: string) => stage.exchange.returned.find(({ text }) => text.includes(`<${id}`));
+const publishForAll = (act: 'nothing' | 'backToSender'): Promise<void> =>
   publishRules(stage.gateway, [
     { name: 'all', when: { always: true }, passes: [{ actions: [{ do: act }] }] },
   ]);
@@ -45,7 +45,7 @@ async function waitForOutput(expected: RegExp, ...words: string[]): Promise<CliR
       end = await sealgate(...words);
       return expected.test(end.out);
     },
-    SOON_MS,
+    WAIT_MS,
     () => JSON.stringify(end),
   );
   return end!;
@@ -63,13 +63,13 @@ describe('a test message from the cloud', () => {
   });
 
   it('counts as a working route even if a rule bounced it', async () => {
-    await everyMail('backToSender');
+    await publishForAll('backToSender');
     await sendFrom(CONTOSO, buildMessage(ALICE, BOB, 'returned'));
     await waitForOutput(/The route works, but a gateway rule/, 'cloud', 'test', 'contoso', 'out', ALICE);
   });
 
   it('completes the step when it is delivered', async () => {
-    await everyMail('nothing');
+    await publishForAll('nothing');
     await sendFrom(CONTOSO, buildMessage(ALICE, BOB, 'first'));
     const found = await waitForOutput(/The message was delivered/, 'cloud', 'test', 'contoso', 'out', ALICE);
     assert.equal(found.code, 0);
@@ -98,11 +98,11 @@ describe('a test bounce with a null sender', () => {
     await expectSuccess(sealgate('cloud', 'return', 'contoso', 'on', ...REASON));
     let count = 0;
     const isOn = async (): Promise<boolean> => {
-      if (givenBack('way-')) return true;
+      if (findReturned('way-')) return true;
       await sendFrom(CONTOSO, buildMessage(ALICE, BOB, `way-${++count}`));
       return false;
     };
-    await until(isOn, SOON_MS, () => 'nothing is given back');
+    await until(isOn, WAIT_MS, () => 'nothing is given back');
   });
 });
 
@@ -118,17 +118,17 @@ describe('the complete route', () => {
     const mail = buildMessage(BOB, ALICE, 'inward');
     await submit(stage.gateway.outsidePort, { from: BOB, to: [ALICE], mail });
     await waitForOutput(/The message was delivered/, 'cloud', 'test', 'contoso', 'in', ALICE);
-    assert.deepEqual(givenBack('inward')?.recipients, [ALICE]);
+    assert.deepEqual(findReturned('inward')?.recipients, [ALICE]);
   });
 
   it('reports a loop if the cloud rules do not recognise the secret token', async () => {
     await sendFrom(CONTOSO, buildMessage(ALICE, BOB, 'circle'));
     await until(
-      () => givenBack('circle') !== undefined,
-      SOON_MS,
+      () => findReturned('circle') !== undefined,
+      WAIT_MS,
       () => 'not given back',
     );
-    await sendFrom(CONTOSO, givenBack('circle')!.text);
+    await sendFrom(CONTOSO, findReturned('circle')!.text);
     await waitForOutput(/The message looped back to the gateway/, 'cloud', 'test', 'contoso', 'out', ALICE);
   });
 });

@@ -109,12 +109,12 @@ describe('Exchange Online', () => {
   });
 
   it('picks up a new secret token when the script runs again, while the old one stays valid', async () => {
-    const wordThere = (): unknown =>
+    const readExceptionWords = (): unknown =>
       tenant.rules.find(({ Name }) => Name === 'Sealgate office: out')?.ExceptIfHeaderContainsWords;
-    const before = wordThere();
+    const before = readExceptionWords();
     await expectSuccess(sealgate('cloud', 'word', 'office', 'outgoing', ...REASON));
     runPowerShell(await script('connect'), { switches: [], call: tenant.call });
-    assert.notDeepEqual(wordThere(), before);
+    assert.notDeepEqual(readExceptionWords(), before);
     const again = await sealgate('cloud', 'word', 'office', 'outgoing', ...REASON);
     assert.equal(again.code, 1, 'a third word would leave the rules with one that counts no more');
     await expectSuccess(sealgate('cloud', 'drop-word', 'office', 'outgoing', ...REASON));

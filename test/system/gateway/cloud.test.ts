@@ -21,7 +21,7 @@ import { until } from '#test/support/gateway/until.ts';
 import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
 import { type CloudStage, CONTOSO, cloudStage, DECRYPT, FABRIKAM, STRANGER } from './cloud/cloud-stage.ts';
 
-const SOON_MS = 30_000;
+const WAIT_MS = 30_000;
 const REASON = { reason: 'a test' };
 let stage: CloudStage;
 before(async () => {
@@ -49,7 +49,7 @@ async function waitForMessage(subject: string): Promise<CapturedMail> {
     );
   await until(
     () => findMessage() !== undefined,
-    SOON_MS,
+    WAIT_MS,
     () => `${subject} did not leave: ${stage.gateway.output()}`,
   );
   return findMessage() as CapturedMail;
@@ -60,7 +60,7 @@ async function waitForReturned(subject: string): Promise<ReturnedMail> {
     stage.exchange.returned.find(({ text }) => text.includes(`Subject: ${subject}`));
   await until(
     () => findMessage() !== undefined,
-    SOON_MS,
+    WAIT_MS,
     () => `${subject} was not given back: ${stage.gateway.output()}`,
   );
   return findMessage() as ReturnedMail;
@@ -74,12 +74,12 @@ async function waitUntilOpen(tenant: Tenant): Promise<void> {
     await fromTenant(tenant, subject);
     await until(
       () => stage.exchange.returned.some(hasSubject) || stage.gateway.delivered.some(hasSubject),
-      SOON_MS,
+      WAIT_MS,
       () => `${subject} is nowhere`,
     );
     return stage.exchange.returned.some(hasSubject);
   };
-  await until(isOpen, SOON_MS, () => 'the way back does not open');
+  await until(isOpen, WAIT_MS, () => 'the way back does not open');
 }
 
 const readTestWords = (name: string): Promise<Record<'proof' | 'outgoing' | 'incoming', string>> =>
@@ -92,7 +92,7 @@ describe('Exchange Online', () => {
     assert.doesNotMatch(mail.text, /from outside/);
     await until(
       async () => (await stage.row('contoso')).passed.arrival !== undefined,
-      SOON_MS,
+      WAIT_MS,
       () => 'the arrival is not recorded',
     );
   });
@@ -203,7 +203,7 @@ describe('the return route', () => {
     await fromTenant(CONTOSO, '', { ...request, authAs: 'Anonymous' });
     await until(
       async () => (await admin.query<object[]>('queue.held')).length === 1,
-      SOON_MS,
+      WAIT_MS,
       () => 'a request from outside is not quarantined',
     );
     await fromTenant(CONTOSO, '', request);
@@ -224,7 +224,7 @@ describe('the return route', () => {
       const { text } = await waitForReturned(subject);
       return text.startsWith(`X-Sealgate-Incoming: ${incoming}\r\n ${old}\r\n`);
     };
-    await until(isWritten, SOON_MS, () => 'the new word is not written');
+    await until(isWritten, WAIT_MS, () => 'the new word is not written');
   });
 
   it('relays a message that comes back unchanged, and breaks a loop', async () => {
@@ -235,7 +235,7 @@ describe('the return route', () => {
       await fromTenant(CONTOSO, 'round', { mail: text });
       await until(
         () => stage.exchange.returned.slice(before).some((mail) => mail.text.includes('Subject: round')),
-        SOON_MS,
+        WAIT_MS,
         () => 'it was not passed on',
       );
       return stage.exchange.returned.at(-1)?.text ?? '';
@@ -273,14 +273,14 @@ describe('the return route', () => {
     await fromTenant(CONTOSO, 'expired');
     const isDeferred = async (): Promise<boolean> =>
       (await admin.query<QueueRow[]>('queue.list')).some((row) => row.sender === ALICE && row.attempts > 1);
-    await until(isDeferred, SOON_MS, () => 'it is not retried');
-    await until(hasAlert, SOON_MS, () => 'there is no alert');
+    await until(isDeferred, WAIT_MS, () => 'it is not retried');
+    await until(hasAlert, WAIT_MS, () => 'there is no alert');
     assert.equal(stage.exchange.returned.length, returnedBefore, 'it is neither relayed nor bounced');
     await setCertificate(30);
     assert.equal((await waitForReturned('expired')).tenant, CONTOSO);
     await until(
       async () => !(await hasAlert()),
-      SOON_MS,
+      WAIT_MS,
       () => 'the alert stays',
     );
   });
@@ -292,7 +292,7 @@ describe('the return route', () => {
       (await stage.gateway.admin.query<QueueRow[]>('queue.list')).some(
         (row) => !row.isUnprocessed && row.recipients.includes(BOB),
       );
-    await until(isQueued, SOON_MS, () => 'it does not wait');
+    await until(isQueued, WAIT_MS, () => 'it does not wait');
     const isHere = ({ text }: { text: string }): boolean => text.includes('Subject: secret');
     assert.ok(!stage.exchange.returned.some(isHere) && !stage.gateway.delivered.some(isHere));
     stage.exchange.withoutTls = false;

@@ -200,7 +200,7 @@ describe('the connection rules of a gateway', () => {
       'test',
     );
     assert.equal(set.code, 0, set.text);
-    const offers = async (): Promise<string> => {
+    const readExtensions = async (): Promise<string> => {
       const smtp = await RawSmtpClient.to(gateway.insidePort);
       await smtp.expect(220);
       smtp.raw('EHLO client.example\r\n');
@@ -209,7 +209,7 @@ describe('the connection rules of a gateway', () => {
       return answer?.lines.join('\n') ?? '';
     };
     await until(
-      async () => (await offers()).includes('RCPTMAX=7'),
+      async () => (await readExtensions()).includes('RCPTMAX=7'),
       WAIT_MS,
       () => gateway.output(),
     );

@@ -17,7 +17,7 @@ import { exportOwnCas } from '#test/support/gateway/own-cas.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { until } from '#test/support/gateway/until.ts';
 
-const SOON_MS = 30_000;
+const WAIT_MS = 30_000;
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-crl-'));
 let gateway: Gateway;
 /** The port of `web.crl`. */
@@ -75,7 +75,7 @@ describe('the CRL', () => {
         output = await verdict('alice.pem');
         return wanted.test(output);
       };
-      await until(isReported, SOON_MS, () => output);
+      await until(isReported, WAIT_MS, () => output);
     };
     await waitForVerdict(/^alice\.pem: OK/); // The key server may still be starting.
     await gateway.admin.mutate('certificates.revoke', { id, why: 'superseded', reason: 'test' });

@@ -16,7 +16,7 @@ import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
 
-const SOON_MS = 60_000;
+const WAIT_MS = 60_000;
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';
 const nobody = 'nobody@partner.example';
@@ -202,7 +202,7 @@ async function sent(row: Row): Promise<readonly Decided[]> {
       recipients = mail?.decision?.recipients;
       return recipients !== undefined;
     },
-    SOON_MS,
+    WAIT_MS,
     () => `${spoolId} is not traced: ${gateway.output()}`,
   );
   return recipients ?? [];
@@ -244,7 +244,7 @@ before(async () => {
   await gateway.admin.mutate('policy.publish', { version: await version(), reason: 'test' });
   await until(
     async () => (await sent({ rule: 'over TLS', tls: true }).catch(() => [])).length > 0,
-    SOON_MS,
+    WAIT_MS,
     () => 'STARTTLS is not offered',
   );
 });

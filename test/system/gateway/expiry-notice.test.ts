@@ -68,13 +68,13 @@ it('notifies the owner once, in the language of the mail domain, and never an ex
   await gateway.admin.mutate('people.setDomainLanguage', { domain: 'example.org', language: 'de' });
   const file = { fileName: 'x', password: 'secret', reason: 'test' };
   const ofDomain = createCertificate(domainKeysAddress('example.org')).p12;
-  for (const octets of [
+  for (const bytes of [
     createCertificate(anna).p12,
     createCertificate(carl).pem,
     createCertificate(bob).pem,
     ofDomain,
   ])
-    await gateway.admin.mutate('certificates.import', { ...file, base64: octets.toString('base64') });
+    await gateway.admin.mutate('certificates.import', { ...file, base64: bytes.toString('base64') });
   await gateway.stop();
   await gateway.start();
   const mail = await gateway.arrival(anna);

@@ -68,7 +68,7 @@ describe('from outside', () => {
   const token = (name: string, secret = password): string =>
     Buffer.from(`\0${name}\0${secret}`).toString('base64');
   /** Asserts that mail from alice to an external recipient is rejected, so that it is not signed, decrypted or relayed. */
-  async function getsNothing(smtp: RawSmtpClient): Promise<void> {
+  async function assertCannotSend(smtp: RawSmtpClient): Promise<void> {
     smtp.raw(`MAIL FROM:<${alice}>\r\n`);
     const answer = await smtp.answer();
     if (answer?.code === 250) await smtp.expectReply(`RCPT TO:<${bob}>`, '550 5.7.1');
@@ -77,8 +77,8 @@ describe('from outside', () => {
   }
 
   it('a forged sender cannot relay', async () => {
-    await getsNothing(await RawSmtpClient.connectAndGreet(stage.gateway.outsidePort));
-    await getsNothing(await connectWithTls(stage.gateway.outsidePort));
+    await assertCannotSend(await RawSmtpClient.connectAndGreet(stage.gateway.outsidePort));
+    await assertCannotSend(await connectWithTls(stage.gateway.outsidePort));
   });
 
   it('forged header fields do not make a message internal', async () => {
@@ -103,7 +103,7 @@ describe('from outside', () => {
   it('AUTH needs TLS, the right password, an unexpired account and the listener for devices', async () => {
     const plain = await RawSmtpClient.connectAndGreet(port);
     await plain.expectReply(`AUTH PLAIN ${token('scanner')}`, 538);
-    await getsNothing(plain);
+    await assertCannotSend(plain);
     for (const credentials of [
       token('scanner', 'aaaa-aaaa-aaaa-aaaa-aaaa'),
       token('ended'),
@@ -111,11 +111,11 @@ describe('from outside', () => {
     ]) {
       const smtp = await connectWithTls(port);
       await smtp.expectReply(`AUTH PLAIN ${credentials}`, 535);
-      await getsNothing(smtp);
+      await assertCannotSend(smtp);
     }
     const outside = await connectWithTls(stage.gateway.outsidePort);
     await outside.expectReply(`AUTH PLAIN ${token('scanner')}`, 500);
-    await getsNothing(outside);
+    await assertCannotSend(outside);
   });
 
   it('an account cannot send as anyone else, whatever the From field says', async () => {
@@ -130,7 +130,7 @@ describe('from outside', () => {
   it("a certificate with a relay's name from another CA does not authenticate", async () => {
     const [cert = ''] = /-----BEGIN CERT[\s\S]+?END CERTIFICATE-----/.exec(branchFile()) ?? [];
     assert.notEqual(cert, '');
-    await getsNothing(
+    await assertCannotSend(
       await connectWithTls(stage.gateway.outsidePort, stranger.issue(['mail.branch.example.org'])),
     );
   });
@@ -140,7 +140,7 @@ describe('from outside', () => {
       const smtp = await RawSmtpClient.connectAndGreet(stage.gateway.outsidePort);
       smtp.raw(`${command}\r\n`);
       assert.ok(((await smtp.answer())?.code ?? 500) >= 500);
-      await getsNothing(smtp);
+      await assertCannotSend(smtp);
     }
   });
 

@@ -27,7 +27,7 @@ before(async () => {
 });
 after(() => gateway?.remove());
 
-async function takes(host: string, port: number, sender: string): Promise<boolean> {
+async function acceptsSender(host: string, port: number, sender: string): Promise<boolean> {
   const smtp = await RawSmtpClient.to(port, host);
   await smtp.expect(220);
   await smtp.expectReply(`EHLO ${host === SIX ? '[IPv6:::1]' : '[127.0.0.1]'}`, 250);
@@ -49,8 +49,8 @@ describe('listeners on ::', () => {
       const words = ['devices', 'add', name, '--senders', sender, '--by-address', 'yes', '--peers', host];
       await promisify(execFile)(process.execPath, [PROGRAM, ...words, '--config', gateway.settingsFile]);
       const isQuarantined = async (): Promise<boolean> =>
-        !(await takes(host, gateway.insidePort, 'alice@example.org')) &&
-        (await takes(host, gateway.insidePort, sender));
+        !(await acceptsSender(host, gateway.insidePort, 'alice@example.org')) &&
+        (await acceptsSender(host, gateway.insidePort, sender));
       await until(isQuarantined, WITHIN_MS, () => `${name} is not known by its address`);
     }
   });

@@ -15,7 +15,7 @@ import { until } from '#test/support/gateway/until.ts';
 import { type WebmailStage, webmailStage } from '#test/support/gateway/webmail-stage.ts';
 import { type Postfix, postfix } from '#test/support/node/mail/send/real-servers.ts';
 
-const SOON_MS = 60_000;
+const WAIT_MS = 60_000;
 const bob = 'bob@postfix.example';
 let relay: Postfix;
 let stage: WebmailStage;
@@ -40,7 +40,7 @@ const publish = (via: string, action: Action = { do: 'nothing' }): Promise<void>
     },
   ]);
 const waitForRelayed = (count: number): Promise<unknown> =>
-  until(() => relay.delivered().length === count, SOON_MS, stage.gateway.output);
+  until(() => relay.delivered().length === count, WAIT_MS, stage.gateway.output);
 const listBypassed = () => stage.gateway.delivered.filter(({ recipients }) => recipients.includes(bob));
 
 it('refuses to publish a route that is unknown, or reserved for an organisation', async () => {
@@ -82,7 +82,7 @@ it('keeps mail in the queue and raises an alert once the route is removed', asyn
     (await gateway.admin.query<ClusterQueueList>('queue.queuedEverywhere', {})).rows;
   await until(
     async () => /no route named clinic/.test((await listQueued())[0]?.lastAnswer ?? ''),
-    SOON_MS,
+    WAIT_MS,
     () => 'the message is not deferred',
   );
   assert.deepEqual(
@@ -94,7 +94,7 @@ it('keeps mail in the queue and raises an alert once the route is removed', asyn
       const { alarms } = await gateway.admin.query<{ alarms: Alert[] }>('status.overview');
       return alarms.some(({ code, severity }) => code === 'route-unknown' && severity === 'red');
     },
-    SOON_MS,
+    WAIT_MS,
     () => 'no route-unknown alert',
   );
   assert.deepEqual(listBypassed(), []);

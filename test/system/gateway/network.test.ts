@@ -33,13 +33,13 @@ describe('the network of an appliance', {
     promisify(execFile)(process.execPath, [PROGRAM, ...words, '--config', gateway.settingsFile]);
   const tryChange = (change: NetworkChange, seconds = NO_TIME_LIMIT): Promise<{ id: string }> =>
     gateway.admin.mutate('network.try', { change, seconds, reason: 'new rack' });
-  async function waitForView(holds: (now: NetworkView) => boolean): Promise<void> {
+  async function waitForView(condition: (now: NetworkView) => boolean): Promise<void> {
     let now = await view();
     const diagnostics = (): string => `${JSON.stringify(now)}\n${lan()}\n${readMachineFile('networkd.log')}`;
     await until(
       async () => {
         now = await view();
-        return holds(now);
+        return condition(now);
       },
       WAIT_MS,
       diagnostics,

@@ -248,7 +248,7 @@ describe('two gateways that alert and acknowledge each other', () => {
       await publish(other, alertRules(soc));
       // Carries each gateway's outgoing mail to the other.
       const carried = new Set<CapturedMail>();
-      const carry = async (from: Gateway, to: Gateway, domain: string): Promise<void> => {
+      const relayMessages = async (from: Gateway, to: Gateway, domain: string): Promise<void> => {
         for (const mail of from.delivered) {
           const recipients = mail.recipients.filter((address) => address.endsWith(domain));
           if (carried.has(mail) || recipients.length === 0) continue;
@@ -258,16 +258,16 @@ describe('two gateways that alert and acknowledge each other', () => {
         }
       };
       const before = new Set(gateway.delivered);
-      const hear = async (subject: string): Promise<void> => {
+      const sendAndAwaitNotice = async (subject: string): Promise<void> => {
         await submit(gateway.insidePort, { from: alice, to: [bob], mail: buildMessage(subject) });
         await until(
           async () => {
-            await carry(
+            await relayMessages(
               { ...gateway, delivered: gateway.delivered.filter((mail) => !before.has(mail)) },
               other,
               '@partner.example',
             );
-            await carry(other, gateway, '@example.org');
+            await relayMessages(other, gateway, '@example.org');
             return other.delivered.some(mentions(subject)) && alertsAt(gateway, soc) >= rounds;
           },
           60_000,
@@ -277,11 +277,11 @@ describe('two gateways that alert and acknowledge each other', () => {
       const alertsAt = ({ delivered }: Gateway, to: string): number =>
         delivered.filter((mail) => !before.has(mail) && mail.recipients.includes(to)).length;
       let rounds = 1;
-      await hear('ring one');
+      await sendAndAwaitNotice('ring one');
       rounds = 2;
-      await hear('ring two');
+      await sendAndAwaitNotice('ring two');
       rounds = 3;
-      await hear('ring three');
+      await sendAndAwaitNotice('ring three');
       // Three messages and three alerts in each direction, with no alert about an alert.
       assert.equal(alertsAt(gateway, soc), 3);
       const first = other.delivered.filter(({ recipients }) => recipients.includes(far));

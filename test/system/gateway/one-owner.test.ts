@@ -33,7 +33,7 @@ describe('a data folder with a running gateway', () => {
   const processes = () => listChildren(gateway.process().pid ?? 0).sort((a, b) => a.pid - b.pid);
   const getPid = (name: string): number => processes().find((p) => p.name === name)?.pid ?? 0;
   /** Asserts that another message gets through without any process having restarted. */
-  const mailGoesOn = async (): Promise<void> => {
+  const assertMailFlows = async (): Promise<void> => {
     const to = `ann-${++mails}@example.org`;
     const mail = `From: bob@example.net\r\nSubject: ${mails}\r\n\r\nHello.\r\n`;
     await submit(gateway.outsidePort, { from: 'bob@example.net', to: [to], mail });
@@ -64,7 +64,7 @@ describe('a data folder with a running gateway', () => {
       }, 20);
     });
     await addOurDomain(gateway, 'example.org');
-    await mailGoesOn();
+    await assertMailFlows();
   });
   after(() => gateway.remove());
 
@@ -92,7 +92,7 @@ describe('a data folder with a running gateway', () => {
     }
     assert.equal(sealgate('protect', '--config', gateway.settingsFile).status, 1);
     assert.deepEqual(processes(), before);
-    await mailGoesOn();
+    await assertMailFlows();
   });
 
   it('treats “sealgate keys” as the command that lists keys', async () => {
@@ -109,7 +109,7 @@ describe('a data folder with a running gateway', () => {
     });
     assert.match(second.stderr, /process keys already runs/);
     assert.deepEqual(processes(), before);
-    await mailGoesOn();
+    await assertMailFlows();
   });
 
   it('refuses to start a copy of the folder', () => {
@@ -132,7 +132,7 @@ describe('a data folder with a running gateway', () => {
       () => gateway.output(),
     );
     assert.deepEqual(processes(), before);
-    await mailGoesOn();
+    await assertMailFlows();
   });
 
   it('raises an alert for each dead process, even if another program has taken its port', async () => {
@@ -181,7 +181,7 @@ describe('a data folder with a running gateway', () => {
     }
     await gateway.start();
     assert.ok(processes().every(({ pid }) => !old.includes(pid)));
-    await mailGoesOn();
+    await assertMailFlows();
     assert.equal(gateway.delivered.length, mails);
   });
 });

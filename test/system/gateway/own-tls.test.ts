@@ -23,7 +23,7 @@ import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { until } from '#test/support/gateway/until.ts';
 
 const HOST = 'gateway.example.org';
-const SOON_MS = 30_000;
+const WAIT_MS = 30_000;
 let gateway: Gateway;
 let root: string;
 /** The key server's port. */
@@ -74,7 +74,7 @@ async function waitForHandshake(port: number): Promise<string> {
       handshakeResult = await handshake(port);
       return handshakeResult !== null;
     },
-    SOON_MS,
+    WAIT_MS,
     () => gateway.output(),
   );
   return handshakeResult ?? '';
@@ -92,7 +92,7 @@ it('the key server also has a certificate for HTTPS and LDAP', async () => {
   for (const [at, starttls] of listeners) {
     await until(
       () => isListening({ host: '127.0.0.1', port: at }),
-      SOON_MS,
+      WAIT_MS,
       () => gateway.output(),
     );
     assert.match((await handshake(at, starttls)) ?? '', /Verification: OK|Verify return code: 0 \(ok\)/);
@@ -160,7 +160,7 @@ describe('STARTTLS with a certificate from the internal CA', () => {
         ((await handshake(gateway.insidePort)) ?? '').includes(pemBody(now))
       );
     };
-    await until(isNew, SOON_MS, () => gateway.output());
+    await until(isNew, WAIT_MS, () => gateway.output());
   });
 });
 

@@ -111,7 +111,7 @@ async function receive(from: string, mail: string): Promise<void> {
 const readDetail = (partner: OpensslPartner): Promise<CertificateDetail> =>
   gateway.admin.query<CertificateDetail>('certificates.get', { id: ids.get(partner.address) });
 
-async function learns(partner: OpensslPartner, word: string): Promise<void> {
+async function waitForCapability(partner: OpensslPartner, word: string): Promise<void> {
   const listAnnounced = async (): Promise<readonly string[]> =>
     (await readDetail(partner)).abilities[0]?.announced ?? [];
   await until(
@@ -147,7 +147,7 @@ describe("an external user's capabilities", () => {
     await receive(bob.address, await signedByUs(carol, bob.address));
     // Send a valid one last: once it is learnt, the previous two would have been too.
     await receive(bob.address, signedByOpenssl(bob));
-    await learns(bob, 'AES-256-CBC');
+    await waitForCapability(bob, 'AES-256-CBC');
     assert.deepEqual((await readDetail(carol)).abilities[0]?.announced, []);
     assert.ok(!(await readDetail(bob)).abilities[0]?.announced.includes('AES-256-GCM'));
     assert.equal(await learntEvents(), 1);
@@ -156,7 +156,7 @@ describe("an external user's capabilities", () => {
   it('determine what is sent: AES-GCM, OAEP and PSS, which OpenSSL reads', async () => {
     assert.match((await mailTo(carol.address)).text, /smime-type=enveloped-data/);
     await receive(carol.address, await signedByUs(carol, carol.address));
-    await learns(carol, 'AES-256-GCM');
+    await waitForCapability(carol, 'AES-256-GCM');
     const mail = await mailTo(carol.address);
     assert.match(mail.text, /smime-type=authEnveloped-data/);
     assert.match(decrypt(carol, mail), /the plan/);

@@ -118,15 +118,15 @@ describe('the first message to a recipient who has to choose a password', () => 
     const toBob = gateway.delivered.filter((m) => m.recipients.includes(bob));
     assert.equal(toBob.filter((m) => !m.text.includes('application/pdf')).length, 1);
     // The recipient chose the password, so nobody is sent it, but the sender learns that the messages were sent.
-    const went = (): string[] =>
+    const listAutoReplies = (): string[] =>
       gateway.delivered
         .filter((m) => m.recipients.includes(alice) && /auto-replied/i.test(m.text))
         .map(extractText)
         .filter((text) => text.includes('The recipient has chosen their own password.'));
     await until(
-      () => went().length === 2,
+      () => listAutoReplies().length === 2,
       30_000,
-      () => `${went().length} notices`,
+      () => `${listAutoReplies().length} notices`,
     );
     assert.ok(!gateway.delivered.some((m) => m.text.includes(password)));
   });

@@ -11,7 +11,7 @@ import { until } from '#test/support/gateway/until.ts';
 import { CHROMIUM } from '#test/support/node/formats/render/local-browser.ts';
 import { SOFTHSM_MODULE } from '#test/support/node/pki/hsm/softhsm.ts';
 
-const SOON_MS = 60_000;
+const WAIT_MS = 60_000;
 /** A load balancer's timeout, allowing for a busy machine. A request that waited for the ledger would take longer. */
 const TIMEOUT_MS = 10_000;
 let gateway: Gateway;
@@ -47,14 +47,14 @@ describe('a process that stays down', () => {
     it(`is reported: ${name}`, async () => {
       await until(
         async () => (await reportedDown()).length === 0,
-        SOON_MS,
+        WAIT_MS,
         () => gateway.output(),
       );
       const giveBack = keepProcessDown(gateway, name);
       try {
         await until(
           async () => (await reportedDown()).includes(name),
-          SOON_MS,
+          WAIT_MS,
           () => gateway.output(),
         );
         const answer = await fetch(`${gateway.webUrl}/readyz`, { signal: AbortSignal.timeout(TIMEOUT_MS) });

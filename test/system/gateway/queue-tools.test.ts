@@ -84,12 +84,12 @@ describe('the queue commands', () => {
   });
 
   it('list the queue and the traces in the requested order', async () => {
-    const firsts = async (...words: string[]): Promise<string> =>
+    const listFirstRecipients = async (...words: string[]): Promise<string> =>
       JSON.parse(await runSuccessfully(...words, '--json'))
         .map(({ recipients }: QueueRow) => recipients[0]?.[0])
         .join('');
-    assert.equal(await firsts('queue', '--sort', 'to', '--descending', '--all'), 'dba');
-    assert.equal(await firsts('trace', '--sort', 'time', '--all'), 'abd');
+    assert.equal(await listFirstRecipients('queue', '--sort', 'to', '--descending', '--all'), 'dba');
+    assert.equal(await listFirstRecipients('trace', '--sort', 'time', '--all'), 'abd');
   });
 
   it('show the route that a message takes, and the entry that selects it', async () => {

@@ -44,7 +44,7 @@ import { aiaExtension, opensslResponder } from '#test/support/node/pki/revocatio
 import { statusLine } from './threat-stage.ts';
 
 const alice = 'alice@example.org';
-const SOON_MS = 60_000;
+const WAIT_MS = 60_000;
 const SILENCE_MS_MAX = 45_000; // Allows for two messages on a busy machine. Without limits, the wait would never end.
 /** The process idles at about 60 MB, and should hold only one copy of the CRL. */
 const VALIDATE_MB_MAX = 250;
@@ -91,7 +91,7 @@ after(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-function someone(name: string, listPath: string | null, ocsp?: string): TestCertificate {
+function createCertificate(name: string, listPath: string | null, ocsp?: string): TestCertificate {
   const lists = listPath === null ? [] : [distributionPoints({ at: at(listPath) })];
   const more = [...lists, ...(ocsp === undefined ? [] : [aiaExtension({ ocsp })])];
   const usage = ['digitalSignature', 'keyAgreement'] as const;
@@ -119,8 +119,8 @@ async function statusOfMailBy(name: string, { certificate, key }: TestCertificat
 
 describe('a signature under a CA that partitions its CRL', () => {
   it("is checked against its certificate's partition, regardless of other known partitions", async () => {
-    const ann = someone('ann', '/1.crl');
-    const ben = someone('ben', '/2.crl');
+    const ann = createCertificate('ann', '/1.crl');
+    const ben = createCertificate('ben', '/2.crl');
     publish('/1.crl', { at: at('/1.crl') });
     publish('/2.crl', { at: at('/2.crl'), revoked: [ben.certificate] });
     assert.match(await statusOfMailBy('ann', ann), /status=verified; signature=valid/);
@@ -128,7 +128,7 @@ describe('a signature under a CA that partitions its CRL', () => {
   });
 
   it('is neither valid nor invalid while its partition is unavailable, and a reply waits for it', async () => {
-    const cyd = someone('cyd', '/gone.crl');
+    const cyd = createCertificate('cyd', '/gone.crl');
     assert.match(await statusOfMailBy('cyd', cyd), /signature=not-verified; .*problem=revocation-unknown/);
     assert.match(gateway.delivered.at(-1)?.text ?? '', /^Subject: \[certificate revocation not checked\]/m);
     assert.match(await statusOfMailBy('other', cyd), /problem=address-mismatch/);
@@ -136,7 +136,7 @@ describe('a signature under a CA that partitions its CRL', () => {
       gateway.admin.query<{ rows: unknown[] }>('certificates.list', { search: 'cyd@' });
     await until(
       async () => (await listCertificates()).rows.length > 0,
-      SOON_MS,
+      WAIT_MS,
       () => gateway.output(),
     );
     assert.deepEqual(await waitAlerts(), [], 'a signature alone raises no alert');
@@ -147,7 +147,7 @@ describe('a signature under a CA that partitions its CRL', () => {
         (await listPipelineWaits()).some(({ reason }) =>
           /revocation check failed: .*gone.crl: status 503/.test(reason),
         ),
-      SOON_MS,
+      WAIT_MS,
       () => gateway.output(),
     );
     assert.match(
@@ -164,7 +164,7 @@ describe('a signature under a CA that partitions its CRL', () => {
 
 describe('a signature whose certificate was revoked after the base CRL', () => {
   it('is found to be revoked through the delta CRL that the base CRL names', async () => {
-    const dan = someone('dan', '/base.crl');
+    const dan = createCertificate('dan', '/base.crl');
     const scope = { at: at('/base.crl') };
     publish('/base.crl', { ...scope, number: 5, deltaAt: at('/changes.crl') });
     publish('/changes.crl', { ...scope, number: 6, changesSince: 5, revoked: [dan.certificate] });
@@ -174,7 +174,7 @@ describe('a signature whose certificate was revoked after the base CRL', () => {
 
 describe('a signature under a CA without CRLs', () => {
   it('is valid, and the status says that revocation could not be checked', async () => {
-    const status = await statusOfMailBy('eve', someone('eve', null));
+    const status = await statusOfMailBy('eve', createCertificate('eve', null));
     assert.match(status, /status=verified; signature=valid; .*revocation=unchecked/);
   });
 });
@@ -184,8 +184,8 @@ describe('a signature under a CA with an OCSP responder', () => {
     const port = await freePort();
     const ocsp = `http://127.0.0.1:${port}/`;
     publish('/late.crl', {});
-    const fay = someone('fay', '/late.crl', ocsp);
-    const gus = someone('gus', '/late.crl', ocsp);
+    const fay = createCertificate('fay', '/late.crl', ocsp);
+    const gus = createCertificate('gus', '/late.crl', ocsp);
     const certificates = { good: [fay.certificate], revoked: [gus.certificate] };
     const stop = await opensslResponder({ port, ca, signer: ca, ...certificates });
     try {
@@ -202,8 +202,8 @@ describe('a signature under a CA with an OCSP responder', () => {
     const ocsp = `http://127.0.0.1:${(silent.address() as AddressInfo).port}/`;
     publish('/instead.crl', {});
     const started = performance.now();
-    const hal = someone('hal', '/instead.crl', ocsp);
-    const ida = someone('ida', null, ocsp);
+    const hal = createCertificate('hal', '/instead.crl', ocsp);
+    const ida = createCertificate('ida', null, ocsp);
     try {
       assert.match(await statusOfMailBy('hal', hal), /status=verified; signature=valid/);
       assert.match(await statusOfMailBy('ida', ida), /signature=not-verified; .*problem=revocation-unknown/);
@@ -216,8 +216,8 @@ describe('a signature under a CA with an OCSP responder', () => {
 
 describe('a signature under a CA with a 20 MB CRL', () => {
   it('is checked against it while other mail flows, and the CRL stays small in memory', async () => {
-    const lea = someone('lea', '/large.crl');
-    const max = someone('max', '/large.crl');
+    const lea = createCertificate('lea', '/large.crl');
+    const max = createCertificate('max', '/large.crl');
     publish('/large.crl', { lines: manyCrlEntries(nowMs - DAY, [max.certificate]) });
     assert.ok(lists.get('/large.crl')!.length > 20_000_000);
     // The second half is served only after other mail has been delivered.
@@ -226,7 +226,7 @@ describe('a signature under a CA with a 20 MB CRL', () => {
     const status = statusOfMailBy('lea', lea);
     await until(
       () => isHolding.has('/large.crl'),
-      SOON_MS,
+      WAIT_MS,
       () => gateway.output(),
     );
     for (const subject of ['one', 'two', 'three']) {
@@ -277,7 +277,7 @@ describe("a signature without its issuer's certificate", () => {
         );
         return rows.some(({ usable }) => usable);
       },
-      SOON_MS,
+      WAIT_MS,
       () => gateway.output(),
     );
   });
@@ -286,7 +286,7 @@ describe("a signature without its issuer's certificate", () => {
 describe('without the process that checks revocation', () => {
   it('no signature is valid, even from a recently validated signer, and mail to be encrypted waits', async () => {
     publish('/known.crl', {});
-    const jan = someone('jan', '/known.crl');
+    const jan = createCertificate('jan', '/known.crl');
     assert.match(await statusOfMailBy('jan', jan), /status=verified; signature=valid/);
     const giveBack = keepProcessDown(gateway, 'validate');
     try {
@@ -297,7 +297,7 @@ describe('without the process that checks revocation', () => {
       await until(
         async () =>
           (await listPipelineWaits()).some(({ reason }) => /validate process is not responding/.test(reason)),
-        SOON_MS,
+        WAIT_MS,
         () => gateway.output(),
       );
     } finally {
@@ -312,12 +312,12 @@ describe('without the process that checks revocation', () => {
 describe('a reply to someone whose CA stays unreachable', () => {
   it('bounces after the wait, and the bounce and the trace name the cause', async () => {
     const to = 'ned@partner.example';
-    await statusOfMailBy('ned', someone('ned', '/blocked.crl'));
+    await statusOfMailBy('ned', createCertificate('ned', '/blocked.crl'));
     const mail = 'From: alice@example.org\r\nSubject: to ned\r\n\r\nhello\r\n';
     await submit(gateway.insidePort, { from: alice, to: [to], mail });
     await until(
       async () => /blocked.crl/.test((await waitAlerts()).join()),
-      SOON_MS,
+      WAIT_MS,
       () => gateway.output(),
     );
     await gateway.stop();
@@ -340,7 +340,7 @@ describe('a reply to someone whose CA stays unreachable', () => {
         trace = rows[0] ? await expectSuccess(run('trace', rows[0].spoolId)) : '';
         return /revocation check failed: .*blocked.crl: status 503/.test(trace);
       },
-      SOON_MS,
+      WAIT_MS,
       () => trace,
     );
   });

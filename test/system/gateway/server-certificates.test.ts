@@ -53,7 +53,8 @@ const readRow = async (server: string): Promise<ServerRow | undefined> =>
   (await gateway.admin.query<{ rows: ServerRow[] }>('serverCertificates.list').catch(() => null))?.rows.find(
     (row) => row.server === server,
   );
-const waitUntil = (holds: () => Promise<boolean>): Promise<void> => until(holds, WAIT_MS, gateway.output);
+const waitUntil = (condition: () => Promise<boolean>): Promise<void> =>
+  until(condition, WAIT_MS, gateway.output);
 const sealgate = (...words: string[]) =>
   promisify(execFile)(process.execPath, [
     PROGRAM,

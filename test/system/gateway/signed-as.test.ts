@@ -25,7 +25,7 @@ let gateway: Gateway;
 let openssl: OpensslPartner;
 
 /** The default rules, with a different fallback for recipients without a key. */
-async function otherwise(
+async function publishFallback(
   end: 'clear' | 'back-to-sender',
   methods: ('smime' | 'openpgp' | 'pdf')[] = ['smime', 'openpgp'],
 ): Promise<void> {
@@ -42,7 +42,7 @@ before(async () => {
   gateway = await runGateway();
   openssl = opensslPartner(bob);
   await addOurDomain(gateway, 'example.org');
-  await otherwise('clear');
+  await publishFallback('clear');
 });
 after(async () => {
   await gateway?.remove();
@@ -111,7 +111,7 @@ describe('the signature of a message', () => {
 
 describe("an external user's PDF password", () => {
   it("is the same for all of an application's messages, whatever their bounce addresses", async () => {
-    await otherwise('back-to-sender', ['pdf']);
+    await publishFallback('back-to-sender', ['pdf']);
     const to = 'customer@nokey.example';
     for (const mailFrom of ['bounce-1@example.org', 'bounce-2@example.org'])
       await sent(mailFrom, ['From: Invoices <invoices@example.org>'], to);
@@ -126,7 +126,7 @@ describe("an external user's PDF password", () => {
 });
 
 describe('an external message that an internal mailbox or list forwards', () => {
-  before(() => otherwise('clear'));
+  before(() => publishFallback('clear'));
 
   it('is sent without our signature, whatever its envelope sender', async () => {
     for (const mailFrom of [zoe, SRS, alice, 'list-bounces@example.org'])
@@ -145,7 +145,7 @@ describe('an external message that an internal mailbox or list forwards', () => 
   });
 
   it('is bounced without revealing the private address to its author', async () => {
-    await otherwise('back-to-sender');
+    await publishFallback('back-to-sender');
     const mail = `From: ${zoe}\r\nTo: ${alice}\r\nMessage-ID: <secret@third.example>\r\n\r\ntickets\r\n`;
     await submit(gateway.insidePort, { from: zoe, to: [hidden], mail });
     const report = await gateway.arrival(zoe, (m) => m.text.includes('<secret@third.example>'));
@@ -160,7 +160,7 @@ describe('an external message that an internal mailbox or list forwards', () => 
   });
 
   it('never causes a password to be sent outside', async () => {
-    await otherwise('back-to-sender', ['pdf']);
+    await publishFallback('back-to-sender', ['pdf']);
     for (const mailFrom of [SRS, 'bounces+SRS=44ldt=IX@example.org']) {
       const mail = `From: ${zoe}\r\nTo: ${alice}\r\nMessage-ID: <passed@third.example>\r\n\r\ntickets\r\n`;
       await submit(gateway.insidePort, { from: mailFrom, to: [hidden], mail });

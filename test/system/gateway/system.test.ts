@@ -64,8 +64,8 @@ describe('the supervisor', () => {
 });
 
 const WAIT_MS = 120_000;
-const waitUntil = (holds: () => boolean | Promise<boolean>): Promise<void> =>
-  until(holds, WAIT_MS, gateway.output);
+const waitUntil = (condition: () => boolean | Promise<boolean>): Promise<void> =>
+  until(condition, WAIT_MS, gateway.output);
 const setLevel = (level: string) => gateway.admin.mutate('system.setRunLevel', { level, reason: 'new disk' });
 const mails = async () => (await gateway.admin.query<MachineRow[]>('system.machines'))[0]?.state?.mails;
 const readiness = async (): Promise<number> => (await fetch(`${gateway.webUrl}/readyz`)).status;

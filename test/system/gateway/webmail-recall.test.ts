@@ -38,7 +38,7 @@ describe('a sender', () => {
 
   const readPage = async (visitor: Visitor, path: string): Promise<string> =>
     (await visitor.get(path)).text();
-  async function pageSays(path: string, text: RegExp, visitor = stage.visitor()): Promise<string> {
+  async function waitForPageText(path: string, text: RegExp, visitor = stage.visitor()): Promise<string> {
     let page = '';
     const pageMatches = async (): Promise<boolean> => {
       page = await readPage(visitor, path);
@@ -55,10 +55,10 @@ describe('a sender', () => {
   /** Resolves once the message is in Mia's inbox and in the trace. */
   async function sendToMia(subject: string, others: readonly string[] = []) {
     const notice = await stage.noticeAbout(await stage.send({ to: [mia, ...others], subject }));
-    const inbox = await pageSays('/inbox', new RegExp(subject.replace(/ \{.*/, '')), client);
+    const inbox = await waitForPageText('/inbox', new RegExp(subject.replace(/ \{.*/, '')), client);
     const [, name = '', spoolId = ''] = /letters\/(m\.([^"]+)\.\d+)"/.exec(inbox) ?? [];
     const path = pageIn(notice);
-    await pageSays(path, /Not read yet/);
+    await waitForPageText(path, /Not read yet/);
     return { notice, path, spoolId, message: `/letters/${name}` };
   }
 
@@ -112,7 +112,7 @@ describe('a sender', () => {
       await page.setViewportSize({ width: 360, height: 740 });
       await page.goto(stage.url + path);
       await page.getByRole('button', { name: new RegExp(`^Recall ?: ${mia}`) }).click();
-      await pageSays(path, /Recalled\. The message had not been opened/);
+      await waitForPageText(path, /Recalled\. The message had not been opened/);
       await page.reload();
       await accessible(page, 'recall page');
       await fitsWidth(page, 'recall page');
@@ -139,7 +139,7 @@ describe('a sender', () => {
     assert.match(await readPage(client, message), /The secret text/);
     await stage.visitor().post(path, { do: 'recall' });
     const tooLate = await waitForNotice(alice, 'Subject: Not recalled: The contract');
-    assert.match(await pageSays(pageIn(tooLate), /Read on/), /could not be recalled/);
+    assert.match(await waitForPageText(pageIn(tooLate), /Read on/), /could not be recalled/);
     const id = /^Message-ID:\s+(\S+)/m.exec(tooLate.text)?.[1];
     await write(alice, GATEWAY, `From: ${alice}\r\nIn-Reply-To: ${id}`, 'Please withdraw access.');
     await waitForNotice(alice, 'Subject: Access withdrawn: The contract');
@@ -161,7 +161,7 @@ describe('a sender', () => {
     assert.equal(daysIn(await readPage(stage.visitor(), path)), 90);
     const copy = { spoolId, recipient: mia, reason: 'asked by phone' };
     await stage.gateway.admin.mutate('webmail.setExpiry', { ...copy, days: 1 });
-    assert.equal(daysIn(await pageSays(path, /Expires on/)), 1);
+    assert.equal(daysIn(await waitForPageText(path, /Expires on/)), 1);
     await stage.gateway.admin.mutate('webmail.withdraw', copy);
     await waitForNotice(alice, 'Subject: Access withdrawn: The offer');
     const trace = JSON.stringify(await stage.gateway.admin.query('mails.get', { spoolId }));
@@ -191,7 +191,7 @@ describe('a sender', () => {
     await write(sue, 'ann@mistyped.example', fields, 'Text');
     const notice = await waitForNotice(sue, 'The deed', 'Password: ');
     await waitForNotice(alice, 'Subject: Message not delivered: The deed', 'In-Reply-To: <deed@example.org>');
-    await pageSays(pageIn(notice), /the notification did not reach this address/);
+    await waitForPageText(pageIn(notice), /the notification did not reach this address/);
     await stage.visitor().post(pageIn(notice), { do: 'recall' });
     for (const to of [sue, alice]) await waitForNotice(to, 'Subject: Recalled: The deed');
   });
@@ -200,8 +200,8 @@ describe('a sender', () => {
     await stage.setPolicy({ readOnline: true, singleSignIn: true, portalUrl: 'https://portal.example.org' });
     // Mia has an account, so she gets a second copy there.
     const path = pageIn(await stage.noticeAbout(await stage.send({ to: [mia], subject: 'The plan' })));
-    await pageSays('/inbox', /The plan/, client);
-    await pageSays(path, /Available in the browser/);
+    await waitForPageText('/inbox', /The plan/, client);
+    await waitForPageText(path, /Available in the browser/);
     await stage.visitor().post(path, { do: 'recall' });
     await waitForNotice(alice, 'Subject: Only the online copy was recalled: The plan', 'The PDF file stays');
     assert.doesNotMatch(await readPage(client, '/inbox'), /The plan/);
@@ -223,7 +223,7 @@ describe('a sender', () => {
     const path = pageIn(await stage.noticeAbout(await stage.send({ to: [noah], subject: 'The will' })));
     const mistyped = await stage.send({ to: ['eve@mistyped.example'], subject: 'The codicil' });
     await waitForNotice(alice, 'Subject: Message not delivered: The codicil', `In-Reply-To: ${mistyped}`);
-    await pageSays(path, /Not delivered yet/);
+    await waitForPageText(path, /Not delivered yet/);
     await stage.visitor().post(path, { do: 'recall' });
     await waitForNotice(alice, 'Subject: Recalled: The will', 'will not be delivered');
     await stage.setPolicy({}); // Releases the message.

@@ -26,7 +26,7 @@ import { until } from '#test/support/gateway/until.ts';
 import { visitorAt } from '#test/support/gateway/webmail-stage.ts';
 import { PROGRAM } from '#test/support/program.ts';
 
-const SOON_MS = 90_000;
+const WAIT_MS = 90_000;
 const CHOSEN = 'green piano over seven hills';
 const mia = 'mia@client.example';
 
@@ -58,7 +58,7 @@ async function machine(): Promise<Machine> {
         () => true,
         () => false,
       );
-    await until(isListening, SOON_MS, () => output);
+    await until(isListening, WAIT_MS, () => output);
   };
   const stop = async (): Promise<void> => {
     const running = child;
@@ -71,7 +71,7 @@ async function machine(): Promise<Machine> {
   await start();
   await until(
     () => /SGW1\.\S+/.test(output),
-    SOON_MS,
+    WAIT_MS,
     () => output,
   );
   return {
@@ -91,8 +91,8 @@ describe('two webmail servers of a gateway', () => {
   let stage: PdfStage;
   const machines: Machine[] = [];
   const state = () => readWebmailState(gateway.layout);
-  const waitUntil = (holds: () => boolean | Promise<boolean>): Promise<void> =>
-    until(holds, SOON_MS, () => JSON.stringify(state()) + gateway.output());
+  const waitUntil = (condition: () => boolean | Promise<boolean>): Promise<void> =>
+    until(condition, WAIT_MS, () => JSON.stringify(state()) + gateway.output());
   const add = async (name: string): Promise<Machine> => {
     const created = await machine();
     machines.push(created);

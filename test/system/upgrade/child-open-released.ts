@@ -101,7 +101,7 @@ async function readStoredState(): Promise<Row> {
   };
 }
 
-const ofAll = async (procedure: string): Promise<Row[]> =>
+const queryAllGateways = async (procedure: string): Promise<Row[]> =>
   (await Promise.all(clients.map((client) => client.query<Row[]>(procedure)))).flat();
 
 /** Asserts that the log is intact and that the released version's last event still has the same hash. */
@@ -224,7 +224,7 @@ async function assertOpens(): Promise<void> {
   for (const [what, value] of Object.entries(await readStoredState()))
     assert.deepEqual(value, expected[what], what);
   await arrivals((row) => row.endsWith(` ${expected.waiting}`), 1);
-  const waiting = await ofAll('queue.held');
+  const waiting = await queryAllGateways('queue.held');
   const quarantined = waiting.map((h) => `${h.sender} ${h.recipients} ${h.reason}`).sort();
   // The expected rows omit a reason whose wording may change.
   assert.deepEqual(

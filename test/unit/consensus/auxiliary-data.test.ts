@@ -23,7 +23,7 @@ import {
   withLog,
 } from '#test/support/consensus/scratch-log.ts';
 
-async function turns(): Promise<void> {
+async function runEventLoop(): Promise<void> {
   for (let i = 0; i < 20; i++) await new Promise((turn) => setImmediate(turn));
 }
 
@@ -31,7 +31,7 @@ async function readCheckpoints(log: LevelEventLog, wanted: number): Promise<Sign
   for (;;) {
     const found = await log.checkpoints.list(1n, 100);
     if (found.length >= wanted) return found;
-    await turns();
+    await runEventLoop();
   }
 }
 
@@ -42,12 +42,12 @@ describe('signed checkpoints', () => {
     try {
       let log = await openLog(folder, { clock });
       clock.advance(600_000);
-      await turns();
+      await runEventLoop();
       assert.deepEqual(await log.checkpoints.list(1n, 10), []);
       await log.append([draft('thing/1')], { expect: 'any' });
       await log.append([draft('thing/1')], { expect: 'any' });
       clock.advance(59_999);
-      await turns();
+      await runEventLoop();
       assert.deepEqual(await log.checkpoints.list(1n, 10), []);
       clock.advance(1);
       const [checkpoint] = await readCheckpoints(log, 1);
@@ -55,12 +55,12 @@ describe('signed checkpoints', () => {
       assert.equal(checkpoint!.atMs, clock.nowMs());
       assert.equal(verifySignedHead(checkpoint!, testKeys), true);
       clock.advance(600_000);
-      await turns();
+      await runEventLoop();
       assert.equal((await log.checkpoints.list(1n, 10)).length, 1);
       await log.append([draft('thing/1')], { expect: 'any' });
       await log.close();
       log = await openLog(folder, { clock }); // A change made before a restart counts.
-      await turns();
+      await runEventLoop();
       clock.advance(60_000);
       assert.deepEqual(
         (await readCheckpoints(log, 2)).map((c) => c.position),

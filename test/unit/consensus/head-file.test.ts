@@ -24,7 +24,7 @@ const getSlot = (bytes: Buffer, slot: 0 | 1): Buffer =>
   bytes.subarray(slot * SLOT_BYTES, slot * SLOT_BYTES + STATE_BYTES);
 
 /** Simulates a power failure in the middle of a write. */
-async function spoil(path: string, slot: 0 | 1): Promise<void> {
+async function corruptSlot(path: string, slot: 0 | 1): Promise<void> {
   const bytes = await readFile(path);
   bytes.fill(0xff, slot * SLOT_BYTES, slot * SLOT_BYTES + 64);
   await writeFile(path, bytes);
@@ -60,7 +60,7 @@ describe('a delayed head file', () => {
         getSlot(bytes, index).equals(encodeState(stateAt(writes))),
       );
       assert.notEqual(slot, undefined);
-      await spoil(path, slot!);
+      await corruptSlot(path, slot!);
       assert.equal(await readWriteCount(path), before, 'the state before is still there');
       await writeFile(path, bytes);
     }

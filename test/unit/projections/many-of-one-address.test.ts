@@ -19,14 +19,14 @@ function modelsAfter(testEvents: readonly TestEvent[]): ReadModels {
   return models;
 }
 
-const cameAt = (at: number, testEvent: TestEvent): TestEvent =>
+const withTime = (at: number, testEvent: TestEvent): TestEvent =>
   ({ ...testEvent, event: { ...testEvent.event, at } }) as TestEvent;
 const certificates = Array.from({ length: MANY }, (_, i) =>
-  cameAt(i, certificateImported(`c${i}`, { notAfter: 5000 + i })),
+  withTime(i, certificateImported(`c${i}`, { notAfter: 5000 + i })),
 );
 
 /** Counts the rows that are materialised as objects. */
-function inFewLooks<T>({ mock }: TestContext, work: () => T): T {
+function assertFewLookups<T>({ mock }: TestContext, work: () => T): T {
   const at = mock.method(CertificateTable.prototype, 'at');
   const done = work();
   assert.ok(at.mock.callCount() <= 3 * MANY, `${at.mock.callCount()} looks at ${MANY} certificates`);
@@ -35,7 +35,7 @@ function inFewLooks<T>({ mock }: TestContext, work: () => T): T {
 
 describe('many certificates for one address', () => {
   it('are folded with a few reads each, and found in order of arrival', (t) => {
-    const models = inFewLooks(t, () => modelsAfter(certificates));
+    const models = assertFewLookups(t, () => modelsAfter(certificates));
     assert.deepEqual(
       models.certificates.listByAddress(BOB).map(({ facts }) => facts.sha256),
       certificates.map((_, i) => `c${i}`),
@@ -45,7 +45,7 @@ describe('many certificates for one address', () => {
   it('all await a decision, except the first', (t) => {
     const models = modelsAfter(certificates);
     assert.deepEqual(
-      inFewLooks(t, () => listUndecidedKeys(models, NOW_MS)),
+      assertFewLookups(t, () => listUndecidedKeys(models, NOW_MS)),
       certificates.map((_, i) => ({ id: `smime/c${i}`, address: BOB, inUse: 'smime/c0' })).slice(1),
     );
   });
@@ -56,7 +56,7 @@ describe('many certificates for one address', () => {
       settings: { receive: {} },
       layout: dataLayout('/nowhere'),
     };
-    const rows = inFewLooks(t, () => listExpiries(parts as ExpiryDeps, NOW_MS, 9000));
+    const rows = assertFewLookups(t, () => listExpiries(parts as ExpiryDeps, NOW_MS, 9000));
     assert.deepEqual(
       rows.map(({ id }) => id),
       [`smime/c${MANY - 1}`],
@@ -68,7 +68,7 @@ describe('many certificates for one address', () => {
     await fc.assert(
       fc.property(arrivals, (all) => {
         const models = modelsAfter(
-          all.map(({ key, at }, i) => cameAt(at, certificateImported(`c${i}`, { publicKeySha256: key }))),
+          all.map(({ key, at }, i) => withTime(at, certificateImported(`c${i}`, { publicKeySha256: key }))),
         );
         const expected = all.flatMap((certificate, i) => {
           const used = all.findIndex(({ key, at }) => key !== certificate.key && at < certificate.at);

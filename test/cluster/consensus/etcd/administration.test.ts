@@ -21,7 +21,7 @@ const promotes = (administration: EtcdAdministration, id: bigint): Promise<boole
       return false;
     },
   );
-const notInStep = (): string => 'the learner is not in step';
+const describeLag = (): string => 'the learner is not in step';
 
 describe('members', () => {
   let etcd: EtcdMembers;
@@ -38,7 +38,7 @@ describe('members', () => {
     assert.equal((await administration.addLearner(peerUrl)).id, id, 'added twice is added once');
     const learner = (await administration.members()).find((member) => member.id === id);
     assert.equal(learner?.learner, true);
-    await until(() => promotes(administration, id), 60_000, notInStep);
+    await until(() => promotes(administration, id), 60_000, describeLag);
     await administration.promote(id);
     assert.deepEqual(
       (await administration.members()).map((member) => member.learner),
@@ -80,13 +80,13 @@ describe('a learner, with certificate authentication enabled', () => {
 
   it('is promoted, even through a member that is not the leader', async () => {
     const follower = await etcd.join();
-    await until(() => promotes(etcd.administration, follower.id), 60_000, notInStep);
+    await until(() => promotes(etcd.administration, follower.id), 60_000, describeLag);
     await enableAuthentication(etcd.administration, 'gw-1-0a1b2c3d');
     assert.notEqual(await etcd.leader(), follower.index);
     const options = { endpoints: [etcd.addresses[follower.index]!], credentials: etcd.root };
     const administration = new EtcdAdministration(options);
     const { id } = await etcd.join();
-    await until(() => promotes(administration, id), 60_000, notInStep);
+    await until(() => promotes(administration, id), 60_000, describeLag);
     administration.close();
   });
 });

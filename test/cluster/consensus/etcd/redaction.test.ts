@@ -21,9 +21,12 @@ it('removes redacted events from the databases and write-ahead logs of etcd', as
   });
   const { log, signer } = await cluster.join({ timing: { pollMs: 1000, ackMs: 200 } });
   const root = etcd.quorum();
-  const remains = (): Promise<string[]> => filesContaining(etcd.folder, 'quixberg');
+  const findRemnants = (): Promise<string[]> => filesContaining(etcd.folder, 'quixberg');
   await log.append([eventAbout(ANNA), eventAbout(BRAM)], { expect: 'any' });
-  await eventually('each database and write-ahead log has it', async () => (await remains()).length === 6);
+  await eventually(
+    'each database and write-ahead log has it',
+    async () => (await findRemnants()).length === 6,
+  );
   const down = (await etcd.leader()) === 2 ? 1 : 2;
   await etcd.kill(down, 'SIGTERM');
 
@@ -59,7 +62,7 @@ it('removes redacted events from the databases and write-ahead logs of etcd', as
   assert.equal(await displaceWal(...job), 'already-finished');
   let found: string[] = [];
   const isClean = async (): Promise<boolean> => {
-    found = await remains();
+    found = await findRemnants();
     return found.length === 0;
   };
   await until(isClean, DISPLACED_MS, () => found.join());

@@ -140,8 +140,8 @@ describe('authorisation', () => {
     await enableAuthentication(etcd.administration);
     await enableAuthentication(etcd.administration);
     gatewayClient = etcd.quorum({ credentials: etcd.clients.credentials('gw-1') });
-    const knows = () => putKey(gatewayClient, 'head').then(Boolean, () => false);
-    await until(knows, 10_000, () => 'the gateway is not let in');
+    const acceptsClient = () => putKey(gatewayClient, 'head').then(Boolean, () => false);
+    await until(acceptsClient, 10_000, () => 'the gateway is not let in');
   });
   after(() => etcd.remove());
 

@@ -31,7 +31,7 @@ export const STRANGER: Tenant = {
 
 export const DECRYPT = 'decrypt@gateway.example.org';
 
-const SOON_MS = 60_000;
+const WAIT_MS = 60_000;
 
 export interface CloudStage {
   readonly gateway: Gateway;
@@ -86,7 +86,7 @@ export async function cloudStage(): Promise<CloudStage> {
   await untilStartTls(gateway);
   await until(
     () => knowsGoogle(gateway),
-    SOON_MS,
+    WAIT_MS,
     () => gateway.output(),
   );
   // Mail for recipients without a key is sent unencrypted, so the tests need no external keys.

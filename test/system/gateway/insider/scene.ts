@@ -136,7 +136,11 @@ export async function startScene() {
   }
 
   /** Sends a message that stays in the quarantine or the queue, and returns its ID there. */
-  async function park(list: 'queue.held' | 'queue.list', to: string, body: string): Promise<string> {
+  async function createWaitingMessage(
+    list: 'queue.held' | 'queue.list',
+    to: string,
+    body: string,
+  ): Promise<string> {
     const ids = async (): Promise<string[]> =>
       (await query<{ holdId?: string; queueId?: string }[]>(list)).map(
         (row) => row.holdId ?? row.queueId ?? '',
@@ -158,8 +162,8 @@ export async function startScene() {
     sendCanaries,
     newLeaks,
     wait,
-    held: () => park('queue.held', 'rita@review.example', CANARY),
-    queued: () => park('queue.list', 'dan@down.example', 'Not confidential.'),
+    held: () => createWaitingMessage('queue.held', 'rita@review.example', CANARY),
+    queued: () => createWaitingMessage('queue.list', 'dan@down.example', 'Not confidential.'),
     /** Renews the operator's authentication, as anyone who knows their own password can. */
     confirm: (client: WebClient) => client.mutate('session.confirm', { password: PASSWORD }),
     async prepare(): Promise<void> {

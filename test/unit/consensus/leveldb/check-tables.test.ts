@@ -74,10 +74,10 @@ describe('the integrity check for LevelDB files', () => {
     }));
 
   it('survives arbitrary bytes (fuzz)', async () => {
-    const octets = fc.uint8Array({ maxLength: 300 });
+    const bytes = fc.uint8Array({ maxLength: 300 });
     const footer = Buffer.from('57fb808b247547db', 'hex');
     await fc.assert(
-      fc.property(octets, (noise) => {
+      fc.property(bytes, (noise) => {
         assert.equal(typeof findTableProblem(Buffer.concat([noise, footer])), 'string');
         try {
           uncompressSnappy(noise);

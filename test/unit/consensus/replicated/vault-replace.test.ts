@@ -26,7 +26,7 @@ before(async () => {
 });
 after(() => cluster.dispose());
 
-async function stands(gateway: ScratchGateway, value: Buffer | null): Promise<void> {
+async function waitForValue(gateway: ScratchGateway, value: Buffer | null): Promise<void> {
   const hasValue = async (): Promise<boolean> => {
     const found = await gateway.log.vault.get(NAME);
     return value === null ? found === null : found !== null && Buffer.compare(found, value) === 0;
@@ -37,11 +37,11 @@ async function stands(gateway: ScratchGateway, value: Buffer | null): Promise<vo
 describe('a replaced vault value', () => {
   it('appears on all gateways once, and replaces only the expected value', async () => {
     await first.log.vault.put(NAME, valueA);
-    await stands(second, valueA);
+    await waitForValue(second, valueA);
     assert.equal(await second.log.vault.replace(NAME, valueC, valueB), false);
     assert.equal(await second.log.vault.replace(NAME, valueA, valueB), true);
     assert.equal(await first.log.vault.replace(NAME, valueA, valueC), false);
-    await stands(first, valueB);
+    await waitForValue(first, valueB);
     assert.deepEqual(await second.log.vault.names('data-key/'), [NAME]);
   });
 
@@ -50,7 +50,7 @@ describe('a replaced vault value', () => {
     assert.equal(await first.log.vault.replace(NAME, valueB, valueC), true);
     await first.log.vault.delete(NAME);
     second.log = await cluster.open(second);
-    await stands(second, null);
-    await stands(first, null);
+    await waitForValue(second, null);
+    await waitForValue(first, null);
   });
 });

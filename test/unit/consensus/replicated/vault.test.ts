@@ -39,8 +39,8 @@ describe('the vault of a cluster', () => {
     for (;;) {
       try {
         const files = await readdir(join(folder, 'log'));
-        const octets = await Promise.all(files.map((name) => readFile(join(folder, 'log', name))));
-        return octets.some((file) => file.includes(SECRET));
+        const bytes = await Promise.all(files.map((name) => readFile(join(folder, 'log', name))));
+        return bytes.some((file) => file.includes(SECRET));
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error; // LevelDB has replaced the file.
       }

@@ -13,7 +13,7 @@ const method = { drain: 'hand-over', byHand: false, from: '1.0' } as const;
 const begin = { type: 'BeginUpgrade', ...request } as const;
 const begun = { type: 'UpgradeBegun', ...request } as const;
 const advance = (revision: number) => ({ type: 'AdvanceUpgrade', revision, way: method, at }) as const;
-const inStep = (step: UpgradeStep, name = 'a') =>
+const stepBegunEvent = (step: UpgradeStep, name = 'a') =>
   ({ type: 'UpgradeStepBegun', name, step, way: method, at }) as const;
 const upgradedEvent = (name: string) => ({ type: 'GatewayUpgraded', name, version: '2.0', at }) as const;
 const stoppedEvent = (step: UpgradeStep) =>
@@ -38,41 +38,41 @@ describe('an upgrade', () => {
       .refuses('nothing-to-upgrade');
   });
   it('proceeds step by step and gateway by gateway, and completes with the last', () => {
-    given(begun).when(advance(1)).records(inStep('drain'));
-    given(begun, inStep('accept')).when(advance(2)).records(upgradedEvent('a'));
-    given(begun, upgradedEvent('a')).when(advance(2)).records(inStep('drain', 'b'));
-    given(begun, upgradedEvent('a'), inStep('accept', 'b'))
+    given(begun).when(advance(1)).records(stepBegunEvent('drain'));
+    given(begun, stepBegunEvent('accept')).when(advance(2)).records(upgradedEvent('a'));
+    given(begun, upgradedEvent('a')).when(advance(2)).records(stepBegunEvent('drain', 'b'));
+    given(begun, upgradedEvent('a'), stepBegunEvent('accept', 'b'))
       .when(advance(3))
       .records(upgradedEvent('b'), { type: 'UpgradeEnded', end: 'complete', at });
   });
   it('ignores reports about a past step, including those of an earlier upgrade', () => {
-    given(begun, inStep('drain')).when(advance(1)).recordsNothing();
-    given(begun, inStep('drain'))
+    given(begun, stepBegunEvent('drain')).when(advance(1)).recordsNothing();
+    given(begun, stepBegunEvent('drain'))
       .when({ type: 'StopUpgrade', revision: 1, cause: 'why', at })
       .recordsNothing();
     given(begun, calledOff, begun).when(advance(1)).recordsNothing();
   });
   it('stops with the gateway, step and cause, and then does not proceed', () => {
-    given(begun, inStep('check'))
+    given(begun, stepBegunEvent('check'))
       .when({ type: 'StopUpgrade', revision: 2, cause: 'why', at })
       .records(stoppedEvent('check'));
     given(begun, stoppedEvent('wait')).when(advance(2)).recordsNothing();
   });
   it('resumes before the installation step, so that the other gateways are checked again', () =>
-    given(begun, inStep('install'), stoppedEvent('install'))
+    given(begun, stepBegunEvent('install'), stoppedEvent('install'))
       .when(resume('a-1', 'b-1'))
       .records({ ...resumed, step: 'drain' }));
   it('continues without a gateway that was removed', () =>
-    given(begun, inStep('check'), stoppedEvent('check'))
+    given(begun, stepBegunEvent('check'), stoppedEvent('check'))
       .when(resume('b-1'))
       .records({ ...resumed, gateways: [b], step: 'wait' }));
   it('cannot be resumed after it is cancelled', () =>
     given(begun, calledOff).when(resume('a-1')).refuses('no-upgrade'));
   it('keeps a faulty gateway drained until it is cancelled', () => {
     assert.equal(
-      shouldStayDrained(given(begun, inStep('check'), stoppedEvent('check')).state(), 'a-1'),
+      shouldStayDrained(given(begun, stepBegunEvent('check'), stoppedEvent('check')).state(), 'a-1'),
       true,
     );
-    assert.equal(shouldStayDrained(given(begun, inStep('check'), calledOff).state(), 'a-1'), false);
+    assert.equal(shouldStayDrained(given(begun, stepBegunEvent('check'), calledOff).state(), 'a-1'), false);
   });
 });

@@ -74,17 +74,17 @@ describe('the author of a message from inside', () => {
 });
 
 describe('an external author whose message is forwarded', () => {
-  const stranger = (mailFrom: string, addressedTo: readonly string[]) => {
+  const findSenderFor = (mailFrom: string, addressedTo: readonly string[]) => {
     const claim = { ...directClaim(zoe), addressedTo };
     return findExternalSender(claim, mailFrom, resolveAuthor(claim, mailFrom, users), users);
   };
 
   it('knows the internal address that the message was sent to', () => {
-    assert.deepEqual(stranger(zoe, ['joe@third.example', alice]), { wroteTo: alice });
-    assert.deepEqual(stranger('SRS0=x1=ab=third.example=zoe@example.org', []), { wroteTo: null });
+    assert.deepEqual(findSenderFor(zoe, ['joe@third.example', alice]), { wroteTo: alice });
+    assert.deepEqual(findSenderFor('SRS0=x1=ab=third.example=zoe@example.org', []), { wroteTo: null });
   });
 
   it('is not assumed if bounces go to an internal user', () => {
-    assert.equal(stranger(alice, [alice]), null);
+    assert.equal(findSenderFor(alice, [alice]), null);
   });
 });

@@ -139,10 +139,13 @@ it('never takes a message past a stricter rule', () => {
   const exemption = rule('exemption', { protectedConversation: true }, { do: 'nothing' });
   for (const first of [CONVERSATION, exemption]) {
     for (const marks of [CONVERSATION_MARK.encrypted, CONVERSATION_MARK.portal]) {
-      const above = (action: object) => parse([first, rule('strict', { always: true }, action)]);
-      assert.equal(plan(above({ do: 'hold' }), marks).end.kind, 'hold');
-      assert.equal(plan(above(encrypt('smime')), marks).end.kind, 'back-to-sender');
-      assert.equal(protection(above(encrypt('pdf', { headers: 'hidden' })), marks)?.headers, 'hidden');
+      const parseWithLaterRule = (action: object) => parse([first, rule('strict', { always: true }, action)]);
+      assert.equal(plan(parseWithLaterRule({ do: 'hold' }), marks).end.kind, 'hold');
+      assert.equal(plan(parseWithLaterRule(encrypt('smime')), marks).end.kind, 'back-to-sender');
+      assert.equal(
+        protection(parseWithLaterRule(encrypt('pdf', { headers: 'hidden' })), marks)?.headers,
+        'hidden',
+      );
     }
   }
 });

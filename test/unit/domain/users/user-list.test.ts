@@ -144,8 +144,8 @@ describe('the number of seats', () => {
     given().when({ value: 0, at: 2 }).refuses('malformed');
   });
   it('warns before and when it is exceeded', () => {
-    const concern = (taken: number) => seatUsageWarning({ taken, limit: 100 });
-    assert.deepEqual([89, 90, 100, 101].map(concern), [null, 'nearly', 'nearly', 'exceeded']);
+    const warningAt = (taken: number) => seatUsageWarning({ taken, limit: 100 });
+    assert.deepEqual([89, 90, 100, 101].map(warningAt), [null, 'nearly', 'nearly', 'exceeded']);
     assert.equal(seatUsageWarning({ taken: 1e6, limit: null }), null);
   });
 });

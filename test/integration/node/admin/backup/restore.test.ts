@@ -49,13 +49,13 @@ function backup(
   settings = stage.parts.settings,
 ): Promise<Buffer> {
   const order = { settings, name: 'test', madeAtMs: Date.now() };
-  const octets = encryptBackup([key.publicKey], async (write) => {
+  const bytes = encryptBackup([key.publicKey], async (write) => {
     await writeBackup(order, async (piece) => {
       await meanwhile(Buffer.from(piece));
       await write(piece);
     });
   });
-  return buffer(octets);
+  return buffer(bytes);
 }
 
 const decryptArchive = (file: Buffer): Promise<Buffer> =>

@@ -36,9 +36,9 @@ function contract(given: () => { store: BackupStore; folder: string }): void {
   it('returns what was stored, small or large, and lists the newest first', async () => {
     const { store } = given();
     assert.deepEqual(await names(), []);
-    for (const [second, octets] of [randomBytes(1000), large].entries()) {
-      await store.put(nameAt(second), pieces(octets));
-      assert.ok(octets.equals(await buffer(store.get(nameAt(second)))));
+    for (const [second, bytes] of [randomBytes(1000), large].entries()) {
+      await store.put(nameAt(second), pieces(bytes));
+      assert.ok(bytes.equals(await buffer(store.get(nameAt(second)))));
     }
     assert.deepEqual(
       (await store.list()).map(({ madeAtMs, sizeBytes }) => [madeAtMs, sizeBytes]),
@@ -51,8 +51,8 @@ function contract(given: () => { store: BackupStore; folder: string }): void {
 
   it('keeps nothing of an interrupted backup', async () => {
     const { store, folder } = given();
-    for (const octets of [randomBytes(1000), large])
-      await assert.rejects(store.put(nameAt(2), pieces(octets, new Error('broke off'))), /broke off/);
+    for (const bytes of [randomBytes(1000), large])
+      await assert.rejects(store.put(nameAt(2), pieces(bytes, new Error('broke off'))), /broke off/);
     assert.deepEqual(readdirSync(folder).sort(), [nameAt(0), nameAt(1)]);
   });
 

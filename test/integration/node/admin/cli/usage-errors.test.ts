@@ -206,10 +206,10 @@ describe('the program', () => {
     const everywhere = known.slice(known.indexOf('With every command:')).join('\n');
     for (const line of written) {
       const [word = '', second = ''] = line.trim().split(' ').slice(1);
-      const begins = (words: string) =>
+      const findUsage = (words: string) =>
         known.find((h) => new RegExp(`^sealgate ${words}(?:$| [^a-z])`).test(h)) ??
         known.find((h) => h.startsWith(`sealgate ${words} `));
-      const usage = (/^[a-z]/.test(second) && begins(`${word} ${second}`)) || begins(word);
+      const usage = (/^[a-z]/.test(second) && findUsage(`${word} ${second}`)) || findUsage(word);
       assert.ok(usage, line);
       for (const [, option = ''] of line.matchAll(/ --([a-z-]+)/g))
         assert.ok(`${usage}\n${everywhere}`.includes(`--${option}`), line);

@@ -65,23 +65,23 @@ async function stage(t: TestContext) {
     servers: async () => ({ hostname: '', serviceName: null, rows: [world.web] }),
     latestDrill: async () => world.drill,
   });
-  async function stateOf(item: ChecklistItem): Promise<string> {
+  async function readItemState(item: ChecklistItem): Promise<string> {
     const { state, problem } = (await service.list()).find((row) => row.item === item)!;
     return state === 'open' ? [problem?.code, ...(problem?.names ?? [])].join(' ') : state;
   }
-  return { real, parts: real.parts, asActor: () => real.asActor('cli'), world, service, stateOf };
+  return { real, parts: real.parts, asActor: () => real.asActor('cli'), world, service, readItemState };
 }
 
 it('starts with the items open that apply, and records dismissals and their undoing', async (t) => {
-  const { real, parts, service, stateOf } = await stage(t);
+  const { real, parts, service, readItemState } = await stage(t);
   const done = (await service.list()).filter(({ state }) => state !== 'open').map(({ item }) => item);
   // There are no rules, and there is only one organisation.
   assert.deepEqual(done, ['configuration', 'public-links', 'signatures', 'isolation']);
   await service.dismiss({ item: 'failover' }, real.asActor('olga'));
   await service.dismiss({ item: 'failover' }, real.asActor('otto'));
-  assert.equal(await stateOf('failover'), 'dismissed');
+  assert.equal(await readItemState('failover'), 'dismissed');
   await service.restore({ item: 'failover' }, real.asActor('otto'));
-  assert.equal(await stateOf('failover'), 'singleGateway');
+  assert.equal(await readItemState('failover'), 'singleGateway');
   assert.deepEqual(
     (await parts.ledger.readStream(CHECKLIST_STREAM)).map(({ kind, actor }) => `${kind} ${actor}`),
     ['ChecklistItemDismissed operator/olga', 'ChecklistItemRestored operator/otto'],
@@ -89,7 +89,7 @@ it('starts with the items open that apply, and records dismissals and their undo
 });
 
 it('ticks backups only while every gateway has a recent, tested one at the current target', async (t) => {
-  const { real, parts, asActor, world, stateOf } = await stage(t);
+  const { real, parts, asActor, world, readItemState } = await stage(t);
   const setPlan = (everyHours: number, path = '/backup') => {
     const plan = {
       keys: [],
@@ -109,59 +109,59 @@ it('ticks backups only while every gateway has a recent, tested one at the curre
   }
   const tested = { outcome: 'tested', sizeBytes: 1, position: '1', mails: 0, key: 'used' } as const;
   await setPlan(0);
-  assert.equal(await stateOf('backup'), 'noBackupSchedule');
+  assert.equal(await readItemState('backup'), 'noBackupSchedule');
   await setPlan(24);
-  assert.equal(await stateOf('backup'), `noRecentBackup ${node}`);
+  assert.equal(await readItemState('backup'), `noRecentBackup ${node}`);
   await backUp('a', tested);
-  assert.equal(await stateOf('backup'), 'done');
+  assert.equal(await readItemState('backup'), 'done');
   await backUp('b', { outcome: 'failed', problem: 'disk full' });
-  assert.equal(await stateOf('backup'), `backupFailed ${node}`);
+  assert.equal(await readItemState('backup'), `backupFailed ${node}`);
   await backUp('c', tested);
   await setPlan(24, '/elsewhere');
-  assert.equal(await stateOf('backup'), `noRecentBackup ${node}`);
+  assert.equal(await readItemState('backup'), `noRecentBackup ${node}`);
   await backUp('d', tested);
   world.peer = NOTHING_WRONG;
-  assert.equal(await stateOf('backup'), 'noRecentBackup gw-2');
+  assert.equal(await readItemState('backup'), 'noRecentBackup gw-2');
   real.advance(3 * DAY_MS);
-  assert.match(await stateOf('backup'), new RegExp(node));
+  assert.match(await readItemState('backup'), new RegExp(node));
 });
 
 it('ticks DKIM only while every mail domain signs', async (t) => {
-  const { parts, asActor, stateOf } = await stage(t);
+  const { parts, asActor, readItemState } = await stage(t);
   const dkim = createDkimService({ ...parts, fetch: { resolveRecords: async () => assert.fail('no DNS') } });
   const { name } = await dkim.create({ domain: 'example.org' }, asActor());
-  assert.equal(await stateOf('dkim'), 'unsigned example.org');
+  assert.equal(await readItemState('dkim'), 'unsigned example.org');
   await dkim.activate({ domain: 'example.org', name, unchecked: true }, asActor());
-  assert.equal(await stateOf('dkim'), 'done');
+  assert.equal(await readItemState('dkim'), 'done');
   await usersService(parts).addDomain({ domain: 'clinic.example' }, asActor());
-  assert.equal(await stateOf('dkim'), 'unsigned clinic.example');
-  assert.equal(await stateOf('inbound-checks'), 'unchecked outside');
+  assert.equal(await readItemState('dkim'), 'unsigned clinic.example');
+  assert.equal(await readItemState('inbound-checks'), 'unchecked outside');
   await dkim.setChecks({ listeners: 'all', seals: false, sealer: null }, asActor());
-  assert.equal(await stateOf('inbound-checks'), 'done');
+  assert.equal(await readItemState('inbound-checks'), 'done');
 });
 
 it('ticks the trust store and 2FA by their settings, and does not count our own CA', async (t) => {
-  const { parts, asActor, stateOf } = await stage(t);
+  const { parts, asActor, readItemState } = await stage(t);
   await parts.ca.ensure(asActor());
   await awaitReadModels(parts);
   assert.equal([...parts.models.cas.anchors()].length, 1);
-  assert.equal(await stateOf('trust-store'), 'noRoots');
+  assert.equal(await readItemState('trust-store'), 'noRoots');
   await publicRootsService({ ...parts, fetch: null as never }).configure({ enabled: true }, asActor());
-  assert.equal(await stateOf('trust-store'), 'done');
+  assert.equal(await readItemState('trust-store'), 'done');
   const policy = { secondFactor: true, confirmDangerous: false };
   await perform(parts, signInDecider, SIGN_IN_STREAM, { type: 'SetPolicy', policy }, asActor());
-  assert.equal(await stateOf('2fa'), 'done');
+  assert.equal(await readItemState('2fa'), 'done');
 });
 
 it('does not tick what another gateway lacks or cannot confirm', async (t) => {
-  const { parts, asActor, world, stateOf } = await stage(t);
+  const { parts, asActor, world, readItemState } = await stage(t);
   const alerts = createAlertsService({ ...parts, alertMonitor: null as never });
   await alerts.setChannel(
     { name: 'team', kind: 'mail', target: 'it@example.org', least: 'amber' },
     asActor(),
   );
   world.web = server('web', 'uploaded');
-  const states = async () => [await stateOf('alerts'), await stateOf('https')];
+  const states = async () => [await readItemState('alerts'), await readItemState('https')];
   assert.deepEqual(await states(), ['done', 'done']);
   world.peer = { ...NOTHING_WRONG, withoutHttps: ['web'], failingChannels: ['team'] };
   assert.deepEqual(await states(), ['channelFailing team', 'noHttps web']);
@@ -169,24 +169,24 @@ it('does not tick what another gateway lacks or cannot confirm', async (t) => {
   assert.deepEqual(await states(), ['unreachable gw-2', 'unreachable gw-2']);
   const drill = { id: '', startedAtMs: 0, rounds: [], problems: [], untested: [] };
   world.drill = { ...drill, state: 'passed', gateways: [parts.settings.node, 'gw-old'] };
-  assert.equal(await stateOf('failover'), 'notDrilled gw-2');
+  assert.equal(await readItemState('failover'), 'notDrilled gw-2');
   world.drill = { ...drill, state: 'failed', gateways: [parts.settings.node, 'gw-2'] };
-  assert.equal(await stateOf('failover'), 'drillFailed');
+  assert.equal(await readItemState('failover'), 'drillFailed');
   world.drill = { ...world.drill, state: 'passed' };
-  assert.equal(await stateOf('failover'), 'unreachable gw-2');
+  assert.equal(await readItemState('failover'), 'unreachable gw-2');
   world.peer = { ...NOTHING_WRONG, failedRoutes: ['* (relay.example:587)'] };
-  assert.equal(await stateOf('failover'), 'routesFailed gw-2: * (relay.example:587)');
+  assert.equal(await readItemState('failover'), 'routesFailed gw-2: * (relay.example:587)');
   world.peer = NOTHING_WRONG;
-  assert.equal(await stateOf('failover'), `routesUntested ${parts.settings.node}`);
+  assert.equal(await readItemState('failover'), `routesUntested ${parts.settings.node}`);
   const testing = testLocalRoutes(parts);
   const { queueCommands } = parts.layout;
   readdirSync(queueCommands).forEach(
     createRouteTestHandler(queueCommands, { listRoutes: () => [] } as never),
   );
   await testing;
-  assert.equal(await stateOf('failover'), 'done');
+  assert.equal(await readItemState('failover'), 'done');
   parts.settings.send.routes.push({ domain: '*', host: 'relay.example', port: 25, tls: 'verified' } as never);
-  assert.equal(await stateOf('failover'), `routesUntested ${parts.settings.node}`);
+  assert.equal(await readItemState('failover'), `routesUntested ${parts.settings.node}`);
 });
 
 it('accepts no expired certificate, and the built-in CA for the admin UI only', () => {

@@ -71,20 +71,21 @@ describe('a custom role', () => {
     const roles = createRolesService(stage.parts);
     const operators = createOperatorsService(stage.parts);
     const asActor = () => stage.asActor('cli');
-    const give = (ownRoles: string[]) => operators.setRoles({ id: 'hanna', roles: [], ownRoles }, asActor());
+    const setOwnRoles = (ownRoles: string[]) =>
+      operators.setRoles({ id: 'hanna', roles: [], ownRoles }, asActor());
     const areAllowed = async (...names: string[]) => {
       const all = ACCESS_RULES.allowedProcedures((await operators.findAccount('hanna'))!);
       return names.map((name) => all.has(name));
     };
     await stage.addOperator('hanna', 'auditor');
-    await assert.rejects(give(['desk']), /Unknown role desk/);
-    await assert.rejects(give([]), /At least one role/);
+    await assert.rejects(setOwnRoles(['desk']), /Unknown role desk/);
+    await assert.rejects(setOwnRoles([]), /At least one role/);
     await assert.rejects(
       roles.set({ name: 'auditor', permissions: ['see-mails'] }, asActor()),
       /A built-in role has this name/,
     );
     await roles.set({ name: 'desk', permissions: ['see-mails', 'change-partners'] }, asActor());
-    await give(['desk']);
+    await setOwnRoles(['desk']);
     assert.deepEqual(await areAllowed('mails.list', 'pdf.reset', 'people.enroll', 'audit.events'), [
       true,
       true,

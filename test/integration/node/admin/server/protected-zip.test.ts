@@ -87,12 +87,12 @@ it('stops at 256 MB in total, and says so', async () => {
 
 it('never throws on a damaged file, and never returns altered content', async () => {
   const random = seededRandom(34);
-  const below = (limit: number): number => Math.floor(random() * limit);
+  const randomBelow = (limit: number): number => Math.floor(random() * limit);
   for (const command of ['zip -P secret', '7z a -tzip -mem=AES256 -psecret']) {
     const zip = createZip(command, 'text.pem');
     for (let round = 0; round < 300; round++) {
       const damaged = Buffer.from(zip);
-      damaged[below(zip.length)]! ^= 1 << below(8);
+      damaged[randomBelow(zip.length)]! ^= 1 << randomBelow(8);
       for (const { bytes, problem } of await read(damaged, 'secret'))
         assert.ok(bytes === null ? problem !== '' : bytes.equals(FILES['text.pem']!), `${command}, ${round}`);
     }

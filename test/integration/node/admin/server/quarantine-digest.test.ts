@@ -74,19 +74,19 @@ describe('the daily quarantine digest', () => {
 
   it('is sent by one of two gateways, once a day, and not if the quarantine is empty', async () => {
     const gateways = ['gateway-1', 'gateway-2'].map((node) => createDigestJob(parts(node)));
-    const bothLook = (): Promise<unknown> => Promise.all(gateways.map((poll) => poll()));
+    const pollBoth = (): Promise<unknown> => Promise.all(gateways.map((poll) => poll()));
     rows = [
       quarantineRow('anna@example.org'),
       { ...quarantineRow('eve@partner.example'), rule: '(virus found)' },
     ];
-    await bothLook();
+    await pollBoth();
     assert.equal((await mails()).length, 0, 'off until it is set');
     await createDigestService(real.parts).setDigest(settings, real.asActor('cli'));
-    await bothLook();
+    await pollBoth();
     assert.equal((await mails()).length, 0, 'its time was over when it was set');
     real.advance(DAY_MS);
-    await bothLook();
-    await bothLook();
+    await pollBoth();
+    await pollBoth();
     const [text = '', ...others] = await mails();
     assert.equal(others.length, 0);
     assert.match(text, /To: <?olga@example\.org/);
@@ -94,7 +94,7 @@ describe('the daily quarantine digest', () => {
     assert.match(decodeQuotedPrintable(text), /example \(virus found\)/);
     real.advance(DAY_MS);
     rows = [];
-    await bothLook();
+    await pollBoth();
     assert.equal((await mails()).length, 1);
   });
 });

@@ -99,7 +99,7 @@ const receivedRecord = (spoolId: string, tls: string | null) => ({
   tls,
 });
 
-const brief = ({ rows }: MonthlyReport): string[] =>
+const summariseReport = ({ rows }: MonthlyReport): string[] =>
   rows
     .flatMap((row) =>
       REPORT_METHODS.filter((method) => row[method] !== 0).map(
@@ -200,7 +200,7 @@ async function stage(t: TestContext) {
 it('counts each recipient once by method and TLS, whatever the order of the records', async (t) => {
   const { first, second, report, service, advanceTo } = await stage(t);
   first.write('send', sent('m1', 'early@b.example', TLS));
-  assert.deepEqual(brief(await report()), []);
+  assert.deepEqual(summariseReport(await report()), []);
   const message = decidedRecord('m1', [
     recipientRecord('x@a.example', 'smime signed and encrypted'),
     recipientRecord('y@A.example', 'pdf'),
@@ -212,7 +212,7 @@ it('counts each recipient once by method and TLS, whatever the order of the reco
   ]);
   first.write('protect', message, message);
   first.write('send', sent('m1', 'late@b.example', TLS, 'deferred'));
-  assert.deepEqual(brief(await report()), ['outgoing b.example tls 1']);
+  assert.deepEqual(summariseReport(await report()), ['outgoing b.example tls 1']);
   first.write(
     'send',
     ...['x@a.example', 'y@A.example', 'own@a.example'].map((address) => sent('m1', address, null)),
@@ -230,7 +230,7 @@ it('counts each recipient once by method and TLS, whatever the order of the reco
     decidedRecord('m4', [recipientRecord('x@a.example', 'smime encrypted')]),
   );
   const result = await report();
-  assert.deepEqual(brief(result), [
+  assert.deepEqual(summariseReport(result), [
     'incoming a.example openpgp 1',
     'incoming a.example tls 1',
     'outgoing a.example pdf 1',
@@ -277,7 +277,7 @@ it('counts a partly encrypted message as unencrypted, and a forwarded one in bot
   }));
   const inward = { zone: 'outside', sender: 'x@a.example', verdict };
   first.deliver(decidedRecord('m1', [recipientRecord('anna@example.org', '', { copies })], inward));
-  assert.deepEqual(brief(await service.monthly({ month: MONTH, by: 'internal' })), [
+  assert.deepEqual(summariseReport(await service.monthly({ month: MONTH, by: 'internal' })), [
     'incoming example.org tlsUnknown 1',
     'outgoing example.org tls 1',
   ]);
@@ -295,7 +295,7 @@ it('counts a PDF with an online copy only as a PDF, and only once it has left', 
     first.write('protect', decidedRecord(name, [recipientRecord(address, '', { copies })]));
     first.write('send', { ...sent(name, address, TLS), queueId: 'online' }, sent(name, address, TLS, event));
   }
-  assert.deepEqual(brief(await report()), ['outgoing sent.example pdf 1']);
+  assert.deepEqual(summariseReport(await report()), ['outgoing sent.example pdf 1']);
 });
 
 it('counts a webmail message once its notification has left or it has been read', async (t) => {
@@ -307,7 +307,7 @@ it('counts a webmail message once its notification has left or it has been read'
     first.write('protect', decidedRecord(name, [recipientRecord(address, 'webmail', { notices })]));
     first.write('send', sent(name, address, TLS), { ...sent(name, address, TLS, event), queueId: 'n' });
   }
-  assert.deepEqual(brief(await report()), ['outgoing sent.example webmail 1']);
+  assert.deepEqual(summariseReport(await report()), ['outgoing sent.example webmail 1']);
   for (const name of ['read', 'sent'])
     first.write('protect', {
       event: 'mailbox',
@@ -316,7 +316,7 @@ it('counts a webmail message once its notification has left or it has been read'
       spoolId: name,
       recipient: `x@${name}.example`,
     });
-  assert.deepEqual(brief(await report()), [
+  assert.deepEqual(summariseReport(await report()), [
     'outgoing read.example webmail 1',
     'outgoing sent.example webmail 1',
   ]);
@@ -333,12 +333,12 @@ it('counts the messages of demo mode only while it lasts', async (t) => {
       sender: 'x@demo.example',
     }),
   );
-  assert.deepEqual(brief(await report()), [
+  assert.deepEqual(summariseReport(await report()), [
     'incoming demo.example tlsUnknown 1',
     'outgoing demo.example pdf 1',
   ]);
   await first.restart(() => first.deliver(decidedRecord('m3', [recipientRecord('x@real.example', 'pdf')])));
-  assert.deepEqual(brief(await report()), ['outgoing real.example pdf 1']);
+  assert.deepEqual(summariseReport(await report()), ['outgoing real.example pdf 1']);
   advanceTo(START_MS + HOUR_MS);
   const { outgoing, incoming } = await service.summary({ range: '24h' });
   assert.equal(outgoing.total, 1);
@@ -368,8 +368,11 @@ it('counts only mail that has left: once, and in the month of its delivery', asy
   first.deliver(
     decidedRecord('m2', [recipientRecord('x@loop.example', 'untouched', { reasons: [ALREADY_PROCESSED] })]),
   );
-  assert.deepEqual(brief(await report()), ['outgoing after.example tls 1', 'outgoing before.example tls 1']);
-  assert.deepEqual(brief(await report(addMonths(MONTH, 1))), ['outgoing late.example tls 1']);
+  assert.deepEqual(summariseReport(await report()), [
+    'outgoing after.example tls 1',
+    'outgoing before.example tls 1',
+  ]);
+  assert.deepEqual(summariseReport(await report(addMonths(MONTH, 1))), ['outgoing late.example tls 1']);
 });
 
 it("begins a month at midnight in the gateway's time zone", async (t) => {
@@ -378,7 +381,7 @@ it("begins a month at midnight in the gateway's time zone", async (t) => {
     decidedRecord(`m${atMs}`, [recipientRecord(`x@${atMs}.example`, 'pdf')], { atMs });
   first.deliver(recordAt(START_MS - 1), recordAt(START_MS), recordAt(END_MS - 1), recordAt(END_MS));
   assert.deepEqual(
-    brief(await report()),
+    summariseReport(await report()),
     [START_MS, END_MS - 1].map((ms) => `outgoing ${ms}.example pdf 1`),
   );
   assert.equal(monthStartMs('2026-04', ZONE), Date.parse('2026-03-31T22:00Z'));
@@ -394,7 +397,7 @@ it('keeps its counts when journals are moved or rotated, and names what is missi
     copyFileSync(file, `${file}.copy`);
     renameSync(`${file}.copy`, file);
   });
-  assert.deepEqual(brief(await report()), ['outgoing a.example pdf 1']);
+  assert.deepEqual(summariseReport(await report()), ['outgoing a.example pdf 1']);
   assert.deepEqual((await report()).gaps, []);
   const untilMs = START_MS + 3 * DAY_MS;
   await first.restart(() => {
@@ -407,7 +410,7 @@ it('keeps its counts when journals are moved or rotated, and names what is missi
   });
   peer.isUp = false;
   const result = await report();
-  assert.deepEqual(brief(result), ['outgoing a.example pdf 2']);
+  assert.deepEqual(summariseReport(result), ['outgoing a.example pdf 2']);
   assert.deepEqual(result.gaps, [
     { kind: 'no-records', gateway: 'gw-1', fromMs: START_MS, untilMs },
     { kind: 'unreachable', gateway: 'gw-2', fromMs: START_MS, untilMs: END_MS },
@@ -485,7 +488,7 @@ it('shows and sends each organisation only its own mail', async (t) => {
   await web.dispose(); // Only the reports are called.
   const all = { ...web.services, reports: service };
   const { reports } = scopedServices(all, real.parts, async () => [])('clinic').services;
-  assert.deepEqual(brief(await reports.monthly({ month: MONTH, by: 'internal' })), [
+  assert.deepEqual(summariseReport(await reports.monthly({ month: MONTH, by: 'internal' })), [
     'outgoing clinic.example pdf 1',
   ]);
   await assert.rejects(reports.monthly({ by: 'external', organisation: 'first' }), /no organisation/);

@@ -292,7 +292,7 @@ describe('a sign-in at the provider', () => {
 });
 
 describe('re-authentication', () => {
-  const dangerous = (browser: ReturnType<typeof two.browser>) =>
+  const callSensitiveProcedure = (browser: ReturnType<typeof two.browser>) =>
     browser.call('b', 'operators.setEnabled', { id: 'anna', enabled: true, reason: 'a test' });
 
   it('uses a code of the gateway if the provider cannot authenticate again', async () => {
@@ -301,7 +301,7 @@ describe('re-authentication', () => {
     const confirm = async (input: object) => (await browser.call('a', 'session.confirm', input)).kind;
     const beginApp = () => browser.call('a', 'session.beginApp', { host: 'x' });
     assert.equal(await confirm({}), 'use-provider');
-    assert.equal(await dangerous(browser), 'needs-confirmation');
+    assert.equal(await callSensitiveProcedure(browser), 'needs-confirmation');
     two.clock.nowMs += RECENT_AUTH_MS + 1;
     assert.equal(await beginApp(), 'needs-confirmation');
     assert.equal(await visit(true), 'needs-factor');
@@ -314,7 +314,7 @@ describe('re-authentication', () => {
     assert.equal(await confirm({}), 'second-step');
     assert.equal(await confirm({ code: 'wrong' }), 'wrong-second-step');
     assert.equal(await confirm({ code: code() }), 'confirmed');
-    assert.equal(await dangerous(browser), undefined);
+    assert.equal(await callSensitiveProcedure(browser), undefined);
   });
 
   it('comes before the first factor if the provider can authenticate again', async () => {
@@ -323,7 +323,7 @@ describe('re-authentication', () => {
     assert.equal(await browser.call('a', 'session.beginApp', { host: 'x' }), 'needs-confirmation');
     const before = browser.cookie;
     assert.equal(await visit(true), 'confirmed');
-    assert.equal(await dangerous(browser), undefined);
+    assert.equal(await callSensitiveProcedure(browser), undefined);
     assert.notEqual(browser.cookie, before);
   });
 
@@ -334,7 +334,7 @@ describe('re-authentication', () => {
     two.clock.nowMs += RECENT_AUTH_MS + 1;
     await anna.call('a', 'session.confirm', { password: PASSWORD });
     two.clock.nowMs += TOKEN_OVERLAP_MS + 1;
-    assert.equal(await dangerous(script), undefined);
+    assert.equal(await callSensitiveProcedure(script), undefined);
   });
 
   it('replaces the token, and is needed to end a session', async () => {
@@ -348,8 +348,8 @@ describe('re-authentication', () => {
       const stolen = Object.assign(two.browser(), { cookie: anna.cookie });
       assert.equal(await anna.call('a', 'session.end', { id }), 'needs-confirmation');
       await anna.call('a', 'session.confirm', { password: PASSWORD, replaceCookie: true });
-      assert.equal(await dangerous(anna), undefined);
-      assert.equal(await dangerous(stolen), 'needs-confirmation');
+      assert.equal(await callSensitiveProcedure(anna), undefined);
+      assert.equal(await callSensitiveProcedure(stolen), 'needs-confirmation');
       two.clock.nowMs += TOKEN_OVERLAP_MS + 1;
       assert.equal(await anna.isIn('b'), true, `round ${round}`);
       assert.equal(await stolen.isIn('b'), false, `round ${round}`);

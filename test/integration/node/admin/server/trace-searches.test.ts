@@ -42,19 +42,19 @@ async function stage(t: TestContext, format = LOG_FORMAT) {
       },
       log: pino({ level: 'silent' }),
     } as unknown as AdminContext);
-  const mailsOf = (name: string) => apiOf(name).mails;
+  const createMessagesCaller = (name: string) => apiOf(name).mails;
   const recorded = async (what = 'mails.list'): Promise<string[]> =>
     (await real.readStream(`disclosure/${what}`)).map(
       ({ kind, actor, payload }) => `${kind} ${actor} ${JSON.parse(Buffer.from(payload).toString()).about}`,
     );
-  return { state, ports, apiOf, mailsOf, recorded };
+  return { state, ports, apiOf, createMessagesCaller, recorded };
 }
 
 describe('a search of traces', () => {
   it('is recorded with its operator and filters, once an hour however often it is paged or refreshed', async (t) => {
-    const { state, mailsOf, recorded } = await stage(t);
-    const anna = mailsOf('anna');
-    const ben = mailsOf('ben');
+    const { state, createMessagesCaller, recorded } = await stage(t);
+    const anna = createMessagesCaller('anna');
+    const ben = createMessagesCaller('ben');
     const filters = { address: 'eva@example.org', search: 'two\nwords', sinceMs: Date.UTC(2026, 0, 2) };
     await Promise.all([anna.list(filters), anna.list(filters)]);
     await anna.list({ ...filters, before: 'next page', limit: 100, sinceMs: filters.sinceMs + 5_000 });
@@ -76,9 +76,9 @@ describe('a search of traces', () => {
   });
 
   it('is found in the audit log by the address that was looked up', async (t) => {
-    const { ports, mailsOf } = await stage(t);
-    await mailsOf('anna').list({ address: 'eva@example.org' });
-    await mailsOf('ben').list({ address: 'tom@example.org' });
+    const { ports, createMessagesCaller } = await stage(t);
+    await createMessagesCaller('anna').list({ address: 'eva@example.org' });
+    await createMessagesCaller('ben').list({ address: 'tom@example.org' });
     const request = { before: null, limit: 10, actor: '', fromMs: null, toMs: null, search: 'EVA@example' };
     const audit = createAuditService(ports.ledger, new ReadModels());
     const { rows } = await audit.events({ ...request, category: 'searches' });
@@ -89,16 +89,16 @@ describe('a search of traces', () => {
   });
 
   it('is recorded for each export, but not for each of its pages', async (t) => {
-    const { mailsOf, recorded } = await stage(t);
+    const { createMessagesCaller, recorded } = await stage(t);
     for (const before of [null, 'page 2', null])
-      await mailsOf('anna').list({ to: 'eva@example.org', isExport: true, before });
+      await createMessagesCaller('anna').list({ to: 'eva@example.org', isExport: true, before });
     assert.deepEqual(await recorded(), Array(2).fill('DataExported anna export: to=eva@example.org'));
   });
 
   it('waits on disk while the log is read-only, in a form that the previous release can append', async (t) => {
-    const { state, ports, mailsOf, recorded } = await stage(t);
+    const { state, ports, createMessagesCaller, recorded } = await stage(t);
     state.writable = false;
-    await mailsOf('anna').list({});
+    await createMessagesCaller('anna').list({});
     const [file = ''] = readdirSync(ports.layout.web).filter((name) => name.startsWith('unrecorded'));
     assert.doesNotMatch(readFileSync(join(ports.layout.web, file), 'utf8'), /TracesSearched/);
     state.writable = true;
@@ -107,8 +107,8 @@ describe('a search of traces', () => {
   });
 
   it('is recorded as an export after an upgrade, so that it does not prevent a downgrade', async (t) => {
-    const { ports, mailsOf, recorded } = await stage(t, 3);
-    await mailsOf('anna').list({});
+    const { ports, createMessagesCaller, recorded } = await stage(t, 3);
+    await createMessagesCaller('anna').list({});
     assert.deepEqual(await recorded(), ['DataExported anna all messages']);
     assert.equal(foldStream(logFormatDecider, await ports.ledger.readStream(LOG_FORMAT_STREAM)), 3);
   });

@@ -67,11 +67,11 @@ function writeQueueState({ layout }: FakeGateway, id: string, isOnHold: boolean)
 const state = (of: string): Promise<DrainState> =>
   cluster.request('b', of, 'GET', '/drain') as Promise<DrainState>;
 
-async function waitForDrainState(of: string, holds: (now: DrainState) => boolean): Promise<void> {
+async function waitForDrainState(of: string, condition: (now: DrainState) => boolean): Promise<void> {
   let last: DrainState | null = null;
   const isConditionMet = async (): Promise<boolean> => {
     last = await state(of);
-    return holds(last);
+    return condition(last);
   };
   await until(isConditionMet, WITHIN_MS, () => JSON.stringify(last));
 }

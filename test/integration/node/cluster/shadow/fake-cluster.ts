@@ -350,14 +350,14 @@ function fakeGateway(
     node,
     layout,
     shadow,
-    async accept(spoolId, octets, incoming = layout.spoolIncoming) {
+    async accept(spoolId, bytes, incoming = layout.spoolIncoming) {
       mkdirSync(incoming, { recursive: true });
       const draft = join(incoming, `${spoolId}.tmp`);
-      writeFileSync(draft, octets);
+      writeFileSync(draft, bytes);
       const answer = await put.call<CopyReply>('copy', {
         spoolId,
-        sizeBytes: octets.length,
-        bytes: octets.length > 1000 ? null : octets,
+        sizeBytes: bytes.length,
+        bytes: bytes.length > 1000 ? null : bytes,
       });
       writeFileSync(join(layout.spoolReady, `${spoolId}.sgf`), readFileSync(draft));
       rmSync(draft);

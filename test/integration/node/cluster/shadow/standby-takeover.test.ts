@@ -181,7 +181,7 @@ describe('the standby of a pair', { concurrency: true }, () => {
     const late = await world.accept('b', LATER);
     const deliver = (node: string, spoolId: string, to = LATER): Promise<void> =>
       world.cluster.at(node).tell({ type: 'delivered', spoolId, queueId: `${spoolId}.0`, to: [to] });
-    const bothName = (...ids: string[]): Promise<void> =>
+    const waitUntilBothList = (...ids: string[]): Promise<void> =>
       world.until(
         () =>
           world.running.every(({ shadow }) => {
@@ -204,9 +204,9 @@ describe('the standby of a pair', { concurrency: true }, () => {
     await world.stop('b');
     await world.start('b');
     healLine(world);
-    await bothName(early, ofStandby);
+    await waitUntilBothList(early, ofStandby);
     await deliver('a', late);
-    await bothName(early, ofStandby, late);
+    await waitUntilBothList(early, ofStandby, late);
   });
 
   it('takes over in a cut only what was waiting when it began', async (t) => {

@@ -21,7 +21,7 @@ const child = fileURLToPath(new URL('child-long-letter.ts', import.meta.url));
 /** `protect.workerMemoryMb` defaults to 256, which eight messages share. */
 const HEAP_MB = 160;
 
-function drawn(kind: string): { pages: number } {
+function renderInChild(kind: string): { pages: number } {
   const args = [`--max-old-space-size=${HEAP_MB}`, child, kind];
   return JSON.parse(
     execFileSync(process.execPath, args, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] }),
@@ -31,7 +31,7 @@ function drawn(kind: string): { pages: number } {
 describe('a message of hundreds of pages', () => {
   for (const kind of ['links', 'arabic', 'table']) {
     it(`with ${kind} is rendered within a worker's memory`, () => {
-      const { pages } = drawn(kind);
+      const { pages } = renderInChild(kind);
       assert.ok(pages > 100, `${pages} pages`);
     });
   }

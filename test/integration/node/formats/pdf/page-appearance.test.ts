@@ -91,13 +91,13 @@ function readBar(mail: Buffer): string {
     assert.ok(red.length > 100, 'the picture is on the page');
     const xs = red.map(([x]) => x).sort((a, b) => a - b);
     const ys = red.map(([, y]) => y).sort((a, b) => a - b);
-    const near = (all: readonly number[], edge: number) =>
+    const countNear = (all: readonly number[], edge: number) =>
       all.filter((position) => Math.abs(position - edge) <= 1).length;
     const sides = {
-      left: near(xs, xs[0]!),
-      right: near(xs, xs.at(-1)!),
-      top: near(ys, ys[0]!),
-      bottom: near(ys, ys.at(-1)!),
+      left: countNear(xs, xs[0]!),
+      right: countNear(xs, xs.at(-1)!),
+      top: countNear(ys, ys[0]!),
+      bottom: countNear(ys, ys.at(-1)!),
     };
     return Object.entries(sides).sort(([, a], [, b]) => b - a)[0]![0];
   });

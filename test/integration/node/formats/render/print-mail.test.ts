@@ -134,14 +134,14 @@ describe('a message that Chromium prints', () => {
 
 describe('the built-in renderer takes over', () => {
   const MAIL = textMail('Letter', '<p>The text of the letter</p>', HTML);
-  const endless: PrintPages = () =>
+  const failWithFullQueue: PrintPages = () =>
     Promise.resolve({ kind: 'failed', reason: 'too many messages waiting for the browser' });
   for (const [name, print, problem] of [
     ['there is no Chromium', localBrowser({ program: '/nowhere/chromium' }), /browser/],
     ['it takes too long', localBrowser({ timeoutMs: 1 }), /longer than 1 ms/],
     ['it needs too much memory', localBrowser({ memoryMb: 1 }), /more than 1 MB/],
     ['it ends at once', localBrowser({ program: '/bin/false' }), /browser/],
-    ['the process says no', endless, /too many/],
+    ['the process says no', failWithFullQueue, /too many/],
   ] as const) {
     it(`when ${name}, and the trace says so`, async () => {
       const result = await printToPdf(MAIL, print);

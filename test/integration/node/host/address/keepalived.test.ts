@@ -116,7 +116,7 @@ const servedBy = ({ name }: Gateway): Promise<void> =>
   );
 
 /** Waits for twice the time after which VRRP would have moved the addresses. */
-async function staysWith({ name }: Gateway): Promise<void> {
+async function assertAddressStaysWith({ name }: Gateway): Promise<void> {
   const endMs = performance.now() + 7000;
   await eventually(() => {
     assert.equal(holders(), name, log.slice(-4000));
@@ -161,7 +161,7 @@ test('another cluster with the same router ID takes nothing away, and keeps its 
   const neighbour = spawn(...client.command('keepalived', ...options), { stdio: 'ignore' });
   children.push(neighbour);
   await eventually(() => client.has(addresses[0].cidr));
-  await staysWith(first).finally(() => end(neighbour, 'SIGTERM'));
+  await assertAddressStaysWith(first).finally(() => end(neighbour, 'SIGTERM'));
 });
 
 test('they use unicast once they know each other, and a further gateway does not interrupt the holder', async () => {
@@ -177,7 +177,7 @@ test('they use unicast once they know each other, and a further gateway does not
   second.setReady(true);
   logged = first.watch();
   first.change({ peers: ['192.0.2.2', '192.0.2.3'] });
-  await staysWith(first);
+  await assertAddressStaysWith(first);
   assert.match(logged(), /Reload complete/);
 });
 
@@ -203,7 +203,7 @@ test('the election goes on after an interface has been reconfigured', async () =
   second.setReady(false);
   await servedBy(first);
   second.setReady(true);
-  await staysWith(first);
+  await assertAddressStaysWith(first);
 });
 
 test('a backup still takes over after its interface has been deleted and created again', async () => {
@@ -226,7 +226,7 @@ test('they move when the holder accepts no mail, and do not move back to the hig
   await servedBy(second);
   first.setReady(true);
   await eventually(() => first.state?.standing === 'ready');
-  await staysWith(second);
+  await assertAddressStaysWith(second);
 });
 
 test('they move when the SMTP server hangs', async () => {

@@ -68,37 +68,48 @@ function launch(t, behaviours: Partial<Record<ProcessName, string>>) {
   t.after(() => Promise.all([...processes.values()].map((child) => child.stop())));
   const monitor = new StartMonitor(processes);
   const starts = [...processes.values()].map((child) => child.start());
-  const showing = (line: string) =>
+  const waitForProgress = (line: string) =>
     until(
       () => formatProgress(monitor.listProgress()) === line,
       60_000,
       () => formatProgress(monitor.listProgress()),
     );
-  async function pass(seconds: number): Promise<void> {
+  async function advanceSeconds(seconds: number): Promise<void> {
     for (let second = 0; second < seconds; second++) {
       t.mock.timers.tick(1000);
       await nextTurn();
     }
   }
-  return { settings, processes, monitor, starts, failures: monitor.waitFor(starts), showing, pass };
+  return {
+    settings,
+    processes,
+    monitor,
+    starts,
+    failures: monitor.waitFor(starts),
+    waitForProgress,
+    advanceSeconds,
+  };
 }
 
 it('waits for a process that computes, and for one that waits for it', async (t) => {
-  const { monitor, showing, pass } = launch(t, { ledger: 'compute', validate: 'needLedger' });
+  const { monitor, waitForProgress, advanceSeconds } = launch(t, {
+    ledger: 'compute',
+    validate: 'needLedger',
+  });
   const line = 'Starting ledger (computing); validate (waiting for the event log)';
-  await showing(line);
-  await pass(600);
+  await waitForProgress(line);
+  await advanceSeconds(600);
   assert.equal(formatProgress(monitor.listProgress()), line);
 });
 
 it('gives up on a process that does nothing, and says how far it got', async (t) => {
-  const { starts, failures, showing, pass } = launch(t, { ledger: 'hang' });
-  await showing('Starting ledger (copied 1 of 9 events)');
-  await pass(100);
+  const { starts, failures, waitForProgress, advanceSeconds } = launch(t, { ledger: 'hang' });
+  await waitForProgress('Starting ledger (copied 1 of 9 events)');
+  await advanceSeconds(100);
   assert.equal(starts[0].problem, undefined);
   process.kill(starts[0].getPid()!, 'SIGSTOP');
   await until(
-    () => pass(1).then(() => starts[0].problem !== undefined),
+    () => advanceSeconds(1).then(() => starts[0].problem !== undefined),
     60_000,
     () => 'the hang is not noticed',
   );
@@ -127,9 +138,12 @@ it('gives up on a process that keeps abandoning its wait, whatever progress it r
 });
 
 it('does not wait for a process whose ledger has failed', async (t) => {
-  const { failures, showing, pass } = launch(t, { ledger: 'refuse', validate: 'needLedger' });
-  await showing('Starting validate (waiting for the event log)');
-  await pass(1);
+  const { failures, waitForProgress, advanceSeconds } = launch(t, {
+    ledger: 'refuse',
+    validate: 'needLedger',
+  });
+  await waitForProgress('Starting validate (waiting for the event log)');
+  await advanceSeconds(1);
   assert.deepEqual(await failures, [
     { name: 'ledger', problem: 'web.port: in use' },
     { name: 'validate', problem: 'It is waiting for the event log, and ledger has failed to start.' },

@@ -49,7 +49,7 @@ function canRun(who: Principal, script: string, ...paths: string[]): boolean {
 }
 const readers = (path: string): Principal[] => ALL_PROCESSES.filter((who) => canRun(who, ': <"$0"', path));
 /** With the file mode that a packaged process uses. */
-const makes = (who: Principal, path: string): boolean =>
+const canCreate = (who: Principal, path: string): boolean =>
   canRun(who, 'set -C; : >"$0" && chmod 660 "$0"', path);
 
 function createFile(path: string): string {
@@ -114,7 +114,7 @@ describe('the data folder of a single-user version', {
       .map((path) => basename(dirname(path)).replace('server', 'web') as Principal);
     assert.ok(keepers.length >= 4);
     assert.deepEqual(
-      keepers.filter((who) => !makes(who, join(layout.trace, `${who}.1.jsonl`))),
+      keepers.filter((who) => !canCreate(who, join(layout.trace, `${who}.1.jsonl`))),
       [],
     );
   });
@@ -123,10 +123,10 @@ describe('the data folder of a single-user version', {
     const [incoming, ready, spare] = [layout.spoolIncoming, layout.spoolReady, layout.spoolSpare].map(
       (path) => join(path, 'mail'),
     );
-    assert.ok(makes('receive', incoming) && canRun('receive', 'mv "$0" "$1"', incoming, ready));
+    assert.ok(canCreate('receive', incoming) && canRun('receive', 'mv "$0" "$1"', incoming, ready));
     assert.ok(canRun('protect', ': <"$0" && mv "$0" "$1"', ready, spare));
     assert.ok(canRun('receive', 'echo next >"$0"', spare));
-    assert.ok(!makes('send', join(layout.spoolReady, 'forged')));
+    assert.ok(!canCreate('send', join(layout.spoolReady, 'forged')));
   });
 
   it('lets the supervisor sync messages and folders, but not read the queue key or the journal', () => {
@@ -141,7 +141,7 @@ describe('the data folder of a single-user version', {
       ['send', layout.queueState, false],
     ] as const) {
       const path = join(parent, 'synced');
-      assert.ok(makes(writer, path));
+      assert.ok(canCreate(writer, path));
       assert.equal(canRun('start', 'sync "$0"', path), isAllowed, path);
     }
   });
@@ -150,18 +150,20 @@ describe('the data folder of a single-user version', {
     const token = `${layout.keysPdfSocket}.token`;
     const real = join(dirname(token), 'keys-pdf.d', 'keys-pdf.sock.token');
     assert.deepEqual(
-      ALL_PROCESSES.filter((who) => who !== 'keys' && (makes(who, real) || canRun(who, 'rm "$0"', token))),
+      ALL_PROCESSES.filter(
+        (who) => who !== 'keys' && (canCreate(who, real) || canRun(who, 'rm "$0"', token)),
+      ),
       [],
     );
-    assert.ok(makes('keys', real));
+    assert.ok(canCreate('keys', real));
     assert.deepEqual(readers(token), ['keys', 'protect']);
   });
 
   it('lets built-in webmail offer its pairing secret to `web`, but not change the mode of the machine', () => {
-    assert.ok(makes('webmail', layout.webmailPairingOffer));
+    assert.ok(canCreate('webmail', layout.webmailPairingOffer));
     assert.deepEqual(readers(layout.webmailPairingOffer), ['start', 'web', 'webmail']);
     assert.deepEqual(
-      ALL_PROCESSES.filter((who) => makes(who, webmailOnlyMarker(layout))),
+      ALL_PROCESSES.filter((who) => canCreate(who, webmailOnlyMarker(layout))),
       [],
     );
   });
@@ -191,7 +193,7 @@ describe('the data folder of a single-user version', {
 
   it('returns a lock to its process, and removes links in its place', () => {
     const [lock, link] = ['keys.lock', 'keys.json.tmp'].map((name) => join(layout.processLocks, name));
-    assert.ok(makes('render', lock) && canRun('render', 'ln -s "$0" "$1"', outside, link));
+    assert.ok(canCreate('render', lock) && canRun('render', 'ln -s "$0" "$1"', outside, link));
     applyPermissions(layout, users);
     assert.deepEqual([statSync(lock).uid, existsSync(link)], [users.keys.uid, false]);
   });
@@ -204,7 +206,7 @@ describe('the data folder of a single-user version', {
 
   it('contains nothing that root would run or write on behalf of a process', () => {
     const [planted, link] = ['planted', 'link'].map((name) => join(layout.webmail, name));
-    assert.ok(makes('webmail', planted) && canRun('webmail', 'ln -s "$0" "$1"', outside, link));
+    assert.ok(canCreate('webmail', planted) && canRun('webmail', 'ln -s "$0" "$1"', outside, link));
     const settings = { file: PACKAGE_SETTINGS };
     assert.throws(() => assertRootOwnedProgram(settings, planted), /another user can modify/);
     assertRootOwnedProgram(settings, '/usr/bin/env');

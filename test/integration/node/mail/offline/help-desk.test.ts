@@ -89,7 +89,7 @@ function quarantine(sides: readonly Side[], recipient = OTTO) {
   return { spoolId, id: holdId, isOn };
 }
 
-async function cut(): Promise<void> {
+async function isolateStandby(): Promise<void> {
   await on.caughtUp('voter');
   await on.caughtUp('standby');
   standbyModels = new ReadModels();
@@ -117,7 +117,7 @@ const refusedAs = (code: string) => (error: { messageCode?: { code: string } }) 
 describe('PDF passwords without a majority', () => {
   it('are listed and shown, also if made offline, and each view is recorded with operator, time and reason', async () => {
     const old = await on.pdf('voter', 'old@clients.example');
-    await cut();
+    await isolateStandby();
     const fresh = await on.pdf('standby', 'new@clients.example');
     const detail = await pdf('standby').pair(pairWith('new@clients.example'));
     assert.deepEqual(
@@ -171,7 +171,7 @@ describe('PDF passwords without a majority', () => {
   it('report a conflict if one was shown here and reset there', async () => {
     const recipient = 'reset@clients.example';
     const { version } = await on.pdf('voter', recipient);
-    await cut();
+    await isolateStandby();
     await pdf('voter').reset(pairWith(recipient), asActor('vera'));
     await pdf('standby').show({ ...pairWith(recipient), number: version }, asActor());
     const alerts = await heal();
@@ -188,7 +188,7 @@ describe('PDF passwords without a majority', () => {
     const recipient = 'gone@clients.example';
     const { version } = await on.pdf('voter', recipient);
     const message = quarantine(['standby'], recipient);
-    await cut();
+    await isolateStandby();
     await pdf('standby').show(
       { ...pairWith(recipient), number: version },
       asActor('hanna', `${recipient} called`),
@@ -210,7 +210,7 @@ describe('PDF passwords without a majority', () => {
     const sent = 'sent@clients.example';
     const chosen = 'chosen@clients.example';
     for (const recipient of [sent, chosen]) await on.pdf('voter', recipient);
-    await cut();
+    await isolateStandby();
     for (const recipient of [sent, chosen]) await pdf('standby').resendNotice(pairWith(recipient), asActor());
     const command = { type: 'RecordPdfNotice', requestVersion: 2, at: pair.voter.nowMs() } as const;
     await execute(pair.standby.ledger, pdfPairDecider, pdfPairStream(SENDER, sent), command, asActor());
@@ -231,7 +231,7 @@ describe('PDF passwords without a majority', () => {
   it('unlock at once, and report later failures that the merge has cleared', async () => {
     const recipient = 'locked@clients.example';
     const sent = await on.pdf('voter', recipient);
-    await cut();
+    await isolateStandby();
     for (let n = 0; n < 3; n++) await on.signIn('standby', recipient, sent, 'wrong');
     assert.equal(await on.signIn('standby', recipient, sent, sent.text), 'locked');
     assert.ok((await pdf('standby').pair(pairWith(recipient)))?.lockedUntilMs);
@@ -250,7 +250,7 @@ describe('a PDF command without a sender', () => {
   it('asks for the sender instead of blaming the unreachable gateway', async () => {
     const recipient = 'no-sender@clients.example';
     await on.pdf('voter', recipient);
-    await cut();
+    await isolateStandby();
     await assert.rejects(pdf('standby').unlock({ sender: '*', recipient }, asActor()), /Specify the sender/);
     await heal();
   });
@@ -260,7 +260,7 @@ describe('waiting messages without a majority', () => {
   it('are deleted on the other side too, and others stay', async () => {
     const deleted = quarantine(['voter', 'standby']);
     const other = quarantine(['voter', 'standby']);
-    await cut();
+    await isolateStandby();
     await queue('standby').act({ act: 'drop', id: deleted.id }, asActor());
     assert.equal(deleted.isOn('standby'), false);
     assert.equal(deleted.isOn('voter'), true);
@@ -276,7 +276,7 @@ describe('waiting messages without a majority', () => {
   it('raise an alert if the other side has delivered a deleted one', async () => {
     const delivered = quarantine(['standby']);
     const deferred = quarantine(['standby']);
-    await cut();
+    await isolateStandby();
     for (const { id } of [delivered, deferred]) await queue('standby').act({ act: 'drop', id }, asActor());
     const decided = { recipients: [{ recipient: OTTO, copies: [{ queueId: 'q', deliverTo: OTTO }] }] };
     const trace = (spoolId: string, event: string) => ({
@@ -292,7 +292,7 @@ describe('waiting messages without a majority', () => {
 
   it('raise that alert also for a delivery long after the merge', async () => {
     const { id, spoolId } = quarantine(['standby']);
-    await cut();
+    await isolateStandby();
     await queue('standby').act({ act: 'drop', id }, asActor());
     await heal();
     const decided = { recipients: [{ recipient: OTTO, copies: [{ queueId: 'q', deliverTo: OTTO }] }] };
@@ -310,7 +310,7 @@ describe('waiting messages without a majority', () => {
   });
 
   it('raise that alert too if it has delivered one despite an action on its domain', async (t) => {
-    await cut();
+    await isolateStandby();
     const actor = asActor();
     const { atMs } = actor;
     await queue('standby').recordForDomain({ act: 'remove', domain: 'partner.example' }, actor);
@@ -346,7 +346,7 @@ describe('waiting messages without a majority', () => {
 
   it('report a conflict if one was released here and deleted there, and the deletion stands', async () => {
     const message = quarantine(['voter', 'standby']);
-    await cut();
+    await isolateStandby();
     await queue('voter').act({ act: 'drop', id: message.id }, asActor('vera'));
     await queue('standby').act({ act: 'release', id: message.id }, asActor());
     assert.deepEqual(conflictKinds(await heal()), ['message']);
@@ -358,7 +358,7 @@ describe('waiting messages without a majority', () => {
   it('report an operator who was disabled meanwhile', async () => {
     await pair.real.addOperator('lars', 'auditor');
     const message = quarantine(['standby']);
-    await cut();
+    await isolateStandby();
     await createOperatorsService(pair.voter).setEnabled({ id: 'lars', enabled: false }, asActor('cli'));
     await queue('standby').act({ act: 'drop', id: message.id }, asActor('lars'));
     assert.deepEqual(conflictKinds(await heal()), ['operator']);
@@ -372,7 +372,7 @@ describe('waiting messages without a majority', () => {
     const details = { tokenId, sha256: '0'.repeat(64), maker: 'cli', scope: ['queue'], organisation: null };
     assert.equal((await run({ type: 'MakeApiToken', ...details, days: 1, at })).kind, 'done');
     const message = quarantine(['standby']);
-    await cut();
+    await isolateStandby();
     await run({ type: 'RevokeApiToken', at });
     await queue('standby').act(
       { act: 'drop', id: message.id },
@@ -386,7 +386,7 @@ describe('what still waits', () => {
   it('is every other change, with the cause', async () => {
     const recipient = 'waits@clients.example';
     await on.pdf('voter', recipient);
-    await cut();
+    await isolateStandby();
     const deps = webDeps('standby');
     await assert.rejects(pdf('standby').reset(pairWith(recipient), asActor()), { code: 'not-writable' });
     await assert.rejects(
@@ -412,11 +412,11 @@ describe('what still waits', () => {
       return execute(pair.voter.ledger, approvalPolicyDecider, 'consent-policy', command, asActor('cli'));
     };
     const { version } = await on.pdf('voter', 'guarded@clients.example');
-    await cut();
+    await isolateStandby();
     await setPolicy(['all']);
     await pdf('standby').show({ ...pairWith('guarded@clients.example'), number: version }, asActor());
     assert.deepEqual(conflictKinds(await heal()), ['approval']);
-    await cut();
+    await isolateStandby();
     for (const kind of ['access-external-account', 'release-held-mail'] as const)
       await assert.rejects(
         withApproval(webDeps('standby'), { kind, about: {} }, asActor(), assert.fail),
@@ -430,7 +430,7 @@ describe('what still waits', () => {
     const recipient = 'late@clients.example';
     const { version } = await on.pdf('voter', recipient);
     const message = quarantine(['standby']);
-    await cut();
+    await isolateStandby();
     pair.real.advance(LIMIT_MS);
     const request = { ...pairWith(recipient), number: version };
     for (const action of ['show', 'resendNotice', 'unlock'] as const)

@@ -98,7 +98,7 @@ describe('an upload link made offline', () => {
 });
 
 describe('a mobile number given offline', () => {
-  const give = (side: Side, recipient: string, number: string, sender = SENDER) =>
+  const storeNumberOn = (side: Side, recipient: string, number: string, sender = SENDER) =>
     storeNumber(ports(side), { spoolId: `${side}.1.M${++serial}`, sender, recipient, number });
 
   async function readStoredNumber(address: string) {
@@ -125,9 +125,9 @@ describe('a mobile number given offline', () => {
 
   it('is stored at once and merged, also if another sender gave the same one meanwhile', async () => {
     await pair.cut();
-    assert.equal((await give('standby', 'one@partner.example', NUMBERS[0]))?.kind, 'stored');
-    await give('standby', 'two@partner.example', NUMBERS[0]);
-    await give('voter', 'two@partner.example', NUMBERS[0], OTHER_SENDER);
+    assert.equal((await storeNumberOn('standby', 'one@partner.example', NUMBERS[0]))?.kind, 'stored');
+    await storeNumberOn('standby', 'two@partner.example', NUMBERS[0]);
+    await storeNumberOn('voter', 'two@partner.example', NUMBERS[0], OTHER_SENDER);
     await heal();
     assert.deepEqual(await readStoredNumber('one@partner.example'), [NUMBERS[0], SENDER]);
     assert.deepEqual(await readStoredNumber('two@partner.example'), [NUMBERS[0], OTHER_SENDER, SENDER]);
@@ -135,11 +135,12 @@ describe('a mobile number given offline', () => {
   });
 
   it('neither replaces a different number nor brings back a removed one, and its sender is told', async () => {
-    await give('voter', 'four@partner.example', NUMBERS[0], OTHER_SENDER);
+    await storeNumberOn('voter', 'four@partner.example', NUMBERS[0], OTHER_SENDER);
     await on.caughtUp('standby');
     await pair.cut();
-    for (const name of ['three', 'four']) await give('standby', `${name}@partner.example`, NUMBERS[0]);
-    await give('voter', 'three@partner.example', NUMBERS[1], OTHER_SENDER);
+    for (const name of ['three', 'four'])
+      await storeNumberOn('standby', `${name}@partner.example`, NUMBERS[0]);
+    await storeNumberOn('voter', 'three@partner.example', NUMBERS[1], OTHER_SENDER);
     const remove = { type: 'RemovePhoneNumber', at: pair.voter.nowMs() } as const;
     const stream = phoneNumberStream('four@partner.example');
     await execute(pair.voter.ledger, phoneRecordDecider, stream, remove, pair.real.asActor('cli'));
@@ -151,7 +152,7 @@ describe('a mobile number given offline', () => {
 
   it('is destroyed if the address was erased meanwhile', async () => {
     await pair.cut();
-    await give('standby', 'five@partner.example', NUMBERS[0]);
+    await storeNumberOn('standby', 'five@partner.example', NUMBERS[0]);
     await on.pdf('voter', 'five@partner.example');
     await on.erase('five@partner.example');
     await heal();

@@ -34,7 +34,7 @@ before(() => {
 after(() => partner?.remove());
 
 /** What is reported to the main thread if the server has `there` and `here` is already known. */
-async function found(there: Buffer, here: Buffer | null, address = bob): Promise<FoundKeys['openPgp']> {
+async function lookUpKeys(there: Buffer, here: Buffer | null, address = bob): Promise<FoundKeys['openPgp']> {
   const reported: FoundKeys[] = [];
   const answers: Record<string, (params: never) => unknown> = {
     keySources: () => ({ sources: ['Server'], waitMs: 5000 }),
@@ -68,11 +68,11 @@ const readFingerprint = (): string =>
 describe('a key on a server', () => {
   it('is imported for the address that it names, if it is new and usable for encryption', async () => {
     assert.deepEqual(
-      (await found(first, null)).map(({ fingerprint }) => fingerprint),
+      (await lookUpKeys(first, null)).map(({ fingerprint }) => fingerprint),
       [readFingerprint()],
     );
-    assert.deepEqual(await found(revoked, null), []);
-    assert.deepEqual(await found(first, null, 'ann@partner.example'), []);
+    assert.deepEqual(await lookUpKeys(revoked, null), []);
+    assert.deepEqual(await lookUpKeys(first, null, 'ann@partner.example'), []);
   });
 
   it('is imported for that address only, whatever other user IDs it has', async () => {
@@ -80,7 +80,7 @@ describe('a key on a server', () => {
     try {
       evil.run(['--quick-add-uid', 'eve@evil.example', `Bob <${bob}>`]);
       const both = evil.run(['--export', 'eve@evil.example']);
-      const [key] = await found(both, null, 'eve@evil.example');
+      const [key] = await lookUpKeys(both, null, 'eve@evil.example');
       assert.deepEqual(key?.facts.addresses, ['eve@evil.example']);
       assert.ok(!Buffer.from(key?.facts.publicKey ?? '', 'base64url').includes(bob));
     } finally {
@@ -91,22 +91,22 @@ describe('a key on a server', () => {
   it('does not replace the key in use', async () => {
     const other = gnupgPartner(bob);
     try {
-      assert.deepEqual(await found(other.run(['--export', bob]), first), []);
+      assert.deepEqual(await lookUpKeys(other.run(['--export', bob]), first), []);
     } finally {
       other.remove();
     }
   });
 
   it('extends or revokes the known key, and an older copy changes nothing', async () => {
-    const [later] = await found(prolonged, first);
+    const [later] = await lookUpKeys(prolonged, first);
     assert.ok((later?.facts.expiresAt ?? 0) > Date.now() && later?.revoked === false);
-    assert.deepEqual(await found(first, prolonged), []);
-    assert.equal((await found(revoked, first))[0]?.revoked, true);
+    assert.deepEqual(await lookUpKeys(first, prolonged), []);
+    assert.equal((await lookUpKeys(revoked, first))[0]?.revoked, true);
   });
 
   it('revokes the known key even without user IDs, or as a bare signature', async () => {
     for (const there of [joinParts(splitKeyParts(revoked).slice(0, 1)), revocation]) {
-      const [key] = await found(there, first);
+      const [key] = await lookUpKeys(there, first);
       assert.equal(key?.revoked, true);
       assert.deepEqual(key?.facts.addresses, [bob]);
     }
@@ -115,6 +115,6 @@ describe('a key on a server', () => {
   it('does not revoke the known key with a signature that the key did not make', async () => {
     const forged = Buffer.from(splitKeyParts(revoked)[0]?.signatures[0] ?? []);
     forged.writeUInt8(forged.readUInt8(forged.length - 1) ^ 1, forged.length - 1);
-    assert.deepEqual(await found(forged, first), []);
+    assert.deepEqual(await lookUpKeys(forged, first), []);
   });
 });

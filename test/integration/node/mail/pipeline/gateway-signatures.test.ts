@@ -95,7 +95,7 @@ async function importCertificate(der: Uint8Array): Promise<string> {
   return `smime/${sha256}`;
 }
 
-const ofOpenssl = (who: string): Promise<string> =>
+const importFromOpenssl = (who: string): Promise<string> =>
   importCertificate(openssl.run(['x509', '-in', `${who}.pem`, '-outform', 'DER']));
 
 const domainUser = () =>
@@ -196,13 +196,13 @@ describe('a certificate for mail of the domain example.org', () => {
 
   it("does not count as a user's, even if it is assigned to the domain for encryption", async () => {
     openssl.issue('office', 'office@example.org');
-    await assign(await ofOpenssl('office'));
+    await assign(await importFromOpenssl('office'));
     assert.match((await verifyAtPartner(mailBy('office'))).report, OTHER_SIGNER);
   });
 
   it('is not one that a trusted CA issued to whoever owns the mailbox of that name', async () => {
     openssl.issue('mailbox', 'domain-signing-authority@example.org');
-    const root = await ofOpenssl('root');
+    const root = await importFromOpenssl('root');
     const anchor = { type: 'TrustCertificate', at: Date.now() } as const;
     const stream = certificateStream(root.slice('smime/'.length));
     await execute(partnerStage.gateway.ports.ledger, certificateDecider, stream, anchor, meta());
@@ -224,7 +224,7 @@ describe('a certificate for mail of the domain example.org', () => {
     selfSigned('web', 'subjectAltName=DNS:example.org', 'extendedKeyUsage=serverAuth');
     selfSigned('any', 'subjectAltName=DNS:example.org');
     selfSigned('wild', 'subjectAltName=DNS:*.example.org', 'extendedKeyUsage=emailProtection');
-    for (const who of ['host', 'web', 'any', 'wild']) await assign(await ofOpenssl(who));
+    for (const who of ['host', 'web', 'any', 'wild']) await assign(await importFromOpenssl(who));
     assert.match((await verifyAtPartner(mailBy('host'))).report, /^Signed by the gateway of example\.org/);
     for (const who of ['web', 'any', 'wild'])
       assert.match((await verifyAtPartner(mailBy(who))).report, /NOT valid/, who);

@@ -13,7 +13,7 @@ import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';
 const carol = 'carol@example.org';
-const inward = (otherwise: string, to: object = { to: 'client' }) => ({
+const incomingRules = (otherwise: string, to: object = { to: 'client' }) => ({
   rules: [
     {
       name: 'in',
@@ -45,7 +45,7 @@ before(async () => {
   client = opensslPartner(alice);
   partner = opensslPartner(bob);
   gnupg = new Gnupg('gpg');
-  await stage.publish(inward('back-to-sender'));
+  await stage.publish(incomingRules('back-to-sender'));
   // Her first message creates the certificate that the gateway holds for her.
   await stage.send(`From: ${alice}\nTo: ${bob}\nSubject: first\n\nhello\n`, [bob]);
   await stage.importCertificate(client.certificate);
@@ -67,7 +67,7 @@ function gatewayCertificate(): Buffer {
   return Buffer.from(fromBase64Url(stage.models.certificates.get(encryption.certificate)!.facts.der));
 }
 
-const only = async (mail: string, to: string): Promise<string> => {
+const receiveOne = async (mail: string, to: string): Promise<string> => {
   const { mails } = await stage.send(mail, [to], bob, 'outside');
   assert.equal(mails.length, 1, 'one mail arrives');
   return mails[0]!.bytes.toString('latin1');
@@ -92,13 +92,13 @@ function encryptMessage(certificate: Buffer, content: string, subject: string): 
 
 describe('incoming mail', () => {
   it('is encrypted to the certificate of the recipient’s mail client, whether it arrived unencrypted or encrypted for the gateway', async () => {
-    const clear = await only(buildMessage(alice, 'in clear'), alice);
+    const clear = await receiveOne(buildMessage(alice, 'in clear'), alice);
     assert.ok(!clear.includes('secret plan'));
     assert.match(openedByClient(clear), /the secret plan/);
 
     const closed = encryptMessage(gatewayCertificate(), inner, 'for the gateway');
     assert.ok(!closed.includes('secret plan'));
-    const again = await only(closed, alice);
+    const again = await receiveOne(closed, alice);
     assert.match(again, /smime-type=enveloped-data/);
     assert.match(again, /^X-Sealgate-Status: .*status=decrypted;/m);
     assert.match(openedByClient(again), /the secret plan/);
@@ -106,12 +106,12 @@ describe('incoming mail', () => {
 
   it('keeps a subject hidden that its sender has hidden (RFC 9788)', async () => {
     const content = `Subject: merger with Acme\r\nFrom: Bob <${bob}>\r\nTo: ${alice}\r\nContent-Type: text/plain; hp="cipher"\r\n\r\nthe secret plan\r\n`;
-    const again = await only(encryptMessage(gatewayCertificate(), content, '[...]'), alice);
+    const again = await receiveOne(encryptMessage(gatewayCertificate(), content, '[...]'), alice);
     assert.ok(!again.includes('with Acme'));
     assert.match(again, /^Subject: \[\.\.\.\]\r$/m);
     assert.match(openedByClient(again), /^Subject: merger with Acme\r$/m);
     const known = encryptMessage(gatewayCertificate(), content, 'merger with Acme');
-    assert.match(await only(known, alice), /^Subject: merger with Acme\r$/m);
+    assert.match(await receiveOne(known, alice), /^Subject: merger with Acme\r$/m);
   });
 
   it('still says who signed it', async () => {
@@ -126,7 +126,7 @@ describe('incoming mail', () => {
       '-inkey',
       'key.pem',
     ]);
-    const again = await only(
+    const again = await receiveOne(
       encryptMessage(gatewayCertificate(), signed.toString('latin1'), 'signed'),
       alice,
     );
@@ -140,13 +140,13 @@ describe('incoming mail', () => {
       inner,
       'own',
     );
-    const again = await only(own, alice);
+    const again = await receiveOne(own, alice);
     assert.equal(again.match(/smime-type=/g)?.length, 1, 'not encrypted twice');
     assert.match(openedByClient(again), /the secret plan/);
   });
 
   it('is encrypted to an OpenPGP key in the same way', async () => {
-    const mail = await only(buildMessage(carol, 'to carol'), carol);
+    const mail = await receiveOne(buildMessage(carol, 'to carol'), carol);
     assert.match(mail, /multipart\/encrypted/);
     const armour = /-----BEGIN PGP MESSAGE-----.*-----END PGP MESSAGE-----/s.exec(mail)?.[0] ?? '';
     assert.match(gnupg.mustRun(['--decrypt'], armour).toString(), /the secret plan/);
@@ -157,9 +157,9 @@ describe('incoming mail', () => {
     const { mails, mail } = await stage.send(buildMessage(dora, 'to dora'), [dora], bob, 'outside');
     assert.equal(mails.length, 0);
     assert.equal(mail.bounced[0]?.failure, 'recipient-key-missing');
-    await stage.publish(inward('clear'));
-    assert.match(await only(buildMessage(dora, 'to dora'), dora), /the secret plan/);
-    await stage.publish(inward('hold'));
+    await stage.publish(incomingRules('clear'));
+    assert.match(await receiveOne(buildMessage(dora, 'to dora'), dora), /the secret plan/);
+    await stage.publish(incomingRules('hold'));
     const quarantined = await stage.send(buildMessage(dora, 'to dora'), [dora], bob, 'outside');
     assert.deepEqual(
       quarantined.mail.quarantined.map(({ reason }) => reason),
@@ -168,14 +168,17 @@ describe('incoming mail', () => {
   });
 
   it('without `to: client` uses that key if no other is known, because the client may have it from the gateway', async () => {
-    await stage.publish(inward('hold', {}));
+    await stage.publish(incomingRules('hold', {}));
     await stage.send(
       `From: eva@example.org\nTo: ${bob}\nSubject: first\n\nhello\n`,
       [bob],
       'eva@example.org',
     );
-    assert.match(await only(buildMessage('eva@example.org', 'to eva'), 'eva@example.org'), /smime-type=/);
-    assert.match(openedByClient(await only(buildMessage(alice, 'to alice'), alice)), /the secret plan/);
+    assert.match(
+      await receiveOne(buildMessage('eva@example.org', 'to eva'), 'eva@example.org'),
+      /smime-type=/,
+    );
+    assert.match(openedByClient(await receiveOne(buildMessage(alice, 'to alice'), alice)), /the secret plan/);
   });
 });
 

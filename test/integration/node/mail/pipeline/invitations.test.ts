@@ -34,7 +34,7 @@ const event = (method: string): string =>
 const base64 = (text: string): string => Buffer.from(text).toString('base64').replace(/.{76}/g, '$&\r\n');
 const part = (type: string, body: string, ...fields: string[]): string =>
   [`Content-Type: ${type}`, ...fields, '', body].join('\r\n');
-const several = (kind: string, boundary: string, ...parts: string[]): string =>
+const multipartPart = (kind: string, boundary: string, ...parts: string[]): string =>
   part(
     `multipart/${kind}; boundary="${boundary}"`,
     `${parts.map((entity) => `--${boundary}\r\n${entity}\r\n`).join('')}--${boundary}--\r\n`,
@@ -53,7 +53,7 @@ const file = (text: string): string =>
 /** The MIME entity, by mail client. */
 const FORMS: Readonly<Record<string, (method: string) => string>> = {
   Outlook: (method) =>
-    several(
+    multipartPart(
       'alternative',
       '_000_AM0PR01MB1234_',
       plain,
@@ -61,10 +61,10 @@ const FORMS: Readonly<Record<string, (method: string) => string>> = {
       part(`text/calendar; charset="utf-8"; method=${method}`, base64(event(method)), BASE64),
     ),
   Google: (method) =>
-    several(
+    multipartPart(
       'mixed',
       '000000000000aa01',
-      several(
+      multipartPart(
         'alternative',
         '000000000000aa02',
         plain,
@@ -78,10 +78,10 @@ const FORMS: Readonly<Record<string, (method: string) => string>> = {
       file(event(method)),
     ),
   Thunderbird: (method) =>
-    several(
+    multipartPart(
       'mixed',
       '------------sinikael-1',
-      several(
+      multipartPart(
         'alternative',
         '------------sinikael-2',
         plain,
@@ -178,7 +178,7 @@ describe('meeting requests', () => {
     };
     const request = FORMS.Outlook!('REQUEST');
     assert.equal(await readAuthor(request, alice, alice), alice);
-    assert.equal(await readAuthor(several('mixed', 'outer', request, file('x')), alice, alice), alice);
+    assert.equal(await readAuthor(multipartPart('mixed', 'outer', request, file('x')), alice, alice), alice);
     assert.equal(await readAuthor(request, 'new@example.org', 'new@example.org'), 'new@example.org');
     assert.equal(await readAuthor(request, alice, boss), null);
     assert.equal(await readAuthor(request, 'notification@calendar.example', boss), boss);

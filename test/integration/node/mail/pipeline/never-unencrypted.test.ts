@@ -136,7 +136,7 @@ const throwUnavailable = (): never => {
   throw new Error('the process does not answer');
 };
 
-function answerer({ signingKeys, stamp, tls, readerFails }: Random & { readerFails?: true }) {
+function createResponder({ signingKeys, stamp, tls, readerFails }: Random & { readerFails?: true }) {
   const own = { keyId: 'k', certificate: CERTIFICATE, chain: [], encryptionCertificate: null };
   const answers: Readonly<Record<string, () => unknown>> = {
     signingKeys: () => {
@@ -203,7 +203,7 @@ async function queueCopies(
       isRendererEnabled: false,
       upstreamGatewayListeners: [],
     },
-    callMain: answerer(given),
+    callMain: createResponder(given),
     keys: {
       sign: async () => (given.signature === 'made' ? Buffer.alloc(64, 1) : throwUnavailable()),
       mac: async () => Buffer.alloc(32, 1),
@@ -512,7 +512,7 @@ describe('a recipient whom the preview showed with a lock', () => {
         let requestCount = 0;
         const to = TO.slice(0, visibleCount);
         const bcc = TO.slice(visibleCount);
-        const lookUp = answerer({ ...given, tls: previewedTls });
+        const lookUp = createResponder({ ...given, tls: previewedTls });
         const { header, recipients } = await previewDraft(
           { from: 'alice@example.org', to, cc: [], bcc, subject: 'Offer', encrypt },
           {

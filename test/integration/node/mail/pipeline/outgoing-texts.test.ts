@@ -171,7 +171,7 @@ const parts = fc
     };
   });
 
-const normal = (text: string): string => text.replace(/\s+/g, ' ');
+const normaliseSpaces = (text: string): string => text.replace(/\s+/g, ' ');
 
 describe('a message from inside', () => {
   it('arrives with every text and file, however it was written', async () => {
@@ -187,10 +187,10 @@ describe('a message from inside', () => {
     const parsedMails = readByPython(outputs.map(({ octets }) => octets));
     outputs.forEach(({ sample, form, octets }, i) => {
       const parsedMail = parsedMails[i]!;
-      const all = normal(parsedMail.texts.join('\n'));
+      const all = normaliseSpaces(parsedMail.texts.join('\n'));
       const diagnostic = `${form}\n--- in\n${sample.mail}\n--- out\n${octets}\n--- shown\n${JSON.stringify(parsedMail)}`;
       for (const wanted of sample.texts)
-        assert.ok(all.includes(normal(wanted).trim()), `${wanted}: ${diagnostic}`);
+        assert.ok(all.includes(normaliseSpaces(wanted).trim()), `${wanted}: ${diagnostic}`);
       for (const { name, content } of sample.files) {
         const found = parsedMail.files.find((file) => file.name === name);
         assert.equal(found?.content, content.toString('base64'), diagnostic);

@@ -9,7 +9,7 @@ import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-fact
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {
-  madeStamp,
+  createTimeStamp,
   timeStampCertificate,
 } from '#test/integration/node/formats/crypto/time-stamp/build-time-stamp.ts';
 import {
@@ -123,7 +123,7 @@ async function arrival(signer: TestCertificate, requestTimeStamp?: Stamp): Promi
 const stampedAt =
   (atMs: number, by = clock): Stamp =>
   (signature) =>
-    madeStamp(by, signature, atMs);
+    createTimeStamp(by, signature, atMs);
 
 describe('a signature whose certificate has expired', () => {
   it('is not valid by itself', async () => {
@@ -191,7 +191,7 @@ describe('a signature whose certificate was revoked', () => {
 
 describe('an invalid time stamp', () => {
   const wrong: Readonly<Record<string, Stamp>> = {
-    'over something else': () => madeStamp(clock, Buffer.from('another signature'), now - 2 * DAY),
+    'over something else': () => createTimeStamp(clock, Buffer.from('another signature'), now - 2 * DAY),
     'of tomorrow': stampedAt(now + DAY),
     'that is none': async () => Buffer.from('3003020101', 'hex'),
   };

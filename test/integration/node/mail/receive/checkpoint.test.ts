@@ -43,13 +43,13 @@ async function beginTransaction(id: string): Promise<RawSmtpClient> {
 }
 
 /** Reconnects with the same transaction, and returns the offset that the server reports. */
-async function back(id: string): Promise<{ talk: RawSmtpClient; offset: number }> {
+async function reconnect(id: string): Promise<{ talk: RawSmtpClient; offset: number }> {
   const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
   const reply = await smtp.expectReply(MAIL + id, 355);
   return { talk: smtp, offset: Number(/^355 (\d+) /.exec(reply)?.[1]) };
 }
 
-const written = (smtp: RawSmtpClient, octets: string): Promise<void> =>
+const writeToSocket = (smtp: RawSmtpClient, octets: string): Promise<void> =>
   new Promise((resolve) => smtp.socket.write(octets, 'latin1', () => resolve()));
 
 const drafts = (): number => readdirSync(gateway.layout.spoolIncoming).length;
@@ -61,7 +61,7 @@ const draftBytes = (): number =>
 
 async function listSpooled(subject: string): Promise<Buffer[]> {
   const mails = await gateway.mails();
-  return mails.map(({ bytes }) => bytes).filter((octets) => octets.includes(`Subject: ${subject}\r\n`));
+  return mails.map(({ bytes }) => bytes).filter((bytes) => bytes.includes(`Subject: ${subject}\r\n`));
 }
 
 describe('a transaction with TRANSID', () => {
@@ -70,14 +70,14 @@ describe('a transaction with TRANSID', () => {
     let smtp = await beginTransaction('<large@client.example>');
     let offset = 0;
     for (const to of [11 * MB + 17, 25 * MB + 3]) {
-      await written(smtp, dotStuff(mail.toString('latin1', offset, to)));
+      await writeToSocket(smtp, dotStuff(mail.toString('latin1', offset, to)));
       await until(
         () => draftBytes() > to - 3 * MB,
         WAIT_MS,
         () => `${draftBytes()} of ${to}`,
       );
       smtp.socket.destroy();
-      const next = await back('<large@client.example>');
+      const next = await reconnect('<large@client.example>');
       assert.ok(next.offset > offset && next.offset <= to, `${next.offset} of ${to}`);
       assert.ok(to - next.offset < 3 * MB, 'hardly anything has to be sent twice');
       ({ talk: smtp, offset } = next);
@@ -85,11 +85,11 @@ describe('a transaction with TRANSID', () => {
       await smtp.expectReply('RCPT TO:<c@ours.example>', 503);
       await smtp.expectReply('DATA', `354 `);
     }
-    await written(smtp, `${dotStuff(mail.toString('latin1', offset))}.\r\n`);
+    await writeToSocket(smtp, `${dotStuff(mail.toString('latin1', offset))}.\r\n`);
     await smtp.expect('250 2.0.0 Ok', WAIT_MS);
-    const [octets, ...others] = await listSpooled('large');
+    const [bytes, ...others] = await listSpooled('large');
     assert.equal(others.length, 0);
-    assert.ok(octets!.subarray(-mail.length).equals(mail));
+    assert.ok(bytes!.subarray(-mail.length).equals(mail));
     smtp.close();
   });
 
@@ -99,12 +99,12 @@ describe('a transaction with TRANSID', () => {
     smtp.raw(`${mail}.\r\n`);
     const answer = await smtp.expect('250 2.0.0 Ok');
     smtp.close();
-    const again = await back('<taken@client.example>');
+    const again = await reconnect('<taken@client.example>');
     assert.equal(again.offset, mail.length);
     await again.talk.expectReply('DATA', 354);
     assert.equal(await again.talk.expectReply('.', 250), answer);
     again.talk.close();
-    const other = await back('<taken@client.example>');
+    const other = await reconnect('<taken@client.example>');
     await other.talk.expectReply('DATA', 354);
     other.talk.raw('Subject: taken\r\n\r\nanother\r\n.\r\n');
     await other.talk.expect('554 5.5.0');
@@ -114,10 +114,10 @@ describe('a transaction with TRANSID', () => {
 
   it('resumes even while the gateway still waits on the old connection', async () => {
     const old = await beginTransaction('<half-open@client.example>');
-    await written(old, 'Subject: half-open\r\n\r\nfirst\r\n.');
+    await writeToSocket(old, 'Subject: half-open\r\n\r\nfirst\r\n.');
     await until(
       async () => {
-        const { talk, offset } = await back('<half-open@client.example>');
+        const { talk, offset } = await reconnect('<half-open@client.example>');
         if (offset === 0) return false;
         await talk.expectReply('DATA', 354);
         talk.raw('..second\r\n.\r\n');
@@ -134,7 +134,7 @@ describe('a transaction with TRANSID', () => {
 
   it('is not available to a client with another name, sender or listener', async () => {
     const smtp = await beginTransaction('<mine@client.example>');
-    await written(smtp, `Subject: mine\r\n\r\n${'x\r\n'.repeat(200_000)}`);
+    await writeToSocket(smtp, `Subject: mine\r\n\r\n${'x\r\n'.repeat(200_000)}`);
     smtp.socket.destroy();
     const stranger = await RawSmtpClient.to(gateway.inside);
     await stranger.expect(220);
@@ -147,7 +147,7 @@ describe('a transaction with TRANSID', () => {
     const outside = await RawSmtpClient.connectAndGreet(gateway.outside);
     await outside.expectReply(`${MAIL}<mine@client.example>`, '250 2.1.0');
     outside.close();
-    const own = await back('<mine@client.example>');
+    const own = await reconnect('<mine@client.example>');
     assert.ok(own.offset > 0);
     await own.talk.expectReply('RSET', 250); // It is abandoned, and nothing is kept.
     await until(
@@ -163,12 +163,12 @@ describe('a transaction with TRANSID', () => {
     const mail = `Subject: x\r\n\r\n${'x\r\n'.repeat(200_000)}`;
     for (let n = 0; n < 7; n += 1) {
       const smtp = await beginTransaction(`<many${n}@client.example>`);
-      await written(smtp, mail);
+      await writeToSocket(smtp, mail);
       smtp.socket.destroy();
     }
     const plain = await RawSmtpClient.connectAndGreet(gateway.inside);
     await plain.envelope();
-    await written(plain, mail);
+    await writeToSocket(plain, mail);
     plain.socket.destroy();
     await until(
       () => drafts() === 5,

@@ -45,7 +45,7 @@ async function startListener(t: TestContext, rules: object[] = []) {
     log: pino({}, { write: (line) => void logged.push(line) }),
   });
   t.after(() => running.stop().then(folder.remove));
-  const traced = (): string =>
+  const readTraces = (): string =>
     readdirSync(layout.trace)
       .filter((name) => !name.endsWith('state.json'))
       .map((name) => readFileSync(join(layout.trace, name), 'utf8'))
@@ -56,7 +56,7 @@ async function startListener(t: TestContext, rules: object[] = []) {
     const { header, bytes } = (await folder.mails()).at(-1)!;
     return { ...header.session, text: bytes.toString() };
   }
-  return { inside, outside, plain, tls, logged, traced, send, stop: running.stop };
+  return { inside, outside, plain, tls, logged, readTraces, send, stop: running.stop };
 }
 
 async function open(port: number, from: string, header: string | Buffer = ''): Promise<RawSmtpClient> {
@@ -73,7 +73,7 @@ async function connectAndGreet(port: number, from: string, header?: string | Buf
 }
 
 it('applies peers, rules and limits to the conveyed address, and records it', async (t) => {
-  const { inside, outside, send, traced } = await startListener(t, [
+  const { inside, outside, send, readTraces } = await startListener(t, [
     { name: 'slow', peers: ['203.0.113.0/24'], perMinute: { connections: 1 } },
   ]);
   const mail = await send(await connectAndGreet(outside, BALANCER, proxyV1('2001:db8::7')));
@@ -83,7 +83,7 @@ it('applies peers, rules and limits to the conveyed address, and records it', as
   assert.match(mail.text, /^Received: from client.example \(\[IPv6:2001:db8::7\]\)/);
   assert.equal((await send(await connectAndGreet(inside, BALANCER, proxyV1(MAIL_SERVER)))).zone, 'inside');
   await (await open(inside, BALANCER, proxyV1('198.51.100.4'))).expect('554 5.7.1');
-  await until(() => traced().includes('198.51.100.4'), 10_000, traced);
+  await until(() => readTraces().includes('198.51.100.4'), 10_000, readTraces);
 
   await connectAndGreet(outside, BALANCER, proxyV1('203.0.113.1'));
   await (await open(outside, BALANCER, proxyV1('203.0.113.1'))).expect(421);
@@ -112,7 +112,7 @@ it("never trusts the balancer's own address, on any listener", async (t) => {
 });
 
 it('requires the header from the balancer, and refuses it from others', async (t) => {
-  const { inside, outside, send, traced } = await startListener(t);
+  const { inside, outside, send, readTraces } = await startListener(t);
   await (await open(inside, BALANCER, 'EHLO client.example\r\n')).expectClosed();
   assert.equal((await send(await connectAndGreet(inside, MAIL_SERVER))).zone, 'inside');
   for (const header of [proxyV1(MAIL_SERVER), proxyV2(0x21, 0x11, Buffer.alloc(12, 1))]) {
@@ -122,7 +122,7 @@ it('requires the header from the balancer, and refuses it from others', async (t
       last = reply.lines.join();
     assert.match(last, /^421 4.7.0 PROXY protocol not accepted/);
   }
-  await until(() => traced().includes('PROXY protocol not accepted'), 10_000, traced);
+  await until(() => readTraces().includes('PROXY protocol not accepted'), 10_000, readTraces);
 });
 
 for (const option of ['send-proxy', 'send-proxy-v2'])
@@ -153,7 +153,7 @@ for (const option of ['send-proxy', 'send-proxy-v2'])
       () => `${passes} passes`,
     );
     assert.deepEqual(gateway.logged.slice(linesAtStart), []);
-    assert.equal(gateway.traced(), '');
+    assert.equal(gateway.readTraces(), '');
 
     const client = await connectAndGreet(smtp, MAIL_SERVER);
     await client.expectReply('STARTTLS', 220);

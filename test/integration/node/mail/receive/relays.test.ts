@@ -58,7 +58,7 @@ describe('a relay', () => {
   });
 
   /** What `receive` records about a message that Postfix delivers to it. */
-  async function brought(port: number, to: string, ...settings: string[]): Promise<SessionInfo> {
+  async function relayMessage(port: number, to: string, ...settings: string[]): Promise<SessionInfo> {
     relay.set(`relayhost = [127.0.0.1]:${port}`, ...settings);
     const before = (await receive.mails()).length;
     const smtp = await RawSmtpClient.connectAndGreet(relay.port);
@@ -81,7 +81,7 @@ describe('a relay', () => {
 
   it('is inside if the configured CA certifies its name, also after the certificate is renewed', async () => {
     for (const use of ['clientAuth', 'serverAuth']) {
-      const facts = await brought(
+      const facts = await relayMessage(
         receive.outside,
         'x@partner.example',
         ...clientCertificateSettings(company.issue([BRANCH], { use })),
@@ -91,7 +91,7 @@ describe('a relay', () => {
   });
 
   it('stays outside if another CA certifies the same name, and its mail is accepted as external', async () => {
-    const facts = await brought(
+    const facts = await relayMessage(
       receive.outside,
       'b@ours.example',
       ...clientCertificateSettings(stranger.issue([BRANCH])),
@@ -103,7 +103,7 @@ describe('a relay', () => {
   it('authenticates without sending its password (SCRAM-SHA-256)', async () => {
     const file = join(company.folder, 'passwords');
     writeFileSync(file, `[127.0.0.1]:${receive.submission} signs-in:${PASSWORD}\n`);
-    const facts = await brought(
+    const facts = await relayMessage(
       receive.submission,
       'x@partner.example',
       'smtp_sasl_auth_enable = yes',

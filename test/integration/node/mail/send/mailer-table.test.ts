@@ -175,11 +175,11 @@ describe('a destination with limits', () => {
       on: (line) => (line.startsWith('MAIL') ? '421 4.7.0 slow down' : undefined),
     });
     const running = await start([routeTo(hop.port)], { retryAfterMs: [MINUTE_MS] });
-    const tries = (): number => hop.lines.filter((line) => line.startsWith('MAIL')).length;
+    const countAttempts = (): number => hop.lines.filter((line) => line.startsWith('MAIL')).length;
     for (let n = 0; n < 100; n++) await running.queue();
-    await waitUntil(() => tries() > 0, 'asked for less');
+    await waitUntil(() => countAttempts() > 0, 'asked for less');
     await waitUntil(() => listQueue(running.layout).deferred.length > 0, 'deferred');
-    assert.ok(tries() <= 20, `${tries()} mails were shown`);
+    assert.ok(countAttempts() <= 20, `${countAttempts()} mails were shown`);
     hop.script = {};
     await waitUntil(() => {
       running.clock.nowMs += 2000;

@@ -27,7 +27,7 @@ const replyingTo = (command: string, reply: Reply): HopScript => ({
   on: (line) => (line.startsWith(command) ? reply : undefined),
 });
 const greetingWith = (reply: Reply): HopScript => ({ greeting: () => reply });
-const atEnd = (reply: Reply): HopScript => ({ body: () => reply });
+const replyingToData = (reply: Reply): HopScript => ({ body: () => reply });
 const hello = (reply: Reply): HopScript => ({
   on: (line) => (/^(EHLO|HELO)/.test(line) ? reply : undefined),
 });
@@ -60,11 +60,11 @@ const TEMPORARY: Record<string, HopScript> = {
   'closed at RCPT': replyingTo('RCPT', 'drop'),
   '451 at DATA': replyingTo('DATA', '451 4.3.0 Local error'),
   'closed at DATA': replyingTo('DATA', 'drop'),
-  '451 at the end of data': atEnd('451 4.7.1 Scanner unavailable'),
+  '451 at the end of data': replyingToData('451 4.7.1 Scanner unavailable'),
   'a greeting that ends as a rejection': greetingWith(
     '220-mx.example ESMTP\r\n521 5.7.1 Service unavailable',
   ),
-  'closed at the end of data': atEnd('drop'),
+  'closed at the end of data': replyingToData('drop'),
 };
 
 /** Bounced, although a second server would accept the message. */
@@ -74,7 +74,7 @@ const PERMANENT: Record<string, HopScript> = {
   '550 at RCPT': replyingTo('RCPT', '550 5.1.1 User unknown'),
   '552 5.2.2 at RCPT': replyingTo('RCPT', '552 5.2.2 Mailbox full'),
   '554 at DATA': replyingTo('DATA', '554 5.7.1 Rejected'),
-  '554 at the end of data': atEnd('554 5.7.1 Spam'),
+  '554 at the end of data': replyingToData('554 5.7.1 Spam'),
   'larger than SIZE': { ehlo: ['SIZE 10'] },
 };
 
@@ -99,7 +99,7 @@ const CASES: readonly Case[] = [
   },
   {
     name: '250 that ends as 451 at the end of data',
-    hops: [atEnd('250-Scanning\r\n451 4.3.0 Scanner failed')],
+    hops: [replyingToData('250-Scanning\r\n451 4.3.0 Scanner failed')],
     outcome: 'server 1 + deferred', // The scripted server keeps what it answers with 250.
   },
   ...Object.entries({

@@ -225,11 +225,11 @@ describe('commands that were given while the process was down', () => {
     await send.stop();
     await queueSome(20);
     const resumed = await send.queue({ recipients: ['resumed@other.example'] });
-    const give = (command: QueueCommand): void =>
+    const submitCommand = (command: QueueCommand): void =>
       submitQueueCommand(send.layout, command, send.clock.nowMs++);
-    give({ command: 'hold', queueId: resumed, ...BY });
-    give({ command: 'release', queueId: resumed, ...BY });
-    give({ command: 'each', act: 'delete', domain: 'slow.example', ...BY });
+    submitCommand({ command: 'hold', queueId: resumed, ...BY });
+    submitCommand({ command: 'release', queueId: resumed, ...BY });
+    submitCommand({ command: 'each', act: 'delete', domain: 'slow.example', ...BY });
     await send.queue({ recipients: ['newer@slow.example'] });
     await send.start();
     await empty(send);

@@ -16,7 +16,7 @@ import {
   testServer,
 } from '#test/support/node/partners/webmail/link-stage.ts';
 
-const SOON_MS = 60_000;
+const WAIT_MS = 60_000;
 let server: TestServer;
 let gateway: TestCourier;
 
@@ -25,8 +25,8 @@ beforeEach(async () => {
 });
 afterEach(() => Promise.all([gateway.remove(), server.remove()]));
 
-const waitUntil = (holds: () => boolean | Promise<boolean>): Promise<void> =>
-  until(holds, SOON_MS, () => JSON.stringify([gateway.state(), gateway.posts(), server.posts.list()]));
+const waitUntil = (condition: () => boolean | Promise<boolean>): Promise<void> =>
+  until(condition, WAIT_MS, () => JSON.stringify([gateway.state(), gateway.posts(), server.posts.list()]));
 const problem = (name: string) =>
   gateway.state().servers.find((entry) => entry.name === name)?.problem ?? null;
 

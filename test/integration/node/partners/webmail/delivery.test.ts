@@ -23,7 +23,7 @@ import {
 } from '#test/support/node/partners/webmail/link-stage.ts';
 import { MAILBOX, mailboxRecord } from '#test/support/node/partners/webmail/store-folder.ts';
 
-const SOON_MS = 60_000;
+const WAIT_MS = 60_000;
 const TO_MIA = { addresses: ['mia@client.example'] } as never;
 const LARGE_BYTES = 50 * 1024 * 1024;
 let server: TestServer;
@@ -45,7 +45,7 @@ afterEach(async () => {
 const waitUntilPaired = (): Promise<void> =>
   until(
     () => server.settings() !== null,
-    SOON_MS,
+    WAIT_MS,
     () => JSON.stringify(gateway.state()),
   );
 
@@ -140,7 +140,7 @@ describe('a message for a mailbox', () => {
     assert.equal(await deliver(await link(), stream, mail.length), 'deferred 4.3.1');
     await until(
       () => gateway.state().servers[0]?.problem?.kind === 'full',
-      SOON_MS,
+      WAIT_MS,
       () => JSON.stringify(gateway.state()),
     );
   });

@@ -5,7 +5,7 @@ import { WEBMAIL_FEATURES } from '#node/partners/webmail/protocol/poll.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { settingsNamed, testCourier, testServer } from '#test/support/node/partners/webmail/link-stage.ts';
 
-const SOON_MS = 60_000;
+const WAIT_MS = 60_000;
 
 it('withholds newer settings until the server is upgraded, and reports that', async (t) => {
   let [server, gateway] = await Promise.all([testServer(), testCourier()]);
@@ -18,7 +18,7 @@ it('withholds newer settings until the server is upgraded, and reports that', as
   const hosts = [{ host: 'secure.kern.example', pem: null }];
   gateway.courier.update({ v: 1, servers: [await server.wayAs('dmz')], settings, hosts, needsUpgrade: true });
   const state = () => gateway.state().servers[0];
-  const waitUntil = (holds: () => boolean) => until(holds, SOON_MS, () => JSON.stringify(state()));
+  const waitUntil = (condition: () => boolean) => until(condition, WAIT_MS, () => JSON.stringify(state()));
 
   await waitUntil(() => state()?.isOutdated === true);
   assert.deepEqual(server.settings(), settingsNamed());

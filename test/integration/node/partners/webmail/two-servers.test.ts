@@ -19,7 +19,7 @@ import {
   streamText,
 } from '#test/support/node/partners/webmail/store-folder.ts';
 
-const SOON_MS = 60_000;
+const WAIT_MS = 60_000;
 let first: TestServer;
 let second: TestServer;
 let gateway: TestCourier;
@@ -31,8 +31,8 @@ afterEach(() => Promise.all([gateway.remove(), first.remove(), second.remove()])
 
 const followBoth = async (): Promise<void> =>
   gateway.follow(await first.wayAs('one'), await second.wayAs('two'));
-const waitUntil = (holds: () => boolean | Promise<boolean>): Promise<void> =>
-  until(holds, SOON_MS, () => JSON.stringify(gateway.state()));
+const waitUntil = (condition: () => boolean | Promise<boolean>): Promise<void> =>
+  until(condition, WAIT_MS, () => JSON.stringify(gateway.state()));
 
 const getState = (server: string) => gateway.state().servers.find(({ name }) => name === server);
 

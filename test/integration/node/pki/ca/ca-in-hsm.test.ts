@@ -62,7 +62,7 @@ after(async () => {
   soft.remove();
 });
 
-async function certificateOf(sha256: string): Promise<X509Certificate> {
+async function loadCertificate(sha256: string): Promise<X509Certificate> {
   const state = foldStream(
     certificateDecider,
     await gateway.ports.ledger.readStream(certificateStream(sha256)),
@@ -85,7 +85,7 @@ describe('a CA in an HSM', () => {
     const chain = { roots: [root.certificate], others: [issuer.certificate] };
     const crl = latestCrl(issuer.state) ?? assert.fail('no list');
     const verdict = async (sha256: string) =>
-      opensslVerdict({ leaf: await certificateOf(sha256), ...chain, crl });
+      opensslVerdict({ leaf: await loadCertificate(sha256), ...chain, crl });
     assert.equal(await verdict(smime.encryption.certificate), 'OK');
     assert.match(await verdict(smime.signature.certificate), /revoked/);
     const generated = (await gateway.events()).filter(({ kind }) => kind === 'KeyGenerated');
@@ -109,7 +109,7 @@ describe('a CA in an HSM', () => {
     if (user.kind !== 'done') return assert.fail();
     const { keyId, certificate: sha256 } = user.smime.encryption;
     assert.equal(keyStream(keyId).startsWith('key/'), true);
-    const certificate = await certificateOf(sha256);
+    const certificate = await loadCertificate(sha256);
     const [pem, plain, encrypted] = ['to.pem', 'plain', 'cms'].map((name) => join(soft.folder, name));
     writeFileSync(pem!, new NodeCertificate(certificate.der).toString());
     writeFileSync(plain!, 'hello Bob');

@@ -44,7 +44,7 @@ async function enrolUser(address: string, atMs = AT): Promise<SmimeKeys> {
   return result.kind === 'done' ? result.smime : assert.fail();
 }
 
-async function certificateOf(sha256: string): Promise<X509Certificate> {
+async function loadCertificate(sha256: string): Promise<X509Certificate> {
   const stored = await gateway.ports.ledger.readStream(certificateStream(sha256));
   const state = foldStream(certificateDecider, stored);
   return state.status === 'absent'
@@ -77,7 +77,7 @@ describe('the built-in CA', () => {
     const list = toVerifiedCrl(readCrl(latestCrl(state)!), between) ?? assert.fail('not by the authority');
     for (const usage of ['sign', 'encrypt'] as const) {
       const which = usage === 'sign' ? smime.signature : smime.encryption;
-      const leaf = await certificateOf(which.certificate);
+      const leaf = await loadCertificate(which.certificate);
       assert.deepEqual(certificateAddresses(leaf), ['alice@example.org']);
       const purpose = usage === 'sign' ? 'smimesign' : 'smimeencrypt';
       const path = { leaf, roots: [root], others: [between] };
@@ -101,7 +101,7 @@ describe('the built-in CA', () => {
   it('or with one for both, if the mail domain specifies that', async () => {
     const smime = await enrolUser('carol@one.example.org');
     assert.deepEqual(smime.signature, smime.encryption);
-    const leaf = await certificateOf(smime.signature.certificate);
+    const leaf = await loadCertificate(smime.signature.certificate);
     assert.deepEqual([...leaf.extensions.keyUsage!], ['digitalSignature', 'keyEncipherment']);
   });
 
@@ -155,7 +155,7 @@ describe('the built-in CA', () => {
     assert.deepEqual(await revoke(), { kind: 'done' });
     const { state, certificate: between } = await issuer();
     assert.equal(state.crl!.number, number + 1);
-    const leaf = await certificateOf(before.signature.certificate);
+    const leaf = await loadCertificate(before.signature.certificate);
     const crl = readCrl(latestCrl(state)!);
     const entry = crl.find(leaf);
     assert.equal(entry?.kind === 'revoked' && entry.reason, 'keyCompromise');

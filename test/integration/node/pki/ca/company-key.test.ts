@@ -43,7 +43,7 @@ const readKey = async (fingerprint: string): Promise<Uint8Array> => {
 const companyKeyId = async () =>
   foldStream(companyKeyDecider, await gateway.ports.ledger.readStream(COMPANY_KEY_STREAM));
 
-async function equip(address: string): Promise<Uint8Array> {
+async function provisionKey(address: string): Promise<Uint8Array> {
   const done = await provisionOpenPgpKey(gateway.ports, { address, name: 'Somebody', language: 'en' }, now());
   assert.equal(done.kind, 'done');
   return readKey(done.kind === 'done' ? done.fingerprint : '');
@@ -58,7 +58,7 @@ describe('the company key', () => {
 
   it("certifies users' keys when they are created", async () => {
     gpg.mustRun(['--import'], (await getCompanyCertifier(gateway.ports, now()))!.publicKey);
-    gpg.mustRun(['--import'], await equip('alice@example.org'));
+    gpg.mustRun(['--import'], await provisionKey('alice@example.org'));
     const output = gpg.mustRun(['--check-sigs', 'alice@example.org']).toString();
     assert.match(output, /sig!\s+[0-9A-F]{16}\s+\S+\s+\S+ \(certifies keys\)/);
   });
@@ -94,7 +94,7 @@ describe('the company key', () => {
   });
 
   it('certifies all the other renewed keys if one cannot be renewed', async () => {
-    for (const name of ['xena', 'yves']) await equip(`${name}@example.org`);
+    for (const name of ['xena', 'yves']) await provisionKey(`${name}@example.org`);
     const models = new ReadModels();
     for (const event of await gateway.events()) models.apply(event);
     const { ports } = gateway;
@@ -123,7 +123,7 @@ describe('the company key', () => {
     const first = (await companyKeyId())!;
     const revoke = { type: 'RevokeKey', reason: 'compromised', at: Date.now() } as const;
     await execute(gateway.ports.ledger, keyRecordDecider, keyStream(first), revoke, now());
-    await equip('bob@example.org');
+    await provisionKey('bob@example.org');
     assert.notEqual(await companyKeyId(), first);
   });
 });

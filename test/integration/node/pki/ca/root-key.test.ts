@@ -39,7 +39,7 @@ describe("the root's private key", () => {
     await assert.rejects(ca().rootKey.remove({ p12: saved, password: 'wrong' }, meta()), {
       code: 'wrong-password',
     });
-    const { keyId } = await gateway.ports.keys.generate(aKey());
+    const { keyId } = await gateway.ports.keys.generate(buildKeyRequest());
     const other = await gateway.ports.keys.exportPkcs12({
       keys: [{ keyId, certificates: [], friendlyName: 'another' }],
       caCertificates: [],
@@ -83,7 +83,7 @@ describe("the root's private key", () => {
   });
 });
 
-const aKey = () => ({
+const buildKeyRequest = () => ({
   algorithm: { type: 'ec', curve: 'P-256' } as const,
   subject: 'authority/other',
   eventRef: { stream: 'key/other', version: 1, kind: 'KeyGenerated' },

@@ -213,16 +213,16 @@ describe('a replaced cluster key', () => {
       const holders = [await readHolder(running)];
       const { put, replace } = own.vault;
       let writes = 0;
-      const breaks = (): void => {
+      const failAtChosenWrite = (): void => {
         writes += 1;
         if (writes === stopAt) throw Object.assign(new Error('cut off'), { code: 'no-quorum' });
       };
       own.vault.put = async (...given) => {
-        breaks();
+        failAtChosenWrite();
         return put(...given);
       };
       own.vault.replace = async (...given) => {
-        breaks();
+        failAtChosenWrite();
         return replace(...given);
       };
       await keys.rotateClusterKey({ replacement: 'r', keyVersion: 1, holders }).catch(() => {});

@@ -38,7 +38,7 @@ function buildPaddedKey(lock: (secret: Buffer) => Buffer): Buffer {
   return Buffer.concat(pieces);
 }
 
-const inClear = (secret: Buffer): Buffer => {
+const withoutPassphrase = (secret: Buffer): Buffer => {
   const sum = Buffer.alloc(2);
   sum.writeUInt16BE(secret.reduce((all, byte) => (all + byte) & 0xffff, 0));
   return Buffer.concat([Buffer.from([0]), secret, sum]);
@@ -64,7 +64,7 @@ describe('a private key with a padded number', () => {
   it('is the same key as without the padding', async () => {
     const right = await importOpenPgpKey(exported, '');
     for (const [key, passphrase] of [
-      [buildPaddedKey(inClear), ''],
+      [buildPaddedKey(withoutPassphrase), ''],
       [buildPaddedKey(lockWith('geheim')), 'geheim'],
     ] as const) {
       const imported = await importOpenPgpKey(key, passphrase);

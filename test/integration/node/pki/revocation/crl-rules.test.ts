@@ -58,7 +58,7 @@ const sub = intermediateCa(ca, 'Sub', { more: [distributionPoints({ at: ONE })] 
 const unknownExtension = (critical: boolean): DerNode =>
   extension('1.3.6.1.4.1.99999.1', integer(1), critical);
 
-const broken = (type: string): DerNode => extension(type, integer(1));
+const malformedExtension = (type: string): DerNode => extension(type, integer(1));
 
 /** What is served at a URL, and who signs it. */
 type Served = readonly [url: string, shape: CrlShape, by?: TestCertificate];
@@ -123,13 +123,13 @@ const WHOLE: readonly Row[] = [
     '§5.3.1 a reason that is none',
     'revoked',
     ann,
-    [[ONE, revokes(ann, { moreOfEntry: [broken(OID.reasonCode)] })]],
+    [[ONE, revokes(ann, { moreOfEntry: [malformedExtension(OID.reasonCode)] })]],
   ],
   [
     '§5.3.2 a date that is none',
     'revoked',
     ann,
-    [[ONE, revokes(ann, { moreOfEntry: [broken(OID.invalidityDate)] })]],
+    [[ONE, revokes(ann, { moreOfEntry: [malformedExtension(OID.invalidityDate)] })]],
   ],
 ];
 

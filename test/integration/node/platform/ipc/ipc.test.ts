@@ -134,7 +134,7 @@ describe('processes of one gateway', () => {
     await once(intruder, 'listening');
     await new Promise((resolve) => intruder.close(resolve));
     assert.equal(await under.call('who', {}), 'first');
-    const anew = async (): Promise<boolean> => {
+    const reachesNewServer = async (): Promise<boolean> => {
       const client = createIpcClient(lost);
       return client.call('who', {}).then(
         (who) => {
@@ -144,7 +144,7 @@ describe('processes of one gateway', () => {
         () => false,
       );
     };
-    await until(anew, 30_000, () => 'the socket is not there again');
+    await until(reachesNewServer, 30_000, () => 'the socket is not there again');
     under.close();
     rmSync(lost);
     const other = createServer().listen(lost);

@@ -72,7 +72,7 @@ export async function runningWeb({ settings: sections = {}, withMail, uiRoot }: 
   shutdown.add(await serveNetwork(layout, network));
   shutdown.add(await startValidate(context));
   await initialise(context);
-  await (withMail ? startMailFlow : feignMailFlow)(context, shutdown);
+  await (withMail ? startMailFlow : simulateMailFlow)(context, shutdown);
 
   let stoppedAtMs: number | null = null;
   let aheadMs = 0;
@@ -193,7 +193,10 @@ async function startMailFlow(context: ProcessContext, shutdown: ShutdownStack): 
 }
 
 /** Answers the health checks of the processes that `startMailFlow` starts. */
-async function feignMailFlow({ settings, layout }: ProcessContext, shutdown: ShutdownStack): Promise<void> {
+async function simulateMailFlow(
+  { settings, layout }: ProcessContext,
+  shutdown: ShutdownStack,
+): Promise<void> {
   await mkdir(layout.trace, { recursive: true });
   for (const socket of [layout.sendHeartbeatSocket, layout.protectHeartbeatSocket])
     shutdown.add(await serveHeartbeat(socket, () => {}));

@@ -15,7 +15,7 @@ export function softwarePasskey(page: string) {
     ]);
     const signature = sign('sha256', Buffer.concat([data, sha256(client)]), privateKey);
     const parts = { client, data, signature, publicKey: publicKey.export({ format: 'der', type: 'spki' }) };
-    const texts = Object.entries(parts).map(([name, octets]) => [name, octets.toString('base64url')]);
+    const texts = Object.entries(parts).map(([name, bytes]) => [name, bytes.toString('base64url')]);
     return { challenge, told: JSON.stringify({ id, ...Object.fromEntries(texts) }) };
   };
 }

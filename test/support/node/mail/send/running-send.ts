@@ -142,10 +142,10 @@ export async function runningSend(
   return { ...folder, clock, settings, changeRoutes, stop, start: begin };
 }
 
-const SOON_MS = 20_000; // The timeout allows for shared machines; success takes a few milliseconds.
+const WAIT_MS = 20_000; // The timeout allows for shared machines; success takes a few milliseconds.
 
 export function waitUntil(condition: () => boolean | Promise<boolean>, what: string): Promise<void> {
-  return until(condition, SOON_MS, () => what);
+  return until(condition, WAIT_MS, () => what);
 }
 
 export function empty(folder: SendFolder): Promise<void> {

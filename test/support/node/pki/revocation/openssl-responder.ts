@@ -15,13 +15,14 @@ import {
 
 /** For a certificate's `more`: where its responder and its issuer's certificate are. */
 export const aiaExtension = (places: { readonly ocsp?: string; readonly issuer?: string }) => {
-  const place = (method: string, url: string) => sequence(oid(method), implicit(6, ia5String(url)));
+  const accessDescription = (method: string, url: string) =>
+    sequence(oid(method), implicit(6, ia5String(url)));
   const { ocsp, issuer } = places;
   return extension(
     OID.authorityInfoAccess,
     sequence(
-      ...(ocsp === undefined ? [] : [place(OID.ocsp, ocsp)]),
-      ...(issuer === undefined ? [] : [place(OID.caIssuers, issuer)]),
+      ...(ocsp === undefined ? [] : [accessDescription(OID.ocsp, ocsp)]),
+      ...(issuer === undefined ? [] : [accessDescription(OID.caIssuers, issuer)]),
     ),
   );
 };

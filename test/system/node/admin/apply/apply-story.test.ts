@@ -44,7 +44,7 @@ function saveFile(content: string | Buffer | object, name = 'wanted.yaml'): stri
 }
 const apply = (content: string | Buffer | object, ...options: string[]) =>
   run('apply', '-f', saveFile(content), ...options);
-const present = async () => parse(await expectSuccess(run('apply', 'export')));
+const exportSettings = async () => parse(await expectSuccess(run('apply', 'export')));
 /** The newest event by this actor. The gateway also records events of its own. */
 const readNewest = async (actor: string): Promise<AuditRow | undefined> =>
   (await gateway.admin.query<{ rows: AuditRow[] }>('audit.events', { actor })).rows[0];
@@ -73,7 +73,7 @@ describe('sealgate apply', () => {
     assert.match(await expectSuccess(run('apply', '-f', EXAMPLE)), /password of tom, shown only now: \w{4}-/);
     assert.equal((await readNewest('cli'))?.reason, cliReason('apply apply.yaml'));
     assert.match(await expectSuccess(run('domains')), /town\.example +0 +de +users/);
-    assert.deepEqual((await present()).operators.tom.roles, ['help-desk', 'user-operator']);
+    assert.deepEqual((await exportSettings()).operators.tom.roles, ['help-desk', 'user-operator']);
     assert.match(await withoutEvent(() => expectSuccess(run('apply', '-f', EXAMPLE))), NO_CHANGE);
   });
 
@@ -89,7 +89,7 @@ describe('sealgate apply', () => {
       connectionRules: [{ name: 'Closed', peers: '192.0.2.0/24', connect: 'refuse' }],
       keyServers: {
         sources: [
-          ...(await present()).keyServers.sources,
+          ...(await exportSettings()).keyServers.sources,
           { ...ldap, user: { dn: 'cn=us', passwordFile: 'password' } },
         ],
       },
@@ -112,7 +112,7 @@ describe('sealgate apply', () => {
       heldDigest: { time: '08:00', zone: 'Europe/Berlin', to: ['it@example.org'] },
       quarantinePreview: true,
       reportRecipients: ['it@example.org'],
-      ownerNotices: !(await present()).ownerNotices,
+      ownerNotices: !(await exportSettings()).ownerNotices,
       trustOnFirstUse: { '*': true, 'Bank.example': false },
       seatLimit: 50,
       ruleBook: ruleSet,
@@ -176,7 +176,7 @@ describe('sealgate apply', () => {
     const demand = (...acts: string[]) =>
       gateway.admin.mutate('approvals.setPolicy', { acts, reason: 'test' });
     const wanted = {
-      ownerNotices: !(await present()).ownerNotices,
+      ownerNotices: !(await exportSettings()).ownerNotices,
       ruleBook: { ...ruleSet, detachKeys: true },
     };
     await demand('publish-rules');
@@ -290,7 +290,7 @@ describe('sealgate apply --prune', () => {
 
     const all = { ...less, ruleBook: DEFAULT_RULE_SET, noticeTemplates: {} };
     await expectSuccess(apply(all, '--prune'));
-    const now = await present();
+    const now = await exportSettings();
     assert.deepEqual(Object.keys(now.domains), ['example.org']);
     assert.equal(now.operators.tom.enabled, false);
     assert.deepEqual(now.timeStampServers, {});

@@ -28,7 +28,7 @@ import {
 import { mailboxRecord } from '#test/support/node/partners/webmail/store-folder.ts';
 import { readCommand, tracesIn, tracesInFolder, tracesInMemory, withChildren } from './search-traces.ts';
 
-const SOON_MS = 90_000;
+const WAIT_MS = 90_000;
 /** One marker occurs in all content, and the other in her passwords. */
 const ODD = 'plimbavor';
 const SECRET = 'quornictul';
@@ -103,7 +103,7 @@ it('a webmail server keeps nothing readable of a user who has signed out', async
   const route: WebmailRoute = { name: 'dmz', ...token, identity: { certificate, key } };
   gateway.follow(route);
   const isPaired = async (): Promise<boolean> => (await (await fetch(server.url)).text()).includes('Example');
-  await until(isPaired, SOON_MS, server.output);
+  await until(isPaired, WAIT_MS, server.output);
   await deliver(route);
 
   const visitor = visitorAt(server.url);
@@ -124,8 +124,8 @@ it('a webmail server keeps nothing readable of a user who has signed out', async
   const holders = withChildren(own).filter((pid) => tracesInMemory(pid, WORDS).length > 0);
   assert.ok(holders.length >= 2, 'her session and the process for browsers have it meanwhile');
   assert.equal((await visitor.post('/sign-out', { token: await visitor.token('/account') })).status, 303);
-  const areOver = (): boolean => holders.every((pid) => readCommand(pid).join('') === '');
-  await until(areOver, SOON_MS, () => holders.map((pid) => readCommand(pid).at(-2)).join('\n'));
+  const haveHoldersExited = (): boolean => holders.every((pid) => readCommand(pid).join('') === '');
+  await until(haveHoldersExited, WAIT_MS, () => holders.map((pid) => readCommand(pid).at(-2)).join('\n'));
   for (const pid of withChildren(own))
     assert.deepEqual(tracesInMemory(pid, WORDS), [], readCommand(pid).slice(-2).join(' '));
   assert.deepEqual(tracesInFolder(server.folder, WORDS), []);

@@ -6,7 +6,7 @@ import { inspectForTransport, isSevenBit, lineEndsToCrlf } from '#domain/formats
 import { inChunks, joinBytes } from '#test/support/domain/formats/mime/fixture.ts';
 
 /** A simple reference implementation that works on the whole text. */
-function simply(text: string) {
+function referenceFindings(text: string) {
   const lines = text.split(/\r?\n/);
   return {
     sizeBytes: text.length,
@@ -42,7 +42,7 @@ describe('findings', () => {
         const text = parts.join('');
         assert.deepEqual(
           inspectForTransport(inChunks(Buffer.from(text, 'latin1'), size).chunks()),
-          simply(text),
+          referenceFindings(text),
         );
       }),
       { seed: 7, numRuns: 5_000 },
@@ -54,7 +54,7 @@ describe('findings', () => {
       for (let byte = 0; byte < 256; byte++) {
         const bytes = Buffer.from(plain).fill(byte, at, at + 1);
         const text = bytes.toString('latin1');
-        assert.deepEqual(inspectForTransport([bytes]), simply(text));
+        assert.deepEqual(inspectForTransport([bytes]), referenceFindings(text));
         assert.equal(
           joinBytes(lineEndsToCrlf([bytes])).toString('latin1'),
           text.replace(/\r\n?|\n/g, '\r\n'),

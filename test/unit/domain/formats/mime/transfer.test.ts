@@ -75,7 +75,7 @@ describe('base64', () => {
     assert.equal(base64Text('SGFsbG8='.repeat(20)), 'Hallo'.repeat(20));
   });
   it('agrees with a simple decoder on any bytes', async () => {
-    const simple = (bytes: Uint8Array): Buffer => {
+    const referenceDecode = (bytes: Uint8Array): Buffer => {
       const text = Buffer.from(bytes)
         .toString('latin1')
         .replace(/[^A-Za-z0-9+/=_-]/g, '');
@@ -91,7 +91,7 @@ describe('base64', () => {
     await fc.assert(
       fc.property(fc.oneof(some, lines), pieceBytes, (list, size) => {
         const bytes = Uint8Array.from(list);
-        assert.deepEqual(joinBytes(decodeBase64(inChunks(bytes, size).chunks())), simple(bytes));
+        assert.deepEqual(joinBytes(decodeBase64(inChunks(bytes, size).chunks())), referenceDecode(bytes));
       }),
       { seed: 66, numRuns: 5_000 },
     );

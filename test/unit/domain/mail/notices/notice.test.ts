@@ -58,14 +58,14 @@ const render = (notice: Notice, custom: object = {}, branding = BRANDING) =>
   );
 
 const letterhead = buildLetterhead(BRANDING, undefined, 'example.org', 'en');
-const built = (change: Partial<NoticeInput> = {}): Buffer =>
+const buildSample = (change: Partial<NoticeInput> = {}): Buffer =>
   joinBytes(buildNotice({ ...sample('newMessage'), letterhead, nowMs: 0, messageId: '<n@x>', ...change }));
 const getTypes = (bytes: Buffer): string[] =>
   [...walkEntities(parseEntity(bytes))].map(({ contentType }) => contentType.value);
 
 describe('an email that the gateway writes', () => {
   it('has text, HTML and the embedded logo, and names its sender', () => {
-    const bytes = built();
+    const bytes = buildSample();
     const root = parseEntity(bytes);
     assert.deepEqual(getTypes(bytes), [
       'multipart/alternative',
@@ -81,7 +81,7 @@ describe('an email that the gateway writes', () => {
     const id = firstValue(logo!.header, 'content-id')!.slice(1, -1);
     assert.ok(joinBytes(decodedBody(toOctets(bytes), html!)).includes(`src="cid:${id}"`));
     assert.deepEqual(joinBytes(decodedBody(toOctets(bytes), logo!)), LOGO);
-    const other = built({ letterhead: { ...letterhead, logo: { type: 'image/png', base64: 'AAAA' } } });
+    const other = buildSample({ letterhead: { ...letterhead, logo: { type: 'image/png', base64: 'AAAA' } } });
     assert.ok(!other.includes(id), 'another logo has another Content-ID');
   });
 
@@ -166,7 +166,7 @@ describe('an email that the gateway writes', () => {
   it('rejects line breaks in its fields', () => {
     const content = { subject: 'a\r\nBcc: x', text: '' };
     for (const change of [{ content }, { to: 'a@b\r\nBcc: x' }, { from: 'a\n@b' }, { messageId: '<a>\r\n' }])
-      assert.throws(() => built(change), { name: 'HeaderFieldRefused', code: 'line-break' });
+      assert.throws(() => buildSample(change), { name: 'HeaderFieldRefused', code: 'line-break' });
   });
 
   it('has the logo in a delivery report only if the sender is internal', () => {

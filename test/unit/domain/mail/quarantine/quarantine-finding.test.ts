@@ -11,11 +11,11 @@ const formatFinding = (cause: Parameters<typeof describeQuarantineFinding>[0]): 
   formatReason(describeQuarantineFinding(cause) ?? 'none');
 
 it("keeps the deciding rule's findings, and those of other rules only if they changed the outcome", () => {
-  const behind = (rule: string, isDecisive: boolean) =>
+  const findingsFor = (rule: string, isDecisive: boolean) =>
     relevantFindings({ rule, content: { findings: [legal, health], isDecisive } });
-  assert.deepEqual(behind('Health', true), [health]);
-  assert.deepEqual(behind('Other', true), [legal, health]);
-  assert.deepEqual(behind('Other', false), []);
+  assert.deepEqual(findingsFor('Health', true), [health]);
+  assert.deepEqual(findingsFor('Other', true), [legal, health]);
+  assert.deepEqual(findingsFor('Other', false), []);
 });
 
 it('names the counts or the virus, and nothing for an ordinary hold', () => {

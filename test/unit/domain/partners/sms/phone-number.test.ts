@@ -86,7 +86,7 @@ it("prefers an operator's number to the directory's, and that to a sender's", ()
 
 it("uses a sender's number only for the senders who gave it, and an operator's for all", () => {
   let record: PhoneRecord | null = null;
-  function give(sender: string | null, nonce: string): string {
+  function giveNumber(sender: string | null, nonce: string): string {
     const givenBy = sender === null ? null : { sender, spoolId: '1' };
     const command = {
       type: 'SetPhoneNumber',
@@ -106,12 +106,12 @@ it("uses a sender's number only for the senders who gave it, and an operator's f
     [alice, bob, null].filter(
       (sender) => !findRecordFromOtherSenders(findNumberSource(settings, record, UNLISTED), sender),
     );
-  give(alice.toLowerCase(), 'first');
-  assert.equal(give(bob, 'other'), 'already-known');
+  giveNumber(alice.toLowerCase(), 'first');
+  assert.equal(giveNumber(bob, 'other'), 'already-known');
   assert.deepEqual(users(), [alice]);
-  give(bob, 'first');
+  giveNumber(bob, 'first');
   assert.deepEqual(users(), [alice, bob]);
-  give(null, 'corrected');
-  assert.equal(give(bob, 'corrected'), 'already-known');
+  giveNumber(null, 'corrected');
+  assert.equal(giveNumber(bob, 'corrected'), 'already-known');
   assert.deepEqual(users(), [alice, bob, null]);
 });

@@ -77,13 +77,13 @@ describe('the built-in CA', () => {
     assert.equal(nextCrlNumber(given().state()), 1);
   });
   it('needs a new CRL after its creation and after each revocation', () => {
-    const due = (...events: CaEvent[]) => {
+    const isCrlDueAfter = (...events: CaEvent[]) => {
       const state = given(...events).state();
       return state.status === 'active' && state.crlIsDue;
     };
-    assert.equal(due(created), true);
-    assert.equal(due(created, crl), false);
-    assert.equal(due(created, crl, revoked), true);
+    assert.equal(isCrlDueAfter(created), true);
+    assert.equal(isCrlDueAfter(created, crl), false);
+    assert.equal(isCrlDueAfter(created, crl, revoked), true);
   });
   it('lists a serial number until its certificate has expired (RFC 5280 §3.3)', () => {
     const other: CaEvent = { ...revoked, serial: '0b', notAfter: 900, at: 4 };

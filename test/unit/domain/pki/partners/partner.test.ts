@@ -16,9 +16,9 @@ const gcm: Capability = { oid: '2.16.840.1.101.3.4.1.46', parameters: null };
 const cbc: Capability = { oid: '2.16.840.1.101.3.4.1.42', parameters: null };
 const pss: Capability = { oid: '1.2.840.113549.1.1.10', parameters: null };
 
-const announces = (capabilities: readonly Capability[], at: number, signedAt = at) =>
+const learnCommand = (capabilities: readonly Capability[], at: number, signedAt = at) =>
   ({ type: 'LearnCapabilities', address, capabilities, certificate: 'aa', signedAt, at }) as const;
-const learnt = (capabilities: readonly Capability[], at: number, signedAt = at): PartnerEvent => ({
+const learntEvent = (capabilities: readonly Capability[], at: number, signedAt = at): PartnerEvent => ({
   type: 'PartnerCapabilitiesLearnt',
   address,
   capabilities,
@@ -50,7 +50,10 @@ describe('the message format for a partner', () => {
 describe('a partner who supports post-quantum encryption', () => {
   it('still gets what was announced', () => {
     const profile = { ...chosen, profile: 'post-quantum', capabilities: [pss] } as const;
-    const partner = [learnt([gcm], day), profile].reduce(partnerDecider.evolve, partnerDecider.initialState);
+    const partner = [learntEvent([gcm], day), profile].reduce(
+      partnerDecider.evolve,
+      partnerDecider.initialState,
+    );
     assert.deepEqual(getEffectiveCapabilities(partner), [pss, gcm]);
   });
 });
@@ -58,38 +61,38 @@ describe('a partner who supports post-quantum encryption', () => {
 describe("a partner's announcement", () => {
   it('is recorded the first time', () => {
     given()
-      .when(announces([gcm, cbc], day))
-      .records(learnt([gcm, cbc], day));
+      .when(learnCommand([gcm, cbc], day))
+      .records(learntEvent([gcm, cbc], day));
   });
   it('is not recorded a second time', () => {
-    given(learnt([gcm, cbc], day))
-      .when(announces([gcm, cbc], 2 * day))
+    given(learntEvent([gcm, cbc], day))
+      .when(learnCommand([gcm, cbc], 2 * day))
       .recordsNothing();
   });
   it('is replaced by a later list', () => {
-    given(learnt([cbc], day))
-      .when(announces([gcm, cbc], 9 * day))
-      .records(learnt([gcm, cbc], 9 * day));
+    given(learntEvent([cbc], day))
+      .when(learnCommand([gcm, cbc], 9 * day))
+      .records(learntEvent([gcm, cbc], 9 * day));
   });
   it('shrinks immediately to the intersection of both lists', () => {
-    given(learnt([gcm, cbc], day))
-      .when(announces([cbc], 2 * day))
-      .records(learnt([cbc], 2 * day));
+    given(learntEvent([gcm, cbc], day))
+      .when(learnCommand([cbc], 2 * day))
+      .records(learntEvent([cbc], 2 * day));
   });
   it('does not flap when two clients sign in turn', () => {
-    given(learnt([gcm, cbc], day), learnt([cbc], 2 * day))
-      .when(announces([gcm, cbc], 3 * day))
+    given(learntEvent([gcm, cbc], day), learntEvent([cbc], 2 * day))
+      .when(learnCommand([gcm, cbc], 3 * day))
       .recordsNothing();
   });
   it('is not rolled back by a replayed old message', () => {
-    given(learnt([gcm], 9 * day))
-      .when(announces([cbc], 20 * day, 8 * day))
+    given(learntEvent([gcm], 9 * day))
+      .when(learnCommand([cbc], 20 * day, 8 * day))
       .recordsNothing();
   });
   it('cannot be dated in the future, where nothing could replace it', () => {
     given()
-      .when(announces([gcm], day, 900 * day))
-      .records(learnt([gcm], day, day));
+      .when(learnCommand([gcm], day, 900 * day))
+      .records(learntEvent([gcm], day, day));
   });
 });
 
@@ -102,9 +105,9 @@ describe("an operator's profile", () => {
       .recordsNothing();
   });
   it('overrides the announcement until it is removed', () => {
-    assert.deepEqual(getEffectiveCapabilities(given(learnt([cbc], day), chosen).state()), [gcm]);
+    assert.deepEqual(getEffectiveCapabilities(given(learntEvent([cbc], day), chosen).state()), [gcm]);
     const back: PartnerEvent = { ...chosen, profile: 'automatic', capabilities: [] };
-    assert.deepEqual(getEffectiveCapabilities(given(learnt([cbc], day), chosen, back).state()), [cbc]);
+    assert.deepEqual(getEffectiveCapabilities(given(learntEvent([cbc], day), chosen, back).state()), [cbc]);
   });
   it('has at most as many capabilities as a client would', () => {
     given()

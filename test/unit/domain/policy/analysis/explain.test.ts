@@ -42,7 +42,7 @@ function createRuleSet(...conditions: object[]): RuleSet {
   return read.ruleSet;
 }
 
-const saw = (when: object): string => {
+const explainCondition = (when: object): string => {
   const condition = explainRules(createRuleSet(when), mail, recipient)[0]?.when;
   assert.ok(condition && 'saw' in condition);
   return condition.saw;
@@ -50,14 +50,14 @@ const saw = (when: object): string => {
 
 describe('an explanation', () => {
   it('names the value that each condition tested', () => {
-    assert.equal(saw({ sender: 'ceo@example.org' }), 'bounces@example.org, alice@example.org');
-    assert.equal(saw({ recipient: 'ceo@example.org' }), 'bob@partner.example');
-    assert.equal(saw({ subjectContains: 'x' }), 'Offer {4711}');
-    assert.equal(saw({ possible: 'none' }), 'smime, pdf');
-    assert.equal(saw({ attachment: { any: false } }), 'Plan.pdf (application/pdf)');
-    assert.equal(saw({ isSigned: true }), 'no');
-    assert.equal(saw({ header: { name: 'X-None' } }), '');
-    assert.equal(saw({ header: { name: 'X-Long' } }).length, 301);
+    assert.equal(explainCondition({ sender: 'ceo@example.org' }), 'bounces@example.org, alice@example.org');
+    assert.equal(explainCondition({ recipient: 'ceo@example.org' }), 'bob@partner.example');
+    assert.equal(explainCondition({ subjectContains: 'x' }), 'Offer {4711}');
+    assert.equal(explainCondition({ possible: 'none' }), 'smime, pdf');
+    assert.equal(explainCondition({ attachment: { any: false } }), 'Plan.pdf (application/pdf)');
+    assert.equal(explainCondition({ isSigned: true }), 'no');
+    assert.equal(explainCondition({ header: { name: 'X-None' } }), '');
+    assert.equal(explainCondition({ header: { name: 'X-Long' } }).length, 301);
   });
 
   it('lists all evaluated rules, up to the one that applies', () => {

@@ -64,15 +64,15 @@ describe('the arrival time', () => {
   });
 
   it('supports date lists and inclusive date ranges', () => {
-    const noon = (date: string): string => `${date}T12:00:00Z`;
-    const free = ['2026-12-25', '2027-01-01', '2030-01-01', '2027-07-01', '2027-07-31'].map(noon);
+    const atNoon = (date: string): string => `${date}T12:00:00Z`;
+    const free = ['2026-12-25', '2027-01-01', '2030-01-01', '2027-07-01', '2027-07-31'].map(atNoon);
     assert.deepEqual(
-      filterMatching({ days: 'holidays' }, ...free, noon('2026-12-24'), noon('2027-08-01')),
+      filterMatching({ days: 'holidays' }, ...free, atNoon('2026-12-24'), atNoon('2027-08-01')),
       free,
     );
-    const january = ['2027-01-01', '2027-01-31'].map(noon);
+    const january = ['2027-01-01', '2027-01-31'].map(atNoon);
     const range = { from: '2027-01-01', until: '2027-01-31' };
-    assert.deepEqual(filterMatching(range, noon('2026-12-31'), ...january, noon('2027-02-01')), january);
+    assert.deepEqual(filterMatching(range, atNoon('2026-12-31'), ...january, atNoon('2027-02-01')), january);
   });
 
   it('is rejected with an invalid zone, hours or date list', () => {

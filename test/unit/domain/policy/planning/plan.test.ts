@@ -343,17 +343,17 @@ describe('conditions', () => {
   it('test the attributes and groups of the sender and the recipient, under any alias of an attribute', () => {
     const user = { attributes: { department: ['HR', 'Payroll'] }, groups: ['Board', 'All staff'] };
     const senderPerson = user;
-    const hr = (name: string, matches: string | string[] = 'hr', of = 'sender') => ({
+    const attributeCondition = (name: string, matches: string | string[] = 'hr', of = 'sender') => ({
       attribute: { of, name, matches },
     });
-    assert.ok(!conditionHolds(hr('department')));
+    assert.ok(!conditionHolds(attributeCondition('department')));
     for (const name of ['department', 'Department', 'Abteilung', 'afdeling'])
-      assert.ok(conditionHolds(hr(name), { senderPerson }), name);
-    assert.ok(conditionHolds(hr('department', ['Sales', 'pay*']), { senderPerson }));
-    assert.ok(!conditionHolds(hr('department', 'H'), { senderPerson }));
-    assert.ok(!conditionHolds(hr('constructor', '*'), { senderPerson }));
-    assert.ok(!conditionHolds(hr('department', 'hr', 'recipient'), { senderPerson }));
-    assert.ok(conditionHolds(hr('department', 'hr', 'recipient'), {}, { person: user }));
+      assert.ok(conditionHolds(attributeCondition(name), { senderPerson }), name);
+    assert.ok(conditionHolds(attributeCondition('department', ['Sales', 'pay*']), { senderPerson }));
+    assert.ok(!conditionHolds(attributeCondition('department', 'H'), { senderPerson }));
+    assert.ok(!conditionHolds(attributeCondition('constructor', '*'), { senderPerson }));
+    assert.ok(!conditionHolds(attributeCondition('department', 'hr', 'recipient'), { senderPerson }));
+    assert.ok(conditionHolds(attributeCondition('department', 'hr', 'recipient'), {}, { person: user }));
     assert.ok(conditionHolds({ group: { of: 'sender', is: ['Management', 'board'] } }, { senderPerson }));
     assert.ok(!conditionHolds({ group: { of: 'sender', is: 'staff' } }, { senderPerson }));
     assert.ok(conditionHolds({ group: { of: 'recipient', is: '/staff$/' } }, {}, { person: user }));

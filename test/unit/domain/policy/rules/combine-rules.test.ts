@@ -164,13 +164,13 @@ describe('a requested rule', () => {
   });
 
   it('remains an exception to a general rule, whose scan it gets', () => {
-    const general = (...actions: object[]): RecipientPlan =>
+    const planWithGeneralRule = (...actions: object[]): RecipientPlan =>
       plan(ruleSet(KEYWORD, rule('all', { direction: 'outgoing' }, ...actions)), SECURE, { to: keyless });
-    const { rule: name, copies, asks } = general(encrypt(['smime']), SCAN);
+    const { rule: name, copies, asks } = planWithGeneralRule(encrypt(['smime']), SCAN);
     assert.equal(name, 'asked');
     assert.equal(copies[0]?.protection.encrypt, 'pdf');
     assert.equal(asks?.scan?.infected, 'hold');
-    assert.equal(general({ do: 'backToSender' }).end.kind, 'delivered');
+    assert.equal(planWithGeneralRule({ do: 'backToSender' }).end.kind, 'delivered');
   });
 
   it('passes a rule that excludes the request', () => {

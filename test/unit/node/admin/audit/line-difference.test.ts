@@ -9,7 +9,7 @@ const formatLines = (lines: readonly ChangedLine[]): string[] =>
 
 const removedFrom = (lines: readonly ChangedLine[]): string[] =>
   lines.filter((l) => l.kind === 'removed').map((l) => l.text);
-const addedTo = (lines: readonly ChangedLine[]): string[] =>
+const listAdded = (lines: readonly ChangedLine[]): string[] =>
   lines.filter((l) => l.kind === 'added').map((l) => l.text);
 
 describe('the diff of two texts', () => {
@@ -31,9 +31,9 @@ describe('the diff of two texts', () => {
         const lines = diffTextLines(before.join('\n'), after.join('\n'));
         const countUnchanged = (whole: readonly string[], named: readonly string[]): number =>
           whole.length - named.length;
-        assert.equal(countUnchanged(before, removedFrom(lines)), countUnchanged(after, addedTo(lines)));
+        assert.equal(countUnchanged(before, removedFrom(lines)), countUnchanged(after, listAdded(lines)));
         assert.ok(isSubsequence(removedFrom(lines), before));
-        assert.ok(isSubsequence(addedTo(lines), after));
+        assert.ok(isSubsequence(listAdded(lines), after));
         assert.equal(countUnchanged(before, removedFrom(lines)), longestCommon(before, after));
       }),
       { seed: 20261123, numRuns: 500 },

@@ -68,9 +68,9 @@ describe('the password of a file', () => {
     'as UTF-16': Buffer.from(`\ufeff${PASSWORD}\r\n`, 'utf16le'),
     'as "ANSI"': Buffer.from(`${PASSWORD}\r\n`, 'latin1'),
   };
-  for (const [how, octets] of Object.entries(saved)) {
+  for (const [how, bytes] of Object.entries(saved)) {
     it(`is read when it was saved ${how}`, async () => {
-      const options = ['--password-file', file('password.txt', octets)];
+      const options = ['--password-file', file('password.txt', bytes)];
       assert.equal((await run([file('hans.p12', 'x'), ...options])).good, true);
     });
   }

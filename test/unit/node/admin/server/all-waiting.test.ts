@@ -71,7 +71,7 @@ const current =
     JSON.stringify(await createPeerRequestDispatcher(queueHandlers(own))(JSON.parse(text)));
 
 /** An earlier version rejects unknown parameters, and its responses have no `next`. */
-const earlier =
+const olderGateway =
   (own: LocalQueue): Answers =>
   async (text) => {
     const { question } = JSON.parse(text);
@@ -116,7 +116,7 @@ describe('the waiting messages of all gateways', () => {
   const many = all.filter((n) => n % 5 !== 0);
   const bySender = all.toSorted((a, b) => (a % 4) - (b % 4)).map(getId);
 
-  for (const [version, answering] of Object.entries({ current, earlier })) {
+  for (const [version, answering] of Object.entries({ current, olderGateway })) {
     it(`are listed page by page, each once, in the requested order; the other gateway is ${version}`, async () => {
       const { held, queued } = cluster(gateway(few), answering(gateway(many)));
       for (const [list, time] of [
@@ -151,7 +151,7 @@ describe('the waiting messages of all gateways', () => {
   });
 
   it('name a gateway that does not respond, and an older one that has more than it can list', async () => {
-    const { queued } = cluster(gateway([700]), earlier(gateway(upTo(600))));
+    const { queued } = cluster(gateway([700]), olderGateway(gateway(upTo(600))));
     const { rows, total, next, partial } = await queued({ limit: 2000 });
     assert.equal(rows.length, 501);
     assert.equal(total, 601);

@@ -30,7 +30,7 @@ const status = {
 };
 
 /** Sets up an upgrade in which `b` is at the `drain` step. */
-async function inItsTurn(t: TestContext, drain: DrainMode) {
+async function startDrainStep(t: TestContext, drain: DrainMode) {
   const cluster = await recordedCluster('a', 'b');
   const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-drain-')));
   t.after(() => cluster.close().then(() => rmSync(layout.root, { recursive: true })));
@@ -74,7 +74,7 @@ async function inItsTurn(t: TestContext, drain: DrainMode) {
 }
 
 it('hands over the messages until the upgrade no longer needs the drain', async (t) => {
-  const { drained, callOff, left } = await inItsTurn(t, 'hand-over');
+  const { drained, callOff, left } = await startDrainStep(t, 'hand-over');
   assert.deepEqual(await drained(), { kind: 'done' });
   assert.deepEqual(await left(), ['b', undefined]);
   await callOff();
@@ -82,7 +82,7 @@ it('hands over the messages until the upgrade no longer needs the drain', async 
 });
 
 it('pauses until the upgrade no longer needs the pause', async (t) => {
-  const { drained, callOff, left } = await inItsTurn(t, 'pause');
+  const { drained, callOff, left } = await startDrainStep(t, 'pause');
   await drained();
   assert.deepEqual(await left(), [undefined, 'draining']);
   await callOff();
@@ -90,14 +90,14 @@ it('pauses until the upgrade no longer needs the pause', async (t) => {
 });
 
 it('does not overrule an operator who cancels the drain', async (t) => {
-  const { drained, byOperator } = await inItsTurn(t, 'hand-over');
+  const { drained, byOperator } = await startDrainStep(t, 'hand-over');
   await drained();
   await byOperator({ type: 'CancelDeparture', node: 'b', at: 4 });
   assert.deepEqual(await drained(), { kind: 'failed', reason: 'an operator has cancelled its drain' });
 });
 
 it('does not end a drain or a run level that an operator has set', async (t) => {
-  const { layout, byOperator, callOff, left } = await inItsTurn(t, 'none');
+  const { layout, byOperator, callOff, left } = await startDrainStep(t, 'none');
   await byOperator({ type: 'BeginDeparture', node: 'b', aim: 'empty', toPair: false, at: 4 });
   writeRunLevel(layout, { level: 'draining', sinceMs: 1, actor: 'cli', reason: 'disks' });
   await callOff();

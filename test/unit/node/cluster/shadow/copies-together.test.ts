@@ -27,7 +27,7 @@ type Answering = (options: PeerRequestOptions) => Promise<PeerResponse>;
 
 const buildMessages = (count: number) =>
   Array.from({ length: count }, (_, n) => ({ id: newSpoolId('a', 1, n), bytes: randomBytes(10 + n) }));
-const bare = (status: number): PeerResponse => ({ status, headers: {}, body: Buffer.alloc(0) });
+const emptyResponse = (status: number): PeerResponse => ({ status, headers: {}, body: Buffer.alloc(0) });
 
 /** A real holder for `a`, whose current epoch is 1. */
 function createHolder(t: TestContext, ownId = '') {
@@ -58,7 +58,7 @@ function createHolder(t: TestContext, ownId = '') {
         headers,
         body: body instanceof Readable ? body : Readable.from([body]),
       });
-    return { ...bare(given.status), headers: given.headers ?? {} };
+    return { ...emptyResponse(given.status), headers: given.headers ?? {} };
   };
   return { store, answer };
 }
@@ -117,7 +117,7 @@ describe('concurrent copies', () => {
   it('are sent one by one to a holder of an earlier release', async (t) => {
     const { store, answer } = createHolder(t);
     const { methods, copy } = createOwner(async (request) =>
-      request.method === 'POST' ? bare(404) : answer(request),
+      request.method === 'POST' ? emptyResponse(404) : answer(request),
     );
     assert.deepEqual(
       [...(await copy(buildMessages(2))), ...(await copy(buildMessages(2)))],
@@ -128,7 +128,7 @@ describe('concurrent copies', () => {
   });
 
   it('do not count as stored without their own result', async () => {
-    const short = createOwner(async () => ({ ...bare(204), headers: { [STATUSES_HEADER]: '204' } }));
+    const short = createOwner(async () => ({ ...emptyResponse(204), headers: { [STATUSES_HEADER]: '204' } }));
     assert.deepEqual(await short.copy(buildMessages(2)), [204, 500]);
     const lost = createOwner(() => Promise.reject(new PeerError('timeout', 'no answer')));
     assert.deepEqual(await lost.copy(buildMessages(2)), ['timeout', 'timeout']);
@@ -137,7 +137,7 @@ describe('concurrent copies', () => {
   it('do not wait for a hanging request', async () => {
     const hanging = Promise.withResolvers<void>();
     const { methods, copy } = createOwner(async () => {
-      if (methods.length > 1) return bare(204);
+      if (methods.length > 1) return emptyResponse(204);
       hanging.resolve();
       return new Promise(() => {});
     });

@@ -130,7 +130,7 @@ describe('damage', () => {
 });
 
 describe("an application's key store", () => {
-  for (const [name, octets, reason] of [
+  for (const [name, bytes, reason] of [
     ['Java keystore (JKS)', Buffer.from('feedfeed0000000200000001', 'hex'), /keytool -importkeystore/],
     ['GnuPG keybox', Buffer.from('00000020010100024b425866', 'hex'), /gpg --export/],
     ['Windows serialised store (SST)', Buffer.from('\0\0\0\0CERT'), /PFX/],
@@ -138,7 +138,7 @@ describe("an application's key store", () => {
     ['ZIP archive', Buffer.from('PK\x03\x04..'), /unpack/],
   ] as const) {
     it(`is identified, with advice on what to do: ${name}`, () => {
-      const [part, ...more] = readParts(octets);
+      const [part, ...more] = readParts(bytes);
       assert.equal(part?.kind, 'unreadable');
       assert.deepEqual(part?.kind === 'unreadable' && part.name, name);
       assert.deepEqual(more, []);

@@ -39,17 +39,17 @@ describe('unwrapping an RSA transported key', () => {
     const key = randomBytes(32);
     const good = Buffer.concat([Buffer.from([0, 2]), Buffer.alloc(221, 7), Buffer.from([0]), key]);
     assert.deepEqual(unwrapRsa(privateKey, PKCS1, raw(good), 32), key);
-    const spoilt = (at: number, value: number) => {
+    const corruptedBlock = (at: number, value: number) => {
       const block = Buffer.from(good);
       block[at] = value;
       return raw(block);
     };
     const wrong: Record<string, Buffer> = {
-      'block type': spoilt(1, 1),
-      'first octet': spoilt(0, 1),
-      'zero in the padding': spoilt(5, 0),
-      'zero at the end of the padding': spoilt(222, 0),
-      'no separator': spoilt(223, 7),
+      'block type': corruptedBlock(1, 1),
+      'first octet': corruptedBlock(0, 1),
+      'zero in the padding': corruptedBlock(5, 0),
+      'zero at the end of the padding': corruptedBlock(222, 0),
+      'no separator': corruptedBlock(223, 7),
       'another key length': pkcs1(randomBytes(31)),
       'too long': Buffer.alloc(257, 1),
       'above the modulus': Buffer.alloc(256, 0xff),

@@ -37,8 +37,8 @@ const hex = (digits: string): Buffer => Buffer.from(digits, 'hex');
 const ber = (tag: number, ...content: Buffer[]): Buffer =>
   Buffer.concat([Buffer.of(tag, 0x80), ...content, Buffer.of(0, 0)]);
 function cms(type: string, algorithm: Buffer, content: Buffer | null, ...rest: Buffer[]): Buffer {
-  const octets = content && ber(0xa0, hex(`0484${content.length.toString(16).padStart(8, '0')}`), content);
-  const encapsulated = ber(0x30, hex('06092a864886f70d010701'), ...(octets ? [octets] : []));
+  const bytes = content && ber(0xa0, hex(`0484${content.length.toString(16).padStart(8, '0')}`), content);
+  const encapsulated = ber(0x30, hex('06092a864886f70d010701'), ...(bytes ? [bytes] : []));
   return ber(0x30, hex(type), ber(0xa0, ber(0x30, hex('020101'), algorithm, encapsulated, ...rest)));
 }
 const buildSigned = (content: Buffer | string | null): Buffer =>

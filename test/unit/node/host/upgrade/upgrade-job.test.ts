@@ -133,7 +133,7 @@ function startUpgrade(t: TestContext, ...all: FakeGateway[]) {
   };
 }
 
-const two = (): [FakeGateway, FakeGateway] => [new FakeGateway('a'), new FakeGateway('b')];
+const createPair = (): [FakeGateway, FakeGateway] => [new FakeGateway('a'), new FakeGateway('b')];
 
 describe('the turns of an upgrade', () => {
   it('run one at a time, non-voters first, and skip witnesses and gateways that already have the version', async (t) => {
@@ -154,7 +154,7 @@ describe('the turns of an upgrade', () => {
 
   it('install nothing while a member is down, even one that went down during the drain', async (t) => {
     const witness = new FakeGateway('w', 'witness');
-    const { acts, after, goOn } = startUpgrade(t, ...two(), witness);
+    const { acts, after, goOn } = startUpgrade(t, ...createPair(), witness);
     assert.equal(await after(1), 'running a drain');
     witness.isUp = false;
     assert.equal(await after(), 'stopped a drain the witness w is not responding, after 1 min');
@@ -165,7 +165,7 @@ describe('the turns of an upgrade', () => {
   });
 
   it("stop with apt's error message, and retry on request", async (t) => {
-    const [a, b] = two();
+    const [a, b] = createPair();
     a.installs = () => ({ status: 'failed', problem: 'no room' });
     const { acts, after, goOn } = startUpgrade(t, a, b);
     assert.equal(await after(), 'stopped a install apt has failed: no room');
@@ -176,7 +176,7 @@ describe('the turns of an upgrade', () => {
   });
 
   it('are stopped by the others when a gateway does not come back', async (t) => {
-    const [a, b] = two();
+    const [a, b] = createPair();
     a.installs = () => {
       a.isUp = false;
       return {};
@@ -188,7 +188,7 @@ describe('the turns of an upgrade', () => {
   });
 
   it('stop if a process of the new version keeps crashing', async (t) => {
-    const [a, b] = two();
+    const [a, b] = createPair();
     const { after } = startUpgrade(t, a, b);
     assert.equal(await after(4), 'running a check');
     for (let poll = 0; poll < 40; poll++) {
@@ -199,13 +199,13 @@ describe('the turns of an upgrade', () => {
   });
 
   it('stop if the new version accepts no mail', async (t) => {
-    const [a, b] = two();
+    const [a, b] = createPair();
     a.facts.acceptsMail = false;
     assert.match(await startUpgrade(t, a, b).after(), /^stopped a accept it accepts no mail/);
   });
 
   it('wait indefinitely for a manual installation, and accept no other version', async (t) => {
-    const [a, b] = two();
+    const [a, b] = createPair();
     a.facts.offers = null;
     const { after, goOn } = startUpgrade(t, a, b);
     assert.equal(await after(), 'running a install');
@@ -218,7 +218,7 @@ describe('the turns of an upgrade', () => {
   });
 
   it('request a manual installation only while the other members are up', async (t) => {
-    const [a, b] = two();
+    const [a, b] = createPair();
     a.facts.offers = null;
     const { after } = startUpgrade(t, a, b, new FakeGateway('c'));
     assert.equal(await after(), 'running a install');
@@ -230,7 +230,7 @@ describe('the turns of an upgrade', () => {
   });
 
   it('leave a drained gateway as it is, pause the others, and do not drain the last that accepts mail', async (t) => {
-    const [a, b] = two();
+    const [a, b] = createPair();
     const c = new FakeGateway('c');
     Object.assign(a.facts, { isDrained: true, acceptsMail: false });
     b.installs = () => {
@@ -281,7 +281,7 @@ describe('the turns of an upgrade', () => {
   });
 
   it('are offered with the newest version last, even if a gateway is ahead', () => {
-    const [a, b] = two();
+    const [a, b] = createPair();
     Object.assign(a.facts, { version: '2.0', offers: ['3.0', '4.0'] });
     b.facts.offers = ['1.5', '2.0', '3.0'];
     assert.deepEqual(listCommonVersions(buildSurvey([a, b])), ['2.0', '3.0']);

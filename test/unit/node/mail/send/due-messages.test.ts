@@ -36,12 +36,12 @@ function createQueue(mails: Record<string, Partial<DeferredMessage>>) {
   const calendar = createDueIndex({ journal: { waiting }, destinations, longestWaitMs: () => HOUR });
   const due = (afterMs: number): string[] => [...calendar.due(NOW + afterMs)];
   /** The number of messages examined in ten seconds of ticks. */
-  const looksFrom = (afterMs: number): number => {
+  const countPollsFrom = (afterMs: number): number => {
     waiting.looks = 0;
     for (let ms = afterMs; ms < afterMs + 10_000; ms += TICK) assert.deepEqual(due(ms), []);
     return waiting.looks;
   };
-  return { waiting, place, calendar, due, looksFrom };
+  return { waiting, place, calendar, due, countPollsFrom };
 }
 
 const manyMessages = (given: Partial<DeferredMessage>) =>
@@ -80,26 +80,26 @@ describe('a queued message', () => {
   });
 
   it('is not examined before it is due', () => {
-    const { due, looksFrom } = createQueue(manyMessages({ nextAtMs: NOW + HOUR }));
+    const { due, countPollsFrom } = createQueue(manyMessages({ nextAtMs: NOW + HOUR }));
     due(0);
-    assert.equal(looksFrom(TICK), 0);
+    assert.equal(countPollsFrom(TICK), 0);
   });
 
   it('is not examined while its destination is backed off, and is due afterwards', () => {
-    const { place, due, looksFrom } = createQueue(manyMessages({ unreachable: 'there' }));
+    const { place, due, countPollsFrom } = createQueue(manyMessages({ unreachable: 'there' }));
     place.suspendedUntilMs = NOW + 30_000;
     assert.deepEqual(due(0), []);
-    assert.equal(looksFrom(TICK), 0);
+    assert.equal(countPollsFrom(TICK), 0);
     place.suspendedUntilMs = 0;
     assert.equal(due(30_000).length, 200);
   });
 
   it('is not examined while its destination is busy, unless a notice or its expiry is due', () => {
     const ending = { unreachable: 'there', deadlineMs: NOW + 20_000 };
-    const { place, due, looksFrom } = createQueue({ ...manyMessages({ unreachable: 'there' }), ending });
+    const { place, due, countPollsFrom } = createQueue({ ...manyMessages({ unreachable: 'there' }), ending });
     place.isFull = true;
     assert.deepEqual(due(0), []);
-    assert.equal(looksFrom(TICK), 0);
+    assert.equal(countPollsFrom(TICK), 0);
     assert.deepEqual(due(20_000), ['ending']);
     place.isFull = false;
     assert.deepEqual(due(21_000), ['ending', ...Object.keys(manyMessages({}))]);

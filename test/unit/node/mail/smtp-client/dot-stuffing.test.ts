@@ -6,8 +6,8 @@ import { createDotStuffer } from '#node/mail/smtp-client/dot-stuffing.ts';
 
 function onTheWire(pieces: readonly string[]): string {
   const stuffing = createDotStuffer();
-  const octets = pieces.map((piece) => stuffing.encode(Buffer.from(piece, 'latin1')));
-  return Buffer.concat([...octets, stuffing.end()]).toString('latin1');
+  const bytes = pieces.map((piece) => stuffing.encode(Buffer.from(piece, 'latin1')));
+  return Buffer.concat([...bytes, stuffing.end()]).toString('latin1');
 }
 
 describe('a message on the wire', () => {

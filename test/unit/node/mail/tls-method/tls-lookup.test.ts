@@ -35,53 +35,60 @@ function lookup(send: object = {}) {
     layout: dataLayout('/nonexistent'),
     log: pino({ level: 'silent' }),
   });
-  const of = async (domain: string, isCloudRouted = false): Promise<string> => {
+  const lookUpLevel = async (domain: string, isCloudRouted = false): Promise<string> => {
     const { level, cause, error } = await lookUp(`bob@${domain}`, { isCloudRouted });
     return level ?? (error ? `error: ${error}` : formatReason(cause));
   };
-  return { of, asked, settings };
+  return { lookUpLevel, asked, settings };
 }
 
 describe('the tls method', () => {
   it('needs an enforced policy that allows one of the mail servers, and asks once per domain', async () => {
-    const { of, asked } = lookup();
-    assert.deepEqual(await Promise.all([of('enforce.example'), of('Enforce.example')]), [
+    const { lookUpLevel, asked } = lookup();
+    assert.deepEqual(await Promise.all([lookUpLevel('enforce.example'), lookUpLevel('Enforce.example')]), [
       'mta-sts',
       'mta-sts',
     ]);
     assert.deepEqual(asked.toSorted(), ['_mta-sts.enforce.example', 'enforce.example']);
     for (const domain of ['testing.example', 'nothing.example', 'moved.example', '[192.0.2.1]'])
-      assert.match(await of(domain), /neither DANE nor/, domain);
-    assert.match(await lookup({ mtaSts: false }).of('enforce.example'), /neither DANE nor/);
+      assert.match(await lookUpLevel(domain), /neither DANE nor/, domain);
+    assert.match(await lookup({ mtaSts: false }).lookUpLevel('enforce.example'), /neither DANE nor/);
   });
 
   it('follows changes of the routes and the excluded domains', async () => {
     const relay = { domain: '*', host: 'relay.example', tls: 'verified' };
-    const { of, settings } = lookup({ routes: [{ ...relay, tlsMethod: true }] });
-    assert.equal(await of('partner.example'), 'listed');
+    const { lookUpLevel, settings } = lookup({ routes: [{ ...relay, tlsMethod: true }] });
+    assert.equal(await lookUpLevel('partner.example'), 'listed');
     adoptLiveSettings(settings, settingsSchema.parse({ send: { routes: [relay] } }));
-    assert.match(await of('partner.example'), /leaves through relay\.example/);
+    assert.match(await lookUpLevel('partner.example'), /leaves through relay\.example/);
     adoptLiveSettings(settings, settingsSchema.parse({ send: { tlsExcludedDomains: ['partner.example'] } }));
-    assert.match(await of('partner.example'), /excluded/);
+    assert.match(await lookUpLevel('partner.example'), /excluded/);
   });
 
   it('tells a failed lookup from a missing policy', async () => {
-    const { of } = lookup();
-    assert.equal(await of('servfail.example'), 'error: SERVFAIL');
-    assert.match(await of('down.example'), /^error: https:\/\/mta-sts\.down\.example.*timeout/);
+    const { lookUpLevel } = lookup();
+    assert.equal(await lookUpLevel('servfail.example'), 'error: SERVFAIL');
+    assert.match(await lookUpLevel('down.example'), /^error: https:\/\/mta-sts\.down\.example.*timeout/);
   });
 
   it('is not possible through a relay, unless the route is approved, and never for excluded domains', async () => {
     const relay = { domain: '*', host: 'relay.example', tls: 'verified' };
     const approved = lookup({ routes: [{ ...relay, tlsMethod: true }] });
-    assert.equal(await approved.of('nothing.example'), 'listed');
-    assert.match(await approved.of('enforce.example', true), /cloud mail server/);
-    for (const domain of ['gmail.com', 'GMX.de']) assert.match(await approved.of(domain), /excluded/);
+    assert.equal(await approved.lookUpLevel('nothing.example'), 'listed');
+    assert.match(await approved.lookUpLevel('enforce.example', true), /cloud mail server/);
+    for (const domain of ['gmail.com', 'GMX.de'])
+      assert.match(await approved.lookUpLevel(domain), /excluded/);
     assert.deepEqual(approved.asked, []);
-    assert.match(await lookup({ routes: [relay] }).of('enforce.example'), /leaves through relay\.example/);
+    assert.match(
+      await lookup({ routes: [relay] }).lookUpLevel('enforce.example'),
+      /leaves through relay\.example/,
+    );
     const withRelayAsBackup = { domain: '*', host: 'mx:*', otherHosts: ['relay.example'] };
-    assert.match(await lookup({ routes: [withRelayAsBackup] }).of('enforce.example'), /cannot verify/);
-    assert.equal(await lookup({ tlsExcludedDomains: [] }).of('gmail.com'), 'mta-sts');
+    assert.match(
+      await lookup({ routes: [withRelayAsBackup] }).lookUpLevel('enforce.example'),
+      /cannot verify/,
+    );
+    assert.equal(await lookup({ tlsExcludedDomains: [] }).lookUpLevel('gmail.com'), 'mta-sts');
     assert.throws(() => lookup({ routes: [{ ...relay, tls: 'none', tlsMethod: true }] }), /without TLS/);
   });
 });

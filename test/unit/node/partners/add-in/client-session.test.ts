@@ -84,7 +84,9 @@ function setUp(test: TestContext) {
   };
 
   /** Lets time pass until the promise is settled, and returns how much with the result. */
-  async function timed<Result>(promise: Promise<Result>): Promise<{ result: Result; elapsedMs: number }> {
+  async function measureTime<Result>(
+    promise: Promise<Result>,
+  ): Promise<{ result: Result; elapsedMs: number }> {
     const start = Date.now();
     const pending = Symbol();
     for (;;) {
@@ -95,7 +97,7 @@ function setUp(test: TestContext) {
   }
 
   const newSession = () => loadCore(fetch).createSession(adapter);
-  return { gateway, client, draft, adapter, session: newSession(), newSession, timed };
+  return { gateway, client, draft, adapter, session: newSession(), newSession, measureTime };
 }
 
 const refusal = (status: number, error: string, headers = {}): Response =>
@@ -225,25 +227,25 @@ describe('the preview', () => {
   ];
   for (const [index, [phase, intercept]] of failures.entries()) {
     it(`keeps the header after failure ${index + 1}, ${phase}`, async (t) => {
-      const { gateway, client, draft, session, timed } = setUp(t);
+      const { gateway, client, draft, session, measureTime } = setUp(t);
       await session.refresh();
       gateway.intercept = intercept;
       draft.subject = 'Changed';
-      const { result: view } = await timed<Record<string, unknown>>(session.refresh());
+      const { result: view } = await measureTime<Record<string, unknown>>(session.refresh());
       assert.deepEqual(view.phase, phase);
       assert.deepEqual(view.recipients, []);
       assert.equal(view.hasEarlierLocks, true);
-      assert.deepEqual((await timed(session.checkSend())).result, []);
+      assert.deepEqual((await measureTime(session.checkSend())).result, []);
       assert.equal(client.header, `previewed; except=${TOM}`);
     });
   }
 
   it('does not reveal a recipient who is moved to Bcc offline', async (t) => {
-    const { gateway, client, draft, session, timed } = setUp(t);
+    const { gateway, client, draft, session, measureTime } = setUp(t);
     await session.refresh();
     gateway.intercept = hang;
     Object.assign(draft, { to: [SAM], bcc: [TOM] });
-    await timed(session.checkSend());
+    await measureTime(session.checkSend());
     assert.equal(client.header, 'previewed');
   });
 
@@ -332,12 +334,12 @@ describe('the check before sending', () => {
   });
 
   it('asks about a lost lock even if the mail client stalls', async (t) => {
-    const { gateway, adapter, session, timed } = setUp(t);
+    const { gateway, adapter, session, measureTime } = setUp(t);
     await session.refresh();
     gateway.results[SAM] = 'unencrypted';
     await session.refresh({ force: true });
     Object.assign(adapter, { readDraft: hang });
-    assert.deepEqual((await timed(session.checkSend())).result, lockLost);
+    assert.deepEqual((await measureTime(session.checkSend())).result, lockLost);
   });
 
   it('asks after a change to another account, and restores the header after a change back', async (t) => {
@@ -361,16 +363,16 @@ describe('the check before sending', () => {
   });
 
   it('does not wait for a hanging gateway, and ignores its late response', async (t) => {
-    const { gateway, client, session, timed } = setUp(t);
+    const { gateway, client, session, measureTime } = setUp(t);
     await session.refresh();
     const released = Promise.withResolvers<void>();
     gateway.intercept = () => released.promise;
     gateway.results[SAM] = 'unencrypted';
-    const { result, elapsedMs } = await timed(session.checkSend());
+    const { result, elapsedMs } = await measureTime(session.checkSend());
     assert.deepEqual(result, []);
     assert.ok(elapsedMs <= 3000, `${elapsedMs} ms`);
     released.resolve();
-    await timed(new Promise((resolve) => setTimeout(resolve, 1000)));
+    await measureTime(new Promise((resolve) => setTimeout(resolve, 1000)));
     assert.equal(client.header, `previewed; except=${TOM}`);
   });
 });

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { createRateLimitedLookup, type Lookup } from '#node/partners/key-server/lookup/rate-limit.ts';
 
 const findKey = async (): Promise<string> => 'key';
-const none = async (): Promise<null> => null;
+const findNothing = async (): Promise<null> => null;
 
 /** `tookMs` is the duration of the internal lookup. */
 function createLimitedLookup(): { lookUp: Lookup; clock: { ms: number }; waited: number[] } {
@@ -37,11 +37,11 @@ describe('a key request', () => {
 
   it('is rejected for a client that guesses addresses, whether or not the key exists', async () => {
     const { lookUp, clock } = createLimitedLookup();
-    assert.deepEqual(await kinds(lookUp, 300, none), { 'not-found': 100, 'rate-limited': 200 });
+    assert.deepEqual(await kinds(lookUp, 300, findNothing), { 'not-found': 100, 'rate-limited': 200 });
     assert.deepEqual(await lookUp('192.0.2.1', findKey), { kind: 'rate-limited', waitMs: 60_000 });
-    assert.deepEqual(await kinds(lookUp, 1, none, '192.0.2.2'), { 'not-found': 1 });
+    assert.deepEqual(await kinds(lookUp, 1, findNothing, '192.0.2.2'), { 'not-found': 1 });
     clock.ms += 60_000;
-    assert.deepEqual(await kinds(lookUp, 2, none), { 'not-found': 1, 'rate-limited': 1 });
+    assert.deepEqual(await kinds(lookUp, 2, findNothing), { 'not-found': 1, 'rate-limited': 1 });
   });
 
   it('for a kind of key that a user lacks does not count as a guess, and reveals nothing either', async () => {
@@ -52,13 +52,13 @@ describe('a key request', () => {
       assert.deepEqual(answer, { kind: 'not-found' });
     }
     assert.deepEqual(waited, Array(200).fill(50));
-    assert.deepEqual(await kinds(lookUp, 1, none), { 'not-found': 1 });
+    assert.deepEqual(await kinds(lookUp, 1, findNothing), { 'not-found': 1 });
   });
 
   it('is counted per IPv6 network, because one client has a whole network', async () => {
     const { lookUp } = createLimitedLookup();
-    assert.deepEqual(await kinds(lookUp, 100, none, '2001:db8:1:2::1'), { 'not-found': 100 });
-    assert.deepEqual(await kinds(lookUp, 1, none, '2001:db8:1:2::2'), { 'rate-limited': 1 });
+    assert.deepEqual(await kinds(lookUp, 100, findNothing, '2001:db8:1:2::1'), { 'not-found': 100 });
+    assert.deepEqual(await kinds(lookUp, 1, findNothing, '2001:db8:1:2::2'), { 'rate-limited': 1 });
   });
 
   it('is rejected briefly when the global limit is exceeded', async () => {
@@ -84,6 +84,6 @@ describe('a key request', () => {
     const { lookUp } = createLimitedLookup();
     const failLookup = async (): Promise<null> => Promise.reject(new Error('away'));
     assert.deepEqual(await kinds(lookUp, 100, failLookup), { unavailable: 100 });
-    assert.deepEqual(await kinds(lookUp, 100, none), { 'not-found': 100 });
+    assert.deepEqual(await kinds(lookUp, 100, findNothing), { 'not-found': 100 });
   });
 });

@@ -59,11 +59,11 @@ describe('a message in the store', () => {
   });
 
   it('leaves nothing behind if its connection breaks', async () => {
-    const broken = async function* (): AsyncGenerator<Uint8Array> {
+    const abortedStream = async function* (): AsyncGenerator<Uint8Array> {
       yield Buffer.from('half');
       throw new Error('aborted');
     };
-    await assert.rejects(store.putItem(MAILBOX, mailNamed('m.1'), broken()), /aborted/);
+    await assert.rejects(store.putItem(MAILBOX, mailNamed('m.1'), abortedStream()), /aborted/);
     assert.deepEqual(await names(), []);
     assert.deepEqual(readdirSync(join(place.folder, 'incoming')), []);
   });

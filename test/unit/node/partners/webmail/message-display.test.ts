@@ -23,12 +23,12 @@ const header: MessageHeader = {
 };
 
 describe('a search', () => {
-  const finds = (words: string): boolean | undefined => createMessageFilter(words)?.(header);
+  const matchesSearch = (words: string): boolean | undefined => createMessageFilter(words)?.(header);
   it('finds words in any order, ignoring case and accents', () => {
     for (const words of ['muller', 'MÜLLER vertrag', 'hafenstrasse jorg', 'grundriss.pdf', 'mia@client'])
-      assert.equal(finds(words), true, words);
+      assert.equal(matchesSearch(words), true, words);
   });
-  it('requires all words', () => assert.equal(finds('müller rechnung'), false));
+  it('requires all words', () => assert.equal(matchesSearch('müller rechnung'), false));
   it('is empty without words', () => assert.equal(createMessageFilter('  '), null));
 });
 

@@ -28,12 +28,12 @@ const folder = mkdtempSync(join(tmpdir(), 'sealgate-lists-'));
 after(() => rmSync(folder, { recursive: true }));
 let nowMs = NOW;
 const clock = (): number => nowMs;
-const nobody = async () => ({ kind: 'failed', detail: 'no network' }) as const;
+const failToFetch = async () => ({ kind: 'failed', detail: 'no network' }) as const;
 const ports = {
   knownCas: new KnownCas(),
   local: createLocalCrls(folder, pino({ level: 'silent' }), clock),
-  crls: createCrlCache({ get: nobody }, NO_FOLDER, clock),
-  responders: createOcspClient({ exchange: nobody }, clock),
+  crls: createCrlCache({ get: failToFetch }, NO_FOLDER, clock),
+  responders: createOcspClient({ exchange: failToFetch }, clock),
   nowMs: clock,
 };
 const ca = root();

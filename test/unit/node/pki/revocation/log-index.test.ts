@@ -40,7 +40,7 @@ const revoked = {
   at: NOW,
 } as const;
 
-function ofHistory(): LogIndex {
+function buildIndex(): LogIndex {
   const knowledge = new LogIndex();
   const history = recordEvents(
     {
@@ -64,8 +64,8 @@ function saveAndRestore(knowledge: LogIndex): LogIndex {
 
 describe('the index of the log', () => {
   for (const [how, knowledge] of Object.entries({
-    followed: ofHistory(),
-    restored: saveAndRestore(ofHistory()),
+    followed: buildIndex(),
+    restored: saveAndRestore(buildIndex()),
   })) {
     it(`reports which of the gateway's certificates are revoked: ${how}`, () => {
       const status = (certificate: typeof ann) =>
@@ -83,6 +83,6 @@ describe('the index of the log', () => {
     });
   }
   it("keeps only a CA's newest CRL", () => {
-    assert.equal(ofHistory().save().events.length, 3);
+    assert.equal(buildIndex().save().events.length, 3);
   });
 });

@@ -47,7 +47,7 @@ function stage(...roots: Parameters<typeof toRootList>) {
     () => NOW,
     (_, { sha256 }) => unknown.push(sha256),
   );
-  const problemOf = async (
+  const findProblem = async (
     signer: TestCertificate,
     others: readonly TestCertificate[] = [issuing],
     more = {},
@@ -61,7 +61,7 @@ function stage(...roots: Parameters<typeof toRootList>) {
   const record = (...testEvents: TestEvent[]): void => {
     for (const event of recordEvents(...testEvents)) store.models.applyProvisional(event);
   };
-  return { ...store, update, validate, validator, problemOf, unknown, record, download };
+  return { ...store, update, validate, validator, findProblem, unknown, record, download };
 }
 
 const anchorEvent = ({ certificate: { sha256, der, notAfterMs: notAfter } }: TestCertificate): TestEvent => ({
@@ -82,40 +82,40 @@ const distrust = { type: 'DistrustPublicRoot', sha256: top.certificate.sha256, a
 
 describe('a public root', () => {
   it('validates signatures and encryption certificates, until it is turned off or removed', async () => {
-    const { problemOf, validator, run, update } = stage(top, other);
-    assert.equal(await problemOf(bob), null);
+    const { findProblem, validator, run, update } = stage(top, other);
+    assert.equal(await findProblem(bob), null);
     const forEncryption = userCertificate(issuing, { usage: ['keyAgreement'] }).certificate.der;
     assert.equal(
       (await validator.buildEncryptionPath(forEncryption, [issuing.certificate.der])).problem,
       null,
     );
     run({ type: 'ConfigurePublicRoots', enabled: false, at: NOW });
-    assert.notEqual(await problemOf(bob), null);
+    assert.notEqual(await findProblem(bob), null);
     run({ type: 'ConfigurePublicRoots', enabled: true, at: NOW });
-    assert.equal(await problemOf(bob), null);
+    assert.equal(await findProblem(bob), null);
     update(other);
-    assert.notEqual(await problemOf(bob), null);
+    assert.notEqual(await findProblem(bob), null);
   });
 
   it('is reached through a cross-certificate, past a useless one, and through a downloaded issuer', async () => {
-    assert.equal(await stage(other).problemOf(bob, [issuing, cross]), null);
+    assert.equal(await stage(other).findProblem(bob, [issuing, cross]), null);
     const expired = intermediateCa(other, 'Public Root', { key: top.key, ...years, notAfter: NOW - DAY });
-    assert.equal(await stage(other, top).problemOf(bob, [expired, issuing]), null);
+    assert.equal(await stage(other, top).findProblem(bob, [expired, issuing]), null);
     const bare = userCertificate(issuing, {
       more: [aiaExtension({ issuer: 'http://ca.example/issuing.cer' })],
     });
-    assert.equal(await stage(top).problemOf(bare, []), null);
+    assert.equal(await stage(top).findProblem(bare, []), null);
   });
 
   it('is reached although the signature has an expired issuer, or a new root instead of its cross-certificate', async () => {
     const more = [aiaExtension({ issuer: 'http://ca.example/issuer.cer' })];
-    const { problemOf, download } = stage(other);
+    const { findProblem, download } = stage(other);
     const linked = intermediateCa(top, 'Linked', { more, ...years });
     download.issuers = async () => [cross.certificate.der];
-    assert.equal(await problemOf(userCertificate(linked), [linked, top]), null);
+    assert.equal(await findProblem(userCertificate(linked), [linked, top]), null);
     const expired = intermediateCa(top, 'Issuing', { key: issuing.key, ...years, notAfter: NOW - DAY });
     download.issuers = async () => [issuing.certificate.der];
-    assert.equal(await problemOf(userCertificate(issuing, { more }), [expired, cross]), null);
+    assert.equal(await findProblem(userCertificate(issuing, { more }), [expired, cross]), null);
     // A download that does not help leaves the verdict as it was.
     const expiredCross = intermediateCa(other, 'Public Root', {
       key: top.key,
@@ -123,45 +123,45 @@ describe('a public root', () => {
       notAfter: NOW - DAY,
     });
     download.issuers = async () => [expiredCross.certificate.der];
-    assert.equal(await problemOf(userCertificate(linked), [linked, top]), 'not-trusted');
+    assert.equal(await findProblem(userCertificate(linked), [linked, top]), 'not-trusted');
     download.issuers = () => Promise.reject(Object.assign(new Error('down'), { code: ISSUER_UNAVAILABLE }));
-    assert.equal(await problemOf(userCertificate(linked), [linked, top]), 'not-trusted');
+    assert.equal(await findProblem(userCertificate(linked), [linked, top]), 'not-trusted');
   });
 
   it('requires emailProtection wherever there is an extended key usage', async () => {
-    const { problemOf } = stage(top);
+    const { findProblem } = stage(top);
     for (const usage of [SERVER_AUTH, OID.anyExtendedKeyUsage]) {
       const notForEmail = intermediateCa(top, 'TLS', { extendedUsage: [usage], ...years });
-      assert.equal(await problemOf(userCertificate(notForEmail), [notForEmail]), 'wrong-usage');
-      assert.equal(await problemOf(userCertificate(issuing, { extendedUsage: [usage] })), 'wrong-usage');
+      assert.equal(await findProblem(userCertificate(notForEmail), [notForEmail]), 'wrong-usage');
+      assert.equal(await findProblem(userCertificate(issuing, { extendedUsage: [usage] })), 'wrong-usage');
     }
   });
 
   it('does not vouch for time stamps, unlike the same root as a private CA', async () => {
     const usage = extension('2.5.29.37', sequence(oid(OID.timeStamping)), true);
     const stamper = makeCertificate({ name: 'TSA', issuer: top, usage: ['digitalSignature'], more: [usage] });
-    const { problemOf, record } = stage(top);
-    assert.notEqual(await problemOf(stamper, [], { purpose: 'time-stamp' }), null);
+    const { findProblem, record } = stage(top);
+    assert.notEqual(await findProblem(stamper, [], { purpose: 'time-stamp' }), null);
     record(anchorEvent(top));
-    assert.equal(await problemOf(stamper, [], { purpose: 'time-stamp' }), null);
+    assert.equal(await findProblem(stamper, [], { purpose: 'time-stamp' }), null);
   });
 
   it("compares its distrust date with the start of the signer's validity, also on a cross-certified path", async () => {
-    const { problemOf, unknown } = stage({ ...top, distrustAfter: NOW - 10 * DAY }, other);
-    assert.equal(await problemOf(bob), null);
+    const { findProblem, unknown } = stage({ ...top, distrustAfter: NOW - 10 * DAY }, other);
+    assert.equal(await findProblem(bob), null);
     const later = userCertificate(issuing, { notBefore: NOW - 10 * DAY + 1000 });
-    assert.equal(await problemOf(later), 'not-trusted');
-    assert.equal(await problemOf(later, [issuing, cross]), 'not-trusted');
+    assert.equal(await findProblem(later), 'not-trusted');
+    assert.equal(await findProblem(later, [issuing, cross]), 'not-trusted');
     assert.deepEqual(unknown, []);
   });
 
   it('is not trusted before it is approved', async () => {
-    const { problemOf, run, update } = stage(other);
+    const { findProblem, run, update } = stage(other);
     run({ type: 'ConfigurePublicRoots', additions: 'approved', at: NOW });
     update(other, top);
-    assert.notEqual(await problemOf(bob), null);
+    assert.notEqual(await findProblem(bob), null);
     run({ ...distrust, type: 'TrustPublicRoot' });
-    assert.equal(await problemOf(bob), null);
+    assert.equal(await findProblem(bob), null);
   });
 
   it('counts as a trusted CA, with its intermediates, until it is distrusted', () => {
@@ -181,26 +181,26 @@ describe('a public root', () => {
 
 describe("an operator's decision", () => {
   it('to distrust a root covers its cross-certificates and reissues, and survives updates', async () => {
-    const { problemOf, run, update, unknown } = stage(top, other);
+    const { findProblem, run, update, unknown } = stage(top, other);
     run(distrust);
-    assert.equal(await problemOf(bob, [issuing, cross]), 'not-trusted');
+    assert.equal(await findProblem(bob, [issuing, cross]), 'not-trusted');
     assert.deepEqual(unknown, [], 'its CAs are not offered for a decision');
     update(other);
-    assert.equal(await problemOf(bob, [issuing, cross]), 'not-trusted');
+    assert.equal(await findProblem(bob, [issuing, cross]), 'not-trusted');
     update(other, root({ name: 'Public Root', key: top.key, ...years }));
-    assert.equal(await problemOf(bob), 'not-trusted');
+    assert.equal(await findProblem(bob), 'not-trusted');
   });
 
   it('to distrust a CA in the certificate list also wins over the public list', async () => {
     for (const ca of [top, issuing]) {
-      const { problemOf, record } = stage(top, other);
+      const { findProblem, record } = stage(top, other);
       record(...distrustEvents(ca));
-      assert.equal(await problemOf(bob, [issuing, cross]), 'not-trusted');
+      assert.equal(await findProblem(bob, [issuing, cross]), 'not-trusted');
     }
   });
 
   it('to distrust a root is not undone by a validation that was under way', async () => {
-    const { problemOf, run, validate } = stage(top, other);
+    const { findProblem, run, validate } = stage(top, other);
     const requested = Promise.withResolvers<void>();
     const response = Promise.withResolvers<void>();
     const { getPathStatuses } = validate;
@@ -208,21 +208,21 @@ describe("an operator's decision", () => {
       requested.resolve();
       return response.promise.then(() => getPathStatuses(request));
     };
-    const early = problemOf(bob);
+    const early = findProblem(bob);
     await requested.promise;
     run(distrust);
-    assert.equal(await problemOf(bob), 'not-trusted');
+    assert.equal(await findProblem(bob), 'not-trusted');
     response.resolve();
     await early;
-    assert.equal(await problemOf(bob), 'not-trusted');
+    assert.equal(await findProblem(bob), 'not-trusted');
   });
 
   it('to distrust a certificate covers its other encodings', async () => {
     for (const refused of [bob, issuing]) {
-      const { problemOf, record, validate } = stage(other);
+      const { findProblem, record, validate } = stage(other);
       validate.fetchIssuerCertificates = async () => [];
       record(anchorEvent(top));
-      const problem = () => problemOf(reencode(bob), [reencode(issuing)]);
+      const problem = () => findProblem(reencode(bob), [reencode(issuing)]);
       assert.equal(await problem(), null);
       record(...distrustEvents(refused));
       assert.equal(await problem(), 'not-trusted');
@@ -230,10 +230,10 @@ describe("an operator's decision", () => {
   });
 
   it('to trust a root outlasts its distrust date and its removal from the list', async () => {
-    const { problemOf, record, update } = stage({ ...top, distrustAfter: 0 }, other);
+    const { findProblem, record, update } = stage({ ...top, distrustAfter: 0 }, other);
     record(anchorEvent(top));
-    assert.equal(await problemOf(bob), null);
+    assert.equal(await findProblem(bob), null);
     update(other);
-    assert.equal(await problemOf(bob), null);
+    assert.equal(await findProblem(bob), null);
   });
 });

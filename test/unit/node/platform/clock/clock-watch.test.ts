@@ -13,11 +13,11 @@ function stage(offsetsMs: number[] | null, comparedAtMs: number | null = null) {
     () => time.wallMs,
     () => time.elapsedMs,
   );
-  const pass = (ms: number): void => {
+  const advanceTime = (ms: number): void => {
     time.wallMs += ms;
     time.elapsedMs += ms;
   };
-  return { time, watch, pass };
+  return { time, watch, advanceTime };
 }
 
 it('trusts a clock that is alone or agrees with the others', () => {
@@ -38,18 +38,18 @@ it('doubts both clocks of a pair, but only the odd one of three', () => {
 });
 
 it('doubts a clock for a while after it was set, and never counts the step towards an age', () => {
-  const { time, watch, pass } = stage(null);
+  const { time, watch, advanceTime } = stage(null);
   time.wallMs += 6 * DAY_MS;
   assert.deepEqual(watch.uncertainty(), { earlierMs: 6 * DAY_MS, laterMs: 0 });
-  pass(HOUR_MS);
+  advanceTime(HOUR_MS);
   assert.equal(watch.uncertainty(), null);
   assert.deepEqual(watch.slackMs(START_MS), 6 * DAY_MS);
   assert.equal(watch.slackMs(time.wallMs), 0);
 });
 
 it('doubts the clock after a start until it has been compared, but not for ever', () => {
-  const { watch, pass } = stage([0], START_MS + HOUR_MS);
+  const { watch, advanceTime } = stage([0], START_MS + HOUR_MS);
   assert.deepEqual(watch.uncertainty(), { earlierMs: 0, laterMs: HOUR_MS });
-  pass(60_000);
+  advanceTime(60_000);
   assert.equal(watch.uncertainty(), null);
 });

@@ -46,7 +46,7 @@ const writer = (
     ...options,
   });
 
-async function written(...lines: string[]): Promise<void> {
+async function writeRecords(...lines: string[]): Promise<void> {
   const records = writer();
   for (const line of lines) records.write(line);
   await records.close();
@@ -59,8 +59,8 @@ async function readAllLines(): Promise<string[]> {
 
 describe('decision records', () => {
   it('are read back in order with the key, and cannot be read without it', async () => {
-    await written('first: Grüße', 'second');
-    await written('third');
+    await writeRecords('first: Grüße', 'second');
+    await writeRecords('third');
     assert.deepEqual((await readAllLines()).sort(), ['first: Grüße', 'second', 'third']);
     const [file] = listRecordFiles(folder);
     assert.ok(!readFileSync(file!.path).includes('first'));
@@ -70,7 +70,7 @@ describe('decision records', () => {
   });
 
   it('are read up to a truncation by a crash, and not at all if they were modified', async () => {
-    await written('whole');
+    await writeRecords('whole');
     const [file] = listRecordFiles(folder);
     appendFileSync(file!.path, Buffer.from([0, 0, 1, 0, 7, 7]));
     assert.deepEqual(await readAllLines(), ['whole']);
@@ -86,9 +86,9 @@ describe('decision records', () => {
   });
 
   it('are deleted once the last record that their file could contain has expired', async () => {
-    await written('old');
+    await writeRecords('old');
     nowMs += DAY_MS;
-    await written('young');
+    await writeRecords('young');
     const spanEndMs = nowMs - DAY_MS + 6 * HOUR_MS;
     expireRecords(folder, spanEndMs);
     assert.deepEqual(await readAllLines(), ['old', 'young']);
@@ -99,7 +99,7 @@ describe('decision records', () => {
   it('are deleted oldest first when there are too many', async () => {
     const long = Array.from({ length: 2000 }, (_, i) => String(Math.sin(i))).join('');
     for (const name of ['one', 'two', 'three']) {
-      await written(`${name} ${long}`);
+      await writeRecords(`${name} ${long}`);
       nowMs += 1000;
     }
     const bytes = readFileSync(listRecordFiles(folder)[0]!.path).length;

@@ -6,8 +6,8 @@ import { pooledRandomBytes } from '#node/storage/spool/random-pool.ts';
 it('random bytes differ each time, have the requested length, and are not overwritten later', () => {
   const sizes = [4, 16, 32, 100];
   const all = Array.from({ length: 2000 }, (_, i) => pooledRandomBytes(sizes[i % sizes.length] as number));
-  const texts = all.map((octets) => octets.toString('hex'));
-  for (const [i, octets] of all.entries()) assert.equal(octets.length, sizes[i % sizes.length]);
+  const texts = all.map((bytes) => bytes.toString('hex'));
+  for (const [i, bytes] of all.entries()) assert.equal(bytes.length, sizes[i % sizes.length]);
   const salts = texts.filter((text) => text.length >= 32).map((text) => text.slice(0, 32));
   assert.equal(new Set(salts).size, salts.length);
   const counts = new Array<number>(256).fill(0);

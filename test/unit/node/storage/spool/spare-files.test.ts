@@ -53,7 +53,7 @@ async function recycleFile(name: string, sizeBytes: number): Promise<number> {
   return ino;
 }
 
-async function written(name: string, bytes: Buffer): Promise<number> {
+async function writeReadyFile(name: string, bytes: Buffer): Promise<number> {
   const path = join(ready, name);
   await writeSynced(path, bytes, spares);
   assert.ok(readFileSync(path).equals(bytes), name);
@@ -63,10 +63,10 @@ async function written(name: string, bytes: Buffer): Promise<number> {
 describe('a spare file', () => {
   it('is overwritten only after a sync of the folder it came from', async () => {
     const ino = await recycleFile('a', 8192);
-    assert.notEqual(await written('b', randomBytes(8192)), ino);
+    assert.notEqual(await writeReadyFile('b', randomBytes(8192)), ino);
     assert.equal(readdirSync(spare).length, 1);
     await sync.sync();
-    assert.equal(await written('c', randomBytes(8192)), ino);
+    assert.equal(await writeReadyFile('c', randomBytes(8192)), ino);
     assert.deepEqual(readdirSync(spare), []);
   });
 
@@ -74,15 +74,15 @@ describe('a spare file', () => {
     const makeUsable = spares.beforeSync();
     const ino = await recycleFile('a', 8192);
     makeUsable?.();
-    assert.notEqual(await written('b', randomBytes(8192)), ino);
+    assert.notEqual(await writeReadyFile('b', randomBytes(8192)), ino);
   });
 
   it('holds only the bytes of the new message, whether shorter or longer', async () => {
     await recycleFile('a', 20_000);
     await recycleFile('b', 4096);
     await sync.sync();
-    await written('c', randomBytes(5000));
-    await written('d', randomBytes(50_000));
+    await writeReadyFile('c', randomBytes(5000));
+    await writeReadyFile('d', randomBytes(50_000));
     assert.deepEqual(readdirSync(spare), []);
   });
 
@@ -93,8 +93,8 @@ describe('a spare file', () => {
       await recycleFile('c', 8192),
     ];
     await sync.sync();
-    assert.equal(await written('d', randomBytes(12_288)), inodes[1]);
-    assert.equal(await written('e', randomBytes(8192)), inodes[2]);
+    assert.equal(await writeReadyFile('d', randomBytes(12_288)), inodes[1]);
+    assert.equal(await writeReadyFile('e', randomBytes(8192)), inodes[2]);
   });
 
   it('is left unchanged if another hard link to it exists', async () => {
@@ -104,7 +104,7 @@ describe('a spare file', () => {
     linkSync(join(ready, 'a'), kept);
     await keeper.recycle(join(ready, 'a'));
     await sync.sync();
-    await written('b', randomBytes(8192));
+    await writeReadyFile('b', randomBytes(8192));
     assert.ok(readFileSync(kept).equals(bytes));
   });
 
@@ -113,7 +113,7 @@ describe('a spare file', () => {
     await recycleFile('b', 8192);
     await sync.sync();
     for (const name of readdirSync(spare)) rmSync(join(spare, name));
-    await written('c', randomBytes(8192));
+    await writeReadyFile('c', randomBytes(8192));
   });
 });
 

@@ -108,7 +108,7 @@ async function simulate(t: TestContext, names = ['a', 'b']) {
   }
   const gateways = Object.fromEntries(names.map((name, index) => [name, createGateway(name, index)]));
 
-  async function pass(seconds: number, step = 2): Promise<void> {
+  async function advanceSeconds(seconds: number, step = 2): Promise<void> {
     for (let elapsed = 0; elapsed < seconds; elapsed += step) {
       world.nowMs += step * 1000;
       for (const { isUp, tracker } of Object.values(gateways)) {
@@ -121,26 +121,26 @@ async function simulate(t: TestContext, names = ['a', 'b']) {
       }
     }
   }
-  await pass(120);
-  return { world, sent, sentences, pass, a: gateways.a!, b: gateways.b!, c: gateways.c! };
+  await advanceSeconds(120);
+  return { world, sent, sentences, advanceSeconds, a: gateways.a!, b: gateways.b!, c: gateways.c! };
 }
 
 it('reports a power loss once with its effects, also after restarts, and keeps it on both gateways', async (t) => {
-  const { world, sent, sentences, pass, a, b } = await simulate(t);
+  const { world, sent, sentences, advanceSeconds, a, b } = await simulate(t);
   a.down('crash');
-  await pass(6);
+  await advanceSeconds(6);
   world.holder = 'b';
   b.adopted = 3;
-  await pass(40);
+  await advanceSeconds(40);
   a.up();
-  await pass(4);
+  await advanceSeconds(4);
   world.holder = 'a';
-  await pass(60);
+  await advanceSeconds(60);
   for (const gateway of [a, b]) {
     gateway.down('stop');
-    await pass(20);
+    await advanceSeconds(20);
     gateway.up();
-    await pass(300);
+    await advanceSeconds(300);
   }
   assert.deepEqual(sent, ['red gateway-crashed a']);
   assert.match(sentences[0]!, /on a\. No changes .* on b.* 3 messages were taken over\. .* moved to b\./);
@@ -148,134 +148,134 @@ it('reports a power loss once with its effects, also after restarts, and keeps i
 });
 
 it('sends nothing about a planned stop, and keeps its takeover in the history', async (t) => {
-  const { sent, pass, a, b } = await simulate(t);
+  const { sent, advanceSeconds, a, b } = await simulate(t);
   b.down('stop');
-  await pass(20);
+  await advanceSeconds(20);
   a.adopted = 1;
-  await pass(40);
+  await advanceSeconds(40);
   b.up();
-  await pass(300);
+  await advanceSeconds(300);
   assert.deepEqual(sent, []);
   assert.ok(b.history().includes('takeover a'));
 });
 
 it('reports an outage of the whole cluster once, whichever gateway starts first', async (t) => {
-  const { sent, pass, a, b } = await simulate(t);
+  const { sent, advanceSeconds, a, b } = await simulate(t);
   for (const [first, second] of [
     [a, b],
     [b, a],
   ] as const) {
     for (const gateway of [a, b]) gateway.down('crash');
-    await pass(30);
+    await advanceSeconds(30);
     first.up();
-    await pass(60);
+    await advanceSeconds(60);
     second.up();
-    await pass(300);
+    await advanceSeconds(300);
   }
   assert.deepEqual(sent, ['red cluster-outage a, b', 'red cluster-outage a, b']);
 });
 
 it('dates an outage of the whole cluster from the last failure to the first return', async (t) => {
-  const { pass, a, b } = await simulate(t);
+  const { advanceSeconds, a, b } = await simulate(t);
   b.down('stop');
-  await pass(60);
+  await advanceSeconds(60);
   a.down('crash');
-  await pass(50);
+  await advanceSeconds(50);
   b.up();
-  await pass(280);
+  await advanceSeconds(280);
   a.up();
-  await pass(300);
+  await advanceSeconds(300);
   assert.deepEqual(a.secondsOf('cluster-outage a'), [50]);
 
   b.down('crash');
-  await pass(10);
+  await advanceSeconds(10);
   a.down('crash');
-  await pass(30);
+  await advanceSeconds(30);
   a.up();
-  await pass(60);
+  await advanceSeconds(60);
   b.up();
-  await pass(300);
+  await advanceSeconds(300);
   assert.deepEqual(a.secondsOf('cluster-outage a, b'), [30]);
 });
 
 it('reports each lost link once, and a move of the address that nothing explains', async (t) => {
-  const { world, sent, pass } = await simulate(t);
+  const { world, sent, advanceSeconds } = await simulate(t);
   for (const seconds of [8, 60]) {
     world.isCut = true;
-    await pass(seconds);
+    await advanceSeconds(seconds);
     world.isCut = false;
-    await pass(30);
+    await advanceSeconds(30);
   }
   world.holder = 'b';
-  await pass(300);
+  await advanceSeconds(300);
   assert.deepEqual(sent, ['red contact-lost a, b', 'red contact-lost a, b', 'amber address-moved b']);
 });
 
 it('adds nothing to a lasting alert, but reports another crash while it lasts', async (t) => {
-  const { sent, pass, a, b, c } = await simulate(t, ['a', 'b', 'c']);
+  const { sent, advanceSeconds, a, b, c } = await simulate(t, ['a', 'b', 'c']);
   c.down('crash');
-  await pass(120);
+  await advanceSeconds(120);
   a.alert('gateway-gone', { names: 'c' });
-  await pass(600, 10);
+  await advanceSeconds(600, 10);
   b.down('crash');
-  await pass(20);
+  await advanceSeconds(20);
   b.up();
-  await pass(60);
+  await advanceSeconds(60);
   c.up();
-  await pass(300);
+  await advanceSeconds(300);
   assert.deepEqual(sent, ['amber gateway-crashed b']);
   assert.ok(a.history().includes('gateway-crashed c'));
 });
 
 it('combines a crash loop, and counts every crash', async (t) => {
-  const { sent, sentences, pass, a } = await simulate(t, ['a']);
+  const { sent, sentences, advanceSeconds, a } = await simulate(t, ['a']);
   for (let crash = 0; crash < 40; crash++) {
     a.down('process-crash', 'send');
-    await pass(2);
+    await advanceSeconds(2);
     a.up();
-    await pass(30);
+    await advanceSeconds(30);
   }
   assert.equal(sent.length, 3);
-  await pass(7200, 60);
+  await advanceSeconds(7200, 60);
   assert.deepEqual(sent, Array(4).fill('red process-crashed a send'));
   assert.match(sentences[3]!, /This happened 37 times/);
 });
 
 it('does not repeat what a gateway sent just before it was lost', async (t) => {
-  const { world, sent, pass, a, b } = await simulate(t);
+  const { world, sent, advanceSeconds, a, b } = await simulate(t);
   world.isChannelUp = false;
   a.down('process-crash', 'web');
   a.up();
-  await pass(60);
+  await advanceSeconds(60);
   await a.tracker.markSent(a.tracker.listDue('team'), 'team');
   a.down('crash');
   Object.assign(world, { members: ['b'], isChannelUp: true });
-  await pass(60);
+  await advanceSeconds(60);
   assert.deepEqual(sent, []);
   assert.equal(b.history().includes('process-crashed a web'), true);
 });
 
 it('sends what a lost gateway could not send, and the recovery', async (t) => {
-  const { world, sent, pass, a, b } = await simulate(t);
+  const { world, sent, advanceSeconds, a, b } = await simulate(t);
   world.isChannelUp = false;
   a.down('process-crash', 'web');
   a.up();
-  await pass(60);
+  await advanceSeconds(60);
   a.down('crash');
-  await pass(120);
+  await advanceSeconds(120);
   b.alert('pair-apart', { names: 'a' });
   Object.assign(world, { members: ['b'], generation: 2, isChannelUp: true });
-  await pass(300);
+  await advanceSeconds(300);
   assert.deepEqual(sent, ['amber process-crashed a web', 'red cluster-recovered 2 one']);
 });
 
 it('reports seven power losses in ten minutes seven times', async (t) => {
-  const { sent, pass, b } = await simulate(t);
+  const { sent, advanceSeconds, b } = await simulate(t);
   for (let loss = 0; loss < 7; loss++) {
     b.down('crash');
-    await pass(40);
+    await advanceSeconds(40);
     b.up();
-    await pass(44);
+    await advanceSeconds(44);
   }
   assert.deepEqual(sent, Array(7).fill('amber gateway-crashed b'));
 });
@@ -289,44 +289,44 @@ it('reports each crash of a gateway that fails twice while the other is down', a
     cluster[once].down('crash');
     for (let loss = 0; loss < 2; loss++) {
       cluster[twice].down('crash');
-      await cluster.pass(10);
+      await cluster.advanceSeconds(10);
       cluster[twice].up();
-      await cluster.pass(10);
+      await cluster.advanceSeconds(10);
     }
     cluster[once].up();
-    await cluster.pass(300);
+    await cluster.advanceSeconds(300);
     assert.deepEqual(cluster.sent.sort(), ['red cluster-outage a, b', `red cluster-outage ${twice}`].sort());
   }
 });
 
 it('names every gateway when they fail one after another', async (t) => {
-  const { sent, pass, a, b, c } = await simulate(t, ['a', 'b', 'c']);
+  const { sent, advanceSeconds, a, b, c } = await simulate(t, ['a', 'b', 'c']);
   for (const gateway of [a, b, c]) {
     gateway.down('crash');
-    await pass(24);
+    await advanceSeconds(24);
   }
   for (const gateway of [a, b, c]) gateway.up();
-  await pass(300);
+  await advanceSeconds(300);
   assert.deepEqual(sent, ['amber gateway-crashed a, b', 'red cluster-outage c']);
 });
 
 it('sends nothing when the address arrives some time after a planned start', async (t) => {
-  const { world, sent, pass, b } = await simulate(t);
+  const { world, sent, advanceSeconds, b } = await simulate(t);
   b.down('stop');
-  await pass(20);
+  await advanceSeconds(20);
   b.up();
-  await pass(30);
+  await advanceSeconds(30);
   world.holder = 'b';
-  await pass(300);
+  await advanceSeconds(300);
   assert.deepEqual(sent, []);
 });
 
 it('reports the recovery of a new cluster that has reached the same generation', async (t) => {
-  const { world, sent, pass } = await simulate(t);
+  const { world, sent, advanceSeconds } = await simulate(t);
   for (const clusterId of ['one', 'two']) {
     for (const generation of [1, 2]) {
       Object.assign(world, { clusterId, generation });
-      await pass(30);
+      await advanceSeconds(30);
     }
   }
   assert.deepEqual(sent, ['red cluster-recovered 2 one', 'red cluster-recovered 2 two']);
@@ -335,19 +335,19 @@ it('reports the recovery of a new cluster that has reached the same generation',
 it('reports a crash at once if the gateway starts with a wrong clock, whenever that is corrected', async (t) => {
   for (const errorMs of [2 * HOUR_MS, -400 * DAY_MS]) {
     for (const secondsUntilCorrected of [4, 60]) {
-      const { world, sent, pass, a } = await simulate(t, ['a']);
+      const { world, sent, advanceSeconds, a } = await simulate(t, ['a']);
       world.nowMs += errorMs;
       world.isChannelUp = false;
       a.down('crash');
       a.up();
-      await pass(secondsUntilCorrected);
+      await advanceSeconds(secondsUntilCorrected);
       world.nowMs -= errorMs;
       world.isChannelUp = true;
-      await pass(30);
+      await advanceSeconds(30);
       assert.equal(sent.length, 1, `${errorMs} ms wrong for ${secondsUntilCorrected} s`);
       a.down('crash');
       a.up();
-      await pass(30);
+      await advanceSeconds(30);
       assert.equal(sent.length, 2);
     }
   }

@@ -38,8 +38,8 @@ describe('a password with umlauts opens a file', () => {
     ['by OpenSSL 1.0 with UTF-8', octetsAsCharacters, OLD],
     ['on a Mac', Buffer.from(PASSWORD.normalize('NFD')), MODERN],
   ];
-  for (const [how, octets, options] of written) {
-    it(how, () => assert.equal(readPkcs12(p12(octets, options), PASSWORD).keys.length, 1));
+  for (const [how, bytes, options] of written) {
+    it(how, () => assert.equal(readPkcs12(p12(bytes, options), PASSWORD).keys.length, 1));
   }
 
   it('but not another file', () => {

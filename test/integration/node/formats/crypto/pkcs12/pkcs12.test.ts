@@ -115,8 +115,8 @@ describe('a PKCS#12 file made by OpenSSL', () => {
       );
     });
     it(`is rejected with another password: ${kind}`, () => {
-      const octets = exportPkcs12(rsa, '-passout', `pass:${PASSWORD}`, ...args);
-      assert.throws(() => readPkcs12(octets, 'wrong'), code('wrong-password'));
+      const bytes = exportPkcs12(rsa, '-passout', `pass:${PASSWORD}`, ...args);
+      assert.throws(() => readPkcs12(bytes, 'wrong'), code('wrong-password'));
     });
   }
   it('is read with EC and Ed25519 keys', () => {
@@ -135,9 +135,9 @@ describe('a PKCS#12 file made by OpenSSL', () => {
       chain,
       readFileSync(ec.certificateFile, 'utf8') + readFileSync(rsa.certificateFile, 'utf8'),
     );
-    const octets = exportPkcs12({ ...rsa, certificateFile: chain }, '-passout', 'pass:x');
+    const bytes = exportPkcs12({ ...rsa, certificateFile: chain }, '-passout', 'pass:x');
     assert.deepEqual(
-      readPkcs12(octets, 'x').certificates.map((c) => Buffer.from(c)),
+      readPkcs12(bytes, 'x').certificates.map((c) => Buffer.from(c)),
       [rsa.der, ec.der],
     );
   });
@@ -178,8 +178,8 @@ describe('a PKCS#12 file that we write', () => {
     for (const who of [rsa, ec, ed]) {
       const pkcs8 = who.key.export({ format: 'der', type: 'pkcs8' });
       const keys = [{ pkcs8, certificates: [who.der], friendlyName: 'Alice' }];
-      const octets = writePkcs12({ keys, caCertificates: [rsa.der], password: PASSWORD });
-      writeFileSync(path('w.p12'), octets);
+      const bytes = writePkcs12({ keys, caCertificates: [rsa.der], password: PASSWORD });
+      writeFileSync(path('w.p12'), bytes);
       const output = run(
         'openssl',
         'pkcs12',
@@ -192,7 +192,7 @@ describe('a PKCS#12 file that we write', () => {
       );
       assertKeyBelongsTo(createPrivateKey(output).export({ format: 'der', type: 'pkcs8' }), who);
       assert.match(output, /friendlyName: Alice/);
-      const content = readPkcs12(octets, PASSWORD);
+      const content = readPkcs12(bytes, PASSWORD);
       assert.deepEqual(content.keys[0]!.pkcs8, pkcs8);
       assert.equal(readCertificate(content.certificates[0]!).sha256, readCertificate(who.der).sha256);
     }

@@ -30,7 +30,11 @@ export const timeStampCertificate = (
   return makeCertificate({ name: 'Clock', issuer, usage: ['digitalSignature'], more: [usage], ...shape });
 };
 
-export async function madeStamp(clock: TestCertificate, over: Uint8Array, atMs: number): Promise<Uint8Array> {
+export async function createTimeStamp(
+  clock: TestCertificate,
+  over: Uint8Array,
+  atMs: number,
+): Promise<Uint8Array> {
   const imprint = createHash('sha256').update(over).digest();
   const info = sequence(
     integer(1),

@@ -37,22 +37,25 @@ import {
   userCertificate,
 } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
-const bound = (shape: CertificateShape): string[] => certificateAddresses(makeCertificate(shape).certificate);
+const listBoundAddresses = (shape: CertificateShape): string[] =>
+  certificateAddresses(makeCertificate(shape).certificate);
 const withAltNames = (...names: readonly DerNode[]): CertificateShape => ({
   more: [extension(OID.subjectAltName, sequence(...names))],
 });
 
 describe('the addresses of a certificate', () => {
   it('are its rfc822Name entries, with the domain in lower case', () => {
-    assert.deepEqual(bound({ mail: ['Alice@Example.ORG', 'b@example.org', 'b@example.org'] }), [
+    assert.deepEqual(listBoundAddresses({ mail: ['Alice@Example.ORG', 'b@example.org', 'b@example.org'] }), [
       'Alice@example.org',
       'b@example.org',
     ]);
   });
   it('may be internationalised only in SmtpUTF8Mailbox (RFC 9598)', () => {
-    assert.deepEqual(bound(withAltNames(smtpUtf8('δοκιμή@example.org'))), ['δοκιμή@example.org']);
-    assert.deepEqual(bound(withAltNames(smtpUtf8('alice@example.org'))), []);
-    assert.deepEqual(bound(withAltNames(rfc822('d\u00e9@example.org'))), []);
+    assert.deepEqual(listBoundAddresses(withAltNames(smtpUtf8('δοκιμή@example.org'))), [
+      'δοκιμή@example.org',
+    ]);
+    assert.deepEqual(listBoundAddresses(withAltNames(smtpUtf8('alice@example.org'))), []);
+    assert.deepEqual(listBoundAddresses(withAltNames(rfc822('d\u00e9@example.org'))), []);
   });
   it('bind nothing if they are malformed in any way', () => {
     for (const odd of [
@@ -71,18 +74,20 @@ describe('the addresses of a certificate', () => {
       '@example.org',
       '',
     ]) {
-      assert.deepEqual(bound({ mail: [odd] }), [], JSON.stringify(odd));
+      assert.deepEqual(listBoundAddresses({ mail: [odd] }), [], JSON.stringify(odd));
     }
   });
   it('a bad one does not hide a good one', () => {
-    assert.deepEqual(bound({ mail: ['a@example.org\0', 'b@example.org'] }), ['b@example.org']);
+    assert.deepEqual(listBoundAddresses({ mail: ['a@example.org\0', 'b@example.org'] }), ['b@example.org']);
   });
   it("come from the subject's emailAddress only if there is no rfc822Name", () => {
-    assert.deepEqual(bound({ email: 'old@example.org' }), ['old@example.org']);
-    assert.deepEqual(bound({ email: 'ceo@example.org', mail: ['x@example.net'] }), ['x@example.net']);
-    assert.deepEqual(bound({ email: 'ceo@example.org', mail: ['odd one@example.net'] }), []);
+    assert.deepEqual(listBoundAddresses({ email: 'old@example.org' }), ['old@example.org']);
+    assert.deepEqual(listBoundAddresses({ email: 'ceo@example.org', mail: ['x@example.net'] }), [
+      'x@example.net',
+    ]);
+    assert.deepEqual(listBoundAddresses({ email: 'ceo@example.org', mail: ['odd one@example.net'] }), []);
     const dns = withAltNames(implicit(2, ia5String('example.org')));
-    assert.deepEqual(bound({ email: 'old@example.org', ...dns }), ['old@example.org']);
+    assert.deepEqual(listBoundAddresses({ email: 'old@example.org', ...dns }), ['old@example.org']);
   });
   it('match an address ignoring ASCII case, and nothing else', () => {
     const { certificate } = makeCertificate({ mail: ['Alice@Example.ORG'] });

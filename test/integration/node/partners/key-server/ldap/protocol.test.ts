@@ -113,8 +113,8 @@ describe('the LDAP protocol', () => {
       'a filter in a filter in a filter': search(1, deep),
       'a filter of no kind': search(1, context(12)),
     };
-    for (const [what, octets] of Object.entries(wrong))
-      assert.deepEqual(await sendRequests(octets), ['78 2'], what);
+    for (const [what, bytes] of Object.entries(wrong))
+      assert.deepEqual(await sendRequests(bytes), ['78 2'], what);
   });
 
   it('supports neither SASL passwords nor other extensions', async () => {
@@ -131,9 +131,9 @@ describe('the LDAP protocol', () => {
 
   it('does not wait forever for the next request or the rest of one', async (test) => {
     test.mock.timers.enable({ apis: ['setTimeout'] });
-    for (const octets of [unbind.subarray(0, 3), Buffer.alloc(0)]) {
+    for (const bytes of [unbind.subarray(0, 3), Buffer.alloc(0)]) {
       let isOver = false;
-      const over = sendRequests(octets).finally(() => {
+      const over = sendRequests(bytes).finally(() => {
         isOver = true;
       });
       while (!isOver) {

@@ -49,7 +49,7 @@ export interface CrlShape {
 const ONLY = { users: 1, authorities: 2, attributes: 5 } as const;
 
 const url = (address: string): DerNode => implicit(6, ia5String(address));
-const point = (address: string): DerNode => explicit(0, implicit(0, sequence(url(address))));
+const distributionPoint = (address: string): DerNode => explicit(0, implicit(0, sequence(url(address))));
 
 export interface PointShape {
   readonly at?: string;
@@ -64,7 +64,7 @@ export const distributionPoints = (...points: readonly PointShape[]): DerNode =>
     sequence(
       ...points.map(({ at, reasons, crlIssuer }) =>
         sequence(
-          ...(at ? [point(at)] : []),
+          ...(at ? [distributionPoint(at)] : []),
           ...(reasons ? [implicit(1, namedBits(...reasons))] : []),
           ...(crlIssuer ? [implicit(2, sequence(explicit(4, crlIssuer.subject.der)))] : []),
         ),
@@ -76,7 +76,7 @@ export function makeCrl(issuer: TestCertificate, shape: CrlShape): Uint8Array {
   const { revoked = [], released = [], number = 1, thisUpdateMs = NOW - DAY, only, reason = 1 } = shape;
   const { nextUpdateMs = thisUpdateMs + 2 * DAY, lines } = shape;
   const scope = [
-    ...(shape.at ? [point(shape.at)] : []),
+    ...(shape.at ? [distributionPoint(shape.at)] : []),
     ...(only && only !== 'attributes' ? [implicit(ONLY[only], boolean(true))] : []),
     ...(shape.reasons ? [implicit(3, namedBits(...shape.reasons))] : []),
     ...(shape.indirect ? [implicit(4, boolean(true))] : []),
@@ -115,7 +115,9 @@ export function makeCrl(issuer: TestCertificate, shape: CrlShape): Uint8Array {
           ...(shape.changesSince === undefined
             ? []
             : [extension(OID.deltaCrlIndicator, integer(shape.changesSince), true)]),
-          ...(shape.deltaAt ? [extension(OID.freshestCrl, sequence(sequence(point(shape.deltaAt))))] : []),
+          ...(shape.deltaAt
+            ? [extension(OID.freshestCrl, sequence(sequence(distributionPoint(shape.deltaAt))))]
+            : []),
           ...(shape.more ?? []),
         ),
       ),

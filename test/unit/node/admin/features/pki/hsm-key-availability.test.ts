@@ -70,7 +70,7 @@ function ca(authorityId: string, notAfter: number, resident = residentOn('a')): 
 }
 
 /** Gateways by node ID, with the time of their admission. */
-function judge(events: readonly TestEvent[], members: Record<string, number> = { a: 1, b: 1 }) {
+function assessKeys(events: readonly TestEvent[], members: Record<string, number> = { a: 1, b: 1 }) {
   const authority = { series: 1, certificate: 'Z3c' };
   const authorities = { gateway: authority, peer: authority, client: authority };
   const details = { publicKey: '', nodeKey: '', site: '', peerAddress: '', etcdClient: '', etcdPeer: '' };
@@ -109,8 +109,8 @@ function judge(events: readonly TestEvent[], members: Record<string, number> = {
 describe('the availability of an HSM key', () => {
   it('is fine on two gateways that share a token, and on the only gateway', () => {
     for (const { alerts, obstacles } of [
-      judge([key('k', { resident: residentOn('a', 'b') })]),
-      judge([key('k')], { a: 1 }),
+      assessKeys([key('k', { resident: residentOn('a', 'b') })]),
+      assessKeys([key('k')], { a: 1 }),
     ]) {
       assert.deepEqual(alerts, []);
       assert.deepEqual(obstacles, []);
@@ -122,12 +122,12 @@ describe('the availability of an HSM key', () => {
       key('single', { resident: residentOn('a', 'removed') }),
       key('lost', { resident: residentOn('removed') }),
     ];
-    assert.deepEqual(judge(events).states, { single: 'single', lost: 'lost' });
-    assert.deepEqual(judge(events, { a: 1 }).states, { single: 'available', lost: 'lost' });
+    assert.deepEqual(assessKeys(events).states, { single: 'single', lost: 'lost' });
+    assert.deepEqual(assessKeys(events, { a: 1 }).states, { single: 'available', lost: 'lost' });
   });
 
   it('matters for an old key only if it decrypts', () => {
-    const { states } = judge(
+    const { states } = assessKeys(
       [
         [key('retired'), retiredEvent('retired'), key('revoked', { resident: {} }), revokedEvent('revoked')],
         [key('decrypts', { usage: 'encrypt' }), retiredEvent('decrypts')],
@@ -141,7 +141,7 @@ describe('the availability of an HSM key', () => {
   it('matters for a signing key that stays active until its certificates have expired', () => {
     const publicKeySha256 = hash('sha256', fromBase64Url('MAA'));
     const until = (notAfter: number) =>
-      judge([
+      assessKeys([
         key('k'),
         certificateImported('c', { addresses: [ANNA], publicKeySha256, notAfter }, 'operator'),
       ]);
@@ -150,7 +150,7 @@ describe('the availability of an HSM key', () => {
   });
 
   it('matters for a replaced CA until it expires', () => {
-    const { states, status } = judge([
+    const { states, status } = assessKeys([
       ...ca('expired', NOW - 1),
       ...ca('old', NOW + 1),
       ...ca('new', NOW + 1),
@@ -172,7 +172,11 @@ describe('the availability of an HSM key', () => {
         ...(signs ? [begun] : []),
       ];
     };
-    const { states } = judge([...dkim('former', true), ...dkim('signing', true), ...dkim('next', false)]);
+    const { states } = assessKeys([
+      ...dkim('former', true),
+      ...dkim('signing', true),
+      ...dkim('next', false),
+    ]);
     assert.deepEqual(states, { former: 'unused', signing: 'single', next: 'single' });
   });
 });
@@ -194,7 +198,7 @@ describe('the alerts about HSM keys', () => {
       [[key('k', { resident: {}, usage: 'encrypt' }), retiredEvent('k')], 'amber', /hsm accept with --lost/],
     ];
     for (const [events, severity, remedy] of cases) {
-      const { alerts, obstacles, status } = judge(events);
+      const { alerts, obstacles, status } = assessKeys(events);
       const alert = alerts[0] ?? assert.fail(String(remedy));
       assert.match(alert.sentence, remedy);
       assert.match(alert.sentence, /Affected: anna@example\.org\./);
@@ -208,7 +212,7 @@ describe('the alerts about HSM keys', () => {
       key(`k${index}`, { owner: { kind: 'person', address: `${name}@x.example` } }),
     );
     assert.match(
-      judge(keys).alerts[0]!.sentence,
+      assessKeys(keys).alerts[0]!.sentence,
       /6 HSM keys\. Affected: a@x.example, b@x.example, c@x.example\. 2 other owners/,
     );
   });
@@ -219,7 +223,7 @@ describe('the alerts about HSM keys', () => {
       { key: 'k', event: { type: 'KeyMovedToHsm', gateway: 'a', uri: 'u', at } },
     ];
     for (const events of [[key('k', {}, NOW - 5_000)], movedEvents(NOW - 5_000)]) {
-      const { alerts, obstacles } = judge(events);
+      const { alerts, obstacles } = assessKeys(events);
       assert.deepEqual(alerts, []);
       assert.deepEqual(obstacles, ['keys-pending']);
     }
@@ -228,12 +232,12 @@ describe('the alerts about HSM keys', () => {
       [key('k', {}, NOW + DAY_MS)],
       movedEvents(NOW - MINUTE_MS),
     ])
-      assert.equal(judge(events).states.k, 'single');
+      assert.equal(assessKeys(events).states.k, 'single');
   });
 
   it('are shown but not sent while the only gateway that lacks the keys has just joined', () => {
     const events = [key('k', { wrappable: true })];
-    const { alerts, obstacles } = judge(events, { a: 1, b: NOW - MINUTE_MS });
+    const { alerts, obstacles } = assessKeys(events, { a: 1, b: NOW - MINUTE_MS });
     assert.equal(alerts[0]?.isEcho, true);
     assert.deepEqual(obstacles, ['hsm-key-single']);
     assert.match(alerts[0]!.sentence, /on their way to gw-b/);
@@ -242,7 +246,7 @@ describe('the alerts about HSM keys', () => {
       { a: 1, b: 1, c: NOW },
     ] as Record<string, number>[])
       assert.deepEqual(
-        judge(events, members).alerts.map(({ isEcho }) => isEcho),
+        assessKeys(events, members).alerts.map(({ isEcho }) => isEcho),
         [undefined],
       );
   });
@@ -274,7 +278,7 @@ describe('a token that does not trust another, while replication is chosen', () 
 
 describe('the acceptance of a risk', () => {
   it('covers named keys, and the keys of a kind that cannot be wrapped, but never their loss', () => {
-    const { states } = judge([
+    const { states } = assessKeys([
       risksAcceptedEvent({ kinds: ['signing'], keyIds: ['named', 'named-lost'] }),
       key('of-kind'),
       key('wrappable', { wrappable: true }),
@@ -289,13 +293,13 @@ describe('the acceptance of a risk', () => {
       named: 'accepted',
       'named-lost': 'lost',
     });
-    const { alerts, obstacles } = judge([risksAcceptedEvent({ kinds: ['signing'] }), key('k', {}, NOW)]);
+    const { alerts, obstacles } = assessKeys([risksAcceptedEvent({ kinds: ['signing'] }), key('k', {}, NOW)]);
     assert.deepEqual(alerts, []);
     assert.deepEqual(obstacles, []);
   });
 
   it('of replaced keys leaves the keys in use, and that of a requested CA, at risk', () => {
-    const { plan } = judge([
+    const { plan } = assessKeys([
       key('old', { usage: 'encrypt' }),
       retiredEvent('old'),
       key('current', { usage: 'encrypt' }),
@@ -316,18 +320,22 @@ describe('the acceptance of a risk', () => {
 
   it("of a kind does not cover the root's key", () => {
     const caKey = (id) => key(id, { owner: { kind: 'authority', id }, usage: 'sign' });
-    const { states } = judge([risksAcceptedEvent({ kinds: ['dkim'] }), caKey('internal'), caKey('other')]);
+    const { states } = assessKeys([
+      risksAcceptedEvent({ kinds: ['dkim'] }),
+      caKey('internal'),
+      caKey('other'),
+    ]);
     assert.deepEqual(states, { internal: 'single', other: 'accepted' });
   });
 
   it('records kinds and key IDs instead of addresses, and can be withdrawn', () => {
     const before = { kinds: ['dkim', 'signing'], keyIds: ['erased', 'k'], lostKeyIds: [] } as const;
-    assert.deepEqual(judge([key('k')]).plan('single', ANNA, 'DKIM'), {
+    assert.deepEqual(assessKeys([key('k')]).plan('single', ANNA, 'DKIM'), {
       ...before,
       kinds: ['dkim'],
       keyIds: ['k'],
     });
-    const { plan } = judge([key('k'), risksAcceptedEvent(before)]);
+    const { plan } = assessKeys([key('k'), risksAcceptedEvent(before)]);
     assert.deepEqual(plan('withdraw', 'dkim'), { ...before, kinds: ['signing'], keyIds: ['k'] });
     assert.deepEqual(plan('withdraw', 'all'), { kinds: [], keyIds: [], lostKeyIds: [] });
     assert.throws(() => plan('single', 'nobody@example.org'), /is not a key or an owner/);
@@ -336,22 +344,22 @@ describe('the acceptance of a risk', () => {
 
   it('applies to a loss only once the key has been replaced', () => {
     const lost = key('k', { usage: 'encrypt', resident: {} });
-    assert.throws(() => judge([lost]).plan('lost', 'all'), /anna@example.org is still in use/);
-    assert.throws(() => judge([key('k')]).plan('lost', 'all'), /None of these keys is lost/);
-    const value = judge([lost, retiredEvent('k')]).plan('lost', 'all');
-    assert.deepEqual(judge([lost, retiredEvent('k'), risksAcceptedEvent(value)]).alerts, []);
+    assert.throws(() => assessKeys([lost]).plan('lost', 'all'), /anna@example.org is still in use/);
+    assert.throws(() => assessKeys([key('k')]).plan('lost', 'all'), /None of these keys is lost/);
+    const value = assessKeys([lost, retiredEvent('k')]).plan('lost', 'all');
+    assert.deepEqual(assessKeys([lost, retiredEvent('k'), risksAcceptedEvent(value)]).alerts, []);
   });
 
   it('is refused if it would not fit into an event', () => {
     const keys = Array.from({ length: ACCEPTED_KEYS_MAX + 1 }, (_, index) =>
       key(`k${index}`, { owner: { kind: 'authority', id: 'many' } }),
     );
-    assert.throws(() => judge(keys).plan('single', 'many'), /At most 20000/);
+    assert.throws(() => assessKeys(keys).plan('single', 'many'), /At most 20000/);
   });
 });
 
 it('names the keys that only the leaving gateways have, even accepted and new ones', () => {
-  const { judged } = judge(
+  const { judged } = assessKeys(
     [
       risksAcceptedEvent({ keyIds: ['accepted'] }),
       key('accepted'),

@@ -123,31 +123,31 @@ function createMaintenanceJob(
     purpose,
   );
   /** Runs the job every hour, and returns the alerts at the end. */
-  async function pass(ms: number): Promise<string[]> {
+  async function advanceTime(ms: number): Promise<string[]> {
     for (const endMs = world.nowMs + ms; world.nowMs < endMs; world.nowMs += HOUR_MS)
       await job.run(new AbortController().signal);
     return (await alerts(world.nowMs)).map(({ code }) => code);
   }
-  return { world, pass };
+  return { world, advanceTime };
 }
 
 describe('the background job', () => {
   it('writes, fetches and reports nothing on an upgraded gateway', async () => {
     const store = rootStore();
-    const { world, pass } = createMaintenanceJob(store);
-    assert.deepEqual(await pass(3 * DAY_MS), []);
+    const { world, advanceTime } = createMaintenanceJob(store);
+    assert.deepEqual(await advanceTime(3 * DAY_MS), []);
     assert.deepEqual(world.requests, []);
     assert.deepEqual(store.events, []);
   });
 
   it('downloads daily, and records an unchanged list once a month', async () => {
     const store = storeWith(toRootList(...TEN));
-    const { world, pass } = createMaintenanceJob(store);
-    assert.deepEqual(await pass(65 * DAY_MS), []);
+    const { world, advanceTime } = createMaintenanceJob(store);
+    assert.deepEqual(await advanceTime(65 * DAY_MS), []);
     assert.deepEqual(world.requests, Array(65).fill(`${CCADB_URL} no-downgrade`));
     assert.equal(store.events.length, 2 + 2);
     world.response = reportResponse(ROOTS.slice(1));
-    await pass(DAY_MS);
+    await advanceTime(DAY_MS);
     assert.deepEqual(store.state().roots.at(-1)?.subject, 'CN=Root 10');
   });
 
@@ -173,26 +173,26 @@ describe('the background job', () => {
     };
     for (const event of recordEvents(...imported, trusted)) store.models.applyProvisional(event);
     assert.equal(countLosingTrust(store.models, toRootList(...TEN.slice(3)), NOW), 2);
-    const { world, pass } = createMaintenanceJob(store);
+    const { world, advanceTime } = createMaintenanceJob(store);
     world.response = reportResponse(TEN.slice(1));
-    assert.deepEqual(await pass(2 * HOUR_MS), []);
+    assert.deepEqual(await advanceTime(2 * HOUR_MS), []);
     world.response = reportResponse(TEN.slice(2));
-    assert.deepEqual(await pass(2 * DAY_MS), ['public-roots-removed']);
+    assert.deepEqual(await advanceTime(2 * DAY_MS), ['public-roots-removed']);
     const restarted = createMaintenanceJob(store, false);
     restarted.world.nowMs = world.nowMs;
     restarted.world.leads = false;
-    assert.deepEqual(await restarted.pass(HOUR_MS), ['public-roots-removed']);
-    assert.deepEqual(await pass(7 * DAY_MS), []);
+    assert.deepEqual(await restarted.advanceTime(HOUR_MS), ['public-roots-removed']);
+    assert.deepEqual(await advanceTime(7 * DAY_MS), []);
   });
 
   it('downloads nothing on other gateways of a cluster, in demo mode, or without a URL', async () => {
     const stores = [0, 1, 2].map(() => storeWith(toRootList(...TEN)));
     stores[2]!.run({ type: 'ConfigurePublicRoots', url: null, at: NOW });
     for (const [index, store] of stores.entries()) {
-      const { world, pass } = createMaintenanceJob(store, index !== 1);
+      const { world, advanceTime } = createMaintenanceJob(store, index !== 1);
       world.leads = index !== 0;
-      assert.deepEqual(await pass(179 * DAY_MS), []);
-      assert.deepEqual(await pass(2 * DAY_MS), ['public-roots-stale']);
+      assert.deepEqual(await advanceTime(179 * DAY_MS), []);
+      assert.deepEqual(await advanceTime(2 * DAY_MS), ['public-roots-stale']);
       assert.deepEqual(world.requests, []);
     }
   });
@@ -207,24 +207,24 @@ describe('the background job', () => {
     ];
     for (const [response, days] of cases) {
       const store = storeWith(toRootList(...TEN));
-      const { world, pass } = createMaintenanceJob(store);
+      const { world, advanceTime } = createMaintenanceJob(store);
       world.response = response;
-      if (days > 1) assert.deepEqual(await pass(6 * DAY_MS), []);
-      assert.deepEqual(await pass(2 * DAY_MS), ['public-roots-not-updated']);
+      if (days > 1) assert.deepEqual(await advanceTime(6 * DAY_MS), []);
+      assert.deepEqual(await advanceTime(2 * DAY_MS), ['public-roots-not-updated']);
       assert.equal(store.events.length, 2);
       world.response = reportResponse(TEN);
-      assert.deepEqual(await pass(DAY_MS), []);
+      assert.deepEqual(await advanceTime(DAY_MS), []);
     }
   });
 
   it('reports roots that await approval until they are decided', async () => {
     const store = storeWith(toRootList(...TEN));
     store.run({ type: 'ConfigurePublicRoots', additions: 'approved', at: NOW });
-    const { world, pass } = createMaintenanceJob(store);
+    const { world, advanceTime } = createMaintenanceJob(store);
     world.response = reportResponse(ROOTS);
-    assert.deepEqual(await pass(DAY_MS), ['public-roots-pending']);
+    assert.deepEqual(await advanceTime(DAY_MS), ['public-roots-pending']);
     store.run({ type: 'DistrustPublicRoot', sha256: ROOTS[10]!.certificate.sha256, at: NOW });
-    assert.deepEqual(await pass(DAY_MS), []);
+    assert.deepEqual(await advanceTime(DAY_MS), []);
   });
 
   it('installs the shipped snapshot over an older list, and never over a newer one', async () => {
@@ -235,7 +235,7 @@ describe('the background job', () => {
     ] as const) {
       const list = toRootList(...TEN);
       const store = storeWith({ ...list, origin: { ...list.origin, asOf: shipped.origin.asOf + offset } });
-      await createMaintenanceJob(store, false).pass(HOUR_MS);
+      await createMaintenanceJob(store, false).advanceTime(HOUR_MS);
       assert.equal(store.state().roots.length, count);
     }
   });
@@ -245,16 +245,16 @@ describe('the background job', () => {
     const store = storeWith(shipped);
     const list = toRootList(...TEN);
     store.update({ ...list, origin: { ...list.origin, asOf: shipped.origin.asOf - 1 } }, true);
-    await createMaintenanceJob(store, false).pass(HOUR_MS);
+    await createMaintenanceJob(store, false).advanceTime(HOUR_MS);
     assert.equal(store.state().roots.length, TEN.length);
   });
 
   it('gives a new gateway two days to replace an old snapshot', async () => {
     const store = rootStore();
     await enablePublicRoots(store.ledger, NOW);
-    const { pass } = createMaintenanceJob(store, false);
-    assert.deepEqual(await pass(DAY_MS), []);
-    assert.deepEqual(await pass(2 * DAY_MS), ['public-roots-stale']);
+    const { advanceTime } = createMaintenanceJob(store, false);
+    assert.deepEqual(await advanceTime(DAY_MS), []);
+    assert.deepEqual(await advanceTime(2 * DAY_MS), ['public-roots-stale']);
     assert.ok(store.models.publicRoots.store.roots.every(({ needsApproval }) => !needsApproval));
   });
 });
@@ -287,7 +287,7 @@ describe('a root that Mozilla has removed', () => {
 
   it('is removed at an upgrade even from a list with a later date', async () => {
     const store = storeWith(await outdatedList());
-    await createMaintenanceJob(store, false).pass(HOUR_MS);
+    await createMaintenanceJob(store, false).advanceTime(HOUR_MS);
     assert.deepEqual(
       store.state().removed.map(({ subject }) => subject),
       ['CN=Root 0'],
@@ -298,10 +298,10 @@ describe('a root that Mozilla has removed', () => {
     const list = await outdatedList();
     const store = storeWith({ ...list, roots: list.roots.slice(1) });
     store.update(await markForApproval(store.models, 'smime', list));
-    const { pass } = createMaintenanceJob(store, false);
-    assert.deepEqual(await pass(HOUR_MS), ['public-roots-pending']);
+    const { advanceTime } = createMaintenanceJob(store, false);
+    assert.deepEqual(await advanceTime(HOUR_MS), ['public-roots-pending']);
     store.run({ type: 'TrustPublicRoot', sha256: list.roots[0]!.sha256, at: NOW });
-    assert.deepEqual(await pass(HOUR_MS), []);
+    assert.deepEqual(await advanceTime(HOUR_MS), []);
     assert.deepEqual(store.state().roots.length, TEN.length);
   });
 });
@@ -309,10 +309,10 @@ describe('a root that Mozilla has removed', () => {
 describe('the background job for TLS', () => {
   it('reports an old list, but writes and fetches nothing, while the S/MIME roots are off', async () => {
     const store = rootStore();
-    const { world, pass } = createMaintenanceJob(store, true, 'tls');
+    const { world, advanceTime } = createMaintenanceJob(store, true, 'tls');
     world.nowMs = (await loadShippedSummary('tls')).asOf + 179 * DAY_MS;
-    assert.deepEqual(await pass(HOUR_MS), []);
-    assert.deepEqual(await pass(DAY_MS), ['tls-roots-stale']);
+    assert.deepEqual(await advanceTime(HOUR_MS), []);
+    assert.deepEqual(await advanceTime(DAY_MS), ['tls-roots-stale']);
     assert.deepEqual(world.requests, []);
     assert.deepEqual(store.events, []);
   });
@@ -320,7 +320,7 @@ describe('the background job for TLS', () => {
   it('compares the first download with the shipped list, and follows the shared settings', async () => {
     const store = storeWith(toRootList(...TEN));
     store.run({ type: 'ConfigurePublicRoots', additions: 'approved', at: NOW });
-    const { world, pass } = createMaintenanceJob(store, true, 'tls');
+    const { world, advanceTime } = createMaintenanceJob(store, true, 'tls');
     const shipped = (await loadShippedList('tls')).roots.map(({ der, distrustAfter }) => ({
       distrustAfter: distrustAfter === null ? '' : new Date(distrustAfter).toISOString().slice(0, 10),
       certificate: Buffer.from(der, 'base64url'),
@@ -329,10 +329,10 @@ describe('the background job for TLS', () => {
       world.response = { kind: 'ok', mediaType: 'text/csv', bytes: Buffer.from(report) };
     };
     serve(ccadbTlsReport(...shipped.slice(0, 9)));
-    assert.deepEqual(await pass(2 * HOUR_MS), ['tls-roots-not-updated']);
+    assert.deepEqual(await advanceTime(2 * HOUR_MS), ['tls-roots-not-updated']);
     assert.deepEqual(world.requests, [`${CCADB_TLS_URL} no-downgrade`]);
     serve(ccadbTlsReport(...shipped.slice(1), { certificate: ROOTS[10]!.certificate.der }));
-    assert.deepEqual(await pass(DAY_MS), ['tls-roots-pending']);
+    assert.deepEqual(await advanceTime(DAY_MS), ['tls-roots-pending']);
     assert.equal(store.models.tlsRoots.store.removed.length, 1);
     assert.equal(store.state().roots.length, TEN.length);
   });

@@ -20,7 +20,7 @@ it('is registered before the pipeline can finish it, or it would be copied and s
   const store = new CopyStore(layout.shadow, 0);
   const notes = new OwnerJournal(store.ownerFolder('a'));
   const id = newSpoolId('a', 1, Date.now());
-  const inLine = (): boolean => existsSync(join(layout.spoolReady, `${id}.sgf`));
+  const isInSpool = (): boolean => existsSync(join(layout.spoolReady, `${id}.sgf`));
   const known: { ids: readonly string[]; inLine: boolean }[] = [];
   const adopting = createAdoption({
     layout,
@@ -31,7 +31,7 @@ it('is registered before the pipeline can finish it, or it would be copied and s
     admit: async (ids) => ({ ready: ids, owned: [] }),
     getOperatorActions: async () => ({ deleted: [], bounced: [], deletedQueueIds: [], released: [] }),
     getRecordedHolds: async () => ['otto@partner.example'],
-    onAdopting: (mails) => known.push({ ids: mails.map(({ spoolId }) => spoolId), inLine: inLine() }),
+    onAdopting: (mails) => known.push({ ids: mails.map(({ spoolId }) => spoolId), inLine: isInSpool() }),
     log: pino({ level: 'silent' }),
   });
   t.after(async () => {
@@ -40,7 +40,7 @@ it('is registered before the pipeline can finish it, or it would be copied and s
   });
   await store.put('a', 1, id, Readable.from([Buffer.from('mail')]), 4);
   await adopting.adopt('a', 1, { epoch: 2, owner: 'b' });
-  assert.ok(inLine());
+  assert.ok(isInSpool());
   assert.deepEqual(known, [{ ids: [id], inLine: false }]);
   assert.deepEqual([...extractOnHoldParts(readPriorProgress(layout, id)!.sentIds)], ['otto@partner.example']);
 });

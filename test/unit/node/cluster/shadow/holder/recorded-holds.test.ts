@@ -21,7 +21,7 @@ const onDomain = (act: string, domain: string) => ({
 });
 const HOLD = onMessage('QueuedMailStopped');
 
-function holdsAfter(...steps: { stream: string; action: object }[]): Promise<string[]> {
+function listHoldsAfter(...steps: { stream: string; action: object }[]): Promise<string[]> {
   const events = steps.map(({ stream, action }, index) => ({
     stream,
     position: BigInt(index + 1),
@@ -32,13 +32,15 @@ function holdsAfter(...steps: { stream: string; action: object }[]): Promise<str
 }
 
 it('finds the hold of a queued or an unprocessed message', async () => {
-  assert.deepEqual(await holdsAfter(HOLD), [PART, OTTO]);
-  assert.ok((await holdsAfter(onMessage('QueuedMailStopped', unprocessedQueueId(SPOOL_ID)))).includes(OTTO));
+  assert.deepEqual(await listHoldsAfter(HOLD), [PART, OTTO]);
+  assert.ok(
+    (await listHoldsAfter(onMessage('QueuedMailStopped', unprocessedQueueId(SPOOL_ID)))).includes(OTTO),
+  );
 });
 
 it("does not extend a notice's hold to the message", async () => {
   const notice = buildQueueId(SPOOL_ID, 1, [OTTO, 'notice']);
-  assert.deepEqual(await holdsAfter(onMessage('QueuedMailStopped', notice)), [notice]);
+  assert.deepEqual(await listHoldsAfter(onMessage('QueuedMailStopped', notice)), [notice]);
 });
 
 it('drops a hold that was released, also under another id or with its domain', async () => {
@@ -48,8 +50,8 @@ it('drops a hold that was released, also under another id or with its domain', a
     onDomain('resume', 'mail.partner.example'),
     onDomain('resume', '.partner.example'),
   ]) {
-    assert.deepEqual(await holdsAfter(HOLD, release), []);
-    assert.deepEqual(await holdsAfter(release, HOLD), [PART, OTTO]);
+    assert.deepEqual(await listHoldsAfter(HOLD, release), []);
+    assert.deepEqual(await listHoldsAfter(release, HOLD), [PART, OTTO]);
   }
 });
 
@@ -59,12 +61,12 @@ it('keeps it if only something else was released', async () => {
     onDomain('resume', 'partner.example'),
     onDomain('retry', 'mail.partner.example'),
   ];
-  assert.deepEqual(await holdsAfter(HOLD, ...others), [PART, OTTO]);
+  assert.deepEqual(await listHoldsAfter(HOLD, ...others), [PART, OTTO]);
 });
 
 it('releases a message and a notice to the same recipient separately', async () => {
   const notice = buildQueueId(SPOOL_ID, 2, [OTTO, 'notice']);
-  assert.deepEqual(await holdsAfter(HOLD, onMessage('QueuedMailRetried', notice)), [PART, OTTO]);
+  assert.deepEqual(await listHoldsAfter(HOLD, onMessage('QueuedMailRetried', notice)), [PART, OTTO]);
   for (const release of [onMessage('QueuedMailRetried'), onMessage('HeldMailReleased', 'another-id')])
-    assert.deepEqual(await holdsAfter(onMessage('QueuedMailStopped', notice), release), [notice]);
+    assert.deepEqual(await listHoldsAfter(onMessage('QueuedMailStopped', notice), release), [notice]);
 });

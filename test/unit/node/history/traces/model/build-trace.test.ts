@@ -16,7 +16,7 @@ const ARCHIVE = 'archive@example.org';
 const read = (journal: JournalName, record: object): TraceRecord =>
   readTraceLine(journal, JSON.stringify(record)) ?? assert.fail(journal);
 const copy = (deliverTo: string, protection = 'clear') => ({ queueId: deliverTo, deliverTo, protection });
-const decided = (atMs: number, ...recipients: object[]): TraceRecord =>
+const decidedRecord = (atMs: number, ...recipients: object[]): TraceRecord =>
   read('protect', {
     ...journals.protect[0],
     atMs,
@@ -42,7 +42,7 @@ const sent = (atMs: number, event: string, more = {}, to = ANN): TraceRecord =>
     tls: null,
     ...more,
   });
-const acted = (atMs: number, act: string): TraceRecord =>
+const actedRecord = (atMs: number, act: string): TraceRecord =>
   read('web', {
     event: 'acted',
     act,
@@ -54,13 +54,13 @@ const acted = (atMs: number, act: string): TraceRecord =>
     reason: '',
   });
 
-const partsOf = (...records: TraceRecord[]) => withRecords(NO_PARTS, records);
-const rowFor = (...records: TraceRecord[]) => toMessageRow(buildTrace(MAIL_ID, partsOf(...records)));
+const toMessageRecords = (...records: TraceRecord[]) => withRecords(NO_PARTS, records);
+const rowFor = (...records: TraceRecord[]) => toMessageRow(buildTrace(MAIL_ID, toMessageRecords(...records)));
 
 describe('the status of a recipient', () => {
-  const queued = decided(1, {});
+  const queued = decidedRecord(1, {});
   const quarantine = { end: 'hold', why: 'held by rule', copies: [] };
-  const quarantined = decided(1, quarantine);
+  const quarantined = decidedRecord(1, quarantine);
   const recalled = { event: 'mailbox', act: 'taken-back', atMs: 3, spoolId: MAIL_ID, recipient: ANN };
   const cases: [string, string, string, TraceRecord[]][] = [
     [
@@ -98,15 +98,20 @@ describe('the status of a recipient', () => {
       [queued, sent(2, 'removed', { by: 'cluster' })],
     ],
     ['when a rule holds it', 'quarantined', 'held', [quarantined]],
-    ['after its release', 'processing', 'in-line', [quarantined, acted(2, 'released')]],
+    ['after its release', 'processing', 'in-line', [quarantined, actedRecord(2, 'released')]],
     [
       'when it is held again',
       'quarantined',
       'held',
-      [quarantined, acted(2, 'released'), decided(3, quarantine)],
+      [quarantined, actedRecord(2, 'released'), decidedRecord(3, quarantine)],
     ],
-    ['when deleted from the quarantine', 'deleted', 'deleted', [quarantined, acted(2, 'dropped')]],
-    ['during a lookup', 'processing', 'in-line', [decided(1, { ...quarantine, why: 'lookup-pending' })]],
+    ['when deleted from the quarantine', 'deleted', 'deleted', [quarantined, actedRecord(2, 'dropped')]],
+    [
+      'during a lookup',
+      'processing',
+      'in-line',
+      [decidedRecord(1, { ...quarantine, why: 'lookup-pending' })],
+    ],
     [
       'when recalled from webmail',
       'recalled',
@@ -125,7 +130,7 @@ describe('the status of a recipient', () => {
     });
 
   it('does not depend on a copy for the archive, although a stuck copy shows in the message', () => {
-    const withArchive = decided(1, { copies: [copy(ANN), copy(ARCHIVE)] });
+    const withArchive = decidedRecord(1, { copies: [copy(ANN), copy(ARCHIVE)] });
     const onlyArchived = rowFor(withArchive, sent(2, 'removed'), sent(3, 'delivered', {}, ARCHIVE));
     assert.equal(onlyArchived.outcomes[0]?.status, 'deleted');
     assert.equal(onlyArchived.status, 'deleted');
@@ -135,7 +140,7 @@ describe('the status of a recipient', () => {
   });
 
   it('makes the message delivered only if every recipient has it', () => {
-    const both = decided(1, {}, { recipient: BOB, copies: [copy(BOB)] });
+    const both = decidedRecord(1, {}, { recipient: BOB, copies: [copy(BOB)] });
     const statusAfter = (event: string) => rowFor(both, sent(2, 'delivered'), sent(3, event, {}, BOB)).status;
     assert.deepEqual(['delivered', 'removed', 'deferred'].map(statusAfter), [
       'delivered',
@@ -152,9 +157,9 @@ it('lists the TLS of the incoming connection and of each delivery, but not of de
     copies: [recipient],
   }));
   const hops = buildHops(
-    partsOf(
+    toMessageRecords(
       read('receive', { ...journals.receive[0], tls: null }),
-      decided(1, ...recipients),
+      decidedRecord(1, ...recipients),
       sent(2, 'deferred'),
       sent(3, 'delivered', { tls, proof: 'dane' }),
       sent(4, 'delivered', { tls }, BOB),

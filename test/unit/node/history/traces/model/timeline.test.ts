@@ -46,7 +46,7 @@ const LINES = [
   ['send', { ...sent, event: 'delivered', atMs: atMs + 71_000, reply: '250 Ok' }],
 ] as const;
 
-const partsOf = (lines: readonly (typeof LINES)[number][]): MessageRecords =>
+const toMessageRecords = (lines: readonly (typeof LINES)[number][]): MessageRecords =>
   lines.reduce<MessageRecords>((parts, [journal, record]) => {
     const read = readTraceLine(journal, JSON.stringify(record));
     assert.ok(read, journal);
@@ -73,7 +73,7 @@ describe('a message in webmail', () => {
     mark('read', 8_000),
     mark('read', 4_000),
   ] as const;
-  const parts = partsOf(lines as unknown as typeof LINES);
+  const parts = toMessageRecords(lines as unknown as typeof LINES);
 
   it('shows once each when its recipient was notified, read it and replied, as first reported by any server', () => {
     const [first] = buildTrace(QUARANTINED_ID, parts).decision?.recipients ?? [];
@@ -96,7 +96,7 @@ describe('a message in webmail', () => {
       ?.mailbox;
 
   it('is the same from two gateways, in any order', () => {
-    const other = partsOf([['protect', decided], mark('read', 3_000)] as unknown as typeof LINES);
+    const other = toMessageRecords([['protect', decided], mark('read', 3_000)] as unknown as typeof LINES);
     const marks = [mergeParts(parts, other), mergeParts(other, parts)].map((merged) =>
       marksIn(merged)?.map(({ act: what, atMs: at }) => [what, at - atMs]),
     );
@@ -108,13 +108,13 @@ describe('a message in webmail', () => {
     const [first] = buildTrace(QUARANTINED_ID, parts).decision?.recipients ?? [];
     assert.ok(first);
     assert.equal(explainOutcome(first).kind, 'mailbox');
-    assert.equal(marksIn(partsOf(LINES)), undefined);
+    assert.equal(marksIn(toMessageRecords(LINES)), undefined);
   });
 });
 
 describe('the history of a message', () => {
   it('shows the quarantine, who released it and each delivery attempt, with the time in between', () => {
-    const timeline = buildTimeline(partsOf(LINES)).map(({ what, afterMs }) => [what, afterMs]);
+    const timeline = buildTimeline(toMessageRecords(LINES)).map(({ what, afterMs }) => [what, afterMs]);
     assert.deepEqual(timeline, [
       ['received', 0],
       ['hold', 50],
@@ -126,9 +126,12 @@ describe('the history of a message', () => {
   });
 
   it('is the same if lines are read twice, or if two gateways each know a part of it', () => {
-    const whole = buildTimeline(partsOf(LINES));
-    assert.deepEqual(buildTimeline(partsOf([...LINES, ...LINES])), whole);
-    assert.deepEqual(buildTimeline(mergeParts(partsOf(LINES), partsOf(LINES.slice(0, 3)))), whole);
+    const whole = buildTimeline(toMessageRecords(LINES));
+    assert.deepEqual(buildTimeline(toMessageRecords([...LINES, ...LINES])), whole);
+    assert.deepEqual(
+      buildTimeline(mergeParts(toMessageRecords(LINES), toMessageRecords(LINES.slice(0, 3)))),
+      whole,
+    );
   });
 });
 
@@ -142,62 +145,62 @@ describe("the reason for a recipient's protection", () => {
       copies: [],
       ...over,
     });
-  const left = (protection: string) => ({
+  const withCopy = (protection: string) => ({
     copies: [{ queueId: 'q', deliverTo: otto, protection, attempts: [] }],
   });
 
   it('is no rule for a decryption request, whether or not anything was decrypted', () => {
     const request = { rule: null, reasonCodes: [reason('decrypt.requested', { owner: otto })] };
-    for (const over of [left('clear'), { end: 'deleted' as const }])
+    for (const over of [withCopy('clear'), { end: 'deleted' as const }])
       assert.deepEqual(answer({ ...request, ...over }), { kind: 'decrypt-request', rule: '' });
     assert.equal(answer({ ...request, end: 'hold' }).kind, 'held');
   });
 
   it('is not the rule if the gateway had to add the encryption', () => {
-    const added = { ...left('webmail'), reasonCodes: [reason('step.repeatsHiddenSubject')] };
+    const added = { ...withCopy('webmail'), reasonCodes: [reason('step.repeatsHiddenSubject')] };
     assert.deepEqual(answer(added), { kind: 'mailbox', rule: '' });
-    assert.deepEqual(answer(left('webmail')), { kind: 'mailbox', rule: 'R' });
+    assert.deepEqual(answer(withCopy('webmail')), { kind: 'mailbox', rule: 'R' });
   });
 
   it("is a rule that did not require it, a missing key, or the sender's own encryption", () => {
-    assert.deepEqual(answer(left('clear')), { kind: 'not-asked', rule: 'R' });
+    assert.deepEqual(answer(withCopy('clear')), { kind: 'not-asked', rule: 'R' });
     const reasons = [
       'smime not possible: no certificate known',
       'openpgp not possible: no key known',
       'no encryption possible, the rule says: clear',
     ];
     const missing = ['smime', 'openpgp'];
-    assert.deepEqual(answer({ reasons, ...left('smime signed') }), {
+    assert.deepEqual(answer({ reasons, ...withCopy('smime signed') }), {
       kind: 'not-possible',
       missing,
       rule: 'R',
     });
     const before = ['already encrypted by the sender: not encrypted twice'];
-    assert.equal(answer({ reasons: before, ...left('clear') }).kind, 'encrypted-before');
-    assert.equal(answer({ reasons: ['direction: internal'], ...left('untouched') }).kind, 'inside');
+    assert.equal(answer({ reasons: before, ...withCopy('clear') }).kind, 'encrypted-before');
+    assert.equal(answer({ reasons: ['direction: internal'], ...withCopy('untouched') }).kind, 'inside');
   });
 
   it('is the same for a trace with reason codes', () => {
-    const of = (...steps: Reason[]) => answer({ ...describeReasons(steps), ...left('clear') });
+    const answerFor = (...steps: Reason[]) => answer({ ...describeReasons(steps), ...withCopy('clear') });
     const noKey = reason('step.methodUnavailable', {
       method: methodName('smime'),
       cause: reason('cause.noCertificate'),
     });
-    assert.deepEqual(of(noKey, reason('step.noEncryption.clear')), {
+    assert.deepEqual(answerFor(noKey, reason('step.noEncryption.clear')), {
       kind: 'not-possible',
       missing: ['smime'],
       rule: 'R',
     });
-    assert.equal(of(reason('step.alreadyEncrypted')).kind, 'encrypted-before');
-    assert.equal(of(reason('step.meeting.untouched')).kind, 'meeting');
-    assert.equal(of(reason('step.meetingWarning')).kind, 'not-asked');
-    assert.equal(of(reason('step.direction.internal')).kind, 'inside');
+    assert.equal(answerFor(reason('step.alreadyEncrypted')).kind, 'encrypted-before');
+    assert.equal(answerFor(reason('step.meeting.untouched')).kind, 'meeting');
+    assert.equal(answerFor(reason('step.meetingWarning')).kind, 'not-asked');
+    assert.equal(answerFor(reason('step.direction.internal')).kind, 'inside');
   });
 
   it('is the removal of its content for an automatic message that the rule would encrypt', () => {
     for (const removed of ['all', 'quotes'] as const) {
       const steps = describeReasons([reason(`step.stripped.${removed}`)]);
-      assert.deepEqual(answer({ ...steps, ...left('clear') }), { kind: 'stripped', removed, rule: 'R' });
+      assert.deepEqual(answer({ ...steps, ...withCopy('clear') }), { kind: 'stripped', removed, rule: 'R' });
     }
   });
 
@@ -217,8 +220,8 @@ describe("the reason for a recipient's protection", () => {
   });
 
   it('never says encrypted if any copy is unencrypted', () => {
-    assert.equal(answer(left('pdf, carrier signed with smime')).kind, 'encrypted');
-    const two = { copies: [...left('smime encrypted').copies, ...left('clear').copies] };
+    assert.equal(answer(withCopy('pdf, carrier signed with smime')).kind, 'encrypted');
+    const two = { copies: [...withCopy('smime encrypted').copies, ...withCopy('clear').copies] };
     assert.equal(answer(two).kind, 'not-asked');
   });
 });

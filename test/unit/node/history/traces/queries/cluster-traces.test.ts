@@ -19,9 +19,13 @@ type Mails = Readonly<Record<string, MessageRecords>>;
 
 const START = Date.UTC(2026, 10, 23, 9, 0);
 const received = (spoolId: string, atMs: number): MessageRecords =>
-  partsOf('receive', { ...journals.receive[0]!, spoolId, atMs });
+  toMessageRecords('receive', { ...journals.receive[0]!, spoolId, atMs });
 
-function partsOf(journal: 'receive' | 'protect' | 'send', record: object, before = NO_PARTS): MessageRecords {
+function toMessageRecords(
+  journal: 'receive' | 'protect' | 'send',
+  record: object,
+  before = NO_PARTS,
+): MessageRecords {
   const read = readTraceLine(journal, JSON.stringify(record));
   assert.ok(read);
   return withRecords(before, [read]);
@@ -61,7 +65,7 @@ interface World {
 
 const nodeOf = (name: string): string => `${name}-0000000a`;
 
-function tracesOf(world: World): ClusterTraces {
+function createTraces(world: World): ClusterTraces {
   return createClusterTraces(async (question) =>
     Object.entries(world).map(([name, gateway]): GatewayResponse => {
       if (gateway === null || (gateway.isEarlier && 'isOldestFirst' in question))
@@ -110,7 +114,7 @@ describe('a search across all gateways', () => {
       (n % 5 === 0 ? second : first)[id] = received(id, START + n * 1000);
       all.unshift(id);
     }
-    const traces = tracesOf({ 'gw-1': { own: first }, 'gw-2': { own: second } });
+    const traces = createTraces({ 'gw-1': { own: first }, 'gw-2': { own: second } });
     assert.deepEqual(await walk(traces), all);
     const { rows, silent } = await traces.search({ ...ALL, limit: 100 });
     assert.deepEqual(
@@ -121,8 +125,8 @@ describe('a search across all gateways', () => {
   });
 
   it('shows a message that one gateway accepted and another took over once, with the data of both', async () => {
-    const decided = partsOf('protect', { ...journals.protect[0]!, atMs: START + 30_000 });
-    const done = journals.send.reduce((parts, record) => partsOf('send', record, parts), decided);
+    const decided = toMessageRecords('protect', { ...journals.protect[0]!, atMs: START + 30_000 });
+    const done = journals.send.reduce((parts, record) => toMessageRecords('send', record, parts), decided);
     // When the first gateway returns, it drops what it had queued.
     const dropped = {
       ...journals.send[0]!,
@@ -134,8 +138,8 @@ describe('a search across all gateways', () => {
     const others = Object.fromEntries(
       Array.from({ length: 6 }, (_, n) => [`m-${n}`, received(`m-${n}`, START + 1000 + n * 5000)]),
     );
-    const traces = tracesOf({
-      'gw-1': { own: { [MAIL_ID]: partsOf('send', dropped, received(MAIL_ID, START)) } },
+    const traces = createTraces({
+      'gw-1': { own: { [MAIL_ID]: toMessageRecords('send', dropped, received(MAIL_ID, START)) } },
       'gw-2': { own: { ...others, [MAIL_ID]: done } },
     });
     const ids = await walk(traces);
@@ -154,11 +158,11 @@ describe('a search across all gateways', () => {
   it("finds a message that was taken over by the second gateway's result, wherever a page ends", async () => {
     const sent = (atMs: number): MessageRecords =>
       journals.send.reduce(
-        (parts, record) => partsOf('send', record, parts),
-        partsOf('protect', { ...journals.protect[0]!, atMs }),
+        (parts, record) => toMessageRecords('send', record, parts),
+        toMessageRecords('protect', { ...journals.protect[0]!, atMs }),
       );
     const between = Array.from({ length: 6 }, (_, n) => [`m-${n}`, sent(START + 1000 + n)] as const);
-    const traces = tracesOf({
+    const traces = createTraces({
       'gw-1': { own: { taken: received('taken', START) } },
       'gw-2': { own: { ...Object.fromEntries(between), taken: sent(START + 30_000) } },
     });
@@ -169,9 +173,9 @@ describe('a search across all gateways', () => {
     const old = { old: received('old', START) };
     const own = { young: received('young', START + 1) };
     const earlier = { own: old, isEarlier: true };
-    const copied = tracesOf({ 'gw-1': { own, copies: { 'gw-2': old } }, 'gw-2': earlier });
+    const copied = createTraces({ 'gw-1': { own, copies: { 'gw-2': old } }, 'gw-2': earlier });
     assert.deepEqual(await walk(copied), ['young', 'old']);
-    const bare = tracesOf({ 'gw-1': { own }, 'gw-2': earlier });
+    const bare = createTraces({ 'gw-1': { own }, 'gw-2': earlier });
     const { silent } = await listMessages(bare, { ...ALL, order: 'atMs' });
     assert.deepEqual(silent, [{ name: 'gw-2', hasCopy: false }]);
     assert.deepEqual((await listMessages(bare, { ...ALL, order: 'sender' })).silent, []);
@@ -182,10 +186,12 @@ describe('a search across all gateways', () => {
     const mails = Array.from({ length: 260 }, (_, n) => {
       const sender = `p${(n * 7) % 260}@example.org`;
       const record = { ...journals.receive[0]!, spoolId: `m-${n}`, atMs: START + n, sender };
-      return [record.spoolId, partsOf('receive', record)] as const;
+      return [record.spoolId, toMessageRecords('receive', record)] as const;
     });
-    const half = (rest: number) => ({ own: Object.fromEntries(mails.filter((_, n) => n % 2 === rest)) });
-    const traces = tracesOf({ 'gw-1': half(0), 'gw-2': half(1) });
+    const everyOtherMessage = (rest: number) => ({
+      own: Object.fromEntries(mails.filter((_, n) => n % 2 === rest)),
+    });
+    const traces = createTraces({ 'gw-1': everyOtherMessage(0), 'gw-2': everyOtherMessage(1) });
     const senders = (some: typeof mails): string[] =>
       some
         .map(([, parts]) => Number(parts.received?.sender?.replace(/\D/g, '')))
@@ -204,18 +210,18 @@ describe('a search across all gateways', () => {
   it("shows a lost gateway's messages from its replica and says so, but prefers the gateway itself when it is up", async () => {
     const lost = { lost: received('lost', START) };
     const holder = { own: {}, copies: { 'gw-2': lost } };
-    const gone = tracesOf({ 'gw-1': { own: {} }, 'gw-2': null, 'gw-3': holder });
+    const gone = createTraces({ 'gw-1': { own: {} }, 'gw-2': null, 'gw-3': holder });
     const page = await gone.search(ALL);
     assert.deepEqual(page.rows[0]?.gateways, [{ name: 'gw-2', isCopy: true }]);
     assert.deepEqual(page.silent, [{ name: 'gw-2', hasCopy: true }]);
-    const there = tracesOf({ 'gw-1': { own: {} }, 'gw-2': { own: lost }, 'gw-3': holder });
+    const there = createTraces({ 'gw-1': { own: {} }, 'gw-2': { own: lost }, 'gw-3': holder });
     assert.deepEqual((await there.get('lost')).mail?.gateways, [{ name: 'gw-2', isCopy: false }]);
-    const bare = tracesOf({ 'gw-1': { own: {} }, 'gw-2': null, 'gw-3': { own: {} } });
+    const bare = createTraces({ 'gw-1': { own: {} }, 'gw-2': null, 'gw-3': { own: {} } });
     assert.deepEqual(await bare.get('lost'), { mail: null, silent: [{ name: 'gw-2', hasCopy: false }] });
   });
 
   it('names a removed gateway by its node ID', async () => {
-    const traces = tracesOf({
+    const traces = createTraces({
       'gw-1': { own: {}, copies: { 'gw-9': { old: received('old', START) } } },
       'gw-2': { own: {} },
     });
@@ -225,7 +231,7 @@ describe('a search across all gateways', () => {
   });
 
   it('names no gateway if there is only one', async () => {
-    const traces = tracesOf({ '': { own: { one: received('one', START) } } });
+    const traces = createTraces({ '': { own: { one: received('one', START) } } });
     assert.deepEqual((await traces.search(ALL)).rows[0]?.gateways, []);
   });
 });

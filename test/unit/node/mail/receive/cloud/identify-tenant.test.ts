@@ -63,7 +63,7 @@ describe('a connection from a cloud', () => {
 });
 
 describe('a message from a cloud', () => {
-  const proven = (peer: CloudPeer, lines: readonly string[], isUnverified = false) =>
+  const identifyTenant = (peer: CloudPeer, lines: readonly string[], isUnverified = false) =>
     identifyCloudTenant(
       Buffer.from([...lines, 'Subject: x', ''].join('\r\n')),
       { peers: [peer], isUnverified },
@@ -73,31 +73,31 @@ describe('a message from a cloud', () => {
   const internal = 'X-MS-Exchange-CrossTenant-AuthAs: Internal';
 
   it('is attributed to the tenant by its ID, and to one of its users only if the cloud says so', () => {
-    assert.deepEqual(proven(contoso, [id, internal]).origin, { server: 'contoso', by: 'tenant' });
-    assert.equal(proven(contoso, [id]).origin?.by, 'stranger');
-    assert.equal(proven(contoso, [id, internal, internal]).origin?.by, 'stranger');
-    assert.equal(proven(contoso, [id, id, internal]).origin, null);
-    assert.equal(proven(contoso, [internal]).origin, null);
-    assert.equal(proven(contoso, [id.replace('A', 'B'), internal]).origin, null);
+    assert.deepEqual(identifyTenant(contoso, [id, internal]).origin, { server: 'contoso', by: 'tenant' });
+    assert.equal(identifyTenant(contoso, [id]).origin?.by, 'stranger');
+    assert.equal(identifyTenant(contoso, [id, internal, internal]).origin?.by, 'stranger');
+    assert.equal(identifyTenant(contoso, [id, id, internal]).origin, null);
+    assert.equal(identifyTenant(contoso, [internal]).origin, null);
+    assert.equal(identifyTenant(contoso, [id.replace('A', 'B'), internal]).origin, null);
   });
 
   it('is attributed to the customer by a valid secret, which is then removed', () => {
     for (const word of ['old', 'new']) {
-      const { origin, header } = proven(school, [`X-Sealgate-From-Inside: ${word}`]);
+      const { origin, header } = identifyTenant(school, [`X-Sealgate-From-Inside: ${word}`]);
       assert.deepEqual(origin, { server: 'school', by: 'tenant' });
       assert.equal(header.toString(), 'Subject: x\r\n');
     }
-    assert.equal(proven(school, ['X-Sealgate-From-Outside: new']).origin?.by, 'stranger');
-    assert.equal(proven(school, ['X-Sealgate-From-Inside: new'], true).origin?.by, 'stranger');
-    assert.equal(proven(school, ['X-Sealgate-From-Inside: other']).origin, null);
+    assert.equal(identifyTenant(school, ['X-Sealgate-From-Outside: new']).origin?.by, 'stranger');
+    assert.equal(identifyTenant(school, ['X-Sealgate-From-Inside: new'], true).origin?.by, 'stranger');
+    assert.equal(identifyTenant(school, ['X-Sealgate-From-Inside: other']).origin, null);
     const both = ['X-Sealgate-From-Inside: new', 'X-Sealgate-From-Outside: new'];
-    assert.equal(proven(school, both).origin, null);
-    assert.equal(proven(school, both).header.toString(), 'Subject: x\r\n');
+    assert.equal(identifyTenant(school, both).origin, null);
+    assert.equal(identifyTenant(school, both).header.toString(), 'Subject: x\r\n');
   });
 
   it('is in a loop if it has passed through the gateway too often', () => {
     const received = 'Received: from a.example (a.example)\r\n\tby gate.example with ESMTPS id 1; today';
-    assert.equal(proven(contoso, [id, ...Array(3).fill(received)]).isLoop, false);
-    assert.equal(proven(contoso, [id, ...Array(7).fill(received)]).isLoop, true);
+    assert.equal(identifyTenant(contoso, [id, ...Array(3).fill(received)]).isLoop, false);
+    assert.equal(identifyTenant(contoso, [id, ...Array(7).fill(received)]).isLoop, true);
   });
 });

@@ -104,7 +104,7 @@ const asActor = () => ({
 });
 const sync = (confirmed = false) => directories.sync({ name: 'Office', confirmed }, asActor());
 const getDn = (uid: string): string => `uid=${uid},${LDAP_BASE}`;
-const hire = (uid: string): void =>
+const addUser = (uid: string): void =>
   slapd.add(
     `dn: ${getDn(uid)}\nobjectClass: inetOrgPerson\nuid: ${uid}\ncn: ${uid}\nsn: ${uid}\nmail: ${uid}@example.org\n`,
   );
@@ -126,7 +126,7 @@ async function read(subject: string, address: string, sha256: string): Promise<R
 }
 
 it('an employee joins, sends encrypted mail, changes her name and leaves, and her successor reads later mail', async () => {
-  hire('omar');
+  addUser('omar');
   slapd.add(`dn: cn=Staff,${LDAP_BASE}\nobjectClass: groupOfNames\ncn: Staff\nmember: ${getDn('omar')}\n`);
   const settings = directorySchema.parse({
     name: 'Office',
@@ -137,7 +137,7 @@ it('an employee joins, sends encrypted mail, changes her name and leaves, and he
   await directories.set({ settings }, asActor());
   await sync(true);
 
-  hire('nina');
+  addUser('nina');
   staff(`add: member\nmember: ${getDn('nina')}`);
   await sync();
   const messageFrom = (from: string) =>
@@ -215,7 +215,7 @@ describe('mail client certificates in the directory', () => {
         { name: 'out', when: { always: true }, passes: [{ actions: [encrypt] }] },
       ],
     });
-    for (const uid of ['paula', 'quinn', 'rosa', 'sam', '_tim']) hire(uid);
+    for (const uid of ['paula', 'quinn', 'rosa', 'sam', '_tim']) addUser(uid);
     slapd.modify(`dn: ${getDn('paula')}\nchangetype: modify\nadd: mail\nmail: p.roth@example.org\n`);
   });
   after(() => program?.remove());

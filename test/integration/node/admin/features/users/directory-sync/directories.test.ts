@@ -265,10 +265,10 @@ describe('a company directory', () => {
     assert.deepEqual(pauses.slice(0, 7), [1, 2, 4, 8, 16, 32, 60]);
     assert.equal(await headNow(), before + 1n, 'told once');
     assert.ok(findUser('p20@example.org'));
-    const stale = async () => (await directories.list())[0]?.isStale;
-    assert.equal(await stale(), false);
+    const isStale = async () => (await directories.list())[0]?.isStale;
+    assert.equal(await isStale(), false);
     stage.advance(72 * HOUR_MS);
-    assert.equal(await stale(), true);
+    assert.equal(await isStale(), true);
     const condition = async () => (await directories.list())[0]?.condition.kind;
     network.isUp = true;
     await poll();

@@ -296,7 +296,7 @@ describe('former addresses', () => {
       stage.asActor('uwe'),
     );
   /** Those whose mail goes to a delegate. */
-  async function passedOn(...names: readonly string[]): Promise<string[]> {
+  async function listPassedOn(...names: readonly string[]): Promise<string[]> {
     const question = { receivedAtMs: stage.parts.nowMs() } as FactsRequest;
     const ruling = { isInternal: () => true } as unknown as PolicyScope;
     const keys = async () => ({}) as RecipientKeys;
@@ -332,10 +332,10 @@ describe('former addresses', () => {
     mails('eva', 'eva', 'eva.old', 'eva.desk');
     await sync();
     await appoint('eva');
-    assert.deepEqual(await passedOn(...all), all);
+    assert.deepEqual(await listPassedOn(...all), all);
     slapd.modify(`dn: ${getDn('eva')}\nchangetype: delete\n`);
     await sync();
-    assert.deepEqual(await passedOn(...all), all);
+    assert.deepEqual(await listPassedOn(...all), all);
     const { layout, models, log } = stage.parts;
     await usersService(stage.parts).setRecipientCheck(
       { domain: 'example.org', check: 'people' },
@@ -350,13 +350,13 @@ describe('former addresses', () => {
     );
     mails('kim', 'kim', 'eva.old');
     await sync();
-    assert.deepEqual(await passedOn(...all, 'kim'), ['eva', 'eva.first']);
+    assert.deepEqual(await listPassedOn(...all, 'kim'), ['eva', 'eva.first']);
     stage.advance(1000);
     mails('kim', 'kim', 'eva');
     await sync();
-    assert.deepEqual(await passedOn(...all, 'kim'), []);
+    assert.deepEqual(await listPassedOn(...all, 'kim'), []);
     await appoint('kim');
-    assert.deepEqual(await passedOn(...all), ['eva', 'eva.old'], 'not what came to the one before');
+    assert.deepEqual(await listPassedOn(...all), ['eva', 'eva.old'], 'not what came to the one before');
   });
 
   it('and aliases pass recipient validation, but only for users with a seat', async () => {

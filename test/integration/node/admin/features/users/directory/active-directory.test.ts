@@ -233,8 +233,8 @@ describe('Exchange mailboxes', () => {
     const kinds = { jo: '1', info: '34359738368', room: '16', beamer: '17179869184', health: '549755813888' };
     const entries = Object.entries(kinds).map(([name, kind]) => {
       const attributes = { mail: `${name}@ad.example`, msexchrecipienttypedetails: kind };
-      const octets = Object.entries(attributes).map(([key, value]) => [key, [Buffer.from(value)]]);
-      return { dn: `CN=${name},${AD_BASE}`, attributes: Object.fromEntries(octets) };
+      const bytes = Object.entries(attributes).map(([key, value]) => [key, [Buffer.from(value)]]);
+      return { dn: `CN=${name},${AD_BASE}`, attributes: Object.fromEntries(bytes) };
     });
     const fetch = { searchDirectory: async () => ({ kind: 'ok', entries }) as const };
     const end = await searchServer(fetch, buildRequest({ base: AD_BASE }));

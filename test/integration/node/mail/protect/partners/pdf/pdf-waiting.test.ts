@@ -257,14 +257,14 @@ describe('a password that the messenger accepts while there is no quorum', () =>
     assert.equal((await createPdfPasswordHandler(ports)(question('greta@partner.example'))).kind, 'ready');
     assert.equal(orders.length, before + 2, 'refused once, taken once');
     assert.equal(facts, 1);
-    const handedOver = (): boolean =>
+    const arePasswordsHandedOver = (): boolean =>
       models.pdf.getPair(alice, 'greta@partner.example').passwords.every((p) => p.handedOver);
-    assert.equal(handedOver(), false);
+    assert.equal(arePasswordsHandedOver(), false);
     cutOff = false;
     await until(
       async () => {
         await feed();
-        return handedOver() && facts === 0;
+        return arePasswordsHandedOver() && facts === 0;
       },
       60_000,
       () => `${facts} facts`,

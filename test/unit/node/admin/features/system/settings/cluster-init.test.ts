@@ -141,11 +141,11 @@ it('says that the cluster exists if the file cannot be rewritten, and rewrites i
 
 it('keeps the file if an earlier request created the cluster without sharing', async () => {
   const gateway = createGateway();
-  const overtaken = async (): Promise<void> => {
+  const formClusterAndFail = async (): Promise<void> => {
     await gateway.formCluster({ moved: null, defaults: FAILOVER_DEFAULTS });
     throw new Error('This gateway is a member of a cluster.');
   };
-  assert.equal(await gateway.init(false, overtaken), null);
+  assert.equal(await gateway.init(false, formClusterAndFail), null);
   await gateway.follower.poll();
   assert.equal(await gateway.init(), null, 'nor does a repetition share them');
   assert.equal(gateway.hasRoutesInFile(), true);

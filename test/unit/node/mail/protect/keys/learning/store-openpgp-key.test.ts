@@ -35,9 +35,10 @@ const sent = (change: Partial<ReceivedOpenPgpKey> = {}): ReceivedOpenPgpKey => (
   ...change,
 });
 
-const listKept = (key: ReceivedOpenPgpKey, ...history: TestEvent[]): string[] => keptOfAll([key], ...history);
+const listKept = (key: ReceivedOpenPgpKey, ...history: TestEvent[]): string[] =>
+  listKeptKeys([key], ...history);
 
-function keptOfAll(keys: readonly ReceivedOpenPgpKey[], ...history: TestEvent[]): string[] {
+function listKeptKeys(keys: readonly ReceivedOpenPgpKey[], ...history: TestEvent[]): string[] {
   const models = new ReadModels();
   for (const event of recordEvents(...history)) models.apply(event);
   const kept: string[] = [];
@@ -77,8 +78,8 @@ describe('a key received in a message', () => {
   it('is updated at most once a day and only if trusted, but a revocation is always recorded', () => {
     const copy = (publicKey: string): ReceivedOpenPgpKey => sent({ facts: { ...facts(), publicKey } });
     const trusted: TestEvent = { openpgp: 'b0b', atMs: 1000, event: { type: 'PartnerKeyTrusted', at: 1000 } };
-    assert.deepEqual(keptOfAll([copy('AAAB'), copy('AAAC')], importedEvent('b0b')), []);
-    assert.equal(keptOfAll([copy('AAAB'), copy('AAAC')], importedEvent('b0b'), trusted).length, 1);
+    assert.deepEqual(listKeptKeys([copy('AAAB'), copy('AAAC')], importedEvent('b0b')), []);
+    assert.equal(listKeptKeys([copy('AAAB'), copy('AAAC')], importedEvent('b0b'), trusted).length, 1);
     assert.equal(listKept({ ...copy('AAAB'), revoked: true }, importedEvent('b0b')).length, 1);
   });
 

@@ -49,7 +49,7 @@ async function emailsAfter(account: WebmailAccount | null, ...notes: [string, st
   return emails;
 }
 
-const ofPdf = (item: string, holdsFiles = true) => ({ pdf: { recipient, item, holdsFiles } });
+const pdfNotification = (item: string, holdsFiles = true) => ({ pdf: { recipient, item, holdsFiles } });
 
 it('signs a reminder as the notification was signed', async () => {
   const account = { address: recipient, status: 'open', language: 'en' } as WebmailAccount;
@@ -58,7 +58,11 @@ it('signs a reminder as the notification was signed', async () => {
 });
 
 it("tells the sender once that a PDF's files expired unread", async () => {
-  const emails = await emailsAfter(null, ['ended', 'm.2', ofPdf('m.1')], ['ended', 'm.1', ofPdf('m.1')]);
+  const emails = await emailsAfter(
+    null,
+    ['ended', 'm.2', pdfNotification('m.1')],
+    ['ended', 'm.1', pdfNotification('m.1')],
+  );
   assert.equal(emails.length, 1);
   assert.match(
     String(Buffer.concat(emails[0]!.buildChunks('<a@b>'))),
@@ -69,10 +73,10 @@ it("tells the sender once that a PDF's files expired unread", async () => {
 it('does not if the copy in the account was read, or if the PDF has the files', async () => {
   const emails = await emailsAfter(
     null,
-    ['read', 'm.2', ofPdf('m.1')],
-    ['ended', 'm.1', ofPdf('m.1')],
-    ['read', 'm.3', { ...ofPdf('m.3', false), receipt: 'asked' }],
-    ['ended', 'm.4', ofPdf('m.4', false)],
+    ['read', 'm.2', pdfNotification('m.1')],
+    ['ended', 'm.1', pdfNotification('m.1')],
+    ['read', 'm.3', { ...pdfNotification('m.3', false), receipt: 'asked' }],
+    ['ended', 'm.4', pdfNotification('m.4', false)],
   );
   assert.deepEqual(emails, []);
 });
