@@ -33,7 +33,7 @@ import { createPeerRequestDispatcher } from '#node/cluster/requests/gateway-requ
 import { createOtherGateways } from '#node/cluster/requests/other-gateways.ts';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
 import { createLocalRecords, createRecordReader } from '#node/history/decisions/record-reader.ts';
-import { openHistory } from '#node/history/replication/open-history.ts';
+import { openReplication } from '#node/history/replication/open-replication.ts';
 import { serveDeliveries } from '#node/history/traces/lookups/find-deliveries.ts';
 import { openLocalTraces } from '#node/history/traces/queries/local-traces.ts';
 import {
@@ -116,7 +116,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   const isInternal = (address: string): boolean => models.users.findDomain(address) !== null;
   const getTimeZone = (): string => resolveTimeZone(settings);
   const gateways = shutdown.add(createOtherGateways(cluster, peerProxy));
-  const history = openHistory({ ...deps, gateways, peerProxy });
+  const history = openReplication({ ...deps, gateways, peerProxy });
   const traces = shutdown.add(
     await openLocalTraces(
       layout,

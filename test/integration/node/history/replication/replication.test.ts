@@ -25,7 +25,7 @@ import { loadClusterHits } from '#node/admin/features/policy/decisions/decisions
 import { createPeerRequestDispatcher } from '#node/cluster/requests/gateway-requests.ts';
 import { recordJobs } from '#node/history/decisions/record-jobs.ts';
 import { describeHistory, isHandedOver } from '#node/history/replication/history-status.ts';
-import { openHistory } from '#node/history/replication/open-history.ts';
+import { openReplication } from '#node/history/replication/open-replication.ts';
 import { createFlowQuery } from '#node/history/traces/flow/flow-steps.ts';
 import { spoolIdFromTimeKey } from '#node/history/traces/model/build-trace.ts';
 import { createClusterTraces } from '#node/history/traces/queries/cluster-traces.ts';
@@ -114,7 +114,7 @@ async function start(node: string, { site = '', folder = node } = {}) {
   const restart = () => {
     isRestartRequested = true;
   };
-  const history = openHistory(deps as never);
+  const history = openReplication(deps as never);
   const traces = await openLocalTraces(
     layout,
     deps.log,

@@ -21,7 +21,7 @@ import { createRowPart } from './row-part.ts';
 
 const POLL_MS = 2 * SECOND_MS; // Bounds what a copy lacks if its origin is lost.
 
-interface HistoryDeps extends ProcessContext, Pick<SurveyPorts, 'gateways' | 'peerProxy'> {
+interface ReplicationDeps extends ProcessContext, Pick<SurveyPorts, 'gateways' | 'peerProxy'> {
   readonly models: ReadModels;
   readonly nowMs: () => number;
 }
@@ -33,7 +33,7 @@ interface HistoryStores extends Pick<ReplicatorPorts, 'appliedErasures' | 'remov
   readonly retention: { expiredBeforeMs(): { readonly traces: number; readonly decisions: number } };
 }
 
-export function openHistory(deps: HistoryDeps) {
+export function openReplication(deps: ReplicationDeps) {
   const { layout, settings, models, gateways } = deps;
   const listOwnFiles = watchDecisionFiles(layout.decisions);
   const ownTags = {
