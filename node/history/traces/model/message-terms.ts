@@ -8,6 +8,7 @@ import { buildTrace } from './build-trace.ts';
 import { STATE_BY_STATUS } from './message-status.ts';
 import { isSentOutside, matchingEncryptionFilters, summarizeMessage } from './message-summary.ts';
 import { toNoticeTrace } from './recipient-notices.ts';
+import type { MessageTrace } from './trace-model.ts';
 import type { MessageRecords } from './trace-records.ts';
 import { bareMessageId, type TermField, toTerm } from './trace-terms.ts';
 
@@ -22,66 +23,95 @@ const laterOutcomes = ({ notices = [], mailbox = [] }: MessageRecords) => [
   ),
 ];
 
+/** An empty value yields no term. */
+type FieldValue = readonly [field: TermField, value: string | null | undefined];
+
 export function extractSearchTerms(parts: MessageRecords): Set<string> {
-  const { decided, sent } = parts;
   const trace = buildTrace('', parts);
-  const recipients = new Set([
-    ...trace.recipients,
-    ...(decided?.recipients.flatMap((entry) => [
-      entry.recipient,
-      ...entry.copies.map(({ deliverTo }) => deliverTo),
-    ]) ?? []),
-  ]);
-  const terms = new Set<string>();
-  const add = (field: TermField, value: string | null | undefined): void => {
-    if (value) terms.add(toTerm(field, value));
-  };
-  const addAddress = (field: 'from' | 'to', address: string): void => {
-    add(field, address);
-    add(field, address.slice(address.lastIndexOf('@')));
-  };
-  const addRule = (rule: string | null | undefined, organisation = FIRST_ORGANISATION): void => {
-    add('rule', rule);
-    if (rule) add('hit', `${organisation} ${rule}`);
-  };
-  add('state', trace.state);
-  for (const { status } of [trace, ...trace.outcomes]) add('status', status);
+  const values = [
+    ...statusValues(parts, trace),
+    ...summaryValues(trace),
+    ...envelopeValues(parts, trace),
+    ...identifierValues(parts),
+    ...decisionValues(parts),
+    ...deliveryValues(parts),
+  ];
+  return new Set(values.flatMap(([field, value]) => (value ? toTerm(field, value) : [])));
+}
+
+function* statusValues(parts: MessageRecords, trace: MessageTrace): Generator<FieldValue> {
+  yield ['state', trace.state];
+  for (const { status } of [trace, ...trace.outcomes]) yield ['status', status];
+  if (parts.decided) return;
   // These events change the status of a message that another gateway has decided, which never sees them.
-  for (const { recipient, status } of decided ? [] : laterOutcomes(parts)) {
-    addAddress('to', recipient);
-    add('status', status);
-    add('state', STATE_BY_STATUS[status]);
+  for (const { recipient, status } of laterOutcomes(parts)) {
+    yield* addressValues('to', recipient);
+    yield ['status', status];
+    yield ['state', STATE_BY_STATUS[status]];
   }
+}
+
+function* summaryValues(trace: MessageTrace): Generator<FieldValue> {
   const summary = summarizeMessage(trace);
-  add('direction', summary.direction);
+  yield ['direction', summary.direction];
   if (trace.decision?.recipients.some(({ copies }) => copies.some(isSentOutside)))
-    add('direction', 'outbound');
-  for (const filter of matchingEncryptionFilters(summary)) add('encryption', filter);
-  if (trace.sender !== null) addAddress('from', trace.sender);
-  for (const address of recipients) addAddress('to', address);
-  add('message', bareMessageId(decided?.messageId ?? ''));
-  for (const digest of decided?.ciphertexts ?? []) add('message', digest);
-  if (decided && !parts.received) add('origin', 'elsewhere');
+    yield ['direction', 'outbound'];
+  for (const filter of matchingEncryptionFilters(summary)) yield ['encryption', filter];
+}
+
+function* envelopeValues({ decided }: MessageRecords, trace: MessageTrace): Generator<FieldValue> {
+  if (trace.sender !== null) yield* addressValues('from', trace.sender);
+  for (const address of trace.recipients) yield* addressValues('to', address);
+  for (const { recipient, copies } of decided?.recipients ?? []) {
+    yield* addressValues('to', recipient);
+    for (const { deliverTo } of copies) yield* addressValues('to', deliverTo);
+  }
+}
+
+function* identifierValues({ received, decided }: MessageRecords): Generator<FieldValue> {
+  if (!decided) return;
+  yield ['message', bareMessageId(decided.messageId ?? '')];
+  for (const digest of decided.ciphertexts ?? []) yield ['message', digest];
+  if (!received) yield ['origin', 'elsewhere'];
+}
+
+function* decisionValues({ holds, decided }: MessageRecords): Generator<FieldValue> {
   // A rule keeps its hit when an operator releases the message from its quarantine.
-  for (const { rule, organisation } of parts.holds ?? []) addRule(rule, organisation);
+  for (const { rule, organisation } of holds ?? []) yield* ruleValues(rule, organisation);
   for (const { rule, ruleBook: ruleSet, copies, reasonCodes } of decided?.recipients ?? []) {
-    addRule(rule, ruleSet?.organisation);
+    yield* ruleValues(rule, ruleSet?.organisation);
     for (const match of monitorMatches(reasonCodes)) {
-      add('rule', match.rule);
-      add('monitored', `${ruleSet?.organisation ?? FIRST_ORGANISATION} ${match.effect} ${match.rule}`);
+      yield ['rule', match.rule];
+      yield ['monitored', `${ruleSet?.organisation ?? FIRST_ORGANISATION} ${match.effect} ${match.rule}`];
     }
-    add('organisation', ruleSet?.organisation);
+    yield ['organisation', ruleSet?.organisation];
     for (const { protection, webmail } of copies) {
-      add('left', classifyProtection(protection));
-      add('message', webmail?.topic);
+      yield ['left', classifyProtection(protection)];
+      yield ['message', webmail?.topic];
     }
   }
+}
+
+function* deliveryValues({ sent }: MessageRecords): Generator<FieldValue> {
   for (const { nextHop, queueId } of sent) {
     const spoolId = toSpoolId(queueId);
-    if (isSystemMailId(spoolId)) add('notice', spoolId);
+    if (isSystemMailId(spoolId)) yield ['notice', spoolId];
     const { name, address } = NEXT_HOP_PATTERN.exec(nextHop)?.groups ?? {};
-    add('server', name);
-    add('server', address);
+    yield ['server', name];
+    yield ['server', address];
   }
-  return terms;
 }
+
+/** The address and its `@domain`. */
+const addressValues = (field: 'from' | 'to', address: string): FieldValue[] => [
+  [field, address],
+  [field, address.slice(address.lastIndexOf('@'))],
+];
+
+const ruleValues = (rule: string | null | undefined, organisation = FIRST_ORGANISATION): FieldValue[] =>
+  rule
+    ? [
+        ['rule', rule],
+        ['hit', `${organisation} ${rule}`],
+      ]
+    : [];
