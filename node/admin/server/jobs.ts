@@ -26,13 +26,11 @@ import { createSecretSharing } from '#node/admin/features/system/settings/share-
 import type { Upgrades } from '#node/admin/features/system/upgrade/upgrade-service.ts';
 import { createDirectorySyncJob } from '#node/admin/features/users/directory-sync/sync-job.ts';
 import { findErasedPlaceholder } from '#node/admin/features/users/erasure/erasure-service.ts';
-import { toErasurePorts } from '#node/admin/features/users/erasure/execute-erasure.ts';
 import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
-import { resumeErasures } from '#node/privacy/erasure/erase.ts';
 import type { ServerDeps } from './services.ts';
 
 /** For cheap jobs that an operator may be waiting for. Work interrupted by shutdown resumes after the next start. */
@@ -81,22 +79,7 @@ export function createAdminJobs(
       runAtStart: true,
       run: createCheckpointStampJob({ ...deps, validator }, isLeaderFor('checkpoint-stamps')),
     },
-    {
-      name: 'finish erasures',
-      intervalMs: 10 * SECOND_MS,
-      runAtStart: true,
-      detached: true,
-      run: () => resumeErasures(toErasurePorts({ ...deps, ca }), isLeaderFor('erasures')),
-    },
-    {
-      name: 'erase addresses from local files',
-      intervalMs: 5 * SECOND_MS,
-      runAtStart: true,
-      detached: true,
-      run: () => deps.eraseLocally(),
-    },
     { name: 'clean diverged events', ...FREQUENT_JOB, run: createDivergenceCleaner(deps) },
-    { name: 'delete expired records', ...FREQUENT_JOB, intervalMs: 10 * SECOND_MS, run: deps.retention.poll },
     {
       name: 'update domain key statements',
       ...FREQUENT_JOB,

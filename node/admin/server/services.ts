@@ -137,8 +137,9 @@ import type { createPeerProxyClient } from '#node/cluster/peer/peer-proxy-client
 import type { ListHistoryCopies } from '#node/cluster/requests/history-copies.ts';
 import type { OtherGateways } from '#node/cluster/requests/other-gateways.ts';
 import type { OcrCalls } from '#node/formats/inspection/ocr-state.ts';
-import type { createRecordReader } from '#node/history/decisions/record-reader.ts';
+import type { RecordReader } from '#node/history/decisions/record-reader.ts';
 import type { HistorySurvey } from '#node/history/replication/history-survey.ts';
+import type { Replication } from '#node/history/replication/open-replication.ts';
 import { createClusterTraces, type QueryGateways } from '#node/history/traces/queries/cluster-traces.ts';
 import { createInstaller } from '#node/host/upgrade/installer.ts';
 import { createDirectoryCache } from '#node/mail/directory/directory-cache.ts';
@@ -177,16 +178,16 @@ export interface ServerDeps extends OfflineActionDeps {
   readonly validate: ReturnType<typeof createValidateClient>;
   readonly journal: ReturnType<typeof openJournal>;
   readonly backups: BackupRunner;
-  readonly reader: ReturnType<typeof createRecordReader>;
+  readonly reader: RecordReader;
   readonly queryGateways: QueryGateways;
   readonly localReports: LocalReports;
   readonly listHistoryCopies: ListHistoryCopies;
   readonly surveyHistory: () => Promise<HistorySurvey>;
-  readonly replication: { listOverdue(): string[] };
+  readonly replication: Pick<Replication, 'listOverdue'>;
   readonly queue: Omit<QueueService, keyof DigestService>;
   readonly readScheduler: ReturnType<typeof createReadScheduler>;
   readonly eraseLocally: EraseLocally;
-  readonly retention: Retention;
+  readonly retention: Pick<Retention, 'status'>;
   readonly offlineConflicts: OfflineConflicts;
 }
 

@@ -1,6 +1,5 @@
 /** The `web` process: the admin UI and the admin API, over HTTP for browsers and over a Unix socket for the CLI. */
 
-import { Lock } from '#domain/kernel/lock.ts';
 import { clearJobFolder } from '#node/admin/backup/job-process.ts';
 import { createCodeClaims } from '#node/admin/features/access/operators/code-claims.ts';
 import { ensureFirstOperator } from '#node/admin/features/access/operators/first-operator.ts';
@@ -26,21 +25,15 @@ import { endpointsHandler } from '#node/admin/features/system/endpoints/known-ga
 import { createAddressMonitor } from '#node/admin/features/system/service-address/address-monitor.ts';
 import { detectFileEdits } from '#node/admin/features/system/settings/file-edits.ts';
 import { createReadScheduler } from '#node/admin/features/users/directory-sync/synchronise.ts';
+import { erasureRecordingPorts } from '#node/admin/features/users/erasure/execute-erasure.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { createClusterClient } from '#node/cluster/administration/client.ts';
 import { createPeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import { createPeerRequestDispatcher } from '#node/cluster/requests/gateway-requests.ts';
 import { createOtherGateways } from '#node/cluster/requests/other-gateways.ts';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
-import { createLocalRecords, createRecordReader } from '#node/history/decisions/record-reader.ts';
-import { openReplication } from '#node/history/replication/open-replication.ts';
-import { serveDeliveries } from '#node/history/traces/lookups/find-deliveries.ts';
-import { openLocalTraces } from '#node/history/traces/queries/local-traces.ts';
-import {
-  createGatewayQuerier,
-  serveTraces,
-  withHistoryCopies,
-} from '#node/history/traces/queries/query-gateways.ts';
+import { startHistory } from '#node/history/start-history.ts';
+import { serveTraces } from '#node/history/traces/queries/query-gateways.ts';
 import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { createProtectClient, createSystemQueueClient } from '#node/mail/protect/port/client.ts';
 import { createPublicKeysBackend } from '#node/partners/key-server/backend/public-keys.ts';
@@ -49,15 +42,13 @@ import { servePublicKeys } from '#node/partners/key-server/backend/server.ts';
 import { findPublication, type PublicationFinder } from '#node/partners/key-server/serve-publications.ts';
 import { createKeysClient } from '#node/pki/keys/client.ts';
 import { createValidateClient } from '#node/pki/revocation/client.ts';
-import { watchClock } from '#node/platform/clock/clock-watch.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { createFetchClient } from '#node/platform/fetch/client.ts';
 import type { ProcessContext, StartProcess } from '#node/platform/runtime/running-process.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { waitFor } from '#node/platform/runtime/wait-for.ts';
-import { createLocalErasure } from '#node/privacy/erasure/local-erasure.ts';
-import { createRetention } from '#node/privacy/retention/retention.ts';
+import { startPrivacy } from '#node/privacy/start-privacy.ts';
 import { createLedgerClient } from '#node/storage/ledger/client.ts';
 import { isLogUnavailable } from '#node/storage/ledger/execute.ts';
 import { subscribeReadModels } from '#node/storage/ledger/models-feed.ts';
@@ -112,35 +103,25 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     feed,
     nowMs,
   };
-  const reader = shutdown.add(createRecordReader(layout, unreadableRecordsError));
   const isInternal = (address: string): boolean => models.users.findDomain(address) !== null;
   const getTimeZone = (): string => resolveTimeZone(settings);
   const gateways = shutdown.add(createOtherGateways(cluster, peerProxy));
-  const history = openReplication({ ...deps, gateways, peerProxy });
-  const traces = shutdown.add(
-    await openLocalTraces(
-      layout,
-      log,
-      createLocalRecords(reader, models),
+  const history = shutdown.add(
+    await startHistory({
+      ...deps,
+      gateways,
+      peerProxy,
       isInternal,
-      history.findOwner,
-      history.noteTracesExpired,
-    ),
+      createCorrespondenceCheck: (queryGateways) => createCorrespondenceCheck(models, queryGateways),
+      unreadableRecordsError,
+    }),
   );
+  const { traces } = history;
   const reportCounters = shutdown.add(
     await openReportTally(layout, log, { isInternal, getTimeZone, isDemo: settings.tryOut }),
   );
   const localReports = createLocalReports(reportCounters, (address) =>
     models.users.findOrganisation(address),
-  );
-  const queryGateways = withHistoryCopies(
-    createGatewayQuerier(traces, peerProxy, gateways),
-    traces,
-    peerProxy,
-    history.listCopies,
-  );
-  shutdown.add(
-    await serveDeliveries(layout, queryGateways, createCorrespondenceCheck(deps.models, queryGateways), log),
   );
   const localQueue = createLocalQueue({ ...deps, journal, quarantine, traces });
   const queue = createClusterQueue(localQueue, gateways, peerProxy.adminRequest);
@@ -165,24 +146,20 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   };
   const outbox = shutdown.add(createSessionOutbox(baseDeps, openLocalStore(layout, 'sessions', log)));
   const codes = createCodeClaims({ ...deps, cluster, peerProxy }, openLocalStore(layout, 'used-codes', log));
-  const removalDeps = {
+  const privacy = startPrivacy({
     ...deps,
-    traces,
+    ...erasureRecordingPorts(deps),
+    cluster,
+    history,
+    tally: reportCounters,
     alertMonitor,
     imports: importJournals(layout),
-    removalLock: new Lock(),
-  };
-  const erasure = createLocalErasure({ ...removalDeps, reader });
-  const retention = createRetention({
-    ...removalDeps,
-    tally: reportCounters,
-    clock: watchClock(layout, log),
   });
   const replication = history.replicate({
-    ...removalDeps,
     counts: reportCounters,
-    retention,
-    appliedErasures: erasure.applied,
+    retention: privacy.retention,
+    removalLock: privacy.removalLock,
+    appliedErasures: privacy.localErasure.applied,
     restart: () => void createSupervisorClient(layout).restart('web'),
   });
   const serverDeps = {
@@ -194,8 +171,8 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     gateways,
     validate,
     journal,
-    reader,
-    queryGateways,
+    reader: history.reader,
+    queryGateways: history.queryGateways,
     localReports,
     listHistoryCopies: history.listCopies,
     surveyHistory: history.survey,
@@ -204,8 +181,8 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     archive: quarantine,
     protect: quarantine,
     offlineConflicts: watchOfflineConflicts({ ...deps, queue: localQueue, traces }),
-    eraseLocally: erasure.erase,
-    retention,
+    eraseLocally: privacy.localErasure.erase,
+    retention: privacy.retention,
   };
   const {
     services,
@@ -278,6 +255,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     ...addressMonitor.jobs,
     ...rootJobs,
     ...createAdminJobs(serverDeps, upgradeManager, tls),
+    ...privacy.jobs,
     replication.job,
   ]);
   shutdown.add(() => Promise.all([jobs.stop(), backups.stop()]));

@@ -21,16 +21,21 @@ import { createRowPart } from './row-part.ts';
 
 const POLL_MS = 2 * SECOND_MS; // Bounds what a copy lacks if its origin is lost.
 
-interface ReplicationDeps extends ProcessContext, Pick<SurveyPorts, 'gateways' | 'peerProxy'> {
+export interface ReplicationDeps extends ProcessContext, Pick<SurveyPorts, 'gateways' | 'peerProxy'> {
   readonly models: ReadModels;
   readonly nowMs: () => number;
 }
 
-interface HistoryStores extends Pick<ReplicatorPorts, 'appliedErasures' | 'removalLock' | 'restart'> {
+export interface HistoryStores extends Pick<ReplicatorPorts, 'appliedErasures' | 'removalLock' | 'restart'> {
   readonly traces: RowStore & { readonly flowRows: RowStore };
   readonly counts: RowStore;
   /** Copies must not bring back records from before these times. */
   readonly retention: { expiredBeforeMs(): { readonly traces: number; readonly decisions: number } };
+}
+
+export interface Replication extends Pick<HistoryReplicator, 'listOverdue' | 'idle'> {
+  readonly job: Job;
+  readonly peerHandlers: readonly PeerHandler[];
 }
 
 export function openReplication(deps: ReplicationDeps) {
@@ -72,12 +77,7 @@ export function openReplication(deps: ReplicationDeps) {
     return retained.map(([key, value]) => [key, scrub(value) ?? value]);
   }
 
-  function replicate(stores: HistoryStores): {
-    job: Job;
-    peerHandlers: PeerHandler[];
-    listOverdue(): string[];
-    idle(): Promise<void>;
-  } {
+  function replicate(stores: HistoryStores): Replication {
     const { traces, counts, retention } = stores;
     const { cas, signers } = createPendingCaParts({ ...deps, ownTags });
     const expiredBeforeMs = (): number => retention.expiredBeforeMs().decisions;

@@ -61,10 +61,8 @@ const ROUND_DELAY_MS = 1000; // Only milliseconds pass between sealing a secret 
 const ROUNDS_MAX = 5;
 const RESUME_AFTER_MS = 60_000; // Until then, the gateway that started it is assumed to be working on it.
 
-export interface ErasurePorts extends PersonalDataDeps {
-  readonly layout: Layout;
-  readonly ca: Pick<CertificateAuthority, 'revoke'>;
-  readonly eraseLocally: EraseLocally;
+/** How an erasure writes to the event log, and waits for the result. */
+export interface RecordingPorts {
   /** Waits until the read models have reached the head of the event log. */
   readonly awaitReadModels: () => Promise<void>;
   /** Executes a command on an erasure's stream, and waits until the read models reflect it. Rejects if it is refused. */
@@ -75,6 +73,12 @@ export interface ErasurePorts extends PersonalDataDeps {
   ) => Promise<ErasureInProgress | null>;
   /** Appends the disclosures that wait outside the event log, so that the redaction reaches them. */
   readonly flushDisclosures: () => Promise<void>;
+}
+
+export interface ErasurePorts extends PersonalDataDeps, RecordingPorts {
+  readonly layout: Layout;
+  readonly ca: Pick<CertificateAuthority, 'revoke'>;
+  readonly eraseLocally: EraseLocally;
 }
 
 /** `mail-keeps-arriving`: every round found new data. The erasure stays in progress, and is resumed later. */

@@ -26,7 +26,7 @@ import { certificatesService } from '#node/admin/features/pki/certificates/certi
 import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import type { ErasureService } from '#node/admin/features/users/erasure/erasure-service.ts';
 import { erasureService, findErasedPlaceholder } from '#node/admin/features/users/erasure/erasure-service.ts';
-import { toErasurePorts } from '#node/admin/features/users/erasure/execute-erasure.ts';
+import { erasureRecordingPorts } from '#node/admin/features/users/erasure/execute-erasure.ts';
 import { delegatesService } from '#node/admin/features/users/users/delegates-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
@@ -288,11 +288,11 @@ describe('an erasure', () => {
     const request = { address: ida, confirm: ida, despiteWaiting: false };
     await assert.rejects(broken.erase(request, stage.asActor('anna', 'case 9')), { code: 'unavailable' });
     await assert.rejects(erasure.proof({ address: ida, position: null }), { code: 'unknown' });
-    await resumeErasures(toErasurePorts(parts), async () => true);
+    await resumeErasures({ ...parts, ...erasureRecordingPorts(parts) }, async () => true);
     assert.equal((await listDataKeys()).length, 1, 'whoever began it may still be at work');
 
     stage.advance(61_000);
-    await resumeErasures(toErasurePorts(parts), async () => true);
+    await resumeErasures({ ...parts, ...erasureRecordingPorts(parts) }, async () => true);
     assert.deepEqual(await listDataKeys(), []);
     const proof = await erasure.proof({ address: ida, position: null });
     assert.match(proof, /operator\/anna[\s\S]*case 9[\s\S]*private keys: 1[\s\S]*may have copies elsewhere/);
@@ -367,7 +367,7 @@ describe('an erasure', () => {
     );
     await assert.rejects(erasure.proof({ address, position: null }), { code: 'unknown' });
     stage.advance(61_000);
-    await resumeErasures(toErasurePorts(parts), async () => true);
+    await resumeErasures({ ...parts, ...erasureRecordingPorts(parts) }, async () => true);
     assert.match(
       await erasure.proof({ address, position: null }),
       /Address: uma@[\s\S]*other certificates: 1/,
