@@ -12,7 +12,7 @@ import { parseDocument } from 'yaml';
 import type { GatewaySigningKey } from '#node/admin/audit/signing-keys.ts';
 import { type AuditReport, verifyExport } from '#node/admin/audit/verify-export.ts';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
-import { readFileEdits } from '#node/admin/features/system/settings/file-edits-state.ts';
+import { openPendingEdits, readFileEdits } from '#node/admin/features/system/settings/file-edits-state.ts';
 import { readLockHolder } from '#node/host/supervisor/process-lock.ts';
 import { cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
@@ -70,7 +70,7 @@ it('records an edit that one process loads, and a change by command only once', 
     WITHIN_MS,
     () => 'not settled',
   );
-  assert.deepEqual(readFileEdits(voter.layout)?.pending, []);
+  assert.deepEqual(openPendingEdits(voter.layout).list(), []);
   const changes = await listChanges();
   assert.deepEqual(
     changes.map(({ actor, reason }) => [actor, reason]),
@@ -103,7 +103,7 @@ it('says what an export lacks without a majority, and records an edit of that ti
   await cluster.waitForStatus(standby, ({ writable }) => !writable);
   addRouteAndCrashSend(standby, 'offline.example');
   await until(
-    async () => readFileEdits(standby.layout)?.pending.length === 1,
+    async () => openPendingEdits(standby.layout).size === 1,
     WITHIN_MS,
     () => 'no edit waits',
   );

@@ -8,8 +8,7 @@
  * prevent a downgrade. For the same reason, a search is recorded as an export until the log's format has an event for it.
  */
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { z } from 'zod';
 import {
   type DescribedDisclosure,
   type Disclosure,
@@ -21,7 +20,6 @@ import { findLogFormat, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kern
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { type AddressReplacer, mapStrings, replaceAddresses } from '#domain/users/erasure/mentions.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import {
   appendWithRetry,
@@ -30,23 +28,40 @@ import {
   toNewEvent,
 } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import {
+  commandMetaSchema,
+  leavePendingEvent,
+  PendingEvents,
+  type PendingKind,
+  typedSchema,
+} from '#node/storage/pending/pending-events.ts';
 
 const TIMEOUT_MS = 3000; // A user is waiting, and a leader election takes longer.
 const DEDUPLICATION_WINDOW_MS = HOUR_MS;
 const RECENT_SEARCHES_MAX = 10_000;
-const PENDING_FILE = /^unrecorded-[0-9a-f-]+\.json$/;
 
 export interface DisclosurePorts {
   readonly ledger: Pick<LedgerPort, 'append' | 'status' | 'readStream'>;
-  readonly layout: Pick<Layout, 'web'>;
+  readonly layout: Layout;
 }
 
 interface PendingDisclosure {
-  /** Never of type TracesSearched, because an earlier version may read the file after a downgrade. */
+  /** A search has the type DataExported here, since the log's format may have no event for it. */
   readonly disclosure: Disclosure;
-  readonly isSearch?: boolean;
+  readonly isSearch?: boolean | undefined;
   readonly meta: CommandMeta;
 }
+
+const DISCLOSURES: PendingKind<PendingDisclosure> = {
+  name: 'disclosure',
+  owner: 'web',
+  schema: z.object({
+    disclosure: typedSchema<Disclosure>(),
+    isSearch: z.boolean().optional(),
+    meta: commandMetaSchema,
+  }),
+  key: ({ meta }) => meta.requestId,
+};
 
 /** Idempotent per request. */
 function append({ ledger }: DisclosurePorts, disclosure: Disclosure, meta: CommandMeta): Promise<void> {
@@ -72,10 +87,7 @@ async function tryAppend(ports: DisclosurePorts, pending: PendingDisclosure): Pr
   }
 }
 
-/**
- * `meta.requestId` must be a UUID. Rejects if neither the log nor the disk accepts the record; the caller must then
- * disclose nothing.
- */
+/** Rejects if neither the log nor the disk accepts the record; the caller must then disclose nothing. */
 export async function recordDisclosure(
   ports: DisclosurePorts,
   details: Omit<Disclosure, 'at'>,
@@ -85,8 +97,7 @@ export async function recordDisclosure(
   const type = isSearch ? 'DataExported' : details.type;
   const pending = { disclosure: { ...details, type, at: meta.atMs }, isSearch, meta };
   if (await withTimeout(tryAppend(ports, pending), TIMEOUT_MS)) return;
-  // `web` must be able to read the file even if root ran the command. The folder's permissions keep others out.
-  writeDurable(join(ports.layout.web, `unrecorded-${meta.requestId}.json`), JSON.stringify(pending), 0o644);
+  leavePendingEvent(ports.layout, DISCLOSURES, pending);
 }
 
 /**
@@ -116,21 +127,13 @@ export function createDisclosureRecorder(ports: DisclosurePorts, pseudonymize: A
   };
 }
 
-/** The paths of the records that wait for the log. */
-export const listPendingDisclosures = ({ web }: DisclosurePorts['layout']): string[] =>
-  (existsSync(web) ? readdirSync(web) : [])
-    .filter((name) => PENDING_FILE.test(name))
-    .map((name) => join(web, name));
-
 /** Appends the pending records if the log is writable. */
 export async function flushPendingDisclosures(
   ports: DisclosurePorts,
   pseudonymize: AddressReplacer = () => null,
 ): Promise<void> {
-  for (const path of listPendingDisclosures(ports.layout)) {
-    const pending = JSON.parse(readFileSync(path, 'utf8')) as PendingDisclosure;
+  await new PendingEvents(ports.layout, DISCLOSURES).flush((pending) => {
     const redacted = mapStrings(pending, (text) => replaceAddresses(text, pseudonymize));
-    if (!(await tryAppend(ports, redacted))) return;
-    rmSync(path);
-  }
+    return tryAppend(ports, redacted);
+  });
 }

@@ -16,10 +16,11 @@ import { isLocked, takeLock } from '#node/host/supervisor/process-lock.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { beginHistoryAfterRestore } from '#node/storage/history/own-history.ts';
+import { leavePendingEvent } from '#node/storage/pending/pending-events.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';
 import { mailFolders, shadowFolders } from './data-files.ts';
+import { RESTORES } from './pending-restores.ts';
 import { type RestoredSettings, restoreSettings } from './restore-settings.ts';
 import { type EncryptedBackup, unpackBackup, unpackedLayout } from './unpack-backup.ts';
 import { verifyBackup } from './verify-backup.ts';
@@ -35,13 +36,6 @@ export interface VerifiedBackup {
   /** What the restore test verified. The name is part of the JSON output of `sealgate restore`. */
   readonly proof: RestoreTestResult;
   readonly isMember: boolean;
-}
-
-/** The content of the layout's `restored` file. */
-export interface RestoreRecord {
-  readonly name: string;
-  readonly atMs: number;
-  readonly withMail: boolean;
 }
 
 /** Unpacks the backup into `folder` and verifies it. The caller removes the folder. */
@@ -78,8 +72,7 @@ export async function restoreBackup(
       await markRestored(staged);
       beginHistoryAfterRestore(staged, member.node, verified.manifest.madeAtMs);
     }
-    const record: RestoreRecord = { name: verified.manifest.name, atMs: Date.now(), withMail };
-    writeDurable(staged.restoreMarker, JSON.stringify(record));
+    leavePendingEvent(staged, RESTORES, { name: verified.manifest.name, atMs: Date.now(), withMail });
     for (const entry of readdirSync(staged.root, { recursive: true, withFileTypes: true }))
       if (entry.isDirectory()) syncFolder(join(entry.parentPath, entry.name));
     const settings = restoreSettings(unpackedBackup, verified.manifest, { settingsFile, data: root });

@@ -144,8 +144,8 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     backups,
     addressMonitor,
   };
-  const outbox = shutdown.add(createSessionOutbox(baseDeps, openLocalStore(layout, 'sessions', log)));
-  const codes = createCodeClaims({ ...deps, cluster, peerProxy }, openLocalStore(layout, 'used-codes', log));
+  const outbox = shutdown.add(createSessionOutbox(baseDeps, layout));
+  const codes = createCodeClaims({ ...deps, cluster, peerProxy }, openLocalStore(layout, log));
   const privacy = startPrivacy({
     ...deps,
     ...erasureRecordingPorts(deps),

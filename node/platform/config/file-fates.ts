@@ -199,6 +199,8 @@ const OTHER_FATES: Readonly<Record<string, FileFate>> = {
   'ledger/identity.json': SIGNING_IDENTITY,
   'ledger/signing.key': SIGNING_IDENTITY,
 
+  'spool/pending.*.json': UNRECORDED,
+
   'queue/state/journal.jsonl': PROGRESS,
   'queue/state/mta-sts.json': cache('Fetched again'),
   'queue/state/tls': machine("Statistics of this gateway's own connections"),
@@ -215,6 +217,7 @@ const OTHER_FATES: Readonly<Record<string, FileFate>> = {
   'web/vrrp-peers.json': cache('The other gateways are asked again'),
   // The reports name users who may have since been erased.
   'web/imports': withoutBackup(cache('The progress of bulk imports. What they import is in the log')),
+  'web/pending.*.json': UNRECORDED,
   'web/machine-acts.json': UNRECORDED,
   'web/unrecorded-*.json': UNRECORDED,
   'web/sessions.json': UNRECORDED,

@@ -125,9 +125,9 @@ function buildPaths(root: string) {
     shadowSocket: path('run', 'shadow.sock'),
     /** Served by `peer`: `protect` and `send` report each message's progress. */
     progressSocket: path('run', 'progress.sock'),
-    /** Commands from the pipeline that wait while the log is read-only. Only `protect`. */
+    /** The outbox of releases up to 1.0.0. The pending events of `protect` are next to it (node/storage/pending/). */
     spoolOutbox: path('spool', 'outbox.jsonl'),
-    /** The state of that outbox. Written by `protect`, read by `web`. */
+    /** The number of pending events and deferred messages. Written by `protect`, read by `web`. */
     pipelineState: path('spool', 'line.json'),
     /** Today's number of SMS, and the last failure. In a folder that both `protect` and `web` may write to. */
     smsUsage: path('spool', 'hold', 'sms-usage'),
@@ -200,7 +200,7 @@ function buildPaths(root: string) {
     routeTestResult: path('web', 'route-test.json'),
     /** The erasures that have been applied to this gateway's files. */
     erasureProgress: path('web', 'erased.json'),
-    /** `sealgate.yaml` as last recorded, and the edits that wait for the event log. Only `web`. */
+    /** `sealgate.yaml` as last recorded, including the edits that wait for the event log. Only `web`. */
     settingsFileRecord: path('web', 'settings-file.json'),
     webSocket: path('run', 'web.sock'),
     /** Served by `web`: `peer` forwards trace queries from other gateways. */
@@ -240,10 +240,7 @@ function buildPaths(root: string) {
     diverged: path('diverged'),
     /** Where a backup is unpacked for verification or restore. Otherwise empty or absent. */
     unpackedBackup: path('unpacked'),
-    /**
-     * The backup that this folder was restored from, until that is recorded in the log. Written by `sealgate restore`,
-     * read by `web`.
-     */
+    /** A restore that is not recorded yet, as releases up to 1.0.0 wrote it (node/storage/pending/). */
     restoreMarker: path('web', 'restored.json'),
     /** Copies of messages accepted by other gateways, one folder per owner. Only `peer`. */
     shadow: path('shadow'),

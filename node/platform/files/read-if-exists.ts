@@ -1,5 +1,5 @@
 /** Reads files that may not exist. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import type { z } from 'zod';
 
 /** Returns null if the file does not exist, and throws other errors. */
@@ -14,6 +14,16 @@ export function readIfExists(path: string): Buffer | null {
 
 export function readTextIfExists(path: string): string | null {
   return readIfExists(path)?.toString('utf8') ?? null;
+}
+
+/** Returns no names if the folder does not exist, and throws other errors. */
+export function listFolderIfExists(folder: string): string[] {
+  try {
+    return readdirSync(folder);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
+    throw error;
+  }
 }
 
 /** Returns null if the file is missing, corrupt, or does not match the schema. Throws other file system errors. */

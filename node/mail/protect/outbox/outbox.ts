@@ -1,8 +1,6 @@
 /**
- * Durably buffers facts while the event log is not writable, and records them in order once it is.
- *
- * `spool/outbox.jsonl` holds one fact per line with its request id, so a fact that was recorded just before a crash is
- * not recorded twice. While a fact is buffered, later ones of its kind queue behind it.
+ * The pending events of `protect`: buffers facts while the event log is not writable, and records them in order once it
+ * is. While a fact is buffered, later ones of its kind queue behind it.
  *
  * A buffered fact takes effect only once it is recorded. A gateway that works offline records some kinds at once, in
  * the offline journal (node/mail/offline/forking-ledger.ts).
@@ -12,7 +10,6 @@
  */
 
 import { z } from 'zod';
-import { Lock } from '#domain/kernel/lock.ts';
 import { type PdfPairCommand, pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
 import {
   type PdfReplyCommand,
@@ -37,17 +34,17 @@ import {
 import { type PartnerKeyCommand, partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { type PartnerCommand, partnerDecider, partnerStream } from '#domain/pki/partners/partner.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { SyncedLines } from '#node/platform/files/synced-lines.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { execute, isLogUnavailable } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { commandMetaSchema, PendingEvents, type PendingKind } from '#node/storage/pending/pending-events.ts';
 
 const FACTS_MAX = 10_000; // A few megabytes: a day without quorum at a large site.
 const POLL_MS = 1000;
 
 export interface OutboxPorts {
-  readonly layout: Pick<Layout, 'spoolOutbox'>;
+  readonly layout: Layout;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'status'>;
   readonly onSizeChange: (facts: number) => void;
   readonly log: Log;
@@ -64,52 +61,44 @@ export interface Outbox {
 }
 
 export function openOutbox({ layout, ledger, onSizeChange, log, isErased }: OutboxPorts): Outbox {
-  const file = new SyncedLines(layout.spoolOutbox);
-  const buffered: Fact[] = file.read().flatMap((line) => factSchema.safeParse(line).data ?? []);
-  const writeLock = new Lock();
-  onSizeChange(buffered.length);
+  const buffered = new PendingEvents(layout, FACTS);
+  onSizeChange(buffered.size);
 
-  const has = (requestId: string): boolean => buffered.some(({ meta }) => meta.requestId === requestId);
-
-  /** Serialised with `flush`, which rewrites the file. */
-  function enqueue(fact: Fact): Promise<'buffered' | 'full'> {
-    return writeLock.run(async () => {
-      if (has(fact.meta.requestId)) return 'buffered' as const;
-      if (buffered.length >= FACTS_MAX) return 'full' as const;
-      await file.append(fact);
-      buffered.push(fact);
-      onSizeChange(buffered.length);
-      return 'buffered' as const;
-    });
+  function enqueue(fact: Fact): 'buffered' | 'full' {
+    if (buffered.size >= FACTS_MAX && !buffered.has(fact.meta.requestId)) return 'full';
+    buffered.add(fact);
+    onSizeChange(buffered.size);
+    return 'buffered';
   }
 
   async function flush(): Promise<void> {
-    if (buffered.length === 0 || !(await ledger.status()).writable) return;
-    const total = buffered.length;
+    if (buffered.size === 0 || !(await ledger.status()).writable) return;
+    const total = buffered.size;
     let flushed = 0;
     try {
-      for (const fact of buffered.slice()) {
+      await buffered.flush(async (fact) => {
         if (!isErased?.(fact)) await recordFact(ledger, fact);
         flushed += 1;
-      }
+        return true;
+      });
     } catch (error) {
       if (!isLogUnavailable(error)) throw error;
+    } finally {
+      onSizeChange(buffered.size);
     }
-    if (flushed === 0) return;
-    await writeLock.run(async () => {
-      buffered.splice(0, flushed);
-      await file.rewrite(buffered);
-      onSizeChange(buffered.length);
-    });
-    log.info({ facts: flushed, of: total }, 'recorded changes that were buffered during the loss of quorum');
+    if (flushed > 0)
+      log.info(
+        { facts: flushed, of: total },
+        'recorded changes that were buffered during the loss of quorum',
+      );
   }
 
   const flushJob = startJobs(log, [{ name: 'flush outbox', intervalMs: POLL_MS, run: flush }]);
 
   return {
-    has,
+    has: (requestId) => buffered.has(requestId),
     async record(fact) {
-      if (buffered.some(({ of }) => of === fact.of)) return enqueue(fact);
+      if (buffered.list().some(({ of }) => of === fact.of)) return enqueue(fact);
       try {
         await recordFact(ledger, fact);
         return 'recorded';
@@ -118,11 +107,7 @@ export function openOutbox({ layout, ledger, onSizeChange, log, isErased }: Outb
         return enqueue(fact);
       }
     },
-    async stop() {
-      await flushJob.stop();
-      await writeLock.idle();
-      await file.close();
-    },
+    stop: flushJob.stop,
   };
 }
 
@@ -131,12 +116,6 @@ type ImportPartnerKey = Extract<PartnerKeyCommand, { type: 'ImportPartnerKey' }>
 type HandOver = Extract<PdfPairCommand, { type: 'RecordPdfHandOver' }>;
 type WebmailHandOver = Extract<WebmailAccountCommand, { type: 'RecordWebmailHandOver' }>;
 
-const metaSchema = z.object({
-  requestId: z.string(),
-  actor: z.string(),
-  reason: z.string(),
-  atMs: z.number(),
-});
 /** A sender and a recipient who share a PDF password, as in the stream name. */
 const pairSchema = z.object({ sender: z.string(), recipient: z.string() });
 /** Only this program writes the file, so checking the command type is enough. */
@@ -155,45 +134,52 @@ const factSchema = z.discriminatedUnion('of', [
     command: z.custom<Extract<PartnerCommand, { readonly address: string }>>(
       (value) => typeof (value as { address?: unknown } | null)?.address === 'string',
     ),
-    meta: metaSchema,
+    meta: commandMetaSchema,
   }),
   z.object({
     of: z.literal('certificate'),
     command: commandOfType<ImportCertificate>('ImportCertificate'),
-    meta: metaSchema,
+    meta: commandMetaSchema,
   }),
   z.object({
     of: z.literal('partner-key'),
     command: commandOfType<ImportPartnerKey>('ImportPartnerKey'),
-    meta: metaSchema,
+    meta: commandMetaSchema,
   }),
   z.object({
     of: z.literal('pdf-reply'),
     pair: pairSchema,
     command: commandOfType<PdfReplyCommand>('RecordPdfReply'),
-    meta: metaSchema,
+    meta: commandMetaSchema,
   }),
   z.object({
     of: z.literal('pdf-pair'),
     pair: pairSchema,
     command: commandOfType<HandOver>('RecordPdfHandOver'),
-    meta: metaSchema,
+    meta: commandMetaSchema,
   }),
   z.object({
     of: z.literal('pdf-session'),
     pair: pairSchema,
     command: commandOfType<EndPdfSession>('EndPdfSession'),
-    meta: metaSchema,
+    meta: commandMetaSchema,
   }),
   z.object({
     of: z.literal('webmail-account'),
     address: z.string(),
     suffix: z.string().optional(),
     command: commandOfType<WebmailHandOver>('RecordWebmailHandOver'),
-    meta: metaSchema,
+    meta: commandMetaSchema,
   }),
 ]);
 export type Fact = z.infer<typeof factSchema>;
+
+const FACTS: PendingKind<Fact> = {
+  name: 'fact',
+  owner: 'protect',
+  schema: factSchema,
+  key: ({ meta }) => meta.requestId,
+};
 
 /** A refusal counts as done: the fact no longer applies. Rejects with the errors of the event log. */
 export function recordFact(ledger: Pick<LedgerPort, 'readStream' | 'append'>, fact: Fact): Promise<unknown> {

@@ -77,7 +77,6 @@ const PRIMITIVES: readonly Primitive[] = [
       'node/partners/webmail/link/serve-submissions.ts',
       'node/pki/hsm/process/start.ts',
       // They must not keep the process or thread alive.
-      'node/admin/features/access/operators/session-outbox.ts',
       'node/cluster/shadow/holder/copy-folder.ts',
       'node/host/supervisor/start-progress.ts',
       'node/platform/clock/clock-watch.ts',

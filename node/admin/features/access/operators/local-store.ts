@@ -1,8 +1,7 @@
-/** Sign-in state that this gateway keeps outside the event log, so that it survives a restart without a majority. */
+/** Keeps the two-factor codes that were used on this gateway, so that they stay used after a restart without a majority. */
 import { join } from 'node:path';
-import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readJsonFile, readTextIfExists } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
@@ -13,15 +12,8 @@ export interface LocalStore {
   save(entries: readonly unknown[]): void;
 }
 
-type StoreName = 'sessions' | 'used-codes';
-
-const storePath = ({ web }: Layout, name: StoreName): string => join(web, `${name}.json`);
-
-export const countStoredEntries = (layout: Layout, name: StoreName): number =>
-  readJsonFile(storePath(layout, name), z.array(z.unknown()))?.length ?? 0;
-
-export function openLocalStore(layout: Layout, name: StoreName, log: Log): LocalStore {
-  const path = storePath(layout, name);
+export function openLocalStore(layout: Layout, log: Log): LocalStore {
+  const path = join(layout.web, 'used-codes.json');
   return {
     load() {
       try {

@@ -7,6 +7,7 @@
  * possible.
  */
 
+import { z } from 'zod';
 import {
   type CredentialsCommand,
   credentialsDecider,
@@ -21,7 +22,14 @@ import {
 } from '#domain/admin/operators/session.ts';
 import { formatOfflineReason } from '#domain/cluster/merged-reason.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import type { LocalStore } from './local-store.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { startJobs } from '#node/platform/runtime/scheduler.ts';
+import {
+  commandMetaSchema,
+  PendingEvents,
+  type PendingKind,
+  typedSchema,
+} from '#node/storage/pending/pending-events.ts';
 import { type SignInDeps, tryEventLog, tryExecute } from './sign-in-deps.ts';
 
 const RETRY_MS = 5_000; // A sign-out must reach the other gateways soon after they return.
@@ -50,42 +58,35 @@ type OutboxEntry = (PendingSessionEvent | PendingCodeUse | PendingGrantEvent) & 
   readonly isOffline?: boolean;
 };
 
+const entrySchema = z.object({ id: z.string(), event: typedSchema(), by: commandMetaSchema });
+
+const SIGN_INS: PendingKind<OutboxEntry> = {
+  name: 'sign-in',
+  owner: 'web',
+  schema: z.custom<OutboxEntry>((value) => entrySchema.safeParse(value).success),
+  key: ({ id, event, by: actor }) => `${id} ${event.type} ${actor.requestId}`,
+};
+
 export interface SessionOutbox {
   /** Oldest first. */
   pendingSessionEvents(): readonly PendingSessionEvent[];
   /** Resolves once the event is in the event log, or after a timeout. Never rejects. */
   add(pending: OutboxEntry): Promise<void>;
   hasGrantEvent(operator: string): boolean;
-  stop(): void;
+  stop(): Promise<void>;
 }
 
-export function createSessionOutbox(deps: SignInDeps, store: LocalStore): SessionOutbox {
-  let pendingEvents = store.load() as OutboxEntry[];
+export function createSessionOutbox(deps: SignInDeps, layout: Layout): SessionOutbox {
+  // Operators may be signing in to fix a full disk.
+  const entries = new PendingEvents(layout, SIGN_INS, (error) =>
+    deps.log.error({ error: error.message }, 'the sign-in state is kept in memory only'),
+  );
   let sending: Promise<void> | null = null;
-  const save = (next: OutboxEntry[]): void => {
-    pendingEvents = next;
-    store.save(next);
-  };
-  async function markAsOffline(): Promise<void> {
-    if ((await deps.ledger.offline.status()).untilMs === null) return;
-    if (pendingEvents.every(({ isOffline }) => isOffline)) return;
-    save(pendingEvents.map((pending) => ({ ...pending, isOffline: true })));
-  }
   async function sendAll(): Promise<void> {
-    if (!deps.models.signIn.canRecordSessions) return;
-    if (!(await deps.ledger.status()).writable) return markAsOffline();
-    for (let pending = pendingEvents[0]; pending !== undefined; pending = pendingEvents[0]) {
-      const { id, event, isOffline } = pending;
-      const actor = isOffline
-        ? { ...pending.by, reason: formatOfflineReason(deps.settings.node, pending.by.reason) }
-        : pending.by;
-      if (event.type === 'UseAppCode')
-        await tryExecute(deps, credentialsDecider, credentialsStream(id), event, actor);
-      else if (isGrantEvent(event))
-        await tryExecute(deps, grantDecider, grantStream(id, event.at), event, actor);
-      else await tryExecute(deps, sessionDecider, sessionStream(id), event, actor);
-      save(pendingEvents.filter((item) => item !== pending));
-    }
+    if (entries.size === 0 || !deps.models.signIn.canRecordSessions) return;
+    if ((await deps.ledger.status()).writable) await entries.flush((entry) => recordEntry(deps, entry));
+    else if ((await deps.ledger.offline.status()).untilMs !== null)
+      entries.update((entry) => ({ ...entry, isOffline: true }));
   }
   function send(): Promise<void> {
     sending ??= sendAll()
@@ -97,25 +98,35 @@ export function createSessionOutbox(deps: SignInDeps, store: LocalStore): Sessio
       });
     return sending;
   }
-  const timer = setInterval(() => {
-    if (pendingEvents.length > 0) void send();
-  }, RETRY_MS).unref();
+  const retry = startJobs(deps.log, [
+    { name: 'record sign-ins', intervalMs: RETRY_MS, detached: true, run: send },
+  ]);
   return {
     pendingSessionEvents: () =>
-      pendingEvents.filter((item): item is PendingSessionEvent => item.event.type in sessionDecider.schemas),
+      entries.list().filter((item): item is PendingSessionEvent => item.event.type in sessionDecider.schemas),
     hasGrantEvent: (operator) =>
-      pendingEvents.some(({ id, event }) => id === operator && isGrantEvent(event)),
+      entries.list().some(({ id, event }) => id === operator && isGrantEvent(event)),
     async add(pending) {
+      const isFull = entries.size >= PENDING_EVENTS_MAX;
       const isOutdated = ({ id, event }: OutboxEntry): boolean =>
         (id === pending.id && event.type === 'OperatorSessionUsed') ||
-        (pendingEvents.length >= PENDING_EVENTS_MAX &&
-          pending.event.at - event.at > SESSION_ABSOLUTE_MS &&
-          !raisesAlert(event));
-      save([...pendingEvents.filter((item) => !isOutdated(item)), pending]);
+        (isFull && pending.event.at - event.at > SESSION_ABSOLUTE_MS && !raisesAlert(event));
+      const outdated = entries.list().filter(isOutdated);
+      entries.add(pending);
+      for (const entry of outdated) entries.discard(entry);
       await tryEventLog(send());
     },
-    stop: () => clearInterval(timer),
+    stop: retry.stop,
   };
+}
+
+async function recordEntry(deps: SignInDeps, { id, event, by, isOffline }: OutboxEntry): Promise<true> {
+  const actor = isOffline ? { ...by, reason: formatOfflineReason(deps.settings.node, by.reason) } : by;
+  if (event.type === 'UseAppCode')
+    await tryExecute(deps, credentialsDecider, credentialsStream(id), event, actor);
+  else if (isGrantEvent(event)) await tryExecute(deps, grantDecider, grantStream(id, event.at), event, actor);
+  else await tryExecute(deps, sessionDecider, sessionStream(id), event, actor);
+  return true;
 }
 
 const raisesAlert = (event: OutboxEntry['event']): boolean =>

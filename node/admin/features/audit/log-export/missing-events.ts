@@ -8,10 +8,6 @@ import type { Head } from '#consensus/event-log.ts';
 import { CLUSTER_STREAM } from '#domain/cluster/cluster.ts';
 import { divergenceId, divergenceStream } from '#domain/cluster/divergence.ts';
 import type { MissingEvents } from '#node/admin/audit/export-format.ts';
-import { listPendingDisclosures } from '#node/admin/audit/record-disclosure.ts';
-import { countStoredEntries } from '#node/admin/features/access/operators/local-store.ts';
-import { readPendingActions } from '#node/admin/features/system/host/action-record.ts';
-import { readFileEdits } from '#node/admin/features/system/settings/file-edits-state.ts';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import {
   definePeerRequest,
@@ -19,11 +15,11 @@ import {
   peerHandler,
   sendRequest,
 } from '#node/cluster/requests/gateway-requests.ts';
-import { readPipelineState } from '#node/mail/protect/port/pipeline-state.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { type ClusterPort, listOtherGateways } from '#node/storage/ledger/cluster-port.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { countPendingEvents } from '#node/storage/pending/pending-files.ts';
 import { GatewaysProjection } from '#projections/gateways.ts';
 
 const MAJORITY_TIMEOUT_MS = 3000; // A user is waiting, and a majority responds in milliseconds.
@@ -86,23 +82,15 @@ async function queryOtherGateways({ cluster, peerProxy }: MissingEventsDeps): Pr
 
 /** A busy gateway often has a few records on their way to the log, so they get a moment to arrive. */
 async function countUnrecorded(deps: LocalDeps): Promise<{ changes: number; pending: number }> {
-  const { ledger } = deps;
+  const { ledger, layout } = deps;
   const { writable } = await ledger.status();
   const deadline = performance.now() + RECORD_TIMEOUT_MS;
   for (; ; await sleep(POLL_MS)) {
-    const pending = countPendingRecords(deps);
+    const pending = countPendingEvents(layout);
     const { changes } = await ledger.offline.status();
     if (changes + pending === 0 || !writable || performance.now() > deadline) return { changes, pending };
   }
 }
-
-/** What this gateway has done, and keeps on disk until the log accepts it. */
-const countPendingRecords = ({ layout }: LocalDeps): number =>
-  listPendingDisclosures(layout).length +
-  readPendingActions({ layout }).length +
-  (readFileEdits(layout)?.pending.length ?? 0) +
-  countStoredEntries(layout, 'sessions') +
-  readPipelineState(layout).facts;
 
 async function findLag(deps: MissingEventsDeps): Promise<MissingEvents | null> {
   const { ledger } = deps;

@@ -1,13 +1,12 @@
 /** Runs this gateway's backups one at a time, on schedule or on request, and records each in the event log. */
 
 import { randomUUID } from 'node:crypto';
-import { rmSync } from 'node:fs';
 import { targetLocation } from '#domain/admin/backup/backup-plan.ts';
 import { type BackupResult, backupDecider, backupStream } from '#domain/admin/backup/backup-run.ts';
 import { Lock } from '#domain/kernel/lock.ts';
 import { SECOND_MS } from '#domain/kernel/time-units.ts';
 import { formatBackupName } from '#node/admin/backup/format/backup-name.ts';
-import type { RestoreRecord } from '#node/admin/backup/restore-backup.ts';
+import { RESTORES } from '#node/admin/backup/pending-restores.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
   awaitReadModels,
@@ -15,7 +14,7 @@ import {
   type ServiceDeps,
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
-import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
+import { PendingEvents } from '#node/storage/pending/pending-events.ts';
 import { getBackupStatus } from './backup-status.ts';
 import type { BackupProgress } from './backup-types.ts';
 import { makeBackup } from './make-backup.ts';
@@ -111,14 +110,12 @@ export class BackupRunner {
   }
 
   async #recordRestore(): Promise<void> {
-    const { restoreMarker } = this.#deps.layout;
-    const text = readTextIfExists(restoreMarker);
-    if (text === null) return;
-    const { name, atMs, withMail } = JSON.parse(text) as RestoreRecord;
-    const actor = { ...this.#systemActor('sealgate restore'), requestId: `restore|${name}|${atMs}` };
-    const command = { type: 'RecordRestore', withMail, at: atMs } as const;
-    await perform(this.#deps, backupDecider, backupStream(name), command, actor);
-    rmSync(restoreMarker);
+    await new PendingEvents(this.#deps.layout, RESTORES).flush(async (restore) => {
+      const actor = { ...this.#systemActor('sealgate restore'), requestId: RESTORES.key(restore) };
+      const command = { type: 'RecordRestore', withMail: restore.withMail, at: restore.atMs } as const;
+      await perform(this.#deps, backupDecider, backupStream(restore.name), command, actor);
+      return true;
+    });
   }
 
   #systemActor(reason: string): Actor {

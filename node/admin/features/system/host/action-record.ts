@@ -5,7 +5,7 @@
  * The request ID makes recording idempotent.
  */
 
-import { join } from 'node:path';
+import { z } from 'zod';
 import {
   type MachineAction,
   machineEventsDecider,
@@ -14,10 +14,14 @@ import {
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { markCallIrreversible } from '#node/admin/server/api/downgrade-guard.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
-import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
+import {
+  commandMetaSchema,
+  PendingEvents,
+  type PendingKind,
+  typedSchema,
+} from '#node/storage/pending/pending-events.ts';
 
 const RECORD_WAIT_MS = 2000; // A healthy event log takes milliseconds; do not keep the operator waiting otherwise.
 
@@ -28,20 +32,21 @@ interface PendingAction {
   readonly by: Actor;
 }
 
-const pendingActionsPath = ({ layout }: Pick<RecordDeps, 'layout'>): string =>
-  join(layout.web, 'machine-acts.json');
+const HOST_ACTIONS: PendingKind<PendingAction> = {
+  name: 'host-action',
+  owner: 'web',
+  schema: z.object({ act: typedSchema<MachineAction>(), by: commandMetaSchema }),
+  key: ({ by: actor }) => actor.requestId,
+};
 
 /** Oldest first. */
-export const readPendingActions = (deps: Pick<RecordDeps, 'layout'>): PendingAction[] =>
-  JSON.parse(readTextIfExists(pendingActionsPath(deps)) ?? '[]') as PendingAction[];
+export const readPendingActions = ({ layout }: Pick<RecordDeps, 'layout'>): PendingAction[] =>
+  new PendingEvents(layout, HOST_ACTIONS).list();
 
 /** Resolves once the action is recorded, or after a timeout. */
 export async function recordAction(deps: RecordDeps, action: MachineAction, actor: Actor): Promise<void> {
   markCallIrreversible();
-  writeDurable(
-    pendingActionsPath(deps),
-    JSON.stringify([...readPendingActions(deps), { act: action, by: actor }]),
-  );
+  new PendingEvents(deps.layout, HOST_ACTIONS).add({ act: action, by: actor });
   deps.log.warn({ act: action.type, actor: actor.actor }, 'system action performed');
   const recorded = recordPendingActions(deps).catch((error: Error) =>
     deps.log.warn({ error: error.message }, 'the action will be recorded when the event log is writable'),
@@ -52,9 +57,8 @@ export async function recordAction(deps: RecordDeps, action: MachineAction, acto
 /** Rejects with the event log's errors. */
 export async function recordPendingActions(deps: RecordDeps): Promise<void> {
   const stream = machineStream(deps.settings.node);
-  for (const { act: action, by: actor } of readPendingActions(deps)) {
+  await new PendingEvents(deps.layout, HOST_ACTIONS).flush(async ({ act: action, by: actor }) => {
     await execute(deps.ledger, machineEventsDecider, stream, { ...action, at: actor.atMs }, actor);
-    const remaining = readPendingActions(deps).filter((pending) => pending.by.requestId !== actor.requestId);
-    writeDurable(pendingActionsPath(deps), JSON.stringify(remaining));
-  }
+    return true;
+  });
 }

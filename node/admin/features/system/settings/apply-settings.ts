@@ -27,6 +27,7 @@ import {
 } from '#node/platform/config/edit-settings.ts';
 import { readSharedFile } from '#node/platform/config/shared-file.ts';
 import { execute, loadState, metaForStep } from '#node/storage/ledger/execute.ts';
+import { UnreadableEventError } from '#node/storage/pending/pending-events.ts';
 import { detectEditsBeforeReload, recordFileEdits, withOwnEdit } from './file-edits.ts';
 import { withSettingsErrors } from './guarded-draft.ts';
 import type { ChangePlan } from './plan-change.ts';
@@ -111,7 +112,10 @@ export function createSettingsApplier(deps: ServiceDeps, pseudonymize: AddressRe
     checkLogFormatFor(deps, 'SettingsChanged');
     if (!(await ledger.status()).writable) return;
     detectEditsBeforeReload(deps);
-    await recordFileEdits(deps, pseudonymize);
+    await recordFileEdits(deps, pseudonymize).catch((error: unknown) => {
+      // The background job reports a damaged file, which must not block changes of the settings.
+      if (!(error instanceof UnreadableEventError)) throw error;
+    });
   }
 
   async function writeAndReload(draft: SettingsDraft): Promise<SettingsOutcome> {

@@ -19,6 +19,7 @@ import {
 } from '#node/platform/config/settings-version.ts';
 import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
+import { PendingEvents, type PendingKind } from '#node/storage/pending/pending-events.ts';
 import { formatValue, parseWrittenSettings } from './settings-entries.ts';
 
 /** For all values of one edit together. An event has at most 1 MiB, and a character at most six bytes in JSON. */
@@ -48,12 +49,24 @@ const stateSchema = z.object({
   unknownVersion: z.string().nullable(),
   /** A change that the gateway is making itself, and that may yet be rolled back to `before`. */
   ownEdit: z.object({ atMs: z.number(), before: snapshotSchema }).nullable(),
-  /** Oldest first. */
+  /** Edits that are saved in one step with `recorded`, and move to the pending events from here. Oldest first. */
   pending: z.array(pendingEditSchema),
 });
 
 export type FileSnapshot = z.infer<typeof snapshotSchema>;
 export type FileEditsState = z.infer<typeof stateSchema>;
+
+type PendingEdit = z.infer<typeof pendingEditSchema>;
+
+const SETTINGS_EDITS: PendingKind<PendingEdit> = {
+  name: 'settings-edit',
+  owner: 'web',
+  schema: pendingEditSchema,
+  key: ({ requestId }) => requestId,
+};
+
+export const openPendingEdits = (layout: Layout): PendingEvents<PendingEdit> =>
+  new PendingEvents(layout, SETTINGS_EDITS);
 
 type StateLayout = Pick<Layout, 'settingsFileRecord'>;
 

@@ -23,6 +23,7 @@ import {
   diffSnapshots,
   type FileEditsState,
   type FileSnapshot,
+  openPendingEdits,
   readFileEdits,
   readSnapshot,
   saveFileEdits,
@@ -103,6 +104,8 @@ export function detectFileEdits(deps: FileDeps): void {
   if (previous && starts.length === 0) return;
   const file = readSnapshot(deps.settings);
   if (!previous) {
+    // A damaged record may have held edits, so it is kept as an unreadable event.
+    openPendingEdits(deps.layout).save();
     // There is nothing to compare with, so nothing is claimed.
     const first = file && {
       recorded: file,
@@ -199,21 +202,21 @@ async function settleOwnEdit(
 /** Replaces erased addresses in the saved values, and appends the pending edits if it can. Rejects with the event log's errors. */
 export async function recordFileEdits(deps: FileEditDeps, pseudonymize: AddressReplacer): Promise<void> {
   const { settings, layout, ledger, models } = deps;
-  const saved = readFileEdits(layout);
-  if (!saved) return;
-  const state = mapStrings(saved, (text) => replaceAddresses(text, pseudonymize));
-  saveFileEdits(layout, state);
+  const redact = <Value>(value: Value): Value =>
+    mapStrings(value, (text) => replaceAddresses(text, pseudonymize));
+  const edits = openPendingEdits(layout);
+  edits.update(redact);
+  const state = readFileEdits(layout);
+  if (state) saveFileEdits(layout, redact(state));
   // Nobody has been asked whether the log's format may be raised, which would prevent a downgrade.
-  if (state.pending.length === 0 || models.signIn.logFormat < EVENT_FORMAT) return;
+  if (edits.size === 0 || models.signIn.logFormat < EVENT_FORMAT) return;
   if (!(await ledger.status()).writable) return;
-  for (const { entries, ...edit } of state.pending) {
+  await edits.flush(async ({ entries, ...edit }) => {
     const command = { type: 'ChangeSettings', entries, at: edit.atMs } as const;
     const meta = { ...edit, actor: `host/${settings.node}` };
     await execute(ledger, settingsDecider, settingsFileStream(settings.node), command, meta);
-    const current = readFileEdits(layout) ?? state;
-    const pending = current.pending.filter(({ requestId }) => requestId !== edit.requestId);
-    saveFileEdits(layout, { ...current, pending });
-  }
+    return true;
+  });
 }
 
 export async function pollFileEdits(

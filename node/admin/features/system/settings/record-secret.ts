@@ -6,7 +6,7 @@ import { randomUUID, X509Certificate } from 'node:crypto';
 import type { ChangedEntry } from '#domain/admin/setup/settings-record.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { detectFileEdits } from './file-edits.ts';
-import { readFileEdits, saveFileEdits } from './file-edits-state.ts';
+import { openPendingEdits } from './file-edits-state.ts';
 import { listCertificates, listSecretUses, readSecret } from './list-secrets.ts';
 import type { VaultSecret } from './secret-vault.ts';
 
@@ -43,9 +43,6 @@ export function recordReceivedSecret(
       : { name, before: previous ? '# The previous password' : '', after: '# A new password' };
   if (entry.before === entry.after) return;
   detectFileEdits(deps);
-  const state = readFileEdits(deps.layout);
-  if (!state) throw new Error('the change cannot be recorded while sealgate.yaml is unreadable');
   const reason = `received from ${gateway}`;
-  const edit = { requestId: randomUUID(), atMs: Date.now(), reason, entries: [entry] };
-  saveFileEdits(deps.layout, { ...state, pending: [...state.pending, edit] });
+  openPendingEdits(deps.layout).add({ requestId: randomUUID(), atMs: Date.now(), reason, entries: [entry] });
 }

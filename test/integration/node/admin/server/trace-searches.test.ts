@@ -1,8 +1,6 @@
 /** Searches of traces, and exports of traces and waiting messages, are recorded: the real procedures and a real log, with no traces. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import pino from 'pino';
 import { foldStream } from '#domain/kernel/decider.ts';
@@ -12,6 +10,7 @@ import { createAuditService } from '#node/admin/features/audit/log/audit-service
 import { adminRouter } from '#node/admin/server/admin-router.ts';
 import type { AdminContext, AdminServices } from '#node/admin/server/api/context.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
+import { countPendingEvents } from '#node/storage/pending/pending-files.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { runningLedger } from '#test/support/node/storage/ledger/running-ledger.ts';
 
@@ -95,12 +94,11 @@ describe('a search of traces', () => {
     assert.deepEqual(await recorded(), Array(2).fill('DataExported anna export: to=eva@example.org'));
   });
 
-  it('waits on disk while the log is read-only, in a form that the previous release can append', async (t) => {
+  it('waits on disk while the log is read-only', async (t) => {
     const { state, ports, createMessagesCaller, recorded } = await stage(t);
     state.writable = false;
     await createMessagesCaller('anna').list({});
-    const [file = ''] = readdirSync(ports.layout.web).filter((name) => name.startsWith('unrecorded'));
-    assert.doesNotMatch(readFileSync(join(ports.layout.web, file), 'utf8'), /TracesSearched/);
+    assert.deepEqual([await recorded(), countPendingEvents(ports.layout)], [[], 1]);
     state.writable = true;
     await flushPendingDisclosures(ports);
     assert.deepEqual(await recorded(), ['TracesSearched anna all messages']);

@@ -89,13 +89,13 @@ export async function twoAdminServers(
     const layout = dataLayout(join(own.layout.root, name));
     const codes = createCodeClaims(
       { ...own, cluster: { view }, peerProxy: { adminRequest } },
-      openLocalStore(layout, 'used-codes', own.log),
+      openLocalStore(layout, own.log),
     );
     claims.set(name, codes);
     const parts = {
       ...own,
       codes,
-      outbox: createSessionOutbox(own, openLocalStore(layout, 'sessions', own.log)),
+      outbox: createSessionOutbox(own, layout),
     };
     const operators = createOperatorsService({ ...real.parts, models, feed });
     const port = createSignInService(parts, operators);
@@ -103,7 +103,7 @@ export async function twoAdminServers(
     const web = await serveServices(real.parts, { operators, signIn: port, tokens }, parts);
     async function stop(): Promise<void> {
       await web.stop();
-      parts.outbox.stop();
+      await parts.outbox.stop();
       stopped.resolve();
       await feed.stop();
     }

@@ -1,6 +1,10 @@
 /** What an export says that it lacks, in the states that are costly to reach with real gateways. */
 import assert from 'node:assert/strict';
+import { mkdtempDisposableSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { it } from 'node:test';
+import { z } from 'zod';
 import { CLUSTER_STREAM } from '#domain/cluster/cluster.ts';
 import { divergenceId, divergenceStream } from '#domain/cluster/divergence.ts';
 import { canonicalJson } from '#domain/kernel/canonical-json.ts';
@@ -11,6 +15,7 @@ import {
 } from '#node/admin/features/audit/log-export/missing-events.ts';
 import { createPeerRequestDispatcher } from '#node/cluster/requests/gateway-requests.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
+import { leavePendingEvent } from '#node/storage/pending/pending-events.ts';
 
 const event = (stream: string, kind: string, fields: object) => ({
   stream,
@@ -23,6 +28,7 @@ const event = (stream: string, kind: string, fields: object) => ({
 function find({
   events = [] as ReturnType<typeof event>[],
   changes = 0,
+  layout = dataLayout('/nonexistent'),
   majorityHead = 5n as bigint | null,
   respond = (async () => 0) as (request: unknown) => Promise<unknown>,
 }) {
@@ -49,7 +55,7 @@ function find({
     ledger,
     cluster,
     peerProxy,
-    layout: dataLayout('/nonexistent'),
+    layout,
   } as unknown as MissingEventsDeps);
 }
 
@@ -62,6 +68,13 @@ it('notices a lost majority before the status does, and counts the offline chang
     { kind: 'no-majority', sinceMs: 1234 },
     { kind: 'offline-changes', count: 3 },
   ]);
+});
+
+it('counts a pending event of a kind that it does not know', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'sealgate-missing-'));
+  const layout = dataLayout(folder.path);
+  leavePendingEvent(layout, { name: 'new', owner: 'web', schema: z.string(), key: (id) => id }, 'a');
+  assert.deepEqual(await find({ layout }), [{ kind: 'pending-records', count: 1 }]);
 });
 
 it('counts the events that the gateway has not received', async () => {

@@ -10,7 +10,7 @@ import {
   buildSettingsReport,
   findDifferences,
 } from '#node/admin/features/system/settings/compare-gateways.ts';
-import { readFileEdits } from '#node/admin/features/system/settings/file-edits-state.ts';
+import { openPendingEdits } from '#node/admin/features/system/settings/file-edits-state.ts';
 import { createSecretSharing } from '#node/admin/features/system/settings/share-secrets.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
@@ -215,7 +215,7 @@ it('records what it receives and from whom, without the password', async () => {
   one.enter('sesame');
   await settle(one, two);
   await settle(start('node: one', {}, one.folder), two);
-  const { pending } = readFileEdits(two.layout)!;
+  const pending = openPendingEdits(two.layout).list();
   const { fingerprint256 } = new X509Certificate(CA);
   assert.deepEqual(new Set(pending.map(({ reason }) => reason)), new Set(['received from one']));
   assert.deepEqual(
