@@ -11,8 +11,8 @@ import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { type Capability, type PartnerCommand, partnerDecider } from '#domain/pki/partners/partner.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { catchUp, type MailContext, nodeMeta } from '#node/mail/context/context.ts';
-import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import type { Outbox } from '#node/storage/pending/outbox.ts';
 
 interface LearnPorts extends Pick<MailContext, 'node' | 'models' | 'feed' | 'nowMs' | 'log'> {
   readonly ledger: Pick<LedgerPort, 'head'>;

@@ -3,13 +3,13 @@
 import type { MailContext } from '#node/mail/context/context.ts';
 import type { FoundKeys } from '#node/mail/pipeline/contracts/discovered-keys.ts';
 import type { KeyRequests } from '#node/mail/pipeline/contracts/requests.ts';
-import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import type { Handlers } from '#node/platform/ipc/port.ts';
 import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import type { Outbox } from '#node/storage/pending/outbox.ts';
 import { createCertificateActivation } from './activate-certificates.ts';
 import { createCapabilityLearner, toStoredCapabilities } from './learn-capabilities.ts';
 import type { PendingKeys } from './pending-keys.ts';

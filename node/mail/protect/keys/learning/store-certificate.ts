@@ -13,10 +13,10 @@ import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cac
 import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { catchUp, type MailContext, nodeMeta } from '#node/mail/context/context.ts';
 import type { SignerAnnouncement } from '#node/mail/pipeline/contracts/discovered-keys.ts';
-import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import { findOtherEncodings } from '#node/pki/validation/other-encodings.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import type { Outbox } from '#node/storage/pending/outbox.ts';
 import { importReason, type PendingKeys, signerKey } from './pending-keys.ts';
 
 export type AnnouncementHandler = (announcement: SignerAnnouncement) => void;

@@ -9,8 +9,8 @@ import { partnerKeyDecider } from '#domain/pki/keys/partner-key.ts';
 import type { MailContext } from '#node/mail/context/context.ts';
 import { nodeMeta } from '#node/mail/context/context.ts';
 import type { ReceivedOpenPgpKey } from '#node/mail/pipeline/contracts/discovered-keys.ts';
-import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
+import type { Outbox } from '#node/storage/pending/outbox.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import { importReason, type PendingKeys } from './pending-keys.ts';
 

@@ -15,7 +15,6 @@ import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cac
 import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { catchUp, type MailContext, nodeMeta } from '#node/mail/context/context.ts';
 import type { FirstUseOffer } from '#node/mail/pipeline/contracts/discovered-keys.ts';
-import { type Fact, recordFact } from '#node/mail/protect/outbox/outbox.ts';
 import { findDiscoveredDomain } from '#node/pki/keyring/discovered-keys.ts';
 import {
   type EncryptionValidator,
@@ -24,6 +23,7 @@ import {
 } from '#node/pki/keyring/encryption-keys.ts';
 import { execute, isUnavailable, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { type Fact, recordFact } from '#node/storage/pending/outbox.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { importReason } from './pending-keys.ts';

@@ -30,7 +30,6 @@ import { allowsPdfRegistration, type PdfPolicy } from '#domain/partners/pdf/pdf-
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { catchUp, getAddressLanguage, type MailContext, nodeMeta } from '#node/mail/context/context.ts';
 import type { PdfPasswordRequest, PdfPasswordResponse } from '#node/mail/pipeline/contracts/passwords.ts';
-import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import { sendPasswordBySms } from '#node/mail/protect/partners/sms/send-password.ts';
 import type { Sms } from '#node/mail/sms/sms.ts';
 import { getDomainTemplate, getPortalUrl } from '#node/partners/page-kit/branding.ts';
@@ -47,6 +46,7 @@ import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { type CommandMeta, execute, isLogReadOnly } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import type { Outbox } from '#node/storage/pending/outbox.ts';
 import { isSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { getCurrentAccountForSender } from '#projections/webmail-owners.ts';

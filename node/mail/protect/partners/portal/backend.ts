@@ -20,7 +20,6 @@ import {
   replyPasswords,
 } from '#domain/partners/pdf/pdf-pair.ts';
 import { pdfRepliesDecider, pdfRepliesStream } from '#domain/partners/pdf/pdf-replies.ts';
-import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import {
   createForgottenPasswordNotifier,
   type ForgottenPasswordPorts,
@@ -44,6 +43,7 @@ import type {
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import { type CommandMeta, errorCode, execute, isLogUnavailable } from '#node/storage/ledger/execute.ts';
+import type { Outbox } from '#node/storage/pending/outbox.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import {
   continueSession,

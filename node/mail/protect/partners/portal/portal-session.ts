@@ -14,11 +14,11 @@ import {
   replyPasswords,
 } from '#domain/partners/pdf/pdf-pair.ts';
 import { pdfSessionStream, pdfSessionsDecider } from '#domain/partners/pdf/pdf-sessions.ts';
-import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import { linkDetailsSchema, openJsonToken, type PdfLink } from '#node/partners/pdf-passwords/link-token.ts';
 import { readPair } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import type { Outbox } from '#node/storage/pending/outbox.ts';
 
 /**
  * A session is valid if it has not expired, its password is still current and it has not been signed out.

@@ -6,7 +6,6 @@
 import { type WebmailAccount, webmailAccountStream } from '#domain/partners/webmail/webmail-account.ts';
 import { catchUp, type MailContext, nodeMeta } from '#node/mail/context/context.ts';
 import type { MailboxRequest } from '#node/mail/pipeline/contracts/passwords.ts';
-import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import { sendPasswordBySms } from '#node/mail/protect/partners/sms/send-password.ts';
 import type { Sms } from '#node/mail/sms/sms.ts';
 import { postToMessenger } from '#node/partners/pdf-passwords/messenger.ts';
@@ -16,6 +15,7 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import type { Outbox } from '#node/storage/pending/outbox.ts';
 
 export interface PasswordDeliveryPorts
   extends AccountPorts,

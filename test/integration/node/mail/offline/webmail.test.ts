@@ -17,7 +17,6 @@ import { webmailServerDecider, webmailServerStream } from '#domain/partners/webm
 import { webmailService } from '#node/admin/features/partners/webmail/webmail-service.ts';
 import { decryptWithPassword } from '#node/formats/crypto/password-lock.ts';
 import type { SystemMessage } from '#node/mail/notices/system-mail.ts';
-import { type Fact, recordFact } from '#node/mail/protect/outbox/outbox.ts';
 import { issueCode, verifyCode } from '#node/mail/protect/partners/codes/one-time-codes.ts';
 import { storeNumber } from '#node/mail/protect/partners/sms/store-number.ts';
 import { publishAccountChanges } from '#node/mail/protect/partners/webmail/account-changes.ts';
@@ -38,6 +37,7 @@ import {
 } from '#node/partners/webmail-accounts/manage-accounts.ts';
 import { changeAccess, loadMessageStatus } from '#node/partners/webmail-accounts/recall-message.ts';
 import { execute, loadState, toNewEvent } from '#node/storage/ledger/execute.ts';
+import { type Fact, recordFact } from '#node/storage/pending/outbox.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import {
   exportRawPublicKey,

@@ -11,8 +11,8 @@ import { BackupRunner } from '#node/admin/features/system/backup/backup-runner.t
 import { recordPendingActions } from '#node/admin/features/system/host/action-record.ts';
 import { detectFileEdits, recordFileEdits } from '#node/admin/features/system/settings/file-edits.ts';
 import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
-import { openOutbox } from '#node/mail/protect/outbox/outbox.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
+import { openOutbox } from '#node/storage/pending/outbox.ts';
 import { countPendingEvents } from '#node/storage/pending/pending-files.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';

@@ -20,13 +20,13 @@ import { createReadScheduler } from '#node/admin/features/users/directory-sync/s
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { PendingKeys } from '#node/mail/protect/keys/learning/pending-keys.ts';
 import { createCertificateImporter } from '#node/mail/protect/keys/learning/store-certificate.ts';
-import { recordFact } from '#node/mail/protect/outbox/outbox.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectoryEntry, DirectorySearch } from '#node/platform/fetch/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { recordFact } from '#node/storage/pending/outbox.ts';
 import { listUndecidedKeys } from '#projections/pending-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { type SendingStage, sendingStage } from '#test/integration/node/mail/pipeline/sending-stage.ts';

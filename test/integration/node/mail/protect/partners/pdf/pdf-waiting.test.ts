@@ -15,7 +15,6 @@ import { LogError, type LogStatus } from '#consensus/event-log.ts';
 import { DEFAULT_PDF_POLICY, type PdfPolicy, pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
 import { NO_PDF_COMMANDS } from '#domain/partners/pdf/subject-commands.ts';
 import type { PdfPasswordRequest } from '#node/mail/pipeline/contracts/passwords.ts';
-import { type Outbox, openOutbox } from '#node/mail/protect/outbox/outbox.ts';
 import {
   createPdfPasswordHandler,
   type PdfPasswordPorts,
@@ -27,6 +26,7 @@ import { settingsSchema } from '#node/platform/config/settings.ts';
 import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedPost } from '#node/platform/fetch/guarded-request.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
+import { type Outbox, openOutbox } from '#node/storage/pending/outbox.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import {
   exportRawPublicKey,

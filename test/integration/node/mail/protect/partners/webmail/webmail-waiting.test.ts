@@ -109,7 +109,7 @@ before(async () => {
     outbox: {
       has: () => false,
       async record(fact) {
-        const { recordFact } = await import('#node/mail/protect/outbox/outbox.ts');
+        const { recordFact } = await import('#node/storage/pending/outbox.ts');
         await recordFact(ledger, fact);
         return 'recorded';
       },

@@ -7,13 +7,13 @@ import { after, it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { createCertificateActivation } from '#node/mail/protect/keys/learning/activate-certificates.ts';
-import type { Fact } from '#node/mail/protect/outbox/outbox.ts';
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import {
   INACTIVE_MAX,
   InactiveCertificates,
   PER_CHAIN_MAX,
 } from '#node/pki/validation/inactive-certificates.ts';
+import type { Fact } from '#node/storage/pending/outbox.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {
   DAY,

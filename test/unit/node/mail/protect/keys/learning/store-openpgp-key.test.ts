@@ -5,7 +5,7 @@ import pino from 'pino';
 import type { PartnerKeyDetails } from '#domain/pki/keys/partner-key.ts';
 import type { ReceivedOpenPgpKey } from '#node/mail/pipeline/contracts/discovered-keys.ts';
 import { createOpenPgpKeyImporter } from '#node/mail/protect/keys/learning/store-openpgp-key.ts';
-import type { Fact } from '#node/mail/protect/outbox/outbox.ts';
+import type { Fact } from '#node/storage/pending/outbox.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { recordEvents, type TestEvent } from '#test/support/projections/history.ts';
 

@@ -38,7 +38,7 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { execute, isLogUnavailable } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { commandMetaSchema, PendingEvents, type PendingKind } from '#node/storage/pending/pending-events.ts';
+import { commandMetaSchema, PendingEvents, type PendingKind } from './pending-events.ts';
 
 const FACTS_MAX = 10_000; // A few megabytes: a day without quorum at a large site.
 const POLL_MS = 1000;
