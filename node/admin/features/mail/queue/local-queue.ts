@@ -65,7 +65,7 @@ import {
   withSpooled,
 } from './queued-messages.ts';
 import { awaitReleaseOutcome } from './release-outcome.ts';
-import { applyToSpooled, applyToSpooledDomain } from './spooled-commands.ts';
+import { applyToSpooled, applyToSpooledDomain } from './spool-store.ts';
 import { createSpoolView, type SpooledMessage } from './spooled-messages.ts';
 
 export interface MessageCandidate {
