@@ -8,6 +8,7 @@
  * message still exists.
  */
 import { accept, type Decider, type Instant, type Timed } from '#domain/kernel/decider.ts';
+import { type ApiAction, isRemoval, parseAction, RELEASED_SPELLINGS } from './action-spellings.ts';
 
 export const messageStream = (spoolId: string): string => `mail/${spoolId}`;
 /** The stream for actions on all queued messages for a domain. */
@@ -41,12 +42,9 @@ export type MessageActed =
   | ({ readonly type: 'HeldMailDropped' } & ActionTarget);
 
 /** The actions after which a message must not be delivered. */
-export const REMOVAL_KINDS: readonly string[] = [
-  'QueuedMailDeleted',
-  'QueuedMailReturned',
-  'HeldMailDropped',
-  'HeldMailReturned',
-] satisfies MessageActed['type'][];
+export const REMOVAL_KINDS: readonly string[] = RELEASED_SPELLINGS.flatMap((row) =>
+  'event' in row && isRemoval(row.action) ? [row.event] : [],
+);
 
 /** Whether the action may concern more recipients than it names. */
 export const mayOmitRecipients = ({ recipients }: MessageActed): boolean =>
@@ -63,8 +61,7 @@ export const HOLD_KINDS: readonly string[] = [
 /** An action on all queued messages for recipients in a domain. */
 export type DomainQueueActed = Timed<{
   type: 'DomainQueueActed';
-  /** `stop` puts the messages on hold, and `giveBack` bounces them. */
-  act: 'retry' | 'stop' | 'resume' | 'remove' | 'giveBack';
+  act: ApiAction<'queue'>;
   /** `example.org`, or `.example.org` to include subdomains. */
   domain: string;
   /** The number of messages that were queued on the gateway that received the request. */
@@ -76,14 +73,13 @@ export type HoldChange =
   | { readonly effect: 'hold' | 'release'; readonly part: string }
   | { readonly effect: 'hold' | 'release' | 'remove'; readonly domain: string; readonly at: Instant };
 
-const DOMAIN_EFFECTS = { stop: 'hold', resume: 'release', remove: 'remove', giveBack: 'remove' } as const;
-
 /** Takes an event of `HOLD_KINDS`. Retrying a domain skips its messages on hold, so that gives null. */
-export function toHoldChange(action: MessageActed | DomainQueueActed): HoldChange | null {
-  if (action.type !== 'DomainQueueActed')
-    return { effect: action.type === 'QueuedMailStopped' ? 'hold' : 'release', part: action.part };
-  const { act, domain, at } = action;
-  return act === 'retry' ? null : { effect: DOMAIN_EFFECTS[act], domain, at };
+export function toHoldChange(event: MessageActed | DomainQueueActed): HoldChange | null {
+  if (event.type !== 'DomainQueueActed')
+    return { effect: event.type === 'QueuedMailStopped' ? 'hold' : 'release', part: event.part };
+  const { action } = parseAction('api', event.act);
+  if (action === 'retry') return null;
+  return { effect: isRemoval(action) ? 'remove' : action, domain: event.domain, at: event.at };
 }
 
 export interface RecordAction {

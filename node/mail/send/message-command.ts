@@ -5,6 +5,7 @@
  * transaction is not interrupted, because the next hop may already have accepted the message.
  */
 
+import { type QueueAction, spell } from '#domain/mail/action-spellings.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { CommandOutcome } from '#node/storage/queue/queue-command.ts';
 import type { Cancellation, QueuedState } from '#node/storage/queue/queue-state.ts';
@@ -27,11 +28,22 @@ export interface MessageCommandPorts {
 }
 
 export interface MessageCommand extends Omit<Cancellation, 'act'> {
-  readonly act: Cancellation['act'] | 'hold' | 'release' | 'retry';
+  readonly action: QueueAction;
 }
 
 export interface AppliedCommand {
   readonly outcome: CommandOutcome | Promise<CommandOutcome>;
+}
+
+/** The message as a command finds it. */
+interface Target {
+  readonly queueId: string;
+  readonly state: QueuedState;
+  /** The attempt that is in progress. */
+  readonly attempt: Attempt | null;
+  readonly waiting: readonly string[];
+  /** The waiting recipients that the command concerns. */
+  readonly affected: readonly string[];
 }
 
 /** Resolves when the command is durable. */
@@ -41,7 +53,7 @@ export async function applyCommand(
   command: MessageCommand,
 ): Promise<AppliedCommand> {
   const { journal, scheduler, now } = ports;
-  const { act, domain, by, reason = '' } = command;
+  const { action, ...details } = command;
   await scheduler.register(queueId);
   while (scheduler.getAttempt(queueId)?.openJobs === 0) await scheduler.idle(queueId); // Its final state is being written.
   const entry = journal.waiting.get(queueId);
@@ -51,65 +63,104 @@ export async function applyCommand(
   // A held report expires, unless an operator has acted on it.
   const { heldUntilMs: _, ...state } = attempt ? toInterimState(attempt, now()) : parseQueuedState(entry);
   const waiting = waitingAddresses(state);
+  const { domain, by } = command;
   const affected = domain === undefined ? waiting : waiting.filter(parseDomainPattern(domain).matches);
-  const trace = (event: SendTraceRecord['event']): void => {
-    const spoolId = state.spoolId || toSpoolId(queueId);
-    const fields = { spoolId, queueId, traceId: state.traceId || spoolId, attempts: state.attempts };
-    const recipients = event === 'removed' ? affected : waiting;
-    ports.trace({ atMs: now(), event, ...fields, recipients, nextHop: '', reply: '', tls: null, by, reason });
-  };
+  const target: Target = { queueId, state, attempt, waiting, affected };
 
-  if (act === 'retry' || act === 'release') {
-    const { isHeldByOperator, ...released } = state;
-    if (isHeldByOperator && by === 'cluster') return { outcome: 'done' };
-    trace('released');
-    if (attempt) {
-      attempt.held = false;
-      attempt.isHeldByOperator = false;
-    }
-    if (state.held) await journal.put({ ...released, held: false, nextAtMs: now() });
-    scheduler.tryNow(queueId);
-    return { outcome: 'done' };
+  if (action === 'retry' || action === 'release') return release(ports, target, command);
+  const obstacle = findObstacle(target, action);
+  if (obstacle !== null) return { outcome: obstacle };
+  if (action === 'hold') {
+    traceCommand(ports, target, 'held', command);
+    return interrupt(
+      ports,
+      target,
+      action,
+      by === 'cluster' ? { held: true } : { held: true, isHeldByOperator: true },
+    );
   }
-  if (attempt && affected.length === 0) return { outcome: 'too-late' };
-  if (act === 'return' && state.recipients.length === 0) return { outcome: 'unreadable' };
-  if (act === 'return' && (state.kind !== 'mail' || state.sender === null)) return { outcome: 'no-sender' };
-  if (act === 'delete' && !attempt && affected.length === waiting.length) {
-    trace('removed'); // It need not be opened, so this also works for a damaged file.
+  if (action === 'delete' && !attempt && affected.length === waiting.length) {
+    traceCommand(ports, target, 'removed', command); // It need not be opened, so this also works for a damaged file.
     await ports.settlement.removeFromQueue(queueId);
     return { outcome: 'done' };
   }
+  const cancellation: Cancellation = { act: spell('queue', action).command, ...details };
+  return interrupt(ports, target, action, { cancellations: [...(state.cancellations ?? []), cancellation] });
+}
 
-  if (act === 'hold') trace('held');
-  const change =
-    act === 'hold'
-      ? { held: true, ...(by !== 'cluster' && { isHeldByOperator: true as const }) }
-      : { cancellations: [...(state.cancellations ?? []), { ...command, act }] };
+/** Why a hold, a deletion or a bounce is impossible, or null. */
+function findObstacle({ state, attempt, affected }: Target, action: QueueAction): CommandOutcome | null {
+  if (attempt && affected.length === 0) return 'too-late';
+  if (action !== 'bounce') return null;
+  if (state.recipients.length === 0) return 'unreadable';
+  return state.kind !== 'mail' || state.sender === null ? 'no-sender' : null;
+}
+
+async function release(
+  ports: MessageCommandPorts,
+  target: Target,
+  command: MessageCommand,
+): Promise<AppliedCommand> {
+  const { queueId, state, attempt } = target;
+  const { isHeldByOperator, ...released } = state;
+  if (isHeldByOperator && command.by === 'cluster') return { outcome: 'done' };
+  traceCommand(ports, target, 'released', command);
+  if (attempt) {
+    attempt.held = false;
+    attempt.isHeldByOperator = false;
+  }
+  if (state.held) await ports.journal.put({ ...released, held: false, nextAtMs: ports.now() });
+  ports.scheduler.tryNow(queueId);
+  return { outcome: 'done' };
+}
+
+/** Journals a hold or a cancellation, and withdraws the deliveries that have not begun. An attempt carries out a cancellation. */
+async function interrupt(
+  { journal, scheduler }: MessageCommandPorts,
+  target: Target,
+  action: QueueAction,
+  change: Partial<Pick<QueuedState, 'held' | 'isHeldByOperator' | 'cancellations'>>,
+): Promise<AppliedCommand> {
+  const { queueId, state, attempt } = target;
   const written = journal.put({ ...state, ...change });
   if (attempt) {
     Object.assign(attempt, change);
     for (const withdraw of attempt.withdrawals) withdraw();
-  } else if (act !== 'hold') scheduler.submit(queueId, false);
+  } else if (action !== 'hold') scheduler.submit(queueId, false);
   const becameIdle = scheduler.idle(queueId);
   await written;
-  if (act === 'hold' && !attempt) return { outcome: 'done' };
-  return { outcome: awaitOutcome(journal, { queueId, act, affected, attempt }, becameIdle) };
+  if (action === 'hold' && !attempt) return { outcome: 'done' };
+  return { outcome: awaitOutcome(journal, target, action, becameIdle) };
+}
+
+function traceCommand(
+  { trace, now }: MessageCommandPorts,
+  { queueId, state, waiting }: Target,
+  event: SendTraceRecord['event'],
+  { by, reason = '' }: MessageCommand,
+): void {
+  const spoolId = state.spoolId || toSpoolId(queueId);
+  const fields = { spoolId, queueId, traceId: state.traceId || spoolId, attempts: state.attempts };
+  trace({
+    atMs: now(),
+    event,
+    ...fields,
+    recipients: waiting,
+    nextHop: '',
+    reply: '',
+    tls: null,
+    by,
+    reason,
+  });
 }
 
 const waitingAddresses = ({ recipients }: Pick<QueuedState, 'recipients'>): string[] =>
   recipients.flatMap(({ state, address }) => (state === 'waiting' ? [address] : []));
 
-interface PendingCommand {
-  readonly queueId: string;
-  readonly act: MessageCommand['act'];
-  readonly affected: readonly string[];
-  /** The attempt that was in progress when the command arrived. */
-  readonly attempt: Attempt | null;
-}
-
 async function awaitOutcome(
   journal: StateJournal,
-  { queueId, act, affected, attempt }: PendingCommand,
+  { queueId, affected, attempt }: Target,
+  action: QueueAction,
   becameIdle: Promise<void>,
 ): Promise<CommandOutcome> {
   const hasEnded = await withTimeout(
@@ -121,7 +172,7 @@ async function awaitOutcome(
     return 'too-late';
   const entry = journal.waiting.get(queueId);
   if (!hasEnded || entry?.isCancelled) return 'in-progress';
-  if (act === 'hold') return entry ? 'done' : 'too-late';
+  if (action === 'hold') return entry ? 'done' : 'too-late';
   return entry && waitingAddresses(parseQueuedState(entry)).some((address) => addresses.has(address))
     ? 'unreadable'
     : 'done';

@@ -4,6 +4,7 @@
 
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { parseAction } from '#domain/mail/action-spellings.ts';
 import type { DeliveryFence } from '#node/cluster/shadow/clients/delivery-fence.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { FLUSH_REQUEST } from '#node/storage/queue/flush-request.ts';
@@ -80,31 +81,34 @@ export function createCommandRunner(ports: CommandPorts): CommandRunner {
       return [];
     }
     if ('queueId' in command) {
-      const { command: act, queueId, ...args } = command;
-      return [await applyCommand(ports, queueId, { act, ...args })];
+      const { command: name, queueId, ...args } = command;
+      return [await applyCommand(ports, queueId, { action: parseAction('command', name).action, ...args })];
     }
     // A command without an action of its own is a retry.
-    const { command: _, ...args } = { act: 'retry' as const, ...command };
+    const { command: _, act, ...args } = { act: 'retry' as const, ...command };
+    const { action } = parseAction('command', act);
     const domain = parseDomainPattern(args.domain);
     await scheduler.register();
     const queueIds = [...journal.waiting].flatMap(([queueId, message]) => {
       // Releasing would deliver quarantined spam, and bouncing it would be backscatter.
-      if (args.act !== 'delete' && message.held && isQuarantined(parseQueuedState(message))) return [];
-      const isSkipped = (args.act === 'retry' && message.held) || (args.act === 'release' && !message.held);
+      if (action !== 'delete' && message.held && isQuarantined(parseQueuedState(message))) return [];
+      const isSkipped = (action === 'retry' && message.held) || (action === 'release' && !message.held);
       return !isSkipped &&
         domain.hasWaitingRecipient(message) &&
         parseQueuedState(message).queuedAtMs <= queuedBeforeMs
         ? [queueId]
         : [];
     });
-    if (args.act === 'retry') {
+    if (action === 'retry') {
       scheduler.tryNow((message) => domain.hasWaitingRecipient(message));
       return queueIds.map(() => ({ outcome: 'done' }));
     }
     const applied: AppliedCommand[] = [];
     for (let offset = 0; offset < queueIds.length; offset += BATCH_SIZE) {
       const batch = queueIds.slice(offset, offset + BATCH_SIZE);
-      applied.push(...(await Promise.all(batch.map((queueId) => applyCommand(ports, queueId, args)))));
+      applied.push(
+        ...(await Promise.all(batch.map((queueId) => applyCommand(ports, queueId, { action, ...args })))),
+      );
     }
     return applied;
   }

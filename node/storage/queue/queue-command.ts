@@ -2,7 +2,7 @@
  * The requests (send-request.ts) that act on queued messages.
  *
  * `send` runs them in the order of their file names, and deletes each file when its effect is durable. A command for a
- * message that has already left does nothing.
+ * message that has already left does nothing. The names of actions are released spellings (domain/mail/action-spellings.ts).
  */
 
 import { z } from 'zod';

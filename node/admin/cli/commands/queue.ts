@@ -3,6 +3,7 @@
  * hold, and `silent` lists unreachable gateways.
  */
 
+import { isRemoval, type QuarantineAction, type QueueAction, spell } from '#domain/mail/action-spellings.ts';
 import { QUARANTINE_KINDS } from '#domain/mail/quarantine/quarantine-kind.ts';
 import { getOverrideKind } from '#domain/policy/overrides.ts';
 import { formatFailure } from '#domain/policy/reasons.ts';
@@ -125,23 +126,23 @@ const SKIP_REASONS: Readonly<Record<string, string>> = {
 
 const BOUNCED = 'bounced; the sender is notified unless they have requested no reports';
 
-interface QueueAction {
+interface QueueCommandOptions {
   readonly summary: string;
   readonly details?: string;
-  readonly act: Input<'queue.applyToDomain'>['act'];
+  readonly action: QueueAction;
   readonly done: string;
   applyToMessage(api: Api, input: { queueId: string; reason: string; text?: string }): Promise<unknown>;
 }
 
 /** A command for one queued message, or for all messages to a domain. */
-const queueCommand = ({ act: action, done, applyToMessage, ...help }: QueueAction) =>
+const queueCommand = ({ action, done, applyToMessage, ...help }: QueueCommandOptions) =>
   command({
     ...help,
     args: { queueId: optionalArg('ID') },
     options: {
       domain: option('DOMAIN', 'Apply to all messages for this domain', ''),
-      reason: action === 'remove' || action === 'giveBack' ? reason : optionalReason,
-      ...(action === 'giveBack' && { text: bounceText }),
+      reason: isRemoval(action) ? reason : optionalReason,
+      ...(action === 'bounce' && { text: bounceText }),
     },
     requiresOneOf: ['queueId', 'domain'],
     async run({ api, print }, { queueId, domain, ...rest }) {
@@ -153,7 +154,7 @@ const queueCommand = ({ act: action, done, applyToMessage, ...help }: QueueActio
         return true;
       }
       const result = await api.queue.applyToDomain.mutate({
-        act: action,
+        act: spell('queue', action).api,
         domain,
         reason: input.reason,
         text: input.text ?? '',
@@ -174,17 +175,21 @@ const queueCommand = ({ act: action, done, applyToMessage, ...help }: QueueActio
     },
   });
 
-type QuarantineRequest = Input<'queue.actOnHeld'>;
+type QuarantineRequest = Omit<Input<'queue.actOnHeld'>, 'act'> & { readonly action: QuarantineAction };
 
 /** Returns false unless every message ended as the operator intended. */
 async function actOnQuarantined(
   { api, json, print }: CommandContext,
-  request: QuarantineRequest,
+  { action, ...request }: QuarantineRequest,
   successMessage: string,
 ): Promise<boolean> {
-  const results = await api.queue.actOnHeld.mutate({ text: '', ...request });
+  const results = await api.queue.actOnHeld.mutate({
+    act: spell('quarantine', action).api,
+    text: '',
+    ...request,
+  });
   const problems = results.flatMap(({ id, problem, outcome }) => {
-    const message = problem ?? (outcome && describeUnexpectedOutcome(request.act, outcome));
+    const message = problem ?? (outcome && describeUnexpectedOutcome(action, outcome));
     return message ? [`${results.length > 1 ? `${id}: ` : ''}${message}`] : [];
   });
   for (const problem of problems) console.error(problem);
@@ -199,10 +204,10 @@ async function actOnQuarantined(
 }
 
 function describeUnexpectedOutcome(
-  action: QuarantineRequest['act'],
+  action: QuarantineAction,
   { end, rule, why }: NonNullable<Output<'queue.actOnHeld'>[number]['outcome']>,
 ): string | null {
-  if (end === (action === 'sendBack' ? 'bounced' : 'queued')) return null;
+  if (end === (action === 'bounce' ? 'bounced' : 'queued')) return null;
   if (end === 'pending') return 'The request is saved, but has not been processed yet. See sealgate trace.';
   if (end === 'quarantined' && getOverrideKind(rule) === 'firstDecision')
     return `Still quarantined: ${formatFailure(why)}. With --skip-rule, only the current rules apply, so it may be sent unencrypted.`;
@@ -288,32 +293,32 @@ export const commands: Commands = {
   'queue retry': queueCommand({
     summary: 'Attempt delivery now',
     details: 'A single message is retried even if it is on hold; --domain skips messages on hold.',
-    act: 'retry',
+    action: 'retry',
     done: 'will be tried now',
     applyToMessage: (api, input) => api.queue.retry.mutate(input),
   }),
   'queue hold': queueCommand({
     summary: 'Put messages on hold until they are retried or resumed',
-    act: 'stop',
+    action: 'hold',
     done: 'put on hold',
     applyToMessage: (api, input) => api.queue.stop.mutate(input),
   }),
   'queue resume': queueCommand({
     summary: 'Resume delivery of messages that are on hold',
-    act: 'resume',
+    action: 'release',
     done: 'will be tried now',
     applyToMessage: (api, input) => api.queue.retry.mutate(input),
   }),
   'queue delete': queueCommand({
     summary: 'Delete messages permanently, without notifying anyone',
-    act: 'remove',
+    action: 'delete',
     done: 'deleted',
     applyToMessage: (api, input) => api.queue.remove.mutate(input),
   }),
   'queue bounce': queueCommand({
     summary: 'Give up on messages and bounce them',
     details: 'The bounce quotes the last server reply, or --text.',
-    act: 'giveBack',
+    action: 'bounce',
     done: BOUNCED,
     applyToMessage: (api, input) => api.queue.giveBack.mutate(input),
   }),
@@ -397,7 +402,7 @@ export const commands: Commands = {
       if (skipRule) requireOption(reason, 'reason');
       return actOnQuarantined(
         context,
-        { act: skipRule ? 'pastRule' : 'release', holdIds, reason },
+        { action: skipRule ? 'skip-rule' : 'release', holdIds, reason },
         'released and queued for delivery',
       );
     },
@@ -407,14 +412,14 @@ export const commands: Commands = {
     summary: 'Bounce messages, without quoting their content',
     args: { holdIds: variadicArg('ID') },
     options: { text: bounceText, reason },
-    run: (context, input) => actOnQuarantined(context, { act: 'sendBack', ...input }, BOUNCED),
+    run: (context, input) => actOnQuarantined(context, { action: 'bounce', ...input }, BOUNCED),
   }),
 
   'quarantine delete': command({
     summary: 'Delete messages permanently, without notifying anyone',
     args: { holdIds: variadicArg('ID') },
     options: { reason },
-    run: (context, input) => actOnQuarantined(context, { act: 'drop', ...input }, 'deleted'),
+    run: (context, input) => actOnQuarantined(context, { action: 'delete', ...input }, 'deleted'),
   }),
 
   'quarantine digest': command({

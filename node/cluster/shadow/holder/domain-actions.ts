@@ -1,6 +1,7 @@
 /** Reads the queue commands that operators have given for whole domains. */
 import { canonicalDomain, getDomain } from '#domain/formats/address/address.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
+import { parseAction, type QueueAction } from '#domain/mail/action-spellings.ts';
 import {
   type DomainQueueActed,
   domainQueueStream,
@@ -8,7 +9,10 @@ import {
 } from '#domain/mail/message-actions.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
-export type RecordedDomainAction = DomainQueueActed & { readonly position: bigint };
+export type RecordedDomainAction = Omit<DomainQueueActed, 'act'> & {
+  readonly action: QueueAction;
+  readonly position: bigint;
+};
 
 /** Returns those that concern any of the addresses, oldest first. */
 export async function loadDomainActions(
@@ -17,11 +21,10 @@ export async function loadDomainActions(
 ): Promise<RecordedDomainAction[]> {
   const actions: RecordedDomainAction[] = [];
   for (const pattern of new Set(addresses.flatMap(listDomainPatterns)))
-    for (const event of await ledger.readStream(domainQueueStream(pattern)))
-      actions.push({
-        ...decodeEvent<DomainQueueActed>(messageActionsDecider, event),
-        position: event.position,
-      });
+    for (const stored of await ledger.readStream(domainQueueStream(pattern))) {
+      const { act, ...event } = decodeEvent<DomainQueueActed>(messageActionsDecider, stored);
+      actions.push({ ...event, action: parseAction('api', act).action, position: stored.position });
+    }
   return actions.sort((a, b) => Number(a.position - b.position));
 }
 

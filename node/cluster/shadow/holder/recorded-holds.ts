@@ -50,7 +50,7 @@ async function wasDomainResumed(
   const actions = await loadDomainActions(ledger, recipients);
   const byDomain = Map.groupBy(actions, ({ domain }) => domain);
   return [...byDomain.values()].some((group) => {
-    const last = group.findLast(({ act }) => act === 'stop' || act === 'resume');
-    return last?.act === 'resume' && last.position > after;
+    const last = group.findLast(({ action }) => action === 'hold' || action === 'release');
+    return last?.action === 'release' && last.position > after;
   });
 }

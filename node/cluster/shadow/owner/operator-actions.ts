@@ -3,9 +3,16 @@
  * log before they are confirmed, so a gateway that adopts a copy knows them even if the owner failed before notifying
  * the holder.
  */
+
 import { parseMergeOrigin } from '#domain/cluster/merged-reason.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
-import { type MessageActed, messageActionsDecider, messageStream } from '#domain/mail/message-actions.ts';
+import { isRemoval, type MessageAction, parseAction } from '#domain/mail/action-spellings.ts';
+import {
+  type MessageActed,
+  messageActionsDecider,
+  messageStream,
+  REMOVAL_KINDS,
+} from '#domain/mail/message-actions.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { buildQueueId } from '#node/storage/queue/queue-header.ts';
 import { unprocessedQueueId } from '#node/storage/spool/spool-id.ts';
@@ -21,14 +28,17 @@ export interface OperatorActions {
   readonly released: readonly string[];
 }
 
-/** `HeldMail…` events concern quarantined messages. */
-const RELEVANT_EVENT_TYPES: ReadonlySet<string> = new Set<MessageActed['type']>([
-  'HeldMailDropped',
-  'HeldMailReturned',
-  'HeldMailReleased',
-  'QueuedMailDeleted',
-  'QueuedMailReturned',
-]);
+/** A removal, or a release from the quarantine. */
+type RelevantEvent = Exclude<MessageActed, { type: 'HeldMailPreviewed' }>;
+
+const isRelevant = (kind: string): boolean => kind === 'HeldMailReleased' || REMOVAL_KINDS.includes(kind);
+
+interface RecordedAction {
+  readonly event: RelevantEvent;
+  /** The gateway on which it was recorded. */
+  readonly node: string;
+  readonly isOffline: boolean;
+}
 
 const queueIdDigest = (queueId: string): string | undefined => queueId.split('.').at(-1);
 
@@ -50,40 +60,53 @@ export async function loadOperatorActions(
   spoolId: string,
   self?: string,
 ): Promise<OperatorActions> {
-  /** For each recipient, the gateway that has deleted or bounced the message. */
-  const removedOn = new Map<string, string>();
-  const outcomes = new Map<string, 'deleted' | 'bounced' | 'released'>();
-  const deletedQueueIds: string[] = [];
-  const released: string[] = [];
+  const recorded: RecordedAction[] = [];
   for (const stored of await ledger.readStream(messageStream(spoolId))) {
-    if (!RELEVANT_EVENT_TYPES.has(stored.kind)) continue;
+    if (!isRelevant(stored.kind)) continue;
     const { node } = stored;
     const isOffline = parseMergeOrigin(stored.reason)?.kind === 'offline';
     if (isOffline && self !== undefined && node !== self) continue;
-    const action = decodeEvent<MessageActed>(messageActionsDecider, stored);
-    const { type, part, recipients } = action;
-    if (action.type === 'HeldMailReleased' && action.pastRule !== null)
-      for (const address of recipients) released.push(releasedMarker(address, action.pastRule));
-    if (type === 'QueuedMailDeleted' && part !== unprocessedQueueId(spoolId)) {
-      deletedQueueIds.push(part);
-      if (!isMessagePart(spoolId, action)) continue;
-    }
-    const isDeleted = type === 'HeldMailDropped' || type === 'QueuedMailDeleted';
-    const removal = isDeleted ? 'deleted' : 'bounced';
-    const outcome = type === 'HeldMailReleased' ? 'released' : removal;
-    for (const address of recipients) {
+    recorded.push({
+      event: decodeEvent<MessageActed>(messageActionsDecider, stored) as RelevantEvent,
+      node,
+      isOffline,
+    });
+  }
+  const events = recorded.map(({ event }) => event);
+  const deletesQueueEntry = ({ type, part }: MessageActed): boolean =>
+    type === 'QueuedMailDeleted' && part !== unprocessedQueueId(spoolId);
+  // Deleting a notice to a recipient does not delete the message for them.
+  const lastActions = findLastActions(
+    recorded.filter(({ event }) => !deletesQueueEntry(event) || isMessagePart(spoolId, event)),
+  );
+  const recipientsWith = (action: MessageAction): string[] =>
+    [...lastActions.keys()].filter((address) => lastActions.get(address) === action);
+  return {
+    deleted: recipientsWith('delete'),
+    bounced: recipientsWith('bounce'),
+    deletedQueueIds: events.filter(deletesQueueEntry).map(({ part }) => part),
+    released: events.flatMap(toReleasedMarkers),
+  };
+}
+
+function toReleasedMarkers(event: MessageActed): string[] {
+  const rule = event.type === 'HeldMailReleased' ? event.pastRule : null;
+  return rule === null ? [] : event.recipients.map((address) => releasedMarker(address, rule));
+}
+
+/** The action that stands for each recipient. */
+function findLastActions(recorded: readonly RecordedAction[]): Map<string, MessageAction> {
+  const lastActions = new Map<string, MessageAction>();
+  /** For each recipient, the gateway that has deleted or bounced the message. */
+  const removedOn = new Map<string, string>();
+  for (const { event, node, isOffline } of recorded) {
+    const { action } = parseAction('event', event.type);
+    for (const address of event.recipients) {
+      if (isRemoval(action)) removedOn.set(address, node);
       // A release cancels a pending bounce, but not one that it could not know of.
-      if (outcome === 'released' && isOffline && (removedOn.get(address) ?? node) !== node) continue;
-      outcomes.set(address, outcome);
-      if (outcome !== 'released') removedOn.set(address, node);
+      else if (isOffline && (removedOn.get(address) ?? node) !== node) continue;
+      lastActions.set(address, action);
     }
   }
-  const recipientsWith = (outcome: string): string[] =>
-    [...outcomes.keys()].filter((address) => outcomes.get(address) === outcome);
-  return {
-    deleted: recipientsWith('deleted'),
-    bounced: recipientsWith('bounced'),
-    deletedQueueIds,
-    released,
-  };
+  return lastActions;
 }

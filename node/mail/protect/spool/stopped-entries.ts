@@ -7,6 +7,7 @@
  * A deletion or a bounce counts as a hold, since the record does not prove that it reached the entry.
  */
 import { decodeEvent } from '#domain/kernel/decider.ts';
+import { isRemoval } from '#domain/mail/action-spellings.ts';
 import {
   HOLD_KINDS,
   type MessageActed,
@@ -62,14 +63,14 @@ export async function findStoppedEntries(
         : []),
     ];
     const released = releases.findLast((release) => isSamePart(spoolId, release, entry));
-    const resumed = domainActions.findLast(({ act }) => act === 'resume');
-    const isStopped = candidates.some((action) => {
-      if (released && released.position > action.position) return false;
+    const resumed = domainActions.findLast(({ action }) => action === 'release');
+    const isStopped = candidates.some((event) => {
+      if (released && released.position > event.position) return false;
       // Resuming a domain does not bring back what was removed.
-      const isResumed = resumed !== undefined && resumed.position > action.position;
-      if (action.type === 'DomainQueueActed')
-        return action.act === 'stop' ? !isResumed : action.act === 'remove' || action.act === 'giveBack';
-      return action.type === 'QueuedMailStopped' ? !isResumed : REMOVAL_KINDS.includes(action.type);
+      const isResumed = resumed !== undefined && resumed.position > event.position;
+      if (event.type === 'DomainQueueActed')
+        return event.action === 'hold' ? !isResumed : isRemoval(event.action);
+      return event.type === 'QueuedMailStopped' ? !isResumed : REMOVAL_KINDS.includes(event.type);
     });
     if (isStopped) stoppedIds.push(queueId);
   }

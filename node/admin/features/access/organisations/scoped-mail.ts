@@ -4,7 +4,7 @@
  * For an incoming message to two organisations, each sees only its own part, as if the other had not been addressed.
  */
 
-import type { QuarantineAction, QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { MessageCommand, QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
 import { extractTimeMs, formatTimeKey } from '#node/history/traces/model/build-trace.ts';
 import { extractSearchTerms } from '#node/history/traces/model/message-terms.ts';
 import type { MessageRecords, SendRecord } from '#node/history/traces/model/trace-records.ts';
@@ -151,23 +151,21 @@ export function scopedQueue(queue: QueueService, { organisation }: Scope): Scope
     if (!item || secondMatch) throw notFound('quarantine.notFound');
     return item.holdId;
   };
-  const toQuarantineAction = (action: string): QuarantineAction => {
-    if (action === 'retry' || action === 'stop' || action === 'remove') throw notFound('quarantine.notFound');
-    return action as QuarantineAction;
+  const requireQuarantine = ({ location }: MessageCommand): void => {
+    if (location !== 'quarantine') throw notFound('quarantine.notFound');
   };
   return {
     listQuarantinedEverywhere,
     listQuarantined: async () =>
       (await queue.listQuarantined()).filter((row) => row.organisation === organisation),
     outline: async (input) => queue.outline(await resolveHoldId(input)),
-    act: async (request, actor) =>
-      queue.act(
-        { ...request, act: toQuarantineAction(request.act), id: await resolveHoldId(request.id) },
-        actor,
-      ),
+    async act(request, actor) {
+      requireQuarantine(request);
+      return queue.act({ ...request, id: await resolveHoldId(request.id) }, actor);
+    },
     async actOnMany(request, actor) {
-      const ids = await Promise.all(request.ids.map(resolveHoldId));
-      return queue.actOnMany({ ...request, act: toQuarantineAction(request.act), ids }, actor);
+      requireQuarantine(request);
+      return queue.actOnMany({ ...request, ids: await Promise.all(request.ids.map(resolveHoldId)) }, actor);
     },
   };
 }

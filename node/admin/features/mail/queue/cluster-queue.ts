@@ -7,6 +7,7 @@
  * action may then have run anyway; repeating it does not run it twice.
  */
 
+import { isRemoval, type MessageAction, type MessageLocation } from '#domain/mail/action-spellings.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';
@@ -23,26 +24,24 @@ import {
 import type { OtherGateways } from '#node/cluster/requests/other-gateways.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import { sumCommandResults } from '#node/storage/queue/queue-command.ts';
-import {
-  isQuarantineAction,
-  type LocalQueue,
-  type MessageCandidate,
-  withUnreachableGateways,
-} from './local-queue.ts';
+import { type LocalQueue, type MessageCandidate, withUnreachableGateways } from './local-queue.ts';
 import type { NamedList } from './pagination.ts';
 import { filterQuarantineRows, mergeQuarantineLists } from './quarantined-messages.ts';
 import {
   ACT_ON_DOMAIN,
   ACT_ON_MESSAGE,
   FIND_CANDIDATES,
+  fromApiDomainRequest,
+  fromApiRequest,
   GET_OUTLINE,
   GET_PREVIEW,
   LIST_QUARANTINED,
   LIST_QUEUED,
   type QueueRefusal,
+  toApiDomainRequest,
+  toApiRequest,
 } from './queue-protocol.ts';
 import type {
-  ActionRequest,
   ActionResult,
   GatewayTotals,
   MissingGateways,
@@ -56,14 +55,8 @@ const LEGACY_ROWS_MAX = 500;
 const PREVIEW_TIMEOUT_MS = 90_000; // Includes decrypting the message and reading its attachments.
 const ACTION_CONCURRENCY = 25; // Each waits about half a second for its outcome.
 
-/** The actions after which a message must not be delivered. */
-const STOPPING_ACTIONS: ReadonlySet<string> = new Set<ActionRequest['act']>([
-  'stop',
-  'remove',
-  'giveBack',
-  'drop',
-  'sendBack',
-]);
+/** Whether a message must not be delivered after the action. */
+const stopsDelivery = (action: MessageAction): boolean => action === 'hold' || isRemoval(action);
 
 /** Resolves to null if there is no response. */
 export type QueryQueue = (node: string, query: string, timeoutMs: number) => Promise<string | null>;
@@ -137,15 +130,16 @@ export function createClusterQueue(
     return { lists, silent: unreachable, partial, otherGateways };
   }
 
-  async function locate(location: 'queued' | 'held', input: string): Promise<LocatedMessage> {
+  async function locate(location: MessageLocation, input: string): Promise<LocatedMessage> {
     const local = localQueue
       .findCandidates(location, input)
       .map((part): LocatedMessage => ({ ...part, node: null, gateway: '' }));
-    const notFoundText = refusalText(location === 'held' ? 'quarantine.notFound' : 'queue.notFound');
+    const notFoundText = refusalText(location === 'quarantine' ? 'quarantine.notFound' : 'queue.notFound');
     if (gateways.isStandalone || local.some(({ id }) => id === input))
       return resolveShortId(input, local, notFoundText);
+    const where = location === 'quarantine' ? 'held' : 'queued';
     const responses = await gateways.queryAll((node) =>
-      sendRequest(peerClient, node, FIND_CANDIDATES, { where: location, typed: input }),
+      sendRequest(peerClient, node, FIND_CANDIDATES, { where, typed: input }),
     );
     const remote = responses.flatMap(({ node, name, response }) =>
       response && 'candidates' in response
@@ -174,21 +168,21 @@ export function createClusterQueue(
     const { id, node } = located;
     const response =
       node === null
-        ? { candidates: localQueue.findCandidates('held', id) }
+        ? { candidates: localQueue.findCandidates('quarantine', id) }
         : await queryOwner(located, FIND_CANDIDATES, { where: 'held', typed: id });
     return response.candidates.some((part) => part.id === id);
   }
 
   const act: QueueService['act'] = async ({ preserveQuarantine, ...request }, actor) => {
-    const located = await locate(isQuarantineAction(request.act) ? 'held' : 'queued', request.id);
-    if (request.act === 'retry' && preserveQuarantine && (await isQuarantined(located)))
+    const located = await locate(request.location, request.id);
+    if (request.action === 'retry' && preserveQuarantine && (await isQuarantined(located)))
       throw new AdminRefusal('not-allowed', 'queue.inQuarantine');
     const resolved = { ...request, id: located.id };
     const outcome =
       located.node === null
         ? await localQueue.act(resolved, actor)
-        : (await queryOwner(located, ACT_ON_MESSAGE, { request: resolved, by: actor })).outcome;
-    if (STOPPING_ACTIONS.has(request.act)) markMessageStopped();
+        : (await queryOwner(located, ACT_ON_MESSAGE, { request: toApiRequest(resolved), by: actor })).outcome;
+    if (stopsDelivery(request.action)) markMessageStopped();
     return outcome;
   };
 
@@ -207,10 +201,16 @@ export function createClusterQueue(
       const [local, responses] = await Promise.all([
         localQueue.applyForDomain(request, actor),
         gateways.queryAll((node) =>
-          sendRequest(peerClient, node, ACT_ON_DOMAIN, { request, by: actor }, PEER_ACTION_TIMEOUT_MS),
+          sendRequest(
+            peerClient,
+            node,
+            ACT_ON_DOMAIN,
+            { request: toApiDomainRequest(request), by: actor },
+            PEER_ACTION_TIMEOUT_MS,
+          ),
         ),
       ]);
-      if (STOPPING_ACTIONS.has(request.act)) markMessageStopped();
+      if (stopsDelivery(request.action)) markMessageStopped();
       const results = [{ name: gateways.self().name, messages: local }];
       const unreachable: string[] = [];
       for (const { name, response } of responses) {
@@ -235,13 +235,13 @@ export function createClusterQueue(
       return { ...mergeQuarantineLists(lists, query), ...gaps };
     },
     async outline(input) {
-      const located = await locate('held', input);
+      const located = await locate('quarantine', input);
       if (located.node === null) return localQueue.outline(located.id);
       const response = await queryOwner(located, GET_OUTLINE, { holdId: located.id });
       return response.outline;
     },
     async preview(holdId, actor) {
-      const located = await locate('held', holdId);
+      const located = await locate('quarantine', holdId);
       if (located.node === null) return localQueue.preview(holdId, actor);
       const response = await queryOwner(located, GET_PREVIEW, { holdId, by: actor }, PREVIEW_TIMEOUT_MS);
       return response.preview;
@@ -272,16 +272,16 @@ export function createClusterQueue(
  */
 export function withReleaseApproval(queue: QueueService, deps: ServiceDeps): QueueService {
   function withApprovalIfRequired<T>(
-    action: string,
+    action: MessageAction,
     ids: readonly string[],
     actor: Actor,
     run: () => Promise<T>,
   ): Promise<T> {
-    const isRelease = action === 'release' || action === 'pastRule';
+    const isRelease = action === 'release' || action === 'skip-rule';
     // Use the read model only, so that messages can be released while the ledger is down.
     if (!isRelease || !deps.models.approvals.isRequiredFor('release-held-mail')) return run();
     const messageIds = [...new Set(ids)].sort().join(', ');
-    const about = { [action === 'pastRule' ? 'pastRule' : 'mails']: messageIds };
+    const about = { [action === 'skip-rule' ? 'pastRule' : 'mails']: messageIds };
     return withApproval(deps, { kind: 'release-held-mail', about }, actor, run);
   }
   const restrictRetry = <Request>(request: Request): Request =>
@@ -291,11 +291,11 @@ export function withReleaseApproval(queue: QueueService, deps: ServiceDeps): Que
   return {
     ...queue,
     act: (request, actor) =>
-      withApprovalIfRequired(request.act, [request.id], actor, () =>
+      withApprovalIfRequired(request.action, [request.id], actor, () =>
         queue.act(restrictRetry(request), actor),
       ),
     actOnMany: (request, actor) =>
-      withApprovalIfRequired(request.act, request.ids, actor, () =>
+      withApprovalIfRequired(request.action, request.ids, actor, () =>
         queue.actOnMany(restrictRetry(request), actor),
       ),
   };
@@ -328,10 +328,12 @@ export function queueHandlers(localQueue: LocalQueue): PeerHandler[] {
     })),
     queueHandler(ACT_ON_DOMAIN, async ({ request, by: actor }) => ({
       done: true as const,
-      messages: await localQueue.applyForDomain(request, actor),
+      messages: await localQueue.applyForDomain(fromApiDomainRequest(request), actor),
     })),
-    queueHandler(FIND_CANDIDATES, async ({ where: location, typed: idPrefix }) => ({
-      candidates: localQueue.findCandidates(location, idPrefix).slice(0, CANDIDATES_MAX),
+    queueHandler(FIND_CANDIDATES, async ({ where, typed: idPrefix }) => ({
+      candidates: localQueue
+        .findCandidates(where === 'held' ? 'quarantine' : 'queue', idPrefix)
+        .slice(0, CANDIDATES_MAX),
     })),
     queueHandler(GET_OUTLINE, async ({ holdId }) => ({ outline: await localQueue.outline(holdId) })),
     queueHandler(GET_PREVIEW, async ({ holdId, by: actor }) => ({
@@ -339,7 +341,7 @@ export function queueHandlers(localQueue: LocalQueue): PeerHandler[] {
     })),
     queueHandler(ACT_ON_MESSAGE, async ({ request, by: actor }) => ({
       done: true as const,
-      outcome: await localQueue.act({ ...request, text: request.text ?? '' }, actor),
+      outcome: await localQueue.act(fromApiRequest(request), actor),
     })),
   ];
 }

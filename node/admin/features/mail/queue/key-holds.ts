@@ -60,7 +60,7 @@ export async function holdMessagesForKey(
   const ids: string[] = [];
   for (const row of new Map(pages.flatMap(({ rows }) => rows.map((row) => [row.queueId, row]))).values())
     if (await isAffected(row)) ids.push(row.queueId);
-  const results = await queue.actOnMany({ act: 'stop', ids }, actor);
+  const results = await queue.actOnMany({ location: 'queue', action: 'hold', ids }, actor);
   return {
     onHold: results.flatMap(({ id, problem }) => (problem === null ? [id] : [])),
     failed: results.flatMap(({ id, problem }) => (problem === null ? [] : [{ id, problem }])),

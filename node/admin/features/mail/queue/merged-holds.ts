@@ -82,27 +82,37 @@ export function watchMissedHolds({ trace }: Pick<Layout, 'trace'>): (merge: Merg
   /** By queue id, for the messages that an operator has put on hold here. */
   const localHolds = new Map<string, 'held' | 'released'>();
   let from: TailCheckpoint | null = null;
+
+  /** Returns whether the record is a delivery, other than one that follows a local release. */
+  function followRecord({ event, queueId, by }: SendRecord): boolean {
+    if (by === 'cluster') return false;
+    if (event === 'held' || (event === 'released' && localHolds.has(queueId))) localHolds.set(queueId, event);
+    return event === 'delivered' && localHolds.get(queueId) !== 'released';
+  }
+
   return async (merge) => {
     if (merge.holdChanges.length === 0) return [];
-    const findChanges = indexChanges(merge.holdChanges);
-    const isAffected = createSelector(merge);
+    const missesHold = createMissedHoldTest(merge);
     for (const { lines, checkpoint } of readNewLines(trace, 'send', from)) {
-      for (const { traceId: spoolId, event, queueId, recipients, atMs, by } of parseSendRecords(lines)) {
-        if (by === 'cluster') continue;
-        if (event === 'held' || (event === 'released' && localHolds.has(queueId)))
-          localHolds.set(queueId, event);
-        if (event !== 'delivered' || localHolds.get(queueId) === 'released') continue;
-        const message = { queueId, spoolId, waiting: recipients, queuedAtMs: atMs };
-        // A part may have left long before another part, or its domain, was put on hold.
-        const isMissed = (change: HoldChange): boolean =>
-          change.effect !== 'release' &&
-          ('part' in change ? namesPart(change.part, message) : change.at <= atMs);
-        if (findChanges(message).some(isMissed) && isAffected(message)) spoolIds.add(spoolId);
-      }
+      for (const record of parseSendRecords(lines))
+        if (followRecord(record) && missesHold(record)) spoolIds.add(record.traceId);
       from = checkpoint;
       await nextTurn();
     }
     return [...spoolIds];
+  };
+}
+
+/** The function tells whether the merge would have prevented a delivery. */
+function createMissedHoldTest(merge: Merge): (delivery: SendRecord) => boolean {
+  const findChanges = indexChanges(merge.holdChanges);
+  const isAffected = createSelector(merge);
+  return ({ traceId: spoolId, queueId, recipients, atMs }) => {
+    const message = { queueId, spoolId, waiting: recipients, queuedAtMs: atMs };
+    // A part may have left long before another part, or its domain, was put on hold.
+    const isMissed = (change: HoldChange): boolean =>
+      change.effect !== 'release' && ('part' in change ? namesPart(change.part, message) : change.at <= atMs);
+    return findChanges(message).some(isMissed) && isAffected(message);
   };
 }
 

@@ -6,6 +6,7 @@
  */
 
 import { z } from 'zod';
+import { listApiActions, parseAction, spell } from '#domain/mail/action-spellings.ts';
 import type { MessageOutline } from '#domain/mail/quarantine/message-outline.ts';
 import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
 import { QUARANTINE_KINDS } from '#domain/mail/quarantine/quarantine-kind.ts';
@@ -14,13 +15,12 @@ import { orderInput, PAGE_ROWS_MAX } from '#node/admin/server/api/page-input.ts'
 import { definePeerRequest, peerMessageCode } from '#node/cluster/requests/gateway-requests.ts';
 import type { CommandResult } from '#node/storage/queue/queue-command.ts';
 import { CURSOR_CHARS_MAX } from './pagination.ts';
-import {
-  DOMAIN_ACTIONS,
-  QUARANTINE_ACTIONS,
-  QUEUED_ACTIONS,
-  type QuarantineList,
-  type QueuedList,
-  type ReleaseOutcome,
+import type {
+  ActionRequest,
+  DomainActionRequest,
+  QuarantineList,
+  QueuedList,
+  ReleaseOutcome,
 } from './queue-types.ts';
 
 const ID_CHARS_MAX = 200; // Allows for a long gateway name; file names are no longer than this.
@@ -60,8 +60,12 @@ export const queuedQuerySchema = z.strictObject({
   isHereOnly: z.boolean().optional(),
 });
 
+export const domainActionInput = z.enum(listApiActions('queue'));
+export const queuedActionInput = domainActionInput.exclude(['resume']);
+export const quarantineActionInput = z.enum(listApiActions('quarantine'));
+
 const domainActionSchema = z.strictObject({
-  act: z.enum(DOMAIN_ACTIONS),
+  act: domainActionInput,
   domain: z.string().min(1).max(255),
   text: text.optional(),
 });
@@ -74,9 +78,36 @@ const actorSchema = z.strictObject({
 });
 
 const actionSchema = z.strictObject({
-  act: z.enum([...QUARANTINE_ACTIONS, ...QUEUED_ACTIONS]),
+  act: z.enum([...quarantineActionInput.options, ...queuedActionInput.options]),
   id: messageIdInput,
   text: text.optional(),
+});
+
+type ApiRequest = z.infer<typeof actionSchema>;
+type ApiDomainRequest = z.infer<typeof domainActionSchema>;
+
+export const toApiRequest = ({ location, action, id, text }: ActionRequest): ApiRequest => ({
+  act: spell(location, action).api as ApiRequest['act'],
+  id,
+  text,
+});
+
+export const fromApiRequest = ({ act, id, text }: ApiRequest): ActionRequest => ({
+  ...parseAction('api', act),
+  id,
+  text,
+});
+
+export const toApiDomainRequest = ({ action, domain, text }: DomainActionRequest): ApiDomainRequest => ({
+  act: spell('queue', action).api,
+  domain,
+  text,
+});
+
+export const fromApiDomainRequest = ({ act, domain, text }: ApiDomainRequest): DomainActionRequest => ({
+  action: parseAction('api', act).action,
+  domain,
+  text,
 });
 
 const candidate = z.object({ id: messageIdInput, recipients: z.array(z.string()).readonly() });

@@ -1,11 +1,9 @@
-/**
- * Procedures for queued and quarantined messages. `held` means quarantined, and `giveBack` bounces. `pastRule` releases
- * a message and skips the rule that quarantined it.
- */
+/** Procedures for queued and quarantined messages. `held` means quarantined. The names of actions are released spellings. */
 
 import { z } from 'zod';
 import { canonicalDomain } from '#domain/formats/address/address.ts';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
+import { type ApiAction, isRemoval, parseAction } from '#domain/mail/action-spellings.ts';
 import { routeNameSchema } from '#domain/policy/route-name.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { defineExposure } from '#node/admin/server/api/exposure.ts';
@@ -20,8 +18,15 @@ import {
   router,
   singleLineString,
 } from '#node/admin/server/api/trpc.ts';
-import { messageIdInput, quarantineQuerySchema, queuedQuerySchema } from './queue-protocol.ts';
-import { DOMAIN_ACTIONS, QUARANTINE_ACTIONS, QUEUED_ACTIONS, type QueuedAction } from './queue-types.ts';
+import {
+  domainActionInput,
+  fromApiDomainRequest,
+  messageIdInput,
+  quarantineActionInput,
+  quarantineQuerySchema,
+  queuedActionInput,
+  queuedQuerySchema,
+} from './queue-protocol.ts';
 
 const BULK_IDS_MAX = 500; // Messages per request; each is recorded separately.
 const TEXT_CHARS_MAX = 300; // A sentence for the sender.
@@ -42,19 +47,22 @@ const digestSettings = z.strictObject({
   to: z.array(mailAddress).min(1).max(20),
 });
 
-/** A reason is required for skipping a rule, and for what cannot be undone. */
-const hasRequiredReason = ({ act, reason: auditReason }: { act: string; reason: string }): boolean =>
-  ['release', 'retry', 'stop', 'resume'].includes(act) || reason.safeParse(auditReason).success;
+/** A reason is required for what cannot be undone. */
+const hasRequiredReason = (input: { act: ApiAction<'queue'>; reason: string }): boolean =>
+  !isRemoval(parseAction('api', input.act).action) || reason.safeParse(input.reason).success;
 const NEEDS_REASON = { path: ['reason'], message: FIELD_MESSAGES.reason };
 
 const domainCommand = z
   .strictObject({
-    act: z.enum(DOMAIN_ACTIONS),
+    act: domainActionInput,
     domain: queueDomain,
     reason: optionalReason,
     text: singleLineString(TEXT_CHARS_MAX).default(''),
   })
   .refine(hasRequiredReason, NEEDS_REASON);
+
+const actOnDomain = (ctx: AdminContext, input: z.output<typeof domainCommand>) =>
+  ctx.services.queue.actOnDomain(fromApiDomainRequest(input), actorFromContext(ctx, input.reason));
 
 /** The scope of an API token can include retries without including releases. */
 const retryRestriction = ({ caller }: AdminContext) =>
@@ -67,11 +75,14 @@ const exportFlag = {
   isExport: z.boolean().optional(),
 };
 
-const actOnQueued = (act: QueuedAction) =>
+const actOnQueued = (action: 'hold' | 'delete') =>
   mutationProcedure({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ queueId: messageIdInput, reason: act === 'stop' ? optionalReason : reason }))
+    .input(z.strictObject({ queueId: messageIdInput, reason: action === 'hold' ? optionalReason : reason }))
     .mutation(async ({ ctx, input }) => {
-      await ctx.services.queue.act({ act, id: input.queueId }, actorFromContext(ctx, input.reason));
+      await ctx.services.queue.act(
+        { location: 'queue', action, id: input.queueId },
+        actorFromContext(ctx, input.reason),
+      );
     });
 
 export const queueRouter = router({
@@ -85,7 +96,7 @@ export const queueRouter = router({
     .input(z.strictObject({ queueId: messageIdInput, reason: optionalReason }))
     .mutation(async ({ ctx, input }) => {
       await ctx.services.queue.act(
-        { act: 'retry', id: input.queueId, ...retryRestriction(ctx) },
+        { location: 'queue', action: 'retry', id: input.queueId, ...retryRestriction(ctx) },
         actorFromContext(ctx, input.reason),
       );
     }),
@@ -111,32 +122,26 @@ export const queueRouter = router({
     )
     .mutation(async ({ ctx, input: { queueId, reason: auditReason, text } }) => {
       await ctx.services.queue.act(
-        { act: 'giveBack', id: queueId, text },
+        { location: 'queue', action: 'bounce', id: queueId, text },
         actorFromContext(ctx, auditReason),
       );
     }),
   /** Runs a command for a domain on all gateways, and returns what it did. */
   applyToDomain: mutationProcedure({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
     .input(domainCommand)
-    .mutation(forwardTo((services) => services.queue.actOnDomain)),
+    .mutation(({ ctx, input }) => actOnDomain(ctx, input)),
   /** The same as `applyToDomain`, but returns only the names of the gateways that did not respond. */
   actOnDomain: mutationProcedure({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
     .input(domainCommand)
-    .mutation(async ({ ctx, input: { reason: auditReason, ...request } }) => {
-      const { silent: unreachable } = await ctx.services.queue.actOnDomain(
-        request,
-        actorFromContext(ctx, auditReason),
-      );
-      return unreachable;
-    }),
-  stop: actOnQueued('stop'),
-  remove: actOnQueued('remove'),
+    .mutation(async ({ ctx, input }) => (await actOnDomain(ctx, input)).silent),
+  stop: actOnQueued('hold'),
+  remove: actOnQueued('delete'),
   /** Applies an action to several queued messages and returns the result for each. */
   actOnQueued: mutationProcedure({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
     .input(
       z
         .strictObject({
-          act: z.enum(QUEUED_ACTIONS),
+          act: queuedActionInput,
           queueIds: z.array(messageIdInput).min(1).max(BULK_IDS_MAX),
           reason: optionalReason,
           text: singleLineString(TEXT_CHARS_MAX).default(''),
@@ -145,7 +150,13 @@ export const queueRouter = router({
     )
     .mutation(({ ctx, input: { act, queueIds, reason: auditReason, text } }) =>
       ctx.services.queue.actOnMany(
-        { act, ids: queueIds, text, ...retryRestriction(ctx) },
+        {
+          location: 'queue',
+          action: parseAction('api', act).action,
+          ids: queueIds,
+          text,
+          ...retryRestriction(ctx),
+        },
         actorFromContext(ctx, auditReason),
       ),
     ),
@@ -210,14 +221,17 @@ export const queueRouter = router({
     )
     .mutation(async ({ ctx, input: { holdId, pastRule: skipsRule, reason: auditReason } }) => {
       await ctx.services.queue.act(
-        { act: skipsRule ? 'pastRule' : 'release', id: holdId },
+        { location: 'quarantine', action: skipsRule ? 'skip-rule' : 'release', id: holdId },
         actorFromContext(ctx, auditReason),
       );
     }),
   drop: mutationProcedure({ access: 'queue', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ holdId: messageIdInput, reason }))
     .mutation(async ({ ctx, input }) => {
-      await ctx.services.queue.act({ act: 'drop', id: input.holdId }, actorFromContext(ctx, input.reason));
+      await ctx.services.queue.act(
+        { location: 'quarantine', action: 'delete', id: input.holdId },
+        actorFromContext(ctx, input.reason),
+      );
     }),
   digest: queryProcedure({
     access: 'queue',
@@ -243,7 +257,7 @@ export const queueRouter = router({
     .input(
       z
         .strictObject({
-          act: z.enum(QUARANTINE_ACTIONS),
+          act: quarantineActionInput,
           holdIds: z.array(messageIdInput).min(1).max(BULK_IDS_MAX),
           reason: optionalReason,
           text: singleLineString(TEXT_CHARS_MAX).default(''),
@@ -254,6 +268,9 @@ export const queueRouter = router({
         }),
     )
     .mutation(({ ctx, input: { act, holdIds, reason: auditReason, text } }) =>
-      ctx.services.queue.actOnMany({ act, ids: holdIds, text }, actorFromContext(ctx, auditReason)),
+      ctx.services.queue.actOnMany(
+        { location: 'quarantine', action: parseAction('api', act).action, ids: holdIds, text },
+        actorFromContext(ctx, auditReason),
+      ),
     ),
 });

@@ -1,5 +1,6 @@
 /** Queued and quarantined messages in the admin API. */
 
+import type { QuarantineAction, QueueAction } from '#domain/mail/action-spellings.ts';
 import type { MessageOutline } from '#domain/mail/quarantine/message-outline.ts';
 import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
 import type { DigestSettings } from '#domain/mail/quarantine/quarantine-digest.ts';
@@ -162,34 +163,31 @@ export interface ClusterQuarantineList
     MissingGateways,
     GatewayTotals {}
 
-/**
- * `release` applies the rules again. `pastRule` does so without the rule that quarantined the message. `sendBack`
- * bounces it. `drop` deletes it permanently without notifying anyone.
- */
-export const QUARANTINE_ACTIONS = ['release', 'pastRule', 'sendBack', 'drop'] as const;
-export type QuarantineAction = (typeof QUARANTINE_ACTIONS)[number];
-/** `giveBack` bounces the message immediately. */
-export const QUEUED_ACTIONS = ['retry', 'stop', 'remove', 'giveBack'] as const;
-export type QueuedAction = (typeof QUEUED_ACTIONS)[number];
+/** A single message on hold is released by a retry. */
+export type QueuedMessageAction = Exclude<QueueAction, 'release'>;
 
-export interface ActionRequest {
-  readonly act: QuarantineAction | QueuedAction;
-  /** The ID of the quarantined part or the queued copy. */
-  readonly id: string;
-  /** For `sendBack` and `giveBack`, the bounce text. If empty, the default text is used. */
-  readonly text?: string;
+type LocatedAction =
+  | { readonly location: 'queue'; readonly action: QueuedMessageAction }
+  | { readonly location: 'quarantine'; readonly action: QuarantineAction };
+
+export type MessageCommand = LocatedAction & {
+  /** For `bounce`, the text for the sender. If empty, the default text is used. */
+  readonly text?: string | undefined;
   /** For `retry`: reject an undeliverable message, which is in the queue and also in quarantine. */
   readonly preserveQuarantine?: boolean;
-}
+};
 
-export const DOMAIN_ACTIONS = ['retry', 'stop', 'resume', 'remove', 'giveBack'] as const;
+export type ActionRequest = MessageCommand & {
+  /** The ID of the quarantined part or the queued copy. */
+  readonly id: string;
+};
 
 /** A command for all messages queued for a domain, on all gateways. Recipients in other domains are unaffected. */
 export interface DomainActionRequest {
-  readonly act: (typeof DOMAIN_ACTIONS)[number];
+  readonly action: QueueAction;
   /** `example.org`, or `.example.org` to include subdomains. */
   readonly domain: string;
-  /** For `giveBack`, the bounce text. If empty, the last server reply is used. */
+  /** For `bounce`, the text for the sender. If empty, the last server reply is used. */
   readonly text?: string | undefined;
 }
 
@@ -244,7 +242,7 @@ export interface QueueService {
   setDigest(settings: DigestSettings | null, actor: Actor): Promise<void>;
   /** A failure for one message does not stop the others. */
   actOnMany(
-    request: Omit<ActionRequest, 'id'> & { readonly ids: readonly string[] },
+    request: MessageCommand & { readonly ids: readonly string[] },
     actor: Actor,
   ): Promise<ActionResult[]>;
 }

@@ -5,6 +5,7 @@ import { matchesSearch } from '#node/admin/server/api/service-deps.ts';
 import type { QueueListing } from '#node/storage/queue/queue-listing.ts';
 import type { QueuedState } from '#node/storage/queue/queue-state.ts';
 import { extractSpoolId } from '#node/storage/spool/spool-id.ts';
+import type { WaitingMessage } from './message-store.ts';
 import { mergePages, type NamedList, pageAfterCursor, queuedCursor } from './pagination.ts';
 import type {
   CursorRequest,
@@ -76,6 +77,12 @@ export const createUnreadRow = (queueId: string, nowMs: number): QueuedRow => ({
 
 export const pendingRecipients = (state: ListedMessage): string[] =>
   state.recipients.flatMap((item) => (item.state === 'waiting' ? [item.address] : []));
+
+export const toWaitingMessage = (state: ListedMessage): WaitingMessage => ({
+  id: state.queueId,
+  sender: state.sender,
+  recipients: pendingRecipients(state),
+});
 
 const getDomain = (address: string): string => address.slice(address.lastIndexOf('@') + 1).toLowerCase();
 

@@ -4,6 +4,7 @@ import { failureCause } from '#node/history/traces/model/trace-model.ts';
 import type { LocalTraces } from '#node/history/traces/queries/local-traces.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { isBeingReleased } from '#node/storage/spool/quarantine-folder.ts';
+import type { QuarantinedMessage } from './quarantine-store.ts';
 import { findQuarantineRow, listQuarantineRows } from './quarantined-messages.ts';
 import type { QuarantineRow, ReleaseOutcome } from './queue-types.ts';
 
@@ -17,8 +18,6 @@ const OUTCOME_BY_RESULT = [
   ['delivered', 'queued'],
 ] as const;
 
-type Part = Pick<QuarantineRow, 'holdId' | 'spoolId' | 'recipients'>;
-
 interface OutcomePorts {
   readonly layout: Layout;
   readonly traces: Pick<LocalTraces, 'handleQuery'>;
@@ -26,15 +25,15 @@ interface OutcomePorts {
 
 export async function awaitReleaseOutcome(
   ports: OutcomePorts,
-  part: Part,
+  message: QuarantinedMessage,
   requestedAtMs: number,
   timeoutMs = TIMEOUT_MS,
 ): Promise<ReleaseOutcome> {
   const deadlineMs = performance.now() + timeoutMs;
   while (performance.now() < deadlineMs) {
     await sleep(POLL_MS);
-    if (isBeingReleased(ports.layout, part.holdId)) continue;
-    const outcome = await findOutcome(ports, part, requestedAtMs);
+    if (isBeingReleased(ports.layout, message.id)) continue;
+    const outcome = await findOutcome(ports, message, requestedAtMs);
     if (outcome !== null) return outcome;
   }
   return { end: 'pending', rule: null, why: '' };
@@ -43,7 +42,7 @@ export async function awaitReleaseOutcome(
 /** Returns null while the trace does not have the new decision. */
 async function findOutcome(
   { layout, traces }: OutcomePorts,
-  { holdId, spoolId, recipients }: Part,
+  { id: holdId, spoolId, recipients }: QuarantinedMessage,
   requestedAtMs: number,
 ): Promise<ReleaseOutcome | null> {
   const addresses = new Set(recipients);

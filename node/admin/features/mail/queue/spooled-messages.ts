@@ -27,7 +27,7 @@ const POLL_MS = 50;
 const BATCH_SIZE = 100;
 const UNKNOWN_ENVELOPE: SpooledEnvelope = { sender: '?', recipients: [], mayBounce: true };
 
-export interface SpooledMessage extends ListedMessage {
+export interface SpooledEntry extends ListedMessage {
   readonly mayBounce: boolean;
   /** Set for a stopped message. */
   readonly holdId?: string;
@@ -95,19 +95,19 @@ export function createSpoolView({ layout, protect, traces }: SpoolPorts) {
     }
   }
 
-  function buildEntries(ids: readonly string[], getReason: (id: string) => string): SpooledMessage[] {
+  function buildEntries(ids: readonly string[], getReason: (id: string) => string): SpooledEntry[] {
     const listedIds = new Set(ids);
     const stopped = listQuarantineEntries(layout).flatMap(
-      ({ holdId, spoolId, metadata, cause }): SpooledMessage[] => {
+      ({ holdId, spoolId, metadata, cause }): SpooledEntry[] => {
         if (!metadata || cause !== 'stopped') return [];
         const queueId = listedIds.has(spoolId) ? holdId : unprocessedQueueId(spoolId);
         listedIds.add(spoolId);
         const envelope = { ...metadata, mayBounce: metadata.sender !== null };
-        return [{ ...toSpooledMessage(spoolId, envelope, STOPPED), queueId, held: true, holdId }];
+        return [{ ...toSpooledEntry(spoolId, envelope, STOPPED), queueId, held: true, holdId }];
       },
     );
     return [
-      ...ids.map((id) => toSpooledMessage(id, cache.get(id)?.envelope ?? UNKNOWN_ENVELOPE, getReason(id))),
+      ...ids.map((id) => toSpooledEntry(id, cache.get(id)?.envelope ?? UNKNOWN_ENVELOPE, getReason(id))),
       ...stopped,
     ];
   }
@@ -126,9 +126,9 @@ export function createSpoolView({ layout, protect, traces }: SpoolPorts) {
 
   return {
     /** Returns immediately; envelopes that have not been read yet are empty. */
-    listCached: (): SpooledMessage[] => buildEntries(spoolIds(), () => ''),
+    listCached: (): SpooledEntry[] => buildEntries(spoolIds(), () => ''),
     /** With a large backlog, each call reads some more envelopes, oldest first. */
-    async list(): Promise<SpooledMessage[]> {
+    async list(): Promise<SpooledEntry[]> {
       const state =
         spoolIds().length > 0 ? await orNull(protect.listDeferred({})) : { isPaused: false, waits: [] };
       const waitReasons = new Map(
@@ -152,20 +152,20 @@ export function createSpoolView({ layout, protect, traces }: SpoolPorts) {
       );
     },
     /** Adds the envelope, if it can be read. */
-    async withEnvelope(message: SpooledMessage): Promise<SpooledMessage> {
+    async withEnvelope(message: SpooledEntry): Promise<SpooledEntry> {
       if (message.held) return message;
       cache.delete(message.spoolId);
       await loadEnvelopes([message.spoolId], true);
-      return toSpooledMessage(message.spoolId, cache.get(message.spoolId)?.envelope ?? UNKNOWN_ENVELOPE, '');
+      return toSpooledEntry(message.spoolId, cache.get(message.spoolId)?.envelope ?? UNKNOWN_ENVELOPE, '');
     },
   };
 }
 
-function toSpooledMessage(
+function toSpooledEntry(
   spoolId: string,
   { sender, recipients, mayBounce }: SpooledEnvelope,
   reason: string,
-): SpooledMessage {
+): SpooledEntry {
   return {
     queueId: unprocessedQueueId(spoolId),
     spoolId,

@@ -172,7 +172,7 @@ async function releaseMessages({ queue, models }: ReplaceKeysDeps, actor: Actor)
   } while (after !== null);
   if (models.approvals.isRequiredFor('release-held-mail'))
     return { released: 0, isComplete: isComplete && ids.length === 0 };
-  const results = await queue.actOnMany({ act: 'release', ids }, actor);
+  const results = await queue.actOnMany({ location: 'quarantine', action: 'release', ids }, actor);
   const released = results.filter(({ problem }) => problem === null).length;
   return { released, isComplete: isComplete && released === ids.length };
 }

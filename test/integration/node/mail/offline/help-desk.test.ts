@@ -193,7 +193,7 @@ describe('PDF passwords without a majority', () => {
       { ...pairWith(recipient), number: version },
       asActor('hanna', `${recipient} called`),
     );
-    await queue('standby').act({ act: 'drop', id: message.id }, asActor());
+    await queue('standby').act({ location: 'quarantine', action: 'delete', id: message.id }, asActor());
     await on.erase(recipient);
     const { position } = await pair.voter.ledger.head();
     assert.deepEqual(conflictKinds(await heal()), ['erased']);
@@ -261,7 +261,7 @@ describe('waiting messages without a majority', () => {
     const deleted = quarantine(['voter', 'standby']);
     const other = quarantine(['voter', 'standby']);
     await isolateStandby();
-    await queue('standby').act({ act: 'drop', id: deleted.id }, asActor());
+    await queue('standby').act({ location: 'quarantine', action: 'delete', id: deleted.id }, asActor());
     assert.equal(deleted.isOn('standby'), false);
     assert.equal(deleted.isOn('voter'), true);
     assert.deepEqual(await heal(), []);
@@ -277,7 +277,8 @@ describe('waiting messages without a majority', () => {
     const delivered = quarantine(['standby']);
     const deferred = quarantine(['standby']);
     await isolateStandby();
-    for (const { id } of [delivered, deferred]) await queue('standby').act({ act: 'drop', id }, asActor());
+    for (const { id } of [delivered, deferred])
+      await queue('standby').act({ location: 'quarantine', action: 'delete', id }, asActor());
     const decided = { recipients: [{ recipient: OTTO, copies: [{ queueId: 'q', deliverTo: OTTO }] }] };
     const trace = (spoolId: string, event: string) => ({
       spoolId,
@@ -293,7 +294,7 @@ describe('waiting messages without a majority', () => {
   it('raise that alert also for a delivery long after the merge', async () => {
     const { id, spoolId } = quarantine(['standby']);
     await isolateStandby();
-    await queue('standby').act({ act: 'drop', id }, asActor());
+    await queue('standby').act({ location: 'quarantine', action: 'delete', id }, asActor());
     await heal();
     const decided = { recipients: [{ recipient: OTTO, copies: [{ queueId: 'q', deliverTo: OTTO }] }] };
     const sent: object[] = [];
@@ -313,7 +314,7 @@ describe('waiting messages without a majority', () => {
     await isolateStandby();
     const actor = asActor();
     const { atMs } = actor;
-    await queue('standby').recordForDomain({ act: 'remove', domain: 'partner.example' }, actor);
+    await queue('standby').recordForDomain({ action: 'delete', domain: 'partner.example' }, actor);
     const { trace } = pair.voter.layout;
     mkdirSync(trace, { recursive: true });
     t.after(() => rmSync(join(trace, 'send.jsonl')));
@@ -347,8 +348,8 @@ describe('waiting messages without a majority', () => {
   it('report a conflict if one was released here and deleted there, and the deletion stands', async () => {
     const message = quarantine(['voter', 'standby']);
     await isolateStandby();
-    await queue('voter').act({ act: 'drop', id: message.id }, asActor('vera'));
-    await queue('standby').act({ act: 'release', id: message.id }, asActor());
+    await queue('voter').act({ location: 'quarantine', action: 'delete', id: message.id }, asActor('vera'));
+    await queue('standby').act({ location: 'quarantine', action: 'release', id: message.id }, asActor());
     assert.deepEqual(conflictKinds(await heal()), ['message']);
     const [dropped, released] = await pair.voter.ledger.readStream(`mail/${message.spoolId}`);
     const ledger = { readStream: async () => [dropped, { ...released, node: 'standby' }] };
@@ -360,7 +361,7 @@ describe('waiting messages without a majority', () => {
     const message = quarantine(['standby']);
     await isolateStandby();
     await createOperatorsService(pair.voter).setEnabled({ id: 'lars', enabled: false }, asActor('cli'));
-    await queue('standby').act({ act: 'drop', id: message.id }, asActor('lars'));
+    await queue('standby').act({ location: 'quarantine', action: 'delete', id: message.id }, asActor('lars'));
     assert.deepEqual(conflictKinds(await heal()), ['operator']);
   });
 
@@ -375,7 +376,7 @@ describe('waiting messages without a majority', () => {
     await isolateStandby();
     await run({ type: 'RevokeApiToken', at });
     await queue('standby').act(
-      { act: 'drop', id: message.id },
+      { location: 'quarantine', action: 'delete', id: message.id },
       { ...asActor(), actor: tokenActor(tokenId, 'cli') },
     );
     assert.deepEqual(conflictKinds(await heal()), ['operator']);
@@ -435,11 +436,14 @@ describe('what still waits', () => {
     const request = { ...pairWith(recipient), number: version };
     for (const action of ['show', 'resendNotice', 'unlock'] as const)
       await assert.rejects(pdf('standby')[action](request, asActor()), refusedAs('ended'));
-    for (const act of ['pastRule', 'sendBack', 'drop'] as const)
-      await assert.rejects(queue('standby').act({ act, id: message.id }, asActor()), refusedAs('ended'));
+    for (const action of ['skip-rule', 'bounce', 'delete'] as const)
+      await assert.rejects(
+        queue('standby').act({ location: 'quarantine', action, id: message.id }, asActor()),
+        refusedAs('ended'),
+      );
     assert.ok(message.isOn('standby'));
     assert.equal(isBeingReleased(pair.standby.layout, message.id), false);
-    await queue('standby').act({ act: 'release', id: message.id }, asActor());
+    await queue('standby').act({ location: 'quarantine', action: 'release', id: message.id }, asActor());
     assert.equal(isBeingReleased(pair.standby.layout, message.id), true);
     assert.equal(await pair.standby.journal.read(), null);
     await heal();

@@ -46,8 +46,8 @@ const retried: string[] = [];
 function twoQueues(): QueueService {
   const fakeQueue = (name: string) =>
     ({
-      findCandidates: (where: string, input: string) =>
-        (where === 'held' ? [`${name}-bad`] : [`${name}-bad`, `${name}-on-hold`])
+      findCandidates: (location: string, input: string) =>
+        (location === 'quarantine' ? [`${name}-bad`] : [`${name}-bad`, `${name}-on-hold`])
           .filter((id) => id.startsWith(input))
           .map((id) => ({ id, recipients: [] })),
       act: async ({ id }: { id: string }) => void retried.push(id),

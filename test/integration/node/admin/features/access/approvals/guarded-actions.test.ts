@@ -161,19 +161,22 @@ describe('with four-eyes approval', () => {
   it('quarantined messages are released with one approval for exactly those messages, and bounced without one', async () => {
     const done: string[] = [];
     const acting: Pick<QueueService, 'act' | 'actOnMany'> = {
-      act: async ({ act, id }) => void done.push(`${act} ${id}`),
-      actOnMany: async ({ act, ids }) =>
-        ids.map((id) => ({ id, problem: done.push(`${act} ${id}`) ? null : '' })),
+      act: async ({ action, id }) => void done.push(`${action} ${id}`),
+      actOnMany: async ({ action, ids }) =>
+        ids.map((id) => ({ id, problem: done.push(`${action} ${id}`) ? null : '' })),
     };
     const queue = withReleaseApproval(acting as QueueService, stage.parts);
-    const actOnMany = (act: 'release' | 'pastRule', ...ids: string[]) =>
-      queue.actOnMany({ act, ids, text: '' }, stage.asActor('paul'));
-    await queue.act({ act: 'sendBack', id: 'c' }, stage.asActor('paul'));
+    const actOnMany = (action: 'release' | 'skip-rule', ...ids: string[]) =>
+      queue.actOnMany({ location: 'quarantine', action, ids, text: '' }, stage.asActor('paul'));
+    await queue.act({ location: 'quarantine', action: 'bounce', id: 'c' }, stage.asActor('paul'));
     await assert.rejects(actOnMany('release', 'a', 'b'), NEEDED);
     await approveNewest();
-    await assert.rejects(actOnMany('pastRule', 'a', 'b'), NEEDED);
-    await assert.rejects(queue.act({ act: 'release', id: 'd' }, stage.asActor('paul')), NEEDED);
+    await assert.rejects(actOnMany('skip-rule', 'a', 'b'), NEEDED);
+    await assert.rejects(
+      queue.act({ location: 'quarantine', action: 'release', id: 'd' }, stage.asActor('paul')),
+      NEEDED,
+    );
     await actOnMany('release', 'b', 'a');
-    assert.deepEqual(done, ['sendBack c', 'release b', 'release a']);
+    assert.deepEqual(done, ['bounce c', 'release b', 'release a']);
   });
 });
