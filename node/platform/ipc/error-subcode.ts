@@ -11,7 +11,11 @@ export type ErrorSubcode =
   /** A token fails for another reason. */
   | 'hsm-failed'
   /** The host is too loaded for the document reader. */
-  | 'reader-starved';
+  | 'reader-starved'
+  /** An earlier message of the conversation is still in the spool. */
+  | 'original-waiting'
+  /** An external CA has not issued the sender's certificate yet. */
+  | 'sender-certificate-pending';
 
 export const errorSubcode = (error: unknown): ErrorSubcode | undefined =>
   (error as { subcode?: ErrorSubcode } | null)?.subcode;

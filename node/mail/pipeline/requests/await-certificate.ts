@@ -15,6 +15,7 @@ import {
   type OrderDeps,
   prefetchDirectoryData,
 } from '#node/pki/ca/external-orders.ts';
+import type { ErrorSubcode } from '#node/platform/ipc/error-subcode.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 
 const WAIT_REASON = "the sender's certificate from the external CA has not arrived yet";
@@ -22,6 +23,7 @@ const POLL_MS = 1000;
 
 class CertificatePending extends Error {
   readonly code = CERTIFICATE_PENDING;
+  readonly subcode: ErrorSubcode = 'sender-certificate-pending';
 }
 
 interface WaitPorts extends OrderDeps {
@@ -36,12 +38,15 @@ export interface CertificateWaits {
   /** Whether a message that is to be signed would have to wait. */
   wouldWait(address: string, receivedAtMs: number): boolean;
   hasWaitingMessage(address: string): boolean;
-  /** Retries the waiting messages as soon as a wait is over. `reasons` says why messages are deferred, by spool ID. */
-  releaseJob(reasons: ReadonlyMap<string, string>, retry: (spoolId: string) => void): Job;
+  /** Records why a message is deferred. Call it without a subcode once it no longer is. */
+  onWait(spoolId: string, subcode: ErrorSubcode | undefined): void;
+  /** Retries the waiting messages as soon as a wait is over. */
+  releaseJob(retry: (spoolId: string) => void): Job;
 }
 
 export function createCertificateWaits(ports: WaitPorts): CertificateWaits {
   const { models, nowMs, waitMs, isWritable } = ports;
+  const waitingSpoolIds = new Set<string>();
   /** By address: the latest deadline of the user's waiting messages. */
   const waitDeadlines = new Map<string, number>();
 
@@ -94,7 +99,11 @@ export function createCertificateWaits(ports: WaitPorts): CertificateWaits {
     wouldWait: (address, receivedAtMs) =>
       Math.abs(nowMs() - receivedAtMs) < waitMs && isCertificateExpected(addressKey(address)),
     hasWaitingMessage: (address) => waitDeadlines.has(addressKey(address)),
-    releaseJob: (reasons, retry) => ({
+    onWait(spoolId, subcode) {
+      if (subcode === 'sender-certificate-pending') waitingSpoolIds.add(spoolId);
+      else waitingSpoolIds.delete(spoolId);
+    },
+    releaseJob: (retry) => ({
       name: 'release messages that waited for a certificate',
       intervalMs: POLL_MS,
       run() {
@@ -102,8 +111,7 @@ export function createCertificateWaits(ports: WaitPorts): CertificateWaits {
           ([address, untilMs]) => untilMs <= nowMs() || !isCertificateExpected(address),
         );
         for (const [address] of finished) waitDeadlines.delete(address);
-        if (finished.length > 0)
-          for (const [spoolId, reason] of reasons) if (reason === WAIT_REASON) retry(spoolId);
+        if (finished.length > 0) for (const spoolId of waitingSpoolIds) retry(spoolId);
       },
     }),
   };

@@ -27,7 +27,7 @@ import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { MarkStore } from '#node/storage/conversations/mark-store.ts';
 import { parseNoticeMessageId } from '#node/storage/trace/notice-trace.ts';
 import { findHiddenSubject, listSupersededKeys, recordHiddenSubject } from './hidden-subjects.ts';
-import type { ReplyOrder } from './reply-order.ts';
+import type { ReplyOrder, ReplyWait } from './reply-order.ts';
 
 const VISITOR_ID = /^<\w{26}\.secure-contact@/i;
 const CLOUD_ID_DOMAIN = /(?:^mail\.gmail|\.outlook)\.com$/;
@@ -44,9 +44,9 @@ interface Lookup {
   /** The phrases in the message's subjects; null if there are too many. */
   readonly candidates: readonly string[] | null;
   /** Why the message has to be deferred if it has no marks. */
-  readonly threadWaitReason: string | null;
+  readonly threadWait: ReplyWait | null;
   /** Why it has to be deferred unless it is known to repeat a hidden subject. */
-  readonly subjectWaitReason: string | null;
+  readonly subjectWait: ReplyWait | null;
 }
 
 type ConversationFacts = Pick<
@@ -60,7 +60,7 @@ export async function awaitOriginals(
   { spoolId, zone, thread, sender, recipients }: FactsRequest,
 ): Promise<Lookup> {
   const candidates = listCandidates(thread?.subjects ?? []);
-  const withoutWait = { candidates, threadWaitReason: null, subjectWaitReason: null };
+  const withoutWait = { candidates, threadWait: null, subjectWait: null };
   if (!replyOrder || spoolId === undefined || !thread) return withoutWait;
   if (zone !== 'inside') {
     replyOrder.identify(spoolId);
@@ -73,8 +73,8 @@ export async function awaitOriginals(
   replyOrder.identify(spoolId, { messageId: thread.own[0], keys: thread.markable, subject });
   return {
     candidates,
-    threadWaitReason: await replyOrder.reasonToWait(spoolId, thread.referenced),
-    subjectWaitReason: await replyOrder.reasonToWaitForSubject(spoolId, candidates ?? []),
+    threadWait: await replyOrder.reasonToWait(spoolId, thread.referenced),
+    subjectWait: await replyOrder.reasonToWaitForSubject(spoolId, candidates ?? []),
   };
 }
 
@@ -87,7 +87,7 @@ export async function findConversationFacts(
     ruleSetRef: { organisation },
     recipients,
   }: Pick<FactsResponse, 'author' | 'ruleSetRef' | 'recipients'>,
-  { candidates, threadWaitReason, subjectWaitReason }: Lookup,
+  { candidates, threadWait, subjectWait }: Lookup,
 ): Promise<ConversationFacts> {
   const { thread } = request;
   if (!thread) return {};
@@ -108,9 +108,9 @@ export async function findConversationFacts(
     },
   });
   const repeatsHiddenSubject = hidesSubject(subjectMarks) || undefined;
-  const waitReason = (threadMarks === 0 ? threadWaitReason : null) ?? subjectWaitReason;
-  if (waitReason !== null && !repeatsHiddenSubject)
-    throw Object.assign(new Error(waitReason), { code: 'unavailable' });
+  const wait = (threadMarks === 0 ? threadWait : null) ?? subjectWait;
+  if (wait !== null && !repeatsHiddenSubject)
+    throw Object.assign(new Error(wait.reason), { code: 'unavailable', subcode: wait.subcode });
   // Any other mark would take from a visitor the emailed code that opens replies.
   if (threadMarks === CONVERSATION_MARK.visitor)
     return { conversationMarks: threadMarks, repeatsHiddenSubject };

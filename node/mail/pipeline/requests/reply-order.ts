@@ -1,6 +1,7 @@
 /** Keeps a reply from being decided before the gateway can know whether its conversation is protected. */
 
 import { listPhrases, toMailingPattern, withoutNumbers } from '#domain/mail/subject-phrases.ts';
+import type { ErrorSubcode } from '#node/platform/ipc/error-subcode.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { type ClusterView, listOtherGateways } from '#node/storage/ledger/cluster-port.ts';
 import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
@@ -10,8 +11,20 @@ const CATCH_UP_MS = 5000;
 /** Counts from when a message enters a worker. After that, replies are deferred instead of waiting in their workers. */
 const PARSE_WAIT_MS = 5000;
 
-const UNREAD_REASON = 'an earlier message, which may belong to the conversation, has not been read yet';
-const ORIGINAL_REASON = 'an earlier message of the conversation is still waiting';
+/** Why a reply is deferred. */
+export interface ReplyWait {
+  readonly reason: string;
+  readonly subcode?: ErrorSubcode;
+}
+
+const CATCHING_UP: ReplyWait = { reason: 'the gateway is catching up on protected conversations' };
+const UNREAD: ReplyWait = {
+  reason: 'an earlier message, which may belong to the conversation, has not been read yet',
+};
+const ORIGINAL_WAITING: ReplyWait = {
+  reason: 'an earlier message of the conversation is still waiting',
+  subcode: 'original-waiting',
+};
 
 interface Unparsed {
   readonly deadlineMs: number;
@@ -133,8 +146,8 @@ export class ReplyOrder {
   }
 
   /** Records why the message is deferred. A reply that is deferred for another reason does not wait for its original yet. */
-  defer(spoolId: string, reason: string): void {
-    if (reason !== ORIGINAL_REASON) this.#awaited.delete(spoolId);
+  defer(spoolId: string, subcode: ErrorSubcode | undefined): void {
+    if (subcode !== 'original-waiting') this.#awaited.delete(spoolId);
   }
 
   /** The spool id of the earlier message that this one waits for, if any. */
@@ -143,13 +156,13 @@ export class ReplyOrder {
   }
 
   /** Why marks may still be added to these keys, or null. Only older messages count, so no two wait for each other. */
-  async reasonToWait(spoolId: string, referenced: readonly string[]): Promise<string | null> {
+  async reasonToWait(spoolId: string, referenced: readonly string[]): Promise<ReplyWait | null> {
     const messageId = this.#identities.get(spoolId)?.messageId;
     // Some ticket systems make a message refer to itself.
     const keys = referenced.filter((key) => key !== messageId);
     if (keys.length === 0) return null;
-    if (this.#nowMs() < this.#caughtUpAtMs) return 'the gateway is catching up on protected conversations';
-    if (this.#hasQueuedPredecessor(spoolId) || !(await this.#awaitParsing(spoolId))) return UNREAD_REASON;
+    if (this.#nowMs() < this.#caughtUpAtMs) return CATCHING_UP;
+    if (this.#hasQueuedPredecessor(spoolId) || !(await this.#awaitParsing(spoolId))) return UNREAD;
     return this.#awaitOriginal(spoolId, keys, () => true);
   }
 
@@ -157,11 +170,11 @@ export class ReplyOrder {
    * Why one of these phrases may still be recorded as hidden, or null. Nearly every message has a subject, so only one with
    * a prefix is deferred for a message that cannot be read soon.
    */
-  async reasonToWaitForSubject(spoolId: string, phrases: readonly string[]): Promise<string | null> {
+  async reasonToWaitForSubject(spoolId: string, phrases: readonly string[]): Promise<ReplyWait | null> {
     const message = this.#identities.get(spoolId);
     if (message?.subject === undefined || phrases.length === 0) return null;
     const isUnread = !(await this.#awaitParsing(spoolId)) || this.#hasQueuedPredecessor(spoolId);
-    if (isUnread && /\p{L} ?[:\uff1a]/u.test(message.subject.text)) return UNREAD_REASON;
+    if (isUnread && /\p{L} ?[:\uff1a]/u.test(message.subject.text)) return UNREAD;
     return this.#awaitOriginal(spoolId, phrases, (original, phrase) => mayRepeat(message, original, phrase));
   }
 
@@ -169,7 +182,7 @@ export class ReplyOrder {
     spoolId: string,
     keys: readonly string[],
     applies: (original: Original, key: string) => boolean,
-  ): string | null {
+  ): ReplyWait | null {
     const messageId = this.#identities.get(spoolId)?.messageId;
     const acceptedAtMs = getAcceptanceTime(spoolId);
     // A mail server may submit one message in several parts.
@@ -182,7 +195,7 @@ export class ReplyOrder {
         ?.findLast((other) => isOriginal(other) && applies(other, key));
       if (original === undefined) continue;
       this.#awaited.set(spoolId, original.spoolId);
-      return ORIGINAL_REASON;
+      return ORIGINAL_WAITING;
     }
     return null;
   }

@@ -13,6 +13,7 @@ import type { SpooledJob } from '#node/mail/pipeline/contracts/ports.ts';
 import { mayBePermanent } from '#node/mail/workers/fault.ts';
 import type { JobResult, WorkerPool } from '#node/mail/workers/worker-pool.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
+import type { ErrorSubcode } from '#node/platform/ipc/error-subcode.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 
@@ -39,7 +40,7 @@ export interface DispatchPorts<R> {
   /** False if another gateway has taken the message over. */
   isInLocalSpool(job: SpooledJob): boolean;
   /** Reports why a message is deferred, or null once it no longer is. */
-  onWait(spoolId: string, reason: string | null): void;
+  onWait(spoolId: string, reason: string | null, subcode?: ErrorSubcode): void;
   /** The spool id of the earlier message that a deferred one waits for, if any. */
   findAwaited?(spoolId: string): string | undefined;
   /** Whether the sender has had a delay notification while the message was deferred. */
@@ -128,7 +129,7 @@ export function createDispatcher<R>(
       if (isUncertain) uncertainRetries += 1;
       const isOutOfRetries = isUncertain && uncertainRetries >= UNCERTAIN_RETRIES_MAX;
       if (result.kind === 'deferred' && !isOutOfRetries) {
-        ports.onWait(spoolId, result.reason);
+        ports.onWait(spoolId, result.reason, result.subcode);
         const againInMs = scheduleRetry(spoolId, waitMs);
         ports.log.warn({ spoolId, reason: result.reason, againInMs }, 'message deferred');
         await wait(spoolId, againInMs);

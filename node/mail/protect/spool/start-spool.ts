@@ -94,10 +94,11 @@ export function startSpool(ports: Ports): Spool {
       isInLocalSpool: ({ path }) => existsSync(path),
       isDelayNotified: delayNotices.hasNotified,
       findAwaited: (spoolId) => replyOrder.findAwaited(spoolId),
-      onWait(spoolId, reason) {
+      onWait(spoolId, reason, subcode) {
         state.setWaitReason(spoolId, reason);
+        keyServices.certificateWaits.onWait(spoolId, subcode);
         if (reason === null) replyOrder.remove(spoolId);
-        else replyOrder.defer(spoolId, reason);
+        else replyOrder.defer(spoolId, subcode);
       },
       quarantine,
     },
@@ -117,7 +118,7 @@ export function startSpool(ports: Ports): Spool {
         importUpdate: async (job) => (await pool.run(job, 'shared')).kind === 'done',
         isLeader: () => ports.cluster.isLeader('partner-news'),
       }),
-      keyServices.certificateWaits.releaseJob(reasons, dispatcher.retry),
+      keyServices.certificateWaits.releaseJob(dispatcher.retry),
       delayNotices.job,
       tlsFallbackJob(ports),
     ]);

@@ -311,8 +311,8 @@ it('retries each message of a chain when the one before it leaves, and only the 
     attempts.push(spoolId);
     order.enter(spoolId);
     order.identify(spoolId, { messageId: spoolId, keys: ['meeting:1'] });
-    const reason = await order.reasonToWait(spoolId, ['meeting:1']);
-    if (reason !== null) return { kind: 'deferred', reason, isUncertain: false } as const;
+    const wait = await order.reasonToWait(spoolId, ['meeting:1']);
+    if (wait !== null) return { kind: 'deferred', ...wait, isUncertain: false } as const;
     await first.promise;
     return { kind: 'done', report: '' } as const;
   }
@@ -348,12 +348,9 @@ it('retries a message of a chain on a timer if it was deferred for another reaso
   async function run({ spoolId }: SpooledJob) {
     order.enter(spoolId);
     order.identify(spoolId, { messageId: spoolId, keys: ['meeting:1'] });
-    const orderReason = await order.reasonToWait(spoolId, ['meeting:1']);
-    return {
-      kind: 'deferred',
-      reason: outage ?? orderReason ?? 'a key is lost',
-      isUncertain: false,
-    } as const;
+    const orderWait = await order.reasonToWait(spoolId, ['meeting:1']);
+    const wait = outage === null ? (orderWait ?? { reason: 'a key is lost' }) : { reason: outage };
+    return { kind: 'deferred', ...wait, isUncertain: false } as const;
   }
   const dispatcher = createDispatcher<string>(
     {
@@ -361,9 +358,9 @@ it('retries a message of a chain on a timer if it was deferred for another reaso
       settle: async () => assert.fail(),
       quarantine: async () => assert.fail(),
       isInLocalSpool: () => true,
-      onWait(spoolId, reason) {
+      onWait(spoolId, reason, subcode) {
         reasons.set(spoolId, reason);
-        if (reason !== null) order.defer(spoolId, reason);
+        if (reason !== null) order.defer(spoolId, subcode);
       },
       findAwaited: (spoolId) => order.findAwaited(spoolId),
       log: createProcessLog('test'),

@@ -17,7 +17,7 @@ it('defers a reply until its original leaves the spool, even if the reply is par
   order.identify(reply, identity('<reply@a>'));
   const reason = order.reasonToWait(reply, ['<original@a>']);
   order.identify(original, identity('<original@a>'));
-  assert.match((await reason) ?? '', /earlier message/);
+  assert.match((await reason)?.reason ?? '', /earlier message/);
   assert.equal(await order.reasonToWait(reply, ['<other@a>']), null);
   assert.equal(await order.reasonToWait(original, ['<reply@a>']), null);
   order.remove(original);
@@ -37,7 +37,7 @@ it('defers a reply that names only the subject of its original', async () => {
   const order = new ReplyOrder();
   order.enter(original);
   order.identify(original, identity('<original@a>', 'topic:Results'));
-  assert.match((await order.reasonToWait(reply, ['topic:Results'])) ?? '', /still waiting/);
+  assert.match((await order.reasonToWait(reply, ['topic:Results']))?.reason ?? '', /still waiting/);
   order.remove(original);
   assert.equal(await order.reasonToWait(reply, ['topic:Results']), null);
 });
@@ -49,11 +49,11 @@ it('defers a reply while an earlier message is queued, or takes long to parse', 
   order.enqueue(newSpoolId('gw', 1, 3000));
   assert.equal(await reason(), null);
   order.enqueue(original);
-  assert.match((await reason()) ?? '', /not been read/);
+  assert.match((await reason())?.reason ?? '', /not been read/);
   assert.equal(await order.reasonToWait(reply, []), null);
   order.enter(original);
   nowMs = 5000;
-  assert.match((await reason()) ?? '', /not been read/);
+  assert.match((await reason())?.reason ?? '', /not been read/);
   order.identify(original);
   assert.equal(await reason(), null);
 });
@@ -70,7 +70,7 @@ it('waits only briefly for other gateways', async () => {
   const order = new ReplyOrder(() => nowMs);
   const members = [{ node: 'other', role: 'gateway', alive: true } as ClusterMember];
   order.updateCluster({ self: 'gw', quorum: true, members });
-  assert.match((await order.reasonToWait(reply, ['<original@a>'])) ?? '', /catching up/);
+  assert.match((await order.reasonToWait(reply, ['<original@a>']))?.reason ?? '', /catching up/);
   assert.equal(await order.reasonToWait(reply, []), null);
   nowMs = 5000;
   for (const quorum of [true, false]) {
@@ -78,7 +78,7 @@ it('waits only briefly for other gateways', async () => {
     assert.equal(await order.reasonToWait(reply, ['<original@a>']), null);
   }
   order.updateCluster({ self: 'gw', quorum: true, members });
-  assert.match((await order.reasonToWait(reply, ['<original@a>'])) ?? '', /catching up/);
+  assert.match((await order.reasonToWait(reply, ['<original@a>']))?.reason ?? '', /catching up/);
 });
 
 it('defers a message that contains the subject of one in the spool, but not the rest of a mailing', async () => {
