@@ -80,14 +80,12 @@ const ARGUMENTS = [
   '--password-store=basic',
 ];
 
-export const timeoutReason = (timeoutMs: number): string => `the browser took longer than ${timeoutMs} ms`;
-
 export async function printOnce(
   request: PrintRequest,
   settings: ChromiumSettings,
   confinement: Confinement,
   sandbox: boolean,
-): Promise<PrintResult> {
+): Promise<PrintResult & { readonly isTimeout?: boolean }> {
   const profile = mkdtempSync(join(tmpdir(), 'sealgate-render-'));
   if (confinement.user !== null) chownSync(profile, confinement.user, confinement.user);
   const child = launch(settings.program, profile, confinement, sandbox);
@@ -104,6 +102,7 @@ export async function printOnce(
     return {
       kind: 'failed',
       reason: budget.exceeded() ?? `the browser: ${(error as Error).message.slice(0, 100)}`,
+      isTimeout: budget.isTimeout(),
     };
   } finally {
     budget.stop();
@@ -129,6 +128,7 @@ function launch(program: string, profile: string, { prefix }: Confinement, sandb
 interface Budget {
   /** The reason for the trace, if the budget was exceeded. */
   exceeded(): string | null;
+  isTimeout(): boolean;
   stop(): void;
 }
 
@@ -138,12 +138,16 @@ function watchBudget(
   devTools: DevTools,
 ): Budget {
   let exceeded: string | null = null;
+  let isTimeout = false;
   const abort = (reason: string): void => {
     exceeded ??= reason;
     if (child.pid !== undefined) killGroup(child.pid);
     devTools.end(new Error(reason));
   };
-  const timer = setTimeout(() => abort(timeoutReason(timeoutMs)), timeoutMs);
+  const timer = setTimeout(() => {
+    isTimeout = exceeded === null;
+    abort(`the browser took longer than ${timeoutMs} ms`);
+  }, timeoutMs);
   const memoryPoll = setInterval(() => {
     if (child.pid !== undefined && readGroupMemory(child.pid) > memoryMb * 1024 * 1024) {
       abort(`the browser needed more than ${memoryMb} MB`);
@@ -151,6 +155,7 @@ function watchBudget(
   }, POLL_MS);
   return {
     exceeded: () => exceeded,
+    isTimeout: () => isTimeout,
     stop() {
       clearTimeout(timer);
       clearInterval(memoryPoll);

@@ -8,7 +8,7 @@ import { startIpcServer } from '#node/platform/ipc/server.ts';
 import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import { detectConfinement } from '#node/platform/runtime/confinement.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
-import { printOnce, timeoutReason } from './chromium.ts';
+import { printOnce } from './chromium.ts';
 import type { PrintRequest, PrintResult, RenderPort } from './port.ts';
 
 /** Each browser has several processes of about 100 MB. */
@@ -53,7 +53,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
       return true;
     }
     // Without a usable sandbox Chromium exits at once. A timeout only means a busy host, so keep it.
-    if (probe.reason === timeoutReason(render.timeoutMs)) {
+    if (probe.isTimeout) {
       log.warn({ why: probe.reason }, 'Chromium could not be tested, and keeps its own sandbox');
       return true;
     }

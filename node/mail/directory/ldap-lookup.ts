@@ -212,6 +212,4 @@ async function resolveGroups(
  * memberships.
  */
 export const isAccessDenied = (result: DirectoryResult): boolean =>
-  result.kind === 'failed' &&
-  ACCESS_DENIED_CODES.includes(result.code ?? '') &&
-  !result.detail.includes('which it refers to');
+  result.kind === 'failed' && ACCESS_DENIED_CODES.includes(result.code ?? '') && result.isDirect === true;

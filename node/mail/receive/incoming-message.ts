@@ -125,7 +125,7 @@ export class IncomingMessage implements MessageSink {
       if (error.code === 'not-copied') return REPLIES.replicationFailed;
       return error.code === 'spool-full' ? REPLIES.storageFull : REPLIES.localError;
     }
-    return { code: 250, status: '2.0.0', text: `Ok: queued as ${this.spoolId}` };
+    return { code: 250, status: '2.0.0', text: `Ok: queued as ${this.spoolId}`, isAcceptance: true };
   }
 
   /** Call if the session ends in the middle of the message. */

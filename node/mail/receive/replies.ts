@@ -10,6 +10,8 @@ export interface Reply {
   /** RFC 3463. */
   readonly status: string;
   readonly text: string;
+  /** It confirms that a message is in the spool. */
+  readonly isAcceptance?: true;
 }
 
 const reply = (code: number, status: string, text: string): Reply => ({ code, status, text });

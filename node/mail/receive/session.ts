@@ -182,6 +182,7 @@ export class ReceiveSession extends SMTPConnection {
   }
 
   #reply(reply: Reply): void {
+    if (reply.isAcceptance) this.#log?.countAccepted();
     this.send(reply.code, reply.text, reply.status);
   }
 

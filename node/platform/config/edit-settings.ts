@@ -11,7 +11,6 @@ import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { applyYamlChanges, type EntryChange } from './apply-yaml-changes.ts';
-import { isMissingRoutePassword } from './ignored-entries.ts';
 import { parseSettingsText, readSettingsText } from './load-settings.ts';
 import type { Settings } from './settings.ts';
 import { SettingsError } from './settings-error.ts';
@@ -75,7 +74,7 @@ export function rejectNewFindings(before: Settings, after: Settings): void {
   const listFindings = ({ ignored = [], warnings = [] }: Settings) => [...ignored, ...warnings];
   const known = new Set(listFindings(before).map(({ problem }) => problem));
   const newFindings = listFindings(after).filter(
-    (finding) => !known.has(finding.problem) && !isMissingRoutePassword(finding),
+    (finding) => !known.has(finding.problem) && finding.missingPassword !== 'route',
   );
   if (newFindings.length > 0)
     throw new SettingsError(newFindings.map((finding) => `${finding.place}: ${finding.problem}`).join('\n'));

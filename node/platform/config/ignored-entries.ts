@@ -6,12 +6,12 @@ import { splitAddressInput } from '#domain/formats/address/address-input.ts';
 import { isProxyRange, isRange, parseNextHop, parseRouteDomain } from './address-syntax.ts';
 import { dataLayout } from './layout.ts';
 import { hasStoredPassword, withStoredPasswords } from './route-passwords.ts';
-import type { IgnoredSetting, Settings } from './settings.ts';
+import type { IgnoredSetting, SettingFinding, Settings } from './settings.ts';
 import { mayExist, storedProxyPasswordFile } from './stored-secrets.ts';
 
 type Route = Settings['send']['routes'][number];
 type Path = readonly (string | number)[];
-type Report = (path: Path, problem: string) => void;
+type Report = (path: Path, problem: string, missingPassword?: SettingFinding['missingPassword']) => void;
 
 const DOMAIN_SYNTAX_HINT =
   'write example.org, .example.org for its subdomains, an address, or "*" for all others';
@@ -33,7 +33,7 @@ export function withoutIgnored(
       report(index < 0 ? path : [...path, index], `'${text}' ${INVALID_RANGE_MESSAGE}`);
       return false;
     });
-  if (lacksProxyPassword(data, fetch)) report(['fetch', 'proxy', 'user'], NO_PROXY_PASSWORD);
+  if (lacksProxyPassword(data, fetch)) report(['fetch', 'proxy', 'user'], NO_PROXY_PASSWORD, 'proxy');
   return {
     ...settings,
     send: {
@@ -43,7 +43,7 @@ export function withoutIgnored(
         const hasPort = rawValueAt([...path, 'port']) !== undefined;
         const needsPassword = route.user !== undefined && !route.passwordFile;
         if (settings.shared?.includes('send.routes') && needsPassword && !hasStoredPassword(data, route))
-          report([...path, 'user'], missingPasswordMessage(route));
+          report([...path, 'user'], missingPasswordMessage(route), 'route');
         if (route.name !== undefined && send.routes.findIndex(({ name }) => name === route.name) < i)
           report([...path, 'name'], `an earlier route is also named '${route.name}'`);
         return expandRoute(
@@ -70,7 +70,6 @@ export function withoutIgnored(
   };
 }
 
-const NO_ROUTE_PASSWORD = 'this gateway has no password for the route';
 const NO_PROXY_PASSWORD = 'this gateway has no password for the proxy, so requests fail: add passwordFile';
 
 function lacksProxyPassword(data: string, { proxy }: Settings['fetch']): boolean {
@@ -78,16 +77,13 @@ function lacksProxyPassword(data: string, { proxy }: Settings['fetch']): boolean
   return !mayExist(storedProxyPasswordFile(dataLayout(data), proxy));
 }
 
-/** This does not make a change invalid, since the password can be entered afterwards. */
-export const isMissingRoutePassword = ({ problem }: IgnoredSetting): boolean =>
-  problem.startsWith(NO_ROUTE_PASSWORD);
-
 /** The ignored entries as of now. A password takes effect without a restart. */
 export function listIgnoredSettings(settings: Settings): readonly IgnoredSetting[] {
   const { data, fetch, ignored = [] } = settings;
-  const isCurrent = (entry: IgnoredSetting): boolean =>
-    entry.problem === NO_PROXY_PASSWORD ? lacksProxyPassword(data, fetch) : !isMissingRoutePassword(entry);
-  return [...ignored.filter(isCurrent), ...listMissingRoutePasswords(settings)];
+  const isCurrent = ({ missingPassword }: SettingFinding): boolean =>
+    missingPassword === 'proxy' ? lacksProxyPassword(data, fetch) : missingPassword !== 'route';
+  const current = ignored.filter(isCurrent).map(({ place, problem }) => ({ place, problem }));
+  return [...current, ...listMissingRoutePasswords(settings)];
 }
 
 const listMissingRoutePasswords = (settings: Settings): IgnoredSetting[] =>
@@ -99,7 +95,7 @@ const listMissingRoutePasswords = (settings: Settings): IgnoredSetting[] =>
     }));
 
 const missingPasswordMessage = ({ user, host, port, oauth }: Route): string =>
-  `${NO_ROUTE_PASSWORD} (${oauth ? 'the OAuth secret for ' : ''}${user} at ${host}:${port}), so its mail stays in the queue: enter it in the admin UI, or with sealgate routes set-password`;
+  `this gateway has no password for the route (${oauth ? 'the OAuth secret for ' : ''}${user} at ${host}:${port}), so its mail stays in the queue: enter it in the admin UI, or with sealgate routes set-password`;
 
 /** `domain: a.example, b.example` expands to two routes. */
 function expandRoute(route: Route, path: Path, report: Report): Route[] {

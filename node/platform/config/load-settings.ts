@@ -18,7 +18,7 @@ import { findOpenRelay } from './open-relay-guard.ts';
 import { readConfigText } from './read-config-text.ts';
 import { TextFileError } from './read-text-file.ts';
 import { readYaml } from './read-yaml.ts';
-import { type IgnoredSetting, type Settings, settingsSchema } from './settings.ts';
+import { type SettingFinding, type Settings, settingsSchema } from './settings.ts';
 import { SettingsError } from './settings-error.ts';
 import { listPaths, withAbsolutePaths } from './settings-files.ts';
 import { SETTINGS_FILE } from './settings-path.ts';
@@ -92,13 +92,13 @@ function parseSettings(
       );
     const conflict = findServiceConflict(parsed.data);
     if (conflict) throw new SettingsError(`${formatLocation(conflict.path)}: ${conflict.problem}`);
-    const ignored: IgnoredSetting[] = [];
+    const ignored: SettingFinding[] = [];
     const settings = withoutIgnored(
       withCredentials({ ...parsed.data, ...(shared.length > 0 && { shared }) }),
       (path) => valueAt(merged, path),
       data,
-      (path, problem) => {
-        ignored.push({ place: formatLocation(path), problem });
+      (path, problem, missingPassword) => {
+        ignored.push({ place: formatLocation(path), problem, ...(missingPassword && { missingPassword }) });
       },
     );
     const warnings = yaml.warnings.map(({ line, key, message }) => ({

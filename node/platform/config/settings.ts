@@ -409,6 +409,11 @@ export interface IgnoredSetting {
   readonly problem: string;
 }
 
+export interface SettingFinding extends IgnoredSetting {
+  /** The entry works once this password has been entered. */
+  readonly missingPassword?: 'route' | 'proxy';
+}
+
 export type Settings = z.infer<typeof settingsSchema> & {
   /** The absolute path of the file, or absent if there is none. */
   readonly file?: string;
@@ -418,7 +423,7 @@ export type Settings = z.infer<typeof settingsSchema> & {
   readonly shared?: readonly string[];
   /** Demo mode runs built-in webmail on loopback, because there is no `webmail` section. */
   readonly hasDemoWebmail?: true;
-  readonly ignored?: readonly IgnoredSetting[];
+  readonly ignored?: readonly SettingFinding[];
   /** Numbers that are in effect as written, but were probably meant differently. */
-  readonly warnings?: readonly IgnoredSetting[];
+  readonly warnings?: readonly SettingFinding[];
 };

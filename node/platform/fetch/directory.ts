@@ -38,6 +38,7 @@ export async function searchDirectory(
 ): Promise<DirectoryResult> {
   const { timeoutMs, bytesMax, entriesMax } = query;
   let code: unknown;
+  let isReferred = false;
   const result = await runWithTimeout(timeoutMs, async (signal) => {
     try {
       return { kind: 'ok', ...(await searchAll(query, allowed, signal)) } as const;
@@ -47,11 +48,13 @@ export async function searchDirectory(
           kind: 'too-large',
           detail: `more than ${entriesMax} entries or ${bytesMax} bytes`,
         } as const;
-      code = (error as { code?: unknown }).code;
+      ({ code, isReferred = false } = error as { code?: unknown; isReferred?: boolean });
       throw error;
     }
   });
-  return result.kind === 'failed' && code !== undefined ? { ...result, code: String(code) } : result;
+  return result.kind === 'failed' && code !== undefined
+    ? { ...result, code: String(code), isDirect: !isReferred }
+    : result;
 }
 
 /** Searches the requested server, then each permitted referral once. */
@@ -70,8 +73,11 @@ async function searchAll(
     visited.add(key);
     const { server } = target;
     const found = await search({ ...query, ...target }, allowed, signal).catch((error: Error) => {
-      if (server !== query.server) error.message = `${server}, which it refers to: ${error.message}`;
-      throw error;
+      if (server === query.server) throw error;
+      throw Object.assign(error, {
+        message: `${server}, which it refers to: ${error.message}`,
+        isReferred: true,
+      });
     });
     for (const entry of found.entries) entries.set(entry.dn, entry);
     if (query.usePaging && entries.size > query.entriesMax) throw new TooLargeError();

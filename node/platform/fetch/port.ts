@@ -152,7 +152,10 @@ export type DirectoryResult =
       /** Referrals that were not followed. */
       readonly skippedReferrals?: readonly string[];
     }
-  | FetchFailure;
+  | (FetchFailure & {
+      /** `code` comes from the requested server, not from one that it refers to. */
+      readonly isDirect?: boolean;
+    });
 
 /** Values to add and remove. All others stay. */
 export interface DirectoryChange {

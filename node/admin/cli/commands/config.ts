@@ -120,7 +120,7 @@ export const commands: Commands = {
         ...warnings.map(({ place, problem }) => `${place}: warning: ${problem}`),
       ];
       print(
-        { file, ignored, warnings },
+        { file, ignored: ignored.map(({ place, problem }) => ({ place, problem })), warnings },
         findings,
         findings.length === 0 &&
           (file === ''

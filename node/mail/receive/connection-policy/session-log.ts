@@ -34,8 +34,11 @@ export class SessionLog {
 
   reply(code: number, text: string): void {
     if (code >= 400) this.#rejected += 1;
-    if (code === 250 && text.startsWith('Ok: queued as ')) this.#accepted += 1;
     if (this.#logsCommands) this.#log.info({ session: this.#session, reply: `${code} ${text}` }, 'smtp');
+  }
+
+  countAccepted(): void {
+    this.#accepted += 1;
   }
 
   logSummary(facts: {

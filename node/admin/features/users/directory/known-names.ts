@@ -27,13 +27,14 @@ export interface ResolvedMembers {
   readonly members: readonly string[];
   /** A warning for the operator. */
   readonly problem?: string;
+  /** The problem is that no user has this name. */
+  readonly isUnknown?: true;
 }
-
-export const UNKNOWN_MEMBER = 'no user is known as';
 
 export const unknownMember = (name: string): ResolvedMembers => ({
   members: [],
-  problem: `${UNKNOWN_MEMBER} ${name}; import the user list first`,
+  problem: `no user is known as ${name}; import the user list first`,
+  isUnknown: true,
 });
 
 const formatSample = (users: readonly string[]): string =>
@@ -91,7 +92,11 @@ export function findGroupByName(
   const shortName = commonName(name);
   if (!isDistinguishedName(name)) return null;
   if (listGroups.withDn.has(entryKey(shortName)))
-    return { members: [], problem: `${UNKNOWN_MEMBER} ${name}; the group ${shortName} is a different entry` };
+    return {
+      members: [],
+      problem: `no user is known as ${name}; the group ${shortName} is a different entry`,
+      isUnknown: true,
+    };
   if (!listGroups.byName.has(entryKey(shortName)) && !knownNames.isGroup(shortName)) return null;
   const group = listGroups.byName.get(entryKey(shortName)) ?? shortName;
   return { members: [group], problem: `${name} was matched to the group ${group} by name only` };

@@ -32,10 +32,15 @@ const NAME_HEADERS = ['cn', 'name', 'displayname', 'samaccountname', 'dn', 'dist
 const NO_ALIASES: readonly string[] = [];
 const NO_ATTRIBUTES = {};
 
+interface GroupOptions {
+  readonly shouldInclude?: (row: Row) => boolean;
+  readonly ignoresUnknownMembers?: boolean;
+}
+
 export function* readGroups(
   layout: TableLayout,
   knownNames: KnownNames,
-  shouldInclude: (row: Row) => boolean = () => true,
+  { shouldInclude = () => true, ignoresUnknownMembers = false }: GroupOptions = {},
 ): Passes<ParsedEntries> {
   const hasMembers = hasRole(layout, 'members');
   // If there is a members column, the address belongs to the group.
@@ -52,6 +57,22 @@ export function* readGroups(
   const addMembership = (name: string, group: string): void => {
     const { groups } = memoised(memberships, entryKey(name), () => ({ name, groups: [group] }));
     if (!groups.includes(group)) groups.push(group);
+  };
+  const addMembers = (row: Row, group: string): void => {
+    const { line } = row;
+    for (const { title, key, text } of row.cells(hasMembers ? 'members' : 'address')) {
+      if (/;range=\d+-\d+$/i.test(title))
+        problems.push({ line, message: `contains only some of the members of ${group} (${title})` });
+      const resolved =
+        key === 'memberuid'
+          ? resolveAccounts(text, knownNames)
+          : resolveMembers(text, listGroups, knownNames);
+      for (const { members, problem, isUnknown } of resolved) {
+        for (const member of members) addMembership(member, group);
+        if (problem !== undefined && !(isUnknown && ignoresUnknownMembers))
+          problems.push({ line, message: problem });
+      }
+    }
   };
   yield (row) => {
     if (!shouldInclude(row)) return;
@@ -70,18 +91,7 @@ export function* readGroups(
     }
     for (const { text } of row.cells('groups'))
       for (const parent of names.parseCell(text, line)) addMembership(group, parent);
-    for (const { title, key, text } of row.cells(hasMembers ? 'members' : 'address')) {
-      if (/;range=\d+-\d+$/i.test(title))
-        problems.push({ line, message: `contains only some of the members of ${group} (${title})` });
-      const resolved =
-        key === 'memberuid'
-          ? resolveAccounts(text, knownNames)
-          : resolveMembers(text, listGroups, knownNames);
-      for (const { members, problem } of resolved) {
-        for (const member of members) addMembership(member, group);
-        if (problem !== undefined) problems.push({ line, message: problem });
-      }
-    }
+    addMembers(row, group);
     if (rows.length < ROWS_MAX || problems.length > problemsBefore)
       rows.push({ line, kind: 'group', address: group, name: '' });
   };

@@ -8,7 +8,7 @@ import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { TableRow } from '#node/admin/server/api/read-table.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import type { Warn } from './import-warnings.ts';
-import { type KnownNames, UNKNOWN_MEMBER } from './known-names.ts';
+import type { KnownNames } from './known-names.ts';
 import { readGroups } from './read-groups.ts';
 import {
   type ParsedEntries,
@@ -184,7 +184,10 @@ function* readWholeDirectory(layout: TableLayout, options: ReadOptions): Passes<
   });
   if (users.entries.length === 0) return null;
   // A member that is not in the file has no email address, so no rule can refer to it.
-  const members = yield* readGroups(layout, indexNames(users.entries), isGroupRow);
+  const members = yield* readGroups(layout, indexNames(users.entries), {
+    shouldInclude: isGroupRow,
+    ignoresUnknownMembers: true,
+  });
   const groups = new Map(members.entries.map((member) => [entryKey(member.name), member.groups]));
   const getGroups = (key: string): readonly string[] => groups.get(key) ?? [];
   const userAddresses = new Set(users.entries.flatMap(({ name, also: aliases }) => [name, ...aliases]));
@@ -202,9 +205,8 @@ function* readWholeDirectory(layout: TableLayout, options: ReadOptions): Passes<
       return options.store?.(entry) ?? entry;
     },
   );
-  const groupProblems = members.problems.filter(({ message }) => !message.startsWith(UNKNOWN_MEMBER));
   const rows = [...users.rows, ...members.rows, ...otherRows];
-  return { ...users, entries, rows, problems: [...users.problems, ...groupProblems] };
+  return { ...users, entries, rows, problems: [...users.problems, ...members.problems] };
 }
 
 function indexNames(users: readonly ListEntry[]): KnownNames {

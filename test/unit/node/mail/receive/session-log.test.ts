@@ -9,6 +9,7 @@ function runAndReadLog(kind: 'sessions' | 'commands', commands: readonly string[
   const log = pino({ base: null }, { write: (line: string) => void lines.push(line) });
   const session = new SessionLog(log, 's1', kind);
   for (const command of commands) session.command(Buffer.from(command));
+  session.countAccepted();
   session.reply(250, 'Ok: queued as x');
   session.reply(550, 'no');
   session.logSummary({ peerAddress: '192.0.2.1', listener: 'inside', helo: 'client.example' });
