@@ -30,7 +30,6 @@ import { reportsService } from '#node/admin/features/monitoring/reports/reports-
 import type { MonthlyReport } from '#node/admin/features/monitoring/reports/reports-types.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { createPeerRequestDispatcher } from '#node/cluster/requests/gateway-requests.ts';
-import { ALREADY_PROCESSED } from '#node/mail/pipeline/contracts/report.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import {
@@ -366,7 +365,9 @@ it('counts only mail that has left: once, and in the month of its delivery', asy
     atMs: END_MS,
   });
   first.deliver(
-    decidedRecord('m2', [recipientRecord('x@loop.example', 'untouched', { reasons: [ALREADY_PROCESSED] })]),
+    decidedRecord('m2', [
+      recipientRecord('x@loop.example', 'untouched', { reasons: ['already processed by this gateway'] }),
+    ]),
   );
   assert.deepEqual(summariseReport(await report()), [
     'outgoing after.example tls 1',

@@ -2,8 +2,10 @@
  * A result that a directory returns in parts is read completely, or the search fails: a partial list would remove users
  * from their rules.
  */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { isAccessDenied } from '#node/mail/directory/ldap-lookup.ts';
 import type { Entry } from '#node/partners/key-server/ldap/message.ts';
 import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory, selectReferrals } from '#node/platform/fetch/directory.ts';
@@ -152,6 +154,23 @@ describe('a referral to another server', () => {
         [],
       ]);
       assert.match(JSON.stringify(await search(here.url, { ...query, follow })), /sent there unencrypted/);
+    } finally {
+      await Promise.all([here.stop(), there.stop()]);
+    }
+  });
+
+  it('does not count as denied access if the base is missing there', async () => {
+    const [here, there] = await Promise.all([startSlapd(), startSlapd()]);
+    try {
+      const missingBase = `ou=Missing,${LDAP_BASE}`;
+      const classes = 'objectClass: referral\nobjectClass: extensibleObject';
+      here.add(`dn: ou=There,${LDAP_BASE}\n${classes}\nou: There\nref: ${there.url}/${missingBase}??sub\n`);
+      const trust = here.certificate + there.certificate;
+      const query = { user: LDAP_ADMIN, trust, startTls: true, follow: [new URL(there.url).host] };
+      const referred = await search(here.url, { ...query, base: LDAP_BASE });
+      assert.partialDeepStrictEqual(referred, { kind: 'failed', code: '32' });
+      assert.equal(isAccessDenied(referred), false);
+      assert.equal(isAccessDenied(await search(here.url, { ...query, base: missingBase })), true);
     } finally {
       await Promise.all([here.stop(), there.stop()]);
     }
