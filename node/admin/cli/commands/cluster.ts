@@ -214,6 +214,7 @@ function formatStatus(status: Status, alerts: Output<'status.overview'>['alarms'
   const isDiskFull = alerts.some(({ code }) => code === 'spool-nearly-full');
   const changes = isDiskFull ? 'changes may fail here: the disk is full' : 'changes can be made';
   const { members, external, room: storage, departure, replacement, reason } = status;
+  // biome-ignore lint/plugin: This only avoids printing the same text twice.
   const isReasonInAlert = alerts.some(({ sentence }) => sentence.includes(reason));
   const progress = status.progress.filter((step) => step !== reason);
   return [
