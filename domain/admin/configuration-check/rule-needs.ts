@@ -198,15 +198,13 @@ function planPass(pass: Pass, recipient: RecipientFacts): PassOutcome {
   if ('failureAction' in encryption)
     return { ...NOT_SENT, obstacles: findObstacles(steps, EFFECTS[encryption.failureAction]) };
   const { method } = encryption;
-  const fileSteps: Reason[] = [];
   const [linkFiles] = findActions([pass], 'linkFiles');
-  const files = chooseAttachmentHandling(
+  const { choice: files, reasons: fileSteps } = chooseAttachmentHandling(
     linkFiles,
     method,
     SAMPLE_MESSAGE,
     recipient,
     pass.deliverTo ?? NEW_RECIPIENT,
-    fileSteps,
   );
   const linked = 'isLinked' in files && files.isLinked ? files : null;
   const mailbox = method === 'webmail' ? encryption : linked;

@@ -100,14 +100,14 @@ function planProtectedCopy(
   const encryption = chooseEncryption(pass, mail, recipient, reasons);
   if ('failureAction' in encryption) return { end: missingKeyDisposition(encryption, mail) };
   const { method } = encryption;
-  const files = chooseAttachmentHandling(
+  const { choice: files, reasons: fileReasons } = chooseAttachmentHandling(
     findAction(pass, 'linkFiles'),
     method,
     mail,
     recipient,
     deliverTo,
-    reasons,
   );
+  reasons.push(...fileReasons);
   if ('failureAction' in files) return { end: missingMailboxDisposition(files, mail) };
   const signature = planSignature(findAction(pass, 'sign'), method, mail, recipient, reasons);
   if ('end' in signature) return signature;

@@ -14,6 +14,12 @@ export type AttachmentChoice =
   /** The rule's fallback if linking is not possible. */
   | { readonly failureAction: 'back-to-sender' | 'hold'; readonly smsObstacle?: SmsUnavailableReason };
 
+export interface AttachmentDecision {
+  readonly choice: AttachmentChoice;
+  /** The steps that explain the choice. */
+  readonly reasons: readonly Reason[];
+}
+
 const KEEP_ATTACHED: AttachmentChoice = { isLinked: false };
 
 /** `deliverTo` is the address that receives the copy. */
@@ -23,33 +29,31 @@ export function chooseAttachmentHandling(
   mail: MailFacts,
   recipient: RecipientFacts,
   deliverTo: string,
-  reasons: Reason[],
-): AttachmentChoice {
-  if (!action || encryption === 'webmail') return KEEP_ATTACHED;
+): AttachmentDecision {
+  if (!action || encryption === 'webmail') return { choice: KEEP_ATTACHED, reasons: [] };
   const { filesBytes = 0, sizeBytes, isSealed } = mail;
   const isLarge = (isSealed ? sizeBytes : filesBytes) > action.above * MEGABYTE;
-  if (!isLarge) return KEEP_ATTACHED;
+  if (!isLarge) return { choice: KEEP_ATTACHED, reasons: [] };
   const keepReason = reasonToKeepAttached(mail, recipient, deliverTo);
-  if (keepReason !== '') {
-    reasons.push(reason('step.filesKept', { cause: keepReason }));
-    return KEEP_ATTACHED;
+  if (keepReason !== '')
+    return { choice: KEEP_ATTACHED, reasons: [reason('step.filesKept', { cause: keepReason })] };
+  if (!recipient.possible.webmail) {
+    const cause = recipient.impossibleBecause.webmail ?? reason('cause.noWebmailServer');
+    return {
+      choice: action.otherwise === 'in-the-mail' ? KEEP_ATTACHED : { failureAction: action.otherwise },
+      reasons: [reason('step.filesNotLinked', { cause })],
+    };
   }
-  if (recipient.possible.webmail) {
-    const steps = [reason('step.filesLinked', { megabytes: action.above })];
-    const choice = chooseSignIn(action.signIn, recipient, steps);
-    if (!('smsObstacle' in choice)) {
-      reasons.push(...steps);
-      return { isLinked: true, signIn: choice.signIn };
-    }
-    reasons.push(reason('step.filesNotLinked', { cause: smsCause(choice.smsObstacle) }));
-    if (choice.smsObstacle === 'directory-pending') return { failureAction: 'hold', ...choice };
-    return action.otherwise === 'in-the-mail'
-      ? KEEP_ATTACHED
-      : { failureAction: action.otherwise, ...choice };
-  }
-  const cause = recipient.impossibleBecause.webmail ?? reason('cause.noWebmailServer');
-  reasons.push(reason('step.filesNotLinked', { cause }));
-  return action.otherwise === 'in-the-mail' ? KEEP_ATTACHED : { failureAction: action.otherwise };
+  const steps = [reason('step.filesLinked', { megabytes: action.above })];
+  const signInChoice = chooseSignIn(action.signIn, recipient, steps);
+  if (!('smsObstacle' in signInChoice))
+    return { choice: { isLinked: true, signIn: signInChoice.signIn }, reasons: steps };
+  const { smsObstacle } = signInChoice;
+  const fallback = smsObstacle === 'directory-pending' ? 'hold' : action.otherwise;
+  return {
+    choice: fallback === 'in-the-mail' ? KEEP_ATTACHED : { failureAction: fallback, smsObstacle },
+    reasons: [reason('step.filesNotLinked', { cause: smsCause(smsObstacle) })],
+  };
 }
 
 function reasonToKeepAttached({ isSealed }: MailFacts, recipient: RecipientFacts, deliverTo: string): Reason {
