@@ -5,11 +5,12 @@
  * tries again. After a failed sync all later appends reject, because a later successful sync would prove nothing.
  */
 
-import { type FileHandle, open, rename, rm } from 'node:fs/promises';
+import { type FileHandle, open, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { syncFolder } from './atomic/sync-folder.ts';
 import { FILE_MODE } from './modes.ts';
 import { readTextIfExists } from './read-if-exists.ts';
+import { replaceStreamed } from './write-streamed.ts';
 
 export class SyncedLines {
   readonly #path: string;
@@ -87,12 +88,8 @@ export class SyncedLines {
       await rm(this.#path, { force: true });
       return;
     }
-    const temporaryPath = `${this.#path}.new`;
-    const file = await open(temporaryPath, 'w', FILE_MODE);
-    await file.writeFile(values.map((value) => `${JSON.stringify(value)}\n`).join(''));
-    await file.datasync();
-    await file.close();
-    await rename(temporaryPath, this.#path);
+    const text = values.map((value) => `${JSON.stringify(value)}\n`).join('');
+    await replaceStreamed(this.#path, [Buffer.from(text)], '.new');
     syncFolder(dirname(this.#path));
   }
 

@@ -12,11 +12,12 @@
  *
  * The sealed contents of a discarded copy stay on disk until overwritten, for at most twice RECYCLED_TTL_MS.
  */
+
 import { closeSync, constants, fstatSync, openSync, renameSync, rmSync, write } from 'node:fs';
-import { open, unlink } from 'node:fs/promises';
+import { unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { FILE_MODE } from '#node/platform/files/modes.ts';
+import { writeStreamed } from '#node/platform/files/write-streamed.ts';
 import { FolderSync } from '#node/storage/spool/folder-sync.ts';
 import { SPOOL_FILE_SUFFIX } from '#node/storage/spool/spool-id.ts';
 import { writeSynced } from '#node/storage/spool/synced-file.ts';
@@ -24,7 +25,6 @@ import { writeSynced } from '#node/storage/spool/synced-file.ts';
 const RECYCLED_BYTES_MAX = 128 * 1024; // Covers most messages. RECYCLED_FILES_MAX of them take at most 128 MB, typically about 16 MB.
 const RECYCLED_FILES_MAX = 1024; // Covers a few seconds in which arrivals outpace deliveries.
 const RECYCLED_TTL_MS = 60_000;
-const WRITE_BUFFER_BYTES = 1024 * 1024; // Write buffer for a streamed copy. Eight large messages at once need about 16 MB.
 
 const writeAt = promisify(write);
 
@@ -69,12 +69,7 @@ export class CopyFolder {
   /** Like `writeTemp`, for data too large to hold in memory. */
   async streamToTemp(chunks: AsyncIterable<Buffer>): Promise<string> {
     const path = this.#newTempPath();
-    try {
-      await writeStreamed(path, chunks);
-    } catch (error) {
-      rmSync(path, { force: true });
-      throw error;
-    }
+    await writeStreamed(path, chunks);
     return path;
   }
 
@@ -152,26 +147,4 @@ async function overwriteRecycled(path: string, bytes: Buffer): Promise<boolean> 
     if (!isWritten) rmSync(path, { force: true });
   }
   return isWritten;
-}
-
-async function writeStreamed(path: string, body: AsyncIterable<Buffer>): Promise<void> {
-  const file = await open(path, 'wx', FILE_MODE);
-  try {
-    let chunks: Buffer[] = [];
-    let bytes = 0;
-    const flush = async (): Promise<void> => {
-      if (bytes > 0) await file.writeFile(Buffer.concat(chunks));
-      chunks = [];
-      bytes = 0;
-    };
-    for await (const chunk of body) {
-      chunks.push(chunk);
-      bytes += chunk.length;
-      if (bytes >= WRITE_BUFFER_BYTES) await flush();
-    }
-    await flush();
-    await file.datasync();
-  } finally {
-    await file.close();
-  }
 }

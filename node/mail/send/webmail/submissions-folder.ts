@@ -9,12 +9,11 @@
  */
 
 import { mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
-import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { syncOpenFile } from '#node/platform/files/delegated-sync.ts';
-import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { replaceStreamed } from '#node/platform/files/write-streamed.ts';
 import { FolderSync } from '#node/storage/spool/folder-sync.ts';
 
 const SUFFIX = '.sgf';
@@ -61,18 +60,7 @@ export async function openSubmissionsFolder(folder: string): Promise<Submissions
       return exists(itemPath(name)) ? 'pending' : 'absent';
     },
     async save(name, octets) {
-      const tempPath = itemPath(name, '.tmp');
-      const file = await open(tempPath, 'w', FILE_MODE);
-      try {
-        for await (const chunk of octets as AsyncIterable<Buffer>) await file.writeFile(chunk);
-        await syncOpenFile(file.fd, tempPath, 'fdatasync');
-      } catch (error) {
-        rmSync(tempPath, { force: true });
-        throw error;
-      } finally {
-        await file.close();
-      }
-      renameSync(tempPath, itemPath(name));
+      await replaceStreamed(itemPath(name), octets);
       await folderSync.sync();
     },
     remove: (name) => rmSync(itemPath(name, '.taken'), { force: true }),

@@ -5,11 +5,11 @@ import { mkdirSync, renameSync, rmSync, statfsSync, statSync } from 'node:fs';
 import { open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ITEM_NAME } from '#node/partners/webmail/protocol/delivery.ts';
-import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { writeStreamed } from '#node/platform/files/write-streamed.ts';
 import { FolderSync } from '#node/storage/spool/folder-sync.ts';
 import type { ItemRow } from './mailbox-rows.ts';
 
-const WRITE_BUFFER_BYTES = 1024 * 1024;
 const ITEM_FILE_PATTERN = /^(.+)\.(\d{1,15})\.sgf$/;
 
 /** The disk is full; a later attempt may succeed. */
@@ -64,9 +64,8 @@ export async function openItemFiles(folder: string, freeBytesMin: number): Promi
       if (freeBytes() < freeBytesMin) throw new StoreFullError('the disk is full');
       const path = join(incomingFolder, randomBytes(16).toString('hex'));
       try {
-        return { path, sizeBytes: await writeAndSync(path, content) };
+        return { path, sizeBytes: await writeStreamed(path, content) };
       } catch (error) {
-        rmSync(path, { force: true });
         const isFull = ['ENOSPC', 'EDQUOT'].includes((error as NodeJS.ErrnoException).code ?? '');
         throw isFull ? new StoreFullError((error as Error).message) : error;
       }
@@ -99,29 +98,4 @@ export async function openItemFiles(folder: string, freeBytesMin: number): Promi
     },
     close: () => itemsSync.close(),
   };
-}
-
-async function writeAndSync(path: string, content: AsyncIterable<Uint8Array>): Promise<number> {
-  const file = await open(path, 'wx', FILE_MODE);
-  let buffered: Uint8Array[] = [];
-  let bufferedBytes = 0;
-  let sizeBytes = 0;
-  const flush = async (): Promise<void> => {
-    if (bufferedBytes > 0) await file.writeFile(Buffer.concat(buffered));
-    buffered = [];
-    bufferedBytes = 0;
-  };
-  try {
-    for await (const chunk of content) {
-      buffered.push(chunk);
-      bufferedBytes += chunk.length;
-      sizeBytes += chunk.length;
-      if (bufferedBytes >= WRITE_BUFFER_BYTES) await flush();
-    }
-    await flush();
-    await file.datasync();
-    return sizeBytes;
-  } finally {
-    await file.close();
-  }
 }
