@@ -98,60 +98,122 @@ function readValidationMessages(chunks: readonly Buffer[]): string[] {
   return Array.from({ length: 4 }, () => next()).filter((message) => message !== '\0');
 }
 
+/** The text of a record that is not a cell: sheet names, headers and footers, text boxes, chart labels and prompts. */
+function readAuxiliaryText(type: number, chunks: readonly Buffer[]): string[] {
+  const data = chunks[0]!;
+  switch (type) {
+    case SHEET:
+      return [createStringReader(chunks, 7)(data[6])];
+    case HEADER:
+    case FOOTER:
+      return data.length > 2
+        ? [createStringReader(chunks, 0)().replace(/&(?:"[^"]*"|\d{1,2}|[A-Z])/g, ' ')]
+        : [];
+    case TEXT_OBJECT:
+      return chunks.length > 1 ? [createStringReader(chunks.slice(1), 0)(data.readUInt16LE(10))] : [];
+    case CHART_TEXT:
+      return data.length > 4 ? [createStringReader(chunks, 3)(data[2])] : [];
+    case VALIDATION:
+      return readValidationMessages(chunks);
+    default:
+      return [];
+  }
+}
+
+/** Writes the text of cells, and keeps the shared strings and number formats that they refer to. */
+class CellReader {
+  readonly #writeCell: ReturnType<typeof createCellWriter>;
+  readonly #strings: string[] = [];
+  readonly #formatCodes = new Map<number, string>();
+  readonly #formats: NumberFormat[] = [];
+  #is1904 = false;
+  /** The last formula whose result is not a number. A text result follows in a STRING record. */
+  #formula: Buffer = Buffer.alloc(6);
+  /** The substreams that have ended, which is also the number of the current sheet. */
+  sheet = 0;
+
+  constructor(context: ReaderContext) {
+    this.#writeCell = createCellWriter(context);
+  }
+
+  /** Ignores records that have nothing to do with cells. */
+  read(type: number, chunks: readonly Buffer[]): void {
+    const data = chunks[0]!;
+    switch (type) {
+      case END:
+        this.sheet += 1;
+        break;
+      case FORMAT:
+        this.#formatCodes.set(data.readUInt16LE(0), createStringReader(chunks, 2)());
+        break;
+      case XF: {
+        const id = data.readUInt16LE(2);
+        this.#formats.push(createNumberFormat(id, this.#formatCodes.get(id), this.#is1904));
+        break;
+      }
+      case DATE_1904:
+        this.#is1904 = data[0] === 1;
+        break;
+      case SST: {
+        const next = createStringReader(chunks, 8);
+        for (let remaining = data.readUInt32LE(4); remaining > 0; remaining -= 1) this.#strings.push(next());
+        break;
+      }
+      case LABEL_SST:
+        this.#addCell(data, this.#strings[data.readUInt32LE(6)] ?? '');
+        break;
+      case LABEL:
+      case RICH_LABEL:
+        this.#addCell(data, createStringReader(chunks, 6)());
+        break;
+      case NUMBER:
+        this.#addNumberCell(data, data.readDoubleLE(6));
+        break;
+      case RK:
+      case MUL_RK:
+        for (let at = 6; at + 4 <= data.length; at += 6)
+          this.#addNumberCell(data, readRkNumber(data, at), at / 6 - 1);
+        break;
+      case FORMULA:
+        if (data.readUInt16LE(12) === 0xff_ff) this.#formula = data;
+        else this.#addNumberCell(data, data.readDoubleLE(6));
+        break;
+      case STRING:
+        this.#addCell(this.#formula, createStringReader(chunks, 0)());
+        break;
+    }
+  }
+
+  #addCell(data: Buffer, text: string, offset = 0): void {
+    this.#writeCell(this.sheet * 0x1_00_00 + data.readUInt16LE(0), data.readUInt16LE(2) + offset, text);
+  }
+
+  #addNumberCell(data: Buffer, value: number, offset = 0): void {
+    const format = this.#formats[data.readUInt16LE(4 + 6 * offset)] ?? formatPlainNumber;
+    this.#addCell(data, format(String(value)), offset);
+  }
+}
+
 export async function readExcelBinary(storage: Storage, context: ReaderContext): Promise<void> {
   const stream = readOleStream(storage, 'workbook');
   if (stream.readUInt16LE(0) !== BEGIN || stream.readUInt16LE(4) !== BIFF_8)
     throw new UnreadableError('unsupported');
-  const strings: string[] = [];
+  const cells = new CellReader(context);
   const extraText: string[] = [];
-  const formatCodes = new Map<number, string>();
-  const formats: NumberFormat[] = [];
   const pictureStore: Buffer[][] = [];
   const drawings: Buffer[][] = [];
-  let is1904 = false;
-  const writeCell = createCellWriter(context);
-  let sheet = 0;
   let substreams = 0;
-  let formula: Buffer = Buffer.alloc(6);
-  const addCell = (data: Buffer, text: string, offset = 0): void =>
-    writeCell(sheet * 0x1_00_00 + data.readUInt16LE(0), data.readUInt16LE(2) + offset, text);
-  const addNumberCell = (data: Buffer, value: number, offset = 0): void =>
-    addCell(data, (formats[data.readUInt16LE(4 + 6 * offset)] ?? formatPlainNumber)(String(value)), offset);
-
   for (const [type, chunks] of readRecords(stream)) {
-    const data = chunks[0]!;
     if (type === FILE_PASS) throw new UnreadableError('encrypted');
     if (type === BEGIN) substreams += 1;
-    else if (type === END) sheet += 1;
-    else if (type === FORMAT) formatCodes.set(data.readUInt16LE(0), createStringReader(chunks, 2)());
-    else if (type === XF)
-      formats.push(createNumberFormat(data.readUInt16LE(2), formatCodes.get(data.readUInt16LE(2)), is1904));
-    else if (type === DATE_1904) is1904 = data[0] === 1;
-    else if (type === SST) {
-      const next = createStringReader(chunks, 8);
-      for (let remaining = data.readUInt32LE(4); remaining > 0; remaining -= 1) strings.push(next());
-    } else if (type === LABEL_SST) addCell(data, strings[data.readUInt32LE(6)] ?? '');
-    else if (type === LABEL || type === RICH_LABEL) addCell(data, createStringReader(chunks, 6)());
-    else if (type === NUMBER) addNumberCell(data, data.readDoubleLE(6));
-    else if (type === RK || type === MUL_RK)
-      for (let at = 6; at + 4 <= data.length; at += 6)
-        addNumberCell(data, readRkNumber(data, at), at / 6 - 1);
-    else if (type === FORMULA && data.readUInt16LE(12) !== 0xff_ff) addNumberCell(data, data.readDoubleLE(6));
-    else if (type === FORMULA) formula = data;
-    else if (type === STRING) addCell(formula, createStringReader(chunks, 0)());
-    else if (type === SHEET) extraText.push(createStringReader(chunks, 7)(data[6]));
-    else if ((type === HEADER || type === FOOTER) && data.length > 2)
-      extraText.push(createStringReader(chunks, 0)().replace(/&(?:"[^"]*"|\d{1,2}|[A-Z])/g, ' '));
-    else if (type === TEXT_OBJECT && chunks.length > 1)
-      extraText.push(createStringReader(chunks.slice(1), 0)(data.readUInt16LE(10)));
-    else if (type === CHART_TEXT && data.length > 4) extraText.push(createStringReader(chunks, 3)(data[2]));
-    else if (type === VALIDATION) extraText.push(...readValidationMessages(chunks));
     else if (type === DRAWING_GROUP) pictureStore.push(chunks);
     else if (type === DRAWING) drawings.push(chunks);
     else if (type === OBJECT) drawings.push(chunks.slice(1)); // A long drawing continues after its objects.
+    cells.read(type, chunks);
+    extraText.push(...readAuxiliaryText(type, chunks));
   }
   // After a record with a wrong length, the records that follow are not found, and neither is the end.
-  if (sheet < substreams) context.reportUnreadable('damaged');
+  if (cells.sheet < substreams) context.reportUnreadable('damaged');
   context.writeAuxiliary(`\n${extraText.join('\n')}\n`);
   await readShapeText(Buffer.concat(drawings.flat()), context);
   readOfficeArt(Buffer.concat(pictureStore.flat()), context);
