@@ -176,26 +176,42 @@ function runJob(job: ThreadJob): ThreadResult {
       if (error instanceof HsmError) return refused(error.code, error.message, error.subcode);
       const { message } = error as Error;
       if (rv === null) return { kind: 'failed', message };
-      if (rv === pkcs11.CKR_USER_NOT_LOGGED_IN) return { kind: 'login-required', threadId };
-      if (rv === pkcs11.CKR_SESSION_COUNT)
-        return {
-          kind: 'no-session',
-          message: `all sessions of the token are in use by other programs (${message})`,
-        };
-      if (NOT_SUPPORTED.includes(rv))
-        return refused('not-supported', `the module does not support this operation: ${message}`);
-      if (WRONG_KEY.includes(rv))
-        return refused('wrong-key-type', `the key does not permit this operation: ${message}`);
-      // NSS returns CKR_HOST_MEMORY for a key whose login has ended.
-      const lacksLogin = job.operation !== 'logIn' && job.operation !== 'tokenInfo' && isKnownLoggedOut();
-      dropSession();
-      if (attempt === 1 && SESSION_LOST_ERRORS.includes(rv)) continue;
-      if (lacksLogin && !TOKEN_ABSENT_ERRORS.includes(rv)) return { kind: 'login-required', threadId };
-      return TOKEN_ABSENT_ERRORS.includes(rv)
-        ? { kind: 'absent', message: `the token is not responding: ${message}` }
-        : { kind: 'failed', message: ERROR_HINTS[rv] ? `${ERROR_HINTS[rv]} (${message})` : message };
+      const result = explainRejection(rv, message) ?? abandonSession(job, rv, message, attempt === 1);
+      if (result !== 'retry') return result;
     }
   }
+}
+
+/** The result for an error code that leaves the session usable; null for any other. */
+function explainRejection(rv: number, message: string): ThreadResult | null {
+  if (rv === pkcs11.CKR_USER_NOT_LOGGED_IN) return { kind: 'login-required', threadId };
+  if (rv === pkcs11.CKR_SESSION_COUNT)
+    return {
+      kind: 'no-session',
+      message: `all sessions of the token are in use by other programs (${message})`,
+    };
+  if (NOT_SUPPORTED.includes(rv))
+    return refused('not-supported', `the module does not support this operation: ${message}`);
+  if (WRONG_KEY.includes(rv))
+    return refused('wrong-key-type', `the key does not permit this operation: ${message}`);
+  return null;
+}
+
+/** Closes a session that can no longer be relied on. */
+function abandonSession(
+  job: ThreadJob,
+  rv: number,
+  message: string,
+  mayRetry: boolean,
+): ThreadResult | 'retry' {
+  // NSS returns CKR_HOST_MEMORY for a key whose login has ended.
+  const lacksLogin = job.operation !== 'logIn' && job.operation !== 'tokenInfo' && isKnownLoggedOut();
+  dropSession();
+  if (mayRetry && SESSION_LOST_ERRORS.includes(rv)) return 'retry';
+  if (TOKEN_ABSENT_ERRORS.includes(rv))
+    return { kind: 'absent', message: `the token is not responding: ${message}` };
+  if (lacksLogin) return { kind: 'login-required', threadId };
+  return { kind: 'failed', message: ERROR_HINTS[rv] ? `${ERROR_HINTS[rv]} (${message})` : message };
 }
 
 parentPort?.on('message', (job: ThreadJob) => {
