@@ -9,6 +9,7 @@ import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import { listUndecidedKeys } from '#projections/pending-keys.ts';
+import type { ReadModels } from '#projections/read-models.ts';
 import {
   certificateKind,
   type RowDeps,
@@ -41,55 +42,67 @@ export async function listCertificates(
 ): Promise<Page<CertificateRow>> {
   const { kind, technology } = request;
   const isMatch = buildMatcher(request.search);
-  // Names are sorted by the part that the list shows. This is skipped if no order is requested.
-  const toSortName = (name: string): string => {
-    if (!request.order) return name;
-    return /(?:^|,\s*)CN=([^,]+)/.exec(name)?.[1] ?? name;
-  };
   const newest = new NewestMatches(request.order ? Infinity : (request.page + 1) * request.pageRows);
-  if (technology !== 'openpgp') {
-    for (const source of [listOwnCas(models), models.certificates.all()]) {
-      for (const certificate of source) {
-        if (kind !== null && certificateKind(certificate) !== kind) continue;
-        const { subject, issuer, sha256, addresses, notAfter } = certificate.facts;
-        if (isMatch(subject, addresses, sha256, issuer))
-          newest.push({
-            certificate,
-            address: addresses[0] ?? toSortName(subject),
-            kind: certificateKind(certificate),
-            technology: 'smime',
-            issuer: toSortName(issuer),
-            notAfterMs: notAfter,
-          });
-      }
-    }
-  }
-  if (technology !== 'smime' && (kind === null || kind === 'partner')) {
-    for (const partnerKey of models.partnerKeys.all()) {
-      const { userIds, addresses, expiresAt } = partnerKey.facts;
-      if (isMatch(userIds[0] ?? '', addresses, partnerKey.fingerprint))
-        newest.push({
-          partnerKey,
-          address: addresses[0] ?? '',
-          kind: 'partner',
-          technology: 'openpgp',
-          notAfterMs: expiresAt,
-        });
-    }
-  }
-  if (technology !== 'smime' && (kind === null || kind === 'own')) {
-    for (const ownKey of uniqueKeys(models.ownKeys.all())) {
-      const { fingerprint = '', owner } = ownKey.facts;
-      const address = owner.kind === 'person' ? owner.address : '';
-      const user = models.users.findEnrolled(address);
-      // The expiry of a key that is no longer in use is known only after parsing it.
-      const notAfterMs = user?.openPgp?.fingerprint === fingerprint ? user.openPgp.notAfter : null;
-      if (isMatch(user?.name ?? '', [address], fingerprint))
-        newest.push({ ownKey, address, kind: 'own', technology: 'openpgp', notAfterMs });
-    }
+  if (technology !== 'openpgp') newest.pushAll(findCertificates(models, request, isMatch));
+  if (technology !== 'smime') {
+    if (kind === null || kind === 'partner') newest.pushAll(findPartnerKeys(models, isMatch));
+    if (kind === null || kind === 'own') newest.pushAll(findOwnKeys(models, isMatch));
   }
   const { rows } = paginate(newest.newestFirst(), request);
   return { rows: await Promise.all(rows.map((entry) => toRow(entry, deps))), total: newest.total };
+}
+
+function* findCertificates(
+  models: ReadModels,
+  { kind, order }: CertificateListRequest,
+  isMatch: Matcher,
+): Generator<Entry> {
+  // Names are sorted by the part that the list shows. This is skipped if no order is requested.
+  const toSortName = (name: string): string => {
+    if (!order) return name;
+    return /(?:^|,\s*)CN=([^,]+)/.exec(name)?.[1] ?? name;
+  };
+  for (const source of [listOwnCas(models), models.certificates.all()]) {
+    for (const certificate of source) {
+      if (kind !== null && certificateKind(certificate) !== kind) continue;
+      const { subject, issuer, sha256, addresses, notAfter } = certificate.facts;
+      if (isMatch(subject, addresses, sha256, issuer))
+        yield {
+          certificate,
+          address: addresses[0] ?? toSortName(subject),
+          kind: certificateKind(certificate),
+          technology: 'smime',
+          issuer: toSortName(issuer),
+          notAfterMs: notAfter,
+        };
+    }
+  }
+}
+
+function* findPartnerKeys(models: ReadModels, isMatch: Matcher): Generator<Entry> {
+  for (const partnerKey of models.partnerKeys.all()) {
+    const { userIds, addresses, expiresAt } = partnerKey.facts;
+    if (isMatch(userIds[0] ?? '', addresses, partnerKey.fingerprint))
+      yield {
+        partnerKey,
+        address: addresses[0] ?? '',
+        kind: 'partner',
+        technology: 'openpgp',
+        notAfterMs: expiresAt,
+      };
+  }
+}
+
+function* findOwnKeys(models: ReadModels, isMatch: Matcher): Generator<Entry> {
+  for (const ownKey of uniqueKeys(models.ownKeys.all())) {
+    const { fingerprint = '', owner } = ownKey.facts;
+    const address = owner.kind === 'person' ? owner.address : '';
+    const user = models.users.findEnrolled(address);
+    // The expiry of a key that is no longer in use is known only after parsing it.
+    const notAfterMs = user?.openPgp?.fingerprint === fingerprint ? user.openPgp.notAfter : null;
+    if (isMatch(user?.name ?? '', [address], fingerprint))
+      yield { ownKey, address, kind: 'own', technology: 'openpgp', notAfterMs };
+  }
 }
 
 /** Keeps only the newest matches, as many as the requested page needs. */
@@ -102,10 +115,12 @@ class NewestMatches {
     this.#limit = limit;
   }
 
-  push(entry: Entry): void {
-    this.total += 1;
-    this.#entries.push(entry);
-    if (this.#entries.length > 2 * this.#limit) this.#entries = this.#entries.slice(-this.#limit);
+  pushAll(entries: Iterable<Entry>): void {
+    for (const entry of entries) {
+      this.total += 1;
+      this.#entries.push(entry);
+      if (this.#entries.length > 2 * this.#limit) this.#entries = this.#entries.slice(-this.#limit);
+    }
   }
 
   newestFirst(): Entry[] {
