@@ -58,20 +58,14 @@ export class EndpointSet {
     for (;;) {
       for (const endpoint of this.#healthyFirst()) {
         const remainingMs = deadlineMs - performance.now();
-        const isCancelled = this.#closed || signal?.aborted === true;
-        if (remainingMs <= (lastError ? ATTEMPT_MS_MIN : 0) || isCancelled)
+        if (!this.#mayAttempt(remainingMs, lastError !== null, signal))
           throw finalError(lastError, mayBeApplied);
         try {
-          return await send(
-            endpoint,
-            kind === 'write' ? remainingMs : Math.min(remainingMs, ATTEMPT_TIMEOUT_MS),
-          );
+          return await send(endpoint, attemptTimeoutMs(kind, remainingMs));
         } catch (error) {
-          if (!(error instanceof QuorumError) || !isTransient(error)) throw error;
-          if (!signal?.aborted) endpoint.markFailing();
-          lastError = new QuorumError(error.code, withAddress(endpoint.address, error.message));
-          if (error.code === 'unclear' && kind === 'write') throw lastError;
-          if (error.code === 'unclear' && kind === 'idempotent') mayBeApplied = true;
+          lastError = recordFailure(endpoint, error, signal);
+          if (lastError.code === 'unclear' && kind === 'write') throw lastError;
+          mayBeApplied ||= lastError.code === 'unclear' && kind === 'idempotent';
         }
       }
       const remainingMs = deadlineMs - performance.now();
@@ -83,6 +77,11 @@ export class EndpointSet {
   close(): void {
     this.#closed = true;
     for (const endpoint of this.#endpoints) endpoint.close();
+  }
+
+  #mayAttempt(remainingMs: number, isRetry: boolean, signal: AbortSignal | undefined): boolean {
+    const isCancelled = this.#closed || signal?.aborted === true;
+    return !isCancelled && remainingMs > (isRetry ? ATTEMPT_MS_MIN : 0);
   }
 
   #healthyFirst(): Endpoint[] {
@@ -114,7 +113,19 @@ function withAddress(address: string, message: string): string {
   return `${address}: ${description}`;
 }
 
-const isTransient = (error: QuorumError): boolean => error.code === 'unavailable' || error.code === 'unclear';
+/** A write gets all the time that is left, because it cannot be repeated at another member. */
+const attemptTimeoutMs = (kind: FailoverOptions['kind'], remainingMs: number): number =>
+  kind === 'write' ? remainingMs : Math.min(remainingMs, ATTEMPT_TIMEOUT_MS);
+
+const isTransient = (error: unknown): error is QuorumError =>
+  error instanceof QuorumError && (error.code === 'unavailable' || error.code === 'unclear');
+
+/** Marks the member as failing, and returns the error with its address. Rethrows an error that is not transient. */
+function recordFailure(endpoint: Endpoint, error: unknown, signal: AbortSignal | undefined): QuorumError {
+  if (!isTransient(error)) throw error;
+  if (!signal?.aborted) endpoint.markFailing();
+  return new QuorumError(error.code, withAddress(endpoint.address, error.message));
+}
 
 function finalError(lastError: QuorumError | null, mayBeApplied: boolean): QuorumError {
   return new QuorumError(

@@ -64,6 +64,9 @@ export type CopyResult = { readonly holder: string | null; readonly mayExist?: t
  */
 type CopyPurpose = 'require' | 'prefer' | 'repair';
 
+/** Of one attempt at one holder. */
+type Outcome = 'copied' | 'rejected' | 'in-local-spool' | 'failed' | 'no-response' | 'unsent' | 'deposed';
+
 export interface Copier {
   copy(
     spoolId: string,
@@ -106,7 +109,7 @@ export function createCopier(ports: CopierPorts): Copier {
   async function tryCopy(
     copy: Omit<CopyRequest, 'epoch' | 'body'>,
     body: () => Uint8Array | Readable,
-  ): Promise<'copied' | 'rejected' | 'in-local-spool' | 'failed' | 'no-response' | 'unsent' | 'deposed'> {
+  ): Promise<Outcome> {
     const epoch = ports.epoch();
     if (epoch === null) return 'rejected';
     try {
@@ -128,6 +131,19 @@ export function createCopier(ports: CopierPorts): Copier {
     if (postponed.size >= POSTPONED_MAX) postponed.clear();
     const waitMs = Math.min(2 * (postponed.get(key)?.waitMs ?? REJECTED_RETRY_MS / 2), BACKOFF_MS);
     postponed.set(key, { untilNs: deadlineIn(waitMs), waitMs });
+  }
+
+  function forgetFailures(node: string, spoolId: string): void {
+    for (const failures of [backoffUntil, rejectsUntil, unresponsiveSince]) failures.delete(node);
+    postponed.delete(`${node} ${spoolId}`);
+  }
+
+  /** Ranks a holder last after a failed attempt, and records whether it responded. */
+  function backOff(node: string, outcome: Outcome, startedNs: bigint): void {
+    backoffUntil.set(node, deadlineIn(BACKOFF_MS));
+    if (outcome !== 'no-response' && outcome !== 'unsent')
+      rejectsUntil.set(node, deadlineIn(REJECTED_RETRY_MS));
+    else if (!unresponsiveSince.has(node)) unresponsiveSince.set(node, startedNs);
   }
 
   return {
@@ -155,8 +171,7 @@ export function createCopier(ports: CopierPorts): Copier {
         const isOwned = purpose === 'repair';
         const outcome = await tryCopy({ node, spoolId, sizeBytes, timeoutMs, isOwned }, body);
         if (outcome === 'copied' && ports.canHold(node)) {
-          for (const failures of [backoffUntil, rejectsUntil, unresponsiveSince]) failures.delete(node);
-          postponed.delete(`${node} ${spoolId}`);
+          forgetFailures(node, spoolId);
           return { holder: node };
         }
         if (outcome === 'deposed') return outcome;
@@ -165,16 +180,15 @@ export function createCopier(ports: CopierPorts): Copier {
           continue;
         }
         if (outcome !== 'rejected') ports.discard(node, spoolId);
-        mayExist ||= outcome !== 'rejected' && outcome !== 'unsent';
-        backoffUntil.set(node, deadlineIn(BACKOFF_MS));
-        if (outcome !== 'no-response' && outcome !== 'unsent')
-          rejectsUntil.set(node, deadlineIn(REJECTED_RETRY_MS));
-        else if (!unresponsiveSince.has(node)) unresponsiveSince.set(node, startedNs);
+        mayExist ||= mayBeStored(outcome);
+        backOff(node, outcome, startedNs);
       }
       return { holder: null, ...(mayExist && !prefersSpeed() && { mayExist }) };
     },
   };
 }
+
+const mayBeStored = (outcome: Outcome): boolean => outcome !== 'rejected' && outcome !== 'unsent';
 
 /** Matches by name, so that any transport's PeerError qualifies. */
 function isPeerError(error: unknown): error is PeerError {

@@ -161,12 +161,7 @@ export class CopyReconciler {
     this.#arriving = firstScan.arriving;
     for (const id of firstScan.live.difference(registered)) {
       if (registry.get(id) || ownSpool.isDropped(id) || firstScan.arriving.has(id)) continue;
-      registry.registerFromDisk(id);
-      const saved = readSavedProgress(layout, id);
-      if (saved) registry.addProgress(saved);
-      const prior = readPriorProgress(layout, id);
-      if (prior)
-        registry.addProgress({ spoolId: id, recipients: [...prior.recipients], left: [...prior.sentIds] });
+      this.#registerFromDisk(id);
     }
     const secondScan = await listLocalMessages(layout);
     if (this.#isStopped) return;
@@ -174,6 +169,24 @@ export class CopyReconciler {
     for (const id of [...registry.ids()])
       if (!onDisk.has(id) && this.#predatesScan(id, startedNs)) this.onMessageDone(id);
     for (const id of secondScan.retained) if (!onDisk.has(id) && !registry.get(id)) this.onMessageDone(id);
+    this.#updateWaitingMessages(ownSpool, secondScan.retained);
+    this.saveProgress();
+  }
+
+  /** Registers a message with the progress that this gateway and its previous owner have saved. */
+  #registerFromDisk(id: string): void {
+    const { registry, layout } = this.#ports;
+    registry.registerFromDisk(id);
+    const saved = readSavedProgress(layout, id);
+    if (saved) registry.addProgress(saved);
+    const prior = readPriorProgress(layout, id);
+    if (prior)
+      registry.addProgress({ spoolId: id, recipients: [...prior.recipients], left: [...prior.sentIds] });
+  }
+
+  /** Finds out what is pending of each quarantined or deferred message, and sends that to its holder. */
+  #updateWaitingMessages(ownSpool: Pick<OwnSpool, 'isInDoubt'>, retained: ReadonlySet<string>): void {
+    const { registry, layout } = this.#ports;
     this.#substituteFiles = new Map();
     this.#withoutOriginal.clear();
     for (const [id, addresses] of listTlsBoundAddresses(layout)) registry.markTlsRequired(id, addresses);
@@ -184,13 +197,11 @@ export class CopyReconciler {
       if (ownSpool.isInDoubt(id)) continue;
       const { addresses, onlyFile } = waiting.get(id) ?? {};
       if (onlyFile) this.#substituteFiles.set(id, onlyFile);
-      else if (!secondScan.retained.has(id) && findOriginalFile(layout, id) === null)
-        this.#withoutOriginal.add(id);
+      else if (!retained.has(id) && findOriginalFile(layout, id) === null) this.#withoutOriginal.add(id);
       if (addresses) registry.setPendingAddresses(id, [...addresses]);
       if (onHold.has(id)) registry.setHolds(id, onHold.get(id)!, quarantined.get(id));
       this.sendProgress(id);
     }
-    this.saveProgress();
   }
 
   /** Never throws. */
