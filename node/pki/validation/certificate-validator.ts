@@ -19,8 +19,14 @@ import {
 import { findGatewayDomains } from './gateway-domains.ts';
 import { findRecord } from './known-cas.ts';
 import { noPathVerdict } from './path-verdict.ts';
-import type { EncryptionCandidate, EncryptionPath, SignerQuery, SignerResult } from './port.ts';
-import { type CertificateValidator, LookupFailedError } from './port.ts';
+import {
+  type CertificateValidator,
+  type EncryptionCandidate,
+  type EncryptionPath,
+  LookupFailedError,
+  type SignerQuery,
+  type SignerResult,
+} from './port.ts';
 
 export function createCertificateValidator(
   models: ReadModels,

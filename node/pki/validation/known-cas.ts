@@ -11,6 +11,7 @@ import { createPublicTrust, type PublicTrust } from './public-trust.ts';
 export class KnownCas {
   readonly #models: ReadModels;
   #anchors = new CertificatePool();
+  /** Without the public roots, which are trusted only for mail. */
   #privateAnchors = this.#anchors;
   #timeStampAnchors = this.#anchors;
   #publicRoots: PublicTrust | undefined;
