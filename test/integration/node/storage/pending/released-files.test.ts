@@ -23,7 +23,7 @@ let real: RealParts;
 beforeEach(async () => {
   real = await realParts();
   const raise = { type: 'RaiseLogFormat', format: LOG_FORMAT, at: 1 } as const;
-  await execute(real.parts.ledger, logFormatDecider, LOG_FORMAT_STREAM, raise, real.by('cli'));
+  await execute(real.parts.ledger, logFormatDecider, LOG_FORMAT_STREAM, raise, real.asActor('cli'));
   await awaitReadModels(real.parts);
 });
 afterEach(() => real.stop());
@@ -153,7 +153,7 @@ it('records the outbox of protect, except an erased fact and a last line that wa
 
 it('records a restore', async () => {
   const begin = { type: 'BeginBackup', gateway: 'lost', keys: [], place: '/backups', at: 1 } as const;
-  await execute(real.parts.ledger, backupDecider, backupStream('sealgate-1'), begin, real.by('cli'));
+  await execute(real.parts.ledger, backupDecider, backupStream('sealgate-1'), begin, real.asActor('cli'));
   const files = { 'web/restored.json': '{"name":"sealgate-1","atMs":1000,"withMail":true}' };
   const recorded = await upgrade(files, 1, async () => {
     const runner = new BackupRunner(real.parts);
