@@ -102,7 +102,7 @@ describe('a key that is imported on one gateway', () => {
       await succeeds(hsm(first, 'import', ALICE, '--reason', reason));
       const refused = await hsm(first, 'erase-copies', ALICE, '--reason', reason);
       assert.equal(refused.code, 1);
-      assert.equal(/the token of gw-3 lacks it/.test(refused.out), true);
+      assert.match(refused.out, /the token of gw-3 lacks it/);
     } finally {
       giveBack();
     }

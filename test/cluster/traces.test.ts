@@ -89,7 +89,7 @@ describe('the traces of a cluster', () => {
 
   it('are counted across all gateways for the charts, each message once', async () => {
     const { rows, silent } = await cluster.first.admin.query<MailFlow>('mails.flow', {});
-    assert.deepEqual(
+    assert.equal(
       rows.reduce((sum, { fromOutside }) => sum + fromOutside, 0),
       mails.size,
     );

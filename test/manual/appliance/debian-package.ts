@@ -15,7 +15,7 @@ const MESSAGES_MIN = 20;
 function assertNoneLost(became: MailCounts): void {
   console.log(JSON.stringify(became));
   assert.ok(became.accepted >= MESSAGES_MIN && became.triedAgain > 0, JSON.stringify(became));
-  assert.deepEqual(became.arrived, became.accepted);
+  assert.equal(became.arrived, became.accepted);
   assert.equal(became.refusedForGood, 0);
 }
 

@@ -99,7 +99,7 @@ describe(`a pair that runs ${RELEASE}`, () => {
       gateways.map(({ settingsFile }) => readFileSync(settingsFile, 'utf8')),
       files,
     );
-    assert.deepEqual(await formatsRaised(), raised, 'a downgrade is still possible');
+    assert.equal(await formatsRaised(), raised, 'a downgrade is still possible');
   });
 
   it('delivers every waiting message once', async (t) => {

@@ -54,7 +54,7 @@ export async function bench(): Promise<BenchRow[]> {
     const { seats } = await ldap.sync();
     const seconds = (performance.now() - started) / 1000;
     const { directory, users } = ldap.models;
-    assert.deepEqual(seats?.given.count, SEATS);
+    assert.equal(seats?.given.count, SEATS);
     assert.equal(users.findEnrolled(`p${SEATS}@example.org`), null);
     for (let n = 0; n < MEMBERS; n++) {
       const { groups } = directory.getUserFacts([`p${n}@example.org`]);

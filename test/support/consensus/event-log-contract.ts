@@ -53,7 +53,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
         payload: Buffer.from([0, 255, 10, 13, 34]),
       });
       const { first, last, repeated } = await log.append([event], { expect: { stream, version: 0 } });
-      assert.deepEqual(first, last);
+      assert.equal(first, last);
       assert.equal(repeated, false);
       const [stored] = await collect(log.read(first, last));
       assert.ok(stored);
@@ -61,7 +61,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
         assert.equal(stored[field], event[field]);
       }
       assert.deepEqual(Buffer.from(stored.payload), event.payload);
-      assert.deepEqual(stored.position, first);
+      assert.equal(stored.position, first);
       assert.equal(stored.version, 1);
       assert.equal(stored.generation, 1);
     });

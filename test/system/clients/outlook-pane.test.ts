@@ -149,7 +149,8 @@ describe('Outlook’s task pane', () => {
     const mail = `From: ${ALICE}\r\nTo: ${PLAIN}\r\nSubject: Results\r\n${HEADER}: ${headers[HEADER]}\r\n\r\n${SECRET}\r\n`;
     await submit(stage.gateway.insidePort, { from: ALICE, to: [PLAIN], mail });
     const { text } = await stage.gateway.arrival(PLAIN);
-    assert.ok(!text.includes(SECRET) && !text.toLowerCase().includes(HEADER));
+    assert.ok(!text.includes(SECRET));
+    assert.ok(!text.toLowerCase().includes(HEADER));
   });
 
   it('notices the ribbon button and a new recipient', async () => {

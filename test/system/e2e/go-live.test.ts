@@ -208,13 +208,15 @@ describeInOwnNetwork('going live with the wizard', import.meta.filename, { [HOST
     // The notification leaves once the server has the message.
     const { issuer, html } = await visit(link);
     assert.match(issuer, /Pebble/);
-    assert.ok(html.includes(NAME) && /code/i.test(html), html);
+    assert.ok(html.includes(NAME), html);
+    assert.match(html, /code/i);
   });
 
   it('encrypts health data, and passes the rest', async () => {
     const findings = 'Discharge letter. Diagnosis: diabetes mellitus and hypertension. Medication: insulin.';
     const health = await sendAndReceive('leo@client.example', 'Findings', findings);
-    assert.ok(health.includes(`https://${HOST}/`) && !health.includes('insulin'), health);
+    assert.ok(health.includes(`https://${HOST}/`), health);
+    assert.ok(!health.includes('insulin'), health);
     assert.match(
       await sendAndReceive('shop@client.example', 'Order', 'Ten chairs'),
       /Order\r\n\r\nTen chairs\r\n$/,

@@ -156,7 +156,7 @@ describe('a past moment, by API and command line', () => {
     const [added] = await json<AuditRow[]>(run('audit', '--kind', 'MailDomainAdded', '--json'));
     const reason = `new (system user anna, as ${userInfo().username})`;
     assert.equal(added?.actor, 'cli');
-    assert.deepEqual(added?.reason, reason);
+    assert.equal(added?.reason, reason);
   });
 });
 

@@ -168,7 +168,7 @@ describe('the help desk and a patient without her link', () => {
     await waitFor(async () => (await readRows({ address: mia, status: 'bounced' })).length === 2);
     const [row] = await readRows({ address: mia });
     assert.deepEqual(row?.notice, { purpose: 'code', channel: 'email' });
-    assert.deepEqual(row?.sender, alice);
+    assert.equal(row?.sender, alice);
     assert.equal((await readTrace(row?.spoolId ?? '')).notice?.message, spoolId);
     const notices = (await readTrace(spoolId)).decision?.recipients[0]?.notices ?? [];
     assert.deepEqual(

@@ -233,7 +233,7 @@ describe('a restore', () => {
     );
     const { code, text } = await cli('restore', newest, '--key', keyFile, '--data', folder);
     assert.equal(code, 1);
-    assert.equal(/is not empty/.test(text), true);
+    assert.match(text, /is not empty/);
   });
 
   it('restores settings, keys, traces and queued mail, but no mail that was already delivered', async (t) => {

@@ -150,8 +150,8 @@ describe('the return route', () => {
       const { key, cert } = stage.world.issue([tenant.gatewayName]);
       await admin.mutate('cloud.setCertificate', { name, pem: key + cert });
       await assert.rejects(enableReturn(name), /A test bounce must be delivered first/);
-      assert.deepEqual((await bounce(name, 'bounce-in', `alice@${tenant.domains[0]}`)).taken, true);
-      assert.deepEqual((await bounce(name, 'bounce-out', BOB)).taken, true);
+      assert.equal((await bounce(name, 'bounce-in', `alice@${tenant.domains[0]}`)).taken, true);
+      assert.equal((await bounce(name, 'bounce-out', BOB)).taken, true);
       await enableReturn(name);
     }
   });
@@ -294,7 +294,8 @@ describe('the return route', () => {
       );
     await until(isQueued, WAIT_MS, () => 'it does not wait');
     const isHere = ({ text }: { text: string }): boolean => text.includes('Subject: secret');
-    assert.ok(!stage.exchange.returned.some(isHere) && !stage.gateway.delivered.some(isHere));
+    assert.ok(!stage.exchange.returned.some(isHere));
+    assert.ok(!stage.gateway.delivered.some(isHere));
     stage.exchange.withoutTls = false;
     assert.equal((await waitForReturned('secret')).tenant, CONTOSO);
   });

@@ -90,8 +90,8 @@ it("reads a delegation's days in the gateway's time zone", async () => {
   const { text } = await gateway.arrival('fay@example.org');
   assert.match(text.replace(/=\r\n/g, '').replace(/\s+/g, ' '), /20 January.*30 January/);
   const [{ fromMs, untilMs }] = await gateway.admin.query('deputies.list');
-  assert.deepEqual(fromMs, Date.UTC(year, 0, 19, 11));
-  assert.deepEqual(untilMs, Date.UTC(year, 0, 30, 11));
+  assert.equal(fromMs, Date.UTC(year, 0, 19, 11));
+  assert.equal(untilMs, Date.UTC(year, 0, 30, 11));
   sealgate('delegates', 'remove', 'fay@example.org', '--reason', reason);
 });
 

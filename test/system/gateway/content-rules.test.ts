@@ -166,7 +166,8 @@ describe('a content rule', () => {
     assert.equal(copies[0]?.protection, 'pdf');
     const notice = await textTo(alice, 'acted');
     assert.match(notice, /found: confidential terms \(1\), bank account numbers \(1\)\./);
-    assert.ok(!notice.includes(WORD) && !notice.includes(IBAN));
+    assert.ok(!notice.includes(WORD));
+    assert.ok(!notice.includes(IBAN));
     const replay = () => gateway.admin.mutate<Replay>('decisions.replay', { spoolId });
     const { recipients } = await eventually(replay, ({ missing }) => missing.length === 0);
     assert.deepEqual(
@@ -293,7 +294,7 @@ describe('a content rule', () => {
         .replace(WORD, 'file'),
     };
     const onRequest = await readDecision(await submit(gateway.insidePort, request));
-    assert.deepEqual(onRequest.rule, RULE);
+    assert.equal(onRequest.rule, RULE);
     assert.equal(onRequest.end, 'hold');
   });
 
@@ -321,6 +322,7 @@ describe('a content rule', () => {
       ...files.map((file) => readFileSync(join(file.parentPath, file.name), 'utf8')),
     ].join();
     assert.ok(all.includes('IBAN × 1'));
-    assert.ok(!all.includes(IBAN) && !all.includes(WORD));
+    assert.ok(!all.includes(IBAN));
+    assert.ok(!all.includes(WORD));
   });
 });

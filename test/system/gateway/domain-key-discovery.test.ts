@@ -172,7 +172,7 @@ describeInOwnNetwork('domain key discovery between two gateways', import.meta.fi
     const secret = await send(clinic, ALICE, 'erin@lab.example');
     const isLatest = ({ text }: { text: string }): boolean => text.includes(`<${messages}@test>`);
     const { text } = await clinic.arrival('erin@lab.example', isLatest);
-    assert.equal(/pgp-encrypted/.test(text), true);
+    assert.match(text, /pgp-encrypted/);
     assert.equal(text.includes(secret), false);
   });
 

@@ -147,7 +147,7 @@ describe('a first run that stays in demo mode', () => {
     assert.doesNotMatch(readFileSync(file, 'utf8'), /0\.0\.0\.0/);
     const { tryOut, hostname, domains, lines, authority } = await state();
     assert.equal(tryOut, true);
-    assert.deepEqual(hostname, given.hostname);
+    assert.equal(hostname, given.hostname);
     assert.deepEqual(domains.toSorted(), ['acme.example', 'example.org']);
     assert.equal(lines, null);
     assert.equal(authority.name, 'Acme Mail CA');
@@ -198,7 +198,7 @@ describe('a first run that stays in demo mode', () => {
     );
     const taken = await planFor({ webmail: { kind: 'upload', port: other.port } });
     assert.equal(taken.status, 1, taken.said);
-    assert.equal(/Another program/.test(taken.said), true, taken.said);
+    assert.match(taken.said, /Another program/);
     assert.match((await planFor({ webmail: { kind: 'acme' } })).said, /agreesToTerms/);
     assert.match((await planFor({ rules: { book: 'where-possible' } })).said, /either encryption or rules/);
   });

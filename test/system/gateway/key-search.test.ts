@@ -308,9 +308,9 @@ describe('the commands', () => {
     await expectSuccess(run('key-servers', 'limits', '--wait', '5', ...reasonArgs));
     await expectSuccess(run('key-servers', 'remove', 'second', ...reasonArgs));
     const listed = await expectSuccess(run('key-servers'));
-    assert.ok(
-      !listed.includes('Second') && listed.includes('waits 5 seconds') && listed.includes('private.example'),
-    );
+    assert.ok(!listed.includes('Second'));
+    assert.ok(listed.includes('waits 5 seconds'));
+    assert.ok(listed.includes('private.example'));
     assert.equal((await run('key-servers', 'add', 'ldap', ...reasonArgs)).code, 2);
   });
 

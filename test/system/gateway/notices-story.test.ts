@@ -115,7 +115,8 @@ describe('a rule with several passes and notices', () => {
     const alerted = await gateway.arrival(soc);
     assert.equal(alerted.sender, '');
     assert.match(getText(alerted), /rule: offers/);
-    assert.ok(!alerted.text.includes('offer one') && !alerted.text.includes('secret'));
+    assert.ok(!alerted.text.includes('offer one'));
+    assert.ok(!alerted.text.includes('secret'));
   });
 
   it('sends no notice to a sender with NOTIFY=NEVER, and does not reply to automatic mail', async () => {

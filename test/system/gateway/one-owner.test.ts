@@ -150,7 +150,8 @@ describe('a data folder with a running gateway', () => {
     );
     await new Promise<void>((resolve) => other.listen(portalPort, '127.0.0.1', resolve));
     const down = await listAlerts();
-    assert.ok(down.includes('process-down portal') && down.includes('process-down fetch'), down.join());
+    assert.ok(down.includes('process-down portal'), down.join());
+    assert.ok(down.includes('process-down fetch'), down.join());
     const ready = (await (await fetch(`http://127.0.0.1:${webPort}/readyz`)).json()) as { alarms: string[] };
     assert.ok(ready.alarms.includes('process-down'));
     assert.equal(sealgate('status', '--data', gateway.layout.root).status, 1);

@@ -104,7 +104,8 @@ describe('a message sent as a PDF', () => {
     );
     assert.equal((await visitor.post(path, { password: 'another one' })).status, 403);
     const { url, page } = await signIn(visitor, path, password.replace(/\d{5}/g, '$& '));
-    assert.ok(page.includes('The plan is attached.') && !page.includes('/account"'), page);
+    assert.ok(page.includes('The plan is attached.'), page);
+    assert.ok(!page.includes('/account"'), page);
     assert.equal(await (await visitor.get(`${url}/files/0`)).text(), 'day;work');
 
     const compose = await open(visitor, `${url}/answer?all=1`);
@@ -115,7 +116,8 @@ describe('a message sent as a PDF', () => {
     assert.equal((await visitor.post(compose.url, form)).status, 303);
     const reply = await stage.gateway.arrival(alice, ({ sender }) => sender === bob);
     assert.deepEqual(reply.recipients, [alice, 'tom@example.org']);
-    assert.ok(reply.text.includes(`In-Reply-To: ${id}`) && extractText(reply).startsWith('Agreed.'));
+    assert.ok(reply.text.includes(`In-Reply-To: ${id}`));
+    assert.ok(extractText(reply).startsWith('Agreed.'));
 
     assert.match((await open(visitor, (await send('Second')).path)).page, /<h1>Second/);
   });
@@ -173,7 +175,8 @@ describe('a message sent as a PDF', () => {
     const visitor = stage.visitor();
     await signIn(visitor, path, password);
     const { page } = await open(visitor, '/inbox');
-    assert.ok(page.includes('For both') && !page.includes('Webmail only'), page);
+    assert.ok(page.includes('For both'), page);
+    assert.ok(!page.includes('Webmail only'), page);
   });
 
   it('opens by a code only if its rule allows one, and otherwise asks the sender', async () => {

@@ -83,14 +83,14 @@ describe('the first message to a recipient who has to choose a password', () => 
     const invitation = await gateway.arrival(bob);
     assert.equal(invitation.sender, alice);
     assert.match(invitation.text, /^Auto-Submitted: auto-generated\r$/m);
-    assert.ok(!/Waiting secret|waiting text/.test(invitation.text));
+    assert.doesNotMatch(invitation.text, /Waiting secret|waiting text/);
     const notice = await stage.noticeAbout(id);
     assert.match(extractText(notice), /has been asked to choose a password/);
     const [row] = await listQuarantined();
     assert.match(row?.reason ?? '', /waits: the recipient was asked/);
     for (const name of readdirSync(gateway.layout.spoolQuarantine)) {
       const file = readFileSync(join(gateway.layout.spoolQuarantine, name), 'latin1');
-      assert.ok(!/Waiting secret|waiting text/.test(file), name);
+      assert.doesNotMatch(file, /Waiting secret|waiting text/, name);
     }
   });
 

@@ -105,7 +105,7 @@ describe('a message to a recipient without keys', () => {
     assert.match(reader.encryption(pdf, password), /R = 6/);
     assert.match(reader.text(pdf, password), /The secret text/);
     // None of the content appears outside the PDF.
-    assert.ok(!/results|secret text/i.test(carrier.text), carrier.text.slice(0, 1500));
+    assert.doesNotMatch(carrier.text, /results|secret text/i, carrier.text.slice(0, 1500));
     assert.equal(extractSubject(carrier), 'Encrypted message from Alice Example');
     assert.ok(!carrier.text.includes(password));
     assert.match(carrier.text, /^From: Alice Example <alice@example\.org>\r$/m);
@@ -203,7 +203,7 @@ describe('a message to a recipient without keys', () => {
       subject: '=?utf-8?q?inject=0D=0ABcc:_eve@evil.example?=',
     });
     const carrier = await stage.carrierFor('hostile@partner.example', id);
-    assert.ok(!/^Bcc:/im.test(carrier.text));
+    assert.doesNotMatch(carrier.text, /^Bcc:/im);
     assert.ok(
       reader.canOpen(
         extractPdf(carrier),
@@ -224,7 +224,8 @@ describe('a subject command', () => {
     const second = extractPdfPassword(await stage.noticeAbout(id), ida);
     assert.notEqual(second, first);
     const pdf = extractPdf(await stage.carrierFor(ida, id));
-    assert.ok(reader.canOpen(pdf, second) && !reader.canOpen(pdf, first));
+    assert.ok(reader.canOpen(pdf, second));
+    assert.ok(!reader.canOpen(pdf, first));
     assert.ok(!reader.text(pdf, second).includes('pdf-reset'));
   });
 

@@ -153,7 +153,7 @@ describe("an external user's reply", () => {
       /^From: <alice@example\.org>\r$/m.test(text) && text.includes('application/pdf');
     const copy = await gateway.arrival(bob, (mail) => isCopy(mail.text));
     assert.equal(copy.sender, alice, 'never in the name of the partner');
-    assert.ok(!/Fine, thank you|Your results/.test(copy.text), 'nothing outside the encryption');
+    assert.doesNotMatch(copy.text, /Fine, thank you|Your results/, 'nothing outside the encryption');
     assert.match(reader.text(extractPdf(copy), password), /Fine, thank you\./);
     const copied = reader.attachments(extractPdf(copy), password);
     assert.deepEqual(copied.toSorted(), Object.keys(files).toSorted());
@@ -411,7 +411,8 @@ describe('a forgotten password', () => {
     assert.equal((await post(url, { method: 'email' })).status, 403, 'the rule allows no code');
     for (const _ of [1, 2]) {
       const page = await (await post(url, { ask: 'sender' })).text();
-      assert.ok(page.includes('We have asked the sender') && !page.includes(password));
+      assert.ok(page.includes('We have asked the sender'));
+      assert.ok(!page.includes(password));
       assert.ok(page.includes(`href="../answer/${url.split('/').at(-1)}"`), page);
     }
     const isRequest = (mail: { text: string }): boolean => mail.text.includes('has forgotten the PDF');

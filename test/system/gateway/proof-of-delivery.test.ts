@@ -223,7 +223,7 @@ describe('a proof of delivery', () => {
     const path = await messagePath(visitor, extractMessageLink(await gateway.arrival(mia)));
     assert.match(await (await visitor.get(path)).text(), /Diagnosis/);
     const [{ statement: opened, pdf }] = (await awaitProofs(id, 2)) as [ReceivedProof];
-    assert.deepEqual(opened.recipient, mia);
+    assert.equal(opened.recipient, mia);
     assert.deepEqual(opened.message, stored!.statement.message);
     assert.ok(opened.delivery.kind === 'webmail' && opened.delivery.firstOpenedAt! >= beforeOpening);
     assert.deepEqual(opened.delivery.signInMethods, ['password']);
@@ -249,7 +249,7 @@ describe('a proof of delivery', () => {
     relay.script = { on: (line) => (line.includes('typo@') ? '550 5.1.1 unknown' : undefined) };
     await expectSuccess(run('queue', 'retry', '--domain', 'relayed.example', '--reason', 'test'));
     const [{ statement }, ...others] = (await awaitProofs(id)) as [ReceivedProof, ...ReceivedProof[]];
-    assert.deepEqual(statement.recipient, to[0]);
+    assert.equal(statement.recipient, to[0]);
     assert.deepEqual(others, []);
     assert.ok(statement.delivery.kind === 'webmail');
     assert.ok(statement.delivery.storedAt! < retriedAt);

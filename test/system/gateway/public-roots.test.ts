@@ -78,7 +78,7 @@ it('starts with the shipped roots, which stay out of the certificate list', asyn
   const { enabled, origin, roots } = await store();
   assert.equal(enabled, true);
   assert.equal(origin.kind, 'snapshot');
-  assert.deepEqual(roots.length, shipped.length);
+  assert.equal(roots.length, shipped.length);
   assert.doesNotMatch(await expectSuccess(run('certs', 'list')), /GlobalSign/);
   assert.doesNotMatch(await expectSuccess(run('certs', 'expiring', '--days', '3000')), /GlobalSign/);
   assert.equal(await isSignatureValid(), false);
@@ -94,7 +94,7 @@ it('rejects a truncated list, previews a complete one, and trusts its new root',
     'test',
   );
   assert.equal(short.code, 1);
-  assert.equal(/may be truncated/.test(short.out), true);
+  assert.match(short.out, /may be truncated/);
   const file = saveFile('roots.csv', ccadbReport(...shipped, { certificate: publicCa.root }));
   assert.match(
     await expectSuccess(run('roots', 'update', file, '--dry-run')),

@@ -123,16 +123,24 @@ describe('the preview of a quarantined message', () => {
     const signed = openssl(['-sign', '-nodetach', '-signer', 'cert.pem', '-inkey', 'key.pem']);
     const quarantineAndPreview = async (from: string, to: string, mail: string) => {
       const { isDecrypted, parts } = await preview((await sendToQuarantine(from, to, mail)).holdId);
-      return [isDecrypted, ...parts.flatMap(({ text, unreadable }) => [text, ...unreadable])];
+      return { isDecrypted, content: parts.flatMap(({ text, unreadable }) => [text, ...unreadable]) };
     };
-    assert.deepEqual(await quarantineAndPreview(bob, alice, encrypted), [true, SECRET]);
-    assert.deepEqual(await quarantineAndPreview(bob, 'carl@example.org', encrypted), [
-      false,
-      '',
-      'encrypted',
-    ]);
-    assert.deepEqual(await quarantineAndPreview(alice, alice, encrypted), [false, '', 'encrypted']);
-    assert.deepEqual(await quarantineAndPreview(alice, bob, signed), [false, SECRET]);
+    assert.deepEqual(await quarantineAndPreview(bob, alice, encrypted), {
+      isDecrypted: true,
+      content: [SECRET],
+    });
+    assert.deepEqual(await quarantineAndPreview(bob, 'carl@example.org', encrypted), {
+      isDecrypted: false,
+      content: ['', 'encrypted'],
+    });
+    assert.deepEqual(await quarantineAndPreview(alice, alice, encrypted), {
+      isDecrypted: false,
+      content: ['', 'encrypted'],
+    });
+    assert.deepEqual(await quarantineAndPreview(alice, bob, signed), {
+      isDecrypted: false,
+      content: [SECRET],
+    });
   });
 
   it('shows the source of a message whose structure exceeds the limits', async () => {

@@ -185,7 +185,7 @@ describe('a spooled file that cannot be read', () => {
     const rows = await waitForQuarantineSize(2);
     const known = rows.find((row) => row.spoolId === header.spoolId);
     assert.match(known?.reason ?? '', /damaged/);
-    assert.deepEqual(known?.sender, alice);
+    assert.equal(known?.sender, alice);
     assert.deepEqual(known?.recipients, ['gina@partner.example']);
     assert.deepEqual(readdirSync(gateway.layout.spoolReady), []);
     assert.deepEqual(readFileSync(join(gateway.layout.spoolQuarantine, `${known?.holdId}.sgf`)), flipped);
@@ -304,7 +304,8 @@ describe('managing a quarantined message', () => {
     assert.match(report, /Final-Recipient: rfc822; held@partner\.example[\s\S]*Status: 5\.7\.1/);
     assert.match(report, /Bitte anrufen\./);
     assert.match(report, /Subject: Nachricht nicht zugestellt/);
-    assert.ok(!report.includes(SECRET) && !report.includes('list.pdf'), report);
+    assert.ok(!report.includes(SECRET), report);
+    assert.ok(!report.includes('list.pdf'), report);
     const traceNow = async () => {
       const { mail } = await gateway.admin.query<MessageTraceResult>('mails.get', { spoolId: row?.spoolId });
       return mail?.decision?.recipients.find(({ recipient }) => recipient === 'held@partner.example');

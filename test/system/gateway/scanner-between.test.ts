@@ -171,7 +171,8 @@ describe('a content scanner between two gateways', () => {
     assert.equal(inwards.refused.length, 1);
     assert.match(report.text, /alice@example\.org/);
     assert.ok(!report.text.includes(Buffer.from(EICAR).toString('base64').slice(0, 20)));
-    assert.ok(!report.text.includes('scanner') && !report.text.includes('EICAR'));
+    assert.ok(!report.text.includes('scanner'));
+    assert.ok(!report.text.includes('EICAR'));
     assert.ok(!inner.delivered.some(({ text }) => text.includes('invoice')));
   });
 

@@ -236,7 +236,8 @@ describe('signing in to a gateway', () => {
     await runSuccessfully('sign-in', 'remove-provider', ...REASON);
     assert.equal(await readName(client), undefined);
     const log = JSON.stringify(await gateway.admin.query('audit.events', { search: 'sign-in' }));
-    assert.ok(log.includes('SignInProviderSet') && !(log + gateway.output()).includes(CLIENT.secret));
+    assert.ok(log.includes('SignInProviderSet'));
+    assert.ok(!(log + gateway.output()).includes(CLIENT.secret));
   });
 
   it('alerts after the break-glass account is used, even across a restart, until that is acknowledged', async () => {

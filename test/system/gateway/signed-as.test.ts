@@ -101,7 +101,7 @@ describe('the signature of a message', () => {
   it('is added to out-of-office replies and read receipts, which are routed like ordinary mail', async () => {
     const away = await sent('', [`From: ${alice}`, 'Auto-Submitted: auto-replied']);
     assert.equal(away.sender, '');
-    assert.deepEqual(signer(away), alice);
+    assert.equal(signer(away), alice);
     const type = 'Content-Type: multipart/report; report-type=disposition-notification; boundary=r';
     const parts =
       '--r\r\n\r\nread\r\n--r\r\nContent-Type: message/disposition-notification\r\n\r\na: b\r\n--r--';
@@ -150,7 +150,8 @@ describe('an external message that an internal mailbox or list forwards', () => 
     await submit(gateway.insidePort, { from: zoe, to: [hidden], mail });
     const report = await gateway.arrival(zoe, (m) => m.text.includes('<secret@third.example>'));
     assert.match(report.text, /Final-Recipient: rfc822; alice@example\.org/);
-    assert.ok(!report.text.includes('alice.private') && !report.text.includes('home.example'));
+    assert.ok(!report.text.includes('alice.private'));
+    assert.ok(!report.text.includes('home.example'));
   });
 
   it('differs from an internal reply that must not be sent, which is bounced to its author at once', async () => {

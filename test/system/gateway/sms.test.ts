@@ -102,7 +102,8 @@ describe('SMS', () => {
     const carrier = await stage.carrierFor(mia, id);
     assert.match(decodeQuotedPrintable(carrier.text), /by SMS/);
     const text = reader.text(extractPdf(carrier), password);
-    assert.ok(text.includes('Will') && !text.includes('123 45'), text);
+    assert.ok(text.includes('Will'), text);
+    assert.ok(!text.includes('123 45'), text);
     const notice = await noticeText(id);
     assert.match(
       notice,
@@ -169,7 +170,8 @@ describe('SMS', () => {
     );
     assert.equal((await stage.visitor().signIn(mia, password)).status, 303);
     const notice = await noticeText(id);
-    assert.ok(notice.includes('by SMS') && !notice.includes(password), notice);
+    assert.ok(notice.includes('by SMS'), notice);
+    assert.ok(!notice.includes(password), notice);
     const countNotices = (): number =>
       stage.gateway.delivered.filter(({ recipients }) => recipients.includes(mia)).length;
     const before = countNotices();

@@ -58,8 +58,8 @@ describe('the supervisor', () => {
     assert.equal(readFileSync(gateway.settingsFile, 'utf8'), text);
     assert.ok(await isListening({ host: '127.0.0.1', port: gateway.insidePort }));
     assert.ok(!(await isListening({ host: '127.0.0.1', port })));
-    assert.deepEqual(getPid('ledger'), ledger);
-    assert.deepEqual(getPid('web'), web);
+    assert.equal(getPid('ledger'), ledger);
+    assert.equal(getPid('web'), web);
   });
 });
 

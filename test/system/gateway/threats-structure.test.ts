@@ -264,10 +264,10 @@ describe('Bcc recipients', () => {
         ])
         .toString('latin1');
       for (const text of [open.text, inner]) {
-        assert.ok(!/\bbcc:/i.test(getHeader(text)));
+        assert.doesNotMatch(getHeader(text), /\bbcc:/i);
         assert.ok(!text.includes(blind));
       }
-      assert.ok(!/\bbcc:/i.test(getHeader(hidden.text)));
+      assert.doesNotMatch(getHeader(hidden.text), /\bbcc:/i);
     } finally {
       blindPartner.remove();
     }
@@ -282,7 +282,7 @@ describe('Bcc recipients', () => {
     );
     for (const address of [carol, 'dave@example.org']) {
       const mail = await stage.gateway.arrival(address, (m) => m.text.includes('t30-inside'));
-      assert.ok(!/\bbcc:/i.test(getHeader(mail.text)));
+      assert.doesNotMatch(getHeader(mail.text), /\bbcc:/i);
     }
   });
 });

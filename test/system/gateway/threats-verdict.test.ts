@@ -36,8 +36,8 @@ const getProblem = (mail: CapturedMail): string =>
 
 async function assertVerdict(mail: HostileMail, status: string, problem: string): Promise<void> {
   const arrived = await stage.incoming(mail);
-  assert.deepEqual(getStatus(arrived), status, arrived.text);
-  assert.deepEqual(getProblem(arrived), problem, arrived.text);
+  assert.equal(getStatus(arrived), status, arrived.text);
+  assert.equal(getProblem(arrived), problem, arrived.text);
 }
 
 describe('the signer and the From address', () => {

@@ -294,7 +294,7 @@ describe('a directory that is queried on demand', () => {
     assert.ok(!gateway.delivered.some(({ text }) => text.includes('Subject: in doubt')));
     const output = await sealgate('people', 'show', 'zoe@example.org');
     assert.equal(output.code, 1);
-    assert.equal(/incomplete: no response from the directory Office/.test(output.out), true);
+    assert.match(output.out, /incomplete: no response from the directory Office/);
     await set(slapd.url, {});
     const arrived = await gateway.arrival(bob, ({ text }) => text.includes('Subject: in doubt'));
     assert.match(arrived.text, /smime-type=enveloped-data/);

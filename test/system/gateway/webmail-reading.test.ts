@@ -92,7 +92,7 @@ describe('a message with HTML, images and files', () => {
 
   it('is announced, opens with the password that its sender was given, and requires a password change first', async () => {
     const notification = await stage.gateway.arrival(mia);
-    assert.ok(!/contract|clause/i.test(notification.text), notification.text);
+    assert.doesNotMatch(notification.text, /contract|clause/i);
     visitor = stage.visitor();
     assert.equal((await visitor.signIn(mia, 'not the password')).status, 403);
     const signedIn = await visitor.signIn(mia, password);
@@ -117,7 +117,8 @@ describe('a message with HTML, images and files', () => {
   it('shows its text with its images, and runs no code', async () => {
     assert.match(await get(`/${path}`), /<iframe[^>]*sandbox/);
     const text = await get(`/${path}/text/0`);
-    assert.ok(text.includes('<b>clause seven</b>') && text.includes('src="data:image/png;base64,'), text);
+    assert.ok(text.includes('<b>clause seven</b>'), text);
+    assert.ok(text.includes('src="data:image/png;base64,'), text);
     assert.ok(!text.includes('<script'), text);
   });
 
@@ -144,7 +145,8 @@ describe('a message with large files', () => {
 
   it('keeps the small ones attached', async () => {
     const { text } = await send('<small@example.org>', 10);
-    assert.ok(text.includes('plans.pdf') && !text.includes('mail.example.org'), text);
+    assert.ok(text.includes('plans.pdf'), text);
+    assert.ok(!text.includes('mail.example.org'), text);
   });
 
   it('arrives with a link to the large ones', async () => {
@@ -153,7 +155,8 @@ describe('a message with large files', () => {
     assert.ok(text.length < 10_000, `${text.length}`);
     const plain = decodeQuotedPrintable(text);
     assert.match(plain, /plans\.pdf.* \(2[.,]3 MB\)/);
-    assert.ok(plain.includes('Here are the plans.') && plain.includes('<b>plans</b>'), plain);
+    assert.ok(plain.includes('Here are the plans.'), plain);
+    assert.ok(plain.includes('<b>plans</b>'), plain);
     const visitor = stage.visitor();
     assert.equal((await visitor.signIn(lea, await stage.passwordFor(id))).status, 303);
     await choose(visitor);

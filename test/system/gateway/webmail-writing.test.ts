@@ -154,7 +154,8 @@ describe('writing in webmail', () => {
     assert.equal((await visitor.post(last.action, last.form)).status, 303);
     assert.match((await waitForMessage('Draft')).text, /The whole thought\./);
     const left = await (await visitor.get('/drafts')).text();
-    assert.ok(!left.includes(kept.name) && left.includes(apart.name));
+    assert.ok(!left.includes(kept.name));
+    assert.ok(left.includes(apart.name));
   });
 
   it('accepts the form of an expired session in a new one', async () => {

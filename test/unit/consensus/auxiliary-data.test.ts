@@ -223,7 +223,7 @@ describe('a scrub', () => {
       await db.put(eventKey(17n), buildRecord(canonical, hash, mallory.sign(hash)));
     });
     assert.equal(position, 17n);
-    assert.equal(/not signed/.test(reason), true);
+    assert.match(reason, /not signed/);
   });
 
   it('reports an event that was removed, altered or dropped from an index', async () => {
@@ -237,7 +237,7 @@ describe('a scrub', () => {
     assert.ok(altered.position === 9n || altered.position === 10n);
     const lost = await tamper((db, events) => db.del(idKey(events[20]!.id)));
     assert.equal(lost.position, 21n);
-    assert.equal(/indexes/.test(lost.reason), true);
+    assert.match(lost.reason, /indexes/);
   });
 
   it('agrees with the check at open on the first of several damaged events', async () => {
@@ -268,7 +268,7 @@ describe('a scrub', () => {
       await writeFile(path, bad);
       const { damage, repaired } = await log.scrub({ throttled: false });
       assert.equal(damage, null);
-      assert.equal(/slot 2/.test(repaired), true);
+      assert.match(repaired, /slot 2/);
       assert.equal((await log.scrub({ throttled: false })).repaired, '');
       await log.append([draft('thing/1')], { expect: 'any' });
     }));

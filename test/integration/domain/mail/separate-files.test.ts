@@ -60,7 +60,8 @@ describe('detached attachments', () => {
     );
     assert.deepEqual(namesIn(mail), ['a.pdf']);
     const [plain = '', html = ''] = getTexts(replaceFiles(mail));
-    assert.ok(plain.includes('Your files') && html.includes('Your files'));
+    assert.ok(plain.includes('Your files'));
+    assert.ok(html.includes('Your files'));
   });
 
   it('may be the whole message', () => {
@@ -70,7 +71,8 @@ describe('detached attachments', () => {
       multipartMixed('m', multipartMixed('n', FILE('a.pdf'))),
     ]) {
       const rest = replaceFiles(bytes(`${HEADER}${content}\n`));
-      assert.ok(!rest.includes('content of') && rest.includes('Subject: Plans'), rest.toString());
+      assert.ok(!rest.includes('content of'), rest.toString());
+      assert.ok(rest.includes('Subject: Plans'), rest.toString());
       assert.match(getTexts(rest).join(), /^Your files:\s+https:/);
     }
   });
@@ -105,7 +107,9 @@ describe('the replacement note', () => {
   it('lists at most ten files, in four languages', () => {
     const files = Array.from({ length: 12 }, (_, i) => ({ name: `${i}.pdf`, sizeBytes: 2_000_000 }));
     const text = linkedFilesText('en', { ...facts, files });
-    assert.ok(text.includes('9.pdf') && !text.includes('10.pdf') && text.includes('and 2 more files'), text);
+    assert.ok(text.includes('9.pdf'), text);
+    assert.ok(!text.includes('10.pdf'), text);
+    assert.ok(text.includes('and 2 more files'), text);
     for (const language of ['de', 'nl', 'fr'] as const)
       assert.ok(
         linkedFilesText(language, { ...facts, files })

@@ -61,14 +61,14 @@ describe('a failed call', () => {
     it(`${name} "${text}" is ${code}`, () => {
       const failure = errorFromStatus(status[name], text);
       assert.ok(failure instanceof QuorumError);
-      assert.deepEqual(failure.code, code);
-      assert.deepEqual(failure.message, text);
+      assert.equal(failure.code, code);
+      assert.equal(failure.message, text);
     });
   for (const [reason, name, text] of REFUSALS)
     it(`${name} "${text}" is rejected: ${reason}`, () => {
       const failure = errorFromStatus(status[name], text);
       assert.ok(failure instanceof EtcdRefusal);
-      assert.deepEqual(failure.reason, reason);
-      assert.deepEqual(failure.message, text);
+      assert.equal(failure.reason, reason);
+      assert.equal(failure.message, text);
     });
 });

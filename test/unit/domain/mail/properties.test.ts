@@ -17,7 +17,7 @@ describe('the properties of a message', () => {
     const mixed = fixtureProperties('utf8-8bit.eml');
     assert.equal(mixed.subject, 'Grüße');
     assert.equal(mixed.messageId, '<2@example.com>');
-    assert.deepEqual(mixed.sizeBytes, fixture('utf8-8bit.eml').length);
+    assert.equal(mixed.sizeBytes, fixture('utf8-8bit.eml').length);
     assert.equal(fixtureProperties('no-body.eml').messageId, null);
     assert.equal(extractProperties(mail('\nx')).subject, '');
   });
@@ -69,12 +69,15 @@ describe('the properties of a message', () => {
     assert.equal(extractProperties(mail('Sensitivity: whatever\n\nx')).sensitivity, null);
   });
   it('include its protection, as shown by its structure', () => {
-    const flags = (name: string) => [fixtureProperties(name).isEncrypted, fixtureProperties(name).isSigned];
-    assert.deepEqual(flags('plain-7bit.eml'), [false, false]);
-    assert.deepEqual(flags('signed-smime.eml'), [false, true]);
-    assert.deepEqual(flags('encrypted-smime.eml'), [true, false]);
-    assert.deepEqual(flags('encrypted-pgp.eml'), [true, false]);
-    assert.deepEqual(flags('inline-pgp.eml'), [false, true]);
+    const flags = (name: string) => {
+      const { isEncrypted, isSigned } = fixtureProperties(name);
+      return { isEncrypted, isSigned };
+    };
+    assert.deepEqual(flags('plain-7bit.eml'), { isEncrypted: false, isSigned: false });
+    assert.deepEqual(flags('signed-smime.eml'), { isEncrypted: false, isSigned: true });
+    assert.deepEqual(flags('encrypted-smime.eml'), { isEncrypted: true, isSigned: false });
+    assert.deepEqual(flags('encrypted-pgp.eml'), { isEncrypted: true, isSigned: false });
+    assert.deepEqual(flags('inline-pgp.eml'), { isEncrypted: false, isSigned: true });
   });
   it('include whether it is a calendar, automatic or list message', () => {
     assert.deepEqual(
@@ -184,7 +187,7 @@ describe('commands in a subject', () => {
     const commands = new Set(['encrypt']);
     assert.equal(removeCommands('{enc{encrypt}rypt} x', commands), 'x');
     const nested = `${'{enc'.repeat(50)}{encrypt}${'rypt}'.repeat(50)}`;
-    assert.ok(!/[{}]/.test(removeCommands(nested, commands)));
+    assert.doesNotMatch(removeCommands(nested, commands), /[{}]/);
   });
   it('are found in linear time', () => {
     const started = process.cpuUsage(); // CPU time, so that a busy machine does not matter.

@@ -31,8 +31,8 @@ it('finds and removes keywords after #, in lists and with values', () => {
     ['[Ticket: 4 [pdf]] Results', 'list', '[Ticket: 4 ] Results'],
     ['[Ticket: 4, pdfs] Results', '', '[Ticket: 4, pdfs] Results'],
   ] as const) {
-    assert.deepEqual(parseCommands(subject), commands, subject);
-    assert.deepEqual(removeCommands(subject, WORDS), rest, subject);
+    assert.equal(parseCommands(subject), commands, subject);
+    assert.equal(removeCommands(subject, WORDS), rest, subject);
   }
 });
 

@@ -91,8 +91,8 @@ describe("an etcd member's process", () => {
       .slice(stat.lastIndexOf(')') + 2)
       .split(' ')
       .map(Number);
-    assert.deepEqual(group, pid);
-    assert.deepEqual(session, pid);
+    assert.equal(group, pid);
+    assert.equal(session, pid);
     assert.equal(readFileSync(`/proc/${pid}/environ`, 'utf8'), '');
   });
 

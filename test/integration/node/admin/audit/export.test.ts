@@ -76,11 +76,11 @@ describe('an exported log', () => {
     const report = await verifyExport(path);
     assert.equal(report.ok, true);
     assert.equal(report.firstWrong, null);
-    assert.deepEqual(report.events, String(EVENTS));
+    assert.equal(report.events, String(EVENTS));
     assert.ok(report.checkpoints >= 1);
     assert.ok(Math.abs(Date.now() - report.exportedAtMs!) < 60_000);
     const { node, clusterId } = await ledger.client().identity();
-    assert.deepEqual(report.clusterId, clusterId);
+    assert.equal(report.clusterId, clusterId);
     assert.deepEqual(
       report.keys.map((k) => k.node),
       [node],

@@ -120,7 +120,8 @@ describe('a backup', () => {
     assert.ok(changes > 3);
     assert.equal((await restore(file).done).proof.position, String(position));
     const plain = await decryptArchive(file);
-    assert.ok(!plain.includes('new-0.example') && !plain.includes('later/'));
+    assert.ok(!plain.includes('new-0.example'));
+    assert.ok(!plain.includes('later/'));
   });
 
   it('contains nothing that was erased from or replaced in the vault', async () => {
@@ -177,7 +178,8 @@ describe('a restore', () => {
   it('omits undelivered messages on request', async () => {
     const { layout, done } = restore(good, { withMail: false });
     assert.equal((await done).proof.mails, 1);
-    assert.ok(!existsSync(layout.spoolQuarantine) && existsSync(layout.keys));
+    assert.ok(!existsSync(layout.spoolQuarantine));
+    assert.ok(existsSync(layout.keys));
   });
 
   it('refers to a certificate in the data folder at the path where it is renewed, not to a copy', async () => {
@@ -189,8 +191,8 @@ describe('a restore', () => {
     const { layout, done } = restore(await backup(() => {}, loadSettings(file, undefined)));
     const { web } = loadSettings((await done).settings?.file, undefined);
     const kept = join(layout.serverCertificates, 'web.pem');
-    assert.deepEqual(web.tlsCertificate, kept);
-    assert.deepEqual(web.tlsKey, kept);
+    assert.equal(web.tlsCertificate, kept);
+    assert.equal(web.tlsKey, kept);
   });
 
   it('rejects a wrong key', async () => {

@@ -32,7 +32,7 @@ describe('a join', () => {
         sealgate('SG1.none\n', who, 'join', address),
       ]) {
         assert.equal(end.status, 1);
-        assert.deepEqual(end.stderr, asBefore.stderr);
+        assert.equal(end.stderr, asBefore.stderr);
       }
       assert.match(sealgate('', who, 'join', address).stderr, /a token is required/);
     });

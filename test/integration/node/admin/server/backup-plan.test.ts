@@ -108,7 +108,9 @@ describe('the backup plan', () => {
     assert.deepEqual(await backups.stored(), []);
     const stateJson = JSON.stringify(await backups.state());
     const recorded = (await events()).map(({ payload }) => Buffer.from(payload).toString()).join();
-    assert.ok(recorded.includes(store.url) && !recorded.includes(secretKey) && !stateJson.includes('secret'));
+    assert.ok(recorded.includes(store.url));
+    assert.ok(!recorded.includes(secretKey));
+    assert.ok(!stateJson.includes('secret'));
     await assert.rejects(set({ target: { ...store, accessKeyId: 'OTHER' } }), /Enter the secret key/);
   });
 

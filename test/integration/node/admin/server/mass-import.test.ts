@@ -88,7 +88,7 @@ describe('a bulk import', () => {
     const head = await stage.parts.ledger.head();
     const { counts, entries } = await run(bytes, '', imports, true);
     assert.equal(counts.new, 1);
-    assert.deepEqual(entries[0]?.about?.fingerprint, createHash('sha256').update(der).digest('hex'));
+    assert.equal(entries[0]?.about?.fingerprint, createHash('sha256').update(der).digest('hex'));
     assert.deepEqual(await stage.parts.ledger.head(), head);
     assert.equal((await run(bytes)).counts.imported, 1);
   });

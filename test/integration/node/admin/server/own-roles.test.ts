@@ -73,9 +73,9 @@ describe('a custom role', () => {
     const asActor = () => stage.asActor('cli');
     const setOwnRoles = (ownRoles: string[]) =>
       operators.setRoles({ id: 'hanna', roles: [], ownRoles }, asActor());
-    const areAllowed = async (...names: string[]) => {
+    const filterAllowed = async (...names: string[]) => {
       const all = ACCESS_RULES.allowedProcedures((await operators.findAccount('hanna'))!);
-      return names.map((name) => all.has(name));
+      return names.filter((name) => all.has(name));
     };
     await stage.addOperator('hanna', 'auditor');
     await assert.rejects(setOwnRoles(['desk']), /Unknown role desk/);
@@ -86,14 +86,12 @@ describe('a custom role', () => {
     );
     await roles.set({ name: 'desk', permissions: ['see-mails', 'change-partners'] }, asActor());
     await setOwnRoles(['desk']);
-    assert.deepEqual(await areAllowed('mails.list', 'pdf.reset', 'people.enroll', 'audit.events'), [
-      true,
-      true,
-      false,
-      false,
+    assert.deepEqual(await filterAllowed('mails.list', 'pdf.reset', 'people.enroll', 'audit.events'), [
+      'mails.list',
+      'pdf.reset',
     ]);
     await roles.set({ name: 'desk', permissions: ['see-partners'] }, asActor());
-    assert.deepEqual(await areAllowed('mails.list', 'pdf.reset', 'pdf.pairs'), [false, false, true]);
+    assert.deepEqual(await filterAllowed('mails.list', 'pdf.reset', 'pdf.pairs'), ['pdf.pairs']);
     assert.equal(listAllowedProcedures(['change-partners'], null).has('webmail.close'), true);
     assert.equal(listAllowedProcedures(['change-partners'], 'town').has('webmail.close'), false);
     await assert.rejects(roles.remove({ name: 'desk' }, asActor()), /assigned to operators/);

@@ -543,7 +543,7 @@ it('counts a backlog from many domains without blocking the event loop', async (
   delay.enable();
   const { rows, outgoing } = await report();
   delay.disable();
-  assert.deepEqual(outgoing.pdf, length);
+  assert.equal(outgoing.pdf, length);
   assert.equal(rows.length, 10_001);
   assert.equal(rows[0]?.domain, null);
   assert.equal(rows[0]?.pdf, 2000);

@@ -117,10 +117,7 @@ describe('a message with a copy', () => {
     await cluster.end('a');
     await until(() => copies(cluster.at(third)).includes(sgf(id)), WITHIN_MS, describeWait('no third copy'));
     assert.ok(cluster.at(holder).names(cluster.at(holder).layout.spoolReady).includes(sgf(id)));
-    assert.deepEqual(
-      readFileSync(join(cluster.at(third).layout.shadow, holder, '1', sgf(id)), 'utf8'),
-      'mail',
-    );
+    assert.equal(readFileSync(join(cluster.at(third).layout.shadow, holder, '1', sgf(id)), 'utf8'), 'mail');
   });
 });
 

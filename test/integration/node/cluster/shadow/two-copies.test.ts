@@ -223,6 +223,6 @@ describe('a removed gateway', () => {
     assert.equal(removed.shadow.counts().refusing, true);
     const joined = await world.replace('a', 'same');
     assert.equal(world.ownerOf(copied).node, 'b');
-    assert.deepEqual(world.ownerOf(alone).node, joined);
+    assert.equal(world.ownerOf(alone).node, joined);
   });
 });

@@ -232,7 +232,8 @@ describe('the PDF of a message', () => {
     const reply = { url: 'https://mail.clinic.example/pdf/1/2', untilMs: 1, opensMessage: true as const };
     withPdf(renderPdf(MAIL, { reply }), (disk) => {
       const text = disk.text();
-      assert.ok(text.includes('Open in browser') && !text.includes('Reply securely'), text);
+      assert.ok(text.includes('Open in browser'), text);
+      assert.ok(!text.includes('Reply securely'), text);
     });
   });
 

@@ -76,10 +76,9 @@ it('keeps the new settings instead of those of demo mode if real mail has arrive
   writeFileSync(join(layout.spoolReady, `${newSpoolId('gw', 1, Date.now())}.sgf`), '');
   const supervisor = { readSettings, useSettings: (next) => guardDemoMode(next, layout) };
   const { undone, failed } = await reloadAndFail({ settings, layout }, supervisor, { path, text: demo });
-  assert.deepEqual(
-    [undone, failed, readFileSync(path, 'utf8')],
-    [false, [{ name: 'receive', problem: 'port in use' }], live],
-  );
+  assert.equal(undone, false);
+  assert.deepEqual(failed, [{ name: 'receive', problem: 'port in use' }]);
+  assert.equal(readFileSync(path, 'utf8'), live);
 });
 
 /** A gateway whose processes are up, except for `down`, which also fails to start. */

@@ -160,5 +160,5 @@ it('hands a running process new settings, and reports those that it rejects', as
   assert.deepEqual(await reload('bad.example'), [{ name: 'fetch', problem: 'bad name' }]);
   assert.deepEqual(await reload('good.example'), []);
   assert.equal(child.canReload(settings), true);
-  assert.deepEqual(child.getPid(), pid);
+  assert.equal(child.getPid(), pid);
 });

@@ -123,7 +123,8 @@ describe('the data folder of a single-user version', {
     const [incoming, ready, spare] = [layout.spoolIncoming, layout.spoolReady, layout.spoolSpare].map(
       (path) => join(path, 'mail'),
     );
-    assert.ok(canCreate('receive', incoming) && canRun('receive', 'mv "$0" "$1"', incoming, ready));
+    assert.ok(canCreate('receive', incoming));
+    assert.ok(canRun('receive', 'mv "$0" "$1"', incoming, ready));
     assert.ok(canRun('protect', ': <"$0" && mv "$0" "$1"', ready, spare));
     assert.ok(canRun('receive', 'echo next >"$0"', spare));
     assert.ok(!canCreate('send', join(layout.spoolReady, 'forged')));
@@ -183,19 +184,19 @@ describe('the data folder of a single-user version', {
     ]) {
       assert.equal(spawnSync(change[0], [...change.slice(1), layout.root]).status, 0);
       applyPermissions(layout, users);
-      assert.ok(
-        canRun('portal', ': <"$0"', layout.spoolPublicKey) && canRun('web', ': <"$0"', lock),
-        change.join(' '),
-      );
+      assert.ok(canRun('portal', ': <"$0"', layout.spoolPublicKey), change.join(' '));
+      assert.ok(canRun('web', ': <"$0"', lock), change.join(' '));
       assert.ok(canRun('ledger', ': >>"$0"', lock));
     }
   });
 
   it('returns a lock to its process, and removes links in its place', () => {
     const [lock, link] = ['keys.lock', 'keys.json.tmp'].map((name) => join(layout.processLocks, name));
-    assert.ok(canCreate('render', lock) && canRun('render', 'ln -s "$0" "$1"', outside, link));
+    assert.ok(canCreate('render', lock));
+    assert.ok(canRun('render', 'ln -s "$0" "$1"', outside, link));
     applyPermissions(layout, users);
-    assert.deepEqual([statSync(lock).uid, existsSync(link)], [users.keys.uid, false]);
+    assert.equal(statSync(lock).uid, users.keys.uid);
+    assert.equal(existsSync(link), false);
   });
 
   it('is not overwritten by a process that finds a link in place of its record', () => {
@@ -206,7 +207,8 @@ describe('the data folder of a single-user version', {
 
   it('contains nothing that root would run or write on behalf of a process', () => {
     const [planted, link] = ['planted', 'link'].map((name) => join(layout.webmail, name));
-    assert.ok(canCreate('webmail', planted) && canRun('webmail', 'ln -s "$0" "$1"', outside, link));
+    assert.ok(canCreate('webmail', planted));
+    assert.ok(canRun('webmail', 'ln -s "$0" "$1"', outside, link));
     const settings = { file: PACKAGE_SETTINGS };
     assert.throws(() => assertRootOwnedProgram(settings, planted), /another user can modify/);
     assertRootOwnedProgram(settings, '/usr/bin/env');

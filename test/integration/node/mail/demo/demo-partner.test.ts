@@ -147,8 +147,8 @@ describe('the partner replies', () => {
     const raw = mailFromAlice(signedByAlice());
     const request = { raw, recipients: [DEMO_PARTNER], trustStore: NOBODY, atMs: now };
     const answer = await replyAsPartner(layout, partner, DEMO_USER, request);
-    assert.deepEqual(answer.from, DEMO_PARTNER);
-    assert.deepEqual(answer.to, DEMO_USER);
+    assert.equal(answer.from, DEMO_PARTNER);
+    assert.equal(answer.to, DEMO_USER);
     assert.match(Buffer.from(answer.raw).toString('latin1'), /^Subject: Re: Plans\r$/m);
     alice.file('answer.eml', Buffer.from(answer.raw));
     const opened = alice.run([

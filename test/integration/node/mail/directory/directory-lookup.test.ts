@@ -149,7 +149,7 @@ describe('an on-demand directory lookup', () => {
     const { unknown } = fixture.people.getUserFacts(zoe);
     assert.equal(unknown?.because, 'silent');
     assert.equal(unknown?.otherwise, 'hold');
-    assert.deepEqual(unknown?.waitMs, 10 * MINUTE);
+    assert.equal(unknown?.waitMs, 10 * MINUTE);
     assert.match(fixture.people.listFactsByDirectory(zoe)[0]?.outage ?? '', /no answer within 200 ms/);
     const { length } = fixture.searches;
     await fixture.people.prefetch([zoe, 'another@example.org']);

@@ -51,7 +51,7 @@ describe('keys made offline', () => {
     await pair.cut();
     const keyId = await on.sign('standby', 'ann@example.org', 'smime');
     assert.ok(keyId);
-    assert.deepEqual(await pair.standby.ledger.offline.status().then(({ changes }) => changes), 1);
+    assert.equal(await pair.standby.ledger.offline.status().then(({ changes }) => changes), 1);
     assert.equal(pair.voter.models.users.findEnrolled('ann@example.org'), null);
     await pair.restartStandby();
     assert.equal(await on.sign('standby', 'ann@example.org', 'smime'), keyId);

@@ -436,7 +436,7 @@ describe('a webmail account that was opened offline', () => {
     await bothSides(pair).erase(address);
     await publish('voter');
     const [{ record } = assert.fail(), ...more] = await heal();
-    assert.deepEqual(record.mailbox, offline.name);
+    assert.equal(record.mailbox, offline.name);
     assert.equal(record.isClosed, true);
     assert.equal(record.lock, null);
     assert.deepEqual(more, []);
@@ -593,7 +593,7 @@ describe('an existing webmail account without a majority', () => {
     assert.equal((await publish('standby')).filter((delivery) => 'change' in delivery).length, 2);
     await heal();
     const { expire, withdraw } = await loadMessageStatus(pair.voter, copy.item);
-    assert.deepEqual(expire?.untilMs, atMs + 1000);
+    assert.equal(expire?.untilMs, atMs + 1000);
     assert.equal(expire?.outcome, 'read');
     assert.equal(withdraw?.outcome, 'read');
   });
@@ -660,16 +660,19 @@ describe('a password whose first message is not processed', () => {
       const command = { type: 'RecordAction', action, at: 1 } as const;
       await execute(pair.voter.ledger, messageActionsDecider, messageStream(first), command, asActor());
     }
-    const checkBothSenders = async () => [await isDisclosed(SENDER), await isDisclosed(`other-${SENDER}`)];
+    const readDisclosures = async () => ({
+      sender: await isDisclosed(SENDER),
+      otherSender: await isDisclosed(`other-${SENDER}`),
+    });
 
     assert.equal(await isDisclosed(SENDER, first), true);
-    assert.deepEqual(await checkBothSenders(), [false, false]);
+    assert.deepEqual(await readDisclosures(), { sender: false, otherSender: false });
     reasons.set(first, 'the scanner is down');
-    assert.deepEqual(await checkBothSenders(), [true, false]);
+    assert.deepEqual(await readDisclosures(), { sender: true, otherSender: false });
     reasons.clear();
     await remove(`${first}.0.0123abcd`);
-    assert.deepEqual(await checkBothSenders(), [false, false]);
+    assert.deepEqual(await readDisclosures(), { sender: false, otherSender: false });
     await remove(unprocessedQueueId(first));
-    assert.deepEqual(await checkBothSenders(), [true, false]);
+    assert.deepEqual(await readDisclosures(), { sender: true, otherSender: false });
   });
 });

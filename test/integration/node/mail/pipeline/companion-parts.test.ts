@@ -65,7 +65,7 @@ describe('the text of a message in an encrypted file', () => {
     ])
       for (const read of [await readParts(text(''), part), await stage.read(buildMessage(part))]) {
         assert.equal(read.status, 'decrypted');
-        assert.deepEqual(bodyText(read), WORDS);
+        assert.equal(bodyText(read), WORDS);
         assert.deepEqual(read.files, {});
       }
   });

@@ -149,7 +149,7 @@ describe('the legacy display element', () => {
     const inner = protect(toMessage(TEXT)).toString();
     const read = await stage.read(toMessage(encrypt(clearSigned(inner, stage.cmsSign(inner, []))), '[...]'));
     assert.equal(read.status, 'decrypted-verified');
-    assert.deepEqual(read.subject, SUBJECT);
+    assert.equal(read.subject, SUBJECT);
     assert.equal(read.text, 'See subject.\r\n');
   });
 

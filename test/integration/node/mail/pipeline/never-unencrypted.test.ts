@@ -291,9 +291,8 @@ describe('a message whose rule requires encryption', () => {
           continue;
         }
         const text = Buffer.from(concatChunks(chunks)).toString('latin1');
-        assert.ok(
-          !text.includes(SECRET) && !text.includes(Buffer.from(SECRET).toString('base64').slice(4, 16)),
-        );
+        assert.ok(!text.includes(SECRET));
+        assert.ok(!text.includes(Buffer.from(SECRET).toString('base64').slice(4, 16)));
         if (
           header.kind !== 'mail' ||
           header.envelope.recipients.every(({ address }) => address.startsWith('alice@'))

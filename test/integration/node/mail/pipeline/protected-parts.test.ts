@@ -146,8 +146,8 @@ describe('an OpenPGP file', () => {
       ...names.map(([outer, inner]) => file(outer, stage.gpg(['--set-filename', inner, '--encrypt'], outer))),
     );
     for (const [i, [outer, , name, type]] of names.entries()) {
-      assert.deepEqual(read.parts[i + 1]?.name, name);
-      assert.deepEqual(read.parts[i + 1]?.text, outer);
+      assert.equal(read.parts[i + 1]?.name, name);
+      assert.equal(read.parts[i + 1]?.text, outer);
       assert.match(read.parts[i + 1]?.type ?? '', type);
     }
   });
@@ -181,7 +181,7 @@ describe('an OpenPGP file', () => {
       const part = file(name, content).replace('application/octet-stream', type);
       for (const read of [await readWithFiles(part), await stage.read(buildMessage(part))]) {
         assert.deepEqual(read.files, { [name]: content });
-        assert.deepEqual(read.status, status);
+        assert.equal(read.status, status);
         assert.equal(read.version.isUnwrapped, false);
       }
     }

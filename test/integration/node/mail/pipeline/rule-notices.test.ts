@@ -96,7 +96,8 @@ describe('an alert', () => {
       const text = shown.texts.join();
       for (const part of [alice, bob, 'rule: told', /\d \w+ \d{4} at \d\d:\d\d \w+/, /mail-\d+/])
         assert.match(text, typeof part === 'string' ? new RegExp(part.replaceAll('.', '\\.')) : part);
-      assert.ok(!/\bAcme\b/.test(bytes.toString()) && !bytes.includes('secret'));
+      assert.doesNotMatch(bytes.toString(), /\bAcme\b/);
+      assert.ok(!bytes.includes('secret'));
     }
   });
 

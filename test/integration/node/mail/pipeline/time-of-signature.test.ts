@@ -157,7 +157,7 @@ describe('a signature whose certificate has expired', () => {
   it('is not valid with a time stamp from a mail signing certificate', async () => {
     const read = await arrival(ended, stampedAt(now - 2 * DAY, current));
     assert.equal(read.version.verdict.problem, 'expired');
-    assert.deepEqual(read.version.verdict.timeStamp?.outcome, 'not-trusted');
+    assert.equal(read.version.verdict.timeStamp?.outcome, 'not-trusted');
   });
 });
 

@@ -102,15 +102,15 @@ describe('an OpenPGP signature', () => {
     for (const blocked of ['revoked', 'not-trusted'] as const) {
       stage.standing.set(bob, { trusted: false, blocked });
       const { subject, version } = await stage.read(buildMessage(openPgp(bob)));
-      assert.deepEqual(subject, NOT_VALID);
-      assert.deepEqual(version.verdict.problem, blocked);
+      assert.equal(subject, NOT_VALID);
+      assert.equal(version.verdict.problem, blocked);
     }
   });
 
   it('by an unknown key does not hide a modification', async () => {
     const modified = smime().replace('pay 100', 'pay 900');
     const { subject, version } = await stage.read(buildMessage(openPgp(dora, modified)));
-    assert.deepEqual(subject, NOT_VALID);
+    assert.equal(subject, NOT_VALID);
     assert.equal(version.verdict.problem, 'bytes-altered');
   });
 });

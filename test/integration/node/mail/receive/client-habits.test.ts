@@ -47,7 +47,7 @@ describe('envelopes of real relays', () => {
       await smtp.expectReply(`${MESSAGE}.`, 250);
       smtp.close();
       const { envelope } = (await lastMail()).header;
-      assert.deepEqual(envelope.sender, forwarded);
+      assert.equal(envelope.sender, forwarded);
       assert.equal(envelope.dsn.envid, 'X400: [/C=GB/;1]');
       assert.equal(envelope.recipients[0]?.orcpt, 'rfc822;root');
     }
@@ -151,7 +151,7 @@ describe('the syntax of old devices', () => {
       await smtp.expectReply('DATA', 354);
       await smtp.expectReply(`${MESSAGE}.`, 250);
       const { sender, recipients, dsn } = (await lastMail()).header.envelope;
-      assert.deepEqual(sender, address, path);
+      assert.equal(sender, address, path);
       assert.deepEqual(recipients, [{ address }], path);
       assert.deepEqual(dsn, { envid: 'kept' }, path);
     }

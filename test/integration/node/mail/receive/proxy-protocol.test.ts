@@ -106,7 +106,7 @@ it("never trusts the balancer's own address, on any listener", async (t) => {
     await client.expectReply('XCLIENT LOGIN=boss', 5);
     const { zone, peerAddress } = await send(client);
     assert.equal(zone, 'outside');
-    assert.deepEqual(peerAddress, BALANCER);
+    assert.equal(peerAddress, BALANCER);
   }
   await (await connectAndGreet(plain, BALANCER)).expectReply('MAIL FROM:<a@ours.example>', '451 4.7.1');
 });
@@ -161,7 +161,7 @@ for (const option of ['send-proxy', 'send-proxy-v2'])
     await client.expectReply('EHLO client.example', 250);
     const { zone, peerAddress } = await gateway.send(client);
     assert.equal(zone, 'inside');
-    assert.deepEqual(peerAddress, MAIL_SERVER);
+    assert.equal(peerAddress, MAIL_SERVER);
     await (await open(smtp, STRANGER)).expect('554 5.7.1');
 
     const device = await open(smtps, MAIL_SERVER);

@@ -245,8 +245,8 @@ describe('a reply', () => {
   for (const [reply, toRcpt, outcome, status] of cases) {
     it(`"${reply.slice(0, 24)}" is ${outcome}, ${status}`, () => {
       const answer = parseReplyResult(reply, toRcpt);
-      assert.deepEqual(answer.outcome, outcome);
-      assert.deepEqual(answer.status, status);
+      assert.equal(answer.outcome, outcome);
+      assert.equal(answer.status, status);
       assert.doesNotMatch(answer.text, /[\r\n]/);
     });
   }

@@ -37,7 +37,7 @@ const now = () => meta({ atMs: nowMs });
 describe('published keys', () => {
   it('are those that external users encrypt to, and those that the user signs with', async () => {
     const alice = (await get('Alice@Example.org')) ?? assert.fail();
-    assert.deepEqual(alice.address, ALICE);
+    assert.equal(alice.address, ALICE);
     assert.equal(alice.name, 'Alice Adams');
     const { smime } = users.models.users.findEnrolled(ALICE) ?? assert.fail();
     const sha256 = alice.certificates.map(({ der }) => readCertificate(der).sha256);
@@ -77,12 +77,9 @@ describe('published keys', () => {
       `${ALICE},${BERT}`,
     ])
       assert.equal(await get(address), null, address);
-    assert.deepEqual(
-      await Promise.all(
-        ['example.org', 'other.example', ''].map((domain) => users.keys.isPublished({ domain })),
-      ),
-      [true, false, false],
-    );
+    assert.equal(await users.keys.isPublished({ domain: 'example.org' }), true);
+    assert.equal(await users.keys.isPublished({ domain: 'other.example' }), false);
+    assert.equal(await users.keys.isPublished({ domain: '' }), false);
   });
 
   it('appear on a page with the branding of the company whose host name it has', async () => {
@@ -99,7 +96,7 @@ describe('published keys', () => {
     const excerpt = toPublishedKey(whole, null, (address) => address === ALICE) ?? assert.fail();
     assert.deepEqual(excerpt.userIds, ['Alice <alice@example.org>']);
     assert.ok(!Buffer.from(excerpt.publicKey).includes('home.example'));
-    assert.deepEqual(excerpt.fingerprints[0], publicKey.getFingerprint());
+    assert.equal(excerpt.fingerprints[0], publicKey.getFingerprint());
     assert.equal(
       toPublishedKey(whole, null, () => false),
       null,

@@ -26,7 +26,8 @@ describe('a link', () => {
     const token = await sealLink(gateway.ports.keys, 'pdf-reply', link);
     assert.match(token, /^[\w-]+$/);
     const bytes = Buffer.from(token, 'base64url').toString('latin1');
-    assert.ok(!bytes.includes('alice') && !bytes.includes('partner'));
+    assert.ok(!bytes.includes('alice'));
+    assert.ok(!bytes.includes('partner'));
     const opened = await openLink(gateway.ports.keys, 'pdf-reply', token, AT);
     assert.deepEqual(opened, { link: { v: 1, ...link }, expired: false });
   });
@@ -46,7 +47,7 @@ describe('a link', () => {
     const token = await sealLink(keys, 'pdf-reply', { ...link, details, subject: '法'.repeat(500) });
     const opened = (await openLink(keys, 'pdf-reply', token, AT))?.link;
     assert.deepEqual(opened?.details, details);
-    assert.deepEqual(opened?.spoolId, link.spoolId);
+    assert.equal(opened?.spoolId, link.spoolId);
     const stored = JSON.parse(Buffer.from(await keys.openToken({ purpose: 'pdf-reply', token })).toString());
     assert.deepEqual(Object.keys(stored), ['v', ...Object.keys(link)]);
     assert.ok(token.length < 2000, `${token.length}`);

@@ -133,7 +133,7 @@ describe('two webmail servers', () => {
     await first.store.putItem(MAILBOX, mailNamed('m.1'), streamText('sealed'));
     await followBoth();
     await waitUntil(() => gateway.state().servers.some(({ behindSinceMs }) => behindSinceMs !== null));
-    assert.deepEqual(gateway.state().servers[1]?.hasAllOf, undefined);
+    assert.equal(gateway.state().servers[1]?.hasAllOf, undefined);
     second.store.putItem = putItem;
     await waitUntil(() => isDeepStrictEqual(copies(), [['two'], ['one']]));
     assert.ok(await areSame());

@@ -268,18 +268,18 @@ describe('domain key discovery', () => {
         discovery.review({ domain, signingKey, approve }, sender.asActor('cli'));
       const rejected = await publish();
       await lookUpLater(rejected.document);
-      assert.deepEqual(certificateId(), known);
+      assert.equal(certificateId(), known);
       assert.deepEqual(await readAlerts(sender), ['domain-key-changed']);
       await review(rejected.signingKey, false);
       await lookUpLater();
-      assert.deepEqual(certificateId(), known);
+      assert.equal(certificateId(), known);
       assert.deepEqual(await readAlerts(sender), []);
 
       const approved = await publish();
       await lookUpLater(approved.document);
       await assert.rejects(review(rejected.signingKey, true), /not pending review/);
       await review(approved.signingKey, true);
-      assert.deepEqual(certificateId(), approved.keys[0]?.id);
+      assert.equal(certificateId(), approved.keys[0]?.id);
       assert.deepEqual(await readAlerts(sender), []);
     } finally {
       await reinstalled.stop();

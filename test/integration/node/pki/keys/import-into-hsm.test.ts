@@ -171,7 +171,7 @@ async function assertRenews(address: string): Promise<void> {
   const before = getKey(address);
   await renewOwnKey(parts, before.fingerprint!, asActor());
   const { fingerprint, secret, hsmParts = {} } = getKey(address);
-  assert.deepEqual(fingerprint, before.fingerprint);
+  assert.equal(fingerprint, before.fingerprint);
   assert.equal(secret, undefined);
   assert.equal(Object.keys(hsmParts).length, Object.keys(before.hsmParts ?? {}).length + 1);
   assert.notDeepEqual(getPkesk(encryptTo(address)).subarray(3, 12), getPkesk(earlier).subarray(3, 12));

@@ -179,7 +179,10 @@ describe('a replicated key', () => {
     ]);
     const forms = sent.flatMap(({ operation }) => Object.values(operation.wrapped ?? {}));
     assert.equal(forms.length, 6);
-    for (const form of forms) assert.ok(!stored.includes(form) && !stored.includes(toBase64Url(form)));
+    for (const form of forms) {
+      assert.ok(!stored.includes(form));
+      assert.ok(!stored.includes(toBase64Url(form)));
+    }
   });
 
   it('is refused to an untrusted token by the token itself, also where it has arrived', async () => {

@@ -37,7 +37,7 @@ for (const [cores, threads] of [
     const decrypt = createRsaDecrypter(cores);
     await decryptsConcurrently(decrypt);
     await decryptsConcurrently(decrypt);
-    assert.deepEqual(started.mock.callCount(), threads);
+    assert.equal(started.mock.callCount(), threads);
     assert.equal(failed.mock.callCount(), 0);
   });
 

@@ -115,7 +115,7 @@ describe('a request through the proxy', () => {
       const end = await guardedExchange(request, own, proxySettings());
       assert.equal(end.kind === 'ok' ? Buffer.from(end.bytes).toString() : end.detail, 'POST ocsp');
       const { headers } = requests.at(-1) ?? assert.fail();
-      assert.deepEqual(headers.host, new URL(url).host);
+      assert.equal(headers.host, new URL(url).host);
       assert.equal(headers['proxy-authorization'], undefined);
       assert.match(headers['user-agent'] ?? '', /^Sealgate\//);
     }

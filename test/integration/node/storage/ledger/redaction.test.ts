@@ -93,8 +93,8 @@ describe('redaction through the ledger', () => {
     await feed.waitForPosition((await ledger.redact(changes, META))!);
     assert.deepEqual(models.certificates.listByAddress(ANNA), []);
     assert.equal(models.certificates.listByAddress(GONE).length, 1);
-    assert.deepEqual(inUse.der, fakeDer(BRAM));
-    assert.deepEqual(models.certificates.get('c1')!.facts.der, fakeDer(BRAM));
+    assert.equal(inUse.der, fakeDer(BRAM));
+    assert.equal(models.certificates.get('c1')!.facts.der, fakeDer(BRAM));
     await feed.stop();
     await ledger.purge();
     assert.deepEqual(await filesContaining(running.layout.root, 'quixberg'), []);

@@ -121,6 +121,7 @@ it('accepts a passkey at the host name where it was created, and leads there fro
   const common = visitorAt(stage.shared.url);
   await common.signIn(ADDRESS, PASSWORD);
   const prompt = await (await common.get('/second')).text();
-  assert.ok(prompt.includes(`href="${stage.url}/inbox"`) && !prompt.includes('data-passkey'), prompt);
+  assert.ok(prompt.includes(`href="${stage.url}/inbox"`), prompt);
+  assert.ok(!prompt.includes('data-passkey'), prompt);
   assert.equal(await answer(await stage.signIn(), '/second', '/second', 'get'), 303);
 });

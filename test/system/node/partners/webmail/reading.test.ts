@@ -119,7 +119,8 @@ describe('a mailbox', () => {
     assert.match(policy, /default-src 'none'; img-src data:;.*; sandbox (?!.*allow-scripts)/);
     assert.equal(frame.headers.get('x-frame-options'), 'SAMEORIGIN');
     const text = await frame.text();
-    assert.ok(text.includes('<p>Hello</p>') && !text.includes('script'), text);
+    assert.ok(text.includes('<p>Hello</p>'), text);
+    assert.ok(!text.includes('script'), text);
     const response = await stage.visitor.get(`/letters/${name}/text/0?pictures=1`);
     assert.match(response.headers.get('content-security-policy') ?? '', /img-src data: https:;/);
     assert.match(await response.text(), /src="https:\/\/example\.com\/a\.png"/);
@@ -146,7 +147,8 @@ describe('a mailbox', () => {
     assert.equal((await stage.visitor.get(`/letters/${name}/files/99`)).status, 404);
     const zip = Buffer.from(await (await stage.visitor.get(`/letters/${name}/files.zip`)).arrayBuffer());
     assert.equal(zip.readUInt32BE(0), 0x504b0304);
-    assert.ok(zip.includes('a (2).pdf') && !zip.includes('../'));
+    assert.ok(zip.includes('a (2).pdf'));
+    assert.ok(!zip.includes('../'));
   });
 
   it('offers the original message, and a PDF that only her password opens', async () => {
@@ -159,7 +161,8 @@ describe('a mailbox', () => {
     assert.equal(differ.status, 422);
     const response = await stage.visitor.post(`/letters/${name}/pdf`, { token, password, again: password });
     const pdf = Buffer.from(await response.arrayBuffer());
-    assert.ok(pdf.subarray(0, 5).equals(Buffer.from('%PDF-')) && pdf.includes('/Encrypt'));
+    assert.ok(pdf.subarray(0, 5).equals(Buffer.from('%PDF-')));
+    assert.ok(pdf.includes('/Encrypt'));
   });
 
   it("deletes only after confirmation, and only with this session's form", async () => {

@@ -44,7 +44,8 @@ describe('an address with two mailboxes', () => {
     assert.deepEqual(new Set(await subjects(OTHER_PASSWORD)), new Set(['Right side']));
     const page = await pageAfterSignIn(ADDRESS, PASSWORD, `letters/${linked}`);
     assert.match(page, /this message is in another one/);
-    assert.ok(page.includes(`name="next" value="letters/${linked}"`) && !page.includes('Right side'));
+    assert.ok(page.includes(`name="next" value="letters/${linked}"`));
+    assert.ok(!page.includes('Right side'));
   });
 
   it('makes a wrong password cost every address the same number of checks', async () => {

@@ -118,7 +118,8 @@ describe('signing in to webmail', () => {
     ];
     for (const place of places) {
       const page = await (await fetch(`${stage.url}/${place}`, cookieless)).text();
-      assert.ok(page.includes('name="password"') && !page.includes(ADDRESS), place);
+      assert.ok(page.includes('name="password"'), place);
+      assert.ok(!page.includes(ADDRESS), place);
       const posted = await first.post(`/${place}`, { token: foreign, password: PASSWORD });
       assert.ok([403, 404].includes(posted.status) || place === 'second', `${place} ${posted.status}`);
       assert.equal((await fetch(`${stage.url}/${place}`, { method: 'DELETE' })).status, 404, place);

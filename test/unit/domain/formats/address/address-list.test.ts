@@ -32,8 +32,8 @@ describe('the From address', () => {
     for (const [value, address, name] of cases) {
       const result = parseFromValues(value);
       assert.ok(result.ok, `${value}: ${result.ok ? '' : `${result.reason} ${result.addressError}`}`);
-      assert.deepEqual(result.address.text, address, value);
-      assert.deepEqual(result.name, name, value);
+      assert.equal(result.address.text, address, value);
+      assert.equal(result.name, name, value);
     }
   });
   it('is rejected with a code if there is none or more than one', () => {

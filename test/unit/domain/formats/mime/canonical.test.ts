@@ -60,7 +60,8 @@ describe('a body prepared for signing', () => {
     const { encoding, sevenBit, part } = prepare(bytes);
     assert.equal(encoding, 'quoted-printable');
     assert.equal(sevenBit, true);
-    assert.ok(part.includes('Content-Transfer-Encoding: quoted-printable\r\n') && !part.includes('8bit'));
+    assert.ok(part.includes('Content-Transfer-Encoding: quoted-printable\r\n'));
+    assert.ok(!part.includes('8bit'));
     assert.doesNotMatch(part.toString('latin1'), /^From |^\./m);
     assert.deepEqual(contents(part), contents(bytes));
   });

@@ -144,7 +144,8 @@ describe('the content of a part', () => {
     const bytes = fixture('outlook-mixed.eml');
     const leaf = parseEntity(bytes).children[0]!.children[0]!;
     const text = joinBytes(decodedBody(toOctets(bytes), leaf)).toString('latin1');
-    assert.ok(text.startsWith('Grüße, die Tabelle') && text.includes('weich umbrochen.\r\n'));
+    assert.ok(text.startsWith('Grüße, die Tabelle'));
+    assert.ok(text.includes('weich umbrochen.\r\n'));
     const table = parseEntity(bytes).children[1]!;
     assert.equal(joinBytes(decodedBody(toOctets(bytes), table)).toString('hex', 0, 8), 'd0cf11e0a1b11ae1');
   });

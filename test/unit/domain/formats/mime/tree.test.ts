@@ -37,8 +37,8 @@ function assertPartition(entity: MimeEntity, sizeBytes: number): void {
   }
   assert.equal(at, headerEnd);
   if (entity.children.length === 0) {
-    assert.deepEqual(preambleEnd, end);
-    assert.deepEqual(epilogueStart, end);
+    assert.equal(preambleEnd, end);
+    assert.equal(epilogueStart, end);
     return;
   }
   at = isMultipart ? preambleEnd : bodyStart;
@@ -46,8 +46,8 @@ function assertPartition(entity: MimeEntity, sizeBytes: number): void {
   for (const child of entity.children) {
     assert.ok(at <= child.start && child.end <= end, 'child inside, behind the one before');
     if (!isMultipart) {
-      assert.deepEqual(child.start, bodyStart);
-      assert.deepEqual(child.end, end);
+      assert.equal(child.start, bodyStart);
+      assert.equal(child.end, end);
     }
     assertPartition(child, sizeBytes);
     at = child.end;
@@ -68,10 +68,8 @@ describe('the MIME tree', () => {
     const [signed, signature] = parseEntity(bytes).children;
     assert.ok(signed && signature);
     const text = bytes.toString('utf8', signed.start, signed.end);
-    assert.ok(
-      text.startsWith('Content-Type: text/plain') && text.endsWith('Unterschrieben: Müller \r\n'),
-      text,
-    );
+    assert.ok(text.startsWith('Content-Type: text/plain'), text);
+    assert.ok(text.endsWith('Unterschrieben: Müller \r\n'), text);
     assert.equal(bytes.toString('latin1', signature.bodyStart, signature.end), 'MIIB');
   });
   it('nests, with preambles and epilogues', () => {

@@ -346,7 +346,7 @@ describe('an attached message in base64', () => {
       const file = parseEntity(bytes);
       assert.equal(file.contentType.value, 'application/octet-stream');
       assert.equal(getFileName(file), 'a.eml.txt');
-      assert.deepEqual(joinText(decodedBody(toOctets(bytes), file)), message);
+      assert.equal(joinText(decodedBody(toOctets(bytes), file)), message);
     }
   });
   it('is left alone if it has none', () => {

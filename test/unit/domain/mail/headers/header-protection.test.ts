@@ -192,9 +192,8 @@ describe('header protection of an incoming message', () => {
     );
     assert.equal(restored.scheme, null);
     assert.equal(restored.fromMismatch, null);
-    assert.ok(
-      lines(restored.fields).includes('Subject: outer') && !lines(restored.fields).includes('Subject: inner'),
-    );
+    assert.ok(lines(restored.fields).includes('Subject: outer'));
+    assert.ok(!lines(restored.fields).includes('Subject: inner'));
   });
   it('unwraps an inner message (RFC 8551 §3.1), but treats one from another author as an attachment', () => {
     const outer = 'From: jo@example.com\nSubject: [...]\nReply-To: thief@evil.example';

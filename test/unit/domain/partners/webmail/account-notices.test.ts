@@ -33,7 +33,8 @@ for (const language of LANGUAGES) {
       );
       for (const password of ['own', 'separately'] as const) {
         const text = getText(newMessageNotice(language, { ...facts, password }));
-        assert.ok(text.includes(link) && !text.includes('bob@'), text);
+        assert.ok(text.includes(link), text);
+        assert.ok(!text.includes('bob@'), text);
       }
     });
     it('ask the user to choose a password, and announce a new one', () => {
@@ -47,14 +48,17 @@ for (const language of LANGUAGES) {
       };
       const invitation = invitationNotice(language, input);
       const text = getText(invitation);
-      assert.ok(text.includes(link) && text.includes('2027'), text);
+      assert.ok(text.includes(link), text);
+      assert.ok(text.includes('2027'), text);
       assert.notEqual(invitationNotice(language, { ...input, isReminder: true }).subject, invitation.subject);
       const facts = { sender: alice, url: link, password: 'separately' } as const;
       const anew = newPasswordNotice(language, { ...facts, isTwoFactorRemoved: false });
-      assert.ok(getText(anew).includes(link) && getText(anew).includes(alice), getText(anew));
+      assert.ok(getText(anew).includes(link), getText(anew));
+      assert.ok(getText(anew).includes(alice), getText(anew));
       const removed = twoFactorRemovedNotice(language, facts);
       const [what = ''] = getText(removed).split('\n');
-      assert.ok(getText(removed).includes(link) && getText(removed).includes(alice), getText(removed));
+      assert.ok(getText(removed).includes(link), getText(removed));
+      assert.ok(getText(removed).includes(alice), getText(removed));
       assert.ok(!getText(anew).includes(what));
       assert.ok(getText(newPasswordNotice(language, { ...facts, isTwoFactorRemoved: true })).includes(what));
     });
@@ -77,12 +81,14 @@ describe('the notice to a sender', () => {
       { address: 'pat@client.example', outcome: { kind: 'pdf', password: sentPassword('12345') } },
       { address: mia, outcome: { kind: 'webmail', password: sentPassword('67890') } },
     ]);
-    assert.ok(both.includes('future messages to this recipient') && both.includes('first sign in'), both);
+    assert.ok(both.includes('future messages to this recipient'), both);
+    assert.ok(both.includes('first sign in'), both);
     const mailbox = notice([
       { address: mia, outcome: { kind: 'webmail', password: sentPassword('67890', true) } },
     ]);
     assert.ok(mailbox.includes('The old one no longer works'), mailbox);
-    assert.ok(!mailbox.includes('Older messages') && !mailbox.includes('future messages'), mailbox);
+    assert.ok(!mailbox.includes('Older messages'), mailbox);
+    assert.ok(!mailbox.includes('future messages'), mailbox);
   });
   it('does not say that the password is unchanged to someone who never had one', () => {
     const text = notice([{ address: mia, outcome: { kind: 'webmail', password: { kind: 'given' } } }]);

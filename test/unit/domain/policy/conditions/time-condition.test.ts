@@ -55,7 +55,7 @@ describe('the arrival time', () => {
     const both = ['2026-10-25T00:30:00Z', '2026-10-25T01:30:00Z'];
     assert.deepEqual(filterMatching(night, ...both, '2026-10-25T02:30:00Z'), both);
     const office = { hours: '08:00-18:00' };
-    assert.deepEqual(filterMatching(office, '2026-03-27T07:00:00Z', '2026-03-30T06:00:00Z').length, 2);
+    assert.equal(filterMatching(office, '2026-03-27T07:00:00Z', '2026-03-30T06:00:00Z').length, 2);
     // The night before a short day still belongs to the previous day.
     assert.equal(
       filterMatching({ hours: '20:00-05:00', weekdays: ['sat'] }, '2026-03-29T02:59:00Z').length,

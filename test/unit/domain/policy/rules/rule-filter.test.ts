@@ -80,8 +80,8 @@ describe('the rules, evaluated for many recipients of one message', () => {
       assert.equal(chooseRule(compiled, sure.facts, recipient, [])?.rule.name, 'last');
       assert.equal(findCandidateRules(compiled, inDoubt.facts, recipient, []).rules.length, 1);
     }
-    assert.deepEqual(sure.asked.length, ABOUT_HEADER.length);
-    assert.deepEqual(inDoubt.asked.length, ABOUT_HEADER.length);
+    assert.equal(sure.asked.length, ABOUT_HEADER.length);
+    assert.equal(inDoubt.asked.length, ABOUT_HEADER.length);
   });
 
   it('evaluate nothing after the matching rule, or after a failing part of a condition', () => {

@@ -21,5 +21,6 @@ it('is the reachable gateway with the lowest ID', async () => {
       { probes: async () => probes },
     );
   };
-  assert.deepEqual(await Promise.all(reachable.map(isLeader)), [true, false]);
+  const [first, second] = await Promise.all(reachable.map(isLeader));
+  assert.deepEqual({ first, second }, { first: true, second: false });
 });

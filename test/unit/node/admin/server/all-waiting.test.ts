@@ -164,9 +164,9 @@ describe('the waiting messages of all gateways', () => {
     const readDomains = async (count: number) => {
       const { queued } = cluster(gateway([5000]), current(gateway(upTo(count - 1))));
       const { domains, hasMoreDomains } = await queued({});
-      return [domains.length, hasMoreDomains];
+      return { count: domains.length, hasMoreDomains };
     };
-    assert.deepEqual(await readDomains(1000), [1000, false]);
-    assert.deepEqual(await readDomains(1001), [1000, true]);
+    assert.deepEqual(await readDomains(1000), { count: 1000, hasMoreDomains: false });
+    assert.deepEqual(await readDomains(1001), { count: 1000, hasMoreDomains: true });
   });
 });

@@ -176,7 +176,7 @@ describe('health in a cluster', () => {
       ...getStatus(pairWithWitness),
       copies: { ...counts, heldFor: [], takeover: null, takenOver: 0, leaving: true, refusing: false },
     };
-    assert.deepEqual(statusAlerts(leaving, Date.now())[0]?.code, 'gateway-leaving');
+    assert.equal(statusAlerts(leaving, Date.now())[0]?.code, 'gateway-leaving');
     assert.equal(isReady(leaving), false);
   });
 

@@ -54,7 +54,8 @@ const log: LogStatus = {
 
 const memberRows = (facts: Parameters<typeof rowsOf>[0]) => rowsOf(facts, null);
 const witness: EtcdMember = { node: 'w', state: 'voter', version: '3.5.33', leader: false, answers: true };
-const listAliveFlags = (rows: ReturnType<typeof memberRows>) => rows.map(({ alive }) => alive);
+const aliveByNode = (rows: ReturnType<typeof memberRows>) =>
+  Object.fromEntries(rows.map(({ node, alive }) => [node, alive]));
 
 describe('the member rows', () => {
   it('measure lag against the newest position of any member; the local position is exact', () => {
@@ -72,21 +73,26 @@ describe('the member rows', () => {
   });
 
   it('know about a witness only through etcd', () => {
-    assert.deepEqual(listAliveFlags(memberRows({ view, log, etcdMembers: [witness] })), [true, false, true]);
-    assert.deepEqual(
-      listAliveFlags(memberRows({ view, log, etcdMembers: [{ ...witness, answers: false }] })),
-      [true, false, false],
-    );
-    assert.deepEqual(listAliveFlags(memberRows({ view, log, etcdMembers: [] })), [true, false, null]);
+    assert.deepEqual(aliveByNode(memberRows({ view, log, etcdMembers: [witness] })), {
+      a: true,
+      b: false,
+      w: true,
+    });
+    assert.deepEqual(aliveByNode(memberRows({ view, log, etcdMembers: [{ ...witness, answers: false }] })), {
+      a: true,
+      b: false,
+      w: false,
+    });
+    assert.deepEqual(aliveByNode(memberRows({ view, log, etcdMembers: [] })), { a: true, b: false, w: null });
   });
 
   it('do not show stale data about other members after the quorum is lost', () => {
     for (const writeBlocker of ['no-quorum', 'fenced'] as const) {
-      assert.deepEqual(listAliveFlags(memberRows({ view, log: { ...log, writeBlocker }, etcdMembers: [] })), [
-        true,
-        null,
-        null,
-      ]);
+      assert.deepEqual(aliveByNode(memberRows({ view, log: { ...log, writeBlocker }, etcdMembers: [] })), {
+        a: true,
+        b: null,
+        w: null,
+      });
     }
   });
 
@@ -94,7 +100,7 @@ describe('the member rows', () => {
     const report = { hasQuorum: false, isDiskFull: true, runLevel: 'running' } as const;
     const facts = { view, log: { ...log, writeBlocker: 'no-quorum' }, etcdMembers: [] } as const;
     const silent = rowsOf(facts, [{ node: 'b', isResponsive: false, clockOffsetMs: null, report: null }]);
-    assert.deepEqual(listAliveFlags(silent), [true, false, null]);
+    assert.deepEqual(aliveByNode(silent), { a: true, b: false, w: null });
     const [, full] = rowsOf(facts, [{ node: 'b', isResponsive: true, clockOffsetMs: 7, report }]);
     assert.equal(full?.alive, true);
     assert.equal(full?.refusal, 'disk-full');

@@ -38,6 +38,6 @@ it('are merged into one row, whichever gateway received the messages, even if on
   assert.deepEqual(others, []);
   assert.deepEqual(row?.addresses, ['ann@x.example', 'bob@x.example']);
   assert.equal(row?.mails, 4);
-  assert.deepEqual(row?.firstAtMs, NOW - 7);
-  assert.deepEqual(row?.lastAtMs, NOW + 5);
+  assert.equal(row?.firstAtMs, NOW - 7);
+  assert.equal(row?.lastAtMs, NOW + 5);
 });

@@ -23,10 +23,12 @@ it('has one holder, is only read while it is held, and is taken over from a non-
   const a = createLease('a');
   const b = createLease('b');
   await Promise.all([a.start(), b.start()]);
-  assert.deepEqual(
-    await Promise.all([a.acquireJobLock('crl'), b.acquireJobLock('crl'), a.acquireJobLock('crl')]),
-    [true, false, true],
-  );
+  const [holder, rival, holderAgain] = await Promise.all([
+    a.acquireJobLock('crl'),
+    b.acquireJobLock('crl'),
+    a.acquireJobLock('crl'),
+  ]);
+  assert.deepEqual({ holder, rival, holderAgain }, { holder: true, rival: false, holderAgain: true });
   writing = 0;
   assert.equal(await a.acquireJobLock('crl'), true);
   assert.equal(await b.acquireJobLock('crl'), false);

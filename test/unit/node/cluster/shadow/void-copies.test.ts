@@ -198,9 +198,9 @@ describe('a holder that timed out', () => {
       });
       const copy = (): Promise<unknown> => copies.copy(ID, 0, () => Buffer.alloc(0), 'prefer');
       assert.deepEqual(await copy(), result);
-      assert.deepEqual(nowMs, waitMs);
+      assert.equal(nowMs, waitMs);
       assert.deepEqual(await copy(), { holder: null });
-      assert.deepEqual(nowMs, waitMs);
+      assert.equal(nowMs, waitMs);
       assert.equal(copies.canCopy(), false);
       isSilent = false;
       assert.equal(copies.canCopy(), true);

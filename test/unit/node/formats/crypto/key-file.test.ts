@@ -140,7 +140,7 @@ describe("an application's key store", () => {
     it(`is identified, with advice on what to do: ${name}`, () => {
       const [part, ...more] = readParts(bytes);
       assert.equal(part?.kind, 'unreadable');
-      assert.deepEqual(part?.kind === 'unreadable' && part.name, name);
+      assert.equal(part?.kind === 'unreadable' && part.name, name);
       assert.deepEqual(more, []);
       assert.match(part?.kind === 'unreadable' ? part.reason : '', reason);
     });

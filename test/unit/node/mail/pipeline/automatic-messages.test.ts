@@ -215,7 +215,8 @@ describe('an out-of-office reply', () => {
       for (const ruleSet of RULE_SETS) {
         const { method, sent } = await send(ruleSet, reply);
         assert.equal(method, null);
-        assert.ok(sent.includes(AWAY) && sent.includes(SUBJECT), sent);
+        assert.ok(sent.includes(AWAY), sent);
+        assert.ok(sent.includes(SUBJECT), sent);
       }
       assert.ok((await send(ALWAYS, reply)).sent.endsWith(`\r\n\r\n${AWAY}\r\n`));
       const toPartner = await send(HOSPITAL, reply, {
@@ -273,7 +274,8 @@ describe('an out-of-office reply', () => {
         const { method, sent } = await send(ALWAYS, reply, { marks });
         assert.equal(method, null);
         assert.match(sent, /alice@example.org is away/);
-        assert.ok(!sent.includes(AWAY) && !sent.includes(SUBJECT), sent);
+        assert.ok(!sent.includes(AWAY), sent);
+        assert.ok(!sent.includes(SUBJECT), sent);
       }
       const { method, sent } = await send(ALWAYS, reply, { to: 'bob@partner.example' });
       assert.equal(method, 'smime');
@@ -372,7 +374,7 @@ describe('a journal report', () => {
           { to, marks, hasVerifiedTls: true },
         );
         assert.equal(method, 'tls');
-        assert.deepEqual(sent, original);
+        assert.equal(sent, original);
         assert.equal((await send(ruleSet, { sender, text }, { to, marks })).method, 'hold');
       }
   });
@@ -385,7 +387,7 @@ describe('a journal report', () => {
       marks: CONVERSATION_MARK.portal,
     });
     assert.equal(method, null);
-    assert.deepEqual(sent, original);
+    assert.equal(sent, original);
     assert.equal((await send(lenient, report, { to: 'other@archive.example' })).method, 'webmail');
   });
 });

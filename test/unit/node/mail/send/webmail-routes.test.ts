@@ -104,7 +104,7 @@ describe('the delay of a message for a mailbox', () => {
   it('is reported to operators once another server has it, also after a restart, until the message is obsolete', () => {
     const taken = asRedundantCopy(headerFor('one'), null, (id) => id === 'mail.two');
     assert.equal(taken.kind, 'copy');
-    assert.deepEqual(taken.expiresAtMs, END_MS);
+    assert.equal(taken.expiresAtMs, END_MS);
     assert.equal(asRedundantCopy(headerFor('one'), { expiresAtMs: END_MS }, () => false).kind, 'copy');
   });
 });

@@ -35,10 +35,10 @@ describe('a message with raw UTF-8 in its header', () => {
     assert.ok('addresses' in able && !able.asciiHeader && able.parameters.mail.includes(' SMTPUTF8'));
   });
   it('is bounced only if an address has no ASCII form', () => {
-    assert.deepEqual(
+    assert.equal(
       (sent('dora@plain.example', { needsUtf8Header: () => true }) as { status: string }).status,
       '5.6.7',
     );
-    assert.deepEqual((sent('jörg@plain.example', {}) as { status: string }).status, '5.6.7');
+    assert.equal((sent('jörg@plain.example', {}) as { status: string }).status, '5.6.7');
   });
 });

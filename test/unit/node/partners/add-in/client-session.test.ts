@@ -232,7 +232,7 @@ describe('the preview', () => {
       gateway.intercept = intercept;
       draft.subject = 'Changed';
       const { result: view } = await measureTime<Record<string, unknown>>(session.refresh());
-      assert.deepEqual(view.phase, phase);
+      assert.equal(view.phase, phase);
       assert.deepEqual(view.recipients, []);
       assert.equal(view.hasEarlierLocks, true);
       assert.deepEqual((await measureTime(session.checkSend())).result, []);

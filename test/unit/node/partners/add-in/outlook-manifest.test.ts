@@ -35,8 +35,8 @@ function servedAt(url: string): Buffer {
 function assertIconSize(url: string, pixels: number): void {
   const png = servedAt(url);
   assert.equal(png.toString('latin1', 1, 4), 'PNG');
-  assert.deepEqual(png.readUInt32BE(16), pixels);
-  assert.deepEqual(png.readUInt32BE(20), pixels);
+  assert.equal(png.readUInt32BE(16), pixels);
+  assert.equal(png.readUInt32BE(20), pixels);
 }
 
 describe('Outlook’s manifest', () => {

@@ -53,8 +53,8 @@ describe('a message in the store', () => {
     store = await place.open();
     assert.deepEqual(await names(), ['m.1']);
     assert.equal(await readText('m.1'), 'sealed');
-    assert.deepEqual(store.id, id);
-    assert.deepEqual(store.lastChangeNumber, lastChangeNumber);
+    assert.equal(store.id, id);
+    assert.equal(store.lastChangeNumber, lastChangeNumber);
     assert.deepEqual(store.counts, { mailboxes: 1, items: 1, itemsBytes: 6 });
   });
 

@@ -43,7 +43,7 @@ it('doubts a clock for a while after it was set, and never counts the step towar
   assert.deepEqual(watch.uncertainty(), { earlierMs: 6 * DAY_MS, laterMs: 0 });
   advanceTime(HOUR_MS);
   assert.equal(watch.uncertainty(), null);
-  assert.deepEqual(watch.slackMs(START_MS), 6 * DAY_MS);
+  assert.equal(watch.slackMs(START_MS), 6 * DAY_MS);
   assert.equal(watch.slackMs(time.wallMs), 0);
 });
 

@@ -176,7 +176,7 @@ describe('changing sealgate.yaml', () => {
     writeSettings(draftSettings(before, [entry('hostname', 'gw.example.org')]));
     const { tryOut, data, hostname } = loadSettings(undefined, undefined);
     assert.equal(tryOut, true);
-    assert.deepEqual(data, before.data);
+    assert.equal(data, before.data);
     assert.equal(hostname, 'gw.example.org');
   });
 });

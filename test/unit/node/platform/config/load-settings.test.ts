@@ -273,18 +273,18 @@ cluster:
 `);
     const pathTo = (name: string): string => join(folder, name);
     const { receive, web, portal, send, cluster } = settings;
-    assert.deepEqual(receive.tlsCertificate, pathTo('a.pem'));
-    assert.deepEqual(receive.tlsKey, pathTo('sub/a.key'));
-    assert.deepEqual(web.tlsCertificate, pathTo('b.pem'));
+    assert.equal(receive.tlsCertificate, pathTo('a.pem'));
+    assert.equal(receive.tlsKey, pathTo('sub/a.key'));
+    assert.equal(web.tlsCertificate, pathTo('b.pem'));
     assert.equal(web.tlsKey, '/etc/b.key');
-    assert.deepEqual(portal?.tlsCertificate, pathTo('c.pem'));
-    assert.deepEqual(portal?.tlsKey, pathTo('c.key'));
-    assert.deepEqual(send.tlsCaFile, pathTo('ca.pem'));
-    assert.deepEqual(send.routes[0]?.passwordFile, pathTo('relay.password'));
+    assert.equal(portal?.tlsCertificate, pathTo('c.pem'));
+    assert.equal(portal?.tlsKey, pathTo('c.key'));
+    assert.equal(send.tlsCaFile, pathTo('ca.pem'));
+    assert.equal(send.routes[0]?.passwordFile, pathTo('relay.password'));
     const { ca, clientCertificate, key } = cluster.external!;
-    assert.deepEqual(ca, pathTo('e.pem'));
-    assert.deepEqual(clientCertificate, pathTo('f.pem'));
-    assert.deepEqual(key, pathTo('f.key'));
+    assert.equal(ca, pathTo('e.pem'));
+    assert.equal(clientCertificate, pathTo('f.pem'));
+    assert.equal(key, pathTo('f.key'));
     assert.equal(settings.render?.program, pathTo('chromium/chrome'));
     assert.equal(cluster.etcd.binary, 'etcd'); // A bare name is looked up in the search path.
   });

@@ -115,6 +115,6 @@ describe('decision records', () => {
     records.write('lost');
     await records.close();
     assert.equal(errors.length, 1);
-    assert.deepEqual(readdirSync(root).includes('none.pub'), false);
+    assert.equal(readdirSync(root).includes('none.pub'), false);
   });
 });

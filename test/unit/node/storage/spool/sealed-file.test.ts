@@ -159,7 +159,8 @@ describe('a sealed file', () => {
       writeChunksSync(fd, pieces);
     closeSync(fd);
     const file = await openSealedFile(path, openBox);
-    assert.ok(copy.equals(file.octets.slice(0, file.octets.sizeBytes)) && copy.equals(message));
+    assert.ok(copy.equals(file.octets.slice(0, file.octets.sizeBytes)));
+    assert.ok(copy.equals(message));
     file.close();
   });
 

@@ -266,8 +266,8 @@ describe('CompressedData', () => {
     assert.equal(detectCmsType([cms]), 'compressed');
     const report = await unpack(cms, MAIL.length);
     assert.equal(report.outcome, 'decompressed');
-    assert.deepEqual(report.contentBytes, MAIL.length);
-    assert.deepEqual(report.contentType, OID.data);
+    assert.equal(report.contentBytes, MAIL.length);
+    assert.equal(report.contentType, OID.data);
     assert.deepEqual(report.content, MAIL);
   });
 
@@ -307,7 +307,7 @@ describe('CompressedData', () => {
     ] as const) {
       const report = await unpack(cms, 1_000_000);
       assert.equal(report.outcome, 'failed');
-      assert.deepEqual(report.reason, reason);
+      assert.equal(report.reason, reason);
     }
   });
 });

@@ -196,7 +196,8 @@ describe('a suspect message that has to wait', () => {
     await deferred.promise;
     dispatch.stop();
     await dispatch.idle();
-    assert.deepEqual([held, existsSync(mark)], [[], false]);
+    assert.deepEqual(held, []);
+    assert.equal(existsSync(mark), false);
   });
 });
 

@@ -93,7 +93,7 @@ describe('the directory', () => {
     const many = Array.from({ length: 21 }, (_, i) => `(mail=p${i}@example.org)`).join('');
     const { code, output } = await ldapsearch('-b', '', `(|${many})`);
     assert.equal(code, 11, output);
-    assert.equal(/at most 20 addresses/.test(output), true, output);
+    assert.match(output, /at most 20 addresses/);
     assert.equal((await ldapsearch('-b', '', '-z', '1', `(|(mail=${ALICE})(mail=${BERT}))`)).code, 4);
   });
 

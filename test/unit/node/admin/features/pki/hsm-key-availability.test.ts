@@ -202,8 +202,11 @@ describe('the alerts about HSM keys', () => {
       const alert = alerts[0] ?? assert.fail(String(remedy));
       assert.match(alert.sentence, remedy);
       assert.match(alert.sentence, /Affected: anna@example\.org\./);
-      assert.deepEqual([alert.severity, alert.isEcho, isClusterAlert(alert)], [severity, undefined, true]);
-      assert.deepEqual([obstacles, isReady(status)], [[alert.code], true]);
+      assert.equal(alert.severity, severity);
+      assert.equal(alert.isEcho, undefined);
+      assert.equal(isClusterAlert(alert), true);
+      assert.deepEqual(obstacles, [alert.code]);
+      assert.equal(isReady(status), true);
     }
   });
 
@@ -374,10 +377,10 @@ it('names the keys that only the leaving gateways have, even accepted and new on
   );
   const counts = (...leaving: string[]) => {
     const { hasKeys, lost, sealed } = findKeyLoss(judged, leaving);
-    return [hasKeys, lost.count, sealed.count];
+    return { hasKeys, lost: lost.count, sealed: sealed.count };
   };
-  assert.deepEqual(counts('gw-a'), [true, 2, 1]);
-  assert.deepEqual(counts('a', 'b'), [true, 3, 1]);
-  assert.deepEqual(counts('b'), [true, 0, 0]);
-  assert.deepEqual(counts('c'), [false, 0, 0]);
+  assert.deepEqual(counts('gw-a'), { hasKeys: true, lost: 2, sealed: 1 });
+  assert.deepEqual(counts('a', 'b'), { hasKeys: true, lost: 3, sealed: 1 });
+  assert.deepEqual(counts('b'), { hasKeys: true, lost: 0, sealed: 0 });
+  assert.deepEqual(counts('c'), { hasKeys: false, lost: 0, sealed: 0 });
 });

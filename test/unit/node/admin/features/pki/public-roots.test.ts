@@ -148,7 +148,7 @@ describe('the background job', () => {
     assert.equal(store.events.length, 2 + 2);
     world.response = reportResponse(ROOTS.slice(1));
     await advanceTime(DAY_MS);
-    assert.deepEqual(store.state().roots.at(-1)?.subject, 'CN=Root 10');
+    assert.equal(store.state().roots.at(-1)?.subject, 'CN=Root 10');
   });
 
   it("raises an alert for a week if an update removes the root of an external user's certificate", async () => {
@@ -302,7 +302,7 @@ describe('a root that Mozilla has removed', () => {
     assert.deepEqual(await advanceTime(HOUR_MS), ['public-roots-pending']);
     store.run({ type: 'TrustPublicRoot', sha256: list.roots[0]!.sha256, at: NOW });
     assert.deepEqual(await advanceTime(HOUR_MS), []);
-    assert.deepEqual(store.state().roots.length, TEN.length);
+    assert.equal(store.state().roots.length, TEN.length);
   });
 });
 

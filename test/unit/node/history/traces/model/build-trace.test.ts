@@ -124,9 +124,9 @@ describe('the status of a recipient', () => {
     it(`is ${status} ${when}`, () => {
       const row = rowFor(...records);
       assert.deepEqual(row.recipients, [ANN]);
-      assert.deepEqual(row.outcomes[0]?.status, status);
-      assert.deepEqual(row.status, status);
-      assert.deepEqual(row.state, state);
+      assert.equal(row.outcomes[0]?.status, status);
+      assert.equal(row.status, status);
+      assert.equal(row.state, state);
     });
 
   it('does not depend on a copy for the archive, although a stuck copy shows in the message', () => {

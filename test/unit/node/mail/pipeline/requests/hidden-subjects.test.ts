@@ -204,7 +204,7 @@ it('continues the conversation of a subject that only a PDF or webmail kept from
   const { hide, lookUp } = setUp(t);
   await hide(SUBJECT, { reach: 'method' });
   const { conversationMarks, repeatsHiddenSubject } = await lookUp(`Read: ${SUBJECT}`);
-  assert.deepEqual(conversationMarks, CONVERSATION_MARK.encrypted);
+  assert.equal(conversationMarks, CONVERSATION_MARK.encrypted);
   assert.equal(repeatsHiddenSubject, undefined);
 });
 

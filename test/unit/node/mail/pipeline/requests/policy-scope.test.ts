@@ -86,7 +86,7 @@ describe('the applicable rule set', () => {
     const ruling = rulingFor({ sender: 'mayor@town.example', recipients });
     for (const recipient of recipients)
       assert.deepEqual(ruling.getRecipientRuleSet(recipient), { organisation: 'town', position: TOWN });
-    assert.deepEqual(recipients.map(ruling.isInternal), [false, false, true]);
+    assert.deepEqual(recipients.filter(ruling.isInternal), ['clerk@town.example']);
   });
   it("is each recipient's for mail from outside", () => {
     const recipients = ['nurse@hospital.example', 'clerk@town.example', 'pupil@school.example'];
@@ -96,7 +96,10 @@ describe('the applicable rule set', () => {
       { organisation: 'town', position: TOWN },
       { organisation: 'school', position: COMMON }, // This organisation has no rule set of its own.
     ]);
-    assert.deepEqual(recipients.map(ruling.isSenderInOtherOrganisation), [true, false, true]);
+    assert.deepEqual(recipients.filter(ruling.isSenderInOtherOrganisation), [
+      'nurse@hospital.example',
+      'pupil@school.example',
+    ]);
     assert.deepEqual(
       ruling.newRuleSets.map(({ owner }) => owner),
       [null, 'town'],

@@ -90,7 +90,7 @@ describe('rules', () => {
     const { published, version: then } = await policy.state();
     assert.equal(published?.by, 'operator/paul');
     assert.equal(published?.reason, 'new year');
-    assert.deepEqual(then, version + 1);
+    assert.equal(then, version + 1);
   });
 
   it('remain a draft if the schedule is cancelled', async () => {

@@ -68,10 +68,7 @@ describe("a user's decryption keys", () => {
         ['smime', 'active', 'domain', ['office@example.org']],
       ],
     );
-    assert.deepEqual(
-      await certificates.recoverable({ address: 'nobody@example.org' }).then((k) => k.length),
-      1,
-    );
+    assert.equal(await certificates.recoverable({ address: 'nobody@example.org' }).then((k) => k.length), 1);
   });
 
   it('are exported in one file that OpenSSL, NSS and GnuPG can read', async () => {

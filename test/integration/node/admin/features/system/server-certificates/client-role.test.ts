@@ -15,7 +15,7 @@ it('accepts either TLS usage for a client, and only serverAuth for a server', (t
     return readServerIdentity([Buffer.from(cert + key)], '', [], Date.now(), [], role);
   };
   for (const use of ['serverAuth', 'clientAuth'])
-    assert.deepEqual(read(use, 'client').certificate.keyUsage?.length, 1);
+    assert.equal(read(use, 'client').certificate.keyUsage?.length, 1);
   assert.throws(() => read('emailProtection', 'client'), { code: 'malformed' });
   assert.throws(() => read('clientAuth', 'server'), { code: 'malformed' });
 });

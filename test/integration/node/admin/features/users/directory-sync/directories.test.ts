@@ -139,8 +139,8 @@ describe('a company directory', () => {
     await directories.set({ settings: settings() }, stage.asActor('uwe'));
     const { people, seats, isStarted } = await directories.preview({ name: 'office' });
     assert.equal(isStarted, false);
-    assert.deepEqual(people.size, STAFF + 1);
-    assert.deepEqual(seats?.given.count, STAFF);
+    assert.equal(people.size, STAFF + 1);
+    assert.equal(seats?.given.count, STAFF);
     await directories.set(
       {
         settings: {
@@ -152,7 +152,7 @@ describe('a company directory', () => {
       stage.asActor('uwe'),
     );
     const beside = (await directories.preview({ name: 'Office' })).seats;
-    assert.deepEqual(beside?.given.count, STAFF, 'groups are beside the people');
+    assert.equal(beside?.given.count, STAFF, 'groups are beside the people');
     assert.deepEqual(beside?.emptyGroups, ['Mial'], 'groups are beside the people');
     await directories.set({ settings: settings() }, stage.asActor('uwe'));
     await poll();
@@ -163,7 +163,7 @@ describe('a company directory', () => {
     assert.equal(findUser('p9@example.org')?.name, 'p9', 'by way of another group');
     assert.equal(findUser('guest@example.org'), null);
     const [row] = await directories.list();
-    assert.deepEqual(row?.seats, STAFF);
+    assert.equal(row?.seats, STAFF);
     assert.deepEqual(row?.settings.user, { dn: LDAP_ADMIN.dn, password: '' });
   });
 
@@ -187,7 +187,8 @@ describe('a company directory', () => {
     changeMember('delete', 'guest');
     changeMember('add', 'p0');
     await sync();
-    assert.ok(findUser('p0@example.org') && findUser('guest@example.org'));
+    assert.ok(findUser('p0@example.org'));
+    assert.ok(findUser('guest@example.org'));
     await usersService(stage.parts).withdraw({ address: 'p0@example.org' }, stage.asActor('uwe'));
     await sync();
     assert.equal(findUser('p0@example.org'), null, 'the word of the operator counts');
@@ -325,7 +326,7 @@ describe('imported files alongside a directory', () => {
     assert.equal((await importText(groupsFile)).list, 'groups');
     const { halts, seats } = await sync();
     assert.deepEqual(halts, []);
-    assert.deepEqual(seats?.given.count, members.length);
+    assert.equal(seats?.given.count, members.length);
     assert.deepEqual(getGroups('p24@example.org'), ['Mail']);
   });
 });

@@ -118,9 +118,9 @@ e3@example.org;;Service;True;
       commit(),
     );
     assert.ok(sizeBefore > 0);
-    assert.deepEqual(sizeBefore + added.count, count);
+    assert.equal(sizeBefore + added.count, count);
     assert.equal(rows.length, 5);
-    assert.deepEqual(rowCount, count);
+    assert.equal(rowCount, count);
     assert.equal(models.directory.list('large')?.entries.size, count);
     await importFile(stage.parts, buildListFile('mail\nlast@customer.example', 'large'), commit(true));
     assert.deepEqual([...(models.directory.list('large')?.entries.keys() ?? [])], ['last@customer.example']);

@@ -145,21 +145,21 @@ function inspect(settings: object) {
 }
 
 it('names all that is missing, and raises an alert while the preview is on but cannot work', async () => {
-  function check(portal?: object): [problems: string, hasAlert: boolean] {
+  function check(portal?: object): { problems: string; hasAlert: boolean } {
     const { problems, hasAlert } = inspect({ portal });
-    return [problems.filter((problem) => problem !== 'noRule').join(' '), hasAlert];
+    return { problems: problems.filter((problem) => problem !== 'noRule').join(' '), hasAlert };
   }
   const behindProxy = { behindTls: true };
-  assert.deepEqual(check(), ['off noUrl noCertificate logFormat', false]);
-  assert.deepEqual(check({}), ['loopbackUrl loopback noCertificate logFormat', false]);
-  assert.deepEqual(check(behindProxy), ['noUrl logFormat', false]);
+  assert.deepEqual(check(), { problems: 'off noUrl noCertificate logFormat', hasAlert: false });
+  assert.deepEqual(check({}), { problems: 'loopbackUrl loopback noCertificate logFormat', hasAlert: false });
+  assert.deepEqual(check(behindProxy), { problems: 'noUrl logFormat', hasAlert: false });
   await setPortalUrl();
-  assert.deepEqual(check(behindProxy), ['logFormat', false]);
+  assert.deepEqual(check(behindProxy), { problems: 'logFormat', hasAlert: false });
   await stage.setPreview(true);
   await raiseFormat();
-  assert.deepEqual(check(), ['off noCertificate', true]);
-  assert.deepEqual(check({ address: '0.0.0.0' }), ['noCertificate', true]);
-  assert.deepEqual(check(behindProxy), ['', false]);
+  assert.deepEqual(check(), { problems: 'off noCertificate', hasAlert: true });
+  assert.deepEqual(check({ address: '0.0.0.0' }), { problems: 'noCertificate', hasAlert: true });
+  assert.deepEqual(check(behindProxy), { problems: '', hasAlert: false });
   assert.equal(inspect({ portal: behindProxy }).downloads?.page, BASE);
 });
 

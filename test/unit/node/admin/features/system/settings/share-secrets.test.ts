@@ -177,7 +177,7 @@ it("keeps the cluster's password and CAs when a gateway joins with other files",
   const joiner = start(text, { secret: 'outdated', 'ca.pem': rootCertificates[1]! });
   await settle(joiner, member);
   assert.equal(member.password(), 'current');
-  assert.deepEqual(member.cas(), CA);
+  assert.equal(member.cas(), CA);
   assert.equal(compare(member, joiner).length, 2);
   writeFileSync(join(joiner.folder, 'secret'), 'changed');
   await settle(joiner, member);
@@ -194,7 +194,7 @@ it('shares a large bundle of CAs, and leaves none of it in the vault when it is 
   assert.equal(two.cas(), bundle);
   writeFileSync(join(one.folder, 'ca.pem'), CA);
   await settle(one, two);
-  assert.deepEqual(two.cas(), CA);
+  assert.equal(two.cas(), CA);
   assert.equal(entries.size, 1);
 });
 
@@ -204,8 +204,8 @@ it('undoes an edit of the received CAs instead of sharing it', async () => {
   await settle(...all);
   writeFileSync(all[1]!.layout.sendCas, rootCertificates[1]!);
   await settle(...all);
-  assert.deepEqual(all[1]!.cas(), CA);
-  assert.deepEqual(all[2]!.cas(), CA);
+  assert.equal(all[1]!.cas(), CA);
+  assert.equal(all[2]!.cas(), CA);
 });
 
 it('records what it receives and from whom, without the password', async () => {
@@ -307,7 +307,7 @@ it('shares only the certificates of a CA file, until no gateway names it', async
   const three = start('');
   assert.deepEqual(compare(one, three), [['send.tlsCaFile', ['gw-2']]]);
   await settle(one, two, three);
-  assert.deepEqual(three.cas(), CA);
+  assert.equal(three.cas(), CA);
   assert.deepEqual(compare(one, two, three), []);
   const restarted = start('', {}, one.folder);
   await settle(restarted, two, three);

@@ -341,7 +341,7 @@ describe('sharing the settings of a gateway', () => {
       rows.map(({ action }) => action),
       ['kept', 'shared'],
     );
-    assert.deepEqual(draft.after, text);
+    assert.equal(draft.after, text);
     assert.deepEqual(gateway('', values).fetch.proxy, { url: 'http://p.example', user: 'a', except: [] });
     const again = planShare(gateway(text, values), buildState(values, true), { isFirstToShare: false });
     assert.equal(again.rows.length, 1);

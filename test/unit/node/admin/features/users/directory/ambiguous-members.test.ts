@@ -165,7 +165,7 @@ describe('the address of a group', () => {
   });
 
   it('does not hide that the group has become empty', () => {
-    assert.deepEqual(
+    assert.equal(
       importGroups(buildList(userEntry('jo')), [group('Board', addresses), all])
         .lists.names()
         .groups.includes('Board'),

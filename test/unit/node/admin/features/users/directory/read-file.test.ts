@@ -161,7 +161,7 @@ g_x.example#EXT#@tenant.example,,False,GuestMailUser`;
     const csv = `sep=;\r\nMail;Groups;Name\r\n${lines.join('')}z@example.org;;Zoë\r\n`;
     for (const file of [gzipSync(csv), Buffer.from(csv, 'latin1'), Buffer.from(`\ufeff${csv}`, 'utf16le')]) {
       const rows = await rowsIn(file);
-      assert.deepEqual(rows.length, count + 1);
+      assert.equal(rows.length, count + 1);
       assert.equal(rows.at(-1), `${2 * count + 3} user z@example.org Zoë`);
     }
     const mixed = Buffer.concat([
@@ -171,8 +171,8 @@ g_x.example#EXT#@tenant.example,,False,GuestMailUser`;
     await assert.rejects(read(mixed), new RegExp(`line ${2 * count + 4}: .*not UTF-8`));
     const ldif = lines.map((_, n) => `dn: uid=u${n},o=x\nmail: u${n}@exa\n mple.org\n\n`).join('');
     const { rows, problems } = await read(`${ldif}dn: uid=z,o=x\ncn: Z\nmail: z@example.org`);
-    assert.deepEqual(rows.length, count + 1);
-    assert.deepEqual(rows.at(-1)?.line, 4 * count + 1);
+    assert.equal(rows.length, count + 1);
+    assert.equal(rows.at(-1)?.line, 4 * count + 1);
     assert.equal(rows.at(-1)?.name, 'Z');
     assert.deepEqual(problems, []);
   });

@@ -67,7 +67,7 @@ describe('a user list', () => {
 
   it('needs no addresses other than those from Exchange', async () => {
     const file = 'dn: CN=Jo,DC=example,DC=org\nproxyAddresses: SMTP:jo@example.org\n';
-    assert.deepEqual([...(await readUsers(file))].length, 1);
+    assert.equal([...(await readUsers(file))].length, 1);
     assert.equal(
       (await read('Name,EmailAddresses\nJo,SMTP:jo@example.org\n')).entries[0]?.name,
       'jo@example.org',

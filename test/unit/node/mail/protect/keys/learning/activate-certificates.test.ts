@@ -184,7 +184,7 @@ it('is bounded in total and per CA, and evicts nothing that was seen in the last
   assert.ok(keep('real', 'real', at + 13 * DAY));
   assert.ok(keep('late', 'late', at + 15 * DAY));
   const counts = ['real', 'a0', 'a1'].map((name) => inactive.findByAddress(`${name}@x.example`).length);
-  assert.deepEqual(inactive.all().length, INACTIVE_MAX);
+  assert.equal(inactive.all().length, INACTIVE_MAX);
   assert.deepEqual(counts, [1, 0, 1]);
   assert.equal(keep('x'.repeat(20_000), 'large', at + 99 * DAY), false);
 });
