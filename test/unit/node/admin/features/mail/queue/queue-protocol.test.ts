@@ -34,7 +34,7 @@ function twoGateways() {
     self: () => ({ node: 'one', name: 'gw-1' }),
     isStandalone: false,
     isMember: true,
-    queryAll: async (query) => [{ node: 'two', name: 'gw-2', response: await query('two') }],
+    queryAll: async (query) => [{ node: 'two', name: 'gw-2', response: await query('two', false) }],
     close: () => {},
   };
   const dispatch = createPeerRequestDispatcher(queueHandlers(there as LocalQueue));
