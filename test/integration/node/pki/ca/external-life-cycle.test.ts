@@ -35,6 +35,7 @@ import { listDueRevocations, revokeDueCertificates } from '#node/pki/ca/external
 import { createReissueStep } from '#node/pki/ca/reissue-job.ts';
 import { revokeCertificate } from '#node/pki/ca/revoke-certificate.ts';
 import { requestUserCertificate } from '#node/pki/ca/user-csr.ts';
+import { errorSubcode } from '#node/platform/ipc/error-subcode.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import { DIGICERT, digicertError, digicertServer } from '#test/support/node/pki/ca/digicert-server.ts';
 import { type EnrollingGateway, enrollingGateway } from '#test/support/node/pki/ca/enrolling-gateway.ts';
@@ -665,5 +666,22 @@ describe('a message whose sender has no certificate from the external CA yet', (
     await round();
     assert.equal(await mustWait('ann'), false);
     assert.equal(await mustWait('ben'), false);
+  });
+
+  it('is retried as soon as the certificate has arrived, unlike one that waits for something else', async () => {
+    const waits = createCertificateWaits({ ...ports, waitMs: HOUR_MS, isWritable: async () => true });
+    await send('ann');
+    await connect({ whilePending: 'wait' });
+    const check = waits.check(toAddress('ann'), signingKey('ann').keyId, ports.nowMs());
+    waits.onWait('signed', await check.then(() => assert.fail(), errorSubcode));
+    waits.onWait('other', 'hsm-failed');
+    const retried: string[] = [];
+    const job = waits.releaseJob((spoolId) => retried.push(spoolId));
+    const { signal } = new AbortController();
+    await job.run(signal);
+    assert.deepEqual(retried, []);
+    await round();
+    await job.run(signal);
+    assert.deepEqual(retried, ['signed']);
   });
 });
