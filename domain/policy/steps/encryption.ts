@@ -109,75 +109,107 @@ const encryptedWith = (method: Method): Reason =>
 const awaitableMethods = (methods: readonly Method[]): Method[] =>
   methods.filter((method) => method !== 'tls');
 
+/** Why a method cannot be used. */
+interface UnavailableMethod {
+  readonly cause: Reason;
+  readonly smsObstacle?: SmsUnavailableReason;
+}
+
+/** The first of the rule's methods that can be used. */
 function chooseMethod(
   pass: Pass,
-  { methods, otherwise, signIn }: EncryptAction,
+  action: EncryptAction,
   recipient: RecipientFacts,
   toClient: boolean,
   reasons: Reason[],
 ): EncryptionChoice {
-  const { exactProfile } = recipient;
+  const { methods, signIn } = action;
   // PDF and webmail are for recipients without a gateway. This gateway decrypts the other methods for its own users.
-  const isDecryptedHere = recipient.comesBack === true && !exactProfile && methods.some(isSignMethod);
+  const isDecryptedHere =
+    recipient.comesBack === true && !recipient.exactProfile && methods.some(isSignMethod);
   let smsObstacle: SmsUnavailableReason | undefined;
   for (const [i, method] of methods.entries()) {
     if (isDecryptedHere && !isSignMethod(method)) continue;
-    if (method === 'tls') {
-      const tls = chooseTls(pass, recipient);
-      if ('level' in tls) {
-        reasons.push(reason(`step.tls.${tls.level}`));
-        return { method, tlsLevel: tls.level };
-      }
-      reasons.push(reason('step.methodUnavailable', { method: methodName(method), cause: tls.cause }));
-      continue;
+    const result =
+      method === 'tls'
+        ? tryTls(pass, recipient, reasons)
+        : tryContentEncryption(method, signIn, recipient, reasons);
+    if ('method' in result) {
+      if (method === 'tls') return result;
+      if (isSignMethod(method)) return { method, toClient };
+      return { ...result, preferred: listPreferredMethods(methods.slice(0, i), smsObstacle) };
     }
-    if (recipient.possible[method] && (method === 'smime' || !exactProfile)) {
-      const steps = [encryptedWith(method)];
-      const choice = isSignMethod(method) ? {} : chooseSignIn(signIn, recipient, steps);
-      // A PDF always opens with its own password.
-      if (!('smsObstacle' in choice) || method === 'pdf') {
-        reasons.push(...steps);
-        if (isSignMethod(method)) return { method, toClient };
-        if ('smsObstacle' in choice)
-          reasons.push(reason('step.noSms', { cause: smsCause(choice.smsObstacle) }));
-        // A message that is waiting for a password can proceed with a key that arrives in the meantime.
-        const preferred = awaitableMethods(methods.slice(0, i)).filter(
-          (candidate) => candidate !== 'webmail' || !smsObstacle,
-        );
-        return {
-          method,
-          preferred: preferred.length > 0 ? preferred : undefined,
-          signIn: 'signIn' in choice ? choice.signIn : undefined,
-        };
-      }
-      smsObstacle = choice.smsObstacle;
-      reasons.push(
-        reason('step.methodUnavailable', { method: methodName(method), cause: smsCause(smsObstacle) }),
-      );
-      // An unknown fact never removes protection.
-      if (smsObstacle === 'directory-pending')
-        return { failureAction: 'hold', waitsFor: [], toClient, smsObstacle };
-      continue;
-    }
-    const cause =
-      recipient.impossibleBecause[method] ||
-      reason('cause.profileSmimeOnly', { profile: exactProfile ?? '' });
-    reasons.push(reason('step.methodUnavailable', { method: methodName(method), cause }));
+    reasons.push(reason('step.methodUnavailable', { method: methodName(method), cause: result.cause }));
+    smsObstacle = result.smsObstacle ?? smsObstacle;
+    // An unknown fact never removes protection.
+    if (smsObstacle === 'directory-pending')
+      return { failureAction: 'hold', waitsFor: [], toClient, smsObstacle };
   }
   if (isDecryptedHere) {
     reasons.push(reason('step.otherOrganisation'));
     return { method: null };
   }
-  reasons.push(reason(`step.noEncryption.${otherwise}`));
-  if (otherwise === 'clear' && exactProfile) {
-    reasons.push(reason('step.profileRequiresEncryption', { profile: exactProfile }));
-    return { failureAction: 'back-to-sender', waitsFor: awaitableMethods(methods), toClient };
+  return applyOtherwise(action, recipient, toClient, smsObstacle, reasons);
+}
+
+/** Adds to `reasons` only if TLS can be used. */
+function tryTls(pass: Pass, recipient: RecipientFacts, reasons: Reason[]): Encryption | UnavailableMethod {
+  const tls = chooseTls(pass, recipient);
+  if (!('level' in tls)) return { cause: tls.cause };
+  reasons.push(reason(`step.tls.${tls.level}`));
+  return { method: 'tls', tlsLevel: tls.level };
+}
+
+/** Adds to `reasons` only if the method can be used. */
+function tryContentEncryption(
+  method: Exclude<Method, 'tls'>,
+  allowedSignIn: EncryptAction['signIn'],
+  recipient: RecipientFacts,
+  reasons: Reason[],
+): Encryption | UnavailableMethod {
+  const { possible, impossibleBecause, exactProfile } = recipient;
+  if (!possible[method] || (exactProfile && method !== 'smime'))
+    return {
+      cause: impossibleBecause[method] || reason('cause.profileSmimeOnly', { profile: exactProfile ?? '' }),
+    };
+  if (isSignMethod(method)) {
+    reasons.push(encryptedWith(method));
+    return { method };
   }
-  if (otherwise === 'clear') return { method: null };
-  return {
-    failureAction: otherwise,
-    waitsFor: awaitableMethods(methods),
-    toClient,
-    smsObstacle,
-  };
+  const steps = [encryptedWith(method)];
+  const choice = chooseSignIn(allowedSignIn, recipient, steps);
+  if (!('smsObstacle' in choice)) {
+    reasons.push(...steps);
+    return { method, signIn: choice.signIn };
+  }
+  const cause = smsCause(choice.smsObstacle);
+  if (method === 'webmail') return { cause, smsObstacle: choice.smsObstacle };
+  // A PDF always opens with its own password.
+  reasons.push(...steps, reason('step.noSms', { cause }));
+  return { method };
+}
+
+/** A message that is waiting for a password can proceed with a key that arrives in the meantime. */
+function listPreferredMethods(
+  earlierMethods: readonly Method[],
+  smsObstacle: SmsUnavailableReason | undefined,
+): Method[] | undefined {
+  const preferred = awaitableMethods(earlierMethods).filter((method) => method !== 'webmail' || !smsObstacle);
+  return preferred.length > 0 ? preferred : undefined;
+}
+
+/** What happens if no method can be used. A partner's profile overrides `otherwise: clear`. */
+function applyOtherwise(
+  { methods, otherwise }: EncryptAction,
+  { exactProfile }: RecipientFacts,
+  toClient: boolean,
+  smsObstacle: SmsUnavailableReason | undefined,
+  reasons: Reason[],
+): EncryptionChoice {
+  reasons.push(reason(`step.noEncryption.${otherwise}`));
+  if (otherwise !== 'clear')
+    return { failureAction: otherwise, waitsFor: awaitableMethods(methods), toClient, smsObstacle };
+  if (!exactProfile) return { method: null };
+  reasons.push(reason('step.profileRequiresEncryption', { profile: exactProfile }));
+  return { failureAction: 'back-to-sender', waitsFor: awaitableMethods(methods), toClient };
 }
