@@ -64,7 +64,12 @@ export type ProtectionResult =
       /** For the trace: how the result differs from what was requested. */
       readonly note?: Reason;
     }
-  | { readonly failure: FailureName; readonly detail: string };
+  | ProtectionFailure;
+
+export interface ProtectionFailure {
+  readonly failure: FailureName;
+  readonly detail: string;
+}
 
 /** Protects a group's message with one technology (S/MIME, OpenPGP, PDF or webmail), caching work that groups share. */
 export type Protector = (

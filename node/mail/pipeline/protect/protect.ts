@@ -36,6 +36,7 @@ import {
 } from '#node/mail/pipeline/contracts/facts.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import type {
+  ProtectionFailure,
   ProtectionResult,
   Protector,
   RewrittenMail,
@@ -90,13 +91,13 @@ export async function protectMessage(
     webmail: createWebmailProtector(message, ports),
   };
   const evidence = createEvidenceCollector(message, commands, ports);
-  const { outgoing, bounced, quarantined } = await protectCopies(
+  const { outgoing, bounced, quarantined } = await protectCopies({
     message,
     protectors,
     recipientKeys,
     evidence,
     ports,
-  );
+  });
   // Nothing else of a plan is carried out if one of its copies has failed the check.
   const belowFloor = new Set(
     quarantined
@@ -155,17 +156,23 @@ interface Copies {
   readonly quarantined: QuarantinedRecipient[];
 }
 
+/** What the groups of one message share. */
+interface ProtectionContext {
+  readonly message: RewrittenMail & AddressedMail;
+  readonly protectors: Readonly<Record<Exclude<Method, 'tls'>, Protector>>;
+  readonly recipientKeys: ReadonlyMap<string, RecipientKeys>;
+  readonly evidence: EvidenceCollector;
+  readonly ports: PipelinePorts;
+}
+
 /** `blocked` maps the recipients for whom nothing may be sent to the reason. */
 async function protectCopies(
-  message: RewrittenMail & AddressedMail,
-  protectors: Readonly<Record<Exclude<Method, 'tls'>, Protector>>,
-  recipientKeys: ReadonlyMap<string, RecipientKeys>,
-  evidence: EvidenceCollector,
-  ports: PipelinePorts,
+  context: ProtectionContext,
   blocked: ReadonlyMap<string, string> = new Map(),
 ): Promise<Copies> {
+  const { message, ports } = context;
   const startOverWithout = (recipients: Iterable<readonly [string, string]>): Promise<Copies> =>
-    protectCopies(message, protectors, recipientKeys, evidence, ports, new Map([...blocked, ...recipients]));
+    protectCopies(context, new Map([...blocked, ...recipients]));
   const outgoing: OutgoingMail[] = [];
   const bounced: BouncedRecipient[] = [];
   const quarantined: QuarantinedRecipient[] = [];
@@ -174,73 +181,80 @@ async function protectCopies(
   // As in planning, the first step that fails ends the rule for its recipient.
   const failedRecipients = new Set(blocked.keys());
   for (const plannedGroup of message.groups) {
-    const remainingGroup = withoutFailedRecipients(plannedGroup, failedRecipients);
-    if (remainingGroup === null) continue;
-    const fullGroup = withoutOpaqueSignature(remainingGroup, ports);
-    const files = linkFiles(message, fullGroup, ports);
-    const opening = await evidence.forOpening(fullGroup, files !== null);
-    const group = { ...(files?.withoutFiles ?? fullGroup), ...opening };
-    const recipients = group.encryptTo
-      .map((address) => recipientKeys.get(address))
-      .filter((keys) => keys !== undefined);
-    const { sign, encrypt, toClient } = group.copy.protection;
-    const method = contentEncryption(encrypt) ?? sign;
-    const result: ProtectionResult = method
-      ? await protectors[method](
-          group.version,
-          withoutTls(group),
-          toClient ? recipients.map(withClientKeys) : recipients,
-        )
-      : { chunks: group.version.octets.chunks(), sevenBit: false };
-    if ('chunks' in result) {
-      const zone = recipients.every((recipient) => recipient.isInternal) ? 'inside' : 'outside';
-      const note = buildNote(group.version, method === null, result.note);
-      const holdsFiles = files?.mailboxCopy === null;
-      const online = await buildOnlineCopies(
-        message,
-        holdsFiles ? { ...fullGroup, ...opening } : group,
-        holdsFiles,
-        ports,
-      );
-      const linked = holdsFiles ? online[0] : files?.mailboxCopy;
-      const keyIds = new Map(recipients.map(({ address }, i) => [address, result.encryptedTo?.[i]]));
-      const proof = await evidence.forDelivery(fullGroup, files !== null, keyIds);
-      outgoing.push({
-        ...toOutgoing(group),
-        zone,
-        ...result,
-        note,
-        mailboxCopyIndex: linked?.index,
-        ...proof,
-      });
-      // The sender must learn if the only copy of the files cannot be delivered.
-      for (const onlineCopy of online)
-        outgoing.push({
-          ...toOutgoing(group),
-          ...onlineCopy,
-          copy: asMailboxCopy(group.copy),
-          zone,
-          isExtraCopy: onlineCopy !== linked || group.isExtraCopy,
-        });
-      if (files?.mailboxCopy)
-        outgoing.push(await buildLinkedFilesCopy({ ...files.mailboxCopy, ...opening }, protectors.webmail));
-    } else if (group.copy.protectFor !== undefined) {
+    const group = withoutFailedRecipients(plannedGroup, failedRecipients);
+    if (group === null) continue;
+    const result = await protectGroup(withoutOpaqueSignature(group, ports), context);
+    if (!('failure' in result)) {
+      outgoing.push(...result);
+      continue;
+    }
+    if (group.copy.protectFor !== undefined) {
       // Start over and quarantine the recipient's own copy too; otherwise the sender would get a bounce for it.
       const reason = `cannot be forwarded to ${group.copy.deliverTo} as the rule says: ${result.detail}`;
       return startOverWithout(group.originalRecipients.map((address) => [address, reason]));
-    } else if (!isExtraDelegateCopy(message, group)) {
-      for (const address of group.originalRecipients) {
-        failedRecipients.add(address);
-        const recipient = findEnvelopeRecipient(message, address);
-        if (responsibleSender(message) !== null)
-          bounced.push({ recipient, failure: result.failure, text: '' });
-        else quarantined.push({ recipient, reason: `${result.failure}: ${result.detail}`, waitsFor: [] });
-      }
+    }
+    if (isExtraDelegateCopy(message, group)) continue;
+    for (const address of group.originalRecipients) {
+      failedRecipients.add(address);
+      const recipient = findEnvelopeRecipient(message, address);
+      if (responsibleSender(message) !== null) bounced.push({ recipient, failure: result.failure, text: '' });
+      else quarantined.push({ recipient, reason: `${result.failure}: ${result.detail}`, waitsFor: [] });
     }
   }
   const result = checkCopies(message, outgoing, ports);
   if ('shortfalls' in result) return startOverWithout(result.shortfalls);
   return { outgoing: result.checked, bounced, quarantined };
+}
+
+/** Returns the group's message, followed by the mailbox copies for reading it online and for its linked files. */
+async function protectGroup(
+  fullGroup: CopyGroup,
+  { message, protectors, recipientKeys, evidence, ports }: ProtectionContext,
+): Promise<OutgoingMail[] | ProtectionFailure> {
+  const files = linkFiles(message, fullGroup, ports);
+  const opening = await evidence.forOpening(fullGroup, files !== null);
+  const group = { ...(files?.withoutFiles ?? fullGroup), ...opening };
+  const recipients = group.encryptTo
+    .map((address) => recipientKeys.get(address))
+    .filter((keys) => keys !== undefined);
+  const { sign, encrypt, toClient } = group.copy.protection;
+  const method = contentEncryption(encrypt) ?? sign;
+  const result: ProtectionResult = method
+    ? await protectors[method](
+        group.version,
+        withoutTls(group),
+        toClient ? recipients.map(withClientKeys) : recipients,
+      )
+    : { chunks: group.version.octets.chunks(), sevenBit: false };
+  if (!('chunks' in result)) return result;
+
+  const zone = recipients.every((recipient) => recipient.isInternal) ? 'inside' : 'outside';
+  const note = buildNote(group.version, method === null, result.note);
+  const holdsFiles = files?.mailboxCopy === null;
+  const online = await buildOnlineCopies(
+    message,
+    holdsFiles ? { ...fullGroup, ...opening } : group,
+    holdsFiles,
+    ports,
+  );
+  const linked = holdsFiles ? online[0] : files?.mailboxCopy;
+  const keyIds = new Map(recipients.map(({ address }, i) => [address, result.encryptedTo?.[i]]));
+  const proof = await evidence.forDelivery(fullGroup, files !== null, keyIds);
+  const outgoing: OutgoingMail[] = [
+    { ...toOutgoing(group), zone, ...result, note, mailboxCopyIndex: linked?.index, ...proof },
+  ];
+  // The sender must learn if the only copy of the files cannot be delivered.
+  for (const onlineCopy of online)
+    outgoing.push({
+      ...toOutgoing(group),
+      ...onlineCopy,
+      copy: asMailboxCopy(group.copy),
+      zone,
+      isExtraCopy: onlineCopy !== linked || group.isExtraCopy,
+    });
+  if (files?.mailboxCopy)
+    outgoing.push(await buildLinkedFilesCopy({ ...files.mailboxCopy, ...opening }, protectors.webmail));
+  return outgoing;
 }
 
 /** A copy that is bound to TLS is at most signed here. */
