@@ -27,7 +27,11 @@ import { type DatedVersion, dateForSigning } from '#node/mail/pipeline/content/d
 import { buildInnerEntity, type InnerEntity } from '#node/mail/pipeline/content/inner-entity.ts';
 import type { RecipientKeys } from '#node/mail/pipeline/contracts/facts.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
-import type { ProtectionResult, Protector } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
+import type {
+  ProtectionFailure,
+  ProtectionResult,
+  Protector,
+} from '#node/mail/pipeline/contracts/rewritten-mail.ts';
 import type { SigningKeys } from '#node/pki/keyring/signing-keys.ts';
 
 /** Defers the message (node/mail/workers/fault.ts). */
@@ -44,6 +48,14 @@ const CONTENT_PLACEHOLDER = new Uint8Array(0);
 
 /** Omits what depends on the recipients and their version of the message. */
 type Signer = Omit<SignRequest, 'scheme' | 'signingTimeMs'>;
+
+/** What is to be sent or encrypted. */
+interface Plaintext {
+  readonly inner: InnerEntity;
+  /** `inner` with its signature, if it is signed. */
+  readonly signedContent?: Content;
+  readonly note?: Reason;
+}
 
 export function createSmimeProtector(message: PlannedMail, ports: PipelinePorts): Protector {
   const signingKeys = new Map<string, Promise<SigningKeys>>();
@@ -108,64 +120,88 @@ export function createSmimeProtector(message: PlannedMail, ports: PipelinePorts)
     return stamper;
   }
 
-  return async (original, group, recipients): Promise<ProtectionResult> => {
-    const { protection } = group.copy;
-    const stamper = protection.sign ? getStamper(protection.timeStamp) : null;
-    const signer = protection.sign ? await findSigner(protection, recipients) : null;
+  async function signVersion(
+    original: MessageVersion,
+    protection: Protection,
+    recipients: readonly RecipientKeys[],
+  ): Promise<Plaintext | ProtectionFailure> {
+    const stamper = getStamper(protection.timeStamp);
+    const signer = await findSigner(protection, recipients);
     const dated = signer && dateOnce(original);
     const version = dated?.version ?? original;
-    const inner = buildInnerEntity(version, 'smime', protection.encrypt !== null, protection.headers);
-    let content: Content | null = null;
-    if (protection.sign) {
-      const scheme = signer && chooseScheme(signer.certificate, listCapabilities(recipients));
-      if (!scheme || !dated)
-        return { failure: 'sender-key-missing', detail: 'the sender has no certificate' };
-      const strictProfile = recipients.find((recipient) => recipient.exactProfile)?.exactProfile;
-      if (strictProfile && scheme.scheme !== 'rsa-pss')
-        return {
-          failure: 'sender-key-missing',
-          detail: `the profile ${strictProfile} needs an RSA key of the sender`,
-        };
-      const request: SignRequest = {
-        ...signer,
-        scheme,
-        signingTimeMs: dated.signedAtMs,
-        requestTimeStamp: stamper?.stamp,
+    const inner = toInnerEntity(version, protection);
+    const scheme = signer && chooseScheme(signer.certificate, listCapabilities(recipients));
+    if (!scheme || !dated) return { failure: 'sender-key-missing', detail: 'the sender has no certificate' };
+    const strictProfile = recipients.find((recipient) => recipient.exactProfile)?.exactProfile;
+    if (strictProfile && scheme.scheme !== 'rsa-pss')
+      return {
+        failure: 'sender-key-missing',
+        detail: `the profile ${strictProfile} needs an RSA key of the sender`,
       };
-      const variant = `${protection.encrypt !== null}|${protection.headers}|${protection.timeStamp}|${protection.signAs}`;
-      try {
-        content = await signOnce(version, inner, protection.signForm === 'opaque', request, variant);
-      } catch (error) {
-        if (!(error instanceof NoTimeStampError)) throw error;
-        return { failure: 'time-stamp-missing', detail: error.message };
-      }
-    }
-    const notes = [dated?.note, stamper?.note()].filter((item) => item != null);
-    const note = notes.length > 0 ? joinReasons(notes) : undefined;
-    if (!protection.encrypt) {
-      if (!content) throw new Error('neither signed nor encrypted');
-      const chunks = withOuterFields(inner.outerFields, content.chunks());
-      return { chunks, sevenBit: inner.sevenBit, note };
-    }
-    const recipientCapabilities = recipients.flatMap(({ certificate, capabilities }) =>
-      certificate ? [{ certificate: readCertificateCached(certificate), capabilities }] : [],
-    );
-    if (recipientCapabilities.length !== recipients.length) {
-      return { failure: 'recipient-key-missing', detail: 'a certificate was withdrawn during processing' };
-    }
+    const request: SignRequest = {
+      ...signer,
+      scheme,
+      signingTimeMs: dated.signedAtMs,
+      requestTimeStamp: stamper?.stamp,
+    };
+    const variant = `${protection.encrypt !== null}|${protection.headers}|${protection.timeStamp}|${protection.signAs}`;
     try {
-      const algorithms = chooseEncryptionAlgorithms(recipientCapabilities);
-      const enveloped = createEnvelope(content ?? toContent(inner), algorithms);
-      const type = isAuthenticated(algorithms.algorithm) ? 'authEnveloped-data' : 'enveloped-data';
-      const chunks = pkcs7Mime(inner.outerFields, type, enveloped.chunks());
-      const encryptedTo = recipientCapabilities.map(({ certificate }) => `smime/${certificate.sha256}`);
-      return { chunks, sevenBit: true, encryptedTo, note };
+      const signedContent = await signOnce(
+        version,
+        inner,
+        protection.signForm === 'opaque',
+        request,
+        variant,
+      );
+      const notes = [dated.note, stamper?.note()].filter((item) => item != null);
+      return { inner, signedContent, note: notes.length > 0 ? joinReasons(notes) : undefined };
     } catch (error) {
-      if (!(error instanceof RecipientKeyError)) throw error;
-      return { failure: 'recipient-key-missing', detail: error.message };
+      if (!(error instanceof NoTimeStampError)) throw error;
+      return { failure: 'time-stamp-missing', detail: error.message };
     }
+  }
+
+  return async (version, { copy: { protection } }, recipients): Promise<ProtectionResult> => {
+    const plaintext: Plaintext | ProtectionFailure = protection.sign
+      ? await signVersion(version, protection, recipients)
+      : { inner: toInnerEntity(version, protection) };
+    if ('failure' in plaintext) return plaintext;
+    if (protection.encrypt) return encrypt(plaintext, recipients);
+    const { inner, signedContent, note } = plaintext;
+    if (!signedContent) throw new Error('neither signed nor encrypted');
+    return {
+      chunks: withOuterFields(inner.outerFields, signedContent.chunks()),
+      sevenBit: inner.sevenBit,
+      note,
+    };
   };
 }
+
+function encrypt(
+  { inner, signedContent, note }: Plaintext,
+  recipients: readonly RecipientKeys[],
+): ProtectionResult {
+  const recipientCapabilities = recipients.flatMap(({ certificate, capabilities }) =>
+    certificate ? [{ certificate: readCertificateCached(certificate), capabilities }] : [],
+  );
+  if (recipientCapabilities.length !== recipients.length) {
+    return { failure: 'recipient-key-missing', detail: 'a certificate was withdrawn during processing' };
+  }
+  try {
+    const algorithms = chooseEncryptionAlgorithms(recipientCapabilities);
+    const enveloped = createEnvelope(signedContent ?? toContent(inner), algorithms);
+    const type = isAuthenticated(algorithms.algorithm) ? 'authEnveloped-data' : 'enveloped-data';
+    const chunks = pkcs7Mime(inner.outerFields, type, enveloped.chunks());
+    const encryptedTo = recipientCapabilities.map(({ certificate }) => `smime/${certificate.sha256}`);
+    return { chunks, sevenBit: true, encryptedTo, note };
+  } catch (error) {
+    if (!(error instanceof RecipientKeyError)) throw error;
+    return { failure: 'recipient-key-missing', detail: error.message };
+  }
+}
+
+const toInnerEntity = (version: MessageVersion, protection: Protection): InnerEntity =>
+  buildInnerEntity(version, 'smime', protection.encrypt !== null, protection.headers);
 
 const listCapabilities = (recipients: readonly RecipientKeys[]) =>
   recipients.map((recipient) => recipient.capabilities);
