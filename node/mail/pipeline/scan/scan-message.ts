@@ -22,6 +22,12 @@ interface ScanPorts {
   readonly signal?: AbortSignal;
 }
 
+/** A scanner's response to one of the messages in `ScanItems`. */
+interface Scan {
+  readonly message: Octets;
+  readonly response: ScanResponse;
+}
+
 /** Throws `ScanPendingError` if a type of scanner gives no result, unless another has found a virus. */
 export async function scanMessage(
   { messages, unscannable }: ScanItems,
@@ -31,10 +37,7 @@ export async function scanMessage(
   if (scanners.length === 0) throw new ScanPendingError('no scanner is configured');
   let result: ScanResult = unscannable ? { scanners: [], unscannable } : { scanners: [] };
   let failure: string | null = null;
-  let isUnsure = true; // Until a scanner reports a message as definitely clean.
-
-  let hasVirusScanner = false;
-  const checkedMessages = new Set<Octets>();
+  const scans: Scan[] = [];
   for (const sameTypeScanners of Map.groupBy(scanners, ({ type }) => type).values())
     for (const message of messages) {
       // The batches of files have no header, so their spam score means nothing, and must not cause greylisting.
@@ -49,22 +52,40 @@ export async function scanMessage(
         failure ??= `${name}: ${response.detail}`;
         break;
       }
-      if (!('isSpamFilter' in response)) hasVirusScanner = true;
-      if (response.kind === 'clean' && !response.isUnsure) isUnsure = false;
-      if (response.kind === 'clean' && !response.isUnchecked) checkedMessages.add(message);
-      result = {
-        ...result,
-        scanners: [...result.scanners.filter((other) => other !== name), ...(name ? [name] : [])],
-      };
-      if (response.kind === 'unscannable') result = { ...result, unscannable: response.cause };
-      if (response.isSpam && isOriginal) result = { ...result, isSpam: true };
+      scans.push({ message, response });
+      result = withResponse(result, name, response, isOriginal);
       if (response.kind === 'infected') return { ...result, virus: response.virus };
     }
   if (failure !== null) throw new ScanPendingError(failure);
-  if (hasVirusScanner && !messages.every((message) => checkedMessages.has(message)))
-    return { ...result, unscannable: result.unscannable ?? 'skipped' };
-  return isUnsure && !result.unscannable ? { ...result, isUnsure } : result;
+  if (result.unscannable) return result;
+  if (wasAnySkipped(messages, scans)) return { ...result, unscannable: 'skipped' };
+  return scans.some(isDefinitelyClean) ? result : { ...result, isUnsure: true };
 }
+
+function withResponse(
+  earlier: ScanResult,
+  name: string,
+  response: ScanResponse,
+  isOriginal: boolean,
+): ScanResult {
+  const others = earlier.scanners.filter((other) => other !== name);
+  let result: ScanResult = { ...earlier, scanners: name ? [...others, name] : others };
+  if (response.kind === 'unscannable') result = { ...result, unscannable: response.cause };
+  return response.isSpam && isOriginal ? { ...result, isSpam: true } : result;
+}
+
+/** Whether a virus scanner took part, and yet there is a message that none has checked. */
+function wasAnySkipped(messages: readonly Octets[], scans: readonly Scan[]): boolean {
+  if (scans.every(({ response }) => 'isSpamFilter' in response)) return false;
+  const checked = new Set(
+    scans
+      .filter(({ response }) => response.kind === 'clean' && !response.isUnchecked)
+      .map(({ message }) => message),
+  );
+  return messages.some((message) => !checked.has(message));
+}
+
+const isDefinitelyClean = ({ response }: Scan): boolean => response.kind === 'clean' && !response.isUnsure;
 
 /** The name is empty if the message is too large for every scanner. */
 async function scanWithFallback(
