@@ -5,7 +5,11 @@
 
 import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
 import { parseAuthorClaim } from '#domain/mail/author-claim.ts';
-import { originalMessageKeys, parseAutomaticMessage } from '#domain/mail/automatic-message.ts';
+import {
+  type AutomaticMessage,
+  originalMessageKeys,
+  parseAutomaticMessage,
+} from '#domain/mail/automatic-message.ts';
 import { classifyMessage } from '#domain/mail/classify.ts';
 import type { ClassifiedMail, ParsedMail } from '#domain/mail/stages.ts';
 import {
@@ -19,7 +23,7 @@ import {
   tagKeys,
 } from '#domain/mail/thread-keys.ts';
 import { effectiveCommands } from '#domain/policy/commands/key-commands.ts';
-import type { AttachmentFacts, DetectedFile, RecipientFacts, SignMethod } from '#domain/policy/facts.ts';
+import type { AttachmentFacts, DetectedFile, SignMethod } from '#domain/policy/facts.ts';
 import type { RuleSetLookup } from '#domain/policy/planning/decide.ts';
 import { requiredDirectoryLookups } from '#domain/policy/planning/directory-lookups.ts';
 import { requiredKeys } from '#domain/policy/planning/required-keys.ts';
@@ -37,7 +41,7 @@ import {
   listFilesAndContainers,
   unpackWinmailCached,
 } from '#node/mail/pipeline/content/winmail.ts';
-import type { PolicyContext, RequestFacts } from '#node/mail/pipeline/contracts/facts.ts';
+import type { FactsRequest, PolicyContext, RequestFacts } from '#node/mail/pipeline/contracts/facts.ts';
 import { withSubjectNumber } from '#node/mail/pipeline/plan/number-command.ts';
 import { lazy } from '#node/platform/runtime/lazy.ts';
 
@@ -61,21 +65,20 @@ export async function classify<Policy extends { readonly ruleSet: CompiledRuleSe
   documents?: DocumentPort,
   pdfKeys?: ProofSecretPort,
 ): Promise<Classified<Policy>> {
-  const { header, octets, entity } = parsed;
-  const repaired = header.session.zone === 'inside' ? repairMime(parsed, true) : parsed;
-  // Rules see the contents of a `winmail.dat`.
-  const inspected = hasWinmail(repaired) ? { ...repaired, ...unpackWinmailCached(repaired).mail } : repaired;
+  const { header, entity } = parsed;
+  const isFromInside = header.session.zone === 'inside';
+  const forms = toMessageForms(parsed);
+  const { repaired, inspected } = forms;
   const attachedKeys =
-    documents && header.session.zone === 'inside'
+    documents && isFromInside
       ? await readOutlookThreadKeys(inspected.octets, inspected.entity, documents)
       : [];
-  const automatic =
-    header.session.zone === 'inside'
-      ? parseAutomaticMessage(inspected.octets, inspected.entity, header.envelope.sender)
-      : null;
+  const automatic = isFromInside
+    ? parseAutomaticMessage(inspected.octets, inspected.entity, header.envelope.sender)
+    : null;
   const followsProof =
     pdfKeys !== undefined &&
-    header.session.zone === 'inside' &&
+    isFromInside &&
     (await refersToProof(pdfKeys, entity.header, header.session.receivedAtMs));
   const request = {
     sender: header.envelope.sender,
@@ -84,23 +87,7 @@ export async function classify<Policy extends { readonly ruleSet: CompiledRuleSe
     listener: header.session.listener,
     cloud: header.session.cloud,
     receivedAtMs: header.session.receivedAtMs,
-    thread: {
-      referenced: [
-        ...referencedKeys(inspected.octets, inspected.entity),
-        ...attachedKeys,
-        ...(automatic ? originalMessageKeys(automatic) : []),
-        ...(header.session.zone === 'inside'
-          ? [...tagKeys(entity.header), ...recalledKeys(inspected.octets, inspected.entity)]
-          : []),
-      ],
-      own: messageIdKeys(entity.header),
-      markable:
-        header.session.zone === 'inside'
-          ? [...ownThreadKeys(entity.header), ...meetingKeys(inspected.octets, inspected.entity)]
-          : [],
-      subjects: header.session.zone === 'inside' ? listSubjects(inspected.octets, inspected.entity) : [],
-      origin: identifyMessage(entity.header, header.spoolId),
-    },
+    thread: describeThread(forms, attachedKeys, automatic),
   };
   const envelopeRecipients = header.envelope.recipients.map((recipient) => recipient.address);
   let ruleAddresses: readonly string[] = [];
@@ -114,18 +101,9 @@ export async function classify<Policy extends { readonly ruleSet: CompiledRuleSe
       recipients: [...envelopeRecipients, ...ruleAddresses],
       allowedMethods: allowedMethods.size > 0 ? allowedMethods : undefined,
     });
-    const commands = effectiveCommands(policyContext.policy.ruleSet.source.commands);
-    let classified = withSubjectNumber(
-      classifyMessage(inspected, policyContext.facts, commands),
-      policyContext.facts,
-    );
-    if (automatic)
-      classified = { ...classified, automatic, facts: { ...classified.facts, automatic: automatic.kind } };
-    const { recipientFacts } = classified;
+    let classified = classifyWithFacts(inspected, policyContext, automatic);
     const getRuleSet: RuleSetLookup = (address) => policyContext.getPolicy(address).ruleSet;
-    const isDetectionNeeded = ([address, recipient]: [string, RecipientFacts]): boolean =>
-      needsDetectedTypes(getRuleSet(address).source, classified.facts, recipient);
-    if (documents && classified.facts.attachments.length > 0 && [...recipientFacts].some(isDetectionNeeded)) {
+    if (documents && needsFileDetection(classified, getRuleSet)) {
       detectedFiles ??= await detectFiles(repaired.octets, repaired.entity, documents);
       classified = { ...classified, facts: { ...classified.facts, detectedFiles } };
     }
@@ -137,39 +115,109 @@ export async function classify<Policy extends { readonly ruleSet: CompiledRuleSe
       continue;
     }
     const referenced = collectAddresses(classified, getRuleSet, referencedAddresses);
-    const missing = referenced.filter((address) => !recipientFacts.has(address));
+    const missing = referenced.filter((address) => !classified.recipientFacts.has(address));
     if (missing.length > 0) {
       ruleAddresses = [...ruleAddresses, ...missing];
       continue;
     }
-    const mayUseDomainKey = (address: string): boolean =>
-      recipientFacts.get(address)?.mayUseDomainKey === true && !allowedMethods.has(address);
-    const needed = [...recipientFacts.keys()].some(mayUseDomainKey)
-      ? listMissingKeys(classified, getRuleSet)
-      : [];
-    const needingDomainKey = [...needed].filter(([address]) => mayUseDomainKey(address));
-    if (needingDomainKey.length > 0) {
-      for (const [address, methods] of needingDomainKey) allowedMethods.set(address, methods);
-      continue;
-    }
-    const files = inspected === repaired ? classified.facts.attachments : listFilesAndContainers(repaired);
-    const hidden = repaired === parsed ? [] : listEncodedMultiparts(entity);
-    const attachments = [...files, ...hidden];
-    const isCalendar = classified.facts.isCalendar && hidden.length === 0;
-    // Keep the original bytes, so that an untouched message leaves unmodified.
-    const message = {
-      ...classified,
-      facts: {
-        ...classified.facts,
-        attachments,
-        isCalendar,
-        refersToProof: followsProof || undefined,
-      },
-      octets,
-      entity,
-    };
-    return { ...policyContext, mail: message };
+    const needingDomainKey = listDomainKeyCandidates(classified, getRuleSet, allowedMethods);
+    if (needingDomainKey.length === 0)
+      return { ...policyContext, mail: asReceived(classified, forms, followsProof) };
+    for (const [address, methods] of needingDomainKey) allowedMethods.set(address, methods);
   }
+}
+
+/** Each form is the same object as the one before it if there was nothing to change. */
+interface MessageForms {
+  readonly parsed: ParsedMail;
+  /** With well-formed MIME, if the message is from inside. */
+  readonly repaired: ParsedMail;
+  /** What rules see: the contents of a `winmail.dat` are unpacked. */
+  readonly inspected: ParsedMail;
+}
+
+function toMessageForms(parsed: ParsedMail): MessageForms {
+  const repaired = parsed.header.session.zone === 'inside' ? repairMime(parsed, true) : parsed;
+  const inspected = hasWinmail(repaired) ? { ...repaired, ...unpackWinmailCached(repaired).mail } : repaired;
+  return { parsed, repaired, inspected };
+}
+
+/** `attachedKeys` are the thread keys of attached Outlook items. */
+function describeThread(
+  { parsed: { header, entity }, inspected }: MessageForms,
+  attachedKeys: readonly string[],
+  automatic: AutomaticMessage | null,
+): FactsRequest['thread'] {
+  const isFromInside = header.session.zone === 'inside';
+  return {
+    referenced: [
+      ...referencedKeys(inspected.octets, inspected.entity),
+      ...attachedKeys,
+      ...(automatic ? originalMessageKeys(automatic) : []),
+      ...(isFromInside
+        ? [...tagKeys(entity.header), ...recalledKeys(inspected.octets, inspected.entity)]
+        : []),
+    ],
+    own: messageIdKeys(entity.header),
+    markable: isFromInside
+      ? [...ownThreadKeys(entity.header), ...meetingKeys(inspected.octets, inspected.entity)]
+      : [],
+    subjects: isFromInside ? listSubjects(inspected.octets, inspected.entity) : [],
+    origin: identifyMessage(entity.header, header.spoolId),
+  };
+}
+
+function classifyWithFacts(
+  inspected: ParsedMail,
+  { policy, facts }: PolicyContext<{ readonly ruleSet: CompiledRuleSet }>,
+  automatic: AutomaticMessage | null,
+): ClassifiedMail {
+  const commands = effectiveCommands(policy.ruleSet.source.commands);
+  const message = withSubjectNumber(classifyMessage(inspected, facts, commands), facts);
+  return automatic
+    ? { ...message, automatic, facts: { ...message.facts, automatic: automatic.kind } }
+    : message;
+}
+
+const needsFileDetection = ({ facts, recipientFacts }: ClassifiedMail, getRuleSet: RuleSetLookup): boolean =>
+  facts.attachments.length > 0 &&
+  [...recipientFacts].some(([address, recipient]) =>
+    needsDetectedTypes(getRuleSet(address).source, facts, recipient),
+  );
+
+/** The recipients whose own key is of a kind that their rule does not allow, with the methods that it allows. */
+function listDomainKeyCandidates(
+  message: ClassifiedMail,
+  getRuleSet: RuleSetLookup,
+  alreadyRequested: ReadonlyMap<string, unknown>,
+): [address: string, methods: readonly SignMethod[]][] {
+  const { recipientFacts } = message;
+  const mayUseDomainKey = (address: string): boolean =>
+    recipientFacts.get(address)?.mayUseDomainKey === true && !alreadyRequested.has(address);
+  if (![...recipientFacts.keys()].some(mayUseDomainKey)) return [];
+  return [...listMissingKeys(message, getRuleSet)].filter(([address]) => mayUseDomainKey(address));
+}
+
+/** Restores the original bytes, so that an untouched message leaves unmodified, and lists the files that only they show. */
+function asReceived(
+  classified: ClassifiedMail,
+  { parsed, repaired, inspected }: MessageForms,
+  followsProof: boolean,
+): ClassifiedMail {
+  const { octets, entity } = parsed;
+  const files = inspected === repaired ? classified.facts.attachments : listFilesAndContainers(repaired);
+  const hidden = repaired === parsed ? [] : listEncodedMultiparts(entity);
+  return {
+    ...classified,
+    facts: {
+      ...classified.facts,
+      attachments: [...files, ...hidden],
+      isCalendar: classified.facts.isCalendar && hidden.length === 0,
+      refersToProof: followsProof || undefined,
+    },
+    octets,
+    entity,
+  };
 }
 
 /** MIME repair turns these into text, but some clients decode them and show their files. */
