@@ -120,7 +120,7 @@ export function classifyMessage(
     ...mail,
     facts: buildMailFacts(mail, participants, properties, {
       ...commandFacts(commandWords, commands, demand),
-      ...(demand && { encryptionDemand: demand }),
+      encryptionDemand: demand,
     }),
     wordsGiven: commandWords,
     from: from.ok ? from.address.text : null,
@@ -154,6 +154,40 @@ function findEncryptionDemand(
   };
 }
 
+interface SenderProtection
+  extends Pick<MailFacts, 'isEncrypted' | 'isSigned' | 'clientSignature' | 'isOpenPgpMessage' | 'isSealed'> {
+  /** From inside, and labelled as encrypted although its content is not wholly ciphertext. */
+  readonly isOpaque: boolean;
+}
+
+/** How the message was signed or encrypted before it reached the gateway. */
+function detectSenderProtection(
+  { header, octets, entity }: ParsedMail,
+  properties: MessageProperties,
+): SenderProtection {
+  const root = detectProtection(octets, entity);
+  if (header.session.zone === 'outside')
+    return {
+      isEncrypted: properties.isEncrypted,
+      isSigned: root?.kind === 'signed' || properties.isSigned,
+      isSealed: root !== null,
+      isOpaque: false,
+    };
+  const encryption = detectWholeEncryption(octets, entity);
+  const isClearSigned = root?.kind === 'inline-signed' && isWhollyClearSigned(octets, entity);
+  const signature = root?.kind === 'signed' ? root.technology : undefined;
+  const isLabelledEncrypted = root?.kind === 'encrypted';
+  const isOpenPgpMessage = encryption === 'openpgp' || (isLabelledEncrypted && root.technology === 'openpgp');
+  return {
+    isEncrypted: encryption !== null,
+    isSigned: root?.kind === 'signed' || isClearSigned,
+    clientSignature: isClearSigned ? 'inline-pgp' : signature,
+    isOpenPgpMessage: isOpenPgpMessage || undefined,
+    isSealed: root !== null || encryption !== null,
+    isOpaque: isLabelledEncrypted && !encryption,
+  };
+}
+
 function buildMailFacts(
   mail: ParsedMail,
   participants: ParticipantFacts,
@@ -161,55 +195,42 @@ function buildMailFacts(
   commands: Pick<MailFacts, 'commands' | 'inferredCommands' | 'encryptionDemand'>,
 ): MailFacts {
   const { session, envelope } = mail.header;
-  const rootProtection = detectProtection(mail.octets, mail.entity);
   const isFromOutside = session.zone === 'outside';
-  const encryption = isFromOutside ? null : detectWholeEncryption(mail.octets, mail.entity);
-  const isClearSigned =
-    !isFromOutside &&
-    rootProtection?.kind === 'inline-signed' &&
-    isWhollyClearSigned(mail.octets, mail.entity);
-  const isSignedByClient = session.zone === 'inside' && (rootProtection?.kind === 'signed' || isClearSigned);
-  const isLabelledEncrypted = !isFromOutside && rootProtection?.kind === 'encrypted';
-  const isOpenPgpMessage =
-    encryption === 'openpgp' || (isLabelledEncrypted && rootProtection.technology === 'openpgp');
+  const protection = detectSenderProtection(mail, properties);
   const opaqueAttachment = { name: '', type: mail.entity.contentType.value, isOpaque: true };
-  const mismatchedFrom = findMismatchedFrom(mail.entity.header, participants.author.address);
   return {
     zone: session.zone,
     listener: session.listener,
     peerTls: session.tls !== null && !['TLSv1', 'TLSv1.1'].includes(session.tls.protocol), // RFC 8996
-    ...(session.provenBy && session.authenticatedAs && { submittedBy: session.authenticatedAs }),
+    submittedBy: (session.provenBy && session.authenticatedAs) || undefined,
     receivedAtMs: session.receivedAtMs,
     sender: envelope.sender,
     author: participants.author.address,
     whyNotOurs: participants.author.missingReason,
-    ...(participants.authorLacksSeat && { authorLacksSeat: true }),
-    ...(mismatchedFrom !== null && { mismatchedFrom }),
-    ...(participants.fromSigners && { fromSigners: participants.fromSigners }),
+    authorLacksSeat: participants.authorLacksSeat,
+    mismatchedFrom: findMismatchedFrom(mail.entity.header, participants.author.address) ?? undefined,
+    fromSigners: participants.fromSigners,
     isBounce: envelope.sender === null && isBounce(mail.entity),
-    ...(!isFromOutside && isAutomaticResponse(mail.entity.header) && { isAutomaticResponse: true }),
-    ...(participants.publicSigners && { publicSigners: participants.publicSigners }),
+    isAutomaticResponse: (!isFromOutside && isAutomaticResponse(mail.entity.header)) || undefined,
+    publicSigners: participants.publicSigners,
     senderIsOurs: participants.sender?.isInternal ?? participants.author.address !== null,
     senderEnrolled: participants.sender?.enrolled ?? false,
     senderPerson: participants.senderUser,
     subject: properties.subject,
     sizeBytes: properties.sizeBytes,
-    attachments:
-      isLabelledEncrypted && !encryption
-        ? [...properties.attachments, opaqueAttachment]
-        : properties.attachments,
-    ...(properties.filesBytes > 0 && { filesBytes: properties.filesBytes }),
+    attachments: protection.isOpaque ? [...properties.attachments, opaqueAttachment] : properties.attachments,
+    filesBytes: properties.filesBytes > 0 ? properties.filesBytes : undefined,
     priority: properties.priority,
     sensitivity: properties.sensitivity,
     labels: sensitivityLabels(mail.entity.header),
-    isEncrypted: isFromOutside ? properties.isEncrypted : encryption !== null,
-    isSigned: rootProtection?.kind === 'signed' || (isFromOutside ? properties.isSigned : isClearSigned),
-    ...(isSignedByClient && { clientSignature: isClearSigned ? 'inline-pgp' : rootProtection.technology }),
-    ...(isOpenPgpMessage && { isOpenPgpMessage }),
+    isEncrypted: protection.isEncrypted,
+    isSigned: protection.isSigned,
+    clientSignature: protection.clientSignature,
+    isOpenPgpMessage: protection.isOpenPgpMessage,
     isCalendar: properties.isCalendar,
-    ...(!isFromOutside && conversationFacts(participants.conversationMarks ?? 0)),
-    ...(participants.repeatsHiddenSubject && { repeatsHiddenSubject: true }),
-    isSealed: rootProtection !== null || encryption !== null,
+    ...conversationFacts(isFromOutside ? 0 : (participants.conversationMarks ?? 0)),
+    repeatsHiddenSubject: participants.repeatsHiddenSubject,
+    isSealed: protection.isSealed,
     ...commands,
     header: (name) =>
       fieldsNamed(mail.entity.header, name.toLowerCase()).map((field) => decodeEncodedWords(field.value)),
@@ -226,10 +247,10 @@ function buildRecipientFacts(
     isOurs: recipient.isInternal,
     enrolled: recipient.enrolled,
     organisation: recipient.ruleSet.organisation,
-    ...(recipient.isSenderInOtherOrganisation && { senderIsOther: true }),
-    ...(recipient.senderUser && { senderPerson: recipient.senderUser }),
+    senderIsOther: recipient.isSenderInOtherOrganisation || undefined,
+    senderPerson: recipient.senderUser,
     person: recipient.user,
-    ...(recipient.comesBack && { comesBack: true }),
+    comesBack: recipient.comesBack || undefined,
     possible: {
       smime: recipient.certificate !== null,
       openpgp: recipient.openPgpKey !== null,
@@ -243,21 +264,20 @@ function buildRecipientFacts(
       webmail: recipient.webmail?.unavailableReason ?? reason('cause.noWebmailServer'),
     },
     hasPdfPassword: recipient.pdf.hasPassword,
-    ...(recipient.webmail?.hasAccount && { hasWebmailAccount: true }),
-    ...(recipient.sms && { sms: recipient.sms }),
-    ...(recipient.keySearch !== '' && { keySearch: recipient.keySearch }),
+    hasWebmailAccount: recipient.webmail?.hasAccount || undefined,
+    sms: recipient.sms,
+    keySearch: recipient.keySearch || undefined,
+    // Later stages may add this field. An undefined one here would change its position in decision records.
     ...(recipient.failedLookup && { failedLookups: [recipient.failedLookup] }),
-    ...(recipient.hasOnlyDomainKey && { hasOnlyDomainKey: true }),
-    ...(recipient.mayUseDomainKey && { mayUseDomainKey: true }),
+    hasOnlyDomainKey: recipient.hasOnlyDomainKey || undefined,
+    mayUseDomainKey: recipient.mayUseDomainKey || undefined,
     form: recipient.form,
     exactProfile: recipient.exactProfile,
-    ...(recipient.client && { client: buildClientFacts(recipient.client) }),
-    ...(recipient.absent && {
-      absent: {
-        alone: recipient.absent.alone,
-        readers: recipient.absent.readers.map((delegate) => buildDelegateFacts(delegate, addressed)),
-      },
-    }),
+    client: recipient.client && buildClientFacts(recipient.client),
+    absent: recipient.absent && {
+      alone: recipient.absent.alone,
+      readers: recipient.absent.readers.map((delegate) => buildDelegateFacts(delegate, addressed)),
+    },
   };
 }
 
@@ -281,8 +301,8 @@ const buildDelegateFacts = (
     pdf: reason('cause.notForDelegates'),
     webmail: reason('cause.notForDelegates'),
   },
-  ...(delegate.failedLookup && { failedLookups: [delegate.failedLookup] }),
-  ...(delegate.client && { client: buildClientFacts(delegate.client) }),
+  failedLookups: delegate.failedLookup && [delegate.failedLookup],
+  client: delegate.client && buildClientFacts(delegate.client),
 });
 
 const buildClientFacts = (keys: ClientKeys): ClientFacts => ({
