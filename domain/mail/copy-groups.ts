@@ -57,48 +57,37 @@ export function groupCopies(
   separate: ReadonlySet<string> = new Set(),
 ): CopyGroup[] {
   const groups = new Map<string, PartialGroup>();
-  const toUndecrypted = createUndecryptedMapper(mail);
   const versions = new Map<MessageVersion, number>();
-  const passes = Math.max(0, ...mail.plans.map((plan) => plan.copies.length));
-  for (let pass = 0; pass < passes; pass++) {
-    for (const plan of mail.plans) {
-      const copy = plan.copies[pass];
-      const decrypted = mail.versions.get(plan.recipient);
-      if (!copy || !decrypted) continue;
-      const version = copy.decrypt && !copy.untouched ? decrypted : toUndecrypted(decrypted);
-      if (!versions.has(version)) versions.set(version, versions.size);
-      const { sign, encrypt } = copy.protection;
-      const reader = keyOwner(copy, plan.recipient);
-      const algorithms = (contentEncryption(encrypt) ?? sign) === 'smime' ? traits.algorithms(reader) : '';
-      const language = copy.verify || conversionTokens(version).length > 0 ? traits.language(reader) : '';
-      const isExtra = isAdditionalCopy(copy, plan);
-      const isSeparate = copy.deliverTo === plan.recipient && separate.has(plan.recipient);
-      const key = JSON.stringify([
-        pass,
-        versions.get(version),
-        groupKey(mail, reader, copy),
-        algorithms,
-        language,
-        traits.organisation(plan.recipient),
-        isExtra,
-        isSeparate && addressKey(plan.recipient),
-        mail.authResults?.sealers?.find((domain) => copy.deliverTo.endsWith(`@${domain}`)),
-      ]);
-      const group: PartialGroup = groups.get(key) ?? {
-        pass,
-        copy,
-        version,
-        recipients: new Map(),
-        encryptTo: new Set(),
-        originalRecipients: [],
-        isExtraCopy: isExtra || undefined,
-      };
-      groups.set(key, group);
-      const recipient = toEnvelopeRecipient(mail, plan.recipient, copy);
-      if (!group.recipients.has(recipient.address)) group.recipients.set(recipient.address, recipient);
-      group.encryptTo.add(reader);
-      group.originalRecipients.push(plan.recipient);
-    }
+  for (const { pass, plan, copy, version } of listCopies(mail)) {
+    if (!versions.has(version)) versions.set(version, versions.size);
+    const reader = keyOwner(copy, plan.recipient);
+    const isExtra = isAdditionalCopy(copy, plan);
+    const isSeparate = copy.deliverTo === plan.recipient && separate.has(plan.recipient);
+    const key = JSON.stringify([
+      pass,
+      versions.get(version),
+      groupKey(mail, reader, copy),
+      usesSmime(copy) ? traits.algorithms(reader) : '',
+      showsStatus(copy, version) ? traits.language(reader) : '',
+      traits.organisation(plan.recipient),
+      isExtra,
+      isSeparate && addressKey(plan.recipient),
+      mail.authResults?.sealers?.find((domain) => copy.deliverTo.endsWith(`@${domain}`)),
+    ]);
+    const group: PartialGroup = groups.get(key) ?? {
+      pass,
+      copy,
+      version,
+      recipients: new Map(),
+      encryptTo: new Set(),
+      originalRecipients: [],
+      isExtraCopy: isExtra || undefined,
+    };
+    groups.set(key, group);
+    const recipient = toEnvelopeRecipient(mail, plan.recipient, copy);
+    if (!group.recipients.has(recipient.address)) group.recipients.set(recipient.address, recipient);
+    group.encryptTo.add(reader);
+    group.originalRecipients.push(plan.recipient);
   }
   return [...groups.values()].map((group, index) => ({
     ...group,
@@ -107,6 +96,32 @@ export function groupCopies(
     index,
   }));
 }
+
+interface PlannedCopy extends Pick<CopyGroup, 'pass' | 'copy' | 'version'> {
+  readonly plan: RecipientPlan;
+}
+
+/** Every copy with the version that it is made from, ordered by pass and then by recipient. */
+function listCopies(mail: PlannedMail): PlannedCopy[] {
+  const copies: PlannedCopy[] = [];
+  const toUndecrypted = createUndecryptedMapper(mail);
+  const passes = Math.max(0, ...mail.plans.map((plan) => plan.copies.length));
+  for (let pass = 0; pass < passes; pass++)
+    for (const plan of mail.plans) {
+      const copy = plan.copies[pass];
+      const decrypted = mail.versions.get(plan.recipient);
+      if (!copy || !decrypted) continue;
+      const version = copy.decrypt && !copy.untouched ? decrypted : toUndecrypted(decrypted);
+      copies.push({ pass, plan, copy, version });
+    }
+  return copies;
+}
+
+const usesSmime = ({ protection: { sign, encrypt } }: Copy): boolean =>
+  (contentEncryption(encrypt) ?? sign) === 'smime';
+
+const showsStatus = (copy: Copy, version: MessageVersion): boolean =>
+  Boolean(copy.verify) || conversionTokens(version).length > 0;
 
 /** Whose keys protect the copy: the recipient's, unless someone else reads it in their place. */
 export const keyOwner = ({ protectFor, deputyFor, deliverTo }: Copy, recipient: string): string =>
