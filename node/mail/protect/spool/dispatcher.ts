@@ -66,6 +66,36 @@ export interface Dispatcher {
   readonly inProgress: number;
 }
 
+type FailedAttempt = Exclude<JobResult<unknown>, { kind: 'done' }>;
+
+/** What follows a failed attempt. `forget`: another gateway has taken the message over. */
+type NextStep = 'retry' | 'crash' | 'give-up' | 'withdraw' | 'forget';
+
+/** The pauses between the attempts at one message, and the limits on how long it may be deferred. */
+class RetryBudget {
+  #waitMs = RETRY_MIN_MS;
+  #blockedMs = 0;
+  #uncertainRetries = 0;
+
+  /** Counts a failed attempt. `crash`: it counts against the message, even if it was only deferred. */
+  count(attempt: FailedAttempt): 'retry' | 'crash' | 'give-up' {
+    const isBlocked = attempt.kind === 'deferred' && mayBePermanent(attempt.subcode);
+    this.#blockedMs = isBlocked ? this.#blockedMs + this.#waitMs : 0;
+    if (this.#blockedMs > GIVE_UP_MS) return 'give-up';
+    if (attempt.kind === 'crashed') return 'crash';
+    if (!attempt.isUncertain) return 'retry';
+    this.#uncertainRetries += 1;
+    return this.#uncertainRetries < UNCERTAIN_RETRIES_MAX ? 'retry' : 'crash';
+  }
+
+  /** Each pause is twice as long as the one before it, up to a limit. */
+  nextWaitMs(): number {
+    const waitMs = this.#waitMs;
+    this.#waitMs = Math.min(waitMs * 2, RETRY_MAX_MS);
+    return waitMs;
+  }
+}
+
 /** `counterFolder` holds the attempt counters. `suspects` were in progress at the last unclean exit. */
 export function createDispatcher<R>(
   ports: DispatchPorts<R>,
@@ -78,70 +108,88 @@ export function createDispatcher<R>(
   const backoffWakeups = new Map<string, () => void>();
   const withdrawals = new Map<string, () => Promise<void>>();
   const counterPath = (job: SpooledJob): string => `${counterFolder}/${job.spoolId}.attempt`;
+  const removeCounter = (job: SpooledJob): void => rmSync(counterPath(job), { force: true });
+  const mustRunAlone = (job: SpooledJob, crashes: number): boolean =>
+    crashes !== 0 || suspects.has(job.spoolId);
 
   async function runToCompletion(job: SpooledJob): Promise<void> {
     const { spoolId } = job;
+    const budget = new RetryBudget();
     let crashes = readAttemptCount(counterPath(job));
-    let hasCounterFile = crashes > 0;
-    let waitMs = RETRY_MIN_MS;
-    let uncertainRetries = 0;
-    let blockedMs = 0;
-    let reason = 'processing failed twice';
-    let isRetry = job.isRetry ?? false;
+    let isRetry = false;
     while (crashes < ATTEMPTS_MAX) {
       const withdrawal = withdrawals.get(spoolId);
       if (withdrawal) {
         await withdrawal();
-        rmSync(counterPath(job), { force: true });
+        removeCounter(job);
         return;
       }
-      const usesSharedWorker = crashes === 0 && !suspects.has(spoolId);
-      hasCounterFile ||= !usesSharedWorker;
-      const attemptJob: typeof job = {
-        ...job,
-        isRetry: isRetry || job.isRetry,
-        delayNotified: ports.isDelayNotified?.(spoolId) || job.delayNotified,
-      };
-      const result = await (usesSharedWorker
-        ? ports.pool.run(attemptJob, 'shared')
-        : runIsolated(attemptJob, crashes + 1));
+      const result = await runAttempt(job, crashes, isRetry);
       isRetry = true;
       // Settle even while stopping: the copies are queued, and the next start would queue them again.
-      if (result.kind === 'done') {
-        await ports.settle(job, result.report);
-        if (hasCounterFile) rmSync(counterPath(job), { force: true });
-        return;
-      }
+      if (result.kind === 'done') return await settle(job, result.report, crashes);
       if (result.kind === 'deferred') restoreAttemptCount(job, crashes);
       if (stopped) return;
-      if (result.kind === 'deferred' && !ports.isInLocalSpool(job)) {
-        ports.log.info({ spoolId }, 'message is no longer in the spool');
-        rmSync(counterPath(job), { force: true });
-        return;
-      }
-      if (result.kind === 'deferred' && withdrawals.has(spoolId)) continue;
-      blockedMs = result.kind === 'deferred' && mayBePermanent(result.subcode) ? blockedMs + waitMs : 0;
-      if (blockedMs > GIVE_UP_MS) {
-        reason = result.reason;
-        break;
-      }
-      const isUncertain = result.kind === 'deferred' && result.isUncertain;
-      if (isUncertain) uncertainRetries += 1;
-      const isOutOfRetries = isUncertain && uncertainRetries >= UNCERTAIN_RETRIES_MAX;
-      if (result.kind === 'deferred' && !isOutOfRetries) {
-        ports.onWait(spoolId, result.reason, result.subcode);
-        const againInMs = scheduleRetry(spoolId, waitMs);
-        ports.log.warn({ spoolId, reason: result.reason, againInMs }, 'message deferred');
-        await wait(spoolId, againInMs);
-        waitMs = Math.min(waitMs * 2, RETRY_MAX_MS);
-        if (stopped) return;
-      } else {
-        ports.log.warn({ spoolId, reason: result.reason }, 'worker failed while processing a message');
-        crashes += 1;
+      switch (chooseNextStep(job, result, budget)) {
+        case 'forget':
+          ports.log.info({ spoolId }, 'message is no longer in the spool');
+          removeCounter(job);
+          return;
+        case 'withdraw':
+          continue;
+        case 'give-up':
+          return await quarantine(job, result.reason);
+        case 'crash':
+          ports.log.warn({ spoolId, reason: result.reason }, 'worker failed while processing a message');
+          crashes += 1;
+          continue;
+        case 'retry':
+          await defer(spoolId, result, budget.nextWaitMs());
+          if (stopped) return;
       }
     }
+    await quarantine(job, 'processing failed twice');
+  }
+
+  function runAttempt(job: SpooledJob, crashes: number, isRetry: boolean): Promise<JobResult<R>> {
+    const attemptJob: SpooledJob = {
+      ...job,
+      isRetry: isRetry || job.isRetry,
+      delayNotified: ports.isDelayNotified?.(job.spoolId) || job.delayNotified,
+    };
+    return mustRunAlone(job, crashes)
+      ? runIsolated(attemptJob, crashes + 1)
+      : ports.pool.run(attemptJob, 'shared');
+  }
+
+  function chooseNextStep(job: SpooledJob, attempt: FailedAttempt, budget: RetryBudget): NextStep {
+    if (attempt.kind === 'deferred') {
+      if (!ports.isInLocalSpool(job)) return 'forget';
+      if (withdrawals.has(job.spoolId)) return 'withdraw';
+    }
+    return budget.count(attempt);
+  }
+
+  async function settle(job: SpooledJob, report: R, crashes: number): Promise<void> {
+    await ports.settle(job, report);
+    if (mustRunAlone(job, crashes)) removeCounter(job); // A shared worker's job has no counter.
+  }
+
+  async function quarantine(job: SpooledJob, reason: string): Promise<void> {
     await ports.quarantine(job, reason);
-    rmSync(counterPath(job), { force: true });
+    removeCounter(job);
+  }
+
+  /** Resolves when the next attempt is due. */
+  function defer(
+    spoolId: string,
+    { reason, subcode }: { readonly reason: string; readonly subcode?: ErrorSubcode },
+    backoffMs: number,
+  ): Promise<void> {
+    ports.onWait(spoolId, reason, subcode);
+    const againInMs = scheduleRetry(spoolId, backoffMs);
+    ports.log.warn({ spoolId, reason, againInMs }, 'message deferred');
+    return wait(spoolId, againInMs);
   }
 
   /**
@@ -159,7 +207,7 @@ export function createDispatcher<R>(
 
   /** Restores the counter, because this attempt does not count. */
   function restoreAttemptCount(job: SpooledJob, crashes: number): void {
-    if (crashes === 0) rmSync(counterPath(job), { force: true });
+    if (crashes === 0) removeCounter(job);
     else writeFileSync(counterPath(job), String(crashes));
   }
 
