@@ -58,60 +58,91 @@ export function createMailboxHandler(ports: MailboxPorts): MailboxHandler {
   /** Offline, two concurrent messages to one address would otherwise open an account each. */
   const addressLock = new KeyedLock();
   return async (request): Promise<MailboxResponse> => {
-    const { spoolId, sender, reset, signIn = DEFAULT_SIGN_IN } = request;
+    const { sender, recipient, isResumed } = request;
     const senderLanguage = getAddressLanguage(models, sender);
     const deferredResponse = (reason: 'registration' | 'quorum' | 'messenger', untilMs = 0) =>
       ({ kind: 'deferred', reason, untilMs, senderLanguage }) as const;
     try {
-      const account = request.isResumed
-        ? getCurrentAccountForSender(models, request.recipient, sender)
-        : await addressLock.run(addressKey(request.recipient), () => ensureAccount(ports, request));
-      if (request.isResumed && account.status !== 'open') return deferredResponse('registration');
-      const { chosenAt, invitedUntil, password, handedOver } = account;
-      if (invitedUntil !== null) return deferredResponse('registration', invitedUntil);
-      const usesPassword = hasPassword(account) && signIn.includes('password');
-      const isIssuedNow = reset || account.spoolId === spoolId;
-      const deliversPassword = usesPassword || (isIssuedNow && hasPassword(account));
-      if (deliversPassword && !(await deliverMailboxPassword(ports, account, sender)))
-        return deferredResponse('messenger');
-      const isSentBySms = deliversPassword && (await sendMailboxPasswordBySms(ports, account, request));
-      const isNew =
-        deliversPassword && (account.spoolId === spoolId || (await isUndisclosedTo(ports, account, sender)));
-      const { webmail, pdf } = models;
-      const partnerLanguage = resolvePartnerLanguage(models, account, sender, request.language);
-      const link = await buildLinkFacts(ports, account, signIn);
-      const isPasswordOnly = signIn.length > 0 && !allowsCode(signIn);
-      // A combined notification has one link, which offers the methods of only one message.
-      const mayPostpone = isPasswordOnly && !request.hasProof;
-      const postponed = mayPostpone ? await postponeNotification(ports, account, spoolId) : null;
-      const earlierNotices: EarlierNotice[] = [];
-      if (isPasswordOnly && chosenAt === null && !isNew)
-        earlierNotices.push({ purpose: 'password', message: account.spoolId });
-      if (postponed) earlierNotices.push({ purpose: 'notification', message: postponed.previousSpoolId });
-      return {
-        kind: 'ready',
-        senderLanguage,
-        partnerLanguage,
-        record: toMailboxRecord(account, partnerLanguage),
-        servers: webmail.servers().map(({ name }) => name),
-        stream: accountStream(account),
-        password,
-        isCodeOnly: usesPassword ? undefined : true,
-        isNew,
-        isRenewed: password !== (account.firstPassword ?? account.opened),
-        hasOwnPassword: chosenAt !== null,
-        sharedBy: handedOver || isSentBySms || pdf.policy.delivery === 'messenger' ? null : account.sender,
-        delivery: pdf.policy.delivery === 'sms' && !isSentBySms ? 'sender' : pdf.policy.delivery,
-        url: getWebmailUrl(models, sender) ?? '',
-        ...link,
-        keepDays: webmail.policy.keepDays,
-        announceAtMs: postponed?.untilMs ?? null,
-        earlierNotices: earlierNotices.filter(({ message }) => message !== spoolId && isSpoolId(message)),
-      };
+      const account = isResumed
+        ? getCurrentAccountForSender(models, recipient, sender)
+        : await addressLock.run(addressKey(recipient), () => ensureAccount(ports, request));
+      if (isResumed && account.status !== 'open') return deferredResponse('registration');
+      if (account.invitedUntil !== null) return deferredResponse('registration', account.invitedUntil);
+      const delivery = await deliverPasswordIfNeeded(ports, account, request);
+      if (delivery === null) return deferredResponse('messenger');
+      return await buildReadyResponse(ports, account, request, delivery, senderLanguage);
     } catch (error) {
       if (!isLogReadOnly(error)) throw error;
       return deferredResponse('quorum');
     }
+  };
+}
+
+interface PasswordDelivery {
+  /** The account has a password, and it opens this message. */
+  readonly usesPassword: boolean;
+  readonly isSentBySms: boolean;
+  /** The password was made for this message, or its sender has not been given it yet. */
+  readonly isNew: boolean;
+}
+
+/** Returns null if the messenger has not accepted the password yet. */
+async function deliverPasswordIfNeeded(
+  ports: MailboxPorts,
+  account: WebmailAccount,
+  request: MailboxRequest,
+): Promise<PasswordDelivery | null> {
+  const { spoolId, sender, reset, signIn = DEFAULT_SIGN_IN } = request;
+  const usesPassword = hasPassword(account) && signIn.includes('password');
+  const isIssuedNow = reset || account.spoolId === spoolId;
+  const deliversPassword = usesPassword || (isIssuedNow && hasPassword(account));
+  if (!deliversPassword) return { usesPassword, isSentBySms: false, isNew: false };
+  if (!(await deliverMailboxPassword(ports, account, sender))) return null;
+  const isSentBySms = await sendMailboxPasswordBySms(ports, account, request);
+  const isNew = account.spoolId === spoolId || (await isUndisclosedTo(ports, account, sender));
+  return { usesPassword, isSentBySms, isNew };
+}
+
+/** Also postpones the recipient's notification, if it can be combined with that of an earlier message. */
+async function buildReadyResponse(
+  ports: MailboxPorts,
+  account: WebmailAccount,
+  { spoolId, sender, language, hasProof, signIn = DEFAULT_SIGN_IN }: MailboxRequest,
+  { usesPassword, isSentBySms, isNew }: PasswordDelivery,
+  senderLanguage: MailboxResponse['senderLanguage'],
+): Promise<MailboxResponse> {
+  const { models } = ports;
+  const { webmail, pdf } = models;
+  const { chosenAt, password, handedOver } = account;
+  const partnerLanguage = resolvePartnerLanguage(models, account, sender, language);
+  const link = await buildLinkFacts(ports, account, signIn);
+  const isPasswordOnly = signIn.length > 0 && !allowsCode(signIn);
+  // A combined notification has one link, which offers the methods of only one message.
+  const mayPostpone = isPasswordOnly && !hasProof;
+  const postponed = mayPostpone ? await postponeNotification(ports, account, spoolId) : null;
+  const earlierNotices: EarlierNotice[] = [];
+  if (isPasswordOnly && chosenAt === null && !isNew)
+    earlierNotices.push({ purpose: 'password', message: account.spoolId });
+  if (postponed) earlierNotices.push({ purpose: 'notification', message: postponed.previousSpoolId });
+  return {
+    kind: 'ready',
+    senderLanguage,
+    partnerLanguage,
+    record: toMailboxRecord(account, partnerLanguage),
+    servers: webmail.servers().map(({ name }) => name),
+    stream: accountStream(account),
+    password,
+    isCodeOnly: usesPassword ? undefined : true,
+    isNew,
+    isRenewed: password !== (account.firstPassword ?? account.opened),
+    hasOwnPassword: chosenAt !== null,
+    sharedBy: handedOver || isSentBySms || pdf.policy.delivery === 'messenger' ? null : account.sender,
+    delivery: pdf.policy.delivery === 'sms' && !isSentBySms ? 'sender' : pdf.policy.delivery,
+    url: getWebmailUrl(models, sender) ?? '',
+    ...link,
+    keepDays: webmail.policy.keepDays,
+    announceAtMs: postponed?.untilMs ?? null,
+    earlierNotices: earlierNotices.filter(({ message }) => message !== spoolId && isSpoolId(message)),
   };
 }
 
