@@ -67,6 +67,9 @@ export interface SubmissionPorts
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
 }
 
+/** `all-deferred`: the other items would fail too, so they wait for the next poll. */
+type ImportOutcome = 'taken' | 'refused' | 'deferred' | 'all-deferred';
+
 /** Returns a function that stops the import. */
 export function startSubmissionImport(ports: SubmissionPorts): () => Promise<void> {
   const folder = ports.layout.webmailSubmissions;
@@ -83,47 +86,73 @@ export function startSubmissionImport(ports: SubmissionPorts): () => Promise<voi
     for (const [name, atMs] of returnAtMs) if (atMs <= performance.now()) returnAtMs.delete(name);
     for (const name of names) {
       if (signal.aborted) return;
-      const submission = parseSubmissionName(name.replace(/\.sgf$/, ''));
-      const visitorId = visitorSubmissionId(name.replace(/\.sgf$/, ''));
-      const isWaiting = submission !== null || visitorId !== null || NOTIFICATION_FILE.test(name);
-      if (!isWaiting || performance.now() < (retryAtMs.get(name) ?? 0)) continue;
-      const path = join(folder, name);
-      let suffix = 'taken';
+      const importItem = chooseImport(ports, name);
+      if (!importItem || performance.now() < (retryAtMs.get(name) ?? 0)) continue;
+      let outcome: ImportOutcome = 'taken';
       try {
-        if (visitorId !== null) await importFromVisitor(ports, visitorId, path);
-        else if (submission?.kind === REPLY_KIND) await importReply(ports, submission, path);
-        else if (!submission) await importNotification(ports, path);
-        else await importUploadedKey(ports, requireAccount(ports, submission.mailbox), submission.id, path);
+        await importItem(join(folder, name));
       } catch (error) {
-        const { code = '', message, syscall } = error as NodeJS.ErrnoException;
-        if (code === 'too-early') continue;
-        if (code === 'not-known-here' && ports.nowMs() - statSync(path).mtimeMs < UNKNOWN_GRACE_MS) {
-          if (returnAtMs.has(name)) continue;
-          returnAtMs.set(name, performance.now() + RETURN_INTERVAL_MS);
-          retryAtMs.delete(name);
-          renameSync(path, `${path}.unknown`);
-          continue;
-        }
-        // The item is not at fault, so it is retried.
-        if (isLogUnavailable(error) || TRANSIENT_CODES.has(code) || syscall !== undefined) {
-          if (message !== lastError) ports.log.warn({ name, error: message }, 'import from webmail deferred');
-          lastError = message;
-          if (isLogUnavailable(error)) retryAtMs.set(name, performance.now() + LOG_RETRY_MS);
-          else if (syscall === undefined) return;
-          continue; // Only this file may be affected, and replies do not need the event log.
-        }
-        ports.log.error({ name, error: message }, 'import from webmail rejected');
-        suffix = 'refused';
+        outcome = noteFailure(name, error);
       }
-      retryAtMs.delete(name);
-      renameSync(path, `${path}.${suffix}`);
+      if (outcome === 'all-deferred') return;
+      if (outcome === 'deferred') continue;
+      mark(name, outcome);
       syncFolder(folder);
     }
+  }
+
+  /** Logs the failure, and schedules the next attempt if there is to be one. */
+  function noteFailure(name: string, error: unknown): ImportOutcome {
+    const { code = '', message, syscall } = error as NodeJS.ErrnoException;
+    if (code === 'too-early') return 'deferred';
+    if (
+      code === 'not-known-here' &&
+      ports.nowMs() - statSync(join(folder, name)).mtimeMs < UNKNOWN_GRACE_MS
+    ) {
+      returnToServer(name);
+      return 'deferred';
+    }
+    const isItemAtFault = !isLogUnavailable(error) && !TRANSIENT_CODES.has(code) && syscall === undefined;
+    if (isItemAtFault) {
+      ports.log.error({ name, error: message }, 'import from webmail rejected');
+      return 'refused';
+    }
+    if (message !== lastError) ports.log.warn({ name, error: message }, 'import from webmail deferred');
+    lastError = message;
+    if (isLogUnavailable(error)) {
+      retryAtMs.set(name, performance.now() + LOG_RETRY_MS);
+      return 'deferred'; // Replies do not need the event log.
+    }
+    return syscall === undefined ? 'all-deferred' : 'deferred'; // A system call may fail for this file only.
+  }
+
+  function returnToServer(name: string): void {
+    if (returnAtMs.has(name)) return;
+    returnAtMs.set(name, performance.now() + RETURN_INTERVAL_MS);
+    mark(name, 'unknown');
+  }
+
+  function mark(name: string, suffix: 'taken' | 'refused' | 'unknown'): void {
+    const path = join(folder, name);
+    retryAtMs.delete(name);
+    renameSync(path, `${path}.${suffix}`);
   }
 
   return poll(POLL_MS, importAll, (error) =>
     ports.log.error({ error: error.message }, 'import from webmail failed'),
   );
+}
+
+/** The import for the kind of item that a file's name indicates; null if the file is not waiting to be imported. */
+function chooseImport(ports: SubmissionPorts, fileName: string): ((path: string) => Promise<void>) | null {
+  const itemName = fileName.replace(/\.sgf$/, '');
+  const visitorId = visitorSubmissionId(itemName);
+  if (visitorId !== null) return (path) => importFromVisitor(ports, visitorId, path);
+  const submission = parseSubmissionName(itemName);
+  if (submission?.kind === REPLY_KIND) return (path) => importReply(ports, submission, path);
+  if (submission)
+    return (path) => importUploadedKey(ports, requireAccount(ports, submission.mailbox), submission.id, path);
+  return NOTIFICATION_FILE.test(fileName) ? (path) => importNotification(ports, path) : null;
 }
 
 function requireAccount({ models }: SubmissionPorts, mailbox: string): WebmailAccount {
