@@ -28,23 +28,25 @@ const findingsCache = new WeakMap<MimeEntity, Map<string, ContentFinding>>();
 
 /** Rejects if a document that a decision depends on cannot be read right now. The message then waits. */
 export async function withRequiredContent<Mail extends MaybeDecrypted>(
-  input: Mail,
+  message: Mail,
   getRuleSet: RuleSetLookup,
   callMain: CallMain,
 ): Promise<Mail> {
-  const message = input.facts.isEncrypted
-    ? await withDecryptedFiles(input, getRuleSet, createDocumentPort(callMain))
-    : input;
-  if (!anyRuleSet(message, getRuleSet, ({ testsContent }) => testsContent)) return message;
-  const { mail: facts, recipients, past } = buildDecisionView(message);
-  const searches = recipients.map(
-    (recipient) =>
-      [recipient.address, requiredSearches(getRuleSet(recipient.address), facts, recipient, past)] as const,
+  const documents = createDocumentPort(callMain);
+  return withRequiredFindings(
+    message.facts.isEncrypted ? await withDecryptedFiles(message, getRuleSet, documents) : message,
+    getRuleSet,
+    documents,
   );
-  return withFindings(
-    message,
-    await searchVersions(message, new Map(searches), createDocumentPort(callMain)),
-  );
+}
+
+/** Also runs the searches of monitor rules. They are separate, so that neither their failure nor their cost can change a decision. */
+export async function withContentFindings<Mail extends MaybeDecrypted>(
+  message: Mail,
+  getRuleSet: RuleSetLookup,
+  callMain: CallMain,
+): Promise<Mail> {
+  return withMonitorFindings(await withRequiredContent(message, getRuleSet, callMain), getRuleSet, callMain);
 }
 
 /** The stage `classify` has seen only the ciphertext. */
@@ -70,13 +72,25 @@ async function withDecryptedFiles<Mail extends MaybeDecrypted>(
   return { ...message, recipientFacts };
 }
 
-/** Also runs the searches of monitor rules. They are separate, so that neither their failure nor their cost can change a decision. */
-export async function withContentFindings<Mail extends MaybeDecrypted>(
-  input: Mail,
+async function withRequiredFindings<Mail extends MaybeDecrypted>(
+  message: Mail,
+  getRuleSet: RuleSetLookup,
+  documents: DocumentPort,
+): Promise<Mail> {
+  if (!anyRuleSet(message, getRuleSet, ({ testsContent }) => testsContent)) return message;
+  const { recipients, past } = buildDecisionView(message);
+  const searches = recipients.map((recipient) => {
+    const ruleSet = getRuleSet(recipient.address);
+    return [recipient.address, requiredSearches(ruleSet, message.facts, recipient, past)] as const;
+  });
+  return withFindings(message, await searchVersions(message, new Map(searches), documents));
+}
+
+async function withMonitorFindings<Mail extends MaybeDecrypted>(
+  message: Mail,
   getRuleSet: RuleSetLookup,
   callMain: CallMain,
 ): Promise<Mail> {
-  const message = await withRequiredContent(input, getRuleSet, callMain);
   if (
     !anyRuleSet(message, getRuleSet, ({ monitors }) => monitors.some(({ searches }) => searches.length > 0))
   )
@@ -87,10 +101,10 @@ export async function withContentFindings<Mail extends MaybeDecrypted>(
     const facts = effectiveFacts(message.facts, plan);
     return [plan.recipient, monitorSearches(ruleSet, facts, recipients[i]!, plan.rule)] as const;
   });
-  const results = await trySearch(MONITOR_TIMEOUT_MS, createDocumentPort(callMain), (documents) =>
+  const findings = await trySearch(MONITOR_TIMEOUT_MS, createDocumentPort(callMain), (documents) =>
     searchVersions(message, new Map(searches), documents),
   );
-  return results ? withFindings(message, results) : message; // The trace says that the rule could not be evaluated.
+  return findings ? withFindings(message, findings) : message; // The trace says that the rule could not be evaluated.
 }
 
 const createDocumentPort =
@@ -113,14 +127,14 @@ export async function searchVersions(
 ): Promise<Map<string, ContentFacts>> {
   const getVersion = (address: string): MailContent => message.versions?.get(address) ?? message;
   const requested = [...searches].filter(([, recipientSearches]) => recipientSearches.length > 0);
-  const result = new Map<string, ContentFacts>();
+  const findings = new Map<string, ContentFacts>();
   for (const [version, recipients] of Map.groupBy(requested, ([address]) => getVersion(address))) {
     const allSearches = recipients.flatMap(([, recipientSearches]) => recipientSearches);
-    const results = await search(version, message.facts.zone === 'inside', allSearches, documents);
+    const byKey = await search(version, message.facts.zone === 'inside', allSearches, documents);
     for (const [address, recipientSearches] of recipients)
-      result.set(address, Object.fromEntries(recipientSearches.map(({ key }) => [key, results.get(key)!])));
+      findings.set(address, Object.fromEntries(recipientSearches.map(({ key }) => [key, byKey.get(key)!])));
   }
-  return result;
+  return findings;
 }
 
 async function search(
@@ -137,28 +151,28 @@ async function search(
   if (missing.length === 0) return cached;
   const { inspectMessage } = await import('#node/formats/inspection/inspect-message.ts');
   // A malformed message leaves either as it is or repaired, and each form may show what the other hides.
-  const versions = new Set([version, repairMime(version, isFromInside)]);
+  const forms = new Set([version, repairMime(version, isFromInside)]);
   // The rule sets of two organisations, or a draft, may know different pictures.
   for (const group of Map.groupBy(missing, ({ knownPictures = [] }) => knownPictures.join()).values()) {
     const knownPictures = new Set(group[0]!.knownPictures);
-    const forms: Inspection[][] = [];
-    for (const { octets, entity } of versions)
-      forms.push(await inspectMessage(octets, entity, group, { documents, knownPictures }));
+    const inspectionsByForm: Inspection[][] = [];
+    for (const { octets, entity } of forms)
+      inspectionsByForm.push(await inspectMessage(octets, entity, group, { documents, knownPictures }));
     for (const [i, { key }] of group.entries())
-      cached.set(key, toContentFinding(forms.map((form) => form[i]!)));
+      cached.set(key, toContentFinding(inspectionsByForm.map((inspections) => inspections[i]!)));
   }
   return cached;
 }
 
 function withFindings<Mail extends MaybeDecrypted>(
   message: Mail,
-  results: ReadonlyMap<string, ContentFacts>,
+  findings: ReadonlyMap<string, ContentFacts>,
 ): Mail {
-  if (results.size === 0) return message;
+  if (findings.size === 0) return message;
   const recipientFacts = new Map(message.recipientFacts);
-  for (const [address, content] of results) {
-    const facts = recipientFacts.get(address)!;
-    recipientFacts.set(address, { ...facts, content: { ...facts.content, ...content } });
+  for (const [address, content] of findings) {
+    const recipient = recipientFacts.get(address)!;
+    recipientFacts.set(address, { ...recipient, content: { ...recipient.content, ...content } });
   }
   return { ...message, recipientFacts };
 }
