@@ -9,7 +9,12 @@ import { inspectForTransport, lineEndsToCrlf } from '#domain/formats/mime/findin
 import { sliceOctets } from '#domain/formats/mime/octets.ts';
 import { decodedBody, decodedPrefix } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import type { LayerReport, SignatureProblem, SignerIdentity } from '#domain/mail/structure/verdict.ts';
+import type {
+  LayerReport,
+  SignatureProblem,
+  SignerIdentity,
+  TimeStampReport,
+} from '#domain/mail/structure/verdict.ts';
 import { detectCmsType } from '#node/formats/crypto/cms/cms-type.ts';
 import { readCompressed } from '#node/formats/crypto/cms/compressed.ts';
 import { decryptEnvelopedData } from '#node/formats/crypto/cms/open-envelope.ts';
@@ -145,38 +150,8 @@ export async function verifyCmsSigned(message: MailContent, context: UnwrapConte
 /** A signature is valid only if it is cryptographically correct, trusted and made by the From address. */
 async function evaluateSignature(report: SignedReport, context: UnwrapContext): Promise<LayerReport> {
   const [signer] = report.signers;
-  let problem: SignatureProblem | null = report.problem;
-  let identity: SignerIdentity | null = null;
-  let isUnchecked = false;
-  let isIssuerUnknown = false;
   const timeStamp = signer ? await verifyTimeStamps(signer, context) : null;
-  if (signer?.certificate) {
-    const trustedAtMs = timeStamp?.outcome === 'valid' ? timeStamp.atMs : null;
-    const request: SignerQuery = {
-      certificate: signer.certificate.der,
-      extraCertificates: report.certificates,
-      atMs: trustedAtMs ?? context.atMs,
-      hasTrustedTimeStamp: trustedAtMs === null ? undefined : true,
-    };
-    const response = await validateSigner(context.ports.callMain, request, context.validationRevision);
-    const fromDomain = context.from === null ? null : getDomain(context.from);
-    const includesFromDomain = (domains: readonly string[] = []): boolean =>
-      fromDomain !== null && domains.includes(fromDomain);
-    const isGateway =
-      includesFromDomain(response.gatewayDomains) || includesFromDomain(response.uncheckedGatewayDomains);
-    isUnchecked = isGateway
-      ? !includesFromDomain(response.gatewayDomains)
-      : response.problem === 'revocation-unknown';
-    identity = {
-      ...response.identity,
-      claimedAtMs: signer.signingTimeMs,
-      gatewayOf: isGateway && fromDomain !== null ? fromDomain : undefined,
-    };
-    const isWeak = signer.weak.some(isWeakDigest);
-    isIssuerUnknown = problem === null && !isGateway && !isWeak && response.isIssuerUnknown === true;
-    problem ??= isGateway || isUnchecked ? null : response.problem;
-    problem ??= isWeak ? 'weak-algorithm' : null;
-  } else problem ??= 'signer-certificate-missing'; // A signature without a known signer is never valid.
+  const { problem, identity, isUnchecked, isIssuerUnknown } = await assessSigner(report, timeStamp, context);
   const layer = bindSignatureToSender(
     {
       kind: 'signed',
@@ -212,6 +187,58 @@ async function evaluateSignature(report: SignedReport, context: UnwrapContext): 
     });
   }
   return isUnchecked ? withoutRevocationCheck(layer) : layer;
+}
+
+interface SignerAssessment {
+  /** The first problem with the signature or with its certificate. */
+  readonly problem: SignatureProblem | null;
+  readonly identity: SignerIdentity | null;
+  /** It is not known whether the certificate has been revoked. */
+  readonly isUnchecked: boolean;
+  /** The signature is correct and strong, but the certificate's issuer is unknown. */
+  readonly isIssuerUnknown: boolean;
+}
+
+/** Validates the first signer's certificate, at the time of a valid time stamp if there is one. */
+async function assessSigner(
+  report: SignedReport,
+  timeStamp: TimeStampReport | null,
+  context: UnwrapContext,
+): Promise<SignerAssessment> {
+  const [signer] = report.signers;
+  if (!signer?.certificate) {
+    // A signature without a known signer is never valid.
+    const problem = report.problem ?? 'signer-certificate-missing';
+    return { problem, identity: null, isUnchecked: false, isIssuerUnknown: false };
+  }
+  const trustedAtMs = timeStamp?.outcome === 'valid' ? timeStamp.atMs : null;
+  const request: SignerQuery = {
+    certificate: signer.certificate.der,
+    extraCertificates: report.certificates,
+    atMs: trustedAtMs ?? context.atMs,
+    hasTrustedTimeStamp: trustedAtMs === null ? undefined : true,
+  };
+  const response = await validateSigner(context.ports.callMain, request, context.validationRevision);
+  const fromDomain = context.from === null ? null : getDomain(context.from);
+  const includesFromDomain = (domains: readonly string[] = []): boolean =>
+    fromDomain !== null && domains.includes(fromDomain);
+  const isGateway =
+    includesFromDomain(response.gatewayDomains) || includesFromDomain(response.uncheckedGatewayDomains);
+  const isUnchecked = isGateway
+    ? !includesFromDomain(response.gatewayDomains)
+    : response.problem === 'revocation-unknown';
+  const certificateProblem = isGateway || isUnchecked ? null : response.problem;
+  const isWeak = signer.weak.some(isWeakDigest);
+  return {
+    problem: report.problem ?? certificateProblem ?? (isWeak ? 'weak-algorithm' : null),
+    identity: {
+      ...response.identity,
+      claimedAtMs: signer.signingTimeMs,
+      gatewayOf: isGateway && fromDomain !== null ? fromDomain : undefined,
+    },
+    isUnchecked,
+    isIssuerUnknown: report.problem === null && !isGateway && !isWeak && response.isIssuerUnknown === true,
+  };
 }
 
 /** A signature over SHA-1 is never valid. */
