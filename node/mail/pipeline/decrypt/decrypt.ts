@@ -95,29 +95,13 @@ export async function decryptMessage(
   const byContentHash = new Map<string, MessageVersion>();
   const byCacheKey = new Map<string, MessageVersion>();
   const budget = newDecompressionBudget();
-  let commonVersion: MessageVersion | null = null;
-  for (const recipient of facts.recipients) {
-    // Outgoing mail is never decrypted, so the gateway cannot serve outsiders as a decryption oracle.
-    const isRetry =
-      message.facts.zone === 'inside' &&
-      recipient.isInternal &&
-      isDecryptionRetryRequest(message, recipient.address);
-    if ((message.facts.zone === 'inside' && !isRetry) || !recipient.isInternal) {
-      versions.set(recipient.address, asReceived);
-      continue;
-    }
-    if (commonVersion) {
-      versions.set(recipient.address, commonVersion);
-      continue;
-    }
-    const { weakCiphers = [], unpackWinmail } = getRecipientPolicy(recipient.address);
-    const cacheKey =
-      facts.recipients.length > 1 ? recipientCacheKey(recipient, { weakCiphers, unpackWinmail }) : '';
-    const cached = byCacheKey.get(cacheKey);
-    if (cached) {
-      versions.set(recipient.address, cached);
-      continue;
-    }
+
+  /** Decrypts and verifies the message with one recipient's keys. */
+  async function unwrapFor(
+    recipient: RecipientKeys,
+    { weakCiphers = [], unpackWinmail }: DecryptPolicy,
+    isRetry: boolean,
+  ): Promise<{ version: MessageVersion; isEncrypted: boolean }> {
     const context: UnwrapContext = {
       recipient,
       resolveKeys: isRetry
@@ -145,7 +129,34 @@ export async function decryptMessage(
     if (!context.resolveKeys) await reportAttachedCertificates(unwrapped.content ?? message, context);
     const shouldUnpack = unpackWinmail !== 'never';
     const version = buildVersion(message, unwrapped, unprotectedVersion, { ...context, shouldUnpack });
-    if (!unwrapped.layers.some((layer) => layer.kind === 'encrypted')) commonVersion = version; // No private key was needed.
+    return { version, isEncrypted: unwrapped.layers.some((layer) => layer.kind === 'encrypted') };
+  }
+
+  let commonVersion: MessageVersion | null = null;
+  for (const recipient of facts.recipients) {
+    // Outgoing mail is never decrypted, so the gateway cannot serve outsiders as a decryption oracle.
+    const isRetry =
+      message.facts.zone === 'inside' &&
+      recipient.isInternal &&
+      isDecryptionRetryRequest(message, recipient.address);
+    if ((message.facts.zone === 'inside' && !isRetry) || !recipient.isInternal) {
+      versions.set(recipient.address, asReceived);
+      continue;
+    }
+    if (commonVersion) {
+      versions.set(recipient.address, commonVersion);
+      continue;
+    }
+    const { weakCiphers = [], unpackWinmail } = getRecipientPolicy(recipient.address);
+    const policy = { weakCiphers, unpackWinmail };
+    const cacheKey = facts.recipients.length > 1 ? recipientCacheKey(recipient, policy) : '';
+    const cached = byCacheKey.get(cacheKey);
+    if (cached) {
+      versions.set(recipient.address, cached);
+      continue;
+    }
+    const { version, isEncrypted } = await unwrapFor(recipient, policy, isRetry);
+    if (!isEncrypted) commonVersion = version; // No private key was needed.
     const key = facts.recipients.length > 1 ? hashVersion(version) : ''; // Reads the whole message.
     const deduplicated = byContentHash.get(key) ?? version;
     byContentHash.set(key, deduplicated);
@@ -184,16 +195,8 @@ function buildVersion(
   if (layers.length === 0 && unprocessed.length === 0) return asReceived;
   const layerVerdict = computeVerdict(layers, unprocessed);
   const { scratch } = ports.settings.layout;
+  if (!unwrapped.content) return withVerdictOnly(message, asReceived, layerVerdict, scratch);
   const signers = getSignerAddresses(layerVerdict);
-  if (!unwrapped.content) {
-    const innerFrom = readClearSignedHeader(message.entity, layerVerdict)?.fromMismatch?.inner ?? null;
-    // A next hop without BINARYMIME could not accept a signed binary part.
-    const isBinary = message.header.envelope.body === 'BINARYMIME';
-    const encoded = isBinary ? normaliseLineEndings(message, scratch, false) : null;
-    const verdict = withFromMismatch(layerVerdict, innerFrom, signers);
-    if (encoded?.signatureRemoved) return { ...asReceived, ...encoded, isUnwrapped: true, verdict };
-    return { ...asReceived, verdict };
-  }
   const { octets, entity } = unwrapped.content;
   // Inner fields replace outer ones only as RFC 9788 specifies.
   const restored = restoreHeader(message.entity.header, entity, signers);
@@ -207,22 +210,8 @@ function buildVersion(
         );
   const verdict = withFromMismatch(deliveredVerdict, restored.fromMismatch?.inner ?? null, signers);
   const reassembled = buildRestoredMessage(restored, octets, layers);
-  const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
-  const hasUntrustedParts = encrypted.length > 1 || encrypted.some(({ whole }) => whole === false);
-  const restoredMessage = reassembled && normaliseLineEndings(reassembled, scratch, hasUntrustedParts);
-  // Unpack before disarming, because `winmail.dat` may contain HTML.
-  const readable =
-    restoredMessage && shouldUnpack
-      ? unpackForDelivery(restoredMessage)
-      : { mail: restoredMessage, notes: [] };
-  // The HTML in a `winmail.dat` beside decrypted parts may be an attacker's.
-  const wasUnpacked = readable.mail !== null && readable.notes.length > 0;
-  const sanitised =
-    readable.mail && wasUnpacked && hasUntrustedParts
-      ? disarmContent(readable.mail, scratch, isWinmail)
-      : readable.mail;
-  const safe = sanitised && disarmIfUnauthenticated(sanitised, layers, scratch, isWinmail);
-  const parsed = safe && withOutsideText(safe, unprotectedTexts);
+  const deliverable = reassembled && makeDeliverable(reassembled, layers, shouldUnpack, scratch);
+  const parsed = deliverable && withOutsideText(deliverable.content, unprotectedTexts);
   if (!parsed) return { ...asReceived, verdict: computeVerdict(layers.map(asUndecrypted), unprocessed) };
   const coversHeader = restored.scheme === 'hp' || restored.scheme === 'wrapped';
   const isSigned = verdict.signature === 'valid' || verdict.signature === 'gateway';
@@ -230,7 +219,7 @@ function buildVersion(
     (restored.hasSubject || coversHeader) &&
     findSubjectMarkers(message.entity.header, restored.payload.header, isSigned);
   const isUnsigned =
-    restoredMessage?.signatureRemoved || layers.some((layer) => layer.kind === 'signed' && layer.converted);
+    deliverable.isSignatureRemoved || layers.some((layer) => layer.kind === 'signed' && layer.converted);
   return {
     ...parsed,
     disarmed: parsed.disarmed ?? unwrapped.content.disarmed,
@@ -241,8 +230,60 @@ function buildVersion(
     coversHeader: coversHeader || undefined,
     hidesSubject: wasSubjectHidden(message.entity, parsed.entity, layers) || undefined,
     subjectMarkers: subjectMarkers || undefined,
-    notes: wasUnpacked ? readable.notes : undefined,
-    isWinmailUnpacked: wasUnpacked || undefined,
+    notes: deliverable.winmailNotes,
+    isWinmailUnpacked: deliverable.winmailNotes ? true : undefined,
+  };
+}
+
+/** The version of a message from which nothing was unwrapped, such as a clear-signed one. */
+function withVerdictOnly(
+  message: ClassifiedMail,
+  asReceived: MessageVersion,
+  layerVerdict: Verdict,
+  scratchFolder: string,
+): MessageVersion {
+  const innerFrom = readClearSignedHeader(message.entity, layerVerdict)?.fromMismatch?.inner ?? null;
+  // A next hop without BINARYMIME could not accept a signed binary part.
+  const isBinary = message.header.envelope.body === 'BINARYMIME';
+  const encoded = isBinary ? normaliseLineEndings(message, scratchFolder, false) : null;
+  const verdict = withFromMismatch(layerVerdict, innerFrom, getSignerAddresses(layerVerdict));
+  if (encoded?.signatureRemoved) return { ...asReceived, ...encoded, isUnwrapped: true, verdict };
+  return { ...asReceived, verdict };
+}
+
+interface DeliverableContent {
+  readonly content: MailContent;
+  /** Normalising the line endings broke a signature. */
+  readonly isSignatureRemoved: boolean;
+  /** For the trace. Absent unless a `winmail.dat` was unpacked. */
+  readonly winmailNotes?: MessageVersion['notes'];
+}
+
+/** Normalises the line endings, unpacks `winmail.dat` and disarms HTML. Returns null if any of these fails. */
+function makeDeliverable(
+  unwrapped: MailContent,
+  layers: readonly LayerReport[],
+  shouldUnpack: boolean,
+  scratchFolder: string,
+): DeliverableContent | null {
+  const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
+  const hasUntrustedParts = encrypted.length > 1 || encrypted.some(({ whole }) => whole === false);
+  const normalised = normaliseLineEndings(unwrapped, scratchFolder, hasUntrustedParts);
+  if (!normalised) return null;
+  // Unpack before disarming, because `winmail.dat` may contain HTML.
+  const { mail: readable, notes } = shouldUnpack
+    ? unpackForDelivery(normalised)
+    : { mail: normalised, notes: [] };
+  const wasUnpacked = notes.length > 0;
+  // The HTML in a `winmail.dat` beside decrypted parts may be an attacker's.
+  const sanitised =
+    wasUnpacked && hasUntrustedParts ? disarmContent(readable, scratchFolder, isWinmail) : readable;
+  const content = sanitised && disarmIfUnauthenticated(sanitised, layers, scratchFolder, isWinmail);
+  if (!content) return null;
+  return {
+    content,
+    isSignatureRemoved: Boolean(normalised.signatureRemoved),
+    winmailNotes: wasUnpacked ? notes : undefined,
   };
 }
 
