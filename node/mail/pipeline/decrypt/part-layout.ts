@@ -88,10 +88,7 @@ export function layOutParts(
   const surroundings = around && texts.length > 0 ? disarmEach(around, scratch) : around;
   if (!surroundings) return null;
 
-  const mayShow = !context.attachesPlaintext && surroundings.every(isHarmless);
-  // With only encrypted files beside it, a text is no more exposed than if it had been sent alone.
-  const isAlone = surroundings.length === 0 && texts.length === 1 && !texts.some(isAttachment);
-  const shown = texts.filter((item) => mayShow && (isAlone || isSignedBySender(item, context)));
+  const shown = selectShownTexts(texts, surroundings, context);
   const contents = shown.map(({ content }) => withSubjectInText(content, scratch));
   // One text must not leak another.
   const safeContents = texts.length > 1 ? disarmEach(contents, scratch) : contents;
@@ -110,15 +107,33 @@ export function layOutParts(
   ];
   const result = parseContentChunks(serialiseTopLevel(mail, children), scratch);
   const unwrapped = [...safeContents, ...revealed, ...items.map(({ content }) => content)];
-  const place = bodies.length > 0 ? 'below-separator' : 'surroundings';
-  const disarmed = unwrapped.some(isDisarmed) || (surroundings.some(isDisarmed) && place);
+  const disarmed = locateDisarming(unwrapped, surroundings, bodies.length > 0);
   return (
-    result && {
-      ...result,
-      disarmed: disarmed || undefined,
-      decryptedFiles: decryptedFiles.length > 0 ? decryptedFiles : undefined,
-    }
+    result && { ...result, disarmed, decryptedFiles: decryptedFiles.length > 0 ? decryptedFiles : undefined }
   );
+}
+
+/** The texts that are safe to show in the message. The others are attached. */
+function selectShownTexts(
+  texts: readonly Plaintext[],
+  surroundings: readonly MailContent[],
+  context: UnwrapContext,
+): readonly Plaintext[] {
+  if (context.attachesPlaintext || !surroundings.every(isHarmless)) return [];
+  // With only encrypted files beside it, a text is no more exposed than if it had been sent alone.
+  const isAlone = surroundings.length === 0 && texts.length === 1 && !texts.some(isAttachment);
+  return isAlone ? texts : texts.filter((item) => isSignedBySender(item, context));
+}
+
+/** Where HTML was disarmed, for the notice. True means in the unwrapped content itself. */
+function locateDisarming(
+  unwrapped: readonly (MailContent | null)[],
+  surroundings: readonly MailContent[],
+  showsPlaintext: boolean,
+): MailContent['disarmed'] {
+  if (unwrapped.some(isDisarmed)) return true;
+  if (!surroundings.some(isDisarmed)) return undefined;
+  return showsPlaintext ? 'below-separator' : 'surroundings';
 }
 
 const isDisarmed = (content: MailContent | null): boolean => content?.disarmed !== undefined;
@@ -172,7 +187,6 @@ function listEdits(
   placeholder: string,
 ): Edits {
   const edits: Edits = new Map();
-  const cut = new Set<string>();
   // A detached signature covers the file as it was sent.
   const signedNames = new Set(
     parts
@@ -184,16 +198,25 @@ function listEdits(
     const { part, armour, content } = item;
     if (content === null) continue;
     if (item.companion) edits.set(item.companion.entity, null);
-    if (armour !== undefined) {
-      if (moved.has(item)) cut.add(armour);
-      continue;
-    }
+    if (armour !== undefined) continue;
     if (part.kind === 'pgp-mime') edits.set(part.version, null);
     const original = signedNames.has(getFileName(part.entity)) && { octets, entity: part.entity };
     if (!moved.has(item))
       edits.set(part.entity, original ? keepBoth(original, content) : partChunks(content));
     else if (!original) edits.set(part.entity, null);
   }
+  const movedArmour = new Set([...moved].flatMap(({ armour }) => armour ?? []));
+  return new Map([...edits, ...listTextEdits(parts, movedArmour, dropsBlanks, placeholder)]);
+}
+
+/** Cuts the blocks of armour in `cut` out of the text parts, and removes the parts that are left with nothing to show. */
+function listTextEdits(
+  parts: readonly Part[],
+  cut: ReadonlySet<string>,
+  dropsBlanks: boolean,
+  placeholder: string,
+): Edits {
+  const edits: Edits = new Map();
   for (const part of parts) {
     if (part.kind === 'blank' && dropsBlanks) edits.set(part.entity, null);
     if (part.kind !== 'armour' || !part.text.blocks.some(({ armour }) => cut.has(armour))) continue;
