@@ -44,40 +44,57 @@ export async function findKeys(
   callMain: CallMain,
   isClockUncertain = false,
 ): Promise<SearchResult> {
+  const context: SearchContext = { messageRef, atMs, callMain, isClockUncertain };
   const failed = new Map<string, FailedLookup>();
   const searches = [...neededKeys].map(async ([address, methods]) => {
-    const { sources, waitMs, hasKey = false } = await callMain('keySources', { address, methods });
-    const deadlineMs = performance.now() + waitMs;
-    const errors: string[] = [];
-    for (const source of sources) {
-      const remainingMs = Math.ceil(deadlineMs - performance.now());
-      const response =
-        remainingMs > 0
-          ? await callMain('queryKeySource', { source, address, timeoutMs: remainingMs })
-          : null;
-      if (response?.kind !== 'success') {
-        errors.push(`${source}: ${response?.reason ?? 'not queried in time'}`);
-        continue;
-      }
-      const { certificates, openPgp } = response.found;
-      const { keys, isDamaged } = await readOpenPgp(openPgp, address, atMs, callMain);
-      const readable = parseCertificates(certificates);
-      const isUnreadable =
-        (methods.includes('openpgp') && isDamaged) ||
-        (methods.includes('smime') && certificates.length > 0 && readable.length === 0);
-      const problem =
-        response.incompleteReason ?? (isUnreadable ? 'the key in the response is unreadable' : undefined);
-      const foundKeys = { address, source, messageRef, certificates: readable, openPgp: keys, problem };
-      const { availableMethods } = await callMain('recordFoundKeys', foundKeys);
-      if (availableMethods.some((method) => methods.includes(method))) return true;
-      if (isClockUncertain && certificates.length + openPgp.length > 0) errors.push(CLOCK_UNCERTAIN);
-      if (problem) errors.push(`${source}: ${problem}`);
-    }
+    const { mayHaveChanged, errors } = await searchSources(address, methods, context);
     if (errors.length > 0)
       failed.set(address, { failure: 'key-lookup-failed', methods, why: errors.join('; ') });
-    return sources.length > 0 || hasKey;
+    return mayHaveChanged;
   });
   return { mayHaveChanged: (await Promise.all(searches)).some(Boolean), failed };
+}
+
+interface SearchContext {
+  readonly messageRef: MessageRef;
+  readonly atMs: number;
+  readonly callMain: CallMain;
+  readonly isClockUncertain: boolean;
+}
+
+/** Tries one recipient's sources in order. Once one has supplied a key, the errors of the others no longer count. */
+async function searchSources(
+  address: string,
+  methods: readonly SignMethod[],
+  { messageRef, atMs, callMain, isClockUncertain }: SearchContext,
+): Promise<{ mayHaveChanged: boolean; errors: readonly string[] }> {
+  const { sources, waitMs, hasKey = false } = await callMain('keySources', { address, methods });
+  const deadlineMs = performance.now() + waitMs;
+  const errors: string[] = [];
+  for (const source of sources) {
+    const remainingMs = Math.ceil(deadlineMs - performance.now());
+    const response =
+      remainingMs > 0 ? await callMain('queryKeySource', { source, address, timeoutMs: remainingMs }) : null;
+    if (response?.kind !== 'success') {
+      errors.push(`${source}: ${response?.reason ?? 'not queried in time'}`);
+      continue;
+    }
+    const { certificates, openPgp } = response.found;
+    const { keys, isDamaged } = await readOpenPgp(openPgp, address, atMs, callMain);
+    const readable = parseCertificates(certificates);
+    const isUnreadable =
+      (methods.includes('openpgp') && isDamaged) ||
+      (methods.includes('smime') && certificates.length > 0 && readable.length === 0);
+    const problem =
+      response.incompleteReason ?? (isUnreadable ? 'the key in the response is unreadable' : undefined);
+    const foundKeys = { address, source, messageRef, certificates: readable, openPgp: keys, problem };
+    const { availableMethods } = await callMain('recordFoundKeys', foundKeys);
+    if (availableMethods.some((method) => methods.includes(method)))
+      return { mayHaveChanged: true, errors: [] };
+    if (isClockUncertain && certificates.length + openPgp.length > 0) errors.push(CLOCK_UNCERTAIN);
+    if (problem) errors.push(`${source}: ${problem}`);
+  }
+  return { mayHaveChanged: sources.length > 0 || hasKey, errors };
 }
 
 /** Records what the owner has added to a known OpenPGP key. Other keys in the files are ignored: nothing replaces a key in use. */
