@@ -108,6 +108,15 @@ const isPlainBody = (entity: MimeEntity): boolean =>
   entity.end - entity.epilogueStart <= CRLF_BYTES &&
   getFileName(entity) === '';
 
+/** A fragment of a message, an encoded multipart or compressed OpenPGP data. `head` is the start of the decoded body. */
+function isUnsupportedContainer(entity: MimeEntity, fileName: string, head: Buffer): boolean {
+  const type = entity.contentType.value;
+  const isEncodedMultipart = type.startsWith('multipart/') && entity.defects.includes('encoded-composite');
+  const isCompressedOpenPgp =
+    /\.(?:pgp|gpg)$/i.test(fileName) && COMPRESSED_PACKET_TAGS.includes(head[0] ?? 0);
+  return type === 'message/partial' || isEncodedMultipart || isCompressedOpenPgp;
+}
+
 class Unpacker {
   readonly files: FileBatches;
   unscannable: UnscannableCause | null = null;
@@ -181,11 +190,7 @@ class Unpacker {
     const mayEndInZip =
       type === 'application/octet-stream' || /\.(?:zip|(?:doc|xls|ppt)[xm]|od[tsp])$/i.test(name);
     const isMessage = /^message\/(?:rfc822|global)$/.test(declaredType) || /\.eml$/i.test(name);
-    const isEncodedMultipart =
-      declaredType.startsWith('multipart/') && entity.defects.includes('encoded-composite');
-    const isCompressedOpenPgp = /\.(?:pgp|gpg)$/i.test(name) && COMPRESSED_PACKET_TAGS.includes(head[0] ?? 0);
-    if (declaredType === 'message/partial' || isEncodedMultipart || isCompressedOpenPgp)
-      this.#markUnscannable('unsupported');
+    if (isUnsupportedContainer(entity, name, head)) this.#markUnscannable('unsupported');
     else if (isCiphertext(type)) this.#markUnscannable('encrypted');
     else if (type === 'application/vnd.ms-tnef') this.#readWinmail(readBody());
     else if (cms === 'compressed' || (cms === 'signed' && extractSignedCmsContent([readBody()])))
