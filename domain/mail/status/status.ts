@@ -259,9 +259,9 @@ function encryptionTexts({ layers, encryption, signature, left }: Verdict, t: St
 }
 
 function signatureTexts(verdict: Verdict, header: Header, t: StatusTexts): string[] {
-  const { signature, encryption, signer, problem, onBehalf } = verdict;
-  const signerLabel = signer === null ? '' : `${signer.addresses[0] ?? ''} (${signer.name})`;
-  const unchecked = signer?.revocationUnchecked ? [t('report.revocationUnchecked')] : [];
+  const { signature, encryption, signer, onBehalf } = verdict;
+  const signerLabel = formatSigner(verdict);
+  const unchecked = revocationTexts(verdict, t);
   if (signature === 'valid') return [`${t('report.valid')} ${signerLabel}.`, ...unchecked];
   if (signature === 'gateway') {
     return [t('report.byGateway', { domain: signer?.gatewayOf ?? '' }), ...unchecked];
@@ -277,6 +277,14 @@ function signatureTexts(verdict: Verdict, header: Header, t: StatusTexts): strin
     const key = isPartial ? 'report.partOtherSigner' : 'report.otherSigner';
     return [t(key, { signer: signerLabel }), t('report.otherSignerCauses'), ...unchecked];
   }
+  return signatureProblemTexts(verdict, t);
+}
+
+/** Why a signature is not verified. */
+function signatureProblemTexts(verdict: Verdict, t: StatusTexts): string[] {
+  const { signer, problem } = verdict;
+  const signerLabel = formatSigner(verdict);
+  const unchecked = revocationTexts(verdict, t);
   // The signer is not named, because anyone could have chosen that name.
   if (verdict.unconfirmed) return [t(`report.unconfirmed.${verdict.unconfirmed}`)];
   if (problem === 'revocation-unknown' && signer !== null)
@@ -291,6 +299,12 @@ function signatureTexts(verdict: Verdict, header: Header, t: StatusTexts): strin
   const result = problem === 'issuer-unavailable' ? t('report.notCheckable') : t('report.notVerified');
   return [`${result} ${t(`report.problems.${problem ?? 'malformed'}`)}${signerSuffix}.`];
 }
+
+const formatSigner = ({ signer }: Verdict): string =>
+  signer === null ? '' : `${signer.addresses[0] ?? ''} (${signer.name})`;
+
+const revocationTexts = ({ signer }: Verdict, t: StatusTexts): string[] =>
+  signer?.revocationUnchecked ? [t('report.revocationUnchecked')] : [];
 
 /** The signing time is irrelevant if the signature is invalid for some reason other than expiry. */
 const shouldReportTime = ({ problem, timeStamp }: Verdict): boolean =>
