@@ -5,7 +5,7 @@
  */
 import type { Pass } from '../actions.ts';
 import { type Condition, referencedCommands } from '../conditions/condition.ts';
-import { partialMatch } from '../conditions/partial-match.ts';
+import { type KnownFacts, partialMatch } from '../conditions/partial-match.ts';
 import { conjuncts, excludes } from '../conditions/rule-overlap.ts';
 import { reason } from '../reasons.ts';
 import { problemAt, type RuleSetProblem } from '../schema-problems.ts';
@@ -22,25 +22,10 @@ export function findProtectionDowngrades(rules: readonly Rule[]): RuleSetProblem
     for (const direction of FROM_INSIDE) {
       const withCommand = { direction, commands: new Set([command]) };
       const withoutCommand = { direction, commands: NO_COMMANDS };
-      for (const [index, rule] of rules.entries()) {
-        const isProtecting = isProtective(rule);
-        const isTurnedOn =
-          partialMatch(rule.when, withoutCommand) === 'never' &&
-          partialMatch(rule.when, withCommand) !== 'never';
-        const isTurnedOff =
-          partialMatch(rule.when, withCommand) === 'never' &&
-          partialMatch(rule.when, withoutCommand) !== 'never';
-        if (isProtecting ? !isTurnedOff : !isTurnedOn) continue;
-        // The rule that would apply instead.
-        const other = findNextRule(
-          rules,
-          index,
-          isProtecting ? withCommand : withoutCommand,
-          !isProtecting,
-          rule,
-        );
-        if (!other) continue;
-        const [weak, strong] = isProtecting ? [other, rule] : [rule, other];
+      for (const index of rules.keys()) {
+        const downgrade = findDowngrade(rules, index, withCommand, withoutCommand);
+        if (!downgrade) continue;
+        const { strong, weak } = downgrade;
         const problem = reason('problem.downgrade', { command, strong: strong.name, weak: weak.name });
         problems.set(`${index} ${command}`, problemAt(`rules.${index}.when`, problem));
       }
@@ -48,11 +33,36 @@ export function findProtectionDowngrades(rules: readonly Rule[]): RuleSetProblem
   return [...problems.values()];
 }
 
+/** `strong` applies without the command, and `weak` with it. */
+interface Downgrade {
+  readonly strong: Rule;
+  readonly weak: Rule;
+}
+
+/** Whether the command turns the rule at `index` off although it protects, or on although a later rule would protect. */
+function findDowngrade(
+  rules: readonly Rule[],
+  index: number,
+  withCommand: KnownFacts,
+  withoutCommand: KnownFacts,
+): Downgrade | null {
+  const rule = rules[index]!;
+  const mayMatch = (known: KnownFacts): boolean => partialMatch(rule.when, known) !== 'never';
+  if (isProtective(rule)) {
+    const isTurnedOff = !mayMatch(withCommand) && mayMatch(withoutCommand);
+    const weak = isTurnedOff ? findNextRule(rules, index, withCommand, false, rule) : null;
+    return weak && { strong: rule, weak };
+  }
+  const isTurnedOn = !mayMatch(withoutCommand) && mayMatch(withCommand);
+  const strong = isTurnedOn ? findNextRule(rules, index, withoutCommand, true, rule) : null;
+  return strong && { strong, weak: rule };
+}
+
 /** The first rule after `index` for which `isProtective` equals `isProtecting`. The search stops at a rule that always matches. */
 function findNextRule(
   rules: readonly Rule[],
   index: number,
-  known: Parameters<typeof partialMatch>[1],
+  known: KnownFacts,
   isProtecting: boolean,
   sourceRule: Rule,
 ): Rule | null {
