@@ -58,36 +58,49 @@ export function issueProofsJob(ports: Ports): Job {
   const { layout, log, nowMs } = ports;
   const progressByMessage = new Map<string, Progress>();
 
+  function getProgress(spoolId: string): Progress {
+    const progress = progressByMessage.get(spoolId) ?? {
+      retryAtMs: 0,
+      issued: new Set(),
+      deferred: new Set(),
+    };
+    progressByMessage.set(spoolId, progress);
+    return progress;
+  }
+
+  /** Logs only a message's first failure. */
+  function retryLater(spoolId: string, progress: Progress, error: Error): void {
+    if (progress.retryAtMs === 0) log.warn({ spoolId, error: error.message }, 'proof of delivery deferred');
+    progress.retryAtMs = nowMs() + RETRY_MS;
+  }
+
   async function run(signal: AbortSignal): Promise<void> {
     const requests = Map.groupBy(listProofRequests(layout).sort(), toSpoolId);
     for (const spoolId of progressByMessage.keys())
       if (!requests.has(spoolId)) progressByMessage.delete(spoolId);
     let queued: ReadonlySet<string | null> | undefined;
+    const isQueued = (spoolId: string): boolean => {
+      queued ??= new Set(listFileNames(layout.queueReady).map(extractSpoolId));
+      return queued.has(spoolId);
+    };
     for (const [spoolId, ids] of requests) {
-      const progress = progressByMessage.get(spoolId) ?? {
-        retryAtMs: 0,
-        issued: new Set(),
-        deferred: new Set(),
-      };
-      progressByMessage.set(spoolId, progress);
+      const progress = getProgress(spoolId);
       if (signal.aborted || nowMs() < progress.retryAtMs) continue;
-      if (ids.every((id) => Math.abs(nowMs() - getRequestTime(ports, id)) < GATHER_MS)) {
-        queued ??= new Set(listFileNames(layout.queueReady).map(extractSpoolId));
-        if (queued.has(spoolId)) continue;
-      }
+      if (areAllRecent(ports, ids) && isQueued(spoolId)) continue;
       try {
         await issueAll(ports, ids, progress, signal);
       } catch (error) {
         if (signal.aborted) return;
-        if (progress.retryAtMs === 0)
-          log.warn({ spoolId, error: (error as Error).message }, 'proof of delivery deferred');
-        progress.retryAtMs = nowMs() + RETRY_MS;
+        retryLater(spoolId, progress, error as Error);
       }
     }
   }
 
   return { name: 'issue proofs of delivery', intervalMs: POLL_MS, run };
 }
+
+const areAllRecent = (ports: Ports, ids: readonly string[]): boolean =>
+  ids.every((id) => Math.abs(ports.nowMs() - getRequestTime(ports, id)) < GATHER_MS);
 
 /** Zero if a cluster has just removed the request. */
 const getRequestTime = ({ layout }: Ports, id: string): number =>
