@@ -58,47 +58,51 @@ export function keyMergeRule(ports: KeyMergePorts): MergeRule {
       (hasKind(change, SMIME_PROVISIONED) ||
         (hasKind(change, OPENPGP_PROVISIONED) && !hasKind(change, 'KeyRetired'))),
 
-    async merge(change, log) {
-      // The CA must account for every certificate that it issued.
-      if (await log.isErased(userAddress(change)))
-        return change.filter(({ kind }) => kind === 'CertificateIssued').map(withoutContents);
-      const { stream } = change[0];
-      const concurrent = await log.concurrentEvents(stream);
-      const isRemoved = hasKind(concurrent, 'PersonRemoved', 'PersonRetired');
-      const hasConflict = hasKind(
-        concurrent,
-        hasKind(change, SMIME_PROVISIONED) ? SMIME_PROVISIONED : OPENPGP_PROVISIONED,
-      );
-      const isAssigned = !isRemoved && !hasConflict && (await findConcurrentRevocation(change, log)) === null;
-      const isEnrolled = foldStream(userDecider, await log.read(stream)).status === 'enrolled';
-      const merged: NewEvent[] = [];
-      for (const event of change) {
-        if (event.kind === 'PersonEnrolled') {
-          if (!isEnrolled && !isRemoved) merged.push(event);
-        } else if (event.kind === 'KeyRetired') {
-          const retire = { type: 'RetireKey', at: event.atMs } as const;
-          if (isAssigned) merged.push(...(await replayCommand(log, keyRecordDecider, event, retire)));
-        } else if (event.stream !== stream || isAssigned) merged.push(event);
-      }
-      return merged;
-    },
-
-    async finish(change, log) {
-      const isErased = await log.isErased(userAddress(change));
-      const reason = isErased ? 'cessationOfOperation' : await findConcurrentRevocation(change, log);
-      if (reason === null) return;
-      for (const event of decodeAll<CertificateEvent>(certificateDecider, change)) {
-        if (event.type !== 'CertificateIssued') continue;
-        const { sha256 } = event;
-        await revokeCertificate(ports, sha256, reason, log.createMeta(change, `revoke ${sha256}`));
-        if (!isErased) continue;
-        const meta = log.createMeta(change, `erase ${sha256}`);
-        const erase = { type: 'EraseCertificate', at: meta.atMs } as const;
-        await execute(ports.ledger, certificateDecider, certificateStream(sha256), erase, meta);
-      }
-      if (!isErased) await revokeOpenPgpKeys(ports, change, log, reason);
-    },
+    merge: mergeKeys,
+    finish: (change, log) => revokeUnwantedKeys(ports, change, log),
   };
+}
+
+async function mergeKeys(change: Change, log: MergeLog): Promise<NewEvent[]> {
+  // The CA must account for every certificate that it issued.
+  if (await log.isErased(userAddress(change)))
+    return change.filter(({ kind }) => kind === 'CertificateIssued').map(withoutContents);
+  const { stream } = change[0];
+  const concurrent = await log.concurrentEvents(stream);
+  const isRemoved = hasKind(concurrent, 'PersonRemoved', 'PersonRetired');
+  const hasConflict = hasKind(
+    concurrent,
+    hasKind(change, SMIME_PROVISIONED) ? SMIME_PROVISIONED : OPENPGP_PROVISIONED,
+  );
+  const isAssigned = !isRemoved && !hasConflict && (await findConcurrentRevocation(change, log)) === null;
+  const isEnrolled = foldStream(userDecider, await log.read(stream)).status === 'enrolled';
+  const merged: NewEvent[] = [];
+  for (const event of change) {
+    if (event.kind === 'PersonEnrolled') {
+      if (!isEnrolled && !isRemoved) merged.push(event);
+    } else if (event.kind === 'KeyRetired') {
+      const retire = { type: 'RetireKey', at: event.atMs } as const;
+      if (isAssigned) merged.push(...(await replayCommand(log, keyRecordDecider, event, retire)));
+    } else if (event.stream !== stream || isAssigned) merged.push(event);
+  }
+  return merged;
+}
+
+/** Revokes the new keys if the user was erased meanwhile, or had another key revoked. */
+async function revokeUnwantedKeys(ports: KeyMergePorts, change: Change, log: MergeLog): Promise<void> {
+  const isErased = await log.isErased(userAddress(change));
+  const reason = isErased ? 'cessationOfOperation' : await findConcurrentRevocation(change, log);
+  if (reason === null) return;
+  for (const event of decodeAll<CertificateEvent>(certificateDecider, change)) {
+    if (event.type !== 'CertificateIssued') continue;
+    const { sha256 } = event;
+    await revokeCertificate(ports, sha256, reason, log.createMeta(change, `revoke ${sha256}`));
+    if (!isErased) continue;
+    const meta = log.createMeta(change, `erase ${sha256}`);
+    const erase = { type: 'EraseCertificate', at: meta.atMs } as const;
+    await execute(ports.ledger, certificateDecider, certificateStream(sha256), erase, meta);
+  }
+  if (!isErased) await revokeOpenPgpKeys(ports, change, log, reason);
 }
 
 const userAddress = (change: Change): string => change[0].stream.slice(userStream('').length);
