@@ -57,12 +57,9 @@ export function readHeader(header: Buffer): HeaderSummary {
   let hasKnownName = header.length === 0; // The message then starts with its own empty line.
   let startsWith: HeaderSummary['startsWith'] = 'field';
   for (let at = 0; at < header.length; ) {
-    const found = header.indexOf(CRLF, at);
-    const end = found === -1 ? header.length : found;
-    const first = header[at];
-    const isFolded = first === 0x20 || first === 0x09;
-    const text = header.toString('latin1', at, Math.min(end, at + NAME_CHARS_MAX));
-    const name = isFolded ? undefined : FIELD.exec(text)?.[1]?.toLowerCase();
+    const end = findLineEnd(header, at);
+    const isFolded = isWhiteSpace(header[at]);
+    const name = isFolded ? undefined : readFieldName(header, at, end);
     if (name === undefined) fieldsEnded ||= !isFolded;
     else if (!fieldsEnded) fields += 1;
     if (name === 'received') receivedLines += 1;
@@ -71,7 +68,7 @@ export function readHeader(header: Buffer): HeaderSummary {
     else if (name === 'from') hasFrom = true;
     if (name !== undefined && isKnownName(name)) hasKnownName = true;
     if (at === 0 && name === undefined) {
-      startsWith = isMboxSeparator(header.subarray(0, end)) ? 'mailbox-line' : 'text';
+      startsWith = classifyLeadingLine(header.subarray(0, end));
       fieldsEnded = startsWith === 'text';
     }
     at = end + 2;
@@ -81,7 +78,24 @@ export function readHeader(header: Buffer): HeaderSummary {
   return { fields, receivedLines, hasMessageId, hasDate, hasFrom, startsWith };
 }
 
+/** For a first line that is not a field. */
+const classifyLeadingLine = (line: Buffer): HeaderSummary['startsWith'] =>
+  isMboxSeparator(line) ? 'mailbox-line' : 'text';
+
+function findLineEnd(header: Buffer, start: number): number {
+  const found = header.indexOf(CRLF, start);
+  return found === -1 ? header.length : found;
+}
+
+const isWhiteSpace = (byte: number | undefined): boolean => byte === 0x20 || byte === 0x09;
+
 const NAME_CHARS_MAX = 100; // No real field name is longer.
+
+/** In lower case; undefined if the line does not start a field. */
+function readFieldName(header: Buffer, start: number, end: number): string | undefined {
+  const text = header.toString('latin1', start, Math.min(end, start + NAME_CHARS_MAX));
+  return FIELD.exec(text)?.[1]?.toLowerCase();
+}
 
 export interface GeneratedFields {
   /** To be prepended to the message. */
