@@ -318,6 +318,18 @@ async function readContent(content: Content, context: PartContext): Promise<void
   }
   if (role === 'inline' && isPicture(type))
     return reader.picture({ bytes, placement: 'inline' }, possiblePlaces(context), name);
+  await readByType(content, type, places, context);
+}
+
+/** Unwraps the content, or chooses its reader. `type` is the media type detected from its first bytes. */
+async function readByType(
+  content: Content,
+  type: string,
+  places: Places,
+  context: PartContext,
+): Promise<void> {
+  const { bytes, role, name = '', declaredType } = content;
+  const { reader } = context;
   const cms = cmsKindFromPrefix(bytes);
   const isWrapper = cms !== 'opaque' || /pgp|tnef/.test(type);
   const isFile = role !== 'layer' || !isWrapper;
@@ -337,15 +349,18 @@ async function readContent(content: Content, context: PartContext): Promise<void
       isAttached: context.isAttached || role !== 'layer',
     });
   if (isPicture(type)) return reader.picture({ bytes, placement: 'attached' }, places, name);
-  // The document reader does not get the Content-Type, and XML often lacks a declaration of its own.
-  if (isMarkup(type) && declaredType?.parameters.has('charset') && !readDeclaredCharset(bytes, true)) {
-    const charset = declaredType.parameters.get('charset') ?? '';
-    if (/utf-?7|2022/i.test(charset) || !isDecodable(charset, bytes)) reader.reportUnknownCharset(places);
-  }
+  if (isMarkup(type) && needsDeclaredCharset(content)) reader.reportUnknownCharset(places);
   // No reader would take it, so it is not copied to another process.
   if (type === 'application/octet-stream' && !reader.filesOnly)
     return reader.reportUnreadable('unsupported', places);
   await reader.document(bytes, context.depth, places, name);
+}
+
+/** The document reader does not get the Content-Type, and XML often lacks a declaration of its own. */
+function needsDeclaredCharset({ bytes, declaredType }: Content): boolean {
+  if (!declaredType?.parameters.has('charset') || readDeclaredCharset(bytes, true)) return false;
+  const charset = declaredType.parameters.get('charset') ?? '';
+  return /utf-?7|2022/i.test(charset) || !isDecodable(charset, bytes);
 }
 
 /** Readable text may follow an armoured message. */
