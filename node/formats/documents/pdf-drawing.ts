@@ -129,6 +129,16 @@ function addGlyphs(items: readonly (Glyph | number)[], state: GraphicsState, dra
   for (const glyph of glyphs) used.add(glyph);
 }
 
+/** Applies a graphics state parameter dictionary (ISO 32000-2, 8.4.5). */
+function withParameters(initial: GraphicsState, parameters: Iterable<[string, unknown]>): GraphicsState {
+  let state = initial;
+  for (const [key, value] of parameters) {
+    if (key === 'ca') state = { ...state, fillOpacity: value as number };
+    if (key === 'Font') state = { ...state, font: (value as [name: string, size: number])[0] };
+  }
+  return state;
+}
+
 /**
  * A picture that PDF.js does not decode is left out of the list, but the transformation that stretches the unit square for it is
  * not. So a large unit square in which nothing is painted is a picture.
@@ -163,6 +173,13 @@ function traceOperators(
   };
   const clip = (corners: Iterable<number> | null): void => {
     if (corners) state = { ...state, clip: intersect(state.clip, transformBox(state.matrix, corners)) };
+  };
+  const tracePattern = (pattern: OperatorList, inner: Matrix | null): void => {
+    if (tracedPatterns.has(pattern.fnArray)) return;
+    drawing.hasPattern = true;
+    tracedPatterns.add(pattern.fnArray);
+    const matrix = inner ? multiply(initial.matrix, inner) : initial.matrix;
+    traceOperators(pattern, OPS, { ...state, matrix }, drawing, tracedPatterns);
   };
   for (const [index, operator] of fnArray.entries()) {
     const operands = argsArray[index];
@@ -202,16 +219,7 @@ function traceOperators(
         if (operands[0] !== OPS.endPath) isUnused = false;
         break;
       case OPS.setFillColorN:
-        if (operands[0] !== 'TilingPattern' || tracedPatterns.has(operands[2].fnArray)) break;
-        drawing.hasPattern = true;
-        tracedPatterns.add(operands[2].fnArray);
-        traceOperators(
-          operands[2],
-          OPS,
-          { ...state, matrix: operands[3] ? multiply(initial.matrix, operands[3]) : initial.matrix },
-          drawing,
-          tracedPatterns,
-        );
+        if (operands[0] === 'TilingPattern') tracePattern(operands[2], operands[3]);
         break;
       case OPS.setFont:
         state = { ...state, font: operands[0] };
@@ -220,10 +228,7 @@ function traceOperators(
         state = { ...state, textMode: operands[0] };
         break;
       case OPS.setGState:
-        for (const [key, value] of operands[0]) {
-          if (key === 'ca') state = { ...state, fillOpacity: value };
-          if (key === 'Font') state = { ...state, font: value[0] };
-        }
+        state = withParameters(state, operands[0]);
         break;
       case OPS.paintImageXObject:
       case OPS.paintInlineImageXObject:
