@@ -1,13 +1,27 @@
 /**
- * Examines the pictures of a PDF in two passes. The first finds their places while the text is read. The second decodes those
- * that their places do not settle, and hands over the scans and screenshots. With OCR, it hands over every picture but a blank background.
- * A picture that it should have examined and could not makes the file unreadable.
+ * Examines the pictures of a PDF (ADR 0045). They are listed while the text is read. Afterwards they are decoded within one
+ * budget, classified by the table in `pdf-picture-kinds.ts`, and handed over. A picture that stays undecided makes the file unreadable.
  */
 import type { PDFDocumentProxy, PDFPageProxy } from 'unpdf/pdfjs';
+import {
+  hasLittleText,
+  mayHaveOutlinedText,
+  type PageText,
+  REPORT_PAGES_MIN,
+  UNREAD_PAGE_WEIGHT,
+  weighPage,
+} from './pdf-bare-pages.ts';
 import { area, type Box, type Drawing, getPageGeometry, intersect, readDrawing } from './pdf-drawing.ts';
-import { mayHaveInlinePictures } from './pdf-inline-pictures.ts';
-import { listPictures } from './pdf-picture-ids.ts';
-import { measurePrint, type PrintMeasure } from './pdf-print.ts';
+import { isUnderText, listPagePictures, type PagePictures, type Picture } from './pdf-page-pictures.ts';
+import {
+  classifyPicture,
+  KINDS_TO_READ,
+  PAGE_SIZED_MIN,
+  type PictureKind,
+  type PicturePixels,
+  type ReadingMode,
+} from './pdf-picture-kinds.ts';
+import { findLetterhead, measurePrint } from './pdf-print.ts';
 import {
   encodeRaster,
   identifyDrawing,
@@ -16,425 +30,238 @@ import {
   type Raster,
   shrinkPhoto,
 } from './pdf-raster.ts';
-import {
-  countBodyCharacters,
-  findRegions,
-  findSmallRegions,
-  isMostlyIn,
-  REGIONS_MAX,
-  type Region,
-  TITLE_SIZE_MIN,
-} from './pdf-regions.ts';
+import { countBodyCharacters, isMostlyIn, TITLE_SIZE_MIN } from './pdf-regions.ts';
+import { Repetitions } from './pdf-repetitions.ts';
 import type { TextRun } from './pdf-runs.ts';
-import {
-  countPagesNeeded,
-  findLetterhead,
-  hasBodyPrint,
-  isBackground,
-  isBare,
-  isCertainScan,
-  isDensePrint,
-  isScan,
-  isScannedBackground,
-  isScreenshot,
-  isStrip,
-  isUnderText,
-  mayBeScan,
-  mayBeScreenshot,
-  PAGE_SIZED_MIN,
-  type PageFacts,
-  REPORT_PAGES_MIN,
-} from './pdf-scans.ts';
-import { type ReaderContext, SCAN_CHARACTERS } from './reader-context.ts';
+import type { ReaderContext } from './reader-context.ts';
 
 /** Opens the PDF again, such that pictures of up to `pixelsMax` are decoded. */
 type PdfOpener = (pixelsMax: number, read: (pdf: PDFDocumentProxy) => Promise<void>) => Promise<void>;
 
-interface PageRef {
+interface Page extends PageText, PagePictures {
   readonly number: number;
-  /** The largest picture that may be decoded on this page. */
-  readonly pixelsMax: number;
 }
 
-interface PicturePage extends PageFacts, PageRef {
-  /** The pictures that are too small for `regions`, too many, or under text. Without OCR, only those that may be screenshots. */
-  readonly figures: readonly Region[];
-  /** No earlier page has a picture in one of the same places. */
-  readonly hasNewPlace: boolean;
+interface Measurement extends PicturePixels {
+  readonly isPhoto: boolean;
 }
 
-interface BackgroundPage extends PageRef {
-  readonly region: Region;
-  /** The pictures on the background that are judged on their own. */
-  readonly foreground: readonly Region[];
-  readonly hasNewPlace: boolean;
-}
-
-/** As a share of the page. Beside text, a smaller picture is only a figure, unless it is a strip. */
-const SCREENSHOT_MIN = 0.02;
-/** The numbers that describe paths. A glyph takes about 100, and a logo may take thousands. */
-const PATH_NUMBERS_MIN = 1_000;
-const PATH_NUMBERS_MIN_WITH_TEXT = 30_000;
-/** Further pictures on a page are only figures. */
-const LARGEST_REGIONS = 16;
-
-/** A4 at 600 dpi. PDF.js decodes all the pictures of a page at once, so they share this. */
-const PAGE_PIXELS_MAX = 36_000_000;
-const PICTURE_PIXELS_MIN = 1_000_000;
-/** Processor time after which no further scan is decoded. */
-const DECODING_MS_MAX = 4_000;
-/** The time for the stationery, and without OCR for the logos, of a long document. */
-const LOGOS_MS_MAX = 1_500;
-/** After this long for the whole file, no scan is decoded. */
-const FILE_MS_MAX = 8_000;
-/** Screenshots, figures and backgrounds are decoded until the file has taken this long. The process is stopped after 20 seconds. */
-const FIGURES_END_MS = 14_000;
-
-/** A certain scan need not be decoded to be reported. */
-const isExamined = ({ regions, figures, print }: PicturePage): boolean =>
-  [...regions, ...figures].every((region) => print.has(region) || isCertainScan(region));
-
-const toPlace = (box: Box): string => Object.values(box).map(Math.round).join();
-
-const isInForeground = (box: Box, { foreground }: BackgroundPage): boolean =>
-  foreground.some((region) => area(intersect(box, region.box)) === area(box));
-
-/** Opens the file once for each limit on pixels. */
-async function visitPages<Page extends PageRef>(
-  pages: readonly Page[],
-  open: PdfOpener,
-  isWanted: (page: Page) => boolean,
-  visit: (proxy: PDFPageProxy, page: Page) => Promise<void>,
-): Promise<void> {
-  for (const [pixelsMax, group] of Map.groupBy(pages, (page) => page.pixelsMax)) {
-    if (!group.some(isWanted)) continue;
-    await open(pixelsMax, async (pdf) => {
-      for (const page of group) {
-        if (!isWanted(page)) continue;
-        const proxy = await pdf.getPage(page.number);
-        await visit(proxy, page);
-        proxy.cleanup();
-      }
-    });
-  }
-}
+// The budget, in processor time.
+/** For this long, every page is decoded. A file with more possible scans than fit is most likely scanned. */
+const THOROUGH_MS_MAX = 4_000;
+/** That ends earlier if the text was slow to read, to leave time for the pages that are still undecided. */
+const THOROUGH_END_MS = 8_000;
+/** Nothing is decoded once the file has taken this long. A page takes seconds, and the process is stopped after 20. */
+const END_MS = 14_000;
 
 export class PdfPictures {
-  readonly #bytes: Buffer;
   readonly #context: ReaderContext;
+  readonly #mode: ReadingMode;
+  readonly #repetitions: Repetitions;
   readonly #start = process.cpuUsage();
-  readonly #pages: PicturePage[] = [];
-  readonly #handedOver = new Set<Region>();
-  readonly #places = new Set<string>();
-  /** The backgrounds that have not been examined yet, by page number. */
-  readonly #backgrounds = new Map<number, BackgroundPage>();
+  /** The pages with pictures. */
+  readonly #pages: Page[] = [];
+  readonly #decodedPages = new Set<Page>();
+  readonly #measurements = new Map<Picture, Measurement>();
   /** By the result of `identifyDrawing`. */
-  readonly #backgroundPrint = new Map<string, PrintMeasure>();
-  readonly #decodedIds = new Set<number>();
-  #digests: ReadonlyMap<number, string> | undefined;
-  #mayHaveInlinePictures: boolean | undefined;
+  readonly #backgrounds = new Map<string, Measurement>();
   #filledPages = 0;
-  /** How many pages the document needs for its bare pages to count as illustrations. */
-  #pagesNeeded = 0;
+  #outlinedPages = 0;
 
   constructor(bytes: Buffer, context: ReaderContext) {
-    this.#bytes = bytes;
     this.#context = context;
+    if (context.isPreview) this.#mode = 'preview';
+    else this.#mode = context.hasOcr ? 'with-ocr' : 'without-ocr';
+    this.#repetitions = new Repetitions(bytes);
+  }
+
+  /** `characters` is the length of the page's text without white space. */
+  addPage(proxy: PDFPageProxy, drawing: Drawing, runs: readonly TextRun[], characters: number): void {
+    const { matrix, clip } = getPageGeometry(proxy);
+    const page: Page = {
+      number: proxy.pageNumber,
+      characters,
+      hasTitle: runs.some(({ size }) => size >= TITLE_SIZE_MIN),
+      ...listPagePictures(drawing, runs, clip, matrix, this.#mode),
+    };
+    if (mayHaveOutlinedText(page, drawing, () => countBodyCharacters(runs, clip, matrix))) {
+      if (page.hasTitle) this.#outlinedPages += 1;
+      else this.#context.reportUnreadable('no-text');
+    }
+    if (!page.isComplete && this.#mustRead('figure')) this.#context.reportUnreadable('no-text');
+    if (characters > 0 || page.pictures.length > 0) this.#filledPages += 1;
+    if (page.pictures.length > 0) this.#pages.push(page);
+    this.#repetitions.addPlaces(
+      page.number,
+      page.pictures.map(({ box }) => box),
+    );
+  }
+
+  /** Call after the last page. */
+  async report(open: PdfOpener): Promise<void> {
+    await this.#decodeWithinBudget(open);
+    const weight = this.#pages.reduce(
+      (sum, page) => sum + this.#weigh(page),
+      this.#outlinedPages * UNREAD_PAGE_WEIGHT,
+    );
+    if (weight >= Math.max(1, this.#filledPages) || this.#pages.some((page) => this.#isUndecided(page)))
+      this.#context.reportUnreadable('no-text');
   }
 
   get #isReport(): boolean {
     return this.#filledPages >= REPORT_PAGES_MIN;
   }
 
-  /** `characters` is the length of the page's text without white space. */
-  addPage(page: PDFPageProxy, drawing: Drawing, runs: readonly TextRun[], characters: number): void {
-    if (characters > 0) this.#filledPages += 1;
-    const { matrix, clip } = getPageGeometry(page);
-    const { skipped, pathNumbers, hasPattern } = drawing;
-    const hasTitle = runs.some(({ size }) => size >= TITLE_SIZE_MIN);
-    const mayHaveOutlinedText =
-      characters === 0
-        ? hasPattern || pathNumbers >= PATH_NUMBERS_MIN
-        : pathNumbers >= PATH_NUMBERS_MIN_WITH_TEXT &&
-          countBodyCharacters(runs, clip, matrix) < SCAN_CHARACTERS;
-    if (mayHaveOutlinedText && hasTitle) this.#pagesNeeded += REPORT_PAGES_MIN - 1;
-    else if (mayHaveOutlinedText) this.#context.reportUnreadable('no-text');
-    // A strip at the edge is stationery.
-    const mayHavePrint = (region: Region): boolean =>
-      region.share >= SCREENSHOT_MIN || (isStrip(region) && (page.pageNumber === 1 || !region.isAtEdge));
-    const found = this.#withoutTextLayer(findRegions(skipped, runs, clip, matrix), drawing);
-    const background = found.find(isBackground);
-    const regions = found
-      .slice(0, LARGEST_REGIONS)
-      .filter((region) => region !== background || region.characters < SCAN_CHARACTERS)
-      .filter((region) => (characters === 0 || mayHavePrint(region)) && !isUnderText(region));
-    const isTiled = skipped.every((box) => area(box) < PAGE_SIZED_MIN * area(clip));
-    const candidates = this.#context.hasOcr
-      ? this.#selectFigures([...found, ...findSmallRegions(skipped, runs, clip, matrix)], regions)
-      : found.filter(
-          (region, index) =>
-            (index >= LARGEST_REGIONS || isUnderText(region)) &&
-            mayHavePrint(region) &&
-            mayBeScreenshot(region),
-        );
-    // A background is examined as a whole, with its tiles. A preview needs no picture that lies under text.
-    const isLeftOut = (region: Region): boolean =>
-      region.share >= PAGE_SIZED_MIN || (background !== undefined && isTiled) || this.#context.isPreview;
-    const figures = candidates.filter((region) => !(isUnderText(region) && isLeftOut(region)));
-    const largePictures = skipped.filter((box) => area(box) >= SCREENSHOT_MIN * area(clip)).length;
-    const pixelsMax = Math.max(
-      PICTURE_PIXELS_MIN,
-      PAGE_PIXELS_MAX / 2 ** Math.ceil(Math.log2(largePictures || 1)),
+  /** Until the picture is measured, this is the strictest kind that it can have. */
+  #classify(picture: Picture): PictureKind {
+    return classifyPicture(picture, this.#isReport, this.#measurements.get(picture));
+  }
+
+  #mustRead(kind: PictureKind): boolean {
+    return KINDS_TO_READ[this.#mode].includes(kind);
+  }
+
+  #isPending(picture: Picture): boolean {
+    return !this.#measurements.has(picture) && this.#mustRead(this.#classify(picture));
+  }
+
+  /** A picture under a body of text is left out: it is most likely stationery or a watermark, which a report has on every page. */
+  #mayBeScanned({ pictures }: Page): boolean {
+    return pictures.some(
+      (picture) => !picture.isBackground && !isUnderText(picture) && this.#classify(picture) === 'scan',
     );
-    const pageRef = { number: page.pageNumber, pixelsMax };
-    if (background && !(this.#context.isPreview && isUnderText(background))) {
-      this.#backgrounds.set(page.pageNumber, {
-        ...pageRef,
-        region: background,
-        foreground: isTiled ? [] : [...regions, ...figures].filter((region) => region !== background),
-        hasNewPlace: this.#addPlaces([background]),
+  }
+
+  #isUndecided(page: Page): boolean {
+    if (!page.pictures.some((picture) => this.#isPending(picture))) return false;
+    if (!this.#isReport || this.#decodedPages.has(page) || this.#mayBeScanned(page)) return true;
+    return !this.#repetitions.isRepetition(page.number);
+  }
+
+  #weigh(page: Page): number {
+    const regions = page.pictures.filter(({ isBackground, isDetail }) => !isBackground && !isDetail);
+    if (regions.some((region) => this.#classify(region) === 'scan')) return 0;
+    const measured = regions.map((region) => ({ ...region, pixels: this.#measurements.get(region) }));
+    return weighPage(page, measured, this.#isReport, this.#context.hasOcr);
+  }
+
+  async #decodeWithinBudget(open: PdfOpener): Promise<void> {
+    const thoroughEndMs = Math.min(THOROUGH_END_MS, this.#usedMs() + THOROUGH_MS_MAX);
+    const hasTimeFor = (page: Page): boolean => {
+      const usedMs = this.#usedMs();
+      return (
+        usedMs < thoroughEndMs || (usedMs < END_MS && !this.#mayBeScanned(page) && this.#isUndecided(page))
+      );
+    };
+    const isWanted = (page: Page): boolean =>
+      page.pictures.some(
+        (picture) =>
+          (hasLittleText(page) || this.#isPending(picture)) && this.#isWorthMeasuring(picture, page),
+      ) && hasTimeFor(page);
+    for (const { pixelsMax, pages } of this.#listBatches()) {
+      if (!pages.some(isWanted)) continue;
+      await open(pixelsMax, async (pdf) => {
+        for (const page of pages)
+          if (isWanted(page)) await this.#decodePage(await pdf.getPage(page.number), page);
       });
     }
-    if (regions.length + figures.length === 0) return;
-    if (characters === 0) this.#filledPages += 1;
-    this.#pages.push({
-      ...pageRef,
-      characters,
-      hasTitle,
-      regions,
-      figures,
-      hasNewPlace: this.#addPlaces([...regions, ...figures]),
-      print: new Map(),
+  }
+
+  /** Possible scans come first, and possible repetitions last. The file is opened once for each batch. */
+  #listBatches(): { pixelsMax: number; pages: Page[] }[] {
+    const bySize = this.#pages.toSorted((a, b) => b.pictures[0]!.share - a.pictures[0]!.share);
+    const {
+      scans = [],
+      newPlaces = [],
+      others = [],
+    } = Object.groupBy(bySize, (page) => {
+      if (this.#mayBeScanned(page) || hasLittleText(page)) return 'scans';
+      return this.#repetitions.hasNewPlace(page.number) ? 'newPlaces' : 'others';
     });
+    return [scans, newPlaces, others]
+      .flatMap((group) => [...Map.groupBy(group, ({ pixelsMax }) => pixelsMax)])
+      .map(([pixelsMax, pages]) => ({ pixelsMax, pages }));
   }
 
-  /** Returns whether one of them is new. */
-  #addPlaces(regions: readonly Region[]): boolean {
-    const knownPlaces = this.#places.size;
-    for (const { box } of regions) this.#places.add(toPlace(box));
-    return this.#places.size > knownPlaces;
+  /** Whether its pixels can change the verdict, or can still be handed over. */
+  #isWorthMeasuring(picture: Picture, page: Page): boolean {
+    const isScanEvenIfBlank =
+      classifyPicture(picture, this.#isReport, { print: 0, isBlank: true }) === 'scan';
+    if (isScanEvenIfBlank) return this.#context.wantsPicture(true);
+    return hasLittleText(page) || this.#classify(picture) === 'scan' || this.#context.wantsPicture(false);
   }
 
-  /**
-   * The text layer of a scan is a scanner's guess, which may have misread or skipped anything. It is searched, but does not make
-   * its picture a background. Text under a picture may also be under a transparent watermark, so only the pixels decide there.
-   */
-  #withoutTextLayer(regions: Region[], { visibleGlyphs, invisibleGlyphs, coveredGlyphs }: Drawing): Region[] {
-    const isInvisible = invisibleGlyphs > visibleGlyphs;
-    if (isInvisible && invisibleGlyphs >= SCAN_CHARACTERS)
-      return regions.map((region) => ({ ...region, textBoxes: [], characters: 0 }));
-    const isCovered = 2 * coveredGlyphs > visibleGlyphs;
-    return isInvisible || isCovered ? regions.map((region) => ({ ...region, textBoxes: [] })) : regions;
-  }
-
-  /** Leaves out backgrounds. */
-  #selectFigures(candidates: readonly Region[], regions: readonly Region[]): Region[] {
-    if (regions.some(isCertainScan)) return [];
-    if (candidates.length >= REGIONS_MAX) this.#context.reportUnreadable('no-text');
-    return candidates.filter((region) => !regions.includes(region) && region.share < PAGE_SIZED_MIN);
-  }
-
-  /** Call after the last page. */
-  async report(open: PdfOpener): Promise<void> {
-    const deadlineMs = Math.min(FILE_MS_MAX, this.#usedMs() + DECODING_MS_MAX);
-    // The time may not suffice for all pages. Possible scans come first, then possible screenshots.
-    const pages = this.#pages.toSorted((a, b) => (b.regions[0]?.share ?? 0) - (a.regions[0]?.share ?? 0));
-    const mayHaveScan = (page: PicturePage): boolean =>
-      isBare(page) || page.regions.some((region) => mayBeScan(region, this.#isReport));
-    await this.#decodePages(pages.filter(mayHaveScan), open, deadlineMs);
-    // Stationery is examined once before the figures, which count as repetitions only when all stored pictures are known.
-    const stationeryEndMs = Math.max(deadlineMs, this.#usedMs() + LOGOS_MS_MAX);
-    await this.#decodeBackgrounds(
-      open,
-      (page) => this.#usedMs() < stationeryEndMs && (page.hasNewPlace || pages.length === 0),
-    );
-    const remaining = pages.filter((page) => page.print.size === 0);
-    if (this.#context.hasOcr) await this.#decodeFigures(remaining, open, deadlineMs);
-    else {
-      await this.#decodePages(
-        remaining.filter((page) => !mayHaveScan(page)),
-        open,
-        this.#isReport ? Math.min(deadlineMs, this.#usedMs() + LOGOS_MS_MAX) : deadlineMs,
-      );
-      if (!this.#context.isPreview) await this.#decodeScreenshots(remaining, open);
+  async #decodePage(proxy: PDFPageProxy, page: Page): Promise<void> {
+    this.#decodedPages.add(page);
+    const drawing = await readDrawing(proxy);
+    for (const picture of page.pictures) {
+      const whole = picture.isDetail && page.pictures.find((other) => this.#includes(other, picture));
+      if (whole) this.#measurements.set(picture, this.#measurements.get(whole)!);
+      else if (picture.isBackground)
+        await this.#examineBackground(proxy, omit(drawing, page.foreground), picture);
+      else if (this.#isWorthMeasuring(picture, page)) await this.#examine(proxy, drawing, picture);
     }
-    await this.#decodeBackgrounds(
-      open,
-      (page) => this.#usedMs() < (this.#isRepetition(page) ? deadlineMs : FIGURES_END_MS),
-    );
-    if ([...this.#backgrounds.values()].some((page) => !this.#isRepetition(page)))
-      this.#context.reportUnreadable('no-text');
-    for (const page of pages) {
-      const scans = page.regions.filter((region) => isScan(region, page, this.#isReport));
-      if (scans.some((region) => !this.#handedOver.has(region)) || this.#mayHideScreenshot(page))
-        this.#context.reportUnreadable('no-text');
-      if (scans.length === 0)
-        this.#pagesNeeded += countPagesNeeded(page, this.#isReport, this.#context.hasOcr);
-    }
-    if (this.#pagesNeeded >= Math.max(1, this.#filledPages)) this.#context.reportUnreadable('no-text');
+    if (page.pictures.every((picture) => this.#measurements.has(picture)))
+      this.#repetitions.addExamined(await listPaintedIds(proxy, drawing));
+    proxy.cleanup();
   }
 
-  /** New places come first. After `deadlineMs`, a logo is no longer decoded on every page. */
-  async #decodeFigures(
-    remaining: readonly PicturePage[],
-    open: PdfOpener,
-    deadlineMs: number,
-  ): Promise<void> {
-    const pages = remaining.filter((page) => this.#hasOnlyFigures(page));
-    const withNewPlace = pages.filter((page) => page.hasNewPlace);
-    const others = pages.filter((page) => !page.hasNewPlace);
-    await this.#decodePages(withNewPlace, open, FIGURES_END_MS);
-    const isSettled = (page: PicturePage): boolean =>
-      this.#usedMs() >= deadlineMs && this.#isRepetition(page);
-    await this.#decodePages(others, open, FIGURES_END_MS, isSettled);
+  /** Whether the detail has been examined as a part of `whole`. In a photo, OCR would miss it more easily. */
+  #includes(whole: Picture, detail: Picture): boolean {
+    const measurement = this.#measurements.get(whole);
+    if (!measurement || whole.isBackground || whole.isDetail || !isMostlyIn(detail.box, whole.box))
+      return false;
+    const kind = this.#classify(whole);
+    return kind === 'scan' || (kind !== 'decoration' && !measurement.isPhoto);
   }
 
-  /** Without OCR, goes on with the pages that would otherwise make the file unreadable. New places come first. */
-  async #decodeScreenshots(remaining: readonly PicturePage[], open: PdfOpener): Promise<void> {
-    const pages = remaining.filter((page) => page.print.size === 0 && this.#hasOnlyFigures(page));
-    const withNewPlace = pages.filter((page) => page.hasNewPlace);
-    const others = pages.filter((page) => !page.hasNewPlace);
-    const isSettled = (page: PicturePage): boolean => !this.#mayHideScreenshot(page);
-    await this.#decodePages(withNewPlace, open, FIGURES_END_MS, isSettled);
-    await this.#decodePages(others, open, FIGURES_END_MS, isSettled);
-  }
-
-  async #decodeBackgrounds(open: PdfOpener, isWanted: (page: BackgroundPage) => boolean): Promise<void> {
-    await visitPages([...this.#backgrounds.values()], open, isWanted, async (proxy, page) => {
-      const whole = await readDrawing(proxy);
-      const drawing: Drawing = {
-        ...whole,
-        painted: whole.painted.filter(({ box }) => !isInForeground(box, page)),
-        skipped: whole.skipped.filter((box) => !isInForeground(box, page)),
-      };
-      await this.#examineBackground(proxy, drawing, page.region);
-      this.#backgrounds.delete(page.number);
-      await this.#recordDecoded(proxy, drawing);
-    });
-  }
-
-  async #examineBackground(proxy: PDFPageProxy, drawing: Drawing, region: Region): Promise<void> {
+  /** Stationery is painted and handed over once. Under less text, the same pixels may still be a scan. */
+  async #examineBackground(proxy: PDFPageProxy, drawing: Drawing, picture: Picture): Promise<void> {
     const key = await identifyDrawing(proxy, drawing);
-    const known = key === null ? undefined : this.#backgroundPrint.get(key);
-    if (known && !isScannedBackground(region, known)) return;
-    const raster = await paintRaster(proxy, drawing, region.box);
-    if (raster === null) {
-      this.#context.reportUnreadable('no-text');
+    const known = key === null ? undefined : this.#backgrounds.get(key);
+    if (known && classifyPicture(picture, this.#isReport, known) !== 'scan') {
+      this.#measurements.set(picture, known);
       return;
     }
-    const print = measurePrint(raster, region.box, findLetterhead(region));
-    if (key !== null) this.#backgroundPrint.set(key, print);
-    if (!isScannedBackground(region, print)) this.#handOverStationery(raster, region, print);
-    else if (this.#context.wantsPicture(true)) this.#context.readPicture(encodeRaster(raster), true);
+    await this.#examine(proxy, drawing, picture);
+    const measurement = this.#measurements.get(picture);
+    if (key !== null && measurement) this.#backgrounds.set(key, measurement);
+  }
+
+  /** A picture that cannot be decoded gets no measurement. */
+  async #examine(proxy: PDFPageProxy, drawing: Drawing, picture: Picture): Promise<void> {
+    const raster = await paintRaster(proxy, drawing, picture.box);
+    if (raster === null) return;
+    const measurement = measure(raster, picture);
+    this.#measurements.set(picture, measurement);
+    const kind = this.#classify(picture);
+    if (!this.#mustRead(kind)) return;
+    const isScan = kind === 'scan';
+    if (kind === 'figure')
+      this.#context.readFigure(encodeRaster(measurement.isPhoto ? shrinkPhoto(raster) : raster));
+    else if (this.#context.wantsPicture(isScan)) this.#context.readPicture(encodeRaster(raster), isScan);
     else this.#context.reportUnreadable('no-text');
-  }
-
-  /** `print` is what lies outside the letterhead. */
-  #handOverStationery(raster: Raster, region: Region, print: PrintMeasure): void {
-    if (this.#context.isPreview) return;
-    if (hasBodyPrint(region, print)) this.#context.readPicture(encodeRaster(raster), false);
-    else if (this.#context.hasOcr) {
-      const { share, isPhoto } = measurePrint(raster, region.box, []);
-      if (share > 0 || isPhoto)
-        this.#context.readFigure(encodeRaster(isPhoto ? shrinkPhoto(raster) : raster));
-    }
-  }
-
-  /** Leaves out a background that has yet to be examined. */
-  async #recordDecoded(proxy: PDFPageProxy, drawing: Drawing): Promise<void> {
-    const pending = this.#backgrounds.get(proxy.pageNumber);
-    const painted = drawing.painted.filter(({ box }) => !pending || isInForeground(box, pending));
-    for (const id of await listPaintedIds(proxy, { ...drawing, painted })) this.#decodedIds.add(id);
-  }
-
-  #hasOnlyFigures({ regions }: PicturePage): boolean {
-    return !regions.some((region) => mayBeScan(region, this.#isReport));
-  }
-
-  #hasDecodedAll(): boolean {
-    this.#digests ??= listPictures(this.#bytes);
-    const decoded = new Set([...this.#decodedIds].map((id) => this.#digests?.get(id)));
-    return !decoded.has(undefined) && [...this.#digests.values()].every((digest) => decoded.has(digest));
-  }
-
-  /** The page can only show pictures that were examined on other pages. */
-  #isRepetition(page: PicturePage | BackgroundPage): boolean {
-    if (page.hasNewPlace || !this.#hasDecodedAll()) return false;
-    this.#mayHaveInlinePictures ??= mayHaveInlinePictures(this.#bytes);
-    return !this.#mayHaveInlinePictures;
-  }
-
-  /** A picture that was not decoded is not assumed to be harmless. */
-  #mayHideScreenshot(page: PicturePage): boolean {
-    if (this.#context.isPreview || this.#isJudged(page)) return false;
-    return !((this.#context.hasOcr || this.#isReport) && this.#isRepetition(page));
-  }
-
-  /** Whether every picture whose pixels matter was decoded. */
-  #isJudged(page: PicturePage): boolean {
-    if (this.#context.hasOcr) return isExamined(page);
-    return ![...page.regions, ...page.figures].some(
-      (region) =>
-        !page.print.has(region) &&
-        (this.#isReport ? mayBeScreenshot(region) : !region.isAtEdge) &&
-        !isCertainScan(region),
-    );
-  }
-
-  async #decodePages(
-    pages: readonly PicturePage[],
-    open: PdfOpener,
-    deadlineMs: number,
-    isSettled: (page: PicturePage) => boolean = () => false,
-  ): Promise<void> {
-    const isWanted = (page: PicturePage): boolean =>
-      this.#usedMs() < deadlineMs &&
-      !isSettled(page) &&
-      [...page.regions, ...page.figures].some((region) => this.#needsPixels(region, page));
-    await visitPages(pages, open, isWanted, (proxy, page) => this.#decodePage(proxy, page));
-  }
-
-  async #decodePage(proxy: PDFPageProxy, page: PicturePage): Promise<void> {
-    const drawing = await readDrawing(proxy);
-    const handedOver: Region[] = [];
-    for (const region of [...page.regions, ...page.figures]) {
-      const whole =
-        page.figures.includes(region) && handedOver.find(({ box }) => isMostlyIn(region.box, box));
-      if (whole) {
-        page.print.set(region, page.print.get(whole)!);
-        continue;
-      }
-      const raster = this.#needsPixels(region, page) ? await paintRaster(proxy, drawing, region.box) : null;
-      if (raster === null) continue;
-      page.print.set(region, measurePrint(raster, region.box, findLetterhead(region)));
-      if (this.#handOver(region, page, raster)) handedOver.push(region);
-    }
-    if (this.#isJudged(page)) await this.#recordDecoded(proxy, drawing);
-  }
-
-  #needsPixels(region: Region, page: PicturePage): boolean {
-    if (isCertainScan(region)) return this.#context.wantsPicture(true);
-    if (isBare(page) || mayBeScan(region, this.#isReport)) return true;
-    return this.#context.wantsPicture(false);
-  }
-
-  /** Returns whether that covers the smaller pictures on it. In a photo, OCR would miss them more easily. */
-  #handOver(region: Region, page: PicturePage, raster: Raster): boolean {
-    const isPageSized = isScan(region, page, this.#isReport);
-    const mustBeCleared = isScreenshot(region, page) && (!this.#isReport || isDensePrint(region, page));
-    if ((isPageSized || mustBeCleared) && this.#context.wantsPicture(isPageSized)) {
-      this.#context.readPicture(encodeRaster(raster), isPageSized);
-      this.#handedOver.add(region);
-      return true;
-    }
-    if (!this.#context.hasOcr || isPageSized || region.share >= PAGE_SIZED_MIN) return false;
-    const { isPhoto } = page.print.get(region)!;
-    this.#context.readFigure(encodeRaster(isPhoto ? shrinkPhoto(raster) : raster));
-    return !isPhoto;
   }
 
   #usedMs(): number {
     const { user, system } = process.cpuUsage(this.#start);
     return (user + system) / 1000;
   }
+}
+
+/** Leaves out the pictures that lie wholly in one of the boxes. */
+function omit(drawing: Drawing, boxes: readonly Box[]): Drawing {
+  const isKept = (box: Box): boolean => !boxes.some((outer) => area(intersect(box, outer)) === area(box));
+  return {
+    ...drawing,
+    painted: drawing.painted.filter(({ box }) => isKept(box)),
+    skipped: drawing.skipped.filter(isKept),
+  };
+}
+
+function measure(raster: Raster, { box, share, isBackground }: Picture): Measurement {
+  const body = measurePrint(raster, box, share >= PAGE_SIZED_MIN ? findLetterhead(box) : []);
+  // A background is handed over with its letterhead.
+  const whole = isBackground ? measurePrint(raster, box, []) : body;
+  return { print: body.share, isPhoto: whole.isPhoto, isBlank: whole.share === 0 && !whole.isPhoto };
 }

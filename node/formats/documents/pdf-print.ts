@@ -64,6 +64,17 @@ export function measurePrint(raster: Raster, box: Box, ignored: readonly Box[]):
   };
 }
 
+/** The edges of a page-sized picture, where stationery has its addresses. */
+export function findLetterhead(box: Box): Box[] {
+  const width = box.right - box.left;
+  const height = box.bottom - box.top;
+  return [
+    { ...box, bottom: box.top + 0.12 * height },
+    { ...box, top: box.bottom - 0.12 * height },
+    { ...box, left: box.right - 0.25 * width },
+  ];
+}
+
 const findMedian = (shades: Uint8Array): number => shades.toSorted()[shades.length >> 1]!;
 
 function isPaper(backgrounds: readonly number[]): boolean {

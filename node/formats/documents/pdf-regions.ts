@@ -8,24 +8,27 @@ export interface Region {
   readonly share: number;
   /** It lies where stationery has its logo and addresses. */
   readonly isAtEdge: boolean;
-  /** All the text over it. */
-  readonly textBoxes: readonly Box[];
+  /** Upright, and about as much higher than wide as A4 and US Letter. */
+  readonly isSheet: boolean;
+  /** The share of it that text covers. */
+  readonly textShare: number;
   /** The characters over it, except small print in the margins of the page. A repeated watermark counts once. */
   readonly characters: number;
 }
 
-/** In points. */
+/** In points. Body text and subheadings are smaller. */
 export const TITLE_SIZE_MIN = 18;
-/** With text on this share of it, a picture is a background. */
-export const BACKGROUND_TEXT_MIN = 0.12;
 /** Strips and tiles are joined on a grid with this many cells along each side of the page. */
 const GRID_SIDE = 96;
+/** An icon or a bullet is smaller. */
 const REGION_SHARE_MIN = 0.002;
-/** The largest are kept. */
+/** Limits the time for one page. The largest are kept. */
 export const REGIONS_MAX = 128;
 /** A picture of this share of the page is also a region of its own, since it may lie on a background. */
 const SINGLE_PICTURE_SHARE_MIN = 0.03;
+/** A picture with a shadow, or in layers, is one region. */
 const SAME_REGION_OVERLAP_MIN = 0.9;
+// Where headers, footers and the line of a fax machine are, as shares of the page.
 const MARGIN_SHARE_VERTICAL = 0.1;
 const MARGIN_SHARE_HORIZONTAL = 0.07;
 
@@ -51,13 +54,16 @@ export function findRegions(
     const counted = over.filter((text) => text.run.size >= TITLE_SIZE_MIN || isMostlyIn(text.box, body));
     const texts = counted.map(({ run }) => run.text);
     const distinct = [...new Set(texts.filter(isPhrase)), ...texts.filter((text) => !isPhrase(text))];
+    // The box around slanted text is mostly empty.
+    const level = over.filter(({ run }) => Math.abs(Math.sin(2 * run.angle)) < 0.2);
+    const ratio = (box.bottom - box.top) / (box.right - box.left);
     return {
       box,
       share: toShare(box),
       isAtEdge:
         box.bottom < 0.18 * page.bottom || box.top > 0.85 * page.bottom || box.left > 0.7 * page.right,
-      // The box around slanted text is mostly empty.
-      textBoxes: over.filter(({ run }) => Math.abs(Math.sin(2 * run.angle)) < 0.2).map((text) => text.box),
+      isSheet: ratio > 1.2 && ratio < 1.7,
+      textShare: level.reduce((sum, text) => sum + area(text.box), 0) / area(box),
       characters: distinct.join('').replace(/\s+/g, '').length,
     };
   });

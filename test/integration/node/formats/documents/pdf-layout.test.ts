@@ -207,10 +207,12 @@ describe('pictures', () => {
     ['jpeg-screenshot-in-report', 15_000, ['no-text']],
     ['emblem-in-report', 9_000, []],
     ['long-report', 15_000, []],
-    ['long-report-on-stationery', 15_000, []],
+    ['long-report-on-stationery', 13_000, []],
+    ['long-report-on-stationery', 15_000, ['no-text']],
     ['screenshot-in-long-report', 9_000, ['illustration']],
     ['screenshot-in-long-report', 15_000, ['no-text']],
-    ['scan-in-place-of-stationery', 15_000, ['page']],
+    ['scan-in-place-of-stationery', 13_000, ['page']],
+    ['scan-in-place-of-stationery', 15_000, ['no-text']],
   ] as const)
     it(`misses no screenshot and accepts logos without OCR: ${name} after ${usedMs} ms`, async (t) => {
       t.mock.method(process, 'cpuUsage', () => ({ user: usedMs * 1000, system: 0 }));
@@ -228,7 +230,7 @@ describe('pictures', () => {
     'scan-in-place-of-stationery': ['no-text'],
   }))
     it(`accepts only copies of a background when there is no time to decode them all: ${name}`, async (t) => {
-      let usedMs = 15_000;
+      let usedMs = 12_000;
       t.mock.method(process, 'cpuUsage', () => {
         usedMs += 400;
         return { user: usedMs * 1000, system: 0 };
