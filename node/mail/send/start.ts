@@ -48,7 +48,7 @@ import { watchFolder } from './queue/watched-folder.ts';
 import { type CommandRunner, createCommandRunner, createEtrnRequestHandler } from './queue-commands.ts';
 import { createRouteTable } from './route-table.ts';
 import { createRouteTestHandler, toTestedRoute } from './route-test.ts';
-import { createScheduler } from './scheduler.ts';
+import { Scheduler } from './scheduler.ts';
 import { createReportEnqueuer, type OriginalReader } from './settlement/reports.ts';
 import { createSettlement } from './settlement/settlement.ts';
 import { createDaneChecks } from './tls/dane-check.ts';
@@ -158,7 +158,7 @@ export async function startSending(
   const fence = createDeliveryFence({ path: layout.sendFence, progress, nowNs, log });
   const mailerTable: Router = (...request) => routeTable.router(...request);
   const common = { journal, settlement, fence, log };
-  const scheduler = createScheduler({
+  const scheduler = new Scheduler({
     ...common,
     isHalted: () => runLevel() === 'stopped' || runner.hasBacklog(),
     // In demo mode, the mailer table leads to the demo mailbox, and no cloud route may override it.
