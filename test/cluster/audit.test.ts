@@ -31,8 +31,8 @@ before(async () => {
 });
 after(() => cluster?.remove());
 
-const run = async (gateway: Gateway, ...words: string[]): Promise<string> =>
-  (await succeeds(cli(gateway.settingsFile, ...words))).out;
+const run = async (gateway: Gateway, ...args: string[]): Promise<string> =>
+  (await succeeds(cli(gateway.settingsFile, ...args))).out;
 
 const listChanges = async (): Promise<AuditRow[]> =>
   (await voter.admin.query<{ rows: AuditRow[] }>('audit.events', { kind: 'SettingsChanged' })).rows;
@@ -96,7 +96,7 @@ it('records an edit once when the whole gateway restarts', async () => {
 it('says what an export lacks without a majority, and records an edit of that time later', async () => {
   await cluster.init();
   standby = await cluster.join('standby', voter);
-  await cluster.whole(standby);
+  await cluster.waitUntilHealthy(standby);
   const stoppedAtMs = Date.now();
   await voter.stop();
   await run(voter, 'cluster', 'stop-etcd');

@@ -35,7 +35,7 @@ describe('built-in webmail on a pair', () => {
   let standby: Gateway;
   const ports = { voter: 0, standby: 0 };
   const getUrl = (side: keyof typeof ports): string => `https://127.0.0.1:${ports[side]}`;
-  const sealgate = (...words: string[]) => succeeds(cli(voter.settingsFile, ...words, '--reason', 'test'));
+  const sealgate = (...args: string[]) => succeeds(cli(voter.settingsFile, ...args, '--reason', 'test'));
   const servesTls = (side: keyof typeof ports): Promise<void> =>
     until(
       () =>

@@ -101,7 +101,7 @@ before(async () => {
     await voter.admin.mutate('cloud.add', { name, settings });
   }
   standby = await cluster.join('standby', voter, { acme: { address: STANDBY_ADDRESS } });
-  for (const gateway of [voter, standby]) await cluster.whole(gateway);
+  for (const gateway of [voter, standby]) await cluster.waitUntilHealthy(gateway);
 });
 after(async () => {
   pebble?.kill();
@@ -118,7 +118,7 @@ const eventually = (condition: () => Promise<boolean> | boolean): Promise<void> 
     WITHIN_MS,
     () => cluster.output(),
   );
-const cloud = (on: Gateway, ...words: string[]) => cli(on.settingsFile, 'cloud', ...words);
+const cloud = (on: Gateway, ...args: string[]) => cli(on.settingsFile, 'cloud', ...args);
 const alertsOn = async (gateway: Gateway): Promise<string> =>
   JSON.stringify(await gateway.admin.query('status.overview'));
 const findRow = async (name: TenantName): Promise<CloudServerRow | undefined> =>

@@ -61,7 +61,7 @@ before(async () => {
   await cluster.init();
   stays = cluster.first;
   dies = await cluster.join('gateway', stays, settingsWith(busy, '*g.example'));
-  await cluster.whole(dies);
+  await cluster.waitUntilHealthy(dies);
   const encrypt = (...methods: string[]) => ({ do: 'encrypt', methods, otherwise: 'clear' });
   const archive = { deliverTo: 'archive@example.org', actions: [{ do: 'nothing' }] };
   const content = { words: ['diagnosis'], unreadable: 'hold' };

@@ -39,7 +39,7 @@ it('encrypts replies on a gateway that joined later and has lost its majority', 
   const early = await send(first, '[secure] Before the cluster');
   await cluster.init();
   const second = await cluster.join('gateway');
-  await cluster.whole(first);
+  await cluster.waitUntilHealthy(first);
   await cluster.waitForDomain(second, 'example.org');
   const late = await send(first, '[secure] In the cluster');
   const ids = [early.id, late.id];
@@ -174,7 +174,7 @@ it('keeps subjects hidden after their gateway has been removed, and after a rest
   t.after(() => pair.remove());
   const { cluster } = pair;
   const [first, second] = cluster.gateways as [Gateway, Gateway];
-  const sealgate = (...words: string[]) => succeeds(cli(first.settingsFile, ...words));
+  const sealgate = (...args: string[]) => succeeds(cli(first.settingsFile, ...args));
   const encrypt = { do: 'encrypt', methods: ['pdf'], otherwise: 'back-to-sender', headers: 'hidden' };
   const when = { all: [{ direction: 'outgoing' }, { command: 'secure' }] };
   const template = await pair.template('where-possible');

@@ -34,7 +34,7 @@ before(async () => {
   cluster = await ScratchCluster.start({ settings: { protect: { decryptAddress: DECRYPT } } });
   await cluster.init();
   second = await cluster.join();
-  await cluster.whole(second);
+  await cluster.waitUntilHealthy(second);
   await addDomain(cluster.first, 'example.org');
 });
 after(async () => {
@@ -71,7 +71,7 @@ const secretsIn = (text: string): string[] =>
 
 it("decrypts with expired, revoked and retired keys, and takes the other gateway's trace as proof", async () => {
   const { first } = cluster;
-  const run = (...words: string[]) => succeeds(cli(first.settingsFile, ...words, '--reason', 'test'));
+  const run = (...args: string[]) => succeeds(cli(first.settingsFile, ...args, '--reason', 'test'));
   for (const [name, shape] of Object.entries(KEYS)) {
     const { certificate, key } = makeCertificate({ name, notBefore: Date.now() - 9 * DAY, ...shape });
     const pem = openssl.run(['x509', '-inform', 'DER'], Buffer.from(certificate.der));

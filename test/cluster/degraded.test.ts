@@ -26,7 +26,7 @@ before(async () => {
   await cluster.init();
   voter = cluster.first;
   standby = await cluster.join('standby');
-  for (const gateway of [voter, standby]) await cluster.whole(gateway);
+  for (const gateway of [voter, standby]) await cluster.waitUntilHealthy(gateway);
 });
 after(() => cluster?.remove());
 

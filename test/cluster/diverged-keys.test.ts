@@ -43,7 +43,7 @@ before(async () => {
     { name: 'rest', when: { always: true }, passes: [{ actions: [{ do: 'decrypt' }] }] },
   ]);
   await voter.admin.mutate('certificates.createKeys', { address: ERASED, technology: 'openpgp' });
-  await cluster.whole(standby);
+  await cluster.waitUntilHealthy(standby);
 });
 after(async () => {
   await cluster?.remove();
@@ -51,7 +51,7 @@ after(async () => {
   gnupg.remove();
 });
 
-const run = (on: Gateway, ...words: string[]) => cli(on.settingsFile, ...words);
+const run = (on: Gateway, ...args: string[]) => cli(on.settingsFile, ...args);
 const eventually = (condition: () => boolean | Promise<boolean>) =>
   until(condition, WITHIN_MS, () => cluster.output());
 

@@ -62,7 +62,7 @@ before(async () => {
     REST,
   ]);
   await cluster.waitForDomain(leaves, DOMAIN);
-  await cluster.whole(stays);
+  await cluster.waitUntilHealthy(stays);
   await until(
     () => existsSync(leaves.layout.spoolPolicy),
     WITHIN_MS,

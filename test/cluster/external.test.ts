@@ -94,7 +94,7 @@ describe('an external etcd', () => {
     assert.match(where, /^external etcd localhost:\d+, prefix \/tenants\/sealgate\/$/);
     await assert.rejects(checkBeforeInit(external, CLUSTER_ID), /the log of another cluster/);
     await cluster.join();
-    for (const gateway of cluster.gateways) await cluster.whole(gateway);
+    for (const gateway of cluster.gateways) await cluster.waitUntilHealthy(gateway);
     assert.ok(cluster.gateways.every(({ layout }) => !existsSync(layout.etcd)));
   });
 
@@ -134,7 +134,7 @@ describe('an external etcd', () => {
     await send(second!, 'without a database');
     await assert.rejects(addDomain(first!, 'while-away.example'));
     await etcd.members.restart(0);
-    for (const gateway of cluster.gateways) await cluster.whole(gateway);
+    for (const gateway of cluster.gateways) await cluster.waitUntilHealthy(gateway);
     await addDomain(first!, 'again.example');
     await cluster.waitForDomain(second!, 'again.example');
   });

@@ -72,7 +72,7 @@ it('keeps working without the full gateway, which loses nothing and recovers aut
   await cluster.first.arrival(TO, ({ text }) => text.includes('without the full one'));
   disk!.empty();
   await cluster.voting(3);
-  await cluster.whole(full);
+  await cluster.waitUntilHealthy(full);
   await addDomain(full, 'room-again.example');
   await cluster.waitForDomain(cluster.first, `room-again.example`);
   await waitForReplyCode(full, 'after', '250');

@@ -20,7 +20,7 @@ it('applies the rules of acceptance although a slightly fast clock dates the mes
   await pair.publish({ ...PASS_EVERYTHING, rules: [PDF_RULE, ...PASS_EVERYTHING.rules] });
   await second.stop();
   await second.start(shiftedClock(45));
-  await pair.cluster.whole(second);
+  await pair.cluster.waitUntilHealthy(second);
   await pair.synchronise();
   await pair.processed();
 

@@ -150,7 +150,7 @@ export async function handoverPair(firstSettings = {}) {
         readdirSync(layout.shadow, { recursive: true }).some((path) => String(path).endsWith('.sgf'));
       await eventually(async () => !(await hasCopies().catch(() => true)), 'not taken over');
       await gateway.start();
-      for (const member of cluster.gateways) await cluster.whole(member);
+      for (const member of cluster.gateways) await cluster.waitUntilHealthy(member);
       await synchronise();
     },
     async remove() {
@@ -162,7 +162,7 @@ export async function handoverPair(firstSettings = {}) {
     await cluster.init();
     await cluster.join('gateway');
     await addDomain(cluster.first, 'example.org');
-    for (const member of cluster.gateways) await cluster.whole(member);
+    for (const member of cluster.gateways) await cluster.waitUntilHealthy(member);
     await synchronise();
   } catch (error) {
     await pair.remove();

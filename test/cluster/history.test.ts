@@ -87,7 +87,7 @@ before(async () => {
   await receiveSigned(first, SIGNERS[0]!);
   await cluster.init();
   const second = await cluster.join();
-  await cluster.whole(second);
+  await cluster.waitUntilHealthy(second);
   await receiveSigned(first, SIGNERS[1]!);
   await receiveSigned(second, SIGNERS[2]!);
   const { version, published } = await first.admin.query<{ version: number; published: { book: RuleSet } }>(
@@ -143,9 +143,9 @@ describe('the history of a pair', () => {
   it('is handed on, with that of the former member, before a planned removal', async () => {
     const second = cluster.gateways[1]!;
     const third = await cluster.join('auto', second, { node: 'gw-1' });
-    await cluster.whole(third);
+    await cluster.waitUntilHealthy(third);
     await succeeds(cli(second.settingsFile, 'cluster', 'switchover', '--reason', 'test'));
-    await cluster.whole(third);
+    await cluster.waitUntilHealthy(third);
     const { out } = await succeeds(cli(third.settingsFile, 'cluster', 'remove', 'gw-2', '--dry-run'));
     assert.match(out, /gw-2 hands its history .* over/);
     assert.match(out, /only one copy, on gw-1,/);

@@ -36,7 +36,7 @@ function token(label: string) {
 
 const waitUntil = (condition: () => Promise<boolean> | boolean): Promise<void> =>
   until(condition, 120_000, () => cluster.output());
-const hsm = ({ settingsFile }: Gateway, ...words: string[]) => cli(settingsFile, 'hsm', ...words);
+const hsm = ({ settingsFile }: Gateway, ...args: string[]) => cli(settingsFile, 'hsm', ...args);
 const readKey = async ({ admin }: Gateway, address: string) =>
   (await admin.query<HsmKeysOverview>('residentKeys.read')).keys.find(({ owner }) => owner === address);
 
@@ -46,7 +46,7 @@ before(async () => {
   await cluster.init();
   first = await cluster.join('auto', without, token('token-1'));
   second = await cluster.join('auto', without, token('token-2'));
-  for (const gateway of [first, second, without]) await cluster.whole(gateway);
+  for (const gateway of [first, second, without]) await cluster.waitUntilHealthy(gateway);
   await addDomain(first, 'example.org');
   bob = gnupgPartner(BOB);
   const base64 = bob.run(['--export', BOB]).toString('base64');

@@ -22,7 +22,7 @@ describeInOwnNetwork('a pair with a token that cannot wrap safely', import.meta.
   let cluster: ScratchCluster;
   let soft: SoftHsm;
 
-  const sealgate = (on: Gateway, ...words: string[]) => cli(on.settingsFile, ...words);
+  const sealgate = (on: Gateway, ...args: string[]) => cli(on.settingsFile, ...args);
   const overview = () => cluster.first.admin.query<HsmKeysOverview>('residentKeys.read');
   const searchAuditLog = async (reason: string): Promise<string> =>
     (await succeeds(sealgate(cluster.gateways[1]!, 'audit', 'list', '--search', reason))).out;
@@ -44,7 +44,7 @@ describeInOwnNetwork('a pair with a token that cannot wrap safely', import.meta.
     await cluster.init();
     soft = softHsm();
     await cluster.join('auto', cluster.first, { hsm: soft.makeToken('token-2').settings });
-    for (const gateway of cluster.gateways) await cluster.whole(gateway);
+    for (const gateway of cluster.gateways) await cluster.waitUntilHealthy(gateway);
     const arePublished = async (): Promise<boolean> =>
       (await cluster.first.admin.query<MasterKeyStatus>('keyHome.status')).gateways.every(
         ({ token }) => token !== null,

@@ -70,8 +70,8 @@ before(async () => {
   await cluster.init();
   const two = device('token-2');
   second = { ...two, gateway: await cluster.join('auto', cluster.first, { hsm: two.token.settings }) };
-  await cluster.whole(first.gateway);
-  await cluster.whole(second.gateway);
+  await cluster.waitUntilHealthy(first.gateway);
+  await cluster.waitUntilHealthy(second.gateway);
   await addDomain(first.gateway, OURS);
   partner = opensslPartner(bob);
   const file = { fileName: 'bob.pem', base64: partner.certificate.toString('base64'), password: '', reason };
@@ -88,12 +88,12 @@ const waitUntil = (condition: () => Promise<boolean> | boolean): Promise<void> =
   until(condition, WITHIN_MS, () => cluster.output());
 const readKeyStoreStatus = ({ gateway }: Site) => gateway.admin.query<MasterKeyStatus>('keyHome.status');
 const residents = ({ gateway }: Site) => gateway.admin.query<HsmKeysOverview>('residentKeys.read');
-const hsm = ({ gateway }: Site, ...words: string[]) => cli(gateway.settingsFile, 'hsm', ...words);
+const hsm = ({ gateway }: Site, ...args: string[]) => cli(gateway.settingsFile, 'hsm', ...args);
 
 /** Runs `sealgate hsm …` with the security officer's PIN. */
-function asOfficer({ gateway, soft, token }: Site, ...words: string[]): Promise<void> {
+function asOfficer({ gateway, soft, token }: Site, ...args: string[]): Promise<void> {
   return new Promise((resolve, reject) => {
-    const line = [PROGRAM, 'hsm', ...words, '--config', gateway.settingsFile];
+    const line = [PROGRAM, 'hsm', ...args, '--config', gateway.settingsFile];
     const env = { ...process.env, ...soft.env };
     const child = execFile(process.execPath, line, { env }, (error) => (error ? reject(error) : resolve()));
     child.stdin?.end(`${token.soPin}\n`);
@@ -214,8 +214,8 @@ describe('two gateways with a token each', () => {
     assert.equal(findDelivered('waited'), undefined);
     await start(first);
     await leavesSigned('waited');
-    await cluster.whole(first.gateway);
-    await cluster.whole(second.gateway);
+    await cluster.waitUntilHealthy(first.gateway);
+    await cluster.waitUntilHealthy(second.gateway);
   });
 
   it('give the key to a third gateway that joins; after its removal, rotate the key and report what it still holds', async () => {
@@ -227,7 +227,7 @@ describe('two gateways with a token each', () => {
     await waitUntil(async () => (await findMissingTrust().catch(() => undefined)) !== undefined);
     await asOfficer(first, 'trust', (await findMissingTrust())?.trust?.key ?? '');
     const third = { ...three, gateway: await joining };
-    await cluster.whole(third.gateway);
+    await cluster.waitUntilHealthy(third.gateway);
     await write(third, 'by-the-third', carol);
     await leavesSigned('by-the-third');
     const listCarolsGateways = async () =>
@@ -269,8 +269,8 @@ describe('two gateways with a token each', () => {
     await write(second, 'own-handle');
     await leavesSigned('own-handle');
     await start(first);
-    await cluster.whole(first.gateway);
-    await cluster.whole(second.gateway);
+    await cluster.waitUntilHealthy(first.gateway);
+    await cluster.waitUntilHealthy(second.gateway);
     const giveBack = keepProcessDown(first.gateway, 'hsm');
     try {
       await write(first, 'by-the-copy');
@@ -293,7 +293,7 @@ describe('two gateways with a token each', () => {
   });
 
   it('move the cluster key out of the tokens while mail flows', async () => {
-    await cluster.whole(second.gateway);
+    await cluster.waitUntilHealthy(second.gateway);
     await movesWithMail('move-out', 'software');
     for (const site of [first, second])
       assert.ok(!(await readKeys(site)).onDisk.some((key) => key instanceof TokenKey));

@@ -64,7 +64,7 @@ before(async () => {
   standby = await cluster.join('auto', voter, {
     send: { routes: [{ ...route, passwordFile: standbyPasswordFile }] },
   });
-  await cluster.whole(standby);
+  await cluster.waitUntilHealthy(standby);
 });
 after(async () => {
   await cluster?.remove();
@@ -110,10 +110,10 @@ it('refuses the drill while a gateway cannot log in to its smart host, and sends
 it('reports a crash of a gateway and of a process, but no planned restart', async () => {
   await standby.stop();
   await standby.start();
-  await cluster.whole(standby);
+  await cluster.waitUntilHealthy(standby);
   await killWithEtcd(standby);
   await standby.start();
-  await cluster.whole(standby);
+  await cluster.waitUntilHealthy(standby);
   process.kill(readLockHolder(voter.layout.root, 'fetch')!.pid, 'SIGKILL');
   await expectIncidents('Crash or power loss on gw-2', 'Process crash on gw-1: fetch');
   assert.doesNotMatch((await cli(standby.settingsFile, 'status')).out, /crash/i);

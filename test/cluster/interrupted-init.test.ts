@@ -69,7 +69,7 @@ async function waitForStep(
     hasEnded = true;
   });
   while (!isReached(gateway.layout)) {
-    assert.ok(!hasEnded, command.said());
+    assert.ok(!hasEnded, command.output());
     await sleep(POLL_MS);
   }
 }
@@ -134,8 +134,8 @@ for (const [victim, kill] of Object.entries(VICTIMS)) {
       await kill(cluster.first, command);
       const code = await command.ended;
       const outcome = await assertWorking(cluster, 'interrupted.example');
-      if (code === 1) assert.match(command.said(), /Repeat the command/);
-      if (code === 0 || step !== 'etcd is starting') assert.equal(outcome, 'cluster', command.said());
+      if (code === 1) assert.match(command.output(), /Repeat the command/);
+      if (code === 0 || step !== 'etcd is starting') assert.equal(outcome, 'cluster', command.output());
       await assertRepeatCompletes(cluster);
     });
   }
@@ -160,7 +160,7 @@ it('raises an alert for a cluster without failover settings, until its remedy is
   process.env.SEALGATE_TEST_READS_FORMAT = '3'; // Like release 0.2.0, which recorded none.
   const cluster = await startGateway(t).finally(() => delete process.env.SEALGATE_TEST_READS_FORMAT);
   const { first: gateway } = cluster;
-  const run = (...words: string[]) => cli(gateway.settingsFile, ...words);
+  const run = (...args: string[]) => cli(gateway.settingsFile, ...args);
   await cluster.init();
   await gateway.stop();
   await gateway.start();

@@ -34,7 +34,7 @@ it('a gateway keeps the node key that the cluster has recorded', async () => {
   };
   const second = await cluster.joinWith(words, {}, failAtLastStep);
   assert.equal(readFileSync(nodeKeyFile(second.layout.keys), 'utf8'), admittedKey);
-  await cluster.whole(second);
+  await cluster.waitUntilHealthy(second);
 });
 
 it('a witness whose etcd cannot start does not claim to vote', async () => {

@@ -64,7 +64,7 @@ before(async () => {
   await addDomain(cluster.first, 'ours.example');
   await cluster.join('auto', cluster.first, await buildSettings('gw2.example.org'));
   [first, second] = cluster.gateways as [Gateway, Gateway];
-  await cluster.whole(second);
+  await cluster.waitUntilHealthy(second);
   webPort = Number(new URL(first.webUrl).port);
 });
 after(async () => {
@@ -73,7 +73,7 @@ after(async () => {
   await cluster?.remove();
 });
 
-const print = async (on: Gateway, ...words: string[]) => succeeds(cli(on.settingsFile, 'cluster', ...words));
+const print = async (on: Gateway, ...args: string[]) => succeeds(cli(on.settingsFile, 'cluster', ...args));
 const runLevel = (on: Gateway, level: string) =>
   succeeds(cli(on.settingsFile, 'system', 'run-level', level, '--reason', 'test'));
 

@@ -52,7 +52,7 @@ export function loseEveryGateway(sites: readonly string[]): void {
   const output = (): string =>
     members.map(({ name, gateway }) => `── ${name}\n${gateway.output().slice(-4000)}`).join('\n');
   const gateways = (): Gateway[] => members.map(({ gateway }) => gateway);
-  const sealgate = (on: Gateway, ...words: string[]) => succeeds(cli(on.settingsFile, ...words));
+  const sealgate = (on: Gateway, ...args: string[]) => succeeds(cli(on.settingsFile, ...args));
 
   /** Retries until the check passes, and otherwise fails with its last error. */
   async function eventually(check: () => Promise<unknown>): Promise<void> {

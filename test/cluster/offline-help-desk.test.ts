@@ -57,7 +57,7 @@ before(async () => {
   await addDomain(cluster.first, OURS);
   await cluster.join();
   [voter, standby] = cluster.gateways as [Gateway, Gateway];
-  for (const gateway of [voter, standby]) await cluster.whole(gateway);
+  for (const gateway of [voter, standby]) await cluster.waitUntilHealthy(gateway);
   await addOurDomain(voter, 'example.org');
   const encrypt = {
     do: 'encrypt',
@@ -79,7 +79,7 @@ after(async () => {
 
 const eventually = (condition: () => boolean | Promise<boolean>): Promise<void> =>
   until(condition, WITHIN_MS, () => cluster.output());
-const onStandby = (...words: string[]) => cli(standby.settingsFile, ...words, '--reason', REASON);
+const onStandby = (...args: string[]) => cli(standby.settingsFile, ...args, '--reason', REASON);
 const listQuarantined = (on: Gateway) => on.admin.query<QuarantineRow[]>('queue.held');
 const listQueued = (on: Gateway) => on.admin.query<QueuedRow[]>('queue.list');
 const countFor = (address: string): number => hop.mails.filter(({ to }) => to.includes(address)).length;
@@ -152,7 +152,7 @@ describe('the help desk while the voter is down', () => {
 
 describe('the help desk behind a cut line', () => {
   it('has its deletions carried out on the other side, which reports a message that it has delivered', async () => {
-    for (const gateway of [voter, standby]) await cluster.whole(gateway);
+    for (const gateway of [voter, standby]) await cluster.waitUntilHealthy(gateway);
     deferred = /^RCPT.*(?:waiting|gone)/;
     const waiting = await acceptMessage(standby, 'waiting', [`waiting@${OURS}`]);
     const gone = await acceptMessage(standby, 'gone', [`gone@${OURS}`]);
@@ -178,7 +178,7 @@ describe('the help desk behind a cut line', () => {
   });
 
   it('has its holds and deletions for a domain put the messages on the other side on hold', async () => {
-    for (const gateway of [voter, standby]) await cluster.whole(gateway);
+    for (const gateway of [voter, standby]) await cluster.waitUntilHealthy(gateway);
     deferred = /^RCPT.*(?:paused|bulk)/;
     const toPartner = (gateway: Gateway, to: string) =>
       submit(gateway.insidePort, {

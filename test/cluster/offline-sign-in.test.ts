@@ -63,7 +63,7 @@ before(async () => {
   await cluster.init();
   voter = cluster.first;
   standby = await cluster.join('standby');
-  await cluster.whole(standby);
+  await cluster.waitUntilHealthy(standby);
   await addOperator('otto');
   const file = join(voter.folder, 'secret');
   writeFileSync(file, CLIENT.secret);
@@ -159,7 +159,7 @@ describe('the lone standby', () => {
   });
 
   it('grants its codes to the voter, and the reverse, once both are up', async () => {
-    await cluster.whole(standby);
+    await cluster.waitUntilHealthy(standby);
     await wait(TOTP_STEP_MS - (Date.now() % TOTP_STEP_MS));
     const { members, self } = await cluster.status(standby);
     const step = currentStep() + 1;

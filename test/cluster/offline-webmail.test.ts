@@ -61,7 +61,7 @@ before(async () => {
   await cluster.init();
   standby = await cluster.join();
   await cluster.waitForStatus(voter, ({ condition, writable }) => condition === 'well' && writable);
-  await cluster.whole(standby);
+  await cluster.waitUntilHealthy(standby);
 });
 after(async () => {
   wires.heal();

@@ -51,7 +51,7 @@ before(async () => {
   standby = await cluster.join('standby', voter, { portal: { port: ports[1] } });
   for (const [i, gateway] of [voter, standby].entries()) {
     portals.set(gateway, `http://127.0.0.1:${ports[i]}`);
-    await cluster.whole(gateway);
+    await cluster.waitUntilHealthy(gateway);
   }
   await addOurDomain(voter, 'example.org');
   const stage = pdfStage(voter);

@@ -34,7 +34,7 @@ let deferred: string[];
 
 const eventually = (condition: () => boolean | Promise<boolean>): Promise<void> =>
   until(condition, WITHIN_MS, () => cluster.output());
-const run = ({ settingsFile }: Gateway, ...words: string[]) => succeeds(cli(settingsFile, ...words));
+const run = ({ settingsFile }: Gateway, ...args: string[]) => succeeds(cli(settingsFile, ...args));
 const readStatus = async ({ admin }: Gateway): Promise<GatewayStatus> =>
   (await admin.query<{ status: GatewayStatus }>('status.overview')).status;
 
@@ -52,7 +52,7 @@ before(async () => {
   voter = cluster.first;
   await addDomain(voter, OURS);
   standby = await cluster.join();
-  for (const gateway of [voter, standby]) await cluster.whole(gateway);
+  for (const gateway of [voter, standby]) await cluster.waitUntilHealthy(gateway);
   await quarantineByRule(cluster, [voter, standby]);
 });
 after(async () => {
@@ -140,7 +140,7 @@ it('names the same duplicates on both gateways after the cut', async () => {
 });
 
 it('says on a standby that starts alone since when it is out of date', async () => {
-  await cluster.whole(standby);
+  await cluster.waitUntilHealthy(standby);
   await standby.stop();
   const stoppedMs = Date.now();
   await killWithEtcd(voter);

@@ -45,7 +45,7 @@ before(async () => {
   await addDomain(cluster.first, OURS);
   await cluster.join();
   [first, second] = cluster.gateways as [Gateway, Gateway];
-  for (const gateway of [first, second]) await cluster.whole(gateway);
+  for (const gateway of [first, second]) await cluster.waitUntilHealthy(gateway);
   await quarantineByRule(cluster, [first, second]);
 });
 after(async () => {
@@ -61,8 +61,8 @@ const quarantinedIds = async (on: Gateway): Promise<string[]> =>
   (await on.admin.query<QuarantineRow[]>('queue.held')).map(({ spoolId }) => spoolId);
 const getCounts = ({ layout }: Gateway) => readCounts(layout.shadowCounts)!;
 
-const switchover = ({ settingsFile }: Gateway, ...words: string[]) =>
-  cli(settingsFile, 'cluster', 'switchover', ...words);
+const switchover = ({ settingsFile }: Gateway, ...args: string[]) =>
+  cli(settingsFile, 'cluster', 'switchover', ...args);
 const rolesOn = async (gateway: Gateway): Promise<string[]> =>
   (await cluster.status(gateway)).members.map(({ role }) => role);
 
@@ -100,7 +100,7 @@ describe('a pair without a witness', () => {
     it(`delivers the messages of both once after a power cut, if the ${order} starts first`, async () => {
       const pair = order === 'voter' ? [first, second] : [second, first];
       const subjects = [`${order}-early`, `${order}-late`];
-      for (const gateway of pair) await cluster.whole(gateway);
+      for (const gateway of pair) await cluster.waitUntilHealthy(gateway);
       isDeferring = true;
       const ids = await Promise.all(pair.map((gateway, n) => acceptMessage(gateway, subjects[n]!, [LATER])));
       await untilTwoCopies(pair, ids, WITHIN_MS, () => cluster.output());
@@ -110,13 +110,13 @@ describe('a pair without a witness', () => {
       await pair[0]!.start();
       await eventually(() => subjects.every((subject) => getRecipients(subject).length > 0));
       await pair[1]!.start();
-      for (const gateway of pair) await cluster.whole(gateway);
+      for (const gateway of pair) await cluster.waitUntilHealthy(gateway);
       await eventually(() => ids.every((id) => findOwners(pair, id).length === 0));
       assert.deepEqual(subjects.map(getRecipients), [[LATER], [LATER]]);
     });
 
   it('hands the voter role over and back while mail and changes continue', async () => {
-    for (const gateway of [first, second]) await cluster.whole(gateway);
+    for (const gateway of [first, second]) await cluster.waitUntilHealthy(gateway);
     assert.match(
       (await switchover(first, '--dry-run')).out,
       /gw-2 becomes the voter, and gw-1 becomes its standby/,

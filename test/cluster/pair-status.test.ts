@@ -77,7 +77,7 @@ async function restartStandby(aheadHours: number): Promise<void> {
   );
   await standby.stop();
   await standby.start(shiftedClock(aheadHours * 3600));
-  await cluster.whole(standby);
+  await cluster.waitUntilHealthy(standby);
 }
 
 const send = (by: Gateway, to: string): Promise<string> =>
@@ -127,7 +127,7 @@ it('warns before a cluster is created on addresses that no other machine can rea
   await voter.admin.mutate('policy.saveDraft', { book: { ...published!.book, rules }, version });
   await voter.admin.mutate('policy.publish', { version: version + 1, reason: 'test' });
   standby = await cluster.join();
-  await cluster.whole(standby);
+  await cluster.waitUntilHealthy(standby);
   await quarantineByRule(cluster, [voter, standby]);
   const url = `http://127.0.0.1:${(hook.address() as AddressInfo).port}/`;
   for (const [kind, target] of Object.entries({ mail: TEAM, webhook: url }))
@@ -187,7 +187,7 @@ it("says on the standby how many of the dead voter's messages wait, until when, 
   }
   await sentOnce('pair-apart');
   await voter.start();
-  await cluster.whole(voter);
+  await cluster.waitUntilHealthy(voter);
 });
 
 it('says on a witness whether it votes', async () => {

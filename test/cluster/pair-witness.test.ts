@@ -113,7 +113,7 @@ describe('a pair of gateways', () => {
         () => true,
         () => false,
       );
-    await cluster.whole(second);
+    await cluster.waitUntilHealthy(second);
     await until(isAccepted, WITHIN_MS, () => cluster.output());
     await killWithEtcd(second);
     await addDomain(first, 'second-is-gone.example');
@@ -172,7 +172,7 @@ describe('a pair of gateways', () => {
     await cluster.waitForStatus(first, ({ condition }) => condition === 'witness-gone');
     started = startReplacement(first, 'witness');
     witness = await cluster.witness(await started.offer());
-    assert.equal(await started.ended, 0, `${started.said()}\n${cluster.output()}`);
+    assert.equal(await started.ended, 0, `${started.output()}\n${cluster.output()}`);
     await cluster.voting(3);
   });
 

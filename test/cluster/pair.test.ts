@@ -120,7 +120,7 @@ describe('a pair without a witness', () => {
   });
 
   it('keeps waiting messages on both gateways when each is drained in turn', async () => {
-    for (const gateway of [first, second]) await cluster.whole(gateway);
+    for (const gateway of [first, second]) await cluster.waitUntilHealthy(gateway);
     await quarantineByRule(cluster, [first, second]);
     waiting.copied = await acceptMessage(first, 'copied', RECIPIENTS);
     waiting.bounced = await acceptMessage(first, 'bounced', [`held@${OURS}`], 'a@later.example');

@@ -44,7 +44,7 @@ before(async () => {
   dies = await cluster.join('auto', cluster.first, buildSettings(ports[0]!));
   await cluster.join('auto', cluster.first, buildSettings(ports[2]!));
   await cluster.voting(3);
-  for (const gateway of cluster.gateways) await cluster.whole(gateway);
+  for (const gateway of cluster.gateways) await cluster.waitUntilHealthy(gateway);
   stay = cluster.gateways.filter((gateway) => gateway !== dies);
   front = await portalFront(ports);
   browser = await testBrowser();

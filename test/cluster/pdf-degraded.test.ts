@@ -66,7 +66,7 @@ before(async () => {
   await cluster.init();
   voter = cluster.first;
   standby = await cluster.join('standby', voter, { portal: { port: second } });
-  for (const gateway of [voter, standby]) await cluster.whole(gateway);
+  for (const gateway of [voter, standby]) await cluster.waitUntilHealthy(gateway);
   stage = pdfStage(standby);
   await standby.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
   await stage.setPolicy({ portalUrl: PUBLIC });
@@ -200,7 +200,7 @@ describe('a gateway that cannot reach the log', () => {
 
 describe('an IP address that has tried too many passwords', () => {
   it('is also locked out on the other gateway', async () => {
-    await cluster.whole(standby);
+    await cluster.waitUntilHealthy(standby);
     const targets: Conversation[] = [];
     for (let i = 0; i < 5; i++) targets.push(await conversationWith(`target-${i}@partner.example`));
     const guess = async (portalUrl: string, target: Conversation): Promise<number> =>
@@ -219,7 +219,7 @@ describe('an IP address that has tried too many passwords', () => {
 
 describe('the mail add-in', () => {
   it("has the same manifest on both gateways, which accept each other's tokens", async () => {
-    await cluster.whole(standby);
+    await cluster.waitUntilHealthy(standby);
     await voter.admin.mutate('addIn.setPreview', { enabled: true });
     const onVoter = addInClient(voter, `${voterPortal}/add-in/`);
     const onStandby = addInClient(standby, `${standbyPortal}/add-in/`);

@@ -126,7 +126,7 @@ describe('a survivor whose etcd data cannot be read', () => {
 
   it('recovers from the logs and reports what may be missing', async () => {
     const [first, second] = cluster.gateways as [Gateway, Gateway];
-    await cluster.whole(first);
+    await cluster.waitUntilHealthy(first);
     await addDomain(first, 'known.example');
     await killWithEtcd(second);
     await killWithEtcd(first);

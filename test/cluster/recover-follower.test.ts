@@ -20,7 +20,7 @@ after(() => cluster?.remove());
 describe('a survivor whose log was behind that of another', () => {
   it("recovers with the other's events, and the other follows", async () => {
     const [first, second, third] = cluster.gateways as [Gateway, Gateway, Gateway];
-    await cluster.whole(first);
+    await cluster.waitUntilHealthy(first);
     await killAll(second);
     await addDomain(first, 'only-with-the-other.example');
     await cluster.waitForDomain(third, 'only-with-the-other.example');

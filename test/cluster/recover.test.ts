@@ -49,7 +49,7 @@ async function assertRecoveryAborts(args: readonly string[]): Promise<void> {
   assert.ok(existsSync(join(first.layout.etcd, 'gen1')), 'the old engine is where it was');
   await succeeds(cli(first.settingsFile, 'cluster', 'recover', '--cancel', '--reason', 'test'));
   assert.equal(await repeated.ended, 1);
-  assert.match(repeated.said(), /No new generation has begun: the recovery was cancelled/);
+  assert.match(repeated.output(), /No new generation has begun: the recovery was cancelled/);
   await cluster.waitForStatus(
     first,
     ({ reason, generation }) => generation === 1 && !reason.includes('new generation'),

@@ -60,9 +60,9 @@ async function assertJoinRefused(
 }
 
 const byCommand =
-  (...words: readonly string[]) =>
+  (...args: readonly string[]) =>
   ({ settingsFile }: UnjoinedGateway) =>
-    succeeds(cli(settingsFile, 'cluster', 'join', ...words));
+    succeeds(cli(settingsFile, 'cluster', 'join', ...args));
 
 const joinAt =
   ([address, token]: readonly [string, string], nowMs: () => number) =>

@@ -32,7 +32,7 @@ function send(port: number, from: string, to: string): Promise<unknown> {
   return until(isAccepted, WITHIN_MS, () => cluster.output());
 }
 
-const run = async (on: Gateway, ...words: string[]) => (await succeeds(cli(on.settingsFile, ...words))).out;
+const run = async (on: Gateway, ...args: string[]) => (await succeeds(cli(on.settingsFile, ...args))).out;
 
 before(async () => {
   cluster = await ScratchCluster.voters(3);

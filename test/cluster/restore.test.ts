@@ -27,7 +27,7 @@ before(async () => {
   await cluster.init();
   first = cluster.first;
   second = await cluster.join('gateway');
-  for (const gateway of [first, second]) await cluster.whole(gateway);
+  for (const gateway of [first, second]) await cluster.waitUntilHealthy(gateway);
   target = join(cluster.folder, 'backups');
   keyFile = join(cluster.folder, 'backup.key');
   mkdirSync(target);
@@ -82,7 +82,7 @@ describe('the backup of a gateway', () => {
     await restore(copy, second);
     await second.start();
     await first.start();
-    for (const gateway of [first, second]) await cluster.whole(gateway);
+    for (const gateway of [first, second]) await cluster.waitUntilHealthy(gateway);
     await hasTwoCopies();
   });
 

@@ -8,7 +8,7 @@ const WITHIN_MS = 240_000;
 
 export interface RunningCommand {
   /** The output so far, stdout and stderr combined. */
-  said(): string;
+  output(): string;
   /** Waits until the output matches. */
   waitForOutput(what: RegExp): Promise<RegExpExecArray>;
   /** The exit code, or null if it was killed. */
@@ -28,7 +28,7 @@ export function runningCommand(on: Gateway, ...words: readonly string[]): Runnin
   }
   const ended = new Promise<number | null>((resolve) => child.once('close', resolve));
   return {
-    said: () => output,
+    output: () => output,
     ended,
     async waitForOutput(what) {
       await until(

@@ -74,8 +74,8 @@ const eventually = (condition: () => Promise<boolean>): Promise<void> =>
     WITHIN_MS,
     () => cluster.output(),
   );
-const system = async (on: Gateway, ...words: string[]): Promise<string> =>
-  (await succeeds(cli(on.settingsFile, 'system', ...words, '--reason', 'test'))).out;
+const system = async (on: Gateway, ...args: string[]): Promise<string> =>
+  (await succeeds(cli(on.settingsFile, 'system', ...args, '--reason', 'test'))).out;
 const alertsOn = async (gateway: Gateway): Promise<string> =>
   JSON.stringify(await gateway.admin.query('status.overview'));
 const countEvents = async (on: Gateway, search: string): Promise<number> =>
@@ -126,7 +126,7 @@ describe('the TLS certificates of a pair', () => {
       acme: { address: STANDBY_ADDRESS },
     });
     for (const gateway of [voter, standby]) {
-      await cluster.whole(gateway);
+      await cluster.waitUntilHealthy(gateway);
       await eventually(async () => isService(await overSmtp(gateway)));
       assert.ok(isService(await overSmtp(gateway, SERVICE)));
       await eventually(async () => /Sealgate/.test((await overSmtp(gateway, 'gateway.example.org')).issuer));

@@ -58,8 +58,8 @@ function passwordFile(user: string): string {
   return join(folder, user);
 }
 
-const setPassword = (user: string, ...words: string[]) =>
-  cli(first.settingsFile, 'routes', 'set-password', ...words, '--password-file', passwordFile(user));
+const setPassword = (user: string, ...args: string[]) =>
+  cli(first.settingsFile, 'routes', 'set-password', ...args, '--password-file', passwordFile(user));
 
 async function untilSame(): Promise<void> {
   let last: SettingsComparison | null = null;
@@ -170,7 +170,7 @@ it('gives a new gateway all passwords and the CA', async () => {
     const file = join(data, '..', 'sealgate.yaml');
     writeFileSync(file, stringify({ ...parse(readFileSync(file, 'utf8')), send: undefined }));
   });
-  await cluster.whole(first);
+  await cluster.waitUntilHealthy(first);
   await untilSame();
   await deliver(second, Object.keys(passwords));
   assert.doesNotMatch((await cli(second.settingsFile, 'status')).out, /no password/);
@@ -187,7 +187,7 @@ it('gives a gateway the password that was changed while it was down', async () =
   passwords.after = 'changed while one was down';
   assert.match((await setPassword('after', 'after.example')).out, /stored, but not yet on gw-2/);
   await second.start();
-  await cluster.whole(first);
+  await cluster.waitUntilHealthy(first);
   await untilSame();
   await deliver(second, ['after']);
 });

@@ -36,8 +36,8 @@ before(async () => {
 });
 after(() => cluster?.remove());
 
-const config = (on: Gateway, ...words: string[]) => cli(on.settingsFile, 'config', ...words);
-const change = (on: Gateway, ...words: string[]) => config(on, ...words, '--reason', 'a test');
+const config = (on: Gateway, ...args: string[]) => cli(on.settingsFile, 'config', ...args);
+const change = (on: Gateway, ...args: string[]) => config(on, ...args, '--reason', 'a test');
 const readSettingsFile = (gateway: Gateway) => parse(readFileSync(gateway.settingsFile, 'utf8'));
 
 /** The inside listener's reply to EHLO. */
@@ -83,7 +83,7 @@ it("delivers a new gateway's first message by the cluster's routes", async () =>
   await submit(second.insidePort, { from: 'ann@acme.example', to: ['bob@partner.example'], mail });
   await first.arrival('bob@partner.example');
   assert.doesNotMatch(second.output(), /restart requested/);
-  await cluster.whole(first);
+  await cluster.waitUntilHealthy(first);
   assert.match((await succeeds(config(second, 'compare'))).out, /No differences found/);
 });
 

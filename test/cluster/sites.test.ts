@@ -76,7 +76,7 @@ describe('a cluster with two sites', () => {
         gateway,
         ({ isCutOffChoiceOpen, advice }) => !isCutOffChoiceOpen && !advice.join().includes('cut-off site'),
       );
-    for (const gateway of cluster.gateways) await cluster.whole(gateway);
+    for (const gateway of cluster.gateways) await cluster.waitUntilHealthy(gateway);
   });
 
   it('accepts and delivers mail at both sites while the link is cut', async () => {
@@ -87,7 +87,7 @@ describe('a cluster with two sites', () => {
     wires.isolate(getFolder(south[0]));
     await assertDelivers(south[0], 'alone');
     wires.heal();
-    for (const gateway of cluster.gateways) await cluster.whole(gateway);
+    for (const gateway of cluster.gateways) await cluster.waitUntilHealthy(gateway);
     await eventually(() =>
       cluster.gateways.every(({ layout }) => readCounts(layout.shadowCounts)?.returning === false),
     );

@@ -20,9 +20,9 @@ let gateway: TryOut;
 let files: ServerFiles;
 let liftLimit: (() => void) | undefined;
 
-const sealgate = (...words: string[]) => cli(join(gateway.folder, 'sealgate.yaml'), ...words);
-const change = (...words: string[]) => sealgate(...words, '--reason', 'test');
-const readJson = async (...words: string[]) => JSON.parse((await sealgate(...words, '--json')).out);
+const sealgate = (...args: string[]) => cli(join(gateway.folder, 'sealgate.yaml'), ...args);
+const change = (...args: string[]) => sealgate(...args, '--reason', 'test');
+const readJson = async (...args: string[]) => JSON.parse((await sealgate(...args, '--json')).out);
 
 before(async () => {
   files = serverFiles();

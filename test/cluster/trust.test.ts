@@ -32,8 +32,8 @@ let standby: Gateway;
 let resolver: Resolver;
 let publicCa: OpensslCa;
 
-const change = async ({ settingsFile }: Gateway, ...words: string[]): Promise<string> =>
-  (await succeeds(cli(settingsFile, ...words, '--reason', 'test'))).out;
+const change = async ({ settingsFile }: Gateway, ...args: string[]): Promise<string> =>
+  (await succeeds(cli(settingsFile, ...args, '--reason', 'test'))).out;
 const waitUntil = (condition: () => Promise<boolean>): Promise<void> =>
   until(condition, 120_000, () => cluster.output());
 const listDiscoveredDomains = async ({ admin }: Gateway): Promise<string[]> =>
@@ -64,7 +64,7 @@ before(async () => {
   await cluster.init();
   voter = cluster.first;
   standby = await cluster.join('standby');
-  for (const gateway of [voter, standby]) await cluster.whole(gateway);
+  for (const gateway of [voter, standby]) await cluster.waitUntilHealthy(gateway);
   await addOurDomain(voter, 'example.org');
   await change(voter, 'discovery', 'on');
   await cluster.waitForDomain(standby, 'example.org');

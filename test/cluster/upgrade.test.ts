@@ -44,7 +44,7 @@ async function upgrade(gateway: Gateway): Promise<void> {
   await gateway.stop();
   await stage.goesOn(stage.others(gateway), beganMs);
   await gateway.start();
-  await stage.cluster.whole(gateway);
+  await stage.cluster.waitUntilHealthy(gateway);
   const endedMs = performance.now();
   stage.fault('upgraded', { beganMs, endedMs });
   stage.loadOn(gateway);
@@ -91,5 +91,5 @@ it('prevents a downgrade to a version that cannot read the log', async () => {
   await neverReady;
   simulateVersion('new');
   await third.start();
-  await stage.cluster.whole(third);
+  await stage.cluster.waitUntilHealthy(third);
 });

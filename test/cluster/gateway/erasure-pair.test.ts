@@ -60,7 +60,7 @@ before(async () => {
   await addDomain(cluster.first, OURS);
   await cluster.join();
   [first, second] = cluster.gateways as [Gateway, Gateway];
-  for (const gateway of [first, second]) await cluster.whole(gateway);
+  for (const gateway of [first, second]) await cluster.waitUntilHealthy(gateway);
   for (const word of WORDS) {
     const address = getAddress(word);
     await first.admin.mutate('people.enroll', { address, name: `Ann de ${word}` });
@@ -81,7 +81,7 @@ after(async () => {
 describe('an erasure on a pair', () => {
   it('clears the etcd data that a switchover has left on the standby', async () => {
     await succeeds(cli(first.settingsFile, 'cluster', 'switchover', '--reason', 'maintenance'));
-    for (const gateway of [first, second]) await cluster.whole(gateway);
+    for (const gateway of [first, second]) await cluster.waitUntilHealthy(gateway);
     assert.notDeepEqual(await filesContaining(first.layout.etcd, BOTH_UP), []);
     await erase(first, BOTH_UP);
     await waitUntilErased([first.layout.etcd]);

@@ -39,7 +39,7 @@ let clockServer: TsaServer;
 const earlier = { pdf: '', webmail: '', spoolId: '', wrapped: [] as Buffer[] };
 
 const query = <T>(name: string, input?: unknown): Promise<T> => stage.gateway.admin.query<T>(name, input);
-const run = (...words: string[]) => cli(stage.gateway.settingsFile, ...words);
+const run = (...args: string[]) => cli(stage.gateway.settingsFile, ...args);
 const pathTo = (name: string): string => join(stage.gateway.folder, name);
 const erase = (address: string) =>
   stage.gateway.admin.mutate('erasure.erase', { address, confirm: address, reason: 'case 7' });

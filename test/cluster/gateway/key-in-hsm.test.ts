@@ -59,7 +59,7 @@ function takeTokensAway(): () => void {
 
 /** Leaves the gateway stopped, with a data folder restored entirely from its backup. */
 async function loseAndRestore(): Promise<void> {
-  const sealgate = async (...words: string[]) => (await succeeds(cli(gateway.settingsFile, ...words))).out;
+  const sealgate = async (...args: string[]) => (await succeeds(cli(gateway.settingsFile, ...args))).out;
   const key = join(gateway.folder, 'backup.key');
   const place = join(gateway.folder, 'backups');
   mkdirSync(place);

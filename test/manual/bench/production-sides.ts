@@ -97,7 +97,7 @@ export async function gatewayPair(around: Surroundings): Promise<Side> {
   await cluster.init();
   await cluster.join('gateway');
   for (const gateway of cluster.gateways) {
-    await cluster.whole(gateway);
+    await cluster.waitUntilHealthy(gateway);
     await waitForStartTls(gateway);
   }
   return gatewaySide('a pair', cluster.gateways, resolver, signatures);

@@ -31,7 +31,7 @@ export async function bench(): Promise<BenchRow[]> {
     await cluster.init();
     await configureGateway(cluster.first, PASS_THROUGH);
     const second = await cluster.join('gateway');
-    await cluster.whole(second);
+    await cluster.waitUntilHealthy(second);
     const ports = [cluster.first.insidePort, single.insidePort];
     await until(
       () => ackMs(ports[0]!, 1).then(Boolean, () => false),

@@ -28,7 +28,7 @@ export async function bench(): Promise<BenchRow[]> {
     const seconds: number[] = [];
     for (let round = 0; round < ROUNDS; round += 1) {
       if (round > 0) await dies.start();
-      for (const gateway of cluster.gateways) await cluster.whole(gateway);
+      for (const gateway of cluster.gateways) await cluster.waitUntilHealthy(gateway);
       seconds.push(await killToDelivery(cluster.first, dies, round));
     }
     return [

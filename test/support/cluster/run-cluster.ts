@@ -34,17 +34,17 @@ export interface CliResult {
 }
 
 /** Runs the CLI with a gateway's settings. */
-export function cli(settingsFile: string, ...words: readonly string[]): Promise<CliResult> {
-  return cliUnder([], settingsFile, ...words);
+export function cli(settingsFile: string, ...args: readonly string[]): Promise<CliResult> {
+  return cliUnder([], settingsFile, ...args);
 }
 
 /** The same, under another program such as strace. */
 export function cliUnder(
   wrapper: readonly string[],
   settingsFile: string,
-  ...words: readonly string[]
+  ...args: readonly string[]
 ): Promise<CliResult> {
-  const [program, ...line] = [...wrapper, process.execPath, PROGRAM, ...words, '--config', settingsFile];
+  const [program, ...line] = [...wrapper, process.execPath, PROGRAM, ...args, '--config', settingsFile];
   const child = spawn(program!, line, {
     stdio: ['ignore', 'pipe', 'pipe'],
   });
@@ -102,7 +102,7 @@ export class ScratchCluster {
       await cluster.init();
       while (cluster.gateways.length < count) await cluster.join();
       await cluster.voting(count);
-      for (const gateway of cluster.gateways) await cluster.whole(gateway);
+      for (const gateway of cluster.gateways) await cluster.waitUntilHealthy(gateway);
       return cluster;
     } catch (error) {
       await cluster.remove();
@@ -236,7 +236,7 @@ export class ScratchCluster {
   }
 
   /** Waits until this gateway can make changes and sees all members. */
-  async whole(gateway: Gateway): Promise<void> {
+  async waitUntilHealthy(gateway: Gateway): Promise<void> {
     await this.waitForStatus(gateway, ({ members, writable }) => writable && members.every((m) => m.alive));
   }
 

@@ -19,7 +19,7 @@ export async function drainInTurn(rounds: number, seed: number): Promise<FaultRe
       await gateway.stop();
       await gateway.start();
       stage.fault('drained and restarted', { beganMs, endedMs: performance.now() });
-      for (const member of stage.gateways) await stage.cluster.whole(member);
+      for (const member of stage.gateways) await stage.cluster.waitUntilHealthy(member);
       await succeeds(cli(gateway.settingsFile, ...words, '--cancel'));
       stage.loadOn(gateway);
       await stage.goesOn(stage.gateways, performance.now());

@@ -60,7 +60,7 @@ async function stopLeader(stage: ClusterStage): Promise<void> {
   const endedMs = performance.now();
   signalAll(leader, 'SIGCONT');
   stage.fault('leader stopped', { beganMs, endedMs, stale: leader });
-  await stage.cluster.whole(leader);
+  await stage.cluster.waitUntilHealthy(leader);
   await stage.goesOn(stage.gateways, endedMs);
   await stage.hasTwoCopies(stage.gateways);
 }
@@ -100,7 +100,7 @@ export async function pileUpAndLose(stage: ClusterStage, random: () => number): 
 
 async function comeBack(stage: ClusterStage, gateway: Gateway): Promise<void> {
   await gateway.start();
-  for (const member of stage.gateways) await stage.cluster.whole(member);
+  for (const member of stage.gateways) await stage.cluster.waitUntilHealthy(member);
   const sinceMs = performance.now();
   stage.loadOn(gateway);
   await stage.goesOn(stage.gateways, sinceMs);

@@ -51,7 +51,7 @@ async function cutOne(stage: ClusterStage, wires: Wires, n: number, random: () =
   wires.heal();
   const endedMs = performance.now();
   stage.fault(`${role} ${cut}`, { beganMs, endedMs });
-  for (const gateway of stage.gateways) await stage.cluster.whole(gateway);
+  for (const gateway of stage.gateways) await stage.cluster.waitUntilHealthy(gateway);
   await stage.goesOn(stage.gateways, endedMs);
   await stage.hasTwoCopies(stage.gateways);
 }

@@ -78,7 +78,7 @@ async function oldLog(stage: ClusterStage, gateway: Gateway): Promise<void> {
   await killGateway(stage, gateway);
   cpSync(ledger, copy, { recursive: true });
   await gateway.start();
-  await stage.step('waiting for all members to be alive', stage.cluster.whole(gateway));
+  await stage.step('waiting for all members to be alive', stage.cluster.waitUntilHealthy(gateway));
   stage.loadOn(gateway);
   await stage.changesGoOn(gateway);
   const beganMs = await killGateway(stage, gateway);
@@ -126,7 +126,7 @@ async function killGateway(stage: ClusterStage, gateway: Gateway): Promise<numbe
 /** Checks that it serves what the others decided while it was down, and participates again. */
 async function assertRejoined(stage: ClusterStage, gateway: Gateway, sinceMs: number): Promise<void> {
   for (const member of stage.gateways)
-    await stage.step('waiting for all members to be alive', stage.cluster.whole(member));
+    await stage.step('waiting for all members to be alive', stage.cluster.waitUntilHealthy(member));
   stage.recoveredMs.push(performance.now() - sinceMs);
   const domain = `round-${stage.faults.length}.example`;
   await stage.step(`adding ${domain}`, addDomain(stage.others(gateway)[0]!, domain));

@@ -33,8 +33,8 @@ before(async () => {
 beforeEach(() => stage.publishRules());
 after(() => stage?.remove());
 
-const sealgate = (...words: string[]): Promise<string> =>
-  expectSuccess(cli('--config', stage.gateway.settingsFile)(...words, '--reason', 'test'));
+const sealgate = (...args: string[]): Promise<string> =>
+  expectSuccess(cli('--config', stage.gateway.settingsFile)(...args, '--reason', 'test'));
 
 function itShowsTheOffer(name: string, to: string, outgoing: readonly Action[], icons: Icons): void {
   it(name, async (t) => {

@@ -25,7 +25,7 @@ import { type PastStage, pastStage } from './past-stage.ts';
 
 let stage: PastStage;
 const removals: (() => unknown)[] = [];
-const run: PastStage['run'] = (...words) => stage.run(...words);
+const run: PastStage['run'] = (...args) => stage.run(...args);
 
 before(async () => {
   stage = await pastStage((removal) => removals.unshift(removal));

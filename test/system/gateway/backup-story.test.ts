@@ -54,10 +54,10 @@ let place: string[];
 let files: string;
 let newest: string;
 
-function cli(...words: string[]): Promise<{ code: number; text: string }> {
+function cli(...args: string[]): Promise<{ code: number; text: string }> {
   const env = { ...process.env, SEALGATE_CONFIG: gateway.settingsFile };
   return new Promise((resolve) => {
-    execFile(process.execPath, [PROGRAM, ...words], { env }, (error, out, err) =>
+    execFile(process.execPath, [PROGRAM, ...args], { env }, (error, out, err) =>
       resolve({ code: error ? Number(error.code) : 0, text: out + err }),
     );
   });

@@ -25,7 +25,7 @@ before(async () => {
 });
 after(() => stage?.remove());
 
-const sealgate = (...words: string[]) => cli('--data', stage.gateway.layout.root)(...words);
+const sealgate = (...args: string[]) => cli('--data', stage.gateway.layout.root)(...args);
 const buildMessage = (from: string, to: string, id: string): string =>
   `From: ${from}\r\nTo: ${to}\r\nSubject: sealgatetestcontoso\r\nMessage-ID: <${id}@test.example>\r\n\r\nhello\r\n`;
 const sendFrom = (tenant: Tenant, mail: string): Promise<string> =>
@@ -38,11 +38,11 @@ const publishForAll = (act: 'nothing' | 'backToSender'): Promise<void> =>
   ]);
 
 /** Repeats the command until its output matches. */
-async function waitForOutput(expected: RegExp, ...words: string[]): Promise<CliRunResult> {
+async function waitForOutput(expected: RegExp, ...args: string[]): Promise<CliRunResult> {
   let end: CliRunResult | null = null;
   await until(
     async () => {
-      end = await sealgate(...words);
+      end = await sealgate(...args);
       return expected.test(end.out);
     },
     WAIT_MS,

@@ -24,7 +24,7 @@ before(async () => {
 });
 after(() => gateway?.remove());
 
-const sealgate = (...words: string[]) => cli('--data', gateway.layout.root)(...words);
+const sealgate = (...args: string[]) => cli('--data', gateway.layout.root)(...args);
 const inFolder = (name: string): string => join(gateway.folder, name);
 
 /** Certificate and key in one file. */

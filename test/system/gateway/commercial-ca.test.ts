@@ -26,8 +26,8 @@ function file(name: string, content: string): string {
 }
 
 /** The exit code and all output. */
-async function run(...words: string[]): Promise<string> {
-  const { code, out, error } = await cli(gateway.settingsFile, ...words);
+async function run(...args: string[]): Promise<string> {
+  const { code, out, error } = await cli(gateway.settingsFile, ...args);
   return `${code} ${out}${error}`;
 }
 

@@ -42,10 +42,10 @@ async function runWithApproval(procedure: string, input: object): Promise<Approv
   return row!;
 }
 
-function sealgate(...words: string[]): string {
+function sealgate(...args: string[]): string {
   const { stdout, stderr } = spawnSync(process.execPath, [
     PROGRAM,
-    ...words,
+    ...args,
     '--config',
     gateway.settingsFile,
   ]);

@@ -52,8 +52,8 @@ async function publish(ruleSet: RuleSet): Promise<void> {
   await admin.mutate('policy.publish', { version: version + 1, reason: 'test' });
 }
 
-async function sealgate(...words: string[]): Promise<string> {
-  const { out, err } = await cli('--config', stage.gateway.settingsFile)(...words);
+async function sealgate(...args: string[]): Promise<string> {
+  const { out, err } = await cli('--config', stage.gateway.settingsFile)(...args);
   return `${out}${err}`;
 }
 

@@ -42,8 +42,8 @@ const waitUntil = (
   failure = () => stage.gateway.output(),
 ): Promise<void> => until(condition, 90_000, failure);
 const pathTo = (name: string): string => join(stage.gateway.folder, name);
-async function run(...words: string[]): Promise<string> {
-  const { code, out, error } = await cli(stage.gateway.settingsFile, ...words);
+async function run(...args: string[]): Promise<string> {
+  const { code, out, error } = await cli(stage.gateway.settingsFile, ...args);
   assert.equal(code, 0, out + error);
   return out;
 }

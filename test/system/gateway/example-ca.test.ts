@@ -29,7 +29,7 @@ const SIGN_RULES = [
 
 let gateway: Gateway;
 
-const sealgate = (...words: string[]) => cli(gateway.settingsFile, ...words);
+const sealgate = (...args: string[]) => cli(gateway.settingsFile, ...args);
 const apply = (...flags: string[]) => sealgate('setup', 'apply', '--reason', 'test', ...flags);
 const caName = async () => (await gateway.admin.query<SetupState>('setup.state')).authority.name;
 

@@ -49,9 +49,9 @@ after(async () => {
   await other?.close();
 });
 
-async function sealgate(...words: string[]): Promise<{ status: number; said: string }> {
-  const { code, out, err } = await cli('--config', file)(...words);
-  return { status: code, said: `${out}${err}` };
+async function sealgate(...args: string[]): Promise<{ status: number; output: string }> {
+  const { code, out, err } = await cli('--config', file)(...args);
+  return { status: code, output: `${out}${err}` };
 }
 
 describe('the built-in rule sets, checked with dry runs', () => {
@@ -111,7 +111,7 @@ describe('the built-in rule sets, checked with dry runs', () => {
     const rulesFile = join(gateway.folder, 'book.yaml');
     writeFileSync(
       rulesFile,
-      (await sealgate('policy', 'book', 'board-and-hr', '--always', 'ceo@example.org')).said,
+      (await sealgate('policy', 'book', 'board-and-hr', '--always', 'ceo@example.org')).output,
     );
     assert.equal((await sealgate('policy', 'draft', rulesFile, '--dry-run')).status, 0);
     assert.match(readFileSync(rulesFile, 'utf8'), /board-and-hr:\n +- ceo@example.org/);
@@ -142,8 +142,8 @@ describe('a first run that stays in demo mode', () => {
     };
     writeFileSync(join(gateway.folder, 'answers.yaml'), JSON.stringify(given));
     assert.equal((await sealgate('setup', 'answer', join(gateway.folder, 'answers.yaml'))).status, 0);
-    const { status, said } = await sealgate('setup', 'apply', '--reason', 'first day');
-    assert.equal(status, 0, said);
+    const { status, output } = await sealgate('setup', 'apply', '--reason', 'first day');
+    assert.equal(status, 0, output);
     assert.doesNotMatch(readFileSync(file, 'utf8'), /0\.0\.0\.0/);
     const { tryOut, hostname, domains, lines, authority } = await state();
     assert.equal(tryOut, true);
@@ -159,7 +159,7 @@ describe('a first run that stays in demo mode', () => {
   });
 
   it('does nothing the second time, and is not offered again once declined', async () => {
-    assert.equal((await sealgate('setup', 'apply', '--dry-run')).said.trim(), 'nothing would change');
+    assert.equal((await sealgate('setup', 'apply', '--dry-run')).output.trim(), 'nothing would change');
     await admin.mutate('setup.decline', {});
     assert.equal((await state()).isOffered, false);
   });
@@ -174,7 +174,7 @@ describe('a first run that stays in demo mode', () => {
 
   it("plans webmail from the wizard's answers, and names what would not work", async () => {
     const port = await freePort();
-    async function planFor(changes: object): Promise<{ status: number; said: string }> {
+    async function planFor(changes: object): Promise<{ status: number; output: string }> {
       const answers = {
         organisation: { name: 'Acme Clinic', language: 'nl' },
         listen: { address: '127.0.0.1', insidePort: gateway.insidePort, outsidePort: gateway.outsidePort },
@@ -187,20 +187,20 @@ describe('a first run that stays in demo mode', () => {
       const loaded = await sealgate('setup', 'load', join(gateway.folder, 'answers.yaml'));
       return loaded.status === 0 ? sealgate('setup', 'apply', '--leave-demo', '--dry-run') : loaded;
     }
-    const { status, said } = await planFor({});
-    assert.equal(status, 0, said);
-    assert.match(said, /the name "Acme Clinic".*\nThe language of acme.example is set to nl/);
-    assert.ok(said.includes(`built-in webmail at https://gw.acme.example:${port}/`), said);
-    assert.match((await planFor({ encryption: { withoutKey: 'webmail-sms' } })).said, /^! .*SMS/m);
+    const { status, output } = await planFor({});
+    assert.equal(status, 0, output);
+    assert.match(output, /the name "Acme Clinic".*\nThe language of acme.example is set to nl/);
+    assert.ok(output.includes(`built-in webmail at https://gw.acme.example:${port}/`), output);
+    assert.match((await planFor({ encryption: { withoutKey: 'webmail-sms' } })).output, /^! .*SMS/m);
     assert.doesNotMatch(
-      (await planFor({ encryption: { withoutKey: 'pdf' } })).said,
+      (await planFor({ encryption: { withoutKey: 'pdf' } })).output,
       /built-in webmail|builtIn/,
     );
     const taken = await planFor({ webmail: { kind: 'upload', port: other.port } });
-    assert.equal(taken.status, 1, taken.said);
-    assert.match(taken.said, /Another program/);
-    assert.match((await planFor({ webmail: { kind: 'acme' } })).said, /agreesToTerms/);
-    assert.match((await planFor({ rules: { book: 'where-possible' } })).said, /either encryption or rules/);
+    assert.equal(taken.status, 1, taken.output);
+    assert.match(taken.output, /Another program/);
+    assert.match((await planFor({ webmail: { kind: 'acme' } })).output, /agreesToTerms/);
+    assert.match((await planFor({ rules: { book: 'where-possible' } })).output, /either encryption or rules/);
   });
 });
 
@@ -217,9 +217,9 @@ describe('changing the settings of a running gateway', () => {
   it('shows the diff, keeps comments, applies the change, and records who and why', async () => {
     const port = await freePort();
     const words = ['config', 'set', 'receive.listeners', JSON.stringify(insideListeners(port))];
-    const { status, said } = await sealgate(...words, '--reason', 'ticket 7');
-    assert.equal(status, 0, said);
-    assert.match(said, new RegExp(`- +port: ${gateway.insidePort}\n[^]*\\+ +port: ${port}\n`));
+    const { status, output } = await sealgate(...words, '--reason', 'ticket 7');
+    assert.equal(status, 0, output);
+    assert.match(output, new RegExp(`- +port: ${gateway.insidePort}\n[^]*\\+ +port: ${port}\n`));
     assert.ok(await isListening({ host: '127.0.0.1', port }));
     assert.match(readFileSync(file, 'utf8'), /hunter2/);
     const exposed = JSON.stringify([

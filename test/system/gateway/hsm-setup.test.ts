@@ -20,9 +20,9 @@ describe('hsm setup', () => {
   let soft: SoftHsm;
   let token: SoftToken;
   let gateway: Gateway;
-  const setUp = (pin: string, ...words: string[]) =>
-    cliWithPin(pin, soft.env, gateway.settingsFile, 'hsm', 'setup', '--module', soft.module, ...words);
-  const hsm = (...words: string[]) => succeeds(cli(gateway.settingsFile, 'hsm', ...words));
+  const setUp = (pin: string, ...args: string[]) =>
+    cliWithPin(pin, soft.env, gateway.settingsFile, 'hsm', 'setup', '--module', soft.module, ...args);
+  const hsm = (...args: string[]) => succeeds(cli(gateway.settingsFile, 'hsm', ...args));
   const fingerprintIn = ({ out }: { out: string }): string => FINGERPRINT.exec(out)?.[1] ?? assert.fail(out);
   const pinFile = (): string => join(gateway.folder, 'hsm-pin');
 

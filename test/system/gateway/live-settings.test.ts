@@ -226,8 +226,7 @@ function issueCertificate(server: string): string {
 }
 
 it('a shared certificate turns TLS on for every server, and its removal turns it off', async () => {
-  const system = (...words: string[]) =>
-    expectSuccess(run('system', ...words, '--shared', '--reason', 'test'));
+  const system = (...args: string[]) => expectSuccess(run('system', ...args, '--shared', '--reason', 'test'));
   await duringSmtpSession(async () => {
     for (const server of SHARED_CERTIFICATE_SERVERS)
       await system('upload-certificate', server, issueCertificate(server));

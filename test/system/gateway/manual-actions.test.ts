@@ -57,11 +57,11 @@ before(async () => {
 });
 after(() => gateway?.remove());
 
-const sealgate = (...words: string[]) => cli('--data', gateway.layout.root)(...words);
-const runSuccessfully = async (...words: string[]): Promise<string> => {
-  const end = await sealgate(...words);
-  assert.equal(end.code, 0, end.err);
-  return end.out;
+const sealgate = (...args: string[]) => cli('--data', gateway.layout.root)(...args);
+const runSuccessfully = async (...args: string[]): Promise<string> => {
+  const result = await sealgate(...args);
+  assert.equal(result.code, 0, result.err);
+  return result.out;
 };
 const send = (to: string): Promise<string> =>
   submit(gateway.insidePort, {
@@ -138,10 +138,10 @@ describe('a queued message', () => {
     const first = await waitForQueued('two@down.example');
     const second = await waitForQueued('copy@down.example');
     assert.equal(first.spoolId, second.spoolId);
-    const end = await sealgate('queue', 'delete', first.spoolId, '--reason', 'test');
-    assert.equal(end.code, 1);
+    const result = await sealgate('queue', 'delete', first.spoolId, '--reason', 'test');
+    assert.equal(result.code, 1);
     for (const text of [first.queueId, second.queueId, 'copy@down.example'])
-      assert.ok(end.err.includes(text), end.err);
+      assert.ok(result.err.includes(text), result.err);
     // The prefix that all of this gateway's IDs share never selects a message, even if there is only one.
     await runSuccessfully('queue', 'delete', second.queueId, '--reason', 'test');
     await until(
@@ -172,7 +172,7 @@ describe('a message quarantined by a rule', () => {
     assert.equal(rule, 'boss reads it');
     await waitForState(spoolId, 'held');
     const { decision } = await story(spoolId);
-    const release = (...words: string[]) => sealgate('queue', 'release', spoolId, ...words);
+    const release = (...args: string[]) => sealgate('queue', 'release', spoolId, ...args);
     const again = await release('--reason', 'try');
     assert.equal(again.code, 1);
     assert.match(again.err, /Still quarantined by the rule "boss reads it"/);
@@ -210,8 +210,8 @@ describe('a message quarantined by a rule', () => {
     assert.match(keyless.err, /^Still quarantined: /);
     const waits = await waitForQuarantined(secret, 'recipient-key-missing');
     assert.equal(waits.rule, null);
-    const end = await sealgate('queue', 'release', waits.holdId, '--past-rule', '--reason', 'out with it');
-    assert.match(end.err, /no rule or finding that can be skipped/);
+    const result = await sealgate('queue', 'release', waits.holdId, '--past-rule', '--reason', 'out with it');
+    assert.match(result.err, /no rule or finding that can be skipped/);
   });
 
   it('stays quarantined if no other rule says how to deliver it', async () => {

@@ -33,7 +33,7 @@ describeInOwnNetwork('a gateway with openCryptoki', import.meta.filename, {}, ()
   let carol: GnupgPartner;
   let messages = 0;
 
-  const hsm = (...words: string[]) => cli(gateway.settingsFile, 'hsm', ...words);
+  const hsm = (...args: string[]) => cli(gateway.settingsFile, 'hsm', ...args);
   const hsmKeys = async () => (await gateway.admin.query<HsmKeysOverview>('residentKeys.read')).keys;
   const importFile = (file: Buffer, password = '') =>
     gateway.admin.mutate('certificates.import', {

@@ -50,7 +50,7 @@ export interface OwnNetwork {
   readonly root: string;
   readonly socket: string;
   /** Runs a program in the sandbox. */
-  run(...words: string[]): string;
+  run(...args: string[]): string;
   /** Starts `sealgate network serve` in the sandbox. */
   serve(): Promise<void>;
   /** Simulates a power cut. */
@@ -89,8 +89,8 @@ export async function ownNetwork(): Promise<OwnNetwork> {
   for (const kind of ['net', 'uts', 'mnt'])
     assert.notEqual(readlinkSync(`/proc/${holder.pid}/ns/${kind}`), readlinkSync(`/proc/self/ns/${kind}`));
   const there = ['--target', String(holder.pid), ...NAMESPACES];
-  const run = (...words: string[]): string =>
-    execFileSync('nsenter', [...there, ...words], { encoding: 'utf8' });
+  const run = (...args: string[]): string =>
+    execFileSync('nsenter', [...there, ...args], { encoding: 'utf8' });
   run(join(root, 'bin/systemctl'), 'restart', 'systemd-networkd');
   const socket = join(root, 'network.sock');
   let server: ChildProcess | null = null;

@@ -27,7 +27,7 @@ let gateway: Gateway;
 
 const change = <T>(name: string, input: object) =>
   gateway.admin.mutate<T>(name, { ...input, reason: 'test' });
-const run = (...words: string[]) => cli('--data', gateway.layout.root)(...words);
+const run = (...args: string[]) => cli('--data', gateway.layout.root)(...args);
 const preview = (holdId: string) => change<MessagePreview>('queue.preview', { holdId });
 const openssl = (args: string[]): string =>
   partner

@@ -212,11 +212,11 @@ describe('a spooled file that cannot be read', () => {
   });
 });
 
-const sealgate = (...words: string[]) => cli('--data', gateway.layout.root)(...words);
-const runSuccessfully = async (...words: string[]): Promise<string> => {
-  const end = await sealgate(...words);
-  assert.equal(end.code, 0, end.err);
-  return end.out;
+const sealgate = (...args: string[]) => cli('--data', gateway.layout.root)(...args);
+const runSuccessfully = async (...args: string[]): Promise<string> => {
+  const result = await sealgate(...args);
+  assert.equal(result.code, 0, result.err);
+  return result.out;
 };
 
 const sendSecret = (...to: string[]): Promise<string> =>
@@ -332,10 +332,10 @@ describe('managing a quarantined message', () => {
     for (const address of addresses) await sendSecret(address);
     const ids = (await waitForQuarantined(...addresses)).map(({ holdId }) => holdId);
     const gone = ids[0]?.replace(/.$/, (last) => (last === '0' ? '1' : '0')) ?? '';
-    const end = await sealgate('queue', 'return', ...ids, gone, '--reason', 'all of them');
-    assert.equal(end.code, 1);
-    assert.match(end.out, /3 messages/);
-    assert.match(end.err, /not in quarantine/);
+    const result = await sealgate('queue', 'return', ...ids, gone, '--reason', 'all of them');
+    assert.equal(result.code, 1);
+    assert.match(result.out, /3 messages/);
+    assert.match(result.err, /not in quarantine/);
     await until(
       () => reports().length === 4,
       WAIT_MS,

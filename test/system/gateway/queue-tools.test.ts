@@ -56,10 +56,10 @@ before(async () => {
 });
 after(() => gateway?.remove());
 
-const runSuccessfully = async (...words: string[]): Promise<string> => {
-  const end = await cli('--data', gateway.layout.root)(...words);
-  assert.equal(end.code, 0, end.err);
-  return end.out;
+const runSuccessfully = async (...args: string[]): Promise<string> => {
+  const result = await cli('--data', gateway.layout.root)(...args);
+  assert.equal(result.code, 0, result.err);
+  return result.out;
 };
 const list = (question = {}): Promise<ClusterQueueList> =>
   gateway.admin.query<ClusterQueueList>('queue.queuedEverywhere', question);
@@ -84,8 +84,8 @@ describe('the queue commands', () => {
   });
 
   it('list the queue and the traces in the requested order', async () => {
-    const listFirstRecipients = async (...words: string[]): Promise<string> =>
-      JSON.parse(await runSuccessfully(...words, '--json'))
+    const listFirstRecipients = async (...args: string[]): Promise<string> =>
+      JSON.parse(await runSuccessfully(...args, '--json'))
         .map(({ recipients }: QueueRow) => recipients[0]?.[0])
         .join('');
     assert.equal(await listFirstRecipients('queue', '--sort', 'to', '--descending', '--all'), 'dba');

@@ -35,16 +35,16 @@ describe('signing in to a gateway', () => {
   let provider: IdentityProvider;
   let page: string;
   let tls: TlsServerFiles;
-  const sealgate = (...words: string[]) =>
+  const sealgate = (...args: string[]) =>
     new Promise<{ isDone: boolean; out: string }>((resolve) => {
       execFile(
         process.execPath,
-        [PROGRAM, ...words, '--config', gateway.settingsFile],
+        [PROGRAM, ...args, '--config', gateway.settingsFile],
         (error, out, problem) => resolve({ isDone: error === null, out: out + problem }),
       );
     });
-  const runSuccessfully = async (...words: string[]): Promise<string> => {
-    const { isDone, out } = await sealgate(...words);
+  const runSuccessfully = async (...args: string[]): Promise<string> => {
+    const { isDone, out } = await sealgate(...args);
     assert.ok(isDone, out);
     return out;
   };

@@ -157,8 +157,8 @@ describe('MIME bombs', () => {
       );
       if (typeof reply === 'number') assert.equal(reply, 550);
       else {
-        const end = await stage.endOf(id, reply);
-        assert.match(end, /^delivered$|^too-complex|^malformed-message/);
+        const result = await stage.endOf(id, reply);
+        assert.match(result, /^delivered$|^too-complex|^malformed-message/);
       }
       await stage.incoming({ id: `${id}-after`, entity: PLAIN });
       noProcessEnded();

@@ -29,9 +29,9 @@ let mirror: Server;
 /** One for each step, so that no open connection is reused. */
 let hops: NextHop[];
 
-const run = (...words: string[]) => cli('--config', gateway.settingsFile)(...words);
-const change = (...words: string[]): Promise<string> =>
-  expectSuccess(run('roots', ...words, '--reason', 'test'));
+const run = (...args: string[]) => cli('--config', gateway.settingsFile)(...args);
+const change = (...args: string[]): Promise<string> =>
+  expectSuccess(run('roots', ...args, '--reason', 'test'));
 const waitUntil = (condition: () => boolean | Promise<boolean>) => until(condition, 60_000, gateway.output);
 const canDownload = async (): Promise<boolean> =>
   (await run('roots', 'update', '--tls', '--dry-run')).code === 0;

@@ -35,14 +35,14 @@ after(async () => {
   keyServer.close();
 });
 
-const sealgate = (...words: string[]) => cli('--config', gateway.settingsFile)(...words);
+const sealgate = (...args: string[]) => cli('--config', gateway.settingsFile)(...args);
 const rows = () => gateway.admin.query<QueueRow[]>('queue.list');
 const rowFor = async (to: string) => (await rows()).find(({ recipients }) => recipients.includes(to));
 
-async function succeeds(...words: string[]): Promise<string> {
-  const end = await sealgate(...words);
-  assert.equal(end.code, 0, JSON.stringify(end));
-  return end.out;
+async function succeeds(...args: string[]): Promise<string> {
+  const result = await sealgate(...args);
+  assert.equal(result.code, 0, JSON.stringify(result));
+  return result.out;
 }
 
 async function waitsForKey(to: string): Promise<string> {
@@ -93,9 +93,9 @@ it('moves it to the quarantine when stopped, resumes it, and bounces it', async 
 it('deletes by domain only a message that has no recipient elsewhere, and says so', async () => {
   await write('alone@three.example');
   await write('shared@three.example', 'other@four.example');
-  const end = await sealgate('queue', 'delete', '--domain', 'three.example', '--reason', 'closed');
-  assert.equal(end.code, 1);
-  assert.match(JSON.stringify(end), /also addressed to other domains/);
+  const result = await sealgate('queue', 'delete', '--domain', 'three.example', '--reason', 'closed');
+  assert.equal(result.code, 1);
+  assert.match(JSON.stringify(result), /also addressed to other domains/);
   assert.deepEqual((await rows()).flatMap(({ recipients }) => recipients).sort(), [
     'kept@one.example',
     'other@four.example',

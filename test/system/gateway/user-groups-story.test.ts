@@ -61,11 +61,11 @@ const staff = (...rows: string[]): Buffer =>
   Buffer.from(['Name;E-Mail-Adresse;Abteilung;Gruppen', ...rows, ''].join('\r\n'), 'latin1');
 const COLLEAGUES = Array.from({ length: 20 }, (_, n) => `Kollege ${n};k${n}@example.org;Technik;Alle`);
 
-const sealgate = (...words: string[]) => cli('--data', gateway.layout.root)(...words);
-async function runSuccessfully(...words: string[]): Promise<string> {
-  const end = await sealgate(...words);
-  assert.equal(end.code, 0, `${end.out}${end.err}`);
-  return end.out;
+const sealgate = (...args: string[]) => cli('--data', gateway.layout.root)(...args);
+async function runSuccessfully(...args: string[]): Promise<string> {
+  const result = await sealgate(...args);
+  assert.equal(result.code, 0, `${result.out}${result.err}`);
+  return result.out;
 }
 function file(name: string, content: string | Buffer): string {
   const path = join(gateway.folder, name);
@@ -167,9 +167,9 @@ describe('rules about users', () => {
 
   it('are not changed by a truncated file', async () => {
     const list = file('cut.csv', staff('Eva;eva@example.org;Vertrieb;Sales'));
-    const end = await sealgate('people', 'import', list, '--yes', '--reason', 'nightly');
-    assert.equal(end.code, 1);
-    assert.match(end.err, /more than 10%/);
+    const result = await sealgate('people', 'import', list, '--yes', '--reason', 'nightly');
+    assert.equal(result.code, 1);
+    assert.match(result.err, /more than 10%/);
     assert.match(await sendAndReceive('joerg@example.org', 'still board'), /smime-type=enveloped-data/);
   });
 
@@ -349,8 +349,8 @@ describe('the number of seats', () => {
   it('warns when it is exceeded, but stops no mail', async () => {
     await runSuccessfully('people', 'enroll', 'one@example.org', '--name', 'One');
     await runSuccessfully('people', 'enroll', 'two@example.org', '--name', 'Two');
-    const end = await sealgate('people', 'seats', '--limit', '1', '--reason', 'contract');
-    assert.match(end.out, /^\d+ of 1/);
+    const result = await sealgate('people', 'seats', '--limit', '1', '--reason', 'contract');
+    assert.match(result.out, /^\d+ of 1/);
     assert.match((await sealgate('status')).out, /More users than seats: \d+ of 1\./);
     assert.match(await sendAndReceive('joerg@example.org', 'beyond the seats'), /smime-type=enveloped-data/);
   });

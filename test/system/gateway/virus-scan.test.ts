@@ -36,8 +36,8 @@ let key: OpensslPartner;
 let reader: PdfPartner;
 let portalUrl: string;
 
-const sealgate = async (...words: string[]): Promise<string> =>
-  expectSuccess(cli('--config', gateway.settingsFile)(...words));
+const sealgate = async (...args: string[]): Promise<string> =>
+  expectSuccess(cli('--config', gateway.settingsFile)(...args));
 
 before(async () => {
   clamd = await runClamd();

@@ -39,8 +39,8 @@ describe('built-in webmail', () => {
   let dmz: WebmailServer;
   let port: number;
   let url: string;
-  const attempt = (...words: string[]) => cli(gateway.settingsFile, ...words);
-  const sealgate = async (...words: string[]): Promise<string> => (await succeeds(attempt(...words))).out;
+  const attempt = (...args: string[]) => cli(gateway.settingsFile, ...args);
+  const sealgate = async (...args: string[]): Promise<string> => (await succeeds(attempt(...args))).out;
 
   before(async () => {
     port = await freePort();

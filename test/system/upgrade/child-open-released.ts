@@ -38,7 +38,7 @@ const configs = readdirSync(folder)
   .filter((config) => existsSync(config));
 const clients = configs.map((config) => createAdminClient(dataLayout(join(config, '../data'))));
 const admin = clients[0]!;
-const sealgate = (...words: string[]) => run(process.execPath, [PROGRAM, ...words]);
+const sealgate = (...args: string[]) => run(process.execPath, [PROGRAM, ...args]);
 
 const files = join(folder, 'files');
 const peers = await startPeers(expected, files);
@@ -46,7 +46,7 @@ const opened: OpenedSet = {
   expected,
   files,
   arrived: peers.arrived,
-  command: async (...words) => (await sealgate(...words, '--config', configs[0]!)).stdout,
+  command: async (...args) => (await sealgate(...args, '--config', configs[0]!)).stdout,
 };
 
 /** Waits for `count` matching messages, and returns their sorted `sender recipient` lines. */
@@ -201,7 +201,7 @@ async function replaysContentDecisions(): Promise<void> {
 
 /** The release's own ready-made rules keep the log format. Their update needs a newer one. */
 async function warnsOfTemplateUpdate(): Promise<void> {
-  const policy = (...words: string[]) => sealgate('policy', ...words, '--config', configs[0]!);
+  const policy = (...args: string[]) => sealgate('policy', ...args, '--config', configs[0]!);
   assert.doesNotMatch((await policy('draft', join(FIXTURES, '8021e53-templates.json'))).stderr, /downgrade/);
   const { stdout, stderr } = await policy('add-template', 'health');
   assert.match(stderr, /Warning: .* cannot downgrade/);

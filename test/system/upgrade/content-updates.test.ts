@@ -72,7 +72,7 @@ function fileWith(name: string, content: string | Buffer): string {
   return join(gateway.folder, name);
 }
 
-const policy = (...words: string[]): Promise<string> => expectSuccess(run('policy', ...words));
+const policy = (...args: string[]): Promise<string> => expectSuccess(run('policy', ...args));
 const state = (): Promise<RuleSetState> => gateway.admin.query<RuleSetState>('policy.state');
 const saveDraft = (ruleSet: RuleSet): Promise<string> =>
   policy('draft', fileWith('rules.yaml', JSON.stringify(ruleSet)));

@@ -72,9 +72,9 @@ export async function decide({ book, words }: Example): Promise<{ rule: string |
   const candidate = { owner: null, ruleSet: read.ruleSet };
   let decisions: readonly DryRunDecision[] = [];
   async function respond(_procedure: string, { mail }: { mail: DryRunMail }) {
-    const end = await dryRunMessage({ mail, candidate, hostname: 'gateway', atMs: Date.now() }, callMain);
-    if (end.kind !== 'decided') throw new Error(JSON.stringify(end));
-    decisions = end.recipients.map(({ decision }) => decision);
+    const result = await dryRunMessage({ mail, candidate, hostname: 'gateway', atMs: Date.now() }, callMain);
+    if (result.kind !== 'decided') throw new Error(JSON.stringify(result));
+    decisions = result.recipients.map(({ decision }) => decision);
     return decisions;
   }
   const args = [...words.matchAll(/"([^"]*)"|\S+/g)].map(([all, quoted]) => quoted ?? all);

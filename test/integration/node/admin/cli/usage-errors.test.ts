@@ -68,10 +68,10 @@ describe('a usage error exits with 2 and shows the correct usage', () => {
     [['operators', 'add', 'otto', '--name', 'Otto'], /--roles is required/],
   ] as const) {
     it(words.join(' '), async () => {
-      const end = await cli('--data', folder)(...words);
-      assert.equal(end.code, 2, end.err);
-      assert.match(end.err, text);
-      assert.equal(end.out, '');
+      const result = await cli('--data', folder)(...words);
+      assert.equal(result.code, 2, result.err);
+      assert.match(result.err, text);
+      assert.equal(result.out, '');
     });
   }
 });
@@ -83,9 +83,9 @@ describe('a choice of keywords', () => {
       ['certs', 'tags', 'partner.example', 'none', '--reason', 'test'],
       ['certs', 'tags', 'partner.example', '+', '--reason', 'test'],
     ]) {
-      const end = await cli('--data', folder)(...words);
-      assert.equal(end.code, 1, words.join(' '));
-      assert.match(end.err, /No gateway is responding/);
+      const result = await cli('--data', folder)(...words);
+      assert.equal(result.code, 1, words.join(' '));
+      assert.match(result.err, /No gateway is responding/);
     }
   });
 });
@@ -99,9 +99,9 @@ describe('a text file in a code page', () => {
       ['pdf', 'set-template', file, '--domain', 'example.org'],
       ['pdf', 'set-policy', file, '--reason', 'test'],
     ]) {
-      const end = await cli('--data', folder)(...words);
-      assert.equal(end.code, 1, words.join(' '));
-      assert.match(end.err, /ansi\.yaml:2: .*save it as UTF-8/);
+      const result = await cli('--data', folder)(...words);
+      assert.equal(result.code, 1, words.join(' '));
+      assert.match(result.err, /ansi\.yaml:2: .*save it as UTF-8/);
     }
   });
   it('is accepted if only a comment is affected', async () => {
@@ -114,9 +114,9 @@ describe('a text file in a code page', () => {
 describe('without a running gateway', () => {
   it('every command that needs it exits with 1 and says why', async () => {
     for (const words of [['status'], ['queue'], ['trace'], ['certs'], ['audit'], ['people'], ['operators']]) {
-      const end = await cli('--data', folder)(...words);
-      assert.equal(end.code, 1, words.join(' '));
-      assert.match(end.err, /No gateway is responding in .*sealgate-cli-/);
+      const result = await cli('--data', folder)(...words);
+      assert.equal(result.code, 1, words.join(' '));
+      assert.match(result.err, /No gateway is responding in .*sealgate-cli-/);
     }
   });
   it('reports that the gateway belongs to another user', {
@@ -136,9 +136,9 @@ describe('without a running gateway', () => {
       ['certs', 'tags', 'partner.example', 'none', '--reason', 'each is somebody else'],
       ['certs', 'tags', 'partner.example', '-', '--reason', 'their mark'],
     ]) {
-      const end = await cli('--data', folder)(...words);
-      assert.equal(end.code, 1, `${words.join(' ')}: ${end.err}`);
-      assert.match(end.err, /No gateway is responding/);
+      const result = await cli('--data', folder)(...words);
+      assert.equal(result.code, 1, `${words.join(' ')}: ${result.err}`);
+      assert.match(result.err, /No gateway is responding/);
     }
   });
   it('commands that use the ledger do the same', async () => {
@@ -147,20 +147,20 @@ describe('without a running gateway', () => {
       ['audit', 'key'],
       ['audit', 'export', join(folder, 'log')],
     ]) {
-      const end = await cli('--data', folder)(...words);
-      assert.equal(end.code, 1, words.join(' '));
-      assert.match(end.err, /No gateway is responding/);
+      const result = await cli('--data', folder)(...words);
+      assert.equal(result.code, 1, words.join(' '));
+      assert.match(result.err, /No gateway is responding/);
     }
   });
   it('a missing file exits with 1', async () => {
-    const end = await cli('--data', folder)('audit', 'verify', join(folder, 'none'));
-    assert.equal(end.code, 1);
-    assert.match(end.err, /none: no such file or directory/);
+    const result = await cli('--data', folder)('audit', 'verify', join(folder, 'none'));
+    assert.equal(result.code, 1);
+    assert.match(result.err, /none: no such file or directory/);
   });
 });
 
 describe('the program', () => {
-  const run = (...words: string[]) => spawnSync(process.execPath, [PROGRAM, ...words], { encoding: 'utf8' });
+  const run = (...args: string[]) => spawnSync(process.execPath, [PROGRAM, ...args], { encoding: 'utf8' });
   it('lists the commands of a topic, even if the topic alone starts a process', () => {
     for (const [words, expected, other] of [
       [

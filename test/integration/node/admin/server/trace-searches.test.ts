@@ -30,7 +30,7 @@ async function stage(t: TestContext, format = LOG_FORMAT) {
     record(what, { ...by, atMs: by.atMs + state.aheadMs });
   /** Other gateways would reject a query with an unknown field. */
   const list = async (query: object) => assert.ok(!('isExport' in query));
-  const apiOf = (name: string) =>
+  const createApi = (name: string) =>
     adminRouter.createCaller({
       services: { disclose, queue: { listQueuedEverywhere: list, listQuarantinedEverywhere: list } },
       trace: { search: async () => ({ rows: [], next: null, silent: [] }), get: async () => ({ mail: {} }) },
@@ -41,12 +41,12 @@ async function stage(t: TestContext, format = LOG_FORMAT) {
       },
       log: pino({ level: 'silent' }),
     } as unknown as AdminContext);
-  const createMessagesCaller = (name: string) => apiOf(name).mails;
+  const createMessagesCaller = (name: string) => createApi(name).mails;
   const recorded = async (what = 'mails.list'): Promise<string[]> =>
     (await real.readStream(`disclosure/${what}`)).map(
       ({ kind, actor, payload }) => `${kind} ${actor} ${JSON.parse(Buffer.from(payload).toString()).about}`,
     );
-  return { state, ports, apiOf, createMessagesCaller, recorded };
+  return { state, ports, createApi, createMessagesCaller, recorded };
 }
 
 describe('a search of traces', () => {
@@ -113,11 +113,11 @@ describe('a search of traces', () => {
 });
 
 it('records each export of the queue and the quarantine, but not viewing them', async (t) => {
-  const { apiOf, recorded } = await stage(t);
+  const { createApi, recorded } = await stage(t);
   for (const list of ['queuedEverywhere', 'heldEverywhere'] as const) {
-    await apiOf('ben').queue[list]({});
+    await createApi('ben').queue[list]({});
     for (const after of [null, 'page 2', null])
-      await apiOf('anna').queue[list]({ sender: 'eva@example.org', isExport: true, after });
+      await createApi('anna').queue[list]({ sender: 'eva@example.org', isExport: true, after });
     assert.deepEqual(
       await recorded(`queue.${list}`),
       Array(2).fill('DataExported anna export: sender=eva@example.org'),

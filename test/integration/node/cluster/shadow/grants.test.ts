@@ -17,7 +17,7 @@ let cluster: FakeCluster;
 afterEach(() => cluster?.remove());
 
 /** The gateways that own the message. */
-const whoHas = (id: string): string[] =>
+const listOwners = (id: string): string[] =>
   [...cluster.gateways.values()]
     .filter(({ layout, names }) => names(layout.spoolReady).includes(`${id}.sgf`))
     .map(({ node }) => node);
@@ -26,7 +26,7 @@ const whoHas = (id: string): string[] =>
 function claimant(t: TestContext): {
   readonly store: CopyStore;
   readonly notes: OwnerJournal;
-  ask(from: string, what: string, question: object): Promise<unknown>;
+  call(from: string, what: string, question: object): Promise<unknown>;
 } {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-grants-'));
   const store = new CopyStore(folder, 0);
@@ -46,7 +46,7 @@ function claimant(t: TestContext): {
   return {
     store,
     notes,
-    async ask(from, what, question) {
+    async call(from, what, question) {
       const body = Readable.from([Buffer.from(JSON.stringify(question))]);
       const answer = await post.handle({
         from,
@@ -64,31 +64,31 @@ function claimant(t: TestContext): {
 
 describe('a gateway that has taken over another one', () => {
   it('keeps a copy that it has recorded as adopted, although the owner asked to discard it', async (t) => {
-    const { store, notes, ask } = claimant(t);
+    const { store, notes, call } = claimant(t);
     const id = newSpoolId('a', 1, Date.now());
     const other = newSpoolId('a', 1, Date.now());
     for (const spoolId of [id, other])
       await store.put('a', 1, spoolId, Readable.from([Buffer.from('mail')]), 4);
     await notes.recordAdopted([id], 2, 'c');
-    assert.equal(await ask('a', 'discard', { epoch: 3, ids: [id, other] }), 204);
+    assert.equal(await call('a', 'discard', { epoch: 3, ids: [id, other] }), 204);
     assert.deepEqual([...store.listEpochs('a')[0]!.ids], [id]);
   });
 
   it('grants a message that the owner has got back since an earlier adoption', async (t) => {
-    const { notes, ask } = claimant(t);
+    const { notes, call } = claimant(t);
     const ids = [newSpoolId('a', 1, Date.now())];
     await notes.recordAdopted(ids, 1, 'c');
-    assert.deepEqual(await ask('b', 'grant/1', { of: 'a', epoch: 2, ids }), { granted: ids, taken: [] });
-    assert.deepEqual(await ask('d', 'grant/1', { of: 'a', epoch: 2, ids }), { granted: [], taken: ids });
+    assert.deepEqual(await call('b', 'grant/1', { of: 'a', epoch: 2, ids }), { granted: ids, taken: [] });
+    assert.deepEqual(await call('d', 'grant/1', { of: 'a', epoch: 2, ids }), { granted: [], taken: ids });
   });
 
   it('grants a message to one holder, and says so to an owner that asks meanwhile', async (t) => {
-    const { ask } = claimant(t);
+    const { call } = claimant(t);
     const ids = [newSpoolId('a', 1, Date.now())];
     const [toB, toD, toA] = await Promise.all([
-      ask('b', 'grant', { of: 'a', epoch: 2, ids }),
-      ask('d', 'grant', { of: 'a', epoch: 2, ids }),
-      ask('a', 'adopted', { since: 1, epoch: 3, ids }),
+      call('b', 'grant', { of: 'a', epoch: 2, ids }),
+      call('d', 'grant', { of: 'a', epoch: 2, ids }),
+      call('a', 'adopted', { since: 1, epoch: 3, ids }),
     ]);
     assert.deepEqual(toB, { granted: ids, taken: [] });
     assert.deepEqual(toD, { granted: [], taken: ids });
@@ -115,7 +115,7 @@ describe('a message that was granted to its holder', () => {
     cluster.loseAnswers('/shadow/grant');
     cluster.cutOff('a');
     await until(
-      () => ids.some((id) => whoHas(id).length === 2),
+      () => ids.some((id) => listOwners(id).length === 2),
       WITHIN_MS,
       () => 'not taken over',
     );
@@ -126,7 +126,7 @@ describe('a message that was granted to its holder', () => {
       () => 'still returning',
     );
     cluster.loseAnswers(null);
-    const countHolders = (): number[] => ids.map((id) => whoHas(id).length);
+    const countHolders = (): number[] => ids.map((id) => listOwners(id).length);
     await until(
       () => countHolders().every((count) => count === 1),
       WITHIN_MS,

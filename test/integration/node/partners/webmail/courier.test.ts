@@ -32,7 +32,7 @@ const problem = (name: string) =>
 
 describe('the courier', () => {
   it('pairs, sends the settings, and fetches a post, which counts as sent once the pipeline has it', async () => {
-    gateway.follow(await server.wayAs('dmz'));
+    gateway.follow(await server.routeNamed('dmz'));
     await waitUntil(() => server.settings() !== null);
     assert.deepEqual(server.settings(), settingsNamed());
     server.write('a.1', 'an answer');
@@ -46,7 +46,7 @@ describe('the courier', () => {
   });
 
   it('fetches it once if the courier and the server crash at any step', async () => {
-    gateway.follow(await server.wayAs('dmz'));
+    gateway.follow(await server.routeNamed('dmz'));
     for (let step = 0; step < 4; step++) {
       const name = `a.${step}`;
       const isAt = (count: number) => () =>
@@ -66,7 +66,7 @@ describe('the courier', () => {
   });
 
   it('keeps an unacceptable post on the gateway, reports it, and continues with the others', async () => {
-    gateway.follow(await server.wayAs('dmz'));
+    gateway.follow(await server.routeNamed('dmz'));
     server.write('a.bad', 'nonsense');
     await waitUntil(() => gateway.posts().includes('a.bad.sgf'));
     gateway.mark('a.bad', 'refused');
@@ -79,7 +79,7 @@ describe('the courier', () => {
 
   it('of one gateway leaves alone what another has fetched', async () => {
     const identity = await createTlsIdentity('both', Date.now());
-    const route = await server.wayAs('dmz', identity);
+    const route = await server.routeNamed('dmz', identity);
     const other = await testCourier(undefined, 'two');
     try {
       gateway.follow(route);
@@ -96,7 +96,7 @@ describe('the courier', () => {
   });
 
   it('gives back a post for an unknown mailbox, but only if another gateway can fetch it', async () => {
-    const route = await server.wayAs('dmz', await createTlsIdentity('both', Date.now()));
+    const route = await server.routeNamed('dmz', await createTlsIdentity('both', Date.now()));
     gateway.follow(route);
     server.write('a.1', 'an answer');
     await waitUntil(() => gateway.posts().includes('a.1.sgf'));
@@ -129,7 +129,7 @@ describe('a failing webmail server', () => {
   afterEach(() => void mute.close());
 
   it('blocks no other server, whether it is silent or an impostor', async () => {
-    const route = await server.wayAs('well');
+    const route = await server.routeNamed('well');
     const stranger = { ...route, name: 'stranger', fingerprint: '0'.repeat(64) };
     gateway.follow(route, { ...route, name: 'mute', port: mutePort }, stranger);
     server.write('a.1', 'an answer');
@@ -140,7 +140,7 @@ describe('a failing webmail server', () => {
   });
 
   it('is reported when it has forgotten the gateways, and when it recovers', async () => {
-    const route = await server.wayAs('dmz');
+    const route = await server.routeNamed('dmz');
     gateway.follow({ ...route, secret: 'x'.repeat(43) });
     await waitUntil(() => problem('dmz')?.kind === 'unknown');
     gateway.follow(route);

@@ -33,7 +33,7 @@ const links: Connection[] = [];
 
 beforeEach(async () => {
   [server, gateway] = await Promise.all([testServer(), testCourier()]);
-  route = await server.wayAs('dmz');
+  route = await server.routeNamed('dmz');
   gateway.follow(route);
   await waitUntilPaired();
 });
@@ -132,7 +132,7 @@ describe('a message for a mailbox', () => {
     const { folder, port } = server;
     const identity = await createTlsIdentity('full', Date.now());
     server = await testServer(folder, { port, identity, freeBytesMin: Number.MAX_SAFE_INTEGER });
-    route = await server.wayAs('dmz');
+    route = await server.routeNamed('dmz');
     gateway.follow(route);
     await waitUntilPaired();
     const mail = buildFrame(buildDelivery('m.1'), randomBytes(5 * 1024 * 1024));

@@ -21,7 +21,7 @@ it('relays requests and responses in encrypted form, and reports a failed or unk
     defineHandler(SHOUT, async (text) => text.toUpperCase()),
   ]);
   t.after(() => Promise.all([stop(), gateway.remove(), server.remove()]));
-  gateway.follow(await server.wayAs('dmz'));
+  gateway.follow(await server.routeNamed('dmz'));
   const relayed: string[] = [];
   const parent = {
     async relay(params) {
@@ -45,7 +45,7 @@ async function serverForGateways(t: TestContext) {
   const server = await testServer();
   const { privateKey, publicKey } = newBoxKey();
   const keys = { openSealedKey: async ({ box }) => openWithPrivateKey(importBoxPrivateKey(privateKey), box) };
-  const route = await server.wayAs('dmz');
+  const route = await server.routeNamed('dmz');
   const parent = server.requests;
   const call = async (unknownTo = '') =>
     (await callGateway(parent, { spoolKey: publicKey.toString('base64url') }, WHO, unknownTo))?.name;

@@ -16,7 +16,13 @@ it('withholds newer settings until the server is upgraded, and reports that', as
   const sites = [{ organisation: 'Kern', colour: '#123456', logo: null, domains: ['kern.example'], footers }];
   const settings = { ...settingsNamed(), sites };
   const hosts = [{ host: 'secure.kern.example', pem: null }];
-  gateway.courier.update({ v: 1, servers: [await server.wayAs('dmz')], settings, hosts, needsUpgrade: true });
+  gateway.courier.update({
+    v: 1,
+    servers: [await server.routeNamed('dmz')],
+    settings,
+    hosts,
+    needsUpgrade: true,
+  });
   const state = () => gateway.state().servers[0];
   const waitUntil = (condition: () => boolean) => until(condition, WAIT_MS, () => JSON.stringify(state()));
 

@@ -30,7 +30,7 @@ beforeEach(async () => {
 afterEach(() => Promise.all([gateway.remove(), first.remove(), second.remove()]));
 
 const followBoth = async (): Promise<void> =>
-  gateway.follow(await first.wayAs('one'), await second.wayAs('two'));
+  gateway.follow(await first.routeNamed('one'), await second.routeNamed('two'));
 const waitUntil = (condition: () => boolean | Promise<boolean>): Promise<void> =>
   until(condition, WAIT_MS, () => JSON.stringify(gateway.state()));
 
@@ -169,7 +169,7 @@ describe('two webmail servers', () => {
       gateway.state().servers.some(({ name, problem }) => name === 'one' && problem?.kind === 'away'),
     );
     first = await testServer();
-    gateway.follow(await first.wayAs('new'), await second.wayAs('two'));
+    gateway.follow(await first.routeNamed('new'), await second.routeNamed('two'));
     await waitUntil(areSame);
     assert.equal((await first.store.listItems(MAILBOX)).length, 30);
     assert.deepEqual((await first.store.getMailbox(MAILBOX))?.chosen?.lock, chosenLock);

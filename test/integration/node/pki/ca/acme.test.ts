@@ -129,21 +129,21 @@ async function answerMail(spoolId = `mail-${sent.length}`): Promise<string | nul
 
 async function untilSent(address: string, mails: number): Promise<void> {
   while (sent.length < mails) {
-    const end = await requestCertificate(address);
-    assert.ok(end.kind === 'waits' && end.why === '', JSON.stringify(end));
-    nowMs = Math.max(nowMs, end.askAtMs);
+    const result = await requestCertificate(address);
+    assert.ok(result.kind === 'waits' && result.why === '', JSON.stringify(result));
+    nowMs = Math.max(nowMs, result.askAtMs);
   }
 }
 
 /** Polls whenever a poll is due. */
 async function until(address: string, wanted: EnrolmentResult['kind']): Promise<EnrolmentResult> {
   for (let tries = 0; tries < 10; tries += 1) {
-    const end = await requestCertificate(address);
-    if (end.kind !== 'waits') {
-      assert.equal(end.kind, wanted, JSON.stringify(end));
-      return end;
+    const result = await requestCertificate(address);
+    if (result.kind !== 'waits') {
+      assert.equal(result.kind, wanted, JSON.stringify(result));
+      return result;
     }
-    nowMs = Math.max(nowMs, end.askAtMs);
+    nowMs = Math.max(nowMs, result.askAtMs);
   }
   return assert.fail(`still waiting: ${JSON.stringify(server.orders)}`);
 }
@@ -170,9 +170,9 @@ describe('an ACME CA', () => {
     const from = nowMs;
     let questions = 0;
     while (nowMs < from + DAY) {
-      const end = await requestCertificate(ben);
-      assert.ok(end.kind === 'waits' && end.why === '');
-      nowMs = end.askAtMs;
+      const result = await requestCertificate(ben);
+      assert.ok(result.kind === 'waits' && result.why === '');
+      nowMs = result.askAtMs;
       questions += 1;
     }
     assert.ok(questions < 40, `${questions}`);
@@ -227,8 +227,12 @@ describe('an ACME CA', () => {
 describe('a failing ACME CA', () => {
   const eve = 'eve@example.org';
   const lastFailure = async (): Promise<[string, string, number]> => {
-    const end = await requestCertificate(eve);
-    return [end.kind, 'why' in end ? end.why : '', end.kind === 'waits' ? end.askAtMs - nowMs : 0];
+    const result = await requestCertificate(eve);
+    return [
+      result.kind,
+      'why' in result ? result.why : '',
+      result.kind === 'waits' ? result.askAtMs - nowMs : 0,
+    ];
   };
 
   it('says when to retry, and why', async () => {
@@ -290,21 +294,21 @@ describe('a failing ACME CA', () => {
     const from = nowMs;
     const placed = server.orders.length;
     while (nowMs < from + DAY) {
-      const end = await requestCertificate('ivo@example.org');
-      assert.ok(end.kind === 'waits' && end.why === '', JSON.stringify(end));
+      const result = await requestCertificate('ivo@example.org');
+      assert.ok(result.kind === 'waits' && result.why === '', JSON.stringify(result));
       Object.assign(server.orders.at(-1)!, { account: 'nobody' });
-      nowMs = Math.max(end.askAtMs, nowMs + 10_000); // As often as users are scanned.
+      nowMs = Math.max(result.askAtMs, nowMs + 10_000); // As often as users are scanned.
       assert.ok(server.orders.length < placed + 40, `${server.orders.length - placed} orders`);
     }
   });
 
   it('rejects an account without its external binding', async () => {
-    const end = await requestCertificate('hal@example.org', {
+    const result = await requestCertificate('hal@example.org', {
       ...issuer,
       user: null,
       account: await createAccount(null),
     });
-    assert.ok(end.kind === 'waits' && end.why === 'Contract missing', JSON.stringify(end));
+    assert.ok(result.kind === 'waits' && result.why === 'Contract missing', JSON.stringify(result));
   });
 });
 

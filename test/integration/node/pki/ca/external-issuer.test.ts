@@ -96,15 +96,15 @@ const describeCsr = (request: Buffer): string =>
 
 describe('a certificate from EST', () => {
   it('is requested, checked and put to use, with its chain', async () => {
-    const end = await requestCertificate('alice@example.org');
-    assert.ok(end.kind === 'issued', JSON.stringify(end));
+    const result = await requestCertificate('alice@example.org');
+    assert.ok(result.kind === 'issued', JSON.stringify(result));
     assert.equal(lastRequest().operation, 'simpleenroll');
     assert.equal(lastRequest().contentType, 'application/pkcs10');
     assert.match(describeCsr(lastRequest().request), /email:alice@example\.org/);
     await waitForModels();
     const smime = models.users.findEnrolled('alice@example.org')?.smime;
-    assert.equal(smime?.signature.certificate, end.certificate);
-    const { facts } = models.certificates.get(end.certificate)!;
+    assert.equal(smime?.signature.certificate, result.certificate);
+    const { facts } = models.certificates.get(result.certificate)!;
     assert.equal(facts.keyId, smime?.signature.keyId);
     const above = models.certificates.listCas().map((certificate) => certificate.facts.subject);
     assert.deepEqual(above.map((name) => /CN=(\w+)/.exec(name)?.[1]).sort(), ['Issuing', 'Root']);
@@ -112,8 +112,8 @@ describe('a certificate from EST', () => {
 
   it('is renewed with the same names, and with a new key', async () => {
     const [first] = server.requests;
-    const end = await requestCertificate('Alice@example.org');
-    assert.equal(end.kind, 'issued');
+    const result = await requestCertificate('Alice@example.org');
+    assert.equal(result.kind, 'issued');
     assert.equal(lastRequest().operation, 'simplereenroll');
     assert.match(
       describeCsr(lastRequest().request),
@@ -201,9 +201,9 @@ describe('a CA that is not issuing', () => {
     by: Partial<ExternalIssuer>,
     address = 'carl@example.org',
   ): Promise<string> => {
-    const end = await requestCertificate(address, { ...issuer, ...by });
-    assert.ok(end.kind === 'waits' && end.askAtMs > nowMs, JSON.stringify(end));
-    return end.why;
+    const result = await requestCertificate(address, { ...issuer, ...by });
+    assert.ok(result.kind === 'waits' && result.askAtMs > nowMs, JSON.stringify(result));
+    return result.why;
   };
 
   it('is reported with the reason', async () => {
@@ -236,11 +236,11 @@ describe('an unusable response', () => {
     type: string | null = 'application/pkcs7-mime',
   ): Promise<string> => {
     server.answerWith(() => ({ status, body, headers: { ...(type && { 'content-type': type }) } }));
-    const end = await requestCertificate(dora, issuer, true);
-    assert.ok(end.kind === 'refused', JSON.stringify(end));
+    const result = await requestCertificate(dora, issuer, true);
+    assert.ok(result.kind === 'refused', JSON.stringify(result));
     await waitForModels();
     assert.equal(models.users.findEnrolled(dora)?.smime ?? null, null);
-    return end.why;
+    return result.why;
   };
 
   it("is rejected with the reason, in the CA's own words if it gives any", async () => {

@@ -51,7 +51,7 @@ const save = (name: string, content: string | Uint8Array): string => {
   writeFileSync(path(name), content);
   return path(name);
 };
-const verify = (...words: string[]) => cli()('audit', 'verify-delivery', ...words);
+const verify = (...args: string[]) => cli()('audit', 'verify-delivery', ...args);
 const runShell = (script: string) => spawnSync('sh', ['-ec', script], { cwd: folder, encoding: 'utf8' });
 const readPages = (name: string): string =>
   execFileSync('pdftotext', ['-layout', path(name), '-'], { encoding: 'utf8' });

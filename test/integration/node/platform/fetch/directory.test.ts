@@ -41,8 +41,8 @@ describe('a directory search', () => {
       all.map((value) => Buffer.from(value).toString('hex')).sort();
     for (const name of ['userCertificate;binary', 'userCertificate']) {
       const query = { server: slapd.url, ...bob, ...limits, attributes: [name, 'mail'] };
-      const end = await searchDirectory(query, loopback);
-      const [entry] = end.kind === 'ok' ? end.entries : [];
+      const result = await searchDirectory(query, loopback);
+      const [entry] = result.kind === 'ok' ? result.entries : [];
       const { usercertificate = [], mail = [] } = entry?.attributes ?? {};
       assert.deepEqual(hex(usercertificate), hex(certificates), name);
       assert.equal(Buffer.from(mail[0] ?? []).toString(), 'bob@partner.example');
@@ -52,8 +52,8 @@ describe('a directory search', () => {
   it('accepts filter characters both literally and as escaped bytes', async () => {
     slapd.add(userLdif('Zürich', 'zurich@partner.example', []));
     for (const filter of ['(cn=Zürich)', '(cn=Z\\c3\\bcrich)', '(cn=Z\\C3\\BCr*)']) {
-      const end = await searchDirectory({ server: slapd.url, ...bob, ...limits, filter }, loopback);
-      assert.equal(end.kind === 'ok' && end.entries.length, 1, filter);
+      const result = await searchDirectory({ server: slapd.url, ...bob, ...limits, filter }, loopback);
+      assert.equal(result.kind === 'ok' && result.entries.length, 1, filter);
     }
   });
 
@@ -61,43 +61,43 @@ describe('a directory search', () => {
     const query = { server: slapd.url, ...bob, ...limits };
     assert.equal((await searchDirectory({ ...query, user: LDAP_ADMIN }, loopback)).kind, 'ok');
     const wrong = { ...LDAP_ADMIN, password: 'wrong' };
-    const end = await searchDirectory({ ...query, user: wrong }, loopback);
-    assert.equal(end.kind, 'failed');
+    const result = await searchDirectory({ ...query, user: wrong }, loopback);
+    assert.equal(result.kind, 'failed');
   });
 
   it('uses implicit TLS or StartTLS with a server whose certificate is trusted', async () => {
     const { url, secureUrl, certificate } = slapd;
     for (const connection of [{ server: secureUrl }, { server: url, startTls: true }]) {
       const query = { ...bob, ...limits, ...connection };
-      const end = await searchDirectory({ ...query, trust: certificate }, loopback);
-      assert.equal(end.kind === 'ok' && end.entries.length, 1, JSON.stringify(end));
+      const result = await searchDirectory({ ...query, trust: certificate }, loopback);
+      assert.equal(result.kind === 'ok' && result.entries.length, 1, JSON.stringify(result));
       assert.equal((await searchDirectory(query, loopback)).kind, 'failed');
     }
   });
 
   it('accepts a filter with spaces between its parts', async () => {
     const filter = ' (& (cn=Bob) (| (mail=bob@partner.example) (cn=My CA) ) ) ';
-    const end = await searchDirectory({ server: slapd.url, ...bob, ...limits, filter }, loopback);
-    assert.equal(end.kind === 'ok' && end.entries.length, 1, JSON.stringify(end));
+    const result = await searchDirectory({ server: slapd.url, ...bob, ...limits, filter }, loopback);
+    assert.equal(result.kind === 'ok' && result.entries.length, 1, JSON.stringify(result));
   });
 
   it('returns the first entries if there are more', async () => {
     for (const name of ['Ann', 'Ben']) slapd.add(userLdif(name, 'team@partner.example', []));
     const query = { server: slapd.url, ...bob, ...limits, filter: '(mail=team@*)', entriesMax: 1 };
-    const end = await searchDirectory(query, loopback);
-    assert.equal(end.kind === 'ok' && end.entries.length, 1, JSON.stringify(end));
+    const result = await searchDirectory(query, loopback);
+    assert.equal(result.kind === 'ok' && result.entries.length, 1, JSON.stringify(result));
   });
 
   it('connects to no private address that is not allowed', async () => {
-    const end = await searchDirectory({ server: slapd.url, ...bob, ...limits }, null);
-    assert.equal(end.kind, 'refused');
+    const result = await searchDirectory({ server: slapd.url, ...bob, ...limits }, null);
+    assert.equal(result.kind, 'refused');
     const named = slapd.url.replace('127.0.0.1', 'localhost');
     assert.equal((await searchDirectory({ server: named, ...bob, ...limits }, null)).kind, 'refused');
   });
 
   it('fails if the response is too large', async () => {
-    const end = await searchDirectory({ server: slapd.url, ...bob, ...limits, bytesMax: 50 }, loopback);
-    assert.equal(end.kind, 'too-large');
+    const result = await searchDirectory({ server: slapd.url, ...bob, ...limits, bytesMax: 50 }, loopback);
+    assert.equal(result.kind, 'too-large');
   });
 
   it('times out if the server is silent', async () => {
@@ -116,8 +116,8 @@ describe('the LDAP URL of a CRL', () => {
   it('returns the CRL, in the forms that Windows and others write', async () => {
     for (const attribute of ['certificateRevocationList;binary', 'certificaterevocationlist']) {
       const url = `${slapd.url}/CN=My%20CA,${LDAP_BASE}?${attribute}?base?objectClass=cRLDistributionPoint`;
-      const end = await getFromDirectory({ url, ...limits }, loopback);
-      assert.deepEqual(end.kind === 'ok' && Buffer.from(end.bytes), list, JSON.stringify(end));
+      const result = await getFromDirectory({ url, ...limits }, loopback);
+      assert.deepEqual(result.kind === 'ok' && Buffer.from(result.bytes), list, JSON.stringify(result));
     }
   });
 

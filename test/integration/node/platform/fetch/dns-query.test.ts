@@ -25,17 +25,17 @@ const resolveKey = (name: string) => {
 
 describe('a query to a validating resolver', () => {
   it('reports a response from a signed zone as validated', async () => {
-    const end = await resolveKey('abc._openpgpkey.signed.example');
-    assert.ok(end.kind === 'ok' && end.validated, JSON.stringify(end));
+    const result = await resolveKey('abc._openpgpkey.signed.example');
+    assert.ok(result.kind === 'ok' && result.validated, JSON.stringify(result));
     assert.deepEqual(
-      end.records.map((record) => Buffer.from(record)),
+      result.records.map((record) => Buffer.from(record)),
       [key],
     );
   });
 
   it('reports a response from an unsigned zone as not validated', async () => {
-    const end = await resolveKey('abc._openpgpkey.plain.example');
-    assert.ok(end.kind === 'ok' && !end.validated, JSON.stringify(end));
+    const result = await resolveKey('abc._openpgpkey.plain.example');
+    assert.ok(result.kind === 'ok' && !result.validated, JSON.stringify(result));
   });
 
   it('times out if the resolver is silent', async () => {
@@ -50,7 +50,10 @@ describe('a query to a validating resolver', () => {
   });
 
   it('distinguishes a nonexistent name from a failure', async () => {
-    const end = await resolveKey('xyz._openpgpkey.signed.example');
-    assert.ok(end.kind === 'ok' && end.validated && end.records.length === 0, JSON.stringify(end));
+    const result = await resolveKey('xyz._openpgpkey.signed.example');
+    assert.ok(
+      result.kind === 'ok' && result.validated && result.records.length === 0,
+      JSON.stringify(result),
+    );
   });
 });

@@ -112,8 +112,8 @@ describe('a request through the proxy', () => {
   it('uses the absolute form for HTTP and a tunnel for HTTPS; the server sees no proxy password', async () => {
     for (const url of bothUrls('www.partner.test')) {
       const request = { ...limits, url, method: 'POST', headers: {}, body: Buffer.from('ocsp') } as const;
-      const end = await guardedExchange(request, own, proxySettings());
-      assert.equal(end.kind === 'ok' ? Buffer.from(end.bytes).toString() : end.detail, 'POST ocsp');
+      const result = await guardedExchange(request, own, proxySettings());
+      assert.equal(result.kind === 'ok' ? Buffer.from(result.bytes).toString() : result.detail, 'POST ocsp');
       const { headers } = requests.at(-1) ?? assert.fail();
       assert.equal(headers.host, new URL(url).host);
       assert.equal(headers['proxy-authorization'], undefined);
@@ -127,8 +127,8 @@ describe('a request through the proxy', () => {
     const url = `https://www.partner.test:${secure}/revoke`;
     const headers = { 'x-dc-devkey': 'KEY' };
     const request = { ...limits, url, method: 'PUT', headers, body: Buffer.from('{}') } as const;
-    const end = await guardedExchange(request, own, proxySettings());
-    assert.equal(end.kind === 'ok' ? Buffer.from(end.bytes).toString() : end.detail, 'PUT {}');
+    const result = await guardedExchange(request, own, proxySettings());
+    assert.equal(result.kind === 'ok' ? Buffer.from(result.bytes).toString() : result.detail, 'PUT {}');
     assert.equal(requests.at(-1)?.headers['x-dc-devkey'], 'KEY');
   });
 
@@ -255,8 +255,8 @@ describe('a response from the proxy itself', () => {
     const passwordFile = join(folder, 'wrong');
     writeFileSync(passwordFile, 'wrong');
     const fetchOutcome = async (url: string, settings: HttpSettings): Promise<string> => {
-      const end = await guardedExchange({ ...limits, url, method: 'GET', headers: {} }, own, settings);
-      return end.kind === 'failed' && !end.isHostNotFound ? end.detail : JSON.stringify(end);
+      const result = await guardedExchange({ ...limits, url, method: 'GET', headers: {} }, own, settings);
+      return result.kind === 'failed' && !result.isHostNotFound ? result.detail : JSON.stringify(result);
     };
     for (const url of bothUrls('www.partner.test')) {
       assert.match(
@@ -286,12 +286,12 @@ describe('a response from the proxy itself', () => {
   it('times out if it never comes', async () => {
     const url = `http://127.0.0.1:${await listen(createTcpServer((client) => client.resume()))}`;
     for (const target of bothUrls('www.partner.test')) {
-      const end = await guardedGet(
+      const result = await guardedGet(
         { ...limits, url: target, idleTimeoutMs: 300 },
         own,
         proxySettings({ url }),
       );
-      assert.equal(formatResult(end), 'timeout: no data for 300 ms');
+      assert.equal(formatResult(result), 'timeout: no data for 300 ms');
     }
   });
 });

@@ -69,10 +69,10 @@ describe('a guarded GET', () => {
       response.setHeader('content-type', 'application/pkix-crl');
       response.end('crl');
     });
-    const end = await guardedGet({ url, ...limits }, loopback);
-    assert.ok(end.kind === 'ok');
-    assert.equal(Buffer.from(end.bytes).toString(), 'crl');
-    assert.equal(end.mediaType, 'application/pkix-crl');
+    const result = await guardedGet({ url, ...limits }, loopback);
+    assert.ok(result.kind === 'ok');
+    assert.equal(Buffer.from(result.bytes).toString(), 'crl');
+    assert.equal(result.mediaType, 'application/pkix-crl');
   });
 
   it('stops at its size and time limits', async () => {

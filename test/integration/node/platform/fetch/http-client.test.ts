@@ -28,17 +28,17 @@ after(() => {
 async function serve(
   answer: (response: ServerResponse, request: ReceivedRequest) => unknown,
   address = '127.0.0.1',
-): Promise<{ url: string; seen: ReceivedRequest[] }> {
-  const seen: ReceivedRequest[] = [];
+): Promise<{ url: string; requests: ReceivedRequest[] }> {
+  const requests: ReceivedRequest[] = [];
   const server = createServer(async (request, response) => {
     const { method = '', url: path = '', headers } = request;
     const received = { method, path, headers, body: await text(request) };
-    seen.push(received);
+    requests.push(received);
     answer(response, received);
   }).listen(0, address);
   servers.push(server);
   await once(server, 'listening');
-  return { url: `http://${address}:${(server.address() as AddressInfo).port}`, seen };
+  return { url: `http://${address}:${(server.address() as AddressInfo).port}`, requests };
 }
 
 const serveRedirect = (status: number, location: string): ReturnType<typeof serve> =>
@@ -56,10 +56,10 @@ const posted = {
 describe('redirects', () => {
   for (const status of [301, 302, 307, 308]) {
     it(`${status} keeps method and body, and the credentials on the same origin`, async () => {
-      const { url, seen } = await serveRedirect(status, '/moved');
-      const end = await guardedExchange({ ...posted, url }, own);
-      assert.equal(end.kind === 'ok' && end.status, 200);
-      const { method, path, body, headers } = seen[1] ?? assert.fail();
+      const { url, requests } = await serveRedirect(status, '/moved');
+      const result = await guardedExchange({ ...posted, url }, own);
+      assert.equal(result.kind === 'ok' && result.status, 200);
+      const { method, path, body, headers } = requests[1] ?? assert.fail();
       assert.equal(method, 'POST');
       assert.equal(path, '/moved');
       assert.equal(body, 'question');
@@ -83,19 +83,19 @@ describe('redirects', () => {
   });
 
   it('303 continues with a GET', async () => {
-    const { url, seen } = await serveRedirect(303, '/result');
+    const { url, requests } = await serveRedirect(303, '/result');
     await guardedExchange({ ...posted, url }, own);
-    assert.equal(seen[1]?.method, 'GET');
-    assert.equal(seen[1]?.body, '');
-    assert.equal(seen[1]?.headers['content-type'], undefined);
+    assert.equal(requests[1]?.method, 'GET');
+    assert.equal(requests[1]?.body, '');
+    assert.equal(requests[1]?.headers['content-type'], undefined);
   });
 
   it('take no credentials to another origin', async () => {
     const other = await serve((response) => response.end());
     const { url } = await serveRedirect(307, other.url);
     await guardedExchange({ ...posted, url }, own);
-    assert.equal(other.seen[0]?.body, 'question');
-    assert.equal(other.seen[0]?.headers.authorization, undefined);
+    assert.equal(other.requests[0]?.body, 'question');
+    assert.equal(other.requests[0]?.headers.authorization, undefined);
     const identity = { certificate: 'c', key: 'k' };
     const hop = { url: new URL('https://a.example/'), method: 'GET', headers: {}, identity };
     assert.equal(followRedirect(hop, 302, '/x', 'any')?.identity, identity);
@@ -109,7 +109,7 @@ describe('redirects', () => {
       kind: 'failed',
       detail: `redirect to another server, ${other.url}`,
     });
-    assert.equal(other.seen.length, 0);
+    assert.equal(other.requests.length, 0);
   });
 
   it('lead from HTTPS to HTTP only for signed content', () => {
@@ -128,14 +128,14 @@ describe('redirects', () => {
       kind: 'refused',
       detail: 'address 127.0.0.2',
     });
-    assert.equal(inside.seen.length, 0);
+    assert.equal(inside.requests.length, 0);
   });
 
   it('stop in a loop, and are not followed where the protocol forbids it', async () => {
-    const { url, seen } = await serveRedirect(302, '/');
+    const { url, requests } = await serveRedirect(302, '/');
     const refused = await guardedGet({ ...limits, url, redirects: 'none' }, own);
     assert.deepEqual(refused, { kind: 'failed', detail: 'status 302', status: 302 });
-    assert.equal(seen.length, 1);
+    assert.equal(requests.length, 1);
     assert.deepEqual(await guardedGet({ ...limits, url }, own), {
       kind: 'failed',
       detail: 'more than 10 redirects',
@@ -159,7 +159,7 @@ describe('redirects', () => {
 describe('a download', () => {
   it('is conditional when the caller has a copy', async () => {
     const validators = { etag: '"7"', lastModified: 'Sun, 06 Nov 1994 08:49:37 GMT' };
-    const { url, seen } = await serve((response, { headers }) =>
+    const { url, requests } = await serve((response, { headers }) =>
       headers['if-none-match'] === validators.etag
         ? response.writeHead(304).end()
         : response
@@ -171,7 +171,7 @@ describe('a download', () => {
     const second = await guardedGet({ ...limits, url, validators: first.validators }, own);
     assert.ok(second.kind === 'ok' && second.notModified);
     assert.deepEqual(second.validators, validators);
-    assert.equal(seen[1]?.headers['if-modified-since'], validators.lastModified);
+    assert.equal(requests[1]?.headers['if-modified-since'], validators.lastModified);
   });
 
   it('rejects a 304 for an unconditional request', async () => {
@@ -209,7 +209,9 @@ describe('a download', () => {
 it('holds a URL off until Retry-After, for an hour at most', async () => {
   let nowMs = Date.now();
   const gate = createRetryAfterGate(() => nowMs);
-  const { url, seen } = await serve((response) => response.writeHead(429, { 'retry-after': '86400' }).end());
+  const { url, requests } = await serve((response) =>
+    response.writeHead(429, { 'retry-after': '86400' }).end(),
+  );
   const post = (to: string) => gate(to, () => guardedPost({ ...posted, url: to }, own));
   await post(url);
   nowMs += 3_590_000;
@@ -222,7 +224,7 @@ it('holds a URL off until Retry-After, for an hour at most', async () => {
   nowMs += 10_000;
   await post(url);
   assert.deepEqual(
-    seen.map(({ path }) => path),
+    requests.map(({ path }) => path),
     ['/', '/other', '/'],
   );
 });

@@ -66,8 +66,8 @@ describe('a long result', () => {
         ? { entries: [userEntry('b')], isCut: true }
         : { entries: [userEntry('a')], isMore: count === 0 },
     );
-    const end = await search(directory.url);
-    assert.equal(end.kind, 'failed', JSON.stringify(end));
+    const result = await search(directory.url);
+    assert.equal(result.kind, 'failed', JSON.stringify(result));
     assert.equal(directory.connections(), 1, 'no second connection, which would not be signed in');
     assert.equal((await search(directory.url)).kind, 'ok');
     directory.stop();
@@ -88,8 +88,8 @@ describe('a long result', () => {
         ],
       };
     });
-    const end = await search(directory.url);
-    const members = end.kind === 'ok' ? (end.entries[0]?.attributes.member ?? []) : [];
+    const result = await search(directory.url);
+    const members = result.kind === 'ok' ? (result.entries[0]?.attributes.member ?? []) : [];
     assert.deepEqual(
       members.map((member) => Buffer.from(member).toString()),
       all,
@@ -99,8 +99,8 @@ describe('a long result', () => {
 
   it('fails if the rest of a group is not returned', async () => {
     const first = userEntry('Staff', [['member;range=0-1', ['CN=a', 'CN=b']]]);
-    const end = await searchScripted([{ entries: [first] }, { entries: [userEntry('Staff')] }]);
-    assert.match(JSON.stringify(end), /only a part of member of CN=Staff/);
+    const result = await searchScripted([{ entries: [first] }, { entries: [userEntry('Staff')] }]);
+    assert.match(JSON.stringify(result), /only a part of member of CN=Staff/);
   });
 });
 

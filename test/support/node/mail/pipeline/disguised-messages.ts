@@ -200,8 +200,8 @@ function buildStructures(secret: string) {
   const client = opensslPartner('alice@example.org');
   const gnupg = new Gnupg('gpg');
   try {
-    const cms = (content: string, ...words: string[]): Buffer =>
-      client.run(['cms', '-binary', '-outform', 'DER', ...words], content);
+    const cms = (content: string, ...args: string[]): Buffer =>
+      client.run(['cms', '-binary', '-outform', 'DER', ...args], content);
     const sign = ['-sign', '-nodetach', '-signer', 'cert.pem', '-inkey', 'key.pem'];
     const entity = part('text/plain', secret);
     gnupg.makeKey('alice@example.org', [
@@ -210,9 +210,9 @@ function buildStructures(secret: string) {
       'Subkey-Type: ECDH',
       'Subkey-Curve: cv25519',
     ]);
-    const armour = (content: string, ...words: string[]): string =>
+    const armour = (content: string, ...args: string[]): string =>
       gnupg
-        .mustRun(['--armor', ...words], content)
+        .mustRun(['--armor', ...args], content)
         .toString()
         .replace(/\r?\n/g, '\r\n');
     const encrypt = ['--encrypt', '-r', 'alice@example.org'];

@@ -52,7 +52,7 @@ export interface TestServer {
   readonly settings: () => SharedSettings | null;
   readonly lost: MailboxItem[];
   /** The route to it, as the gateways know it; it is paired on first contact. */
-  wayAs(name: string, gateway?: TlsIdentity): Promise<WebmailRoute>;
+  routeNamed(name: string, gateway?: TlsIdentity): Promise<WebmailRoute>;
   /** Stores a post as if an external user had written it. */
   write(name: string, text: string): void;
   stop(): Promise<void>;
@@ -117,7 +117,7 @@ export async function testServer(
     lost,
     stop,
     settings: () => settings,
-    async wayAs(name, gateway) {
+    async routeNamed(name, gateway) {
       const place = { host: address, port, fingerprint: identity.fingerprint };
       const token = parsePairingToken(issuePairingToken(folder, place, { nowMs: Date.now() }));
       if (!token) throw new Error('no token');

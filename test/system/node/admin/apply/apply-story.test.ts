@@ -51,9 +51,9 @@ const readNewest = async (actor: string): Promise<AuditRow | undefined> =>
 
 async function withoutEvent<T>(act: () => Promise<T>): Promise<T> {
   const before = await readNewest('cli');
-  const end = await act();
+  const result = await act();
   assert.deepEqual(await readNewest('cli'), before);
-  return end;
+  return result;
 }
 
 async function expectRefusal(content: string | Buffer | object, ...options: string[]): Promise<string> {
@@ -201,10 +201,10 @@ describe('sealgate apply', () => {
 });
 
 describe('the API of this gateway', () => {
-  const make = (...words: string[]) =>
-    json<{ id: string; token: string }>(run('tokens', 'make', ...words, '--json'));
-  const client = (token: string, ...words: string[]) =>
-    promisify(execFile)(process.execPath, ['docs/examples/api-client.mjs', ...words], {
+  const make = (...args: string[]) =>
+    json<{ id: string; token: string }>(run('tokens', 'make', ...args, '--json'));
+  const client = (token: string, ...args: string[]) =>
+    promisify(execFile)(process.execPath, ['docs/examples/api-client.mjs', ...args], {
       env: { SEALGATE_URL: gateway.webUrl, SEALGATE_TOKEN: token },
     });
 

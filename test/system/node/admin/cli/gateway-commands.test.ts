@@ -63,9 +63,9 @@ const buildMessage = (subject: string, to: string): string =>
   `From: Alice <${alice}>\r\nTo: ${to}\r\nSubject: ${subject}\r\nMessage-ID: <${subject}@example.org>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMIME-Version: 1.0\r\nContent-Type: text/plain\r\n\r\nhello\r\n`;
 
 async function assertRefused(words: readonly string[], text: RegExp): Promise<void> {
-  const end = await run(...words);
-  assert.equal(end.code, 1, `${words.join(' ')}: ${end.out}`);
-  assert.match(end.err, text);
+  const result = await run(...words);
+  assert.equal(result.code, 1, `${words.join(' ')}: ${result.out}`);
+  assert.match(result.err, text);
 }
 
 describe('status', () => {
@@ -149,8 +149,8 @@ describe('keys and certificates', () => {
 
   it('an empty import exits with 1', async () => {
     writeFileSync(path('rubbish'), 'rubbish');
-    const end = await run('certs', 'import', path('rubbish'));
-    assert.equal(end.code, 1);
+    const result = await run('certs', 'import', path('rubbish'));
+    assert.equal(result.code, 1);
     assert.equal((await run('certs', 'import', path('not-there'))).code, 1);
   });
 
@@ -646,9 +646,9 @@ describe('a socket with an incompatible server', () => {
     const deaf = createServer((_request, response) => response.end('not json'));
     await new Promise<void>((resolve) => deaf.listen(gateway.layout.webSocket, resolve));
     try {
-      const end = await run('queue');
-      assert.equal(end.code, 1);
-      assert.match(end.err, /Invalid response/);
+      const result = await run('queue');
+      assert.equal(result.code, 1);
+      assert.match(result.err, /Invalid response/);
     } finally {
       await new Promise((resolve) => deaf.close(resolve));
     }

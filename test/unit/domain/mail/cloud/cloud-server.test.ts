@@ -12,7 +12,7 @@ import { cloudSettingsSchema } from '#domain/mail/cloud/cloud-settings.ts';
 
 const { initialState, decide, evolve } = cloudServerDecider;
 const at = 1;
-const word = (digest: string): CloudToken => ({ digest, sealed: `sealed ${digest}` });
+const token = (digest: string): CloudToken => ({ digest, sealed: `sealed ${digest}` });
 const settings = cloudSettingsSchema.parse({
   kind: 'exchange-online',
   domains: ['contoso.example'],
@@ -24,7 +24,7 @@ const add: CloudServerCommand = {
   type: 'AddCloudServer',
   name: 'contoso',
   settings,
-  words: { proof: word('p'), outgoing: word('o'), incoming: word('i') },
+  words: { proof: token('p'), outgoing: token('o'), incoming: token('i') },
   at,
 };
 const certificate: CloudCertificate = {
@@ -128,15 +128,15 @@ describe('routing mail back to a cloud server', () => {
 });
 
 describe('a shared secret', () => {
-  const change: CloudServerCommand = { type: 'RotateCloudToken', use: 'incoming', word: word('new'), at };
+  const change: CloudServerCommand = { type: 'RotateCloudToken', use: 'incoming', word: token('new'), at };
   it('is valid alongside the previous one until that is dropped', () => {
     const changed = stateAfter(add, change);
     assert.ok(changed.status === 'active');
-    assert.deepEqual(changed.words.incoming, { now: word('new'), before: word('i') });
-    assert.equal(refusal({ ...change, word: word('third') }, changed), 'old-word-counts');
+    assert.deepEqual(changed.words.incoming, { now: token('new'), before: token('i') });
+    assert.equal(refusal({ ...change, word: token('third') }, changed), 'old-word-counts');
     const dropped = stateAfter(add, change, { type: 'DropOldCloudToken', use: 'incoming', at });
     assert.ok(dropped.status === 'active');
-    assert.deepEqual(dropped.words.incoming, { now: word('new'), before: null });
+    assert.deepEqual(dropped.words.incoming, { now: token('new'), before: null });
   });
 });
 

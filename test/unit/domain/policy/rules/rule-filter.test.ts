@@ -24,13 +24,13 @@ const ABOUT_HEADER = Array.from({ length: 30 }, (_, n) =>
 const LAST = rule('last', { always: true });
 const partners = Array.from({ length: 20 }, (_, n) => ({ ...partner, address: `p${n}@partner.example` }));
 
-function trackHeaderReads(): { facts: MailFacts; asked: string[] } {
-  const asked: string[] = [];
+function trackHeaderReads(): { facts: MailFacts; headerReads: string[] } {
+  const headerReads: string[] = [];
   const header = (name: string): string[] => {
-    asked.push(name);
+    headerReads.push(name);
     return [];
   };
-  return { facts: { ...mail, header }, asked };
+  return { facts: { ...mail, header }, headerReads };
 }
 
 /** A long rule set in which most rules fail, because each condition is combined with those of the next rules. */
@@ -80,8 +80,8 @@ describe('the rules, evaluated for many recipients of one message', () => {
       assert.equal(chooseRule(compiled, sure.facts, recipient, [])?.rule.name, 'last');
       assert.equal(findCandidateRules(compiled, inDoubt.facts, recipient, []).rules.length, 1);
     }
-    assert.equal(sure.asked.length, ABOUT_HEADER.length);
-    assert.equal(inDoubt.asked.length, ABOUT_HEADER.length);
+    assert.equal(sure.headerReads.length, ABOUT_HEADER.length);
+    assert.equal(inDoubt.headerReads.length, ABOUT_HEADER.length);
   });
 
   it('evaluate nothing after the matching rule, or after a failing part of a condition', () => {
@@ -91,9 +91,9 @@ describe('the rules, evaluated for many recipients of one message', () => {
       rule('first', { recipient: 'partner.example' }),
       ...ABOUT_HEADER,
     ]);
-    const { facts, asked } = trackHeaderReads();
+    const { facts, headerReads } = trackHeaderReads();
     for (const recipient of partners) chooseRule(compiled, facts, recipient, []);
-    assert.deepEqual(asked, []);
+    assert.deepEqual(headerReads, []);
   });
 
   it('trigger a key lookup for every recipient whose key a rule tests', () => {

@@ -13,9 +13,9 @@ const row = {
   contents: { pending: keys, conflicts: [] },
 };
 
-function run(responses: Record<string, unknown>, ...words: string[]): ReturnType<typeof runWith> {
+function run(responses: Record<string, unknown>, ...args: string[]): ReturnType<typeof runWith> {
   const all: Record<string, unknown> = { 'divergences.list': [row], ...responses };
-  return runWith((procedure) => all[procedure], 'cluster', ...words);
+  return runWith((procedure) => all[procedure], 'cluster', ...args);
 }
 
 it('says what a merge would take', async () => {

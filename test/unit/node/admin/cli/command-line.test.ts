@@ -9,10 +9,10 @@ import { cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
 
 const sealgate = cli();
 
-async function parse(...words: string[]) {
-  const { commands, name, argv } = await resolveCommand(words);
+async function parse(...args: string[]) {
+  const { commands, name, argv } = await resolveCommand(args);
   const command = commands.get(name);
-  assert.ok(command, words.join(' '));
+  assert.ok(command, args.join(' '));
   return { name, ...parseArguments(name, command, argv) };
 }
 

@@ -120,8 +120,8 @@ it('tells a queue entry on hold from a quarantined message, also in the filter',
       silent: [],
     };
   };
-  const listStateWords = async (...words: string[]) =>
-    (await runWith(list, 'trace', ...words)).text.match(/on hold|quarantined/g);
+  const listStateWords = async (...args: string[]) =>
+    (await runWith(list, 'trace', ...args)).text.match(/on hold|quarantined/g);
   assert.deepEqual(await listStateWords('--state', 'held'), ['on hold', 'quarantined']);
   assert.deepEqual(await listStateWords('--state', 'on-hold'), ['on hold']);
   assert.deepEqual(await listStateWords('--state', 'quarantined'), ['quarantined']);

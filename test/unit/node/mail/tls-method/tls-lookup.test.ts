@@ -11,10 +11,10 @@ import { settingsSchema } from '#node/platform/config/settings.ts';
 
 /** Each domain's first label says what it publishes. */
 function lookup(send: object = {}) {
-  const asked: string[] = [];
+  const lookups: string[] = [];
   const fetch: DomainTlsPorts['fetch'] = {
     async resolveSecureRecords({ name, type }) {
-      asked.push(name);
+      lookups.push(name);
       if (name.includes('servfail')) return { kind: 'failed', detail: 'SERVFAIL' };
       const exchange = name.startsWith('moved') ? 'mx.elsewhere.example' : 'mx.host.example';
       const announced = name.includes('nothing') ? [] : [['v=STSv1; id=1']];
@@ -39,17 +39,17 @@ function lookup(send: object = {}) {
     const { level, cause, error } = await lookUp(`bob@${domain}`, { isCloudRouted });
     return level ?? (error ? `error: ${error}` : formatReason(cause));
   };
-  return { lookUpLevel, asked, settings };
+  return { lookUpLevel, lookups, settings };
 }
 
 describe('the tls method', () => {
   it('needs an enforced policy that allows one of the mail servers, and asks once per domain', async () => {
-    const { lookUpLevel, asked } = lookup();
+    const { lookUpLevel, lookups } = lookup();
     assert.deepEqual(await Promise.all([lookUpLevel('enforce.example'), lookUpLevel('Enforce.example')]), [
       'mta-sts',
       'mta-sts',
     ]);
-    assert.deepEqual(asked.toSorted(), ['_mta-sts.enforce.example', 'enforce.example']);
+    assert.deepEqual(lookups.toSorted(), ['_mta-sts.enforce.example', 'enforce.example']);
     for (const domain of ['testing.example', 'nothing.example', 'moved.example', '[192.0.2.1]'])
       assert.match(await lookUpLevel(domain), /neither DANE nor/, domain);
     assert.match(await lookup({ mtaSts: false }).lookUpLevel('enforce.example'), /neither DANE nor/);
@@ -78,7 +78,7 @@ describe('the tls method', () => {
     assert.match(await approved.lookUpLevel('enforce.example', true), /cloud mail server/);
     for (const domain of ['gmail.com', 'GMX.de'])
       assert.match(await approved.lookUpLevel(domain), /excluded/);
-    assert.deepEqual(approved.asked, []);
+    assert.deepEqual(approved.lookups, []);
     assert.match(
       await lookup({ routes: [relay] }).lookUpLevel('enforce.example'),
       /leaves through relay\.example/,

@@ -32,7 +32,7 @@ after(() => rmSync(folder, { recursive: true }));
 function createSearch(kind: 'vks' | 'wkd' | 'dane' = 'vks', publicHost: string | null = null) {
   const stage = {
     nowMs: 1_000_000,
-    asked: 0,
+    requestCount: 0,
     url: '',
     timeoutMs: 0,
     knownKeys: [] as object[],
@@ -42,7 +42,7 @@ function createSearch(kind: 'vks' | 'wkd' | 'dane' = 'vks', publicHost: string |
   const search = keySearchSchema.parse({ sources: [server], waitMs: 1000 });
   const exchange = ({ url, timeoutMs }: { url: string; timeoutMs: number }): Promise<ExchangeResult> => {
     Object.assign(stage, { url, timeoutMs });
-    stage.asked += 1;
+    stage.requestCount += 1;
     return stage.answer();
   };
   /** SMIMEA has a certificate, and OPENPGPKEY fails. */
@@ -88,7 +88,7 @@ describe('a key server', () => {
     const { stage, found } = createSearch();
     stage.answer = async () => keyResponse('key');
     const answers = await Promise.all([1, 2, 3].map(() => found.query('Server', bob, 1000)));
-    assert.equal(stage.asked, 1);
+    assert.equal(stage.requestCount, 1);
     assert.ok(answers.every(({ kind }) => kind === 'success'));
   });
 
@@ -101,7 +101,7 @@ describe('a key server', () => {
       assert.equal(await found.hasNewKeys(address, methods), false);
       found.markUsed('Server', address);
     }
-    assert.equal(stage.asked, 1);
+    assert.equal(stage.requestCount, 1);
     stage.nowMs += 60_000;
     stage.answer = async () => keyResponse('key');
     assert.equal((await found.query('Server', bob, 1000)).kind, 'success');
@@ -123,7 +123,7 @@ describe('a key server', () => {
       stage.nowMs += 1000;
       for (const address of [bob, 'ann@other.example'])
         assert.equal((await found.query('Server', address, 1000)).kind, 'success');
-      assert.equal(stage.asked, 3);
+      assert.equal(stage.requestCount, 3);
     }
   });
 
@@ -137,7 +137,7 @@ describe('a key server', () => {
     slow.resolve(nothing);
     await first;
     await found.query('Server', 'ben@other.example', 1000);
-    assert.equal(stage.asked, 2);
+    assert.equal(stage.requestCount, 2);
   });
 
   it('with an internal error for one address is still queried for others', async () => {
@@ -165,7 +165,7 @@ describe('a key server', () => {
     }
     found.markUsed('Server', bob);
     assert.deepEqual(found.listDueSources(bob, methods), []);
-    assert.equal(stage.asked, 1);
+    assert.equal(stage.requestCount, 1);
   });
 
   it('that responds too late for one message has its result used for the next', async () => {
@@ -179,7 +179,7 @@ describe('a key server', () => {
     answer(keyResponse('key'));
     assert.deepEqual(found.listDueSources(bob, methods), ['Server']);
     assert.equal((await found.query('Server', bob, 1000)).kind, 'success');
-    assert.equal(stage.asked, 1);
+    assert.equal(stage.requestCount, 1);
   });
 });
 
@@ -195,7 +195,7 @@ it('a slow key server may finish its response, and gets no further requests mean
   assert.equal((await found.query('Server', 'ann@other.example', 1000)).kind, 'unavailable');
   slow.resolve(keyResponse('key'));
   assert.equal((await found.query('Server', bob, 1000)).kind, 'success');
-  assert.equal(stage.asked, 1);
+  assert.equal(stage.requestCount, 1);
 });
 
 it('an unexpected result is an outage at a Web Key Directory that has served a key, also after a restart', async () => {
@@ -351,10 +351,10 @@ describe('a key in use', () => {
     again?.markRecorded();
     stage.nowMs += 19 * HOUR;
     assert.deepEqual(await refresh(), []);
-    assert.equal(stage.asked, 2);
+    assert.equal(stage.requestCount, 2);
     stage.nowMs += HOUR;
     assert.deepEqual(await refresh(), []);
-    assert.equal(stage.asked, 3);
+    assert.equal(stage.requestCount, 3);
     stage.nowMs += 20 * HOUR;
     stage.answer = async () => keyResponse('revoked key');
     assert.equal((await refresh()).length, 1);
@@ -372,7 +372,7 @@ describe('a key in use', () => {
         await found.refresh(fingerprint, [bob]);
         stage.nowMs += 5000;
       }
-      assert.equal(stage.asked, kind === 'wkd' ? 18 : 6); // WKD also tests for a policy file and a DNS wildcard.
+      assert.equal(stage.requestCount, kind === 'wkd' ? 18 : 6); // WKD also tests for a policy file and a DNS wildcard.
     }
   });
 
@@ -380,7 +380,7 @@ describe('a key in use', () => {
     const { stage, found } = createSearch();
     stage.answer = async () => ({ ...nothing, status: 429 });
     for (const id of [fingerprint, 'cd'.repeat(20)]) assert.deepEqual(await found.refresh(id, [bob]), []);
-    assert.equal(stage.asked, 1);
+    assert.equal(stage.requestCount, 1);
     stage.answer = async () => keyResponse('key');
     assert.equal((await found.query('Server', bob, 1000)).kind, 'success');
     stage.nowMs += 60_000;

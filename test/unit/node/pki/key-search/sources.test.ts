@@ -23,16 +23,16 @@ async function searchSource(
   answers: Readonly<Record<string, ExchangeResult | Buffer>>,
   address: string,
 ) {
-  const asked: string[] = [];
+  const requestedUrls: string[] = [];
   const fetch = {
     exchange: async ({ url }: { url: string }): Promise<ExchangeResult> => {
-      asked.push(url);
+      requestedUrls.push(url);
       const answer = Object.entries(answers).find(([start]) => url.startsWith(start))?.[1];
       if (answer === undefined) return { kind: 'ok', status: 404, headers: {}, bytes: Buffer.alloc(0) };
       return Buffer.isBuffer(answer) ? { kind: 'ok', status: 200, headers: {}, bytes: answer } : answer;
     },
   } as unknown as FetchPort;
-  return { asked, answer: await querySource(keySource, keys, { fetch, address, timeoutMs: 1000 }) };
+  return { requestedUrls, answer: await querySource(keySource, keys, { fetch, address, timeoutMs: 1000 }) };
 }
 
 describe('a Web Key Directory', () => {
@@ -40,15 +40,17 @@ describe('a Web Key Directory', () => {
   const name = 'iy9q119eutrkn8s1mk4r39qejnbu3n5q?l=Joe.Doe';
 
   it('is queried at its subdomain, and nowhere else if that exists', async () => {
-    const { asked, answer } = await searchSource(wkd, {}, 'Joe.Doe@example.org');
-    assert.deepEqual(asked, [`https://openpgpkey.example.org/.well-known/openpgpkey/example.org/hu/${name}`]);
+    const { requestedUrls, answer } = await searchSource(wkd, {}, 'Joe.Doe@example.org');
+    assert.deepEqual(requestedUrls, [
+      `https://openpgpkey.example.org/.well-known/openpgpkey/example.org/hu/${name}`,
+    ]);
     assert.deepEqual(answer, { kind: 'success', found: { certificates: [], openPgp: [] } });
   });
 
   it('is queried at the domain itself if the subdomain does not exist', async () => {
     const answers = { 'https://openpgpkey.': noName, 'https://example.org/': key };
-    const { asked, answer } = await searchSource(wkd, answers, 'Joe.Doe@example.org');
-    assert.equal(asked[1], `https://example.org/.well-known/openpgpkey/hu/${name}`);
+    const { requestedUrls, answer } = await searchSource(wkd, answers, 'Joe.Doe@example.org');
+    assert.equal(requestedUrls[1], `https://example.org/.well-known/openpgpkey/hu/${name}`);
     assert.deepEqual(answer, { kind: 'success', found: { certificates: [], openPgp: [key] } });
   });
 
@@ -79,16 +81,16 @@ describe('a key server', () => {
       ['hkps://keys.example', 'https://keys.example'],
       ['https://keys.example/', 'https://keys.example'],
     ]) {
-      const { asked } = await searchSource(source({ kind: 'hkp', server }), {}, 'a&b@example.org');
-      assert.deepEqual(asked, [base + query]);
+      const { requestedUrls } = await searchSource(source({ kind: 'hkp', server }), {}, 'a&b@example.org');
+      assert.deepEqual(requestedUrls, [base + query]);
     }
   });
 
   it('that fails is not mistaken for one without a key', async () => {
     const busy: ExchangeResult = { kind: 'ok', status: 503, headers: {}, bytes: Buffer.alloc(0) };
     const vks = source({ kind: 'vks', server: 'https://keys.example' });
-    const { asked, answer } = await searchSource(vks, { 'https://': busy }, 'a@example.org');
-    assert.deepEqual(asked, ['https://keys.example/vks/v1/by-email/a%40example.org']);
+    const { requestedUrls, answer } = await searchSource(vks, { 'https://': busy }, 'a@example.org');
+    assert.deepEqual(requestedUrls, ['https://keys.example/vks/v1/by-email/a%40example.org']);
     assert.deepEqual(answer, { kind: 'unavailable', reason: 'HTTP status 503' });
   });
 });

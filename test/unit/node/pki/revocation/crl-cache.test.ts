@@ -20,13 +20,17 @@ const fail = (error: Error): never => {
 const ONE = 'http://lists.example/one.crl';
 const octets = makeCrl(ca, { nextUpdateMs: Date.now() + 86_400_000 });
 
-function server(): { asked: string[]; away: boolean; get(request: { url: string }): Promise<FetchResult> } {
-  const asked: string[] = [];
+function server(): {
+  requestedUrls: string[];
+  away: boolean;
+  get(request: { url: string }): Promise<FetchResult>;
+} {
+  const requestedUrls: string[] = [];
   return {
-    asked,
+    requestedUrls,
     away: false,
     async get({ url }) {
-      asked.push(url);
+      requestedUrls.push(url);
       return this.away
         ? { kind: 'failed', detail: 'away' }
         : { kind: 'ok', bytes: octets, mediaType: 'application/pkix-crl' };
@@ -45,7 +49,7 @@ it('a CRL is still available after a restart, and while its server is down', asy
   const restarted = createCrlCache(web, folder, () => nowMs);
   await restarted.refresh([ONE]);
   assert.equal(restarted.getCached([ONE]).length, 1);
-  assert.deepEqual(web.asked, [ONE]); // It was fetched within the last hour.
+  assert.deepEqual(web.requestedUrls, [ONE]); // It was fetched within the last hour.
 
   nowMs += 2 * 3_600_000;
   web.away = true;
@@ -73,7 +77,7 @@ it('the most recently used CRLs stay in memory, and the others are reloaded from
   await folder.write(ONE, octets); // Queued behind all the others.
   await lists.refresh(urls.slice(0, 1));
   assert.equal(lists.getCached(urls.slice(0, 1)).length, 1);
-  assert.equal(web.asked.length, 3);
+  assert.equal(web.requestedUrls.length, 3);
 });
 
 it('the folder does not grow beyond its limit', async () => {

@@ -13,19 +13,22 @@ it("a Unix account is in the group of its gidNumber, unless that group merely ha
   for (const others of [0, 100, 2000]) {
     const more = Array.from({ length: others }, (_, n) => entry(`p${n}`, 2000 + n));
     let questions = 0;
-    const end = await withPrimaryGroups([...more, entry('ann', 500), entry('jo', 1001)], async (filter) => {
-      questions += 1;
-      const entries = groups.filter(({ attributes }) =>
-        new RegExp(`=(\\*|${attributes.gidnumber})\\)`).test(filter),
-      );
-      return { kind: 'ok', entries };
-    });
+    const result = await withPrimaryGroups(
+      [...more, entry('ann', 500), entry('jo', 1001)],
+      async (filter) => {
+        questions += 1;
+        const entries = groups.filter(({ attributes }) =>
+          new RegExp(`=(\\*|${attributes.gidnumber})\\)`).test(filter),
+        );
+        return { kind: 'ok', entries };
+      },
+    );
     const found =
-      end.kind === 'ok'
-        ? end.entries.flatMap(({ dn, attributes }) =>
+      result.kind === 'ok'
+        ? result.entries.flatMap(({ dn, attributes }) =>
             (attributes.memberof ?? []).map((group) => `${dn} ${group}`),
           )
-        : end;
+        : result;
     assert.deepEqual(found, ['cn=ann,o=x cn=staff,o=x']);
     assert.ok(questions <= 3);
   }

@@ -33,7 +33,7 @@ function ourVerdict({ leaf, others, anchor }: Chain): 'ok' | PathProblem {
 }
 
 /** `OK` or its error line. */
-function opensslSays({ leaf, others, anchor }: Chain): string {
+function runOpensslVerify({ leaf, others, anchor }: Chain): string {
   const request = { usage: 'sign', atMs: NOW, anchors: new CertificatePool([anchor.certificate]) } as const;
   const found = findPath(leaf.certificate, {
     ...request,
@@ -68,7 +68,7 @@ export function testChains(rows: readonly Row[], validators: { readonly gpgsm: b
   for (const [index, [rule, verdict, chain, otherwise = {}]] of rows.entries()) {
     it(`${verdict}: ${rule}`, () => {
       assert.equal(ourVerdict(chain), verdict);
-      const others = { openssl: opensslSays(chain), ...(validators.gpgsm && { gpgsm: gpgsm[index] }) };
+      const others = { openssl: runOpensslVerify(chain), ...(validators.gpgsm && { gpgsm: gpgsm[index] }) };
       for (const [validator, result] of Object.entries(others)) {
         const agrees = (result === 'OK') === (verdict === 'ok');
         assert.equal(agrees, !(validator in otherwise), `${validator}: ${result}`);

@@ -83,9 +83,9 @@ before(async () => {
       async searchDirectory(search: DirectorySearch) {
         const most = search.attributes.includes('userCertificate') ? certificateBytesMax : search.bytesMax;
         const bytesMax = Math.min(most, search.bytesMax);
-        const end = await searchDirectory({ ...search, bytesMax }, parseAllowedRanges(['127.0.0.0/8']));
-        if (end.kind === 'too-large') tooLarge += 1;
-        return end;
+        const result = await searchDirectory({ ...search, bytesMax }, parseAllowedRanges(['127.0.0.0/8']));
+        if (result.kind === 'too-large') tooLarge += 1;
+        return result;
       },
     },
   });

@@ -237,9 +237,9 @@ describe('Exchange mailboxes', () => {
       return { dn: `CN=${name},${AD_BASE}`, attributes: Object.fromEntries(bytes) };
     });
     const fetch = { searchDirectory: async () => ({ kind: 'ok', entries }) as const };
-    const end = await searchServer(fetch, buildRequest({ base: AD_BASE }));
+    const result = await searchServer(fetch, buildRequest({ base: AD_BASE }));
     const file = entriesToLdif(
-      end.kind === 'ok' ? end.entries : [],
+      result.kind === 'ok' ? result.entries : [],
       'people',
       [],
       stage.parts.models.directory,
@@ -346,11 +346,11 @@ describe("users' certificates in Active Directory", () => {
 
   it('are never written without TLS', async () => {
     const { server: _, ...rest } = buildRequest();
-    const end = await change({
+    const result = await change({
       ...rest,
       server: samba.url,
       changes: [],
     } as unknown as DirectoryModifyRequest);
-    assert.equal(end.kind, 'refused');
+    assert.equal(result.kind, 'refused');
   });
 });
