@@ -8,7 +8,8 @@
  * A file that cannot be read is skipped and kept, and counts as a waiting event until an operator removes it.
  */
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, lstatSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
@@ -16,6 +17,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { FILE_MODE, FOLDER_MODE, WORLD_READABLE_MODE } from '#node/platform/files/modes.ts';
+import { listFolderIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { CommandMeta } from '#node/storage/ledger/execute.ts';
 import { listPendingFiles, pendingFolders, pendingPath } from './pending-files.ts';
 import { RELEASED_FORMATS, type ReleasedFile } from './released-files.ts';
@@ -62,6 +64,16 @@ function writeFiles(folder: string, texts: ReadonlyMap<string, string>, mode: nu
   syncFolder(folder);
 }
 
+/** A crash may have left them, with addresses that no erasure would find. A newer one may be a command's work in progress. */
+function removeUnfinishedFiles(folder: string): void {
+  for (const name of listFolderIfExists(folder)) {
+    if (!name.startsWith('pending.') || !name.endsWith(TEMPORARY_SUFFIX)) continue;
+    const path = join(folder, name);
+    const modifiedAtMs = lstatSync(path, { throwIfNoEntry: false })?.mtimeMs;
+    if (modifiedAtMs !== undefined && modifiedAtMs < performance.timeOrigin) rmSync(path, { force: true });
+  }
+}
+
 /**
  * Like `add`, for code that root may run on the host. It opens no existing file, which the owner could have replaced
  * with a link. The new file is readable by all, so that the owner can read it; the folder's permissions keep others out.
@@ -93,7 +105,7 @@ export class PendingEvents<Event> {
   #releasedFiles: ReleasedFile[] = [];
   #lastSequence = 0;
 
-  /** Writes nothing. With `onDiskError`, no method throws an error of the file system, and changes stay in memory. */
+  /** Only the owner may create one. With `onDiskError`, no method throws an error of the file system, and changes stay in memory. */
   constructor(layout: Layout, kind: PendingKind<Event>, onDiskError?: (error: Error) => void) {
     this.#kind = kind;
     this.#folder = pendingFolders(layout)[kind.owner];
@@ -186,6 +198,7 @@ export class PendingEvents<Event> {
 
   #load(layout: Layout): void {
     const { name, key } = this.#kind;
+    removeUnfinishedFiles(this.#folder);
     for (const file of listPendingFiles(this.#folder).filter(({ kind }) => kind === name)) {
       this.#lastSequence = file.sequence;
       if (!this.#entries.has(file.digest))

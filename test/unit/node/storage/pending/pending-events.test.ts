@@ -7,6 +7,7 @@ import {
   readFileSync,
   rmSync,
   symlinkSync,
+  utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -211,4 +212,13 @@ it('copies no linked file for a command on the host', () => {
     written.map((name) => readFileSync(join(layout.web, name), 'utf8')),
     ['{"id":"a"}'],
   );
+});
+
+it('removes the unfinished file that a crash left, but not one that a command is writing', () => {
+  const abandoned = join(layout.web, 'pending.note.1.aa.json.new');
+  writeFileSync(abandoned, '{"id":"alice@example.org"');
+  utimesSync(abandoned, 0, 0);
+  writeFileSync(join(layout.web, 'pending.note.2.bb.json.new'), '{');
+  open();
+  assert.deepEqual(readdirSync(layout.web), ['pending.note.2.bb.json.new']);
 });
