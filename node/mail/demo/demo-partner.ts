@@ -23,7 +23,7 @@ import { decryptSessionKey } from '#node/pki/keys/process/openpgp-session.ts';
 import { computeSharedSecret, decapsulateWith, signWith } from '#node/pki/keys/process/private-operations.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { replaceDurably } from '#node/storage/queue/durable-file.ts';
+import { replaceStreamed } from '#node/platform/files/write-streamed.ts';
 import {
   DEMO_PARTNER,
   DEMO_PARTNER_NAME,
@@ -71,11 +71,11 @@ async function generatePartnerKeys(layout: Layout, atMs: number): Promise<void> 
   });
   const { privateKey, publicKey } = await promisify(generateKeyPair)('rsa', { modulusLength: RSA_BITS });
   const certificate = await issuePartnerCertificate(publicKey, atMs);
-  await replaceDurably(openPgpSecretFile(layout), openPgp.secretKey);
-  await replaceDurably(demoOpenPgpFile(layout), openPgp.publicKey);
+  await replaceStreamed(openPgpSecretFile(layout), [openPgp.secretKey]);
+  await replaceStreamed(demoOpenPgpFile(layout), [openPgp.publicKey]);
   const pem = privateKey.export({ format: 'pem', type: 'pkcs8' }) as string;
-  await replaceDurably(smimeSecretFile(layout), Buffer.from(pem));
-  await replaceDurably(demoCertificateFile(layout), certificate.der);
+  await replaceStreamed(smimeSecretFile(layout), [Buffer.from(pem)]);
+  await replaceStreamed(demoCertificateFile(layout), [certificate.der]);
 }
 
 /** Issues the certificate from a throwaway CA whose key is discarded. */

@@ -4,7 +4,7 @@
  * Errors: system errors are rethrown after the file is removed.
  */
 
-import { closeSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, openSync, rmSync } from 'node:fs';
 import { syncOpenFile } from '#node/platform/files/delegated-sync.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 
@@ -22,12 +22,4 @@ export async function writeDurably(path: string, write: (fd: number) => void): P
     rmSync(path, { force: true });
     throw error;
   }
-}
-
-/** Like `replaceFile`, but syncs off the event loop, and also in a confined process. The folder is not synced. */
-export async function replaceDurably(path: string, content: string | Uint8Array): Promise<void> {
-  const temporaryPath = `${path}.tmp`;
-  rmSync(temporaryPath, { force: true });
-  await writeDurably(temporaryPath, (fd) => writeFileSync(fd, content));
-  renameSync(temporaryPath, path);
 }

@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import type { ContentDigest, DeliveryStatement } from '#domain/mail/delivery-proof.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { replaceStreamed } from '#node/platform/files/write-streamed.ts';
 import { syncFolderEntries } from '#node/storage/spool/folder-sync.ts';
 import { sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
-import { replaceDurably } from './durable-file.ts';
 import { isQueueId } from './queue-header.ts';
 
 const SUFFIX = '.proof';
@@ -44,7 +44,7 @@ export async function storeProofRequest(layout: Folders, id: string, sealed: str
   if (!isQueueId(id)) throw new Error('invalid id of a proof request');
   mkdirSync(layout.queueReports, { recursive: true, mode: FOLDER_MODE });
   const path = proofRequestPath(layout, id);
-  if (!existsSync(path)) await replaceDurably(path, sealed);
+  if (!existsSync(path)) await replaceStreamed(path, [Buffer.from(sealed)]);
   await syncFolderEntries(layout.queueReports);
 }
 

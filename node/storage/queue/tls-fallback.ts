@@ -10,8 +10,8 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { replaceStreamed } from '#node/platform/files/write-streamed.ts';
 import { syncFolderEntries } from '#node/storage/spool/folder-sync.ts';
-import { replaceDurably } from './durable-file.ts';
 import { isQueueId, queueFileName } from './queue-header.ts';
 
 const SUFFIX = '.fallback';
@@ -35,7 +35,7 @@ export async function requestFallback({ queueReports }: Layout, request: Fallbac
   mkdirSync(queueReports, { recursive: true, mode: FOLDER_MODE });
   const path = join(queueReports, `${fallbackId(request)}${SUFFIX}`);
   try {
-    await replaceDurably(path, JSON.stringify(request));
+    await replaceStreamed(path, [Buffer.from(JSON.stringify(request))]);
     await syncFolderEntries(queueReports);
   } catch (error) {
     for (const file of [`${path}.tmp`, path]) rmSync(file, { force: true });
