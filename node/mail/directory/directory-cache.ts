@@ -19,8 +19,8 @@ import {
   isLookupPartner,
 } from '#domain/users/directories.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
-import { openSecret } from '#node/mail/context/context.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
+import { openSecret } from '#node/pki/keys/unseal.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';

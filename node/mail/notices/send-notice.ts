@@ -7,11 +7,11 @@ import { type Letterhead, type Notice, toSafeDisplayName } from '#domain/partner
 import { findNoticeSigning, type NoticeSigning } from '#domain/policy/planning/notice-signing.ts';
 import { isPseudonym } from '#domain/users/erasure/pseudonym.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
-import { getAddressLanguage } from '#node/mail/context/context.ts';
 import type { ExpiryDeps } from '#node/pki/ca/expiries.ts';
 import { isSpoolId } from '#node/storage/spool/spool-id.ts';
 import { type TracedNotice, traceableMessageId } from '#node/storage/trace/notice-trace.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import { getAddressLanguage } from './address-language.ts';
 import { findLetterhead, type LetterheadModels } from './letterhead.ts';
 import { getRecentCorrespondence } from './recent-senders.ts';
 import { createSystemMailWriter, type SystemMessage, type WriteSystemMail } from './system-mail.ts';

@@ -105,3 +105,9 @@ export function createClockMonitor(
     },
   };
 }
+
+/** Whether `atMs` has passed, even if the local clock is ahead of the other gateways'. */
+export const hasPassed = (
+  { nowMs, clock }: { readonly nowMs: () => number; readonly clock?: ClockMonitor },
+  atMs: number,
+): boolean => nowMs() - (clock?.uncertainty()?.earlierMs ?? 0) >= atMs;

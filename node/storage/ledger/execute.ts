@@ -178,3 +178,8 @@ export const isOutcomeUnknown = (error: Error): boolean =>
 /** Like `isLogUnavailable`, but also true if another process, such as `keys`, is not ready. */
 export const isUnavailable = (error: unknown): boolean =>
   isLogUnavailable(error) || errorCode(error) === 'unavailable';
+
+/** The audit data of a command that this gateway issues on its own. */
+export function nodeMeta(node: string, requestId: string, reason: string, atMs: number): CommandMeta {
+  return { requestId, actor: `node/${node}`, reason, atMs };
+}

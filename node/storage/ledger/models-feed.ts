@@ -238,3 +238,11 @@ export async function subscribeReadModels(
     },
   };
 }
+
+/** Resolves when the read models include everything that is in the event log now. */
+export async function catchUp(ports: {
+  readonly feed: Pick<ModelsFeed, 'waitForPosition'>;
+  readonly ledger: Pick<LedgerPort, 'head'>;
+}): Promise<void> {
+  await ports.feed.waitForPosition((await ports.ledger.head()).position);
+}

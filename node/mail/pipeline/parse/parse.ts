@@ -5,8 +5,8 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { type Outcome, proceed } from '#domain/kernel/outcome.ts';
 import { buildOutline, type MessageOutline } from '#domain/mail/quarantine/message-outline.ts';
 import type { ParsedMail, ReceivedMessage } from '#domain/mail/stages.ts';
-import { withSealedFile } from '#node/mail/context/context.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
+import { withSealedFile } from '#node/pki/keys/unseal.ts';
 import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
 
 export function parseMail(message: ReceivedMessage): Outcome<ParsedMail> {

@@ -1,8 +1,9 @@
 /** Keeps a message from overtaking a change of rules or keys that was recorded before the message was accepted. */
 
 import type { LogHead } from '#domain/formats/smtp/envelope.ts';
-import { catchUp, type MailContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
+import { catchUp } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 const WAIT_MS = 5000; // It takes milliseconds, unless `ledger` is down. Mail must flow then too.

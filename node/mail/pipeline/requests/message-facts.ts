@@ -12,8 +12,9 @@ import type { PublicSigners, UserFacts } from '#domain/policy/facts.ts';
 import { referencedFields } from '#domain/policy/planning/decision-record.ts';
 import { reason } from '#domain/policy/reasons.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
-import { getAddressLanguage, type MailContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import { mergeSenderFacts, type UserDirectory } from '#node/mail/directory/user-directory.ts';
+import { getAddressLanguage } from '#node/mail/notices/address-language.ts';
 import type {
   FactsRequest,
   FactsResponse,

@@ -2,10 +2,10 @@
 
 import type { CloudOrigin } from '#domain/formats/smtp/envelope.ts';
 import { cloudServerDecider, cloudServerStream } from '#domain/mail/cloud/cloud-server.ts';
-import { type MailContext, nodeMeta } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import type { LookupRequests } from '#node/mail/pipeline/contracts/requests.ts';
 import type { Handlers } from '#node/platform/ipc/port.ts';
-import { execute } from '#node/storage/ledger/execute.ts';
+import { execute, nodeMeta } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 

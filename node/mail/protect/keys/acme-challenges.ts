@@ -11,7 +11,6 @@ import {
   externalRequestStream,
 } from '#domain/pki/certificates/external-request.ts';
 import type { MailContext } from '#node/mail/context/context.ts';
-import { nodeMeta } from '#node/mail/context/context.ts';
 import type { ChallengeMessage, MainPort } from '#node/mail/pipeline/contracts/requests.ts';
 import {
   computeChallengeResponse,
@@ -21,7 +20,7 @@ import {
 } from '#node/pki/ca/connectors/acme-order.ts';
 import { findPendingIssuer } from '#node/pki/ca/external-orders.ts';
 import type { Request } from '#node/platform/ipc/port.ts';
-import { execute } from '#node/storage/ledger/execute.ts';
+import { execute, nodeMeta } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 const ORDER_WAIT_MS = 15_000; // The message may arrive before its order is recorded.

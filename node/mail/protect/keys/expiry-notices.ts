@@ -17,11 +17,11 @@ import {
 } from '#domain/pki/certificates/owner-notice.ts';
 import { isImported } from '#domain/pki/keys/key-record.ts';
 import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
-import { getAddressLanguage, nodeMeta } from '#node/mail/context/context.ts';
+import { getAddressLanguage } from '#node/mail/notices/address-language.ts';
 import { type InternalNotice, sendInternalNotice } from '#node/mail/notices/send-notice.ts';
 import { type ExpiryDeps, type ExpiryRow, filterNeedingAction, listExpiries } from '#node/pki/ca/expiries.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
-import { execute } from '#node/storage/ledger/execute.ts';
+import { execute, nodeMeta } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 

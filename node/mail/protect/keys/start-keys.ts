@@ -2,7 +2,6 @@
 
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { MailContext } from '#node/mail/context/context.ts';
-import { catchUp } from '#node/mail/context/context.ts';
 import type { UserDirectory } from '#node/mail/directory/user-directory.ts';
 import type { KeyRequests } from '#node/mail/pipeline/contracts/requests.ts';
 import type { CertificateWaits } from '#node/mail/pipeline/requests/await-certificate.ts';
@@ -30,6 +29,7 @@ import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
+import { catchUp } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { Outbox } from '#node/storage/pending/outbox.ts';
 import { createChallengeHandler } from './acme-challenges.ts';

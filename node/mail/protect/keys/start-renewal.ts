@@ -2,7 +2,6 @@
 
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { MailContext } from '#node/mail/context/context.ts';
-import { catchUp } from '#node/mail/context/context.ts';
 import type { UserDirectory } from '#node/mail/directory/user-directory.ts';
 import type { CertificateWaits } from '#node/mail/pipeline/requests/await-certificate.ts';
 import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
@@ -16,6 +15,7 @@ import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { gatewayNames } from '#node/platform/service-address/gateway-names.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
+import { catchUp } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 interface Ports extends MailContext {

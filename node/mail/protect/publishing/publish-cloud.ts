@@ -8,8 +8,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { CLOUD_ADDRESSES } from '#domain/mail/cloud/cloud-addresses.ts';
 import type { CloudTokenVersions } from '#domain/mail/cloud/cloud-server.ts';
-import { openSecret } from '#node/mail/context/context.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
+import { openSecret } from '#node/pki/keys/unseal.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';

@@ -1,11 +1,11 @@
 /** Starts publishing the configuration that `receive` and `send` need. They have no access to the event log. */
 
 import type { MailContext } from '#node/mail/context/context.ts';
-import { catchUp } from '#node/mail/context/context.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
+import { catchUp } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { servePolicyLease } from './policy-lease.ts';
 import { cloudServersJob } from './publish-cloud.ts';

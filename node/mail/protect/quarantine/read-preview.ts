@@ -4,7 +4,6 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
 import type { ParsedMail } from '#domain/mail/stages.ts';
 import { extractDocumentText } from '#node/formats/inspection/document-text.ts';
-import { withSealedFile } from '#node/mail/context/context.ts';
 import { classify } from '#node/mail/pipeline/classify/gather-facts.ts';
 import { type MailContent, parseContent, repairMime } from '#node/mail/pipeline/content/content.ts';
 import { findProtectedParts } from '#node/mail/pipeline/content/protected-part.ts';
@@ -18,6 +17,7 @@ import {
 } from '#node/mail/pipeline/later/decrypt-stored-message.ts';
 import { subjectCommands } from '#node/mail/pipeline/rewrite/rewrite.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
+import { withSealedFile } from '#node/pki/keys/unseal.ts';
 import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
 import { previewContent, previewSource } from './preview-content.ts';
 

@@ -3,10 +3,10 @@
 import { mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { MailContext } from '#node/mail/context/context.ts';
-import { withSealedFile } from '#node/mail/context/context.ts';
 import { splitMessage } from '#node/mail/dkim/mail-parts.ts';
 import type { SystemMailSigner } from '#node/mail/notices/system-mail.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
+import { withSealedFile } from '#node/pki/keys/unseal.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { parseQueueFileName, type QueueHeader } from '#node/storage/queue/queue-header.ts';

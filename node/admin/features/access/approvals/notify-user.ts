@@ -2,7 +2,7 @@
 import { type AccessChange, accessNotice } from '#domain/partners/notices/access-notice.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { getAddressLanguage } from '#node/mail/context/context.ts';
+import { getAddressLanguage } from '#node/mail/notices/address-language.ts';
 import { type NoticeRequest, sendNotice } from '#node/mail/notices/send-notice.ts';
 import { createSystemMailWriter } from '#node/mail/notices/system-mail.ts';
 

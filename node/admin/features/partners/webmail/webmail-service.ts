@@ -34,7 +34,7 @@ import {
 } from '#node/admin/server/api/service-deps.ts';
 import { toOnlineCopies } from '#node/history/traces/lookups/sent-messages.ts';
 import type { ClusterTraces } from '#node/history/traces/queries/cluster-traces.ts';
-import { getAddressLanguage } from '#node/mail/context/context.ts';
+import { getAddressLanguage } from '#node/mail/notices/address-language.ts';
 import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import {
   closeAccount,

@@ -13,7 +13,7 @@ import {
 import { notifyUser } from '#node/admin/features/access/approvals/notify-user.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { getAddressLanguage } from '#node/mail/context/context.ts';
+import { getAddressLanguage } from '#node/mail/notices/address-language.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { parseAddressInput } from './parse-address.ts';
 

@@ -3,9 +3,9 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import { isNewCertificate } from '#domain/pki/certificates/certificate.ts';
 import type { MailContext } from '#node/mail/context/context.ts';
-import { catchUp } from '#node/mail/context/context.ts';
 import type { MessageRef } from '#node/mail/pipeline/contracts/discovered-keys.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
+import { catchUp } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 const MESSAGE_ID_CHARACTERS_MAX = 200; // Real ones are shorter than 100.

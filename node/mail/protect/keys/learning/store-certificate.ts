@@ -11,10 +11,12 @@ import { type CertificateCommand, isNewCertificate } from '#domain/pki/certifica
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { catchUp, type MailContext, nodeMeta } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import type { SignerAnnouncement } from '#node/mail/pipeline/contracts/discovered-keys.ts';
 import { findOtherEncodings } from '#node/pki/validation/other-encodings.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
+import { nodeMeta } from '#node/storage/ledger/execute.ts';
+import { catchUp } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { Outbox } from '#node/storage/pending/outbox.ts';
 import { importReason, type PendingKeys, signerKey } from './pending-keys.ts';

@@ -18,10 +18,11 @@ import type { KeySource } from '#domain/pki/partners/key-search.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { catchUp, type MailContext, nodeMeta } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import type { DescribedKey, FoundKeys } from '#node/mail/pipeline/contracts/discovered-keys.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
-import { type CommandMeta, execute, isLogUnavailable } from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, execute, isLogUnavailable, nodeMeta } from '#node/storage/ledger/execute.ts';
+import { catchUp } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { buildImportCommand } from './store-certificate.ts';
 

@@ -13,7 +13,7 @@ import type { FirstUseOutcome } from '#domain/pki/partners/first-use.ts';
 import { partnerDecider, partnerStream } from '#domain/pki/partners/partner.ts';
 import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { catchUp, type MailContext, nodeMeta } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import type { FirstUseOffer } from '#node/mail/pipeline/contracts/discovered-keys.ts';
 import { findDiscoveredDomain } from '#node/pki/keyring/discovered-keys.ts';
 import {
@@ -21,7 +21,8 @@ import {
   findEncryptionCertificate,
   findEncryptionOpenPgpKey,
 } from '#node/pki/keyring/encryption-keys.ts';
-import { execute, isUnavailable, metaForStep } from '#node/storage/ledger/execute.ts';
+import { execute, isUnavailable, metaForStep, nodeMeta } from '#node/storage/ledger/execute.ts';
+import { catchUp } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type Fact, recordFact } from '#node/storage/pending/outbox.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';

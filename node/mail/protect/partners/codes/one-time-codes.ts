@@ -13,9 +13,9 @@ import {
   oneTimeCodeStream,
 } from '#domain/partners/one-time-code.ts';
 import { normalizePassword } from '#domain/partners/pdf/password-form.ts';
-import { type MailContext, nodeMeta } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
-import { execute, loadState } from '#node/storage/ledger/execute.ts';
+import { execute, loadState, nodeMeta } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 export interface CodePorts extends Pick<MailContext, 'node' | 'nowMs'> {

@@ -10,7 +10,8 @@ import {
   uploadLinkStream,
 } from '#domain/partners/contact/upload-link.ts';
 import { formatZonedTime } from '#domain/partners/notices/date-format.ts';
-import { catchUp, getAddressLanguage, type MailContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
+import { getAddressLanguage } from '#node/mail/notices/address-language.ts';
 import { sendNotice } from '#node/mail/notices/send-notice.ts';
 import type { MainPort } from '#node/mail/pipeline/contracts/requests.ts';
 import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
@@ -31,6 +32,7 @@ import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import type { Request, Result } from '#node/platform/ipc/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
+import { catchUp } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ContactPorts } from './contact-ports.ts';
 

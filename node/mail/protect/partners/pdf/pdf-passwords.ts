@@ -28,7 +28,8 @@ import {
 } from '#domain/partners/pdf/pdf-pair.ts';
 import { allowsPdfRegistration, type PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
-import { catchUp, getAddressLanguage, type MailContext, nodeMeta } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
+import { getAddressLanguage } from '#node/mail/notices/address-language.ts';
 import type { PdfPasswordRequest, PdfPasswordResponse } from '#node/mail/pipeline/contracts/passwords.ts';
 import { sendPasswordBySms } from '#node/mail/protect/partners/sms/send-password.ts';
 import type { Sms } from '#node/mail/sms/sms.ts';
@@ -44,7 +45,8 @@ import { ensurePassword, type PairId, setPassword } from '#node/partners/pdf-pas
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import { type CommandMeta, execute, isLogReadOnly } from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, execute, isLogReadOnly, nodeMeta } from '#node/storage/ledger/execute.ts';
+import { catchUp } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { Outbox } from '#node/storage/pending/outbox.ts';
 import { isSpoolId } from '#node/storage/spool/spool-id.ts';

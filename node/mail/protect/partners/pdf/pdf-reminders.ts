@@ -18,13 +18,8 @@ import {
   pdfPairStream,
 } from '#domain/partners/pdf/pdf-pair.ts';
 import { buildSenderNotice } from '#domain/partners/webmail/sender-notice.ts';
-import {
-  catchUp,
-  getAddressLanguage,
-  hasPassed,
-  type MailContext,
-  nodeMeta,
-} from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
+import { getAddressLanguage } from '#node/mail/notices/address-language.ts';
 import { findSenderName } from '#node/mail/notices/letterhead.ts';
 import { sendNotice } from '#node/mail/notices/send-notice.ts';
 import {
@@ -32,9 +27,11 @@ import {
   type SystemMailSigner,
   type WriteSystemMail,
 } from '#node/mail/notices/system-mail.ts';
+import { hasPassed } from '#node/platform/clock/clock-watch.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { runAll } from '#node/platform/runtime/run-all.ts';
-import { type CommandMeta, execute, isLogReadOnly } from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, execute, isLogReadOnly, nodeMeta } from '#node/storage/ledger/execute.ts';
+import { catchUp } from '#node/storage/ledger/models-feed.ts';
 import { isSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { NoticeTracePorts } from '#node/storage/trace/notice-trace.ts';
 import type { OpenInvitation } from '#projections/pdf.ts';

@@ -5,8 +5,8 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
-import { catchUp, nodeMeta } from '#node/mail/context/context.ts';
-import { execute, isLogUnavailable } from '#node/storage/ledger/execute.ts';
+import { execute, isLogUnavailable, nodeMeta } from '#node/storage/ledger/execute.ts';
+import { catchUp } from '#node/storage/ledger/models-feed.ts';
 import type { PdfPasswordPorts } from './pdf-passwords.ts';
 
 const REASON = 'its first message was not sent';

@@ -2,8 +2,9 @@
 
 import type { Language } from '#domain/kernel/language.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
-import { catchUp, type MailContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import type { Sms } from '#node/mail/sms/sms.ts';
+import { catchUp } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { Fact, Outbox } from '#node/storage/pending/outbox.ts';
 

@@ -8,11 +8,12 @@ import {
   phoneRecordDecider,
 } from '#domain/partners/sms/phone-record.ts';
 import type { NumberOutcome } from '#domain/partners/sms/subject-command.ts';
-import { catchUp, type MailContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import type { PhoneNumberRequest } from '#node/mail/pipeline/contracts/requests.ts';
 import { lookUpNumber, type NumberPorts } from '#node/mail/sms/phone-numbers.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { execute, isLogReadOnly } from '#node/storage/ledger/execute.ts';
+import { catchUp } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 interface Ports extends Omit<NumberPorts, 'keys'>, Pick<MailContext, 'feed' | 'nowMs'> {

@@ -23,7 +23,7 @@ import {
   webmailAccountDecider,
 } from '#domain/partners/webmail/webmail-account.ts';
 import { ERASED_ADDRESS } from '#domain/users/erasure/pseudonym.ts';
-import { catchUp, hasPassed, type MailContext, nodeMeta } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import { findSenderName } from '#node/mail/notices/letterhead.ts';
 import { buildNoticeMessage } from '#node/mail/notices/send-notice.ts';
 import { buildSystemMailCopy, type SystemMailSigner } from '#node/mail/notices/system-mail.ts';
@@ -35,10 +35,12 @@ import {
   toMailboxRecord,
 } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import { metaForAccount } from '#node/partners/webmail-accounts/new-password.ts';
+import { hasPassed } from '#node/platform/clock/clock-watch.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { runAll } from '#node/platform/runtime/run-all.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
-import { execute, isLogReadOnly } from '#node/storage/ledger/execute.ts';
+import { execute, isLogReadOnly, nodeMeta } from '#node/storage/ledger/execute.ts';
+import { catchUp } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { FollowUpMessage } from '#node/storage/queue/queue-header.ts';
 import { groupByOwner, listAccountsForSender } from '#projections/webmail-owners.ts';

@@ -4,7 +4,7 @@
  */
 
 import { type WebmailAccount, webmailAccountStream } from '#domain/partners/webmail/webmail-account.ts';
-import { catchUp, type MailContext, nodeMeta } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import type { MailboxRequest } from '#node/mail/pipeline/contracts/passwords.ts';
 import { sendPasswordBySms } from '#node/mail/protect/partners/sms/send-password.ts';
 import type { Sms } from '#node/mail/sms/sms.ts';
@@ -14,6 +14,8 @@ import type { AccountPorts } from '#node/partners/webmail-accounts/new-password.
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
+import { nodeMeta } from '#node/storage/ledger/execute.ts';
+import { catchUp } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { Outbox } from '#node/storage/pending/outbox.ts';
 

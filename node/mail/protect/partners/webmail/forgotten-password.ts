@@ -13,7 +13,8 @@ import {
   passwordRequestNotice,
 } from '#domain/partners/webmail/sign-in-notices.ts';
 import { accountStream, hasPassword, type WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
-import { catchUp, getAddressLanguage, type MailContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
+import { getAddressLanguage } from '#node/mail/notices/address-language.ts';
 import { sendNotice } from '#node/mail/notices/send-notice.ts';
 import type { WriteSystemMail } from '#node/mail/notices/system-mail.ts';
 import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
@@ -28,6 +29,7 @@ import { currentPasswordFormat } from '#node/partners/webmail-accounts/server-fe
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
+import { catchUp } from '#node/storage/ledger/models-feed.ts';
 import { currentAccounts, isAccountFor } from '#projections/webmail-owners.ts';
 import { deliverMailboxPassword, type PasswordDeliveryPorts } from './deliver-password.ts';
 import { findGrantAccount, MIN_RESPONSE_MS } from './serve-codes.ts';

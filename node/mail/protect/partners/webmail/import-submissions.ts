@@ -22,7 +22,7 @@ import {
 } from '#domain/partners/webmail/submission.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import type { SpoolReplicator } from '#node/cluster/shadow/clients/spool-replicator.ts';
-import { type MailContext, withSealedFile } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import type { WriteSystemMail } from '#node/mail/notices/system-mail.ts';
 import { importVisitorMessage } from '#node/mail/protect/partners/contact/import-visitor-message.ts';
 import {
@@ -33,6 +33,7 @@ import {
 } from '#node/mail/protect/partners/portal/spool-partner-mail.ts';
 import { type NoteHeader, parseNoteHeader } from '#node/partners/webmail/protocol/notes.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
+import { withSealedFile } from '#node/pki/keys/unseal.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';

@@ -16,12 +16,13 @@ import { certificateDecider, certificateStream } from '#domain/pki/certificates/
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { readCertificateFile, readKeyFile } from '#node/formats/crypto/key-file.ts';
 import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { type MailContext, withSealedFile } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import { sendNotice } from '#node/mail/notices/send-notice.ts';
 import type { WriteSystemMail } from '#node/mail/notices/system-mail.ts';
 import { buildImportCommand } from '#node/mail/protect/keys/learning/store-certificate.ts';
 import { resolvePartnerLanguage } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
+import { withSealedFile } from '#node/pki/keys/unseal.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';

@@ -13,7 +13,8 @@ import type { EarlierNotice } from '#domain/mail/stages.ts';
 import { derivedSuffix, isOfflineSuffix, offlineSuffix } from '#domain/partners/webmail/mailbox-name.ts';
 import { accountStream, hasPassword, type WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import { DEFAULT_SIGN_IN, type SignInMethod } from '#domain/policy/sign-in-methods.ts';
-import { catchUp, getAddressLanguage, type MailContext, nodeMeta } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
+import { getAddressLanguage } from '#node/mail/notices/address-language.ts';
 import type { MailboxRequest, MailboxResponse } from '#node/mail/pipeline/contracts/passwords.ts';
 import type { Sms } from '#node/mail/sms/sms.ts';
 import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
@@ -29,7 +30,8 @@ import {
   serversSupportSignInMethods,
 } from '#node/partners/webmail-accounts/server-features.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
-import { isLogReadOnly, isLogUnavailable } from '#node/storage/ledger/execute.ts';
+import { isLogReadOnly, isLogUnavailable, nodeMeta } from '#node/storage/ledger/execute.ts';
+import { catchUp } from '#node/storage/ledger/models-feed.ts';
 import { isSpoolId } from '#node/storage/spool/spool-id.ts';
 import {
   getCurrentAccountForSender,

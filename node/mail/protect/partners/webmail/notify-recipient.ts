@@ -11,7 +11,6 @@ import {
 } from '#domain/partners/webmail/mailbox-notifications.ts';
 import { mailboxReminder } from '#domain/partners/webmail/notices.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
-import { nodeMeta } from '#node/mail/context/context.ts';
 import { findSenderName } from '#node/mail/notices/letterhead.ts';
 import { sendNotice } from '#node/mail/notices/send-notice.ts';
 import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
@@ -21,7 +20,7 @@ import type { MessageMetadata } from '#node/partners/webmail/protocol/message-me
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import { resolvePartnerLanguage } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
-import { execute, isLogReadOnly } from '#node/storage/ledger/execute.ts';
+import { execute, isLogReadOnly, nodeMeta } from '#node/storage/ledger/execute.ts';
 import { isSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { SenderPorts } from './notify-sender.ts';
 

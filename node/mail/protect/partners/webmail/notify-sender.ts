@@ -17,7 +17,6 @@ import {
 import { isStillAccessible, type Receipt, receiptNotice } from '#domain/partners/webmail/recall-notices.ts';
 import { isPseudonym } from '#domain/users/erasure/pseudonym.ts';
 import type { MailContext } from '#node/mail/context/context.ts';
-import { nodeMeta } from '#node/mail/context/context.ts';
 import { buildNoticeMessage, type NoticePorts } from '#node/mail/notices/send-notice.ts';
 import type { WriteSystemMail } from '#node/mail/notices/system-mail.ts';
 import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
@@ -28,7 +27,7 @@ import { loadMessageStatus } from '#node/partners/webmail-accounts/recall-messag
 import { createRecallOffer, type ListedCopy } from '#node/partners/webmail-accounts/recall-offer.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
-import { execute } from '#node/storage/ledger/execute.ts';
+import { execute, nodeMeta } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
 import type { ReadModels } from '#projections/read-models.ts';

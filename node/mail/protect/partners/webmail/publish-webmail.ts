@@ -10,7 +10,6 @@ import { sendingLimitsSchema } from '#domain/partners/contact/sending-limits.ts'
 import type { TemplateRecord } from '#domain/partners/pdf/template-record.ts';
 import { getSignInMethods } from '#domain/policy/actions.ts';
 import { isEnforced } from '#domain/policy/rules/rule.ts';
-import { openSecret } from '#node/mail/context/context.ts';
 import {
   getDomainBranding,
   getDomainTemplate,
@@ -20,6 +19,7 @@ import {
 import type { SharedSettings, Site } from '#node/partners/webmail/protocol/shared-settings.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
+import { openSecret } from '#node/pki/keys/unseal.ts';
 import { hostCertificatesPath, parseHostCertificates } from '#node/pki/tls/host-certificates.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';

@@ -1,7 +1,7 @@
 /** Starts the webmail tasks of `protect`: publishing the servers to `send`, and importing what they return. */
 
 import { createSpoolReplicator } from '#node/cluster/shadow/clients/spool-replicator.ts';
-import { catchUp, type MailContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import type { WriteSystemMail } from '#node/mail/notices/system-mail.ts';
 import { createContactCodes } from '#node/mail/protect/partners/contact/contact-codes.ts';
 import { manageUploadLink, type UploadLinkPorts } from '#node/mail/protect/partners/contact/upload-links.ts';
@@ -23,6 +23,7 @@ import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
+import { catchUp } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import type { SentMessages } from '#node/storage/trace/sent-messages.ts';

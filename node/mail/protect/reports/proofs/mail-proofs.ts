@@ -3,7 +3,8 @@
 import { hash } from 'node:crypto';
 import type { DeliveryStatement } from '#domain/mail/delivery-proof.ts';
 import { proofNotice } from '#domain/mail/proof-notice.ts';
-import { getAddressLanguage, type MailContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
+import { getAddressLanguage } from '#node/mail/notices/address-language.ts';
 import { buildNoticeMessage } from '#node/mail/notices/send-notice.ts';
 import type { WriteSystemMail } from '#node/mail/notices/system-mail.ts';
 import type { ProofSecretPort } from '#node/mail/pipeline/content/proof-mac.ts';
