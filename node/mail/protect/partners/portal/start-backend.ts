@@ -11,7 +11,8 @@ import { startIpcServer } from '#node/platform/ipc/server.ts';
 import { type RequestSchemas, validatedCalls } from '#node/platform/ipc/validated-calls.ts';
 import { stackFrames } from '#node/platform/runtime/log.ts';
 import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
-import { type BackendDeps, createPortalBackend } from './backend.ts';
+import { createPortalBackend } from './backend.ts';
+import type { BackendDeps } from './backend-deps.ts';
 import { openPartnerSpool } from './spool-partner-mail.ts';
 import { createReplySubmitter } from './submit-reply.ts';
 
