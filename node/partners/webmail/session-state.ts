@@ -9,6 +9,7 @@ import type { RelayCall } from './protocol/gateway-request.ts';
 import type { SharedSettings } from './protocol/shared-settings.ts';
 import type { SessionChild } from './session-child.ts';
 import type { FailedSignIns } from './store/failed-sign-ins.ts';
+import type { MailboxRow } from './store/mailbox-rows.ts';
 import type { MailboxStore } from './store/mailbox-store.ts';
 
 export interface Session {
@@ -38,6 +39,17 @@ export interface Session {
   /** Digest of the browser's cookie. */
   cookieDigest: string;
 }
+
+export function findSession(
+  sessions: ReadonlyMap<string, Session>,
+  cookieDigest: string,
+): Session | undefined {
+  return cookieDigest === ''
+    ? undefined
+    : [...sessions.values()].find((candidate) => candidate.cookieDigest === cookieDigest);
+}
+
+export const passwordChosenAtMs = (row: MailboxRow | null): number => row?.chosen?.atMs ?? 0;
 
 export interface SessionDeps extends RelayCall {
   readonly context: ProcessContext;
