@@ -1,4 +1,4 @@
-/** Decodes subject lines and extracts the commands that senders write in braces. */
+/** Decodes subject lines and finds and removes the commands that senders write in braces, in brackets or as hashtags. */
 
 import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
 import { decodeEncodedWords, decodeLeniently } from './encoded-word.ts';

@@ -1,4 +1,7 @@
-/** Finds the commands of a rule set in a subject. Pure. */
+/**
+ * Decides which commands of a rule set the words from a subject stand for. The syntax that marks those words is in
+ * domain/formats/mime/subject.ts. Pure.
+ */
 import type { EncryptionDemand, MailFacts } from '../facts.ts';
 import { hasForeignKeyword } from './foreign-keywords.ts';
 import { isMisspelling } from './mistyped-commands.ts';

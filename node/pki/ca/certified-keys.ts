@@ -1,4 +1,4 @@
-/** Pairs a user's certificates with their private keys, and selects the ones to use. */
+/** Pairs a user's certificates with their private keys, and selects the ones for signing and for encryption. */
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
