@@ -77,6 +77,20 @@ describe('docs/development/dependencies.md', () => {
   });
 });
 
+describe('docs/development/code-layout.md', () => {
+  it('has every path of its index in the folder of its row', () => {
+    const [index = ''] = readFileSync('docs/development/code-layout.md', 'utf8').split('## Source tree');
+    const paths = [...index.matchAll(/^\| `([^`]+)` \|(.+)/gm)].flatMap(([, folder, topics = '']) =>
+      [...topics.matchAll(/`([^`]+(?:\.tsx?|\.json|\/))`/g)].map(([, path]) => `${folder}${path}`),
+    );
+    assert.ok(paths.length > 100);
+    assert.deepEqual(
+      paths.filter((path) => !existsSync(path)),
+      [],
+    );
+  });
+});
+
 describe('docs/development/adr', () => {
   it('numbers its records without gaps or duplicates', () => {
     const numbers = readdirSync('docs/development/adr')
