@@ -11,6 +11,7 @@ import { routeNameSchema } from './route-name.ts';
 import { EMAIL_EXPECTED } from './schema-problems.ts';
 import { SIGN_IN_METHODS } from './sign-in-methods.ts';
 
+/** Printable ASCII without a colon (RFC 5322 §3.6.8). */
 export const FIELD_NAME = /^[!-9;-~]{1,76}$/;
 
 const headerName = z.string().regex(FIELD_NAME, FIELD_MESSAGES.headerFieldName);

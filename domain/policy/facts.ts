@@ -118,7 +118,7 @@ export interface MailFacts {
   readonly author: string | null;
   /** Why the message has no internal author; empty if it has one. */
   readonly whyNotOurs: Reason;
-  /** The author has no keys at the gateway, and cannot get any. */
+  /** The author has no seat, and so has no keys at the gateway and cannot get any. */
   readonly authorLacksSeat?: true;
   /** The From address, if it is not the author's. Only `fromSigners` or the domain may then sign. */
   readonly mismatchedFrom?: string;
@@ -136,7 +136,7 @@ export interface MailFacts {
    * sender, and is nothing else.
    */
   readonly automatic?: 'bounce' | 'report' | 'receipt' | 'absence' | 'reply' | 'unrecognised';
-  /** Absent if there are none. */
+  /** Absent if no signing mode leads to a publicly trusted certificate. */
   readonly publicSigners?: PublicSigners;
   /** The sender is in one of the gateway's mail domains. */
   readonly senderIsOurs: boolean;
@@ -292,11 +292,11 @@ export interface RecipientFacts {
   readonly tls?: TlsFacts | undefined;
   /** The message has come back from the queue because verified TLS failed, with this error. */
   readonly tlsFailure?: string;
-  /** It was then quarantined for lack of another method, and has been released. */
+  /** After such a TLS failure, the message was quarantined for lack of another method, and has now been released. */
   readonly retriesTls?: true;
   /** Set if the message is being decided again. */
   readonly firstDecision?: FirstDecision;
-  /** Release 0.3.0, on the gateway from which the message was taken over, had bound it to verified TLS. */
+  /** The message was taken over from a gateway with release 0.3.0, which had bound it to verified TLS. */
   readonly wasBoundToTls?: true;
   /** The only known keys are discovered domain keys, so a personal key is still worth looking up. */
   readonly hasOnlyDomainKey?: true;

@@ -1,6 +1,6 @@
 /**
- * Findings that an operator can override. In the quarantine, one stands in place of the rule, so that a release overrides
- * that finding alone and the rule still protects the message. Pure.
+ * Findings that an operator can override. A quarantine entry names the finding instead of the rule, so that a release
+ * overrides that finding alone and the rule still protects the message. Pure.
  */
 
 export const OVERRIDES = {

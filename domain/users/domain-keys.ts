@@ -12,7 +12,9 @@ export const domainSignerAddress = (domain: string): string => `${SIGNING_LOCAL_
 
 /** The domain for one of these reserved addresses, or null for a user's address. `address` must be canonical. */
 export function parseDomainKeysAddress(address: string): string | null {
-  const at = address.lastIndexOf('@');
-  const local = address.slice(0, at).toLowerCase();
-  return local === DECRYPTION_LOCAL_PART || local === SIGNING_LOCAL_PART ? address.slice(at + 1) : null;
+  const atSignIndex = address.lastIndexOf('@');
+  const local = address.slice(0, atSignIndex).toLowerCase();
+  return local === DECRYPTION_LOCAL_PART || local === SIGNING_LOCAL_PART
+    ? address.slice(atSignIndex + 1)
+    : null;
 }

@@ -1,6 +1,6 @@
 /**
- * How external users may write first, and how much they may send: the mailboxes of the contact page, upload links and
- * the sending limits.
+ * How external users may start a conversation, and how much they may send: the mailboxes of the contact page, upload links
+ * and the sending limits.
  */
 
 import { z } from 'zod';

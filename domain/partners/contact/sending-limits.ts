@@ -23,7 +23,7 @@ export const sendingLimitsSchema = z.strictObject({
 
 export type SendingLimits = z.infer<typeof sendingLimitsSchema>;
 
-/** Until limits are set, as they are in a new installation, webmail and the reply portal have none. */
+/** Webmail and the reply portal have no limits until some are set. A new installation sets them. */
 export const UNSET_SENDING_LIMITS: SendingLimits = sendingLimitsSchema.parse({
   messagesPerHour: 0,
   megabytesPerDay: 0,

@@ -9,6 +9,6 @@ export interface VisitorSubmissionHeader {
 
 export const visitorSubmissionName = (id: string): string => `v.${id}`;
 
-/** The id in a submission's name, or null if it is not a visitor's message. */
+/** The id (a ULID) in a submission's name, or null if it is not a visitor's message. */
 export const visitorSubmissionId = (name: string): string | null =>
   /^v\.([0-9A-HJKMNP-TV-Z]{26})$/.exec(name)?.[1] ?? null;

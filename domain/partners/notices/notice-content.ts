@@ -29,7 +29,7 @@ export interface NoticeContent {
   readonly buttons?: readonly NoticeButton[] | undefined;
   /** Facts that the reader needs. A custom text cannot remove them. */
   readonly details?: string | undefined;
-  /** The custom text of its kind was written for another email, and could be untrue of this one. */
+  /** Set if the custom text for this kind of notice was written for a different email and could be wrong for this one. */
   readonly ignoresCustomText?: true;
 }
 
@@ -57,7 +57,7 @@ export interface Notice {
   readonly fromName?: string | undefined;
   readonly to: string;
   readonly toName?: string | undefined;
-  /** Its kind usually goes to external users. Their salutation, closing and custom text do not apply. */
+  /** This kind of notice usually goes to external users. For an internal user, salutation, closing and custom text are omitted. */
   readonly isForInternalUser?: boolean;
 }
 

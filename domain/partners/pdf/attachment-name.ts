@@ -13,7 +13,8 @@ const EXTENSION_CHARS_MAX = 12;
 const CONTROLS = /[\u0000-\u001f\u007f-\u009f\u2028\u2029\ufffe\uffff]|\p{Cs}/gu;
 /** Bidirectional controls make `gpj.exe` look like `exe.jpg`; the other characters are invisible. */
 const HIDDEN = /[\u00ad\u061c\u200b-\u200f\u202a-\u202e\u2060-\u206f\ufeff\u{e0000}-\u{e0fff}]/gu;
-const PATHS = /[/\\:*?"<>|\u2044\u2215\u29f8\ufe68\uff0f\uff3c]/g;
+/** Characters that Windows forbids in a name, and Unicode lookalikes of the slash and the backslash. */
+const PATH_CHARACTERS = /[/\\:*?"<>|\u2044\u2215\u29f8\ufe68\uff0f\uff3c]/g;
 /** Windows treats these names as devices, with any extension. */
 const DEVICES = /^(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|$)/i;
 
@@ -23,7 +24,7 @@ export function sanitizeAttachmentName(name: string, fallback: string): string {
     .toWellFormed()
     .replace(CONTROLS, '')
     .replace(HIDDEN, '')
-    .replace(PATHS, '_')
+    .replace(PATH_CHARACTERS, '_')
     .replace(/\s+/g, ' ')
     .replace(/^[. ]+|(?<![. ])[. ]+$/g, '');
   if (/^_*$/.test(clean)) return fallback;

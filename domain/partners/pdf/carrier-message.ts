@@ -151,6 +151,7 @@ export function carrierText(
   return [input.mailText, text, details].filter(Boolean).join('\n\n');
 }
 
+/** The text of an external user's copy of their own reply. */
 export function ownCopyNotice(language: Language, sender: string): NoticeContent {
   const t = noticeTexts(language);
   return { subject: t('pdfCarrier.copySubject', { sender }), text: t('pdfCarrier.copyText', { sender }) };

@@ -7,6 +7,7 @@ export function parseExpiryDays(subject: string): number | 'invalid' | null {
   for (const word of wordsInBraces(subject)) {
     const [, keyword, value = ''] = /^([^= ]+) ?= ?(.*)$/.exec(word) ?? [];
     if (!EXPIRY_COMMANDS.includes(`${keyword}=`)) continue;
+    // The unit is optional, and may be in English, German, Dutch or French.
     const days = Number(/^(\d{1,4}) ?(?:d|days?|tage?n?|dag(?:en)?|jours?)?$/.exec(value)?.[1]);
     return days > 0 ? days : 'invalid';
   }

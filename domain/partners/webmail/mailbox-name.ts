@@ -11,7 +11,7 @@ export const mailboxStem = (name: string): string => name.slice(0, -SUFFIX_DIGIT
 export const mailboxName = (digest: string, suffix: string): string =>
   suffix === '' ? digest : `${mailboxStem(digest)}${suffix}`;
 
-/** The first digit keeps random suffixes apart from those that gateways with a majority derive. */
+/** The first digit distinguishes a random suffix, chosen offline (`f`), from one derived while the cluster has a quorum (`0`). */
 export const offlineSuffix = (randomHex: string): string => `f${randomHex}`.slice(0, SUFFIX_DIGITS);
 export const derivedSuffix = (digest: string): string => `0${digest}`.slice(0, SUFFIX_DIGITS);
 export const isOfflineSuffix = (suffix: string): boolean => suffix.startsWith('f');

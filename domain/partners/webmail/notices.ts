@@ -11,8 +11,8 @@ import type { NoticeContent } from '../notices/notice-content.ts';
 import { noticeTexts } from '../notices/notice-texts.ts';
 
 /**
- * `own`: the recipient already knows it. `separately`: it comes from a messenger or an operator. `sms`: by SMS.
- * Otherwise, who passes it on.
+ * How the recipient gets the password. `own`: they already know it. `separately`: from a messenger or an operator.
+ * `sms`: by SMS. `sharedBy`: from that sender.
  */
 export type PasswordDelivery = 'own' | 'separately' | 'sms' | { readonly sharedBy: string };
 

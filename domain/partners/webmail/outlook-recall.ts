@@ -4,6 +4,7 @@
  */
 import { firstValue, type Header } from '#domain/formats/mime/header.ts';
 
+/** The recall's own prefix, such as `Recall:`, in any language. */
 const PREFIX = /^[^:：]{1,30}[:：]\s*/u;
 const RECALL_PREFIX = /^(?:recall|rückruf|intrekken|terughalen|rappel(?:er)?)\s*:/iu;
 /** As in `Ann Lee would like to recall the message, "Invoice".` */

@@ -6,16 +6,17 @@
 const GAP = `[\\s"'“”„‘’«»,.:!–-]*`;
 const GREETING =
   'hi|hello|hallo|hoi|bonjour|sorry|oops|urgent|dringend|good (?:morning|afternoon)|guten (?:morgen|tag)';
-const REQUEST = `(?:can|could|would) you|i (?:want|need|would like) to|i['’]d like to|pouvez-vous|kunt u|können sie`;
+const POLITE_OPENING = `(?:can|could|would) you|i (?:want|need|would like) to|i['’]d like to|pouvez-vous|kunt u|können sie`;
 /** In German and Dutch the object comes before the verb. */
 const OBJECT = '(?:(?:diese|die|meine|dit|het|deze|de|mijn) )?(?:nachricht|bericht|(?:e-?)?mail)';
 const PLEASE = `please|pls|kindly|bitte|graag|alstublieft|svp|veuillez|merci de|s['’]il vous pla[iî]t`;
 const TAKE_BACK_PHRASE = String.raw`take\s+(?:(?:it|this|that|(?:this|that|the|my)\s+(?:message|e-?mail))\s+)?back`;
-const VERB = `${TAKE_BACK_PHRASE}|recall|zurück ?(?:holen|rufen)|terughalen|intrekken|reprendre|rappeler`;
+const RECALL_VERB = `${TAKE_BACK_PHRASE}|recall|zurück ?(?:holen|rufen)|terughalen|intrekken|reprendre|rappeler`;
 const WITHDRAW = `withdraw|revoke|(?:den )?zugriff (?:bitte )?(?:entziehen|sperren)|(?:de )?toegang (?:intrekken|blokkeren)|(?:retirer|révoquer) l['’]accès`;
+/** As in `expire in 7 days`. Without a unit, the number must end its line. */
 const EXPIRE = String.raw`(?:expires?|expirer|expiry|ablauf|vervalt|vervallen)[\s:=]*(?:(?:in|after|nach|na|over|dans|après) )?(?<days>[1-9]\d{0,3})(?:\s*(?:d|days?|tage?n?|dag(?:en)?|jours?)|(?=[ \t]*(?:[.!]?\s*$|[.!]?[ \t]*[\r\n])))`;
 const ANY_REQUEST = new RegExp(
-  String.raw`^${GAP}(?:(?:${GREETING}|${REQUEST}|${PLEASE})${GAP}){0,4}(?:(?<withdraw>${WITHDRAW})|${EXPIRE}|(?:${OBJECT} (?:(?:${PLEASE}) )?(?!recall))?(?:${VERB}))(?![\p{L}\p{N}])`,
+  String.raw`^${GAP}(?:(?:${GREETING}|${POLITE_OPENING}|${PLEASE})${GAP}){0,4}(?:(?<withdraw>${WITHDRAW})|${EXPIRE}|(?:${OBJECT} (?:(?:${PLEASE}) )?(?!recall))?(?:${RECALL_VERB}))(?![\p{L}\p{N}])`,
   'iu',
 );
 

@@ -24,7 +24,7 @@ export type RecipientOutcome = Outcome & {
   readonly futurePassword?: DisclosedPassword;
   /** The same for a webmail password. */
   readonly futureMailboxPassword?: DisclosedPassword;
-  /** The codes that open the copy in the recipient's account as well as the password does. */
+  /** The kinds of one-time code with which the recipient can open the copy in their account instead of using the password. */
   readonly codes?: readonly ('sms' | 'email')[];
   /** The rule would have preferred the recipient's key, but it is not trusted yet. */
   readonly hasUntrustedKey?: boolean;
@@ -71,9 +71,9 @@ export interface SenderNotice {
   readonly customText?: NoticeText | undefined;
   /** The findings of content rules, if they decided the outcome. */
   readonly findings?: readonly ContentFinding[];
-  /** It was encrypted because its subject contains a hidden one. */
+  /** The message was encrypted because its subject repeats the hidden subject of an earlier message. */
   readonly repeatsSubject?: boolean;
-  /** Set on the last notice that content causes before a pause. */
+  /** Set on the last notice about content findings before such notices are paused. */
   readonly pausedUntilMs?: number | undefined;
   /** Absent if nothing can be recalled. */
   readonly recall?: RecallOffer | undefined;

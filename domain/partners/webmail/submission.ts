@@ -41,6 +41,7 @@ export interface SubmissionName {
   readonly mailbox: string;
 }
 
+/** `<kind>.<ULID>.<mailbox name>` */
 const NAME = /^([ak])\.([0-9A-HJKMNP-TV-Z]{26})\.([0-9a-f]{32})$/;
 
 export const formatSubmissionName = ({ kind, id, mailbox }: SubmissionName): string =>

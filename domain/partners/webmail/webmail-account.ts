@@ -68,8 +68,8 @@ export type WebmailAccountCommand = Timed<
   | ({ type: 'OpenWebmailAccount' } & OpenedAccount)
   | ({ type: 'ResetWebmailPassword' } & ResetPassword)
   /**
-   * Reopens a closed account with its key, so its messages are readable again. The password is sealed for the version
-   * after next.
+   * Reopens a closed account with its key, so its messages are readable again. The password is sealed for the second
+   * of the two events that this appends.
    */
   | ({ type: 'ReopenWebmailAccount' } & ResetPassword)
   /** `password` is the version of the gateway-issued password that the partner replaced. */

@@ -19,7 +19,8 @@ export const certificateStream = (sha256: string): string => `certificate/${sha2
 /**
  * `signed-mail`: from a message, including (despite the name) an attachment of an unsigned one. `ldap`: an external
  * user's, found by key lookup. `directory`: from a user's entry in a company directory. `first-use`: trusted on first use,
- * which the owner's stream records (../partners/partner.ts). `changed-key`: offered for that, but the owner had another key.
+ * which the owner's stream records (../partners/partner.ts). `changed-key`: a candidate for that, but the owner already had
+ * another key.
  */
 type CertificateOrigin =
   'own-ca' | 'operator' | 'signed-mail' | 'ldap' | 'dane' | 'directory' | 'first-use' | 'changed-key';

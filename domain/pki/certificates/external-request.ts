@@ -28,7 +28,7 @@ export const formatUnusableReason = (problem: string): string => `${UNUSABLE}${p
 
 export const isUnusable = ({ why }: { readonly why: string }): boolean => why.startsWith(UNUSABLE);
 
-/** Approvals and validations that take longer are usually waiting for someone who does not know. */
+/** An approval or validation that takes longer is usually waiting for someone who is unaware of it. */
 export const OVERDUE_MS = DAY_MS;
 
 const OVERDUE = 'pending for more than a day: ';

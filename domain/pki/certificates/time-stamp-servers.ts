@@ -53,6 +53,7 @@ export const timeStampDecider: Decider<TimeStampCommand, TimeStampEvent, TimeSta
     if (!/^https?:\/\/[^\s/?#@]+(?:[/?#]\S*)?$/.test(url) || trusted.length > TRUSTED_MAX) {
       return refuse('malformed');
     }
+    // The policy must be a dotted OID.
     if (policy !== null && !/^[0-2](\.\d{1,20}){1,20}$/.test(policy)) return refuse('malformed');
     if (!existing && servers.length >= SERVERS_MAX) return refuse('too-many');
     const server: TimeStampServer = { url, user, policy, trusted };

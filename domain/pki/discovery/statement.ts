@@ -35,7 +35,9 @@ export const HTTPS_POINTER = `${VERSION}; via=https`;
 export const SIGNATURES_MAX = 8;
 const CHARS_MAX = 4096;
 const SIGNATURE_TAG = '; sig=';
+/** `name=value`. The value is printable ASCII without spaces and semicolons. */
 const TAG = /^([a-z][a-z0-9]*)=([\x21-\x3a\x3c-\x7e]+)$/;
+/** The signer's public key in hex, and a 64-byte Ed25519 signature in base64. */
 const SIGNATURE = /^([0-9a-f]{64}):([A-Za-z0-9+/]{86}==)$/;
 const DIGEST = /^[0-9a-f]{64}$/;
 

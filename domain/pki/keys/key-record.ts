@@ -34,7 +34,7 @@ export interface KeyDetails {
   readonly fingerprint?: string;
   /** Absent if the key was generated in an HSM and exists only there. */
   readonly secret?: RecordedSecret;
-  /** If set, only these HSMs perform the key's operations. A secret recorded earlier serves only to fill further tokens. */
+  /** If set, only these HSMs perform the key's operations. A secret recorded earlier is used only to copy the key to more tokens. */
   readonly resident?: HsmKeyUris;
   /** A gateway has a URI for such a key only if its token has all the parts. */
   readonly hsmParts?: HsmParts;
@@ -60,7 +60,7 @@ export const isImported = ({ secret, imported }: KeyDetails): boolean =>
 export const hasSealedCopy = ({ secret, secretErased }: KeyDetails): boolean =>
   secret !== undefined && !secretErased;
 
-/** Where a software key was imported. */
+/** The gateway and the HSM URI to which a software key was moved. */
 export interface MovedKey extends Pick<KeyDetails, 'hsmParts' | 'wrappable'> {
   readonly gateway: string;
   readonly uri: string;

@@ -25,7 +25,10 @@ export interface SealedSecret {
   readonly ciphertext: Uint8Array;
 }
 
-/** The subject of a data key that its owner's other keys do not share, as when it is created without a majority. `tag` is random, or empty for the common prefix. */
+/**
+ * The subject of a data key that its owner's other keys do not share, as when it is created without a majority. `tag` is
+ * random; an empty one gives the prefix of all such subjects of this owner.
+ */
 export const offlineSubject = (owner: string, tag: string): string => `${owner}#offline-${tag}`;
 
 export const subjectOwner = (subject: string): string => subject.replace(/#offline-[0-9a-f]{16}$/, '');

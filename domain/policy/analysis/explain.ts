@@ -30,7 +30,7 @@ export type EvaluatedCondition =
       readonly holds: boolean;
       /** The tested value; empty if there is none. */
       readonly saw: string;
-      /** For a condition on content: the same as a code. */
+      /** For a condition on content: `saw` as a reason code. */
       readonly sawCode?: Reason;
       /** The content was not searched, or its unreadable parts are left to an operator. */
       readonly isUndecided?: true;

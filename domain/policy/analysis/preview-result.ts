@@ -24,8 +24,8 @@ function toResult({ recipient, end, copies, inDoubt }: RecipientPlan): PreviewRe
 }
 
 /**
- * `ordinary` is the plan for a short, new message, and `alternatives` are those that unknown facts could lead to. One that
- * stops the message exposes nothing, so it leaves a lock in place.
+ * `ordinary` is the plan for a short, new message, and `alternatives` are those that unknown facts could lead to. An
+ * alternative that stops the message exposes nothing, so the result is still shown with a lock.
  */
 export function summarisePlans(
   ordinary: RecipientPlan,

@@ -131,7 +131,7 @@ const missingCopies = (rule: Rule, other: Rule): string[] =>
 export const isWeakeningWarning = ({ messageCode }: Pick<RuleSetProblem, 'messageCode'>): boolean =>
   typeof messageCode === 'object' && messageCode.code.startsWith('problem.weakens.');
 
-/** protection-downgrades.ts reports these, unless the rule set allows them. */
+/** A rule whose command lets a message leave unencrypted. protection-downgrades.ts reports these, unless the rule set allows them. */
 const isOptOutCommand = (rule: Rule): boolean =>
   conjuncts(rule.when).some((part) => 'command' in part) &&
   (recipientAction(rule, 'encrypt')?.otherwise ?? 'clear') === 'clear';

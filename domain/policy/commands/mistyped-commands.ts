@@ -46,7 +46,7 @@ function extendsCommand(text: string, commandWords: readonly string[]): boolean 
 
 const takesValue = (word: string): boolean => /(?::\]|=)$/.test(word);
 
-/** Without its brackets, and with umlauts as they are typed on other keyboards. */
+/** Without its brackets and accents. `verschluesseln` and `verschlüsseln` both become `verschlusseln`. */
 const bareWord = (word: string): string =>
   word
     .replace(/^[[{#]|\]$/g, '')

@@ -19,15 +19,15 @@ export const STATUS_TAG_WORDS: ReadonlySet<string> = new Set(
   TAGS.flatMap((tags) => Object.values(tags).flatMap((phrase) => phrase.split(',').map(toBracketedWord))),
 );
 
-/** Among the words of a subject, this stands for a typed tag. `findCommandCandidates` never returns it. */
+/** A marker among a subject's words: the sender typed a tag such as `[encrypted]`. `findCommandCandidates` never returns it. */
 export const TYPED_TAG = '{encrypted}';
 
-/** Among the words of a subject, this says that it belongs to a reply or forward, and may have been written by somebody else. */
+/** A marker among a subject's words: the message is a reply or forward, so somebody else may have written the subject. */
 export const IN_REPLY = '{in reply}';
 
 /**
- * Among the words of a subject, this stands for a keyword such as `(secure)`, or a command such as `{expires=7}`. Words are recorded, so it
- * has none of the subject's text.
+ * A marker among a subject's words: it has a keyword such as `(secure)`, or a command such as `{expires=7}`. The words are
+ * recorded, so the marker contains none of the subject's text.
  */
 export const FOREIGN_KEYWORD = '{foreign keyword}';
 

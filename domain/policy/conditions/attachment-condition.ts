@@ -117,7 +117,7 @@ function listTestedFiles(
   { detectedType }: AttachmentOperand,
 ): MailFacts['attachments'] {
   if (detectedType === undefined || !(detectedFiles || recipient.detectedFiles)) return attachments;
-  // The names of decrypted files are content.
+  // The names of decrypted files are confidential, so they are left out.
   const decryptedFiles = (recipient.detectedFiles ?? []).map((file) => ({ ...file, name: '' }));
   return [...(detectedFiles ?? []), ...decryptedFiles].map((file) => ({
     ...file,

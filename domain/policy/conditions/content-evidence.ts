@@ -47,11 +47,14 @@ function collect(
   const counted = { counts: finding.counts, unreadable: [] };
   const found = findingReasons(counted);
   return [
-    { ...counted, reasons: near ? [reason('content.near', { found, near: nameSupport(near) })] : found },
+    {
+      ...counted,
+      reasons: near ? [reason('content.near', { found, near: describeNearEntries(near) })] : found,
+    },
   ];
 }
 
-const nameSupport = (near: readonly string[]): Reason[] =>
+const describeNearEntries = (near: readonly string[]): Reason[] =>
   uniqueReasons(
     near.map((entry) =>
       entry.startsWith(LIST_PREFIX) ? entry.slice(LIST_PREFIX.length) : reason('content.kind.words'),

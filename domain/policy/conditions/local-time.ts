@@ -38,7 +38,7 @@ function createClock(timeZone: string): Clock {
     hour: '2-digit',
     minute: '2-digit',
   });
-  // Caches the last result, because every rule converts the same message's time, and reports that of every message.
+  // Caches the last result, because every rule converts the same message's time, and reports convert that of every message.
   let last: { readonly second: number; readonly time: LocalTime } | null = null;
   return (atMs) => {
     const second = Math.floor(atMs / 1000);

@@ -141,8 +141,9 @@ const WARNINGS_MAX = 5; // Per list, because every condition that uses the list 
 export function addressWarnings(operand: string | readonly string[], lists: NamedLists): Reason[] {
   const { names, inline } = splitPatterns(operand, 'address', lists);
   const describe = (pattern: string): Reason => reason('problem.noAddress', { pattern });
-  const ownWarnings = inline.length > 0 || names.length === 0 ? checkAddressPatterns(inline, describe) : [];
-  return [...ownWarnings, ...names.flatMap(lists.addressWarnings)];
+  const inlineWarnings =
+    inline.length > 0 || names.length === 0 ? checkAddressPatterns(inline, describe) : [];
+  return [...inlineWarnings, ...names.flatMap(lists.addressWarnings)];
 }
 
 const QUOTED = /^\s*(?:"[^"]+"|'[^']+'|[“„”][^“”]+[“”]|[‘‚’][^‘’]+[‘’]|«[^»]+»|»[^«]+«)\s*$/;

@@ -27,7 +27,7 @@ function isGeneral(condition: Condition): boolean {
 }
 
 /**
- * Whether `later` singles out nothing that `earlier` does not. The earlier rule is then a deliberate exception to the
+ * Whether every specific condition of `later` is also one of `earlier`. The earlier rule is then a deliberate exception to the
  * later one, and would be pointless if the later one overrode it.
  */
 export function isExceptionTo(earlier: Condition, later: Condition): boolean {

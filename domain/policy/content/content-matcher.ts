@@ -50,7 +50,7 @@ export function compileContentMatcher(query: ContentQuery, checks: NumberChecks 
   const listedPatterns = plan.lists.flatMap((entries, list) =>
     entries.filter(isRegExp).map((pattern) => ({ list, createSearch: compilePatternSearch(pattern) })),
   );
-  // Those that count come first, since they determine which of the others are needed.
+  // The patterns of counted lists come first, since their matches determine which `near` lists must be searched.
   const isCounted = (list: number): number => Number(plan.uses.some((use) => use.list === list));
   listedPatterns.sort((a, b) => isCounted(b.list) - isCounted(a.list));
 
@@ -73,7 +73,7 @@ export function compileContentMatcher(query: ContentQuery, checks: NumberChecks 
     }
     for (const { list, createSearch } of listedPatterns) {
       const search = createSearch((value, end) => listCounter.add(createTerm(list, fnv1a(value)), end));
-      // With nothing to support in this window, only a match at its end can matter, to a word in the next.
+      // If no word in this window needs this `near` list, only its end is searched: a word in the next window may be close to it.
       searches.push((window) =>
         search(
           listCounter.needs(list) ? window : { ...window, from: window.to - plan.reach - CONTEXT_CHARS },

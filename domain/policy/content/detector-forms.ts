@@ -28,7 +28,7 @@ export interface DetectorForm {
   readonly letters: number;
   /** The number's characters in any groups. This is tried only in a text that has a label. */
   readonly irregular?: IrregularSpelling;
-  /** What passing the checks is worth. */
+  /** The evidence that a number gains by passing its checks. */
   readonly validity: Evidence;
   /** Whether a series of these numbers differs from a series of random ones. */
   readonly hasCheckDigit: boolean;

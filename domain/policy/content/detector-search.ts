@@ -126,7 +126,7 @@ class NumberSearch {
     return { start, end, raw, compact: isPlain ? raw : toCompact(raw), isIrregular };
   }
 
-  /** It needs a series or its spelling for that. */
+  /** Without a label, a number can reach the threshold only through its spelling or as part of a valid series. */
   #mayCountWithoutLabel(raw: string, isPlain: boolean): boolean {
     const { hasCheckDigit } = this.#form;
     if (hasCheckDigit && isPlain) return true;

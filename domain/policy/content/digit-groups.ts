@@ -57,7 +57,7 @@ export function forEachGroup(
   }
 }
 
-/** The end of the text if there is none. The native search pays off only over some distance. */
+/** The index of the next digit, or the end of the text. A regular expression is faster than a loop only over some distance. */
 function findDigit(text: string, codes: Uint16Array, from: number): number {
   const nearEnd = Math.min(text.length, from + NEAR_CHARS);
   for (let index = from; index < nearEnd; index += 1) if (isDigit(codes[index]!)) return index;

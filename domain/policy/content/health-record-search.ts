@@ -21,7 +21,7 @@ const FHIR_RESOURCES =
 /** Also escaped within another string, doubled in CSV, or curled by a word processor. */
 const QUOTE = String.raw`\\{0,3}["'“”„]{1,2}`;
 const COLON = String.raw`${QUOTE}\s{0,9}:\s{0,9}`;
-const PREFIX = String.raw`(?:[\w.-]{1,30}:)?`;
+const XML_PREFIX = String.raw`(?:[\w.-]{1,30}:)?`;
 const GAP = String.raw`\s{0,200}(?:<!--[^<>]{0,200}>\s{0,200})?`;
 /** The rest of a start tag that has attributes or children, unlike one that a sentence mentions. */
 const TAG_END = String.raw`(?:\s{1,200}[\w:.-]{1,40}\s?=|\s?>\s{0,200}<)`;
@@ -30,26 +30,26 @@ const NEXT_LINE = String.raw` ?\n[\n> ]{0,8}`;
 const pattern = (...alternatives: string[]): RegExp => new RegExp(alternatives.join('|'), 'g');
 
 const MARKUP_SIGNATURES: readonly (readonly [format: string, signature: RegExp])[] = [
-  ['hl7-v2', pattern(String.raw`<${PREFIX}(?:MSH\.[12]|PID\.[35])>[^<]{0,200}<`)],
+  ['hl7-v2', pattern(String.raw`<${XML_PREFIX}(?:MSH\.[12]|PID\.[35])>[^<]{0,200}<`)],
   [
     'hl7-v3',
     pattern(
-      String.raw`<${PREFIX}(?:ClinicalDocument|recordTarget|patientRole|[A-Z]{4}_IN\d{6}\w{0,8})${TAG_END}`,
+      String.raw`<${XML_PREFIX}(?:ClinicalDocument|recordTarget|patientRole|[A-Z]{4}_IN\d{6}\w{0,8})${TAG_END}`,
     ),
   ],
   [
     'fhir',
     pattern(
-      String.raw`<${PREFIX}(?:${FHIR_RESOURCES})\s[^<>]{0,300}hl7\.org/fhir`,
-      `<${PREFIX}(?:resource|contained)>${GAP}<${PREFIX}(?:${FHIR_RESOURCES})${TAG_END}`,
-      String.raw`<${PREFIX}reference\s{1,9}value=${QUOTE}Patient/\w`,
-      String.raw`<${PREFIX}(?:subject|patient)>${GAP}<${PREFIX}reference\s{1,9}value=`,
-      `<${PREFIX}system value="[^"<>]{1,60}/(?:kvid-10|bsn|nhs-number)" ?/>${GAP}<${PREFIX}value value=`,
+      String.raw`<${XML_PREFIX}(?:${FHIR_RESOURCES})\s[^<>]{0,300}hl7\.org/fhir`,
+      `<${XML_PREFIX}(?:resource|contained)>${GAP}<${XML_PREFIX}(?:${FHIR_RESOURCES})${TAG_END}`,
+      String.raw`<${XML_PREFIX}reference\s{1,9}value=${QUOTE}Patient/\w`,
+      String.raw`<${XML_PREFIX}(?:subject|patient)>${GAP}<${XML_PREFIX}reference\s{1,9}value=`,
+      `<${XML_PREFIX}system value="[^"<>]{1,60}/(?:kvid-10|bsn|nhs-number)" ?/>${GAP}<${XML_PREFIX}value value=`,
     ),
   ],
-  ['dicom', pattern(`<${PREFIX}(?:DicomAttribute|element|attr) [^<>]{0,80}tag="0010,?0010"`)],
+  ['dicom', pattern(`<${XML_PREFIX}(?:DicomAttribute|element|attr) [^<>]{0,80}tag="0010,?0010"`)],
   ['medication-plan', pattern(String.raw`<MP\s(?:[^<>]{0,200}\s)?U=${QUOTE}[\dA-Fa-f]{32}`)],
-  ['hprim', pattern(String.raw`<${PREFIX}evenements\w{1,30}\s[^<>]{0,300}hprim\.org/hprimXML`)],
+  ['hprim', pattern(String.raw`<${XML_PREFIX}evenements\w{1,30}\s[^<>]{0,300}hprim\.org/hprimXML`)],
 ];
 
 const TEXT_SIGNATURES: typeof MARKUP_SIGNATURES = [

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 
-const PICTURES_MAX = 500; // Their hashes accompany every document to the reader.
+const PICTURES_MAX = 500; // Their hashes are sent to the document reader with every document.
 export const DESCRIPTION_CHARS_MAX = 200;
 
 export const knownPicturesSchema = z

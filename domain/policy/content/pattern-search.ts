@@ -32,49 +32,54 @@ export function compilePatternSearch(
         cursor.stateSet = finder.start(codeBefore(text, from));
       }
       let { stateSet } = cursor;
-      let at = position - offset;
-      while (at < to) {
+      let index = position - offset;
+      while (index < to) {
         cursor.stateSet = stateSet;
-        at = table.skim(cursor, codes, at, to);
+        index = table.skim(cursor, codes, index, to);
         stateSet = cursor.stateSet;
-        if (at >= to) break;
-        const code = text.codePointAt(at)!;
+        if (index >= to) break;
+        const code = text.codePointAt(index)!;
         stateSet = advance(finder, stateSet, code);
         table.add(cursor.stateSet, code, stateSet);
         if (stateSet.hasMatch) {
-          const start = matchStart(toStart, text, at, Math.max(previousEnd - offset, at - CONTEXT_CHARS + 2));
-          const end = matchEnd(toEnd, text, start, at);
+          const start = matchStart(
+            toStart,
+            text,
+            index,
+            Math.max(previousEnd - offset, index - CONTEXT_CHARS + 2),
+          );
+          const end = matchEnd(toEnd, text, start, index);
           if (end > start) {
             onFound(text.slice(start, end).toLowerCase(), end + offset);
             previousEnd = end + offset;
             stateSet = finder.start(codeBefore(text, end));
-            at = end;
+            index = end;
             continue;
           }
         }
-        at += codeUnitCount(code);
+        index += codeUnitCount(code);
       }
       cursor.stateSet = stateSet;
-      position = at + offset;
+      position = index + offset;
     };
   };
 }
 
 const codeUnitCount = (code: number): number => (code > 0xffff ? 2 : 1);
 
-function codeBefore(text: string, at: number): number {
-  const pair = text.codePointAt(at - 2) ?? 0;
-  return pair > 0xffff ? pair : (text.codePointAt(at - 1) ?? END);
+function codeBefore(text: string, index: number): number {
+  const pair = text.codePointAt(index - 2) ?? 0;
+  return pair > 0xffff ? pair : (text.codePointAt(index - 1) ?? END);
 }
 
 function matchStart(automaton: Automaton, text: string, end: number, floor: number): number {
   let start = floor;
   let stateSet = automaton.start(text.codePointAt(end)!);
-  for (let at = end; at >= floor && stateSet.states.length > 0; ) {
-    const code = codeBefore(text, at);
+  for (let index = end; index >= floor && stateSet.states.length > 0; ) {
+    const code = codeBefore(text, index);
     stateSet = advance(automaton, stateSet, code);
-    if (stateSet.hasMatch) start = at;
-    at -= codeUnitCount(code);
+    if (stateSet.hasMatch) start = index;
+    index -= codeUnitCount(code);
   }
   return start;
 }
@@ -83,11 +88,11 @@ function matchEnd(automaton: Automaton, text: string, start: number, firstEnd: n
   const limit = Math.min(text.length, firstEnd + CONTEXT_CHARS);
   let end = firstEnd;
   let stateSet = automaton.start(codeBefore(text, start));
-  for (let at = start; at < limit && stateSet.states.length > 0; ) {
-    const code = text.codePointAt(at)!;
+  for (let index = start; index < limit && stateSet.states.length > 0; ) {
+    const code = text.codePointAt(index)!;
     stateSet = advance(automaton, stateSet, code);
-    if (stateSet.hasMatch && at > end) end = at;
-    at += codeUnitCount(code);
+    if (stateSet.hasMatch && index > end) end = index;
+    index += codeUnitCount(code);
   }
   return end;
 }

@@ -72,9 +72,10 @@ function toCodeUnits(text: string): Uint16Array {
 
 /** Cuts before a character that normalisation never combines with the one before it. */
 function blockEnd(raw: string): number {
-  for (let at = BLOCK_CHARS; at > BLOCK_CHARS - CONTEXT_CHARS; at -= 1) {
-    const code = raw.charCodeAt(at);
-    if ((code > 32 && code < 127) || (code >= 0x4e00 && code <= 0xd7a3)) return at;
+  for (let index = BLOCK_CHARS; index > BLOCK_CHARS - CONTEXT_CHARS; index -= 1) {
+    const code = raw.charCodeAt(index);
+    // Visible ASCII, or the range from the CJK ideographs to the Hangul syllables.
+    if ((code > 32 && code < 127) || (code >= 0x4e00 && code <= 0xd7a3)) return index;
   }
   return raw.codePointAt(BLOCK_CHARS - 1)! > 0xffff ? BLOCK_CHARS - 1 : BLOCK_CHARS;
 }

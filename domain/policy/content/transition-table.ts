@@ -23,16 +23,16 @@ export class TransitionTable {
   skim(cursor: { stateSet: StateSet }, codes: Uint16Array, from: number, to: number): number {
     const table = this.#next;
     let row = this.#rows.get(cursor.stateSet) ?? UNKNOWN;
-    let at = from;
-    for (; at < to; at += 1) {
-      const code = codes[at]!;
+    let position = from;
+    for (; position < to; position += 1) {
+      const code = codes[position]!;
       if (code >= ROW_SIZE) break;
       const next = table[row | code]!;
       if (next === UNKNOWN) break;
       row = next;
     }
     cursor.stateSet = this.#stateSets[row / ROW_SIZE] ?? cursor.stateSet;
-    return at;
+    return position;
   }
 
   #assignRow(stateSet: StateSet): number {

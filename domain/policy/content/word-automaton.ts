@@ -76,10 +76,10 @@ export class WordAutomaton<Value> {
     const cache = this.#cache;
     const rowSize = COMMON_SYMBOLS;
     let row = this.#rowByState[cursor.state]!;
-    let at = from;
-    if (row === 0) return at;
-    for (; at < to; at += 1) {
-      const code = codes[at]!;
+    let index = from;
+    if (row === 0) return index;
+    for (; index < to; index += 1) {
+      const code = codes[index]!;
       if (code >= 256) break;
       const symbol = symbols[code]!;
       if (symbol < 0) break;
@@ -88,11 +88,11 @@ export class WordAutomaton<Value> {
       else if (next === 0) break;
       else {
         row = -next;
-        this.reportMatches(this.#stateByRow[row]!, at + cursor.offset, cursor.onMatch);
+        this.reportMatches(this.#stateByRow[row]!, index + cursor.offset, cursor.onMatch);
       }
     }
     cursor.state = this.#stateByRow[row]!;
-    return at;
+    return index;
   }
 
   hasMatches(state: number): boolean {
@@ -130,9 +130,9 @@ export class WordAutomaton<Value> {
   }
 
   #follow(state: number, symbol: number): number {
-    for (let at = state; ; at = this.#fallback[at]!) {
-      const next = this.#slots[this.#findSlot(at, symbol)]!;
-      if (next !== 0 || at === 0) return next;
+    for (let suffix = state; ; suffix = this.#fallback[suffix]!) {
+      const next = this.#slots[this.#findSlot(suffix, symbol)]!;
+      if (next !== 0 || suffix === 0) return next;
     }
   }
 

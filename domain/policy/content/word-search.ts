@@ -40,46 +40,46 @@ export class WordSearch<Value> {
   /** Continues from where the last call stopped. */
   read({ text, codes, to, offset }: TextWindow): void {
     this.#cursor.offset = offset;
-    let at = this.#position - offset;
-    while (at < to) {
-      if (this.#alternativeStates.length === 0) at = this.#skim(codes, at, to);
-      if (at < to) this.#readCharacter(text, codes[at]!, at, offset);
-      at += 1;
+    let index = this.#position - offset;
+    while (index < to) {
+      if (this.#alternativeStates.length === 0) index = this.#skim(codes, index, to);
+      if (index < to) this.#readCharacter(text, codes[index]!, index, offset);
+      index += 1;
     }
     this.#position = Math.max(this.#position, to + offset);
   }
 
   /** Passes over words and numbers that need no attention, and returns the position that it reached. */
   #skim(codes: Uint16Array, from: number, to: number): number {
-    for (let at = from; ; ) {
-      const kind = this.#previous === SEPARATOR ? charKind(charClass(codes[at]!)) : this.#previous;
-      if (kind === STANDALONE) return at;
+    for (let index = from; ; ) {
+      const kind = this.#previous === SEPARATOR ? charKind(charClass(codes[index]!)) : this.#previous;
+      if (kind === STANDALONE) return index;
       const symbols = kind === DIGIT ? PLAIN_DIGITS : PLAIN_LETTERS;
-      const end = this.#automaton.skim(this.#cursor, codes, at, to, symbols);
-      if (end === at) return at;
+      const end = this.#automaton.skim(this.#cursor, codes, index, to, symbols);
+      if (end === index) return index;
       this.#previous = charKind(charClass(codes[end - 1]!));
       if (end === to || this.#previous !== SEPARATOR) return end;
-      at = end;
+      index = end;
     }
   }
 
-  #readCharacter(text: string, code: number, at: number, offset: number): void {
+  #readCharacter(text: string, code: number, index: number, offset: number): void {
     const bits = charClass(code);
     const kind = charKind(bits);
     if (kind === IGNORED) return;
     const previous = this.#previous;
     if (previous !== SEPARATOR && (kind !== previous || kind === STANDALONE)) {
-      if (code === HYPHEN && previous === LETTER) this.#noteHyphenation(text, at);
-      this.#feed(GAP, at + offset);
+      if (code === HYPHEN && previous === LETTER) this.#noteHyphenation(text, index);
+      this.#feed(GAP, index + offset);
     } else if (kind === SEPARATOR) this.#automaton.next(this.#cursor.state, GAP); // Fills the cache.
     this.#previous = kind;
     if (kind === SEPARATOR) return;
-    this.#feed(firstSymbol(bits), at + offset);
-    if (secondSymbol(bits) !== GAP) this.#feed(secondSymbol(bits), at + offset);
+    this.#feed(firstSymbol(bits), index + offset);
+    if (secondSymbol(bits) !== GAP) this.#feed(secondSymbol(bits), index + offset);
   }
 
-  #noteHyphenation(text: string, at: number): void {
-    HYPHENATION.lastIndex = at;
+  #noteHyphenation(text: string, index: number): void {
+    HYPHENATION.lastIndex = index;
     this.#isInHyphenation = HYPHENATION.test(text);
   }
 

@@ -82,8 +82,8 @@ export function spellings(entry: string): number[][] {
 function toSymbols(term: string): number[] {
   const symbols: number[] = [];
   let previous = SEPARATOR;
-  for (let at = 0; at < term.length; at += 1) {
-    const bits = charClass(term.charCodeAt(at));
+  for (let index = 0; index < term.length; index += 1) {
+    const bits = charClass(term.charCodeAt(index));
     const kind = charKind(bits);
     if (kind === IGNORED) continue;
     if (kind !== SEPARATOR) {

@@ -23,7 +23,7 @@ export type ConversationFlags = number;
 
 export const visitorMessageId = (id: string, domain: string): string => `<${id}.secure-contact@${domain}>`;
 
-/** An emailed code opens a reply to a visitor. Anyone can forge that mark, so this applies only if there is no other. */
+/** A reply to a visitor opens with an emailed code. Anyone can forge the `visitor` mark, so that applies only if it is the sole mark. */
 export function conversationFacts(
   marks: ConversationFlags,
 ): Pick<MailFacts, 'isVisitorReply' | 'conversation' | 'wasSubjectHidden'> {

@@ -72,7 +72,7 @@ export interface Decision {
 export const decide = (ruleSetFor: RuleSetLookup, view: DecisionView): RecipientPlan[] =>
   decideRecipients(ruleSetFor, view).map(({ plan }) => plan);
 
-/** For the pipeline. Each floor includes the plan's own promises, so that no later stage can weaken them. */
+/** For the pipeline. Each floor also requires the protection that was planned, so that no later stage can weaken it. */
 export const decideWithFloors = (ruleSetFor: RuleSetLookup, view: DecisionView): Decision[] =>
   decideRecipients(ruleSetFor, view).map(({ plan, floor }) => ({
     plan,

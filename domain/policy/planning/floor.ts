@@ -71,7 +71,7 @@ export const requiredProtection = (context: PlanContext, references: ReferencePl
   ...requiredByFailedLookup(context, references),
 ];
 
-/** What a finished plan promises: its copies go to no other address, and none is weaker than planned. */
+/** The floor that a finished plan sets: its copies go to no other address, and none is weaker than planned. */
 export function decidedFloor({ copies }: Pick<RecipientPlan, 'copies'>): Floor {
   const byAddress = Map.groupBy(copies, ({ deliverTo }) => deliverTo);
   const floor: Requirement[] = [
@@ -93,7 +93,7 @@ export const findShortfall = (floor: Floor, delivery: Delivery): Requirement | u
 export const requirementsOf = (floor: Floor, source: FloorSource): Floor =>
   floor.filter((requirement) => requirement.source === source);
 
-/** The Encrypt button, and a lock in the preview (domain/mail/encrypt-header.ts), promise it for every external recipient. */
+/** The Encrypt button, or a lock shown in the preview (domain/mail/encrypt-header.ts), requires encryption for every external recipient. */
 export function requiredByButton(context: PlanContext): Floor {
   const { encryptionDemand: demand, isEncrypted } = context.mail;
   const { address, isOurs } = context.recipient;
@@ -184,7 +184,7 @@ function requiredByFirstDecision(
   return floor;
 }
 
-/** A key may exist although its lookup failed, so no copy is unencrypted that the key would have changed. */
+/** A key may exist although its lookup failed. A copy is sent unencrypted only if it would also be with that key. */
 function requiredByFailedLookup(context: PlanContext, { withKeys }: ReferencePlans): Floor {
   if (!withKeys) return [];
   const failed = listFailedLookups(context, withKeys);

@@ -61,7 +61,7 @@ const nameCandidates = ({ rules, hasDefiniteMatch }: CandidateRules): Reason[] =
   ...(hasDefiniteMatch ? [] : [reason('step.orNoRule')]),
 ];
 
-/** The pipeline makes every search that a decision needs, so only earlier evaluations find one missing. */
+/** Whether all undecided searches have been run. The pipeline runs every needed one, so this is false only before it has done so. */
 const isSearched = ({ undecidedSearches }: CandidateRules, { recipient }: PlanContext): boolean =>
   undecidedSearches.every(({ key }) => recipient.content?.[key]);
 

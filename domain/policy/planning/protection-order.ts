@@ -99,7 +99,7 @@ export const findSafest = (
     plans.every((other) => plan === other || isAtLeastAsProtective(plan, toRequirement(other))),
   );
 
-/** For `findSafest`, where a rule that only encrypts is to be stricter than one that only signs. */
+/** Ignores the signatures of unencrypted copies, so that `findSafest` ranks a rule that only encrypts above one that only signs. */
 export const withoutClearSignatures = (plan: RecipientPlan): RecipientPlan => ({
   ...plan,
   copies: plan.copies.map((copy) =>

@@ -44,7 +44,7 @@ export const STOPPED = 'stopped by an administrator';
 export const BOUNCE_PENDING_REASON = 'being returned';
 export const READER_STARVED = 'the host has too little processor time or memory for the document reader';
 
-// Details may follow these.
+// A stored reason may have details after these prefixes.
 export const USER_UNKNOWN = 'person-unknown';
 export const RECIPIENT_KEY_MISSING = 'recipient-key-missing' satisfies FailureName;
 export const CLIENT_KEY_MISSING = 'client-key-missing';
@@ -54,7 +54,7 @@ export const SMS_FAILURES = {
   'no-number': 'phone-number-missing',
 } as const;
 
-// Details precede these.
+// A stored reason has details before these suffixes.
 export const INVITATION_PENDING = 'the recipient was asked to choose a password';
 export const KEY_NOT_IN_HSM_MESSAGE = 'no gateway has a token with it';
 

@@ -19,13 +19,13 @@ import { PROTECTION_LEVEL } from './protection-order.ts';
 import { planStrictest, withSecureCommand } from './variants.ts';
 
 export function raiseToFloor(context: PlanContext, floor: Floor): RecipientPlan {
-  const plan = withSubjectReplaced(keepButtonPromise(context, floor), floor);
+  const plan = withSubjectReplaced(planWithButtonRequirement(context, floor), floor);
   const { conversationOverride: command = '' } = context.ruleSet.source;
   if (isHiddenSubjectOverridden(context, plan))
     return withReasons(plan, reason('step.conversationOverridden', { command }));
   if (!findShortfall(requirementsOf(floor, 'hidden-subject'), plan)) return plan;
   const addedEncryption = subjectHidingAction(context.ruleSet);
-  return keepButtonPromise({ ...context, addedEncryption }, floor);
+  return planWithButtonRequirement({ ...context, addedEncryption }, floor);
 }
 
 /** The trace must record the override, also where no rule for conversations has done so. */
@@ -35,12 +35,15 @@ const isHiddenSubjectOverridden = (context: PlanContext, { reasons }: RecipientP
   context.mail.conversation !== 'portal' &&
   !reasons.some((step) => includesReason(step, 'step.conversationOverridden'));
 
-/** Where the rules would break the promise, they are applied again with the command `secure`. Failing that, the message bounces. */
-function keepButtonPromise(context: PlanContext, floor: Floor): RecipientPlan {
+/**
+ * If the rules give less protection than the Encrypt button requires, they are applied again with the command `secure`. If that
+ * is not enough either, the message bounces.
+ */
+function planWithButtonRequirement(context: PlanContext, floor: Floor): RecipientPlan {
   const { mail, recipient } = context;
   const plan = withSubjectHidden(planStrictest(context), context, floor);
-  const promise = requirementsOf(floor, 'button');
-  if (promise.length === 0) return plan;
+  const required = requirementsOf(floor, 'button');
+  if (required.length === 0) return plan;
   // A copy for another organisation on this gateway never leaves it, but is still encrypted if the rules can do so.
   const preferred = requiredByButton({ ...context, recipient: { ...recipient, comesBack: false } });
   if (!findShortfall(preferred, plan))
@@ -50,7 +53,7 @@ function keepButtonPromise(context: PlanContext, floor: Floor): RecipientPlan {
     context,
     floor,
   );
-  if (!findShortfall(promise, secured)) {
+  if (!findShortfall(required, secured)) {
     const step = reason('step.demand.previewed', { rule: plan.rule ?? '' });
     return withReasons({ ...secured, addsSecureCommand: true }, step);
   }

@@ -79,7 +79,7 @@ export function findCandidateRules(
   /** The combination of the requested rules that certainly match. */
   let requested: CompiledRule | undefined;
   const possiblyRequested: CompiledRule[] = [];
-  const filterRules = isBeforeAuthentication ? preAuthenticationFilter : filter;
+  const filterRules = isBeforeAuthentication ? preAuthenticationFilter : ruleFilter;
   const decidingRule = filterRules(ruleSet.rules, mail, recipient, (rule, facts) => {
     if (isSkipped(rule.rule, overriddenRules)) return 'continue';
     const ruleSearches: ContentSearch[] = [];
@@ -146,7 +146,7 @@ export function evaluateRule(
   };
 }
 
-const filter = createRuleFilter<CompiledRule>();
+const ruleFilter = createRuleFilter<CompiledRule>();
 const preAuthenticationFilter = createRuleFilter<CompiledRule>();
 
 /** Compiled the first time a rule is uncertain, which never happens for most rule sets. */

@@ -91,7 +91,7 @@ function confidentialTest(rule: Rule, definitions: Definitions): Test | null {
   return conditions.length === 0 ? null : compileCondition({ any: conditions }, definitions);
 }
 
-const filter = createRuleFilter<CompiledRule>();
+const filterRules = createRuleFilter<CompiledRule>();
 
 /**
  * The first rule that matches for this recipient, or null. A rule listed in `overriddenRules` is skipped as long as it has a
@@ -103,7 +103,7 @@ export function chooseRule(
   recipient: RecipientFacts,
   overriddenRules: readonly string[],
 ): CompiledRule | null {
-  return filter(compiled.rules, mail, recipient, ({ rule, matches }, facts) => {
+  return filterRules(compiled.rules, mail, recipient, ({ rule, matches }, facts) => {
     if (!matches(mail, facts)) return 'never';
     return isSkipped(rule, overriddenRules) ? 'continue' : 'stop';
   });

@@ -12,7 +12,7 @@ import { problemAt, type RuleSetProblem } from '../schema-problems.ts';
 import type { Rule } from './rule.ts';
 
 /** The maximum number of rules named in the warning that meeting requests bypass mandatory encryption. */
-const NAMED_MAX = 3;
+const NAMED_RULES_MAX = 3;
 
 export function unencryptedMeetingWarnings(
   rules: readonly Rule[],
@@ -25,8 +25,8 @@ export function unencryptedMeetingWarnings(
     ),
   );
   if (encryptingRules.length === 0) return [];
-  const ruleNames = encryptingRules.slice(0, NAMED_MAX).map(({ name }) => `'${name}'`);
-  const more = encryptingRules.length - NAMED_MAX;
+  const ruleNames = encryptingRules.slice(0, NAMED_RULES_MAX).map(({ name }) => `'${name}'`);
+  const more = encryptingRules.length - NAMED_RULES_MAX;
   const problem = reason(more > 0 ? 'problem.meetingsMore' : 'problem.meetings', { rules: ruleNames, more });
   return [problemAt('meetingRequests', problem)];
 }

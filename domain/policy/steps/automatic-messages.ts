@@ -79,7 +79,10 @@ const withoutActions = (pass: Pass, names: readonly Action['do'][]): Pass => ({
   actions: pass.actions.filter((action) => !names.includes(action.do)),
 });
 
-/** With `conversationExceptions`, a decrypted message may have left no mark by which to recognise its reply. */
+/**
+ * Whether the subject or text may be confidential. With `conversationExceptions` it always may, because a decrypted message
+ * may have left no mark by which to recognise its reply.
+ */
 function mayBeProtected(encrypt: ActionByName<'encrypt'>, context: Context): boolean {
   const { ruleSet, mail, recipient, isConfidential } = context;
   return (

@@ -105,7 +105,7 @@ const encryptedWith = (method: Method): Reason =>
     ? reason('step.encrypted', { method: methodName(method) })
     : reason(method === 'pdf' ? 'step.encryptedPdf' : 'step.webmail');
 
-/** Nothing watches for TLS to become possible. */
+/** A quarantined message cannot wait for `tls`, because nothing detects that it has become possible. */
 const awaitableMethods = (methods: readonly Method[]): Method[] =>
   methods.filter((method) => method !== 'tls');
 

@@ -1,4 +1,4 @@
-/** What a rule set from the setup wizard takes over from the published one, because no answer describes it. Pure. */
+/** What a rule set from the setup wizard takes over from the published one, because the wizard does not ask about it. Pure. */
 import { referencedCommands } from '../conditions/condition.ts';
 import { isEnforced, type Rule } from '../rules/rule.ts';
 import type { RuleSet } from '../rules/rule-set.ts';
@@ -8,7 +8,7 @@ import { CONTENT_TEMPLATES } from './template-names.ts';
 import { usesCurrentTemplate, usesEarlierTemplate, versionedName } from './template-updates.ts';
 
 /**
- * Keeps the known pictures, and each enforced rule with an earlier template together with the rules that try its update.
+ * Keeps the known pictures, and each enforced rule with an earlier template together with the monitor rules for its update.
  * They take the place of the wizard's own rule for that template, so that only an operator switches to the new words.
  */
 export function withRetainedContent(generated: RuleSet, published: RuleSet): RuleSet {
@@ -35,7 +35,7 @@ export function withRetainedContent(generated: RuleSet, published: RuleSet): Rul
   const rules = otherRules.toSpliced(position, 0, ...retained);
   const commands = retained.flatMap(({ when }) => referencedCommands(when));
   const lists = mentionedBy(retained, published.lists);
-  // Templates share some lists, which the operator may have edited. The list of senders is an answer.
+  // Templates share some lists, which the operator may have edited. The list of senders comes from the wizard.
   for (const [name, entries] of Object.entries(mentionedBy(otherRules, generated.lists)))
     if (!Object.hasOwn(lists, name) || !isTemplateList(name)) lists[name] = entries;
   const days = mentionedBy(retained, published.days);
@@ -54,7 +54,7 @@ export function withRetainedContent(generated: RuleSet, published: RuleSet): Rul
 const isTemplateList = (name: string): boolean =>
   Object.values(CONTENT_INDICATORS).some(({ lists }) => Object.hasOwn(lists, name));
 
-/** Errs on the side of keeping a definition. */
+/** The definitions whose names occur in the rules' conditions. A text search, which errs on the side of keeping one. */
 function mentionedBy<Value>(
   rules: readonly Rule[],
   definitions: Readonly<Record<string, Value>> = {},

@@ -123,7 +123,7 @@ export function ruleSetFromChoices(choices: RuleChoices, senderNames: SenderName
   return toPlainCopy(ruleSet);
 }
 
-/** For YAML, which would print shared objects as aliases, and a key that is set later in the place of an undefined one. */
+/** Without shared objects, which YAML would print as aliases, and without undefined keys, which would fix the order of keys set later. */
 const toPlainCopy = (ruleSet: RuleSet): RuleSet => JSON.parse(JSON.stringify(ruleSet));
 
 function keywordCommands({ withoutKey }: RuleChoices): RuleSet['commands'] {

@@ -1,4 +1,4 @@
-/** The names of the templates. They stand apart, so that a command can offer them without loading the vocabulary. */
+/** The names of the templates. They have their own file, so that a command can offer them without loading the word lists. */
 
 export const RULE_SET_TEMPLATES = ['where-possible', 'board-and-hr', 'everything-or-pdf'] as const;
 export type RuleSetTemplate = (typeof RULE_SET_TEMPLATES)[number];

@@ -13,7 +13,7 @@ import { CONTENT_TEMPLATES, type ContentTemplate } from './template-names.ts';
 
 type Content = Extract<Condition, { content: unknown }>['content'];
 
-/** The earlier lists of each template, with the detectors that stood beside them. */
+/** The earlier lists of each template, with the detectors that the same condition used. */
 const EARLIER_LISTS: Readonly<Record<ContentTemplate, Readonly<Record<string, readonly Detector[]>>>> = {
   health: { 'health-documents': ['us-ssn', 'uk-nhs', 'de-kvnr', 'nl-bsn', 'ch-ahv'], 'health-terms': [] },
   finance: {
@@ -56,7 +56,7 @@ export interface TemplateUpdate {
   readonly monitorRules: readonly string[];
 }
 
-/** A rule with the current template that is enforced or disabled counts as the operator's decision, and ends the offer. */
+/** A rule with the current template that is enforced or disabled counts as the operator's decision, so no update is offered. */
 export function findTemplateUpdates({ rules }: RuleSet): TemplateUpdate[] {
   return CONTENT_TEMPLATES.flatMap((template) => {
     const earlier = rules.filter((rule) => isEnabled(rule) && usesEarlierTemplate(rule, template));
@@ -108,7 +108,7 @@ interface UpdateContext extends Pick<UpdateOptions, 'unreadable'> {
   readonly template: ContentTemplate;
 }
 
-/** In each group, the conditions with earlier lists make way for one with the current template. All others stay. */
+/** In each group, the conditions with earlier lists are replaced by one with the current template. All others stay. */
 function updateCondition(condition: Condition, context: UpdateContext): Condition {
   const isEarlier = (member: Condition): boolean =>
     'content' in member && usedLists(member.content, EARLIER_LISTS[context.template]).length > 0;

@@ -81,8 +81,8 @@ export class DataSubject {
     if (text.includes('=') && this.#accounts.has(entryKey(text))) return ERASED_NAME;
     const result = this.redactAddresses(text);
     if (!this.#uniqueNames) return result;
-    return result.replace(this.#uniqueNames, (match, at: number) =>
-      looksLikePersonalName(match, result.slice(at + match.length)) ? ERASED_NAME : match,
+    return result.replace(this.#uniqueNames, (match, offset: number) =>
+      looksLikePersonalName(match, result.slice(offset + match.length)) ? ERASED_NAME : match,
     );
   }
 

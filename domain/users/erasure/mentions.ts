@@ -5,7 +5,7 @@ import { compileRegExp, isRegExp, regExpProblem } from '#domain/formats/patterns
 
 const LOCAL_CHARACTER = /[\p{L}\p{N}\p{M}\p{Cs}!#$%&'*+/=?^_`{|}~.-]/u;
 const DOMAIN = /[\p{L}\p{N}\p{M}.-]{1,255}/uy;
-/** These are valid in an address, but far more often precede one: in a stream name, a URL or a BATV tag. */
+/** These characters are valid in an address, but far more often precede one: in a stream name, a URL or a BATV tag. */
 const SEPARATORS = '/=?&|#';
 const FILE_EXTENSION = /\.(?:pem|cer|crt|der|p12|pfx|p7[bc]|asc|pgp|gpg|key|csr|txt|csv|eml)$/i;
 const PREFIX_CHARS_MAX = 200;

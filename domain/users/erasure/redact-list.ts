@@ -8,7 +8,7 @@ export type ImportedPart = PackedEntries & {
   readonly gone: readonly string[];
 };
 
-/** These name another person. In any other attribute, an equal name is someone else's or a department's. */
+/** Attributes whose value names another person. In any other attribute, an equal name is someone else's or a department's. */
 const PERSON_REFERENCE_ATTRIBUTE =
   /manag|supervis|assist|secretar|deputy|owner|vorgesetzt|vertret|leidinggevend/;
 

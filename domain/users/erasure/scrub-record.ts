@@ -9,7 +9,7 @@ import { ERASED_ADDRESS, type ErasedAddress, PseudonymIndex } from './pseudonym.
  */
 export type RecordScrubber = (json: string, atMs?: number) => string | null;
 
-/** The longest that fits is used. */
+/** An address is replaced by the longest of these that is not longer than the address. */
 const PLACEHOLDERS = [ERASED_ADDRESS, 'x@invalid', 'x@x'];
 const CACHE_SIZE_MAX = 100_000;
 

@@ -115,7 +115,7 @@ export const smsSection: Section = {
   },
 };
 
-const SECTION = 'timeStampServers';
+const TIME_STAMP_SECTION = 'timeStampServers';
 const timeStampServerSchema = z.strictObject({
   user: inputSchema('timeStamps.set', 'user'),
   passwordFile: z.string().optional(),
@@ -140,7 +140,7 @@ function readTrustedFile(file: string): { base64: string; fingerprints: string[]
 }
 
 export const timeStampServersSection: Section = {
-  name: SECTION,
+  name: TIME_STAMP_SECTION,
   fetchCurrent: async (api) =>
     Object.fromEntries(
       (await fetchTimeStampServers(api)).map(({ url, user, policy }) => [url, { user, policy }]),
@@ -149,7 +149,7 @@ export const timeStampServersSection: Section = {
     const { api } = context;
     const existing = await fetchTimeStampServers(api);
     const parseName = (rawName: string, path: Path) => parseUrl(context, rawName, path);
-    const entries = parseEntries(context, SECTION, input, parseName, timeStampServerSchema);
+    const entries = parseEntries(context, TIME_STAMP_SECTION, input, parseName, timeStampServerSchema);
     const steps: Step[] = [];
     const defaults = { user: null, policy: null, trusted: [] };
     const servers = existing.map(({ url }) => ({ url, ...defaults }));
@@ -194,9 +194,9 @@ export const timeStampServersSection: Section = {
       steps.push({ sign: existingServer ? '~' : '+', path, lines, run });
     }
     const urls = existing.map(({ url }) => url);
-    for (const url of namesToPrune(context, SECTION, urls, entries)) {
+    for (const url of namesToPrune(context, TIME_STAMP_SECTION, urls, entries)) {
       const run = (reason: string) => api.timeStamps.remove.mutate({ url, reason });
-      steps.push({ sign: '-', path: [SECTION, url], lines: [], run });
+      steps.push({ sign: '-', path: [TIME_STAMP_SECTION, url], lines: [], run });
     }
     return steps;
   },

@@ -91,7 +91,7 @@ export function* listDataFiles(layout: Layout): Generator<string> {
   yield* listFiles([...markerFolders, ...shadowFolders(layout)], 'records');
   yield* listFiles(messageFolders(), 'messages');
   yield `${webmailRowsFolder(layout)}/`; // Before its files: webmail recovers a file without a row, but not the reverse.
-  yield* walkFiles(layout.historyCopyStates); // Before the copies, so that they have at least what it says.
+  yield* walkFiles(layout.historyCopyStates); // Before the history copies, so that they are never behind their recorded state.
   const copied = [...messageFolders(), ...markerFolders, layout.historyCopyStates];
   yield* walkFiles(layout.root, new Set([...excluded, ...copied]));
   // After a restore, other processes need these before `web` has started.

@@ -25,7 +25,7 @@ import { type OpenFile, snapshotFolder } from './folder-snapshot.ts';
 const READ_CHUNK_BYTES = 256 * 1024;
 const readAt = promisify(read);
 
-/** The vendor's library; the PIN, which must not be stored with what it protects; and a folder that is filled externally. */
+/** Not backed up: the HSM's library, its PIN (which must not be stored with what it protects), and a folder that is filled externally. */
 const EXCLUDED_SETTINGS = ['hsm.module', 'hsm.pin.file', 'validate.listsFolder'];
 
 type WriteBytes = (bytes: Uint8Array) => Promise<void>;

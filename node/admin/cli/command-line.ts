@@ -14,15 +14,15 @@ interface ResolvedCommand {
   readonly topic: string;
   /** Empty for an unknown topic. */
   readonly commands: ReadonlyMap<string, Command>;
-  /** The current full name. It is not among `commands` if the words name no command. */
+  /** The current full name. It is not among `commands` if the arguments name no command. */
   readonly name: string;
   readonly argv: readonly string[];
   /** No subcommand was named, so `name` is the topic's default. */
   readonly isImplicit: boolean;
 }
 
-export async function resolveCommand(words: readonly string[]): Promise<ResolvedCommand> {
-  const [first = '', second = ''] = words;
+export async function resolveCommand(args: readonly string[]): Promise<ResolvedCommand> {
+  const [first = '', second = ''] = args;
   const renamed = RENAMED_COMMANDS.get(`${first} ${second}`);
   const currentName = renamed ?? (first.includes(' ') ? '' : (RENAMED_COMMANDS.get(first) ?? first));
   const [topic = ''] = currentName.split(' ');
@@ -32,7 +32,7 @@ export async function resolveCommand(words: readonly string[]): Promise<Resolved
     topic,
     commands,
     name,
-    argv: words.slice(2),
+    argv: args.slice(2),
     isImplicit: false,
   });
   if (commands.has(name)) return resolveExplicit(name);
@@ -42,20 +42,20 @@ export async function resolveCommand(words: readonly string[]): Promise<Resolved
     const list = TOPICS.get(topic)?.list;
     return resolveExplicit(list ? `${topic} ${list}` : fallback);
   }
-  return { topic, commands, name: fallback, argv: words.slice(1), isImplicit: true };
+  return { topic, commands, name: fallback, argv: args.slice(1), isImplicit: true };
 }
 
-async function renderHelp(words: readonly string[]): Promise<string> {
+async function renderHelp(args: readonly string[]): Promise<string> {
   const { topic, commands, name, isImplicit } = await resolveCommand(
-    words.filter((word) => !word.startsWith('-')),
+    args.filter((word) => !word.startsWith('-')),
   );
   const command = commands.get(name);
   if (commands.size === 0) return overviewHelp();
   return command && !isImplicit ? commandHelp(name, command) : topicHelp(topic, commands);
 }
 
-export async function runCommandLine(words: readonly string[]): Promise<number> {
-  const [first = '--help', ...rest] = words;
+export async function runCommandLine(args: readonly string[]): Promise<number> {
+  const [first = '--help', ...rest] = args;
   const print = (text: string): number => {
     console.log(text);
     return 0;
@@ -63,10 +63,10 @@ export async function runCommandLine(words: readonly string[]): Promise<number> 
   if (first === 'help')
     return print(TOPICS.has(rest[0] ?? '') ? await renderHelp(rest) : await fullListing());
   if ([first, ...rest].some((word) => word === '--help' || word === '-h'))
-    return print(await renderHelp(words));
+    return print(await renderHelp(args));
   if (['version', '--version', '-v'].includes(first)) return print(VERSION);
 
-  const { topic, commands, name, argv, isImplicit } = await resolveCommand(words);
+  const { topic, commands, name, argv, isImplicit } = await resolveCommand(args);
   const { suggestName } = await import('./parse.ts');
   const fail = (...lines: string[]): number => {
     console.error(lines.join('\n'));

@@ -25,6 +25,7 @@ export async function generateAgeKey(): Promise<{ privateKey: string; publicKey:
 
 /** Checks that the key has a valid checksum and is usable. Only X25519 is accepted, because every version of age supports it. */
 export async function isAgePublicKey(text: string): Promise<boolean> {
+  // The prefix, followed by the key and its checksum in the Bech32 alphabet.
   if (!/^age1[02-9ac-hj-np-z]{58}$/.test(text)) return false;
   const encrypter = new (await loadAge()).Encrypter();
   try {

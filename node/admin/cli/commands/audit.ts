@@ -79,7 +79,7 @@ export const commands: Commands = {
       );
       const { actor, reason, ...columns } = EVENT_COLUMNS;
       const lines = table(rows, { ...columns, subject: formatSubject, actor, reason });
-      // A past state has no such list, and an organisation's operator may not see it.
+      // The list of missing events does not exist for a past state, and an organisation's operator may not see it.
       const missing =
         context.asOfMs === undefined ? await context.api.logExport.missing.query().catch(nullIfFailed) : null;
       printRows(context, rows, lines, [

@@ -124,7 +124,7 @@ async function orderShared({ api }: CommandContext, server: Row['server'], order
   });
 }
 
-/** It would override the shared certificate. Without either, the server would fall back to plain HTTP. */
+/** A server's own certificate overrides the shared one. Waits for the shared one first: with neither, it would use plain HTTP. */
 async function removeOwnCertificate({ api, layout }: CommandContext, server: Row['server'], reason: string) {
   const deadlineMs = performance.now() + INSTALL_TIMEOUT_MS;
   while (!existsSync(sharedCertificatePath(layout, server))) {

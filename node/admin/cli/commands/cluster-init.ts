@@ -54,8 +54,8 @@ export const initCommand = command({
       if (keepSettings) throw new UsageError('--address and --keep-settings exclude each other');
       return initWithAddress(context, { ...service, address, dryRun, reason });
     }
-    const [stray] = Object.entries(service).find(([, value]) => value !== undefined) ?? [];
-    if (stray !== undefined) throw new UsageError(`--${optionName(stray)} requires --address`);
+    const [strayOption] = Object.entries(service).find(([, value]) => value !== undefined) ?? [];
+    if (strayOption !== undefined) throw new UsageError(`--${optionName(strayOption)} requires --address`);
     const shouldShare = !keepSettings && !settings.tryOut;
     if (dryRun) return showPlan(context, shouldShare);
     const { result, isMember, problemLines } = await createCluster(context, keepSettings, reason);

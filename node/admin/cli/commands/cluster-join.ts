@@ -51,7 +51,7 @@ export const joinCommand = command({
         'The gateway in this data directory is running. Stop it, join, then start it again.',
       );
     const plan = isNew ? await check() : null;
-    if (plan) await requireClearPath(plan.findings);
+    if (plan) await requireNoBlockingFindings(plan.findings);
     else if (!isLoopback(settings.cluster.peer.address)) await warnOfFindings(check);
     const result = await failOn(EXPECTED_ERRORS, () =>
       plan ? joinNewInstallation(options, plan, isRunning) : join(options),
@@ -113,7 +113,7 @@ async function showPlan({ print }: CommandContext, { draft, findings }: JoinPlan
   return !findings.some(({ isBlocking }) => isBlocking);
 }
 
-async function requireClearPath(findings: readonly PathFinding[]): Promise<void> {
+async function requireNoBlockingFindings(findings: readonly PathFinding[]): Promise<void> {
   const { formatFindings, requireNoBlocker } = await loadPreflight();
   requireNoBlocker(
     findings,

@@ -81,8 +81,8 @@ export const formatFindings = (findings: readonly PathFinding[]): Lines => [
   ...new Set(findings.map(({ isBlocking, text }) => `${isBlocking ? '!  ' : 'warning: '}${text}`)),
 ];
 
-/** Throws if a finding is blocking. `outlook` says what to do then. */
-export function requireNoBlocker(findings: readonly PathFinding[], outlook: string): void {
+/** Throws if a finding is blocking. `advice` says what to do then. */
+export function requireNoBlocker(findings: readonly PathFinding[], advice: string): void {
   if (findings.some(({ isBlocking }) => isBlocking))
-    throw new CommandFailed(flatten([formatFindings(findings), outlook]).join('\n'));
+    throw new CommandFailed(flatten([formatFindings(findings), advice]).join('\n'));
 }

@@ -32,7 +32,8 @@ interface Readiness {
 }
 
 const notReady = (...problems: string[]): Readiness => ({ problems, laterProblems: [] });
-const isLater = ({ code, params }: DrillNote): boolean => LATER_OBSTACLES.includes(params.alert ?? code);
+const isLaterObstacle = ({ code, params }: DrillNote): boolean =>
+  LATER_OBSTACLES.includes(params.alert ?? code);
 
 const VRRP_PROBLEM =
   'More than one gateway holds the service address, so VRRP does not pass between them. Allow IP protocol 112 in both directions.';
@@ -50,8 +51,8 @@ async function checkReadiness(api: Api): Promise<Readiness> {
     return notReady(`${unready.name} cannot take the service address. See: sealgate cluster address`);
   const { obstacles } = await api.drill.plan.query({ skip: [] });
   return {
-    problems: obstacles.filter((note) => !isLater(note)).map(describeNote),
-    laterProblems: obstacles.filter(isLater).map(describeNote),
+    problems: obstacles.filter((note) => !isLaterObstacle(note)).map(describeNote),
+    laterProblems: obstacles.filter(isLaterObstacle).map(describeNote),
   };
 }
 

@@ -11,7 +11,7 @@ import { awaitGateway } from './cluster-wait.ts';
 type Switchover = NonNullable<Output<'cluster.status'>['switchover']>;
 
 const POLL_MS = 500;
-const OUTLOOK = 'The switchover continues once both gateways are running and can reach each other.';
+const CONTINUATION_NOTE = 'The switchover continues once both gateways are running and can reach each other.';
 
 export const switchoverCommand = command({
   summary: 'Make the standby of a pair the voter, and the voter the standby',
@@ -56,7 +56,11 @@ async function loadWritableStatus(api: Api): Promise<Output<'cluster.status'>> {
 async function followSwitchover(api: Api, layout: Layout, node: string): Promise<void> {
   const report = createProgressReporter();
   for (; ; await sleep(POLL_MS)) {
-    const { switchover, members } = await awaitGateway(layout, () => loadWritableStatus(api), OUTLOOK);
+    const { switchover, members } = await awaitGateway(
+      layout,
+      () => loadWritableStatus(api),
+      CONTINUATION_NOTE,
+    );
     if (switchover?.stage === 'undone')
       throw new CommandFailed(
         `The switchover was undone, and the roles are unchanged: ${switchover.givenUp}`,

@@ -7,13 +7,13 @@ import { printable } from '../core/output.ts';
 export const showWait = (reason: string): void => console.error(printable(`waiting: ${reason}`));
 
 /**
- * Repeats an idempotent call while it fails and the gateway makes progress, and shows why on standard error. `outlook`
- * says what becomes of the operation if the command has to give up.
+ * Repeats an idempotent call while it fails and the gateway makes progress, and shows why on standard error.
+ * `continuationNote` says what becomes of the operation if the command has to give up.
  */
 export async function awaitGateway<T>(
   layout: Layout,
   attempt: () => Promise<T>,
-  outlook: string,
+  continuationNote: string,
 ): Promise<T> {
   const { whileGatewayWorks } = await import('#node/admin/server/api/while-gateway-works.ts');
   return whileGatewayWorks(layout, attempt, {
@@ -21,7 +21,7 @@ export async function awaitGateway<T>(
     onWait: showWait,
     toHangError: (hang, last) =>
       new CommandFailed(
-        [`The gateway ${describeHang(hang)}.`, last?.message, outlook].filter(Boolean).join('\n'),
+        [`The gateway ${describeHang(hang)}.`, last?.message, continuationNote].filter(Boolean).join('\n'),
       ),
   });
 }

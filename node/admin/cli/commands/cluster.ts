@@ -178,15 +178,15 @@ function awaitMembership(api: Api, layout: Layout): Promise<void> {
 
 /** Resolves once the new generation is recorded in the event log. */
 async function followRecovery(api: Api, layout: Layout, generation: number): Promise<void> {
-  const outlook =
+  const continuationNote =
     'The gateway continues the recovery even if this command ends. To follow it, repeat the command; to cancel: sealgate cluster recover --cancel --reason TEXT';
-  console.error(outlook);
+  console.error(continuationNote);
   const requireEnd = async (): Promise<void> => {
     if (!readClusterFile(layout)?.recovering) return;
     const { reason } = await api.cluster.status.query();
     throw new CommandFailed(reason || 'the new generation is being recorded');
   };
-  await awaitGateway(layout, requireEnd, outlook);
+  await awaitGateway(layout, requireEnd, continuationNote);
   const file = readClusterFile(layout);
   if (file === null || file.generation < generation)
     throw new CommandFailed(`No new generation has begun: ${file?.removed || 'the recovery was cancelled'}.`);

@@ -28,7 +28,7 @@ export const formatSettingChanges = (changes: Preview['difference']): Lines =>
     formatValueLines('  + ', after),
   ]);
 
-const notBackError = (): CommandFailed =>
+const restartTimeoutError = (): CommandFailed =>
   new CommandFailed(
     'The change was saved, but the gateway has not come back, so it is not known whether it is in effect. Check its log: journalctl -u sealgate',
   );
@@ -43,7 +43,7 @@ export async function awaitRestart(api: Api, outcome: Outcome): Promise<Outcome>
     const problem = state.last?.problem ?? '';
     return { ...outcome, kind: problem === '' ? 'in-force' : 'put-back', problem };
   }
-  throw notBackError();
+  throw restartTimeoutError();
 }
 
 /** Waits while the gateways apply a shared change, one after the other. */
@@ -54,7 +54,7 @@ export async function awaitGateways(api: Api): Promise<Comparison> {
     // This gateway may be restarting too.
     const comparison = await api.settings.compare.query().catch(nullIfFailed);
     if (comparison === null) {
-      if (stalledMs > STALL_MS_MAX) throw notBackError();
+      if (stalledMs > STALL_MS_MAX) throw restartTimeoutError();
       continue;
     }
     const { gateways } = comparison;
