@@ -32,7 +32,7 @@ const DECRYPT = 'decrypt@gateway.example.org';
 const WAIT_MS = 60_000;
 let clamd: ScannerProgram;
 let gateway: Gateway;
-let key: OpensslPartner;
+let keyHolder: OpensslPartner;
 let reader: PdfPartner;
 let portalUrl: string;
 
@@ -50,8 +50,8 @@ before(async () => {
   });
   await addOurDomain(gateway, 'example.org');
   reader = pdfPartner();
-  key = opensslPartner(alice);
-  const p12 = key.run([
+  keyHolder = opensslPartner(alice);
+  const p12 = keyHolder.run([
     'pkcs12',
     '-export',
     '-in',
@@ -83,14 +83,14 @@ before(async () => {
 after(async () => {
   await gateway?.remove();
   await clamd?.remove();
-  key?.remove();
+  keyHolder?.remove();
   reader?.remove();
 });
 
 const attachment = (text: string): string =>
   `Content-Type: application/octet-stream; name=a.exe\r\nContent-Transfer-Encoding: base64\r\n\r\n${btoa(text)}\r\n`;
 const encryptText = (text: string): string =>
-  key.run(['cms', '-encrypt', '-aes256', '-crlfeol', 'cert.pem'], attachment(text)).toString();
+  keyHolder.run(['cms', '-encrypt', '-aes256', '-crlfeol', 'cert.pem'], attachment(text)).toString();
 const message = (from: string, to: string, subject: string, entity: string): string =>
   `From: ${from}\r\nTo: ${to}\r\nSubject: ${subject}\r\n${entity}`;
 const send = (from: string, to: string, subject: string, entity: string): Promise<string> =>
@@ -111,15 +111,15 @@ async function onlyQuarantined(): Promise<QuarantineRow> {
   return row as QuarantineRow;
 }
 const drop = ({ holdId }: QuarantineRow) => gateway.admin.mutate('queue.drop', { holdId, reason: 'test' });
-const waitForOutput = (words: string[], pattern: RegExp): Promise<void> =>
+const waitForOutput = (args: string[], pattern: RegExp): Promise<void> =>
   until(
-    async () => pattern.test(await sealgate(...words)),
+    async () => pattern.test(await sealgate(...args)),
     WAIT_MS,
-    () => `${words} lacks ${pattern}`,
+    () => `${args} lacks ${pattern}`,
   );
 
 describe('the scan action', () => {
-  it('gets a fallback through the CLI, but a socket only from the host', async () => {
+  it('accepts a fallback scanner through the CLI, but rejects a new socket path, which can be set only on the host', async () => {
     const set = (...rows: object[]) =>
       sealgate('config', 'set', 'scan.scanners', JSON.stringify(rows), '--reason', 'test');
     const local = { type: 'clamd', socket: `${clamd.folder}/clamd.sock`, timeoutMs: 5000 };
@@ -187,7 +187,7 @@ describe('the scan action', () => {
     await drop(row);
   });
 
-  it('bounces an outgoing virus without returning it', async () => {
+  it('bounces an outgoing message with a virus, and leaves the virus out of the bounce', async () => {
     await send(alice, bob, 'outgoing', attachment(VIRUS));
     const bounce = await gateway.arrival(alice, ({ text }) => text.includes('Status: 5.7.1'));
     assert.match(extractText(bounce), /A virus was found/);
@@ -212,22 +212,22 @@ describe('the scan action', () => {
   });
 
   it('makes mail wait for a silent scanner, with an alert, while other mail flows', async () => {
-    const alerts = async (): Promise<string> => (await fetch(`${gateway.webUrl}/metrics`)).text();
+    const readMetrics = async (): Promise<string> => (await fetch(`${gateway.webUrl}/metrics`)).text();
     clamd.signal('SIGSTOP');
     await send(bob, alice, 'waiting', attachment('text'));
     await send(alice, carol, 'internal', attachment('text'));
     await gateway.arrival(carol, hasSubject('internal'));
     await until(
-      async () => (await alerts()).includes('code="scanner-down",severity="red"'),
+      async () => (await readMetrics()).includes('code="scanner-down",severity="red"'),
       WAIT_MS,
       () => 'no alert',
     );
-    assert.match(await alerts(), /^sealgate_scanner_up\{.*\} 0$/m);
+    assert.match(await readMetrics(), /^sealgate_scanner_up\{.*\} 0$/m);
     assert.ok(!gateway.delivered.some(hasSubject('waiting')));
     clamd.signal('SIGCONT');
     await gateway.arrival(alice, hasSubject('waiting'));
     await until(
-      async () => !(await alerts()).includes('scanner-down'),
+      async () => !(await readMetrics()).includes('scanner-down'),
       WAIT_MS,
       () => 'the alert stays',
     );

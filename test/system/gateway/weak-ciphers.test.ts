@@ -50,13 +50,16 @@ after(async () => {
   partner?.remove();
 });
 
-async function publish(weakCiphers?: RuleSet['weakCiphers'], first: RuleSet['rules'] = []): Promise<void> {
+async function publish(
+  weakCiphers?: RuleSet['weakCiphers'],
+  leadingRules: RuleSet['rules'] = [],
+): Promise<void> {
   const state = async () =>
     gateway.admin.query<{ version: number; published: { book: RuleSet } }>('policy.state');
   const { published, version } = await state();
   const ruleSet = {
     ...published.book,
-    rules: [...first, ...published.book.rules],
+    rules: [...leadingRules, ...published.book.rules],
     ...(weakCiphers && { weakCiphers }),
   };
   await gateway.admin.mutate('policy.saveDraft', { book: ruleSet, version });
@@ -66,10 +69,10 @@ async function publish(weakCiphers?: RuleSet['weakCiphers'], first: RuleSet['rul
   });
 }
 
-let mails = 0;
+let sentCount = 0;
 /** What alice receives when bob sends her this CMS. */
 async function sendAndReceive(cms: Buffer): Promise<CapturedMail> {
-  const subject = `old-${++mails}`;
+  const subject = `old-${++sentCount}`;
   const base64 = (cms.toString('base64').match(/.{1,76}/g) ?? []).join('\r\n');
   const mail = [
     `From: ${bob}\r\nTo: ${alice}\r\nSubject: ${subject}\r\nMIME-Version: 1.0\r\n`,
@@ -101,8 +104,10 @@ function gpgsm(): Buffer {
   const common = ['--batch', '--yes', '--disable-crl-checks', '--no-common-certs-import'];
   const run = (...args: string[]): Buffer => execFileSync('gpgsm', [...common, ...args], options);
   try {
-    const print = partner.run(['x509', '-in', 'root.pem', '-noout', '-fingerprint', '-sha1']).toString();
-    partner.file('gpg/trustlist.txt', `${print.replace(/.*=/, '').trim()} S relax\n`);
+    const fingerprint = partner
+      .run(['x509', '-in', 'root.pem', '-noout', '-fingerprint', '-sha1'])
+      .toString();
+    partner.file('gpg/trustlist.txt', `${fingerprint.replace(/.*=/, '').trim()} S relax\n`);
     run('--import', 'root.pem');
     run('--import', 'below.pem');
     run('--import', 'alice.pem');
@@ -151,11 +156,11 @@ describe('an S/MIME message with a weak cipher', () => {
     await publish(['3des', 'rc2']);
     for (const [cipher, name] of OPENSSL) {
       const mail = await sendAndReceive(openssl(cipher));
-      const isOpened = name === '3DES' || name.startsWith('RC2');
-      assert.equal(mail.text.includes('from long ago'), isOpened, name);
+      const isDecrypted = name === '3DES' || name.startsWith('RC2');
+      assert.equal(mail.text.includes('from long ago'), isDecrypted, name);
       assert.match(
         mail.text,
-        new RegExp(`status=${isOpened ? 'decrypted' : 'not-opened'};[\\s\\S]*weak=${name};`),
+        new RegExp(`status=${isDecrypted ? 'decrypted' : 'not-opened'};[\\s\\S]*weak=${name};`),
       );
     }
   });
@@ -220,7 +225,7 @@ describe('an S/MIME message with a weak cipher', () => {
     );
   });
 
-  it('a rule set that names any other cipher is rejected', async () => {
+  it('cannot be allowed under an unknown cipher name', async () => {
     await assert.rejects(publish(['rot13' as never]), /weakCiphers|malformed|invalid/i);
   });
 });

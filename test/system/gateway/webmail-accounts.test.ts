@@ -21,7 +21,7 @@ const mia = 'mia@client.example';
 const ida = 'ida@client.example';
 /** Long enough for its invitation token to exceed Fastify's default limit for a route parameter. */
 const noah = 'noah.alexander.van-der-westhuizen.outpatient-clinic@client.example';
-const CHOSEN = 'green piano over seven hills';
+const CHOSEN_PASSWORD = 'green piano over seven hills';
 const WAIT_MS = 60_000;
 
 describe('webmail accounts', () => {
@@ -40,13 +40,17 @@ describe('webmail accounts', () => {
   });
   after(() => stage.gateway.remove());
 
-  async function choose(visitor: Visitor): Promise<void> {
+  async function choosePassword(visitor: Visitor): Promise<void> {
     const token = await visitor.token('/password');
     const submit = (password: string) => visitor.post('/password', { token, password, again: password });
-    const changed = await submit(CHOSEN);
+    const changed = await submit(CHOSEN_PASSWORD);
     assert.equal(changed.status, 303, await changed.text());
-    assert.equal((await submit(CHOSEN)).status, 303, 'the same form again, as after a reload');
-    assert.equal((await submit(`${CHOSEN} too`)).status, 422, 'another password needs the current one');
+    assert.equal((await submit(CHOSEN_PASSWORD)).status, 303, 'the same form again, as after a reload');
+    assert.equal(
+      (await submit(`${CHOSEN_PASSWORD} too`)).status,
+      422,
+      'another password needs the current one',
+    );
   }
   const inboxHas = async (visitor: Visitor, subject: string): Promise<boolean> =>
     (await (await visitor.get('/inbox')).text()).includes(subject);
@@ -115,7 +119,7 @@ describe('webmail accounts', () => {
     await stage.gateway.arrival(mia);
     const before = stage.visitor();
     assert.equal((await before.signIn(mia, first)).status, 303);
-    await choose(before);
+    await choosePassword(before);
     const id = await stage.send({ to: [mia], subject: '{webmail-reset} Clause seven', body: 'b' });
     const second = await stage.passwordFor(id);
     assert.notEqual(second, first);
@@ -125,8 +129,8 @@ describe('webmail accounts', () => {
       WAIT_MS,
       stage.gateway.output,
     );
-    assert.equal((await stage.visitor().signIn(mia, CHOSEN)).status, 403);
-    await choose(visitor);
+    assert.equal((await stage.visitor().signIn(mia, CHOSEN_PASSWORD)).status, 403);
+    await choosePassword(visitor);
     await until(() => inboxHas(visitor, 'Clause seven'), WAIT_MS, stage.gateway.output);
     assert.ok(await inboxHas(visitor, 'The contract'));
     assert.ok(!(await inboxHas(visitor, 'webmail-reset')));
@@ -137,8 +141,8 @@ describe('webmail accounts', () => {
     const leo = 'leo@client.example';
     const readPassword = async (to: string) =>
       stage.passwordFor(await stage.send({ to: [to], subject: 'First' }));
-    const adas = await readPassword(ada);
-    const leos = await readPassword(leo);
+    const adaPassword = await readPassword(ada);
+    const leoPassword = await readPassword(leo);
     const subject = '{webmail-reset} New password';
     await stage.send({ to: [ada, leo], subject });
     await stage.gateway.arrival('alice@example.org', ({ text }) =>
@@ -146,18 +150,21 @@ describe('webmail accounts', () => {
     );
     const id = await stage.send({ to: [ada], bcc: [leo], headers: `Cc: ${leo}\r\n`, subject });
     const renewed = await stage.passwordFor(id);
-    assert.notEqual(renewed, adas);
-    const signsIn = async (who: string, password: string) =>
-      (await stage.visitor().signIn(who, password)).status === 303;
+    assert.notEqual(renewed, adaPassword);
+    const signsIn = async (address: string, password: string) =>
+      (await stage.visitor().signIn(address, password)).status === 303;
     await until(() => signsIn(ada, renewed), WAIT_MS, stage.gateway.output);
-    await until(() => signsIn(leo, leos), WAIT_MS, stage.gateway.output);
+    await until(() => signsIn(leo, leoPassword), WAIT_MS, stage.gateway.output);
   });
 
   it('can have 2FA removed if the user has lost it, but keep it on a password reset', async () => {
     const { admin, output, arrival } = stage.gateway;
     const visitor = stage.visitor();
-    await visitor.signIn(mia, CHOSEN);
-    await visitor.post('/account/confirm', { token: await visitor.token('/account'), password: CHOSEN });
+    await visitor.signIn(mia, CHOSEN_PASSWORD);
+    await visitor.post('/account/confirm', {
+      token: await visitor.token('/account'),
+      password: CHOSEN_PASSWORD,
+    });
     const page = await (await visitor.get('/account/app')).text();
     const [, secret = ''] = /<code>([A-Z2-7 ]+)<\/code>/.exec(page) ?? assert.fail(page);
     const code = totpCode(secret.replaceAll(' ', ''), Math.floor(Date.now() / 30_000));
@@ -173,7 +180,7 @@ describe('webmail accounts', () => {
     await until(async () => (await waiting.get('/second')).status !== 200, WAIT_MS, output);
     const back = stage.visitor();
     assert.equal((await back.signIn(mia, password)).headers.get('location'), './inbox');
-    await choose(back);
+    await choosePassword(back);
     assert.ok(!(await isRemovedFromInbox(back)));
     await arrival(mia, ({ text }) => decodeQuotedPrintable(text).includes('authenticator app'));
   });
@@ -182,18 +189,19 @@ describe('webmail accounts', () => {
     const { admin, output } = stage.gateway;
     const input = { address: mia, reason: 'she called' };
     const signedIn = stage.visitor();
-    assert.equal((await signedIn.signIn(mia, CHOSEN)).status, 303);
+    assert.equal((await signedIn.signIn(mia, CHOSEN_PASSWORD)).status, 303);
     const reset = (await admin.mutate('webmail.resetPassword', input)) as { password: string };
-    const isOpen = async (password: string) => (await stage.visitor().signIn(mia, password)).status === 303;
-    await until(() => isOpen(reset.password), WAIT_MS, output);
+    const canSignIn = async (password: string) =>
+      (await stage.visitor().signIn(mia, password)).status === 303;
+    await until(() => canSignIn(reset.password), WAIT_MS, output);
     // Sessions that used the old password have ended.
     await until(async () => !(await inboxHas(signedIn, 'The contract')), WAIT_MS, output);
     await admin.mutate('webmail.close', input);
-    await until(async () => !(await isOpen(reset.password)), WAIT_MS, output);
+    await until(async () => !(await canSignIn(reset.password)), WAIT_MS, output);
     const again = (await admin.mutate('webmail.reopen', input)) as { password: string };
     const visitor = stage.visitor();
     await until(async () => (await visitor.signIn(mia, again.password)).status === 303, WAIT_MS, output);
-    await choose(visitor);
+    await choosePassword(visitor);
     assert.ok(await inboxHas(visitor, 'The contract'));
   });
 
@@ -212,7 +220,7 @@ describe('webmail accounts', () => {
       WAIT_MS,
       stage.gateway.output,
     );
-    await choose(visitor);
+    await choosePassword(visitor);
     await until(() => inboxHas(visitor, 'To several'), WAIT_MS, stage.gateway.output);
     const inbox = await (await visitor.get('/inbox')).text();
     assert.equal(inbox.split('<bdi>To several').length, 2, inbox);
@@ -235,7 +243,7 @@ describe('webmail accounts', () => {
     const [, password = ''] = /name="password" value="([^"]+)"/.exec(page) ?? [];
     assert.equal((await visitor.signIn(noah, password)).status, 303);
     assert.ok(!(await inboxHas(visitor, 'The secret plan')));
-    await choose(visitor);
+    await choosePassword(visitor);
     let fetching = await visitor.get('/fetching');
     const hasOpened = async (): Promise<boolean> => {
       if (fetching.status === 303) return true;
@@ -256,7 +264,7 @@ describe('webmail accounts', () => {
     let visitor = stage.visitor();
     const requiresSecondFactor = async (): Promise<boolean> => {
       visitor = stage.visitor();
-      return (await visitor.signIn(noah, CHOSEN)).headers.get('location') === './second';
+      return (await visitor.signIn(noah, CHOSEN_PASSWORD)).headers.get('location') === './second';
     };
     await until(requiresSecondFactor, WAIT_MS, stage.gateway.output);
     const token = await visitor.token('/second');

@@ -89,9 +89,9 @@ describe('built-in webmail', () => {
       });
       console.log(JSON.stringify([...new Set(outcomes), process.permission.has('child')]));`;
     for (const program of ['front-end-process', 'session-process']) {
-      const words =
-        commandLines.find((line) => line.some((word) => word.includes(program))) ?? assert.fail(program);
-      const options = words.filter((word) => /^--(permission|allow-)/.test(word));
+      const args =
+        commandLines.find((line) => line.some((arg) => arg.includes(program))) ?? assert.fail(program);
+      const options = args.filter((arg) => /^--(permission|allow-)/.test(arg));
       const run = spawnSync(process.execPath, [...options, '--eval', script, ...secrets], {
         encoding: 'utf8',
       });
@@ -101,12 +101,12 @@ describe('built-in webmail', () => {
   });
 
   it('is not turned off or removed while it holds the only copy of a message', async () => {
-    for (const [words, refusal] of [
+    for (const [args, refusal] of [
       [['webmail', 'disable'], /holds the only copy of its mailboxes \(messages: 1\)/],
       [['config', 'unset', 'webmail'], /holds the only copy/],
       [['webmail', 'remove', BUILT_IN], /Turn built-in webmail off instead/],
     ] as const) {
-      const { code, error } = await attempt(...words, ...REASON);
+      const { code, error } = await attempt(...args, ...REASON);
       assert.notEqual(code, 0);
       assert.match(error, refusal);
     }

@@ -1,5 +1,5 @@
 /**
- * Demo mode's own webmail: it needs no step, and nothing of it is left when demo mode ends.
+ * Demo mode's own webmail: it needs no setup, and nothing of it is left when demo mode ends.
  *
  * @story
  */
@@ -24,7 +24,7 @@ describe('webmail in demo mode', () => {
   let gateway: Gateway;
   const printedUrl = (): string =>
     /Webmail +(http:\S+)/.exec(gateway.output())?.[1] ?? assert.fail(gateway.output());
-  const policyHas = (url: string | null): Promise<void> =>
+  const waitForPolicyUrl = (url: string | null): Promise<void> =>
     until(
       async () => (await gateway.admin.query<WebmailPolicy>('webmail.policy')).url === url,
       WITHIN_MS,
@@ -41,7 +41,7 @@ describe('webmail in demo mode', () => {
 
   it('runs on loopback, paired, at the URL that it prints', async () => {
     assert.match(printedUrl(), /^http:\/\/127\.0\.0\.1:\d+\/$/);
-    await policyHas(printedUrl());
+    await waitForPolicyUrl(printedUrl());
     await publishWebmailRules(gateway);
     await pdfStage(gateway).send({ to: [mia], subject: 'A demo message' });
     await until(async () => (await storedMessages()) === 1, WITHIN_MS, gateway.output);
@@ -61,7 +61,7 @@ describe('webmail in demo mode', () => {
     await once(other, 'listening');
     await gateway.start();
     assert.notEqual(printedUrl(), previous);
-    await policyHas(printedUrl());
+    await waitForPolicyUrl(printedUrl());
     await until(async () => (await storedMessages()) === 1, WITHIN_MS, gateway.output);
   });
 
@@ -71,7 +71,7 @@ describe('webmail in demo mode', () => {
     writeFileSync(gateway.settingsFile, text.replace('tryOut: true', 'tryOut: false'));
     await gateway.start();
     assert.doesNotMatch(gateway.output(), /Webmail/);
-    await policyHas(null);
+    await waitForPolicyUrl(null);
     await serversInSync(gateway, []);
   });
 
@@ -81,7 +81,7 @@ describe('webmail in demo mode', () => {
       cli(gateway.settingsFile, 'config', 'set', 'webmail', JSON.stringify(section), '--reason', 'test'),
     );
     assert.equal(await storedMessages(), 0);
-    await policyHas(null);
+    await waitForPolicyUrl(null);
   });
 });
 

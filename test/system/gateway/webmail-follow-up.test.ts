@@ -18,7 +18,7 @@ import {
 } from '#test/support/gateway/webmail-stage.ts';
 
 const mia = 'mia@client.example';
-const CHOSEN = 'green piano over seven hills';
+const CHOSEN_PASSWORD = 'green piano over seven hills';
 const WAIT_MS = 60_000;
 
 const getText = ({ text }: CapturedMail): string => decodeQuotedPrintable(text);
@@ -30,7 +30,7 @@ describe('a delivered webmail message', () => {
   const isAbout = (id: string, subject: string) => (mail: CapturedMail) =>
     getText(mail).includes(`In-Reply-To: ${id}`) && getText(mail).includes(`Subject: ${subject}`);
   const inbox = async (): Promise<string> => (await visitor.get('/inbox')).text();
-  const inMailbox = (subject: string): Promise<void> =>
+  const waitForMessage = (subject: string): Promise<void> =>
     until(
       async () => (await inbox()).includes(subject),
       WAIT_MS,
@@ -55,7 +55,7 @@ describe('a delivered webmail message', () => {
     visitor = stage.visitor();
     assert.equal((await visitor.signIn(mia, await stage.passwordFor(id))).status, 303);
     const token = await visitor.token('/password');
-    await visitor.post('/password', { token, password: CHOSEN, again: CHOSEN });
+    await visitor.post('/password', { token, password: CHOSEN_PASSWORD, again: CHOSEN_PASSWORD });
     path = await messagePath(visitor, link);
     assert.match(await (await visitor.get(path)).text(), /Clause seven/);
     const receipt = await stage.gateway.arrival(alice, isAbout(id, 'Read: The contract'));
@@ -66,14 +66,14 @@ describe('a delivered webmail message', () => {
   it('is announced at most once per configured interval, and not at all if it is read first', async () => {
     await stage.setWebmailPolicy({ announceEveryMinutes: 60 });
     await stage.send({ to: [mia], subject: 'Second letter' });
-    await inMailbox('Second letter');
+    await waitForMessage('Second letter');
     await until(
       () => announcements().length === 2,
       WAIT_MS,
       () => stage.gateway.output(),
     );
     await stage.send({ to: [mia], subject: 'Third letter' });
-    await inMailbox('Third letter');
+    await waitForMessage('Third letter');
     assert.equal(announcements().length, 2);
     await stage.setWebmailPolicy({});
     await stage.send({ to: [mia], subject: 'Fourth letter' });
@@ -91,22 +91,22 @@ describe('a delivered webmail message', () => {
     const notice = await stage.noticeAbout(id);
     assert.match(getText(notice), /start your reply with the word/);
     const [, noticeId = ''] = /^Message-ID: (<take-back\.\S+>)/m.exec(notice.text) ?? [];
-    const answer = async (from: string, text: string): Promise<void> => {
+    const reply = async (from: string, text: string): Promise<void> => {
       const to = 'MAILER-DAEMON@gateway.example.org';
       const fields = `From: ${from}\r\nTo: ${to}\r\nSubject: Re: notice\r\nIn-Reply-To: ${noticeId}\r\n`;
       await submit(stage.gateway.insidePort, { from, to: [to], mail: `${fields}\r\n${text}\r\n` });
     };
-    const bounceTo = async (sender: string, expected: RegExp): Promise<void> => {
+    const waitForBounce = async (sender: string, expected: RegExp): Promise<void> => {
       const isBounce = (mail: typeof notice): boolean => expected.test(mail.text.replaceAll('=\r\n', ''));
       await stage.gateway.arrival(sender, isBounce);
     };
-    await answer('bob@example.org', 'take back');
-    await bounceTo('bob@example.org', /NOT\s+recalled/);
-    await answer(alice, 'I would like to have this back');
-    await bounceTo(alice, /NOT\s+recalled/);
+    await reply('bob@example.org', 'take back');
+    await waitForBounce('bob@example.org', /NOT\s+recalled/);
+    await reply(alice, 'I would like to have this back');
+    await waitForBounce(alice, /NOT\s+recalled/);
     await stage.send({ to: ['MAILER-DAEMON@gateway.example.org'], subject: 'Hello' });
-    await bounceTo(alice, /belongs\s+to\s+the\s+encryption\s+gateway/);
-    await answer(alice, 'Please take back this message, wrong recipient!');
+    await waitForBounce(alice, /belongs\s+to\s+the\s+encryption\s+gateway/);
+    await reply(alice, 'Please take back this message, wrong recipient!');
     await stage.gateway.arrival(alice, isAbout(id, 'Recalled: The second wrong file'));
     assert.ok(!stage.gateway.delivered.some(({ recipients }) => /^mailer-daemon/i.test(recipients[0] ?? '')));
   });

@@ -57,7 +57,7 @@ describe('webmail-only mode', async () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it('deletes nothing without working settings, the option, or while messages are waiting', () => {
+  it('deletes nothing if the settings are unusable, --delete-gateway is missing, or messages are waiting', () => {
     const enable = 'webmail-only enable --delete-gateway';
     createFile('keys/node.key');
     configure({ hostname: 'mail.example.org' });

@@ -26,7 +26,7 @@ import {
 const mia = 'mia@client.example';
 const lea = 'lea@files.example';
 const tom = 'tom@pdf.example';
-const CHOSEN = 'green piano over seven hills';
+const CHOSEN_PASSWORD = 'green piano over seven hills';
 const plan = randomBytes(200_000);
 const picture = randomBytes(2_000).toString('base64');
 const part = (fields: string, body: string): string => `${fields}\r\n\r\n${body}\r\n`;
@@ -58,9 +58,13 @@ before(async () => {
 after(() => stage?.gateway.remove());
 
 /** Sets the user's own password, as the first sign-in requires. */
-async function choose(visitor: Visitor): Promise<void> {
+async function choosePassword(visitor: Visitor): Promise<void> {
   const token = await visitor.token('/password');
-  const changed = await visitor.post('/password', { token, password: CHOSEN, again: CHOSEN });
+  const changed = await visitor.post('/password', {
+    token,
+    password: CHOSEN_PASSWORD,
+    again: CHOSEN_PASSWORD,
+  });
   assert.equal(changed.status, 303, await changed.text());
 }
 
@@ -68,7 +72,7 @@ describe('a message with HTML, images and files', () => {
   let visitor: Visitor;
   let path = '';
   let password = '';
-  const get = async (place: string): Promise<string> => (await visitor.get(place)).text();
+  const get = async (url: string): Promise<string> => (await visitor.get(url)).text();
   before(async () => {
     const body = [
       '--x\r\n',
@@ -99,13 +103,13 @@ describe('a message with HTML, images and files', () => {
     assert.equal(signedIn.status, 303, await signedIn.text());
     path = (await messagePath(visitor, extractMessageLink(notification))).slice(1);
     assert.equal((await visitor.get(`/${path}`)).headers.get('location'), '../password');
-    await choose(visitor);
+    await choosePassword(visitor);
     assert.ok((await get('/inbox')).includes('The contract'));
   });
 
   it('opens later with the chosen password', async () => {
     const later = stage.visitor();
-    assert.equal((await later.signIn(mia, CHOSEN)).status, 303);
+    assert.equal((await later.signIn(mia, CHOSEN_PASSWORD)).status, 303);
     assert.ok((await (await later.get('/inbox')).text()).includes('The contract'));
   });
 
@@ -132,8 +136,8 @@ describe('a message with HTML, images and files', () => {
   });
 
   it('is visible only to its recipient', async () => {
-    for (const place of [`/${path}`, `/${path}/files/0`, `/${path}/message.eml`, `/${path}/text/0`])
-      assert.ok((await (await stage.visitor().get(place)).text()).includes('name="password"'), place);
+    for (const url of [`/${path}`, `/${path}/files/0`, `/${path}/message.eml`, `/${path}/text/0`])
+      assert.ok((await (await stage.visitor().get(url)).text()).includes('name="password"'), url);
   });
 });
 
@@ -159,7 +163,7 @@ describe('a message with large files', () => {
     assert.ok(plain.includes('<b>plans</b>'), plain);
     const visitor = stage.visitor();
     assert.equal((await visitor.signIn(lea, await stage.passwordFor(id))).status, 303);
-    await choose(visitor);
+    await choosePassword(visitor);
     const path = await messagePath(visitor, extractMessageLink({ text }));
     const messagePage = await (await visitor.get(path)).text();
     assert.ok(messagePage.includes('plans.pdf'), messagePage);
@@ -171,17 +175,17 @@ describe('a message with large files', () => {
     const id = '<both@example.org>';
     const mail = withFile(id, 40_000);
     const reply = await submit(stage.gateway.insidePort, { from: alice, to: [lea, tom], mail });
-    const isIt = (message: { text: string }): boolean => message.text.includes(`Message-ID: ${id}`);
-    const forLea = await stage.gateway.arrival(lea, isIt);
+    const hasMessageId = (message: { text: string }): boolean => message.text.includes(`Message-ID: ${id}`);
+    const forLea = await stage.gateway.arrival(lea, hasMessageId);
     const notice = await stage.noticeAbout(id);
     const [, pdfPassword = ''] = /encrypted PDF file\. Password: (\d+)/.exec(extractText(notice)) ?? [];
     const reader = pdfPartner();
-    const pdfText = reader.text(extractPdf(await stage.gateway.arrival(tom, isIt)), pdfPassword);
+    const pdfText = reader.text(extractPdf(await stage.gateway.arrival(tom, hasMessageId)), pdfPassword);
     reader.remove();
-    const itemIn = (text: string): string =>
+    const extractLinkToken = (text: string): string =>
       /org\/[mp]\/(\w{20})/.exec(text.replace(/=?\r?\n/g, ''))?.[1] ?? '';
-    assert.ok(itemIn(pdfText) !== '' && itemIn(forLea.text) !== '', pdfText);
-    assert.notEqual(itemIn(pdfText), itemIn(forLea.text));
+    assert.ok(extractLinkToken(pdfText) !== '' && extractLinkToken(forLea.text) !== '', pdfText);
+    assert.notEqual(extractLinkToken(pdfText), extractLinkToken(forLea.text));
     const [spoolId = ''] = /[\w-]+\.\d+\.[0-9A-Z]{26}/.exec(reply) ?? assert.fail(reply);
     const deliveries = async (): Promise<string[][]> => {
       const { mail: traced } = await stage.gateway.admin.query<{ mail: MessageTrace | null }>('mails.get', {

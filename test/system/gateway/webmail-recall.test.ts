@@ -17,13 +17,13 @@ import { type WebmailServer, webmailServer } from '#test/support/gateway/webmail
 import { alice, type Visitor, type WebmailStage, webmailStage } from '#test/support/gateway/webmail-stage.ts';
 
 const mia = 'mia@client.example';
-const CHOSEN = 'green piano over seven hills';
+const CHOSEN_PASSWORD = 'green piano over seven hills';
 const GATEWAY = 'MAILER-DAEMON@gateway.example.org';
 const WAIT_MS = 60_000;
 const DAY_MS = 86_400_000;
 
 const getText = ({ text }: CapturedMail): string => decodeQuotedPrintable(text);
-const pageIn = (mail: CapturedMail): string =>
+const extractRecallPath = (mail: CapturedMail): string =>
   /https:\/\/mail\.example\.org(\/recall\/[\w-]+)/.exec(getText(mail))?.[1] ?? assert.fail(mail.text);
 
 describe('a sender', () => {
@@ -57,7 +57,7 @@ describe('a sender', () => {
     const notice = await stage.noticeAbout(await stage.send({ to: [mia, ...others], subject }));
     const inbox = await waitForPageText('/inbox', new RegExp(subject.replace(/ \{.*/, '')), client);
     const [, name = '', spoolId = ''] = /letters\/(m\.([^"]+)\.\d+)"/.exec(inbox) ?? [];
-    const path = pageIn(notice);
+    const path = extractRecallPath(notice);
     await waitForPageText(path, /Not read yet/);
     return { notice, path, spoolId, message: `/letters/${name}` };
   }
@@ -93,8 +93,8 @@ describe('a sender', () => {
     );
     await client.post('/password', {
       token: await client.token('/password'),
-      password: CHOSEN,
-      again: CHOSEN,
+      password: CHOSEN_PASSWORD,
+      again: CHOSEN_PASSWORD,
     });
   });
   after(async () => {
@@ -139,7 +139,7 @@ describe('a sender', () => {
     assert.match(await readPage(client, message), /The secret text/);
     await stage.visitor().post(path, { do: 'recall' });
     const tooLate = await waitForNotice(alice, 'Subject: Not recalled: The contract');
-    assert.match(await waitForPageText(pageIn(tooLate), /Read on/), /could not be recalled/);
+    assert.match(await waitForPageText(extractRecallPath(tooLate), /Read on/), /could not be recalled/);
     const id = /^Message-ID:\s+(\S+)/m.exec(tooLate.text)?.[1];
     await write(alice, GATEWAY, `From: ${alice}\r\nIn-Reply-To: ${id}`, 'Please withdraw access.');
     await waitForNotice(alice, 'Subject: Access withdrawn: The contract');
@@ -168,7 +168,7 @@ describe('a sender', () => {
     assert.match(trace, /mailbox-expiry-set.*mailbox-withdrawn/);
   });
 
-  it('recalls a message from Outlook, which never becomes another message', async () => {
+  it('recalls a message from Outlook, and the recall request is not delivered as a message', async () => {
     const { message } = await sendToMia('The invoice');
     const recall = (subject: string) =>
       write(
@@ -185,21 +185,23 @@ describe('a sender', () => {
     assert.doesNotMatch(await readPage(client, '/inbox'), /Recall:/);
   });
 
-  it('who writes for someone else gets the password, the button and a bounce about her own message', async () => {
+  it('who writes for someone else gets the password and the recall link, and the author gets the bounce', async () => {
     const sue = 'sue@example.org';
     const fields = `From: ${alice}\r\nSender: ${sue}\r\nSubject: The deed\r\nMessage-ID: <deed@example.org>`;
     await write(sue, 'ann@mistyped.example', fields, 'Text');
     const notice = await waitForNotice(sue, 'The deed', 'Password: ');
     await waitForNotice(alice, 'Subject: Message not delivered: The deed', 'In-Reply-To: <deed@example.org>');
-    await waitForPageText(pageIn(notice), /the notification did not reach this address/);
-    await stage.visitor().post(pageIn(notice), { do: 'recall' });
+    await waitForPageText(extractRecallPath(notice), /the notification did not reach this address/);
+    await stage.visitor().post(extractRecallPath(notice), { do: 'recall' });
     for (const to of [sue, alice]) await waitForNotice(to, 'Subject: Recalled: The deed');
   });
 
   it('recalls the online copy of a PDF, and is told that the PDF stays', async () => {
     await stage.setPolicy({ readOnline: true, singleSignIn: true, portalUrl: 'https://portal.example.org' });
     // Mia has an account, so she gets a second copy there.
-    const path = pageIn(await stage.noticeAbout(await stage.send({ to: [mia], subject: 'The plan' })));
+    const path = extractRecallPath(
+      await stage.noticeAbout(await stage.send({ to: [mia], subject: 'The plan' })),
+    );
     await waitForPageText('/inbox', /The plan/, client);
     await waitForPageText(path, /Available in the browser/);
     await stage.visitor().post(path, { do: 'recall' });
@@ -220,7 +222,9 @@ describe('a sender', () => {
   it('recalls a message that waits for its recipient to choose a password', async () => {
     const noah = 'noah@client.example';
     await stage.setPolicy({ selfRegistration: true });
-    const path = pageIn(await stage.noticeAbout(await stage.send({ to: [noah], subject: 'The will' })));
+    const path = extractRecallPath(
+      await stage.noticeAbout(await stage.send({ to: [noah], subject: 'The will' })),
+    );
     const mistyped = await stage.send({ to: ['eve@mistyped.example'], subject: 'The codicil' });
     await waitForNotice(alice, 'Subject: Message not delivered: The codicil', `In-Reply-To: ${mistyped}`);
     await waitForPageText(path, /Not delivered yet/);

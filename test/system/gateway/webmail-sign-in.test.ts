@@ -24,7 +24,7 @@ import { tracesInFolder } from '../node/partners/webmail/search-traces.ts';
 const mia = 'mia@client.example';
 const leo = 'leo@client.example';
 const NUMBER = '+41791234567';
-const CHOSEN = 'green piano over seven hills';
+const CHOSEN_PASSWORD = 'green piano over seven hills';
 const CODE = /\b\d{4} \d{4}\b/;
 const WAIT_MS = 60_000;
 const RULES: Readonly<Record<string, SignInMethod[]>> = {
@@ -98,9 +98,12 @@ describe('signing in to webmail', () => {
     return code;
   }
 
-  async function choose(visitor: Visitor): Promise<string> {
+  async function choosePassword(visitor: Visitor): Promise<string> {
     const token = await visitor.token('/password');
-    return follow(visitor, await visitor.post('/password', { token, password: CHOSEN, again: CHOSEN }));
+    return follow(
+      visitor,
+      await visitor.post('/password', { token, password: CHOSEN_PASSWORD, again: CHOSEN_PASSWORD }),
+    );
   }
 
   it('opens a message with an emailed code, which is sent on request and works once', async () => {
@@ -154,12 +157,12 @@ describe('signing in to webmail', () => {
     const token = await byEmail.token('/inbox');
     await byEmail.post('/delete', { token, letter: path.split('/')[2] ?? '', sure: '1' });
     assert.match(await open(byEmail, '/inbox'), /opens with your password/);
-    const form = { token, password: CHOSEN, again: CHOSEN };
-    for (const place of ['/password', '/account/confirm', '/account/app', '/account/delete', '/own-key'])
-      assert.equal((await byEmail.post(place, form)).status, 403, place);
+    const form = { token, password: CHOSEN_PASSWORD, again: CHOSEN_PASSWORD };
+    for (const route of ['/password', '/account/confirm', '/account/app', '/account/delete', '/own-key'])
+      assert.equal((await byEmail.post(route, form)).status, 403, route);
   });
 
-  it('adds the password to that session, and has the short one replaced', async () => {
+  it('upgrades a code session with the short password, which must then be replaced', async () => {
     const link = links.secret ?? '';
     assert.match(await (await byEmail.post(link, { password: '0000000000' })).text(), /Incorrect password/);
     const dictated = `${shortPassword.slice(0, 5)} ${shortPassword.slice(5)}`;
@@ -167,12 +170,12 @@ describe('signing in to webmail', () => {
       await follow(byEmail, await byEmail.post(link, { password: dictated })),
       /Choose a password/,
     );
-    assert.match(await choose(byEmail), /Clause secret/);
+    assert.match(await choosePassword(byEmail), /Clause secret/);
     assert.equal((await open(byEmail, '/inbox')).match(/<bdi>Contract/g)?.length, 3);
     assert.equal((await stage.visitor().signIn(mia, shortPassword)).status, 403);
   });
 
-  it('keeps what is written after a password from a session that has only a code', async () => {
+  it('hides the drafts of a password session from a session that has only a code', async () => {
     async function saveDraft(visitor: Visitor, subject: string): Promise<void> {
       const page = await open(visitor, '/write');
       const [, token = ''] = /<form[^>]*id="reply"[\s\S]*?name="token" value="([^"]+)"/.exec(page) ?? [];
@@ -231,11 +234,11 @@ describe('signing in to webmail', () => {
     assert.deepEqual(statuses, [303, 303, 303, 303, 303, 429]);
   });
 
-  it('lets no code around two-factor authentication, and asks for one that a message needs afterwards', async () => {
+  it('does not let an emailed code bypass 2FA, and still asks for the code after 2FA if the message requires it', async () => {
     const link = links.mailed ?? '';
     const code = await emailedCode(stage.visitor(), link);
     const token = await byEmail.token('/account');
-    await byEmail.post('/account/confirm', { token, password: CHOSEN });
+    await byEmail.post('/account/confirm', { token, password: CHOSEN_PASSWORD });
     const setUp = await open(byEmail, '/account/app');
     const [, secret = ''] = /href="otpauth:[^"]*secret=([A-Z2-7]+)/.exec(setUp) ?? assert.fail(setUp);
     const step = Math.floor(Date.now() / 30_000);
@@ -245,7 +248,7 @@ describe('signing in to webmail', () => {
       await (await visitor.post(`${link}?code=email`, { code })).text(),
       /sign in with your password first/,
     );
-    await visitor.post(link, { password: CHOSEN });
+    await visitor.post(link, { password: CHOSEN_PASSWORD });
     const second = { token: await visitor.token('/second'), code: totpCode(secret, step + 1) };
     const page = await follow(visitor, await visitor.post('/second', second));
     assert.match(page, /Send me a code by email/);
@@ -267,7 +270,11 @@ describe('signing in to webmail', () => {
       /mail\.example\.org(\/reset\/[\w-]+)/.exec(decodeQuotedPrintable((await request).text)) ?? [];
     assert.match(await open(visitor, path), /has been requested for mia@client\.example/);
     assert.match(await open(visitor, `${path.slice(0, -5)}AAAAA`), /has expired or is incomplete/);
-    assert.equal((await stage.visitor().signIn(mia, CHOSEN)).status, 303, 'opening the page changes nothing');
+    assert.equal(
+      (await stage.visitor().signIn(mia, CHOSEN_PASSWORD)).status,
+      303,
+      'opening the page changes nothing',
+    );
     const issued = nextMail(alice, /New password for/);
     const done = await (await visitor.post(path, { confirm: 'yes' })).text();
     const [password = ''] = /\b\d{5} \d{5}\b/.exec(decodeQuotedPrintable((await issued).text)) ?? [];

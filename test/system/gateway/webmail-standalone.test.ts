@@ -16,7 +16,7 @@ import { extractWebmailPassword, visitorAt } from '#test/support/gateway/webmail
 import { PROGRAM } from '#test/support/program.ts';
 
 const mia = 'mia@client.example';
-const CHOSEN = 'green piano over seven hills';
+const CHOSEN_PASSWORD = 'green piano over seven hills';
 
 describe('a standalone webmail server', () => {
   let server: WebmailServer;
@@ -52,7 +52,11 @@ describe('a standalone webmail server', () => {
     const password = extractWebmailPassword(await stage.noticeAbout(id));
     assert.equal((await visitor.signIn(mia, password)).status, 303);
     const token = await visitor.token('/password');
-    const changed = await visitor.post('/password', { token, password: CHOSEN, again: CHOSEN });
+    const changed = await visitor.post('/password', {
+      token,
+      password: CHOSEN_PASSWORD,
+      again: CHOSEN_PASSWORD,
+    });
     assert.equal(changed.status, 303, await changed.text());
     assert.match(await (await visitor.get('/inbox')).text(), /The contract/);
   });
@@ -66,7 +70,7 @@ describe('a standalone webmail server', () => {
     for (const signal of ['SIGKILL', 'SIGTERM'] as const) {
       await server.start();
       const visitor = visitorAt(server.url);
-      assert.equal((await visitor.signIn(mia, CHOSEN)).status, 303);
+      assert.equal((await visitor.signIn(mia, CHOSEN_PASSWORD)).status, 303);
       assert.match(await (await visitor.get('/inbox')).text(), /The contract/);
       assert.doesNotMatch(server.output(), /SGW1/);
       await server.stop(signal);

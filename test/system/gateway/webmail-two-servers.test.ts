@@ -27,7 +27,7 @@ import { visitorAt } from '#test/support/gateway/webmail-stage.ts';
 import { PROGRAM } from '#test/support/program.ts';
 
 const WAIT_MS = 90_000;
-const CHOSEN = 'green piano over seven hills';
+const CHOSEN_PASSWORD = 'green piano over seven hills';
 const mia = 'mia@client.example';
 
 interface Machine {
@@ -64,9 +64,9 @@ async function machine(): Promise<Machine> {
     const running = child;
     child = null;
     if (!running || running.exitCode !== null) return;
-    const gone = new Promise((resolve) => running.once('exit', resolve));
+    const exited = new Promise((resolve) => running.once('exit', resolve));
     running.kill('SIGKILL');
-    await gone;
+    await exited;
   };
   await start();
   await until(
@@ -101,7 +101,7 @@ describe('two webmail servers of a gateway', () => {
     return created;
   };
   /** Her inbox on that server; empty while she cannot sign in. */
-  const inbox = async ({ url }: Machine, password = CHOSEN): Promise<string> => {
+  const inbox = async ({ url }: Machine, password = CHOSEN_PASSWORD): Promise<string> => {
     const visitor = visitorAt(url);
     if ((await visitor.signIn(mia, password)).status !== 303) return '';
     return (await visitor.get('/inbox')).text();
@@ -133,7 +133,7 @@ describe('two webmail servers of a gateway', () => {
     const visitor = visitorAt(first.url);
     await waitUntil(async () => (await visitor.signIn(mia, password)).status === 303);
     const token = await visitor.token('/password');
-    await visitor.post('/password', { token, password: CHOSEN, again: CHOSEN });
+    await visitor.post('/password', { token, password: CHOSEN_PASSWORD, again: CHOSEN_PASSWORD });
     await waitUntil(async () => (await inbox(second)).includes('The contract'));
 
     await first.stop();
@@ -144,9 +144,9 @@ describe('two webmail servers of a gateway', () => {
 
     await first.remove();
     await gateway.admin.mutate('webmail.removeServer', { name: 'one', reason: 'burnt' });
-    const three = await add('three');
+    const third = await add('three');
     await waitUntil(async () => {
-      const page = await inbox(three);
+      const page = await inbox(third);
       return page.includes('The contract') && page.includes('The invoice');
     });
   });
@@ -154,41 +154,41 @@ describe('two webmail servers of a gateway', () => {
   it('deliver each reply exactly once, whenever the gateway dies', async () => {
     const { webmailSubmissions: folder, queueReady, spoolReady } = gateway.layout;
     const visitor = visitorAt(machines[1]?.url ?? '');
-    await visitor.signIn(mia, CHOSEN);
+    await visitor.signIn(mia, CHOSEN_PASSWORD);
     const write = async (subject: string): Promise<void> => {
       const { form, action } = await filledForm(visitor, '/write', { to: alice, subject, message: 'Yes.' });
       void visitor.post(action, form); // The request waits until a gateway has the reply.
     };
-    const posts = (end: string): string[] =>
-      readdirSync(folder).filter((name) => name.startsWith('a.') && name.endsWith(end));
-    const signal = (name: string, what: NodeJS.Signals): void => {
+    const listSubmissions = (suffix: string): string[] =>
+      readdirSync(folder).filter((name) => name.startsWith('a.') && name.endsWith(suffix));
+    const signal = (name: string, signalName: NodeJS.Signals): void => {
       const found = listChildren(gateway.process().pid as number).find((child) => child.name === name);
-      process.kill(found?.pid ?? assert.fail(name), what);
+      process.kill(found?.pid ?? assert.fail(name), signalName);
     };
     const countArrived = (subject: string): number =>
       gateway.delivered.filter(({ text }) => text.includes(`Subject: ${subject}\r\n`)).length;
 
     signal('protect', 'SIGSTOP');
     await write('Fetched');
-    await waitUntil(() => posts('.sgf').length === 1);
-    const [fetched = ''] = posts('.sgf');
+    await waitUntil(() => listSubmissions('.sgf').length === 1);
+    const [fetched = ''] = listSubmissions('.sgf');
     const aside = join(gateway.folder, fetched);
     copyFileSync(join(folder, fetched), aside);
     await killAll(gateway);
     await gateway.start();
-    await waitUntil(() => countArrived('Fetched') > 0 && posts('').length === 0);
+    await waitUntil(() => countArrived('Fetched') > 0 && listSubmissions('').length === 0);
 
     signal('protect', 'SIGSTOP');
     await write('Marked');
-    await waitUntil(() => posts('.sgf').length === 1);
+    await waitUntil(() => listSubmissions('.sgf').length === 1);
     signal('send', 'SIGSTOP');
     signal('protect', 'SIGCONT');
-    await waitUntil(() => posts('.taken').length === 1 && readdirSync(queueReady).length > 0);
+    await waitUntil(() => listSubmissions('.taken').length === 1 && readdirSync(queueReady).length > 0);
     await killAll(gateway);
     renameSync(aside, join(folder, fetched)); // Simulates a crash before the gateway could mark the first reply.
     await gateway.start();
     const isDone = (): boolean =>
-      posts('.sgf').length === 0 &&
+      listSubmissions('.sgf').length === 0 &&
       [spoolReady, queueReady].every((folder) => readdirSync(folder).length === 0);
     await waitUntil(() => countArrived('Marked') > 0 && isDone());
     assert.equal(countArrived('Fetched'), 1);

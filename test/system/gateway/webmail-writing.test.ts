@@ -25,7 +25,7 @@ import {
 } from '#test/support/gateway/webmail-stage.ts';
 
 const mia = 'mia@client.example';
-const CHOSEN = 'green piano over seven hills';
+const CHOSEN_PASSWORD = 'green piano over seven hills';
 const WAIT_MS = 60_000;
 
 describe('writing in webmail', () => {
@@ -60,14 +60,14 @@ describe('writing in webmail', () => {
     visitor = stage.visitor();
     await visitor.signIn(mia, await stage.passwordFor(id));
     const token = await visitor.token('/password');
-    await visitor.post('/password', { token, password: CHOSEN, again: CHOSEN });
+    await visitor.post('/password', { token, password: CHOSEN_PASSWORD, again: CHOSEN_PASSWORD });
     messageName = (await messagePath(visitor, extractMessageLink(notification))).slice('/letters/'.length);
   });
   after(() => stage.gateway.remove());
 
   const write = (
-    ...words: [place: string, typed: Record<string, string>, files?: Record<string, Uint8Array>]
-  ) => filledForm(visitor, ...words);
+    ...args: [place: string, typed: Record<string, string>, files?: Record<string, Uint8Array>]
+  ) => filledForm(visitor, ...args);
 
   const fromMia = (subject: string): CapturedMail[] =>
     stage.gateway.delivered.filter(
@@ -130,31 +130,33 @@ describe('writing in webmail', () => {
   it('keeps a draft, keeps two windows separate, and removes the draft when it is sent', async () => {
     const first = await write('/write', { to: alice, subject: 'Draft', message: 'Half a thought' });
     const headers = { accept: 'application/json' };
-    const keep = async (form: FormData): Promise<{ name: string; version: number; isApart: boolean }> => {
-      const answer = await visitor.get('/draft', { method: 'POST', body: form, headers });
-      return (await answer.json()) as { name: string; version: number; isApart: boolean };
+    const saveDraft = async (
+      form: FormData,
+    ): Promise<{ name: string; version: number; isApart: boolean }> => {
+      const response = await visitor.get('/draft', { method: 'POST', body: form, headers });
+      return (await response.json()) as { name: string; version: number; isApart: boolean };
     };
-    const kept = await keep(first.form);
-    assert.equal(kept.isApart, false);
+    const saved = await saveDraft(first.form);
+    assert.equal(saved.isApart, false);
     assert.match(await (await visitor.get('/drafts')).text(), /Draft/);
     const [windowA, windowB] = await Promise.all(
-      ['One window.', 'Another window.'].map((message) => write(`/write?draft=${kept.name}`, { message })),
+      ['One window.', 'Another window.'].map((message) => write(`/write?draft=${saved.name}`, { message })),
     );
     assert.match(windowA?.page ?? '', /Half a thought/);
-    assert.equal((await keep(windowA?.form ?? assert.fail())).isApart, false);
-    const apart = await keep(windowB?.form ?? assert.fail());
-    assert.ok(apart.isApart && apart.name !== kept.name);
+    assert.equal((await saveDraft(windowA?.form ?? assert.fail())).isApart, false);
+    const apart = await saveDraft(windowB?.form ?? assert.fail());
+    assert.ok(apart.isApart && apart.name !== saved.name);
 
     const plain = await write('/write', { to: alice, subject: 'Plain', message: 'Without a script.' });
     const page = await (await visitor.post('/draft', plain.form)).text();
     assert.match(page, /Draft saved[\s\S]*Without a script\./);
 
-    const last = await write(`/write?draft=${kept.name}`, { message: 'The whole thought.' });
+    const last = await write(`/write?draft=${saved.name}`, { message: 'The whole thought.' });
     assert.match(last.page, /One window\./);
     assert.equal((await visitor.post(last.action, last.form)).status, 303);
     assert.match((await waitForMessage('Draft')).text, /The whole thought\./);
     const left = await (await visitor.get('/drafts')).text();
-    assert.ok(!left.includes(kept.name));
+    assert.ok(!left.includes(saved.name));
     assert.ok(left.includes(apart.name));
   });
 
@@ -163,7 +165,7 @@ describe('writing in webmail', () => {
     await visitor.post('/sign-out', { token: await visitor.token('/inbox') });
     const late = await visitor.post(begun.action, begun.form);
     assert.notEqual(late.status, 303);
-    assert.equal((await visitor.signIn(mia, CHOSEN)).status, 303);
+    assert.equal((await visitor.signIn(mia, CHOSEN_PASSWORD)).status, 303);
     const sent = await visitor.post(begun.action, begun.form);
     assert.equal(sent.status, 303, await sent.text());
     await waitForMessage('Late');
@@ -201,8 +203,8 @@ describe('writing in webmail', () => {
       );
       assert.equal(refused.status, 422);
       assert.match(await refused.text(), /private key/);
-      const taken = await upload('mia.cer', partner.certificate);
-      assert.equal(taken.status, 200, await taken.text());
+      const accepted = await upload('mia.cer', partner.certificate);
+      assert.equal(accepted.status, 200, await accepted.text());
       const notification = await stage.gateway.arrival(mia, ({ text }) =>
         text.includes('certificate or key was added'),
       );

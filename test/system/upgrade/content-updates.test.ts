@@ -55,7 +55,7 @@ function pageSizedPng(shade: number): Buffer {
 const LOGO = pageSizedPng(200);
 const SCAN = pageSizedPng(250);
 
-/** Each has its own subject, because one that the gateway has hidden keeps later messages encrypted. */
+/** Each message has its own subject: once the gateway has hidden a subject, later messages with that subject stay encrypted. */
 const message = (text: string, ...pictures: Buffer[]): string =>
   [
     `From: ${ALICE}\r\nTo: ${BOB}\r\nSubject: Hello ${++messageCount}.\r\nMIME-Version: 1.0\r\nContent-Type: multipart/related; boundary=b\r\n`,
@@ -160,7 +160,7 @@ it('replays every decision as it was made', async () => {
     );
 });
 
-it('does both in the admin UI', async (t) => {
+it('adds the new template and marks a picture as known in the admin UI', async (t) => {
   await saveDraft(releasedTemplates());
   await publish();
   const browser = await openClusterPage(gateway, 'administrator');

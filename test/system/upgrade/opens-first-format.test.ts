@@ -12,7 +12,7 @@ import { submit } from '#test/support/gateway/submit.ts';
 import { releaseClock } from './release-clock.ts';
 
 const FIXTURE = 'test/system/upgrade/fixtures/format-1';
-/** What the folder held when it was written. */
+/** The position of the event log's head when the folder was written. */
 const HEAD_MIN = 15;
 
 describe('data in log format 1', () => {

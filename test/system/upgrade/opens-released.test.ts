@@ -29,8 +29,8 @@ function openReleased(
   clock: Record<string, string>,
 ): Promise<{ code: number | null; output: string }> {
   const program = [process.execPath, 'test/system/upgrade/child-open-released.ts', ...childArgs];
-  const isShut = spawnSync('unshare', [...OWN_NETWORK, 'true']).status === 0;
-  const [command = '', ...args] = isShut ? ['unshare', ...OWN_NETWORK, ...program] : program;
+  const canIsolateNetwork = spawnSync('unshare', [...OWN_NETWORK, 'true']).status === 0;
+  const [command = '', ...args] = canIsolateNetwork ? ['unshare', ...OWN_NETWORK, ...program] : program;
   const child = spawn(command, args, { env: { ...process.env, ...clock } });
   let output = '';
   for (const stream of [child.stdout, child.stderr])

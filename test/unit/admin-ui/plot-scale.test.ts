@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { computeTicks } from '../../../admin-ui/src/components/plot-scale.ts';
 
-it('has round whole numbers that reach the tallest column', () => {
+it('places ticks at round whole numbers, up to at least the tallest column', () => {
   assert.deepEqual([1, 4, 5, 21, 100, 1234].map(computeTicks), [
     [1, 0],
     [4, 3, 2, 1, 0],

@@ -27,14 +27,14 @@ import { collect, draft, openLog, removeFolder, scratchFolder } from '#test/supp
 import { until } from '#test/support/gateway/until.ts';
 
 const ANY = { expect: 'any' } as const;
-const GONE = 'erased-1@erased.invalid';
+const PSEUDONYM = 'erased-1@erased.invalid';
 const text = (event: StoredEvent | undefined): string => Buffer.from(event!.payload).toString();
 
 describe('a redaction', () => {
   let folder: string;
   let log: LevelEventLog;
   let originals: StoredEvent[];
-  const problem = async (): Promise<string | undefined> =>
+  const findDamage = async (): Promise<string | undefined> =>
     (await log.scrub({ throttled: false })).damage?.reason;
 
   beforeEach(async () => {
@@ -52,21 +52,21 @@ describe('a redaction', () => {
   });
 
   it('changes the content, keeps the chain, and does nothing when repeated', async () => {
-    const changes = pseudonymise(originals, ANNA, GONE);
+    const changes = pseudonymise(originals, ANNA, PSEUDONYM);
     assert.equal(await redactLog(log, changes), 5n);
     const events = await collect(log.read(1n, 4n));
     const proof = ({ hash, prev, signature, kind, atMs }: StoredEvent) => [hash, prev, signature, kind, atMs];
     assert.deepEqual(events.map(proof), originals.map(proof));
     assert.deepEqual(events[1], originals[1]);
     const { stream, actor, reason, id, redacted } = events[0]!;
-    assert.equal(stream, `person/${GONE}`);
-    assert.equal(actor, `partner/${GONE}`);
-    assert.equal(reason, `asked by ${GONE}`);
+    assert.equal(stream, `person/${PSEUDONYM}`);
+    assert.equal(actor, `partner/${PSEUDONYM}`);
+    assert.equal(reason, `asked by ${PSEUDONYM}`);
     assert.equal(id, 'redacted-1');
     assert.equal(redacted, 5n);
-    assert.equal(text(events[2]), JSON.stringify({ members: [GONE, BRAM, GONE] }));
+    assert.equal(text(events[2]), JSON.stringify({ members: [PSEUDONYM, BRAM, PSEUDONYM] }));
     assert.equal(await redactLog(log, changes), null);
-    assert.equal(await problem(), undefined);
+    assert.equal(await findDamage(), undefined);
   });
 
   it('frees the old stream and the old ids, even for an append that was already waiting', async () => {
@@ -75,31 +75,31 @@ describe('a redaction', () => {
       const again = log.append([originals[0]!], { expect: { stream: `person/${ANNA}`, version: 0 } });
       return Promise.all([redacting, again]).then(([result]) => result);
     };
-    await redactEvents({ log, append, assertAllowed() {} }, pseudonymise(originals, ANNA, GONE), META);
+    await redactEvents({ log, append, assertAllowed() {} }, pseudonymise(originals, ANNA, PSEUDONYM), META);
     const positions = async (address: string) =>
       (await collect(log.readStream(`person/${address}`))).map(({ position }) => position);
-    assert.deepEqual(await positions(GONE), [1n, 4n]);
+    assert.deepEqual(await positions(PSEUDONYM), [1n, 4n]);
     assert.deepEqual(await positions(ANNA), [6n]);
   });
 
   it('can be applied twice to one event, but never undoes another', async () => {
     const outdated = pseudonymise(originals, BRAM, 'erased-2@erased.invalid');
-    await erase(log, ANNA, GONE);
+    await erase(log, ANNA, PSEUDONYM);
     await assert.rejects(redactLog(log, outdated), { code: 'version-conflict' });
     await erase(log, BRAM, 'erased-2@erased.invalid');
     assert.doesNotMatch((await collect(log.read(1n))).map(encodeRecord).join(), /quixberg|zuydveld/);
-    assert.equal(await problem(), undefined);
+    assert.equal(await findDamage(), undefined);
   });
 
   it('renames a stream only whole, and to an unused name', async () => {
     await assert.rejects(erase(log, ANNA, BRAM), /not in use/);
-    const changes = pseudonymise(originals, ANNA, GONE);
+    const changes = pseudonymise(originals, ANNA, PSEUDONYM);
     await assert.rejects(redactLog(log, changes.slice(0, 2)), { code: 'version-conflict' });
     for (const [intruder, isRecorded] of [
       [eventAbout(ANNA), false],
       [eventAbout(BRAM), true],
     ] as const) {
-      const current = pseudonymise(await collect(log.read(1n)), ANNA, GONE);
+      const current = pseudonymise(await collect(log.read(1n)), ANNA, PSEUDONYM);
       const append = async (...[batch, expect]: Parameters<Parameters<typeof redactEvents>[0]['append']>) => {
         await log.append([intruder], ANY);
         return log.append(batch, { expect });
@@ -120,13 +120,13 @@ describe('a redaction', () => {
     const reading = (async () => {
       while (!isDone) await collect(log.readStream(`person/${ANNA}`));
     })();
-    const scrubbing = problem();
-    await erase(log, ANNA, GONE);
+    const scrubbing = findDamage();
+    await erase(log, ANNA, PSEUDONYM);
     await log.purge();
     isDone = true;
     await reading;
     assert.ok((await collect(log.readStream('redactions'))).length > 1);
-    assert.equal((await collect(log.readStream(`person/${GONE}`))).length, 1202);
+    assert.equal((await collect(log.readStream(`person/${PSEUDONYM}`))).length, 1202);
     assert.equal(await scrubbing, undefined);
     assert.equal(log.status().reason, '');
   });
@@ -138,7 +138,7 @@ describe('a redaction', () => {
     await log.snapshots.save('models', await log.head(), Buffer.from(ANNA));
     const before = await log.head();
     assert.ok((await filesContaining(folder, 'quixberg')).length > 1);
-    await erase(log, ANNA, GONE);
+    await erase(log, ANNA, PSEUDONYM);
     assert.equal(await log.snapshots.load('models'), null);
     let isDone = false;
     let appended = 0;
@@ -154,11 +154,11 @@ describe('a redaction', () => {
     log = await openLog(folder);
     assert.equal((await collect(log.readStream('other'))).length, appended);
     assert.deepEqual(await log.vault.get('data-key/other'), Buffer.alloc(60, 1));
-    assert.equal(await problem(), undefined);
+    assert.equal(await findDamage(), undefined);
   });
 
   it('finishes by itself after a crash while the databases were exchanged', async () => {
-    await erase(log, ANNA, GONE);
+    await erase(log, ANNA, PSEUDONYM);
     await log.close();
     await mkdir(join(folder, 'purge', 'new'), { recursive: true });
     await rename(join(folder, 'log'), join(folder, 'purge', 'old'));
@@ -172,7 +172,7 @@ describe('a redaction', () => {
   it('fails a copy that it interrupts, and is part of the next one', async () => {
     const interrupted = log.copy();
     await interrupted.next();
-    await erase(log, ANNA, GONE);
+    await erase(log, ANNA, PSEUDONYM);
     await assert.rejects(collect(interrupted), { code: 'version-conflict' });
     const target = await restoreLogFromCopy(join(folder, 'restored'));
     for await (const { bytes } of log.copy()) {
@@ -184,7 +184,7 @@ describe('a redaction', () => {
     await log.close();
     log = await openLog(join(folder, 'restored'));
     assert.equal(log.lastRedaction(), 5n);
-    assert.equal(await problem(), undefined);
+    assert.equal(await findDamage(), undefined);
   });
 
   const forged = { payload: Buffer.from('{}') };
@@ -202,15 +202,15 @@ describe('a redaction', () => {
   };
   for (const [name, forge] of Object.entries(forgeries)) {
     it(`is checked by the scrub: ${name}`, async () => {
-      await erase(log, ANNA, GONE);
+      await erase(log, ANNA, PSEUDONYM);
       const [event, expected] = forge(await collect(log.read(1n)));
       await log.levelStore.db.write(eventPuts(event));
-      assert.match(String(await problem()), expected);
+      assert.match(String(await findDamage()), expected);
     });
   }
 
   it('is not served if one of its bytes is damaged', async () => {
-    await erase(log, ANNA, GONE);
+    await erase(log, ANNA, PSEUDONYM);
     const value = (await log.levelStore.db.get(eventKey(3n)))!;
     value[value.length - 100]! ^= 1;
     await log.levelStore.db.write([{ type: 'put', key: eventKey(3n), value }]);

@@ -17,7 +17,7 @@ const rows = readFileSync('docs/security/asvs.tsv', 'utf8')
   .map((line) => line.split('\t'));
 
 const countByColumn = (column: number): Record<string, number> =>
-  Object.fromEntries([...Map.groupBy(rows, (row) => row[column])].map(([key, some]) => [key, some.length]));
+  Object.fromEntries([...Map.groupBy(rows, (row) => row[column])].map(([key, group]) => [key, group.length]));
 
 const listFilesMatching = (files: string, pattern: RegExp): string[] => {
   const all = globSync(files);

@@ -17,9 +17,9 @@ const page = readFileSync('docs/reference/smtp.md', 'utf8');
 const section = page.slice(page.indexOf('## Connection rules'), page.indexOf('## Devices and relays'));
 const blocks = [...section.matchAll(/```yaml\n([\s\S]*?)```/g)].map(([, block = '']) => block);
 const examples = blocks.flatMap((source) =>
-  [...source.matchAll(/^# (--.*) → (.*)$/gm)].map(([, words = '', expected = '']) => ({
+  [...source.matchAll(/^# (--.*) → (.*)$/gm)].map(([, args = '', expected = '']) => ({
     source,
-    words,
+    words: args,
     told: expected,
   })),
 );
@@ -30,16 +30,16 @@ const port = createConnectionRulesService({
   layout: {},
 } as unknown as ServiceDeps);
 
-async function explain(source: string, words: string): Promise<string> {
-  const respond = (_: string, question: ConnectionQuery) => port.explain({ ...question, source });
-  return (await runWith(respond, 'connection-rules', 'explain', ...words.split(' '))).text;
+async function explain(source: string, args: string): Promise<string> {
+  const respond = (_: string, query: ConnectionQuery) => port.explain({ ...query, source });
+  return (await runWith(respond, 'connection-rules', 'explain', ...args.split(' '))).text;
 }
 
 describe('docs/reference/smtp.md, connections', () => {
-  for (const { source, words, told } of examples)
-    it(`${words} → ${told}`, async () => {
-      const output = await explain(source, words);
-      assert.ok(output.includes(told), output);
+  for (const { source, words: args, told: expected } of examples)
+    it(`${args} → ${expected}`, async () => {
+      const output = await explain(source, args);
+      assert.ok(output.includes(expected), output);
     });
 
   it('has an example of each key, and mentions each value', () => {

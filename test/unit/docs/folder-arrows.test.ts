@@ -11,11 +11,11 @@ import { describe, it } from 'node:test';
 const SOURCES = ['node', 'domain', 'consensus', 'projections', 'admin-ui/src'];
 const IMPORTED = /(?:\bfrom|\bimport\(?)\s*'([#.][^']+)'/g;
 
-type Arrows = Map<string, Map<string, string>>;
+type ImportGraph = Map<string, Map<string, string>>;
 
 /** Maps each folder to the folders it imports, each with one importing file as an example. */
-function collectImports(files: readonly { readonly path: string; readonly text: string }[]): Arrows {
-  const arrows: Arrows = new Map();
+function collectImports(files: readonly { readonly path: string; readonly text: string }[]): ImportGraph {
+  const graph: ImportGraph = new Map();
   for (const { path, text } of files) {
     const from = dirname(path);
     for (const [, name = ''] of text.matchAll(IMPORTED)) {
@@ -23,29 +23,29 @@ function collectImports(files: readonly { readonly path: string; readonly text: 
         name.startsWith('#') ? name.slice(1).replace(/^ui\//, 'admin-ui/src/') : join(from, name),
       );
       if (to === from) continue;
-      arrows.set(from, (arrows.get(from) ?? new Map()).set(to, path));
+      graph.set(from, (graph.get(from) ?? new Map()).set(to, path));
     }
   }
-  return arrows;
+  return graph;
 }
 
 /** The files that form one folder cycle; empty if there is none. */
-function circleIn(arrows: Arrows): readonly string[] {
+function findCycle(graph: ImportGraph): readonly string[] {
   const done = new Set<string>();
   const visit = (folder: string, trail: readonly { folder: string; by: string }[]): readonly string[] => {
     const start = trail.findIndex((step) => step.folder === folder);
     if (start !== -1) return trail.slice(start).map(({ by }) => by);
     if (done.has(folder)) return [];
-    for (const [to, by] of arrows.get(folder) ?? []) {
-      const circle = visit(to, [...trail, { folder, by }]);
-      if (circle.length > 0) return circle;
+    for (const [to, by] of graph.get(folder) ?? []) {
+      const cycle = visit(to, [...trail, { folder, by }]);
+      if (cycle.length > 0) return cycle;
     }
     done.add(folder);
     return [];
   };
-  for (const folder of arrows.keys()) {
-    const circle = visit(folder, []);
-    if (circle.length > 0) return circle;
+  for (const folder of graph.keys()) {
+    const cycle = visit(folder, []);
+    if (cycle.length > 0) return cycle;
   }
   return [];
 }
@@ -53,9 +53,9 @@ function circleIn(arrows: Arrows): readonly string[] {
 describe('folders', () => {
   it('import each other in one direction only', () => {
     const paths = SOURCES.flatMap((source) => globSync(`${source}/**/*.{ts,tsx}`));
-    const arrows = collectImports(paths.map((path) => ({ path, text: readFileSync(path, 'utf8') })));
-    assert.ok(arrows.size > 50, `only ${arrows.size} folders seen`);
-    assert.deepEqual(circleIn(arrows), []);
+    const graph = collectImports(paths.map((path) => ({ path, text: readFileSync(path, 'utf8') })));
+    assert.ok(graph.size > 50, `only ${graph.size} folders seen`);
+    assert.deepEqual(findCycle(graph), []);
   });
 
   it('are reported if they form a cycle', () => {
@@ -65,9 +65,9 @@ describe('folders', () => {
       { path: 'b/deep/three.ts', text: "const late = await import('../../a/one.ts');" },
     ];
     assert.deepEqual(
-      circleIn(collectImports(files)),
+      findCycle(collectImports(files)),
       files.map(({ path }) => path),
     );
-    assert.deepEqual(circleIn(collectImports(files.slice(0, 2))), []);
+    assert.deepEqual(findCycle(collectImports(files.slice(0, 2))), []);
   });
 });

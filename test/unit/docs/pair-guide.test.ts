@@ -1,4 +1,4 @@
-/** test/cluster/pair-guide.test.ts runs these commands. */
+/** The number and syntax of the commands in the high-availability guide. test/cluster/pair-guide.test.ts runs them. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
@@ -8,7 +8,7 @@ import { loadAllCommands } from '#node/admin/cli/topics.ts';
 import { parseGuide, readGuide } from '#test/support/cluster/guide-commands.ts';
 
 const GUIDE = readGuide('docs/guides/high-availability.md');
-/** Reading the first password from the journal, and copying the certificate to the machine. */
+/** The steps before the guide's commands: reading the first password from the journal, and copying the certificate to the machine. */
 const PREPARATIONS = 2;
 
 describe('the guide to a highly available pair', () => {
@@ -23,10 +23,10 @@ describe('the guide to a highly available pair', () => {
     partialAnswersSchema.parse(parse(answers.split('\n').slice(1, -1).join('\n')));
     const commands = await loadAllCommands();
     for (const text of others) {
-      const [program, topic, action, ...words] = text.split(' ');
+      const [program, topic, action, ...args] = text.split(' ');
       const name = `${topic} ${action}`;
       assert.equal(program, 'sealgate');
-      parseArguments(name, commands.get(name) ?? assert.fail(name), words).readInput();
+      parseArguments(name, commands.get(name) ?? assert.fail(name), args).readInput();
     }
   });
 });

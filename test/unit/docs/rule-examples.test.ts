@@ -25,15 +25,15 @@ describe('the rule examples in the manual', () => {
 
   for (const example of examples)
     it(`${example.page}:${example.line}: ${example.words} ${example.result ?? ''}`, async () => {
-      const { rule, told } = await decide(example);
-      if (example.result === null) assert.equal(rule, 'x', told);
-      else assert.ok(told.includes(example.result), told);
+      const { rule, told: output } = await decide(example);
+      if (example.result === null) assert.equal(rule, 'x', output);
+      else assert.ok(output.includes(example.result), output);
     });
 
   for (const example of extractExamples(readFileSync('docs/guides/migration.md', 'utf8')))
     it(`migration.md, line ${example.line}: ${example.words} ${example.result}`, async () => {
-      const { told } = await decide(example);
-      assert.ok(example.result !== null && told.includes(example.result), told);
+      const { told: output } = await decide(example);
+      assert.ok(example.result !== null && output.includes(example.result), output);
     });
 
   it('has an example of each condition and action', () => {

@@ -35,7 +35,7 @@ const TRANSACTION: Txn = {
   ],
 };
 
-function sends<Q>(path: string, method: Method<Q, unknown>, request: Q, hex: string): void {
+function itEncodes<Q>(path: string, method: Method<Q, unknown>, request: Q, hex: string): void {
   it(`${path.split('/')[2]} ${hex.slice(0, 24)}`, () => {
     assert.equal(method.path, path);
     assert.equal(method.encode(request).toString('hex'), hex);
@@ -44,55 +44,65 @@ function sends<Q>(path: string, method: Method<Q, unknown>, request: Q, hex: str
 
 describe('requests to etcd', () => {
   const KV = '/etcdserverpb.KV';
-  sends(`${KV}/Range`, RANGE, { key: 'a' }, '0a0161');
+  itEncodes(`${KV}/Range`, RANGE, { key: 'a' }, '0a0161');
   const range = { key: 'a/', end: 'a0', limit: 100, serializable: true, keysOnly: true };
-  sends(`${KV}/Range`, RANGE, range, '0a02612f12026130186438014001');
-  sends(
+  itEncodes(`${KV}/Range`, RANGE, range, '0a02612f12026130186438014001');
+  itEncodes(
     `${KV}/Txn`,
     TXN,
     TRANSACTION,
     '0a0b10021a046865616430ac020a0710021a017830000a0710011a016e2800120912070a0165120200ff1211120f0a016c120176' +
       '188cb9d2b0d5dd920f12051a030a0164120a1a080a02642f120264301a080a060a04686561641a0c0a0a0a02652f120265301865',
   );
-  sends(`${KV}/Compact`, COMPACT, { revision: 65536n }, '088080041001');
+  itEncodes(`${KV}/Compact`, COMPACT, { revision: 65536n }, '088080041001');
 
   const watch = '/etcdserverpb.Watch/Watch';
-  sends(watch, WATCH, { type: 'create', key: 'a/', end: 'a0', from: 7n }, '0a0e0a02612f12026130180730014001');
-  sends(watch, WATCH, { type: 'create', key: 'a' }, '0a070a016130014001');
+  itEncodes(
+    watch,
+    WATCH,
+    { type: 'create', key: 'a/', end: 'a0', from: 7n },
+    '0a0e0a02612f12026130180730014001',
+  );
+  itEncodes(watch, WATCH, { type: 'create', key: 'a' }, '0a070a016130014001');
 
-  sends('/etcdserverpb.Lease/LeaseGrant', LEASE_GRANT, { ttlSeconds: 15 }, '080f');
-  sends('/etcdserverpb.Lease/LeaseRevoke', LEASE_REVOKE, { id: LEASE }, '088cb9d2b0d5dd920f');
-  sends('/etcdserverpb.Lease/LeaseKeepAlive', LEASE_KEEP_ALIVE, { id: LEASE }, '088cb9d2b0d5dd920f');
+  itEncodes('/etcdserverpb.Lease/LeaseGrant', LEASE_GRANT, { ttlSeconds: 15 }, '080f');
+  itEncodes('/etcdserverpb.Lease/LeaseRevoke', LEASE_REVOKE, { id: LEASE }, '088cb9d2b0d5dd920f');
+  itEncodes('/etcdserverpb.Lease/LeaseKeepAlive', LEASE_KEEP_ALIVE, { id: LEASE }, '088cb9d2b0d5dd920f');
 
   const members = '/etcdserverpb.Cluster/Member';
-  sends(`${members}List`, cluster.MEMBER_LIST, null, '0801');
+  itEncodes(`${members}List`, cluster.MEMBER_LIST, null, '0801');
   const learner = '0a0e68747470733a2f2f623a323338301001';
-  sends(`${members}Add`, cluster.MEMBER_ADD_LEARNER, { peerUrls: ['https://b:2380'] }, learner);
-  sends(`${members}Promote`, cluster.MEMBER_PROMOTE, { id: MAX_ID }, '08ffffffffffffffffff01');
-  sends(`${members}Remove`, cluster.MEMBER_REMOVE, { id: MAX_ID }, '08ffffffffffffffffff01');
+  itEncodes(`${members}Add`, cluster.MEMBER_ADD_LEARNER, { peerUrls: ['https://b:2380'] }, learner);
+  itEncodes(`${members}Promote`, cluster.MEMBER_PROMOTE, { id: MAX_ID }, '08ffffffffffffffffff01');
+  itEncodes(`${members}Remove`, cluster.MEMBER_REMOVE, { id: MAX_ID }, '08ffffffffffffffffff01');
 
-  const upkeep = '/etcdserverpb.Maintenance';
-  sends(`${upkeep}/Status`, cluster.STATUS, null, '');
-  sends(`${upkeep}/Defragment`, cluster.DEFRAGMENT, null, '');
-  sends(`${upkeep}/MoveLeader`, cluster.MOVE_LEADER, { id: 9n }, '0809');
-  sends(`${upkeep}/Alarm`, cluster.ALARM_LIST, null, '');
+  const maintenance = '/etcdserverpb.Maintenance';
+  itEncodes(`${maintenance}/Status`, cluster.STATUS, null, '');
+  itEncodes(`${maintenance}/Defragment`, cluster.DEFRAGMENT, null, '');
+  itEncodes(`${maintenance}/MoveLeader`, cluster.MOVE_LEADER, { id: 9n }, '0809');
+  itEncodes(`${maintenance}/Alarm`, cluster.ALARM_LIST, null, '');
   const full = { memberId: 13803658152347727308n, kind: 'no-space' } as const;
-  sends(`${upkeep}/Alarm`, cluster.ALARM_DISARM, full, '080210ccebf19cc6be9cc8bf011801');
-  sends(`${upkeep}/Alarm`, cluster.ALARM_DISARM, { memberId: 5n, kind: 'corrupt' }, '080210051802');
+  itEncodes(`${maintenance}/Alarm`, cluster.ALARM_DISARM, full, '080210ccebf19cc6be9cc8bf011801');
+  itEncodes(`${maintenance}/Alarm`, cluster.ALARM_DISARM, { memberId: 5n, kind: 'corrupt' }, '080210051802');
 
-  const rights = '/etcdserverpb.Auth';
-  sends(`${rights}/UserAdd`, auth.USER_ADD, { name: 'gw' }, '0a0267771a020801');
-  sends(`${rights}/UserDelete`, auth.USER_DELETE, { name: 'gw' }, '0a026777');
-  sends(`${rights}/UserGrantRole`, auth.USER_GRANT_ROLE, { user: 'gw', role: 'r' }, '0a026777120172');
-  sends(`${rights}/RoleAdd`, auth.ROLE_ADD, { name: 'r' }, '0a0172');
-  sends(`${rights}/RoleDelete`, auth.ROLE_DELETE, { name: 'r' }, '0a0172');
-  sends(`${rights}/AuthEnable`, auth.AUTH_ENABLE, null, '');
+  const authService = '/etcdserverpb.Auth';
+  itEncodes(`${authService}/UserAdd`, auth.USER_ADD, { name: 'gw' }, '0a0267771a020801');
+  itEncodes(`${authService}/UserDelete`, auth.USER_DELETE, { name: 'gw' }, '0a026777');
+  itEncodes(
+    `${authService}/UserGrantRole`,
+    auth.USER_GRANT_ROLE,
+    { user: 'gw', role: 'r' },
+    '0a026777120172',
+  );
+  itEncodes(`${authService}/RoleAdd`, auth.ROLE_ADD, { name: 'r' }, '0a0172');
+  itEncodes(`${authService}/RoleDelete`, auth.ROLE_DELETE, { name: 'r' }, '0a0172');
+  itEncodes(`${authService}/AuthEnable`, auth.AUTH_ENABLE, null, '');
   for (const [permission, hex] of [
     [{ access: 'read', key: 'a/', end: 'a0' }, '0a017212081202612f1a026130'],
     [{ access: 'write', key: 'k' }, '0a01721205080112016b'],
     [{ access: 'read-write', key: 'k' }, '0a01721205080212016b'],
   ] as const)
-    sends(`${rights}/RoleGrantPermission`, auth.ROLE_GRANT, { role: 'r', permission }, hex);
+    itEncodes(`${authService}/RoleGrantPermission`, auth.ROLE_GRANT, { role: 'r', permission }, hex);
 });
 
 const HEADER_HEX = '0a1a08b298eaf1948386fccd0110cdd2918bd2b881cf8e01182a2003';
@@ -172,10 +182,10 @@ describe('responses from etcd', () => {
       learner: false,
     };
     const b = { id: MAX_ID, name: '', peerUrls: ['https://b:2380'], clientUrls: [], learner: true };
-    const answer =
+    const response =
       '121d08ffffffffffffffffff011a0e68747470733a2f2f623a3233383028011a2508011201611a0e68747470733a2f2f613a32333830' +
       '220e68747470733a2f2f613a323337391a1d08ffffffffffffffffff011a0e68747470733a2f2f623a323338302801';
-    assert.deepEqual(decodeHex(cluster.MEMBER_ADD_LEARNER, answer), { added: b, members: [a, b] });
+    assert.deepEqual(decodeHex(cluster.MEMBER_ADD_LEARNER, response), { added: b, members: [a, b] });
   });
 
   it("a member's status, with a field from a later version", () => {

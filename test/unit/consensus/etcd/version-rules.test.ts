@@ -18,8 +18,8 @@ describe('the etcd version', () => {
       'etcd Version: 3.4.23\nGit SHA: Not provided (use ./build instead of go build)\nGo Version: go1.19.8\n';
     assert.deepEqual(parseEtcdVersion(printed), { major: 3, minor: 4, patch: 23 });
     assert.equal(formatEtcdVersion(version('3.6.0-rc.1')), '3.6.0');
-    for (const no of ['', 'Go Version: go1.19.8', '3.5', 'x3.5.1', '3.5.99999'])
-      assert.equal(parseEtcdVersion(no), null);
+    for (const invalid of ['', 'Go Version: go1.19.8', '3.5', 'x3.5.1', '3.5.99999'])
+      assert.equal(parseEtcdVersion(invalid), null);
   });
 
   for (const [verdict, versions] of [
@@ -108,10 +108,10 @@ describe('the command line', () => {
       assert.match(line(old), /--enable-v2=false/);
       assert.match(line(old), /--experimental-corrupt-check-time 6h/);
     }
-    for (const young of ['3.6.14', '3.7.1', '3.8.0']) {
-      assert.doesNotMatch(line(young), /experimental|enable-v2/);
-      assert.match(line(young), / --corrupt-check-time 6h/);
-      assert.match(line(young), / --peer-skip-client-san-verification/);
+    for (const recent of ['3.6.14', '3.7.1', '3.8.0']) {
+      assert.doesNotMatch(line(recent), /experimental|enable-v2/);
+      assert.match(line(recent), / --corrupt-check-time 6h/);
+      assert.match(line(recent), / --peer-skip-client-san-verification/);
     }
     assert.doesNotMatch(line('3.5.33', { ...START, corruptCheck: false }), /corrupt/);
   });

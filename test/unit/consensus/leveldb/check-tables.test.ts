@@ -45,8 +45,8 @@ describe('the integrity check for LevelDB files', () => {
     withTables(async (folder) => {
       assert.equal(await findTablesProblem(folder), '');
       const inUse = (await listLiveTables(folder))!.sort();
-      const there = (await readdir(folder)).filter((name) => name.endsWith('.ldb')).sort();
-      assert.deepEqual(inUse, there);
+      const onDisk = (await readdir(folder)).filter((name) => name.endsWith('.ldb')).sort();
+      assert.deepEqual(inUse, onDisk);
       assert.ok(inUse.length >= 1);
       assert.ok((await totalTableBytes(folder)) > 10_000);
     }));
@@ -56,10 +56,10 @@ describe('the integrity check for LevelDB files', () => {
       const [name] = (await listLiveTables(folder))!;
       const file = await readFile(join(folder, name!));
       const step = 7; // Coprime to every structure's size.
-      for (let at = 0; at < file.length; at += at > file.length - 2000 ? 1 : step * 11) {
-        file[at]! ^= 1 << (at % 8);
-        assert.notEqual(findTableProblem(file), '', `octet ${at} of ${file.length}`);
-        file[at]! ^= 1 << (at % 8);
+      for (let offset = 0; offset < file.length; offset += offset > file.length - 2000 ? 1 : step * 11) {
+        file[offset]! ^= 1 << (offset % 8);
+        assert.notEqual(findTableProblem(file), '', `octet ${offset} of ${file.length}`);
+        file[offset]! ^= 1 << (offset % 8);
       }
       assert.equal(findTableProblem(file), '');
     }));

@@ -25,7 +25,7 @@ describe('gateways on one quorum', () => {
   });
   afterEach(() => cluster.dispose());
 
-  const haveAll = (gateway: ScratchGateway, position: bigint): Promise<void> =>
+  const waitForHead = (gateway: ScratchGateway, position: bigint): Promise<void> =>
     eventually('the gateway has everything', () => gateway.log.status().localHead === position);
 
   it('have the same log, whichever appends', async () => {
@@ -39,7 +39,7 @@ describe('gateways on one quorum', () => {
       }),
     );
     await Promise.all(writers);
-    for (const gateway of gateways) await haveAll(gateway, 150n);
+    for (const gateway of gateways) await waitForHead(gateway, 150n);
     const [first, ...others] = await Promise.all(gateways.map(({ log }) => collect(log.read(1n))));
     for (const other of others) assert.deepEqual(other, first);
     assert.equal(new Set(first!.map(({ node }) => node)).size, 3);
@@ -52,12 +52,12 @@ describe('gateways on one quorum', () => {
     const gateways = [await cluster.join(), await cluster.join(), await cluster.join()];
     for (let round = 0; round < 20; round++) {
       const stream = `once/${round}`;
-      const answers = await Promise.allSettled(
+      const results = await Promise.allSettled(
         gateways.map(({ log }) => log.append([draft(stream)], { expect: { stream, version: 0 } })),
       );
-      assert.equal(answers.filter(({ status }) => status === 'fulfilled').length, 1);
-      for (const answer of answers) {
-        if (answer.status === 'rejected') assert.equal(answer.reason.code, 'version-conflict');
+      assert.equal(results.filter(({ status }) => status === 'fulfilled').length, 1);
+      for (const result of results) {
+        if (result.status === 'rejected') assert.equal(result.reason.code, 'version-conflict');
       }
     }
   });
@@ -103,7 +103,7 @@ describe('gateways on one quorum', () => {
     assert.deepEqual(await collect(gateway.log.read(1n, 2n)), old);
     // A joining gateway has neither events nor a vault yet.
     const late = await cluster.join({ quorum: quorum.client() });
-    await haveAll(late, 3n);
+    await waitForHead(late, 3n);
     assert.deepEqual(await late.log.vault.get('data-key/old'), Buffer.from('wrapped'));
   });
 
@@ -137,7 +137,7 @@ describe('gateways on one quorum', () => {
       );
     }
     gatewayB.log = await cluster.open(gatewayB);
-    await haveAll(gatewayB, 250n);
+    await waitForHead(gatewayB, 250n);
     assert.deepEqual(await collect(gatewayB.log.read(1n)), await collect(gatewayA.log.read(1n)));
   });
 
@@ -178,7 +178,7 @@ describe('gateways on one quorum', () => {
     const gatewayA = await cluster.join();
     const gatewayB = await cluster.join();
     await gatewayA.log.append([draft('a'), draft('b')], { expect: 'any' });
-    await haveAll(gatewayB, 2n);
+    await waitForHead(gatewayB, 2n);
     const head = await gatewayB.log.head('local');
     const quorum = new FakeQuorum();
     await initialiseLog(quorum.client(), { clusterId: CLUSTER, generation: 2 }, head);
@@ -231,7 +231,7 @@ describe('gateways on one quorum', () => {
     await gatewayB.log.append([draft('b')], { expect: 'any' });
     await gatewayA.log.append([change('Removed')], { expect: 'any' });
     const late = await cluster.join({ keys, onStored: fold, changesKeys });
-    await haveAll(late, 3n);
+    await waitForHead(late, 3n);
     assert.equal(late.log.status().reason, '');
     await gatewayB.log.append([draft('b')], { expect: 'any' });
     await eventually('the event of a removed gateway is refused', () => late.log.status().damagedAt === 4n);

@@ -20,9 +20,9 @@ describe('a full quorum', () => {
     const other = (await cluster.join()).log;
     await log.append([draft('thing/1')], { expect: 'any' });
     cluster.quorum.store.fillsUpWith = EVENTS;
-    const given = draft('thing/2');
-    const answer = await log.append([given], { expect: { stream: 'thing/2', version: 0 } });
-    assert.deepEqual(answer, { first: 2n, last: 2n, repeated: false });
+    const event = draft('thing/2');
+    const result = await log.append([event], { expect: { stream: 'thing/2', version: 0 } });
+    assert.deepEqual(result, { first: 2n, last: 2n, repeated: false });
     await eventually('the other gateway has it', () => other.status().localHead === 2n);
     assert.deepEqual(
       (await collect(other.read(1n))).map(({ stream }) => stream),
@@ -33,11 +33,11 @@ describe('a full quorum', () => {
   it('an append that was not applied is rejected, and succeeds when there is space again', async () => {
     const { log } = await cluster.join();
     cluster.quorum.store.full = true;
-    const given = draft('thing/1');
-    await assert.rejects(log.append([given], { expect: 'any' }), { code: 'quota-full' });
+    const event = draft('thing/1');
+    await assert.rejects(log.append([event], { expect: 'any' }), { code: 'quota-full' });
     assert.equal((await log.head('quorum')).position, 0n);
     cluster.quorum.store.full = false;
-    const { repeated } = await log.append([given], { expect: 'any' });
+    const { repeated } = await log.append([event], { expect: 'any' });
     assert.equal(repeated, false);
   });
 

@@ -28,26 +28,26 @@ describe('a pair without a witness', () => {
   afterEach(() => cluster.dispose());
 
   it('has every acknowledged event on both gateways', async () => {
-    const answers = Array.from({ length: 50 }, async () => {
+    const appends = Array.from({ length: 50 }, async () => {
       const { last } = await voter.log.append([draft('a')], { expect: 'any' });
       assert.ok(standby.log.status().localHead >= last);
     });
-    await Promise.all(answers);
+    await Promise.all(appends);
     assert.equal((await collect(standby.log.read(1n))).length, 50);
     assert.equal(voter.log.status().notice, '');
     await standby.log.append([draft('b')], { expect: 'any' });
   });
 
-  it('waits for a slow standby, and continues alone and counts that when the standby is gone', async () => {
+  it('waits for a slow standby; once the standby is gone, continues alone and counts the events that it lacks', async () => {
     await voter.log.append([draft('a')], { expect: 'any' });
     await standby.log.close();
-    let answered = false;
+    let isSettled = false;
     const append = voter.log.append([draft('a')], { expect: 'any' }).then(() => {
-      answered = true;
+      isSettled = true;
     });
     await eventually('it is recorded', () => voter.log.status().localHead === 2n);
     for (let turns = 0; turns < 50; turns++) await new Promise((turn) => setImmediate(turn));
-    assert.equal(answered, false);
+    assert.equal(isSettled, false);
     await cluster.client().revoke(lease);
     await append;
     await eventually('it says so', () => /the standby is away; 1 events/.test(voter.log.status().notice));
@@ -59,13 +59,13 @@ describe('a pair without a witness', () => {
   it('counts only the events that the standby lacks now, also after a restart of the voter', async () => {
     const client = cluster.client();
     const alive = { type: 'put' as const, key: 'alive/gateway-2', value: Buffer.from('{}') };
-    const notices = (count: number): Promise<void> =>
+    const waitForNotice = (count: number): Promise<void> =>
       eventually(`${count} events`, () => voter.log.status().notice.includes(`; ${count} events`));
     async function outage(events: number): Promise<void> {
       await standby.log.close();
       await client.txn({ compare: [], success: [{ type: 'delete', key: alive.key }] });
       for (let i = 0; i < events; i++) await voter.log.append([draft('a')], { expect: 'any' });
-      await notices(events);
+      await waitForNotice(events);
     }
     await outage(8);
     standby.log = await cluster.open(standby, { timing, mode: 'client', ackImmediately: true });
@@ -75,7 +75,7 @@ describe('a pair without a witness', () => {
     await outage(16);
     await voter.log.close();
     voter.log = await cluster.open(voter, { timing, waitForStandby: { standby: 'gateway-2' } });
-    await notices(16);
+    await waitForNotice(16);
   });
 
   it('settles pending appends when it is closed', async () => {

@@ -66,16 +66,16 @@ describe('the vault of a cluster', () => {
   });
 
   it('lets exactly one of several concurrent creates succeed', async () => {
-    const stood = await Promise.all(
+    const storedValues = await Promise.all(
       [first, second, first, second].map(({ log }, i) =>
         log.vault.put('data-key/a', Buffer.from(`value ${i}`), { onlyIfAbsent: true }),
       ),
     );
-    assert.equal(new Set(stood.map((value) => Buffer.from(value).toString())).size, 1);
+    assert.equal(new Set(storedValues.map((value) => Buffer.from(value).toString())).size, 1);
     for (const gateway of [first, second]) {
       await eventually(
         'both have it',
-        async () => (await readVaultText(gateway, 'data-key/a')) === String(Buffer.from(stood[0]!)),
+        async () => (await readVaultText(gateway, 'data-key/a')) === String(Buffer.from(storedValues[0]!)),
       );
     }
   });
@@ -186,14 +186,14 @@ describe('the vault of a cluster', () => {
       await beforeJoin?.(quorum);
       let arePeersReachable = false;
       let hasAdmission = false;
-      let hasMetSurvivor = false;
+      let hasLookedUpSurvivor = false;
       const late = await cluster.join({
         quorum: quorum.client(),
         onStored: () => {
           hasAdmission = true;
         },
         keys: (node) => {
-          hasMetSurvivor ||= node === second.signer.node;
+          hasLookedUpSurvivor ||= node === second.signer.node;
           return hasAdmission || node === first.signer.node ? cluster.keys(node) : null;
         },
         peers: {
@@ -203,7 +203,7 @@ describe('the vault of a cluster', () => {
           },
         },
       });
-      await eventually('it has read the entry', () => hasMetSurvivor);
+      await eventually('it has read the entry', () => hasLookedUpSurvivor);
       const connectPeers = (): void => {
         arePeersReachable = true;
       };

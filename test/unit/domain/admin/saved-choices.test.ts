@@ -1,4 +1,4 @@
-/** Which answers about the rules count as the same one. */
+/** Which of the setup wizard's answers about the rules are equivalent. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { answersSchema } from '#domain/admin/setup/first-run.ts';
@@ -6,7 +6,7 @@ import { isSameRulesAnswer, toRuleChoices } from '#domain/admin/setup/saved-choi
 
 const isSame = (a: object, b: object) => isSameRulesAnswer(answersSchema.parse(a), answersSchema.parse(b));
 
-it("takes the wizard's form of a saved answer for the same answer", () => {
+it('treats a saved answer and the form in which the wizard saves it again as equal', () => {
   const senders = ['hr@example.org'];
   const template = { rules: { book: 'board-and-hr', always: senders } };
   const resaved = { senders, withoutKey: 'pdf', otherMail: 'encrypt-if-possible', journalWithoutTls: false };

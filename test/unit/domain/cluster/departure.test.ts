@@ -45,13 +45,13 @@ const begin = (name: string, aim: DepartureGoal = 'out', toPair = false, at = 2)
 const begunEvent = (name: string, aim: DepartureGoal = 'out', toPair = false, at = 2): ClusterEvent => {
   return { type: 'DepartureBegun', node: getNode(name), aim, toPair, at };
 };
-const complete = (name: string, of = 2): ClusterCommand => {
-  return { type: 'CompleteDeparture', node: getNode(name), startedAt: of, at: 3 };
+const complete = (name: string, startedAt = 2): ClusterCommand => {
+  return { type: 'CompleteDeparture', node: getNode(name), startedAt, at: 3 };
 };
-const giveUp = (name: string, of = 2): ClusterCommand => {
-  return { type: 'AbortDeparture', node: getNode(name), startedAt: of, reason: REASON, at: 3 };
+const abort = (name: string, startedAt = 2): ClusterCommand => {
+  return { type: 'AbortDeparture', node: getNode(name), startedAt, reason: REASON, at: 3 };
 };
-const callOff = (name: string): ClusterCommand => {
+const cancel = (name: string): ClusterCommand => {
   return { type: 'CancelDeparture', node: getNode(name), at: 3 };
 };
 const givenUp: ClusterEvent = { type: 'DepartureGivenUp', node: getNode('c'), why: REASON, at: 3 };
@@ -97,15 +97,15 @@ describe('a departing gateway', () => {
 
   it('stays if the departure is cancelled, whatever else is in progress', () => {
     given(...four, begunEvent('c'))
-      .when(callOff('c'))
+      .when(cancel('c'))
       .records(calledOff);
-    for (const late of [complete('c'), giveUp('c'), callOff('c')]) {
+    for (const late of [complete('c'), abort('c'), cancel('c')]) {
       given(...four, begunEvent('c'), calledOff)
         .when(late)
         .records();
     }
     const again = [...four, begunEvent('c'), calledOff, begunEvent('c', 'out', false, 7)];
-    for (const late of [complete('c'), giveUp('c')]) {
+    for (const late of [complete('c'), abort('c')]) {
       given(...again)
         .when(late)
         .records();
@@ -114,7 +114,7 @@ describe('a departing gateway', () => {
 
   it('accepts mail again if it cannot hand over its messages, and the reason is kept until the next attempt', () => {
     given(...four, begunEvent('c'))
-      .when(giveUp('c'))
+      .when(abort('c'))
       .records(givenUp);
     assert.equal(departureAfter(...four, begunEvent('c'), givenUp)?.givenUp, REASON);
     given(...four, begunEvent('c'), givenUp)

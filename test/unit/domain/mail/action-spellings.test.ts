@@ -31,7 +31,7 @@ describe('the actions on a waiting message', () => {
     }
   });
 
-  it('read a shared spelling by its column', () => {
+  it('resolve an ambiguous spelling by where it occurs: the API, a command or an event', () => {
     assert.equal(parseAction('api', 'release').location, 'quarantine');
     assert.equal(parseAction('command', 'release').location, 'queue');
     assert.equal(parseAction('event', 'HeldMailReleased').action, 'release');

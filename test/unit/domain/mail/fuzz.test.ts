@@ -51,18 +51,18 @@ const TOKENS = [
 function mutate(mails: readonly Buffer[], random: (below: number) => number): Buffer {
   let bytes: Buffer = Buffer.from(mails[random(mails.length)]!);
   for (let n = 1 + random(6); n > 0; n -= 1) {
-    const at = random(bytes.length + 1);
-    const to = Math.min(bytes.length, at + random(200));
+    const start = random(bytes.length + 1);
+    const end = Math.min(bytes.length, start + random(200));
     const other = mails[random(mails.length)]!;
     const from = random(other.length);
     const middle = [
       () => Buffer.from(TOKENS[random(TOKENS.length)]!, 'latin1'),
-      () => Buffer.concat([bytes.subarray(at, to), bytes.subarray(at, to)]),
+      () => Buffer.concat([bytes.subarray(start, end), bytes.subarray(start, end)]),
       () => other.subarray(from, from + random(300)),
       () => Buffer.from([random(256)]),
       () => Buffer.alloc(0),
     ][random(5)]!();
-    bytes = Buffer.concat([bytes.subarray(0, at), middle, bytes.subarray(random(3) === 0 ? at : to)]);
+    bytes = Buffer.concat([bytes.subarray(0, start), middle, bytes.subarray(random(3) === 0 ? start : end)]);
   }
   return bytes;
 }
@@ -92,8 +92,8 @@ function exercise(bytes: Buffer, octets: Octets): void {
     if (inside.kind === 'continue' && outside.kind === 'continue')
       restoreHeader(outside.value.header, inside.value, []);
   }
-  const mended = repairMessage(octets, root, () => 'new');
-  if (mended !== null) parseMime(mended);
+  const repaired = repairMessage(octets, root, () => 'new');
+  if (repaired !== null) parseMime(repaired);
   const stripForged = (entity: typeof root) => [
     ...stripForgedFields(entity),
     ...composeSubject(entity.header, { removeTags: 'forged' }),

@@ -70,7 +70,7 @@ it('does not claim that a message was stored in webmail unless the gateway saw t
     assert.match(text, /did not observe that (it|the message) was stored/);
 });
 
-it('limits the opening of a PDF to its online copy', () => {
+it('notes that a recorded opening of a PDF applies only to its online copy', () => {
   const sample = sampleStatement(0);
   const delivery = { kind: 'webmail', storedAt: null, firstOpenedAt: sample.issuedAt };
   const statement = { ...sample, delivery, protection: { ...sample.protection, method: 'pdf' } };

@@ -36,32 +36,43 @@ const ibans = (unreadable: string, more = {}) => ({ content: { detectors: ['iban
 const SCAN: ContentFinding = { counts: {}, unreadable: ['no-text'] };
 const TWO: ContentFinding = { counts: { iban: 2 }, unreadable: [] };
 
-type Found = (search: ContentSearch) => ContentFinding;
+type FindingLookup = (search: ContentSearch) => ContentFinding;
 
-const withFindings = (facts: RecipientFacts, searches: readonly ContentSearch[], found: Found) => ({
+const withFindings = (facts: RecipientFacts, searches: readonly ContentSearch[], found: FindingLookup) => ({
   ...facts,
   content: { ...facts.content, ...Object.fromEntries(searches.map((search) => [search.key, found(search)])) },
 });
 
 const planFor = (
   rules: CompiledRuleSet,
-  m: MailFacts,
+  mailFacts: MailFacts,
   recipient: RecipientFacts,
   past: string[] = [],
 ): RecipientPlan =>
-  decide(() => rules, { mail: m, recipients: [recipient], past, isPortalCopy: false, wordsGiven: [] })[0]!;
+  decide(() => rules, {
+    mail: mailFacts,
+    recipients: [recipient],
+    past,
+    isPortalCopy: false,
+    wordsGiven: [],
+  })[0]!;
 
 /** As in the pipeline: only the searches that are asked for are made. */
 function searchAndPlan(
   rules: CompiledRuleSet,
-  found: Found,
+  found: FindingLookup,
   past: string[] = [],
-  m = mail,
+  mailFacts = mail,
   to = partner,
 ): RecipientPlan {
-  const searched = withFindings(to, requiredSearches(rules, m, to, past), found);
-  const monitored = monitorSearches(rules, m, searched, planFor(rules, m, searched, past).rule);
-  return planFor(rules, m, withFindings(searched, monitored, found), past);
+  const searched = withFindings(to, requiredSearches(rules, mailFacts, to, past), found);
+  const monitored = monitorSearches(
+    rules,
+    mailFacts,
+    searched,
+    planFor(rules, mailFacts, searched, past).rule,
+  );
+  return planFor(rules, mailFacts, withFindings(searched, monitored, found), past);
 }
 
 const result = (rules: object[], finding: ContentFinding, past: string[] = []): string =>
@@ -132,7 +143,7 @@ describe('a condition on content', () => {
 
   it('has one line in the trace, however many conditions its rule has', () => {
     const when = { any: [ibans('match'), { content: { words: ['salary'], unreadable: 'match' } }] };
-    const scanResult: Found = ({ query }) => ({
+    const scanResult: FindingLookup = ({ query }) => ({
       ...SCAN,
       counts: query.detectors.length > 0 ? { iban: 2 } : { words: 1 },
     });
@@ -183,7 +194,7 @@ describe('a condition on content', () => {
     assert.equal(scanned.content?.notifiesSender, true);
   });
 
-  it('words a bounce by its rule, and the release of a finding', () => {
+  it('explains a bounce as a rejection by a rule, and a release despite a virus finding', () => {
     const bounced = searchAndPlan(
       compileRules([rule('x', ibans('hold'), { do: 'backToSender' }), REST]),
       () => TWO,
@@ -204,8 +215,8 @@ describe('a condition on content', () => {
       formatReason(plan.reasons.at(-1)!),
       "content for the rule 'x': IBAN × 2, words of the list health × 1, pattern #1 × 3, a part could not be read (a scan, picture or recording)",
     );
-    const notifies = (rules: object[], beside = {}) =>
-      searchAndPlan(compileRules(rules, beside), scanResult).content?.notifiesSender;
+    const notifies = (rules: object[], options = {}) =>
+      searchAndPlan(compileRules(rules, options), scanResult).content?.notifiesSender;
     const encryptRest = rule('y', { always: true }, ENCRYPT);
     assert.equal(notifies([first, REST]), true);
     assert.equal(notifies([rule('x', { not: ibans('hold') }, NOTHING), encryptRest]), true);
@@ -247,7 +258,7 @@ describe('a rule in monitor mode', () => {
     assert.match(failed.reasons.map(formatReason).join(), /'encrypts' could not be evaluated/);
   });
 
-  it('neither hides later rules, nor covers mail, nor makes recipients exist', () => {
+  it('does not hide later rules, count towards coverage, or accept recipients without a mailbox', () => {
     const all = rule('all', { always: true }, HOLD, monitor);
     assert.equal(ruleWarnings([all, REST]), '');
     assert.match(ruleWarnings([REST, all]), /never reached/);
@@ -309,15 +320,15 @@ describe('any rules on content', () => {
       const rules = compileRules([...listed, rule('rest', { always: true }, last)], {
         commands: { plain: 'plain' },
       });
-      const m = { ...mail, commands: new Set(hasCommand ? ['plain'] : []) };
+      const mailFacts = { ...mail, commands: new Set(hasCommand ? ['plain'] : []) };
       const failedLookups = [{ failure: 'key-lookup-failed', methods: ['smime'], why: '' }] as const;
       const to = {
         ...partner,
         possible: { ...partner.possible, smime: key === 'known' },
         ...(key === 'lookup failed' && { failedLookups }),
       };
-      const scanResult: Found = ({ query }) => findings[WORDS.indexOf(query.words[0]!.entries[0]!)]!;
-      const plan = searchAndPlan(rules, scanResult, past, m, to);
+      const scanResult: FindingLookup = ({ query }) => findings[WORDS.indexOf(query.words[0]!.entries[0]!)]!;
+      const plan = searchAndPlan(rules, scanResult, past, mailFacts, to);
       const acting = compileRuleSet({
         ...rules.source,
         rules: rules.source.rules.filter(({ monitor }) => !monitor),
@@ -327,7 +338,7 @@ describe('any rules on content', () => {
         acting.rules.flatMap(({ searches }) => searches),
         scanResult,
       );
-      assert.equal(planEffectKey(plan), planEffectKey(planFor(acting, m, everything, past)));
+      assert.equal(planEffectKey(plan), planEffectKey(planFor(acting, mailFacts, everything, past)));
       if (describePlan(plan).result !== QUARANTINED) return;
       quarantined += 1;
       assert.deepEqual(past, [], 'a released message is not quarantined for the same reason again');

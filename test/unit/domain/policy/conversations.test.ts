@@ -128,14 +128,14 @@ it('quarantines a bounce that could quote a portal message', () => {
   assert.equal(plan(parse([RELAY]), CONVERSATION_MARK.portal, bounce, unreachable).end.kind, 'hold');
 });
 
-it('allows an emailed code only in a conversation with a visitor alone', () => {
+it('allows sign-in by emailed code only if the conversation has no mark other than that of a visitor', () => {
   const template = ruleSetTemplate('where-possible');
   assert.deepEqual(protection(template, CONVERSATION_MARK.visitor)?.signIn, ['email']);
   for (const other of [CONVERSATION_MARK.portal, CONVERSATION_MARK.encrypted])
     assert.equal(protection(parse([RELAY]), CONVERSATION_MARK.visitor | other)?.encrypt, 'pdf');
 });
 
-it('never takes a message past a stricter rule', () => {
+it('never lets the rule for a protected conversation override a stricter later rule', () => {
   const exemption = rule('exemption', { protectedConversation: true }, { do: 'nothing' });
   for (const first of [CONVERSATION, exemption]) {
     for (const marks of [CONVERSATION_MARK.encrypted, CONVERSATION_MARK.portal]) {
@@ -200,7 +200,7 @@ it('offers the rule where it is needed, with the methods of the rule for {secure
   ]);
 });
 
-it('is not published to gateways that would ignore it', () => {
+it('needs schema 8 for conversation rules, so that they are not published to gateways that would ignore them', () => {
   assert.equal(ruleSetSchemaVersion(parse([CONVERSATION], { commands: { sms: 'sms=' } })), 8);
   assert.equal(ruleSetSchemaVersion(parse([RELAY], { conversationExceptions: ['*@bank.example'] })), 8);
 });

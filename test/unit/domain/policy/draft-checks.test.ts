@@ -17,7 +17,7 @@ const forwardRule = (name: string, recipient: string, deliverTo: string) => ({
   when: { recipient },
   passes: [{ deliverTo, actions: clear }],
 });
-const out = { direction: 'outgoing' };
+const outgoing = { direction: 'outgoing' };
 
 describe('the default rules', () => {
   it('cause no warnings', () => {
@@ -28,12 +28,12 @@ describe('the default rules', () => {
 
 describe('a draft is rejected', () => {
   it('when it has a delivery loop', () => {
-    const circle = [
+    const loop = [
       forwardRule('a', 'a@example.org', 'b@example.org'),
       forwardRule('b', 'b@example.org', 'a@example.org'),
     ];
     assert.match(
-      ruleProblems(circle),
+      ruleProblems(loop),
       /^rules\.\d\.passes\.0\.deliverTo: these rules form a delivery loop: b@.* → a@.* → b@/,
     );
     const three = [
@@ -48,7 +48,7 @@ describe('a draft is rejected', () => {
       ruleProblems([forwardRule('all', 'example.org', 'desk@example.org'), rule('rest', { always: true })]),
       '',
     );
-    const copied = circle.map((entry) => ({ ...entry, passes: [...entry.passes, { actions: clear }] }));
+    const copied = loop.map((entry) => ({ ...entry, passes: [...entry.passes, { actions: clear }] }));
     assert.equal(ruleProblems(copied), '');
   });
 
@@ -74,11 +74,11 @@ describe('a draft is rejected', () => {
 
   it('when it does not say what happens without a key', () => {
     const problemsForFallback = (otherwise: object): string =>
-      ruleProblems([rule('x', out, [{ do: 'encrypt', methods: ['smime'], ...otherwise }])]);
+      ruleProblems([rule('x', outgoing, [{ do: 'encrypt', methods: ['smime'], ...otherwise }])]);
     for (const empty of [{}, { otherwise: null }])
       assert.match(problemsForFallback(empty), /otherwise: specify what happens when no method/);
     assert.match(
-      ruleProblems([rule('x', out, [{ do: 'encrypt', methods: [], otherwise: 'hold' }])]),
+      ruleProblems([rule('x', outgoing, [{ do: 'encrypt', methods: [], otherwise: 'hold' }])]),
       /methods: is empty/,
     );
   });
@@ -97,28 +97,28 @@ describe('a warning is given', () => {
     const warningsFor = (...conditions: unknown[]): string =>
       ruleWarnings(conditions.map((when, i) => rule(`r${i}`, when)));
     assert.match(
-      warningsFor(out, { all: [out, { isSigned: true }] }),
+      warningsFor(outgoing, { all: [outgoing, { isSigned: true }] }),
       /^rules\.1\.when: .* 'r0' always matches first/,
     );
     assert.match(
-      warningsFor({ sender: 'a.example' }, { all: [out, { sender: 'a.example' }] }),
+      warningsFor({ sender: 'a.example' }, { all: [outgoing, { sender: 'a.example' }] }),
       /never reached: the earlier rule 'r0'/,
     );
-    const all = [out, { direction: 'incoming' }, { direction: 'internal' }];
+    const all = [outgoing, { direction: 'incoming' }, { direction: 'internal' }];
     assert.match(warningsFor(...all, { always: true }), /^rules\.3\.when/);
-    assert.equal(warningsFor({ all: [out, { isSigned: true }] }, out), '');
-    assert.equal(warningsFor({ any: [{ isSigned: true }, out] }, { always: true }), '');
+    assert.equal(warningsFor({ all: [outgoing, { isSigned: true }] }, outgoing), '');
+    assert.equal(warningsFor({ any: [{ isSigned: true }, outgoing] }, { always: true }), '');
     // A message released past the first rule reaches the second.
-    assert.equal(ruleWarnings([rule('held', out, [{ do: 'hold' }]), rule('sent', out)]), '');
+    assert.equal(ruleWarnings([rule('held', outgoing, [{ do: 'hold' }]), rule('sent', outgoing)]), '');
   });
 
   it('about a command that would remove protection', () => {
     const commands = { plain: 'plain' };
     const warnings = (...rules: object[]): string => ruleWarnings(rules, { commands });
     const condition = { command: 'plain' };
-    const rest = rule('Outgoing', out, encrypt);
+    const rest = rule('Outgoing', outgoing, encrypt);
     assert.match(
-      warnings(rule('Plain', { all: [out, condition] }), rest),
+      warnings(rule('Plain', { all: [outgoing, condition] }), rest),
       /^rules\.0\.when: the command 'plain' would remove protection and is ignored in that case: 'Outgoing' applies instead of 'Plain'$/,
     );
     // A rule that covers only some mail also counts.
@@ -138,7 +138,7 @@ describe('a warning is given', () => {
 
   it('about meeting requests that are sent unencrypted although a rule requires encryption', () => {
     const warnings = (meetingRequests: string, action: object): string =>
-      ruleWarnings([rule('Board', out, [action])], { meetingRequests });
+      ruleWarnings([rule('Board', outgoing, [action])], { meetingRequests });
     const demanded = { do: 'encrypt', methods: ['smime'], otherwise: 'hold' };
     assert.match(warnings('signed', demanded), /^meetingRequests: .*unencrypted, even under 'Board'$/);
     assert.equal(warnings('encrypted', demanded), '');
@@ -159,7 +159,7 @@ describe('a warning is given', () => {
     const rules = Array.from({ length: 3000 }, (_, i) =>
       rule(
         `${i}`,
-        { all: [out, { sender: `a${i}@example.org` }, ...(i % 2 ? [{ command: 'plain' }] : [])] },
+        { all: [outgoing, { sender: `a${i}@example.org` }, ...(i % 2 ? [{ command: 'plain' }] : [])] },
         encrypt,
       ),
     );

@@ -121,7 +121,7 @@ it('a message whose first decision is unknown is quarantined', () => {
   assert.equal(outcome(first([PLAIN], [], { obstacle: 'unknown' }), [PLAIN]), 'first-decision-unknown');
 });
 
-describe('the decision that a plan leaves behind', () => {
+describe('the first decision that is recorded from a plan', () => {
   const facts = { ...mail, subject: 'lab', sensitivity: 'private' };
   function decideFor(ruleSet, hasKey) {
     const recipient = { ...partner, possible: { smime: hasKey, openpgp: false, pdf: true, webmail: true } };

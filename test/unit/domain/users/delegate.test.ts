@@ -10,7 +10,7 @@ import {
 import { specification } from '../specification.ts';
 
 const day = 86_400_000;
-const ship = (change: Partial<Delegation> = {}): Delegation => ({
+const delegation = (change: Partial<Delegation> = {}): Delegation => ({
   address: 'alice@example.org',
   deputy: 'bob@example.org',
   from: 10 * day,
@@ -22,10 +22,10 @@ const ship = (change: Partial<Delegation> = {}): Delegation => ({
 const { given } = specification(delegationDecider);
 const appoint = (change: Partial<Delegation> = {}, at = 1) => ({
   type: 'AppointDelegate' as const,
-  ...ship(change),
+  ...delegation(change),
   at,
 });
-const appointed = { type: 'DeputyAppointed' as const, ...ship(), at: 1 };
+const appointed = { type: 'DeputyAppointed' as const, ...delegation(), at: 1 };
 
 describe('a delegate', () => {
   it('is appointed once for a period, and can be replaced', () => {
@@ -63,28 +63,28 @@ describe('a delegate', () => {
     (...all: Delegation[]) =>
     (address: string) =>
       all.find((candidate) => candidate.address === address) ?? null;
-  const bob = ship({ address: 'bob@example.org', deputy: 'carol@example.org', withPrivate: true });
-  const carol = ship({ address: 'carol@example.org', deputy: 'alice@example.org' });
+  const bob = delegation({ address: 'bob@example.org', deputy: 'carol@example.org', withPrivate: true });
+  const carol = delegation({ address: 'carol@example.org', deputy: 'alice@example.org' });
 
   it('receives mail for the whole period, as does the delegate of an absent delegate', () => {
     const readers = (atMs: number, ...all: Delegation[]) =>
       resolveDelegates('alice@example.org', atMs, lookupIn(...all)).delegates.map(({ address }) => address);
-    assert.deepEqual(readers(10 * day - 1, ship()), []);
-    assert.deepEqual(readers(10 * day, ship()), ['bob@example.org']);
-    assert.deepEqual(readers(20 * day, ship()), []);
-    assert.deepEqual(readers(15 * day, ship(), bob), ['bob@example.org', 'carol@example.org']);
+    assert.deepEqual(readers(10 * day - 1, delegation()), []);
+    assert.deepEqual(readers(10 * day, delegation()), ['bob@example.org']);
+    assert.deepEqual(readers(20 * day, delegation()), []);
+    assert.deepEqual(readers(15 * day, delegation(), bob), ['bob@example.org', 'carol@example.org']);
     assert.deepEqual(
-      readers(15 * day, ship(), bob, carol),
+      readers(15 * day, delegation(), bob, carol),
       ['bob@example.org', 'carol@example.org'],
       'no circle',
     );
-    const [, last] = resolveDelegates('alice@example.org', 15 * day, lookupIn(ship(), bob)).delegates;
+    const [, last] = resolveDelegates('alice@example.org', 15 * day, lookupIn(delegation(), bob)).delegates;
     assert.equal(last?.withPrivate, false, 'Alice keeps hers to herself, whatever Bob allows');
   });
 
   it('is rejected if mail would loop while everyone is absent', () => {
-    assert.equal(formsCycle(carol, lookupIn(ship(), bob)), true);
-    assert.equal(formsCycle(carol, lookupIn(ship(), { ...bob, from: 0, until: 10 * day })), false);
-    assert.equal(formsCycle(carol, lookupIn(ship())), false);
+    assert.equal(formsCycle(carol, lookupIn(delegation(), bob)), true);
+    assert.equal(formsCycle(carol, lookupIn(delegation(), { ...bob, from: 0, until: 10 * day })), false);
+    assert.equal(formsCycle(carol, lookupIn(delegation())), false);
   });
 });

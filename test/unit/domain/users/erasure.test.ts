@@ -1,4 +1,4 @@
-/** Which text an erasure takes for a person's, and what it leaves of lists and traces. */
+/** Which text an erasure treats as a mention of the person, and what remains of lists and traces afterwards. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { DataSubject } from '#domain/users/erasure/data-subject.ts';
@@ -9,8 +9,8 @@ import { createRecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import { packEntries, unpackEntries } from '#domain/users/list-entry.ts';
 
 const ann = 'ann@xn--bcher-kva.example';
-const P = 'erased-0123456789abcdef0123@erased.invalid';
-const pseudonym = { pseudonym: P, salt: 'salt', digests: [addressDigest('salt', ann)] };
+const PSEUDONYM = 'erased-0123456789abcdef0123@erased.invalid';
+const pseudonym = { pseudonym: PSEUDONYM, salt: 'salt', digests: [addressDigest('salt', ann)] };
 const identity = {
   address: ann,
   aliases: ['a.berg@x.example', '"ann berg"@x.example'],
@@ -29,14 +29,14 @@ describe('the digest of an address', () => {
 describe('a mention', () => {
   it('is the address in any spelling and position', () => {
     for (const [text, expected] of [
-      ['ANN@Bücher.example', P],
-      [`pdf-pair/${ann}/bob@y.example`, `pdf-pair/${P}/bob@y.example`],
-      [`pdf-pair/bob@y.example/${ann}`, `pdf-pair/bob@y.example/${P}`],
-      [`person/${ann}#offline-1`, `person/${P}#offline-1`],
-      [`for '${ann}', from ${ann}.pem.`, `for '${P}', from ${P}.pem.`],
-      [`?to=${ann.replace('@', '%40')}&x`, `?to=${P}&x`],
-      [JSON.stringify(`to\n${ann}`), JSON.stringify(`to\n${P}`)],
-      [`prvs=1234=${ann}`, `prvs=1234=${P}`],
+      ['ANN@Bücher.example', PSEUDONYM],
+      [`pdf-pair/${ann}/bob@y.example`, `pdf-pair/${PSEUDONYM}/bob@y.example`],
+      [`pdf-pair/bob@y.example/${ann}`, `pdf-pair/bob@y.example/${PSEUDONYM}`],
+      [`person/${ann}#offline-1`, `person/${PSEUDONYM}#offline-1`],
+      [`for '${ann}', from ${ann}.pem.`, `for '${PSEUDONYM}', from ${PSEUDONYM}.pem.`],
+      [`?to=${ann.replace('@', '%40')}&x`, `?to=${PSEUDONYM}&x`],
+      [JSON.stringify(`to\n${ann}`), JSON.stringify(`to\n${PSEUDONYM}`)],
+      [`prvs=1234=${ann}`, `prvs=1234=${PSEUDONYM}`],
     ] as const)
       assert.equal(subject.redactAddresses(text), expected);
   });
@@ -48,7 +48,7 @@ describe('a mention', () => {
       [String.raw`/^A\.Berg@x\.example$/`, `/^${alias}$/`],
       [String.raw`/\ba\.berg\@x\.example\b/`, String.raw`/\b${alias}\b/`],
       ['/(bob@y[.]example|a[.]berg@x[.]example)/', `/(bob@y[.]example|${alias})/`],
-      [String.raw`/^ann@xn--bcher-kva\.example.*/`, `/^${P}.*/`],
+      [String.raw`/^ann@xn--bcher-kva\.example.*/`, `/^${PSEUDONYM}.*/`],
       [JSON.stringify(String.raw`/a\.berg@x\.example/`), `"/${alias}/"`],
       [String.raw`/^(bob|a\.berg)@x\.example$/`, String.raw`/^(bob|${local})@x\.example$/`],
       ['/^a.berg@(y.example|x.example)$/', `/^${local}@(y.example|x.example)$/`],
@@ -75,7 +75,7 @@ describe('a mention', () => {
       `list-bounces+${local}=${domain}@lists.example`,
     ].map((form) => subject.redactAddresses(form));
     assert.ok(forms.every(isPseudonym), forms.join());
-    assert.equal(new Set([P, ...forms]).size, forms.length + 1);
+    assert.equal(new Set([PSEUDONYM, ...forms]).size, forms.length + 1);
   });
 
   it("is never someone else's address", () => {
@@ -137,7 +137,7 @@ describe('a redacted list', () => {
   it("loses the person's attributes, and their name in other entries", () => {
     const result = redactList({ ...part!, gone: [ann] }, subject, new Set());
     const [own, member, bob] = unpackEntries(result.part);
-    assert.deepEqual(own, { name: P, also: ['info@x.example', 'id:7'], attributes: {}, groups: [] });
+    assert.deepEqual(own, { name: PSEUDONYM, also: ['info@x.example', 'id:7'], attributes: {}, groups: [] });
     assert.ok(isPseudonym(member!.name));
     assert.deepEqual(bob, row('bob@x.example', { manager: ['[erased]'], ward: ['Surgery'] }));
     assert.doesNotMatch(JSON.stringify(result.part), /Oncology|ann/i);

@@ -39,17 +39,17 @@ describe('the mail domain of an organisation', () => {
   const { given } = specification(mailDomainDecider);
   const settings = { enrolAtFirstNeed: true, certificatesPerPerson: 'two', language: 'de' } as const;
   const added: MailDomainEvent = { type: 'MailDomainAdded', domain: 'town.example', settings, at: 1 };
-  const given1: MailDomainEvent = { type: 'OrganisationChosen', organisation: 'town-hall', at: 1 };
+  const assigned: MailDomainEvent = { type: 'OrganisationChosen', organisation: 'town-hall', at: 1 };
 
   it('belongs to it from the start', () => {
     given()
       .when({ type: 'AddMailDomain', domain: 'town.example', settings, organisation: 'town-hall', at: 1 })
-      .records(added, given1);
+      .records(added, assigned);
   });
   it('belongs to the first organisation by default', () => {
     given(added).when({ type: 'AssignOrganisation', organisation: 'first', at: 2 }).recordsNothing();
-    given(added).when({ type: 'AssignOrganisation', organisation: 'town-hall', at: 1 }).records(given1);
-    given(added, given1)
+    given(added).when({ type: 'AssignOrganisation', organisation: 'town-hall', at: 1 }).records(assigned);
+    given(added, assigned)
       .when({ type: 'AssignOrganisation', organisation: 'town-hall', at: 3 })
       .recordsNothing();
   });

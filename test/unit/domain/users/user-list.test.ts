@@ -92,6 +92,7 @@ describe('a user list', () => {
 
 describe('the changes from a new file', () => {
   const before = new Map([jo, entry('ann@example.org')].map((item) => [entryKey(item.name), item]));
+  /** The numbers of added and changed users, the removed users, and the users who lose data. */
   const changeTo = (...after: ListEntry[]) => {
     const { added, changed, gone, losing } = diffList(before, after);
     return [added.length, changed.length, gone, losing];
@@ -122,8 +123,12 @@ describe('the changes from a new file', () => {
 });
 
 describe('nested groups', () => {
-  const above: Record<string, string[]> = { board: ['Management'], management: ['All', 'Board'], all: [] };
-  const getGroups = (key: string): string[] => above[key] ?? [];
+  const parentGroups: Record<string, string[]> = {
+    board: ['Management'],
+    management: ['All', 'Board'],
+    all: [],
+  };
+  const getGroups = (key: string): string[] => parentGroups[key] ?? [];
   it('are resolved completely, and a cycle is stopped and reported', () => {
     assert.deepEqual(withAncestorGroups(['Board'], getGroups), ['All', 'Board', 'Management']);
     assert.deepEqual(findGroupCycles(['Board', 'Management', 'All'], getGroups), [['Board', 'Management']]);

@@ -87,9 +87,9 @@ describe('a user', () => {
       .recordsNothing();
   });
   it('is provisioned with keys, of which the latest apply', () => {
-    const equipped: UserEvent = { type: 'PersonEquippedWithSmime', smime, at: 2 };
-    given(enrolled).when({ type: 'ProvisionSmime', smime, at: 2 }).records(equipped);
-    const state = given(enrolled, equipped).state();
+    const provisioned: UserEvent = { type: 'PersonEquippedWithSmime', smime, at: 2 };
+    given(enrolled).when({ type: 'ProvisionSmime', smime, at: 2 }).records(provisioned);
+    const state = given(enrolled, provisioned).state();
     assert.deepEqual(state.status === 'enrolled' && state.smime, smime);
     const openPgp = { keyId: 'k2', fingerprint: 'ff', notAfter: null };
     given(enrolled)
@@ -122,21 +122,21 @@ describe('a user', () => {
     given(linked)
       .when({ ...retire, directory: 'branch' })
       .refuses('of-another-directory');
-    const kept: UserEvent = { type: 'PersonLinked', link: null, at: 2 };
-    given(linked).when({ type: 'LinkUser', link: null, at: 2 }).records(kept);
-    given(linked, kept).when(retire).refuses('of-another-directory');
+    const unlinked: UserEvent = { type: 'PersonLinked', link: null, at: 2 };
+    given(linked).when({ type: 'LinkUser', link: null, at: 2 }).records(unlinked);
+    given(linked, unlinked).when(retire).refuses('of-another-directory');
   });
   it('is restored by the directory with the same keys, unless an operator has prevented that', () => {
-    const equipped: UserEvent = { type: 'PersonEquippedWithSmime', smime, at: 2 };
+    const provisioned: UserEvent = { type: 'PersonEquippedWithSmime', smime, at: 2 };
     const back = { type: 'EnrolPerson', ...alice, link, at: 1 } as const;
-    given(linked, equipped, retired).when(back).records(linked);
+    given(linked, provisioned, retired).when(back).records(linked);
     const getSmime = (...events: UserEvent[]) => {
       const state = given(...events).state();
       return state.status === 'enrolled' && state.smime;
     };
-    assert.deepEqual(getSmime(linked, equipped, retired, linked), smime);
+    assert.deepEqual(getSmime(linked, provisioned, retired, linked), smime);
     const another: UserEvent = { ...linked, link: { ...link, id: '08' } };
-    assert.equal(getSmime(linked, equipped, retired, another), null, 'the address is somebody else’s now');
+    assert.equal(getSmime(linked, provisioned, retired, another), null, 'the address is somebody else’s now');
     given(linked, retired)
       .when({ ...back, isOnDemand: true })
       .refuses('withdrawn');

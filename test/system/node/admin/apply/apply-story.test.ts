@@ -173,20 +173,20 @@ describe('sealgate apply', () => {
   });
 
   it('stops where four-eyes approval is needed, and resumes from there', async () => {
-    const demand = (...acts: string[]) =>
+    const requireApprovalFor = (...acts: string[]) =>
       gateway.admin.mutate('approvals.setPolicy', { acts, reason: 'test' });
     const wanted = {
       ownerNotices: !(await exportSettings()).ownerNotices,
       ruleBook: { ...ruleSet, detachKeys: true },
     };
-    await demand('publish-rules');
+    await requireApprovalFor('publish-rules');
     const { code, out } = await apply(wanted);
     assert.equal(code, 1);
     assert.match(
       out,
       /wanted\.yaml:2: ruleBook: This action requires four-eyes approval[^\n]*\n1 of 2 changes made/,
     );
-    await demand();
+    await requireApprovalFor();
     assert.match(await expectSuccess(apply(wanted)), /^1 change made/m);
   });
 
@@ -201,7 +201,7 @@ describe('sealgate apply', () => {
 });
 
 describe('the API of this gateway', () => {
-  const make = (...args: string[]) =>
+  const createToken = (...args: string[]) =>
     json<{ id: string; token: string }>(run('tokens', 'make', ...args, '--json'));
   const client = (token: string, ...args: string[]) =>
     promisify(execFile)(process.execPath, ['docs/examples/api-client.mjs', ...args], {
@@ -209,7 +209,7 @@ describe('the API of this gateway', () => {
     });
 
   it('serves the example client, until its token is revoked', async () => {
-    const { id, token } = await make('staff', '--scope', 'people', '--days', '2');
+    const { id, token } = await createToken('staff', '--scope', 'people', '--days', '2');
     assert.equal((await client(token, 'jo@example.org', 'Jo Doe')).stdout, 'Jo Doe <jo@example.org>\n');
     assert.equal((await readNewest('token/'))?.actor, `token/${id} of cli`);
     const served = await fetch(`${gateway.webUrl}/api/v1/openapi.json`, {
@@ -223,12 +223,12 @@ describe('the API of this gateway', () => {
   });
 
   it('returns everything that the file set, as the OpenAPI document describes it', async () => {
-    const { token } = await make('reader', '--scope', 'read');
+    const { token } = await createToken('reader', '--scope', 'read');
     await (await describedClient(gateway.webUrl, token)).readAll(CONDITIONAL_PROCEDURES);
   });
 
   it('limits a token to its organisation and its scopes', async () => {
-    const { token } = await make('town', '--scope', 'all', '--organisation', 'town');
+    const { token } = await createToken('town', '--scope', 'all', '--organisation', 'town');
     assert.match((await client(token, 'kim@town.example', 'Kim')).stdout, /Kim/);
     await assert.rejects(client(token, 'kim@example.org', 'Kim'), /mail domains/);
     for (const scope of ['peple', 'operators.create'])

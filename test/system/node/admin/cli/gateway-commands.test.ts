@@ -36,7 +36,7 @@ const carol = 'carol@down.example';
 let gateway: Gateway;
 let catcher: MailCatcher;
 let partner: OpensslPartner;
-let away: OpensslPartner;
+let unreachablePartner: OpensslPartner;
 let run: Cli;
 let path: (name: string) => string;
 
@@ -48,7 +48,7 @@ before(async () => {
   ];
   gateway = await runGateway({ send: { routes } });
   partner = opensslPartner(bob);
-  away = opensslPartner(carol);
+  unreachablePartner = opensslPartner(carol);
   run = cli('--config', join(gateway.folder, 'sealgate.yaml'));
   path = (name) => join(gateway.folder, name);
 });
@@ -56,15 +56,15 @@ after(async () => {
   await gateway?.remove();
   await catcher?.close();
   partner?.remove();
-  away?.remove();
+  unreachablePartner?.remove();
 });
 
 const buildMessage = (subject: string, to: string): string =>
   `From: Alice <${alice}>\r\nTo: ${to}\r\nSubject: ${subject}\r\nMessage-ID: <${subject}@example.org>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMIME-Version: 1.0\r\nContent-Type: text/plain\r\n\r\nhello\r\n`;
 
-async function assertRefused(words: readonly string[], text: RegExp): Promise<void> {
-  const result = await run(...words);
-  assert.equal(result.code, 1, `${words.join(' ')}: ${result.out}`);
+async function assertRefused(args: readonly string[], text: RegExp): Promise<void> {
+  const result = await run(...args);
+  assert.equal(result.code, 1, `${args.join(' ')}: ${result.out}`);
   assert.match(result.err, text);
 }
 
@@ -144,7 +144,7 @@ describe('keys and certificates', () => {
     assert.match(await expectSuccess(run('certs', 'import', file)), /^imported +certificate/m);
     const again = await json<ImportReport>(run('certs', 'import', file, '--json')).catch(() => null);
     assert.equal(again?.entries[0]?.outcome ?? 'already-known', 'already-known');
-    await expectSuccess(run('certs', 'import', away.file('cert.pem')));
+    await expectSuccess(run('certs', 'import', unreachablePartner.file('cert.pem')));
   });
 
   it('an empty import exits with 1', async () => {
@@ -183,10 +183,10 @@ describe('keys and certificates', () => {
     const page = await json<Page<CertificateRow>>(run('keys', '--search', alice, '--json'));
     const id = page.rows.find((row) => row.technology === 'smime')?.id ?? '';
     writeFileSync(path('password'), 'correct horse battery\n');
-    const words = ['certs', 'export', id, '--format', 'p12', '--out', path('alice.p12')];
-    const without = await run(...words, '--password-file', path('password'));
+    const args = ['certs', 'export', id, '--format', 'p12', '--out', path('alice.p12')];
+    const without = await run(...args, '--password-file', path('password'));
     assert.equal(without.code, 2);
-    await expectSuccess(run(...words, '--password-file', path('password'), '--reason', 'new mail client'));
+    await expectSuccess(run(...args, '--password-file', path('password'), '--reason', 'new mail client'));
     const pem = execFileSync('openssl', [
       'pkcs12',
       '-in',
@@ -209,8 +209,8 @@ describe('keys and certificates', () => {
   it('an export under four-eyes approval is requested by one administrator, approved by another, and runs once', async () => {
     await allowPasswordOnly(gateway.admin);
     for (const name of ['anna', 'carl']) {
-      const words = ['operators', 'add', name, '--name', name, '--roles', 'ca-operator', '--json'];
-      const { password } = await json<{ password: string }>(run(...words));
+      const args = ['operators', 'add', name, '--name', name, '--roles', 'ca-operator', '--json'];
+      const { password } = await json<{ password: string }>(run(...args));
       const next = `${name} has a sentence of her own`;
       await createAdminClient(gateway.layout, { name, password }).mutate('session.changePassword', {
         current: password,
@@ -227,8 +227,8 @@ describe('keys and certificates', () => {
     await expectSuccess(run('approvals', 'demand', 'export-private-key', '--reason', 'rule of the house'));
     const page = await json<Page<CertificateRow>>(run('keys', '--search', alice, '--json'));
     const id = page.rows.find((row) => row.technology === 'openpgp')?.id ?? '';
-    const words = ['certs', 'export', id, '--format', 'openpgp-secret', '--out', path('alice.asc')];
-    const secret = [...words, '--password-file', path('password'), '--reason', 'new laptop'];
+    const args = ['certs', 'export', id, '--format', 'openpgp-secret', '--out', path('alice.asc')];
+    const secret = [...args, '--password-file', path('password'), '--reason', 'new laptop'];
     await assertRefused(secret, /[Ii]dentify yourself/);
     await assertRefused(
       [...secret, '--operator', 'anna', '--operator-password-file', path('password')],
@@ -400,7 +400,7 @@ describe('policy', () => {
 });
 
 describe('messages', () => {
-  it('a delivered one is found, with the reason for each decision', async () => {
+  it('a delivered message is found, with the reason for each decision', async () => {
     await submit(gateway.insidePort, { from: alice, to: [bob], mail: buildMessage('cli-out', bob) });
     await until(
       () => catcher.mails.some((m) => m.recipients.includes(bob)),
@@ -424,7 +424,7 @@ describe('messages', () => {
     await assertRefused(['trace', 'nothing'], /No message has the ID/);
   });
 
-  it('a queued one is listed, retried and deleted', async () => {
+  it('a queued message is listed, retried and deleted', async () => {
     await submit(gateway.insidePort, { from: alice, to: [carol], mail: buildMessage('cli-wait', carol) });
     let rows: QueueRow[] = [];
     const listQueued = async (): Promise<QueueRow[]> => {
@@ -462,7 +462,7 @@ describe('messages', () => {
     await assertRefused(['queue', 'retry', 'never-existed'], /^This message is not in the queue\.$/m);
   });
 
-  it('a quarantined one is listed with its reason, and is deleted, or released and processed again', async () => {
+  it('a quarantined message is listed with its reason, and is deleted, or released and processed again', async () => {
     const late = 'late@partner.example';
     for (const to of [late, 'never@partner.example'])
       await submit(gateway.insidePort, { from: '', to: [to], mail: buildMessage('cli-held', to) });
@@ -544,8 +544,9 @@ describe('audit', () => {
     const bytes = readFileSync(path('log.jsonl'));
     const lines = bytes.toString('latin1').split('\n');
     const at = lines.slice(0, 4).join('\n').length + 1 + lines[4]!.indexOf('operator');
-    const place = at >= 0 && lines[4]!.includes('operator') ? at : lines.slice(0, 4).join('\n').length + 40;
-    bytes[place] = bytes[place]! ^ 1;
+    const flipOffset =
+      at >= 0 && lines[4]!.includes('operator') ? at : lines.slice(0, 4).join('\n').length + 40;
+    bytes[flipOffset] = bytes[flipOffset]! ^ 1;
     writeFileSync(path('flipped.jsonl'), bytes);
     const flipped = await run('audit', 'verify', path('flipped.jsonl'));
     assert.equal(flipped.code, 1);
@@ -610,7 +611,7 @@ describe('audit', () => {
 
 describe('after a restart from a cold copy of the data folder', () => {
   it('everything is as before, restored from a snapshot and the events after it', async () => {
-    const questions = [
+    const queries = [
       ['audit', 'state'],
       ['certs'],
       ['people'],
@@ -620,7 +621,7 @@ describe('after a restart from a cold copy of the data folder', () => {
     ] as const;
     const runQueries = async (): Promise<unknown[]> => {
       const all: unknown[] = [];
-      for (const words of questions) all.push(await json(run(...words, '--json')));
+      for (const args of queries) all.push(await json(run(...args, '--json')));
       return all;
     };
     const before = await runQueries();
@@ -643,14 +644,14 @@ describe('after a restart from a cold copy of the data folder', () => {
 describe('a socket with an incompatible server', () => {
   it('is reported in plain words, with exit code 1', async () => {
     await gateway.stop();
-    const deaf = createServer((_request, response) => response.end('not json'));
-    await new Promise<void>((resolve) => deaf.listen(gateway.layout.webSocket, resolve));
+    const incompatibleServer = createServer((_request, response) => response.end('not json'));
+    await new Promise<void>((resolve) => incompatibleServer.listen(gateway.layout.webSocket, resolve));
     try {
       const result = await run('queue');
       assert.equal(result.code, 1);
       assert.match(result.err, /Invalid response/);
     } finally {
-      await new Promise((resolve) => deaf.close(resolve));
+      await new Promise((resolve) => incompatibleServer.close(resolve));
     }
   });
 });

@@ -23,8 +23,8 @@ const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
 const PAGE_BYTES_MAX = 75_000;
 
 let stage: MailboxStage;
-let ofHarper = '';
-let ofKern = '';
+let harperMessage = '';
+let kernMessage = '';
 
 before(async () => {
   stage = await mailboxStage();
@@ -60,25 +60,25 @@ before(async () => {
       contact,
     },
   ];
-  ofHarper = await stage.put('From: Sarah <sarah@example.org>\nSubject: Lease\n\nText\n', {
+  harperMessage = await stage.put('From: Sarah <sarah@example.org>\nSubject: Lease\n\nText\n', {
     atMs: Date.now() - 1000,
   });
-  ofKern = await stage.put('From: Jens Kern <jens@kern.example>\nSubject: Contract\n\nText\n');
+  kernMessage = await stage.put('From: Jens Kern <jens@kern.example>\nSubject: Contract\n\nText\n');
 });
 after(() => stage?.close());
 
-const firmOn = async (visitor: Visitor, path: string): Promise<string | undefined> =>
+const readFirmFromTitle = async (visitor: Visitor, path: string): Promise<string | undefined> =>
   /· ([^<]*)<\/title>/.exec(await (await visitor.get(path)).text())?.[1];
 
 it("shows the host name's branding before sign-in, and the sender's afterwards", async () => {
   const common = visitorAt(stage.shared.url);
   const own = visitorAt(stage.url);
-  assert.equal(await firmOn(common, '/'), 'Harper Lane');
-  assert.equal(await firmOn(own, '/'), 'Kanzlei Kern');
+  assert.equal(await readFirmFromTitle(common, '/'), 'Harper Lane');
+  assert.equal(await readFirmFromTitle(own, '/'), 'Kanzlei Kern');
   await common.signIn(ADDRESS, PASSWORD);
   const seen = [];
-  for (const path of ['/inbox', `/letters/${ofHarper}`, '/account', `/letters/${ofKern}`, '/write'])
-    seen.push(await firmOn(common, path));
+  for (const path of ['/inbox', `/letters/${harperMessage}`, '/account', `/letters/${kernMessage}`, '/write'])
+    seen.push(await readFirmFromTitle(common, path));
   assert.deepEqual(seen, ['Kanzlei Kern', 'Harper Lane', 'Harper Lane', 'Kanzlei Kern', 'Kanzlei Kern']);
 });
 
@@ -105,9 +105,14 @@ it('fits a phone and the size limit with the largest logo and a full footer', as
   }
 });
 
-it('accepts a passkey at the host name where it was created, and leads there from another', async () => {
+it('accepts a passkey at the host name where it was created, and links to that host name from any other', async () => {
   const passkey = softwarePasskey(stage.url);
-  async function answer(visitor: Visitor, page: string, action: string, type: string): Promise<number> {
+  async function submitPasskey(
+    visitor: Visitor,
+    page: string,
+    action: string,
+    type: string,
+  ): Promise<number> {
     const text = await (await visitor.get(page)).text();
     const [, challenge = '', token = ''] =
       /data-challenge="([^"]+)"[\s\S]*?name="token" value="([^"]+)"/.exec(text) ?? [];
@@ -116,12 +121,12 @@ it('accepts a passkey at the host name where it was created, and leads there fro
   }
   const owner = await stage.signIn();
   await owner.post('/account/confirm', { token: await owner.token('/account'), password: PASSWORD });
-  assert.equal(await answer(owner, '/account/second', '/account/passkey', 'create'), 200);
+  assert.equal(await submitPasskey(owner, '/account/second', '/account/passkey', 'create'), 200);
 
   const common = visitorAt(stage.shared.url);
   await common.signIn(ADDRESS, PASSWORD);
   const prompt = await (await common.get('/second')).text();
   assert.ok(prompt.includes(`href="${stage.url}/inbox"`), prompt);
   assert.ok(!prompt.includes('data-passkey'), prompt);
-  assert.equal(await answer(await stage.signIn(), '/second', '/second', 'get'), 303);
+  assert.equal(await submitPasskey(await stage.signIn(), '/second', '/second', 'get'), 303);
 });

@@ -185,7 +185,7 @@ describe('a mailbox', () => {
       assert.equal((await stage.visitor.get(`/letters/${name}`)).status, 404, name);
   });
 
-  it('responds to an unknown path with a page that leads on', async () => {
+  it('responds to an unknown path with a page that links to the inbox', async () => {
     const response = await stage.visitor.get('/inbo');
     assert.equal(response.status, 404);
     assert.match(await response.text(), /<a href="\.\/">Go to your other messages/);
@@ -221,17 +221,17 @@ describe('a mailbox', () => {
 
   it('explains what to do about a damaged message, leaves it unread, and shows all others', async () => {
     const mail = buildMessage('Damaged', `Content-Type: text/plain\n\n${'All of it.\n'.repeat(10_000)}`);
-    const places = [8, -20]; // Damage the box that holds its key, then its text.
-    for (const place of places) {
+    const offsets = [8, -20]; // Damage the box that holds its key, then its text.
+    for (const offset of offsets) {
       const name = await stage.put(mail);
       const row = (await stage.store.getItem(stage.mailbox, name)) ?? assert.fail();
       const path = stage.store.filePath(stage.mailbox, row);
       const bytes = readFileSync(path);
-      const at = (bytes.length + place) % bytes.length;
-      bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at);
+      const index = (bytes.length + offset) % bytes.length;
+      bytes.writeUInt8(bytes.readUInt8(index) ^ 1, index);
       writeFileSync(path, bytes);
       const page = await get(`/letters/${name}`);
-      assert.match(page, /This message is damaged[\s\S]*ask the sender to send it again/, String(place));
+      assert.match(page, /This message is damaged[\s\S]*ask the sender to send it again/, String(offset));
       assert.equal((await stage.store.getItem(stage.mailbox, name))?.readAtMs, undefined);
       assert.equal((await stage.visitor.get('/inbox')).status, 200);
     }
@@ -243,20 +243,20 @@ describe('a mailbox', () => {
       { length: 60 },
       (_, i) => `Content-Type: multipart/mixed; boundary=b${i}\n\n--b${i}\n`,
     );
-    const odd = {
+    const unusualMessages = {
       'no structure': 'Content-Type: multipart/mixed\n\nwords\n',
       'odd charset': 'Content-Type: text/plain; charset=x-none\n\ncaf\u00e9\n',
       'a text of ten megabytes': `Content-Type: text/plain\n\n${'many words '.repeat(950_000)}\n`,
       '500 files': `Content-Type: multipart/mixed; boundary=x\n\n${many}--x--\n`,
       'too deep': deep.join(''),
     };
-    for (const [what, rest] of Object.entries(odd)) {
-      const name = await stage.put(buildMessage(what, rest));
-      const answer = await stage.visitor.get(`/letters/${name}`);
-      const page = await answer.text();
-      assert.equal(answer.status, 200, what);
-      const expected = what === 'too deep' ? 'cannot be displayed here' : what;
-      assert.ok(page.includes(expected) && page.length < 1_000_000, `${what}: ${page.length}`);
+    for (const [subject, rest] of Object.entries(unusualMessages)) {
+      const name = await stage.put(buildMessage(subject, rest));
+      const response = await stage.visitor.get(`/letters/${name}`);
+      const page = await response.text();
+      assert.equal(response.status, 200, subject);
+      const expected = subject === 'too deep' ? 'cannot be displayed here' : subject;
+      assert.ok(page.includes(expected) && page.length < 1_000_000, `${subject}: ${page.length}`);
     }
   });
 });

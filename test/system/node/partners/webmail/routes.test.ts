@@ -30,9 +30,9 @@ interface Route {
   readonly url: string;
 }
 
-const ODD = 'plimbavor';
+const MARKER = 'plimbavor';
 const OTHER = 'tom@elsewhere.example';
-const MESSAGE = `From: "${ODD}" <anna@example.org>\nSubject: ${ODD}\nContent-Type: text/plain; name="${ODD}.txt"\n\n${ODD}\n`;
+const MESSAGE = `From: "${MARKER}" <anna@example.org>\nSubject: ${MARKER}\nContent-Type: text/plain; name="${MARKER}.txt"\n\n${MARKER}\n`;
 
 /** The routes of all servers that `start` starts in this process. */
 async function readRoutes(
@@ -40,18 +40,18 @@ async function readRoutes(
 ): Promise<{ routes: Route[]; apps: FastifyInstance[] }> {
   const routes: Route[] = [];
   const apps: FastifyInstance[] = [];
-  const follow = (message: unknown): void => {
+  const onInitialization = (message: unknown): void => {
     const { fastify } = message as { fastify: FastifyInstance };
     apps.push(fastify);
     fastify.addHook('onRoute', ({ method, url }) => {
       for (const verb of [method].flat()) routes.push({ method: verb, url });
     });
   };
-  subscribe('fastify.initialization', follow);
+  subscribe('fastify.initialization', onInitialization);
   try {
     await start();
   } finally {
-    unsubscribe('fastify.initialization', follow);
+    unsubscribe('fastify.initialization', onInitialization);
   }
   return { routes, apps };
 }
@@ -87,14 +87,14 @@ describe('a webmail server', () => {
     const page = await (await stage.visitor.get('/write')).text();
     const form = new FormData();
     const [, token = ''] = /<form[^>]*id="reply"[\s\S]*?name="token" value="([^"]+)"/.exec(page) ?? [];
-    for (const [name, value] of Object.entries({ token, kind: 'new', message: ODD }))
+    for (const [name, value] of Object.entries({ token, kind: 'new', message: MARKER }))
       form.append(name, value);
-    const kept = await stage.visitor.get('/draft', {
+    const saved = await stage.visitor.get('/draft', {
       method: 'POST',
       body: form,
       headers: { accept: 'application/json' },
     });
-    ({ name: draft } = (await kept.json()) as { name: string });
+    ({ name: draft } = (await saved.json()) as { name: string });
     assert.match(draft, /^d\./);
     await stage.openAccount(OTHER);
   });
@@ -148,7 +148,7 @@ describe('a webmail server', () => {
   }
 
   async function requestAllRoutes(
-    askOne: (place: string, init: RequestInit) => Promise<Response>,
+    sendRequest: (path: string, init: RequestInit) => Promise<Response>,
     token: () => Promise<string>,
   ): Promise<void> {
     const before = await snapshotStore();
@@ -156,14 +156,14 @@ describe('a webmail server', () => {
       const own = await token();
       const bodies = method === 'POST' ? buildBodies(own) : [undefined];
       for (const body of bodies) {
-        const answer = await askOne(fillRouteParams(url), {
+        const response = await sendRequest(fillRouteParams(url), {
           method,
           redirect: 'manual',
           ...(body && { body }),
         });
-        const text = [...answer.headers, await answer.text()].join('\n');
-        assert.notEqual(answer.status, 500, `${method} ${url}`);
-        assert.ok(!text.includes(ODD), `${method} ${url}: ${text}`);
+        const text = [...response.headers, await response.text()].join('\n');
+        assert.notEqual(response.status, 500, `${method} ${url}`);
+        assert.ok(!text.includes(MARKER), `${method} ${url}: ${text}`);
       }
       assert.deepEqual(await snapshotStore(), before, `${method} ${url}`);
     }
@@ -178,7 +178,7 @@ describe('a webmail server', () => {
   it('reveals nothing to an anonymous client or an administrator', async () => {
     for (const cookie of ['', `sealgate=${'o'.repeat(43)}; sealgate-mailbox=${'o'.repeat(43)}`])
       await requestAllRoutes(
-        (place, init) => fetch(new URL(place, stage.url), { ...init, headers: { cookie } }),
+        (path, init) => fetch(new URL(path, stage.url), { ...init, headers: { cookie } }),
         async () => 'none',
       );
   });
@@ -190,7 +190,7 @@ describe('a webmail server', () => {
       if (!(await (await other.get('/account')).text()).includes(OTHER)) other = await stage.signIn(OTHER);
       return other.token('/account');
     };
-    await requestAllRoutes((place, init) => other.get(place, init), refreshToken);
+    await requestAllRoutes((path, init) => other.get(path, init), refreshToken);
   });
 
   it('opens a session once and for one address, however its path is spelled', async () => {
@@ -203,13 +203,13 @@ describe('a webmail server', () => {
       browser: '',
       peer: '',
     };
-    for (const place of ['/open', '/open?', '/%6fpen']) {
+    for (const path of ['/open', '/open?', '/%6fpen']) {
       const init = {
         method: 'POST',
         body: JSON.stringify(form),
         headers: { 'content-type': 'application/json' },
       };
-      assert.equal((await other.get(place, init)).status, 403, place);
+      assert.equal((await other.get(path, init)).status, 403, path);
     }
     assert.ok((await (await other.get('/account')).text()).includes(OTHER));
   });
@@ -229,15 +229,18 @@ describe('a webmail server', () => {
     });
     const { certificate, key } = await createTlsIdentity('stranger', Date.now());
     try {
-      for (const shown of [{}, { cert: certificate, key }])
+      for (const clientCredentials of [{}, { cert: certificate, key }])
         for (const { method, url } of link.routes) {
-          const agent = new Agent({ ...shown, rejectUnauthorized: false });
+          const agent = new Agent({ ...clientCredentials, rejectUnauthorized: false });
           const path = fillRouteParams(url);
           const status = await new Promise((resolve, reject) => {
-            const outgoing = ask({ agent, host: '127.0.0.1', port: server.port, method, path }, (answer) => {
-              answer.resume();
-              resolve(answer.statusCode);
-            });
+            const outgoing = ask(
+              { agent, host: '127.0.0.1', port: server.port, method, path },
+              (response) => {
+                response.resume();
+                resolve(response.statusCode);
+              },
+            );
             outgoing.once('error', reject).end();
           });
           agent.destroy();

@@ -74,7 +74,7 @@ describe('an address with two mailboxes', () => {
     assert.deepEqual(await stage.store.listItems(second.mailbox), []);
   });
 
-  it('allows five guesses in all, and signing in to one mailbox earns none at the other', async () => {
+  it('allows five wrong passwords across both mailboxes, and a sign-in to one does not reset the count', async () => {
     const address = 'guessed@client.example';
     const own = await stage.openAccount(address);
     await stage.openAccount(address, SUFFIX, OTHER_PASSWORD);

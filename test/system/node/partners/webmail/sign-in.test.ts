@@ -73,14 +73,14 @@ describe('signing in to webmail', () => {
     form.append('file', new Blob(['photo']), 'photo.jpg');
     await visitor.post('/sign-out', { token: await visitor.token('/account') });
     let back = '';
-    const isBack = async (): Promise<boolean> => {
+    const isTextRestored = async (): Promise<boolean> => {
       const headers = { accept: 'text/html,*/*' };
       const late = await visitor.get('/write?kind=new&about=', { method: 'POST', body: form, headers });
       assert.equal(late.status, 401);
       back = await late.text();
       return back.includes('<textarea');
     };
-    await until(isBack, 10_000, () => back); // The session may just be ending.
+    await until(isTextRestored, 10_000, () => back); // The session may just be ending.
     assert.match(back, /Typed &lt;for&gt; an hour\.\r?\n\r?\nDone\.<\/textarea>/);
     const again = new FormData();
     for (const [, name = '', value = ''] of back.matchAll(/type="hidden" name="(\w+)" value="([^"]*)"/g))
@@ -96,9 +96,9 @@ describe('signing in to webmail', () => {
 
   it('gives the same response for a wrong password and an unknown account', async () => {
     const failurePage = async (address: string): Promise<string> => {
-      const answer = await visitorAt(stage.url).signIn(address, 'wrong');
-      assert.equal(answer.status, 403);
-      return (await answer.text()).replaceAll(address, '');
+      const response = await visitorAt(stage.url).signIn(address, 'wrong');
+      assert.equal(response.status, 403);
+      return (await response.text()).replaceAll(address, '');
     };
     assert.equal(await failurePage(ADDRESS), await failurePage('nobody@client.example'));
   });
@@ -107,7 +107,7 @@ describe('signing in to webmail', () => {
     const first = await stage.signIn();
     const second = await stage.signIn();
     const foreign = await second.token('/account');
-    const places = [
+    const paths = [
       'account',
       'account/second',
       'account/app',
@@ -116,13 +116,13 @@ describe('signing in to webmail', () => {
       'inbox',
       'second',
     ];
-    for (const place of places) {
-      const page = await (await fetch(`${stage.url}/${place}`, cookieless)).text();
-      assert.ok(page.includes('name="password"'), place);
-      assert.ok(!page.includes(ADDRESS), place);
-      const posted = await first.post(`/${place}`, { token: foreign, password: PASSWORD });
-      assert.ok([403, 404].includes(posted.status) || place === 'second', `${place} ${posted.status}`);
-      assert.equal((await fetch(`${stage.url}/${place}`, { method: 'DELETE' })).status, 404, place);
+    for (const path of paths) {
+      const page = await (await fetch(`${stage.url}/${path}`, cookieless)).text();
+      assert.ok(page.includes('name="password"'), path);
+      assert.ok(!page.includes(ADDRESS), path);
+      const posted = await first.post(`/${path}`, { token: foreign, password: PASSWORD });
+      assert.ok([403, 404].includes(posted.status) || path === 'second', `${path} ${posted.status}`);
+      assert.equal((await fetch(`${stage.url}/${path}`, { method: 'DELETE' })).status, 404, path);
     }
     const headers = { 'sec-fetch-site': 'cross-site' };
     const posted = await fetch(`${stage.url}/sign-in`, {
@@ -150,8 +150,8 @@ describe('signing in to webmail', () => {
   it('asks for an authenticator code, accepts each one once, and accepts a recovery code', async () => {
     const visitor = await stage.signIn();
     const token = await visitor.token('/account');
-    for (const place of ['app', 'passkey', 'recovery'])
-      assert.equal((await visitor.post(`/account/${place}`, { token })).status, 403, 'needs the password');
+    for (const path of ['app', 'passkey', 'recovery'])
+      assert.equal((await visitor.post(`/account/${path}`, { token })).status, 403, 'needs the password');
     assert.equal((await visitor.post('/account/confirm', { token, password: 'wrong' })).status, 403);
     assert.doesNotMatch(await (await visitor.get('/account/app')).text(), /otpauth/);
     await visitor.post('/account/confirm', { token, password: PASSWORD });
@@ -209,8 +209,8 @@ describe('signing in to webmail', () => {
       (await visitor.post('/account/delete', { token, password })).status;
     for (let i = 0; i < 6; i++) assert.equal(await guess(`wrong ${i}`), 403);
     assert.ok([401, 403].includes(await guess(PASSWORD)), 'also the right one comes too late');
-    const isOut = async (): Promise<boolean> => (await visitor.get('/inbox')).status === 401;
-    await until(isOut, 10_000, () => 'still signed in');
+    const isSignedOut = async (): Promise<boolean> => (await visitor.get('/inbox')).status === 401;
+    await until(isSignedOut, 10_000, () => 'still signed in');
   });
 
   it('deletes the account and all its content, only with the right password', async () => {

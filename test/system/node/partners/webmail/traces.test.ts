@@ -30,12 +30,12 @@ import { readCommand, tracesIn, tracesInFolder, tracesInMemory, withChildren } f
 
 const WAIT_MS = 90_000;
 /** One marker occurs in all content, and the other in her passwords. */
-const ODD = 'plimbavor';
-const SECRET = 'quornictul';
-const MIA = `mia.${ODD}@client.example`;
-const INITIAL_PASSWORD = `told-${SECRET}-7391`;
-const CHOSEN = `green ${SECRET} over seven hills`;
-const WORDS = [ODD, SECRET];
+const CONTENT_MARKER = 'plimbavor';
+const PASSWORD_MARKER = 'quornictul';
+const MIA = `mia.${CONTENT_MARKER}@client.example`;
+const INITIAL_PASSWORD = `told-${PASSWORD_MARKER}-7391`;
+const CHOSEN_PASSWORD = `green ${PASSWORD_MARKER} over seven hills`;
+const MARKERS = [CONTENT_MARKER, PASSWORD_MARKER];
 
 let server: WebmailServer;
 let gateway: TestCourier;
@@ -56,19 +56,19 @@ async function deliver(route: WebmailRoute): Promise<void> {
   const item = { name: 'm.1', atMs: Date.now(), expiresAtMs: Date.now() + 86_400_000_000 };
   const deliveryJson = Buffer.from(JSON.stringify({ v: 1, record, item } satisfies Delivery));
   const mail = Buffer.from(
-    `From: ${ODD} <anna@example.org>\r\nSubject: A ${ODD}\r\nContent-Type: multipart/mixed; boundary=x\r\n\r\n--x\r\n\r\n` +
-      `One ${ODD}.\r\n--x\r\nContent-Disposition: attachment; filename=${ODD}.txt\r\n\r\nIts ${ODD}.\r\n--x--\r\n`,
+    `From: ${CONTENT_MARKER} <anna@example.org>\r\nSubject: A ${CONTENT_MARKER}\r\nContent-Type: multipart/mixed; boundary=x\r\n\r\n--x\r\n\r\n` +
+      `One ${CONTENT_MARKER}.\r\n--x\r\nContent-Disposition: attachment; filename=${CONTENT_MARKER}.txt\r\n\r\nIts ${CONTENT_MARKER}.\r\n--x--\r\n`,
   );
   const header: MessageHeader = {
     v: 1,
-    from: `${ODD} <anna@example.org>`,
+    from: `${CONTENT_MARKER} <anna@example.org>`,
     to: MIA,
     cc: '',
-    subject: `A ${ODD}`,
+    subject: `A ${CONTENT_MARKER}`,
     atMs: item.atMs,
     sizeBytes: mail.length,
     files: 1,
-    fileNames: [`${ODD}.txt`],
+    fileNames: [`${CONTENT_MARKER}.txt`],
     writer: 'anna@example.org',
     messageId: '',
   };
@@ -108,26 +108,27 @@ it('a webmail server keeps nothing readable of a user who has signed out', async
 
   const visitor = visitorAt(server.url);
   assert.equal((await visitor.signIn(MIA, INITIAL_PASSWORD)).status, 303);
-  const form = { token: await visitor.token('/password'), password: CHOSEN, again: CHOSEN };
+  const form = { token: await visitor.token('/password'), password: CHOSEN_PASSWORD, again: CHOSEN_PASSWORD };
   assert.equal((await visitor.post('/password', form)).status, 303);
-  assert.ok((await (await visitor.get('/inbox')).text()).includes(`A ${ODD}`));
-  assert.ok((await (await visitor.get('/letters/m.1')).text()).includes(`One ${ODD}.`));
-  assert.ok((await (await visitor.get('/letters/m.1/files/0')).text()).includes(`Its ${ODD}.`));
-  const typed = { message: `No ${ODD} here.` };
-  const photo = { [`${ODD}.jpg`]: Buffer.from(ODD) };
-  const answer = await filledForm(visitor, '/write?kind=answer&about=m.1', typed, photo);
-  assert.equal((await visitor.post(answer.action, answer.form)).status, 303);
+  assert.ok((await (await visitor.get('/inbox')).text()).includes(`A ${CONTENT_MARKER}`));
+  assert.ok((await (await visitor.get('/letters/m.1')).text()).includes(`One ${CONTENT_MARKER}.`));
+  assert.ok((await (await visitor.get('/letters/m.1/files/0')).text()).includes(`Its ${CONTENT_MARKER}.`));
+  const typed = { message: `No ${CONTENT_MARKER} here.` };
+  const photo = { [`${CONTENT_MARKER}.jpg`]: Buffer.from(CONTENT_MARKER) };
+  const reply = await filledForm(visitor, '/write?kind=answer&about=m.1', typed, photo);
+  assert.equal((await visitor.post(reply.action, reply.form)).status, 303);
 
   const all = withChildren(process.pid).slice(1);
-  const own = all.find((pid) => readCommand(pid).includes('webmail')) ?? assert.fail('no webmail process');
-  assert.deepEqual(tracesInMemory(own, WORDS), [], 'while she is there');
-  const holders = withChildren(own).filter((pid) => tracesInMemory(pid, WORDS).length > 0);
+  const serverPid =
+    all.find((pid) => readCommand(pid).includes('webmail')) ?? assert.fail('no webmail process');
+  assert.deepEqual(tracesInMemory(serverPid, MARKERS), [], 'while she is there');
+  const holders = withChildren(serverPid).filter((pid) => tracesInMemory(pid, MARKERS).length > 0);
   assert.ok(holders.length >= 2, 'her session and the process for browsers have it meanwhile');
   assert.equal((await visitor.post('/sign-out', { token: await visitor.token('/account') })).status, 303);
   const haveHoldersExited = (): boolean => holders.every((pid) => readCommand(pid).join('') === '');
   await until(haveHoldersExited, WAIT_MS, () => holders.map((pid) => readCommand(pid).at(-2)).join('\n'));
-  for (const pid of withChildren(own))
-    assert.deepEqual(tracesInMemory(pid, WORDS), [], readCommand(pid).slice(-2).join(' '));
-  assert.deepEqual(tracesInFolder(server.folder, WORDS), []);
-  assert.deepEqual(tracesIn(Buffer.from(server.output()), WORDS), []);
+  for (const pid of withChildren(serverPid))
+    assert.deepEqual(tracesInMemory(pid, MARKERS), [], readCommand(pid).slice(-2).join(' '));
+  assert.deepEqual(tracesInFolder(server.folder, MARKERS), []);
+  assert.deepEqual(tracesIn(Buffer.from(server.output()), MARKERS), []);
 });

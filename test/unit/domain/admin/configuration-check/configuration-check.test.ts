@@ -67,7 +67,7 @@ describe('a method that cannot work', () => {
     assert.deepEqual(codes(DEFAULT_RULE_SET, { ...noServer, webmailUrl: null, hasSmsProvider: false }), []);
   });
 
-  it('is named with its cause, in demo mode too, and no longer once that is removed', () => {
+  it('is reported with its cause, in demo mode too, until the cause is removed', () => {
     assert.deepEqual(codes(WEBMAIL, noServer), ['webmail-no-server bounce']);
     assert.deepEqual(codes(WEBMAIL, { ...noServer, isDemo: true }), ['webmail-no-server bounce']);
     assert.deepEqual(codes(WEBMAIL, { webmailUrl: null }), ['webmail-no-url bounce']);

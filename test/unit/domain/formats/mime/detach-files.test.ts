@@ -16,13 +16,13 @@ function multipart(type: string, ...parts: readonly string[]): string {
   return `Content-Type: ${type}; boundary=${boundary}\r\n\r\n${body}--${boundary}--`;
 }
 
-/** Returns the names of the detachable files, and the message without those in `out`. */
-function detach(mail: string, ...out: readonly string[]): { loose: string[]; rest: string } {
+/** Returns the names of the detachable files, and the message without those in `namesToRemove`. */
+function detach(mail: string, ...namesToRemove: readonly string[]): { loose: string[]; rest: string } {
   const octets = toOctets(Buffer.from(mail));
   const parsed = parseMime(octets);
   assert.ok(parsed.kind === 'continue');
   const loose = findDetachableFiles(parsed.value);
-  const files = new Set(loose.filter((part) => out.includes(getFileName(part))));
+  const files = new Set(loose.filter((part) => namesToRemove.includes(getFileName(part))));
   const detached = detachFiles(octets, parsed.value, files);
   return {
     loose: loose.map(getFileName).filter((name) => name !== ''),

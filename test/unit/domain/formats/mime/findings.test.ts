@@ -50,9 +50,9 @@ describe('findings', () => {
   });
   it('include any single octet, wherever it stands among plain lines', () => {
     const plain = Buffer.from('From: a line\r\nof some length, and\r\n\r\nmore\r\n');
-    for (let at = 0; at < plain.length; at++) {
+    for (let offset = 0; offset < plain.length; offset++) {
       for (let byte = 0; byte < 256; byte++) {
-        const bytes = Buffer.from(plain).fill(byte, at, at + 1);
+        const bytes = Buffer.from(plain).fill(byte, offset, offset + 1);
         const text = bytes.toString('latin1');
         assert.deepEqual(inspectForTransport([bytes]), referenceFindings(text));
         assert.equal(
@@ -73,12 +73,12 @@ describe('findings', () => {
       assert.equal(isSevenBit(inspectForTransport([Buffer.from(text)])), false, text.slice(0, 5));
     }
   });
-  it('about line endings are repaired without changing anything else', async () => {
+  it('of bare line endings are repaired by a conversion to CRLF that changes nothing else', async () => {
     const text = fc.string({ unit: fc.constantFrom('a', 'words', '\r', '\n', '\r\n'), maxLength: 40 });
     await fc.assert(
       fc.property(text, fc.integer({ min: 1, max: 30 }), (value, size) => {
-        const mended = joinBytes(lineEndsToCrlf(inChunks(Buffer.from(value), size).chunks())).toString();
-        assert.equal(mended, value.replace(/\r\n|\r|\n/g, '\r\n'));
+        const repaired = joinBytes(lineEndsToCrlf(inChunks(Buffer.from(value), size).chunks())).toString();
+        assert.equal(repaired, value.replace(/\r\n|\r|\n/g, '\r\n'));
       }),
       { seed: 8, numRuns: 3_000 },
     );

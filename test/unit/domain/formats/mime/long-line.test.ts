@@ -22,7 +22,8 @@ describe('a long line', () => {
       const bytes = Buffer.from(mail);
       for (const size of [1, 7, 998, 999, 1000, 1001, 4096, 100_000]) {
         const pieces: Uint8Array[] = [];
-        for (let at = 0; at < bytes.length; at += size) pieces.push(bytes.subarray(at, at + size));
+        for (let offset = 0; offset < bytes.length; offset += size)
+          pieces.push(bytes.subarray(offset, offset + size));
         assert.equal(hasLongLine(pieces), isLong, `in pieces of ${size}`);
       }
     });

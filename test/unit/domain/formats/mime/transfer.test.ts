@@ -83,13 +83,13 @@ describe('base64', () => {
       for (const group of text.match(/[^=]+/g) ?? []) out.push(Buffer.from(group, 'base64'));
       return Buffer.concat(out);
     };
-    const some = fc.array(fc.constantFrom(...Buffer.from('AbC9+/_-= \r\n\r\n=!\u00ff', 'latin1')), {
+    const noisyBytes = fc.array(fc.constantFrom(...Buffer.from('AbC9+/_-= \r\n\r\n=!\u00ff', 'latin1')), {
       maxLength: 300,
     });
     const line = fc.constantFrom('AbC9\r\n', 'AbC9\n', 'AbC9+\n', 'AbC\r\n', 'Ab\nC\n', 'AbC=\n', 'A=C9\r\n', 'A!C9\n'); // biome-ignore format: a table
     const lines = fc.array(line, { maxLength: 30 }).map((list) => [...Buffer.from(list.join(''))]);
     await fc.assert(
-      fc.property(fc.oneof(some, lines), pieceBytes, (list, size) => {
+      fc.property(fc.oneof(noisyBytes, lines), pieceBytes, (list, size) => {
         const bytes = Uint8Array.from(list);
         assert.deepEqual(joinBytes(decodeBase64(inChunks(bytes, size).chunks())), referenceDecode(bytes));
       }),

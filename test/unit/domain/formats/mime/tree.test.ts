@@ -29,30 +29,30 @@ function assertPartition(entity: MimeEntity, sizeBytes: number): void {
   );
   assert.equal(entity.header.start, start);
   assert.equal(entity.header.end, headerEnd);
-  let at = start;
+  let offset = start;
   const lines = [...entity.header.fields, ...entity.header.malformed].sort((a, b) => a.start - b.start);
   for (const line of lines) {
-    assert.equal(line.start, at);
-    at = line.end;
+    assert.equal(line.start, offset);
+    offset = line.end;
   }
-  assert.equal(at, headerEnd);
+  assert.equal(offset, headerEnd);
   if (entity.children.length === 0) {
     assert.equal(preambleEnd, end);
     assert.equal(epilogueStart, end);
     return;
   }
-  at = isMultipart ? preambleEnd : bodyStart;
-  assert.ok(bodyStart <= at && at <= epilogueStart && epilogueStart <= end);
+  offset = isMultipart ? preambleEnd : bodyStart;
+  assert.ok(bodyStart <= offset && offset <= epilogueStart && epilogueStart <= end);
   for (const child of entity.children) {
-    assert.ok(at <= child.start && child.end <= end, 'child inside, behind the one before');
+    assert.ok(offset <= child.start && child.end <= end, 'child inside, behind the one before');
     if (!isMultipart) {
       assert.equal(child.start, bodyStart);
       assert.equal(child.end, end);
     }
     assertPartition(child, sizeBytes);
-    at = child.end;
+    offset = child.end;
   }
-  if (isMultipart) assert.ok(at <= epilogueStart);
+  if (isMultipart) assert.ok(offset <= epilogueStart);
 }
 
 describe('the MIME tree', () => {
@@ -126,6 +126,7 @@ describe('the MIME tree', () => {
   it('finds empty parts', () => {
     const bytes = fixture('empty-parts.eml');
     const root = parseEntity(bytes);
+    // The size of each part, and the size of its body.
     assert.deepEqual(
       root.children.map((c) => [c.end - c.start, c.end - c.bodyStart]),
       [
@@ -154,7 +155,7 @@ describe('the MIME tree', () => {
 });
 
 describe('the limits of the MIME tree', () => {
-  const tooComplex = (bytes: Buffer, detail: RegExp): void => {
+  const assertTooComplex = (bytes: Buffer, detail: RegExp): void => {
     const result = parseMime(toOctets(bytes));
     assert.ok(result.kind === 'failed' && result.name === 'too-complex');
     assert.match(result.detail, detail);
@@ -166,25 +167,28 @@ describe('the limits of the MIME tree', () => {
       return mail(`${text}\nleaf\n`);
     };
     assert.equal([...walkEntities(parseEntity(buildNested(DEPTH_MAX)))].length, DEPTH_MAX);
-    tooComplex(buildNested(DEPTH_MAX + 1), /deeper/);
-    tooComplex(mail('Content-Type: message/rfc822\n\n'.repeat(DEPTH_MAX + 1)), /deeper/);
+    assertTooComplex(buildNested(DEPTH_MAX + 1), /deeper/);
+    assertTooComplex(mail('Content-Type: message/rfc822\n\n'.repeat(DEPTH_MAX + 1)), /deeper/);
   });
   it('apply to the number of parts', () => {
     const parts = (n: number) =>
       mail(`Content-Type: multipart/mixed; boundary=b\n\n${'--b\n\nx\n'.repeat(n)}--b--\n`);
     assert.equal(parseEntity(parts(PARTS_MAX - 1)).children.length, PARTS_MAX - 1);
-    tooComplex(parts(PARTS_MAX), /parts/);
+    assertTooComplex(parts(PARTS_MAX), /parts/);
   });
   it('apply to the size and number of header fields', () => {
-    tooComplex(mail(`A: ${'x'.repeat(HEADER_BYTES_MAX)}\n\n`), /longer/);
-    tooComplex(Buffer.alloc(HEADER_BYTES_MAX + 1, 0x78), /longer/);
-    tooComplex(mail(`${'A: b\n'.repeat(HEADER_FIELDS_MAX + 1)}\n`), /fields/);
+    assertTooComplex(mail(`A: ${'x'.repeat(HEADER_BYTES_MAX)}\n\n`), /longer/);
+    assertTooComplex(Buffer.alloc(HEADER_BYTES_MAX + 1, 0x78), /longer/);
+    assertTooComplex(mail(`${'A: b\n'.repeat(HEADER_FIELDS_MAX + 1)}\n`), /fields/);
     assert.equal(
       parseEntity(mail(`${'A: b\n'.repeat(HEADER_FIELDS_MAX)}\n`)).header.fields.length,
       HEADER_FIELDS_MAX,
     );
     const part = `--b\nX: ${'y'.repeat(HEADER_BYTES_MAX - 10)}\n\n`;
-    tooComplex(mail(`Content-Type: multipart/mixed; boundary=b\n\n${part.repeat(20)}`), /total header size/);
+    assertTooComplex(
+      mail(`Content-Type: multipart/mixed; boundary=b\n\n${part.repeat(20)}`),
+      /total header size/,
+    );
   });
   it('also bound the parsing time', () => {
     const started = process.cpuUsage(); // CPU time, so that a busy machine does not matter.

@@ -219,8 +219,11 @@ describe('unreadable content', () => {
 
   it('is preserved if the start of any of its files is damaged, which would lose a file', () => {
     const start = Buffer.of(2, 0x02, 0x90);
-    for (const at of [whole.indexOf(start), whole.lastIndexOf(start)])
-      assert.match(expectUnchanged(outlookMail(Buffer.from(whole).fill(0, at, at + 3), 'x'))[0]!, /corrupt/);
+    for (const offset of [whole.indexOf(start), whole.lastIndexOf(start)])
+      assert.match(
+        expectUnchanged(outlookMail(Buffer.from(whole).fill(0, offset, offset + 3), 'x'))[0]!,
+        /corrupt/,
+      );
   });
 
   it('is left alone if a signature covers it', () => {

@@ -35,7 +35,7 @@ const atom = fc.constantFrom(
   '\\b',
   '\\B',
 );
-const isPlace = (part: string): boolean => /^(?:\^|\$|\\b|\\B)$/i.test(part);
+const isAssertion = (part: string): boolean => /^(?:\^|\$|\\b|\\B)$/i.test(part);
 const quantifier = fc.constantFrom('', '', '', '*', '+', '?', '{2}', '{1,3}', '{2,}', '*?', '{0,1}?');
 const { expression } = fc.letrec<{ expression: string; sequence: string; part: string }>((tie) => ({
   expression: fc.array(tie('sequence'), { minLength: 1, maxLength: 3 }).map((all) => all.join('|')),
@@ -49,7 +49,7 @@ const { expression } = fc.letrec<{ expression: string; sequence: string; part: s
       ),
       quantifier,
     )
-    .map(([term, times]) => (isPlace(term) ? term : term + times)),
+    .map(([term, times]) => (isAssertion(term) ? term : term + times)),
 }));
 const text = fc.array(
   fc.constantFrom('a', 'b', 'A', 's', 'k', 'ß', '1', ' ', '-', '.', ']', '_', '😀', '\n'),

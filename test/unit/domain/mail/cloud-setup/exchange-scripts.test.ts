@@ -187,25 +187,32 @@ describe('the undo script', () => {
   const choice = fc.boolean();
   it('restores the tenant whichever options were chosen, and is idempotent', async () => {
     await fc.assert(
-      fc.property(choice, choice, choice, choice, choice, (a, b, c, isOn, isTrusted) => {
-        const setup: ExchangeSetup = {
-          ...SETUP,
-          mx: a ? 'cloud' : 'gateway',
-          choices: { meetingsPass: b, noTnef: c, onlyFromGateway: !b },
-        };
-        const tenant = usedTenant();
-        if (isTrusted) tenant.sealers.push('contoso.example'); // Added by someone else, so it must stay.
-        const before = getState(tenant);
-        run(exchangeScript(setup), tenant, ...(isOn ? ['SwitchOn'] : []));
-        assert.notDeepEqual(getState(tenant), before);
-        assert.equal(run(exchangeUndoScript(setup), tenant).error, null);
-        assert.ok(!tenant.rules.some((rule) => rule.RouteMessageOutboundConnector));
-        assert.ok(tenant.inbound.some(({ Name }) => Name === 'Sealgate contoso: from gateway'));
-        for (const _ of ['once', 'again']) {
-          assert.equal(run(exchangeUndoScript(setup), tenant, 'Finish').error, null);
-          assert.deepEqual(getState(tenant), before);
-        }
-      }),
+      fc.property(
+        choice,
+        choice,
+        choice,
+        choice,
+        choice,
+        (isCloudMx, meetingsPass, noTnef, isOn, isTrusted) => {
+          const setup: ExchangeSetup = {
+            ...SETUP,
+            mx: isCloudMx ? 'cloud' : 'gateway',
+            choices: { meetingsPass, noTnef, onlyFromGateway: !meetingsPass },
+          };
+          const tenant = usedTenant();
+          if (isTrusted) tenant.sealers.push('contoso.example'); // Added by someone else, so it must stay.
+          const before = getState(tenant);
+          run(exchangeScript(setup), tenant, ...(isOn ? ['SwitchOn'] : []));
+          assert.notDeepEqual(getState(tenant), before);
+          assert.equal(run(exchangeUndoScript(setup), tenant).error, null);
+          assert.ok(!tenant.rules.some((rule) => rule.RouteMessageOutboundConnector));
+          assert.ok(tenant.inbound.some(({ Name }) => Name === 'Sealgate contoso: from gateway'));
+          for (const _ of ['once', 'again']) {
+            assert.equal(run(exchangeUndoScript(setup), tenant, 'Finish').error, null);
+            assert.deepEqual(getState(tenant), before);
+          }
+        },
+      ),
       { seed: 1, numRuns: 16 },
     );
   });

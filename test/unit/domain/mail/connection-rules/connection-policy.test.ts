@@ -10,7 +10,7 @@ import { readConnectionRules } from '#domain/mail/connection-rules/connection-ru
 import { resolveDnsChecks } from '#domain/mail/connection-rules/receive-limits.ts';
 import { createPeerMatcher } from '#node/platform/auth/peer-list.ts';
 
-const visit: ClientConnection = {
+const connection: ClientConnection = {
   peer: '192.0.2.7',
   listener: 'outside',
   localAddress: '198.51.100.1',
@@ -40,13 +40,13 @@ describe('connection rules', () => {
       },
       { name: 'others' },
     ]);
-    assert.equal(ruleFor(visit)?.rule.name, 'net');
-    assert.equal(ruleFor({ ...visit, listener: 'inside' })?.rule.name, 'one');
-    assert.equal(ruleFor({ ...visit, peer: '2001:db8::5' })?.rule.name, 'net');
-    assert.equal(ruleFor({ ...visit, localPort: 587 })?.rule.name, 'others');
-    assert.equal(ruleFor({ ...visit, localAddress: '198.51.100.9' })?.rule.name, 'others');
-    assert.equal(ruleFor({ ...visit, peer: 'unknown' })?.rule.name, 'others');
-    assert.equal(find([])(visit), null);
+    assert.equal(ruleFor(connection)?.rule.name, 'net');
+    assert.equal(ruleFor({ ...connection, listener: 'inside' })?.rule.name, 'one');
+    assert.equal(ruleFor({ ...connection, peer: '2001:db8::5' })?.rule.name, 'net');
+    assert.equal(ruleFor({ ...connection, localPort: 587 })?.rule.name, 'others');
+    assert.equal(ruleFor({ ...connection, localAddress: '198.51.100.9' })?.rule.name, 'others');
+    assert.equal(ruleFor({ ...connection, peer: 'unknown' })?.rule.name, 'others');
+    assert.equal(find([])(connection), null);
   });
 
   it('restrict senders and recipients', () => {
@@ -59,7 +59,7 @@ describe('connection rules', () => {
         },
         recipients: { refused: '/^ceo@/' },
       },
-    ])(visit);
+    ])(connection);
     assert.equal(rule?.checkSender('Scan@example.org'), null);
     assert.equal(rule?.checkSender('x@new.devices.example.org'), null);
     assert.equal(rule?.checkSender('x@old.devices.example.org')?.code, 550);
@@ -67,7 +67,7 @@ describe('connection rules', () => {
     assert.equal(rule?.checkSender(null), null, 'a report has no sender');
     assert.equal(rule?.checkRecipient('ceo@example.org')?.code, 550);
     assert.equal(rule?.checkRecipient('all@example.org'), null);
-    const noReports = find([{ name: 'x', senders: { refused: '<>' } }])(visit);
+    const noReports = find([{ name: 'x', senders: { refused: '<>' } }])(connection);
     assert.equal(noReports?.checkSender(null)?.code, 550);
     assert.equal(noReports?.checkSender('a@example.org'), null);
   });
@@ -75,7 +75,7 @@ describe('connection rules', () => {
   it('test the route that a message has taken', () => {
     const rule = find([
       { name: 'x', received: { most: 2, forbidden: ['relay.bad.example', '203.0.113.9'] } },
-    ])(visit);
+    ])(connection);
     const line = 'from a.example ([192.0.2.1]) by b.example';
     assert.equal(rule?.checkReceived([line, line]), null);
     assert.equal(rule?.checkReceived([line, line, line])?.status, '5.4.6');
@@ -83,7 +83,7 @@ describe('connection rules', () => {
   });
 
   it('disable related SMTP extensions together', () => {
-    const rule = find([{ name: 'x', without: ['bdat', 'DSN'] }])(visit);
+    const rule = find([{ name: 'x', without: ['bdat', 'DSN'] }])(connection);
     assert.deepEqual([...(rule?.disabledFeatures ?? [])], ['BDAT', 'CHUNKING', 'BINARYMIME', 'DSN']);
   });
 

@@ -50,7 +50,7 @@ describe('the password of a device', () => {
     assert.equal(refusal(password('b', 500), stateAfter(add, password('a'))), 'no-such-time');
   });
 
-  it('is never in the log itself', () => {
+  it('is refused in plain text, so that only its verifier reaches the event log', () => {
     const wrong: DeviceCommand = { type: 'SetDevicePassword', verifier: 'kq7m-2xhd', oldUntilMs: null, at };
     assert.equal(refusal(wrong, stateAfter(add)), 'malformed');
   });

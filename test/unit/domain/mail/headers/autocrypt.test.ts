@@ -28,10 +28,10 @@ describe('an incoming Autocrypt field', () => {
     'of more than 10 KiB': [[field(`addr=${bob}; keydata=${'A'.repeat(10_300)}`)], false],
     'that a third party tells': [[`Autocrypt-Gossip: addr=${bob}; keydata=${keydata}`], false],
   };
-  for (const [name, [fields, isBelieved]] of Object.entries(cases)) {
-    it(`${name} is ${isBelieved ? 'accepted' : 'ignored'}`, () => {
+  for (const [name, [fields, isAccepted]] of Object.entries(cases)) {
+    it(`${name} is ${isAccepted ? 'accepted' : 'ignored'}`, () => {
       const key = readAutocryptKey(buildHeader(...fields), bob);
-      assert.deepEqual(key && Buffer.from(key), isBelieved ? KEY : null);
+      assert.deepEqual(key && Buffer.from(key), isAccepted ? KEY : null);
     });
   }
 });

@@ -118,9 +118,9 @@ describe('a delivery report', () => {
     }
   });
   it('quotes a few original header fields, and only the ID and date of a decrypted message', () => {
-    const asCame = part(report(), 2);
-    assert.match(asCame, /^Subject: Report\r$/m);
-    assert.doesNotMatch(asCame, /X-Priority|Content-Type|Sensitivity/);
+    const quotedHeader = part(report(), 2);
+    assert.match(quotedHeader, /^Subject: Report\r$/m);
+    assert.doesNotMatch(quotedHeader, /X-Priority|Content-Type|Sensitivity/);
     assert.equal(
       part(report({ wasDecrypted: true }), 2),
       'Date: Mon, 2 Nov 2026 10:00:00 +0100\r\nMessage-ID: <3@example.com>\r\n',

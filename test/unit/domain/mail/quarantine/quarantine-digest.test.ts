@@ -9,7 +9,7 @@ import {
 } from '#domain/mail/quarantine/quarantine-digest.ts';
 
 const settings = { time: '08:00', zone: 'Europe/Berlin', to: ['olga@example.org'] };
-const set = (time: string): QuarantineDigestState => {
+const configuredAt = (time: string): QuarantineDigestState => {
   const setAt = { day: '2026-12-20', time };
   const decision = quarantineDigestDecider.decide(
     { type: 'SetQuarantineDigest', settings, setAt, at: 1 },
@@ -31,19 +31,19 @@ describe('the daily quarantine digest', () => {
   });
 
   it('is due from its configured time, on the same day if it was configured earlier', () => {
-    assert.equal(isDigestDue(set('07:00'), { day: '2026-12-20', time: '07:59' }), false);
-    assert.equal(isDigestDue(set('07:00'), { day: '2026-12-20', time: '08:00' }), true);
-    assert.equal(isDigestDue(set('15:00'), { day: '2026-12-20', time: '15:01' }), false);
-    assert.equal(isDigestDue(set('15:00'), { day: '2026-12-21', time: '08:00' }), true);
+    assert.equal(isDigestDue(configuredAt('07:00'), { day: '2026-12-20', time: '07:59' }), false);
+    assert.equal(isDigestDue(configuredAt('07:00'), { day: '2026-12-20', time: '08:00' }), true);
+    assert.equal(isDigestDue(configuredAt('15:00'), { day: '2026-12-20', time: '15:01' }), false);
+    assert.equal(isDigestDue(configuredAt('15:00'), { day: '2026-12-21', time: '08:00' }), true);
   });
 
   it('is recorded once a day, even if a second gateway tries', () => {
     const command = { type: 'RecordDigestSent', day: '2026-12-20', mails: 3, at: 2 } as const;
-    const first = quarantineDigestDecider.decide(command, set('07:00'));
+    const first = quarantineDigestDecider.decide(command, configuredAt('07:00'));
     assert.equal(first.kind === 'accepted' && first.events.length, 1);
     const after = (first.kind === 'accepted' ? first.events : []).reduce(
       quarantineDigestDecider.evolve,
-      set('07:00'),
+      configuredAt('07:00'),
     );
     const second = quarantineDigestDecider.decide(command, after);
     assert.equal(second.kind === 'accepted' && second.events.length, 0);

@@ -166,7 +166,7 @@ describe("the gateway's status", () => {
     );
     assert.deepEqual(await stamp(bytes, NO_PROTECTION, true), bytes);
   });
-  it('cannot be escaped by a name in a certificate', async () => {
+  it('allows no header or keyword injection through a name in a certificate', async () => {
     const evil = {
       ...signer,
       name: 'x\r\nX-Evil: 1',

@@ -13,8 +13,8 @@ function isFound(body: string, chunkBytes: number): boolean {
   const octets: Octets = {
     ...toOctets(bytes),
     *chunks(start, end) {
-      for (let at = start; at < end; at += chunkBytes)
-        yield bytes.subarray(at, Math.min(at + chunkBytes, end));
+      for (let offset = start; offset < end; offset += chunkBytes)
+        yield bytes.subarray(offset, Math.min(offset + chunkBytes, end));
     },
   };
   return hasArmourMark(octets, parsed.value);

@@ -48,8 +48,8 @@ describe('attachments', () => {
 
   it('are found in a long text, however it is chunked', () => {
     const text = Buffer.from(`${'prose\r\n'.repeat(10)}begin 644 a.pdf\r\n\r\n#86)C\r\nend\r\n`);
-    for (let at = 0; at < text.length; at += 1)
-      assert.deepEqual(findFilesInText([text.subarray(0, at), text.subarray(at)]), [
+    for (let offset = 0; offset < text.length; offset += 1)
+      assert.deepEqual(findFilesInText([text.subarray(0, offset), text.subarray(offset)]), [
         { name: 'a.pdf', type: '' },
       ]);
   });

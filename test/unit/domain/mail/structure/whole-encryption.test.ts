@@ -153,7 +153,7 @@ describe('PGP/MIME that Exchange has converted', () => {
     }
   });
 
-  it('is neither if anything in it is readable', () => {
+  it('is neither treated as encrypted nor restored if anything in it is readable', () => {
     for (const message of [
       multipartMixed(`${EMPTY}The result is positive.`, CONTROL, DATA),
       multipartMixed('Content-Type: text/plain; name=positive.txt\n\n', CONTROL, DATA),

@@ -11,8 +11,8 @@ after(() => {
 
 describe('the formatted date of a message', () => {
   it("does not depend on the gateway's time zone, even if the date has none", () => {
-    for (const here of ['UTC', 'Pacific/Auckland', 'America/Los_Angeles']) {
-      process.env.TZ = here;
+    for (const gatewayZone of ['UTC', 'Pacific/Auckland', 'America/Los_Angeles']) {
+      process.env.TZ = gatewayZone;
       for (const field of [
         'Tue, 29 Feb 2028 23:30:00 +1300',
         'Tue, 29 Feb 2028 23:30:00',
@@ -20,7 +20,7 @@ describe('the formatted date of a message', () => {
         '2028-02-29T23:30:00',
         'Tue, 29 Feb 2028 23:30:00 GMT (UTC)',
       ])
-        assert.match(formatDateField(field, 'en'), /^29 February 2028 at 23:30 /, `${here}: ${field}`);
+        assert.match(formatDateField(field, 'en'), /^29 February 2028 at 23:30 /, `${gatewayZone}: ${field}`);
       assert.match(formatDateField('29-Feb-2028', 'en'), /^29 February 2028/);
     }
   });

@@ -34,7 +34,7 @@ describe('the name of an attachment', () => {
     assert.equal(sanitizeAttachmentName('a      .exe', 'x'), 'a .exe');
   });
 
-  it('may have a million dots, which would take minutes in quadratic time', () =>
+  it('is sanitised even with a million dots, which would take minutes in quadratic time', () =>
     assert.match(sanitizeAttachmentName(`a${'.'.repeat(1_000_000)}b.pdf. `, 'x'), /^a.*\.pdf$/));
 
   it('is short enough for any file system, and keeps its extension', () => {

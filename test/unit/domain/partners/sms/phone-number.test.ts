@@ -31,7 +31,7 @@ it('reads the usual ways of writing a number', () => {
   assert.equal(maskPhoneNumber(NUMBER), '+41 ••• ••67');
 });
 
-it('does not guess', () => {
+it('rejects an incomplete or ambiguous number instead of guessing', () => {
   const unclear = [
     '',
     'No',
@@ -102,16 +102,16 @@ it("uses a sender's number only for the senders who gave it, and an operator's f
   }
   const alice = 'Alice@example.org';
   const bob = 'bob@example.org';
-  const users = () =>
+  const allowedSenders = () =>
     [alice, bob, null].filter(
       (sender) => !findRecordFromOtherSenders(findNumberSource(settings, record, UNLISTED), sender),
     );
   giveNumber(alice.toLowerCase(), 'first');
   assert.equal(giveNumber(bob, 'other'), 'already-known');
-  assert.deepEqual(users(), [alice]);
+  assert.deepEqual(allowedSenders(), [alice]);
   giveNumber(bob, 'first');
-  assert.deepEqual(users(), [alice, bob]);
+  assert.deepEqual(allowedSenders(), [alice, bob]);
   giveNumber(null, 'corrected');
   assert.equal(giveNumber(bob, 'corrected'), 'already-known');
-  assert.deepEqual(users(), [alice, bob, null]);
+  assert.deepEqual(allowedSenders(), [alice, bob, null]);
 });

@@ -52,15 +52,17 @@ for (const language of LANGUAGES) {
       assert.ok(text.includes('2027'), text);
       assert.notEqual(invitationNotice(language, { ...input, isReminder: true }).subject, invitation.subject);
       const facts = { sender: alice, url: link, password: 'separately' } as const;
-      const anew = newPasswordNotice(language, { ...facts, isTwoFactorRemoved: false });
-      assert.ok(getText(anew).includes(link), getText(anew));
-      assert.ok(getText(anew).includes(alice), getText(anew));
+      const newPassword = newPasswordNotice(language, { ...facts, isTwoFactorRemoved: false });
+      assert.ok(getText(newPassword).includes(link), getText(newPassword));
+      assert.ok(getText(newPassword).includes(alice), getText(newPassword));
       const removed = twoFactorRemovedNotice(language, facts);
-      const [what = ''] = getText(removed).split('\n');
+      const [removalLine = ''] = getText(removed).split('\n');
       assert.ok(getText(removed).includes(link), getText(removed));
       assert.ok(getText(removed).includes(alice), getText(removed));
-      assert.ok(!getText(anew).includes(what));
-      assert.ok(getText(newPasswordNotice(language, { ...facts, isTwoFactorRemoved: true })).includes(what));
+      assert.ok(!getText(newPassword).includes(removalLine));
+      assert.ok(
+        getText(newPasswordNotice(language, { ...facts, isTwoFactorRemoved: true })).includes(removalLine),
+      );
     });
   });
 }

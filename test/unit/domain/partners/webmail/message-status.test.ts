@@ -16,7 +16,7 @@ const statusSpec = specification(messageStatusDecider);
 const facts = { recipient: 'mia@client.example', sender: 'alice@example.org', by: 'operator' } as const;
 const servers = ['one', 'two'];
 const recalled: MessageStatusEvent = { type: 'WebmailLetterRecalled', ...facts, servers, at: 1 };
-const answer = (server: string, found: 'unread' | 'read' | 'gone') =>
+const responseEvent = (server: string, found: 'unread' | 'read' | 'gone') =>
   ({ type: 'WebmailRecallAnswered', server, found, node: 'a', at: 2 }) as const;
 
 describe('a recall', () => {
@@ -29,16 +29,16 @@ describe('a recall', () => {
   it('succeeds only when every server has hidden the message', () => {
     const outcomeAfter = (...events: MessageStatusEvent[]) =>
       statusSpec.given(recalled, ...events).state().recall?.outcome;
-    assert.equal(outcomeAfter(answer('one', 'unread')), null);
-    assert.equal(outcomeAfter(answer('one', 'unread'), answer('two', 'unread')), 'unread');
-    assert.equal(outcomeAfter(answer('one', 'unread'), answer('two', 'gone')), 'unread');
-    assert.equal(outcomeAfter(answer('one', 'gone'), answer('two', 'gone')), 'gone');
+    assert.equal(outcomeAfter(responseEvent('one', 'unread')), null);
+    assert.equal(outcomeAfter(responseEvent('one', 'unread'), responseEvent('two', 'unread')), 'unread');
+    assert.equal(outcomeAfter(responseEvent('one', 'unread'), responseEvent('two', 'gone')), 'unread');
+    assert.equal(outcomeAfter(responseEvent('one', 'gone'), responseEvent('two', 'gone')), 'gone');
   });
 
   it('reports the message as read if any server has shown it', () => {
-    assert.equal(statusSpec.given(recalled, answer('two', 'read')).state().recall?.outcome, 'read');
+    assert.equal(statusSpec.given(recalled, responseEvent('two', 'read')).state().recall?.outcome, 'read');
     statusSpec
-      .given(recalled, answer('two', 'read'))
+      .given(recalled, responseEvent('two', 'read'))
       .when({ type: 'RecordRecallResponse', server: 'one', found: 'unread', node: 'b', at: 3 })
       .recordsNothing();
   });
@@ -81,10 +81,12 @@ describe('a withdrawal or an expiry', () => {
 });
 
 it('a recipient with two copies has read the message if either was read', () => {
-  const unread = statusSpec.given(recalled, answer('one', 'unread'), answer('two', 'unread')).state();
+  const unread = statusSpec
+    .given(recalled, responseEvent('one', 'unread'), responseEvent('two', 'unread'))
+    .state();
   assert.equal(combinedResult([unread, statusSpec.given(recalled).state()], 'recall'), null);
   assert.equal(
-    combinedResult([unread, statusSpec.given(recalled, answer('one', 'read')).state()], 'recall'),
+    combinedResult([unread, statusSpec.given(recalled, responseEvent('one', 'read')).state()], 'recall'),
     'was-read',
   );
 });

@@ -19,7 +19,7 @@ const opened = { type: 'WebmailAccountOpened', ...account, invitedUntil: null, a
 const invited: WebmailAccountEvent = { ...opened, invitedUntil: 100 };
 const reset = { type: 'WebmailPasswordReset', ...password, spoolId: '', by: 'operator', at: 30 } as const;
 const closed: WebmailAccountEvent = { type: 'WebmailAccountClosed', by: 'operator', at: 40 };
-const { type: _, ...anew } = reset;
+const { type: _, ...resetFields } = reset;
 
 describe('a webmail account', () => {
   it('is unique per user, however the address is spelled', () => {
@@ -35,14 +35,14 @@ describe('a webmail account', () => {
   });
   it('keeps its key when the password changes', () => {
     given(opened)
-      .when({ ...anew, type: 'ResetWebmailPassword' })
+      .when({ ...resetFields, type: 'ResetWebmailPassword' })
       .records(reset);
     const { opened: key, password: version, unpublishedVersion } = given(opened, reset).state();
     assert.equal(key, 1);
     assert.equal(version, 2);
     assert.equal(unpublishedVersion, 2);
     given()
-      .when({ ...anew, type: 'ResetWebmailPassword' })
+      .when({ ...resetFields, type: 'ResetWebmailPassword' })
       .refuses('unknown');
   });
   it('has no valid password if it began with codes, until one is issued', () => {
@@ -106,10 +106,10 @@ describe('a closed webmail account', () => {
   });
   it('is reopened with its previous key', () => {
     given(opened, closed)
-      .when({ ...anew, type: 'ReopenWebmailAccount', at: 50 })
+      .when({ ...resetFields, type: 'ReopenWebmailAccount', at: 50 })
       .records({ type: 'WebmailAccountReopened', at: 50 }, { ...reset, at: 50 });
     given(opened)
-      .when({ ...anew, type: 'ReopenWebmailAccount' })
+      .when({ ...resetFields, type: 'ReopenWebmailAccount' })
       .refuses('already-open');
     const state = given(opened, closed, { type: 'WebmailAccountReopened', at: 50 }, reset).state();
     assert.equal(state.status, 'open');
@@ -120,7 +120,7 @@ describe('a closed webmail account', () => {
   it('accepts no other change', () => {
     given(opened, closed).when({ type: 'CloseWebmailAccount', by: 'partner', at: 50 }).refuses('unknown');
     given(opened, closed)
-      .when({ ...anew, type: 'ResetWebmailPassword' })
+      .when({ ...resetFields, type: 'ResetWebmailPassword' })
       .refuses('unknown');
   });
   it('is reported to the servers once', () => {

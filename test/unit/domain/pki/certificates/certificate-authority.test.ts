@@ -52,15 +52,15 @@ describe('the built-in CA', () => {
       .refuses('already-exists');
   });
   it('revokes a serial number once', () => {
-    const { type: _, ...line } = revoked;
+    const { type: _, ...entry } = revoked;
     given(created)
-      .when({ ...line, type: 'RevokeSerial' })
+      .when({ ...entry, type: 'RevokeSerial' })
       .records(revoked);
     given(created, revoked)
-      .when({ ...line, type: 'RevokeSerial' })
+      .when({ ...entry, type: 'RevokeSerial' })
       .recordsNothing();
     given()
-      .when({ ...line, type: 'RevokeSerial' })
+      .when({ ...entry, type: 'RevokeSerial' })
       .refuses('unknown');
   });
   it('numbers its CRLs without a gap (RFC 5280 §5.2.3)', () => {
@@ -89,7 +89,7 @@ describe('the built-in CA', () => {
     const other: CaEvent = { ...revoked, serial: '0b', notAfter: 900, at: 4 };
     const state = given(created, revoked, other).state();
     assert.deepEqual(
-      crlEntries(state, 500).map((line) => line.serial),
+      crlEntries(state, 500).map((entry) => entry.serial),
       ['0a', '0b'],
     );
     assert.deepEqual(crlEntries(state, 501), [

@@ -9,8 +9,8 @@ import {
 } from '#domain/pki/certificates/certificate.ts';
 import { specification } from '#test/unit/domain/specification.ts';
 
-const monday = 1_000;
-const saturday = 6_000;
+const whileValid = 1_000;
+const afterExpiry = 6_000;
 const facts: CertificateDetails = {
   sha256: 'ab',
   der: 'MAA',
@@ -26,7 +26,7 @@ const facts: CertificateDetails = {
 };
 const imported: CertificateEvent = { type: 'CertificateImported', origin: 'signed-mail', ...facts, at: 500 };
 const issued: CertificateEvent = { type: 'CertificateIssued', authorityId: 'internal', ...facts, at: 500 };
-const trusted: CertificateEvent = { type: 'CertificateTrusted', at: monday };
+const trusted: CertificateEvent = { type: 'CertificateTrusted', at: whileValid };
 const revoked: CertificateEvent = { type: 'CertificateRevoked', reason: 'keyCompromise', at: 700 };
 const { given } = specification(certificateDecider);
 const importFrom = (origin: 'operator' | 'signed-mail', change: Partial<CertificateDetails> = {}) => ({
@@ -89,24 +89,24 @@ describe('a certificate', () => {
     ]);
   });
   it('is trusted by an operator while it is valid', () => {
-    given(imported).when({ type: 'TrustCertificate', at: monday }).records(trusted);
-    given(imported, trusted).when({ type: 'TrustCertificate', at: monday }).recordsNothing();
+    given(imported).when({ type: 'TrustCertificate', at: whileValid }).records(trusted);
+    given(imported, trusted).when({ type: 'TrustCertificate', at: whileValid }).recordsNothing();
   });
   it('cannot be trusted after its notAfter (RFC 5280 §4.1.2.5)', () => {
-    given(imported).when({ type: 'TrustCertificate', at: saturday }).refuses('expired');
+    given(imported).when({ type: 'TrustCertificate', at: afterExpiry }).refuses('expired');
   });
   it('can be distrusted, whatever its path', () => {
-    const distrusted: CertificateEvent = { type: 'CertificateDistrusted', at: monday };
-    given(imported).when({ type: 'DistrustCertificate', at: monday }).records(distrusted);
-    given(imported, distrusted).when({ type: 'DistrustCertificate', at: monday }).recordsNothing();
+    const distrusted: CertificateEvent = { type: 'CertificateDistrusted', at: whileValid };
+    given(imported).when({ type: 'DistrustCertificate', at: whileValid }).records(distrusted);
+    given(imported, distrusted).when({ type: 'DistrustCertificate', at: whileValid }).recordsNothing();
   });
   it('is revoked once, permanently', () => {
     given(imported).when({ type: 'RevokeCertificate', reason: 'keyCompromise', at: 700 }).records(revoked);
     given(imported, revoked)
       .when({ type: 'RevokeCertificate', reason: 'superseded', at: 800 })
       .recordsNothing();
-    given(imported, revoked).when({ type: 'TrustCertificate', at: monday }).refuses('revoked');
+    given(imported, revoked).when({ type: 'TrustCertificate', at: whileValid }).refuses('revoked');
   });
   it('must exist before it can be changed', () =>
-    given().when({ type: 'TrustCertificate', at: monday }).refuses('unknown'));
+    given().when({ type: 'TrustCertificate', at: whileValid }).refuses('unknown'));
 });

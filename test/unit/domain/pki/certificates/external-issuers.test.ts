@@ -84,12 +84,12 @@ describe('an external issuer', () => {
 
 describe('a request to an external issuer', () => {
   const begin = { type: 'RequestExternally', keyId: 'k', request: 'cGtjczEw', issuer: url, at: 1 } as const;
-  const answer = { type: 'CompleteExternalRequest', certificate: 'ab', notAfter: 9, at: 3 } as const;
+  const complete = { type: 'CompleteExternalRequest', certificate: 'ab', notAfter: 9, at: 3 } as const;
   const state = (...commands: readonly ExternalRequestCommand[]): ExternalRequest =>
     stateAfter(externalRequestDecider, ...commands)[0];
 
   it('stays pending with the same bytes until there is a response', () => {
-    const later = {
+    const defer = {
       type: 'DeferExternalRequest',
       askAt: 7,
       why: '',
@@ -109,8 +109,8 @@ describe('a request to an external issuer', () => {
       why: '',
       resume: 'x',
     };
-    assert.deepEqual(state(begin, later), waiting);
-    assert.deepEqual(state(begin, later, answer), {
+    assert.deepEqual(state(begin, defer), waiting);
+    assert.deepEqual(state(begin, defer, complete), {
       status: 'answered',
       certificate: 'ab',
       notAfter: 9,
@@ -120,14 +120,14 @@ describe('a request to an external issuer', () => {
 
   it('remembers the certificate that it renews, even after a rejection', () => {
     const refuse = { type: 'RefuseExternalRequest', why: 'no', at: 4 } as const;
-    const next = state(begin, answer, begin, refuse, begin);
+    const next = state(begin, complete, begin, refuse, begin);
     assert.equal(next.status === 'waiting' && next.renews, 'ab');
-    const elsewhere = state(begin, answer, { ...begin, issuer: 'https://other.example/est' });
+    const elsewhere = state(begin, complete, { ...begin, issuer: 'https://other.example/est' });
     assert.equal(elsewhere.status === 'waiting' && elsewhere.renews, null);
   });
 
   it("is completed once: a second gateway's response is rejected", () => {
-    const decision = externalRequestDecider.decide(answer, state(begin, answer));
+    const decision = externalRequestDecider.decide(complete, state(begin, complete));
     assert.deepEqual(decision, { kind: 'refused', refusal: 'none-is-waiting' });
   });
 });

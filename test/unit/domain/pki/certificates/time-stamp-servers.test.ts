@@ -8,9 +8,9 @@ import {
 } from '#domain/pki/certificates/time-stamp-servers.ts';
 
 const url = 'https://time.example/tsa';
-const us = { name: 'us', password: 'a token' };
-type Set = Extract<TimeStampCommand, { type: 'SetTimeStampServer' }>;
-const set = (fields: Partial<Set> = {}): Set => ({
+const credentials = { name: 'us', password: 'a token' };
+type SetServer = Extract<TimeStampCommand, { type: 'SetTimeStampServer' }>;
+const set = (fields: Partial<SetServer> = {}): SetServer => ({
   type: 'SetTimeStampServer',
   url,
   user: null,
@@ -42,11 +42,11 @@ describe('a timestamp server', () => {
 
   it('keeps its position in the list when it changes', () => {
     const second = 'https://two.example/';
-    const state = stateAfter(set(), set({ url: second }), set({ user: us, policy: '1.2.3' }));
+    const state = stateAfter(set(), set({ url: second }), set({ user: credentials, policy: '1.2.3' }));
     assert.deepEqual(
       state.servers.map((server) => [server.url, server.policy, server.user]),
       [
-        [url, '1.2.3', us],
+        [url, '1.2.3', credentials],
         [second, null, null],
       ],
     );

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { formatStatementBody, parseStatement, withSignatures } from '#domain/pki/discovery/statement.ts';
 
-const SEED = { seed: 8162, numRuns: 500 };
+const RUN_OPTIONS = { seed: 8162, numRuns: 500 };
 const hex = fc
   .uint8Array({ minLength: 32, maxLength: 32 })
   .map((bytes) => Buffer.from(bytes).toString('hex'));
@@ -32,7 +32,7 @@ describe('a domain key statement', () => {
           signatures,
         });
       }),
-      SEED,
+      RUN_OPTIONS,
     );
   });
 
@@ -41,11 +41,11 @@ describe('a domain key statement', () => {
       fc.property(statements, fc.nat(), fc.nat(3), fc.string(), (statement, position, removed, inserted) => {
         const body = formatStatementBody(statement);
         const text = buildSigned(body);
-        const at = position % (text.length + 1);
-        const read = parseStatement(text.slice(0, at) + inserted + text.slice(at + removed));
+        const offset = position % (text.length + 1);
+        const read = parseStatement(text.slice(0, offset) + inserted + text.slice(offset + removed));
         if (read?.body === body) assert.deepEqual(read, { ...statement, body, signatures: read.signatures });
       }),
-      SEED,
+      RUN_OPTIONS,
     );
   });
 

@@ -72,21 +72,21 @@ describe('a key record', () => {
   it("records the key's location if it was generated in an HSM", () => {
     const { secret: _, ...publicFacts } = facts;
     const inHsm = { ...publicFacts, resident: { 'gateway-1': 'pkcs11:token=a;id=%01' } };
-    const made: KeyEvent = { type: 'KeyGenerated', ...inHsm, at: 1 };
+    const generatedInHsm: KeyEvent = { type: 'KeyGenerated', ...inHsm, at: 1 };
     given()
       .when({ type: 'RecordGeneratedKey', ...inHsm, at: 1 })
-      .records(made);
-    assert.equal(encodeEvent(keyRecordDecider, made).schema, 2);
+      .records(generatedInHsm);
+    assert.equal(encodeEvent(keyRecordDecider, generatedInHsm).schema, 2);
     assert.equal(encodeEvent(keyRecordDecider, generated).schema, 1);
     const handle = { gateway: 'gateway-2', uri: 'pkcs11:token=b;id=%01' };
     const added: KeyEvent = { type: 'KeyHandleAdded', ...handle, at: 2 };
-    given(made)
+    given(generatedInHsm)
       .when({ type: 'AddKeyHandle', ...handle, at: 2 })
       .records(added);
-    given(made, added)
+    given(generatedInHsm, added)
       .when({ type: 'AddKeyHandle', ...handle, at: 3 })
       .recordsNothing();
-    const after = given(made, added).state();
+    const after = given(generatedInHsm, added).state();
     assert.deepEqual(after.status !== 'absent' && after.facts.resident, {
       'gateway-1': 'pkcs11:token=a;id=%01',
       'gateway-2': 'pkcs11:token=b;id=%01',

@@ -109,11 +109,11 @@ describe("an operator's profile", () => {
     const back: PartnerEvent = { ...chosen, profile: 'automatic', capabilities: [] };
     assert.deepEqual(getEffectiveCapabilities(given(learntEvent([cbc], day), chosen, back).state()), [cbc]);
   });
-  it('has at most as many capabilities as a client would', () => {
+  it('is refused if it has too many capabilities', () => {
     given()
       .when({ ...strong, capabilities: new Array<Capability>(65).fill(pss) })
       .refuses('malformed');
   });
-  it('nothing is known about an unknown address', () =>
+  it('is absent for an unknown address, which has no capabilities', () =>
     assert.equal(getEffectiveCapabilities(given().state()), null));
 });

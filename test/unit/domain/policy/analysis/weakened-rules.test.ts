@@ -22,7 +22,7 @@ function warnings(...rules: object[][]): string {
     .join();
 }
 
-it('names what an earlier rule takes from a later one', () => {
+it('names the protection that mail loses when an earlier rule matches instead of a later one', () => {
   for (const [own, actions, loss] of [
     [SIGN, [ENCRYPT], 'encryption'],
     [ENCRYPT, [{ do: 'hold' }], 'the block on delivery'],

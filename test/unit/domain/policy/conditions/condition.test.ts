@@ -9,18 +9,19 @@ import de from '#locales/de/conditions.json' with { type: 'json' };
 import en from '#locales/en/conditions.json' with { type: 'json' };
 import nl from '#locales/nl/conditions.json' with { type: 'json' };
 
-const placesIn = (texts: object): [string, string[]][] =>
+const listPlaceholders = (texts: object): [string, string[]][] =>
   Object.entries(texts).flatMap(([name, entry]): [string, string[]][] =>
     typeof entry === 'string'
-      ? [[name, [...entry.matchAll(/\{\{(\w+)\}\}/g)].map(([, place]) => place!).sort()]]
-      : placesIn(entry),
+      ? [[name, [...entry.matchAll(/\{\{(\w+)\}\}/g)].map(([, placeholder]) => placeholder!).sort()]]
+      : listPlaceholders(entry),
   );
 
 describe('each kind of condition', () => {
   for (const [kind, { begin }] of Object.entries(CONDITION_KINDS)) {
     it(`${kind}: has the same placeholders in every language, and a valid initial value`, () => {
       const key = kind as keyof typeof CONDITION_KINDS;
-      for (const own of [de, nl]) assert.deepEqual(placesIn(own[key]), placesIn(en[key]));
+      for (const translation of [de, nl])
+        assert.deepEqual(listPlaceholders(translation[key]), listPlaceholders(en[key]));
       // A value that the operator must supply is initially empty.
       if (begin === '' || (Array.isArray(begin) && begin.length === 0)) return;
       const rule = { name: 'x', when: { [kind]: begin }, passes: [{ actions: [{ do: 'hold' }] }] };

@@ -109,7 +109,7 @@ describe('a list', () => {
     assert.ok(conditionHolds({ header: { name: 'X', matches: 'list:a' } }, {}, { header: () => ['list:a'] }));
   });
 
-  it('contributes to the recipients that exist only in the rules', () => {
+  it('is expanded when the recipients that need no mailbox are collected from the rules', () => {
     const elsewhere = [{ deliverTo: 'desk@example.org', actions: [{ do: 'nothing' }] }];
     const rules = [{ name: 'desk', when: { recipient: 'list:old' }, passes: elsewhere }];
     const read = parseRuleSet({ version: 1, lists: { old: ['a@example.org', 'b@example.org'] }, rules });

@@ -105,7 +105,7 @@ describe('the floor', () => {
     }
   });
 
-  it('does not take a remaining archive copy for the copy that the recipient already has', () => {
+  it('does not apply to a remaining archive copy once the recipient has been served', () => {
     const recipient = { wasBoundToTls: true, firstDecision: firstDecision({ served: [BOB] }) };
     const facts = { encryptionDemand: demand(), conversation: 'portal' };
     assert.equal(findViolations({ mail: facts, recipient }, redirectedTo(VAULT)), undefined);

@@ -51,13 +51,13 @@ const buildView = (senderPerson: UserFacts, recipient: RecipientFacts = partner)
 const planFor = (rules: object[], user: UserFacts, recipient?: RecipientFacts): RecipientPlan =>
   decide(() => compileRules(rules), buildView(user, recipient))[0]!;
 
-const ENCRYPTS = [rule('board', BOARD, ENCRYPT), rule('rest', { always: true }, PLAIN)];
+const ENCRYPTS_BOARD = [rule('board', BOARD, ENCRYPT), rule('rest', { always: true }, PLAIN)];
 /** Non-members must encrypt, so here group membership means less protection. */
-const SPARES = [rule('board is free', BOARD, PLAIN), rule('rest', { always: true }, ENCRYPT)];
+const EXEMPTS_BOARD = [rule('board is free', BOARD, PLAIN), rule('rest', { always: true }, ENCRYPT)];
 
 describe('a user whose directory does not respond', () => {
   it('causes a message to wait and then be quarantined, whichever way round the rule is written', () => {
-    for (const rules of [ENCRYPTS, SPARES]) {
+    for (const rules of [ENCRYPTS_BOARD, EXEMPTS_BOARD]) {
       const plan = planFor(rules, unknown());
       assert.equal(plan.end.kind, 'hold');
       assert.match(plan.end.kind === 'hold' ? plan.end.reason : '', /^person-unknown: the directory office /);
@@ -67,13 +67,20 @@ describe('a user whose directory does not respond', () => {
   });
 
   it('gets the strictest of the candidate rules, if so configured', () => {
-    for (const rules of [ENCRYPTS, SPARES]) {
+    for (const rules of [ENCRYPTS_BOARD, EXEMPTS_BOARD]) {
       const plan = planFor(rules, unknown({ otherwise: 'strictest' }));
-      assert.equal(plan.copies[0]?.protection.encrypt, 'smime', rules === ENCRYPTS ? 'encrypts' : 'spares');
+      assert.equal(
+        plan.copies[0]?.protection.encrypt,
+        'smime',
+        rules === ENCRYPTS_BOARD ? 'encrypts' : 'spares',
+      );
       assert.match(formatReason(plan.reasons.at(-1) ?? ''), /the strictest of these rules applies/);
     }
     const without = { ...partner, possible: { smime: false, openpgp: false, pdf: false } };
-    assert.equal(planFor(ENCRYPTS, unknown({ otherwise: 'strictest' }), without).end.kind, 'back-to-sender');
+    assert.equal(
+      planFor(ENCRYPTS_BOARD, unknown({ otherwise: 'strictest' }), without).end.kind,
+      'back-to-sender',
+    );
   });
 
   it('prefers encryption to the recipient’s mail client over a key that the gateway holds', () => {
@@ -105,8 +112,8 @@ describe('a user whose directory does not respond', () => {
       unknown(),
     );
     assert.equal(elsewhere.rule, 'rest');
-    assert.equal(planFor(ENCRYPTS, unknown({}, ['Board'])).rule, 'board');
-    assert.equal(planFor(ENCRYPTS, unknown({ isOld: true }, ['Board'])).end.kind, 'hold');
+    assert.equal(planFor(ENCRYPTS_BOARD, unknown({}, ['Board'])).rule, 'board');
+    assert.equal(planFor(ENCRYPTS_BOARD, unknown({ isOld: true }, ['Board'])).end.kind, 'hold');
   });
 
   it('stays unknown under `not`', () => {
@@ -116,15 +123,18 @@ describe('a user whose directory does not respond', () => {
   });
 
   it('is looked up only if the result matters', () => {
-    const sides = (rules: object[]): string[] => [
+    const listUnknownParties = (rules: object[]): string[] => [
       ...findCandidateRules(compileRules(rules), { ...mail, senderPerson: unknown() }, partner, [])
         .unknownParties,
     ];
-    assert.deepEqual(sides(ENCRYPTS), ['sender']);
-    assert.deepEqual(sides([rule('all', { always: true }, ENCRYPT), ...ENCRYPTS]), []);
+    assert.deepEqual(listUnknownParties(ENCRYPTS_BOARD), ['sender']);
+    assert.deepEqual(listUnknownParties([rule('all', { always: true }, ENCRYPT), ...ENCRYPTS_BOARD]), []);
     const decided = { any: [BOARD, { direction: 'outgoing' }] };
-    assert.deepEqual(sides([rule('any', decided, ENCRYPT)]), []);
-    assert.deepEqual(sides([rule('other', { all: [BOARD, { direction: 'incoming' }] }, PLAIN)]), []);
+    assert.deepEqual(listUnknownParties([rule('any', decided, ENCRYPT)]), []);
+    assert.deepEqual(
+      listUnknownParties([rule('other', { all: [BOARD, { direction: 'incoming' }] }, PLAIN)]),
+      [],
+    );
   });
 
   it('causes the forwarding targets of all candidate rules to be looked up', () => {
@@ -139,12 +149,16 @@ describe('a user whose directory does not respond', () => {
 
   it('is shown as unknown in the explanation, and gives the same decision in a replay', () => {
     const user = unknown();
-    const [asked] = explainRules(compileRules(ENCRYPTS).source, { ...mail, senderPerson: user }, partner);
-    assert.match(JSON.stringify(asked?.when), /no response from the directory office/);
-    const { view, plans } = decideAndRecord(() => compileRules(ENCRYPTS), buildView(user), []);
+    const [explained] = explainRules(
+      compileRules(ENCRYPTS_BOARD).source,
+      { ...mail, senderPerson: user },
+      partner,
+    );
+    assert.match(JSON.stringify(explained?.when), /no response from the directory office/);
+    const { view, plans } = decideAndRecord(() => compileRules(ENCRYPTS_BOARD), buildView(user), []);
     const record = parseDecision(serialiseDecision({ view, plans } as unknown as DecisionRecord));
     assert.deepEqual(
-      decide(() => compileRules(ENCRYPTS), record.view),
+      decide(() => compileRules(ENCRYPTS_BOARD), record.view),
       plans,
     );
   });

@@ -40,7 +40,7 @@ const partner: RecipientFacts = {
   impossibleBecause: { smime: '', openpgp: '', pdf: '' },
   hasPdfPassword: false,
 };
-const nobody: RecipientFacts = {
+const keyless: RecipientFacts = {
   ...partner,
   possible: { smime: false, openpgp: false, pdf: true },
   impossibleBecause: { smime: 'no certificate', openpgp: 'no key', pdf: '' },
@@ -56,7 +56,7 @@ function compileRules(rules: unknown[], commands = {}) {
 
 describe('a reply to a message from the contact page', () => {
   const reply: MailFacts = { ...mail, isVisitorReply: true };
-  const visitor = { ...nobody, possible: { ...nobody.possible, webmail: true } };
+  const visitor = { ...keyless, possible: { ...keyless.possible, webmail: true } };
   const planWith = (actions: unknown[], recipient: RecipientFacts = visitor) =>
     planRecipient(
       compileRules([{ name: 'all', when: { always: true }, passes: [{ actions }] }]),
@@ -75,7 +75,7 @@ describe('a reply to a message from the contact page', () => {
 
   it('uses a known key, and bounces if nothing can protect it', () => {
     assert.equal(planWith([{ do: 'nothing' }], partner).copies[0]?.protection.encrypt, 'smime');
-    const { copies, end } = planWith([ifPossible], nobody);
+    const { copies, end } = planWith([ifPossible], keyless);
     assert.deepEqual(copies, []);
     assert.equal(end.kind, 'back-to-sender');
   });
@@ -125,25 +125,27 @@ describe('the default rule set', () => {
   });
 
   it('bounces with the reason instead of sending unencrypted when no method is possible', () => {
-    const plan = planRecipient(defaults, mail, nobody);
+    const plan = planRecipient(defaults, mail, keyless);
     assert.deepEqual(plan.copies, []);
     assert.deepEqual(plan.end, { kind: 'back-to-sender', failure: 'recipient-key-missing', text: '' });
-    assert.ok(plan.reasons.some((r) => formatReason(r).includes('no certificate')));
+    assert.ok(
+      plan.reasons.some((recipientOverrides) => formatReason(recipientOverrides).includes('no certificate')),
+    );
   });
 
   it('quarantines a bounce that cannot be encrypted, because it may quote plaintext and cannot itself be bounced', () => {
     const bounce = { ...mail, sender: null, author: null, isBounce: true, senderIsOurs: false };
-    assert.equal(planRecipient(defaults, bounce, nobody).end.kind, 'hold');
+    assert.equal(planRecipient(defaults, bounce, keyless).end.kind, 'hold');
   });
 
   it('treats a reply without an envelope sender as a message from its author', () => {
-    const away = { ...mail, sender: null };
-    assert.equal(planRecipient(defaults, away, partner).copies[0]?.protection.sign, 'smime');
-    assert.equal(planRecipient(defaults, away, nobody).end.kind, 'back-to-sender');
+    const autoReply = { ...mail, sender: null };
+    assert.equal(planRecipient(defaults, autoReply, partner).copies[0]?.protection.sign, 'smime');
+    assert.equal(planRecipient(defaults, autoReply, keyless).end.kind, 'back-to-sender');
   });
 
   it('does not encrypt what the client has already encrypted', () => {
-    const plan = planRecipient(defaults, { ...mail, isEncrypted: true }, nobody);
+    const plan = planRecipient(defaults, { ...mail, isEncrypted: true }, keyless);
     assert.equal(plan.end.kind, 'delivered');
     assert.equal(plan.copies[0]?.protection.encrypt, null);
     assert.equal(plan.copies[0]?.protection.sign, 'smime');
@@ -157,7 +159,7 @@ describe('the default rule set', () => {
     const getSigningMethod = (recipient: RecipientFacts) =>
       planRecipient(rules, { ...mail, isSigned: true }, recipient).copies[0]?.protection.sign;
     assert.equal(getSigningMethod(partner), null);
-    assert.equal(getSigningMethod(nobody), 'smime');
+    assert.equal(getSigningMethod(keyless), 'smime');
   });
 
   it('signs what the client has signed if it is encrypted in another format', () => {
@@ -194,8 +196,8 @@ describe('the default rule set', () => {
   });
 
   it('encrypts but does not sign a message from an external author', () => {
-    const passedOn = { ...mail, sender: 'mallory@evil.example', author: null, senderIsOurs: false };
-    const plan = planRecipient(defaults, passedOn, partner);
+    const forwarded = { ...mail, sender: 'mallory@evil.example', author: null, senderIsOurs: false };
+    const plan = planRecipient(defaults, forwarded, partner);
     assert.deepEqual(plan.end, { kind: 'delivered' });
     const { sign, encrypt } = plan.copies[0]?.protection ?? {};
     assert.equal(sign, null);
@@ -211,8 +213,8 @@ describe('the default rule set', () => {
   });
 
   it('says why a partner may not be able to accept a meeting request', () => {
-    const reasons = (m: MailFacts): string =>
-      planRecipient(defaults, m, partner).reasons.map(formatReason).join('\n');
+    const reasons = (mailOverrides: MailFacts): string =>
+      planRecipient(defaults, mailOverrides, partner).reasons.map(formatReason).join('\n');
     assert.match(reasons({ ...mail, isCalendar: true }), /calendars cannot process one/);
     assert.doesNotMatch(reasons(mail), /calendars/);
   });
@@ -240,7 +242,7 @@ describe('rules', () => {
     assert.equal(planRecipient(withActions([{ do: 'hold' }]), mail, partner, ['another']).end.kind, 'hold');
     // The rule has changed since, and its new actions must not be skipped.
     const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'hold' };
-    assert.equal(planRecipient(withActions([encrypt]), mail, nobody, ['one']).end.kind, 'hold');
+    assert.equal(planRecipient(withActions([encrypt]), mail, keyless, ['one']).end.kind, 'hold');
   });
 
   it('may have several passes: an archive copy first, then the delivery', () => {
@@ -269,7 +271,7 @@ describe('rules', () => {
         passes: [{ actions: [{ do: 'encrypt', methods: ['smime'], otherwise: 'clear' }] }],
       },
     ]);
-    const plan = planRecipient(rules, mail, nobody);
+    const plan = planRecipient(rules, mail, keyless);
     assert.equal(plan.copies[0]?.protection.encrypt, null);
     assert.ok(
       plan.reasons
@@ -287,13 +289,15 @@ describe('rules', () => {
 
 const conditionHolds = (
   when: unknown,
-  m: Partial<MailFacts> = {},
-  r: Partial<RecipientFacts> = {},
+  mailOverrides: Partial<MailFacts> = {},
+  recipientOverrides: Partial<RecipientFacts> = {},
 ): boolean => {
   const rules = compileRules([{ name: 'x', when, passes: [{ actions: [{ do: 'delete' }] }] }], {
     secure: 'secure',
   });
-  return planRecipient(rules, { ...mail, ...m }, { ...partner, ...r }).rule === 'x';
+  return (
+    planRecipient(rules, { ...mail, ...mailOverrides }, { ...partner, ...recipientOverrides }).rule === 'x'
+  );
 };
 
 describe('conditions', () => {
@@ -457,14 +461,14 @@ describe('an invalid rule set', () => {
     assert.match(problemsFor({ sender: 5 }), /when\.sender: an address or a list/);
     assert.match(problemsFor({ sender: [] }), /when\.sender: is empty/);
     assert.match(problemsFor({ subjectContains: 2024 }), /when\.subjectContains: text is expected.* quotes/);
-    for (const [matches, place] of [
+    for (const [matches, path] of [
       [4711, 'matches'],
       [['x', 4711], 'matches.1'],
     ] as const) {
       const costCenter = { attribute: { of: 'sender', name: 'costCenter', matches } };
       assert.match(
         problemsFor(costCenter),
-        new RegExp(`when\\.attribute\\.${place}: text is expected.* quotes`),
+        new RegExp(`when\\.attribute\\.${path}: text is expected.* quotes`),
       );
     }
     assert.match(getProblems(rule({ always: true }, [{ do: 'encrypted' }])), /unknown action 'encrypted'/);

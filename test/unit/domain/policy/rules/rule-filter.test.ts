@@ -13,10 +13,10 @@ import { randomMail, randomRecipient, randomRuleSet } from '../random-rule-set.t
 const SEED = 20_261_226;
 const RUNS = 150;
 
-const rule = (name: string, when: unknown, word = 'nothing') => ({
+const rule = (name: string, when: unknown, action = 'nothing') => ({
   name,
   when,
-  passes: [{ actions: [{ do: word }] }],
+  passes: [{ actions: [{ do: action }] }],
 });
 const ABOUT_HEADER = Array.from({ length: 30 }, (_, n) =>
   rule(`header ${n}`, { all: [{ direction: 'outgoing' }, { header: { name: `X-${n}` } }] }),
@@ -46,7 +46,7 @@ const longRuleSet = fc.array(randomRuleSet, { minLength: 6, maxLength: 8 }).map(
 });
 
 const SILENT = { directory: 'x', because: 'not-asked', addresses: [], waitMs: 0, otherwise: 'hold' } as const;
-const somebody = fc.tuple(randomRecipient, fc.boolean(), fc.boolean()).map(
+const arbitraryRecipient = fc.tuple(randomRecipient, fc.boolean(), fc.boolean()).map(
   ([recipientFacts, enrolled, isUnknown]): RecipientFacts => ({
     ...recipientFacts,
     enrolled,
@@ -68,7 +68,7 @@ describe('the rules, evaluated for many recipients of one message', () => {
         assert.deepEqual(findCandidateRules(compiled, facts, recipient, past), alone);
       }
     };
-    const recipients = fc.array(somebody, { minLength: 6 });
+    const recipients = fc.array(arbitraryRecipient, { minLength: 6 });
     await fc.assert(fc.property(longRuleSet, randomMail, recipients, check), { seed: SEED, numRuns: RUNS });
   });
 

@@ -60,7 +60,7 @@ describe('the rule set', () => {
     assert.equal(getSchema({ ...older, commands }), 1);
   });
 
-  it('waits for all gateways if it has commands that an older one would ignore', () => {
+  it('needs a newer log format if it has commands that an older gateway would ignore', () => {
     const formatWith = (secure: string | string[]): number | null => {
       const book = { ...DEFAULT_RULE_SET, commands: { secure } };
       return findLogFormat(encodeEvent(ruleSetDecider, { type: 'RuleBookPublished', book, at }));

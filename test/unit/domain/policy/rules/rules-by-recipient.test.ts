@@ -5,7 +5,7 @@ import type { Condition } from '#domain/policy/conditions/condition.ts';
 import { compileNamedLists } from '#domain/policy/conditions/named-lists.ts';
 import { indexRulesByRecipient } from '#domain/policy/rules/rules-by-recipient.ts';
 
-const placesFor = (conditions: readonly Condition[], address: string): number[] =>
+const ruleIndexesFor = (conditions: readonly Condition[], address: string): number[] =>
   indexRulesByRecipient(
     conditions.map((when) => ({ name: 'x', when, passes: [] })),
     compileNamedLists({ some: ['c@example.org'] }),
@@ -20,7 +20,7 @@ describe('the rules for an address', () => {
       { all: [{ direction: 'incoming' }, { recipient: ['b@example.org'] }] },
       { all: [{ direction: 'incoming' }, { recipient: 'a@example.org' }] },
     ];
-    assert.deepEqual(placesFor(conditions, 'a@example.org'), [0, 2, 4]);
+    assert.deepEqual(ruleIndexesFor(conditions, 'a@example.org'), [0, 2, 4]);
   });
 
   it('include all whose patterns are not exact addresses', () => {
@@ -30,6 +30,6 @@ describe('the rules for an address', () => {
       { not: { recipient: 'b@example.org' } },
       { any: [{ recipient: 'b@example.org' }, { always: true }] },
     ];
-    assert.deepEqual(placesFor(conditions, 'c@example.org'), [...conditions.keys()]);
+    assert.deepEqual(ruleIndexesFor(conditions, 'c@example.org'), [...conditions.keys()]);
   });
 });

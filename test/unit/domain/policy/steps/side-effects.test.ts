@@ -32,11 +32,11 @@ const mail: MailFacts = {
   commands: new Set(),
   header: () => [],
 };
-const facts = (address: string, has: readonly string[] = []): RecipientFacts => ({
+const facts = (address: string, methods: readonly string[] = []): RecipientFacts => ({
   address,
   isOurs: address.endsWith('@example.org'),
   enrolled: false,
-  possible: { smime: has.includes('smime'), openpgp: has.includes('openpgp'), pdf: true },
+  possible: { smime: methods.includes('smime'), openpgp: methods.includes('openpgp'), pdf: true },
   impossibleBecause: { smime: 'no certificate', openpgp: 'no key', pdf: '' },
   hasPdfPassword: false,
 });
@@ -55,8 +55,8 @@ const createRuleSet = (...passes: unknown[]) => {
   assert.ok('ruleSet' in read, JSON.stringify(read));
   return compileRuleSet(read.ruleSet);
 };
-const planFor = (passes: unknown[], recipient = bob, m: Partial<MailFacts> = {}): RecipientPlan =>
-  planRecipient(createRuleSet(...passes), { ...mail, ...m }, recipient, [], others);
+const planFor = (passes: unknown[], recipient = bob, mailOverrides: Partial<MailFacts> = {}): RecipientPlan =>
+  planRecipient(createRuleSet(...passes), { ...mail, ...mailOverrides }, recipient, [], others);
 const getCopies = ({ copies }: RecipientPlan) =>
   copies.map(({ deliverTo, protection: { sign, encrypt } }) => [deliverTo, sign, encrypt]);
 
@@ -151,7 +151,7 @@ describe('a forwarded message', () => {
         [delegate.address, false],
       ],
     );
-    const anew = planFor(
+    const reencrypted = planFor(
       [
         { actions: [{ do: 'decrypt' }, { do: 'verify' }] },
         { actions: [{ do: 'decrypt' }, encrypt, { ...forward, instead: true }] },
@@ -159,8 +159,8 @@ describe('a forwarded message', () => {
       carol,
       incoming,
     );
-    assert.deepEqual(getCopies(anew).at(-1), [delegate.address, null, 'openpgp']);
-    assert.equal(anew.copies.at(-1)?.decrypt, true);
+    assert.deepEqual(getCopies(reencrypted).at(-1), [delegate.address, null, 'openpgp']);
+    assert.equal(reencrypted.copies.at(-1)?.decrypt, true);
   });
 });
 
@@ -182,8 +182,8 @@ describe('a message forwarded to another organisation on this gateway', () => {
       return { decrypt, encrypt: protection.encrypt };
     };
     assert.deepEqual(copyBy({ do: 'decrypt' }), { decrypt: false, encrypt: null });
-    const anew = { ...encrypt, otherwise: 'clear' };
-    assert.deepEqual(copyBy({ do: 'decrypt' }, anew), { decrypt: true, encrypt: 'smime' });
+    const reencrypted = { ...encrypt, otherwise: 'clear' };
+    assert.deepEqual(copyBy({ do: 'decrypt' }, reencrypted), { decrypt: true, encrypt: 'smime' });
   });
 });
 

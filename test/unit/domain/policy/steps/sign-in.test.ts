@@ -108,8 +108,8 @@ describe('signIn', () => {
 
   it('needs at least one method, and a schema that older gateways reject', () => {
     assert.notEqual(ruleProblems(rules(encrypt([]))), '');
-    const getSchema = (action: object, beside: object) =>
-      ruleSetSchemaVersion(compileRules(rules(action), beside).source);
+    const getSchema = (action: object, options: object) =>
+      ruleSetSchemaVersion(compileRules(rules(action), options).source);
     assert.equal(getSchema(encrypt(), {}), 3);
     assert.equal(getSchema(encrypt(), { commands: { secure: 'sms=' } }), 6);
     assert.equal(getSchema(link(['email']), {}), 6);

@@ -37,7 +37,7 @@ const outcome = ({ copies, end }: RecipientPlan): string =>
 describe('the tls method', () => {
   const usual = { actions: [{ do: 'sign' }, encrypt('hold', 'smime', 'tls', 'pdf')] };
 
-  it('is chosen in its turn, with a signature, and needs rule set schema 7', () => {
+  it('is chosen by its position in the list of methods, keeps the signature, and needs rule set schema 7', () => {
     const plan = planFor({}, usual);
     assert.equal(outcome(plan), 'dane');
     assert.equal(plan.copies[0]?.protection.sign, 'smime');
@@ -47,7 +47,7 @@ describe('the tls method', () => {
     assert.equal(ruleSetSchemaVersion(rules(usual).source), 7);
   });
 
-  it("does not lend one domain's proof to another address, route or profile", () => {
+  it('does not apply the TLS verification of one domain to another address, route or profile', () => {
     const only = encrypt('hold', 'tls');
     assert.equal(outcome(planFor({}, { deliverTo: 'eve@other.example', actions: [only] })), 'hold');
     const forward = { do: 'forward', to: ['eve@other.example'], instead: true };

@@ -120,7 +120,10 @@ describe('the ready-made content rules', () => {
   it('can all be added to every starter rule set, in monitor mode and without warnings', () => {
     const starters = RULE_SET_TEMPLATES.map((name) => ruleSetTemplate(name, ['ceo@example.org']));
     for (const starter of [DEFAULT_RULE_SET, ...starters]) {
-      const ruleSet = CONTENT_TEMPLATES.reduce((so, template) => withContentTemplate(so, template)!, starter);
+      const ruleSet = CONTENT_TEMPLATES.reduce(
+        (current, template) => withContentTemplate(current, template)!,
+        starter,
+      );
       assert.deepEqual(parseRuleSet(ruleSet), { ruleSet, warnings: [] });
       assert.deepEqual(
         ruleSet.rules.filter(({ monitor }) => !monitor),

@@ -21,13 +21,13 @@ import {
 import { mail, partner, planRecipient } from '../facts.ts';
 
 const fromChoices = (choices: object): RuleSet => ruleSetFromChoices(ruleChoicesSchema.parse(choices));
-const stranger: RecipientFacts = {
+const keyless: RecipientFacts = {
   ...partner,
   possible: { smime: false, openpgp: false, pdf: true, webmail: true },
 };
 const SECURE = { commands: new Set(['secure']) };
 
-const protection = (ruleSet: RuleSet, facts: Partial<MailFacts>, recipient = stranger) =>
+const protection = (ruleSet: RuleSet, facts: Partial<MailFacts>, recipient = keyless) =>
   planRecipient(compileRuleSet(ruleSet), { ...mail, ...facts }, recipient, []).copies[0]?.protection;
 
 it('writes a complete rule set without warnings for every combination', () => {
@@ -81,7 +81,7 @@ it('accepts no pattern as an archive', () => {
     assert.equal(ruleChoicesSchema.safeParse({ journalArchives: [address] }).success, false, address);
 });
 
-it('signs for a stranger only with a publicly trusted certificate', () => {
+it('signs for a recipient without a key only with a publicly trusted certificate', () => {
   const webmail = fromChoices({ otherMail: 'encrypt-if-possible' });
   const pdf = fromChoices({ withoutKey: 'pdf' });
   const signatures = (facts: Partial<MailFacts>) => [

@@ -242,7 +242,7 @@ describe('running the setup again', () => {
     assert.deepEqual(result.knownPictures, [LOGO]);
   });
 
-  it('enforces the chosen template if the earlier rule only counted', () => {
+  it('enforces the chosen template if the earlier rule was in monitor mode', () => {
     const result = rerun(withRules({ ...HEALTH, monitor: true }), ['health']);
     assert.deepEqual(
       contentRules(result).map(({ monitor }) => monitor),

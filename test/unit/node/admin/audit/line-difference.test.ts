@@ -47,9 +47,9 @@ describe('the diff of two texts', () => {
 });
 
 function isSubsequence(part: readonly string[], whole: readonly string[]): boolean {
-  let at = 0;
-  for (const line of whole) if (line === part[at]) at += 1;
-  return at === part.length;
+  let index = 0;
+  for (const line of whole) if (line === part[index]) index += 1;
+  return index === part.length;
 }
 
 function longestCommon(a: readonly string[], b: readonly string[]): number {

@@ -26,7 +26,7 @@ interface Call {
 }
 
 /** Runs against a gateway on which PASSWORD decrypts every file except `broken.pem`. */
-async function run(words: readonly string[]) {
+async function run(args: readonly string[]) {
   const calls: string[] = [];
   function respond(procedure: string, { fileName, password }: Call) {
     calls.push(`${procedure} ${fileName}`);
@@ -36,7 +36,7 @@ async function run(words: readonly string[]) {
       throw new CommandFailed('The password for this file is incorrect.', 'wrong-password');
     return { entries: [{ what: 'certificate', name: fileName, outcome: 'imported', note: '', id: null }] };
   }
-  const { isOk, text } = await runWith(respond, 'certs', 'import', ...words);
+  const { isOk, text } = await runWith(respond, 'certs', 'import', ...args);
   return { good: isOk, calls, text };
 }
 

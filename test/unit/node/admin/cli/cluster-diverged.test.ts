@@ -18,9 +18,9 @@ function run(responses: Record<string, unknown>, ...args: string[]): ReturnType<
   return runWith((procedure) => all[procedure], 'cluster', ...args);
 }
 
-it('says what a merge would take', async () => {
-  for (const words of [['diverged'], ['merge-diverged', '--dry-run']])
-    assert.match((await run({}, ...words)).text, /11 events .* kept on gw-1\n +to merge: 2 private keys/);
+it('lists the items that a merge would add', async () => {
+  for (const args of [['diverged'], ['merge-diverged', '--dry-run']])
+    assert.match((await run({}, ...args)).text, /11 events .* kept on gw-1\n +to merge: 2 private keys/);
 });
 
 it('lists the events with their state', async () => {

@@ -10,7 +10,7 @@ it('names the option if the address cannot be assigned', () => {
     assert.throws(() => placeInSubnet(address, subnets), /--address must be a host address/, address);
 });
 
-it('warns, and does not refuse, if the name leads elsewhere', () => {
+it('warns, and does not refuse, if the name does not resolve to this address alone', () => {
   const check = (...resolved: string[]) => checkServiceName('mail.example.org', resolved, '192.0.2.20/24');
   assert.deepEqual(check('192.0.2.20', '2001:db8::20'), []);
   for (const resolved of [[], ['192.0.2.10'], ['192.0.2.10', '192.0.2.20'], ['2001:db8::20']])

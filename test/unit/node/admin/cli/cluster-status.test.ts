@@ -109,7 +109,7 @@ it('reports a failed drain or removal as past, with the command that dismisses i
   }
 });
 
-it('does not promise changes on a full disk', async () => {
+it('does not say that changes can be made when the disk is full', async () => {
   const { isOk, text } = await output(pairWithWitness, { spool: { ...healthy.spool, freeBytes: 0 } });
   assert.equal(isOk, false);
   assert.match(text, /^!! Not accepting mail: the disk is full/m);
@@ -117,9 +117,9 @@ it('does not promise changes on a full disk', async () => {
 });
 
 describe('without a majority', () => {
-  const apart = withMembers(degraded['pair-apart'], {}, { alive: false });
-  const node = apart.members[1]!.node;
-  const counts = (over: Partial<ShadowCounts>): Partial<GatewayStatus> => ({
+  const splitPair = withMembers(degraded['pair-apart'], {}, { alive: false });
+  const node = splitPair.members[1]!.node;
+  const counts = (overrides: Partial<ShadowCounts>): Partial<GatewayStatus> => ({
     copies: {
       mirrored: 0,
       unmirrored: 0,
@@ -133,7 +133,7 @@ describe('without a majority', () => {
       refusing: false,
       heldFor: [{ node, messages: 7 }],
       takeover: null,
-      ...over,
+      ...overrides,
     },
   });
 
@@ -149,7 +149,7 @@ describe('without a majority', () => {
 
   it('names the recovery on the only voter, which may have been restored from a backup', async () => {
     const restored = withMembers(
-      { ...apart, condition: 'no-majority' },
+      { ...splitPair, condition: 'no-majority' },
       { role: 'voter' },
       { role: 'standby' },
     );
@@ -168,7 +168,7 @@ describe('without a majority', () => {
         upToDateAtMs: null,
         isStuck,
       };
-      return (await output(apart, { cluster: { ...summariseCluster(apart)!, offline: state } })).text;
+      return (await output(splitPair, { cluster: { ...summariseCluster(splitPair)!, offline: state } })).text;
     };
     assert.match(
       await offline(true, 48),
@@ -183,29 +183,29 @@ describe('without a majority', () => {
   });
 
   it('does not suggest declaring a voter dead that still responds', async () => {
-    const { text } = await output(withMembers(apart, {}, { alive: true }), counts({}));
+    const { text } = await output(withMembers(splitPair, {}, { alive: true }), counts({}));
     assert.match(text, /The voter’s etcd is unreachable/);
     assert.doesNotMatch(text, /confirm-dead|waiting/);
   });
 
   it("says how many of the voter's messages wait, and until when", async () => {
     const due = await output(
-      apart,
+      splitPair,
       counts({ takeover: { node, outlook: 'due', atMs: Date.UTC(2027, 0, 2, 3, 4) } }),
     );
     assert.match(due.text, /^! {2}7 messages accepted by gw-2 are waiting\. .* at 2027-01-02 03:04:00 UTC/m);
-    const never = await output(apart, counts({ takeover: { node, outlook: 'never', atMs: null } }));
+    const never = await output(splitPair, counts({ takeover: { node, outlook: 'never', atMs: null } }));
     assert.match(never.text, /^!! 7 messages accepted by gw-2 are waiting\. .* recover the cluster/m);
     const done = await output(
-      apart,
+      splitPair,
       counts({ takeover: { node, outlook: 'done', atMs: null }, takenOver: 7 }),
     );
     assert.match(done.text, /has taken over 7 messages from gw-2/);
     assert.doesNotMatch(done.text, /waiting/);
   });
 
-  it('does not say that they wait for a recovery before the standby knows its plan', async () => {
-    assert.doesNotMatch((await output(apart, counts({}))).text, /waiting/);
+  it('does not report waiting messages until the standby has a takeover plan', async () => {
+    assert.doesNotMatch((await output(splitPair, counts({}))).text, /waiting/);
   });
 });
 

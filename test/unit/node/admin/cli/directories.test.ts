@@ -11,12 +11,12 @@ const OFFICE = directorySchema.parse({
   seats: { groups: ['Staff'], takesOver: true },
 });
 
-async function run(command: string, options: string[], { isStarted = true, answer = {} } = {}) {
+async function run(command: string, options: string[], { isStarted = true, answer: response = {} } = {}) {
   let sent: DirectorySettings | undefined;
   function respond(procedure: string, request?: { settings?: DirectorySettings }) {
     if (procedure === 'directories.list') return [{ settings: OFFICE, isStarted }];
     sent = request?.settings;
-    return answer;
+    return response;
   }
   const reason = command === 'update' ? ['--reason', 'a test'] : [];
   const { text } = await runWith(respond, 'directories', command, 'office', ...reason, ...options);
@@ -64,13 +64,13 @@ it('advises changing a rule that would match no one, before it explains how to c
     circles: [],
   };
   const preview = async (what: HaltReason['what']): Promise<string> => {
-    const answer = {
+    const response = {
       people: usersPreview,
       notAsked: [],
       warnings: [],
       halts: [{ what, name: 'Board', before: 9, after: 0 }],
     };
-    return (await run('preview', [], { answer })).said;
+    return (await run('preview', [], { answer: response })).said;
   };
   assert.match(await preview('rule'), /Change the rule first.*\n.*sync office --yes/);
   assert.doesNotMatch(await preview('group'), /Change the rule/);

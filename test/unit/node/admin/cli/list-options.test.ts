@@ -35,10 +35,10 @@ describe('a long list in the CLI', () => {
   });
 
   it('keeps searching if a response has no results yet', async () => {
-    const answers = [[], ['a'], [], ['b', 'c']];
+    const pages = [[], ['a'], [], ['b', 'c']];
     const fetchPage = async (next: string | null) => {
       const n = Number(next);
-      return { rows: answers[n] ?? [], next: n < 3 ? String(n + 1) : null };
+      return { rows: pages[n] ?? [], next: n < 3 ? String(n + 1) : null };
     };
     const screen = await followCursor(1, fetchPage);
     const all = await followCursor(Infinity, fetchPage);

@@ -71,9 +71,9 @@ it("says on standard error how many matching messages the other gateways have, a
     const empty = { ...buildPage({}), rows: [], domains: [] };
     return isHereOnly ? empty : { ...buildPage(QUARANTINED, ['gw-3']), otherGateways };
   };
-  for (const words of [['quarantine'], ['queue'], ['queue', '--by-domain']]) {
+  for (const args of [['quarantine'], ['queue'], ['queue', '--by-domain']]) {
     error.mock.resetCalls();
-    const { text, isOk } = await runWith(respond, ...words, '--from', 'a@b.example');
+    const { text, isOk } = await runWith(respond, ...args, '--from', 'a@b.example');
     assert.equal(text.split('\n').length, 1);
     assert.equal(isOk, true);
     const notes = error.mock.calls.map((call) => call.arguments[0]).join('\n');

@@ -6,7 +6,7 @@ import { describeProtection } from '#node/admin/cli/commands/trace.ts';
 import { runWith } from '#test/support/node/admin/cli/run-with.ts';
 
 it('shows how a protected message arrived, and how any other message was sent', () => {
-  for (const [encryption, signature, left, text] of [
+  for (const [encryption, signature, sentAs, text] of [
     ['opened', 'valid', 'clear', 'decrypted, signature valid'],
     ['opened', 'none', 'clear', 'decrypted'],
     ['none', 'not-verified', 'clear', 'signature NOT valid'],
@@ -14,7 +14,7 @@ it('shows how a protected message arrived, and how any other message was sent', 
     ['none', 'none', 'clear', 'clear'],
     ['none', 'none', 'smime signed and encrypted', 'smime signed and encrypted'],
   ] as const)
-    assert.equal(describeProtection({ verdict: { encryption, signature }, protections: [left] }), text);
+    assert.equal(describeProtection({ verdict: { encryption, signature }, protections: [sentAs] }), text);
   const untrusted = { encryption: 'none', signature: 'not-verified', problem: 'not-trusted' } as const;
   assert.equal(describeProtection({ verdict: untrusted, protections: [] }), 'signature NOT valid');
   const unknown = { ...untrusted, unconfirmed: 'issuer-unknown' } as const;

@@ -1,4 +1,4 @@
-/** What an export says that it lacks, in the states that are costly to reach with real gateways. */
+/** The missing events that an export of the event log reports, in the states that are costly to reach with real gateways. */
 import assert from 'node:assert/strict';
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';

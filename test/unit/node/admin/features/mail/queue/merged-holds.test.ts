@@ -1,4 +1,4 @@
-/** Which messages a merge puts on hold on the gateway that did not hear of the actions. */
+/** Which messages a merge puts on hold on a gateway that was cut off when the queue actions were made offline. */
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -81,6 +81,7 @@ function merge(messages, offlineActions, laterActions = []) {
       return conflicts.alerts().map(({ code }) => code);
     },
     recount: () => holds.recount(merged),
+    /** Applies the holds, and returns for each message whether it is on hold. */
     async apply(): Promise<boolean[]> {
       await holds.apply(merged, {});
       return messages.map(({ nextAttemptMs }) => nextAttemptMs === null);

@@ -14,12 +14,12 @@ const ID = 'message-1';
 function twoGateways() {
   const sent: { where?: string; request?: object }[] = [];
   const applied: string[] = [];
-  const here: Partial<LocalQueue> = {
+  const localQueue: Partial<LocalQueue> = {
     findCandidates: () => [],
     recordForDomain: async () => {},
     applyForDomain: async () => ({}),
   };
-  const there: Partial<LocalQueue> = {
+  const remoteQueue: Partial<LocalQueue> = {
     findCandidates(location, id) {
       applied.push(`find in ${location}`);
       return [{ id, recipients: [] }];
@@ -37,8 +37,8 @@ function twoGateways() {
     queryAll: async (query) => [{ node: 'two', name: 'gw-2', response: await query('two', false) }],
     close: () => {},
   };
-  const dispatch = createPeerRequestDispatcher(queueHandlers(there as LocalQueue));
-  const queue = createClusterQueue(here as LocalQueue, gateways, async (_, text) => {
+  const dispatch = createPeerRequestDispatcher(queueHandlers(remoteQueue as LocalQueue));
+  const queue = createClusterQueue(localQueue as LocalQueue, gateways, async (_, text) => {
     sent.push(JSON.parse(text));
     return JSON.stringify(await dispatch(JSON.parse(text)));
   });
