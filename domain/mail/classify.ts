@@ -120,7 +120,7 @@ export function classifyMessage(
     ...mail,
     facts: buildMailFacts(mail, participants, properties, {
       ...commandFacts(commandWords, commands, demand),
-      encryptionDemand: demand,
+      ...(demand && { encryptionDemand: demand }),
     }),
     wordsGiven: commandWords,
     from: from.ok ? from.address.text : null,
@@ -188,6 +188,7 @@ function detectSenderProtection(
   };
 }
 
+/** An absent fact has no key, because facts are merged by spreading, where `undefined` would erase a value. */
 function buildMailFacts(
   mail: ParsedMail,
   participants: ParticipantFacts,
@@ -197,39 +198,40 @@ function buildMailFacts(
   const { session, envelope } = mail.header;
   const isFromOutside = session.zone === 'outside';
   const protection = detectSenderProtection(mail, properties);
+  const mismatchedFrom = findMismatchedFrom(mail.entity.header, participants.author.address);
   const opaqueAttachment = { name: '', type: mail.entity.contentType.value, isOpaque: true };
   return {
     zone: session.zone,
     listener: session.listener,
     peerTls: session.tls !== null && !['TLSv1', 'TLSv1.1'].includes(session.tls.protocol), // RFC 8996
-    submittedBy: (session.provenBy && session.authenticatedAs) || undefined,
+    ...(session.provenBy && session.authenticatedAs && { submittedBy: session.authenticatedAs }),
     receivedAtMs: session.receivedAtMs,
     sender: envelope.sender,
     author: participants.author.address,
     whyNotOurs: participants.author.missingReason,
-    authorLacksSeat: participants.authorLacksSeat,
-    mismatchedFrom: findMismatchedFrom(mail.entity.header, participants.author.address) ?? undefined,
-    fromSigners: participants.fromSigners,
+    ...(participants.authorLacksSeat && { authorLacksSeat: true }),
+    ...(mismatchedFrom !== null && { mismatchedFrom }),
+    ...(participants.fromSigners && { fromSigners: participants.fromSigners }),
     isBounce: envelope.sender === null && isBounce(mail.entity),
-    isAutomaticResponse: (!isFromOutside && isAutomaticResponse(mail.entity.header)) || undefined,
-    publicSigners: participants.publicSigners,
+    ...(!isFromOutside && isAutomaticResponse(mail.entity.header) && { isAutomaticResponse: true }),
+    ...(participants.publicSigners && { publicSigners: participants.publicSigners }),
     senderIsOurs: participants.sender?.isInternal ?? participants.author.address !== null,
     senderEnrolled: participants.sender?.enrolled ?? false,
     senderPerson: participants.senderUser,
     subject: properties.subject,
     sizeBytes: properties.sizeBytes,
     attachments: protection.isOpaque ? [...properties.attachments, opaqueAttachment] : properties.attachments,
-    filesBytes: properties.filesBytes > 0 ? properties.filesBytes : undefined,
+    ...(properties.filesBytes > 0 && { filesBytes: properties.filesBytes }),
     priority: properties.priority,
     sensitivity: properties.sensitivity,
     labels: sensitivityLabels(mail.entity.header),
     isEncrypted: protection.isEncrypted,
     isSigned: protection.isSigned,
-    clientSignature: protection.clientSignature,
-    isOpenPgpMessage: protection.isOpenPgpMessage,
+    ...(protection.clientSignature && { clientSignature: protection.clientSignature }),
+    ...(protection.isOpenPgpMessage && { isOpenPgpMessage: true }),
     isCalendar: properties.isCalendar,
-    ...conversationFacts(isFromOutside ? 0 : (participants.conversationMarks ?? 0)),
-    repeatsHiddenSubject: participants.repeatsHiddenSubject,
+    ...(!isFromOutside && conversationFacts(participants.conversationMarks ?? 0)),
+    ...(participants.repeatsHiddenSubject && { repeatsHiddenSubject: true }),
     isSealed: protection.isSealed,
     ...commands,
     header: (name) =>
@@ -247,10 +249,10 @@ function buildRecipientFacts(
     isOurs: recipient.isInternal,
     enrolled: recipient.enrolled,
     organisation: recipient.ruleSet.organisation,
-    senderIsOther: recipient.isSenderInOtherOrganisation || undefined,
-    senderPerson: recipient.senderUser,
+    ...(recipient.isSenderInOtherOrganisation && { senderIsOther: true }),
+    ...(recipient.senderUser && { senderPerson: recipient.senderUser }),
     person: recipient.user,
-    comesBack: recipient.comesBack || undefined,
+    ...(recipient.comesBack && { comesBack: true }),
     possible: {
       smime: recipient.certificate !== null,
       openpgp: recipient.openPgpKey !== null,
@@ -264,20 +266,21 @@ function buildRecipientFacts(
       webmail: recipient.webmail?.unavailableReason ?? reason('cause.noWebmailServer'),
     },
     hasPdfPassword: recipient.pdf.hasPassword,
-    hasWebmailAccount: recipient.webmail?.hasAccount || undefined,
-    sms: recipient.sms,
-    keySearch: recipient.keySearch || undefined,
-    // Later stages may add this field. An undefined one here would change its position in decision records.
+    ...(recipient.webmail?.hasAccount && { hasWebmailAccount: true }),
+    ...(recipient.sms && { sms: recipient.sms }),
+    ...(recipient.keySearch !== '' && { keySearch: recipient.keySearch }),
     ...(recipient.failedLookup && { failedLookups: [recipient.failedLookup] }),
-    hasOnlyDomainKey: recipient.hasOnlyDomainKey || undefined,
-    mayUseDomainKey: recipient.mayUseDomainKey || undefined,
+    ...(recipient.hasOnlyDomainKey && { hasOnlyDomainKey: true }),
+    ...(recipient.mayUseDomainKey && { mayUseDomainKey: true }),
     form: recipient.form,
     exactProfile: recipient.exactProfile,
-    client: recipient.client && buildClientFacts(recipient.client),
-    absent: recipient.absent && {
-      alone: recipient.absent.alone,
-      readers: recipient.absent.readers.map((delegate) => buildDelegateFacts(delegate, addressed)),
-    },
+    ...(recipient.client && { client: buildClientFacts(recipient.client) }),
+    ...(recipient.absent && {
+      absent: {
+        alone: recipient.absent.alone,
+        readers: recipient.absent.readers.map((delegate) => buildDelegateFacts(delegate, addressed)),
+      },
+    }),
   };
 }
 
@@ -301,8 +304,8 @@ const buildDelegateFacts = (
     pdf: reason('cause.notForDelegates'),
     webmail: reason('cause.notForDelegates'),
   },
-  failedLookups: delegate.failedLookup && [delegate.failedLookup],
-  client: delegate.client && buildClientFacts(delegate.client),
+  ...(delegate.failedLookup && { failedLookups: [delegate.failedLookup] }),
+  ...(delegate.client && { client: buildClientFacts(delegate.client) }),
 });
 
 const buildClientFacts = (keys: ClientKeys): ClientFacts => ({

@@ -51,6 +51,7 @@ export async function reconstructDecisions(
     return decisions;
   }
   const getRuleSet = (recipient: string): CompiledRuleSet => context.getPolicy(recipient).ruleSet;
+  // A fact that is absent at acceptance, such as one about the conversation, keeps its present value.
   const accepted = { ...message, ...context.mail, facts: { ...message.facts, ...context.mail.facts } };
   const searched = await withRequiredContent(accepted, getRuleSet, ports.callMain);
   const plans = planMessage(await withTlsFacts(searched, context, ports), getRuleSet);
