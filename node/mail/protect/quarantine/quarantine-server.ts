@@ -53,6 +53,7 @@ export function serveQuarantine(
     if (result.kind === 'done') return result.report;
     throw Object.assign(new Error(result.reason), {
       code: result.kind === 'deferred' && !result.isUncertain ? 'unavailable' : 'unreadable',
+      subcode: result.kind === 'deferred' ? result.subcode : undefined,
     });
   }
 
