@@ -217,6 +217,7 @@ const OTHER_FATES: Readonly<Record<string, FileFate>> = {
   'web/vrrp-peers.json': cache('The other gateways are asked again'),
   // The reports name users who may have since been erased.
   'web/imports': withoutBackup(cache('The progress of bulk imports. What they import is in the log')),
+  'web/pending.restore.*.json': withoutBackup(UNRECORDED), // Before the next row, which also matches.
   'web/pending.*.json': UNRECORDED,
   'web/machine-acts.json': UNRECORDED,
   'web/unrecorded-*.json': UNRECORDED,

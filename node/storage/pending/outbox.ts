@@ -9,7 +9,9 @@
  * and returns `full`; external users' later messages repeat their announcements.
  */
 
+import { setImmediate } from 'node:timers/promises';
 import { z } from 'zod';
+import { Lock } from '#domain/kernel/lock.ts';
 import { type PdfPairCommand, pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
 import {
   type PdfReplyCommand,
@@ -62,14 +64,18 @@ export interface Outbox {
 
 export function openOutbox({ layout, ledger, onSizeChange, log, isErased }: OutboxPorts): Outbox {
   const buffered = new PendingEvents(layout, FACTS);
+  const writeLock = new Lock();
   onSizeChange(buffered.size);
 
-  function enqueue(fact: Fact): 'buffered' | 'full' {
-    if (buffered.size >= FACTS_MAX && !buffered.has(fact.meta.requestId)) return 'full';
-    buffered.add(fact);
-    onSizeChange(buffered.size);
-    return 'buffered';
-  }
+  /** Each fact is synced on this thread, so a burst is written one fact per turn of the event loop. */
+  const enqueue = (fact: Fact): Promise<'buffered' | 'full'> =>
+    writeLock.run(async () => {
+      if (buffered.size >= FACTS_MAX && !buffered.has(fact.meta.requestId)) return 'full';
+      buffered.add(fact);
+      onSizeChange(buffered.size);
+      await setImmediate();
+      return 'buffered';
+    });
 
   async function flush(): Promise<void> {
     if (buffered.size === 0 || !(await ledger.status()).writable) return;

@@ -5,7 +5,8 @@
  * An instance has the events of one kind that were waiting when it was created, and its own changes. An event is removed
  * only after it is recorded, so recording it again must have no effect: give it its request id before you add it.
  *
- * A file that cannot be read is skipped and kept, and counts as a waiting event until an operator removes it.
+ * A file that cannot be read is skipped, and counts as a waiting event until an operator removes it. If it is damaged, it is
+ * emptied, because no erasure could redact its content.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, lstatSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
@@ -180,7 +181,9 @@ export class PendingEvents<Event> {
     } finally {
       if (hasRemoved) this.#onDisk(() => syncFolder(this.#folder));
     }
-    if (unreadablePath !== null) throw new UnreadableEventError(unreadablePath);
+    if (unreadablePath === null) return;
+    this.save();
+    throw new UnreadableEventError(unreadablePath);
   }
 
   /** Moves the events of released files into files of their own, as `add`, `update` and `flush` also do. */
@@ -207,7 +210,8 @@ export class PendingEvents<Event> {
     this.#releasedFiles = RELEASED_FORMATS.find(({ kind }) => kind === name)?.read(layout) ?? [];
     for (const text of this.#releasedFiles.flatMap(({ events }) => events)) {
       const event = this.#parse(text);
-      this.#append(digestOf(event === null ? text : key(event)), event, text);
+      if (event === null) this.#append(digestOf(text), null, '');
+      else this.#append(digestOf(key(event)), event, text);
     }
   }
 
@@ -229,7 +233,11 @@ export class PendingEvents<Event> {
 
   #read(entry: Entry<Event>): Event | null {
     try {
-      entry.event ??= this.#parse(readFileSync(entry.path, 'utf8'));
+      if (entry.event !== null) return entry.event;
+      const text = readFileSync(entry.path, 'utf8');
+      // JSON that does not fit the schema may be an event of a later version, and stays.
+      if (text !== '' && parseJsonOrNull(text) === null) this.#unsaved.set(entry.path, '');
+      entry.event = this.#parse(text);
       return entry.event;
     } catch {
       return null; // `flush` reports it.

@@ -2,7 +2,7 @@
  * Reads the files in which releases up to 1.0.0 kept pending events. A restored backup may also have them.
  *
  * Only the container differs from the present format. Whatever cannot be parsed is passed on as the text of one event,
- * so that it is kept and counted.
+ * so that it is counted.
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -36,8 +36,13 @@ const toTexts = (values: readonly unknown[]): string[] => values.map((value) => 
 
 const parseSingle: Parser = (text) => ({ events: [text] });
 
-/** A last line without a line feed was never acknowledged. */
-const parseLines: Parser = (text) => ({ events: text.split('\n').slice(0, -1).filter(Boolean) });
+/** A line that a crash or a full disk cut short was never acknowledged. Later lines may follow it. */
+const parseLines: Parser = (text) => ({
+  events: text
+    .split('\n')
+    .slice(0, -1)
+    .filter((line) => parseJsonOrNull(line) !== null),
+});
 
 const parseArray: Parser = (text) => {
   const values = parseJsonOrNull(text);

@@ -89,15 +89,13 @@ export function createSessionOutbox(deps: SignInDeps, layout: Layout): SessionOu
       entries.update((entry) => ({ ...entry, isOffline: true }));
   }
   function send(): Promise<void> {
-    sending ??= sendAll()
-      .catch((error: Error) =>
-        deps.log.warn({ error: error.message }, 'session changes are waiting for the event log'),
-      )
-      .finally(() => {
-        sending = null;
-      });
+    sending ??= sendAll().finally(() => {
+      sending = null;
+    });
     return sending;
   }
+  const logFailure = (error: Error): void =>
+    deps.log.warn({ error: error.message }, 'session changes are waiting for the event log');
   const retry = startJobs(deps.log, [
     { name: 'record sign-ins', intervalMs: RETRY_MS, detached: true, run: send },
   ]);
@@ -114,7 +112,7 @@ export function createSessionOutbox(deps: SignInDeps, layout: Layout): SessionOu
       const outdated = entries.list().filter(isOutdated);
       entries.add(pending);
       for (const entry of outdated) entries.discard(entry);
-      await tryEventLog(send());
+      await tryEventLog(send().catch(logFailure));
     },
     stop: retry.stop,
   };

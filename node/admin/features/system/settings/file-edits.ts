@@ -104,7 +104,7 @@ export function detectFileEdits(deps: FileDeps): void {
   if (previous && starts.length === 0) return;
   const file = readSnapshot(deps.settings);
   if (!previous) {
-    // A damaged record may have held edits, so it is kept as an unreadable event.
+    // A damaged record may have held edits, so it counts as an unreadable event.
     openPendingEdits(deps.layout).save();
     // There is nothing to compare with, so nothing is claimed.
     const first = file && {

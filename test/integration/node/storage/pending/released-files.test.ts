@@ -131,10 +131,12 @@ it('applies sign-ins at once, and records them before a later sign-out', async (
   ]);
 });
 
-it('records the outbox of protect, except an erased fact and a last line that was never acknowledged', async () => {
+it('records the outbox of protect, except an erased fact and lines that were cut short', async () => {
   const fact = (session: string) =>
     `{"of":"pdf-session","pair":{"sender":"a@example.org","recipient":"b@partner.example"},"command":{"type":"EndPdfSession","session":"${session}","expiresAt":9000,"at":1000},"meta":${meta(session)}}\n`;
-  const files = { 'spool/outbox.jsonl': `${fact('one')}${fact('erased')}${fact('two')}{"of":"pdf-` };
+  const files = {
+    'spool/outbox.jsonl': `${fact('one')}${fact('erased')}{"of":"part\n${fact('two')}{"of":"pdf-`,
+  };
   const recorded = await upgrade(files, 3, async () => {
     const outbox = openOutbox({
       ...real.parts,

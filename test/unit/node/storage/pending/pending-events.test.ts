@@ -133,6 +133,7 @@ it('records the events around a damaged file, and counts that until it is remove
   const flush = () => notes.flush(async ({ id }) => recorded.push(id) > 0);
   await assert.rejects(flush(), new UnreadableEventError(damaged));
   assert.deepEqual(recorded, ['a', 'c']);
+  assert.equal(readFileSync(damaged, 'utf8'), '', 'no erasure could redact its content');
   assert.equal(countPendingEvents(layout), 1);
   rmSync(damaged);
   await flush();
@@ -179,7 +180,7 @@ it('moves a released file once, also if a crash brings it back', () => {
   }
 });
 
-it('keeps and counts a damaged released file', async () => {
+it('counts a damaged released file, and keeps none of its content', async () => {
   writeFileSync(join(layout.web, 'machine-acts.json'), '[{"id":"a"');
   assert.equal(countPendingEvents(layout), 1);
   await assert.rejects(
@@ -188,7 +189,7 @@ it('keeps and counts a damaged released file', async () => {
   );
   assert.deepEqual(
     readdirSync(layout.web).map((name) => readFileSync(join(layout.web, name), 'utf8')),
-    ['[{"id":"a"'],
+    [''],
   );
   assert.equal(countPendingEvents(layout), 1);
 });
