@@ -63,7 +63,7 @@ async function pressEncrypt(window: ComposeWindow): Promise<void> {
   await window.waitForButton(ENCRYPT);
 }
 
-const sendWithoutQuestion = (window: ComposeWindow, recipient = SAM): Promise<Buffer> =>
+const sendWithoutPrompt = (window: ComposeWindow, recipient = SAM): Promise<Buffer> =>
   stage.nextMessage(recipient, async () => assert.equal(await window.send(), null));
 
 function assertEncrypted(message: Buffer, recipient = sam): void {
@@ -94,10 +94,10 @@ describe('the Encrypt button', () => {
     const window = await compose({ headers: { 'X-Project': 'Apollo' } });
     await pressEncrypt(window);
     await other.waitForButton(AUTOMATIC);
-    const delivered = await sendWithoutQuestion(window);
+    const delivered = await sendWithoutPrompt(window);
     assert.match(delivered.toString(), /^X-Project: Apollo/im);
     assertEncrypted(delivered);
-    assert.ok((await sendWithoutQuestion(other)).includes(SECRET));
+    assert.ok((await sendWithoutPrompt(other)).includes(SECRET));
   });
 
   it('stays on in a reopened draft and through the Outbox, and in a forward', async () => {
@@ -147,7 +147,7 @@ describe('the Encrypt button', () => {
       await thunderbird.importPkcs12(pkcs12, PKCS12_PASSWORD);
     const window = await compose({ to: partner, technology: 'S/MIME', encrypt: true });
     await pressEncrypt(window);
-    assertEncrypted(await sendWithoutQuestion(window, partner), eva);
+    assertEncrypted(await sendWithoutPrompt(window, partner), eva);
   });
 
   it('works while the portal is stopped', async () => {
@@ -155,7 +155,7 @@ describe('the Encrypt button', () => {
     await withStoppedPortal(async () => {
       const window = await compose({});
       await pressEncrypt(window);
-      assertEncrypted(await sendWithoutQuestion(window));
+      assertEncrypted(await sendWithoutPrompt(window));
     });
   });
 });
@@ -176,16 +176,16 @@ describe('a saved message', () => {
   before(() => compose({}));
 
   for (const as of ['Reply', 'ForwardInline', 'EditAsNew'] as const) {
-    it(`keeps the button in a draft that began as ${as}`, async () => {
+    it(`keeps Encrypt on in a draft that began as ${as}`, async () => {
       const original = await addIn.store('Received', message(SAM, ALICE, `Question ${as}`));
       const window = await addIn.reopen(original, as);
       await window.edit({ from: ALICE, to: SAM });
       await pressEncrypt(window);
-      assertEncrypted(await sendWithoutQuestion(await addIn.reopen(await window.save('Draft'), 'Draft')));
+      assertEncrypted(await sendWithoutPrompt(await addIn.reopen(await window.save('Draft'), 'Draft')));
     });
   }
 
-  it('keeps the button through a template, autosave, a second save and the Outbox', async () => {
+  it('keeps Encrypt on through a template, autosave, a second save and the Outbox', async () => {
     const template = await (await compose({ subject: 'Größere Änderung' })).save('Template');
     let window = await addIn.reopen(template, 'Template');
     await pressEncrypt(window);
@@ -193,35 +193,35 @@ describe('a saved message', () => {
       window = await addIn.reopen(await window.save(kind), 'Draft');
       await window.waitForButton(ENCRYPT);
     }
-    assertEncrypted(await sendWithoutQuestion(await addIn.reopen(await window.save('Outbox'), 'EditAsNew')));
+    assertEncrypted(await sendWithoutPrompt(await addIn.reopen(await window.save('Outbox'), 'EditAsNew')));
   });
 
-  it('keeps the button of a draft from another computer, also if another draft looks the same', async () => {
+  it('keeps Encrypt on in a draft from another computer, also if another draft looks the same', async () => {
     await addIn.store('Drafts', message(ALICE, SAM, 'Elsewhere'));
     const uri = await addIn.store('Drafts', message(ALICE, SAM, 'Elsewhere', `${HEADER}: yes`));
     await addIn.store('Drafts', message(ALICE, SAM, 'Elsewhere'));
     assert.equal(await readHeader(await addIn.reopen(uri, 'Draft')), 'yes');
   });
 
-  it('keeps the button of a draft that is in no Drafts folder', async () => {
+  it('keeps Encrypt on in a draft that is in no Drafts folder', async () => {
     const uri = await addIn.store('Received', message(ALICE, SAM, 'Moved', `${HEADER}: yes`));
     assert.equal(await readHeader(await addIn.reopen(uri, 'Draft')), 'yes');
   });
 
-  it('keeps the button of a draft without To, beside a similar one', async () => {
+  it('keeps Encrypt on in a draft without To, beside a similar one', async () => {
     await addIn.store('Drafts', message(ALICE, SAM, 'Copied'));
     const marked = message(ALICE, SAM, 'Copied', `${HEADER}: yes`).replace('To:', 'Cc:');
     assert.equal(await readHeader(await addIn.reopen(await addIn.store('Drafts', marked), 'Draft')), 'yes');
   });
 
-  it('takes the button from any of the messages that it forwards as attachments', async () => {
+  it('inherits Encrypt from any of the messages that it forwards as attachments', async () => {
     const plain = await addIn.store('Received', message(SAM, ALICE, 'First'));
     const marked = await addIn.store('Received', message(SAM, ALICE, 'Second', `${HEADER}: yes`));
     assert.equal(await readHeader(await addIn.reopen([plain], 'ForwardAsAttachment')), undefined);
     assert.equal(await readHeader(await addIn.reopen([plain, marked], 'ForwardAsAttachment')), 'yes');
   });
 
-  it('takes the button from a message that was opened from a file, and from no other file', async () => {
+  it('inherits Encrypt from a message that was opened from a file, and from no other file', async () => {
     for (const command of ['cmd_forwardInline', 'cmd_reply', 'cmd_editAsNew']) {
       const marked = message(SAM, ALICE, `Saved for ${command}`, `${HEADER}: yes`);
       assert.equal(await readHeader(await addIn.reopenFile(marked, command)), 'yes', command);
@@ -230,7 +230,7 @@ describe('a saved message', () => {
     assert.equal(await readHeader(plain), undefined);
   });
 
-  it('takes the button from the message that it answers, but not from another draft', async () => {
+  it('inherits Encrypt from the message that it replies to, but not from another draft', async () => {
     await addIn.store('Drafts', message(ALICE, TOM, 'Re: Marked', `${HEADER}: yes`));
     const marked = await addIn.store('Received', message(SAM, ALICE, 'Other', `${HEADER}: yes`));
     assert.equal(await readHeader(await addIn.reopen(marked, 'Reply')), 'yes');
@@ -242,7 +242,7 @@ describe('a saved message', () => {
 
 describe('another extension that replaces the custom headers', () => {
   const ID = 'labels@client.example';
-  /** The subject chooses when it does so. */
+  /** The subject of a message selects when the extension replaces its headers. */
   const SCRIPT = `
     const details = { customHeaders: [{ name: 'X-Label', value: 'internal' }] };
     const { onBeforeSend } = messenger.compose;
@@ -288,21 +288,21 @@ describe('another extension that replaces the custom headers', () => {
       30_000,
       () => 'the header was not set again',
     );
-    assertEncrypted(await sendWithoutQuestion(window));
+    assertEncrypted(await sendWithoutPrompt(window));
   });
 
   it('does not remove the header after the check before sending', async () => {
     const window = await compose({ subject: 'On sending' });
     await pressEncrypt(window);
-    const delivered = await sendWithoutQuestion(window);
+    const delivered = await sendWithoutPrompt(window);
     assert.match(delivered.toString(), /^X-Label: internal/im);
     assertEncrypted(delivered);
   });
 
-  it('causes a warning if it still has the last word', async () => {
+  it('causes a warning if it removes the header after the last check', async () => {
     const window = await compose({ subject: 'Last word' });
     await pressEncrypt(window);
-    assert.ok((await sendWithoutQuestion(window)).includes(SECRET));
+    assert.ok((await sendWithoutPrompt(window)).includes(SECRET));
     assert.match(await addIn.dismissWarning(), /^Another extension removed .* “Last word”/);
   });
 });
@@ -375,10 +375,10 @@ describe('the preview', () => {
     await window.screenshot('question');
     await window.answer('cancel');
     await window.edit({ cc: '' });
-    assertEncrypted(await sendWithoutQuestion(window));
+    assertEncrypted(await sendWithoutPrompt(window));
   });
 
-  it('asks before sending to a recipient without a lock who was typed after a full lock', async () => {
+  it('asks before sending to an unprotected recipient who was typed after all others were shown as encrypted', async () => {
     const window = await compose({ from: BEA });
     await window.waitForButton('Sealgate: 1 of 1 encrypted');
     await window.typeRecipient(TOM);
@@ -392,7 +392,7 @@ describe('the preview', () => {
     await window.waitForButton('Sealgate: decided when sent');
   });
 
-  it('asks before sending if a lock has gone, also in a reopened draft', async () => {
+  it('asks before sending a reopened draft whose recipient is no longer encrypted to', async () => {
     const window = await compose({ from: BEA, subject: 'Saved with a lock' });
     await window.waitForButton('Sealgate: 1 of 1 encrypted');
     const saved = await window.save('Draft');
@@ -403,13 +403,13 @@ describe('the preview', () => {
     assert.ok((await stage.nextMessage(SAM, () => draft.answer('send'))).includes(SECRET));
   });
 
-  it('keeps its lock, and does not block sending, if the portal stops and the rules change', async () => {
+  it('keeps the encryption that it showed, and does not block sending, if the portal stops and the rules change', async () => {
     const window = await compose({ from: BEA });
     await window.waitForButton('Sealgate: 1 of 1 encrypted');
     await withStoppedPortal(async () => {
       await stage.publishRules({ choices: { otherMail: 'unchanged' } });
       await window.edit({ subject: 'Our new offer' });
-      assertEncrypted(await sendWithoutQuestion(window));
+      assertEncrypted(await sendWithoutPrompt(window));
     });
   });
 });

@@ -130,7 +130,7 @@ describe('OpenPGP', () => {
   itShowsTheOffer('signed and encrypted', PAT, [SIGN, ENCRYPT], OPENPGP_BOTH);
   itShowsTheOffer('with the form opaque', PAT, [OPAQUE, ENCRYPT], OPENPGP_BOTH);
 
-  it('with a hidden subject shows it once', async (t) => {
+  it('with a hidden subject shows the subject once', async (t) => {
     await stage.publishRules({ outgoing: [SIGN, HIDE] });
     const message = await stage.sendOut({ to: PAT });
     assertIncludes(message.toString(), '\r\nSubject: [...]\r\n');

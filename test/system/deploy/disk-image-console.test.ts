@@ -10,7 +10,7 @@ import { renderScreen } from '../../../deploy/disk-image/console/screen-text.ts'
 const ens3 = { name: 'ens3', mac: '52:54:00:00:00:03', isUp: false };
 const ens4 = { name: 'ens4', mac: '52:54:00:00:00:04', isUp: true };
 
-async function createConsole(answers: string[], cards = [ens3]) {
+async function runPrompts(answers: string[], cards = [ens3]) {
   const problems: string[] = [];
   const prompt = async (question: string) => answers.shift() ?? assert.fail(`no answer to ${question}`);
   const print = (line: string) => void (line.startsWith('  ') && problems.push(line));
@@ -49,19 +49,19 @@ describe('the network prompts', () => {
   ];
 
   it('explain each invalid answer and ask again', async () => {
-    const answers = right.flatMap((valid, at) => [...wrong[at]!, valid]);
-    assert.deepEqual(await createConsole(answers), { change, problems: wrong.flat().length });
+    const answers = right.flatMap((valid, index) => [...wrong[index]!, valid]);
+    assert.deepEqual(await runPrompts(answers), { change, problems: wrong.flat().length });
   });
 
   it('start again if the summary is declined', async () => {
-    assert.deepEqual(await createConsole(['198.51.100.0/31', '', '', 'no', ...right]), {
+    assert.deepEqual(await runPrompts(['198.51.100.0/31', '', '', 'no', ...right]), {
       change,
       problems: 0,
     });
   });
 
   it('offer the interface that has a link, and can switch back to DHCP', async () => {
-    assert.deepEqual(await createConsole(['eth9', '', 'DHCP', '', 'y'], [ens3, ens4]), {
+    assert.deepEqual(await runPrompts(['eth9', '', 'DHCP', '', 'y'], [ens3, ens4]), {
       change: { interfaces: [{ name: 'ens4', dhcp: true, addresses: [], routes: [] }] },
       problems: 1,
     });
@@ -69,7 +69,7 @@ describe('the network prompts', () => {
 });
 
 describe('the screen', () => {
-  const addresses = Array.from({ length: 9 }, (_, at) => `192.0.2.${at + 1}`);
+  const addresses = Array.from({ length: 9 }, (_, index) => `192.0.2.${index + 1}`);
   const page = { address: '0.0.0.0', port: 8080, fingerprint: Array(32).fill('AB').join(':') };
 
   it('fits 80 columns and 24 lines, however many addresses there are', () => {

@@ -170,20 +170,20 @@ describe('the launcher', () => {
     const checkout = createCheckout().root;
     const cache = join(checkout, '.build/compile-cache');
     const script = "import('./deploy/prepare.mjs').then((p) => process.stdout.write(p.compileCache() ?? ''))";
-    const readChosenNode = (): string =>
+    const readCompileCache = (): string =>
       execFileSync(process.execPath, ['-e', script], { cwd: checkout, encoding: 'utf8' });
     mkdirSync(cache, { recursive: true, mode: 0o755 });
-    assert.equal(readChosenNode(), cache);
+    assert.equal(readCompileCache(), cache);
     for (const path of [checkout, join(checkout, '.build'), cache]) {
       chmodSync(path, 0o775);
-      assert.equal(readChosenNode(), '', `${path} is writable by its group`);
+      assert.equal(readCompileCache(), '', `${path} is writable by its group`);
       chmodSync(path, 0o755);
       chownSync(path, 65534, 0);
-      assert.equal(readChosenNode(), '', `${path} belongs to another user`);
+      assert.equal(readCompileCache(), '', `${path} belongs to another user`);
       chownSync(path, 0, 0);
     }
     rmSync(cache, { recursive: true });
     symlinkSync(join(folder, 'absent'), cache);
-    assert.equal(readChosenNode(), '');
+    assert.equal(readCompileCache(), '');
   });
 });

@@ -41,7 +41,7 @@ describe('the admin UI', () => {
     const used = classesIn('.js');
     const styled = classesIn('.css');
     const folder = 'node_modules/@mantine/core/styles';
-    const wanted = readdirSync(folder).filter((name) => {
+    const mismatched = readdirSync(folder).filter((name) => {
       if (!name.endsWith('.css') || name.endsWith('.layer.css')) return false;
       const classes = readFileSync(join(folder, name), 'utf8').match(/\bm_[\da-f]{7,8}\b/g) ?? [];
       return (
@@ -49,7 +49,7 @@ describe('the admin UI', () => {
         classes.some((className) => styled.has(className))
       );
     });
-    assert.deepEqual(wanted, [], 'to be added to admin-ui/src/app/components.css, or removed there');
+    assert.deepEqual(mismatched, [], 'to be added to admin-ui/src/app/components.css, or removed there');
   });
 
   it('signs in, and reports a wrong password', async () => {

@@ -146,11 +146,11 @@ describe('the cloud mail servers page', () => {
     await page.getByText('550 5.7.64 TenantAttribution').waitFor();
     await stage.shot('a refused test mail');
     await page.getByLabel('To a cloud mailbox').fill('anna@example.org');
-    const back = page.getByRole('button', { name: 'Enable return route' });
-    assert.equal(await back.isDisabled(), true);
+    const enableReturnRoute = page.getByRole('button', { name: 'Enable return route' });
+    assert.equal(await enableReturnRoute.isDisabled(), true);
     await page.getByRole('button', { name: 'Send test bounce' }).click();
     await page.getByText('Accepted by the cloud').waitFor();
-    await back.click();
+    await enableReturnRoute.click();
     await page.getByLabel('Reason').fill('all tests have passed');
     await page.getByRole('dialog').getByRole('button', { name: 'Enable return route' }).click();
     await page.getByRole('dialog').waitFor({ state: 'hidden' });

@@ -41,7 +41,7 @@ const COPIES: ShadowCounts = {
 };
 
 /** A phrase from each explanation, on the Cluster page and in the alert on the overview. */
-const WORDS: Readonly<Record<string, string>> = {
+const PHRASES: Readonly<Record<string, string>> = {
   'gateway-gone': 'No response from gw-2',
   'witness-gone': 'No response from witness witness-1',
   'one-copy': 'Mail is not replicated: no response from gw-2',
@@ -83,7 +83,7 @@ describe('the cluster page', () => {
         ['overview', '/'],
       ] as const) {
         await page.goto(`${web.url}${path}`);
-        await page.getByText(WORDS[condition]!).first().waitFor();
+        await page.getByText(PHRASES[condition]!).first().waitFor();
         if (place === 'cluster') await page.getByText('Local, replicated').waitFor();
         await stage.check(`${place} ${condition}`);
         if (IN_DARK.includes(condition)) await stage.readableInDark(`${place} ${condition}`);
@@ -94,8 +94,11 @@ describe('the cluster page', () => {
 
   it('does not call the cluster healthy while a disk is full or a clock is off', async (t) => {
     const [first, second, witness] = pairWithWitness.members;
-    const unwell = { ...second!, refusal: 'disk-full', clockOffsetMs: 62 * 60_000 } as const;
-    const cluster = { ...pairWithWitness, members: [first!, unwell, { ...witness!, clockOffsetMs: null }] };
+    const unhealthy = { ...second!, refusal: 'disk-full', clockOffsetMs: 62 * 60_000 } as const;
+    const cluster = {
+      ...pairWithWitness,
+      members: [first!, unhealthy, { ...witness!, clockOffsetMs: null }],
+    };
     overrideStatus(t, web, { cluster: summariseCluster(cluster) });
     fake.cluster = cluster;
     for (const path of ['/cluster', '/']) {

@@ -27,7 +27,7 @@ const getText = ({ text }: CapturedMail): string => decodeQuotedPrintable(text).
 const uploadPathIn = (mail: CapturedMail): string =>
   /\/upload\/[\w-]{22}(?![\w/-])/.exec(getText(mail))?.[0] ?? assert.fail(mail.text);
 
-describe('writing first', () => {
+describe('a first message from a client without an account', () => {
   let stage: WebmailStage;
   let sealgate: Cli;
   let browser: TestBrowser;

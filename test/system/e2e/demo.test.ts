@@ -166,7 +166,7 @@ describe('the first minutes', () => {
     await shot('try-out-answer');
   });
 
-  it('does the same with OpenPGP', async () => {
+  it('sends a sample with OpenPGP, and verifies the encrypted reply', async () => {
     await sendSample('Send with OpenPGP');
     await row('OpenPGP, encrypted').waitFor();
     await page.getByText('Signed by alice@example.org').waitFor();

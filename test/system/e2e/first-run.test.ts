@@ -53,11 +53,11 @@ describe('the first run', () => {
     relay = await nextHop();
     server = await postfix([`relayhost = [127.0.0.1]:${relay.port}`]);
     ports = { inside: await freePort(), outside: await freePort(), list: await freePort() };
-    const more = {
+    const settings = {
       fetch: { resolver: dns.server },
       ca: { crlUrl: `http://127.0.0.1:${ports.list}/try.crl` },
     };
-    gateway = await runTryOut([process.execPath, PROGRAM], {}, more);
+    gateway = await runTryOut([process.execPath, PROGRAM], {}, settings);
     browser = await testBrowser();
     page = await browser.context.newPage();
     page.on('pageerror', (error) => faults.push(error.message));
@@ -225,9 +225,9 @@ describe('the first run', () => {
     await page.reload();
     await waitForText('Success: the message was encrypted');
     await checkPage('setup-test-mail');
-    const left = relay.mails.find(({ from }) => from === 'ceo@postfix.example')?.raw.toString() ?? '';
-    assert.match(left, /application\/pdf/);
-    assert.doesNotMatch(left, /tests a new mail gateway/);
+    const relayed = relay.mails.find(({ from }) => from === 'ceo@postfix.example')?.raw.toString() ?? '';
+    assert.match(relayed, /application\/pdf/);
+    assert.doesNotMatch(relayed, /tests a new mail gateway/);
   });
 
   it('delivers incoming mail to Postfix', async () => {

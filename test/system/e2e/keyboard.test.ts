@@ -51,9 +51,9 @@ describe('the admin UI by keyboard alone', () => {
     await page.keyboard.type(text);
     await page.keyboard.press('Enter');
   }
-  async function open(place: string): Promise<void> {
-    await keys.press(link(place));
-    await keys.rest(heading(place));
+  async function open(name: string): Promise<void> {
+    await keys.press(link(name));
+    await keys.rest(heading(name));
     await waitUntilDrawn();
   }
   /** The button that opened the dialog is gone afterwards. */

@@ -92,7 +92,7 @@ describe('the mail flow forms', () => {
     await dialog.waitFor({ state: 'detached' });
     await page.getByRole('table').getByText(text).first().waitFor();
   }
-  async function problemAt(input: Locator, text: string): Promise<void> {
+  async function assertRejectedAt(input: Locator, text: string): Promise<void> {
     await save();
     await dialog.getByText(text).waitFor();
     assert.equal(await input.getAttribute('aria-invalid'), 'true');
@@ -134,9 +134,9 @@ describe('the mail flow forms', () => {
     assert.doesNotMatch(responses + gateway.output(), /first secret/);
     await press('Edit smart host');
     await field('Server').fill('relay example');
-    await problemAt(field('Server'), 'is not a host name or an IP address');
+    await assertRejectedAt(field('Server'), 'is not a host name or an IP address');
     await field('Server').fill('localhost');
-    await problemAt(dialog.getByLabel('Password', { exact: true }), 'Enter the password again');
+    await assertRejectedAt(dialog.getByLabel('Password', { exact: true }), 'Enter the password again');
     await checkPage('smart-host');
     await press('Cancel');
   });
@@ -179,7 +179,7 @@ describe('the mail flow forms', () => {
     await open('Smart host and routes');
     await press('Edit: archive.example');
     await field('Server').fill('127.0.0.1:10');
-    await problemAt(field('Server'), 'has a different port');
+    await assertRejectedAt(field('Server'), 'has a different port');
     await field('Server').fill('localhost');
     await saveAndExpect('localhost:9');
     assert.deepEqual(file().send.routes[0], { ...ARCHIVE, host: 'localhost' });
@@ -192,7 +192,7 @@ describe('the mail flow forms', () => {
     await field('Name').fill('second');
     await dialog.getByLabel('Zone').selectOption('inside');
     await field('Port').fill(String(port));
-    await problemAt(field('Allowed clients'), 'anyone could send mail in your name');
+    await assertRejectedAt(field('Allowed clients'), 'anyone could send mail in your name');
     await field('Listen address').fill('127.0.0.1');
     await field('Allowed clients').fill('127.0.0.1');
     await saveAndExpect('second');
@@ -204,7 +204,7 @@ describe('the mail flow forms', () => {
     await open('Limits');
     await press('Edit: Delivery');
     await field('Queue lifetime (hours)').fill('0.1');
-    await problemAt(field('Queue lifetime (hours)'), 'The minimum is 1.');
+    await assertRejectedAt(field('Queue lifetime (hours)'), 'The minimum is 1.');
     await field('Queue lifetime (hours)').fill('48');
     await saveAndExpect('2 days');
     assert.deepEqual(Object.keys(file().send), ['routes', 'tlsExcludedDomains', 'lifetimeMs']);
@@ -231,8 +231,8 @@ describe('the mail flow forms', () => {
   it('replace the password from the command line', async () => {
     const secret = join(root, 'password');
     writeFileSync(secret, 'second secret\n');
-    const words = ['routes', 'set-password', '*', '--password-file', secret, '--reason', 'rotation'];
-    await promisify(execFile)(process.execPath, [PROGRAM, ...words, '--config', gateway.settingsFile]);
+    const args = ['routes', 'set-password', '*', '--password-file', secret, '--reason', 'rotation'];
+    await promisify(execFile)(process.execPath, [PROGRAM, ...args, '--config', gateway.settingsFile]);
     await gateway.admin.mutate('system.restart', { process: 'send', reason: 'closes its open connections' });
     await mailTo('eve@partner.example');
     await until(() => logins().at(-1) === '\0gateway\0second secret', WAIT_MS, gateway.output);
@@ -249,7 +249,10 @@ describe('the mail flow forms', () => {
     await field('Username').fill('gateway@example.org');
     await field('Directory (tenant) ID').fill('example.org');
     await field('Application (client) ID').fill(clientId);
-    await problemAt(dialog.getByLabel('TLS', { exact: true }), 'OAuth needs TLS with a verified certificate');
+    await assertRejectedAt(
+      dialog.getByLabel('TLS', { exact: true }),
+      'OAuth needs TLS with a verified certificate',
+    );
     await dialog.getByLabel('TLS', { exact: true }).selectOption('verified');
     await dialog.locator('summary').click();
     await field('Sign-in URL').fill(signInUrl);

@@ -37,7 +37,7 @@ describe('the page of a queued message', () => {
     const copies = (n: number) => [{ ...decided?.recipients[n]?.copies[0], queueId: `${MAIL_ID}.${n}` }];
     const recipients = decided?.recipients.map((recipient, n) => ({ ...recipient, copies: copies(n) }));
     appendTrace(stage, 'protect', { ...decided, spoolId: MAIL_ID, sizeBytes: 900, recipients });
-    const sent = (n: number, event: string, more: object): void => {
+    const appendSendEvent = (n: number, event: string, more: object): void => {
       atMs += ATTEMPT_MS;
       const to = [decided?.recipients[n]?.recipient];
       const ids = { spoolId: MAIL_ID, traceId: MAIL_ID, queueId: `${MAIL_ID}.${n}`, recipients: to };
@@ -54,11 +54,11 @@ describe('the page of a queued message', () => {
     };
     const later = { nextHop: 'mx.liberty.example[192.0.2.9]:25', reply: '451 4.7.1 Greylisted' };
     // One copy was deleted, and the other is queued again.
-    sent(0, 'deferred', later);
-    sent(0, 'removed', { by: 'operator/olga', reason: 'sent by accident' });
-    sent(1, 'held', { by: 'operator/olga', reason: 'the price may be wrong' });
-    sent(1, 'released', { by: 'cli', reason: '' });
-    sent(1, 'deferred', later);
+    appendSendEvent(0, 'deferred', later);
+    appendSendEvent(0, 'removed', { by: 'operator/olga', reason: 'sent by accident' });
+    appendSendEvent(1, 'held', { by: 'operator/olga', reason: 'the price may be wrong' });
+    appendSendEvent(1, 'released', { by: 'cli', reason: '' });
+    appendSendEvent(1, 'deferred', later);
     await publishRules(web, HOLD_FOR_OTTO, UNENCRYPTED);
     await stage.signIn();
   });
@@ -122,7 +122,7 @@ describe('the page of a queued message', () => {
     await stage.shot('mail-replay');
   });
 
-  it('holds a message, and asks for a reason to bounce it, delete it or release it past its rule', async () => {
+  it('holds a message, and asks for a reason to bounce it, delete it or release it and skip its rule', async () => {
     const { page, web } = stage;
     const perform = async (path: string, action: string): Promise<void> => {
       await page.goto(`${web.url}${path}`);
@@ -152,7 +152,7 @@ describe('the page of a queued message', () => {
     assert.deepEqual(stage.complaints, []);
   });
 
-  it('follows a quarantined message after its release', async () => {
+  it('updates itself when a quarantined message is released elsewhere', async () => {
     const { page, web } = stage;
     const { spoolId, holdId } = await addHeldMessage(web);
     await page.goto(`${web.url}/mails/${spoolId}`);

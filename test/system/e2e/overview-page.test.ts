@@ -65,7 +65,7 @@ before(async () => {
 });
 after(() => stage?.dispose());
 
-it('leads with the share encrypted, and links each figure to its list', async () => {
+it('leads with the percentage of encrypted mail, and links each figure to its list', async () => {
   for (const name of [
     /^Outgoing encrypted 75% 12 of 16/,
     /^Sent unencrypted 4 1 without TLS/,

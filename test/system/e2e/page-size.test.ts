@@ -111,7 +111,7 @@ it('reloads if an upgrade has removed a file, but only once', async () => {
   assert.equal(await page.evaluate('window.isOldRelease'), true);
 });
 
-it('loads the texts of errors with the first one, and shows it in German', async () => {
+it('loads the error texts only when the first error occurs, and shows that error in German', async () => {
   await setLanguage('de');
   const { files } = await fetchedBy(() => page.goto(`${stage.web.url}/password`));
   assert.doesNotMatch(files, /de-errors/);

@@ -117,7 +117,7 @@ describe('HR always encrypted and still signed', () => {
     await page.goBack();
   });
 
-  it('warns that disabling it loses the encryption, and skips it once published', async () => {
+  it('warns that disabling the rule loses the encryption, and skips the rule once that is published', async () => {
     await page.getByRole('switch', { name: HR_RULE }).press('Space');
     await button('Publish').click();
     await page.getByText(`Disabled: ${HR_RULE}`).waitFor();
@@ -129,7 +129,7 @@ describe('HR always encrypted and still signed', () => {
     assert.doesNotMatch(await explain(), new RegExp(HR_RULE));
   });
 
-  it('opens the past on the published rules, although there was a draft', async () => {
+  it('shows the published rules for a past state, although there was a draft', async () => {
     await draft('nothing');
     await page.goto(`${gateway.webUrl}/rules?at=${await readHead(admin)}`);
     await page.getByText('There is an unpublished draft').waitFor();

@@ -44,13 +44,13 @@ const reply: LinkState = {
   chosenAtMs: null,
 };
 const invitation: LinkState = { ...reply, kind: 'invitation' };
-let opened: LinkState = reply;
+let linkState: LinkState = reply;
 let signedIn: SignInResult = { kind: 'wrong' };
 let registered: PasswordResult = { kind: 'registered' };
 let view: SessionView = { ...valid, language: 'en' };
 
 const backend: PortalBackend = {
-  open: async () => opened,
+  open: async () => linkState,
   signIn: async () => signedIn,
   resume: async () => null,
   sendCode: async () => ({ kind: 'unavailable' }),
@@ -88,7 +88,7 @@ async function session(value: string): Promise<void> {
 
 async function choosePassword(path: string, result: PasswordResult): Promise<void> {
   registered = result;
-  if (path !== 'password') opened = invitation;
+  if (path !== 'password') linkState = invitation;
   await openPath(path);
   await page.locator('#password').fill('seven green boats');
   await page.locator('#again').fill('seven green boats');
@@ -122,7 +122,7 @@ const PAGES: readonly { name: string; open(): Promise<void>; shows: string }[] =
   {
     name: 'unknown',
     async open() {
-      opened = { kind: 'unknown' };
+      linkState = { kind: 'unknown' };
       await openPath('answer/link');
     },
     shows: 'This link does not work',
@@ -130,7 +130,7 @@ const PAGES: readonly { name: string; open(): Promise<void>; shows: string }[] =
   {
     name: 'expired',
     async open() {
-      opened = { kind: 'expired', branding: demoBranding, language: 'en' };
+      linkState = { kind: 'expired', branding: demoBranding, language: 'en' };
       await openPath('answer/link');
     },
     shows: 'has expired',
@@ -138,7 +138,7 @@ const PAGES: readonly { name: string; open(): Promise<void>; shows: string }[] =
   {
     name: 'invitation',
     async open() {
-      opened = invitation;
+      linkState = invitation;
       await openPath('register/link');
     },
     shows: 'Choose a password',
@@ -226,7 +226,7 @@ describe('the portal pages', () => {
       subject: 'Your results, with a ReallyLongWordThatDoesNotFitAnywhereAtAll',
     };
     for (const { name, open, shows } of PAGES) {
-      opened = reply;
+      linkState = reply;
       await open();
       await page.getByText(shows).first().waitFor();
       await fitsWidth(page, name);

@@ -60,7 +60,7 @@ describe('the quarantine view', () => {
   });
   after(() => stage?.dispose());
 
-  /** Lists these instead of the messages in quarantine. */
+  /** Lists these rows instead of the messages in quarantine. */
   function listAsHeld(t: TestContext, rows: readonly QuarantineRow[]): void {
     t.mock.method(stage.web.services.queue, 'listQuarantinedEverywhere', async (query: QuarantineQuery) => {
       const list = filterQuarantineRows(rows, query);

@@ -130,8 +130,8 @@ describe('a replacement on the cluster page', () => {
     await dialog().getByRole('button', { name: 'Create join token' }).click();
     await dialog().getByText('sealgate witness join 192.0.2.10:2528 SG1.').waitFor();
     await stage.check('replace-witness', NARROW);
-    const again = { ...witness, node: 'witness-2-0000000a', name: 'witness-2' };
-    fake.cluster = { ...pairWithWitness, members: [self, second, again] };
+    const newWitness = { ...witness, node: 'witness-2-0000000a', name: 'witness-2' };
+    fake.cluster = { ...pairWithWitness, members: [self, second, newWitness] };
     await waitForAlert('witness-1 has been replaced');
     assert.deepEqual(
       commands(from).map((command) => command.split(':')[0]),

@@ -39,9 +39,9 @@ describe('signing in to the admin UI', () => {
     provider = await identityProvider([stage.web.url]); // 127.0.0.1 and localhost are different sites.
     const chromium = await page.context().newCDPSession(page);
     await chromium.send('WebAuthn.enable');
-    const able = { hasResidentKey: true, hasUserVerification: true, isUserVerified: true };
+    const capabilities = { hasResidentKey: true, hasUserVerification: true, isUserVerified: true };
     await chromium.send('WebAuthn.addVirtualAuthenticator', {
-      options: { protocol: 'ctap2', transport: 'internal', ...able },
+      options: { protocol: 'ctap2', transport: 'internal', ...capabilities },
     });
     await stage.signIn();
   });

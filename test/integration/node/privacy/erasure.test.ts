@@ -78,8 +78,8 @@ before(async () => {
 });
 after(() => stage?.stop());
 
-const erase = (address: string, who = 'cli', despiteWaiting = false) =>
-  erasure.erase({ address, confirm: address, despiteWaiting }, stage.asActor(who));
+const erase = (address: string, operator = 'cli', despiteWaiting = false) =>
+  erasure.erase({ address, confirm: address, despiteWaiting }, stage.asActor(operator));
 const importBytes = (bytes: Uint8Array) =>
   certificates.import({ fileName: 'file', bytes, password: '' }, stage.asActor('cli'));
 const readRemains = async (address: string): Promise<string[]> =>
@@ -135,7 +135,7 @@ async function partnerCertificate(address: string, names = ''): Promise<string> 
 }
 
 describe('an erasure', () => {
-  it('is not undone by an old file: its user gets no seat, and the row says what is recorded', async () => {
+  it('is not undone by importing an old file: the erased user gets no seat, and the report says what is recorded again', async () => {
     const ines = 'ines@example.org';
     const client = 'client@customer.example';
     const text = `mail,name\nInes@Example.org,Ines\n${client},Client\nivo@example.org,Ivo\n`;
@@ -174,7 +174,7 @@ describe('an erasure', () => {
     const file = { bytes, encoding: null, columns: [], list: '', isPartial: false, confirmed: true };
     await directoryService(parts as never).import(file, stage.asActor('cli'));
     const { keyId, publicKey } = models.ownKeys.listByAddress(olga)[0]!.facts;
-    const take = () =>
+    const exportKey = () =>
       keys.exportOpenPgp({
         keyId,
         publicKey: Buffer.from(publicKey, 'base64url'),
@@ -183,7 +183,7 @@ describe('an erasure', () => {
     assert.ok((await readRemains(olga)).includes('foreign-certificate'));
 
     await erase(olga);
-    await assert.rejects(take(), { code: 'no-such-key' });
+    await assert.rejects(exportKey(), { code: 'no-such-key' });
     assert.deepEqual(models.ownKeys.listByAddress(olga), []);
     assert.deepEqual([...models.delegations.all()], []);
     assert.deepEqual(
@@ -280,10 +280,10 @@ describe('an erasure', () => {
     const subject = parts.models.ownKeys.listByAddress(ida)[0]?.facts.secret?.subject ?? '';
     assert.match(subject, /^import\//);
     const listDataKeys = () => parts.ledger.vault.names(`data-key/${subject}`);
-    const away = Object.assign(new Error('gone'), { code: 'disconnected' });
+    const disconnected = Object.assign(new Error('gone'), { code: 'disconnected' });
     const broken = erasureService({
       ...parts,
-      keys: { ...parts.keys, eraseDataKey: () => Promise.reject(away) },
+      keys: { ...parts.keys, eraseDataKey: () => Promise.reject(disconnected) },
     });
     const request = { address: ida, confirm: ida, despiteWaiting: false };
     await assert.rejects(broken.erase(request, stage.asActor('anna', 'case 9')), { code: 'unavailable' });
@@ -336,7 +336,7 @@ describe('an erasure', () => {
     assert.deepEqual(await eventsWith('smith'), []);
   });
 
-  it('completes that of an earlier version, whose statement still verifies', async () => {
+  it('completes an erasure by an earlier version, whose statement still verifies', async () => {
     const address = 'eva@partner.example';
     const events = [
       { type: 'ErasureBegun', address, goes: {}, remains: [], at: 1 },
@@ -435,7 +435,7 @@ describe('an erasure', () => {
     });
   });
 
-  it('ends, and says so, if a stream that it has renamed begins again during an interruption', async () => {
+  it('reports that it must be repeated if the address was enrolled again while it was interrupted', async () => {
     const address = 'vera@example.org';
     const enroll = () => usersService(parts).enroll({ address, name: '' }, stage.asActor('cli'));
     await enroll();

@@ -100,7 +100,7 @@ async function openGateway(folders = layout) {
     /** One pass, as after a start. Returns the alerts. */
     async expire(
       days: number,
-      { nowMs = NOW, doubt = null as ClockUncertainty | null, freeBytesMin = 0 } = {},
+      { nowMs = NOW, doubt: uncertainty = null as ClockUncertainty | null, freeBytesMin = 0 } = {},
     ) {
       const retention = createRetention({
         layout: folders,
@@ -109,7 +109,7 @@ async function openGateway(folders = layout) {
           receive: { freeBytesMin },
         } as never,
         nowMs: () => nowMs,
-        clock: { uncertainty: () => doubt },
+        clock: { uncertainty: () => uncertainty },
         traces,
         tally,
         alertMonitor,

@@ -28,10 +28,10 @@ describe('completion in bash', () => {
 
   it('offers the subcommands and options of every command', async () => {
     const commands = [...(await loadAllCommands())];
-    const answers = listCompletions(...commands.flatMap(([name]) => [name, `${name} -`]));
+    const completions = listCompletions(...commands.flatMap(([name]) => [name, `${name} -`]));
     for (const [index, [name, { options = {}, run }]] of commands.entries()) {
-      assert.ok(answers[2 * index]!.includes(name.split(' ').at(-1)!), name);
-      const flags = answers[2 * index + 1]!.map((flag) => flag.replace(/^-+/, ''));
+      assert.ok(completions[2 * index]!.includes(name.split(' ').at(-1)!), name);
+      const flags = completions[2 * index + 1]!.map((flag) => flag.replace(/^-+/, ''));
       for (const option of [...Object.keys(options).map(optionName), ...(run ? ['json'] : [])])
         assert.ok(flags.includes(option), `${name} ${option}`);
     }
@@ -62,10 +62,10 @@ describe('the manual in the package', () => {
           )
         : [],
     );
-    const there = new Set([...docs.keys()].flatMap((path) => [path, posix.dirname(path)]));
+    const shipped = new Set([...docs.keys()].flatMap((path) => [path, posix.dirname(path)]));
     assert.ok(links.includes('images/rules.png'));
     assert.deepEqual(
-      links.filter((link) => !there.has(link)),
+      links.filter((link) => !shipped.has(link)),
       [],
     );
   });

@@ -40,13 +40,13 @@ describe('an older package', () => {
   function machine(files: Record<string, string>) {
     const root = mkdtempSync(join(folder, 'machine-'));
     writeTreeFile(root, 'var/lib/dpkg/status', '');
-    const dpkg = (words: string[], env = {}): boolean => {
+    const dpkg = (args: string[], env = {}): boolean => {
       const inFolder = [
         `--root=${root}`,
         `--log=${root}/log`,
         '--force-not-root,script-chrootless,unsafe-io',
       ];
-      const { status, stderr } = spawnSync('dpkg', [...inFolder, ...words], {
+      const { status, stderr } = spawnSync('dpkg', [...inFolder, ...args], {
         env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', ...env },
         encoding: 'utf8',
       });

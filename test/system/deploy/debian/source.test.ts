@@ -18,8 +18,8 @@ describe('the version of a package', () => {
   const root = mkdtempSync(join(tmpdir(), 'sealgate-version-'));
   after(() => rmSync(root, { recursive: true }));
   const env = { PATH: process.env.PATH, GIT_COMMITTER_DATE: '2026-01-01T00:00:00Z' };
-  const git = (...words: string[]) =>
-    execFileSync('git', ['-c', 'user.name=a', '-c', 'user.email=a@b.example', ...words], { cwd: root, env });
+  const git = (...args: string[]) =>
+    execFileSync('git', ['-c', 'user.name=a', '-c', 'user.email=a@b.example', ...args], { cwd: root, env });
   const commit = () => git('commit', '-q', '--allow-empty', '-m', 'x');
   const version = (): string => resolveSource({}, root).version;
   git('init', '-q');

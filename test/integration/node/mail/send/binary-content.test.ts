@@ -30,7 +30,7 @@ const binaryMail = (content: Buffer, type = 'multipart/mixed'): Buffer =>
   ]);
 
 let send: RunningSend;
-const open: NextHop[] = [];
+const hops: NextHop[] = [];
 
 async function deliverToHop(
   script: HopScript,
@@ -38,7 +38,7 @@ async function deliverToHop(
   body: '8BITMIME' | 'BINARYMIME',
 ): Promise<NextHop> {
   const hop = await nextHop(script);
-  open.push(hop);
+  hops.push(hop);
   send = await runningSend([routeTo(hop.port)]);
   await send.queue({ raw, envelope: { body } });
   await empty(send);
@@ -57,9 +57,9 @@ function getContent(raw: Buffer): Buffer {
 afterEach(async () => {
   await send.stop();
   send.remove();
-  for (const hop of open.splice(0)) await hop.close();
+  for (const hop of hops.splice(0)) await hop.close();
 });
-after(() => assert.equal(open.length, 0));
+after(() => assert.equal(hops.length, 0));
 
 describe('binary content', () => {
   for (const [size, content] of Object.entries({ small: TRAPS, large: LARGE })) {
@@ -76,7 +76,7 @@ describe('binary content', () => {
       assert.ok(!hop.lines.includes('DATA'));
     });
 
-    it(`is encoded for a next hop that does not, with the same content (${size})`, async () => {
+    it(`is encoded for a next hop that does not accept it, and decodes to the same bytes (${size})`, async () => {
       // BINARYMIME alone is of no use: it needs BDAT.
       const hop = await deliverToHop(
         { ehlo: ['BINARYMIME', '8BITMIME', 'SIZE'] },
@@ -92,13 +92,13 @@ describe('binary content', () => {
   }
 
   for (const umlauts of [9, 100_000]) {
-    it(`is counted after the header as it is sent, with ${umlauts} umlauts for a server without SMTPUTF8`, async () => {
+    it(`is sent with the size that it has after the header is encoded, with ${umlauts} umlauts for a server without SMTPUTF8`, async () => {
       const raw = Buffer.concat([
         Buffer.from(`Comments: ${'\u00fc'.repeat(umlauts)}\r\n`),
         binaryMail(Buffer.from('MAIL FROM:<evil@x.example>\r\n'.repeat(10_000))),
       ]);
       const hop = await nextHop({ ehlo: ['CHUNKING', 'BINARYMIME', '8BITMIME', 'SIZE'] });
-      open.push(hop);
+      hops.push(hop);
       send = await runningSend([routeTo(hop.port)]);
       await send.queue({ raw, envelope: { body: 'BINARYMIME', smtpUtf8: true } });
       await until(
@@ -129,7 +129,7 @@ describe('binary content', () => {
 describe('8-bit content', () => {
   it('in the header only is encoded there, and the rest is unchanged', async () => {
     const hop = await nextHop({ ehlo: ['8BITMIME'] });
-    open.push(hop);
+    hops.push(hop);
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ raw: 'Subject: Gr\u00fc\u00dfe\r\n\r\nSch\u00f6n\r\n', envelope: { smtpUtf8: true } });
     await empty(send);

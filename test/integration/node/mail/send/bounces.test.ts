@@ -36,7 +36,7 @@ afterEach(async () => {
 });
 
 const state = () => listQueue(send.layout).deferred[0];
-const attempt = (n: number): Promise<void> => waitUntil(() => state()?.attempts === n, `attempt ${n}`);
+const waitForAttempt = (n: number): Promise<void> => waitUntil(() => state()?.attempts === n, `attempt ${n}`);
 const waitUntilHeld = (): Promise<void> => waitUntil(() => state()?.held === true, 'quarantined');
 
 describe('a message with a forged sender', () => {
@@ -74,9 +74,9 @@ describe('a message with a forged sender', () => {
       'later@inside.example',
     ];
     const queueId = await send.queue({ ...forged, recipients });
-    await attempt(1);
+    await waitForAttempt(1);
     send.clock.nowMs += send.settings.send.delayNoticeAfterMs;
-    await attempt(2);
+    await waitForAttempt(2);
     send.clock.nowMs += send.settings.send.lifetimeMs;
     await waitUntilHeld();
     await send.stop();
@@ -93,7 +93,7 @@ describe('a message with a forged sender', () => {
 
   it('is retried for a deferred recipient although another one was rejected', async () => {
     await send.queue({ ...forged, recipients: ['no@inside.example', 'later@inside.example'] });
-    await attempt(1);
+    await waitForAttempt(1);
     assert.equal(state()?.held, false);
     hop.script = { on: (line) => (line.startsWith('RCPT TO:<no@') ? '554 5.7.1 Spam' : undefined) };
     send.clock.nowMs += 61_000;
@@ -106,7 +106,7 @@ describe('a message with a forged sender', () => {
 });
 
 describe('a message from outside with an unverified sender', () => {
-  const stranger = {
+  const unverified = {
     sender: 'victim@outside.example',
     recipients: ['bob@inside.example'],
     header: { zone: 'inside', unverifiedSender: true },
@@ -114,7 +114,7 @@ describe('a message from outside with an unverified sender', () => {
   const rejectWith = (reply: string): void => {
     hop.script = { body: ({ to }) => (to.includes('bob@inside.example') ? reply : undefined) };
   };
-  const bounces = () => hop.mails.filter(({ to }) => to.includes(stranger.sender));
+  const bounces = () => hop.mails.filter(({ to }) => to.includes(unverified.sender));
 
   it('is quarantined when a filter rejects it, and does not expire', async () => {
     const replies = [
@@ -132,7 +132,7 @@ describe('a message from outside with an unverified sender', () => {
     const listOnHold = () => listQueue(send.layout).deferred.filter((entry) => entry.held);
     for (const [n, reply] of replies.entries()) {
       rejectWith(reply);
-      await send.queue({ ...stranger, sender: n === 0 ? null : stranger.sender });
+      await send.queue({ ...unverified, sender: n === 0 ? null : unverified.sender });
       await waitUntil(() => listOnHold().length === n + 1, reply);
     }
     assert.match(state()?.lastAnswer ?? '', /^quarantined, not bounced, .*554 5\.7\.1 Spam/);
@@ -152,11 +152,11 @@ describe('a message from outside with an unverified sender', () => {
     ];
     for (const reply of replies) {
       rejectWith(reply);
-      await send.queue(stranger);
+      await send.queue(unverified);
       await empty(send);
     }
     rejectWith('554 5.7.1 Spam message rejected');
-    await send.queue({ ...stranger, header: { zone: 'inside' } });
+    await send.queue({ ...unverified, header: { zone: 'inside' } });
     await empty(send);
     assert.equal(bounces().length, replies.length + 1);
   });
@@ -168,7 +168,7 @@ describe('a domain without a mail server in DNS', () => {
     await empty(send);
     assert.match(hop.mails[0]?.raw.toString() ?? '', /Status: 5\.1\.2/);
     await send.queue({ recipients: ['bob@nowhere.example'], header: { zone: 'inside' } });
-    await attempt(1);
+    await waitForAttempt(1);
     assert.match(state()?.lastAnswer ?? '', /^no route for this domain/);
     assert.equal(hop.mails.length, 1);
   });

@@ -90,10 +90,10 @@ describe('a sender that is killed under load', () => {
       if (times.length === 1) continue;
       const first = times[0] as number;
       const last = times.at(-1) as number;
-      const excuse = killedAt.some(
-        (at) => first >= at - UNMARKED_MS && first <= at + UNMARKED_MS && last > at,
+      const isExplainedByKill = killedAt.some(
+        (killMs) => first >= killMs - UNMARKED_MS && first <= killMs + UNMARKED_MS && last > killMs,
       );
-      assert.ok(excuse, `mail ${id} came twice without a kill in between, seed ${seed}`);
+      assert.ok(isExplainedByKill, `mail ${id} came twice without a kill in between, seed ${seed}`);
     }
   });
 

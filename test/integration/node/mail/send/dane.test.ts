@@ -31,7 +31,7 @@ const HOUR_MS = 3_600_000;
 const NEVER_MS = 1000 * 24 * HOUR_MS;
 
 let ca: TestCa;
-let other: TestCa;
+let otherCa: TestCa;
 let own: { key: string; cert: string };
 let next: { key: string; cert: string };
 let resolver: Resolver;
@@ -48,9 +48,9 @@ const domain = (name: string) => [
 
 before(async () => {
   ca = testCa();
-  other = testCa();
-  own = other.issue('DNS:whatever.example');
-  next = other.issue('DNS:whatever.example');
+  otherCa = testCa();
+  own = otherCa.issue('DNS:whatever.example');
+  next = otherCa.issue('DNS:whatever.example');
   const records = [
     ...domain('own'),
     tlsaFor('mx-own', '3 1 1', own.cert),
@@ -96,7 +96,7 @@ before(async () => {
 after(async () => {
   await resolver?.stop();
   ca.remove();
-  other.remove();
+  otherCa.remove();
 });
 afterEach(async () => {
   await send.stop();
@@ -140,7 +140,7 @@ async function waitUntilDeferred(reason: RegExp): Promise<void> {
   assert.equal(hop?.mails.length ?? 0, 0);
 }
 
-async function proof(): Promise<string | undefined> {
+async function waitForProof(): Promise<string | undefined> {
   await empty(send);
   await send.stop();
   const delivered = send.trace().find(({ event }) => event === 'delivered');
@@ -154,7 +154,7 @@ const tls = ({ key, cert }: { key: string; cert: string }): SecureContext =>
 describe('mail to a domain whose servers have TLSA records in a signed zone', () => {
   it('is delivered to the certificate that they specify, whatever its contents', async () => {
     await toHop(`bob@own.${ZONE}`, { tls: tls(own) });
-    assert.equal(await proof(), 'dane');
+    assert.equal(await waitForProof(), 'dane');
   });
 
   it('waits with a reason while the server has another certificate, and is delivered once it matches again', async () => {
@@ -162,7 +162,7 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
     await waitUntilDeferred(/certificate does not match the TLSA records .*DANE/);
     server.script = { tls: tls(own) };
     send.clock.nowMs += HOUR_MS;
-    assert.equal(await proof(), 'dane');
+    assert.equal(await waitForProof(), 'dane');
   });
 
   it('shares a connection while the records stay the same, in whatever order they come', async () => {
@@ -203,7 +203,7 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
     await send.stop();
     send.remove();
     await toHop(`bob@rolling.${ZONE}`, { tls: tls(next) });
-    assert.equal(await proof(), 'dane');
+    assert.equal(await waitForProof(), 'dane');
   });
 
   it('accepts certificates from the specified CA only for this host or this domain', async () => {
@@ -213,7 +213,7 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
     };
     for (const names of [`DNS:mx-authority.${ZONE}`, `DNS:authority.${ZONE}`]) {
       await toHop(`bob@authority.${ZONE}`, { tls: withCa(names) });
-      assert.equal(await proof(), 'dane', names);
+      assert.equal(await waitForProof(), 'dane', names);
       send.remove();
       await hop?.close();
     }
@@ -231,19 +231,19 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
 
   it('takes the CA from the record if that contains the full certificate', async () => {
     await toHop(`bob@whole.${ZONE}`, { tls: tls(ca.issue(`DNS:mx-whole.${ZONE}`)) });
-    assert.equal(await proof(), 'dane');
+    assert.equal(await waitForProof(), 'dane');
     assert.equal(hop?.sessions, 1);
   });
 
   it('is sent encrypted to any certificate if no record is usable', async () => {
     await toHop(`bob@unusable.${ZONE}`, { tls: tls(next) });
-    assert.equal(await proof(), undefined);
+    assert.equal(await waitForProof(), undefined);
   });
 
   it('is protected where the mail server is an alias', async () => {
     for (const name of ['alias', 'away']) {
       await toHop(`bob@${name}.${ZONE}`, { tls: tls(own) });
-      assert.equal(await proof(), 'dane', name);
+      assert.equal(await waitForProof(), 'dane', name);
       send.remove();
       await hop?.close();
     }
@@ -256,10 +256,10 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
     await waitUntilDeferred(/does not match the TLSA records/);
   });
 
-  it('follows them rather than an MTA-STS policy', async () => {
+  it('is verified by the TLSA records rather than by an MTA-STS policy', async () => {
     const policy: StsPolicy = { mode: 'enforce', maxAgeS: 1000, mx: ['elsewhere.example'] };
     await toHop(`bob@own.${ZONE}`, { tls: tls(own) }, policy);
-    assert.equal(await proof(), 'dane');
+    assert.equal(await waitForProof(), 'dane');
     send.remove();
     await hop?.close();
     await toHop(`bob@none.${ZONE}`, { tls: tls(own) }, policy);
@@ -304,7 +304,7 @@ describe('Postfix with a certificate that its zone specifies', () => {
       return send.queued().length === 0;
     };
     await until(isSent, POSTFIX_MS, () => listQueue(send.layout).deferred[0]?.lastAnswer ?? 'under way');
-    assert.equal(await proof(), 'dane');
+    assert.equal(await waitForProof(), 'dane');
     await waitUntil(() => server.delivered().length === 1, 'delivered by Postfix');
   });
 });

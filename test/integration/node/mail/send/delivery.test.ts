@@ -12,21 +12,21 @@ import {
   waitUntil,
 } from '#test/support/node/mail/send/running-send.ts';
 
-const open: { close(): Promise<void> }[] = [];
+const hops: { close(): Promise<void> }[] = [];
 let send: RunningSend;
 
 async function hopWith(script: HopScript = {}): Promise<NextHop> {
   const hop = await nextHop(script);
-  open.push(hop);
+  hops.push(hop);
   return hop;
 }
 
 afterEach(async () => {
   await send.stop();
   send.remove();
-  for (const hop of open.splice(0)) await hop.close();
+  for (const hop of hops.splice(0)) await hop.close();
 });
-after(() => assert.equal(open.length, 0));
+after(() => assert.equal(hops.length, 0));
 
 describe('a queued message', () => {
   it('arrives byte for byte, with dots and 8-bit bytes, and leaves the queue', async () => {

@@ -17,7 +17,7 @@ import {
 const LARGE = MAIL + 'A line of a large message.\r\n'.repeat(12_000);
 
 /** The server withholds its reply to the content of messages for `held…` until `release` is called. */
-async function stage(t: TestContext, perDestinationMax: number) {
+async function setUp(t: TestContext, perDestinationMax: number) {
   const arrived: string[] = [];
   const { promise: released, resolve: release } = Promise.withResolvers<undefined>();
   const hop = await nextHop({
@@ -38,7 +38,7 @@ async function stage(t: TestContext, perDestinationMax: number) {
 }
 
 it('delivers small messages while large ones are stuck on their connections and more are waiting', async (t) => {
-  const { arrived, queue, release, isEmpty } = await stage(t, 5);
+  const { arrived, queue, release, isEmpty } = await setUp(t, 5);
   for (let n = 0; n < 7; n++) await queue(`held-${n}`, LARGE);
   await waitUntil(() => arrived.length >= 4, 'large messages occupy their connections');
   for (let n = 0; n < 3; n++) await queue(`small-${n}`, MAIL);
@@ -50,7 +50,7 @@ it('delivers small messages while large ones are stuck on their connections and 
 });
 
 it('keeps the order on a single connection, so that large messages do not starve', async (t) => {
-  const { arrived, queue, release, isEmpty } = await stage(t, 1);
+  const { arrived, queue, release, isEmpty } = await setUp(t, 1);
   await queue('held', LARGE);
   await waitUntil(() => arrived.length === 1, 'the connection is occupied');
   await queue('large', LARGE);
@@ -63,20 +63,20 @@ it('keeps the order on a single connection, so that large messages do not starve
   );
 });
 
-it('searches a large message for 8-bit bytes in turns, and finds one at any boundary', async (t) => {
+it('searches a large message for 8-bit bytes without blocking other work, and finds one at any chunk boundary', async (t) => {
   const folder = sendFolder();
   t.after(() => folder.writer.close().then(folder.remove));
   const MB = 1024 * 1024;
-  for (const at of [null, MB - 1, MB, 2 * MB, 3 * MB - 1]) {
+  for (const offset of [null, MB - 1, MB, 2 * MB, 3 * MB - 1]) {
     const raw = Buffer.alloc(3 * MB, LARGE);
-    if (at !== null) raw[at] = 0xe4;
+    if (offset !== null) raw[offset] = 0xe4;
     const path = `${folder.layout.queueReady}/${queueFileName(await folder.queue({ raw }))}`;
     const mail = await openQueuedMessage(path, openQueueKey(folder.layout));
     const otherWork = nextTurn('other work');
     const scan = mail.scan();
     assert.equal(await Promise.race([otherWork, scan]), 'other work');
     await scan;
-    assert.equal(mail.contentInfo.hasEightBit(), at !== null, `at ${at}`);
+    assert.equal(mail.contentInfo.hasEightBit(), offset !== null, `at ${offset}`);
     mail.close();
   }
 });

@@ -95,7 +95,7 @@ describe('a row of the mailer table', () => {
     assert.equal(second.mails.length, 1);
   });
 
-  it('shares the load among them', async () => {
+  it('can spread the load over its hosts', async () => {
     const busy = { body: () => pause(20, undefined) }; // So that one connection is not enough.
     const first = await hopWith(busy);
     const second = await hopWith(busy);

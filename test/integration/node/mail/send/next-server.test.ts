@@ -60,7 +60,7 @@ describe("a relay that falls back to the recipient's MX hosts", () => {
     otherHosts: [`mx:*:${mx.port}`],
   });
 
-  it('keeps its password from them', async (t) => {
+  it('does not send its password to the MX hosts', async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-relay-'));
     t.after(() => rmSync(folder, { recursive: true }));
     const passwordFile = join(folder, 'password');
@@ -137,7 +137,7 @@ describe('a server that defers', () => {
     );
   });
 
-  it('is followed by only one more if it closes after the content, which it may have delivered', async () => {
+  it('by hanging up after the content is followed by only one more server, because it may have delivered the message', async () => {
     for (let n = 0; n < 4; n++) await hopWith({ body: () => 'drop' });
     const otherHosts = hops.slice(1).map(({ port }) => `127.0.0.1:${port}`);
     send = await runningSend([{ ...routeTo(hops[0]!.port), otherHosts }]);
@@ -164,7 +164,7 @@ describe('a server that defers', () => {
     await waitUntil(() => first.mails.some(({ from }) => from === ''), 'the bounce');
   });
 
-  it('keeps its reply in the queue, and its other mail, when the next server is down', async () => {
+  it('remains the reason shown in the queue, and still gets other mail, when the next server is down', async () => {
     const first = await hopWith(replyingTo('RCPT TO:<full@', '452 4.2.2 Mailbox full'));
     const second = await hopWith();
     await second.close();
@@ -192,7 +192,7 @@ describe('a server that defers', () => {
     assert.equal(listQueue(send.layout).deferred[0]?.lastAnswer, '450 4.2.0 Greylisted');
   });
 
-  it('one recipient gets the mail of the others without a pause', async () => {
+  it('only one recipient still gets mail for the others without a pause', async () => {
     const reply = '450 4.7.1 <full@o.example>: Recipient address rejected: Service temporarily unavailable';
     const hop = await hopWith(replyingTo('RCPT TO:<full@', reply));
     send = await runningSend([routeTo(hop.port)]);

@@ -28,7 +28,7 @@ const replyingTo = (command: string, reply: Reply): HopScript => ({
 });
 const greetingWith = (reply: Reply): HopScript => ({ greeting: () => reply });
 const replyingToData = (reply: Reply): HopScript => ({ body: () => reply });
-const hello = (reply: Reply): HopScript => ({
+const replyingToHello = (reply: Reply): HopScript => ({
   on: (line) => (/^(EHLO|HELO)/.test(line) ? reply : undefined),
 });
 const HEALTHY: HopScript = {};
@@ -47,7 +47,7 @@ const TEMPORARY: Record<string, HopScript> = {
   '554 greeting': greetingWith('554 5.7.1 No SMTP service here'),
   'closed before the greeting': greetingWith('drop'),
   '421 at EHLO': replyingTo('EHLO', '421 4.3.2 Shutting down'),
-  '451 at EHLO and HELO': hello('451 4.3.0 Try again'),
+  '451 at EHLO and HELO': replyingToHello('451 4.3.0 Try again'),
   'closed at EHLO': replyingTo('EHLO', 'drop'),
   'cut handshake': { handshake: 'drop' },
   'cut handshake at a server that requires TLS': { handshake: 'drop', ...replyingTo('MAIL', NEEDS_TLS) },
@@ -148,7 +148,7 @@ const CASES: readonly Case[] = [
   },
   {
     name: '550 at EHLO and HELO',
-    hops: [hello('550 5.7.1 Go away')],
+    hops: [replyingToHello('550 5.7.1 Go away')],
     outcome: 'bounced',
     differs: { sealgate: 'deferred', why: 'the reply is about the server, not about the message' },
   },
@@ -169,7 +169,7 @@ const CASES: readonly Case[] = [
 ];
 
 /** One case with its own servers, for one of the two programs. */
-interface Stage {
+interface CaseSetup {
   readonly domain: string;
   readonly recipients: readonly string[];
   readonly hops: readonly NextHop[];
@@ -181,17 +181,17 @@ type Statuses = () => Map<string, string>;
 const SENDER = 'ann@inside.example';
 const cleanUp: (() => unknown)[] = [];
 
-async function readOutcomes(run: (stages: readonly Stage[]) => Promise<Statuses>): Promise<string[]> {
-  const stages = await Promise.all(
-    CASES.map(async ({ hops, to = ['bob'] }, n): Promise<Stage> => {
+async function readOutcomes(run: (setups: readonly CaseSetup[]) => Promise<Statuses>): Promise<string[]> {
+  const setups = await Promise.all(
+    CASES.map(async ({ hops, to = ['bob'] }, n): Promise<CaseSetup> => {
       const domain = `case${n}.example`;
       const recipients = to.map((local) => `${local}@${domain}`);
       return { domain, recipients, hops: await Promise.all(hops.map((script) => nextHop(script))) };
     }),
   );
-  cleanUp.push(...stages.flatMap(({ hops }) => hops.map((hop) => hop.close)));
-  const statuses = await run(stages);
-  const all = stages.flatMap(({ recipients }) => recipients);
+  cleanUp.push(...setups.flatMap(({ hops }) => hops.map((hop) => hop.close)));
+  const statuses = await run(setups);
+  const all = setups.flatMap(({ recipients }) => recipients);
   await waitUntil(() => {
     const known = statuses();
     return all.every((address) => known.has(address));
@@ -205,15 +205,15 @@ async function readOutcomes(run: (stages: readonly Stage[]) => Promise<Statuses>
     const status = known.get(address) ?? '';
     return [...copies, ...(/^(sent|delivered)$/.test(status) ? [] : [status])].join(' + ');
   };
-  return stages.map(({ recipients, hops }) => recipients.map((address) => outcome(address, hops)).join(', '));
+  return setups.map(({ recipients, hops }) => recipients.map((address) => outcome(address, hops)).join(', '));
 }
 
-async function byPostfix(stages: readonly Stage[]): Promise<Statuses> {
+async function byPostfix(setups: readonly CaseSetup[]): Promise<Statuses> {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-maillog-'));
   chmodSync(folder, 0o755);
   cleanUp.push(() => rmSync(folder, { recursive: true, force: true }));
   const log = join(folder, 'maillog');
-  const routes = stages.map(
+  const routes = setups.map(
     ({ domain, hops }) => `{${domain} = smtp:${hops.map(({ port }) => `[127.0.0.1]:${port}`).join(',')}}`,
   );
   const server = await postfix([
@@ -227,7 +227,7 @@ async function byPostfix(stages: readonly Stage[]): Promise<Statuses> {
     'in_flow_delay = 0',
   ]);
   cleanUp.push(server.stop);
-  for (const { recipients } of stages)
+  for (const { recipients } of setups)
     await submit(server.port, { from: SENDER, to: recipients, mail: MAIL });
   return () =>
     new Map(
@@ -237,15 +237,15 @@ async function byPostfix(stages: readonly Stage[]): Promise<Statuses> {
     );
 }
 
-async function bySealgate(stages: readonly Stage[]): Promise<Statuses> {
+async function bySealgate(setups: readonly CaseSetup[]): Promise<Statuses> {
   const bounces = await nextHop();
-  const routes = stages.map(({ domain, hops: [first, ...others] }) => ({
+  const routes = setups.map(({ domain, hops: [first, ...others] }) => ({
     ...routeTo(first?.port ?? 0, domain, 'opportunistic'),
     otherHosts: others.map(({ port }) => `127.0.0.1:${port}`),
   }));
   const send = await runningSend([...routes, routeTo(bounces.port)]);
   cleanUp.push(bounces.close, send.remove, send.stop);
-  for (const { recipients } of stages)
+  for (const { recipients } of setups)
     await send.queue({
       sender: SENDER,
       recipients,

@@ -90,7 +90,7 @@ describe('a Postfix that rejects', () => {
   });
   after(() => server.stop());
 
-  it('every sender because its disk is full gets the message once there is room again', async () => {
+  it('MAIL because its disk is full gets the message once there is room again', async () => {
     const send = await runningSend([routeTo(server.port)]);
     await send.queue({ recipients: ['bob@postfix.example', 'eve@postfix.example'] });
     await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
@@ -111,7 +111,7 @@ describe('a Postfix that rejects', () => {
     send.remove();
   });
 
-  it('one sender permanently is quoted in the bounce', async () => {
+  it('a sender permanently has its reply quoted in the bounce', async () => {
     const send = await runningSend([routeTo(server.port)]);
     await send.queue({ sender: 'mallory@postfix.example', recipients: ['bob@postfix.example'] });
     const report = (): string => server.delivered().find((mail) => mail.includes('Action: failed')) ?? '';

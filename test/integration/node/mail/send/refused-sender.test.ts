@@ -40,12 +40,12 @@ function rejectingSender(reply: string, disorder = POSTFIX, sender = ''): HopScr
 }
 
 const listDeferred = () => listQueue(send.layout).deferred;
-/** Unfolded. */
+/** The text of the report, with folded lines joined. */
 const reportText = (): string =>
   (hop.mails.find((mail) => mail.from === '')?.raw.toString() ?? '').replaceAll('\r\n ', ' ');
 
 describe('a next hop that rejects MAIL temporarily', () => {
-  const words = [
+  const cases = [
     ['Postfix with a full disk', POSTFIX, '452 4.3.1 Insufficient system storage'],
     [
       'Exchange under back pressure',
@@ -55,8 +55,8 @@ describe('a next hop that rejects MAIL temporarily', () => {
     ['Exim', EXIM, '451 Temporary local problem - please try later'],
     ['Gmail', POSTFIX, '421-4.7.28 Our system has detected an unusual rate\r\n421 4.7.28 of mail. gsmtp'],
   ] as const;
-  for (const [who, disorder, reply] of words) {
-    it(`gets the message later, and nobody gets a report: ${who}`, async () => {
+  for (const [server, disorder, reply] of cases) {
+    it(`gets the message later, and nobody gets a report: ${server}`, async () => {
       await sendTo(rejectingSender(reply, disorder));
       await send.queue({ recipients: ['bob@o.example', 'eve@o.example'] });
       await waitUntil(() => listDeferred().length === 1, 'deferred');

@@ -170,9 +170,9 @@ describe('operators', () => {
     );
 
     hop.script = greylisting;
-    const four = await send.queue();
-    await waitUntil(() => listDeferredIds().join() === four, 'deferred');
-    submitCommand({ command: 'delete', queueId: four, by: 'operator/root' });
+    const fourth = await send.queue();
+    await waitUntil(() => listDeferredIds().join() === fourth, 'deferred');
+    submitCommand({ command: 'delete', queueId: fourth, by: 'operator/root' });
     await empty(send);
     assert.equal(hop.mails.length, 3);
     await waitUntil(

@@ -1,4 +1,4 @@
-/** Slow next hops keep their TLS, while those with broken TLS get clear text. */
+/** Slow next hops keep their TLS, while those with broken TLS get mail unencrypted. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -37,7 +37,7 @@ async function sendTo(
   send = await runningSend([routeTo(hop.port, '*', tls)], { connectTimeoutMs: 500, idleTimeoutMs });
 }
 
-const answer = (): string => listQueue(send.layout).deferred[0]?.lastAnswer ?? '';
+const deferralReason = (): string => listQueue(send.layout).deferred[0]?.lastAnswer ?? '';
 
 async function assertDeferredBeforeMail(): Promise<void> {
   await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
@@ -76,7 +76,7 @@ describe('a slow next hop', () => {
       await sendTo({ tls: ca.server('IP:127.0.0.1'), ...script }, 400);
       await send.queue();
       await assertDeferredBeforeMail();
-      assert.match(answer(), /in time/);
+      assert.match(deferralReason(), /in time/);
       assert.equal(hop.sessions, 1);
     });
   }
@@ -91,7 +91,7 @@ describe('a slow next hop', () => {
     );
     await send.queue();
     await assertDeferredBeforeMail();
-    assert.match(answer(), /421 4\.3\.2/);
+    assert.match(deferralReason(), /421 4\.3\.2/);
   });
 
   it('may take ten minutes to reply to the end of data, twice as long as for other replies', async () => {
@@ -132,7 +132,7 @@ describe('a next hop with broken TLS', () => {
       await sendTo(script, 20_000, 'mandatory');
       await send.queue();
       await assertDeferredBeforeMail();
-      assert.match(answer(), /TLS/);
+      assert.match(deferralReason(), /TLS/);
     });
   }
 });

@@ -39,7 +39,7 @@ async function sendBy(level: Level, script: HopScript): Promise<void> {
 }
 
 /** Returns the reason why nothing was sent. */
-async function deferredFor(): Promise<string> {
+async function deferralReason(): Promise<string> {
   await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
   assert.equal(hop.mails.length, 0);
   return listQueue(send.layout).deferred[0]?.lastAnswer ?? '';
@@ -74,7 +74,7 @@ describe('TLS levels of a route', () => {
   it('opportunistic: defers after a failed handshake, and falls back when it fails again, also after a restart', async () => {
     await sendBy('opportunistic', { tls: createSecureContext({}) }); // No certificate: every handshake fails.
     await send.queue();
-    assert.match(await deferredFor(), /^TLS failed/);
+    assert.match(await deferralReason(), /^TLS failed/);
     assert.equal(hop.sessions, 1);
     await send.stop();
     send.clock.nowMs += 61_000;
@@ -86,7 +86,7 @@ describe('TLS levels of a route', () => {
   it('opportunistic: one cut handshake does not cost a message its TLS, even if it was deferred before', async () => {
     await sendBy('opportunistic', { greeting: () => '421 4.3.2 restarting' });
     await send.queue();
-    await deferredFor();
+    await deferralReason();
     hop.script = { handshake: 'drop' };
     send.clock.nowMs += 61_000;
     await waitUntil(() => listQueue(send.layout).deferred[0]?.attempts === 2, 'the second attempt');
@@ -100,7 +100,7 @@ describe('TLS levels of a route', () => {
       line.startsWith('MAIL') ? '530 5.7.0 Must issue a STARTTLS command first' : undefined;
     await sendBy('opportunistic', { handshake: 'drop', on });
     await send.queue();
-    await deferredFor();
+    await deferralReason();
     send.clock.nowMs += 61_000;
     await waitUntil(
       () => /^530/.test(listQueue(send.layout).deferred[0]?.lastAnswer ?? ''),
@@ -124,7 +124,7 @@ describe('TLS levels of a route', () => {
     send.remove();
     await sendBy('mandatory', {});
     await send.queue();
-    await deferredFor();
+    await deferralReason();
   });
 
   it('mandatory: waits if STARTTLS is temporarily rejected', async () => {
@@ -133,15 +133,15 @@ describe('TLS levels of a route', () => {
       on: (line) => (line === 'STARTTLS' ? '454 4.7.0 not now' : undefined),
     });
     await send.queue();
-    assert.match(await deferredFor(), /454 4\.7\.0/);
+    assert.match(await deferralReason(), /454 4\.7\.0/);
   });
 
-  it('mandatory: rejects TLS 1.1, which opportunistic accepts as better than clear text', async () => {
+  it('mandatory: rejects TLS 1.1, which opportunistic accepts as better than no encryption', async () => {
     const old = { minVersion: 'TLSv1', maxVersion: 'TLSv1.1', ciphers: 'DEFAULT:@SECLEVEL=0' } as const;
     const tls = ca.server('IP:127.0.0.1', old);
     await sendBy('mandatory', { tls });
     await send.queue();
-    assert.match(await deferredFor(), /TLS failed/);
+    assert.match(await deferralReason(), /TLS failed/);
     await send.stop();
     await hop.close();
     send.remove();
@@ -158,15 +158,15 @@ describe('TLS levels of a route', () => {
     send.remove();
     await sendBy('verified', { tls: ca.server('DNS:other.example') });
     await send.queue();
-    assert.match(await deferredFor(), /TLS failed/);
+    assert.match(await deferralReason(), /TLS failed/);
     await send.stop();
     await hop.close();
     send.remove();
-    const stranger = testCa();
-    await sendBy('verified', { tls: stranger.server('IP:127.0.0.1') });
-    stranger.remove();
+    const unknownCa = testCa();
+    await sendBy('verified', { tls: unknownCa.server('IP:127.0.0.1') });
+    unknownCa.remove();
     await send.queue();
-    assert.match(await deferredFor(), /TLS failed/);
+    assert.match(await deferralReason(), /TLS failed/);
   });
 
   it('REQUIRETLS raises the level to verified, and is passed on (RFC 8689)', async () => {
@@ -247,7 +247,7 @@ describe('credentials of a route', () => {
     });
     await send.start();
     await send.queue();
-    assert.match(await deferredFor(), /no TLS/);
+    assert.match(await deferralReason(), /no TLS/);
     assert.ok(!hop.lines.some((line) => line.startsWith('AUTH')));
   });
 });
@@ -258,7 +258,7 @@ describe('a post-quantum server behind a firewall that rejects a large ClientHel
     resets: (client) => client.resetAndDestroy(),
     stalls: () => {},
   };
-  /** The second ClientHello follows a ChangeCipherSpec record. */
+  /** Record type 22 is Handshake; the second ClientHello follows a ChangeCipherSpec record (20). */
   const isLargeHello = (bytes: Buffer): boolean => [20, 22].includes(bytes[0]!) && bytes.length > 1220;
 
   for (const [name, react] of Object.entries(reactions)) {

@@ -102,7 +102,7 @@ describe('the journal of a busy sender', () => {
     });
     const send = await runningSend([routeTo(hop.port)]);
     folder = send;
-    const waiting = await send.queue({ recipients: ['later@o.example'] });
+    const waitingId = await send.queue({ recipients: ['later@o.example'] });
     await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
     await send.stop();
     const gone = Array.from({ length: 120_000 }, (_, i) =>
@@ -117,7 +117,7 @@ describe('the journal of a busy sender', () => {
     const listing = listQueue(send.layout);
     assert.deepEqual(
       listing.deferred.map((state) => state.queueId),
-      [waiting],
+      [waitingId],
     );
     assert.ok(readFileSync(path, 'utf8').includes('"gone":"gateway-1.1.y119999.'));
   });

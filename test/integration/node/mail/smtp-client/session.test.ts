@@ -45,7 +45,11 @@ async function connectToHop(script: HopScript): Promise<void> {
   });
 }
 
-function sent(mail = '', recipients: readonly string[] = [], content = CONTENT): Promise<TransactionResult> {
+function sendMessage(
+  mail = '',
+  recipients: readonly string[] = [],
+  content = CONTENT,
+): Promise<TransactionResult> {
   const transmission = {
     sender: 'a@x.example',
     addresses: ['b@y.example', 'c@y.example'],
@@ -71,8 +75,8 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
 
     it("adds each recipient's parameters, for one message only", async () => {
       await connectToHop({ ehlo });
-      await sent(' RET=HDRS', [' NOTIFY=NEVER', '']);
-      await sent();
+      await sendMessage(' RET=HDRS', [' NOTIFY=NEVER', '']);
+      await sendMessage();
       const size = ehlo.includes('DSN') ? ` SIZE=${CONTENT.length}` : '';
       assert.deepEqual(
         hop.lines.filter((line) => /^(MAIL|RCPT)/.test(line)),
@@ -97,16 +101,16 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
       await connectToHop({ ehlo });
       for (const [disorder, refusal, outcome] of refusals) {
         hop.script = { ehlo, disorder, on: (line) => (line.startsWith('MAIL') ? refusal : undefined) };
-        const delivered = await sent();
-        assert.deepEqual(formatResults(delivered), [`${outcome}: ${refusal}`, `${outcome}: ${refusal}`]);
-        assert.equal(delivered.termination, 'replied');
+        const result = await sendMessage();
+        assert.deepEqual(formatResults(result), [`${outcome}: ${refusal}`, `${outcome}: ${refusal}`]);
+        assert.equal(result.termination, 'replied');
       }
       hop.script = { ehlo };
-      assert.deepEqual(formatResults(await sent()), Array(2).fill('accepted: 250 2.0.0 Ok'));
+      assert.deepEqual(formatResults(await sendMessage()), Array(2).fill('accepted: 250 2.0.0 Ok'));
       assert.equal(hop.sessions, 1);
     });
 
-    it('does the same if the server closes after its rejection, or still accepts DATA', async () => {
+    it('reports the reply to a rejected MAIL even if the server then closes, or still accepts DATA', async () => {
       await connectToHop({
         ehlo,
         on: (line) => {
@@ -114,7 +118,10 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
           return line.startsWith('RCPT') ? 'drop' : undefined;
         },
       });
-      assert.deepEqual(formatResults(await sent()), Array(2).fill('deferred: 451 4.7.1 Service unavailable'));
+      assert.deepEqual(
+        formatResults(await sendMessage()),
+        Array(2).fill('deferred: 451 4.7.1 Service unavailable'),
+      );
       await hop.close();
       session.socket.destroy();
       await connectToHop({
@@ -124,7 +131,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
           return line === 'DATA' ? '354 go on' : undefined;
         },
       });
-      assert.deepEqual(formatResults(await sent()), Array(2).fill('refused: 550 5.7.1 no'));
+      assert.deepEqual(formatResults(await sendMessage()), Array(2).fill('refused: 550 5.7.1 no'));
       assert.equal(hop.mails.length, 0);
     });
 
@@ -134,8 +141,8 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
         on: (line) => (line.startsWith('RCPT TO:<b@') ? '550-5.1.1 no b\r\n550 5.1.1 here' : undefined),
         body: () => '451 4.3.0 not now',
       });
-      const delivered = await sent();
-      assert.deepEqual(formatResults(delivered), [
+      const result = await sendMessage();
+      assert.deepEqual(formatResults(result), [
         'refused: 550-5.1.1 no b 550 5.1.1 here',
         'deferred: 451 4.3.0 not now',
       ]);
@@ -149,21 +156,21 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
             line.startsWith('RCPT') ? '451 4.7.1 Greylisted' : line === 'DATA' ? data : undefined,
           body: () => '554 5.5.1 no valid recipients',
         });
-        assert.deepEqual(formatResults(await sent()), Array(2).fill('deferred: 451 4.7.1 Greylisted'));
+        assert.deepEqual(formatResults(await sendMessage()), Array(2).fill('deferred: 451 4.7.1 Greylisted'));
         hop.script = { ehlo };
-        assert.deepEqual(formatResults(await sent()), Array(2).fill('accepted: 250 2.0.0 Ok'));
+        assert.deepEqual(formatResults(await sendMessage()), Array(2).fill('accepted: 250 2.0.0 Ok'));
         if (data === undefined) await hop.close();
       }
     });
 
     it('reports what it knows when the connection drops', async () => {
       await connectToHop({ ehlo, body: () => 'drop' });
-      const delivered = await sent();
+      const result = await sendMessage();
       assert.deepEqual(
-        delivered.results.map(({ outcome, status }) => [outcome, status]),
+        result.results.map(({ outcome, status }) => [outcome, status]),
         Array(2).fill(['deferred', '4.4.2']),
       );
-      assert.equal(delivered.termination, 'lost');
+      assert.equal(result.termination, 'lost');
     });
 
     it('treats 421 as the end of the session at any point', async () => {
@@ -174,9 +181,9 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
           on: (line) => (line.startsWith(verb) ? closing : undefined),
           body: () => (verb === 'body' ? closing : undefined),
         });
-        const delivered = await sent();
-        assert.deepEqual(formatResults(delivered), Array(2).fill(`deferred: ${closing}`), verb);
-        assert.equal(delivered.termination, verb === 'body' ? 'lost' : 'lost-before-data', verb);
+        const result = await sendMessage();
+        assert.deepEqual(formatResults(result), Array(2).fill(`deferred: ${closing}`), verb);
+        assert.equal(result.termination, verb === 'body' ? 'lost' : 'lost-before-data', verb);
         assert.ok(session.socket.destroyed);
         if (verb !== 'body') await hop.close();
       }
@@ -184,9 +191,9 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
 
     it('stops sending a message that is rejected midway, and never sends its final dot', async () => {
       await connectToHop({ ehlo, midway: { afterBytes: 100_000, reply: '552 5.3.4 Message too big' } });
-      const delivered = await sent('', [], Buffer.alloc(30_000_000, `${'x'.repeat(70)}\r\n`));
-      assert.deepEqual(formatResults(delivered), Array(2).fill('refused: 552 5.3.4 Message too big'));
-      assert.equal(delivered.termination, 'lost');
+      const result = await sendMessage('', [], Buffer.alloc(30_000_000, `${'x'.repeat(70)}\r\n`));
+      assert.deepEqual(formatResults(result), Array(2).fill('refused: 552 5.3.4 Message too big'));
+      assert.equal(result.termination, 'lost');
       assert.equal(hop.mails.length, 0);
     });
   });
@@ -207,7 +214,7 @@ describe('a server on port 465', () => {
         timeouts,
       });
       assert.match(describeTls(session) ?? '', /^TLSv1/);
-      assert.deepEqual(formatResults(await sent()), Array(2).fill('accepted: 250 2.0.0 Ok'));
+      assert.deepEqual(formatResults(await sendMessage()), Array(2).fill('accepted: 250 2.0.0 Ok'));
       session.socket.destroy();
     }
     ca.remove();
@@ -219,7 +226,7 @@ describe('a server that does not support EHLO', () => {
     for (const refusal of ['500 5.5.1 Command unrecognized', '502 EHLO not implemented']) {
       await connectToHop({ on: (line) => (line.startsWith('EHLO') ? refusal : undefined) });
       assert.equal(session.getExtension('PIPELINING'), null);
-      assert.deepEqual(formatResults(await sent()), Array(2).fill('accepted: 250 2.0.0 Ok'));
+      assert.deepEqual(formatResults(await sendMessage()), Array(2).fill('accepted: 250 2.0.0 Ok'));
       assert.deepEqual(hop.lines.slice(0, 3), [
         'EHLO me.example',
         'HELO me.example',
@@ -244,10 +251,10 @@ describe('a reply', () => {
   ];
   for (const [reply, toRcpt, outcome, status] of cases) {
     it(`"${reply.slice(0, 24)}" is ${outcome}, ${status}`, () => {
-      const answer = parseReplyResult(reply, toRcpt);
-      assert.equal(answer.outcome, outcome);
-      assert.equal(answer.status, status);
-      assert.doesNotMatch(answer.text, /[\r\n]/);
+      const result = parseReplyResult(reply, toRcpt);
+      assert.equal(result.outcome, outcome);
+      assert.equal(result.status, status);
+      assert.doesNotMatch(result.text, /[\r\n]/);
     });
   }
 });

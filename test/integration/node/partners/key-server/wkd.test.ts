@@ -7,7 +7,7 @@ import { it } from 'node:test';
  * GnuPG connects to port 443 of names in DNS and trusts the system's CAs, so it gets its own network and mount
  * namespaces, in which the test controls both. Root needs no user namespace for that.
  */
-const OWN_PLACE = [
+const UNSHARE_ARGS = [
   ...(process.getuid?.() === 0 ? [] : ['--map-root-user']),
   '--net',
   '--mount',
@@ -20,7 +20,7 @@ const OWN_PLACE = [
 it('GnuPG finds a key in the Web Key Directory, by both methods', async () => {
   const child = [process.execPath, 'test/integration/node/partners/key-server/child-web-key-directory.ts'];
   const { code, output } = await new Promise<{ code: number | null; output: string }>((resolve) => {
-    const started = execFile('unshare', [...OWN_PLACE, ...child], (_error, stdout, stderr) =>
+    const started = execFile('unshare', [...UNSHARE_ARGS, ...child], (_error, stdout, stderr) =>
       resolve({ code: started.exitCode, output: `${stdout}${stderr}` }),
     );
   });

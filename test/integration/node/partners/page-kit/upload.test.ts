@@ -76,7 +76,7 @@ function buildForm(parts: readonly Part[]): Buffer {
   return Buffer.concat([...pieces, Buffer.from('--edge--\r\n')]);
 }
 
-/** Sends it in chunks that cycle through these sizes, and returns the status and the page. */
+/** Sends the body in chunks that cycle through these sizes, and returns the status and the page. */
 function post(body: Buffer, pieceBytes: readonly number[]): Promise<{ status: number; page: string }> {
   return new Promise((resolve, reject) => {
     const headers = {
@@ -87,20 +87,20 @@ function post(body: Buffer, pieceBytes: readonly number[]): Promise<{ status: nu
     const sending = request(
       `${portal.url}/letter/${MESSAGE_KEY}/reply`,
       { method: 'POST', headers },
-      (answer) => {
+      (response) => {
         const chunks: Buffer[] = [];
-        answer.on('data', (chunk: Buffer) => chunks.push(chunk));
-        answer.on('end', () =>
-          resolve({ status: answer.statusCode ?? 0, page: Buffer.concat(chunks).toString() }),
+        response.on('data', (chunk: Buffer) => chunks.push(chunk));
+        response.on('end', () =>
+          resolve({ status: response.statusCode ?? 0, page: Buffer.concat(chunks).toString() }),
         );
       },
     );
     sending.on('error', reject);
     sending.setNoDelay(true);
-    const writeNextPiece = (at: number, turn: number): void => {
-      if (at >= body.length) return void sending.end();
-      const end = at + (pieceBytes[turn % pieceBytes.length] ?? 1);
-      sending.write(body.subarray(at, end), () => writeNextPiece(end, turn + 1));
+    const writeNextPiece = (offset: number, turn: number): void => {
+      if (offset >= body.length) return void sending.end();
+      const end = offset + (pieceBytes[turn % pieceBytes.length] ?? 1);
+      sending.write(body.subarray(offset, end), () => writeNextPiece(end, turn + 1));
     };
     writeNextPiece(0, 0);
   });

@@ -42,7 +42,7 @@ async function createPassword(
   const result = await ensurePassword(ports, DEFAULT_PDF_POLICY, pair, spoolId, request);
   return result.kind === 'done' ? result.password.version : assert.fail(result.refusal);
 }
-const clear = (pair: PairId, version: number): Promise<string> =>
+const decryptPassword = (pair: PairId, version: number): Promise<string> =>
   pdfKeys.pdfPassword({ stream: pdfPairStream(pair.sender, pair.recipient), version });
 
 describe('the password of a new pair', () => {
@@ -50,20 +50,20 @@ describe('the password of a new pair', () => {
     const pair = newPair();
     const versions = await Promise.all([1, 2, 3, 4].map((n) => createPassword(pair, `gw${n}.1.mail`)));
     assert.deepEqual(versions, [1, 1, 1, 1]);
-    assert.match(await clear(pair, 1), /^\d{25}$/);
+    assert.match(await decryptPassword(pair, 1), /^\d{25}$/);
   });
 
   it('is kept when the message that created it is processed again', async () => {
     const pair = newPair();
     await createPassword(pair, 'gw.1.retaken');
-    const before = await clear(pair, 1);
+    const before = await decryptPassword(pair, 1);
     await createPassword(pair, 'gw.1.retaken');
     assert.equal((await readPair(gateway.ports.ledger, pair)).version, 1);
-    assert.equal(await clear(pair, 1), before);
+    assert.equal(await decryptPassword(pair, 1), before);
   });
 
-  it('waits without a quorum, while a known pair continues', async () => {
-    const cut: PairPorts = {
+  it('cannot be created without a quorum, while a known pair still gets its password', async () => {
+    const withoutQuorum: PairPorts = {
       keys: gateway.ports.keys,
       ledger: {
         readStream: gateway.ports.ledger.readStream,
@@ -74,8 +74,8 @@ describe('the password of a new pair', () => {
     };
     const known = newPair();
     await createPassword(known, 'gw.1.known');
-    assert.equal(await createPassword(known, 'gw.1.second', cut), 1);
-    await assert.rejects(createPassword(newPair(), 'gw.1.new', cut), { code: 'no-quorum' });
+    assert.equal(await createPassword(known, 'gw.1.second', withoutQuorum), 1);
+    await assert.rejects(createPassword(newPair(), 'gw.1.new', withoutQuorum), { code: 'no-quorum' });
   });
 
   it("is found again if the log's response was lost", async () => {
@@ -101,13 +101,13 @@ describe('the password of a new pair', () => {
   it('is replaced after it was voided, even for the same message, and the old one is kept', async () => {
     const pair = newPair();
     await createPassword(pair, 'gw.1.again');
-    const old = await clear(pair, 1);
+    const old = await decryptPassword(pair, 1);
     const stream = pdfPairStream(pair.sender, pair.recipient);
     const command = { type: 'VoidPdfPassword', by: 'operator', at: AT } as const;
     await execute(gateway.ports.ledger, pdfPairDecider, stream, command, meta());
     assert.equal(await createPassword(pair, 'gw.1.again'), 3);
-    assert.notEqual(await clear(pair, 3), old);
-    assert.equal(await clear(pair, 1), old);
+    assert.notEqual(await decryptPassword(pair, 3), old);
+    assert.equal(await decryptPassword(pair, 1), old);
   });
 });
 
@@ -122,7 +122,7 @@ describe('a password that a user supplies', () => {
     }
     const state = await readPair(gateway.ports.ledger, pair);
     assert.equal(state.version, 2);
-    assert.equal(await clear(pair, currentPassword(state, AT)?.version ?? 0), given.password);
+    assert.equal(await decryptPassword(pair, currentPassword(state, AT)?.version ?? 0), given.password);
   });
   it('is rejected if it breaks the rules', async () => {
     const weak = { ...given, password: 'short' };
@@ -150,7 +150,10 @@ describe('the keys process', () => {
       );
       return done.kind === 'done' ? done.version : assert.fail(done.refusal);
     };
-    assert.equal(await show(await showPassword('the partner lost it', Date.now())), await clear(pair, 1));
+    assert.equal(
+      await show(await showPassword('the partner lost it', Date.now())),
+      await decryptPassword(pair, 1),
+    );
     await assert.rejects(show(await showPassword('', Date.now())), { code: 'malformed' });
     await assert.rejects(show(await showPassword('long ago', Date.now() - 3_600_000)), { code: 'malformed' });
   });
@@ -164,7 +167,7 @@ describe('the keys process', () => {
     const pairA = newPair();
     const pairB = newPair();
     await createPassword(pairA, 'gw.1.one');
-    await assert.rejects(clear(pairB, 1), { code: 'no-such-key' });
+    await assert.rejects(decryptPassword(pairB, 1), { code: 'no-such-key' });
     const events = await gateway.ports.ledger.readStream(pdfPairStream(pairA.sender, pairA.recipient));
     const [first] = events;
     if (!first) assert.fail();
@@ -173,7 +176,7 @@ describe('the keys process', () => {
     const { kind, schema, atMs, actor, reason, payload } = rest;
     const moved = { id: 'moved', stream, kind, schema, atMs, actor, reason, payload };
     await gateway.ports.ledger.append([moved], { stream, version: 0 });
-    await assert.rejects(clear(pairB, 1), { code: 'malformed' });
+    await assert.rejects(decryptPassword(pairB, 1), { code: 'malformed' });
   });
 });
 
@@ -183,7 +186,7 @@ describe('a login', () => {
   it('is compared inside keys, tolerating how a password is passed on by telephone', async () => {
     const pair = newPair();
     await createPassword(pair, 'gw.1.login');
-    const password = await clear(pair, 1);
+    const password = await decryptPassword(pair, 1);
     assert.deepEqual(await attempt(pair, password.toUpperCase().replaceAll('-', ' ')), {
       kind: 'authenticated',
       passwordVersion: 1,
@@ -194,7 +197,7 @@ describe('a login', () => {
   it('is not counted while the password cannot be compared', async () => {
     const pair = newPair();
     await createPassword(pair, 'gw.1.down');
-    const password = await clear(pair, 1);
+    const password = await decryptPassword(pair, 1);
     const ports = {
       ...gateway.ports,
       keys: { checkPdfPassword: () => Promise.reject(new Error('keys is down')) },
@@ -211,7 +214,7 @@ describe('a login', () => {
     await createPassword(pair, 'gw.1.guess');
     const guesses = await Promise.all(Array.from({ length: 8 }, (_, n) => attempt(pair, `guess ${n}`)));
     assert.equal(guesses.filter((g) => g.kind === 'wrong').length, 3);
-    const right = await clear(pair, 1);
+    const right = await decryptPassword(pair, 1);
     const locked = await attempt(pair, right, AT + 4_000);
     assert.deepEqual(locked, { kind: 'locked', untilMs: AT + 5_000 });
     assert.equal((await attempt(pair, right, AT + 5_000)).kind, 'authenticated');

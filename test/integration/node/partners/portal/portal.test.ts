@@ -25,7 +25,7 @@ import {
   valid,
 } from '#test/support/node/partners/portal/demo-portal.ts';
 
-const opening: LinkState = {
+const defaultLinkState: LinkState = {
   kind: 'reply',
   branding: demoBranding,
   language: 'de',
@@ -36,13 +36,13 @@ const opening: LinkState = {
   charactersMin: 12,
   chosenAtMs: null,
 };
-let opened: LinkState = opening;
+let linkState: LinkState = defaultLinkState;
 let signedIn: SignInResult = { kind: 'wrong' };
 let view: SessionView = valid;
 let submissions: Submission[] = [];
 
 const backend: PortalBackend = {
-  open: async () => opened,
+  open: async () => linkState,
   signIn: async () => signedIn,
   resume: async () => null,
   sendCode: async () => ({ kind: 'sent' }),
@@ -70,7 +70,7 @@ before(async () => {
 after(() => portal.dispose());
 
 beforeEach(() => {
-  opened = opening;
+  linkState = defaultLinkState;
   view = valid;
   submissions = [];
 });
@@ -86,7 +86,7 @@ const post = (
 
 const session = { cookie: `sealgate-portal-${MESSAGE_KEY}=good` };
 
-function answerForm(message: string, files: readonly [string, Uint8Array][] = []): FormData {
+function replyForm(message: string, files: readonly [string, Uint8Array][] = []): FormData {
   const form = new FormData();
   form.set('token', 'form-token');
   form.set('submission', '01JD8Z3V4YQ6T5N2K7M9P0R1S2');
@@ -97,13 +97,13 @@ function answerForm(message: string, files: readonly [string, Uint8Array][] = []
 
 describe('the portal', () => {
   it('asks for the password, in the language and branding that the back end specifies', async () => {
-    const answer = await get('answer/link');
-    const page = await answer.text();
-    assert.equal(answer.status, 200);
+    const response = await get('answer/link');
+    const page = await response.text();
+    assert.equal(response.status, 200);
     assert.match(page, /<html lang="de">/);
     assert.match(page, /Klinik &lt;Süd&gt;/);
-    assert.match(answer.headers.get('content-security-policy') ?? '', /default-src 'none'/);
-    assert.equal(answer.headers.get('cache-control'), 'no-store');
+    assert.match(response.headers.get('content-security-policy') ?? '', /default-src 'none'/);
+    assert.equal(response.headers.get('cache-control'), 'no-store');
     const css = await (await get('look/ffcc00.css')).text();
     assert.match(css, /--on-brand:#000/, 'readable on yellow');
   });
@@ -140,15 +140,15 @@ describe('the portal', () => {
     for (const cookie of ['', `sealgate-portal-${MESSAGE_KEY}=ended`, `sealgate-portal-${MESSAGE_KEY}=`]) {
       for (const [method, path] of routes) {
         const body =
-          method === 'GET' ? {} : { body: path === 'reply' ? answerForm('x') : new URLSearchParams() };
-        const answer = await fetch(`${portal.url}/${path}`, {
+          method === 'GET' ? {} : { body: path === 'reply' ? replyForm('x') : new URLSearchParams() };
+        const response = await fetch(`${portal.url}/${path}`, {
           method,
           redirect: 'manual',
           headers: { cookie },
           ...body,
         });
-        const page = await answer.text();
-        assert.equal(answer.status, 401, `${method} ${path}`);
+        const page = await response.text();
+        assert.equal(response.status, 401, `${method} ${path}`);
         for (const address of [...valid.to, valid.recipient])
           assert.ok(!page.includes(address), `${method} ${path} shows ${address}`);
       }
@@ -157,9 +157,9 @@ describe('the portal', () => {
   });
 
   it('rejects cross-site posts, and forms whose token belongs to another session', async () => {
-    const foreign = await post('reply', answerForm('x'), { ...session, 'sec-fetch-site': 'cross-site' });
+    const foreign = await post('reply', replyForm('x'), { ...session, 'sec-fetch-site': 'cross-site' });
     assert.equal(foreign.status, 403);
-    const form = answerForm('mein Text');
+    const form = replyForm('mein Text');
     form.set('token', 'guessed');
     const forged = await post('reply', form, session);
     assert.equal(forged.status, 422);
@@ -178,10 +178,10 @@ describe('the portal', () => {
 
   it('accepts a reply with files as one sealed message, and asks the back end to send it', async () => {
     const photo = Buffer.alloc(90_000, 7);
-    const form = answerForm('Hier ist das Foto.', [['Foto.jpg', photo]]);
-    const answer = await post('reply', form, session);
-    assert.equal(answer.status, 303);
-    assert.equal(answer.headers.get('location'), './sent');
+    const form = replyForm('Hier ist das Foto.', [['Foto.jpg', photo]]);
+    const response = await post('reply', form, session);
+    assert.equal(response.status, 303);
+    assert.equal(response.headers.get('location'), './sent');
     const [submission] = submissions;
     assert.equal(submission?.session, 'renewed');
     assert.equal(submission?.submission, '01JD8Z3V4YQ6T5N2K7M9P0R1S2');
@@ -200,16 +200,16 @@ describe('the portal', () => {
 
   it('says what is wrong with a reply, keeps its text, and leaves nothing behind', async () => {
     const cases: [FormData, RegExp][] = [
-      [answerForm(' \n'), /fügen Sie eine Datei hinzu/],
+      [replyForm(' \n'), /fügen Sie eine Datei hinzu/],
       [
-        answerForm('Text', [
+        replyForm('Text', [
           ['a', Buffer.alloc(60_000)],
           ['b', Buffer.alloc(60_000)],
         ]),
         /zu groß/,
       ],
       [
-        answerForm('Text', [
+        replyForm('Text', [
           ['a', Buffer.alloc(1)],
           ['b', Buffer.alloc(1)],
           ['c', Buffer.alloc(1)],
@@ -218,9 +218,9 @@ describe('the portal', () => {
       ],
     ];
     for (const [form, expectedText] of cases) {
-      const answer = await post('reply', form, session);
-      const page = await answer.text();
-      assert.equal(answer.status, 422);
+      const response = await post('reply', form, session);
+      const page = await response.text();
+      assert.equal(response.status, 422);
       assert.match(page, expectedText);
     }
     const cutOff = await fetch(`${portal.url}/reply`, {
@@ -234,14 +234,14 @@ describe('the portal', () => {
   });
 
   it('accepts a reply without a file, as a browser without JavaScript sends it', async () => {
-    const form = answerForm('Nur Text');
+    const form = replyForm('Nur Text');
     form.append('file', new Blob([]), '');
     assert.equal((await post('reply', form, session)).status, 303);
     assert.equal(submissions[0]?.attachments, 0);
   });
 
   it('lets an invited user choose a password', async () => {
-    opened = { ...opening, kind: 'invitation' } as LinkState;
+    linkState = { ...defaultLinkState, kind: 'invitation' } as LinkState;
     assert.match(await (await get('register/link')).text(), /doctor@clinic\.example/);
     const send = (password: string, again: string): Promise<Response> =>
       post('register/link', new URLSearchParams({ password, again }));
@@ -249,28 +249,28 @@ describe('the portal', () => {
     assert.match(await (await send('short', 'short')).text(), /zu kurz/);
     const done = await send('vier kleine wörter hier', 'vier kleine wörter hier');
     assert.match(await done.text(), /Vielen Dank/);
-    opened = opening;
+    linkState = defaultLinkState;
     assert.equal((await get('register/link')).status, 404, 'a link from a PDF is no invitation');
   });
 
   it('remembers the chosen language, and redirects only to its own pages', async () => {
-    const answer = await post('language', new URLSearchParams({ language: 'fr', here: 'answer/link' }));
-    assert.equal(answer.headers.get('location'), './answer/link');
-    const cookie = (answer.headers.get('set-cookie') ?? '').split(';')[0]!;
+    const response = await post('language', new URLSearchParams({ language: 'fr', here: 'answer/link' }));
+    assert.equal(response.headers.get('location'), './answer/link');
+    const cookie = (response.headers.get('set-cookie') ?? '').split(';')[0]!;
     assert.match(await (await get('answer/link', cookie)).text(), /Mot de passe/);
     for (const here of ['//evil.example', 'https://evil.example', '../x', 'answer/a?b']) {
-      const open = await post('language', new URLSearchParams({ language: 'fr', here }));
-      assert.equal(open.status, 400, here);
-      assert.match(await open.text(), /<h1>Something went wrong<\/h1>/);
+      const response = await post('language', new URLSearchParams({ language: 'fr', here }));
+      assert.equal(response.status, 400, here);
+      assert.match(await response.text(), /<h1>Something went wrong<\/h1>/);
     }
   });
 
   it('distinguishes an expired link, an unknown link and an unavailable back end', async () => {
-    opened = { kind: 'expired', branding: demoBranding, language: 'en' };
+    linkState = { kind: 'expired', branding: demoBranding, language: 'en' };
     assert.equal((await get('answer/link')).status, 410);
-    opened = { kind: 'unknown' };
+    linkState = { kind: 'unknown' };
     assert.equal((await get('answer/link')).status, 404);
-    opened = { kind: 'unavailable' };
+    linkState = { kind: 'unavailable' };
     assert.equal((await get('answer/link')).status, 503);
     assert.equal((await get('somewhere/else')).status, 404);
     const headers = { 'accept-language': 'da, nl-BE;q=0.9, en;q=0.8' };

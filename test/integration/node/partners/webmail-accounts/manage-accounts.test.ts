@@ -40,8 +40,8 @@ const ports = () => ({ ...gateway.ports, models: new ReadModels() });
 let requests = 0;
 const asActor = () => {
   requests += 1;
-  const who = { requestId: `request ${requests}`, actor: 'operator/olga', reason: 'she called' };
-  return meta({ ...who, atMs: Date.now() });
+  const origin = { requestId: `request ${requests}`, actor: 'operator/olga', reason: 'she called' };
+  return meta({ ...origin, atMs: Date.now() });
 };
 const createAccount = (address: string, spoolId = 'gw.1.a'): Promise<WebmailAccount> => {
   const mail = { spoolId, sender: 'alice@example.org', invitedUntil: null };
@@ -50,10 +50,10 @@ const createAccount = (address: string, spoolId = 'gw.1.a'): Promise<WebmailAcco
     requestId: `webmail|${spoolId}|${address}`,
   });
 };
-const now = async (address: string): Promise<WebmailAccount> =>
+const loadAccount = async (address: string): Promise<WebmailAccount> =>
   foldStream(webmailAccountDecider, await gateway.ports.ledger.readStream(webmailAccountStream(address)));
 const unlockWithPassword = async (address: string, password: string): Promise<Buffer | null> => {
-  const { lock } = await now(address);
+  const { lock } = await loadAccount(address);
   return lock && decryptWithPassword(password, lock);
 };
 
@@ -64,7 +64,7 @@ describe('a webmail account', () => {
       createAccount('two@client.example', 'gw2.1.b'),
     ]);
     assert.equal(both[0].publicKey, both[1].publicKey);
-    assert.equal((await now('two@client.example')).version, 1);
+    assert.equal((await loadAccount('two@client.example')).version, 1);
   });
 
   it('gets a new password, which is shown once, and keeps its key', async () => {
@@ -84,7 +84,7 @@ describe('a webmail account', () => {
     const request = asActor();
     const first = await resetAccount(ports(), address, FORM, request);
     assert.deepEqual(await resetAccount(ports(), address, FORM, request), first);
-    assert.equal((await now(address)).version, 2);
+    assert.equal((await loadAccount(address)).version, 2);
   });
 
   it('is closed, and reopened with the same key', async () => {
@@ -98,7 +98,7 @@ describe('a webmail account', () => {
     assert.equal((await resetAccount(ports(), address, FORM, asActor())).kind, 'refused');
     const again = await reopenAccount(ports(), address, FORM, asActor());
     assert.ok(again.kind === 'done' && (await unlockWithPassword(address, again.password)));
-    assert.equal((await now(address)).publicKey, publicKey);
+    assert.equal((await loadAccount(address)).publicKey, publicKey);
     const history = await loadAccountHistory(ports(), address);
     assert.deepEqual(
       history.map(({ kind }) => kind),
@@ -118,9 +118,14 @@ describe('a webmail account', () => {
   });
 
   it('is listed with its state', async () => {
-    const accounts = await Promise.all(['mia', 'back', 'two'].map((name) => now(`${name}@client.example`)));
+    const accounts = await Promise.all(
+      ['mia', 'back', 'two'].map((name) => loadAccount(`${name}@client.example`)),
+    );
     await closeAccount(ports(), 'two@client.example', asActor());
-    const rows = listAccounts(new ReadModels(), [...accounts.slice(0, 2), await now('two@client.example')]);
+    const rows = listAccounts(new ReadModels(), [
+      ...accounts.slice(0, 2),
+      await loadAccount('two@client.example'),
+    ]);
     assert.deepEqual(rows.map(({ state }) => state).sort(), ['closed', 'told', 'told']);
   });
 

@@ -45,23 +45,23 @@ describe('the courier', () => {
     assert.equal(await server.posts.waitUntilCollected('a.1'), true);
   });
 
-  it('fetches it once if the courier and the server crash at any step', async () => {
+  it('fetches a post once if the courier and the server crash at any step', async () => {
     gateway.follow(await server.routeNamed('dmz'));
     for (let step = 0; step < 4; step++) {
       const name = `a.${step}`;
-      const isAt = (count: number) => () =>
+      const hasCopies = (count: number) => () =>
         gateway.posts().filter((file) => file.startsWith(`${name}.sgf`) && !file.endsWith('.tmp')).length ===
         count;
       if (step === 0) await server.stop();
       if (step === 0) server = await server.again();
       server.write(name, 'an answer');
       if (step === 1) gateway = await gateway.again();
-      await waitUntil(isAt(1));
+      await waitUntil(hasCopies(1));
       if (step === 2) server = await server.again();
       gateway.mark(name, 'taken');
       if (step === 3) gateway = await gateway.again();
       await waitUntil(() => server.posts.list().length === 0);
-      await waitUntil(isAt(0));
+      await waitUntil(hasCopies(0));
     }
   });
 

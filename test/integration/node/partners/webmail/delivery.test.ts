@@ -65,9 +65,9 @@ const buildDelivery = (name: string): Delivery => ({
 
 function buildFrame(header: object, sealed: Uint8Array): Buffer {
   const text = Buffer.from(JSON.stringify(header));
-  const front = Buffer.alloc(4);
-  front.writeUInt32BE(text.length);
-  return Buffer.concat([front, text, sealed]);
+  const lengthPrefix = Buffer.alloc(4);
+  lengthPrefix.writeUInt32BE(text.length);
+  return Buffer.concat([lengthPrefix, text, sealed]);
 }
 
 async function deliver(to: Connection, content: Buffer | Readable, sizeBytes: number): Promise<string> {
@@ -148,9 +148,9 @@ describe('a message for a mailbox', () => {
   it('is reported as unread if its recipient has a new key by then, and no message under that key is removed', async () => {
     const unreadable: string[] = [];
     server.store.onUnreadable = (_mailbox, { name }) => void unreadable.push(name);
-    const anew = mailboxRecord(MAILBOX, { series: 2, changes: 2, publicKey: 'n'.repeat(43) });
+    const withNewKey = mailboxRecord(MAILBOX, { series: 2, changes: 2, publicKey: 'n'.repeat(43) });
     const to = await link();
-    for (const delivery of [{ ...buildDelivery('m.new'), record: anew }, buildDelivery('m.old')]) {
+    for (const delivery of [{ ...buildDelivery('m.new'), record: withNewKey }, buildDelivery('m.old')]) {
       const mail = buildFrame(delivery, Buffer.from('sealed'));
       assert.equal(await deliver(to, mail, mail.length), 'accepted 2.0.0');
     }
@@ -188,8 +188,8 @@ describe('the metadata that a gateway sends with a message', () => {
     const mail = buildFrame(buildDelivery('m.1'), sealed);
     await fc.assert(
       fc.property(fc.array(fc.nat(mail.length), { maxLength: 8 }), async (cuts) => {
-        const at = [0, ...cuts.sort((a, b) => a - b), mail.length];
-        const pieces = at.slice(1).map((end, i) => mail.subarray(at[i], end));
+        const offsets = [0, ...cuts.sort((a, b) => a - b), mail.length];
+        const pieces = offsets.slice(1).map((end, i) => mail.subarray(offsets[i], end));
         const { delivery, rest } = await readDelivery(Readable.from(pieces, { objectMode: false }));
         const read: Uint8Array[] = [];
         for await (const piece of rest) read.push(piece);

@@ -34,11 +34,11 @@ describe('failed sign-ins', () => {
     const waits = Array.from({ length: 6 }, (_, i) => failed.beginAttempt('mia', `net${i}`, NOW + i));
     assert.deepEqual(waits.slice(0, 5), [0, 0, 0, 0, 0]);
     assert.ok((waits[5] ?? 0) > 0);
-    let at = NOW + 10;
+    let atMs = NOW + 10;
     for (let i = 0; i < 20; i++) {
-      const waitMs = failed.beginAttempt('mia', 'net', at);
+      const waitMs = failed.beginAttempt('mia', 'net', atMs);
       assert.ok(waitMs <= 300_000);
-      at += waitMs;
+      atMs += waitMs;
     }
     failed.close();
   });

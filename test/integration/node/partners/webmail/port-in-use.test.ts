@@ -13,7 +13,7 @@ for (const [setting, line] of [
   ['port', 3],
   ['linkPort', 4],
 ] as const) {
-  it(`webmail.${setting}`, async () => {
+  it(`exits with the line of webmail.${setting} if that port is in use`, async () => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-webmail-'));
     const other = createServer();
     await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve));
@@ -24,9 +24,9 @@ for (const [setting, line] of [
       file,
       `hostname: mail.example.org\nwebmail:\n  port: ${ports.port}\n  linkPort: ${ports.linkPort}\n`,
     );
-    const words = [PROGRAM, 'webmail', '--config', file, '--data', join(folder, 'data')];
+    const args = [PROGRAM, 'webmail', '--config', file, '--data', join(folder, 'data')];
     const { code, said } = await new Promise<{ code: unknown; said: string }>((resolve) =>
-      execFile(process.execPath, words, (error, _, stderr) => resolve({ code: error?.code, said: stderr })),
+      execFile(process.execPath, args, (error, _, stderr) => resolve({ code: error?.code, said: stderr })),
     );
     other.close();
     rmSync(folder, { recursive: true, force: true });

@@ -46,6 +46,7 @@ async function snapshotStore(store: MailboxStore): Promise<object> {
   return { mailbox: await store.getMailbox(MAILBOX), items: Object.fromEntries(texts) };
 }
 
+/** A failed read counts as a difference. */
 async function areSame(): Promise<boolean> {
   const [a, b] = await Promise.all([snapshotStore(first.store), snapshotStore(second.store)]).catch(() => [
     1, 2,
@@ -157,7 +158,7 @@ describe('two webmail servers', () => {
     );
   });
 
-  it('are two again after one is lost, with all passwords', async () => {
+  it('give the replacement for a lost server all messages and passwords', async () => {
     await first.store.putMailbox(mailboxRecord());
     await first.store.setChosenPassword(MAILBOX, chosenLock, 50);
     for (let i = 0; i < 30; i++)

@@ -108,14 +108,14 @@ function requestCertificate(address: string, by = issuer): Promise<EnrolmentResu
 }
 
 /** What the pipeline does with the newest challenge. */
-async function answerMail(spoolId = `mail-${sent.length}`): Promise<string | null> {
+async function replyToChallenge(spoolId = `mail-${sent.length}`): Promise<string | null> {
   const { from, to, subject } = sent.at(-1)!;
   const { ledger } = gateway.ports;
-  const answers = createChallengeHandler({ models, waitForModels, ledger, node: 'two', nowMs: () => nowMs });
+  const handler = createChallengeHandler({ models, waitForModels, ledger, node: 'two', nowMs: () => nowMs });
   const mail = { address: to, from };
   await waitForModels();
-  assert.ok(await answers.isExpected(mail));
-  const response = await answers.respond({
+  assert.ok(await handler.isExpected(mail));
+  const response = await handler.respond({
     ...mail,
     token: subject.replace('ACME: ', ''),
     spoolId,
@@ -136,7 +136,7 @@ async function untilSent(address: string, mails: number): Promise<void> {
 }
 
 /** Polls whenever a poll is due. */
-async function until(address: string, wanted: EnrolmentResult['kind']): Promise<EnrolmentResult> {
+async function pollUntil(address: string, wanted: EnrolmentResult['kind']): Promise<EnrolmentResult> {
   for (let tries = 0; tries < 10; tries += 1) {
     const result = await requestCertificate(address);
     if (result.kind !== 'waits') {
@@ -152,44 +152,44 @@ describe('an ACME CA', () => {
   it('issues once its challenge email is answered, and again before expiry', async () => {
     const ann = 'ann@example.org';
     assert.equal((await requestCertificate(ann)).kind, 'waits');
-    await answerMail();
-    const first = await until(ann, 'issued');
+    await replyToChallenge();
+    const first = await pollUntil(ann, 'issued');
     await waitForModels();
     assert.equal(
       models.users.findEnrolled(ann)?.smime?.signature.certificate,
       first.kind === 'issued' && first.certificate,
     );
     await requestCertificate(ann);
-    await answerMail();
-    assert.notDeepEqual(await until(ann, 'issued'), first);
+    await replyToChallenge();
+    assert.notDeepEqual(await pollUntil(ann, 'issued'), first);
     assert.deepEqual(server.contacts, ['mailto:a@example.org']);
   });
 
   it('may send its email a day later, and is not polled constantly', async () => {
     const ben = 'ben@example.org';
     const from = nowMs;
-    let questions = 0;
+    let polls = 0;
     while (nowMs < from + DAY) {
       const result = await requestCertificate(ben);
       assert.ok(result.kind === 'waits' && result.why === '');
       nowMs = result.askAtMs;
-      questions += 1;
+      polls += 1;
     }
-    assert.ok(questions < 40, `${questions}`);
+    assert.ok(polls < 40, `${polls}`);
     assert.equal(sent.length, 1);
-    await answerMail();
+    await replyToChallenge();
     const answeredAt = nowMs;
-    await until(ben, 'issued');
+    await pollUntil(ben, 'issued');
     assert.ok(nowMs < answeredAt + 5 * MINUTE);
   });
 
   it('that sends its email twice gets one reply', async () => {
     const cleo = 'cleo@example.org';
     await requestCertificate(cleo);
-    const response = await answerMail('first');
-    assert.equal(await answerMail('second'), null);
+    const response = await replyToChallenge('first');
+    assert.equal(await replyToChallenge('second'), null);
     assert.ok(response);
-    await until(cleo, 'issued');
+    await pollUntil(cleo, 'issued');
   });
 
   it('cannot be used to flood the log: repeated forgeries of its emails add one event', async () => {
@@ -197,7 +197,7 @@ describe('an ACME CA', () => {
     await requestCertificate(iris);
     await waitForModels();
     const { ledger } = gateway.ports;
-    const answers = createChallengeHandler({
+    const handler = createChallengeHandler({
       models,
       waitForModels,
       ledger,
@@ -206,21 +206,21 @@ describe('an ACME CA', () => {
     });
     const before = (await gateway.events()).length;
     const mail = { address: iris, from: sent.at(-1)!.from, token: 'x'.repeat(22) };
-    for (const [at, problem] of ['bad signature', 'expired', 'bad signature', 'no signature'].entries())
-      assert.equal(await answers.respond({ ...mail, problem, spoolId: `forged-${at}` }), null);
+    for (const [index, problem] of ['bad signature', 'expired', 'bad signature', 'no signature'].entries())
+      assert.equal(await handler.respond({ ...mail, problem, spoolId: `forged-${index}` }), null);
     assert.equal((await gateway.events()).length, before + 1);
-    assert.ok(await answerMail());
-    await until(iris, 'issued');
+    assert.ok(await replyToChallenge());
+    await pollUntil(iris, 'issued');
   });
 
   it('may join both parts of the token as they are written', async () => {
     const dan = 'dan@example.org';
     server.join('text');
     await requestCertificate(dan);
-    await answerMail();
+    await replyToChallenge();
     await untilSent(dan, 2);
-    await answerMail();
-    await until(dan, 'issued');
+    await replyToChallenge();
+    await pollUntil(dan, 'issued');
   });
 });
 
@@ -255,8 +255,8 @@ describe('a failing ACME CA', () => {
     nowMs += 20 * MINUTE;
     assert.deepEqual((await lastFailure()).slice(0, 2), ['waits', 'Database away']);
     server.answerWith(null);
-    await answerMail();
-    await until(eve, 'issued');
+    await replyToChallenge();
+    await pollUntil(eve, 'issued');
     assert.equal(server.orders.filter(({ address }) => address === eve).length, 1);
   });
 
@@ -277,8 +277,8 @@ describe('a failing ACME CA', () => {
       why: 'The mail was not answered',
     });
     await requestCertificate('fay@example.org');
-    await answerMail();
-    await until('fay@example.org', 'issued');
+    await replyToChallenge();
+    await pollUntil('fay@example.org', 'issued');
   });
 
   it('that no longer knows the account is asked with a new one', async () => {
@@ -286,8 +286,8 @@ describe('a failing ACME CA', () => {
     await connect({ account: await createAccount(null) });
     nowMs += 20 * MINUTE;
     await untilSent('gus@example.org', 2);
-    await answerMail();
-    await until('gus@example.org', 'issued');
+    await replyToChallenge();
+    await pollUntil('gus@example.org', 'issued');
   });
 
   it('that forgets every order gets new ones at growing intervals', async () => {
@@ -323,8 +323,8 @@ describe('revocation by ACME', () => {
   it('is confirmed only if the CA has revoked the certificate', async () => {
     const rita = 'rita@example.org';
     await untilSent(rita, sent.length + 1);
-    await answerMail();
-    const issued = await until(rita, 'issued');
+    await replyToChallenge();
+    const issued = await pollUntil(rita, 'issued');
     assert.ok(issued.kind === 'issued');
     const certificate = await loadRecordedCertificate(ports(), issued.certificate);
     const revoke = async (): Promise<string | undefined> =>

@@ -114,9 +114,9 @@ describe('a CA in an HSM', () => {
     writeFileSync(pem!, new NodeCertificate(certificate.der).toString());
     writeFileSync(plain!, 'hello Bob');
     for (const padding of ['pkcs1', 'oaep']) {
-      const words = ['cms', '-encrypt', '-binary', '-outform', 'DER', '-aes256', '-in', plain!, '-out'];
+      const args = ['cms', '-encrypt', '-binary', '-outform', 'DER', '-aes256', '-in', plain!, '-out'];
       const option = ['-keyopt', `rsa_padding_mode:${padding}`];
-      execFileSync('openssl', [...words, encrypted!, '-recip', pem!, ...option]);
+      execFileSync('openssl', [...args, encrypted!, '-recip', pem!, ...option]);
       const report = await decryptEnvelopedData({
         cms: () => [readFileSync(encrypted!)],
         keys: [{ keyId, certificate }],

@@ -73,17 +73,21 @@ describe('the built-in CA', () => {
     const smime = await enrolUser('alice@example.org');
     assert.notEqual(smime.signature.keyId, smime.encryption.keyId);
     const { certificate: root } = await readRoot();
-    const { certificate: between, state } = await issuer();
-    const list = toVerifiedCrl(readCrl(latestCrl(state)!), between) ?? assert.fail('not by the authority');
+    const { certificate: intermediate, state } = await issuer();
+    const list =
+      toVerifiedCrl(readCrl(latestCrl(state)!), intermediate) ?? assert.fail('not by the authority');
     for (const usage of ['sign', 'encrypt'] as const) {
       const which = usage === 'sign' ? smime.signature : smime.encryption;
       const leaf = await loadCertificate(which.certificate);
       assert.deepEqual(certificateAddresses(leaf), ['alice@example.org']);
       const purpose = usage === 'sign' ? 'smimesign' : 'smimeencrypt';
-      const path = { leaf, roots: [root], others: [between] };
-      const question = { ...path, purpose, crl: latestCrl(state)!, strict: true } as const;
-      assert.equal(opensslVerdict(question), 'OK');
-      const pools = { anchors: new CertificatePool([root]), intermediates: new CertificatePool([between]) };
+      const path = { leaf, roots: [root], others: [intermediate] };
+      const options = { ...path, purpose, crl: latestCrl(state)!, strict: true } as const;
+      assert.equal(opensslVerdict(options), 'OK');
+      const pools = {
+        anchors: new CertificatePool([root]),
+        intermediates: new CertificatePool([intermediate]),
+      };
       assert.equal(findPath(leaf, { ...pools, usage, atMs: AT }).ok, true);
       assert.equal(checkCrlStatus([list], leaf, AT).kind, 'good');
       const key = foldStream(keyRecordDecider, await gateway.ports.ledger.readStream(keyStream(which.keyId)));
@@ -98,7 +102,7 @@ describe('the built-in CA', () => {
     assert.ok(signature.length === 256);
   });
 
-  it('or with one for both, if the mail domain specifies that', async () => {
+  it('enrols a user with one certificate for signing and encryption if the mail domain specifies that', async () => {
     const smime = await enrolUser('carol@one.example.org');
     assert.deepEqual(smime.signature, smime.encryption);
     const leaf = await loadCertificate(smime.signature.certificate);
@@ -153,14 +157,14 @@ describe('the built-in CA', () => {
     const number = (await issuer()).state.crl!.number;
     const revoke = () => authority().revoke(before.signature.certificate, 'keyCompromise', meta());
     assert.deepEqual(await revoke(), { kind: 'done' });
-    const { state, certificate: between } = await issuer();
+    const { state, certificate: intermediate } = await issuer();
     assert.equal(state.crl!.number, number + 1);
     const leaf = await loadCertificate(before.signature.certificate);
     const crl = readCrl(latestCrl(state)!);
     const entry = crl.find(leaf);
     assert.equal(entry?.kind === 'revoked' && entry.reason, 'keyCompromise');
     assert.match(
-      opensslVerdict({ leaf, roots: [(await readRoot()).certificate], others: [between], crl: crl.der }),
+      opensslVerdict({ leaf, roots: [(await readRoot()).certificate], others: [intermediate], crl: crl.der }),
       /certificate revoked/,
     );
     const count = (await gateway.events()).length;
@@ -197,8 +201,8 @@ describe('the built-in CA', () => {
   });
 });
 
-describe('a log whose response is unclear', () => {
-  it('is retried with the same IDs, and nothing is recorded twice', async () => {
+describe('an append to the event log', () => {
+  it('whose response is lost is retried with the same IDs, and nothing is recorded twice', async () => {
     let lost = 0;
     const { ledger, keys } = gateway.ports;
     const forgetful = {
@@ -217,15 +221,15 @@ describe('a log whose response is unclear', () => {
     const stored = await ledger.readStream(userStream('gina@example.org'));
     assert.equal(stored.length, 2);
   });
-  it('and that rejects changes: the caller gets the error, and nothing is half done', async () => {
+  it('that is rejected gives the caller the error, and leaves nothing half done', async () => {
     const { ledger, keys } = gateway.ports;
-    const cut = {
+    const withoutQuorum = {
       readStream: ledger.readStream,
       append: async () => {
         throw new LogError('no-quorum', 'cut off');
       },
     };
-    const ca = createCertificateAuthority({ ledger: cut, keys }, SETTINGS);
+    const ca = createCertificateAuthority({ ledger: withoutQuorum, keys }, SETTINGS);
     await assert.rejects(ca.enrol({ address: 'hugo@example.org', name: '' }, meta()), { code: 'no-quorum' });
     assert.equal((await ledger.readStream(userStream('hugo@example.org'))).length, 0);
     assert.equal((await enrolUser('hugo@example.org')).signature.keyId.length, 36);

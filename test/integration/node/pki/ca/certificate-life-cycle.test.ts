@@ -49,7 +49,7 @@ after(async () => {
 
 const ca = () => createCertificateAuthority(gateway.ports, SETTINGS);
 
-/** As each signed message requests it; she signs with the one that is recorded. */
+/** Enrols Alice on demand, as each signed message does, and returns the certificate that she signs with. */
 async function certificateAt(atMs: number): Promise<X509Certificate> {
   const done = await ca().enrol({ address: alice, name: 'Alice', isOnDemand: true }, meta({ atMs }));
   assert.equal(done.kind, 'done');
@@ -71,7 +71,7 @@ function encryptTo(to: X509Certificate, text: string): Buffer {
 }
 
 /** Decrypts with every key that the gateway may use for her mail. */
-async function read(cms: Buffer): Promise<string> {
+async function decrypt(cms: Buffer): Promise<string> {
   const report = await decryptEnvelopedData({
     cms: () => [cms],
     keys: listDecryptionCertificates(models, alice).map(({ keyId, certificate }) => {
@@ -104,7 +104,7 @@ describe('the life cycle of a certificate', () => {
     assert.ok(first.notAfterMs > AT + 700 * DAY);
     assert.equal(await verdict(first, AT), 'OK');
     oldMail = encryptTo(first, 'the first letter');
-    assert.match(await read(oldMail), /the first letter/);
+    assert.match(await decrypt(oldMail), /the first letter/);
   });
 
   it('continues with each message, without a new certificate', async () => {
@@ -144,7 +144,7 @@ describe('the life cycle of a certificate', () => {
 
   it('leaves what was encrypted to it readable, two years later', async () => {
     await certificateAt(first.notAfterMs + 730 * DAY);
-    assert.match(await read(oldMail), /the first letter/);
-    assert.match(await read(encryptTo(second, 'late')), /late/);
+    assert.match(await decrypt(oldMail), /the first letter/);
+    assert.match(await decrypt(encryptTo(second, 'late')), /late/);
   });
 });

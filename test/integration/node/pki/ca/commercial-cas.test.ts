@@ -272,7 +272,7 @@ describe("digicert and a user's own order that awaits a CSR", () => {
     assert.equal(await ordersBeside({ body: { product } }, '', product), false);
   });
 
-  it('places its own order if any of them differs', async () => {
+  it('places its own order if the time, product or address differs', async () => {
     assert.ok(await ordersBeside({ createdAtMs: gateway.ports.nowMs() - 3_600_000 }));
     assert.ok(await ordersBeside({ body: { product: 'secure_email_sponsor' } }));
     assert.ok(await ordersBeside({ address: 'antonia@example.org' }));

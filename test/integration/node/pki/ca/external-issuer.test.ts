@@ -106,8 +106,8 @@ describe('a certificate from EST', () => {
     assert.equal(smime?.signature.certificate, result.certificate);
     const { facts } = models.certificates.get(result.certificate)!;
     assert.equal(facts.keyId, smime?.signature.keyId);
-    const above = models.certificates.listCas().map((certificate) => certificate.facts.subject);
-    assert.deepEqual(above.map((name) => /CN=(\w+)/.exec(name)?.[1]).sort(), ['Issuing', 'Root']);
+    const caSubjects = models.certificates.listCas().map((certificate) => certificate.facts.subject);
+    assert.deepEqual(caSubjects.map((name) => /CN=(\w+)/.exec(name)?.[1]).sort(), ['Issuing', 'Root']);
   });
 
   it('is renewed with the same names, and with a new key', async () => {
@@ -302,7 +302,7 @@ describe('in the background', () => {
     assert.match(models.certificates.get(signature.certificate)!.facts.issuer, /Est Ltd/);
   });
 
-  it('they are renewed before expiry, and a refused request is repeated the next day', async () => {
+  it('certificates are renewed before expiry, and a refused request is repeated the next day', async () => {
     assert.deepEqual(await round(30), []);
     server.answerWith(() => ({ status: 400, body: 'left the company' }));
     const both = ['fred', 'gina'].flatMap((name) => [`simplereenroll ${name}`, `simpleenroll ${name}`]);

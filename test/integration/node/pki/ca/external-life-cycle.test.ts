@@ -126,7 +126,7 @@ const retire = (name: string, to: string | null = null) =>
   change(name, { type: 'RetireUser', directory: 'ad', now: to });
 
 /** As the first signed message does. */
-async function send(...names: string[]): Promise<void> {
+async function enrolSenders(...names: string[]): Promise<void> {
   const authority = createCertificateAuthority(ports, settings);
   for (const name of names)
     await authority.enrol(
@@ -184,7 +184,7 @@ describe('orders', () => {
   it('follow the group, with names from the directory, and are not repeated when the group changes', async () => {
     const doctor = { groups: ['doctors'], attributes: { Vorname: ['Jan Peter'], sn: ['van der Berg'] } };
     listed = { jan: doctor };
-    await send('jan', 'kim');
+    await enrolSenders('jan', 'kim');
     await connect({
       group: 'Doctors',
       product: 'secure_email_sponsor',
@@ -199,7 +199,7 @@ describe('orders', () => {
 
   it('wait for a directory that has not responded', async () => {
     listed = { jan: { unknown: {} as NonNullable<UserFacts['unknown']> } };
-    await send('jan');
+    await enrolSenders('jan');
     await connect();
     assert.deepEqual(await round(), []);
     listed = {};
@@ -208,7 +208,7 @@ describe('orders', () => {
 
   it('can be restricted to known users, at first use or at enrolment', async () => {
     listed = { listed: { groups: ['staff'] } };
-    await send('listed', 'invented');
+    await enrolSenders('listed', 'invented');
     await synchronise('silent');
     await connect({ orderFor: 'known-senders' });
     assert.deepEqual(await round(), ['listed']);
@@ -217,7 +217,7 @@ describe('orders', () => {
   });
 
   it('stop at the monthly limit, as forecast; rejected requests do not count', async () => {
-    await send('a', 'b', 'c', 'd');
+    await enrolSenders('a', 'b', 'c', 'd');
     const connection = { ...issuer, ordersPerMonth: 2 };
     assert.deepEqual(await forecastOrders(ports, { connection }, ports.nowMs()), { orders: 4, overLimit: 2 });
     await connect(connection);
@@ -236,11 +236,11 @@ describe('orders', () => {
   it('are not repeated for a certificate that is short-lived or unusable', async () => {
     await connect({ ordersPerMonth: 100 });
     aheadMs += 29 * DAY_MS; // The stand-in's certificates last thirty days from the real time.
-    await send('short');
+    await enrolSenders('short');
     assert.deepEqual(await round(), ['short']);
     assert.deepEqual(await round(), []);
     assert.deepEqual(await round(2 * DAY_MS), []);
-    await send('a', 'b', 'c', 'd');
+    await enrolSenders('a', 'b', 'c', 'd');
     assert.deepEqual(await round(), ['a', 'b', 'c']);
     assert.deepEqual(await round(2 * DAY_MS), []);
     assert.deepEqual(await alerts(), ['ca-orders-suspended', 'ca-orders-failed']);
@@ -249,7 +249,7 @@ describe('orders', () => {
   });
 
   it('are placed once if two callers request or retry at the same time', async () => {
-    await send('ann', 'ben');
+    await enrolSenders('ann', 'ben');
     await Promise.all([request('ann'), request('ann')]);
     server.intercept = () => ({ status: 503 });
     await request('ben');
@@ -259,7 +259,7 @@ describe('orders', () => {
   });
 
   it('are placed once if two callers take over from a gateway that stopped', async () => {
-    await send('ann');
+    await enrolSenders('ann');
     const stop = () => Promise.reject(Object.assign(new Error('stopped'), { code: 'unavailable' }));
     await assert.rejects(request('ann', { ...ports, fetch: { exchange: stop } }));
     aheadMs += HOUR_MS;
@@ -268,7 +268,7 @@ describe('orders', () => {
   });
 
   it('are not repeated by the job if an operator has just collected the certificate', async () => {
-    await send('ann');
+    await enrolSenders('ann');
     await connect();
     server.needsApproval = true;
     await round();
@@ -282,7 +282,7 @@ describe('orders', () => {
   });
 
   it('are not repeated by a gateway whose read models are behind', async () => {
-    await send('ann');
+    await enrolSenders('ann');
     await connect();
     await request('ann', { ...ports, waitForModels: async () => {} });
     await enrolDueUsers(jobOptions(), RUNNING);
@@ -291,14 +291,14 @@ describe('orders', () => {
 
   it("continue while another connection's API key is rejected by the same server", async () => {
     listed = { ann: { groups: ['old'] } };
-    await send('ann', 'ben');
+    await enrolSenders('ann', 'ben');
     await connect({ group: 'old', secret: await gateway.seal('WITHDRAWN') });
     await connect();
     assert.deepEqual(await round(), ['ben']);
   });
 
   it("are held up for only a day by one user's request that keeps failing", async () => {
-    await send('ann', 'ben');
+    await enrolSenders('ann', 'ben');
     await connect();
     server.intercept = ({ body }) => (body.includes(toAddress('ann')) ? { status: 500 } : null);
     assert.deepEqual(await round(), []);
@@ -309,14 +309,14 @@ describe('orders', () => {
 
   it('raise an alert while the CA leaves them pending for more than a day, and hold up no others', async () => {
     server.needsApproval = true;
-    await send('ann');
+    await enrolSenders('ann');
     await connect();
     await round();
     await round(23 * HOUR_MS);
     assert.deepEqual(await alerts(), []);
     await round(2 * HOUR_MS);
     assert.deepEqual(await alerts(), ['ca-orders-pending']);
-    await send('ben');
+    await enrolSenders('ben');
     assert.deepEqual(await round(6 * HOUR_MS), ['ben']);
     assert.match(
       JSON.stringify(await issuerAlerts(ports.models)(ports.nowMs())),
@@ -348,7 +348,7 @@ describe('an EST connection without options', () => {
 
   it('is not stopped by unusable certificates', async () => {
     await connect(plain);
-    await send('ann');
+    await enrolSenders('ann');
     const stream = externalRequestStream(toAddress('ann'));
     for (let day = 0; day < 3; day++) {
       await run(externalRequestDecider, stream, {
@@ -370,7 +370,7 @@ describe('an EST connection without options', () => {
   it('renews a certificate that lasts only hours', async () => {
     await connect();
     aheadMs += 30 * DAY_MS - 6 * HOUR_MS;
-    await send('ann');
+    await enrolSenders('ann');
     await round();
     assert.equal(isDue('ann', 5 * HOUR_MS), false);
     await connect(plain);
@@ -380,7 +380,7 @@ describe('an EST connection without options', () => {
 
   it('does not wait for an imported certificate to expire', async () => {
     aheadMs = -HOUR_MS;
-    await send('ann');
+    await enrolSenders('ann');
     await importCertificate('ann');
     aheadMs = HOUR_MS;
     await connect();
@@ -536,7 +536,7 @@ describe('a bulk reissue', () => {
   const state = () => loadState(ports.ledger, reissueDecider, REISSUE_STREAM);
 
   /** Starts like a gateway without local state, and runs until there is nothing to do. */
-  async function work(): Promise<string> {
+  async function runReissue(): Promise<string> {
     const ledger = { ...ports.ledger, head: async () => ({ position: 0n, hash: new Uint8Array(32) }) };
     const step = createReissueStep({
       ca: ports,
@@ -570,7 +570,7 @@ describe('a bulk reissue', () => {
 
   it('orders once for each user, in stages and within the limit, and revokes only what is replaced', async () => {
     listed = { ann: { groups: ['public'] }, ben: { groups: ['public'] } };
-    await send('ann', 'ben', 'cid');
+    await enrolSenders('ann', 'ben', 'cid');
     await connect({ group: 'public', ordersPerMonth: 1000 });
     await round();
     const internal = signingKey('cid').certificate;
@@ -578,24 +578,24 @@ describe('a bulk reissue', () => {
     assert.deepEqual(forecast, { orders: 2, overLimit: 0 });
     await begin(3, { first: 1, revoke: 'at-once' });
     server.needsApproval = true;
-    assert.equal(await work(), 'running');
-    assert.equal(await work(), 'running');
+    assert.equal(await runReissue(), 'running');
+    assert.equal(await runReissue(), 'running');
     assert.deepEqual(await round(), []);
     assert.deepEqual(states(), ['ann issued', 'ben issued', 'ann pending']);
     server.needsApproval = false;
     server.issue(orders()[2]!);
     await round(HOUR_MS);
-    assert.equal(await work(), 'paused');
+    assert.equal(await runReissue(), 'paused');
     const { orders: used } = ports.models.externalIssuing.getOrderCounts(
       { domain: '*', group: 'public' },
       ports.nowMs(),
     );
     await connect({ group: 'public', ordersPerMonth: used });
     await run(reissueDecider, REISSUE_STREAM, { type: 'ResumeReissue', perMinute: null });
-    assert.equal(await work(), 'running');
+    assert.equal(await runReissue(), 'running');
     assert.equal(orders().length, 3);
     await connect({ group: 'public' });
-    assert.equal(await work(), 'ended');
+    assert.equal(await runReissue(), 'ended');
     await round();
     assert.deepEqual(states(), ['ann revoked', 'ben revoked', 'ann issued', 'ben issued']);
     assert.deepEqual(
@@ -606,13 +606,13 @@ describe('a bulk reissue', () => {
   });
 
   it("moves users from the built-in CA, and keeps a rejected user's certificate", async () => {
-    await send('ann', 'ben');
+    await enrolSenders('ann', 'ben');
     const old = ['ann', 'ben'].map((name) => signingKey(name).certificate);
     await connect();
     await begin(2, {});
     server.intercept = ({ body }) =>
       body.includes(toAddress('ben')) ? digicertError(400, 'invalid_value', 'no') : null;
-    await work();
+    await runReissue();
     const ended = await state();
     assert.deepEqual(ended.status === 'ended' && ended.failed.map(({ address }) => address), [
       toAddress('ben'),
@@ -624,12 +624,12 @@ describe('a bulk reissue', () => {
   });
 
   it('reports a user whose imported certificate stays in use, and revokes their built-in one', async () => {
-    await send('ann', 'ben');
+    await enrolSenders('ann', 'ben');
     const builtIn = signingKey('ann').certificate;
     await importCertificate('ann');
     const imported = signingKey('ann').certificate;
     await begin(2, { reason: 'keyCompromise' });
-    await work();
+    await runReissue();
     assert.equal(signingKey('ann').certificate, imported);
     const ended = await state();
     assert.ok(ended.status === 'ended');
@@ -652,7 +652,7 @@ describe('a message whose sender has no certificate from the external CA yet', (
         () => false,
         ({ code }) => code === 'certificate-pending' || assert.fail(code),
       );
-    await send('ann', 'ben');
+    await enrolSenders('ann', 'ben');
     await connect();
     assert.equal(await mustWait('ann'), false);
     await connect({ whilePending: 'wait' });
@@ -670,7 +670,7 @@ describe('a message whose sender has no certificate from the external CA yet', (
 
   it('is retried as soon as the certificate has arrived, unlike one that waits for something else', async () => {
     const waits = createCertificateWaits({ ...ports, waitMs: HOUR_MS, isWritable: async () => true });
-    await send('ann');
+    await enrolSenders('ann');
     await connect({ whilePending: 'wait' });
     const check = waits.check(toAddress('ann'), signingKey('ann').keyId, ports.nowMs());
     waits.onWait('signed', await check.then(() => assert.fail(), errorSubcode));

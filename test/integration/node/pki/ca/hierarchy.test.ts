@@ -49,14 +49,14 @@ describe('an issuing CA under a root that used to issue directly', () => {
   it('issues from now on, and trusting the root covers both its certificates and the old ones', async () => {
     assert.equal((await findIssuingCa(gateway.ports, 'people'))?.facts.authorityId, 'internal');
     assert.deepEqual(await ca().createIssuingCa('people', now()), ['people-1', 'servers-1']);
-    const between = (await findIssuingCa(gateway.ports, 'people'))!;
+    const intermediate = (await findIssuingCa(gateway.ports, 'people'))!;
     const leaf = await certificateFor('new@example.org');
-    assert.equal(leaf.issuer.key, between.certificate.subject.key);
-    const path = { roots: [root.certificate], others: [between.certificate], atMs: nowMs } as const;
-    const crl = latestCrl(between.state)!;
+    assert.equal(leaf.issuer.key, intermediate.certificate.subject.key);
+    const path = { roots: [root.certificate], others: [intermediate.certificate], atMs: nowMs } as const;
+    const crl = latestCrl(intermediate.state)!;
     assert.equal(opensslVerdict({ ...path, leaf, crl, purpose: 'smimesign', strict: true }), 'OK');
     assert.equal(opensslVerdict({ ...path, leaf: oldLeaf, purpose: 'smimesign', strict: true }), 'OK');
-    const chain = { leaf, others: [between.certificate], anchor: root.certificate };
+    const chain = { leaf, others: [intermediate.certificate], anchor: root.certificate };
     assert.deepEqual(gpgsmVerdicts([chain], nowMs), ['OK']);
   });
 
@@ -83,7 +83,7 @@ describe('an issuing CA under a root that used to issue directly', () => {
     const usersCa = (await readCa(gateway.ports, 'people-1'))!;
     assert.deepEqual(await ca().revoke(usersCa.facts.sha256, 'cACompromise', now()), { kind: 'done' });
     const { state } = (await readCa(gateway.ports))!;
-    const question = { leaf: usersCa.certificate, roots: [root.certificate], atMs: nowMs };
-    assert.match(opensslVerdict({ ...question, crl: latestCrl(state)! }), /certificate revoked/);
+    const options = { leaf: usersCa.certificate, roots: [root.certificate], atMs: nowMs };
+    assert.match(opensslVerdict({ ...options, crl: latestCrl(state)! }), /certificate revoked/);
   });
 });

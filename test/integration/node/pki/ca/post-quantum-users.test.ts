@@ -91,9 +91,9 @@ describe('post-quantum certificates', () => {
 
   it('allow what RFC 9935 and RFC 9881 allow, and are renewed with the others', async () => {
     const before = getSmime(alice).postQuantum!;
-    const [opens, signs] = before.map(({ certificate }) => getCertificate(certificate));
-    assert.deepEqual([...opens!.extensions.keyUsage!], ['keyEncipherment']);
-    assert.deepEqual([...signs!.extensions.keyUsage!], ['digitalSignature']);
+    const [kemCertificate, dsaCertificate] = before.map(({ certificate }) => getCertificate(certificate));
+    assert.deepEqual([...kemCertificate!.extensions.keyUsage!], ['keyEncipherment']);
+    assert.deepEqual([...dsaCertificate!.extensions.keyUsage!], ['digitalSignature']);
     assert.equal(await renew(710), 1);
     await catchUp();
     assert.deepEqual(getTypes(alice), ['ml-kem-1024', 'ml-dsa-87']);
@@ -129,14 +129,14 @@ describe('post-quantum certificates', () => {
       [null, null],
     );
     const eventRef = { stream: `key/${randomUUID()}`, version: 1, kind: 'KeyImported' };
-    const back = await keys.importPkcs12({
+    const imported = await keys.importPkcs12({
       p12,
       password: 'for the test',
       subject: 'person/x@y.example',
       eventRef,
     });
     assert.deepEqual(
-      Buffer.from(back.publicKey),
+      Buffer.from(imported.publicKey),
       Buffer.from(getCertificate(getSmime(alice).postQuantum![0]!.certificate).spki),
     );
   });

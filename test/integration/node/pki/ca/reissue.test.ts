@@ -123,7 +123,7 @@ describe('reissued certificates', () => {
     const certificates = [...models.certificates.all()].filter(
       ({ authorityId }) => authorityId === 'people-1',
     );
-    assert.equal(certificates.length, 8 * 2 + 4);
+    assert.equal(certificates.length, 8 * 2 + 4); // Users in one.example.org have one certificate, the others two.
     assert.ok(certificates.every(({ revocation }) => revocation?.reason === 'cACompromise'));
     assert.ok(list.der.length > certificates.length * 40);
     assert.equal(old.state.crl!.number, 2);

@@ -33,13 +33,13 @@ after(async () => {
 
 const now = () => meta({ atMs: Date.now() });
 
-interface Own {
+interface OwnKey {
   readonly keyId: string;
   readonly publicKey: Uint8Array;
 }
 
 /** The key that the user signs with and external users encrypt to. */
-async function inUse(address: string): Promise<Own> {
+async function readCurrentKey(address: string): Promise<OwnKey> {
   const user = foldStream(userDecider, await gateway.ports.ledger.readStream(userStream(address)));
   assert.ok(user.status === 'enrolled' && user.openPgp);
   const { keyId } = user.openPgp;
@@ -51,7 +51,7 @@ async function inUse(address: string): Promise<Own> {
 const readRecord = async (keyId: string): Promise<KeyRecord> =>
   foldStream(keyRecordDecider, await gateway.ports.ledger.readStream(keyStream(keyId)));
 
-async function decrypt(message: Uint8Array, ownKeys: readonly Own[]): Promise<string> {
+async function decrypt(message: Uint8Array, ownKeys: readonly OwnKey[]): Promise<string> {
   const opening = await decryptOpenPgp({
     message,
     ownKeys,
@@ -83,13 +83,13 @@ const subkeys = (): string[][] =>
 describe('a renewed OpenPGP key', () => {
   it('is the same key with a new subkey, which external users encrypt to once they have the new copy', async () => {
     await provisionOpenPgpKey(gateway.ports, { address: ALICE, name: 'Alice', language: 'en' }, now());
-    const former = await inUse(ALICE);
+    const former = await readCurrentKey(ALICE);
     gpg.mustRun(['--import'], former.publicKey);
     const encrypt = (text: string): Buffer => gpg.mustRun(['--encrypt', '--recipient', ALICE], text);
     const oldMail = encrypt('before');
 
     assert.equal(await renewOpenPgpKey(gateway.ports, [former.keyId], now()), true);
-    const renewed = await inUse(ALICE);
+    const renewed = await readCurrentKey(ALICE);
     assert.equal((await readRecord(former.keyId)).status, 'retired');
     const merged = gpg.run(['--import'], renewed.publicKey);
     assert.match(merged.stderr, /1 new subkey|new subkeys: 1/, merged.stderr);
@@ -114,10 +114,10 @@ describe('a renewed OpenPGP key', () => {
   it('of a mail domain is valid for sq, also for signatures made before the renewal', async () => {
     const address = domainKeysAddress('example.org');
     await provisionOpenPgpKey(gateway.ports, { address, name: 'example.org', language: 'en' }, now());
-    const former = await inUse(address);
+    const former = await readCurrentKey(address);
     const atMs = Date.now() + 400 * DAY_MS;
     await renewOpenPgpKey(gateway.ports, [former.keyId], meta({ atMs }));
-    const renewed = await inUse(address);
+    const renewed = await readCurrentKey(address);
     const copy = gpg.file('domain.pgp', renewed.publicKey);
     const output = mustRun('sq', ['inspect', '--certifications', copy]).toString();
     const bySq = mustRun('sq', ['encrypt', '--recipient-cert', copy], 'by sq');
@@ -134,10 +134,10 @@ describe('a renewed OpenPGP key', () => {
   });
 
   it('is renewed by only one of two gateways, and not if it is revoked', async () => {
-    const { keyId } = await inUse(ALICE);
+    const { keyId } = await readCurrentKey(ALICE);
     const both = await Promise.all([1, 2].map(() => renewOpenPgpKey(gateway.ports, [keyId], now())));
     assert.deepEqual(both.sort(), [false, true]);
-    const next = await inUse(ALICE);
+    const next = await readCurrentKey(ALICE);
     const revoke = { type: 'RevokeKey', reason: 'compromised', at: Date.now() } as const;
     await execute(gateway.ports.ledger, keyRecordDecider, keyStream(next.keyId), revoke, now());
     assert.equal(await renewOpenPgpKey(gateway.ports, [next.keyId], now()), false);

@@ -71,15 +71,15 @@ describe("the root's private key", () => {
 
   it('is loaded for an hour, creates a CA and revokes one', async () => {
     await assert.rejects(ca().createIssuingCa('people', meta()), { code: 'no-such-key' });
-    const lent = await ca().rootKey.loadTemporarily({ p12: saved, password }, meta());
-    assert.deepEqual(lent, { kind: 'done', value: AT + 3_600_000 });
+    const loaded = await ca().rootKey.loadTemporarily({ p12: saved, password }, meta());
+    assert.deepEqual(loaded, { kind: 'done', value: AT + 3_600_000 });
     assert.deepEqual(await ca().createIssuingCa('people', meta()), ['people-2']);
     const old = (await readCa(gateway.ports, 'people-1'))!;
     assert.deepEqual(await ca().revoke(old.facts.sha256, 'superseded', meta()), { kind: 'done' });
     const { certificate, state } = await root();
     assert.equal(state.crl!.nextUpdate, AT + 360 * DAY);
-    const question = { leaf: old.certificate, roots: [certificate], crl: latestCrl(state)! };
-    assert.match(opensslVerdict(question), /certificate revoked/);
+    const options = { leaf: old.certificate, roots: [certificate], crl: latestCrl(state)! };
+    assert.match(opensslVerdict(options), /certificate revoked/);
   });
 });
 

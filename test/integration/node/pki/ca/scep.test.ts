@@ -133,6 +133,7 @@ describe('NDES', () => {
   let server: NdesServer;
   let issuer: ExternalIssuer;
   const requestCertificate = (user: string, by = issuer) => gateway.ask(by, `${user}@example.org`);
+  /** The SCEP message types received: 17 is RenewalReq, 19 PKCSReq and 20 CertPoll (RFC 8894). */
   const types = (): string[] => server.messages.map(({ type }) => type);
 
   before(async () => {

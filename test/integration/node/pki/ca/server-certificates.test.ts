@@ -32,13 +32,13 @@ const folder = mkdtempSync(join(tmpdir(), 'sealgate-tls-'));
 const second = join(folder, 'second');
 let gateway: ScratchGateway;
 let nowMs = AT;
-let others = 0; // The CAs' own certificates.
+let caCertificates = 0;
 const stops: (() => void)[] = [];
 
 before(async () => {
   gateway = await scratchGateway();
   await createCertificateAuthority(gateway.ports, SETTINGS).ensure(meta());
-  others = await countIssued();
+  caCertificates = await countIssued();
 });
 after(async () => {
   for (const stop of stops) stop();
@@ -46,7 +46,7 @@ after(async () => {
   rmSync(folder, { recursive: true });
 });
 
-function keep(hostname: string, folders: string[]): void {
+function startIssuing(hostname: string, folders: string[]): void {
   const options = { ports: gateway.ports, models: new ReadModels(), node: 'gateway-1', log };
   stops.push(startServerCertificates({ ...options, hostname, folders, nowMs: () => nowMs }));
 }
@@ -58,7 +58,7 @@ describe('a server of the gateway', () => {
   const reported: X509Certificate[] = [];
 
   it("gets a certificate for the gateway's name", async () => {
-    keep('mx.example.org', [folder, second]);
+    startIssuing('mx.example.org', [folder, second]);
     stops.push(watchCertificate(folder, log, ({ cert }) => void reported.push(new X509Certificate(cert))));
     await until(
       () => reported.length === 1,
@@ -67,7 +67,7 @@ describe('a server of the gateway', () => {
     );
     assert.equal(reported[0]?.subjectAltName, 'DNS:mx.example.org');
     assert.deepEqual(reported[0]?.keyUsage, ['1.3.6.1.5.5.7.3.1']);
-    assert.equal(await countIssued(), others + 1);
+    assert.equal(await countIssued(), caCertificates + 1);
   });
 
   it('gets a new one, for a new key, a month before expiry', async () => {
@@ -96,7 +96,7 @@ describe('a server of the gateway', () => {
       );
     }
     assert.equal(await countIssued(), before + 5);
-    const most = reported.length;
+    const countAtLimit = reported.length;
     rmSync(publicKeyPath(folder));
     await until(
       () => existsSync(publicKeyPath(folder)),
@@ -115,10 +115,10 @@ describe('a server of the gateway', () => {
       WAIT_MS,
       () => 'the second folder has no certificate',
     );
-    assert.equal(reported.length, most);
+    assert.equal(reported.length, countAtLimit);
     nowMs += DAY + 1;
     await until(
-      () => reported.length === most + 1,
+      () => reported.length === countAtLimit + 1,
       WAIT_MS,
       () => 'the next day it gets one again',
     );

@@ -128,7 +128,7 @@ describe("a CA under the company's root", () => {
     const state = foldStream(certificateDecider, stored);
     const leaf = readCertificate(fromBase64Url(state.status === 'absent' ? assert.fail() : state.facts.der));
     const crl = latestCrl((await readCa(gateway.ports, 'people-2'))!.state)!;
-    const question = {
+    const options = {
       leaf,
       roots: [root],
       others: [own],
@@ -136,7 +136,7 @@ describe("a CA under the company's root", () => {
       atMs: nowMs + 60_000,
       purpose: 'smimesign',
     } as const;
-    assert.equal(opensslVerdict(question), 'OK');
+    assert.equal(opensslVerdict(options), 'OK');
   });
 
   it("leaves proofs of delivery to the gateway's own root", async () => {

@@ -155,7 +155,7 @@ describe('domain key discovery', () => {
     assert.deepEqual(await events(), []);
   });
 
-  it('accepts the first statement, even as Windows saves it, and keeps its keys from signature checks', async () => {
+  it('accepts the first statement, even as Windows saves it, and does not use its keys for signature checks', async () => {
     assert.equal(await lookUpLater(`\ufeff${firstDocument.replaceAll('\n', '\r\n')}`), '');
     const [certificate, openPgp] = (await publication()).keys.map(({ id }) => id);
     assert.equal(certificateId(), certificate);
@@ -286,7 +286,7 @@ describe('domain key discovery', () => {
     }
   });
 
-  it('judges a statement that was accepted without a majority again when it is merged', async () => {
+  it('revalidates a statement that was accepted without a majority when it is merged', async () => {
     const stored = await sender.parts.ledger.readStream(STREAM);
     const merge = async (source: number, known: number) => {
       const log = { read: async () => stored.slice(0, known) } as unknown as MergeLog;

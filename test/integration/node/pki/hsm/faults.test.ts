@@ -94,7 +94,7 @@ describe('a faulty token', () => {
     }
   });
 
-  it('that was absent signs with the right key in every session', async () => {
+  it('that was absent and is back signs with the right key in every session', async () => {
     const token = open(soft.makeToken('many'));
     const algorithm = { type: 'ec', curve: 'P-256' } as const;
     const keys: HsmKey[] = [];
@@ -250,9 +250,9 @@ describe('a faulty token', () => {
     const token = open(softToken, 20_000);
     await token.generate({ id: 'a', algorithm: P256 });
     const tool = openSession(loadModule(faulty.module), { module: faulty.module, token: softToken.label });
-    const destroy = (side: number, id: string): void => {
+    const destroy = (keyClass: number, id: string): void => {
       const template = [
-        { type: pkcs11.CKA_CLASS, value: side },
+        { type: pkcs11.CKA_CLASS, value: keyClass },
         { type: pkcs11.CKA_ID, value: Buffer.from(id) },
       ];
       for (const object of findObjects(tool, template)) tool.p11.C_DestroyObject(tool.handle, object);
@@ -261,15 +261,15 @@ describe('a faulty token', () => {
     await assert.rejects(token.generate({ id: 'a', algorithm: P256 }), /without a matching public key/);
 
     const keys = [await token.wrappingKey({})];
-    for (const side of [pkcs11.CKO_PRIVATE_KEY, pkcs11.CKO_PUBLIC_KEY]) {
-      destroy(side, 'sealgate-wrapping');
+    for (const keyClass of [pkcs11.CKO_PRIVATE_KEY, pkcs11.CKO_PUBLIC_KEY]) {
+      destroy(keyClass, 'sealgate-wrapping');
       keys.push(await token.wrappingKey({}));
     }
     assert.notDeepEqual(keys[1], keys[0]);
-    for (const [at, spki] of keys.slice(1).entries()) {
+    for (const [index, spki] of keys.slice(1).entries()) {
       const key = createPublicKey({ key: Buffer.from(spki), type: 'spki', format: 'der' });
       const wrapped = publicEncrypt({ key, oaepHash: 'sha1' }, randomBytes(32));
-      await token.importSealingKey({ id: `taken-${at}`, wrapped });
+      await token.importSealingKey({ id: `taken-${index}`, wrapped });
     }
     tool.p11.C_CloseSession(tool.handle);
   });
@@ -344,9 +344,9 @@ describe('a faulty token', () => {
     const tooShort = publicEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, secret.subarray(16));
     const seen = new Set([secret.toString('hex')]);
     for (const wrong of [badPadding(), badPadding(), tooShort, tooShort]) {
-      const answer = Buffer.from(await unwrap(wrong));
-      assert.equal(answer.length, 32);
-      seen.add(answer.toString('hex'));
+      const result = Buffer.from(await unwrap(wrong));
+      assert.equal(result.length, 32);
+      seen.add(result.toString('hex'));
     }
     assert.equal(seen.size, 5, 'the answers differ from the key and from each other');
     faulty.be(`lacks ${CKM_RSA_X_509}`, 'gone 1'); // It then returns the same error as for bad padding.

@@ -19,18 +19,18 @@ import { type SoftHsm, type SoftToken, softHsm } from '#test/support/node/pki/hs
 
 const MAIN = join(import.meta.dirname, '../../../../../node/main.ts');
 
-const MAKES = join(import.meta.dirname, 'child-sealing-key.ts');
+const SEALING_KEY_SCRIPT = join(import.meta.dirname, 'child-sealing-key.ts');
 
 interface Gateway {
   readonly made: SoftToken;
   readonly layout: Layout;
   readonly config: string;
-  /** Runs `sealgate hsm …` with this on its standard input. */
+  /** Runs `sealgate hsm …` with `typed` on its standard input. */
   command(words: readonly string[], typed?: string): Promise<string>;
 }
 
 let soft: SoftHsm;
-/** The function that stops each one. */
+/** One function per started process, which stops it. */
 const running: (() => Promise<void>)[] = [];
 
 async function gateway(name: string, settings: (softToken: SoftToken) => object): Promise<Gateway> {
@@ -40,7 +40,7 @@ async function gateway(name: string, settings: (softToken: SoftToken) => object)
   writeFileSync(config, JSON.stringify({ node: name, data, hsm: settings(made) }));
   const stopped = new AbortController();
   const { promise: ended, resolve: end } = Promise.withResolvers<void>();
-  /** Restarts it if it exits, as the supervisor does, because SoftHSM can crash its process. */
+  /** Restarts the process if it exits, as the supervisor does, because SoftHSM can crash its process. */
   const start = (): void => {
     const child = spawn(process.execPath, [MAIN, 'hsm', '--config', config], {
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
@@ -95,7 +95,7 @@ describe('the hsm process', () => {
     const calls = 'trace=fsync,write,writev';
     const strace = ['-f', '--seccomp-bpf', '-y', '-e', calls, '-o', trace, process.execPath];
     const given = [JSON.stringify(soft.makeToken('synced').settings), join(soft.folder, 'refused')];
-    await promisify(execFile)('strace', [...strace, MAKES, ...given]);
+    await promisify(execFile)('strace', [...strace, SEALING_KEY_SCRIPT, ...given]);
     const lines = readFileSync(trace, 'utf8').split('\n');
     const before = lines.slice(
       0,
@@ -149,9 +149,9 @@ describe('the hsm process', () => {
 
       const recipientKey = await second.wrappingKey({});
       await assert.rejects(first.wrapSealingKey({ id: 'cluster', recipientKey }), { code: 'not-trusted' });
-      const user = gatewayA.made.pin; // Not the security officer's PIN.
+      const userPin = gatewayA.made.pin; // Not the security officer's PIN.
       assert.throws(
-        () => trustKey(gatewayA.made.settings, user, recipientKey),
+        () => trustKey(gatewayA.made.settings, userPin, recipientKey),
         /rejected the security officer PIN/,
       );
       const key = Buffer.from(recipientKey).toString('base64');
@@ -168,7 +168,7 @@ describe('the hsm process', () => {
       const sha256 = /^([0-9a-f]{4} ){16}/m.exec(listed)?.[0].trim() ?? assert.fail(listed);
       assert.ok(trusted.includes(sha256));
       assert.throws(
-        () => distrustKey(gatewayA.made.settings, user, sha256),
+        () => distrustKey(gatewayA.made.settings, userPin, sha256),
         /rejected the security officer PIN/,
       );
       assert.equal(distrustKey(gatewayA.made.settings, gatewayA.made.soPin, keyFingerprint(sealed)), false);

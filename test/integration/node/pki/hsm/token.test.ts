@@ -181,7 +181,7 @@ describe('a token', () => {
       await assert.rejects(signOnce(), { code: 'no-such-key', subcode: 'hsm-key-missing' });
   });
 
-  it('that is a copy has the keys, but another serial number', async () => {
+  it('finds a key whose URI has the label and serial number of the token that it was copied from', async () => {
     const { uri } = await token.generate({ id: 'copied', algorithm: { type: 'ec', curve: 'P-256' } });
     const old = uri.replace(/token=[^;]+;serial=[^;]+/, 'token=old;serial=ffff');
     assert.notEqual(old, uri);

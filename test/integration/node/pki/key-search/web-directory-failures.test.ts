@@ -60,13 +60,13 @@ async function resultAt(site: Site): Promise<string> {
       parseAllowedRanges(['127.0.0.0/8']),
     );
   };
-  const answer = await queryWkd({
+  const result = await queryWkd({
     fetch: { exchange } as FetchPort,
     address: 'joe@example.org',
     timeoutMs: 20_000,
   });
-  if (answer.kind !== 'success') return 'failure';
-  return answer.found.openPgp.length > 0 ? 'key' : 'no key';
+  if (result.kind !== 'success') return 'failure';
+  return result.found.openPgp.length > 0 ? 'key' : 'no key';
 }
 
 const status =

@@ -34,7 +34,7 @@ const ledger = memoryLedger();
 const publicKeys = new Map<string, Uint8Array>();
 let token: HsmPort = first.hsm;
 let running: RunningKeys;
-let search: HandleReconciler;
+let reconciler: HandleReconciler;
 let nowMs = 0;
 
 function ownKeys(): OwnKeysProjection {
@@ -46,7 +46,7 @@ function ownKeys(): OwnKeysProjection {
 const listReachableKeys = (): string[] =>
   [...ownKeys().all()].flatMap(({ facts }) => (facts.resident?.['gateway-1'] ? [facts.keyId] : []));
 
-async function make(keyId: string, gateway = 'gateway-1'): Promise<void> {
+async function generateKey(keyId: string, gateway = 'gateway-1'): Promise<void> {
   const { publicKey, uri } = await first.hsm.generate({ id: keyId, algorithm });
   publicKeys.set(keyId, publicKey);
   const resident: HsmKeyUris = { [gateway]: uri };
@@ -57,15 +57,15 @@ async function make(keyId: string, gateway = 'gateway-1'): Promise<void> {
   await execute(ledger, keyRecordDecider, keyStream(keyId), command, meta);
 }
 
-/** Restarts `keys`, which rereads the handles. */
-async function putIn(another: HsmPort): Promise<void> {
+/** Also restarts `keys`, which rereads the handles. */
+async function swapToken(another: HsmPort): Promise<void> {
   token = another;
   await running.restart();
 }
 
 function checkAfter(ms: number) {
   nowMs += ms;
-  return search.check('due');
+  return reconciler.check('due');
 }
 
 before(async () => {
@@ -76,14 +76,14 @@ before(async () => {
 });
 beforeEach(async () => {
   ledger.events.clear();
-  for (const keyId of ['older', 'newer']) await make(keyId);
-  await putIn(first.hsm);
+  for (const keyId of ['older', 'newer']) await generateKey(keyId);
+  await swapToken(first.hsm);
   const models = {
     get ownKeys() {
       return ownKeys();
     },
   };
-  search = createHandleReconciler({ ledger, keys: running.keys, models }, () => nowMs);
+  reconciler = createHandleReconciler({ ledger, keys: running.keys, models }, () => nowMs);
 });
 after(async () => {
   await running.stop();
@@ -95,17 +95,17 @@ describe("a gateway's key handles", () => {
     const signOnce = () => running.keys.sign({ keyId: 'older', scheme, tbs });
     const key = createPublicKey({ key: Buffer.from(publicKeys.get('older')!), format: 'der', type: 'spki' });
     for (let round = 0; round < 2; round++) {
-      await putIn(empty.hsm);
+      await swapToken(empty.hsm);
       assert.deepEqual(await checkAfter(MINUTE_MS), { added: 0, lacking: 0, withdrawn: 2 });
       assert.deepEqual(ownKeys().get('older')?.facts.resident, {});
-      await putIn(empty.hsm);
+      await swapToken(empty.hsm);
       await assert.rejects(signOnce, {
         code: 'unavailable',
         subcode: 'hsm-key-lost',
         message: /no gateway has a token with it$/,
       });
       for (let day = 0; day < 12; day++) await checkAfter(24 * 60 * MINUTE_MS);
-      await putIn(first.hsm);
+      await swapToken(first.hsm);
       assert.ok(verify('sha256', tbs, key, await signOnce()));
       assert.deepEqual(await checkAfter(10 * MINUTE_MS), { added: 2, lacking: 0, withdrawn: 0 });
       assert.deepEqual(listReachableKeys(), ['older', 'newer']);
@@ -114,7 +114,7 @@ describe("a gateway's key handles", () => {
 
   it('are removed within a day for a single destroyed key', async () => {
     await first.hsm.remove({ uri: 'pkcs11:id=older' });
-    await putIn({ ...first.hsm, wrappingKey: empty.hsm.wrappingKey });
+    await swapToken({ ...first.hsm, wrappingKey: empty.hsm.wrappingKey });
     await checkAfter(24 * 60 * MINUTE_MS);
     assert.deepEqual(listReachableKeys(), ['newer']);
   });
@@ -130,28 +130,28 @@ describe("a gateway's key handles", () => {
 
   it('are removed for a different key with the same name, which decrypts no mail', async () => {
     await empty.hsm.generate({ id: 'newer', algorithm });
-    await putIn(empty.hsm);
+    await swapToken(empty.hsm);
     await checkAfter(MINUTE_MS);
     assert.deepEqual(listReachableKeys(), []);
-    await putIn(empty.hsm);
+    await swapToken(empty.hsm);
     await assert.rejects(running.keys.deriveSharedSecret({ keyId: 'newer', peerPublicKey }), {
       code: 'unavailable',
     });
   });
 
   it('are kept for keys that the module has but does not sign with', async () => {
-    await putIn({ ...first.hsm, sign: () => Promise.reject(new HsmError('not-supported', 'no ECDSA')) });
-    await search.check('all');
+    await swapToken({ ...first.hsm, sign: () => Promise.reject(new HsmError('not-supported', 'no ECDSA')) });
+    await reconciler.check('all');
     assert.deepEqual(listReachableKeys(), ['older', 'newer']);
   });
 
   it('are still found after a key on which the module fails', async () => {
-    for (const keyId of ['broken', 'sound']) await make(keyId, 'gateway-2');
+    for (const keyId of ['broken', 'sound']) await generateKey(keyId, 'gateway-2');
     const sign: HsmPort['sign'] = (request) =>
       request.uri.includes('id=broken')
         ? Promise.reject(new HsmError('unavailable', 'CKR_FUNCTION_FAILED'))
         : first.hsm.sign(request);
-    await putIn({ ...first.hsm, sign });
+    await swapToken({ ...first.hsm, sign });
     await assert.rejects(checkAfter(0), /CKR_FUNCTION_FAILED/);
     assert.deepEqual(listReachableKeys(), ['older', 'newer', 'sound']);
   });
@@ -160,7 +160,7 @@ describe("a gateway's key handles", () => {
   it("are kept while the token's files are absent, although it may then look empty", async () => {
     renameSync(tokens.files, `${tokens.files}-away`);
     await assert.rejects(checkAfter(MINUTE_MS), { code: 'unavailable' });
-    await assert.rejects(search.check('all'), { code: 'unavailable' });
+    await assert.rejects(reconciler.check('all'), { code: 'unavailable' });
     assert.deepEqual(listReachableKeys(), ['older', 'newer']);
   });
 });

@@ -38,7 +38,7 @@ let here: RunningKeys;
 let there: RunningKeys;
 let generated: GeneratedHsmKey;
 let publicKey: KeyObject;
-const ends: (() => unknown)[] = [];
+const cleanUps: (() => unknown)[] = [];
 
 before(async () => {
   here = await runningKeys(ledger, module);
@@ -52,7 +52,7 @@ before(async () => {
   await here.restart();
 });
 after(async () => {
-  for (const end of ends) await end();
+  for (const cleanUp of cleanUps) await cleanUp();
   await here.stop();
   await there.stop();
 });
@@ -175,7 +175,7 @@ describe('a cluster gateway that cannot reach the key', () => {
       },
       onError: assert.fail,
     });
-    ends.push(
+    cleanUps.push(
       () => others.close(),
       () => client.close(),
       () => server.close(),

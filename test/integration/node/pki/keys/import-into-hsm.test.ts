@@ -264,7 +264,8 @@ describe('an existing key', () => {
 
   it('keeps its sealed copy while that shares a data key with a software key', async () => {
     await create('otto@example.org');
-    assert.deepEqual(await erase('otto@example.org'), [null, null]); // Created after the first move, so it is sealed apart.
+    // The new key was created after the others moved, so it does not share their data key.
+    assert.deepEqual(await erase('otto@example.org'), [null, null]);
     await assertWorks('otto@example.org');
     const { secret } = getKey(olga);
     const ownKeys = [...parts.models.ownKeys.all()];

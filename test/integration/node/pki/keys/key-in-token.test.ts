@@ -116,10 +116,10 @@ describe('a standalone gateway', () => {
     assert.ok(values >= 6);
     await assert.rejects(running.restart(null), /has none configured/);
 
-    const { hsm: there } = softTokens.of['gateway-1'];
+    const { hsm: realHsm } = softTokens.of['gateway-1'];
     const away = createHsmClient(running.layout, 0); // Nothing responds.
     let isAway = true;
-    const hsm = new Proxy(there, { get: (_, call) => Reflect.get(isAway ? away : there, call) });
+    const hsm = new Proxy(realHsm, { get: (_, call) => Reflect.get(isAway ? away : realHsm, call) });
     await running.restart(withToken(ledger, { hsm }));
     const signOnce = () => running.keys.sign({ keyId: 'after', scheme, tbs });
     await assert.rejects(signOnce, { code: 'unavailable' });
@@ -155,11 +155,13 @@ describe('a standalone gateway', () => {
 
   it('leaves its key in place if the token generates keys but cannot use them', async () => {
     const ledger = memoryLedger();
-    const { hsm: there } = softTokens.of['gateway-1'];
+    const { hsm: realHsm } = softTokens.of['gateway-1'];
     const seal = async () => {
       throw new HsmError('not-supported', 'no AES here');
     };
-    const hsm = new Proxy(there, { get: (_, call) => (call === 'seal' ? seal : Reflect.get(there, call)) });
+    const hsm = new Proxy(realHsm, {
+      get: (_, call) => (call === 'seal' ? seal : Reflect.get(realHsm, call)),
+    });
     const running = await runningKeys(ledger, null, withToken(ledger, { hsm }));
     await until(
       async () => (await readState(ledger)).tokens.length === 1,
@@ -179,9 +181,9 @@ describe('a standalone gateway', () => {
 
   it('starts no move if the token reports that it lacks what sealing needs', async () => {
     const ledger = memoryLedger();
-    const { hsm: there } = softTokens.of['gateway-1'];
+    const { hsm: realHsm } = softTokens.of['gateway-1'];
     const lacks = [{ use: 'seal', mechanism: 'CKM_AES_CBC' }] as const;
-    const hsm = { ...there, status: async () => ({ ...(await there.status({})), lacks }) };
+    const hsm = { ...realHsm, status: async () => ({ ...(await realHsm.status({})), lacks }) };
     const running = await runningKeys(ledger, null, withToken(ledger, { hsm }));
     assert.deepEqual(findUnmetTokenPrerequisites(await readState(ledger), ['gateway-1']), [
       { node: 'gateway-1', missing: 'mechanism', mechanism: 'CKM_AES_CBC' },
@@ -207,7 +209,7 @@ describe('a standalone gateway', () => {
         for (const [name, value] of before.values) ledger.values.set(name, value);
         for (const [stream, events] of before.events) ledger.events.set(stream, events);
       };
-      for (let stopAt = 1, isWhole = false; !isWhole; stopAt++) {
+      for (let stopAt = 1, ranToEnd = false; !ranToEnd; stopAt++) {
         let killed = killedAt(ledger, Number.POSITIVE_INFINITY);
         await running.restart(undefined, async () => {
           restoreLedger();
@@ -216,13 +218,13 @@ describe('a standalone gateway', () => {
         });
         const isOver = async () => killed.isDown || (await readState(ledger)).move === null;
         await until(isOver, WAIT_MS, () => 'moved');
-        isWhole = !killed.isDown;
+        ranToEnd = !killed.isDown;
         await running.restart(undefined, killed.over);
         const isMoved = async () => (await readState(ledger)).move === null;
         await until(isMoved, WAIT_MS, () => `killed at write ${stopAt}: ${running.logged.join('')}`);
         assert.equal((await readState(ledger)).home, to);
         assert.ok(verify(null, tbs, publicKey, await running.keys.sign({ keyId: 'k', scheme, tbs })));
-        if (isWhole) assert.ok(stopAt > 10, `${stopAt} writes`);
+        if (ranToEnd) assert.ok(stopAt > 10, `${stopAt} writes`);
       }
     }
     await running.stop();
@@ -233,14 +235,14 @@ describe('a standalone gateway', () => {
 function killedAt(ledger: MemoryLedger, stopAt: number): { readonly isDown: boolean; over(): void } {
   const { put, replace } = ledger.vault;
   let writes = 0;
-  const orDown =
+  const killable =
     <Given extends unknown[], T>(write: (...given: Given) => Promise<T>) =>
     async (...given: Given): Promise<T> => {
       writes += 1;
       if (writes >= stopAt) throw Object.assign(new Error('killed'), { code: 'disconnected' });
       return write(...given);
     };
-  Object.assign(ledger.vault, { put: orDown(put), replace: orDown(replace) });
+  Object.assign(ledger.vault, { put: killable(put), replace: killable(replace) });
   return {
     get isDown() {
       return writes >= stopAt;
@@ -353,7 +355,7 @@ describe('gateways with a token each', () => {
     }
   });
 
-  it('give it to a new gateway once its token is known and trusted', async () => {
+  it('give the key to a new gateway once its token is known and trusted', async () => {
     const third = await joinGateway('gateway-3', async (_, layout) => {
       const log = pino({ level: 'silent' });
       const started = runKeys(layout, getLedger('gateway-3'), log, undefined, null, getToken('gateway-3'));
@@ -400,7 +402,7 @@ describe('gateways with a token each', () => {
     assert.equal((await hsm.sealingKeys({})).length, before.length + 1);
   });
 
-  it('wrap it for a copy of their own token, which lacks newer keys, once that is trusted', async () => {
+  it('wrap the key for a copy of their own token, which lacks newer keys, once that is trusted', async () => {
     const { hsm, trust: mark } = softTokens.of['gateway-3'];
     const key = await new TokenKeys(hsm).generate();
     const own = await hsm.wrappingKey({});
@@ -412,7 +414,7 @@ describe('gateways with a token each', () => {
     assert.deepEqual(Buffer.from(await hsm.open({ id: 'in-the-copy', name: 'a', sealed })), tbs);
   });
 
-  it('give it again to a gateway whose token was replaced, once the new one is trusted', async () => {
+  it('give the key again to a gateway whose token was replaced, once the new one is trusted', async () => {
     const { 'gateway-2': second } = running as Record<Name, RunningKeys>;
     await second.restart({ ...getToken('gateway-2'), hsm: softTokens.of.replaced.hsm });
     const signOnce = () => second.keys.sign({ keyId: 'shared', scheme, tbs });

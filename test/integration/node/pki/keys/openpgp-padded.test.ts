@@ -26,14 +26,15 @@ function buildPaddedKey(lock: (secret: Buffer) => Buffer): Buffer {
   const pieces = [...scanPackets(exported)].map(({ tag, start, bodyStart, end }) => {
     if (tag !== TAG.secretKey && tag !== TAG.secretSubkey) return exported.subarray(start, end);
     const content = exported.subarray(bodyStart, end);
-    let at = 7 + content[6]!;
-    at += 2 + Math.ceil(content.readUInt16BE(at) / 8);
-    if (content[5] === ALGORITHM_ECDH) at += 1 + content[at]!;
-    assert.equal(content[at], 0, 'exported without a passphrase');
-    const digits = content.subarray(at + 3, -2);
+    // Skip the public part: version, time, algorithm, curve OID, point, and for ECDH the KDF parameters.
+    let offset = 7 + content[6]!;
+    offset += 2 + Math.ceil(content.readUInt16BE(offset) / 8);
+    if (content[5] === ALGORITHM_ECDH) offset += 1 + content[offset]!;
+    assert.equal(content[offset], 0, 'exported without a passphrase');
+    const digits = content.subarray(offset + 3, -2);
     const secret = Buffer.concat([Buffer.alloc(3), digits]);
     secret.writeUInt16BE((digits.length + 1) * 8);
-    return packet(tag, content.subarray(0, at), lock(secret));
+    return packet(tag, content.subarray(0, offset), lock(secret));
   });
   return Buffer.concat(pieces);
 }
@@ -62,13 +63,13 @@ const lockWith =
 
 describe('a private key with a padded number', () => {
   it('is the same key as without the padding', async () => {
-    const right = await importOpenPgpKey(exported, '');
+    const expected = await importOpenPgpKey(exported, '');
     for (const [key, passphrase] of [
       [buildPaddedKey(withoutPassphrase), ''],
       [buildPaddedKey(lockWith('geheim')), 'geheim'],
     ] as const) {
       const imported = await importOpenPgpKey(key, passphrase);
-      assert.deepEqual(Buffer.from(imported.secretKey), Buffer.from(right.secretKey));
+      assert.deepEqual(Buffer.from(imported.secretKey), Buffer.from(expected.secretKey));
     }
   });
 

@@ -247,7 +247,7 @@ describe('keys that only one token has', () => {
     assert.equal(getSmime(ANNA).encryption.keyId, old.encryption.keyId);
   });
 
-  it('are not reissued in bulk, nor is mail released, past a four-eyes rule', async (t) => {
+  it('are not reissued in bulk, and no mail is released, if that needs four-eyes approval', async (t) => {
     await choose({ ...NONE, signing: true });
     for (const address of [ANNA, 'bert@example.org'])
       await createKeys(parts, { address, technology: 'smime' }, asActor());
@@ -331,7 +331,7 @@ describe('keys that only one token has', () => {
 });
 
 describe('lost keys', () => {
-  it('are replaced whatever the choice, and the messages that needed them are released', async () => {
+  it('are replaced whatever the key storage policy, and the messages that needed them are released', async () => {
     await createEveryKind();
     await loseToken();
     isPair = false;

@@ -97,7 +97,7 @@ const holders = async ({ keyId }) =>
   Object.keys((await loadState(ledger, keyRecordDecider, keyStream(keyId))).facts.resident);
 
 /** Uses the key in that gateway's own token. */
-async function assertKeyWorksOn(node, key) {
+async function keyWorksOn(node, key) {
   const { kind, uri } = await gateways[node].test(key);
   const perform = (operation) => gateways[node].perform({ ...key, uriByGateway: { [node]: uri } }, operation);
   return kind === 'verified' && (await holdsKey(key, perform)) && (await decryptsWithKey(key, perform));
@@ -158,7 +158,7 @@ describe('without replication', () => {
       code: 'wrong-key-type',
       message: /cannot leave/,
     });
-    assert.equal(await assertKeyWorksOn(TWO, key), false);
+    assert.equal(await keyWorksOn(TWO, key), false);
   });
 });
 
@@ -167,8 +167,8 @@ describe('a replicated key', () => {
     it(`(${Object.values(algorithm).join(' ')}) is in the trusted token before it is recorded, and in no other`, async () => {
       const key = await generate(ONE, algorithm);
       assert.deepEqual(await holders(key), [ONE, TWO]);
-      assert.equal(await assertKeyWorksOn(TWO, key), true);
-      assert.equal(await assertKeyWorksOn(THREE, key), false);
+      assert.equal(await keyWorksOn(TWO, key), true);
+      assert.equal(await keyWorksOn(THREE, key), false);
       assert.equal(sent.filter(({ to }) => to === THREE).length, 0);
     });
 
@@ -246,7 +246,7 @@ describe('a replicated key', () => {
     await catchUp(ONE);
     for (const key of keys) {
       assert.deepEqual(await holders(key), [ONE, TWO]);
-      assert.equal(await assertKeyWorksOn(TWO, key), true);
+      assert.equal(await keyWorksOn(TWO, key), true);
     }
   });
 
@@ -257,17 +257,17 @@ describe('a replicated key', () => {
     assert.equal(wrappable.length, 6);
     for (const key of wrappable) {
       assert.deepEqual(await holders(key), NAMES);
-      assert.equal(await assertKeyWorksOn(THREE, key), true);
+      assert.equal(await keyWorksOn(THREE, key), true);
     }
   });
 
-  it('cannot be requested by asking for it to be generated', async () => {
+  it('is not sent to a gateway that asks for a key with the same ID to be generated', async () => {
     down.add(TWO);
     const key = await generate(ONE);
     down.clear();
     await gateways[ONE].replicate(TWO, [recorded.at(-2)]); // Gateway 2 counts as reachable again.
     await gateways[TWO].generate(key.keyId, P256, [ONE]);
-    assert.equal(await assertKeyWorksOn(TWO, key), false);
+    assert.equal(await keyWorksOn(TWO, key), false);
   });
 
   it("is not chosen if another member's token cannot take it, or is trusted only as by release 1.0.0", async (t) => {
@@ -292,7 +292,7 @@ describe('a replicated key', () => {
     assert.equal(moved.wrappable, true);
     const key = { form: 'hsm', keyId: 'moved', publicKey, uriByGateway: {} };
     await gateways[ONE].replicate(TWO, [key]);
-    assert.equal(await assertKeyWorksOn(TWO, key), true);
+    assert.equal(await keyWorksOn(TWO, key), true);
   });
 
   it('can be an OpenPGP key, with the subkey of each renewal', async () => {
@@ -327,7 +327,7 @@ describe('a replicated key', () => {
     tokens.of[ONE].distrust(await tokens.of[TWO].hsm.wrappingKey({}));
     const key = await generate(ONE);
     assert.deepEqual(await holders(key), [ONE]);
-    assert.equal(await assertKeyWorksOn(TWO, key), false);
+    assert.equal(await keyWorksOn(TWO, key), false);
     const count = `console.log(findObjects(session, [{ type: pkcs11.CKA_TRUSTED, value: true }]).length);`;
     assert.equal(tokens.of[ONE].asUser(count).trim(), '0');
   });

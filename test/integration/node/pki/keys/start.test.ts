@@ -83,17 +83,17 @@ describe('keys and ledger together', () => {
       Buffer.from(privateKey.export({ format: 'jwk' })[name] as string, 'base64url'),
     );
     const files = readdirSync(ledger.layout.root, { recursive: true, withFileTypes: true });
-    let pollCount = 0;
+    let fileCount = 0;
     for (const file of files.filter((entry) => entry.isFile())) {
       const content = readFileSync(join(file.parentPath, file.name));
-      pollCount += 1;
+      fileCount += 1;
       for (const secret of secrets) {
         assert.ok(!content.includes(secret), file.name);
         assert.ok(!content.includes(secret.toString('base64url').slice(0, 40)), file.name);
         assert.ok(!content.includes(secret.toString('hex').slice(0, 40)), file.name);
       }
     }
-    assert.ok(pollCount > 5);
+    assert.ok(fileCount > 5);
 
     await ledger.client().vault.delete('data-key/person/alice@example.org');
     await running.stop();

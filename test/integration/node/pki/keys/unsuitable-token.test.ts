@@ -152,7 +152,7 @@ describe('a token that rejects an attribute of sealing keys', () => {
     assert.equal(rows.get('move-sealing-key')?.problem, 'the token rejects CKA_WRAP_WITH_TRUSTED');
   });
 
-  it('is otherwise reported with that attribute, and its guard as not tried', async () => {
+  it('is reported with the attribute if that is any other, and the `guard` check counts as not tried', async () => {
     faulty.be(`rejects ${pkcs11.CKA_UNWRAP}`);
     const ledger = memoryLedger();
     await publishToken(ledger);
@@ -177,14 +177,14 @@ describe('SoftHSM whose folder is briefly absent', () => {
     const publicKey = await hsm.wrappingKey({});
     const seal = () => hsm.seal({ id: 'a', name: 'a', secret: Buffer.alloc(1) });
     const assertUnavailable = (pending: Promise<unknown>) => assert.rejects(pending, { code: 'unavailable' });
-    const questions = [
+    const calls = [
       async () => assert.notEqual((await hsm.status({})).state, 'ready'),
       () => assertUnavailable(hsm.isTrusted({ publicKey })),
       () => assertUnavailable(hsm.findKey({ id: 'a' })),
       () => assertUnavailable(seal()),
     ];
     for (const path of [folder, tokens])
-      for (const call of questions) {
+      for (const call of calls) {
         await whileAway(path, call);
         assert.deepEqual(await hsm.sealingKeys({}), ['a']);
         assert.equal((await hsm.status({})).state, 'ready');

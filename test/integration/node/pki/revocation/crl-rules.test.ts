@@ -37,7 +37,7 @@ const [ONE, TWO, CHANGES, OF_SIGNER] = ['one', 'two', 'changes', 'signer'].map(
 ) as [string, string, string, string];
 
 const ca = root();
-const renewed = root(); // The same name, a new key, certified by the old one:
+const renewed = root(); // The same name with a new key, which the old key certifies in `newKey`.
 const newKey = intermediateCa(ca, 'Test Root', { key: renewed.key });
 const signer = makeCertificate({
   name: 'Lists',
@@ -47,7 +47,7 @@ const signer = makeCertificate({
 });
 const plainSigner = makeCertificate({ name: 'Lists', issuer: ca, usage: ['cRLSign'] });
 const noSigner = makeCertificate({ name: 'Lists', issuer: ca, usage: ['digitalSignature'] });
-const stranger = root({ name: 'Lists' });
+const foreignRoot = root({ name: 'Lists' });
 
 const certificateWithPoints = (...points: readonly PointShape[]): TestCertificate =>
   userCertificate(ca, { more: [distributionPoints(...points)] });
@@ -78,7 +78,7 @@ const releases = (leaf: TestCertificate, more: CrlShape = {}): CrlShape => ({
   released: [leaf.certificate],
   ...more,
 });
-const KEYS = { reasons: [1, 2] };
+const COMPROMISE_REASONS = { reasons: [1, 2] };
 const OTHER_REASONS = { reasons: [3, 4, 5, 6, 7, 8] };
 const ABOUT_SIGNER = { at: OF_SIGNER };
 const OUTDATED = { thisUpdateMs: NOW - 9 * DAY };
@@ -109,7 +109,7 @@ const WHOLE: readonly Row[] = [
     ann,
     [[ONE, {}, { ...ca, certificate: noSigner.certificate }]],
   ],
-  ['g by another key', 'unknown', ann, [[ONE, {}, { ...ca, key: stranger.key }]]],
+  ['g by another key', 'unknown', ann, [[ONE, {}, { ...ca, key: foreignRoot.key }]]],
   ['§5.2 an extension that is not known', 'good', ann, [[ONE, { more: [unknownExtension(false)] }]]],
   ['§5.2 a critical one', 'unknown', ann, [[ONE, { more: [unknownExtension(true)] }]]],
   [
@@ -142,13 +142,13 @@ const SCOPES: readonly Row[] = [
   ['b.2 iii a list for authorities', 'good', sub, [[ONE, { only: 'authorities' }]]],
   ['b.2 iii about a person', 'unknown', ann, [[ONE, { only: 'authorities' }]]],
   ['b.2 iv a list for attribute certificates', 'unknown', ann, [[ONE, { only: 'attributes' }]]],
-  ['d one for some reasons', 'unknown', both, [[ONE, KEYS]]],
+  ['d one for some reasons', 'unknown', both, [[ONE, COMPROMISE_REASONS]]],
   [
     'd those for all together',
     'good',
     both,
     [
-      [ONE, KEYS],
+      [ONE, COMPROMISE_REASONS],
       [TWO, OTHER_REASONS],
     ],
   ],
@@ -157,7 +157,7 @@ const SCOPES: readonly Row[] = [
     'revoked',
     both,
     [
-      [ONE, KEYS],
+      [ONE, COMPROMISE_REASONS],
       [TWO, revokes(both, OTHER_REASONS)],
     ],
   ],
@@ -251,16 +251,16 @@ const SIGNERS: readonly Row[] = [
   ['f by somebody who may be revoked', 'unknown', served, [[ONE, { indirect: true }, signer]], ASKS_LEAF],
   ['f by somebody about whom nobody speaks', 'good', served, [[ONE, { indirect: true }, plainSigner]]],
   ['f by somebody who may not sign lists', 'unknown', served, [[ONE, { indirect: true }, noSigner]]],
-  ['f by somebody below another anchor', 'unknown', served, [[ONE, { indirect: true }, stranger]]],
+  ['f by somebody below another anchor', 'unknown', served, [[ONE, { indirect: true }, foreignRoot]]],
   ['by the new key of its CA', 'good', ann, [[ONE, { more: [authorityKeyId(newKey)] }, newKey]]],
 ];
 
 async function checkStatus(leaf: TestCertificate, lists: readonly Served[]): Promise<string> {
   const served = new Map(lists.map(([url, shape, by = ca]) => [url, makeCrl(by, shape)]));
-  const others = [signer, plainSigner, noSigner, stranger, newKey].map(({ certificate }) => certificate);
+  const others = [signer, plainSigner, noSigner, foreignRoot, newKey].map(({ certificate }) => certificate);
   const signers = lists.flatMap(([, , by]) => by?.certificate ?? []);
   const known = others.filter((certificate) => signers.includes(certificate));
-  const question = {
+  const request = {
     certificate: leaf.certificate,
     issuer: ca.certificate,
     anchor: ca.certificate,
@@ -269,7 +269,7 @@ async function checkStatus(leaf: TestCertificate, lists: readonly Served[]): Pro
   return (
     await checkCertificateStatus(
       localStatusPorts(served, () => NOW),
-      question,
+      request,
       1000,
     )
   ).kind;
@@ -293,11 +293,11 @@ const TABLES = {
 };
 for (const [what, rows] of Object.entries(TABLES)) {
   describe(what, () => {
-    for (const [rule, status, leaf, lists, otherwise] of rows) {
+    for (const [rule, status, leaf, lists, opensslDifference] of rows) {
       it(`${status}: ${rule}`, async () => {
         assert.equal(await checkStatus(leaf, lists), status);
         const opensslResult = openssl(leaf, lists);
-        assert.equal(opensslResult !== status, otherwise !== undefined, `openssl: ${opensslResult}`);
+        assert.equal(opensslResult !== status, opensslDifference !== undefined, `openssl: ${opensslResult}`);
       });
     }
   });

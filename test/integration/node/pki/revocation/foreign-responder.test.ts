@@ -20,8 +20,8 @@ import { aiaExtension, opensslResponder } from '#test/support/node/pki/revocatio
 const nowMs = Date.now();
 const valid = { notBefore: nowMs - DAY, notAfter: nowMs + 10 * DAY };
 const ca = root(valid);
-const own = parseAllowedRanges(['127.0.0.0/8']);
-const ocspClient = createOcspClient({ exchange: (request) => guardedExchange(request, own) }, () =>
+const loopback = parseAllowedRanges(['127.0.0.0/8']);
+const ocspClient = createOcspClient({ exchange: (request) => guardedExchange(request, loopback) }, () =>
   Date.now(),
 );
 const stops: (() => Promise<void>)[] = [];
@@ -48,12 +48,12 @@ describe('the CA itself as responder', () => {
     certificates = await startResponder(ca, ['-ndays', '1']);
   });
   it('says good', async () => {
-    const answer = await queryStatus(certificates.good);
-    assert.equal(answer.kind, 'good');
+    const result = await queryStatus(certificates.good);
+    assert.equal(result.kind, 'good');
   });
   it('says revoked, when and why', async () => {
-    const answer = await queryStatus(certificates.revoked);
-    assert.deepEqual(answer.kind === 'revoked' && [answer.reason, answer.atMs], [
+    const result = await queryStatus(certificates.revoked);
+    assert.deepEqual(result.kind === 'revoked' && [result.reason, result.atMs], [
       'keyCompromise',
       Date.UTC(2024, 0, 2, 3, 4, 5),
     ]);
@@ -75,8 +75,8 @@ describe('the CA itself as responder', () => {
     }
   });
   it('does not know a certificate, which does not count as an answer', async () => {
-    const answer = await queryStatus(certificates.unknown);
-    assert.match(answer.kind === 'none' ? answer.detail : '', /says that the certificate is unknown/);
+    const result = await queryStatus(certificates.unknown);
+    assert.match(result.kind === 'none' ? result.detail : '', /says that the certificate is unknown/);
   });
 });
 
@@ -95,7 +95,7 @@ describe('another party as responder', () => {
   const someone = userCertificate(ca, { name: 'Someone', ...valid });
   it('is not accepted, even with a certificate from the same CA', async () => {
     const { good } = await startResponder(someone);
-    const answer = await queryStatus(good);
-    assert.match(answer.kind === 'none' ? answer.detail : '', /is not signed by the CA/);
+    const result = await queryStatus(good);
+    assert.match(result.kind === 'none' ? result.detail : '', /is not signed by the CA/);
   });
 });

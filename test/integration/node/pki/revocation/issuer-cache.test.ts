@@ -27,8 +27,8 @@ const low = intermediateCa(top, 'Low').certificate;
 const cross = intermediateCa(root({ name: 'Other' }), 'Low').certificate;
 const files = new Map<string, Uint8Array | string>();
 const requestedUrls: string[] = [];
-const own = parseAllowedRanges(['127.0.0.0/8']);
-const fetchIssuerCertificates = createIssuerCache({ get: (request) => guardedGet(request, own) }, () =>
+const loopback = parseAllowedRanges(['127.0.0.0/8']);
+const fetchIssuerCertificates = createIssuerCache({ get: (request) => guardedGet(request, loopback) }, () =>
   Date.now(),
 );
 let server: Server;

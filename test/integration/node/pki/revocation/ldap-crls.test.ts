@@ -50,11 +50,11 @@ const certificateWithPoint = (point: PointShape): TestCertificate =>
 
 async function readStatus({ certificate }: TestCertificate): Promise<string | undefined> {
   const path = [certificate.der, ca.certificate.der];
-  const question = { path, otherCertificates: [signer.certificate.der], timeoutMs: 10_000 };
-  return (await client.getPathStatuses(question))[0]?.kind;
+  const request = { path, otherCertificates: [signer.certificate.der], timeoutMs: 10_000 };
+  return (await client.getPathStatuses(request))[0]?.kind;
 }
 
-it('a partitioned CRL', async () => {
+it('takes the status from the partition of a CRL that the certificate names', async () => {
   const ann = certificateWithPoint({ at: ldapUrl('Part 1') });
   const ben = certificateWithPoint({ at: ldapUrl('Part 2') });
   publish('Part 1', { at: ldapUrl('Part 1') });
@@ -64,7 +64,7 @@ it('a partitioned CRL', async () => {
   assert.equal(await readStatus(certificateWithPoint({ at: ldapUrl('Part 3') })), 'unknown');
 });
 
-it('a CRL and its delta', async () => {
+it('combines a CRL with its delta', async () => {
   const cyd = certificateWithPoint({ at: ldapUrl('Whole') });
   const dan = certificateWithPoint({ at: ldapUrl('Whole') });
   publish('Whole', { number: 5, deltaAt: ldapUrl('Changes', 'deltaRevocationList') });
@@ -74,7 +74,7 @@ it('a CRL and its delta', async () => {
   assert.equal(await readStatus(dan), 'revoked');
 });
 
-it('an indirect CRL for several CAs', async () => {
+it('takes the status from an indirect CRL', async () => {
   const point = { at: ldapUrl('All'), crlIssuer: signer.certificate };
   const eve = certificateWithPoint(point);
   const fay = certificateWithPoint(point);

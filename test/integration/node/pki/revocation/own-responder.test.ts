@@ -70,7 +70,7 @@ const queryResponder = (
   ...options: string[]
 ): Promise<string> => openssl(certificate, issuer, '-url', stage.url, ...options);
 
-async function questionAbout(certificate: X509Certificate, issuer: X509Certificate): Promise<Buffer> {
+async function buildRequest(certificate: X509Certificate, issuer: X509Certificate): Promise<Buffer> {
   const file = join(stage.layout.root, 'request');
   await openssl(certificate, issuer, '-no_nonce', '-reqout', file);
   return readFileSync(file);
@@ -153,7 +153,7 @@ describe('a response about an external certificate', () => {
   });
   it('is given only to the internal network', async () => {
     const client = createIpcClient(stage.layout.ocspSocket);
-    const request = await questionAbout(certificates[0]!, partners.certificate);
+    const request = await buildRequest(certificates[0]!, partners.certificate);
     const { response } = await client.call<{ response: Uint8Array }>('respond', { request });
     client.close();
     assert.equal(readOcspResponse(response), 'unauthorized');
@@ -162,12 +162,12 @@ describe('a response about an external certificate', () => {
 
 describe('over HTTP', () => {
   it('a request can be in the path, and the response can be cached for an hour', async () => {
-    const question = (await questionAbout(alice, issuing)).toString('base64');
-    for (const path of [question, encodeURIComponent(question)]) {
-      const answer = await fetch(`${stage.url}${path}`);
-      assert.equal(answer.headers.get('content-type'), 'application/ocsp-response');
-      assert.match(answer.headers.get('cache-control') ?? '', /^max-age=3[56]\d\d, public/);
-      const response = readOcspResponse(Buffer.from(await answer.arrayBuffer()));
+    const encodedRequest = (await buildRequest(alice, issuing)).toString('base64');
+    for (const path of [encodedRequest, encodeURIComponent(encodedRequest)]) {
+      const httpResponse = await fetch(`${stage.url}${path}`);
+      assert.equal(httpResponse.headers.get('content-type'), 'application/ocsp-response');
+      assert.match(httpResponse.headers.get('cache-control') ?? '', /^max-age=3[56]\d\d, public/);
+      const response = readOcspResponse(Buffer.from(await httpResponse.arrayBuffer()));
       assert.equal(typeof response === 'string' ? response : response.responses[0]?.status.kind, 'good');
     }
   });
@@ -194,7 +194,7 @@ describe('the socket for public requests', () => {
   it('answers, and does nothing else', async () => {
     const client = createIpcClient(stage.layout.ocspSocket);
     try {
-      const request = await questionAbout(alice, issuing);
+      const request = await buildRequest(alice, issuing);
       const { response } = await client.call<{ response: Uint8Array }>('respond', { request });
       const read = readOcspResponse(response);
       assert.ok(typeof read !== 'string');

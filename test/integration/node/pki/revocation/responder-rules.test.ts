@@ -45,7 +45,7 @@ const responderCertificate = (shape: CertificateShape = {}, by = ca): TestCertif
   userCertificate(by, { name: 'Responder', extendedUsage: [OID.ocspSigning], ...valid, ...shape });
 const listed = responderCertificate({ more: [distributionPoints({ at: OF_RESPONDER })] });
 
-interface Answer {
+interface ResponseShape {
   readonly status?: OcspCertStatus;
   readonly id?: CertificateId;
   readonly by?: TestCertificate;
@@ -55,8 +55,8 @@ interface Answer {
 }
 type Respond = (request: OcspRequest) => Uint8Array;
 
-const answer =
-  (shape: Answer = {}): Respond =>
+const respondWith =
+  (shape: ResponseShape = {}): Respond =>
   ({ ids, nonce }) => {
     const { status = { kind: 'good' }, id = ids[0] as CertificateId, by = ca } = shape;
     const { fromMs = nowMs - 60_000, untilMs = nowMs + DAY } = shape;
@@ -75,48 +75,52 @@ type Row = readonly [
   otherwise?: string,
 ];
 
-const ANSWERS: readonly Row[] = [
-  ['§2.2 good', 'good', answer()],
+const RESPONSES: readonly Row[] = [
+  ['§2.2 good', 'good', respondWith()],
   [
     '§2.2 revoked',
     'revoked',
-    answer({ status: { kind: 'revoked', atMs: nowMs - DAY, reason: 'superseded' } }),
+    respondWith({ status: { kind: 'revoked', atMs: nowMs - DAY, reason: 'superseded' } }),
   ],
-  ['§2.2 unknown', 'unknown', answer({ status: { kind: 'unknown' } })],
+  ['§2.2 unknown', 'unknown', respondWith({ status: { kind: 'unknown' } })],
   ['§2.3 try later', 'unknown', () => writeOcspErrorResponse('try-later')],
   ['§2.3 unauthorized', 'unknown', () => writeOcspErrorResponse('unauthorized')],
   [
     '§3.2 about another certificate',
     'unknown',
-    answer({ id: createCertificateId(ben.certificate, ca.certificate) }),
+    respondWith({ id: createCertificateId(ben.certificate, ca.certificate) }),
   ],
   [
     '§3.2 about the number at another CA',
     'unknown',
-    answer({ id: createCertificateId(ann.certificate, other.certificate) }),
+    respondWith({ id: createCertificateId(ann.certificate, other.certificate) }),
   ],
-  ['§3.2 of tomorrow', 'unknown', answer({ fromMs: nowMs + DAY, untilMs: nowMs + 2 * DAY })],
-  ['§3.2 outdated', 'unknown', answer({ fromMs: nowMs - 2 * DAY, untilMs: nowMs - DAY })],
-  ['§4.4.1 to another question', 'unknown', answer({ nonce: randomBytes(32) })],
-  ['§4.4.1 made for all, without a nonce', 'good', answer({ nonce: null })],
+  ['§3.2 of tomorrow', 'unknown', respondWith({ fromMs: nowMs + DAY, untilMs: nowMs + 2 * DAY })],
+  ['§3.2 outdated', 'unknown', respondWith({ fromMs: nowMs - 2 * DAY, untilMs: nowMs - DAY })],
+  ['§4.4.1 to another question', 'unknown', respondWith({ nonce: randomBytes(32) })],
+  ['§4.4.1 made for all, without a nonce', 'good', respondWith({ nonce: null })],
 ];
 
 const RESPONDERS: readonly Row[] = [
-  ['whom the CA has certified for it', 'good', answer({ by: responderCertificate() })],
+  ['whom the CA has certified for it', 'good', respondWith({ by: responderCertificate() })],
   [
     'whom it has certified for something else',
     'unknown',
-    answer({ by: responderCertificate({ extendedUsage: [OID.emailProtection] }) }),
+    respondWith({ by: responderCertificate({ extendedUsage: [OID.emailProtection] }) }),
   ],
   [
     'whom it has certified for anything',
     'unknown',
-    answer({ by: responderCertificate({ extendedUsage: [OID.anyExtendedKeyUsage] }) }),
+    respondWith({ by: responderCertificate({ extendedUsage: [OID.anyExtendedKeyUsage] }) }),
   ],
-  ['whom another CA has certified', 'unknown', answer({ by: responderCertificate({}, other) })],
-  ['another CA', 'unknown', answer({ by: other })],
-  ['whose certificate has ended', 'unknown', answer({ by: responderCertificate({ notAfter: nowMs - DAY }) })],
-  ['who may be revoked', 'unknown', answer({ by: listed }), 'does not ask about the responder'],
+  ['whom another CA has certified', 'unknown', respondWith({ by: responderCertificate({}, other) })],
+  ['another CA', 'unknown', respondWith({ by: other })],
+  [
+    'whose certificate has ended',
+    'unknown',
+    respondWith({ by: responderCertificate({ notAfter: nowMs - DAY }) }),
+  ],
+  ['who may be revoked', 'unknown', respondWith({ by: listed }), 'does not ask about the responder'],
 ];
 
 async function checkStatus(
@@ -130,8 +134,8 @@ async function checkStatus(
   const clock = (): number => nowMs;
   const ports = { ...localStatusPorts(lists, clock), responders: createOcspClient({ exchange }, clock) };
   const { certificate: issuer } = ca;
-  const question = { certificate: ann.certificate, issuer, anchor: issuer, otherCertificates: [] };
-  return (await checkCertificateStatus(ports, question, 1000)).kind;
+  const request = { certificate: ann.certificate, issuer, anchor: issuer, otherCertificates: [] };
+  return (await checkCertificateStatus(ports, request, 1000)).kind;
 }
 
 function openssl(respond: Respond): string {
@@ -141,7 +145,7 @@ function openssl(respond: Respond): string {
       return join(folder, name);
     };
     const request = writeOcspRequest(createCertificateId(ann.certificate, ca.certificate), randomBytes(16));
-    const answered = [
+    const inputArgs = [
       '-reqin',
       file('request', request),
       '-respin',
@@ -149,7 +153,7 @@ function openssl(respond: Respond): string {
     ];
     const authority = file('ca.pem', pem(ca.certificate.der));
     const run = (...args: readonly string[]): string => {
-      const all = ['ocsp', ...answered, '-CAfile', authority, ...args];
+      const all = ['ocsp', ...inputArgs, '-CAfile', authority, ...args];
       const { stdout, stderr } = spawnSync('openssl', all, { encoding: 'utf8' });
       return stderr + stdout;
     };
@@ -166,13 +170,13 @@ function openssl(respond: Respond): string {
   });
 }
 
-for (const [what, rows] of Object.entries({ 'an answer': ANSWERS, 'an answer by somebody': RESPONDERS })) {
+for (const [what, rows] of Object.entries({ 'an answer': RESPONSES, 'an answer by somebody': RESPONDERS })) {
   describe(what, () => {
-    for (const [rule, status, respond, otherwise] of rows) {
+    for (const [rule, status, respond, opensslDifference] of rows) {
       it(`${status}: ${rule}`, async () => {
         assert.equal(await checkStatus(respond), status);
         const output = openssl(respond);
-        assert.equal(output !== status, otherwise !== undefined, `openssl: ${output}`);
+        assert.equal(output !== status, opensslDifference !== undefined, `openssl: ${output}`);
       });
     }
   });
@@ -181,14 +185,16 @@ for (const [what, rows] of Object.entries({ 'an answer': ANSWERS, 'an answer by 
 it('a response counts while its responder is not revoked', async () => {
   const crlsRevoking = (revoked: readonly TestCertificate['certificate'][]) =>
     new Map([[OF_RESPONDER, makeCrl(ca, { revoked, thisUpdateMs: nowMs - DAY })]]);
-  assert.equal(await checkStatus(answer({ by: listed }), crlsRevoking([])), 'good');
-  assert.equal(await checkStatus(answer({ by: listed }), crlsRevoking([listed.certificate])), 'unknown');
+  assert.equal(await checkStatus(respondWith({ by: listed }), crlsRevoking([])), 'good');
+  assert.equal(await checkStatus(respondWith({ by: listed }), crlsRevoking([listed.certificate])), 'unknown');
 });
 
 it('a responder that rejects nonces is asked once more without one', async () => {
   for (const refusal of ['unauthorized', 'malformed-request'] as const) {
     assert.equal(
-      await checkStatus((request) => (request.nonce ? writeOcspErrorResponse(refusal) : answer()(request))),
+      await checkStatus((request) =>
+        request.nonce ? writeOcspErrorResponse(refusal) : respondWith()(request),
+      ),
       'good',
     );
     let requests = 0;

@@ -12,9 +12,9 @@ import { loadSettings } from '#node/platform/config/load-settings.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-confined-'));
 const startedFrom = join(folder, 'started-from');
-const before = process.cwd();
+const originalCwd = process.cwd();
 after(() => {
-  process.chdir(before);
+  process.chdir(originalCwd);
   rmSync(folder, { recursive: true });
 });
 
@@ -27,7 +27,7 @@ for (const [what, portalKey, program] of [
   ['where the gateway was started', 'here.key', 'tools/here'],
   ['nowhere', 'missing.key', '/nowhere/browser'],
 ] as const) {
-  it(`paths that lead to files ${what}`, () => {
+  it(`a confined process loads the same settings as the supervisor, with file paths: ${what}`, () => {
     mkdirSync(join(startedFrom, 'tools'), { recursive: true });
     mkdirSync(join(folder, 'tools'), { recursive: true });
     for (const file of ['portal.key', 'tools/browser', 'started-from/here.key', 'started-from/tools/here'])
@@ -53,8 +53,8 @@ for (const [what, portalKey, program] of [
     for (const name of ['receive', 'send', 'portal', 'publish'] as const) {
       const options = buildPermissionArgs(name, settings, layout);
       assert.ok(options.includes('--permission'));
-      const words = [...options, '--input-type=module', '-e', SOURCE, file];
-      const { stdout, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' });
+      const args = [...options, '--input-type=module', '-e', SOURCE, file];
+      const { stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
       assert.ok(stdout, `${name}: ${stderr}`);
       assert.deepEqual(JSON.parse(stdout)[name], JSON.parse(JSON.stringify(settings[name])), name);
     }

@@ -43,8 +43,8 @@ describe('a query to a validating resolver', () => {
     const silent = createServer((socket) => void sockets.push(socket)).listen(0, '127.0.0.1');
     await new Promise((resolve) => silent.once('listening', resolve));
     const { port } = silent.address() as { port: number };
-    const question = { name: 'signed.example', type: OPENPGPKEY, timeoutMs: 200 };
-    assert.equal((await queryDns(question, { host: '127.0.0.1', port })).kind, 'timeout');
+    const query = { name: 'signed.example', type: OPENPGPKEY, timeoutMs: 200 };
+    assert.equal((await queryDns(query, { host: '127.0.0.1', port })).kind, 'timeout');
     for (const socket of sockets) socket.destroy();
     silent.close();
   });

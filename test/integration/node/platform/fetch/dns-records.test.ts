@@ -22,22 +22,22 @@ describe('records of other domains', () => {
   it("have Node's format, and are cached until a caller asks for fresh ones", async () => {
     const [host = '', port] = resolver.server.split(':');
     const lookUp = createDnsRecordLookup({ host, port: Number(port) });
-    const question = { name: 'a.example', type: 'TXT', timeoutMs: 5000 } as const;
-    assert.deepEqual(await lookUp(question), { kind: 'none', code: 'ENOTFOUND' });
+    const query = { name: 'a.example', type: 'TXT', timeoutMs: 5000 } as const;
+    assert.deepEqual(await lookUp(query), { kind: 'none', code: 'ENOTFOUND' });
     resolver.add('a.example. 60 IN TXT "one" "two"');
-    assert.deepEqual(await lookUp(question), { kind: 'none', code: 'ENOTFOUND' });
+    assert.deepEqual(await lookUp(query), { kind: 'none', code: 'ENOTFOUND' });
     const found = { kind: 'ok', records: [['one', 'two']] };
-    assert.deepEqual(await lookUp({ ...question, fresh: true }), found);
-    assert.deepEqual(await lookUp(question), found);
+    assert.deepEqual(await lookUp({ ...query, fresh: true }), found);
+    assert.deepEqual(await lookUp(query), found);
   });
 
-  it('are not waited for repeatedly', async () => {
+  it('time out at once after a silent resolver has let several queries time out', async () => {
     const lookUp = createDnsRecordLookup({ host: '127.0.0.1', port: silent.address().port });
-    const question = (n: number) => lookUp({ name: `n${n}.example`, type: 'A', timeoutMs: 100 });
-    for (let n = 0; n < 8; n += 1) assert.equal((await question(n)).kind, 'timeout');
+    const query = (n: number) => lookUp({ name: `n${n}.example`, type: 'A', timeoutMs: 100 });
+    for (let n = 0; n < 8; n += 1) assert.equal((await query(n)).kind, 'timeout');
     for (let n = 10; n < 30; n += 1) {
-      const answer = await Promise.race([question(n), setImmediate({ kind: 'still waiting' })]);
-      assert.equal(answer.kind, 'timeout');
+      const result = await Promise.race([query(n), setImmediate({ kind: 'still waiting' })]);
+      assert.equal(result.kind, 'timeout');
     }
   });
 });

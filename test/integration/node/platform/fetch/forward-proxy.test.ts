@@ -25,13 +25,13 @@ import { type Squid, squid } from '#test/support/node/platform/fetch/squid.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-proxy-'));
 const tls = privateCa(folder);
-const own = parseAllowedRanges(['127.0.0.1']);
+const loopback = parseAllowedRanges(['127.0.0.1']);
 const limits = { timeoutMs: 60_000, bytesMax: 1000 };
 const requests: IncomingMessage[] = [];
 const servers: Server[] = [];
 let proxy: Squid;
-let plain: number;
-let secure: number;
+let httpPort: number;
+let httpsPort: number;
 let crlNumber = 0;
 
 function dnsResponse(query: Buffer): Buffer {
@@ -49,7 +49,7 @@ function dnsResponse(query: Buffer): Buffer {
   });
 }
 
-const answer: RequestListener = async (request, response) => {
+const handleRequest: RequestListener = async (request, response) => {
   requests.push(request);
   const { pathname, searchParams } = new URL(request.url ?? '', 'http://server');
   if (searchParams.has('to')) response.writeHead(302, { location: searchParams.get('to') ?? '' }).end();
@@ -81,9 +81,9 @@ function tlsProxy(): Promise<number> {
 }
 
 before(async () => {
-  plain = await listen(createServer(answer));
-  secure = await listen(createSecureServer(tls.server, answer));
-  proxy = await squid([secure]);
+  httpPort = await listen(createServer(handleRequest));
+  httpsPort = await listen(createSecureServer(tls.server, handleRequest));
+  proxy = await squid([httpsPort]);
 });
 after(async () => {
   await proxy?.stop();
@@ -103,37 +103,37 @@ function proxySettings(
 }
 
 const get = (url: string, settings = proxySettings()): Promise<FetchResult> =>
-  guardedGet({ ...limits, url }, own, settings);
-const formatResult = (end: FetchResult): string =>
-  end.kind === 'ok' ? Buffer.from(end.bytes).toString() : `${end.kind}: ${end.detail}`;
-const bothUrls = (host: string): string[] => [`http://${host}:${plain}/`, `https://${host}:${secure}/`];
+  guardedGet({ ...limits, url }, loopback, settings);
+const formatResult = (result: FetchResult): string =>
+  result.kind === 'ok' ? Buffer.from(result.bytes).toString() : `${result.kind}: ${result.detail}`;
+const bothUrls = (host: string): string[] => [`http://${host}:${httpPort}/`, `https://${host}:${httpsPort}/`];
 
 describe('a request through the proxy', () => {
   it('uses the absolute form for HTTP and a tunnel for HTTPS; the server sees no proxy password', async () => {
     for (const url of bothUrls('www.partner.test')) {
       const request = { ...limits, url, method: 'POST', headers: {}, body: Buffer.from('ocsp') } as const;
-      const result = await guardedExchange(request, own, proxySettings());
+      const result = await guardedExchange(request, loopback, proxySettings());
       assert.equal(result.kind === 'ok' ? Buffer.from(result.bytes).toString() : result.detail, 'POST ocsp');
       const { headers } = requests.at(-1) ?? assert.fail();
       assert.equal(headers.host, new URL(url).host);
       assert.equal(headers['proxy-authorization'], undefined);
       assert.match(headers['user-agent'] ?? '', /^Sealgate\//);
     }
-    await proxy.waitForLogLine(`POST http://www.partner.test:${plain}/ 200 sealgate`);
-    await proxy.waitForLogLine(`CONNECT www.partner.test:${secure} 200 sealgate`);
+    await proxy.waitForLogLine(`POST http://www.partner.test:${httpPort}/ 200 sealgate`);
+    await proxy.waitForLogLine(`CONNECT www.partner.test:${httpsPort} 200 sealgate`);
   });
 
   it('can be a PUT with an API key, as a revocation at DigiCert is', async () => {
-    const url = `https://www.partner.test:${secure}/revoke`;
+    const url = `https://www.partner.test:${httpsPort}/revoke`;
     const headers = { 'x-dc-devkey': 'KEY' };
     const request = { ...limits, url, method: 'PUT', headers, body: Buffer.from('{}') } as const;
-    const result = await guardedExchange(request, own, proxySettings());
+    const result = await guardedExchange(request, loopback, proxySettings());
     assert.equal(result.kind === 'ok' ? Buffer.from(result.bytes).toString() : result.detail, 'PUT {}');
     assert.equal(requests.at(-1)?.headers['x-dc-devkey'], 'KEY');
   });
 
   it('checks the certificate of the server inside the tunnel', async () => {
-    const unknown = await get(`https://www.partner.test:${secure}/`, {
+    const unknown = await get(`https://www.partner.test:${httpsPort}/`, {
       ...proxySettings(),
       tlsCaFile: undefined,
     });
@@ -144,13 +144,13 @@ describe('a request through the proxy', () => {
       isProxied: true,
     });
     assert.match(
-      formatResult(await get(`https://www.other.test:${secure}/`)),
+      formatResult(await get(`https://www.other.test:${httpsPort}/`)),
       /^failed: Hostname.* does not match/,
     );
   });
 
   it('gets no stale copy from the cache', async () => {
-    const url = `http://www.partner.test:${plain}/crl`;
+    const url = `http://www.partner.test:${httpPort}/crl`;
     assert.equal(formatResult(await get(url)), '1');
     assert.equal(formatResult(await get(url)), '2');
   });
@@ -163,7 +163,7 @@ describe('a request through the proxy', () => {
 
   it('delivers a whole download to a slow reader through a proxy that uses TLS', async () => {
     const request = {
-      url: new URL(`https://www.partner.test:${secure}/large`),
+      url: new URL(`https://www.partner.test:${httpsPort}/large`),
       method: 'GET',
       headers: {},
       redirects: 'none',
@@ -181,13 +181,13 @@ describe('a request through the proxy', () => {
 
   it('lists an S3 store', async () => {
     const access = { region: 'r', accessKeyId: 'a', secretKey: 's', allowPrivate: [], ...proxySettings() };
-    const url = `http://www.store.test:${plain}/bucket`;
+    const url = `http://www.store.test:${httpPort}/bucket`;
     assert.deepEqual(await createS3Store({ ...access, url }, new AbortController().signal).list(), []);
     await proxy.waitForLogLine(`GET ${url}?`);
   });
 
   it('goes directly to the exceptions, by domain and by range', async () => {
-    const away = `http://127.0.0.1:${await freePort()}`;
+    const deadProxy = `http://127.0.0.1:${await freePort()}`;
     const known = { localhost: ['127.0.0.1'] };
     for (const [host, except] of [
       ['localhost', '*.localhost'],
@@ -196,13 +196,16 @@ describe('a request through the proxy', () => {
     ] as const)
       assert.equal(
         formatResult(
-          await get(`http://${host}:${plain}/`, proxySettings({ url: away, except: [except] }, known)),
+          await get(
+            `http://${host}:${httpPort}/`,
+            proxySettings({ url: deadProxy, except: [except] }, known),
+          ),
         ),
         'GET',
       );
     const other = await get(
-      `http://localhost:${plain}/`,
-      proxySettings({ url: away, except: ['host'] }, known),
+      `http://localhost:${httpPort}/`,
+      proxySettings({ url: deadProxy, except: ['host'] }, known),
     );
     assert.match(formatResult(other), /^failed: the proxy 127.0.0.1:\d+ cannot be reached \(ECONNREFUSED\)/);
   });
@@ -215,7 +218,7 @@ describe('the address guard with a proxy', () => {
       for (const url of bothUrls(host)) {
         assert.equal((await get(url, settings)).kind, 'refused', url);
         assert.equal(
-          (await get(`http://www.partner.test:${plain}/?to=${url}`, settings)).kind,
+          (await get(`http://www.partner.test:${httpPort}/?to=${url}`, settings)).kind,
           'refused',
           url,
         );
@@ -225,8 +228,9 @@ describe('the address guard with a proxy', () => {
   });
 
   it('checks names with DNS over HTTPS if the machine cannot resolve them', async () => {
-    const settings = proxySettings({ dnsOverHttps: `https://www.partner.test:${secure}/dns-query` });
-    const fetchFromHost = (host: string): Promise<FetchResult> => get(`http://${host}:${plain}/`, settings);
+    const settings = proxySettings({ dnsOverHttps: `https://www.partner.test:${httpsPort}/dns-query` });
+    const fetchFromHost = (host: string): Promise<FetchResult> =>
+      get(`http://${host}:${httpPort}/`, settings);
     assert.equal(formatResult(await fetchFromHost('www.good.test')), 'GET');
     assert.equal(
       formatResult(await fetchFromHost('www.hidden.test')),
@@ -245,7 +249,7 @@ describe('the address guard with a proxy', () => {
   });
 
   it('also applies to the exceptions', async () => {
-    const request = { ...limits, url: `http://localhost:${plain}/` };
+    const request = { ...limits, url: `http://localhost:${httpPort}/` };
     assert.equal((await guardedGet(request, null, proxySettings({ except: ['localhost'] }))).kind, 'refused');
   });
 });
@@ -255,7 +259,11 @@ describe('a response from the proxy itself', () => {
     const passwordFile = join(folder, 'wrong');
     writeFileSync(passwordFile, 'wrong');
     const fetchOutcome = async (url: string, settings: HttpSettings): Promise<string> => {
-      const result = await guardedExchange({ ...limits, url, method: 'GET', headers: {} }, own, settings);
+      const result = await guardedExchange(
+        { ...limits, url, method: 'GET', headers: {} },
+        loopback,
+        settings,
+      );
       return result.kind === 'failed' && !result.isHostNotFound ? result.detail : JSON.stringify(result);
     };
     for (const url of bothUrls('www.partner.test')) {
@@ -288,7 +296,7 @@ describe('a response from the proxy itself', () => {
     for (const target of bothUrls('www.partner.test')) {
       const result = await guardedGet(
         { ...limits, url: target, idleTimeoutMs: 300 },
-        own,
+        loopback,
         proxySettings({ url }),
       );
       assert.equal(formatResult(result), 'timeout: no data for 300 ms');

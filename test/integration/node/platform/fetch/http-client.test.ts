@@ -44,7 +44,7 @@ async function serve(
 const serveRedirect = (status: number, location: string): ReturnType<typeof serve> =>
   serve((response, { path }) => (path === '/' ? response.writeHead(status, { location }) : response).end());
 
-const own = parseAllowedRanges(['127.0.0.1']);
+const loopback = parseAllowedRanges(['127.0.0.1']);
 const limits = { timeoutMs: 60_000, bytesMax: 1000 };
 const posted = {
   ...limits,
@@ -57,7 +57,7 @@ describe('redirects', () => {
   for (const status of [301, 302, 307, 308]) {
     it(`${status} keeps method and body, and the credentials on the same origin`, async () => {
       const { url, requests } = await serveRedirect(status, '/moved');
-      const result = await guardedExchange({ ...posted, url }, own);
+      const result = await guardedExchange({ ...posted, url }, loopback);
       assert.equal(result.kind === 'ok' && result.status, 200);
       const { method, path, body, headers } = requests[1] ?? assert.fail();
       assert.equal(method, 'POST');
@@ -74,7 +74,7 @@ describe('redirects', () => {
     const { url } = await serve((response, { path }) =>
       response.writeHead(301, { location: target.url + path }).end(),
     );
-    const fetch = { exchange: (request) => guardedExchange(request, own) } as FetchPort;
+    const fetch = { exchange: (request) => guardedExchange(request, loopback) } as FetchPort;
     const answer = await queryHkp(
       { server: url, authority: null },
       { fetch, address: 'bob@partner.test', timeoutMs: 60_000 },
@@ -84,7 +84,7 @@ describe('redirects', () => {
 
   it('303 continues with a GET', async () => {
     const { url, requests } = await serveRedirect(303, '/result');
-    await guardedExchange({ ...posted, url }, own);
+    await guardedExchange({ ...posted, url }, loopback);
     assert.equal(requests[1]?.method, 'GET');
     assert.equal(requests[1]?.body, '');
     assert.equal(requests[1]?.headers['content-type'], undefined);
@@ -93,7 +93,7 @@ describe('redirects', () => {
   it('take no credentials to another origin', async () => {
     const other = await serve((response) => response.end());
     const { url } = await serveRedirect(307, other.url);
-    await guardedExchange({ ...posted, url }, own);
+    await guardedExchange({ ...posted, url }, loopback);
     assert.equal(other.requests[0]?.body, 'question');
     assert.equal(other.requests[0]?.headers.authorization, undefined);
     const identity = { certificate: 'c', key: 'k' };
@@ -105,7 +105,7 @@ describe('redirects', () => {
   it('stay on the origin where the request demands it', async () => {
     const other = await serve((response) => response.end());
     const { url } = await serveRedirect(307, other.url);
-    assert.deepEqual(await guardedPost({ ...posted, url, redirects: 'moved-same-origin' }, own), {
+    assert.deepEqual(await guardedPost({ ...posted, url, redirects: 'moved-same-origin' }, loopback), {
       kind: 'failed',
       detail: `redirect to another server, ${other.url}`,
     });
@@ -121,10 +121,10 @@ describe('redirects', () => {
     assert.equal(followRedirect(hop, 302, 'http://a.example/', 'any')?.url.protocol, 'http:');
   });
 
-  it('pass the address guard', async () => {
+  it('are checked by the address guard', async () => {
     const inside = await serve((response) => response.end(), '127.0.0.2');
     const { url } = await serveRedirect(302, inside.url);
-    assert.deepEqual(await guardedGet({ ...limits, url }, own), {
+    assert.deepEqual(await guardedGet({ ...limits, url }, loopback), {
       kind: 'refused',
       detail: 'address 127.0.0.2',
     });
@@ -133,10 +133,10 @@ describe('redirects', () => {
 
   it('stop in a loop, and are not followed where the protocol forbids it', async () => {
     const { url, requests } = await serveRedirect(302, '/');
-    const refused = await guardedGet({ ...limits, url, redirects: 'none' }, own);
+    const refused = await guardedGet({ ...limits, url, redirects: 'none' }, loopback);
     assert.deepEqual(refused, { kind: 'failed', detail: 'status 302', status: 302 });
     assert.equal(requests.length, 1);
-    assert.deepEqual(await guardedGet({ ...limits, url }, own), {
+    assert.deepEqual(await guardedGet({ ...limits, url }, loopback), {
       kind: 'failed',
       detail: 'more than 10 redirects',
     });
@@ -151,7 +151,7 @@ describe('redirects', () => {
       [308, 'ok'],
     ] as const) {
       const { url } = await serveRedirect(status, '/other');
-      assert.equal((await guardedPost({ ...posted, url }, own)).kind, kind, String(status));
+      assert.equal((await guardedPost({ ...posted, url }, loopback)).kind, kind, String(status));
     }
   });
 });
@@ -166,9 +166,9 @@ describe('a download', () => {
             .writeHead(200, { etag: validators.etag, 'last-modified': validators.lastModified })
             .end('crl'),
     );
-    const first = await guardedGet({ ...limits, url }, own);
+    const first = await guardedGet({ ...limits, url }, loopback);
     assert.ok(first.kind === 'ok' && !first.notModified);
-    const second = await guardedGet({ ...limits, url, validators: first.validators }, own);
+    const second = await guardedGet({ ...limits, url, validators: first.validators }, loopback);
     assert.ok(second.kind === 'ok' && second.notModified);
     assert.deepEqual(second.validators, validators);
     assert.equal(requests[1]?.headers['if-modified-since'], validators.lastModified);
@@ -176,13 +176,13 @@ describe('a download', () => {
 
   it('rejects a 304 for an unconditional request', async () => {
     const { url } = await serve((response) => response.writeHead(304).end());
-    assert.equal((await guardedGet({ ...limits, url }, own)).kind, 'failed');
+    assert.equal((await guardedGet({ ...limits, url }, loopback)).kind, 'failed');
   });
 
   it('ends when the server falls silent, before or in the body', async () => {
     for (const answer of [() => {}, (response: ServerResponse) => response.write('half')]) {
       const { url } = await serve(answer);
-      assert.deepEqual(await guardedGet({ ...limits, url, idleTimeoutMs: 200 }, own), {
+      assert.deepEqual(await guardedGet({ ...limits, url, idleTimeoutMs: 200 }, loopback), {
         kind: 'timeout',
         detail: 'no data for 200 ms',
       });
@@ -193,13 +193,13 @@ describe('a download', () => {
     const date = 'Sun, 06 Nov 2044 08:49:37 GMT';
     const { url } = await serve((response) => response.writeHead(429, { 'retry-after': date }).end());
     const retryAtMs = Date.parse(date);
-    assert.deepEqual(await guardedGet({ ...limits, url }, own), {
+    assert.deepEqual(await guardedGet({ ...limits, url }, loopback), {
       kind: 'failed',
       detail: 'status 429',
       status: 429,
       retryAtMs,
     });
-    assert.equal((await guardedExchange({ ...posted, url }, own)).retryAtMs, retryAtMs);
+    assert.equal((await guardedExchange({ ...posted, url }, loopback)).retryAtMs, retryAtMs);
     assert.equal(parseRetryAfter('120', 1000), 121_000);
     assert.equal(parseRetryAfter('Sun Nov  6 08:49:37 2044', 0), retryAtMs);
     for (const field of ['-1', '1.5', 'soon', '']) assert.equal(parseRetryAfter(field, 0), null, field);
@@ -212,7 +212,7 @@ it('holds a URL off until Retry-After, for an hour at most', async () => {
   const { url, requests } = await serve((response) =>
     response.writeHead(429, { 'retry-after': '86400' }).end(),
   );
-  const post = (to: string) => gate(to, () => guardedPost({ ...posted, url: to }, own));
+  const post = (to: string) => gate(to, () => guardedPost({ ...posted, url: to }, loopback));
   await post(url);
   nowMs += 3_590_000;
   const throttled = await post(url);

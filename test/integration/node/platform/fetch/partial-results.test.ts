@@ -23,22 +23,22 @@ const userSearch = {
 } as const;
 const limits = { timeoutMs: 5000, bytesMax: 10_000_000, entriesMax: 10_000 };
 
-const search = (server: string, over: Partial<DirectorySearch> = {}): Promise<DirectoryResult> =>
-  searchDirectory({ server, ...userSearch, ...limits, ...over }, loopback);
+const search = (server: string, overrides: Partial<DirectorySearch> = {}): Promise<DirectoryResult> =>
+  searchDirectory({ server, ...userSearch, ...limits, ...overrides }, loopback);
 
 const userEntry = (name: string, members: Entry['attributes'] = []): Entry => {
   return { dn: `CN=${name},DC=ad`, attributes: members };
 };
-const getNames = (end: DirectoryResult): unknown =>
-  end.kind === 'ok' ? end.entries.map(({ dn }) => dn.slice(3, -6)).join('') : end;
+const getNames = (result: DirectoryResult): unknown =>
+  result.kind === 'ok' ? result.entries.map(({ dn }) => dn.slice(3, -6)).join('') : result;
 
 async function searchScripted(
   pages: readonly Page[],
-  over: Partial<DirectorySearch> = {},
+  overrides: Partial<DirectorySearch> = {},
 ): Promise<DirectoryResult> {
   const directory = await scriptedDirectory((_, count) => pages[count] ?? { entries: [] });
   try {
-    return await search(directory.url, over);
+    return await search(directory.url, overrides);
   } finally {
     directory.stop();
   }
@@ -140,10 +140,10 @@ describe('a referral to another server', () => {
       );
       const trust = here.certificate + there.certificate;
       const query = { base: LDAP_BASE, user: LDAP_ADMIN, trust };
-      const summariseResult = (end: DirectoryResult): unknown =>
-        end.kind === 'ok'
-          ? [end.entries.map(({ dn }) => /^cn=(\w+)/.exec(dn)?.[1]).join(), end.skippedReferrals]
-          : end;
+      const summariseResult = (result: DirectoryResult): unknown =>
+        result.kind === 'ok'
+          ? [result.entries.map(({ dn }) => /^cn=(\w+)/.exec(dn)?.[1]).join(), result.skippedReferrals]
+          : result;
       assert.deepEqual(summariseResult(await search(here.url, { ...query, startTls: true })), [
         'Here',
         [host],

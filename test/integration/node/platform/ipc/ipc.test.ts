@@ -52,11 +52,11 @@ describe('processes of one gateway', () => {
       list: [new Uint8Array(0)],
       text: 'ü',
     };
-    const answer = await client.call<typeof value>('echo', value);
-    assert.deepEqual([...answer.bytes], [1, 2, 255]);
-    assert.equal(answer.big, value.big);
-    assert.equal(answer.list[0]?.length, 0);
-    assert.equal(answer.text, 'ü');
+    const response = await client.call<typeof value>('echo', value);
+    assert.deepEqual([...response.bytes], [1, 2, 255]);
+    assert.equal(response.big, value.big);
+    assert.equal(response.list[0]?.length, 0);
+    assert.equal(response.text, 'ü');
     client.close();
   });
 
@@ -126,14 +126,14 @@ describe('processes of one gateway', () => {
     const lost = join(folder, 'lost.sock');
     const service = { calls: { who: () => 'first' }, onError: () => {} };
     const first = await startIpcServer(lost, service);
-    const under = createIpcClient(lost);
-    assert.equal(await under.call('who', {}), 'first');
+    const connectedClient = createIpcClient(lost);
+    assert.equal(await connectedClient.call('who', {}), 'first');
     // Like a program that takes the path without checking, and removes it on exit.
     rmSync(lost);
     const intruder = createServer().listen(lost);
     await once(intruder, 'listening');
     await new Promise((resolve) => intruder.close(resolve));
-    assert.equal(await under.call('who', {}), 'first');
+    assert.equal(await connectedClient.call('who', {}), 'first');
     const reachesNewServer = async (): Promise<boolean> => {
       const client = createIpcClient(lost);
       return client.call('who', {}).then(
@@ -145,7 +145,7 @@ describe('processes of one gateway', () => {
       );
     };
     await until(reachesNewServer, 30_000, () => 'the socket is not there again');
-    under.close();
+    connectedClient.close();
     rmSync(lost);
     const other = createServer().listen(lost);
     await once(other, 'listening');

@@ -64,7 +64,7 @@ it('reads a header that is followed by data, or arrives byte by byte', async (t)
   assert.equal(await readBody(socket), '198.51.100.4 1');
 });
 
-it('takes a header only from a balancer, which is no trusted proxy', async (t) => {
+it("accepts a header only from a balancer, and ignores the balancer's X-Forwarded-For", async (t) => {
   const { exchange } = await site(t, false);
   assert.equal(await exchange(CLIENT, request('x')), `${CLIENT} 1`);
   assert.match(await exchange(CLIENT, proxyV1('198.51.100.4'), request('x')), /Bad Request/);

@@ -16,18 +16,18 @@ const BUSY = `import(${JSON.stringify(COLLECTOR)}).then(({ shrinkHeap }) => {
   console.log(JSON.stringify([before, youngMb()]));
 })`;
 
-function shrinks(options: readonly string[], script: string): void {
-  const words = ['--no-warnings', '--max-semi-space-size=32', ...options, '-e', script];
-  const [before, after] = JSON.parse(execFileSync(process.execPath, words, { encoding: 'utf8' }));
+function assertShrinks(options: readonly string[], script: string): void {
+  const args = ['--no-warnings', '--max-semi-space-size=32', ...options, '-e', script];
+  const [before, after] = JSON.parse(execFileSync(process.execPath, args, { encoding: 'utf8' }));
   assert.ok(after < 2, `${before} MB before, ${after} MB after`);
 }
 
 describe('a young generation that has grown under load', () => {
   it('is released under the permission model', () => {
-    shrinks(['--permission', `--allow-fs-read=${process.cwd()}`], BUSY);
+    assertShrinks(['--permission', `--allow-fs-read=${process.cwd()}`], BUSY);
   });
 
   it('is released by a worker thread', () => {
-    shrinks(['--expose-gc'], `new worker_threads.Worker(${JSON.stringify(BUSY)}, { eval: true })`);
+    assertShrinks(['--expose-gc'], `new worker_threads.Worker(${JSON.stringify(BUSY)}, { eval: true })`);
   });
 });

@@ -15,7 +15,7 @@ symlinkSync('/bin/sh', runsv);
 
 const LOOK =
   "import('#node/platform/runtime/started-by.ts').then(({ isStartedAsService }) => console.error(isStartedAsService()))";
-const ASK = '"$NODE" -e "$LOOK"';
+const CHECK = '"$NODE" -e "$LOOK"';
 
 function runScript(script: string): string {
   const { stderr } = spawnSync('/bin/sh', ['-c', `${script}\n:`], {
@@ -28,19 +28,19 @@ function runScript(script: string): string {
 describe('the parent process', () => {
   it('is a service manager: systemd, also through a shell script or the launcher, or another one', () => {
     for (const script of [
-      `sh -c 'export SYSTEMD_EXEC_PID=$$; exec ${ASK}'`,
-      `JOURNAL_STREAM=$(stat -L -c %d:%i /dev/null) ${ASK} >/dev/null`,
-      `${runsv} -c '${ASK}; :'`,
-      `sh -c 'export SYSTEMD_EXEC_PID=$$ SEALGATE_LAUNCHER=$$; ${ASK}; :'`,
+      `sh -c 'export SYSTEMD_EXEC_PID=$$; exec ${CHECK}'`,
+      `JOURNAL_STREAM=$(stat -L -c %d:%i /dev/null) ${CHECK} >/dev/null`,
+      `${runsv} -c '${CHECK}; :'`,
+      `sh -c 'export SYSTEMD_EXEC_PID=$$ SEALGATE_LAUNCHER=$$; ${CHECK}; :'`,
     ])
       assert.equal(runScript(script), 'true', script);
   });
 
   it('is a user or a script, which reads the output', () => {
     for (const script of [
-      ASK,
-      `SYSTEMD_EXEC_PID=$$ JOURNAL_STREAM=8:1 ${ASK} | cat`,
-      `INVOCATION_ID=1 ${ASK}`,
+      CHECK,
+      `SYSTEMD_EXEC_PID=$$ JOURNAL_STREAM=8:1 ${CHECK} | cat`,
+      `INVOCATION_ID=1 ${CHECK}`,
     ])
       assert.equal(runScript(script), 'false', script);
   });

@@ -91,9 +91,9 @@ it('prefixes the priority only for the journal, also in a confined process', () 
   const fd = openSync(path, 'w');
   const { dev, ino } = fstatSync(fd);
   const script = "(await import('#node/platform/runtime/log.ts')).createProcessLog('x').error('broken')";
-  const words = ['--no-warnings', '--permission', '--allow-fs-read=*', '--input-type=module', '-e', script];
+  const args = ['--no-warnings', '--permission', '--allow-fs-read=*', '--input-type=module', '-e', script];
   for (const JOURNAL_STREAM of [`${dev}:${ino}`, '1:1'])
-    spawnSync(process.execPath, words, { stdio: ['ignore', 'ignore', fd], env: { JOURNAL_STREAM } });
+    spawnSync(process.execPath, args, { stdio: ['ignore', 'ignore', fd], env: { JOURNAL_STREAM } });
   closeSync(fd);
   assert.match(readFileSync(path, 'utf8'), /^<3>\{"level":50,.*"broken"\}\n\{"level":50,.*\n$/);
 });

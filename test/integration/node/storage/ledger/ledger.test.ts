@@ -24,8 +24,8 @@ describe('the ledger over its socket', () => {
   it('records and returns events unchanged', async () => {
     const client = ledger.client();
     const given = draft('thing/1', { reason: 'Grüße', payload: Buffer.from([0, 1, 255]) });
-    const answer = await client.append([given], { stream: 'thing/1', version: 0 });
-    const [stored] = await client.read(answer.first, 1);
+    const result = await client.append([given], { stream: 'thing/1', version: 0 });
+    const [stored] = await client.read(result.first, 1);
     assert.deepEqual(Buffer.from(stored!.hash), sha256Digest(encodeCanonical(stored!)));
     assert.deepEqual(Buffer.from(stored!.payload), given.payload);
     const { node, publicKey } = await client.identity();
@@ -35,7 +35,7 @@ describe('the ledger over its socket', () => {
       (await client.readStream('thing/1')).map((e) => e.version),
       [1],
     );
-    assert.equal((await client.head()).position, answer.last);
+    assert.equal((await client.head()).position, result.last);
     assert.equal((await client.status()).mode, 'single');
     assert.equal((await client.status()).writable, true);
   });
@@ -99,13 +99,13 @@ describe('the ledger over its socket', () => {
 
   it('keeps snapshots and returns a signed head', async () => {
     const client = ledger.client();
-    const at = await client.head();
-    await client.snapshots.save('rules', at, Buffer.from('state'));
+    const head = await client.head();
+    await client.snapshots.save('rules', head, Buffer.from('state'));
     assert.equal(Buffer.from((await client.snapshots.load('rules'))!.data).toString(), 'state');
     assert.equal(await client.snapshots.load('none'), null);
     const large = new Uint8Array(SNAPSHOT_BYTES_MAX + 1);
-    await assert.rejects(client.snapshots.save('rules', at, large), { code: 'too-large' });
-    assert.equal((await client.signExport()).position, at.position);
+    await assert.rejects(client.snapshots.save('rules', head, large), { code: 'too-large' });
+    assert.equal((await client.signExport()).position, head.position);
     assert.deepEqual(await client.checkpoints(1n, 10), []);
   });
 
@@ -148,10 +148,10 @@ describe('a restart of the ledger', () => {
         wanted = 40n + 10n * round;
         reached = Promise.withResolvers<void>();
         await ledger.stop();
-        const waiting = Array.from({ length: 10 }, () => client.append([draft('thing/1')], 'any'));
+        const appends = Array.from({ length: 10 }, () => client.append([draft('thing/1')], 'any'));
         await ledger.start();
-        const answers = await Promise.all(waiting);
-        assert.equal(answers.length, 10);
+        const results = await Promise.all(appends);
+        assert.equal(results.length, 10);
         await reached.promise;
       }
       subscription.stop();

@@ -30,7 +30,7 @@ async function record(...ids: string[]): Promise<void> {
   await ledger.append(drafts, 'any');
 }
 
-/** The position from which models that start now request events. */
+/** Starts new read models, and returns them with the position from which they requested events. */
 async function startedFrom(): Promise<{ from: bigint; models: ReadModels }> {
   let from = 0n;
   const models = new ReadModels();

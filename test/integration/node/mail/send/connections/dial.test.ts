@@ -34,7 +34,7 @@ function dns(records: Records): (domain: string, type: string) => Promise<unknow
 const route = createRouter([]);
 const HERE = '127.0.0.1';
 
-interface Wanted {
+interface DialSetup {
   readonly blockLocalAddresses?: boolean;
   readonly avoid?: string[];
   readonly policy?: StsPolicy;
@@ -42,8 +42,8 @@ interface Wanted {
   readonly source?: SourceAddressOptions;
 }
 
-async function dialTo(domain: string, records: Records, port: number, wanted: Wanted = {}) {
-  const { blockLocalAddresses = false, avoid: excludedServers = [], policy, own: ownHost, source } = wanted;
+async function dialTo(domain: string, records: Records, port: number, setup: DialSetup = {}) {
+  const { blockLocalAddresses = false, avoid: excludedServers = [], policy, own: ownHost, source } = setup;
   const policies = policy ? { getPolicy: async () => policy } : null;
   const dial: Dial = createDial(
     { resolveRecords: dns(records), blockLocalAddresses, policies, dns: null, ownHost },
@@ -57,8 +57,8 @@ async function dialTo(domain: string, records: Records, port: number, wanted: Wa
   return dialled;
 }
 
-async function expectDialError(domain: string, records: Records, port: number, wanted: Wanted = {}) {
-  const error = await dialTo(domain, records, port, wanted).catch((e: unknown) => e);
+async function expectDialError(domain: string, records: Records, port: number, setup: DialSetup = {}) {
+  const error = await dialTo(domain, records, port, setup).catch((e: unknown) => e);
   assert.ok(error instanceof DialError);
   return error.result;
 }
@@ -119,9 +119,9 @@ describe('without a row in the mailer table', () => {
   it('a DNS failure is temporary', async () => {
     const { port } = await ownHop();
     for (const code of ['ETIMEOUT', 'ESERVFAIL']) {
-      const answer = await expectDialError('o.example', { 'MX o.example': code }, port);
-      assert.equal(answer.outcome, 'deferred', code);
-      assert.equal(answer.status, '4.4.3', code);
+      const result = await expectDialError('o.example', { 'MX o.example': code }, port);
+      assert.equal(result.outcome, 'deferred', code);
+      assert.equal(result.status, '4.4.3', code);
     }
   });
 
@@ -135,23 +135,23 @@ describe('without a row in the mailer table', () => {
       [`[${HERE}]`, {}],
     ];
     for (const [domain, records] of cases) {
-      const answer = await expectDialError(domain, records, hop.port, { blockLocalAddresses: true });
-      assert.equal(answer.outcome, 'refused', JSON.stringify(records));
-      assert.equal(answer.status, '5.1.2', JSON.stringify(records));
-      assert.match(answer.text, /127\.0\.0\.1.*loopback/);
+      const result = await expectDialError(domain, records, hop.port, { blockLocalAddresses: true });
+      assert.equal(result.outcome, 'refused', JSON.stringify(records));
+      assert.equal(result.status, '5.1.2', JSON.stringify(records));
+      assert.match(result.text, /127\.0\.0\.1.*loopback/);
     }
     assert.equal(hop.sessions, 0);
   });
 
-  it('but the message waits while another of its hosts cannot be looked up', async () => {
+  it('an MX at an unusable address only defers the message while another MX cannot be looked up', async () => {
     const { port } = await ownHop();
     const records: Records = {
       'MX o.example': mx(['m.example', 1], ['n.example', 2]),
       'A m.example': [HERE],
       'A n.example': 'ESERVFAIL',
     };
-    const answer = await expectDialError('o.example', records, port, { blockLocalAddresses: true });
-    assert.equal(answer.outcome, 'deferred');
+    const result = await expectDialError('o.example', records, port, { blockLocalAddresses: true });
+    assert.equal(result.outcome, 'deferred');
   });
 });
 
@@ -172,12 +172,12 @@ describe('an MX that is the gateway itself', () => {
     ];
     for (const [own, records] of cases) {
       for (const blockLocalAddresses of [true, false]) {
-        const answer = await expectDialError('o.example', { ...hosts, ...records }, hop.port, {
+        const result = await expectDialError('o.example', { ...hosts, ...records }, hop.port, {
           own,
           blockLocalAddresses,
         });
-        assert.equal(answer.outcome, 'deferred', JSON.stringify(records));
-        assert.equal(answer.status, '4.4.6', JSON.stringify(records));
+        assert.equal(result.outcome, 'deferred', JSON.stringify(records));
+        assert.equal(result.status, '4.4.6', JSON.stringify(records));
       }
     }
     assert.equal(hop.sessions + backup.sessions, 0);
@@ -212,13 +212,13 @@ describe('the source address of connections', () => {
       'AAAA a.example': [`::ffff:${HERE}`],
     };
     const ipv4 = { source: { ipVersions: 'ipv4' } } as const;
-    const answers = [
+    const results = [
       await expectDialError('o.example', records, hop.port, ipv4),
       await expectDialError('o.example', { 'A o.example': [HERE] }, hop.port, {
         source: { ipVersions: 'ipv6' },
       }),
     ];
-    for (const { outcome, text } of answers)
+    for (const { outcome, text } of results)
       assert.match(`${outcome} ${text}`, /^deferred .*send\.ipVersions/);
     assert.equal(hop.sessions, 0);
     const dialled = await dialTo('o.example', { ...records, 'A b.example': [HERE] }, hop.port, ipv4);
@@ -239,12 +239,12 @@ describe('with an enforced MTA-STS policy', () => {
     assert.equal((await dialTo('o.example', records, port)).requirement.kind, 'none');
   });
 
-  it('mail waits if it lists none of them', async () => {
+  it('mail waits if the policy lists none of the MX hosts', async () => {
     const hop = await ownHop();
     for (const records of [hosts, { ...hosts, 'MX o.example': mx(['evil.example', 1]) }]) {
-      const answer = await expectDialError('o.example', records, hop.port, { policy });
-      assert.equal(answer.outcome, 'deferred');
-      assert.match(answer.text, /MTA-STS/);
+      const result = await expectDialError('o.example', records, hop.port, { policy });
+      assert.equal(result.outcome, 'deferred');
+      assert.match(result.text, /MTA-STS/);
     }
     assert.equal(hop.sessions, 0);
   });

@@ -60,7 +60,7 @@ describe('the directory', () => {
     assert.doesNotMatch(output, /^pgp/im);
   });
 
-  it('finds them under any base, and each entry by its name', async () => {
+  it('finds users under any base, and each entry by its name', async () => {
     for (const base of ['o=keys', 'dc=example,dc=org', 'ou=People,o=Example\\, Inc.'])
       assert.deepEqual(await searchAddresses(`(mail=${ALICE})`, base), [ALICE]);
     const { output } = await ldapsearch('-b', `mail=${ALICE},o=keys`, '-s', 'base', 'cn');
@@ -92,7 +92,7 @@ describe('the directory', () => {
     ]);
     const many = Array.from({ length: 21 }, (_, i) => `(mail=p${i}@example.org)`).join('');
     const { code, output } = await ldapsearch('-b', '', `(|${many})`);
-    assert.equal(code, 11, output);
+    assert.equal(code, 11, output); // adminLimitExceeded
     assert.match(output, /at most 20 addresses/);
     assert.equal((await ldapsearch('-b', '', '-z', '1', `(|(mail=${ALICE})(mail=${BERT}))`)).code, 4);
   });
@@ -107,13 +107,13 @@ describe('the directory', () => {
   it('supports implicit TLS and StartTLS', async () => {
     const env = { LDAPTLS_CACERT: directory.authority };
     const rest = ['-b', '', `(mail=${ALICE})`, 'mail'];
-    const later = await runProgram('ldapsearch', ['-x', '-LLL', '-ZZ', '-H', url(), ...rest], env);
-    const start = await runProgram(
+    const startTls = await runProgram('ldapsearch', ['-x', '-LLL', '-ZZ', '-H', url(), ...rest], env);
+    const implicitTls = await runProgram(
       'ldapsearch',
       ['-x', '-LLL', '-H', `ldaps://127.0.0.1:${directory.tlsPort}`, ...rest],
       env,
     );
-    for (const { output } of [later, start]) assert.match(output, /^mail: alice@example\.org$/m);
+    for (const { output } of [startTls, implicitTls]) assert.match(output, /^mail: alice@example\.org$/m);
   });
 
   it('rejects passwords and changes with the right result code', async () => {

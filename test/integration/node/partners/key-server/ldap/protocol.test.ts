@@ -53,7 +53,7 @@ const search = (id: number, filter: Der): Buffer => {
 const startTls = message(7, tlv(0x77, tlv(0x80, Buffer.from(START_TLS))));
 
 /** The tags and result codes of the responses, until the server closes the connection. */
-function answersTo(port: number, pieces: readonly Buffer[]): Promise<string[]> {
+function readResponses(port: number, pieces: readonly Buffer[]): Promise<string[]> {
   return new Promise((resolve, reject) => {
     const socket = connect(port, '127.0.0.1');
     let bytes = Buffer.alloc(0);
@@ -86,7 +86,7 @@ describe('the LDAP protocol', () => {
   });
   after(() => directory?.stop());
   const unbind = message(9, tlv(0x42));
-  const sendRequests = (...pieces: Buffer[]): Promise<string[]> => answersTo(directory.port, pieces);
+  const sendRequests = (...pieces: Buffer[]): Promise<string[]> => readResponses(directory.port, pieces);
 
   it('accepts fragmented and pipelined messages, and answers them in order', async () => {
     const all = Buffer.concat([
@@ -99,7 +99,7 @@ describe('the LDAP protocol', () => {
     assert.deepEqual(await sendRequests(...[...all].map((byte) => Buffer.of(byte))), wanted);
   });
 
-  it('disconnects a client that does not speak it', async () => {
+  it('disconnects a client that does not speak LDAP', async () => {
     const deep = Array.from({ length: 100 }).reduce<Der>(
       (inside) => context(2, inside),
       equal('a@b.example'),
