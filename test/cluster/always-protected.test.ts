@@ -52,7 +52,7 @@ interface Sent {
   spoolId: string;
   to: string[];
   references: string[];
-  /** Its sender asked for protection, or it continues a message for which she did. */
+  /** The sender asked for protection, for this message or for an earlier one in its thread. */
   isConfidential: boolean;
   protectedFor: string[];
 }
@@ -122,7 +122,7 @@ async function send(to: string[], subject: string, parent?: Sent, headers = '') 
   return `${message.secret} "${subject}" to ${to}`;
 }
 
-/** It gets no replies, which would make their common subject a hidden one too. */
+/** These messages get no replies: a reply would cause the subject that all replies share to be hidden too. */
 async function sendHidden(subject: string, headers = '') {
   const encoded = `=?utf-8?b?${Buffer.from(subject).toString('base64')}?=`;
   const to = [pick(PATIENTS)];
@@ -175,13 +175,13 @@ const STEPS = {
     const parent = pick(sent);
     const [from] = parent.to;
     const thread = (ids: string[]) => `In-Reply-To: ${ids.at(-1)}\r\nReferences: ${ids.join(' ')}\r\n`;
-    const answer = await pair.send(pick(pair.cluster.gateways), [ALICE], {
+    const incomingReply = await pair.send(pick(pair.cluster.gateways), [ALICE], {
       from,
       subject: 'Re: Results',
       headers: thread(parent.references),
     });
     await pair.processed();
-    return send([from!], 'Re: Results', parent, thread([...parent.references, answer.messageId]));
+    return send([from!], 'Re: Results', parent, thread([...parent.references, incomingReply.messageId]));
   },
   forward() {
     const parent = pick(sent);
@@ -194,7 +194,7 @@ const STEPS = {
     hiddenSubjects.push({ name, subject });
     return sendHidden(subject, 'X-Classification: secret\r\n');
   },
-  /** Nothing but the subject ties it to the original. */
+  /** Sends a follow-up that is linked to the original only by its subject. */
   async repeatSubject() {
     await conversationsCopied();
     return sendHidden(pick(FOLLOW_UPS).replace('%', pick(hiddenSubjects).subject));
@@ -318,7 +318,7 @@ function* sequence(): Generator<keyof typeof STEPS> {
   yield 'deliver';
 }
 
-it('no protected text leaves readable, and every PDF opens with a password that the sender was told', async () => {
+it('no protected text is sent unencrypted, and every PDF opens with a password that was sent to the sender', async () => {
   for (const step of sequence()) {
     history.push(`${step} ${await STEPS[step]()}`);
     await checkInvariants();

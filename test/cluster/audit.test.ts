@@ -93,7 +93,7 @@ it('records an edit once when the whole gateway restarts', async () => {
   assert.match(edit!.payload, /restarted\.example/);
 });
 
-it('says what an export lacks without a majority, and records an edit of that time later', async () => {
+it('marks an export as incomplete without a majority, and records an edit made meanwhile once the majority is back', async () => {
   await cluster.init();
   standby = await cluster.join('standby', voter);
   await cluster.waitUntilHealthy(standby);
@@ -132,7 +132,7 @@ it('says what an export lacks without a majority, and records an edit of that ti
   assert.equal(late?.actor, 'host/gw-2');
   assert.equal(earlier.length, 3);
   assert.ok(late!.atMs < restartedAtMs && late!.payload.includes('offline.example'));
-  // Only if the standby has responded.
+  // The export is complete only once the standby has responded.
   await until(
     async () => !(await run(voter, 'audit', 'export', file)).includes('INCOMPLETE'),
     WITHIN_MS,
@@ -140,7 +140,7 @@ it('says what an export lacks without a majority, and records an edit of that ti
   );
 });
 
-it('names a gateway that is down, and still shows its key after its removal', async () => {
+it('reports a gateway that is down as missing from the export, and still lists its signing key after its removal', async () => {
   const { node } = JSON.parse(await run(standby, 'audit', 'key', '--json')) as GatewaySigningKey;
   await standby.stop();
   const isNamed = async () => JSON.stringify(await voter.admin.query('logExport.missing')).includes(node);

@@ -51,7 +51,7 @@ let cluster: ScratchCluster;
 let voter: Gateway;
 let standby: Gateway;
 let files: ServerFiles;
-let world: TlsCa;
+let publicCa: TlsCa;
 let resolver: Resolver;
 let pebble: ChildProcess;
 let exchange: ExchangeOnline;
@@ -76,17 +76,17 @@ before(async () => {
   );
   ports = { acme, challenge, unused };
   files = serverFiles();
-  world = tlsCa('World');
+  publicCa = tlsCa('World');
   const records = Object.values(TENANTS).map(
     ({ gatewayName }) => `${gatewayName}. 60 IN A ${STANDBY_ADDRESS}`,
   );
   resolver = await startResolver([{ zone: 'example', signed: false, records }]);
   const lifetimeS = (45 * DAY_MS) / 1000;
   pebble = startPebble(files, ports, { resolver: resolver.server, managementPort, lifetimeS });
-  exchange = await exchangeOnline(world, [CONTOSO, FABRIKAM], [await readPebbleRoot(managementPort)]);
+  exchange = await exchangeOnline(publicCa, [CONTOSO, FABRIKAM], [await readPebbleRoot(managementPort)]);
   exchange.restricted.add(CONTOSO).add(FABRIKAM);
-  const tlsCaFile = join(world.folder, 'world.pem');
-  writeFileSync(tlsCaFile, world.root);
+  const tlsCaFile = join(publicCa.folder, 'world.pem');
+  writeFileSync(tlsCaFile, publicCa.root);
   // No retry is due during the test, so deferred mail leaves only because the certificate has changed.
   const send = { tlsCaFile, retryAfterMs: [HOUR_MS] };
   cluster = await ScratchCluster.start({
@@ -108,7 +108,7 @@ after(async () => {
   await cluster?.remove();
   await exchange?.close();
   await resolver?.stop();
-  world?.remove();
+  publicCa?.remove();
   files?.remove();
 });
 
@@ -130,7 +130,7 @@ function order(name: TenantName, ...more: string[]) {
 }
 
 function upload(on: Gateway, name: TenantName, host: string, days: number): Promise<unknown> {
-  const { key, cert } = world.issue([host], { days });
+  const { key, cert } = publicCa.issue([host], { days });
   return on.admin.mutate('cloud.setCertificate', { name, pem: key + cert });
 }
 

@@ -24,8 +24,8 @@ const SECRET = 'the diagnosis is 4711';
 
 let ca: TestCa;
 let cluster: ScratchCluster;
-let stays: Gateway;
-let dies: Gateway;
+let survivor: Gateway;
+let victim: Gateway;
 let inside: NextHop;
 let busy: NextHop;
 let partner: NextHop;
@@ -33,8 +33,8 @@ let partner: NextHop;
 const waitUntil = (condition: () => boolean | Promise<boolean>): Promise<void> =>
   until(condition, 120_000, () => cluster.output());
 
-const write = (to: string[]): Promise<string> =>
-  submit(dies.insidePort, {
+const sendTo = (to: string[]): Promise<string> =>
+  submit(victim.insidePort, {
     from: ALICE,
     to,
     mail: `From: ${ALICE}\r\nTo: ${to.join(', ')}\r\nSubject: hello\r\n\r\n${SECRET}\r\n`,
@@ -59,13 +59,13 @@ before(async () => {
   // The gateway that stays finds a wrong certificate for one domain, and has no approved route for the other.
   cluster = await ScratchCluster.start({ settings: settingsWith(partner, 'wrong.example') });
   await cluster.init();
-  stays = cluster.first;
-  dies = await cluster.join('gateway', stays, settingsWith(busy, '*g.example'));
-  await cluster.waitUntilHealthy(dies);
+  survivor = cluster.first;
+  victim = await cluster.join('gateway', survivor, settingsWith(busy, '*g.example'));
+  await cluster.waitUntilHealthy(victim);
   const encrypt = (...methods: string[]) => ({ do: 'encrypt', methods, otherwise: 'clear' });
   const archive = { deliverTo: 'archive@example.org', actions: [{ do: 'nothing' }] };
   const content = { words: ['diagnosis'], unreadable: 'hold' };
-  await publishRules(stays, [
+  await publishRules(survivor, [
     {
       name: 'Review',
       when: { all: [{ recipient: 'review.example' }, { content }] },
@@ -78,9 +78,9 @@ before(async () => {
     },
     { name: 'Rest', when: { always: true }, passes: [{ actions: [encrypt('tls')] }] },
   ] as RuleSet['rules']);
-  await addDomain(stays, 'example.org');
-  await cluster.waitForDomain(dies, 'example.org');
-  await waitUntil(() => [stays, dies].every(({ layout }) => existsSync(layout.spoolPolicy)));
+  await addDomain(survivor, 'example.org');
+  await cluster.waitForDomain(victim, 'example.org');
+  await waitUntil(() => [survivor, victim].every(({ layout }) => existsSync(layout.spoolPolicy)));
 });
 after(async () => {
   await cluster?.remove();
@@ -89,33 +89,33 @@ after(async () => {
 });
 
 it('previews a message that another gateway has quarantined', async () => {
-  await waitUntil(() => write(['bob@review.example']).then(Boolean, () => false));
+  await waitUntil(() => sendTo(['bob@review.example']).then(Boolean, () => false));
   const listQuarantined = async () =>
-    (await stays.admin.query<{ rows: QuarantineRow[] }>('queue.heldEverywhere', {})).rows;
+    (await survivor.admin.query<{ rows: QuarantineRow[] }>('queue.heldEverywhere', {})).rows;
   await waitUntil(async () => (await listQuarantined()).length === 1);
   const { holdId } = (await listQuarantined())[0]!;
-  await stays.admin.mutate('queue.setPreview', { enabled: true, reason: 'test' });
-  const { parts } = await stays.admin.mutate<MessagePreview>('queue.preview', { holdId, reason: 'test' });
+  await survivor.admin.mutate('queue.setPreview', { enabled: true, reason: 'test' });
+  const { parts } = await survivor.admin.mutate<MessagePreview>('queue.preview', { holdId, reason: 'test' });
   assert.match(parts[0]?.text ?? '', new RegExp(SECRET));
 });
 
-it('keeps messages bound after a takeover: they take the next method or bounce, and never leave unencrypted', async () => {
-  await write(['bob@wrong.example', 'pat@missing.example']);
-  const { shadow } = stays.layout;
+it('keeps messages bound to verified TLS after a takeover: they use the next method or bounce, and are never sent unencrypted', async () => {
+  await sendTo(['bob@wrong.example', 'pat@missing.example']);
+  const { shadow } = survivor.layout;
   const notes = (): string =>
     readdirSync(shadow, { recursive: true, encoding: 'utf8' })
       .filter((name) => name.endsWith('progress.jsonl'))
       .map((name) => readFileSync(join(shadow, name), 'utf8'))
       .join();
-  // The holder knows of the binding, and that the archive copy has left.
+  // The survivor's shadow copy records the binding to TLS, and that the archive copy was delivered.
   const isComplete = (note: string): boolean => note.includes('bound pat@') && /\.[0-9a-f]{12}"/.test(note);
   await waitUntil(() => notes().split('\n').some(isComplete));
-  await killAll(dies);
+  await killAll(victim);
   const toAlice = (pattern: RegExp): boolean => textsFor(inside, ALICE).some((text) => pattern.test(text));
   await waitUntil(() => toAlice(/pat@missing\.example.*Status: 5\.7\.10/s) && toAlice(/Password: /));
   await partner.close();
   partner = await nextHop({ tls: ca.server('IP:127.0.0.1') }, partner.port);
-  await waitUntil(() => partner.mails.length > 0 && readdirSync(stays.layout.queueReady).length === 0);
+  await waitUntil(() => partner.mails.length > 0 && readdirSync(survivor.layout.queueReady).length === 0);
   const [pdf = '', ...more] = textsFor(partner, 'bob@wrong.example');
   assert.match(pdf, /application\/pdf/);
   assert.ok(!pdf.includes(SECRET));

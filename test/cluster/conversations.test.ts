@@ -53,7 +53,7 @@ it('encrypts replies on a gateway that joined later and has lost its majority', 
   assert.match((await send(second, 'Lunch')).text, /The secret text/);
 });
 
-it('encrypts the reply to a decrypted message on a gateway that has never heard of it', async (t) => {
+it('encrypts the reply to a decrypted message on a gateway that has no record of that message', async (t) => {
   const pair = await handoverPair();
   const partner = opensslPartner(PATIENT);
   t.after(async () => {

@@ -79,10 +79,21 @@ async function assertRepliesAreDecrypted(on: Gateway): Promise<void> {
     'to.pem',
     certificates.find((pem) => /Key Encipherment/.test(describeCertificate(pem))),
   );
-  const words = ['cms', '-encrypt', '-aes256', '-from', BOB, '-to', DORA, '-subject', 'reply', certificate];
+  const encryptArgs = [
+    'cms',
+    '-encrypt',
+    '-aes256',
+    '-from',
+    BOB,
+    '-to',
+    DORA,
+    '-subject',
+    'reply',
+    certificate,
+  ];
   const armour = gnupg.run(['--armor', '--encrypt', '--recipient', DORA], openPgp);
   for (const mail of [
-    bob.run(words, `Content-Type: text/plain\r\n\r\n${smime}\r\n`).toString('latin1'),
+    bob.run(encryptArgs, `Content-Type: text/plain\r\n\r\n${smime}\r\n`).toString('latin1'),
     `From: ${BOB}\nTo: ${DORA}\nSubject: reply\n\n${armour}`,
   ])
     await submit(on.outsidePort, { from: BOB, to: [DORA], mail: mail.replace(/\r?\n/g, '\r\n') });
@@ -123,7 +134,7 @@ describe('a pair that loses its voter while the standby is out of date', () => {
     await cluster.alone(standby);
   });
 
-  it('lists the missed events after the rejoin, and does not let them go unnoticed', async () => {
+  it('lists the missed events after the rejoin, and refuses to dismiss them while they contain unmerged keys', async () => {
     await succeeds(run(voter, 'cluster', 'join', ...(await cluster.token('auto', standby))));
     await voter.start();
     await eventually(

@@ -32,11 +32,11 @@ const LATER = '451 4.2.0 not now';
 const DEFERRED = ['first', 'second', 'third'];
 
 let cluster: ScratchCluster;
-let stays: Gateway;
-let leaves: Gateway;
-let ofStays: NextHop;
-let ofLeaves: NextHop;
-let ofSender: NextHop;
+let remaining: Gateway;
+let leaving: Gateway;
+let remainingHop: NextHop;
+let leavingHop: NextHop;
+let senderHop: NextHop;
 
 const settingsWith = (hop: NextHop, forSender = hop): Record<string, object> => ({
   send: {
@@ -48,38 +48,38 @@ const settingsWith = (hop: NextHop, forSender = hop): Record<string, object> => 
 });
 
 before(async () => {
-  ofStays = await nextHop();
-  ofLeaves = await nextHop({ on: (line) => (line.startsWith('RCPT') ? LATER : undefined) });
-  ofSender = await nextHop();
-  cluster = await ScratchCluster.start({ settings: settingsWith(ofStays, ofSender) });
+  remainingHop = await nextHop();
+  leavingHop = await nextHop({ on: (line) => (line.startsWith('RCPT') ? LATER : undefined) });
+  senderHop = await nextHop();
+  cluster = await ScratchCluster.start({ settings: settingsWith(remainingHop, senderHop) });
   await cluster.init();
-  stays = cluster.first;
-  leaves = await cluster.join('gateway', stays, settingsWith(ofLeaves));
-  for (const domain of [GIVEN_UP, DOMAIN]) await addDomain(stays, domain);
+  remaining = cluster.first;
+  leaving = await cluster.join('gateway', remaining, settingsWith(leavingHop));
+  for (const domain of [GIVEN_UP, DOMAIN]) await addDomain(remaining, domain);
   await publish([
     { name: 'by hand', when: { recipient: 'byhand@*' }, passes: [{ actions: [{ do: 'hold' }] }] },
     REVIEW,
     REST,
   ]);
-  await cluster.waitForDomain(leaves, DOMAIN);
-  await cluster.waitUntilHealthy(stays);
+  await cluster.waitForDomain(leaving, DOMAIN);
+  await cluster.waitUntilHealthy(remaining);
   await until(
-    () => existsSync(leaves.layout.spoolPolicy),
+    () => existsSync(leaving.layout.spoolPolicy),
     WITHIN_MS,
     () => cluster.output(),
   );
 });
 after(async () => {
   await cluster?.remove();
-  await ofStays.close();
-  await ofLeaves.close();
-  await ofSender.close();
+  await remainingHop.close();
+  await leavingHop.close();
+  await senderHop.close();
 });
 
 async function publish(rules: RuleSet['rules']): Promise<void> {
-  const { version } = await stays.admin.query<{ version: number }>('policy.state');
-  await stays.admin.mutate('policy.saveDraft', { book: { version: 1, commands: {}, rules }, version });
-  await stays.admin.mutate('policy.publish', { version: version + 1, reason: 'test' });
+  const { version } = await remaining.admin.query<{ version: number }>('policy.state');
+  await remaining.admin.mutate('policy.saveDraft', { book: { version: 1, commands: {}, rules }, version });
+  await remaining.admin.mutate('policy.publish', { version: version + 1, reason: 'test' });
 }
 
 /** Retries until the listener knows the domain. */
@@ -87,7 +87,7 @@ async function submitMessage(subject: string, ...names: string[]): Promise<void>
   const to = names.map((name) => (name.includes('@') ? name : `${name}@${DOMAIN}`));
   const mail = `From: a@partner.example\r\nSubject: ${subject}.\r\n\r\n${subject}\r\n`;
   const sent = (): Promise<boolean> =>
-    submit(leaves.outsidePort, { from: 'a@partner.example', to, mail }).then(Boolean, () => false);
+    submit(leaving.outsidePort, { from: 'a@partner.example', to, mail }).then(Boolean, () => false);
   await until(sent, WITHIN_MS, () => cluster.output());
 }
 
@@ -113,29 +113,29 @@ describe('a gateway that is removed while it is running', () => {
     await submitMessage('released', 'review');
     let last = '';
     const isSettled = async (): Promise<boolean> => {
-      const rows = await leaves.admin.query<QueueRow[]>('queue.list');
-      const waiting = await listQuarantined(leaves);
-      last = JSON.stringify([rows, waiting]);
-      return rows.length === 6 && !rows.some((row) => row.isUnprocessed) && waiting.length === 3;
+      const rows = await leaving.admin.query<QueueRow[]>('queue.list');
+      const quarantined = await listQuarantined(leaving);
+      last = JSON.stringify([rows, quarantined]);
+      return rows.length === 6 && !rows.some((row) => row.isUnprocessed) && quarantined.length === 3;
     };
     await until(isSettled, WITHIN_MS, () => `${last}\n${cluster.output()}`);
-    const rows = await leaves.admin.query<QueueRow[]>('queue.list');
+    const rows = await leaving.admin.query<QueueRow[]>('queue.list');
     const { queueId } = rows.find(({ recipients }) => recipients.includes(`stopped@${DOMAIN}`))!;
-    await succeeds(cli(leaves.settingsFile, 'queue', 'stop', queueId, '--reason', 'wrong price'));
-    await succeeds(cli(leaves.settingsFile, 'queue', 'bounce', '--domain', GIVEN_UP, '--reason', 'closed'));
+    await succeeds(cli(leaving.settingsFile, 'queue', 'stop', queueId, '--reason', 'wrong price'));
+    await succeeds(cli(leaving.settingsFile, 'queue', 'bounce', '--domain', GIVEN_UP, '--reason', 'closed'));
     // The other gateway's rules would quarantine the released message, and deliver the quarantined ones.
-    const { holdId } = (await listQuarantined(leaves)).find(({ rule }) => rule === REVIEW.name)!;
-    await leaves.admin.mutate('queue.actOnHeld', {
+    const { holdId } = (await listQuarantined(leaving)).find(({ rule }) => rule === REVIEW.name)!;
+    await leaving.admin.mutate('queue.actOnHeld', {
       act: 'pastRule',
       holdIds: [holdId],
       reason: 'read',
       text: '',
     });
     await publish([REVIEW, REST]);
-    const command = runningCommand(stays, 'cluster', 'remove', 'gw-2', '--reason', 'old machine');
+    const command = runningCommand(remaining, 'cluster', 'remove', 'gw-2', '--reason', 'old machine');
     await command.waitForOutput(/continues even if you interrupt this command/);
     await command.kill();
-    const { members } = await cluster.alone(stays);
+    const { members } = await cluster.alone(remaining);
     assert.deepEqual(
       members.map(({ name }) => name),
       ['gw-1'],
@@ -145,56 +145,56 @@ describe('a gateway that is removed while it is running', () => {
       .concat('released review')
       .sort();
     await until(
-      () => listDeliveries(ofStays).length >= all.length,
+      () => listDeliveries(remainingHop).length >= all.length,
       WITHIN_MS,
-      () => `${listDeliveries(ofStays)}\n${cluster.output()}`,
+      () => `${listDeliveries(remainingHop)}\n${cluster.output()}`,
     );
-    assert.deepEqual(listDeliveries(ofStays), all);
-    assert.deepEqual(ofLeaves.mails, []);
+    assert.deepEqual(listDeliveries(remainingHop), all);
+    assert.deepEqual(leavingHop.mails, []);
     await assert.rejects(
-      submit(leaves.outsidePort, { from: 'a@b.example', to: [`b@${DOMAIN}`], mail: 'x' }),
+      submit(leaving.outsidePort, { from: 'a@b.example', to: [`b@${DOMAIN}`], mail: 'x' }),
       /421/,
     );
   });
 
   it('hands its quarantined messages to the other gateway, where they can be released', async () => {
     await until(
-      async () => (await listQuarantined(stays)).length === 2,
+      async () => (await listQuarantined(remaining)).length === 2,
       WITHIN_MS,
       () => cluster.output(),
     );
-    for (const { holdId } of await listQuarantined(stays))
-      await stays.admin.mutate('queue.release', { holdId });
+    for (const { holdId } of await listQuarantined(remaining))
+      await remaining.admin.mutate('queue.release', { holdId });
     const expected = ['both byhand', 'waits byhand'];
     await until(
-      () => expected.every((delivery) => listDeliveries(ofStays).includes(delivery)),
+      () => expected.every((delivery) => listDeliveries(remainingHop).includes(delivery)),
       WITHIN_MS,
-      () => `${listDeliveries(ofStays)}\n${cluster.output()}`,
+      () => `${listDeliveries(remainingHop)}\n${cluster.output()}`,
     );
-    assert.equal(listDeliveries(ofStays).length, 7);
-    assert.deepEqual(ofLeaves.mails, []);
+    assert.equal(listDeliveries(remainingHop).length, 7);
+    assert.deepEqual(leavingHop.mails, []);
   });
 
   it('hands the bounce for a whole domain to the other gateway when its own report is deferred', async () => {
     await until(
-      () => ofSender.mails.length > 0,
+      () => senderHop.mails.length > 0,
       WITHIN_MS,
       () => cluster.output(),
     );
     assert.deepEqual(
-      ofSender.mails.map(({ raw, to }) => [to, raw.includes(`b@${GIVEN_UP}`)]),
+      senderHop.mails.map(({ raw, to }) => [to, raw.includes(`b@${GIVEN_UP}`)]),
       [[['a@partner.example'], true]],
     );
   });
 
   it('keeps on hold what an operator has put on hold', async () => {
-    const [row, ...others] = (await stays.admin.query<QueueRow[]>('queue.list')).filter(
+    const [row, ...others] = (await remaining.admin.query<QueueRow[]>('queue.list')).filter(
       ({ nextAttemptMs }) => nextAttemptMs === null,
     );
     assert.deepEqual(others, []);
-    await succeeds(cli(stays.settingsFile, 'queue', 'retry', row!.queueId));
+    await succeeds(cli(remaining.settingsFile, 'queue', 'retry', row!.queueId));
     await until(
-      () => listDeliveries(ofStays).includes('stopped stopped'),
+      () => listDeliveries(remainingHop).includes('stopped stopped'),
       WITHIN_MS,
       () => cluster.output(),
     );

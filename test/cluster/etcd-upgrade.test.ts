@@ -87,7 +87,7 @@ it('starts the program whose version it has checked', () => {
   assert.equal(readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')[0], join(folder, 'etcd'));
 });
 
-it('finds the version of data without a record, without a log, or with a damaged database', async () => {
+it('finds the version of the data without a version file, without a log, or with a damaged database', async () => {
   const { version } = original;
   const clusterVersion = { ...version, patch: 0 };
   await stopMember(cluster.first);
@@ -106,7 +106,7 @@ it('finds the version of data without a record, without a log, or with a damaged
   assert.deepEqual(readDataVersion(copy), { cluster: clusterVersion, lastRun: null });
 });
 
-it('refuses a jump on a voter, says why, and continues once the program is replaced', async () => {
+it('refuses to skip an etcd version on a voter, says why, and continues once the program is replaced', async () => {
   install(tooNew);
   await cluster.first.start();
   await showsRefusal('cluster');
@@ -115,7 +115,7 @@ it('refuses a jump on a voter, says why, and continues once the program is repla
   await allVote();
 });
 
-it('refuses a jump on a witness', async () => {
+it('refuses to skip an etcd version on a witness', async () => {
   await cluster.join();
   witness = await cluster.witness();
   await cluster.voting(3);
@@ -127,7 +127,7 @@ it('refuses a jump on a witness', async () => {
   await allVote();
 });
 
-it('upgrades one member at a time, and can go back only until the last one', {
+it('upgrades one member at a time, and allows a downgrade only until the last member is upgraded', {
   skip: NEXT_ETCD === undefined && 'SEALGATE_TEST_NEXT_ETCD is not set',
 }, async () => {
   const next = await checkEtcdBinary(NEXT_ETCD!);
@@ -156,7 +156,7 @@ it('upgrades one member at a time, and can go back only until the last one', {
   await allVote();
 });
 
-it('holds a recovery back until etcd can read the old data', async () => {
+it('delays a recovery until etcd can read the old data', async () => {
   const { first } = cluster;
   await addDomain(first, 'before-the-loss.example');
   await stopMember(cluster.gateways[1]!);

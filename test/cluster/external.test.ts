@@ -32,7 +32,7 @@ let callsBefore: Record<string, number>;
 const otherTenant = () => etcd.members.quorum({ prefix: '/tenants/' });
 const putKey = (key: string) =>
   otherTenant().txn({ compare: [], success: [{ type: 'put', key, value: Buffer.from('theirs') }] });
-const isThere = async (key: string): Promise<boolean> =>
+const keyExists = async (key: string): Promise<boolean> =>
   (await otherTenant().range({ key })).values.length === 1;
 
 /** The oldest event stored under the cluster's prefix. */
@@ -72,7 +72,7 @@ describe('an external etcd', () => {
     const { code, error } = await cli(cluster.first.settingsFile, 'cluster', 'init', '--external');
     assert.equal(code, 1);
     assert.match(error, /"\/tenants\/sealgate\/config\/theirs".*left as they are.*prefix of its own/);
-    assert.ok(await isThere('sealgate/config/theirs'));
+    assert.ok(await keyExists('sealgate/config/theirs'));
     assert.equal((await cluster.status(cluster.first)).mode, 'single');
     await otherTenant().txn({ compare: [], success: [{ type: 'delete', key: 'sealgate/config/theirs' }] });
   });
@@ -116,12 +116,12 @@ describe('an external etcd', () => {
     await cluster.waitForDomain(first!, 'from-the-second.example');
     assert.deepEqual(await etcd.operatorsCalls(), callsBefore);
     // The listener must also know the domain.
-    const isTaken = (): Promise<boolean> =>
+    const isAccepted = (): Promise<boolean> =>
       send(second!, 'before').then(
         () => true,
         () => false,
       );
-    await until(isTaken, KNOWN_MS, () => cluster.output());
+    await until(isAccepted, KNOWN_MS, () => cluster.output());
     const firstBefore = await firstKept();
     const isTrimmed = async (): Promise<boolean> => {
       extra += 1;
@@ -140,7 +140,7 @@ describe('an external etcd', () => {
   });
 
   it('keeps all unrelated keys, and receives no administrative calls', async () => {
-    assert.ok(await isThere('other/application'));
+    assert.ok(await keyExists('other/application'));
     const calls = Object.values(await etcd.operatorsCalls()); // Counted since its restart, so only the cluster's calls could be included.
     assert.ok(calls.length > 10 && calls.every((count) => count === 0));
   });

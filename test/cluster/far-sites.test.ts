@@ -13,30 +13,30 @@ import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
 
-const LENGTH_MS = 50; // One way, as between continents. A timer may fire a millisecond early.
+const LATENCY_MS = 50; // One way, as between continents. A timer may fire a millisecond early.
 const WITHIN_MS = 120_000;
 const TO = 'someone@known.example';
 let cluster: ScratchCluster;
 
 before(async () => {
-  const wires = new Wires({ lengthMs: LENGTH_MS });
+  const wires = new Wires({ lengthMs: LATENCY_MS });
   const settings = { spool: { shadow: 'require' } };
   cluster = await ScratchCluster.voters(3, { wires, settings });
 });
 after(() => cluster?.remove());
 
-async function send(by: Gateway, words: string): Promise<number> {
+async function send(by: Gateway, body: string): Promise<number> {
   const began = performance.now();
-  const mail = `From: a@b.example\r\nTo: ${TO}\r\nSubject: test\r\n\r\n${words}\r\n`;
+  const mail = `From: a@b.example\r\nTo: ${TO}\r\nSubject: test\r\n\r\n${body}\r\n`;
   await submit(by.outsidePort, { from: 'a@b.example', to: [TO], mail });
   const tookMs = performance.now() - began;
-  await by.arrival(TO, ({ text }) => text.includes(words));
+  await by.arrival(TO, ({ text }) => text.includes(body));
   return tookMs;
 }
 
-const waitUntilAccepted = (by: Gateway, words: string): Promise<void> =>
+const waitUntilAccepted = (by: Gateway, body: string): Promise<void> =>
   until(
-    () => send(by, words).then(Boolean, () => false),
+    () => send(by, body).then(Boolean, () => false),
     WITHIN_MS,
     () => cluster.output(),
   );
@@ -54,7 +54,7 @@ describe('gateways at distant sites', () => {
     for (const gateway of cluster.gateways) await waitUntilAccepted(gateway, 'until the domain is known');
     for (const gateway of cluster.gateways) {
       const tookMs = await send(gateway, 'across');
-      assert.ok(tookMs >= 1.8 * LENGTH_MS, `${tookMs} ms: no copy can have been there`);
+      assert.ok(tookMs >= 1.8 * LATENCY_MS, `${tookMs} ms: no copy can have been there`);
     }
   });
 

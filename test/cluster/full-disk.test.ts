@@ -40,15 +40,15 @@ after(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-const reply = (by: Gateway, words: string): Promise<string> => {
-  const mail = `From: a@b.example\r\nTo: ${TO}\r\nSubject: test\r\n\r\n${words}\r\n`;
+const reply = (by: Gateway, body: string): Promise<string> => {
+  const mail = `From: a@b.example\r\nTo: ${TO}\r\nSubject: test\r\n\r\n${body}\r\n`;
   return submit(by.outsidePort, { from: 'a@b.example', to: [TO], mail }).catch(
     (error: { response?: string }) => error.response ?? 'closed',
   );
 };
-const waitForReplyCode = (by: Gateway, words: string, code: string): Promise<void> =>
+const waitForReplyCode = (by: Gateway, body: string, code: string): Promise<void> =>
   until(
-    async () => (await reply(by, words)).startsWith(code),
+    async () => (await reply(by, body)).startsWith(code),
     WAIT_MS,
     () => `${code}\n${cluster.output()}`,
   );
@@ -57,7 +57,7 @@ it('keeps working without the full gateway, which loses nothing and recovers aut
   const full = third!;
   for (const gateway of cluster.gateways) await waitForReplyCode(gateway, 'before', '250');
   const etcdPath = etcdFolder(full.layout, 1);
-  const wasPid = findEtcdPid(etcdPath);
+  const originalPid = findEtcdPid(etcdPath);
   disk!.fill();
   await waitForReplyCode(full, 'refused', '421 4.3.1');
   // Changes fill the remaining space in etcd's preallocated files.
@@ -65,7 +65,7 @@ it('keeps working without the full gateway, which loses nothing and recovers aut
   const hasEtcdFailed = async (): Promise<boolean> => {
     changes += 1;
     await addDomain(cluster.first, `full-${changes}.example`);
-    return findEtcdPid(etcdPath) !== wasPid || (await isBehind(full));
+    return findEtcdPid(etcdPath) !== originalPid || (await isBehind(full));
   };
   await until(hasEtcdFailed, WAIT_MS, () => `the full one takes all changes\n${cluster.output()}`);
   await waitForReplyCode(cluster.first, 'without the full one', '250');
@@ -76,9 +76,9 @@ it('keeps working without the full gateway, which loses nothing and recovers aut
   await addDomain(full, 'room-again.example');
   await cluster.waitForDomain(cluster.first, `room-again.example`);
   await waitForReplyCode(full, 'after', '250');
-  const heads = async (): Promise<boolean> =>
+  const areHeadsEqual = async (): Promise<boolean> =>
     new Set(await Promise.all(cluster.gateways.map(readHead))).size === 1;
-  await until(heads, WAIT_MS, () => `heads differ\n${cluster.output()}`);
+  await until(areHeadsEqual, WAIT_MS, () => `heads differ\n${cluster.output()}`);
   await until(
     () => findEtcdPid(etcdPath) !== null,
     WAIT_MS,

@@ -13,7 +13,7 @@ const PDF_RULE = {
   passes: [{ actions: [{ do: 'encrypt', methods: ['pdf'], otherwise: 'clear' }] }],
 };
 
-it('applies the rules of acceptance although a slightly fast clock dates the message after their rollback', async (t) => {
+it('applies the rules that were in force at acceptance, even if a fast clock dates the message after their rollback', async (t) => {
   const pair = await handoverPair();
   t.after(() => pair.remove());
   const [first, second] = pair.cluster.gateways as [Gateway, Gateway];

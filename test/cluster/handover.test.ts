@@ -105,7 +105,7 @@ const noticesAbout = ({ messageId }: { messageId: string }) =>
 const queuedFor = ({ layout }: Gateway, address: string) =>
   listQueue(layout).deferred.filter(({ recipients }) => recipients.some((to) => to.address === address));
 
-/** From then on, the holder of its copies learns nothing from this gateway. */
+/** Suspends `peer`, so that the gateway that keeps the shadow copies gets no further updates from this one. */
 const stopReporting = (gateway: Gateway) =>
   process.kill(listChildren(gateway.process().pid!).find(({ name }) => name === 'peer')!.pid, 'SIGSTOP');
 
@@ -176,7 +176,7 @@ describe('a key that an operator withdraws', () => {
     await assertUsablePdf(address);
   });
 
-  it('does the same for a distrusted OpenPGP key', async () => {
+  it('puts a copy that is encrypted to a distrusted OpenPGP key on hold', async () => {
     const address = client('openpgp-stolen');
     const { publicKey } = await generateKey({ userIDs: [{ email: address }] });
     const id = await pair.importKey(Buffer.from(publicKey));

@@ -24,7 +24,7 @@ const modules: SoftHsm[] = [];
 let cluster: ScratchCluster;
 let first: Gateway;
 let second: Gateway;
-let without: Gateway;
+let withoutHsm: Gateway;
 let bob: GnupgPartner;
 let messages = 0;
 
@@ -42,11 +42,11 @@ const readKey = async ({ admin }: Gateway, address: string) =>
 
 before(async () => {
   cluster = await ScratchCluster.start();
-  without = cluster.first;
+  withoutHsm = cluster.first;
   await cluster.init();
-  first = await cluster.join('auto', without, token('token-1'));
-  second = await cluster.join('auto', without, token('token-2'));
-  for (const gateway of [first, second, without]) await cluster.waitUntilHealthy(gateway);
+  first = await cluster.join('auto', withoutHsm, token('token-1'));
+  second = await cluster.join('auto', withoutHsm, token('token-2'));
+  for (const gateway of [first, second, withoutHsm]) await cluster.waitUntilHealthy(gateway);
   await addDomain(first, 'example.org');
   bob = gnupgPartner(BOB);
   const base64 = bob.run(['--export', BOB]).toString('base64');
@@ -97,24 +97,24 @@ describe('a key that is imported on one gateway', () => {
 
   it('keeps its sealed copy until the other token has it too', async () => {
     id = await createKey(first, ALICE);
-    const giveBack = keepProcessDown(second, 'hsm');
+    const allowRestart = keepProcessDown(second, 'hsm');
     try {
       await succeeds(hsm(first, 'import', ALICE, '--reason', reason));
       const refused = await hsm(first, 'erase-copies', ALICE, '--reason', reason);
       assert.equal(refused.code, 1);
       assert.match(refused.out, /the token of gw-3 lacks it/);
     } finally {
-      giveBack();
+      allowRestart();
     }
     await waitUntil(async () => isDeepStrictEqual((await readKey(first, ALICE))?.gateways, ['gw-2', 'gw-3']));
     await succeeds(hsm(first, 'erase-copies', ALICE, '--reason', reason));
   });
 
   it('serves a gateway without an HSM while the first token is unavailable', async () => {
-    await waitUntil(async () => (await readKey(without, ALICE))?.sealedCopy === false);
-    const giveBack = keepProcessDown(first, 'hsm');
-    await exchange(without, ALICE, id).finally(giveBack);
-    const { use } = await without.admin.query<HsmKeysOverview>('residentKeys.read');
+    await waitUntil(async () => (await readKey(withoutHsm, ALICE))?.sealedCopy === false);
+    const allowRestart = keepProcessDown(first, 'hsm');
+    await exchange(withoutHsm, ALICE, id).finally(allowRestart);
+    const { use } = await withoutHsm.admin.query<HsmKeysOverview>('residentKeys.read');
     assert.ok(use && use.forwarded.operations - use.forwarded.failed >= 2);
     await waitUntil(async () => (await hsm(first, 'status')).code === 0);
   });
@@ -123,14 +123,14 @@ describe('a key that is imported on one gateway', () => {
 describe('a gateway without an HSM', () => {
   it("has an OpenPGP key generated and renewed in another gateway's token", async () => {
     await succeeds(
-      hsm(without, 'new-keys', 'openpgp', '--openpgp-algorithm', 'nistp256', '--reason', reason),
+      hsm(withoutHsm, 'new-keys', 'openpgp', '--openpgp-algorithm', 'nistp256', '--reason', reason),
     );
-    const id = await createKey(without, DORA);
-    await exchange(without, DORA, id);
-    const { gateways } = (await readKey(without, DORA))!;
+    const id = await createKey(withoutHsm, DORA);
+    await exchange(withoutHsm, DORA, id);
+    const { gateways } = (await readKey(withoutHsm, DORA))!;
     assert.equal(gateways.length, 1);
-    await succeeds(cli(without.settingsFile, 'keys', 'renew', id, '--reason', reason));
-    assert.deepEqual((await readKey(without, DORA))?.gateways, gateways);
-    await exchange(without, DORA, id);
+    await succeeds(cli(withoutHsm.settingsFile, 'keys', 'renew', id, '--reason', reason));
+    assert.deepEqual((await readKey(withoutHsm, DORA))?.gateways, gateways);
+    await exchange(withoutHsm, DORA, id);
   });
 });

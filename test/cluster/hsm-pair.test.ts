@@ -46,7 +46,7 @@ const REASON = ['--reason', 'test'];
 const WITHIN_MS = 240_000;
 const FINGERPRINT = /(?:[0-9a-f]{4} ){15}[0-9a-f]{4}/;
 const JOIN_COMMAND = /sealgate cluster join \S+:\d+ \S+/;
-/** The only warning that is right to remain after a loss. */
+/** The only warning that is expected to remain after a gateway is lost. */
 const EXPOSED_CERTIFICATE = 'A removed gateway knows the private key of the shared certificate';
 const COMMANDS_MAX = 6;
 const HSM_GUIDE = readGuide('docs/guides/hsm.md');
@@ -140,7 +140,7 @@ describeInOwnNetwork('a pair with a token each', import.meta.filename, ALL_HOSTS
 
   const isDrill = ({ text }: GuideCommand): boolean => text.includes('cluster drill');
 
-  /** `printed` contains the command. */
+  /** Runs the join command found in `printed`. */
   async function joinCluster(machine: Machine, printed: string): Promise<void> {
     const { code, out, error } = await machine.shell(JOIN_COMMAND.exec(printed)?.[0] ?? assert.fail(printed));
     assert.equal(code, 0, out + error);
@@ -168,7 +168,7 @@ describeInOwnNetwork('a pair with a token each', import.meta.filename, ALL_HOSTS
     }
   }
 
-  /** A new user sends by every method, under the CA from the start, and replies to her are kept for later. */
+  /** A new user sends by every method, with a certificate from the original CA. Encrypted replies to her are kept for later. */
   async function exchangeMail(via: Machine, user: string): Promise<void> {
     const messages = await mail.send(via, user);
     await mail.assertRead(messages, via.admin);
@@ -178,7 +178,7 @@ describeInOwnNetwork('a pair with a token each', import.meta.filename, ALL_HOSTS
     oldMail.push(...(await mail.encryptReplies(via.admin, user)));
   }
 
-  /** One new user's mail has just been read, with a newly chosen webmail password, and another's has just been accepted. */
+  /** Destroys the machine just after one user's mail was read, with a new webmail password, and another's was accepted. */
   async function destroyAfterMail(machine: Machine): Promise<void> {
     const early = await mail.send(machine, `early-${machine.name}`);
     await mail.assertProven(early);
@@ -196,13 +196,13 @@ describeInOwnNetwork('a pair with a token each', import.meta.filename, ALL_HOSTS
     mail.assertNoLeak();
   }
 
-  async function assertNoKeyWarning(machine: Machine, ...words: string[]): Promise<void> {
-    const { code, out, error } = await machine.attempt('cluster', ...words, ...REASON, '--dry-run');
+  async function assertNoKeyWarning(machine: Machine, ...args: string[]): Promise<void> {
+    const { code, out, error } = await machine.attempt('cluster', ...args, ...REASON, '--dry-run');
     assert.equal(code, 0, out + error);
     assert.doesNotMatch(out + error, /HSMs? alone/);
   }
 
-  /** `admit` does step 2 of the guide. Until the survivor's token trusts the new one, that gets no key. */
+  /** `admit` does step 2 of the guide. Until the survivor's token trusts the new token, the new one gets no key. */
   async function replaceByGuide(
     lost: Machine,
     survivor: Machine,
@@ -290,7 +290,7 @@ describeInOwnNetwork('a pair with a token each', import.meta.filename, ALL_HOSTS
     await assertHealthy([first, second]);
   });
 
-  it('loses nothing with the voter and its token', async () => {
+  it('loses nothing when the voter and its token are destroyed', async () => {
     const [first, second] = machines as [Machine, Machine];
     await destroyAfterMail(first);
     const offline = await mail.send(second, 'offline');
@@ -317,7 +317,7 @@ describeInOwnNetwork('a pair with a token each', import.meta.filename, ALL_HOSTS
     await exchangeMail(third, 'clara');
   });
 
-  it('loses nothing with the other gateway and its token', async () => {
+  it('loses nothing when the other gateway and its token are destroyed', async () => {
     const [, second, third] = machines as [Machine, Machine, Machine];
     await third.sealgate('cluster', 'switchover', ...REASON);
     await destroyAfterMail(second);

@@ -88,7 +88,7 @@ describeInOwnNetwork('a pair with a token that cannot wrap safely', import.meta.
     assert.match(await searchAuditLog('one token will do'), /one token will do/);
   });
 
-  it('records the acceptance, which ends the alert but not the warning of a removal', async () => {
+  it('records the acceptance, which clears the alert but not the warning before the gateway is removed', async () => {
     await succeeds(sealgate(cluster.first, 'hsm', 'accept', 'signing', '--reason', 'the token has a backup'));
     await statusOnBoth(({ out }) => /accepts changes/.test(out) && !/HSM key/.test(out));
     assert.match(await searchAuditLog('the token has a backup'), /the token has a backup/);

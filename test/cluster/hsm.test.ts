@@ -68,8 +68,11 @@ before(async () => {
   cluster = await ScratchCluster.start({ settings: { hsm: firstDevice.token.settings } });
   first = { ...firstDevice, gateway: cluster.first };
   await cluster.init();
-  const two = device('token-2');
-  second = { ...two, gateway: await cluster.join('auto', cluster.first, { hsm: two.token.settings }) };
+  const secondDevice = device('token-2');
+  second = {
+    ...secondDevice,
+    gateway: await cluster.join('auto', cluster.first, { hsm: secondDevice.token.settings }),
+  };
   await cluster.waitUntilHealthy(first.gateway);
   await cluster.waitUntilHealthy(second.gateway);
   await addDomain(first.gateway, OURS);
@@ -87,15 +90,15 @@ after(async () => {
 const waitUntil = (condition: () => Promise<boolean> | boolean): Promise<void> =>
   until(condition, WITHIN_MS, () => cluster.output());
 const readKeyStoreStatus = ({ gateway }: Site) => gateway.admin.query<MasterKeyStatus>('keyHome.status');
-const residents = ({ gateway }: Site) => gateway.admin.query<HsmKeysOverview>('residentKeys.read');
+const readHsmKeys = ({ gateway }: Site) => gateway.admin.query<HsmKeysOverview>('residentKeys.read');
 const hsm = ({ gateway }: Site, ...args: string[]) => cli(gateway.settingsFile, 'hsm', ...args);
 
 /** Runs `sealgate hsm …` with the security officer's PIN. */
 function asOfficer({ gateway, soft, token }: Site, ...args: string[]): Promise<void> {
   return new Promise((resolve, reject) => {
-    const line = [PROGRAM, 'hsm', ...args, '--config', gateway.settingsFile];
+    const argv = [PROGRAM, 'hsm', ...args, '--config', gateway.settingsFile];
     const env = { ...process.env, ...soft.env };
-    const child = execFile(process.execPath, line, { env }, (error) => (error ? reject(error) : resolve()));
+    const child = execFile(process.execPath, argv, { env }, (error) => (error ? reject(error) : resolve()));
     child.stdin?.end(`${token.soPin}\n`);
   });
 }
@@ -115,9 +118,9 @@ async function readKeys({ gateway: { layout } }: Site) {
   }
 }
 
-async function movesWithMail(word: 'move-in' | 'move-out', to: MasterKeyStatus['home']): Promise<void> {
+async function movesWithMail(command: 'move-in' | 'move-out', to: MasterKeyStatus['home']): Promise<void> {
   const moveMasterKey = async (): Promise<void> => {
-    await succeeds(hsm(second, word, '--reason', reason));
+    await succeeds(hsm(second, command, '--reason', reason));
     for (const site of [first, second])
       await waitUntil(async () => (await readKeyStoreStatus(site)).home === to);
   };
@@ -130,7 +133,7 @@ async function movesWithMail(word: 'move-in' | 'move-out', to: MasterKeyStatus['
   });
 }
 
-const write = ({ gateway }: Site, subject: string, from = alice): Promise<string> =>
+const sendToBob = ({ gateway }: Site, subject: string, from = alice): Promise<string> =>
   submit(gateway.insidePort, {
     from,
     to: [bob],
@@ -143,7 +146,7 @@ const findDelivered = (subject: string) =>
     .find(({ text, recipients }) => recipients.includes(bob) && text.includes(`Subject: ${subject}`));
 
 /** OpenSSL decrypts the message and verifies the signature. */
-async function leavesSigned(subject: string): Promise<void> {
+async function assertSentSigned(subject: string): Promise<void> {
   await waitUntil(() => findDelivered(subject) !== undefined);
   partner.file('mail.eml', findDelivered(subject)!.raw);
   const own = ['-recip', 'cert.pem', '-inkey', 'key.pem'];
@@ -192,12 +195,12 @@ describe('two gateways with a token each', () => {
 
   it('both sign with a key that is stored in only one token', async () => {
     await succeeds(hsm(first, 'new-keys', 'signing', '--reason', reason));
-    await write(first, 'by-the-holder');
-    await leavesSigned('by-the-holder');
-    await waitUntil(async () => (await residents(second)).keys.length === 1);
-    await write(second, 'forwarded');
-    await leavesSigned('forwarded');
-    const { keys, use } = await residents(second);
+    await sendToBob(first, 'by-the-holder');
+    await assertSentSigned('by-the-holder');
+    await waitUntil(async () => (await readHsmKeys(second)).keys.length === 1);
+    await sendToBob(second, 'forwarded');
+    await assertSentSigned('forwarded');
+    const { keys, use } = await readHsmKeys(second);
     assert.deepEqual(keys[0]?.gateways, ['gw-1']);
     assert.ok(use && use.forwarded.operations > use.forwarded.failed);
     assert.match((await hsm(first, 'keys')).out, /^gw-2 has requested \d+ operations from this gateway/m);
@@ -206,32 +209,32 @@ describe('two gateways with a token each', () => {
 
   it("defer mail while the key's gateway is down, and send it when that is back", async () => {
     await first.gateway.stop();
-    assert.match(await write(second, 'waited'), /^250/);
+    assert.match(await sendToBob(second, 'waited'), /^250/);
     await waitUntil(async () => {
       const { status } = await second.gateway.admin.query<{ status: GatewayStatus }>('status.overview');
       return status.line.waits.some((wait) => /in the HSM of another gateway/.test(wait.reason));
     });
     assert.equal(findDelivered('waited'), undefined);
     await start(first);
-    await leavesSigned('waited');
+    await assertSentSigned('waited');
     await cluster.waitUntilHealthy(first.gateway);
     await cluster.waitUntilHealthy(second.gateway);
   });
 
   it('give the key to a third gateway that joins; after its removal, rotate the key and report what it still holds', async () => {
-    const three = device('token-3');
-    const joining = cluster.join('gateway', first.gateway, { hsm: three.token.settings });
-    joining.catch(() => {}); // Awaited below, because it is not ready until it has the key.
+    const thirdDevice = device('token-3');
+    const joining = cluster.join('gateway', first.gateway, { hsm: thirdDevice.token.settings });
+    joining.catch(() => {}); // Awaited below, because the new gateway is not ready until it has the key.
     const findMissingTrust = async () =>
       (await readKeyStoreStatus(first)).missing.find(({ trust }) => trust?.gateway === 'gw-3');
     await waitUntil(async () => (await findMissingTrust().catch(() => undefined)) !== undefined);
     await asOfficer(first, 'trust', (await findMissingTrust())?.trust?.key ?? '');
-    const third = { ...three, gateway: await joining };
+    const third = { ...thirdDevice, gateway: await joining };
     await cluster.waitUntilHealthy(third.gateway);
-    await write(third, 'by-the-third', carol);
-    await leavesSigned('by-the-third');
+    await sendToBob(third, 'by-the-third', carol);
+    await assertSentSigned('by-the-third');
     const listCarolsGateways = async () =>
-      (await residents(first)).keys.find(({ owner }) => owner === carol)?.gateways;
+      (await readHsmKeys(first)).keys.find(({ owner }) => owner === carol)?.gateways;
     await waitUntil(async () => isDeepStrictEqual(await listCarolsGateways(), ['gw-3']));
 
     const known = (await readKeys(third)).inToken;
@@ -263,20 +266,20 @@ describe('two gateways with a token each', () => {
     await writeFile(second.gateway.settingsFile, settings.toString());
     await start(second);
     await waitUntil(async () =>
-      isDeepStrictEqual((await residents(first)).keys[0]?.gateways, ['gw-1', 'gw-2']),
+      isDeepStrictEqual((await readHsmKeys(first)).keys[0]?.gateways, ['gw-1', 'gw-2']),
     );
     await first.gateway.stop();
-    await write(second, 'own-handle');
-    await leavesSigned('own-handle');
+    await sendToBob(second, 'own-handle');
+    await assertSentSigned('own-handle');
     await start(first);
     await cluster.waitUntilHealthy(first.gateway);
     await cluster.waitUntilHealthy(second.gateway);
-    const giveBack = keepProcessDown(first.gateway, 'hsm');
+    const allowRestart = keepProcessDown(first.gateway, 'hsm');
     try {
-      await write(first, 'by-the-copy');
-      await leavesSigned('by-the-copy');
+      await sendToBob(first, 'by-the-copy');
+      await assertSentSigned('by-the-copy');
     } finally {
-      giveBack();
+      allowRestart();
     }
     await waitUntil(async () => (await hsm(first, 'status')).code === 0);
   });
@@ -297,7 +300,7 @@ describe('two gateways with a token each', () => {
     await movesWithMail('move-out', 'software');
     for (const site of [first, second])
       assert.ok(!(await readKeys(site)).onDisk.some((key) => key instanceof TokenKey));
-    await write(second, 'afterwards');
-    await leavesSigned('afterwards');
+    await sendToBob(second, 'afterwards');
+    await assertSentSigned('afterwards');
   });
 });

@@ -1,5 +1,5 @@
 /**
- * What the channels hear of short failures in a pair, and what the drill finds out about each gateway's routes.
+ * Incident reports that the alert channels receive for short failures in a pair, and the drill's test of each gateway's routes.
  *
  * @story
  */
@@ -139,7 +139,7 @@ it('reports a recovery, and keeps the incidents of the lost gateway', async () =
     (await standby.admin.query<PastAlert[]>('alarms.history'))
       .filter((row) => row.isIncident)
       .map(({ code }) => code);
-  // A gateway that is lost between sending an incident and saying so has it sent again.
+  // An incident is sent again if its gateway is lost after sending it but before recording that it was sent.
   const isSettled = (): boolean => !/"pending":\["/.test(readFileSync(standby.layout.incidents, 'utf8'));
   await until(
     async () => (await codes()).includes('cluster-outage') && isSettled(),

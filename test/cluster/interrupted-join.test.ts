@@ -22,17 +22,17 @@ before(async () => {
 after(() => cluster?.remove());
 
 it('a gateway keeps the node key that the cluster has recorded', async () => {
-  const words = await cluster.token();
+  const joinArgs = await cluster.token();
   let admittedKey = '';
   const failAtLastStep = async (data: string, settingsFile: string): Promise<void> => {
     const { clusterFile, keys } = dataLayout(data);
     const obstacle = `${clusterFile}.new`;
     mkdirSync(obstacle, { recursive: true });
-    assert.notEqual((await cli(settingsFile, 'cluster', 'join', ...words)).code, 0);
+    assert.notEqual((await cli(settingsFile, 'cluster', 'join', ...joinArgs)).code, 0);
     admittedKey = readFileSync(nodeKeyFile(keys), 'utf8');
     rmSync(obstacle, { recursive: true });
   };
-  const second = await cluster.joinWith(words, {}, failAtLastStep);
+  const second = await cluster.joinWith(joinArgs, {}, failAtLastStep);
   assert.equal(readFileSync(nodeKeyFile(second.layout.keys), 'utf8'), admittedKey);
   await cluster.waitUntilHealthy(second);
 });
@@ -40,11 +40,11 @@ it('a gateway keeps the node key that the cluster has recorded', async () => {
 it('a witness whose etcd cannot start does not claim to vote', async () => {
   const { settingsFile } = await cluster.stranger({}, 'witness');
   const { clientPort } = parse(readFileSync(settingsFile, 'utf8')).cluster.etcd;
-  const words = await cluster.token('witness');
+  const joinArgs = await cluster.token('witness');
   const squatter = createServer((socket) => socket.destroy());
   await once(squatter.listen(clientPort, '127.0.0.1'), 'listening');
   try {
-    const joined = await cli(settingsFile, 'witness', 'join', ...words);
+    const joined = await cli(settingsFile, 'witness', 'join', ...joinArgs);
     assert.match(joined.error, /admitted this witness, but it does not vote: .*address already in use/);
     const started = await cli(settingsFile, 'witness', 'start', '--once');
     assert.equal(joined.code, 1, started.out);
@@ -52,6 +52,6 @@ it('a witness whose etcd cannot start does not claim to vote', async () => {
   } finally {
     squatter.close();
   }
-  await succeeds(cli(settingsFile, 'witness', 'join', ...words));
+  await succeeds(cli(settingsFile, 'witness', 'join', ...joinArgs));
   await cluster.voting(3);
 });

@@ -33,8 +33,8 @@ after(async () => {
 });
 
 /** Runs the command on this gateway, and kills it as soon as it reports that the request is recorded. */
-async function startAndKill(on: Gateway, ...words: readonly string[]): Promise<void> {
-  const command = runningCommand(on, 'cluster', ...words, '--reason', 'test');
+async function startAndKill(on: Gateway, ...args: readonly string[]): Promise<void> {
+  const command = runningCommand(on, 'cluster', ...args, '--reason', 'test');
   commands.push(command);
   await command.waitForOutput(RECORDED);
   await command.kill();
@@ -88,15 +88,15 @@ describe('a requested membership operation', () => {
 
   it('a replacement removes the old gateway once the new one has caught up, although no command is watching', async () => {
     const [first, second, third] = cluster.gateways as [Gateway, Gateway, Gateway];
-    const asked: RunningReplacement = startReplacement(first, 'gw-3');
-    commands.push(asked);
-    const token = await asked.offer();
-    await asked.kill();
-    const again = startReplacement(second, 'gw-3'); // It can be watched from any gateway, and that command can be killed too.
-    commands.push(again);
-    await again.waitForOutput(/waiting for the new gateway/);
+    const firstCommand: RunningReplacement = startReplacement(first, 'gw-3');
+    commands.push(firstCommand);
+    const token = await firstCommand.offer();
+    await firstCommand.kill();
+    const secondCommand = startReplacement(second, 'gw-3'); // It can be watched from any gateway, and that command can be killed too.
+    commands.push(secondCommand);
+    await secondCommand.waitForOutput(/waiting for the new gateway/);
     const fourth = await cluster.joinWith(token);
-    await again.kill();
+    await secondCommand.kill();
     await cluster.waitForDomain(fourth, DOMAIN);
     const isOut = ({ members }: ClusterStatus): boolean => members.every(({ name }) => name !== 'gw-3');
     const replaced = cluster

@@ -88,8 +88,8 @@ describe('a removed member', () => {
     const three = await cli(settingsFile, 'cluster', 'remove', 'gw-3', '--without-drain', '--reason', 'test');
     assert.equal(three.code, 1);
     assert.match(three.error, /Two voting members would be left/);
-    const there = cluster.first.admin.mutate('cluster.remove', { member: 'gw-3', reason: 'test' });
-    await assert.rejects(there, /gw-3 is running and has not handed over its messages/);
+    const whileRunning = cluster.first.admin.mutate('cluster.remove', { member: 'gw-3', reason: 'test' });
+    await assert.rejects(whileRunning, /gw-3 is running and has not handed over its messages/);
     const unknown = await cli(settingsFile, 'cluster', 'remove', 'gw-9', '--reason', 'test');
     assert.match(unknown.error, /There is no member/);
   });
@@ -114,11 +114,11 @@ describe('a removed member', () => {
       () => `as long as it is a member its keys are good\n${cluster.output()}`,
     );
     await succeeds(cli(settingsFile, 'cluster', 'remove', 'gw-3', '--without-drain', '--reason', 'stolen'));
-    const going = cluster.gateways.slice(0, 2);
+    const remaining = cluster.gateways.slice(0, 2);
     const seenOn = cluster.gateways[3]!;
     await flowsUntil(cluster, waitForCaRenewal(), {
-      changesOn: going,
-      mailsOn: going.slice(0, 1),
+      changesOn: remaining,
+      mailsOn: remaining.slice(0, 1),
       domain: 'while-away.example',
       seenOn,
     });
@@ -128,13 +128,13 @@ describe('a removed member', () => {
     }
     await change(cluster.gateways[3]!, 'fourth-votes.example');
     await cluster.waitForDomain(cluster.first, 'fourth-votes.example');
-    await refusedNow(cluster.gateways[2]!);
+    await assertRejectsChanges(cluster.gateways[2]!);
     await assertLockedOut(cluster.gateways[2]!);
-    const again = await cluster.token();
+    const joinArgs = await cluster.token();
     const data = cluster.gateways[2]!.layout.root;
     assert.ok(existsSync(join(data, 'cluster', 'cluster.json')));
     assert.ok(readFileSync(join(data, 'ledger', 'identity.json'), 'utf8').includes(third.node));
-    const joined = await cli(cluster.gateways[2]!.settingsFile, 'cluster', 'join', ...again);
+    const joined = await cli(cluster.gateways[2]!.settingsFile, 'cluster', 'join', ...joinArgs);
     assert.equal(joined.code, 1);
   });
 });
@@ -165,12 +165,12 @@ async function waitForCaRenewal(): Promise<void> {
 }
 
 /** The removed gateway rejects changes, and gives the reason. */
-async function refusedNow(removed: Gateway): Promise<void> {
+async function assertRejectsChanges(removed: Gateway): Promise<void> {
   await assert.rejects(
     change(removed, 'i-am-gone.example'),
     /Changes cannot be saved at the moment|is not responding/,
   );
-  await assert.rejects(waitForDomain(cluster.first, 'i-am-gone.example'));
+  await assert.rejects(assertHasDomain(cluster.first, 'i-am-gone.example'));
 }
 
 /** Its files give no access to etcd or the other gateways, and decrypt none of their messages. */
@@ -204,7 +204,7 @@ async function assertLockedOut({ layout }: Gateway): Promise<void> {
   }
 }
 
-async function waitForDomain(on: Gateway, domain: string): Promise<void> {
+async function assertHasDomain(on: Gateway, domain: string): Promise<void> {
   const rows = await on.admin.query<{ domain: string }[]>('people.domains');
   if (!rows.some((row) => row.domain === domain)) throw new Error('not there');
 }

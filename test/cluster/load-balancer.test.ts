@@ -85,7 +85,7 @@ async function allUpExcept(down: RegExp): Promise<void> {
     return servers.every(([name, state]) => (down.test(name) ? /^DOWN / : /^UP L7OK/).test(state));
   };
   await until(matches, WITHIN_MS, () => `${servers.join('\n')}\n${cluster.output()}`);
-  assert.equal(servers.length, 2 * 12);
+  assert.equal(servers.length, 2 * 12); // Two gateways with twelve services each.
 }
 
 async function sendThroughHaproxy(to: string, by: Gateway[]): Promise<void> {
@@ -115,7 +115,7 @@ it('prints a configuration with which HAProxy reaches every service of both gate
   assert.doesNotMatch(cluster.output(), /PROXY header/);
 });
 
-it('leads HAProxy and Postfix past a gateway that greets with 421, and keeps its admin UI', async () => {
+it('makes HAProxy and Postfix skip a gateway that greets with 421, while its admin UI stays available', async () => {
   const { out } = await print(second, 'mail-settings', '--for', 'postfix');
   mailServer = await postfix(...postconfLines(out));
   await runLevel(first, 'draining');

@@ -67,24 +67,24 @@ describe('a cluster of two', () => {
     const isRefused = async (): Promise<boolean> => {
       const smtp = await RawSmtpClient.connectAndGreet(first.outsidePort);
       smtp.raw('MAIL FROM:<bad@partner.example>\r\n');
-      const answer = await smtp.answer();
+      const reply = await smtp.answer();
       smtp.close();
-      return answer?.code === 550;
+      return reply?.code === 550;
     };
     await until(isRefused, WITHIN_MS, () => 'the rule does not count on the other gateway');
   });
 
   it('recognises on one gateway a device that was added on the other, and restricts it to its senders', async () => {
-    const words = ['--senders', `scan@${OURS}`, '--by-address', 'yes', '--peers', '127.0.0.1'];
-    await succeeds(cli(first.settingsFile, 'devices', 'add', 'scanner', ...words));
-    const isQuarantined = async (): Promise<boolean> => {
+    const args = ['--senders', `scan@${OURS}`, '--by-address', 'yes', '--peers', '127.0.0.1'];
+    await succeeds(cli(first.settingsFile, 'devices', 'add', 'scanner', ...args));
+    const isSenderRejected = async (): Promise<boolean> => {
       const smtp = await RawSmtpClient.connectAndGreet(second.insidePort);
       smtp.raw(`MAIL FROM:<a@${OURS}>\r\n`);
-      const answer = await smtp.answer();
+      const reply = await smtp.answer();
       smtp.close();
-      return answer?.code === 550;
+      return reply?.code === 550;
     };
-    await until(isQuarantined, WITHIN_MS, () => 'the device is not known on the other gateway');
+    await until(isSenderRejected, WITHIN_MS, () => 'the device is not known on the other gateway');
   });
 
   it('emails the alerts of a stopped gateway from the other, and reports when both are stopped', async () => {

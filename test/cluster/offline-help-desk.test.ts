@@ -1,6 +1,6 @@
 /**
  * The help desk works on the standby of a real pair while the voter is down, also on the voter's messages. When the voter
- * returns, it delivers none of them, and the audit log has every action. Behind a cut line, the voter goes on delivering.
+ * returns, it delivers none of them, and the audit log has every action. During a partition, the voter keeps delivering.
  *
  * @story
  */
@@ -150,7 +150,7 @@ describe('the help desk while the voter is down', () => {
   });
 });
 
-describe('the help desk behind a cut line', () => {
+describe('the help desk during a network partition', () => {
   it('has its deletions carried out on the other side, which reports a message that it has delivered', async () => {
     for (const gateway of [voter, standby]) await cluster.waitUntilHealthy(gateway);
     deferred = /^RCPT.*(?:waiting|gone)/;

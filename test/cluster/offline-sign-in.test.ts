@@ -158,7 +158,7 @@ describe('the lone standby', () => {
     );
   });
 
-  it('grants its codes to the voter, and the reverse, once both are up', async () => {
+  it('and the voter accept codes from the time steps assigned to the other once both are up', async () => {
     await cluster.waitUntilHealthy(standby);
     await wait(TOTP_STEP_MS - (Date.now() % TOTP_STEP_MS));
     const { members, self } = await cluster.status(standby);

@@ -101,9 +101,9 @@ async function assertDecrypts(on: Gateway, user: string, file: string): Promise<
   );
   assert.equal(usable.length, 1);
   const secret = `for your eyes ${++count}`;
-  const words = ['cms', '-encrypt', '-aes256', '-from', BOB, '-to', user, '-subject', 'reply'];
+  const args = ['cms', '-encrypt', '-aes256', '-from', BOB, '-to', user, '-subject', 'reply'];
   const encrypted = bob.run(
-    [...words, bob.file('to.pem', usable[0])],
+    [...args, bob.file('to.pem', usable[0])],
     `Content-Type: text/plain\r\n\r\n${secret}\r\n`,
   );
   await submit(on.outsidePort, {
@@ -122,17 +122,17 @@ async function firstPdf(on: Gateway, recipient: string) {
     mail.text.includes(`In-Reply-To: ${id}`) && extractText(mail).includes('Password: ');
   const password = extractPdfPassword(await on.arrival(alice, hasPassword), recipient);
   const link = reader.link(pdf, password);
-  const signIn = (at: Gateway, typed = password) =>
-    portalVisitor(portals.get(at)!).signIn(link.replace(PUBLIC, portals.get(at)!), typed);
+  const signIn = (gateway: Gateway, typed = password) =>
+    portalVisitor(portals.get(gateway)!).signIn(link.replace(PUBLIC, portals.get(gateway)!), typed);
   return { password, signIn };
 }
 
-async function assertReplies(at: Gateway, pdf: Awaited<ReturnType<typeof firstPdf>>): Promise<void> {
-  const visitor = portalVisitor(portals.get(at)!);
-  const cookie = extractCookie(await pdf.signIn(at));
+async function assertReplies(gateway: Gateway, pdf: Awaited<ReturnType<typeof firstPdf>>): Promise<void> {
+  const visitor = portalVisitor(portals.get(gateway)!);
+  const cookie = extractCookie(await pdf.signIn(gateway));
   const typed = `Thank you ${++count}.`;
   await visitor.reply(cookie, await visitor.buildForm(cookie, typed, {}));
-  await at.arrival(alice, (mail) => extractText(mail).includes(typed));
+  await gateway.arrival(alice, (mail) => extractText(mail).includes(typed));
 }
 
 const searchAuditLog = async (on: Gateway, search: string): Promise<readonly AuditRow[]> =>
@@ -145,7 +145,7 @@ async function waitForMerges(times: number): Promise<void> {
   await until(isMerged, WITHIN_MS, () => cluster.output());
 }
 
-describe('a pair whose line is cut', () => {
+describe('a pair whose network link is cut', () => {
   const certificates: string[] = [];
   const pdfs: Awaited<ReturnType<typeof firstPdf>>[] = [];
 
@@ -171,7 +171,7 @@ describe('a pair whose line is cut', () => {
     await assert.rejects(standby.admin.mutate('people.addDomain', { domain: 'b.example', reason: 'test' }));
   });
 
-  it('merges when the line is back, after which every key and password works on both', async () => {
+  it('merges when the link is restored, after which every key and password works on both', async () => {
     wires.heal();
     await waitForMerges(1);
     for (const side of [voter, standby]) {

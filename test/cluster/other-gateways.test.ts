@@ -61,7 +61,7 @@ after(async () => {
   await hop.close();
 });
 
-it('says what the other gateway has, and keeps the rows and exit codes', async () => {
+it('mentions the messages and alerts of the other gateway without changing the listed rows or the exit code', async () => {
   quarantined = await acceptMessage(voter, 'quarantined', [`held@${OURS}`]);
   deferred = [await acceptMessage(voter, 'one', [LATER]), await acceptMessage(standby, 'two', [LATER])];
   await untilTwoCopies([voter, standby], [quarantined, ...deferred], WITHIN_MS, () => cluster.output());
@@ -113,7 +113,7 @@ it('names the gateway that lacks a change during a cut', async () => {
   assert.match(log?.notice ?? '', new RegExp(`; ${behind} events are stored on this gateway only`));
 });
 
-it('says the same in the admin UI', async () => {
+it('names the unreachable gateway and its unconfirmed change in the admin UI too', async () => {
   const { page } = browser;
   await page.goto(`${voter.webUrl}/system/alarms`);
   await page.getByText('gw-2 is not responding, so its part is not shown.').waitFor();

@@ -73,8 +73,8 @@ async function countLearntEvents(gateway: Gateway): Promise<number> {
 /** Bob's mail client announces its capabilities. */
 async function bobWrites(subject: string): Promise<void> {
   bob.file('body.txt', 'Content-Type: text/plain\r\n\r\nsigned by me\r\n');
-  const words = ['-in', 'body.txt', '-signer', 'cert.pem', '-inkey', 'key.pem', '-from', BOB, '-to', ALICE];
-  const signed = bob.run(['cms', '-sign', ...words, '-subject', subject]).toString('latin1');
+  const args = ['-in', 'body.txt', '-signer', 'cert.pem', '-inkey', 'key.pem', '-from', BOB, '-to', ALICE];
+  const signed = bob.run(['cms', '-sign', ...args, '-subject', subject]).toString('latin1');
   const mail = signed.replace(/\r?\n/g, '\r\n');
   await submit(cluster.first.outsidePort, { from: BOB, to: [ALICE], mail });
   await cluster.first.arrival(ALICE, ({ text }) => text.includes(`Subject: ${subject}\r\n`));
@@ -86,9 +86,9 @@ function attemptChange(gateway: Gateway): Promise<number | undefined> {
     const headers = { [REQUEST_HEADER]: 'test', 'content-type': 'application/json' };
     const path = '/trpc/people.addDomain';
     const { webSocket: socketPath } = gateway.layout;
-    const outgoing = request({ socketPath, method: 'POST', path, headers }, (answer) => {
-      answer.resume();
-      answer.on('end', () => resolve(answer.statusCode));
+    const outgoing = request({ socketPath, method: 'POST', path, headers }, (response) => {
+      response.resume();
+      response.on('end', () => resolve(response.statusCode));
     });
     outgoing.on('error', reject);
     outgoing.end(JSON.stringify({ domain: 'nobody-agrees.example', reason: 'test' }));

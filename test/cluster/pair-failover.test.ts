@@ -140,7 +140,7 @@ describe('a pair without a witness', () => {
       assert.match(out, /gw-2 is the voter, and gw-1 is its standby/);
       assert.equal(etcdHasData(first.layout, 1), false);
       assert.match((await switchover(second, '--to', 'gw-2', '--reason', 'again')).out, /already the voter/);
-      // Nobody follows this one, as after an interrupted command.
+      // No command watches this switchover, as after an interrupted command.
       await second.admin.mutate('cluster.switchover', { member: 'gw-1', reason: 'and back' });
       await cluster.waitForStatus(
         second,

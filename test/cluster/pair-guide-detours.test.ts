@@ -25,7 +25,7 @@ let pair: GuidePair;
 let pebble: ChildProcess | undefined;
 let joinCommand = '';
 
-/** Starts an ACME server, and returns the file of the CA that its own certificate is from. */
+/** Starts an ACME server, and returns the file of the CA that issued the server's TLS certificate. */
 function startAcmeServer(folder: string): string {
   const { root, chain, key } = tlsServerFiles(folder, `IP:${HOSTS['mail.example.com']}`);
   const config = {

@@ -189,7 +189,7 @@ describeInOwnNetwork('the guide to a highly available pair', import.meta.filenam
     assert.ok(!pair.mailboxes.mails.some(({ text }) => text.includes(SECRET)));
   });
 
-  it('does so after the first gateway has lost power, with a reply to the earlier message', async () => {
+  it('carries mail after the first gateway has lost power, including a webmail reply to the earlier message', async () => {
     const { first, second } = pair;
     await moveAddress(second, first);
     const hasCopy = async (): Promise<boolean> =>

@@ -32,9 +32,9 @@ const BOB = 'bob@partner.example';
 let cluster: ScratchCluster;
 let voter: Gateway;
 let standby: Gateway;
-const hooked: AlertMessage[] = [];
+const webhookCalls: AlertMessage[] = [];
 const hook = createServer(async (request, response) => {
-  hooked.push(...(JSON.parse(await text(request)) as { alarms: AlertMessage[] }).alarms);
+  webhookCalls.push(...(JSON.parse(await text(request)) as { alarms: AlertMessage[] }).alarms);
   response.end();
 });
 
@@ -69,7 +69,7 @@ async function reports(settingsFile: string, command: string, expected: RegExp):
 }
 
 async function restartStandby(aheadHours: number): Promise<void> {
-  // It notices a step of its clock by its last comparison, which a gateway that has just joined may lack.
+  // The standby detects a clock jump from its last clock comparison, which it may not have yet just after joining.
   await until(
     () => existsSync(standby.layout.clockComparison),
     WITHIN_MS,
@@ -95,7 +95,8 @@ const listDelivered = (to: string): string[] =>
 /** The alert has reached each channel exactly once. */
 async function sentOnce(code: string, name = ''): Promise<void> {
   const counts = (): number[] => [
-    hooked.filter((call) => call.event === 'raised' && call.id.endsWith(`${code} ${name}`.trim())).length,
+    webhookCalls.filter((call) => call.event === 'raised' && call.id.endsWith(`${code} ${name}`.trim()))
+      .length,
     listDelivered(TEAM).filter((mail) =>
       new RegExp(`\nCritical: .*\r?\nAlert ${code} on`).test(mail.replace(/=\r?\n/g, '')),
     ).length,

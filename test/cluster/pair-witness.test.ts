@@ -26,28 +26,28 @@ let cluster: ScratchCluster;
 let first: Gateway;
 let second: Gateway;
 let witness: string;
-let started: RunningReplacement | null = null;
-let ofFirst: NextHop;
-let ofSecond: NextHop;
+let replacement: RunningReplacement | null = null;
+let firstHop: NextHop;
+let secondHop: NextHop;
 
 const routedTo = ({ port }: NextHop): Record<string, object> => ({
   send: { routes: [{ domain: OURS, host: '127.0.0.1', port, tls: 'none' }], retryAfterMs: [500] },
 });
 
 before(async () => {
-  ofFirst = await nextHop();
-  ofSecond = await nextHop();
-  cluster = await ScratchCluster.start({ settings: routedTo(ofFirst) });
+  firstHop = await nextHop();
+  secondHop = await nextHop();
+  cluster = await ScratchCluster.start({ settings: routedTo(firstHop) });
   await cluster.init();
   await addDomain(cluster.first, OURS);
-  await cluster.join('auto', cluster.first, routedTo(ofSecond));
+  await cluster.join('auto', cluster.first, routedTo(secondHop));
   [first, second] = cluster.gateways as [Gateway, Gateway];
 });
 after(async () => {
-  await started?.kill();
+  await replacement?.kill();
   await cluster?.remove();
-  await ofFirst.close();
-  await ofSecond.close();
+  await firstHop.close();
+  await secondHop.close();
 });
 
 async function send(on: Gateway, name: string): Promise<void> {
@@ -58,9 +58,9 @@ async function send(on: Gateway, name: string): Promise<void> {
 const hasMessage = ({ mails }: NextHop, name: string): boolean =>
   mails.some(({ raw }) => raw.toString('latin1').includes(`Subject: ${name}`));
 
-async function waitForArrival(at: NextHop, name: string): Promise<void> {
+async function waitForArrival(hop: NextHop, name: string): Promise<void> {
   await until(
-    () => hasMessage(at, name),
+    () => hasMessage(hop, name),
     WITHIN_MS,
     () => `${name} has not arrived\n${cluster.output()}`,
   );
@@ -107,7 +107,7 @@ describe('a pair of gateways', () => {
   });
 
   it('keeps accepting changes when one gateway dies, and delivers the mail that it had accepted', async () => {
-    ofSecond.script = { on: (line) => (line.startsWith('RCPT') ? '451 4.2.0 not now' : undefined) };
+    secondHop.script = { on: (line) => (line.startsWith('RCPT') ? '451 4.2.0 not now' : undefined) };
     const isAccepted = (): Promise<boolean> =>
       send(second, 'accepted').then(
         () => true,
@@ -117,12 +117,12 @@ describe('a pair of gateways', () => {
     await until(isAccepted, WITHIN_MS, () => cluster.output());
     await killWithEtcd(second);
     await addDomain(first, 'second-is-gone.example');
-    await waitForArrival(ofFirst, 'accepted');
+    await waitForArrival(firstHop, 'accepted');
     await send(first, 'alone');
-    await waitForArrival(ofFirst, 'alone');
+    await waitForArrival(firstHop, 'alone');
     await assertReportsCondition(cluster, first, 'one-copy', /Mail is not replicated/);
     await demandsCopies();
-    ofSecond.script = {};
+    secondHop.script = {};
     await second.start();
     await cluster.waitForDomain(second, 'second-is-gone.example');
     await cluster.voting(3);
@@ -170,9 +170,9 @@ describe('a pair of gateways', () => {
   it('replaces a lost witness with one command', async () => {
     await succeeds(cli(witness, 'cluster', 'stop-engine'));
     await cluster.waitForStatus(first, ({ condition }) => condition === 'witness-gone');
-    started = startReplacement(first, 'witness');
-    witness = await cluster.witness(await started.offer());
-    assert.equal(await started.ended, 0, `${started.output()}\n${cluster.output()}`);
+    replacement = startReplacement(first, 'witness');
+    witness = await cluster.witness(await replacement.offer());
+    assert.equal(await replacement.ended, 0, `${replacement.output()}\n${cluster.output()}`);
     await cluster.voting(3);
   });
 
@@ -214,10 +214,10 @@ describe('a pair of gateways', () => {
   });
 
   it('becomes a pair without a witness again; a removed witness rejoins as a new member', async () => {
-    const words = ['cluster', 'remove', 'witness', '--reason', 'test'] as const;
-    const refused = await cli(first.settingsFile, ...words);
+    const args = ['cluster', 'remove', 'witness', '--reason', 'test'] as const;
+    const refused = await cli(first.settingsFile, ...args);
     assert.match(refused.error, /Two voting members would be left/);
-    await succeeds(cli(first.settingsFile, ...words, '--to-pair'));
+    await succeeds(cli(first.settingsFile, ...args, '--to-pair'));
     await cluster.voting(1);
     await cluster.waitForStatus(second, ({ mode, writable }) => mode === 'client' && writable);
     const again = await cli(witness, 'witness', 'join', ...(await cluster.token('witness')));

@@ -127,15 +127,15 @@ describe('a pair without a witness', () => {
     await eventually(
       async () => (await listQuarantined(first)).length === 2 && getRecipients('copied').length === 1,
     );
-    for (const [name, heir] of [
+    for (const [name, successor] of [
       ['gw-1', second],
       ['gw-2', first],
     ] as const) {
-      const words = ['cluster', 'drain', name, '--reason', 'maintenance'];
-      await succeeds(cli(heir.settingsFile, ...words));
-      await eventually(async () => (await listQuarantined(heir)).length === 2);
+      const args = ['cluster', 'drain', name, '--reason', 'maintenance'];
+      await succeeds(cli(successor.settingsFile, ...args));
+      await eventually(async () => (await listQuarantined(successor)).length === 2);
       await haveTwoCopies(waiting.copied, waiting.bounced);
-      await succeeds(cli(heir.settingsFile, ...words, '--cancel'));
+      await succeeds(cli(successor.settingsFile, ...args, '--cancel'));
     }
     // Its bounce is deferred, so the copy stays.
     const { holdId } = (await listQuarantined(first)).find(({ spoolId }) => spoolId === waiting.bounced)!;
@@ -170,8 +170,8 @@ describe('a pair without a witness', () => {
     await killWithEtcd(first);
     await second.start();
     await cluster.waitForStatus(second, ({ condition }) => condition === 'pair-apart');
-    const words = ['cluster', 'recover', '--confirm-dead', 'gw-1', '--reason', 'burnt'];
-    await succeeds(cli(second.settingsFile, ...words));
+    const args = ['cluster', 'recover', '--confirm-dead', 'gw-1', '--reason', 'burnt'];
+    await succeeds(cli(second.settingsFile, ...args));
     await cluster.waitForStatus(second, ({ generation, writable }) => generation === 2 && writable);
     await cluster.alone(second);
     await addDomain(second, 'goes-on.example');

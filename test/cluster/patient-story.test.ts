@@ -32,8 +32,8 @@ const PHOTO = { name: 'knee.jpg', mimeType: 'image/jpeg', buffer: Buffer.alloc(2
 let cluster: ScratchCluster;
 let front: PortalFront;
 let browser: TestBrowser;
-let dies: Gateway;
-let stay: Gateway[];
+let victim: Gateway;
+let survivors: Gateway[];
 
 before(async () => {
   const ports = await Promise.all([freePort(), freePort(), freePort()]);
@@ -41,11 +41,11 @@ before(async () => {
   cluster = await ScratchCluster.start({ settings: buildSettings(ports[1]!) });
   await cluster.init();
   // The first gateway survives; the one that dies has joined it.
-  dies = await cluster.join('auto', cluster.first, buildSettings(ports[0]!));
+  victim = await cluster.join('auto', cluster.first, buildSettings(ports[0]!));
   await cluster.join('auto', cluster.first, buildSettings(ports[2]!));
   await cluster.voting(3);
   for (const gateway of cluster.gateways) await cluster.waitUntilHealthy(gateway);
-  stay = cluster.gateways.filter((gateway) => gateway !== dies);
+  survivors = cluster.gateways.filter((gateway) => gateway !== victim);
   front = await portalFront(ports);
   browser = await testBrowser();
 });
@@ -58,7 +58,7 @@ after(async () => {
 /** Waits for a message delivered by any surviving gateway. */
 async function waitForMessage(to: string, matches: (mail: CapturedMail) => boolean): Promise<CapturedMail> {
   const findMessage = () =>
-    stay.flatMap((g) => [...g.delivered]).find((mail) => mail.recipients.includes(to) && matches(mail));
+    survivors.flatMap((g) => [...g.delivered]).find((mail) => mail.recipients.includes(to) && matches(mail));
   await until(
     () => findMessage() !== undefined,
     WITHIN_MS,
@@ -68,9 +68,13 @@ async function waitForMessage(to: string, matches: (mail: CapturedMail) => boole
 }
 
 async function rulesForAll(): Promise<void> {
-  const stage = pdfStage(dies);
-  await dies.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
-  await dies.admin.mutate('certificates.createKeys', { address: alice, technology: 'smime', reason: 'test' });
+  const stage = pdfStage(victim);
+  await victim.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
+  await victim.admin.mutate('certificates.createKeys', {
+    address: alice,
+    technology: 'smime',
+    reason: 'test',
+  });
   await stage.setPolicy({ portalUrl: PUBLIC });
   const encrypt = (method: 'pdf' | 'smime') => ({
     actions: [
@@ -81,7 +85,7 @@ async function rulesForAll(): Promise<void> {
     { name: 'incoming', when: { direction: 'incoming' }, passes: [encrypt('smime')] },
     { name: 'outgoing', when: { direction: 'outgoing' }, passes: [encrypt('pdf')] },
   ]);
-  for (const gateway of stay) await cluster.waitForDomain(gateway, 'example.org');
+  for (const gateway of survivors) await cluster.waitForDomain(gateway, 'example.org');
 }
 
 const readDraft = (page: Page): Promise<string> => page.getByLabel('Message').inputValue();
@@ -89,7 +93,7 @@ const readDraft = (page: Page): Promise<string> => page.getByLabel('Message').in
 describe('a patient', () => {
   it('can reply although the gateway dies while she is writing', async () => {
     await rulesForAll();
-    const stage = pdfStage(dies);
+    const stage = pdfStage(victim);
     const id = await stage.send({ to: [patient], subject: 'Your knee', body: 'How is the knee today?' });
     const password = extractPdfPassword(await stage.noticeAbout(id), patient);
     const pdf = await readByPdfJs(extractPdf(await stage.carrierFor(patient, id)), password);
@@ -105,7 +109,7 @@ describe('a patient', () => {
     await page.getByText('kept in this browser window').waitFor();
     await accessible(page, 'answer');
 
-    await killAll(dies);
+    await killAll(victim);
     await page.getByLabel('Message').pressSequentially('I send a photo.');
     await until(
       async () => (await page.reload({ timeout: 60_000 }).catch(() => null))?.status() === 200,
@@ -129,9 +133,9 @@ describe('a patient', () => {
     );
     await accessible(page, 'sent');
 
-    const answer = await waitForMessage(alice, (mail) => mail.sender === patient);
-    assert.match(answer.text, /smime-type=enveloped-data/, 'protected to the doctor');
-    assert.doesNotMatch(answer.text, /I send a photo|knee\.jpg/);
+    const reply = await waitForMessage(alice, (mail) => mail.sender === patient);
+    assert.match(reply.text, /smime-type=enveloped-data/, 'protected to the doctor');
+    assert.doesNotMatch(reply.text, /I send a photo|knee\.jpg/);
     const copy = await waitForMessage(
       patient,
       (mail) => mail.sender === alice && mail.text.includes('application/pdf'),
@@ -139,11 +143,11 @@ describe('a patient', () => {
     const own = await readByPdfJs(extractPdf(copy), password);
     assert.match(own.text, /Better\. I send a photo\./);
     assert.deepEqual(own.attachments, ['knee.jpg']);
-    const answers = stay.flatMap((g) => g.delivered).filter((mail) => mail.sender === patient);
-    assert.equal(answers.length, 1, 'once');
+    const replies = survivors.flatMap((g) => g.delivered).filter((mail) => mail.sender === patient);
+    assert.equal(replies.length, 1, 'once');
   });
 
-  it('leaves no file whose fate is undeclared', () => {
+  it('leaves no unclassified file in a data directory', () => {
     for (const { layout } of cluster.gateways) assertFilesClassified(layout);
   });
 });

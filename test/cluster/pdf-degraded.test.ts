@@ -51,8 +51,8 @@ let stage: PdfStage;
 let reader: PdfPartner;
 let known: Conversation;
 let cookie: string;
-let answer: FormData;
-let waiting: string;
+let replyForm: FormData;
+let deferredId: string;
 
 before(async () => {
   const [first, second] = await Promise.all([freePort(), freePort()]);
@@ -124,7 +124,7 @@ describe('a gateway that cannot reach the log', () => {
   });
 
   it('defers a message that needs a first password, reports it separately, and does not bounce it', async () => {
-    waiting = await stage.send({ to: [FRESH], subject: 'needs a password' });
+    deferredId = await stage.send({ to: [FRESH], subject: 'needs a password' });
     const alerts = await waitForAlerts(({ line }) => line.waits.length > 0);
     const alert = alerts.find(({ code }) => code === 'mails-waiting');
     assert.equal(alert?.facts.count, 1);
@@ -140,15 +140,17 @@ describe('a gateway that cannot reach the log', () => {
     );
     const quarantineOutput = await succeeds(cli(standby.settingsFile, 'queue', 'held'));
     assert.match(quarantineOutput.out, /fresh@partner\.example.*waits: no password can be generated/);
-    const notice = await stage.noticeAbout(waiting);
+    const notice = await stage.noticeAbout(deferredId);
     assert.match(extractText(notice), /as soon as a password is available\. You do not need to do anything/);
     assert.ok(!standby.delivered.some(({ text }) => text.includes('multipart/report')), 'no bounce');
   });
 
   it('accepts a reply from a signed-in external user once, and delivers it', async () => {
-    answer = await visitor.buildForm(cookie, 'Typed on a telephone.', { 'photo.jpg': Buffer.alloc(9000, 5) });
-    assert.equal((await visitor.reply(cookie, answer)).headers.get('location'), './sent');
-    assert.equal((await visitor.reply(cookie, answer)).headers.get('location'), './sent', 'pressed twice');
+    replyForm = await visitor.buildForm(cookie, 'Typed on a telephone.', {
+      'photo.jpg': Buffer.alloc(9000, 5),
+    });
+    assert.equal((await visitor.reply(cookie, replyForm)).headers.get('location'), './sent');
+    assert.equal((await visitor.reply(cookie, replyForm)).headers.get('location'), './sent', 'pressed twice');
     const mail = await standby.arrival(alice, ({ sender }) => sender === KNOWN);
     assert.match(extractText(mail), /Typed on a telephone\./);
     const copy = await standby.arrival(
@@ -173,14 +175,14 @@ describe('a gateway that cannot reach the log', () => {
 
   it('records everything once when the log is back, and sends the deferred message automatically', async () => {
     await voter.start();
-    const carrier = await stage.carrierFor(FRESH, waiting);
-    const notices = (): string[] => stage.noticesAbout(waiting).map(extractText);
+    const carrier = await stage.carrierFor(FRESH, deferredId);
+    const notices = (): string[] => stage.noticesAbout(deferredId).map(extractText);
     await until(
       () => notices().some((text) => text.includes('Password: ')),
       WITHIN_MS,
       () => `${notices().join('\n')}\n${cluster.output()}`,
     );
-    const notice = stage.noticesAbout(waiting).find((mail) => extractText(mail).includes('Password: '))!;
+    const notice = stage.noticesAbout(deferredId).find((mail) => extractText(mail).includes('Password: '))!;
     assert.ok(reader.canOpen(extractPdf(carrier), extractPdfPassword(notice, FRESH)));
     await waitForAlerts(({ line }) => line.facts === 0 && line.waits.length === 0);
     for (const gateway of [standby, voter]) {
@@ -190,7 +192,7 @@ describe('a gateway that cannot reach the log', () => {
         () => cluster.output(),
       );
     }
-    assert.equal((await visitor.reply(cookie, answer)).headers.get('location'), './sent', 'pressed again');
+    assert.equal((await visitor.reply(cookie, replyForm)).headers.get('location'), './sent', 'pressed again');
     const earlier = await (await fetch(`${standbyPortal}/earlier`, { headers: { cookie } })).text();
     assert.equal(earlier.match(/<li>/g)?.length, 1);
     assert.equal(await countEvents(standby, 'PdfReplySent'), 1);
@@ -211,9 +213,10 @@ describe('an IP address that has tried too many passwords', () => {
     }
     // The delay doubles with each guess made after it expires. On a slow machine, only the second or third guess runs
     // into it.
-    const met: number[] = [];
-    while (!met.includes(429) && met.length < 3) met.push(await guess(standbyPortal, targets[4]!));
-    assert.equal(met.at(-1), 429, `${met}`);
+    const statuses: number[] = [];
+    while (!statuses.includes(429) && statuses.length < 3)
+      statuses.push(await guess(standbyPortal, targets[4]!));
+    assert.equal(statuses.at(-1), 429, `${statuses}`);
   });
 });
 

@@ -24,8 +24,8 @@ const DEFERRED = 'deferred@partner.example';
 
 let cluster: ScratchCluster;
 let hop: NextHop;
-let stays: Gateway;
-let dies: Gateway;
+let survivor: Gateway;
+let victim: Gateway;
 
 const waitUntil = (condition: () => boolean | Promise<boolean>): Promise<void> =>
   until(condition, 180_000, () => cluster.output());
@@ -39,18 +39,18 @@ before(async () => {
   };
   cluster = await ScratchCluster.start({ settings });
   await cluster.init();
-  stays = cluster.first;
-  await addOurDomain(stays, 'example.org');
+  survivor = cluster.first;
+  await addOurDomain(survivor, 'example.org');
   const passes = [
     { actions: [{ do: 'nothing' as const }, { do: 'proof' as const, timeStamp: 'required' as const }] },
   ];
-  await publishRules(stays, [{ name: 'Proof', when: { always: true }, passes }]);
-  dies = await cluster.join('gateway', stays, settings);
+  await publishRules(survivor, [{ name: 'Proof', when: { always: true }, passes }]);
+  victim = await cluster.join('gateway', survivor, settings);
   await cluster.waitForStatus(
-    stays,
+    survivor,
     ({ members, writable }) => writable && members.every(({ alive }) => alive),
   );
-  await waitUntil(() => [stays, dies].every(({ layout }) => existsSync(layout.spoolPolicy)));
+  await waitUntil(() => [survivor, victim].every(({ layout }) => existsSync(layout.spoolPolicy)));
 });
 after(async () => {
   await cluster?.remove();
@@ -65,7 +65,7 @@ const listShadowFiles = ({ layout }: Gateway): string[] =>
 it('issues the proof for a finished delivery, and for one that it makes itself', async (t) => {
   hop.script = { on: (line) => (line.includes(DEFERRED) ? '451 4.2.0 not now' : undefined) };
   const send = (to: string): Promise<boolean> =>
-    submit(dies.insidePort, {
+    submit(victim.insidePort, {
       from: ALICE,
       to: [to],
       mail: `From: ${ALICE}\r\nTo: ${to}\r\nSubject: Notice\r\n\r\ntext\r\n`,
@@ -76,20 +76,20 @@ it('issues the proof for a finished delivery, and for one that it makes itself',
   await waitUntil(() => send(DEFERRED));
   await waitUntil(() => send(ACCEPTED));
   // Without a timestamp server, the first gateway cannot issue the proof.
-  await waitUntil(() => dies.output().includes('proof of delivery deferred'));
-  await waitUntil(() => listShadowFiles(stays).some((path) => readFileSync(path).includes('"proof ')));
-  await killAll(dies);
+  await waitUntil(() => victim.output().includes('proof of delivery deferred'));
+  await waitUntil(() => listShadowFiles(survivor).some((path) => readFileSync(path).includes('"proof ')));
+  await killAll(victim);
   const killedAt = new Date().toISOString();
   hop.script = {};
   const tsa = opensslTsa();
   const server = await serveTsa(tsa);
   t.after(() => server.close().then(tsa.remove));
   const trusted = { base64: tsa.root.toString('base64') };
-  await stays.admin.mutate('timeStamps.set', { url: server.url, trusted, reason: 'test' });
+  await survivor.admin.mutate('timeStamps.set', { url: server.url, trusted, reason: 'test' });
 
   const listEmails = (): string[] => hop.mails.map(({ raw }) => raw.toString('latin1')).filter(isProofEmail);
   await waitUntil(() => listEmails().length >= 2);
-  const { queueReady, queueReports, spoolRetained } = stays.layout;
+  const { queueReady, queueReports, spoolRetained } = survivor.layout;
   await waitUntil(() =>
     [queueReady, queueReports, spoolRetained].every((folder) => readdirSync(folder).length === 0),
   );

@@ -54,7 +54,7 @@ async function knownTo(on: Gateway, node: string): Promise<{ head: bigint; claim
 }
 
 /** Claims a spool, like a gateway that adopts the messages of a lost one. */
-async function takenOver(by: Gateway, node: string): Promise<void> {
+async function claimSpool(by: Gateway, node: string): Promise<void> {
   const quorum = connectToEtcd(by);
   const value = jsonBytes({ epoch: EPOCH, owner: readClusterFile(by.layout)!.node } satisfies SpoolClaim);
   await quorum.txn({ compare: [], success: [{ type: 'put', key: SPOOL_PREFIX + node, value }] });
@@ -76,7 +76,7 @@ describe('a survivor whose log was behind its own etcd member', () => {
     const { node } = readClusterFile(first.layout)!;
     await killAll(first);
     await addDomain(second, 'only-in-the-engine.example');
-    await takenOver(second, node);
+    await claimSpool(second, node);
     await until(
       async () => isDeepStrictEqual(await knownTo(first, node), await knownTo(second, node)),
       WITHIN_MS,

@@ -29,8 +29,8 @@ describe('a survivor whose log was behind that of another', () => {
     await cluster.waitForStatus(second, ({ writable }) => !writable);
     const before = await second.admin.query<{ domain: string }[]>('people.domains');
     assert.ok(!before.some(({ domain }) => domain === 'only-with-the-other.example'), 'the log is behind');
-    const words = ['cluster', 'recover', '--confirm-dead', 'gw-1', '--reason', 'burnt'];
-    await succeeds(cli(second.settingsFile, ...words));
+    const args = ['cluster', 'recover', '--confirm-dead', 'gw-1', '--reason', 'burnt'];
+    await succeeds(cli(second.settingsFile, ...args));
     await cluster.waitForStatus(second, ({ generation, writable }) => generation === 2 && writable);
     await cluster.waitForDomain(second, 'only-with-the-other.example');
     await addDomain(second, 'second-generation.example');

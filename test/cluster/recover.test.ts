@@ -137,8 +137,8 @@ describe('the survivor of a lost majority', () => {
     assert.ok(!existsSync(join(second.layout.etcd, 'gen2')));
     await assert.rejects(addDomain(second, 'from-the-dead.example'));
     await second.stop();
-    const words = await cluster.token();
-    await succeeds(cli(second.settingsFile, 'cluster', 'join', ...words));
+    const joinArgs = await cluster.token();
+    await succeeds(cli(second.settingsFile, 'cluster', 'join', ...joinArgs));
     await second.start();
     await cluster.waitForDomain(second, 'from-the-follower.example');
     await cluster.waitForStatus(first, ({ divergences }) => divergences.length === 2);

@@ -52,10 +52,10 @@ async function assertJoinRefused(
   words: RegExp,
   node?: string,
 ) {
-  const was = await head();
+  const headBefore = await head();
   const stranger = await cluster.stranger({}, node);
   await assert.rejects(joining(stranger), words);
-  assert.equal(await head(), was);
+  assert.equal(await head(), headBefore);
   assert.equal(readClusterFile(stranger.layout), null);
 }
 
@@ -113,7 +113,7 @@ describe('a join', () => {
     const stranger = await cluster.stranger({}, 'late-clock');
     await assert.rejects(joinAt(words, () => Date.now() - HOUR_MS)(stranger), /Set it, then join/);
     await joinAt(words, Date.now)(stranger);
-    await isMember(stranger, 'late-clock');
+    await assertIsMember(stranger, 'late-clock');
   });
 });
 
@@ -128,14 +128,14 @@ describe('an interrupted join', () => {
       writeFileSync(join(stranger.layout.ledger, 'old'), name);
       const words = ['cluster', 'join', ...(await cluster.token('gateway'))];
       const kill = ['strace', '-f', '-qq', '-o', '/dev/null', '-e', 'trace=rename,renameat,renameat2'];
-      const at = `inject=rename,renameat,renameat2:signal=SIGKILL:when=${n}`;
-      const { code } = await cliUnder([...kill, '-e', at], stranger.settingsFile, ...words);
+      const injection = `inject=rename,renameat,renameat2:signal=SIGKILL:when=${n}`;
+      const { code } = await cliUnder([...kill, '-e', injection], stranger.settingsFile, ...words);
       const wasKilled = code !== 0;
       if (wasKilled) {
         killed += 1;
         await succeeds(cli(stranger.settingsFile, ...words));
       }
-      await isMember(stranger, name);
+      await assertIsMember(stranger, name);
       const aside = readdirSync(stranger.layout.root).filter((folder) => folder.startsWith('before-join-'));
       assert.equal(aside.length, 1);
       assert.equal(readFileSync(join(stranger.layout.root, aside[0]!, 'ledger', 'old'), 'utf8'), name);
@@ -146,7 +146,7 @@ describe('an interrupted join', () => {
 });
 
 /** Its files are consistent, and the cluster recognises it by them. */
-async function isMember({ layout }: UnjoinedGateway, name: string): Promise<void> {
+async function assertIsMember({ layout }: UnjoinedGateway, name: string): Promise<void> {
   const { members } = await cluster.status(cluster.first);
   const member = members.find((candidate) => candidate.name === name);
   const identity = loadIdentity(layout.ledger, '');

@@ -1,5 +1,5 @@
 /**
- * Restores backups of cluster gateways onto empty machines: a follower, and the last remnant of a cluster.
+ * Restores backups of cluster gateways onto empty machines: a follower, and a cluster of which nothing else is left.
  *
  * @story
  */
@@ -99,8 +99,8 @@ describe('the backup of a gateway', () => {
     const { out } = await cli(first.settingsFile, 'cluster');
     assert.match(out, /after a restore: sealgate cluster recover --confirm-dead gw-2 /);
     assert.doesNotMatch(out, /until it is upgraded|starting/);
-    const words = ['cluster', 'recover', '--confirm-dead', 'gw-2', '--reason', 'nothing else is left'];
-    await succeeds(cli(first.settingsFile, ...words));
+    const args = ['cluster', 'recover', '--confirm-dead', 'gw-2', '--reason', 'nothing else is left'];
+    await succeeds(cli(first.settingsFile, ...args));
     await cluster.waitForStatus(first, ({ generation, writable }) => generation === 2 && writable);
     await cluster.alone(first);
     await cluster.waitForDomain(first, 'from-the-restored.example');

@@ -34,7 +34,7 @@ import { tlsServerFiles } from '#test/support/tls-server-files.ts';
 
 const WAIT_MS = 120_000;
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-'));
-/** By user, who each have the route for `<user>.example`. */
+/** Passwords by user name. Each user is the login of the route for `<user>.example`. */
 const passwords: Record<string, string> = {
   stored: 'stored by an earlier version',
   file: 'named in sealgate.yaml',

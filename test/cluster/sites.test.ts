@@ -53,7 +53,7 @@ const allUse = (mode: string): Promise<void> =>
   );
 
 describe('a cluster with two sites', () => {
-  it('says that the choice is open if a script adds the second site', async () => {
+  it('reports that the behaviour of a cut-off site is not chosen yet if a script adds the second site', async () => {
     const { out } = await succeeds(cli(cluster.first.settingsFile, 'cluster', 'token'));
     assert.match(out, /--when-cut-off[\s\S]*accept .*one copy[\s\S]*defer .*retry later/);
     const joined = await cluster.joinAt('south', await cluster.token('gateway'));

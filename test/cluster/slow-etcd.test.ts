@@ -23,17 +23,17 @@ class DelayingProxy {
   readonly #sockets = new Set<Socket>();
   readonly #server: Server;
 
-  constructor(to: number, port: number) {
+  constructor(targetPort: number, port: number) {
     this.#server = createServer((near) => {
-      const far = connect(to, '127.0.0.1');
-      for (const [from, on] of [
+      const far = connect(targetPort, '127.0.0.1');
+      for (const [source, destination] of [
         [near, far],
         [far, near],
       ] as const) {
-        this.#sockets.add(from);
-        from.on('data', (bytes) => setTimeout(() => on.write(bytes), this.delayMs));
-        from.on('close', () => on.destroy());
-        from.on('error', () => on.destroy());
+        this.#sockets.add(source);
+        source.on('data', (bytes) => setTimeout(() => destination.write(bytes), this.delayMs));
+        source.on('close', () => destination.destroy());
+        source.on('error', () => destination.destroy());
       }
     });
     this.#server.listen(port, '127.0.0.1');
@@ -61,10 +61,10 @@ after(async () => {
   await etcd?.remove();
 });
 
-async function send(words: string): Promise<void> {
-  const mail = `From: a@b.example\r\nTo: ${TO}\r\nSubject: test\r\n\r\n${words}\r\n`;
+async function send(body: string): Promise<void> {
+  const mail = `From: a@b.example\r\nTo: ${TO}\r\nSubject: test\r\n\r\n${body}\r\n`;
   await submit(cluster.first.outsidePort, { from: 'a@b.example', to: [TO], mail });
-  await cluster.first.arrival(TO, ({ text }) => text.includes(words));
+  await cluster.first.arrival(TO, ({ text }) => text.includes(body));
 }
 
 it('reports the problem, rejects changes, delivers mail, and recovers when etcd is fast again', async () => {

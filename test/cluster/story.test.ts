@@ -93,21 +93,21 @@ describe('a cluster of three', () => {
       });
     const signedIn = await post(second, 'trpc/session.signIn', { name: 'otto', password });
     const cookie = signedIn.headers.get('set-cookie')?.split(';')[0] ?? '';
-    const isIn = async ({ webUrl }: Gateway): Promise<boolean> =>
+    const isSignedIn = async ({ webUrl }: Gateway): Promise<boolean> =>
       (await (await fetch(`${webUrl}/trpc/session.current`, { headers: { cookie } })).text()).includes(
         'otto',
       );
-    assert.deepEqual(await Promise.all(cluster.gateways.map(isIn)), [true, true, true]);
+    assert.deepEqual(await Promise.all(cluster.gateways.map(isSignedIn)), [true, true, true]);
     await post(third, 'trpc/session.signOut', {}, { cookie });
-    const isOut = async (): Promise<boolean> =>
-      !(await Promise.all(cluster.gateways.map(isIn))).includes(true);
-    await until(isOut, APPEARS_MS, () => cluster.output());
+    const isSignedOut = async (): Promise<boolean> =>
+      !(await Promise.all(cluster.gateways.map(isSignedIn))).includes(true);
+    await until(isSignedOut, APPEARS_MS, () => cluster.output());
     const { token } = await first.admin.mutate<{ token: string }>('tokens.make', {
       name: 't',
       scope: ['read'],
     });
-    const answer = await post(third, 'api/v1/people/domains', {}, { authorization: `Bearer ${token}` });
-    assert.equal(answer.status, 200);
+    const response = await post(third, 'api/v1/people/domains', {}, { authorization: `Bearer ${token}` });
+    assert.equal(response.status, 200);
   });
 
   it('provisions a user once, although all gateways need the keys at the same moment', async () => {
@@ -180,8 +180,8 @@ describe('a cluster of three', () => {
 function getSigner(raw: Buffer, content: string): string {
   partner.file('in.eml', raw);
   const keys = ['-recip', 'cert.pem', '-inkey', 'key.pem'];
-  const opened = partner.run(['cms', '-decrypt', '-in', 'in.eml', ...keys]);
-  partner.file('signed.eml', opened);
+  const decrypted = partner.run(['cms', '-decrypt', '-in', 'in.eml', ...keys]);
+  partner.file('signed.eml', decrypted);
   const verify = ['cms', '-verify', '-in', 'signed.eml', '-noverify', '-signer', 'signer.pem'];
   assert.ok(partner.run(verify).toString('latin1').includes(content));
   return partner.run(['x509', '-in', 'signer.pem', '-noout', '-serial', '-subject']).toString('latin1');

@@ -28,11 +28,11 @@ const WAITS = `waits@${DOMAIN}`;
 const LATER = '451 4.2.0 not now';
 
 let cluster: ScratchCluster;
-let stays: Gateway;
-let dies: Gateway;
+let survivor: Gateway;
+let victim: Gateway;
 /** The next hop of each gateway. */
-let ofStays: NextHop;
-let ofDies: NextHop;
+let survivorHop: NextHop;
+let victimHop: NextHop;
 let serial = 0;
 
 function settingsWith(hop: NextHop): Record<string, object> {
@@ -41,30 +41,30 @@ function settingsWith(hop: NextHop): Record<string, object> {
 }
 
 before(async () => {
-  ofStays = await nextHop();
-  ofDies = await nextHop();
-  cluster = await ScratchCluster.start({ settings: settingsWith(ofStays) });
+  survivorHop = await nextHop();
+  victimHop = await nextHop();
+  cluster = await ScratchCluster.start({ settings: settingsWith(survivorHop) });
   await cluster.init();
-  stays = cluster.first;
-  dies = await cluster.join('gateway', cluster.first, settingsWith(ofDies));
+  survivor = cluster.first;
+  victim = await cluster.join('gateway', cluster.first, settingsWith(victimHop));
   for (const domain of [DOMAIN, LARGE]) {
-    await stays.admin.mutate('people.addDomain', { domain, reason: 'test' });
+    await survivor.admin.mutate('people.addDomain', { domain, reason: 'test' });
   }
   await inCluster();
 });
 after(async () => {
   await cluster?.remove();
-  await ofStays.close();
-  await ofDies.close();
+  await survivorHop.close();
+  await victimHop.close();
 });
 
 /** Waits until the gateways know each other and copy messages before accepting them. */
 async function inCluster(): Promise<void> {
   await cluster.waitForStatus(
-    stays,
+    survivor,
     ({ members, writable }) => writable && members.every(({ alive }) => alive),
   );
-  for (const gateway of [stays, dies]) {
+  for (const gateway of [survivor, victim]) {
     await until(
       () => existsSync(gateway.layout.spoolPolicy),
       WITHIN_MS,
@@ -73,7 +73,7 @@ async function inCluster(): Promise<void> {
   }
   // `receive` knows the domain, and each gateway knows that the other is alive.
   await until(
-    () => Promise.all([send(dies), send(dies, `b@${LARGE}`)]).then(Boolean, () => false),
+    () => Promise.all([send(victim), send(victim, `b@${LARGE}`)]).then(Boolean, () => false),
     WITHIN_MS,
     () => cluster.output(),
   );
@@ -87,8 +87,8 @@ async function send(gateway: Gateway, to = `b@${DOMAIN}`): Promise<string> {
   serial += 1;
   const name = `load-${serial}`;
   const mail = `From: a@partner.example\r\nSubject: ${name}.\r\nMessage-ID: <${name}@partner.example>\r\n\r\n${name}\r\n`;
-  const answer = await submit(gateway.outsidePort, { from: 'a@partner.example', to: [to], mail });
-  spoolIds.set(name, answer.slice(answer.lastIndexOf(' ') + 1));
+  const reply = await submit(gateway.outsidePort, { from: 'a@partner.example', to: [to], mail });
+  spoolIds.set(name, reply.slice(reply.lastIndexOf(' ') + 1));
   return name;
 }
 
@@ -111,10 +111,10 @@ const isIn = (copies: ReadonlySet<string>, name: string): boolean => copies.has(
 
 /** Sends over several connections until stopped, and collects the messages accepted with 250. */
 function load(gateway: Gateway): { readonly accepted: readonly string[]; stop(): Promise<string[]> } {
-  let going = true;
+  let isRunning = true;
   const accepted: string[] = [];
   const senders = Array.from({ length: SENDERS }, async () => {
-    while (going) {
+    while (isRunning) {
       const name = await send(gateway).catch(() => null);
       if (name !== null) accepted.push(name);
       else await new Promise((resolve) => setTimeout(resolve, 20));
@@ -123,7 +123,7 @@ function load(gateway: Gateway): { readonly accepted: readonly string[]; stop():
   return {
     accepted,
     async stop() {
-      going = false;
+      isRunning = false;
       await Promise.all(senders);
       return accepted;
     },
@@ -143,38 +143,38 @@ function residentMb(gateway: Gateway, part: string): number {
 describe('a gateway that dies permanently', () => {
   it('loses nothing that it accepted with 250, and few messages are delivered twice', async () => {
     // It starts delivering only once its lease is confirmed.
-    const first = await send(dies);
+    const first = await send(victim);
     await until(
-      () => countDeliveries(ofDies).has(first),
+      () => countDeliveries(victimHop).has(first),
       WITHIN_MS,
       () => cluster.output(),
     );
     // All other messages may be delivered by the time it dies. This one guarantees that there is something to take
     // over.
-    ofDies.script = { on: (line) => (line.includes(WAITS) ? LATER : undefined) };
-    const waiting = await send(dies, WAITS);
-    const running = load(dies);
+    victimHop.script = { on: (line) => (line.includes(WAITS) ? LATER : undefined) };
+    const waiting = await send(victim, WAITS);
+    const running = load(victim);
     await until(
       () =>
         running.accepted.length >= LOAD_MAILS &&
-        running.accepted.some((name) => !isIn(readCopies(stays), name)),
+        running.accepted.some((name) => !isIn(readCopies(survivor), name)),
       WITHIN_MS,
       () => `${running.accepted.length} accepted\n${cluster.output()}`,
     );
-    await killAll(dies);
-    const copied = readCopies(stays);
+    await killAll(victim);
+    const copied = readCopies(survivor);
     const accepted = [waiting, ...(await running.stop())];
     const listMissing = (): string[] =>
-      accepted.filter((name) => !countDeliveries(ofStays, ofDies).has(name));
+      accepted.filter((name) => !countDeliveries(survivorHop, victimHop).has(name));
     await until(
       () => listMissing().length === 0,
       WITHIN_MS,
       () =>
         `${listMissing().length} of ${accepted.length} lost: ${listMissing().slice(0, 5)}\n${cluster.output()}`,
     );
-    const twice = accepted.filter((name) => (countDeliveries(ofStays, ofDies).get(name) ?? 0) > 1);
+    const twice = accepted.filter((name) => (countDeliveries(survivorHop, victimHop).get(name) ?? 0) > 1);
     console.log(
-      `${accepted.length} accepted, ${countDeliveries(ofStays).size} taken over, ${twice.length} delivered twice`,
+      `${accepted.length} accepted, ${countDeliveries(survivorHop).size} taken over, ${twice.length} delivered twice`,
     );
     // The only duplicates are copies that the owner had not yet been able to discard.
     const isCopied = (name: string): boolean => isIn(copied, name);
@@ -189,24 +189,24 @@ describe('a gateway that dies permanently', () => {
   });
 
   it('returns under a new epoch, and delivers nothing that was taken over', async () => {
-    const before = countDeliveries(ofDies);
-    ofDies.script = {};
-    await dies.start();
+    const before = countDeliveries(victimHop);
+    victimHop.script = {};
+    await victim.start();
     await until(
-      () => ownSpool(dies).epoch >= 3 && ownSpool(dies).returning === null,
+      () => ownSpool(victim).epoch >= 3 && ownSpool(victim).returning === null,
       WITHIN_MS,
       () => cluster.output(),
     );
-    const name = await send(dies);
+    const name = await send(victim);
     await until(
-      () => countDeliveries(ofDies).has(name),
+      () => countDeliveries(victimHop).has(name),
       WITHIN_MS,
       () => cluster.output(),
     );
     // A message that was on its disk but not yet acknowledged may be delivered now, because no other gateway had it.
-    const since = [...countDeliveries(ofDies)].filter(([id, count]) => count > (before.get(id) ?? 0));
+    const since = [...countDeliveries(victimHop)].filter(([id, count]) => count > (before.get(id) ?? 0));
     assert.deepEqual(
-      since.filter(([id]) => countDeliveries(ofStays).has(id)),
+      since.filter(([id]) => countDeliveries(survivorHop).has(id)),
       [],
     );
   });
@@ -214,44 +214,44 @@ describe('a gateway that dies permanently', () => {
 
 describe('a paused gateway', () => {
   it('does not deliver the messages that were taken over during the pause', async () => {
-    ofDies.script = { on: (line) => (line.startsWith('RCPT') ? LATER : undefined) };
-    const names = [await send(dies), await send(dies), await send(dies)];
-    const countRcptCommands = (): number => ofDies.lines.filter((line) => line.startsWith('RCPT')).length;
+    victimHop.script = { on: (line) => (line.startsWith('RCPT') ? LATER : undefined) };
+    const names = [await send(victim), await send(victim), await send(victim)];
+    const countRcptCommands = (): number => victimHop.lines.filter((line) => line.startsWith('RCPT')).length;
     const before = countRcptCommands();
     await until(
       () => countRcptCommands() > before,
       WITHIN_MS,
       () => 'nothing was tried',
     );
-    const { epoch } = ownSpool(dies);
-    const pids = listPids(dies);
+    const { epoch } = ownSpool(victim);
+    const pids = listPids(victim);
     for (const pid of pids) process.kill(pid, 'SIGSTOP');
     await until(
-      () => names.every((name) => countDeliveries(ofStays).has(name)),
+      () => names.every((name) => countDeliveries(survivorHop).has(name)),
       WITHIN_MS,
       () => cluster.output(),
     );
-    ofDies.script = {};
+    victimHop.script = {};
     for (const pid of pids) process.kill(pid, 'SIGCONT');
     await until(
-      () => ownSpool(dies).epoch >= epoch + 2 && ownSpool(dies).returning === null,
+      () => ownSpool(victim).epoch >= epoch + 2 && ownSpool(victim).returning === null,
       WITHIN_MS,
       () => cluster.output(),
     );
-    const late = await send(dies);
+    const late = await send(victim);
     await until(
-      () => countDeliveries(ofDies).has(late),
+      () => countDeliveries(victimHop).has(late),
       WITHIN_MS,
       () => cluster.output(),
     );
     assert.deepEqual(
-      names.filter((name) => countDeliveries(ofDies).has(name)),
+      names.filter((name) => countDeliveries(victimHop).has(name)),
       [],
     );
     await until(
-      () => readdirSync(dies.layout.queueReady).length === 0,
+      () => readdirSync(victim.layout.queueReady).length === 0,
       WITHIN_MS,
-      () => `left in the queue: ${readdirSync(dies.layout.queueReady)}`,
+      () => `left in the queue: ${readdirSync(victim.layout.queueReady)}`,
     );
   });
 });
@@ -260,22 +260,22 @@ describe('eight concurrent messages of 50 MB', () => {
   it('are all copied and accepted, and the copying processes use little memory', async () => {
     const line = `${'x'.repeat(76)}\r\n`;
     const mail = Buffer.from(`Subject: large\r\n\r\n${line.repeat((50 * 1024 * 1024) / line.length)}`);
-    const most = { sends: 0, holds: 0 };
+    const peakMb = { sends: 0, holds: 0 };
     const sampling = setInterval(() => {
-      most.sends = Math.max(most.sends, residentMb(dies, 'peer'));
-      most.holds = Math.max(most.holds, residentMb(stays, 'peer'));
+      peakMb.sends = Math.max(peakMb.sends, residentMb(victim, 'peer'));
+      peakMb.holds = Math.max(peakMb.holds, residentMb(survivor, 'peer'));
     }, 100);
     const to = [`b@${LARGE}`];
     const submissions = Array.from({ length: 8 }, () =>
-      submit(dies.outsidePort, { from: 'a@partner.example', to, mail }),
+      submit(victim.outsidePort, { from: 'a@partner.example', to, mail }),
     );
-    const answers = await Promise.all(submissions);
+    const replies = await Promise.all(submissions);
     clearInterval(sampling);
     console.log(
-      `peer processes: ${Math.round(most.sends)} MB where sent, ${Math.round(most.holds)} MB where held`,
+      `peer processes: ${Math.round(peakMb.sends)} MB where sent, ${Math.round(peakMb.holds)} MB where held`,
     );
-    assert.ok(answers.every((answer) => answer.startsWith('250')));
-    assert.ok(most.sends < LARGE_MB_MAX && most.holds < LARGE_MB_MAX, JSON.stringify(most));
+    assert.ok(replies.every((reply) => reply.startsWith('250')));
+    assert.ok(peakMb.sends < LARGE_MB_MAX && peakMb.holds < LARGE_MB_MAX, JSON.stringify(peakMb));
     assert.doesNotMatch(cluster.output(), /ENHANCE_YOUR_CALM|without a copy/);
   });
 });

@@ -42,13 +42,13 @@ after(() => cluster?.remove());
 /** Retries until the listener knows the domain and the other gateways. */
 async function submitMessage(gateway: Gateway, from: string): Promise<string> {
   const mail = `From: ${from}\r\nSubject: hello\r\n\r\nhello\r\n`;
-  let answer = '';
+  let reply = '';
   const sent = async (): Promise<boolean> => {
-    answer = await submit(gateway.outsidePort, { from, to: [`b@${DOMAIN}`], mail }).catch(() => '');
-    return answer.startsWith('250');
+    reply = await submit(gateway.outsidePort, { from, to: [`b@${DOMAIN}`], mail }).catch(() => '');
+    return reply.startsWith('250');
   };
   await until(sent, WITHIN_MS, () => cluster.output());
-  return answer.slice(answer.lastIndexOf(' ') + 1);
+  return reply.slice(reply.lastIndexOf(' ') + 1);
 }
 
 /** Waits until a search on this gateway satisfies the predicate. */

@@ -41,11 +41,16 @@ describe("a cluster's etcd", () => {
   it('waits a limited time for a gateway that is down, which later catches up from another', async () => {
     await third.stop('SIGKILL');
     await stopEtcdMembers(third.layout);
-    const has = (await cluster.status(cluster.first)).members.find(({ name }) => name === 'gw-3')?.position;
+    const thirdPosition = (await cluster.status(cluster.first)).members.find(
+      ({ name }) => name === 'gw-3',
+    )?.position;
     for (let i = 0; i < CHANGES; i++) await addDomain(cluster.first, `more-${i}.example`);
-    await cluster.waitForStatus(cluster.first, ({ room }) => Number(room?.floor) > Number(has));
+    await cluster.waitForStatus(cluster.first, ({ room }) => Number(room?.floor) > Number(thirdPosition));
     const floor = await readFloor(cluster.first);
-    assert.ok(floor > Number(has), `the engine begins behind ${floor}, the gateway has ${has}`);
+    assert.ok(
+      floor > Number(thirdPosition),
+      `the engine begins behind ${floor}, the gateway has ${thirdPosition}`,
+    );
     await third.start();
     for (const i of [0, CHANGES - 1]) await cluster.waitForDomain(third, `more-${i}.example`);
     await addDomain(third, 'level-again.example');

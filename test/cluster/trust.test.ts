@@ -94,7 +94,7 @@ async function send(on: Gateway, to: string): Promise<string> {
   return find()!.text;
 }
 
-it('activates a certificate that one gateway kept when its root joins the public list on the other', async () => {
+it('activates a certificate that one gateway has stored once its root is added to the public list on the other', async () => {
   assert.match(await receiveSigned(standby, PAUL), /unconfirmed=issuer-unknown/);
   const shipped = (await loadShippedList()).roots.map(({ der }) => ({
     certificate: Buffer.from(der, 'base64url'),

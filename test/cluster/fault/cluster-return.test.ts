@@ -4,7 +4,7 @@
  * The run time depends on the available CPU. After a timeout, read the backlog printed after each
  * phase: a starved cluster completes its phases slowly with a short queue, a stalled one does not.
  *
- * SEALGATE_FAULT_SEED sets another seed; `npm run fault -- cluster-return` makes many.
+ * SEALGATE_FAULT_SEED sets another seed; `npm run fault -- cluster-return` runs many seeds.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';

@@ -99,8 +99,8 @@ describe('an erasure on a pair', () => {
   it('lets the standby replace a lost voter, with a log that verifies', async () => {
     await killWithEtcd(second);
     await cluster.waitForStatus(first, ({ condition }) => condition === 'pair-apart');
-    const words = ['cluster', 'recover', '--confirm-dead', 'gw-2', '--reason', 'burnt'];
-    await succeeds(cli(first.settingsFile, ...words));
+    const recoverArgs = ['cluster', 'recover', '--confirm-dead', 'gw-2', '--reason', 'burnt'];
+    await succeeds(cli(first.settingsFile, ...recoverArgs));
     await cluster.waitForStatus(first, ({ generation, writable }) => generation === 2 && writable);
     await cluster.alone(first);
     await acceptMessage(first, 'afterwards', [getAddress(KEPT)]);

@@ -34,8 +34,8 @@ const walter = 'walter@webmail.example';
 const SEEN_MS = 60_000;
 let stage: WebmailStage;
 let partner: OpensslPartner;
-let clock: TestTsa;
-let clockServer: TsaServer;
+let tsa: TestTsa;
+let tsaServer: TsaServer;
 const earlier = { pdf: '', webmail: '', spoolId: '', wrapped: [] as Buffer[] };
 
 const query = <T>(name: string, input?: unknown): Promise<T> => stage.gateway.admin.query<T>(name, input);
@@ -82,8 +82,8 @@ const importBob = () =>
 
 before(async () => {
   partner = opensslPartner(bob);
-  clock = opensslTsa();
-  clockServer = await serveTsa(clock);
+  tsa = opensslTsa();
+  tsaServer = await serveTsa(tsa);
   stage = await webmailStage({ portal: { port: await freePort() }, fetch: { allowPrivate: ['127.0.0.1'] } });
   const rule = (name: string, address: string, method: string) => ({
     name,
@@ -97,12 +97,16 @@ before(async () => {
       },
     ],
   });
-  const open = { name: 'in', when: { direction: 'incoming' }, passes: [{ actions: [{ do: 'decrypt' }] }] };
+  const decryptIncoming = {
+    name: 'in',
+    when: { direction: 'incoming' },
+    passes: [{ actions: [{ do: 'decrypt' }] }],
+  };
   await stage.publish([
     rule('a', bob, 'smime'),
     rule('b', paula, 'pdf'),
     rule('c', walter, 'webmail'),
-    open,
+    decryptIncoming,
   ] as never);
   await stage.setPolicy({ readOnline: true, portalUrl: 'https://portal.example.org' });
   await importBob();
@@ -124,13 +128,13 @@ before(async () => {
 });
 after(async () => {
   await stage?.gateway.remove();
-  await clockServer?.close();
-  clock?.remove();
+  await tsaServer?.close();
+  tsa?.remove();
   partner?.remove();
 });
 
 /** What Alice receives when a message is encrypted to her first key. */
-async function answerToOldKey(subject: string): Promise<string> {
+async function replyToOldKey(subject: string): Promise<string> {
   partner.file('answer.txt', 'Content-Type: text/plain\r\n\r\nthe answer is 42\r\n');
   const mail = partner.run([
     'cms',
@@ -161,14 +165,14 @@ describe('an erasure', () => {
       out,
       /private keys: 2[\s\S]*never be decrypted[\s\S]*under a pseudonym[\s\S]*Nothing was erased/,
     );
-    const slip = stage.gateway.admin.mutate('erasure.erase', {
+    const wrongConfirmation = stage.gateway.admin.mutate('erasure.erase', {
       address: alice,
       confirm: bob,
       reason: 'case 7',
     });
-    await assert.rejects(slip, /Nothing was erased/);
+    await assert.rejects(wrongConfirmation, /Nothing was erased/);
     await assert.rejects(erase('nobody@partner.example'), /no erasable data/);
-    assert.match(await answerToOldKey('still-opened'), /the answer is 42/);
+    assert.match(await replyToOldKey('still-opened'), /the answer is 42/);
     assert.equal((await stage.visitor().signIn(walter, earlier.webmail)).status, 303);
     assert.equal(keysOnDisk(), 3);
   });
@@ -195,7 +199,7 @@ describe('an erasure', () => {
   });
 
   it('leaves mail to the old key encrypted, and lets each address start afresh, also after a restart', async () => {
-    assert.doesNotMatch(await answerToOldKey('not-opened'), /the answer is 42/);
+    assert.doesNotMatch(await replyToOldKey('not-opened'), /the answer is 42/);
     await stage.gateway.stop();
     await stage.gateway.start();
     await stage.gateway.admin.mutate('people.enroll', { address: alice, name: 'Another Alice' });
@@ -204,7 +208,7 @@ describe('an erasure', () => {
     assert.notEqual(now.pdf, earlier.pdf);
     assert.equal((await ownCertificates()).length, 2);
     assert.equal((await stage.visitor().signIn(walter, now.webmail)).status, 303);
-    assert.doesNotMatch(await answerToOldKey('never-opened'), /the answer is 42/);
+    assert.doesNotMatch(await replyToOldKey('never-opened'), /the answer is 42/);
     await assert.rejects(
       stage.gateway.admin.mutate('decisions.replay', { spoolId: earlier.spoolId }),
       /was erased/,
@@ -216,8 +220,8 @@ describe('the log afterwards', () => {
   it('is timestamped and can be downloaded; both verifiers and OpenSSL accept it', async () => {
     const { admin, webUrl } = stage.gateway;
     await admin.mutate('timeStamps.set', {
-      url: clockServer.url,
-      trusted: { base64: clock.root.toString('base64') },
+      url: tsaServer.url,
+      trusted: { base64: tsa.root.toString('base64') },
       reason: 'test',
     });
     assert.equal((await run('audit', 'stamps', '--every', '60', '--reason', 'audit plan')).code, 0);
@@ -230,7 +234,7 @@ describe('the log afterwards', () => {
     const { path } = await admin.mutate<{ path: string }>('logExport.begin', { reason: 'yearly' });
     writeFileSync(pathTo('log.jsonl'), Buffer.from(await (await fetch(webUrl + path)).arrayBuffer()));
     assert.equal((await fetch(webUrl + path)).status, 404, 'a link serves once');
-    const roots = join(clock.folder, 'root.pem');
+    const roots = join(tsa.folder, 'root.pem');
     const verified = await run(
       'audit',
       'verify',
@@ -238,7 +242,7 @@ describe('the log afterwards', () => {
       '--stamp-roots',
       roots,
       '--stamps-to',
-      clock.folder,
+      tsa.folder,
     );
     assert.match(
       verified.out,
@@ -256,7 +260,7 @@ describe('the log afterwards', () => {
       '-CAfile',
       'root.pem',
     ];
-    assert.match(clock.run(check).toString(), /Verification: OK/);
+    assert.match(tsa.run(check).toString(), /Verification: OK/);
     assert.match(secondVerifier(pathTo('log.jsonl'), roots).out, /^OK \d+ events, 1 timestamps\n/);
   });
 

@@ -61,8 +61,8 @@ function takeTokensAway(): () => void {
 async function loseAndRestore(): Promise<void> {
   const sealgate = async (...args: string[]) => (await succeeds(cli(gateway.settingsFile, ...args))).out;
   const key = join(gateway.folder, 'backup.key');
-  const place = join(gateway.folder, 'backups');
-  mkdirSync(place);
+  const backupFolder = join(gateway.folder, 'backups');
+  mkdirSync(backupFolder);
   const [publicKey = ''] = /age1\w+/.exec(await sealgate('backup', 'new-key', '--out', key)) ?? [];
   await sealgate(
     'backup',
@@ -70,7 +70,7 @@ async function loseAndRestore(): Promise<void> {
     '--keys',
     publicKey,
     '--to',
-    place,
+    backupFolder,
     '--every-hours',
     '0',
     '--reason',
@@ -80,7 +80,10 @@ async function loseAndRestore(): Promise<void> {
   assert.equal(end?.outcome === 'tested' && end.key, 'in-hsm');
   await gateway.stop();
   rmSync(gateway.layout.root, { recursive: true });
-  assert.match(await sealgate('restore', place, '--key', key), /restore it separately: .*\(hsm\.pin\.file\)/);
+  assert.match(
+    await sealgate('restore', backupFolder, '--key', key),
+    /restore it separately: .*\(hsm\.pin\.file\)/,
+  );
 }
 
 describe('a gateway with an HSM', () => {
@@ -101,7 +104,7 @@ describe('a gateway with an HSM', () => {
       () => 'the database still has the old key',
     );
     await loseAndRestore();
-    const giveBack = takeTokensAway();
+    const restoreTokens = takeTokensAway();
     await gateway.start();
     const alice = 'alice@example.org';
     const bob = 'bob@partner.example';
@@ -111,7 +114,7 @@ describe('a gateway with an HSM', () => {
       (await gateway.admin.query<{ status: GatewayStatus }>('status.overview')).status.line.waits;
     await until(async () => (await listPipelineWaits()).length > 0, MOVED_MS, gateway.output);
     assert.equal(gateway.delivered.length, 0);
-    giveBack();
+    restoreTokens();
     assert.match((await gateway.arrival(alice)).text, /Subject: waits/);
     const again = await cli(gateway.settingsFile, 'hsm', 'move-in', '--dry-run');
     assert.match(again.out, /stored in the HSMs/);

@@ -13,13 +13,13 @@ const PAGE = 'docs/development/benchmarks.md';
 function scratchRepository(t: TestContext) {
   const root = mkdtempSync(join(tmpdir(), 'sealgate-bench-page-'));
   t.after(() => rmSync(root, { recursive: true }));
-  const git = (words: string): string =>
-    execFileSync('git', `-c user.name=test -c user.email=test@example.org ${words}`.split(' '), {
+  const git = (args: string): string =>
+    execFileSync('git', `-c user.name=test -c user.email=test@example.org ${args}`.split(' '), {
       cwd: root,
       encoding: 'utf8',
     }).trim();
   for (const file of [PAGE, '.gitignore']) cpSync(file, join(root, file));
-  for (const words of ['init -q', 'add .', 'commit -qm first']) git(words);
+  for (const args of ['init -q', 'add .', 'commit -qm first']) git(args);
   const ran: string[] = [];
   const write = (failing = '', changes: Partial<PageRun> = {}) =>
     writePage({

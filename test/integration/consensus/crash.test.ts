@@ -65,14 +65,15 @@ async function runTraced(
 }
 
 /** Asserts that the log is intact and has every acknowledged event at its position. Returns the number of events. */
-async function assertHolds(folder: string, promised: readonly Acknowledged[]): Promise<number> {
+async function assertLogContains(folder: string, acknowledged: readonly Acknowledged[]): Promise<number> {
   const log = await openLog(folder);
   try {
     assert.equal(log.status().reason, '');
     const { damage } = await log.scrub({ throttled: false });
     assert.equal(damage, null);
     const ids = (await collect(log.read(1n))).map((e) => e.id);
-    for (const { position, id } of promised) assert.equal(ids[Number(position) - 1], id, `event ${position}`);
+    for (const { position, id } of acknowledged)
+      assert.equal(ids[Number(position) - 1], id, `event ${position}`);
     return ids.length;
   } finally {
     await log.close();
@@ -82,7 +83,7 @@ async function assertHolds(folder: string, promised: readonly Acknowledged[]): P
 describe('a writer killed at any moment', () => {
   it(`has every acknowledged event on disk, ${KILLS} times`, () =>
     inFolder(async (folder) => {
-      const promised: Acknowledged[] = [];
+      const acknowledged: Acknowledged[] = [];
       for (let round = 0; round < KILLS; round++) {
         const lines: string[] = [];
         // Vary the acknowledgement, so that the kill hits a different point in the write of the next group.
@@ -94,11 +95,11 @@ describe('a writer killed at any moment', () => {
         });
         await once(child, 'close');
         assert.match(lines[0]!, /^open /);
-        promised.push(...parseAcknowledgements(lines));
-        if (round % 5 === 4) await assertHolds(folder, promised);
+        acknowledged.push(...parseAcknowledgements(lines));
+        if (round % 5 === 4) await assertLogContains(folder, acknowledged);
       }
-      assert.ok(promised.length >= KILLS);
-      assert.ok((await assertHolds(folder, promised)) >= promised.length);
+      assert.ok(acknowledged.length >= KILLS);
+      assert.ok((await assertLogContains(folder, acknowledged)) >= acknowledged.length);
     }));
 });
 
@@ -138,7 +139,7 @@ describe('a failing disk', () => {
           new RegExp(`^status false ${done.length} the disk of the event log failed`),
         );
         assert.equal((trace.match(/= -1 EIO/g) ?? []).length, 1, 'never tried again');
-        const storedCount = await assertHolds(where, done);
+        const storedCount = await assertLogContains(where, done);
         assert.ok(
           storedCount === done.length || storedCount === done.length + 1,
           'the unresolved one, or not',
@@ -157,7 +158,7 @@ describe('a failing disk', () => {
       assert.match(failures[0]!, /unresolved/);
       assert.equal(done.length, 20 - failures.length);
       assert.match(lines.at(-1)!, /^status true /);
-      await assertHolds(where, done);
+      await assertLogContains(where, done);
     }));
 
   it('rejects an append before writing anything when nearly full', () =>

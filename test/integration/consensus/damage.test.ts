@@ -37,14 +37,15 @@ async function fill(folder: string): Promise<Original> {
   const vault = Array.from({ length: 7 }, (_, n) => [`data-key/${n}`, Buffer.alloc(60, n + 1)] as const);
   for (const [name, value] of vault) await log.vault.put(name, value);
   clock.advance(60_000);
-  while ((await log.checkpoints.list(1n, 1)).length === 0) await new Promise((turn) => setImmediate(turn));
+  while ((await log.checkpoints.list(1n, 1)).length === 0)
+    await new Promise((resolve) => setImmediate(resolve));
   await log.snapshots.save('people', await log.head(), Buffer.from('state'));
   const events = await collect(log.read(1n));
   await log.close();
   return { events, vault };
 }
 
-/** Asserts that everything the log returns is unchanged. `found` is true if the log itself reports damage. */
+/** Asserts that everything the log returns is unchanged. `found` is the damage that the log itself reports, if any. */
 async function examine(folder: string, original: Original): Promise<{ found: string }> {
   let log: LevelEventLog;
   try {
@@ -109,8 +110,8 @@ for (const settled of [false, true]) {
       for (const file of files) {
         const { length } = await readFile(join(good, file));
         const step = Math.max(1, Math.floor(length / FLIPS_PER_FILE));
-        for (let at = 0, n = 0; at < length; at += step, n++) {
-          const offset = Math.min(at + (n % step), length - 1);
+        for (let position = 0, n = 0; position < length; position += step, n++) {
+          const offset = Math.min(position + (n % step), length - 1);
           const { found } = await withFlip(good, file, offset, (folder) => examine(folder, original));
           // A damaged snapshot is detected on load, which then returns none.
           assert.ok(found || file.startsWith('snapshots'), `octet ${offset} of ${file}`);
@@ -129,11 +130,11 @@ describe('a flipped byte', () => {
       await log.snapshots.save('people', await log.head(), Buffer.from('state'));
       const path = join(folder, 'snapshots/people');
       const good = await readFile(path);
-      for (let at = 0; at < good.length; at++) {
+      for (let position = 0; position < good.length; position++) {
         const bytes = Buffer.from(good);
-        bytes[at]! ^= 1 << (at % 8);
+        bytes[position]! ^= 1 << (position % 8);
         await writeFile(path, bytes);
-        assert.equal(await log.snapshots.load('people'), null, `octet ${at}`);
+        assert.equal(await log.snapshots.load('people'), null, `octet ${position}`);
       }
       await log.close();
     } finally {
@@ -150,7 +151,7 @@ describe('a flipped byte', () => {
       const table = join('log', tables.sort().at(-1)!);
       // The bloom filter precedes the filter index, whose handle is at the start of the footer.
       const file = await readFile(join(good, table));
-      const [filterEnd] = readVarint(file, file.length - 48);
+      const [filterEnd] = readVarint(file, file.length - 48); // The footer is 48 bytes long.
       let silent = 0;
       for (let offset = filterEnd - 20; offset > filterEnd - 300; offset -= 40) {
         await withFlip(good, table, offset, async (folder) => {
@@ -190,14 +191,14 @@ async function withFlip<T>(
 }
 
 describe('a truncated log', () => {
-  async function withLost(
-    run: (lost: string, original: Original) => Promise<void>,
-    lose: (folder: string) => Promise<void>,
+  async function withDamagedLog(
+    run: (folder: string, original: Original) => Promise<void>,
+    damage: (folder: string) => Promise<void>,
   ): Promise<void> {
     const folder = await scratchFolder();
     try {
       const original = await fill(folder);
-      await lose(folder);
+      await damage(folder);
       await run(folder, original);
     } finally {
       await removeFolder(folder);
@@ -213,7 +214,7 @@ describe('a truncated log', () => {
   };
 
   it('rejects writes, reports what is missing, and serves the intact part', () =>
-    withLost(async (folder, original) => {
+    withDamagedLog(async (folder, original) => {
       const log = await openLog(folder);
       const { writable, reason, damagedAt, localHead } = log.status();
       assert.equal(writable, false);
@@ -228,20 +229,20 @@ describe('a truncated log', () => {
       assert.deepEqual(await collect(log.read(1n)), original.events.slice(0, Number(localHead)));
       await log.close();
       // The damage persists: reopening does not hide what cannot be repaired.
-      const again = await openLog(folder);
-      assert.equal(again.status().reason, reason);
-      await again.close();
+      const reopened = await openLog(folder);
+      assert.equal(reopened.status().reason, reason);
+      await reopened.close();
     }, cutTo(0.5)));
 
   it('detects missing changes to the vault or checkpoints', () =>
-    withLost(async (folder) => {
+    withDamagedLog(async (folder) => {
       const log = await openLog(folder);
       assert.match(log.status().reason, /changes to the vault or checkpoints are missing/);
       await log.close();
     }, cutTo(0.995)));
 
   it('is not mistaken for a new log when LevelDB or the head file is missing', async () => {
-    await withLost(
+    await withDamagedLog(
       async (folder) => {
         const log = await openLog(folder);
         assert.match(log.status().reason, new RegExp(`events 1 to ${EVENTS} are missing`));
@@ -249,7 +250,7 @@ describe('a truncated log', () => {
       },
       (folder) => rm(join(folder, 'log'), { recursive: true }),
     );
-    await withLost(
+    await withDamagedLog(
       async (folder) => {
         const log = await openLog(folder);
         assert.match(log.status().reason, /head file is missing/);
@@ -260,7 +261,7 @@ describe('a truncated log', () => {
   });
 
   it('is rejected if it belongs to another cluster', async () => {
-    await withLost(
+    await withDamagedLog(
       async (folder) => {
         const log = await openLog(folder, { clusterId: '00000000-0000-4000-8000-000000000000' });
         assert.match(log.status().reason, /another cluster/);
@@ -281,12 +282,12 @@ describe('a head file that is one write behind', () => {
       await log.append([draft('thing/1')], { expect: 'any' });
       await log.close();
       await writeFile(join(folder, 'head'), before);
-      const again = await openLog(folder);
-      assert.equal(again.status().reason, '');
-      assert.deepEqual(again.notices, []);
-      assert.equal(again.status().localHead, 2n);
-      await again.append([draft('thing/1')], { expect: 'any' });
-      await again.close();
+      const reopened = await openLog(folder);
+      assert.equal(reopened.status().reason, '');
+      assert.deepEqual(reopened.notices, []);
+      assert.equal(reopened.status().localHead, 2n);
+      await reopened.append([draft('thing/1')], { expect: 'any' });
+      await reopened.close();
     } finally {
       await removeFolder(folder);
     }

@@ -11,7 +11,7 @@ import { upstreamProject } from './upstream-project.ts';
 
 const SCRIPT = resolve('deploy/release/make-release.ts');
 const NOTES = 'docs/releases/1.2.3.md';
-/** They exist, and fail when they are run. */
+/** Tools that the scratch project replaces with scripts that always fail. */
 const FAILING_TOOLS = [
   'c++',
   'dpkg-shlibdeps',
@@ -87,7 +87,7 @@ describe('npm run release', () => {
     await assertRefused(['--git-host', url], /the author .* is a placeholder/);
   });
 
-  it('refuses a development version, changes and a used folder, and a trial build only the last two', async (test) => {
+  it('refuses uncommitted changes and a non-empty output folder, and a development version except in a trial build', async (test) => {
     const { write, setVersion, assertRefused, url } = await releasableProject(test);
     setVersion('package.json', '1.2.3-dev');
     write('.build/release/SHA256SUMS', '');

@@ -173,7 +173,7 @@ describe('the upstream check', () => {
     assertReport(await project.check('smoke'), 1, ['not checked newest Node.js: the source ends at 24.9.0']);
   });
 
-  it('calls nothing current while the sources are down, although npm has cached them', async (test) => {
+  it('reports nothing as current while the sources are down, although npm has cached them', async (test) => {
     const project = await upstreamProject(test);
     project.dropConnections();
     const result = await project.check();

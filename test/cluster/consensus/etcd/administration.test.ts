@@ -144,8 +144,8 @@ describe('a full store', () => {
         ),
       );
     }
-    const there = await quorum.range({ key: 'events/', end: 'events0', keysOnly: true });
-    const found = new Set(there.values.map(({ key }) => key)); // Some of the rejected writes may have been applied.
+    const stored = await quorum.range({ key: 'events/', end: 'events0', keysOnly: true });
+    const found = new Set(stored.values.map(({ key }) => key)); // Some of the rejected writes may have been applied.
     assert.deepEqual(
       [...done].filter((key) => !found.has(key)),
       [],
@@ -166,6 +166,6 @@ describe('a full store', () => {
     await putKey('more');
     await quorum.revoke((await quorum.grant(60_000)).id);
     const left = await quorum.range({ key: 'events/', end: 'events0', keysOnly: true });
-    assert.equal(left.values.length, there.values.length - 100);
+    assert.equal(left.values.length, stored.values.length - 100);
   });
 });

@@ -56,13 +56,13 @@ describe('a member failure', () => {
         return after > 100;
       });
       const { done, never, found } = await load;
-      const there = new Set(found);
+      const storedKeys = new Set(found);
       assert.deepEqual(
-        done.filter((key) => !there.has(key)),
+        done.filter((key) => !storedKeys.has(key)),
         [],
       );
       assert.deepEqual(
-        never.filter((key) => there.has(key)),
+        never.filter((key) => storedKeys.has(key)),
         [],
       );
       if (signal === 'SIGKILL') await etcd.restart(leader);
@@ -141,7 +141,7 @@ describe('a member failure', () => {
     await assert.rejects(quorum.keepAlive(id), { code: 'not-found' });
   });
 
-  it('without a quorum, writes are definitely not applied once the leader is missed, and only local reads work', async () => {
+  it('without a quorum, writes are definitely not applied once the loss of the leader is noticed, and only local reads work', async () => {
     const leader = await etcd.leader();
     const second = (leader + 1) % 3;
     const third = (leader + 2) % 3;

@@ -31,7 +31,7 @@ it('removes redacted events from the databases and write-ahead logs of etcd', as
   await etcd.kill(down, 'SIGTERM');
 
   const lastRedaction = (await erase(log, ANNA, 'erased-1@erased.invalid'))!;
-  const rules = {
+  const trimOptions = {
     quorum: root,
     clusterId: CLUSTER,
     keys: cluster.keys,
@@ -39,7 +39,7 @@ it('removes redacted events from the databases and write-ahead logs of etcd', as
     lastRedaction,
   };
   await eventually('it is trimmed', async () => {
-    const { floor } = await trimLog({ ...rules, nowMs: Date.now(), timeoutMs: 10_000, compact: true });
+    const { floor } = await trimLog({ ...trimOptions, nowMs: Date.now(), timeoutMs: 10_000, compact: true });
     return floor === lastRedaction;
   });
   const job = [root, etcd.administration, etcd.addresses, lastRedaction] as const;

@@ -54,7 +54,7 @@ describe('three gateways on three members', () => {
       Array.from({ length: 4 }, async (_, j) => {
         for (let n = 0; !stopped; n++) {
           const batch = [draft(`writer/${i}-${j}`)];
-          acknowledged.push({ batch, appended: await persist(gateway, batch, n) });
+          acknowledged.push({ batch, appended: await appendWithRetry(gateway, batch, n) });
         }
       }),
     );
@@ -84,13 +84,18 @@ describe('three gateways on three members', () => {
 });
 
 /** Retries with the same IDs until the outcome is known. */
-async function persist({ log }: ScratchGateway, batch: NewEvent[], version: number): Promise<AppendResult> {
+async function appendWithRetry(
+  { log }: ScratchGateway,
+  batch: NewEvent[],
+  version: number,
+): Promise<AppendResult> {
   for (;;) {
     try {
       return await log.append(batch, { expect: { stream: batch[0]!.stream, version } });
     } catch (error) {
-      const again = error instanceof LogError && (error.code === 'unresolved' || error.code === 'no-quorum');
-      if (!again) throw error;
+      const isRetryable =
+        error instanceof LogError && (error.code === 'unresolved' || error.code === 'no-quorum');
+      if (!isRetryable) throw error;
     }
   }
 }

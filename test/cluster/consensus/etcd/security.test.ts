@@ -38,32 +38,37 @@ describe('authentication', () => {
   const peerPort = (): number => port(etcd.members[0]!.start.self.peerUrl);
 
   /** Resolves with the response. TLS 1.3 reports a rejected client certificate on the first read. */
-  const tlsTalk = (at: number, credentials: { ca: string; certificate?: string; key?: string }) =>
+  const requestVersion = (
+    targetPort: number,
+    credentials: { ca: string; certificate?: string; key?: string },
+  ) =>
     new Promise<string>((resolve, reject) => {
       const { ca, certificate: cert, key } = credentials;
-      const socket = connect({ host: 'localhost', port: at, ca, cert, key }, () => {
+      const socket = connect({ host: 'localhost', port: targetPort, ca, cert, key }, () => {
         socket.write('GET /version HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n');
       });
-      let answer = '';
+      let response = '';
       socket.on('data', (chunk) => {
-        answer += chunk;
+        response += chunk;
       });
       socket.on('error', reject);
-      socket.on('close', () => resolve(answer));
+      socket.on('close', () => resolve(response));
     });
 
   it('rejects connections without TLS on both ports', async () => {
-    for (const at of [clientPort(), peerPort()]) {
-      const answer = await new Promise<string>((resolve) => {
+    for (const targetPort of [clientPort(), peerPort()]) {
+      const response = await new Promise<string>((resolve) => {
         let got = '';
-        const socket = connectPlain(at, '127.0.0.1', () => socket.write('GET /version HTTP/1.1\r\n\r\n'));
+        const socket = connectPlain(targetPort, '127.0.0.1', () =>
+          socket.write('GET /version HTTP/1.1\r\n\r\n'),
+        );
         socket.on('data', (chunk) => {
           got += chunk;
         });
         socket.on('error', () => resolve(got));
         socket.on('close', () => resolve(got));
       });
-      assert.doesNotMatch(answer, /etcdserver|200 OK/);
+      assert.doesNotMatch(response, /etcdserver|200 OK/);
     }
   });
 
@@ -83,16 +88,16 @@ describe('authentication', () => {
   });
 
   it('rejects a client without a certificate', async () => {
-    await assert.rejects(tlsTalk(clientPort(), { ca: etcd.root.ca }));
-    assert.match(await tlsTalk(clientPort(), etcd.root), /etcdserver/);
+    await assert.rejects(requestVersion(clientPort(), { ca: etcd.root.ca }));
+    assert.match(await requestVersion(clientPort(), etcd.root), /etcdserver/);
   });
 
   it('rejects a client on the peer port, and a member on the client port', async () => {
     const peerCa = readFileSync(etcd.peers.certificate, 'utf8');
-    await assert.rejects(tlsTalk(peerPort(), { ...etcd.root, ca: peerCa }));
+    await assert.rejects(requestVersion(peerPort(), { ...etcd.root, ca: peerCa }));
     const peer: ClientCredentials = etcd.peers.credentials('peer', etcd.clients);
-    await assert.rejects(tlsTalk(clientPort(), peer));
-    assert.match(await tlsTalk(peerPort(), { ...peer, ca: peerCa }), /etcdserver/);
+    await assert.rejects(requestVersion(clientPort(), peer));
+    assert.match(await requestVersion(peerPort(), { ...peer, ca: peerCa }), /etcdserver/);
   });
 
   it('serves nothing through the JSON gateway', async () => {
@@ -198,9 +203,12 @@ describe('authorisation', () => {
     await putKey(root, 'meta');
     assert.equal(await firstChange.promise, 'meta');
     watch.stop();
-    const beside = etcd.quorum({ credentials: etcd.clients.credentials('gw-1'), prefix: '/sealgate/other/' });
-    await assert.rejects(beside.range({ key: 'head' }), denied);
-    await assert.rejects(beside.watch({ key: 'head' }, () => {}).done, denied);
+    const otherPrefix = etcd.quorum({
+      credentials: etcd.clients.credentials('gw-1'),
+      prefix: '/sealgate/other/',
+    });
+    await assert.rejects(otherPrefix.range({ key: 'head' }), denied);
+    await assert.rejects(otherPrefix.watch({ key: 'head' }, () => {}).done, denied);
   });
 
   it('an unknown user has no access, and neither has a removed gateway', async () => {

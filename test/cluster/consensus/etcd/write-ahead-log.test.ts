@@ -25,7 +25,7 @@ describe('the write-ahead log of a member', () => {
   }
 
   /** Returns a leader and a key that only it has written, because the other members are paused. */
-  async function writtenOnly(): Promise<[leader: number, key: string]> {
+  async function writeUncommitted(): Promise<[leader: number, key: string]> {
     for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
       const leader = await etcd.leader();
       const others = [0, 1, 2].filter((i) => i !== leader);
@@ -35,13 +35,13 @@ describe('the write-ahead log of a member', () => {
       await putKey('before');
       const key = `written-${attempt}`;
       for (const i of others) etcd.pause(i);
-      let isOver = false;
+      let hasFailed = false;
       putKey(key).catch(() => {
-        isOver = true;
+        hasFailed = true;
       });
       const isWritten = (): boolean => readFileSync(newestSegment(leader)).includes(key);
       await until(
-        () => isWritten() || isOver,
+        () => isWritten() || hasFailed,
         WITHIN_MS,
         () => 'neither written nor refused',
       );
@@ -53,7 +53,7 @@ describe('the write-ahead log of a member', () => {
   }
 
   it('counts as fully committed once the record is appended, and the member accepts it', async () => {
-    const [leader, key] = await writtenOnly();
+    const [leader, key] = await writeUncommitted();
     const { start } = etcd.members[leader]!;
     for (const i of [0, 1, 2]) await etcd.kill(i);
 

@@ -29,8 +29,8 @@ const call = {
   requestDeserialize: toBuffer,
 };
 const definition = { ...call, responseSerialize: toBuffer, responseDeserialize: toBuffer };
-const isCreated = toBuffer(encode([message(1, []), flag(3, true)]));
-let answers = true;
+const createdResponse = toBuffer(encode([message(1, []), flag(3, true)]));
+let isResponding = true;
 let callCount = 0;
 let quorum: EtcdQuorum;
 
@@ -40,16 +40,16 @@ before(async () => {
     { watch: stream },
     {
       watch(stream: ServerDuplexStream<Buffer, Buffer>) {
-        stream.once('data', () => stream.write(isCreated)); // Nothing more is ever sent.
+        stream.once('data', () => stream.write(createdResponse)); // Nothing more is ever sent.
       },
     },
   );
   server.addService(
     { status: { ...definition, path: STATUS.path } },
     {
-      status(_: unknown, answer: sendUnaryData<Buffer>) {
+      status(_: unknown, respond: sendUnaryData<Buffer>) {
         callCount += 1;
-        if (answers) answer(null, Buffer.alloc(0));
+        if (isResponding) respond(null, Buffer.alloc(0));
       },
     },
   );
@@ -86,7 +86,7 @@ describe('a watch without changes', () => {
       () => 'the member was not asked',
     );
     assert.equal(end, null);
-    answers = false;
+    isResponding = false;
     await until(
       () => end !== null,
       WITHIN_MS,

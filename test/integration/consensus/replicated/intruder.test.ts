@@ -18,7 +18,7 @@ const EVENTS = 12n;
 
 describe('an intruder with access to the quorum', () => {
   let cluster: ScratchCluster;
-  let stranger: KeyValueQuorum;
+  let intruder: KeyValueQuorum;
   beforeEach(async () => {
     cluster = await ScratchCluster.form();
     const options = { timing: { ...SHORT_TIMING, appendTimeoutMs: 2000 } };
@@ -27,11 +27,11 @@ describe('an intruder with access to the quorum', () => {
     for (const { log } of cluster.gateways) {
       await eventually('all have everything', () => log.status().localHead === EVENTS);
     }
-    stranger = cluster.client();
+    intruder = cluster.client();
   });
   afterEach(() => cluster.dispose());
 
-  const act = (...success: Operation[]): Promise<unknown> => stranger.txn({ compare: [], success });
+  const act = (...success: Operation[]): Promise<unknown> => intruder.txn({ compare: [], success });
   const storedAt = (key: string): Uint8Array => cluster.quorum.store.range({ key }).values[0]!.value;
 
   /** Asserts that every gateway reports it, has an unchanged log, and is writable or not, as given. */

@@ -143,7 +143,7 @@ describe('a redaction in a cluster', () => {
     }
   });
 
-  it('is never taken from the quorum', async () => {
+  it('that was forged in the quorum is reported, and never accepted by a gateway', async () => {
     await eraseAnna();
     await caughtUp(gatewayB); // Until then it has the original, which it would put back.
     const [first] = await collect(gatewayA.log.read(1n));

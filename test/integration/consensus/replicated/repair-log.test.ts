@@ -15,7 +15,7 @@ import {
 import { CLUSTER, collect, draft } from '#test/support/consensus/scratch-log.ts';
 
 const EVENTS = 60;
-const nobody: PeerLog = {
+const unreachablePeers: PeerLog = {
   segments() {
     throw new Error('no gateway can be asked');
   },
@@ -100,7 +100,7 @@ describe('a damaged log in a cluster', () => {
   it('is repaired from the quorum alone if that still has the events', async () => {
     const [file] = await logFiles('.log');
     await truncate(file!, 2000);
-    second.log = await cluster.open(second, { ...options, peers: nobody });
+    second.log = await cluster.open(second, { ...options, peers: unreachablePeers });
     await assertHealed();
   });
 
@@ -123,7 +123,7 @@ describe('a damaged log in a cluster', () => {
     await trim();
     const [file] = await logFiles('.log');
     await truncate(file!, 2000);
-    second.log = await cluster.open(second, { ...options, peers: nobody });
+    second.log = await cluster.open(second, { ...options, peers: unreachablePeers });
     const { writable, reason } = second.log.status();
     assert.equal(writable, false);
     assert.match(reason, /are missing/);

@@ -100,14 +100,14 @@ describe('trimming the quorum', () => {
       const nowMs = Date.now() + week;
       // One of two gateways is not a majority, so the checkpoints after 20 do not count.
       assert.equal((await trim(cluster, { nowMs })).floor, 20n);
-      const rules = {
+      const trimOptions = {
         quorum: cluster.quorum.client(),
         clusterId: CLUSTER,
         keys: cluster.keys,
         timeoutMs: 1000,
       };
       const gateways = [first.signer.node, second.signer.node];
-      const state = await readTrimState({ ...rules, gateways, nowMs: Date.now(), retainedEvents: 20n });
+      const state = await readTrimState({ ...trimOptions, gateways, nowMs: Date.now(), retainedEvents: 20n });
       assert.deepEqual(state, { head: 60n, floor: 20n, heldBy: `${second.signer.node} at 20` });
       const alone = await trim(cluster, { nowMs, gateways: [first.signer.node] });
       assert.equal(alone.floor, 40n);

@@ -16,7 +16,7 @@ import { simulate } from '#test/support/consensus/simulation/simulate.ts';
 const SEEDS = Number(process.env.SEALGATE_SEEDS ?? 400);
 const FIRST_SEED = Number(process.env.SEALGATE_FAULT_SEED ?? 1);
 const CHILDREN = 2; // The smallest machine that must pass has two cores.
-const CONTROL_SEEDS = 150; // Each control fails for at least one seed in fifty.
+const CONTROL_SEEDS = 150; // A control switches one safeguard off. Each fails for at least one seed in fifty.
 const child = fileURLToPath(new URL('../../../support/consensus/simulation/child-seeds.ts', import.meta.url));
 const only = process.env.SEALGATE_SEED;
 

@@ -81,8 +81,8 @@ describe('the notice in the body', () => {
   });
 });
 
-const own = 'Hello,\nExample Ltd has checked this mail:\n{status}\nKind regards from your IT';
-const phrases = noticePhrases([own]);
+const customNotice = 'Hello,\nExample Ltd has checked this mail:\n{status}\nKind regards from your IT';
+const phrases = noticePhrases([customNotice]);
 const stripPhrases = (text: string, isMarkup = false): string => removePhrases(text, isMarkup, phrases);
 
 describe('a forged notice', () => {

@@ -15,7 +15,7 @@ const counts = [['html', 'AB\\r\\n'], ['html', 'A<br>'], ['html', '&#65;'], ['pl
 });
 console.log(counts.join());`;
 
-it('needs no memory for each line, element or reference', () => {
+it('finds armour with 1.5 million lines, elements or character references within a heap of 100 MB', () => {
   const args = ['--max-old-space-size=100', '--input-type=module', '--eval', SEARCH];
   assert.equal(
     execFileSync(process.execPath, args, { cwd: import.meta.dirname })

@@ -22,12 +22,12 @@ const namesIn = (mail: Buffer): string[] => findSeparableFiles(parseEntity(mail)
 
 function replaceFiles(mail: Buffer): Buffer {
   const root = parseEntity(mail);
-  const word = { text: `Your files:\n${LINK}`, link: LINK };
+  const note = { text: `Your files:\n${LINK}`, link: LINK };
   const pieces = replaceFilesWithLink(
     toOctets(mail),
     root,
     new Set(findSeparableFiles(root)),
-    word,
+    note,
     () => 'new',
   );
   return Buffer.from(concatChunks(pieces));

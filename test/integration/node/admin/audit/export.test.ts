@@ -52,7 +52,8 @@ describe('an exported log', () => {
       );
       await client.append(batch, 'any');
     }
-    while ((await client.checkpoints(1n, 10)).length === 0) await new Promise((turn) => setImmediate(turn));
+    while ((await client.checkpoints(1n, 10)).length === 0)
+      await new Promise((resolve) => setImmediate(resolve));
     path = join(ledger.layout.root, 'export.jsonl');
     await exportLog(client, path);
     good = readFileSync(path);
@@ -215,7 +216,7 @@ describe('a flipped byte in an exported log', () => {
       );
       clock.advance(60_000);
       while ((await log.checkpoints.list(1n, 1)).length === 0)
-        await new Promise((turn) => setImmediate(turn));
+        await new Promise((resolve) => setImmediate(resolve));
       await log.append([draft('thing/2', { payload: Buffer.from([0xff]) })], { expect: 'any' });
       const path = join(folder, 'export.jsonl');
       await exportLog(createExportSource(log), path);

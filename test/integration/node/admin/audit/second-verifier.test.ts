@@ -70,7 +70,7 @@ describe('a second verifier', () => {
 
   it('rejects dropped, swapped, added and re-encoded lines', async () => {
     const [header = '', first = '', second = '', third = '', end = ''] = short;
-    const at = long.findIndex((line) => line.startsWith('{"checkpoint"'));
+    const index = long.findIndex((line) => line.startsWith('{"checkpoint"'));
     const whole = short.join('');
     await bothRefuse([
       header + first + third + end,
@@ -84,7 +84,7 @@ describe('a second verifier', () => {
       whole.replace('é', '\\u00e9'),
       whole.replace('\ufffd', '\\ud800'),
       whole.replaceAll('\n', '\r\n'),
-      [...long.slice(0, at), long[at]!.replace('{"checkpoint"', '{"end"')].join(''),
+      [...long.slice(0, index), long[index]!.replace('{"checkpoint"', '{"end"')].join(''),
     ]);
     assert.equal(secondVerifier(pathTo('changed-0')).code, 1);
   });
@@ -119,9 +119,9 @@ describe('a second verifier', () => {
   it('rejects a flipped bit anywhere', async () => {
     const good = Buffer.from(short.join(''));
     const changed: Buffer[] = [];
-    for (let at = 0; at < good.length; at += 17) {
+    for (let index = 0; index < good.length; index += 17) {
       changed.push(Buffer.from(good));
-      changed.at(-1)![at]! ^= 1 << (at % 8);
+      changed.at(-1)![index]! ^= 1 << (index % 8);
     }
     await bothRefuse(changed);
   });

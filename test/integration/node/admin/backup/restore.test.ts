@@ -204,8 +204,8 @@ describe('a restore', () => {
   it('rejects a file that is truncated, damaged or not a backup', async () => {
     for (const bytes of [0, 100, 70_000, good.length - 1])
       await assertRestoreRefused(/truncated or damaged/, good.subarray(0, bytes));
-    const at = good.length >> 1;
-    await assertRestoreRefused(/truncated or damaged/, Buffer.from(good.with(at, good[at]! ^ 1)));
+    const middle = good.length >> 1;
+    await assertRestoreRefused(/truncated or damaged/, Buffer.from(good.with(middle, good[middle]! ^ 1)));
     await assertRestoreRefused(/not encrypted with age/, Buffer.from('PK\x03\x04 some archive'));
   });
 

@@ -25,7 +25,7 @@ const NEVER = new AbortController().signal;
 const nameAt = (second: number): string => formatBackupName('gateway-1-5f3a09c2', second * 1000);
 
 async function* pieces(bytes: Buffer, fault?: Error): AsyncGenerator<Buffer> {
-  for (let at = 0; at < bytes.length; at += 70_000) yield bytes.subarray(at, at + 70_000);
+  for (let offset = 0; offset < bytes.length; offset += 70_000) yield bytes.subarray(offset, offset + 70_000);
   if (fault) throw fault;
 }
 
@@ -121,13 +121,13 @@ describe('the address of an S3 store', () => {
 
   it('is contacted only if allowed, by IP address or name, and retried when busy', async (t) => {
     let requestCount = 0;
-    const own = createServer((_, response) =>
+    const fakeS3 = createServer((_, response) =>
       response.writeHead(++requestCount === 1 ? 503 : 200).end('<ListBucketResult/>'),
     );
-    await once(own.listen(0, '127.0.0.1'), 'listening');
-    t.after(() => own.close());
+    await once(fakeS3.listen(0, '127.0.0.1'), 'listening');
+    t.after(() => fakeS3.close());
     const list = (host: string, ...allowPrivate: string[]) => {
-      const url = `http://${host}:${(own.address() as AddressInfo).port}/bucket`;
+      const url = `http://${host}:${(fakeS3.address() as AddressInfo).port}/bucket`;
       return createS3Store(
         { url, region: 'r', accessKeyId: 'a', secretKey: 's', allowPrivate },
         NEVER,
@@ -142,13 +142,13 @@ describe('the address of an S3 store', () => {
   it('retries no sooner than Retry-After says, and fails at once if that is too far off', async (t) => {
     const requestTimesMs: number[] = [];
     let retryAfter = '';
-    const own = createServer((_, response) => {
+    const fakeS3 = createServer((_, response) => {
       const status = requestTimesMs.push(Date.now()) === 1 ? 503 : 200;
       response.writeHead(status, { 'retry-after': retryAfter }).end('<ListBucketResult/>');
     });
-    await once(own.listen(0, '127.0.0.1'), 'listening');
-    t.after(() => own.close());
-    const url = `http://127.0.0.1:${(own.address() as AddressInfo).port}/bucket`;
+    await once(fakeS3.listen(0, '127.0.0.1'), 'listening');
+    t.after(() => fakeS3.close());
+    const url = `http://127.0.0.1:${(fakeS3.address() as AddressInfo).port}/bucket`;
     const access = { url, region: 'r', accessKeyId: 'a', secretKey: 's', allowPrivate: ['127.0.0.1/32'] };
     retryAfter = '3600';
     await assert.rejects(createS3Store(access, NEVER).list(), /503/);
@@ -184,7 +184,7 @@ describe('the address of an S3 store', () => {
 // A stand-in that answers as Amazon documents for Object Lock and for CompleteMultipartUpload.
 it('an upload carries Content-MD5, and survives a broken connection and a failed completion', async (t) => {
   const steps: string[] = [];
-  const own = createServer(async (request, response) => {
+  const fakeS3 = createServer(async (request, response) => {
     const body = await buffer(request);
     const { searchParams: query } = new URL(request.url ?? '', 'http://store');
     const step = query.has('uploads') ? 'create' : (query.get('partNumber') ?? 'complete');
@@ -199,9 +199,9 @@ it('an upload carries Content-MD5, and survives a broken connection and a failed
       : '<CompleteMultipartUploadResult/>';
     response.end(step === 'complete' ? completion : '');
   });
-  await once(own.listen(0, '127.0.0.1'), 'listening');
-  t.after(() => own.close());
-  const url = `http://127.0.0.1:${(own.address() as AddressInfo).port}/bucket`;
+  await once(fakeS3.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => fakeS3.close());
+  const url = `http://127.0.0.1:${(fakeS3.address() as AddressInfo).port}/bucket`;
   const access = { url, region: 'r', accessKeyId: 'a', secretKey: 's', allowPrivate: ['127.0.0.1/32'] };
   await createS3Store(access, NEVER).put('backup', Readable.from([Buffer.alloc(17 * 1024 * 1024)]));
   assert.deepEqual(steps, ['create', '1', '2', '2', 'complete', 'complete']);

@@ -64,10 +64,10 @@ it('records an acceptance without the address, which ends the alert', async () =
 
 it('still warns of that key before its gateway is removed, replaced or declared dead', async () => {
   const warning = /!! gw-2: 1 private key is in its HSM alone \(carl@example\.org\).*keep the token of gw-2/s;
-  for (const words of [['remove'], ['replace'], ['recover', '--confirm-dead']]) {
-    assert.match(await expectSuccess(run('cluster', ...words, 'gw-2-0000000a', '--dry-run')), warning);
+  for (const args of [['remove'], ['replace'], ['recover', '--confirm-dead']]) {
+    assert.match(await expectSuccess(run('cluster', ...args, 'gw-2-0000000a', '--dry-run')), warning);
     assert.doesNotMatch(
-      await expectSuccess(run('cluster', ...words, 'gw-1-0000000a', '--dry-run')),
+      await expectSuccess(run('cluster', ...args, 'gw-1-0000000a', '--dry-run')),
       /HSM alone/,
     );
   }

@@ -18,23 +18,23 @@ describe('a join', () => {
   });
   after(() => rmSync(folder, { recursive: true }));
 
-  const sealgate = (input: string, ...words: string[]): SpawnSyncReturns<string> =>
-    spawnSync(process.execPath, [PROGRAM, ...words, '--data', folder], { encoding: 'utf8', input });
+  const sealgate = (input: string, ...args: string[]): SpawnSyncReturns<string> =>
+    spawnSync(process.execPath, [PROGRAM, ...args, '--data', folder], { encoding: 'utf8', input });
 
-  for (const who of ['cluster', 'witness']) {
-    it(`of a ${who} reads its token from a file, standard input or the command line`, () => {
-      const asBefore = sealgate('', who, 'join', address, 'SG1.none');
-      assert.equal(asBefore.status, 1, asBefore.stderr);
-      assert.match(asBefore.stderr, /token/);
-      for (const end of [
-        sealgate('', who, 'join', address, '--token-file', file),
-        sealgate('SG1.none\n', who, 'join', address, '--token-file', '-'),
-        sealgate('SG1.none\n', who, 'join', address),
+  for (const topic of ['cluster', 'witness']) {
+    it(`of a ${topic} reads its token from a file, standard input or the command line`, () => {
+      const fromArgument = sealgate('', topic, 'join', address, 'SG1.none');
+      assert.equal(fromArgument.status, 1, fromArgument.stderr);
+      assert.match(fromArgument.stderr, /token/);
+      for (const result of [
+        sealgate('', topic, 'join', address, '--token-file', file),
+        sealgate('SG1.none\n', topic, 'join', address, '--token-file', '-'),
+        sealgate('SG1.none\n', topic, 'join', address),
       ]) {
-        assert.equal(end.status, 1);
-        assert.equal(end.stderr, asBefore.stderr);
+        assert.equal(result.status, 1);
+        assert.equal(result.stderr, fromArgument.stderr);
       }
-      assert.match(sealgate('', who, 'join', address).stderr, /a token is required/);
+      assert.match(sealgate('', topic, 'join', address).stderr, /a token is required/);
     });
   }
 });

@@ -17,7 +17,7 @@ before(() => {
 after(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('a usage error exits with 2 and shows the correct usage', () => {
-  for (const [words, text] of [
+  for (const [args, text] of [
     [['no-such-word'], /unknown command 'no-such-word'/],
     [['queue', 'eat'], /unknown command 'eat'/],
     [['stop'], /unknown command 'stop'\n.*systemctl stop sealgate\n.*sealgate system run-level stopped/],
@@ -67,8 +67,8 @@ describe('a usage error exits with 2 and shows the correct usage', () => {
     [['people', 'enroll', 'alice@example.org'], /--name is required/],
     [['operators', 'add', 'otto', '--name', 'Otto'], /--roles is required/],
   ] as const) {
-    it(words.join(' '), async () => {
-      const result = await cli('--data', folder)(...words);
+    it(args.join(' '), async () => {
+      const result = await cli('--data', folder)(...args);
       assert.equal(result.code, 2, result.err);
       assert.match(result.err, text);
       assert.equal(result.out, '');
@@ -78,13 +78,13 @@ describe('a usage error exits with 2 and shows the correct usage', () => {
 
 describe('a choice of keywords', () => {
   it('is part of the command, as its usage shows', async () => {
-    for (const words of [
+    for (const args of [
       ['domains', 'recipients', 'example.org', 'none'],
       ['certs', 'tags', 'partner.example', 'none', '--reason', 'test'],
       ['certs', 'tags', 'partner.example', '+', '--reason', 'test'],
     ]) {
-      const result = await cli('--data', folder)(...words);
-      assert.equal(result.code, 1, words.join(' '));
+      const result = await cli('--data', folder)(...args);
+      assert.equal(result.code, 1, args.join(' '));
       assert.match(result.err, /No gateway is responding/);
     }
   });
@@ -94,13 +94,13 @@ describe('a text file in a code page', () => {
   it('is rejected with a line number by every command that reads one, except for a password file', async () => {
     const file = join(folder, 'ansi.yaml');
     writeFileSync(file, Buffer.from('a: 1\nname: Gehälter\n', 'latin1'));
-    for (const words of [
+    for (const args of [
       ['policy', 'draft', file],
       ['pdf', 'set-template', file, '--domain', 'example.org'],
       ['pdf', 'set-policy', file, '--reason', 'test'],
     ]) {
-      const result = await cli('--data', folder)(...words);
-      assert.equal(result.code, 1, words.join(' '));
+      const result = await cli('--data', folder)(...args);
+      assert.equal(result.code, 1, args.join(' '));
       assert.match(result.err, /ansi\.yaml:2: .*save it as UTF-8/);
     }
   });
@@ -113,9 +113,9 @@ describe('a text file in a code page', () => {
 
 describe('without a running gateway', () => {
   it('every command that needs it exits with 1 and says why', async () => {
-    for (const words of [['status'], ['queue'], ['trace'], ['certs'], ['audit'], ['people'], ['operators']]) {
-      const result = await cli('--data', folder)(...words);
-      assert.equal(result.code, 1, words.join(' '));
+    for (const args of [['status'], ['queue'], ['trace'], ['certs'], ['audit'], ['people'], ['operators']]) {
+      const result = await cli('--data', folder)(...args);
+      assert.equal(result.code, 1, args.join(' '));
       assert.match(result.err, /No gateway is responding in .*sealgate-cli-/);
     }
   });
@@ -130,25 +130,25 @@ describe('without a running gateway', () => {
     }
   });
   it('a keyword from a choice is handled like any other', async () => {
-    for (const words of [
+    for (const args of [
       ['domains', 'recipients', 'example.net', 'people'],
       ['domains', 'recipients', 'example.net', 'mail-server'],
       ['certs', 'tags', 'partner.example', 'none', '--reason', 'each is somebody else'],
       ['certs', 'tags', 'partner.example', '-', '--reason', 'their mark'],
     ]) {
-      const result = await cli('--data', folder)(...words);
-      assert.equal(result.code, 1, `${words.join(' ')}: ${result.err}`);
+      const result = await cli('--data', folder)(...args);
+      assert.equal(result.code, 1, `${args.join(' ')}: ${result.err}`);
       assert.match(result.err, /No gateway is responding/);
     }
   });
-  it('commands that use the ledger do the same', async () => {
-    for (const words of [
+  it('commands that use the ledger also exit with 1 and say why', async () => {
+    for (const args of [
       ['audit', 'state'],
       ['audit', 'key'],
       ['audit', 'export', join(folder, 'log')],
     ]) {
-      const result = await cli('--data', folder)(...words);
-      assert.equal(result.code, 1, words.join(' '));
+      const result = await cli('--data', folder)(...args);
+      assert.equal(result.code, 1, args.join(' '));
       assert.match(result.err, /No gateway is responding/);
     }
   });
@@ -162,7 +162,7 @@ describe('without a running gateway', () => {
 describe('the program', () => {
   const run = (...args: string[]) => spawnSync(process.execPath, [PROGRAM, ...args], { encoding: 'utf8' });
   it('lists the commands of a topic, even if the topic alone starts a process', () => {
-    for (const [words, expected, other] of [
+    for (const [args, expected, other] of [
       [
         ['webmail', '--help'],
         /^Usage: sealgate webmail .*Run a webmail server.*\n {2}accounts/s,
@@ -171,31 +171,31 @@ describe('the program', () => {
       [['webmail', 'close', '--help'], /^Usage: sealgate webmail close ADDRESS/, /webmail accounts/],
       [['start', '-h'], /^Usage: sealgate start/, /sealgate run/],
     ] as const) {
-      const end = run(...words);
-      assert.equal(end.status, 0, end.stderr);
-      assert.match(end.stdout, expected);
-      assert.doesNotMatch(end.stdout, other);
+      const result = run(...args);
+      assert.equal(result.status, 0, result.stderr);
+      assert.match(result.stdout, expected);
+      assert.doesNotMatch(result.stdout, other);
     }
   });
   it('starts no process with an unknown option, and no webmail server without its settings', () => {
     const gatewayOnly = join(folder, 'gateway-only.yaml');
     writeFileSync(gatewayOnly, 'hostname: gateway.example.org\n');
-    for (const [words, expected] of [
+    for (const [args, expected] of [
       [['webmail', '--confg', 'x'], /'--confg'[\s\S]*sealgate webmail \[--config FILE\]/],
       [['start', '--confg', 'x'], /'--confg'[\s\S]*sealgate start/],
       [['webmail', '--config', gatewayOnly], /the 'webmail' section is missing/],
     ] as const) {
-      const end = run(...words);
-      assert.equal(end.status, 2, end.stderr);
-      assert.match(end.stderr, expected);
-      assert.doesNotMatch(end.stderr, / at /);
+      const result = run(...args);
+      assert.equal(result.status, 2, result.stderr);
+      assert.match(result.stderr, expected);
+      assert.doesNotMatch(result.stderr, / at /);
     }
   });
   it('prints help for every command, and exits with 0', () => {
-    const end = run('help');
-    assert.equal(end.status, 0);
+    const result = run('help');
+    assert.equal(result.status, 0);
     for (const word of ['start', 'certs crl', 'queue release', 'audit diff', 'policy explain', 'domains add'])
-      assert.match(end.stdout, new RegExp(`sealgate ${word}`));
+      assert.match(result.stdout, new RegExp(`sealgate ${word}`));
   });
   it('has every command that docs/ mentions', () => {
     const known = run('help').stdout.split('\n');
@@ -206,9 +206,9 @@ describe('the program', () => {
     const everywhere = known.slice(known.indexOf('With every command:')).join('\n');
     for (const line of written) {
       const [word = '', second = ''] = line.trim().split(' ').slice(1);
-      const findUsage = (words: string) =>
-        known.find((h) => new RegExp(`^sealgate ${words}(?:$| [^a-z])`).test(h)) ??
-        known.find((h) => h.startsWith(`sealgate ${words} `));
+      const findUsage = (args: string) =>
+        known.find((h) => new RegExp(`^sealgate ${args}(?:$| [^a-z])`).test(h)) ??
+        known.find((h) => h.startsWith(`sealgate ${args} `));
       const usage = (/^[a-z]/.test(second) && findUsage(`${word} ${second}`)) || findUsage(word);
       assert.ok(usage, line);
       for (const [, option = ''] of line.matchAll(/ --([a-z-]+)/g))
@@ -217,8 +217,8 @@ describe('the program', () => {
   });
   it('exits with 2 for an unknown command', () => assert.equal(run('frobnicate').status, 2));
   it('exits with 2 and gives the location if the settings are invalid', () => {
-    const end = run('status', '--config', join(folder, 'no.yaml'));
-    assert.equal(end.status, 2, end.stderr);
-    assert.match(end.stderr, /no\.yaml/);
+    const result = run('status', '--config', join(folder, 'no.yaml'));
+    assert.equal(result.status, 2, result.stderr);
+    assert.match(result.stderr, /no\.yaml/);
   });
 });

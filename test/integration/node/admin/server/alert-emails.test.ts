@@ -55,14 +55,14 @@ async function gatewayWith(t: TestContext, ...others: { parts: MonitorDeps }[]) 
     gateways: {
       queryAll: (call) =>
         Promise.all(
-          others.map(async (_, at) => ({ node: `${at}`, name: '', response: await call(`${at}`) })),
+          others.map(async (_, index) => ({ node: `${index}`, name: '', response: await call(`${index}`) })),
         ),
     },
     peerProxy: {
-      adminRequest: async (node, question) =>
+      adminRequest: async (node, request) =>
         JSON.stringify(
           await createPeerRequestDispatcher([alertEmailHandler(others[Number(node)]!.parts)])(
-            JSON.parse(question),
+            JSON.parse(request),
           ),
         ),
     },
@@ -80,7 +80,7 @@ async function gatewayWith(t: TestContext, ...others: { parts: MonitorDeps }[]) 
   };
 }
 
-it('are sent once, by a gateway that is running and has its send process', async (t) => {
+it('alert emails are sent once, by a gateway that is running and has its send process', async (t) => {
   const others = [await gatewayWith(t), await gatewayWith(t), await gatewayWith(t), await gatewayWith(t)];
   const stopped = await gatewayWith(t, ...others);
   for (const member of [stopped, others[0]]) member?.setLevel('stopped');
@@ -90,12 +90,12 @@ it('are sent once, by a gateway that is running and has its send process', async
   await stopped.look();
   assert.deepEqual(
     [stopped, ...others].map((member) => member.queued()),
-    [0, 0, 0, 1, 0],
+    [0, 0, 0, 1, 0], // Only the draining gateway: the first that is not stopped and has its send process.
   );
   assert.equal(await stopped.problems(), '');
 });
 
-it('are sent by another gateway if the queue cannot be written', async (t) => {
+it('alert emails are sent by another gateway if the queue cannot be written', async (t) => {
   const other = await gatewayWith(t);
   const full = await gatewayWith(t, other);
   rmSync(full.parts.layout.queueIncoming, { recursive: true, force: true });
@@ -106,7 +106,7 @@ it('are sent by another gateway if the queue cannot be written', async (t) => {
   assert.equal(await full.problems(), '');
 });
 
-it('mark the channel as failing if no gateway can send, and are sent as soon as one can', async (t) => {
+it('the channel is marked as failing if no gateway can send, and its emails are sent as soon as one can', async (t) => {
   const single = await gatewayWith(t);
   single.setLevel('stopped');
   await single.look();
@@ -119,7 +119,7 @@ it('mark the channel as failing if no gateway can send, and are sent as soon as 
   assert.equal(await single.problems(), '');
 });
 
-it("are accepted from another gateway only for a channel's address", async (t) => {
+it("alert emails are accepted from another gateway only for a channel's address", async (t) => {
   const { parts, queued } = await gatewayWith(t);
   const mail = { to: 'anna@example.org', subject: 'hello', lines: [] };
   assert.deepEqual(
@@ -129,7 +129,7 @@ it("are accepted from another gateway only for a channel's address", async (t) =
   assert.equal(queued(), 0);
 });
 
-it('mark the channel as failing from when their mail domain is removed until it is added again', async (t) => {
+it('the channel is marked as failing from when its mail domain is removed until it is added again', async (t) => {
   const { look, problems, queued } = await gatewayWith(t);
   const users = usersService(real.parts);
   const ours = { domain: 'example.org' };
@@ -143,7 +143,7 @@ it('mark the channel as failing from when their mail domain is removed until it 
   assert.equal(queued(), 1);
 });
 
-it('are not saved again whenever a figure in an active alert changes', async (t) => {
+it('the alert file is not saved again whenever a figure in an active alert changes', async (t) => {
   const { parts } = await gatewayWith(t);
   const watch = createAlertMonitor({ ...parts, incidents: NO_INCIDENTS });
   const updateAndReadFile = async (alert: Alert): Promise<string> => {

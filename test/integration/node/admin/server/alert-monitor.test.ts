@@ -37,17 +37,17 @@ const shared: Alert = { ...stuck, code: 'gateway-gone', of: 'cluster' };
 let real: RealParts;
 let url = '';
 let status = 200;
-let got: string[] = [];
+let received: string[] = [];
 const hook = createServer(async (request, response) => {
   const body = await text(request);
   const { 'webhook-id': id, 'webhook-timestamp': time, 'webhook-signature': signature } = request.headers;
   const isSigned =
     signature === `v1,${createHmac('sha256', SECRET).update(`${id}.${time}.${body}`).digest('base64')}`;
   const { alarms } = JSON.parse(body) as { alarms: AlertMessage[] };
-  // As a receiver that knows only the events of alerts.
+  // Behaves like a receiver that knows alert events but not incidents.
   if (alarms.some(({ event }) => event === 'incident')) return void response.writeHead(400).end();
   if (status === 200)
-    got.push(isSigned ? alarms.map(({ event, code }) => `${event} ${code}`).join(', ') : 'unsigned');
+    received.push(isSigned ? alarms.map(({ event, code }) => `${event} ${code}`).join(', ') : 'unsigned');
   response.writeHead(status).end();
 });
 
@@ -65,15 +65,16 @@ function createMonitor(name: string = randomUUID(), more: Partial<MonitorDeps> =
     ...more,
   });
 }
-const createService = (watch: AlertMonitor) => createAlertsService({ ...real.parts, alertMonitor: watch });
+const createService = (monitor: AlertMonitor) =>
+  createAlertsService({ ...real.parts, alertMonitor: monitor });
 const channel = { name: 'hook', kind: 'webhook', least: 'amber' } as const;
 
 /** What the webhook receives from a poll after this many minutes. */
-async function poll(watch: AlertMonitor, minutes: number, ...alerts: Alert[]): Promise<string[]> {
+async function poll(monitor: AlertMonitor, minutes: number, ...alerts: Alert[]): Promise<string[]> {
   real.advance(minutes * MINUTE_MS);
-  got = [];
-  await watch.update(alerts);
-  return got;
+  received = [];
+  await monitor.update(alerts);
+  return received;
 }
 
 before(async () => {
@@ -94,21 +95,21 @@ after(async () => {
 });
 
 it('sends an alert once it has persisted, sends reminders, and resolves it once it has stayed clear', async () => {
-  const watch = createMonitor();
-  assert.deepEqual(await poll(watch, 0, stuck), []);
-  assert.deepEqual(await poll(watch, 1), []);
-  assert.deepEqual(await poll(watch, 2, stuck), []);
-  assert.deepEqual(await poll(watch, 2, stuck), ['raised queue-stuck']);
-  assert.deepEqual(await poll(watch, 1), []);
-  assert.deepEqual(await poll(watch, 3, stuck), []);
-  assert.deepEqual(await poll(watch, 600, stuck), []);
-  assert.deepEqual(await poll(watch, 24 * 60, stuck), ['reminder queue-stuck']);
-  assert.deepEqual(await poll(watch, 1, { ...stuck, severity: 'red' }), ['raised queue-stuck']);
-  assert.deepEqual(await poll(watch, 1), []);
-  assert.deepEqual(await poll(watch, 5), ['ended queue-stuck']);
-  assert.deepEqual(await poll(watch, 9), []);
+  const monitor = createMonitor();
+  assert.deepEqual(await poll(monitor, 0, stuck), []);
+  assert.deepEqual(await poll(monitor, 1), []);
+  assert.deepEqual(await poll(monitor, 2, stuck), []);
+  assert.deepEqual(await poll(monitor, 2, stuck), ['raised queue-stuck']);
+  assert.deepEqual(await poll(monitor, 1), []);
+  assert.deepEqual(await poll(monitor, 3, stuck), []);
+  assert.deepEqual(await poll(monitor, 600, stuck), []);
+  assert.deepEqual(await poll(monitor, 24 * 60, stuck), ['reminder queue-stuck']);
+  assert.deepEqual(await poll(monitor, 1, { ...stuck, severity: 'red' }), ['raised queue-stuck']);
+  assert.deepEqual(await poll(monitor, 1), []);
+  assert.deepEqual(await poll(monitor, 5), ['ended queue-stuck']);
+  assert.deepEqual(await poll(monitor, 9), []);
   assert.deepEqual(
-    (await createService(watch).history()).map(({ endedAtMs }) => endedAtMs !== null),
+    (await createService(monitor).history()).map(({ endedAtMs }) => endedAtMs !== null),
     [true],
   );
 });
@@ -116,37 +117,37 @@ it('sends an alert once it has persisted, sends reminders, and resolves it once 
 it('sends urgent alerts at once and together, and does not repeat them after a restart', async () => {
   const urgent = [stuck, shared].map((alert) => ({ ...alert, isUrgent: true }));
   assert.deepEqual(await poll(createMonitor('a'), 0, ...urgent), ['raised queue-stuck, raised gateway-gone']);
-  const again = createMonitor('a');
-  assert.deepEqual(await poll(again, 30), []);
-  assert.deepEqual(await poll(again, 1, ...urgent), []);
-  assert.deepEqual(await poll(again, 5, ...urgent), []);
+  const restarted = createMonitor('a');
+  assert.deepEqual(await poll(restarted, 30), []);
+  assert.deepEqual(await poll(restarted, 1, ...urgent), []);
+  assert.deepEqual(await poll(restarted, 5, ...urgent), []);
 });
 
 it('sends alerts at once to a receiver that rejects incidents, and shows that it does', async () => {
   const incident = { id: 'one', alarm: shared, sinceMs: 0, endedAtMs: 1 };
-  const watch = createMonitor(undefined, {
+  const monitor = createMonitor(undefined, {
     incidents: { ...NO_INCIDENTS, listDue: () => [incident as never] },
   });
-  assert.deepEqual(await poll(watch, 0), []);
-  assert.deepEqual(await poll(watch, 10), []);
-  assert.deepEqual(await poll(watch, 1, { ...stuck, isUrgent: true }), ['raised queue-stuck']);
-  assert.match((await createService(watch).channels())[0]!.failure!.problem, /400/);
+  assert.deepEqual(await poll(monitor, 0), []);
+  assert.deepEqual(await poll(monitor, 10), []);
+  assert.deepEqual(await poll(monitor, 1, { ...stuck, isUrgent: true }), ['raised queue-stuck']);
+  assert.match((await createService(monitor).channels())[0]!.failure!.problem, /400/);
 });
 
 it('resolves nothing while its source is unavailable', async () => {
-  const watch = createMonitor();
+  const monitor = createMonitor();
   const blind = { ...stuck, code: 'log-unreachable' };
-  await poll(watch, 0, { ...shared, isUrgent: true });
-  assert.deepEqual(await poll(watch, 1, blind), []);
-  assert.deepEqual(await poll(watch, 9, blind), ['raised log-unreachable']);
+  await poll(monitor, 0, { ...shared, isUrgent: true });
+  assert.deepEqual(await poll(monitor, 1, blind), []);
+  assert.deepEqual(await poll(monitor, 9, blind), ['raised log-unreachable']);
 });
 
 it('does not resolve an alert that has only escalated', async () => {
-  const watch = createMonitor();
+  const monitor = createMonitor();
   const [bad, worse] = ['one-copy', 'no-majority'].map((code) => ({ ...stuck, code, isUrgent: true }));
   const notifications = [];
   for (const alert of [bad!, worse!, worse!, bad!, bad!])
-    notifications.push(...(await poll(watch, 9, alert)));
+    notifications.push(...(await poll(monitor, 9, alert)));
   assert.deepEqual(notifications, ['raised one-copy', 'raised no-majority', 'ended no-majority']);
 });
 
@@ -155,7 +156,7 @@ it('sends a cluster alert from one gateway, and from the next when that one is d
   const [first, second] = ['one', 'two'].map((name) =>
     createMonitor(name, { isLeader: async () => leader === name }),
   );
-  for (const watch of [first!, second!]) await poll(watch, 0, shared, stuck);
+  for (const monitor of [first!, second!]) await poll(monitor, 0, shared, stuck);
   assert.deepEqual(await poll(first!, 2, shared, stuck), ['raised gateway-gone, raised queue-stuck']);
   assert.deepEqual(await poll(second!, 0, shared, stuck), ['raised queue-stuck']);
   leader = 'two';
@@ -167,35 +168,35 @@ it('sends a cluster alert from one gateway, and from the next when that one is d
 });
 
 it('reports a failing channel, and later sends it what it missed', async () => {
-  const watch = createMonitor();
-  const listChannelAlerts = async () => channelAlerts({ ...real.parts, alertMonitor: watch })(0);
+  const monitor = createMonitor();
+  const listChannelAlerts = async () => channelAlerts({ ...real.parts, alertMonitor: monitor })(0);
   status = 503;
-  await poll(watch, 0, { ...stuck, isUrgent: true }, { ...shared, isUrgent: true });
+  await poll(monitor, 0, { ...stuck, isUrgent: true }, { ...shared, isUrgent: true });
   assert.deepEqual(
     (await listChannelAlerts()).map(({ facts }) => facts),
     [{ name: 'hook', problem: 'status 503' }],
   );
-  await poll(watch, 1, stuck);
-  await poll(watch, 5, stuck);
+  await poll(monitor, 1, stuck);
+  await poll(monitor, 5, stuck);
   status = 200;
-  assert.deepEqual(await poll(watch, 15, stuck), ['raised queue-stuck, ended gateway-gone']);
+  assert.deepEqual(await poll(monitor, 15, stuck), ['raised queue-stuck, ended gateway-gone']);
   assert.deepEqual(await listChannelAlerts(), []);
 });
 
 it('stores the address and secret encrypted, and never sends the secret to another address', async () => {
-  const watch = createMonitor();
-  const port = createService(watch);
+  const monitor = createMonitor();
+  const service = createService(monitor);
   const events = await real.parts.ledger.readStream(ALERT_CHANNELS_STREAM);
   assert.equal(events.length, 1, 'the same again records nothing');
-  assert.doesNotMatch(Buffer.from(events[0]!.payload) + JSON.stringify(await port.channels()), /canary/);
-  await port.setChannel({ ...channel, least: 'red' }, real.asActor('cli'));
+  assert.doesNotMatch(Buffer.from(events[0]!.payload) + JSON.stringify(await service.channels()), /canary/);
+  await service.setChannel({ ...channel, least: 'red' }, real.asActor('cli'));
   const urgent = { ...stuck, isUrgent: true };
-  assert.deepEqual(await poll(watch, 0, urgent), []);
-  assert.deepEqual(await poll(watch, 0, { ...urgent, severity: 'red' }), ['raised queue-stuck']);
-  await port.setChannel({ ...channel, target: `${url}/other` }, real.asActor('cli'));
-  got = [];
-  assert.deepEqual(await port.test(channel), { problem: null });
-  assert.deepEqual(got, ['unsigned']);
+  assert.deepEqual(await poll(monitor, 0, urgent), []);
+  assert.deepEqual(await poll(monitor, 0, { ...urgent, severity: 'red' }), ['raised queue-stuck']);
+  await service.setChannel({ ...channel, target: `${url}/other` }, real.asActor('cli'));
+  received = [];
+  assert.deepEqual(await service.test(channel), { problem: null });
+  assert.deepEqual(received, ['unsigned']);
 });
 
 it('suggests a remedy for an unusable address', async () => {

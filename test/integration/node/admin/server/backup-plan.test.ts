@@ -37,19 +37,19 @@ const plan: BackupPlanChange = {
 };
 let stage: RealParts;
 let backups: BackupService;
-let portWith: (allowPrivate: string[]) => BackupService;
+let serviceWith: (allowPrivate: string[]) => BackupService;
 
 before(async () => {
   stage = await realParts();
   const runner = new BackupRunner(stage.parts);
   await runner.stop(); // Only the plan is tested here.
-  portWith = (allowPrivate) => {
+  serviceWith = (allowPrivate) => {
     const settings = { ...stage.parts.settings, fetch: { ...stage.parts.settings.fetch, allowPrivate } };
     return backupService({ ...stage.parts, settings, backups: runner }, () =>
       assert.fail('no status is needed'),
     );
   };
-  backups = portWith(['127.0.0.1/32']);
+  backups = serviceWith(['127.0.0.1/32']);
   await stage.addOperator('sam', 'system-operator');
   for (const id of ['anna', 'otto']) await stage.addOperator(id, 'ca-operator');
 });
@@ -69,9 +69,9 @@ describe('the backup plan', () => {
   it('rejects a private key and a mistyped key, without echoing them', async () => {
     const mistyped = first.publicKey.slice(0, -1) + (first.publicKey.endsWith('q') ? 'p' : 'q');
     for (const key of [first.privateKey, mistyped]) {
-      const isSilent = ({ message }: Error): boolean =>
+      const isRejectedWithoutKey = ({ message }: Error): boolean =>
         /not an age public key/.test(message) && !message.includes(key);
-      await assert.rejects(set({ keys: [key] }), isSilent);
+      await assert.rejects(set({ keys: [key] }), isRejectedWithoutKey);
     }
   });
 
@@ -98,7 +98,7 @@ describe('the backup plan', () => {
     t.after(() => server.stop());
     const { secretKey, allowPrivate: _, ...store } = { kind: 's3' as const, ...server.access };
     await assert.rejects(
-      portWith([]).set({ ...plan, target: { ...store, secretKey } }, stage.asActor('sam')),
+      serviceWith([]).set({ ...plan, target: { ...store, secretKey } }, stage.asActor('sam')),
       /fetch\.allowPrivate/,
     );
     await assert.rejects(set({ target: { ...store, secretKey: 'wrong' } }), /Check the secret key/);

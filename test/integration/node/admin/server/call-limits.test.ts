@@ -6,7 +6,7 @@ import { createCallLimits } from '#node/admin/server/api/call-limits.ts';
 import { PASSWORD, runningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { webClient } from '#test/support/node/admin/server/web-client.ts';
 
-const COSTLY_CALLS = 30; // A twentieth of the lowest limit.
+const COSTLY_CALLS = 30; // Costly calls may use a twentieth of the limit, here 600 a minute.
 
 async function startLimitedServer(t: TestContext, callsPerMinute = 600) {
   const web = await runningWeb();

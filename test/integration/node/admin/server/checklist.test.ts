@@ -72,7 +72,7 @@ async function stage(t: TestContext) {
   return { real, parts: real.parts, asActor: () => real.asActor('cli'), world, service, readItemState };
 }
 
-it('starts with the items open that apply, and records dismissals and their undoing', async (t) => {
+it('starts with every applicable item open, and records when one is dismissed or restored', async (t) => {
   const { real, parts, service, readItemState } = await stage(t);
   const done = (await service.list()).filter(({ state }) => state !== 'open').map(({ item }) => item);
   // There are no rules, and there is only one organisation.

@@ -27,28 +27,28 @@ import { opensslTsa, type TestTsa } from '#test/support/node/formats/crypto/time
 
 const LATER_MS = 61_000; // Three of these stay within the allowed clock skew.
 let stage: RealParts;
-let clock: TestTsa;
+let tsa: TestTsa;
 let parts: RealParts['parts'] & Parameters<typeof createCheckpointStampJob>[0];
 let poll: () => Promise<void>;
-let isAway = false;
+let isTsaDown = false;
 let requestCount = 0;
 
 before(async () => {
   stage = await realParts();
-  clock = opensslTsa();
+  tsa = opensslTsa();
   // No HTTP here; test/cluster/gateway/erasure-story.test.ts covers that.
   const exchange = async ({ body }: { body: Uint8Array }) => {
     requestCount += 1;
-    return isAway
+    return isTsaDown
       ? { kind: 'failed', detail: 'no route' }
-      : { kind: 'ok', status: 200, bytes: clock.answer(body) };
+      : { kind: 'ok', status: 200, bytes: tsa.answer(body) };
   };
   parts = { ...stage.parts, fetch: { exchange } as Pick<FetchPort, 'exchange'> };
   poll = createCheckpointStampJob(parts, async () => true);
 });
 after(async () => {
   await stage?.stop();
-  clock?.remove();
+  tsa?.remove();
 });
 
 const kinds = async (): Promise<string[]> =>
@@ -56,7 +56,7 @@ const kinds = async (): Promise<string[]> =>
 const listAlerts = async (): Promise<string[]> =>
   (await checkpointStampAlerts(parts.models)(0)).map(({ sentence }) => sentence);
 async function exportToFile(): Promise<string> {
-  const file = join(clock.folder, 'log.jsonl');
+  const file = join(tsa.folder, 'log.jsonl');
   await exportLog(parts.ledger, file);
   return file;
 }
@@ -66,7 +66,7 @@ describe('time stamps of the log', () => {
     const choose = () =>
       createCheckpointStampsService(parts).configure({ everyMinutes: 1 }, stage.asActor('cli'));
     await assert.rejects(choose(), /no time stamp server/);
-    const server = { url: 'https://clock.example/', trusted: { base64: clock.root.toString('base64') } };
+    const server = { url: 'https://clock.example/', trusted: { base64: tsa.root.toString('base64') } };
     await timeStampsService(parts).set(server, stage.asActor('cli'));
     await poll();
     await choose();
@@ -84,14 +84,14 @@ describe('time stamps of the log', () => {
   });
 
   it('raise an alert while they fail, without filling the log', async () => {
-    isAway = true;
+    isTsaDown = true;
     await usersService(parts).addDomain({ domain: 'other.example' }, stage.asActor('cli'));
     for (let n = 0; n < 2; n++) {
       await poll();
       stage.advance(LATER_MS);
     }
     assert.match((await listAlerts()).join(), /clock\.example: no route/);
-    isAway = false;
+    isTsaDown = false;
     await poll();
     assert.deepEqual(await kinds(), ['Stamped', 'StampFailed', 'Stamped']);
     assert.deepEqual(await listAlerts(), []);
@@ -99,7 +99,7 @@ describe('time stamps of the log', () => {
 
   it('are trusted only under the roots that the auditor supplies', async () => {
     const file = await exportToFile();
-    const { ok, stamps } = await verifyExport(file, { roots: readCertificateFile(clock.root) });
+    const { ok, stamps } = await verifyExport(file, { roots: readCertificateFile(tsa.root) });
     assert.equal(ok, true);
     assert.equal(stamps.count, 2);
     assert.equal(stamps.areTrusted, true);
@@ -107,9 +107,9 @@ describe('time stamps of the log', () => {
     stranger.remove();
     const report = await verifyExport(file, { roots: readCertificateFile(stranger.certificate) });
     assert.match(report.firstWrong?.problem ?? '', /does not chain to the given CAs/);
-    writeFileSync(join(clock.folder, 'stranger.pem'), stranger.certificate);
+    writeFileSync(join(tsa.folder, 'stranger.pem'), stranger.certificate);
     assert.match(
-      secondVerifier(file, join(clock.folder, 'stranger.pem')).out,
+      secondVerifier(file, join(tsa.folder, 'stranger.pem')).out,
       /OpenSSL rejected the timestamp/,
     );
   });

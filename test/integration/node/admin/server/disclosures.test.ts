@@ -100,7 +100,7 @@ describe('a disclosure', () => {
 
   it('is allowed while the log is read-only, and recorded once when it is writable again', async () => {
     const stopped = { ...ledger, status: async () => ({ ...(await ledger.status()), writable: false }) };
-    const answerLost: DisclosurePorts['ledger'] = {
+    const responseLost: DisclosurePorts['ledger'] = {
       ...ledger,
       async append(batch, expect) {
         await ledger.append(batch, expect);
@@ -114,7 +114,7 @@ describe('a disclosure', () => {
     assert.deepEqual(await operator(discloseTo(stopped)).logExport.begin({ reason: second }), {
       path: '/somewhere',
     });
-    await operator(discloseTo(answerLost)).logExport.begin({ reason: first });
+    await operator(discloseTo(responseLost)).logExport.begin({ reason: first });
     await flushPendingDisclosures({ ledger: stopped, layout: running.layout });
     assert.deepEqual(await reasons(), [first]);
     for (let n = 0; n < 2; n++) await flushPendingDisclosures({ ledger, layout: running.layout });

@@ -22,16 +22,16 @@ const DAY_MS = 86_400_000;
 const CAROL = 'carol@example.org'; // She has no keys.
 const domain = 'example.org';
 let stage: RealParts;
-let port: DomainKeysService;
+let domainKeys: DomainKeysService;
 
 before(async () => {
   stage = await realParts();
-  port = domainKeysService(stage.parts);
+  domainKeys = domainKeysService(stage.parts);
 });
 after(() => stage?.stop());
 
 const inUse = async (): Promise<string[]> =>
-  (await port.list()).domains.flatMap(({ keys }) => keys.map(({ id }) => id));
+  (await domainKeys.list()).domains.flatMap(({ keys }) => keys.map(({ id }) => id));
 
 /** How many certificates and OpenPGP keys decrypt her mail. */
 const countDecryptionKeys = (): [number, number] => {
@@ -41,22 +41,22 @@ const countDecryptionKeys = (): [number, number] => {
 
 describe('the keys of a mail domain', () => {
   it('are one certificate and one OpenPGP key, certified by the company key', async () => {
-    assert.deepEqual(await port.list(), { company: null, domains: [{ domain, keys: [] }] });
+    assert.deepEqual(await domainKeys.list(), { company: null, domains: [{ domain, keys: [] }] });
     const renewed = [
-      ...(await port.renew({ domain, technology: 'smime' }, stage.asActor('cli'))),
-      ...(await port.renew({ domain, technology: 'openpgp' }, stage.asActor('cli'))),
+      ...(await domainKeys.renew({ domain, technology: 'smime' }, stage.asActor('cli'))),
+      ...(await domainKeys.renew({ domain, technology: 'openpgp' }, stage.asActor('cli'))),
     ];
     assert.equal(renewed.length, 2);
     assert.deepEqual(await inUse(), renewed);
-    assert.equal((await port.list()).company?.endsAtMs, null);
+    assert.equal((await domainKeys.list()).company?.endsAtMs, null);
     assert.deepEqual(countDecryptionKeys(), [1, 1]);
   });
 
   it('can be replaced by an operator, and the old ones still decrypt', async () => {
     const [certificate, key] = await inUse();
     stage.advance(DAY_MS);
-    await port.renew({ domain, technology: 'smime' }, stage.asActor('cli'));
-    await port.renew({ domain, technology: 'openpgp' }, stage.asActor('cli'));
+    await domainKeys.renew({ domain, technology: 'smime' }, stage.asActor('cli'));
+    await domainKeys.renew({ domain, technology: 'openpgp' }, stage.asActor('cli'));
     const now = await inUse();
     assert.notEqual(now[0], certificate);
     assert.deepEqual(now.slice(1), [key], 'partners know the OpenPGP key as before');
@@ -93,9 +93,9 @@ describe('the keys of a mail domain', () => {
     };
     assert.deepEqual(await sent(), [1, 1]);
     const current = await inUse();
-    const listAssignedIds = async () => (await port.list()).domains[0]?.assigned?.map(({ id }) => id);
+    const listAssignedIds = async () => (await domainKeys.list()).domains[0]?.assigned?.map(({ id }) => id);
     assert.equal(await listAssignedIds(), undefined);
-    await port.retire({ domain }, stage.asActor('cli'));
+    await domainKeys.retire({ domain }, stage.asActor('cli'));
     assert.deepEqual(await listAssignedIds(), current);
     assert.deepEqual(await sent(), [0, 0]);
     assert.deepEqual(await inUse(), []);

@@ -24,7 +24,7 @@ function approveEverything(
   );
 }
 
-it('asks for recent authentication before an exposing call, but not before a harmless or invalid one', async (t) => {
+it('asks for recent authentication before a sensitive call, but not before a harmless or invalid one', async (t) => {
   const requests: string[] = [];
   const web = await runningWeb();
   t.after(() => web.dispose());

@@ -30,7 +30,7 @@ function raw(lines: string): Promise<string> {
   return text(socket);
 }
 
-const lastLine = (of: RunningWeb, msg: string) => of.lines.findLast((line) => line.msg === msg) ?? {};
+const lastLine = (server: RunningWeb, msg: string) => server.lines.findLast((line) => line.msg === msg) ?? {};
 
 describe('every response', () => {
   it('has a content type and the security headers, and is not a redirect', async () => {
@@ -148,10 +148,10 @@ describe("a browser's session cookie", () => {
 });
 
 describe('a proxy', () => {
-  const signIn = async (at: RunningWeb) => {
+  const signIn = async (server: RunningWeb) => {
     const input = { name: 'anna', password: PASSWORD };
-    const { headers } = await webClient(at.url).mutate('session.signIn', input, PROXIED);
-    return { cookie: headers.get('set-cookie') ?? '', address: lastLine(at, 'signed in').address };
+    const { headers } = await webClient(server.url).mutate('session.signIn', input, PROXIED);
+    return { cookie: headers.get('set-cookie') ?? '', address: lastLine(server, 'signed in').address };
   };
 
   it('is not trusted unless it is configured', async () => {

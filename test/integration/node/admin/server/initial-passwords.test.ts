@@ -9,7 +9,7 @@ import { webClient } from '#test/support/node/admin/server/web-client.ts';
 import { twoAdminServers } from './two-admin-servers.ts';
 
 const HOUR_MS = 3_600_000;
-const OWN = 'plum kettle orbit sandal';
+const CHOSEN_PASSWORD = 'plum kettle orbit sandal';
 
 async function gateway(t: TestContext, isDemo: boolean | 'upgraded') {
   const two = await twoAdminServers();
@@ -60,9 +60,9 @@ describe('a new gateway', () => {
     );
     assert.equal(await signIn(current), 'signed-in');
     assert.equal(await nextStep(), 'password');
-    await browser.mutate('session.changePassword', { current, next: OWN });
+    await browser.mutate('session.changePassword', { current, next: CHOSEN_PASSWORD });
     two.clock.nowMs += 1_000 * HOUR_MS;
-    assert.equal(await signIn(OWN), 'signed-in');
+    assert.equal(await signIn(CHOSEN_PASSWORD), 'signed-in');
     assert.equal(await nextStep(), '2fa');
   });
 
@@ -74,8 +74,8 @@ describe('a new gateway', () => {
     assert.equal(await nextStep(), 'none');
     setDemoMode(false);
     assert.equal(await nextStep(), 'password');
-    await browser.mutate('session.changePassword', { current: password, next: OWN });
-    await signIn(OWN);
+    await browser.mutate('session.changePassword', { current: password, next: CHOSEN_PASSWORD });
+    await signIn(CHOSEN_PASSWORD);
     assert.equal(await nextStep(), '2fa');
     await local.mutate('signIn.setPolicy', { secondFactor: false, reason: 'our choice' });
     assert.equal(await nextStep(), 'none');

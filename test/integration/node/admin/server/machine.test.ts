@@ -102,9 +102,9 @@ describe('a machine', () => {
       mkdirSync(layout.cluster, { recursive: true });
       writeFileSync(layout.clusterFile, '');
       const cluster = { view: async () => ({ self: `id-${node}`, members }) as unknown as ClusterView };
-      const adminRequest = async (to: string, question: string) =>
+      const adminRequest = async (to: string, request: string) =>
         to === 'id-b'
-          ? JSON.stringify(await createPeerRequestDispatcher(b.peerHandlers)(JSON.parse(question)))
+          ? JSON.stringify(await createPeerRequestDispatcher(b.peerHandlers)(JSON.parse(request)))
           : null;
       const parts = {
         ...real.parts,
@@ -166,20 +166,20 @@ describe('a machine', () => {
   it('refuses to remove an address on which it accepts mail', async () => {
     const { parts } = real;
     const link = { name: 'lan0', dhcp: false, addresses: ['192.0.2.10/24'], routes: [] };
-    const keeper = {
+    const daemon = {
       state: async () => ({ interfaces: [{ ...link, given: [] }] }),
     } as unknown as NetworkDaemon;
     const listeners = parts.settings.receive.listeners.map((listener) => ({
       ...listener,
       address: '192.0.2.10',
     }));
-    const port = networkService(
+    const network = networkService(
       { ...parts, settings: { ...parts.settings, receive: { ...parts.settings.receive, listeners } } },
-      keeper,
+      daemon,
     );
     const change = { interfaces: [{ ...link, addresses: ['192.0.2.11/24'] }] };
     await assert.rejects(
-      port.beginTrial({ change, seconds: 60 }, real.asActor('nina')),
+      network.beginTrial({ change, seconds: 60 }, real.asActor('nina')),
       /receive\.listeners\.0\.address refers to 192\.0\.2\.10/,
     );
   });

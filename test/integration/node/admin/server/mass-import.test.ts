@@ -37,22 +37,25 @@ const partner = (address: string): Uint8Array => {
   return makeCertificate({ name: address, mail: [address], notBefore, notAfter }).certificate.der;
 };
 
-async function run(bytes: Buffer, passwords = '', port = imports, look = false): Promise<ImportJob> {
+async function run(bytes: Buffer, passwords = '', service = imports, isPreview = false): Promise<ImportJob> {
   const id = randomUUID();
   const by = stage.asActor('anna');
   const half = bytes.length >> 1;
-  await port.upload({ id, offset: 0, bytes: bytes.subarray(0, half) }, by);
-  await port.upload({ id, offset: 0, bytes: bytes.subarray(0, half) }, by); // Sent again, as if the response had been lost.
-  const { receivedBytes } = await port.upload({ id, offset: half, bytes: bytes.subarray(half) }, by);
+  await service.upload({ id, offset: 0, bytes: bytes.subarray(0, half) }, by);
+  await service.upload({ id, offset: 0, bytes: bytes.subarray(0, half) }, by); // Sent again, as if the response had been lost.
+  const { receivedBytes } = await service.upload({ id, offset: half, bytes: bytes.subarray(half) }, by);
   assert.equal(receivedBytes, bytes.length);
-  await port.start({ id, fileName: 'all.zip', password: '', passwords: Buffer.from(passwords), look }, by);
-  const state = (): Promise<ImportJob> => port.state({ id, from: 0 });
+  await service.start(
+    { id, fileName: 'all.zip', password: '', passwords: Buffer.from(passwords), look: isPreview },
+    by,
+  );
+  const state = (): Promise<ImportJob> => service.state({ id, from: 0 });
   await until(
     async () => (await state()).state === 'done',
     60_000,
     () => 'the job does not end',
   );
-  assert.match(Buffer.from(await port.report({ id })).toString(), /^\ufeff"file","what"/);
+  assert.match(Buffer.from(await service.report({ id })).toString(), /^\ufeff"file","what"/);
   return state();
 }
 
@@ -119,9 +122,9 @@ describe('a bulk import', () => {
 
   it('stops with an explanation if its journal cannot be written, and the next import runs', async () => {
     const bytes = await zip({ 'nils.cer': partner('nils@partner.example') });
-    const port = importsService({ ...stage.parts, layout: { ...stage.parts.layout, web: '/dev/null' } });
+    const service = importsService({ ...stage.parts, layout: { ...stage.parts.layout, web: '/dev/null' } });
     for (const _ of [1, 2])
-      assert.match((await run(bytes, '', port)).entries[0]?.note ?? '', /was interrupted/);
+      assert.match((await run(bytes, '', service)).entries[0]?.note ?? '', /was interrupted/);
   });
 
   it('decrypts each private key with its own password from the table', async () => {

@@ -29,13 +29,13 @@ const current = (shape: CertificateShape) =>
 const zip = (files: Record<string, ReturnType<typeof makeCertificate>>): Promise<Buffer> =>
   createZip(Object.entries(files).map(([name, { certificate }]) => ({ name, bytes: certificate.der })));
 
-async function run(content: ImportContent, bytes: Buffer, look = false, domains = '') {
+async function run(content: ImportContent, bytes: Buffer, isPreview = false, domains = '') {
   const imports = importsService(stage.parts);
   const id = randomUUID();
   const by = stage.asActor('anna');
   await imports.upload({ id, offset: 0, bytes }, by);
   const tables = { passwords: Buffer.alloc(0), domains: Buffer.from(domains) };
-  await imports.start({ id, fileName: 'file', content, password: '', look, ...tables }, by);
+  await imports.start({ id, fileName: 'file', content, password: '', look: isPreview, ...tables }, by);
   const state = () => imports.state({ id, from: 0 });
   await until(
     async () => (await state()).state === 'done',
@@ -94,11 +94,11 @@ it('never replaces a PDF password, and does not restore one that was reset', asy
   const { parts } = stage;
   const { pdf } = parts.models;
   const recipient = 'pat@patient.example';
-  const result = async (row: string, look = false): Promise<string> => {
+  const result = async (row: string, isPreview = false): Promise<string> => {
     const [entry] = await run(
       'pdf-passwords',
       Buffer.from(`recipient,password,sender\n${recipient},${row}`),
-      look,
+      isPreview,
     );
     return `${entry?.outcome}: ${entry?.note}`;
   };

@@ -12,31 +12,32 @@ import { until } from '#test/support/gateway/until.ts';
 import { PASSWORD } from '#test/support/node/admin/server/running-web.ts';
 import { twoAdminServers } from './two-admin-servers.ts';
 
-let two: Awaited<ReturnType<typeof twoAdminServers>>;
+let servers: Awaited<ReturnType<typeof twoAdminServers>>;
 let secret: string;
 let recoveryCodes: string[];
 
 /** Advances the clock to ten seconds into a step that the gateway owns, and returns that step's code. */
 function nextCodeFor(owner: 'a' | 'b'): string {
-  const next = Math.floor(two.clock.nowMs / TOTP_STEP_MS) + 1;
+  const next = Math.floor(servers.clock.nowMs / TOTP_STEP_MS) + 1;
   const step = next % 2 === (owner === 'a' ? 0 : 1) ? next : next + 1;
-  two.clock.nowMs = step * TOTP_STEP_MS + 10_000;
+  servers.clock.nowMs = step * TOTP_STEP_MS + 10_000;
   return totpCode(secret, step);
 }
-const signIn = (at: 'a' | 'b', code: string | undefined) => two.browser().signIn(at, 'tina', { code });
-const events = () => two.real.parts.ledger.read(1n, 10_000);
+const signIn = (gateway: 'a' | 'b', code: string | undefined) =>
+  servers.browser().signIn(gateway, 'tina', { code });
+const events = () => servers.real.parts.ledger.read(1n, 10_000);
 const waitForEmptyOutbox = () =>
   until(
-    () => two.all.b.parts.outbox.pendingSessionEvents().length === 0,
+    () => servers.all.b.parts.outbox.pendingSessionEvents().length === 0,
     60_000,
     () => 'the outbox is not empty',
   );
 
 before(async () => {
-  two = await twoAdminServers();
-  for (const id of ['tina', 'otto']) await two.add(id);
-  await two.all.a.port.setPolicy({ confirmDangerous: true }, two.real.asActor('cli'));
-  const tina = two.browser();
+  servers = await twoAdminServers();
+  for (const id of ['tina', 'otto']) await servers.add(id);
+  await servers.all.a.port.setPolicy({ confirmDangerous: true }, servers.real.asActor('cli'));
+  const tina = servers.browser();
   await tina.signIn('a', 'tina');
   const begun = await tina.call('a', 'session.beginApp', { host: 'gateway' });
   secret = begun.secret;
@@ -46,10 +47,10 @@ before(async () => {
   }));
 });
 beforeEach(() => {
-  two.offline.untilMs = two.clock.nowMs + 86_400_000;
+  servers.offline.untilMs = servers.clock.nowMs + 86_400_000;
 });
-afterEach(() => two.heal());
-after(() => two.stop());
+afterEach(() => servers.heal());
+after(() => servers.stop());
 
 describe('with offline operation enabled', () => {
   it('a healthy pair accepts every code on either gateway, once', async () => {
@@ -63,17 +64,17 @@ describe('with offline operation enabled', () => {
   });
 
   it('a lone gateway accepts its own codes once, also after a restart, and records them later', async () => {
-    await two.cut();
+    await servers.cut();
     const from = (await events()).length;
-    const tina = two.browser();
+    const tina = servers.browser();
     const code = nextCodeFor('b');
     assert.equal(await tina.signIn('b', 'tina', { code }), 'signed-in');
-    await two.restart('b');
+    await servers.restart('b');
     assert.equal(await tina.isIn('b'), true);
     assert.equal(await signIn('b', code), 'wrong-second-step');
     assert.equal(await signIn('b', recoveryCodes[0]), 'no-codes-now');
     assert.equal(await signIn('a', code), 'next-code');
-    two.heal();
+    servers.heal();
     assert.equal(await signIn('a', code), 'wrong-second-step', 'even before the use is recorded');
     await waitForEmptyOutbox();
     assert.deepEqual(
@@ -85,7 +86,7 @@ describe('with offline operation enabled', () => {
 
   for (const isNoticed of [true, false]) {
     it(`each code works on one side of a partition that is ${isNoticed ? '' : 'not yet '}noticed`, async () => {
-      await two.cut({ isNoticed });
+      await servers.cut({ isNoticed });
       const own = nextCodeFor('a');
       assert.equal(await signIn('a', own), 'signed-in');
       assert.equal(await signIn('b', own), 'next-code');
@@ -97,39 +98,39 @@ describe('with offline operation enabled', () => {
 
   it('a code granted to the other gateway stays used if the link fails before its use is replicated', async (t) => {
     const code = nextCodeFor('b');
-    const { ledger } = two.all.a.parts;
+    const { ledger } = servers.all.a.parts;
     const { append } = ledger;
-    const cutFirst: typeof append = (...request) => two.cut().then(() => append(...request));
+    const cutFirst: typeof append = (...request) => servers.cut().then(() => append(...request));
     t.mock.method(ledger, 'append', cutFirst, { times: 1 });
     assert.equal(await signIn('a', code), 'signed-in');
-    await two.restart('b');
+    await servers.restart('b');
     assert.equal(await signIn('b', code), 'wrong-second-step');
   });
 
   it('the wait for the next code is stated, and neither counts as a failure nor clears one', async () => {
-    await two.cut();
+    await servers.cut();
     const code = nextCodeFor('a');
     assert.deepEqual(
-      await two.browser().call('b', 'session.signIn', { name: 'tina', password: PASSWORD, code }),
+      await servers.browser().call('b', 'session.signIn', { name: 'tina', password: PASSWORD, code }),
       {
         kind: 'next-code',
         waitMs: 20_000,
       },
     );
-    await two.restart('b'); // Clears earlier failures.
+    await servers.restart('b'); // Clears earlier failures.
     const results: string[] = [];
     for (const _ of [1, 2, 3, 4, 5]) results.push(await signIn('b', code), await signIn('b', 'abcdef'));
     assert.deepEqual(results, Array(5).fill(['next-code', 'wrong-second-step']).flat());
     assert.equal(await signIn('b', code), 'wait');
-    two.clock.nowMs += 20_000;
-    assert.equal(await signIn('b', totpCode(secret, two.clock.nowMs / TOTP_STEP_MS)), 'signed-in');
+    servers.clock.nowMs += 20_000;
+    assert.equal(await signIn('b', totpCode(secret, servers.clock.nowMs / TOTP_STEP_MS)), 'signed-in');
   });
 
   it('after the time limit, a code confirms a session that the voter opened, but opens none', async () => {
-    const tina = two.browser();
+    const tina = servers.browser();
     await tina.signIn('a', 'tina', { code: nextCodeFor('a') });
-    await two.cut();
-    two.offline.untilMs = two.clock.nowMs;
+    await servers.cut();
+    servers.offline.untilMs = servers.clock.nowMs;
     const confirm = async (code: string) =>
       (await tina.call('b', 'session.confirm', { password: PASSWORD, code })).kind;
     assert.equal(await confirm(nextCodeFor('a')), 'next-code');
@@ -140,21 +141,21 @@ describe('with offline operation enabled', () => {
   });
 
   it('an operator who was disabled meanwhile loses the session when the link returns', async () => {
-    await two.cut();
-    await two.all.a.operators.setEnabled({ id: 'otto', enabled: false }, two.real.asActor('cli'));
-    const otto = two.browser();
+    await servers.cut();
+    await servers.all.a.operators.setEnabled({ id: 'otto', enabled: false }, servers.real.asActor('cli'));
+    const otto = servers.browser();
     assert.equal(await otto.signIn('b', 'otto'), 'signed-in');
-    two.heal();
+    servers.heal();
     assert.equal(await otto.isIn('b'), false);
     await waitForEmptyOutbox();
-    await two.all.a.operators.setEnabled({ id: 'otto', enabled: true }, two.real.asActor('cli'));
+    await servers.all.a.operators.setEnabled({ id: 'otto', enabled: true }, servers.real.asActor('cli'));
     assert.equal(await otto.isIn('a'), false);
     assert.equal(await otto.isIn('b'), false);
   });
 
   it('another gateway cannot use up codes far in the future', async () => {
-    const step = Math.floor(two.clock.nowMs / TOTP_STEP_MS) + 1000;
-    await createPeerRequestDispatcher(two.all.b.parts.codes.peerHandlers)({
+    const step = Math.floor(servers.clock.nowMs / TOTP_STEP_MS) + 1000;
+    await createPeerRequestDispatcher(servers.all.b.parts.codes.peerHandlers)({
       ask: 'claim-code',
       operator: 'tina',
       step,

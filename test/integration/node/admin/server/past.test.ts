@@ -41,8 +41,8 @@ describe('procedures at a past time', () => {
     const headers = await readHeaders('anna', 'administrator');
     for (const name of procedureNames(({ supportsPastView }) => supportsPastView === false)) {
       const post = procedures[name]!._def.type === 'mutation' && { method: 'POST', body: '{}' };
-      const answer = await fetch(`${web.url}/trpc/${name}`, { headers, ...post });
-      assert.match(await answer.text(), /"refusal":"only-now"/, name);
+      const response = await fetch(`${web.url}/trpc/${name}`, { headers, ...post });
+      assert.match(await response.text(), /"refusal":"only-now"/, name);
     }
     const asUlla = await fetch(`${web.url}/trpc/people.domains`, {
       headers: await readHeaders('ulla', 'user-operator'),
@@ -71,8 +71,8 @@ describe('the services for a past time', () => {
   it('validate certificates as of that time', async () => {
     web.advance(40 * YEAR_MS);
     const usable = (at: string) =>
-      past.withView(at, null, async ({ services: ports }) => {
-        const { rows } = await ports.certificates.list({ ...ALL, kind: 'own', technology: 'smime' });
+      past.withView(at, null, async ({ services }) => {
+        const { rows } = await services.certificates.list({ ...ALL, kind: 'own', technology: 'smime' });
         return [...new Set(rows.map((row) => row.usable))];
       });
     assert.deepEqual(await usable(`${position}@${new Date().toISOString()}`), [true]);
@@ -82,12 +82,15 @@ describe('the services for a past time', () => {
 
   it('can never write or use a key', async () => {
     const changes = await web.changes('cli');
-    await past.withView(position, null, async ({ services: ports }) => {
-      await assert.rejects(ports.users.addDomain({ domain: 'late.example' }, web.asActor()), {
+    await past.withView(position, null, async ({ services }) => {
+      await assert.rejects(services.users.addDomain({ domain: 'late.example' }, web.asActor()), {
         code: 'only-now',
       });
       await assert.rejects(
-        ports.certificates.createKeys({ address: 'dora@example.org', technology: 'openpgp' }, web.asActor()),
+        services.certificates.createKeys(
+          { address: 'dora@example.org', technology: 'openpgp' },
+          web.asActor(),
+        ),
         { code: 'only-now' },
       );
     });
@@ -96,7 +99,7 @@ describe('the services for a past time', () => {
 
   it('show an organisation only what it owned then and still owns', async () => {
     const countUsersInPast = (name: string) =>
-      past.withView(position, name, async ({ services: ports }) => (await ports.users.list(ALL)).total);
+      past.withView(position, name, async ({ services }) => (await services.users.list(ALL)).total);
     assert.equal(await countUsersInPast('town'), 1);
     assert.equal(await countUsersInPast('county'), 0);
     await giveDomainTo('county');

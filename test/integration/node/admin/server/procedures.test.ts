@@ -85,10 +85,10 @@ describe('the running admin API', () => {
       for (const name of names.filter((n) => !n.startsWith('session.'))) {
         const isMutation = getProcedure(name)._def.type === 'mutation';
         // An unknown field fails validation, which runs after the role check.
-        const answer = isMutation
+        const response = isMutation
           ? await client.mutate(name, { none: 1 })
           : await client.query(name, { none: 1 });
-        assert.equal(answer.status === 403, !mayCall(name, [role]), `${role} ${name}: ${answer.status}`);
+        assert.equal(response.status === 403, !mayCall(name, [role]), `${role} ${name}: ${response.status}`);
       }
     }
   });
@@ -101,15 +101,15 @@ describe('the running admin API', () => {
     const open: string[] = [];
     for (const name of names.filter((n) => !n.startsWith('session.'))) {
       const isMutation = getProcedure(name)._def.type === 'mutation';
-      const answer = isMutation
+      const response = isMutation
         ? await client.mutate(name, { none: 1 })
         : await client.query(name, { none: 1 });
       assert.equal(
-        answer.status === 403,
+        response.status === 403,
         !mayCall(name, ['administrator'], 'town'),
-        `${name}: ${answer.status}`,
+        `${name}: ${response.status}`,
       );
-      if (answer.status !== 403) open.push(name.slice(0, name.indexOf('.')));
+      if (response.status !== 403) open.push(name.slice(0, name.indexOf('.')));
     }
     // A new topic is denied until it is scoped to one organisation (node/admin/features/access/organisations/).
     const topics = [
@@ -144,12 +144,12 @@ describe('the running admin API', () => {
     const id = await addPetrasCertificate(web);
     const refused = await carl.mutate('certificates.setTrust', { id, trust: 'distrusted', reason: '' });
     assert.equal(refused.status, 400, 'a reason is needed');
-    const answer = await carl.mutate('certificates.setTrust', {
+    const response = await carl.mutate('certificates.setTrust', {
       id,
       trust: 'distrusted',
       reason: 'compared',
     });
-    assert.equal(answer.status, 200);
+    assert.equal(response.status, 200);
     const event = (await web.deps.ledger.readStream(certificateStream(id.replace('smime/', '')))).at(-1)!;
     assert.partialDeepStrictEqual(event, {
       kind: 'CertificateDistrusted',

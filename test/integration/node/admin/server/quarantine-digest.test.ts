@@ -36,8 +36,8 @@ describe('the daily quarantine digest', () => {
     ...real.parts,
     settings: { ...real.parts.settings, node },
     queue: {
-      listQuarantinedEverywhere: async (question) => {
-        const list = filterQuarantineRows(rows, question);
+      listQuarantinedEverywhere: async (query) => {
+        const list = filterQuarantineRows(rows, query);
         return { ...list, rows: list.rows.map((row) => ({ ...row, gateway: '' })), partial: [], silent: [] };
       },
     },

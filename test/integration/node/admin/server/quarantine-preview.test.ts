@@ -1,4 +1,7 @@
-/** Who may preview a quarantined message, and that `protect` opens one only for a record, here on another gateway than the operator's. */
+/**
+ * Who may preview a quarantined message. `protect` decrypts one only after the preview is recorded in the event log.
+ * The message is on another gateway than the operator.
+ */
 
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -61,7 +64,12 @@ async function twoGateways(t: TestContext) {
     await server.close();
     await stop();
   });
-  const there = createLocalQueue({ ...parts, quarantine, journal: { write() {} }, traces: {} as never });
+  const remoteQueue = createLocalQueue({
+    ...parts,
+    quarantine,
+    journal: { write() {} },
+    traces: {} as never,
+  });
   const gateways = {
     isStandalone: false,
     self: () => ({ node: 'one', name: 'gw-1' }),
@@ -71,7 +79,7 @@ async function twoGateways(t: TestContext) {
   } as unknown as OtherGateways;
   const empty = { listQuarantined: () => [], findCandidates: () => [] } as unknown as LocalQueue;
   const queue = createClusterQueue(empty, gateways, async (_, query) =>
-    JSON.stringify(await createPeerRequestDispatcher(queueHandlers(there))(JSON.parse(query))),
+    JSON.stringify(await createPeerRequestDispatcher(queueHandlers(remoteQueue))(JSON.parse(query))),
   );
   return {
     asActor,
@@ -144,7 +152,7 @@ describe('the preview of a quarantined message', () => {
     assert.deepEqual(await recorded(), [['HeldMailPreviewed', 'operator/anna', 'case 7']]);
   });
 
-  it('leaves protect once for each recent record of that message with a reason', async (t) => {
+  it('is returned by `protect` once per recorded preview, which must be recent, for that message, and have a reason', async (t) => {
     const { asActor, advance, holdId, otherId, record, quarantine, parts } = await twoGateways(t);
     const open = (requestId: string) => quarantine.preview({ holdId, requestId });
     await assert.rejects(open(await record(holdId)), /turned off/);

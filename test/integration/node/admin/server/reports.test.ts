@@ -544,7 +544,7 @@ it('counts a backlog from many domains without blocking the event loop', async (
   const { rows, outgoing } = await report();
   delay.disable();
   assert.equal(outgoing.pdf, length);
-  assert.equal(rows.length, 10_001);
+  assert.equal(rows.length, 10_001); // 10,000 domains, and one row for the remaining 2,000.
   assert.equal(rows[0]?.domain, null);
   assert.equal(rows[0]?.pdf, 2000);
   assert.ok(delay.max / 1e6 < (performance.now() - startedMs) / 2, `blocked for ${delay.max / 1e6} ms`);

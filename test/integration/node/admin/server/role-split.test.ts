@@ -104,7 +104,7 @@ async function readKeyAreas(id: string): Promise<string> {
     .join();
 }
 
-it('takes nothing away before it is confirmed', async () => {
+it('removes no permission before the split is confirmed', async () => {
   for (const id of ['carl', 'pki']) {
     const { procedures } = await readRights(id);
     assert.deepEqual(
@@ -139,7 +139,7 @@ it('lists every operator, token, custom role and mapping that keeps or gains a p
   );
 });
 
-it('ends the kept permissions when it is confirmed, for tokens too', async () => {
+it('ends the kept permissions when the split is confirmed, for tokens too', async () => {
   const roles = createRolesService(stage.parts);
   await roles.confirmSplit({}, stage.asActor('cli'));
   assert.deepEqual(await roles.review(() => true), { isConfirmed: true, rows: [] });

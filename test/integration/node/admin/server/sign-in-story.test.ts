@@ -16,21 +16,21 @@ import { twoAdminServers } from './two-admin-servers.ts';
 
 const PAGE = 'https://gateway.example.org';
 const STEP_MS = 30_000;
-let two: Awaited<ReturnType<typeof twoAdminServers>>;
-type Browser = ReturnType<typeof two.browser>;
+let servers: Awaited<ReturnType<typeof twoAdminServers>>;
+type Browser = ReturnType<typeof servers.browser>;
 
 before(async () => {
-  two = await twoAdminServers();
-  for (const id of ['otto', 'tina', 'paul']) await two.add(id);
-  await two.add('anna', 'administrator');
+  servers = await twoAdminServers();
+  for (const id of ['otto', 'tina', 'paul']) await servers.add(id);
+  await servers.add('anna', 'administrator');
 });
-after(() => two.stop());
+after(() => servers.stop());
 
-const cli = () => two.real.asActor('cli');
-const events = () => two.real.parts.ledger.read(1n, 10_000);
+const cli = () => servers.real.asActor('cli');
+const events = () => servers.real.parts.ledger.read(1n, 10_000);
 
 async function signedIn(name: string): Promise<Browser> {
-  const browser = two.browser();
+  const browser = servers.browser();
   assert.equal(await browser.signIn('a', name), 'signed-in');
   return browser;
 }
@@ -39,11 +39,11 @@ describe('a session', () => {
   it('survives a restart, and leaves the log readable by an older version', async () => {
     const before = (await events()).length;
     const otto = await signedIn('otto');
-    await two.restart('a');
+    await servers.restart('a');
     assert.ok(await otto.isIn('a'));
     assert.equal((await events()).length, before);
     await otto.call('a', 'session.signOut', {});
-    await two.all.a.port.setPolicy({ confirmDangerous: true }, cli());
+    await servers.all.a.port.setPolicy({ confirmDangerous: true }, cli());
   });
 
   it('is valid on every gateway, records no event per request, and ends everywhere', async () => {
@@ -51,13 +51,13 @@ describe('a session', () => {
     const before = await events();
     assert.equal(before.at(-1)?.kind, 'OperatorSignedIn');
     assert.equal(before.at(-1)?.actor, 'operator/otto');
-    for (const at of ['b', 'a', 'b'] as const) assert.ok(await otto.isIn(at));
+    for (const gateway of ['b', 'a', 'b'] as const) assert.ok(await otto.isIn(gateway));
     assert.equal((await events()).length, before.length);
     for (const _ of [1, 2]) {
-      two.clock.nowMs += SESSION_IDLE_MS - 1;
+      servers.clock.nowMs += SESSION_IDLE_MS - 1;
       assert.ok(await otto.isIn('a'));
       await until(
-        () => two.all.a.parts.outbox.pendingSessionEvents().length === 0,
+        () => servers.all.a.parts.outbox.pendingSessionEvents().length === 0,
         60_000,
         () => 'its use is not recorded',
       );
@@ -71,7 +71,8 @@ describe('a session', () => {
 
   it('stays ended when its operator is disabled and enabled again', async () => {
     const otto = await signedIn('otto');
-    for (const enabled of [false, true]) await two.all.a.operators.setEnabled({ id: 'otto', enabled }, cli());
+    for (const enabled of [false, true])
+      await servers.all.a.operators.setEnabled({ id: 'otto', enabled }, cli());
     assert.equal(await otto.isIn('b'), false);
   });
 
@@ -95,12 +96,12 @@ describe('a session', () => {
     const anna = await signedIn('anna');
     const enable = () =>
       anna.call('b', 'operators.setEnabled', { id: 'otto', enabled: true, reason: 'back' });
-    two.clock.nowMs += RECENT_AUTH_MS + 1;
+    servers.clock.nowMs += RECENT_AUTH_MS + 1;
     assert.equal(await enable(), 'needs-confirmation');
-    await two.all.a.port.setPolicy({ confirmDangerous: false }, cli());
+    await servers.all.a.port.setPolicy({ confirmDangerous: false }, cli());
     assert.equal(await enable(), undefined);
     assert.equal(await anna.call('a', 'session.beginApp', { host: 'x' }), 'needs-confirmation');
-    await two.all.a.port.setPolicy({ confirmDangerous: true }, cli());
+    await servers.all.a.port.setPolicy({ confirmDangerous: true }, cli());
     assert.deepEqual(await anna.call('a', 'session.confirm', { password: 'wrong' }), { kind: 'wrong' });
     assert.equal(await enable(), 'needs-confirmation');
     await anna.call('a', 'session.confirm', { password: PASSWORD });
@@ -115,14 +116,14 @@ describe('an authenticator app', () => {
   let recovery: string[];
   let tina: Browser;
   const nextCode = (): string => {
-    two.clock.nowMs += STEP_MS;
-    return totpCode(secret, Math.floor(two.clock.nowMs / STEP_MS));
+    servers.clock.nowMs += STEP_MS;
+    return totpCode(secret, Math.floor(servers.clock.nowMs / STEP_MS));
   };
 
   it('must be set up first if it is required, ends other sessions, and is stored encrypted', async () => {
     const other = await signedIn('tina');
     tina = await signedIn('tina');
-    await two.all.a.port.setPolicy({ secondFactor: true }, cli());
+    await servers.all.a.port.setPolicy({ secondFactor: true }, cli());
     assert.equal(await tina.call('b', 'operators.list'), 'PRECONDITION_FAILED');
     const { ticket, ...begun } = await tina.call('a', 'session.beginApp', { host: 'gateway' });
     secret = begun.secret;
@@ -130,19 +131,19 @@ describe('an authenticator app', () => {
     recovery = (await tina.call('b', 'session.addApp', { ticket, code: nextCode() })).recoveryCodes;
     assert.equal((await tina.call('a', 'operators.list')).length, 4);
     assert.equal(await other.isIn('a'), false);
-    await two.all.a.port.setPolicy({ secondFactor: false }, cli());
+    await servers.all.a.port.setPolicy({ secondFactor: false }, cli());
     const all = (await events()).map(({ payload }) => Buffer.from(payload).toString()).join();
     for (const hidden of [secret, ...recovery, tina.cookie.split('=')[1]!]) assert.ok(!all.includes(hidden));
   });
 
   it('is requested after the password, and each code works once across all gateways', async () => {
-    const browser = two.browser();
+    const browser = servers.browser();
     assert.equal(await browser.signIn('a', 'tina'), 'second-step');
     assert.equal(browser.cookie, '');
     assert.equal((await tina.call('a', 'session.confirm', { password: PASSWORD })).kind, 'second-step');
     for (const code of [nextCode(), recovery[0]]) {
       const both = await Promise.all(
-        (['a', 'b'] as const).map((at) => two.browser().signIn(at, 'tina', { code })),
+        (['a', 'b'] as const).map((gateway) => servers.browser().signIn(gateway, 'tina', { code })),
       );
       assert.deepEqual(both.sort(), ['signed-in', 'wrong-second-step']);
     }
@@ -150,85 +151,93 @@ describe('an authenticator app', () => {
 
   it('is not counted as a guess while it cannot be checked', async (t) => {
     const unavailable = Object.assign(new Error('keys is down'), { code: 'unavailable' });
-    const openToken = t.mock.method(two.real.parts.keys, 'openToken', () => Promise.reject(unavailable));
+    const openToken = t.mock.method(servers.real.parts.keys, 'openToken', () => Promise.reject(unavailable));
     const code = nextCode();
     for (let attempt = 0; attempt < 7; attempt++)
-      assert.equal(await two.browser().signIn('a', 'tina', { code }), 'no-codes-now');
+      assert.equal(await servers.browser().signIn('a', 'tina', { code }), 'no-codes-now');
     openToken.mock.restore();
-    assert.equal(await two.browser().signIn('a', 'tina', { code }), 'signed-in');
+    assert.equal(await servers.browser().signIn('a', 'tina', { code }), 'signed-in');
   });
 
   it('slows down guessing, even if the password is right each time', async () => {
-    const answers: string[] = [];
-    while (answers.length < 6 && !answers.includes('wait')) {
-      answers.push(await two.browser().signIn('a', 'tina', { code: 'guessed' }));
+    const results: string[] = [];
+    while (results.length < 6 && !results.includes('wait')) {
+      results.push(await servers.browser().signIn('a', 'tina', { code: 'guessed' }));
     }
-    assert.equal(answers.at(-1), 'wait');
+    assert.equal(results.at(-1), 'wait');
   });
 
   it('is not accepted while its use cannot be recorded, but the break-glass account signs in and raises an alert', async () => {
-    const { id, password } = await two.all.a.port.createBreakGlassAccount(cli());
-    const countAlerts = async (at: 'a' | 'b') => (await breakGlassAlerts(two.all[at].parts)(0)).length;
-    two.log.isWritable = false;
-    assert.equal(await two.browser().signIn('b', 'tina', { code: nextCode() }), 'no-codes-now');
-    const rescuer = two.browser();
+    const { id, password } = await servers.all.a.port.createBreakGlassAccount(cli());
+    const countAlerts = async (gateway: 'a' | 'b') =>
+      (await breakGlassAlerts(servers.all[gateway].parts)(0)).length;
+    servers.log.isWritable = false;
+    assert.equal(await servers.browser().signIn('b', 'tina', { code: nextCode() }), 'no-codes-now');
+    const rescuer = servers.browser();
     assert.equal(await rescuer.signIn('a', id, { password }), 'signed-in');
-    await two.restart('a');
+    await servers.restart('a');
     assert.equal(await rescuer.isIn('a'), true);
     assert.equal(await countAlerts('a'), 1);
     assert.equal(await countAlerts('b'), 0);
-    two.log.isWritable = true;
+    servers.log.isWritable = true;
     await rescuer.call('a', 'session.confirm', { password });
     assert.equal(
       await rescuer.call('b', 'signIn.acknowledgeBreakGlass', { reason: 'it was me' }),
       'not-allowed',
     );
     assert.equal(await countAlerts('b'), 1);
-    await two.all.b.port.acknowledge(undefined, cli());
+    await servers.all.b.port.acknowledge(undefined, cli());
     assert.equal(await countAlerts('b'), 0);
   });
 
   it('is removed by an administrator when it is lost, which ends all sessions', async () => {
     assert.ok(await tina.isIn('b'));
-    await two.all.a.port.removeFactor({ id: 'tina', factor: 'all' }, cli());
+    await servers.all.a.port.removeFactor({ id: 'tina', factor: 'all' }, cli());
     assert.equal(await tina.isIn('b'), false);
     assert.equal((await (await signedIn('tina')).call('a', 'session.factors')).recoveryCodes, 0);
   });
 });
 
-/** Hand-made, to send what a browser never would. `test/system/e2e/sign-in-page.test.ts` uses Chromium's. */
+/** A software passkey can send what a browser never would. `test/system/e2e/sign-in-page.test.ts` uses Chromium's authenticator. */
 describe('a passkey', () => {
   const passkey = softwarePasskey(PAGE);
-  const answer = async (type: string, options?: Parameters<typeof passkey>[2]) =>
-    passkey(type, await two.browser().call('a', 'session.challenge', {}), options);
-  const signInWithPasskey = async (at: 'a' | 'b', passkey: object): Promise<string> =>
-    (await two.browser().call(at, 'session.signIn', { passkey })).kind;
+  const passkeyResponse = async (type: string, options?: Parameters<typeof passkey>[2]) =>
+    passkey(type, await servers.browser().call('a', 'session.challenge', {}), options);
+  const signInWithPasskey = async (gateway: 'a' | 'b', passkey: object): Promise<string> =>
+    (await servers.browser().call(gateway, 'session.signIn', { passkey })).kind;
 
   it('replaces the password only with user verification, only at its own origin, and only once per challenge', async () => {
     const paul = await signedIn('paul');
-    await paul.call('b', 'session.addPasskey', { ...(await answer('create')), name: 'key', page: PAGE });
-    const unverified = await answer('get', { isVerified: false });
+    await paul.call('b', 'session.addPasskey', {
+      ...(await passkeyResponse('create')),
+      name: 'key',
+      page: PAGE,
+    });
+    const unverified = await passkeyResponse('get', { isVerified: false });
     assert.equal(await signInWithPasskey('b', unverified), 'wrong');
-    assert.equal(await two.browser().signIn('b', 'paul', { passkey: unverified }), 'signed-in');
+    assert.equal(await servers.browser().signIn('b', 'paul', { passkey: unverified }), 'signed-in');
     assert.equal(
-      await signInWithPasskey('b', await answer('get', { origin: 'https://gateway.example.net' })),
+      await signInWithPasskey('b', await passkeyResponse('get', { origin: 'https://gateway.example.net' })),
       'wrong',
     );
-    const right = await answer('get');
+    const right = await passkeyResponse('get');
     assert.equal(await signInWithPasskey('b', right), 'signed-in');
     assert.equal(await signInWithPasskey('a', right), 'wrong');
   });
 
   it('works on a gateway that is cut off', async () => {
-    await two.cut();
-    const right = await answer('get');
+    await servers.cut();
+    const right = await passkeyResponse('get');
     assert.equal(await signInWithPasskey('b', right), 'signed-in');
     assert.equal(await signInWithPasskey('b', right), 'wrong');
-    two.heal();
+    servers.heal();
   });
 
   it('confirms the session of its own operator only', async () => {
     const anna = await signedIn('anna');
-    assert.equal((await anna.call('a', 'session.confirm', { passkey: await answer('get') })).kind, 'wrong');
+    assert.equal(
+      (await anna.call('a', 'session.confirm', { passkey: await passkeyResponse('get') })).kind,
+      'wrong',
+    );
   });
 });

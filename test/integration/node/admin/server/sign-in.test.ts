@@ -30,17 +30,17 @@ describe('signing in', () => {
   it('responds identically to an unknown name, a wrong password and a disabled account', async () => {
     await web.addOperator('gone', ['auditor']);
     await web.admin.mutate('operators.setEnabled', { id: 'gone', enabled: false, reason: 'left' });
-    const answers: string[] = [];
+    const responses: string[] = [];
     for (const [name, password] of [
       ['nobody', PASSWORD],
       ['anna', 'wrong'],
       ['gone', PASSWORD],
     ] as const) {
-      const answer = await webClient(web.url).signIn(name, password);
-      answers.push(JSON.stringify([answer.status, answer.data, answer.headers.get('set-cookie')]));
+      const response = await webClient(web.url).signIn(name, password);
+      responses.push(JSON.stringify([response.status, response.data, response.headers.get('set-cookie')]));
     }
-    assert.equal(new Set(answers).size, 1);
-    assert.match(answers[0]!, /wrong/);
+    assert.equal(new Set(responses).size, 1);
+    assert.match(responses[0]!, /wrong/);
     web.advance(3_600_000);
     await webClient(web.url).signIn('anna', PASSWORD); // The address may sign in again without a wait.
   });
@@ -78,9 +78,9 @@ describe('signing in', () => {
     await here.signIn('anna', PASSWORD);
     await elsewhere.signIn('anna', PASSWORD);
     const next = 'a new sentence of mine';
-    const answer = await here.mutate('session.changePassword', { current: PASSWORD, next });
-    assert.equal(answer.status, 200);
-    here.cookie = answer.headers.get('set-cookie')!.split(';')[0]!;
+    const response = await here.mutate('session.changePassword', { current: PASSWORD, next });
+    assert.equal(response.status, 200);
+    here.cookie = response.headers.get('set-cookie')!.split(';')[0]!;
     assert.equal((await here.query('status.overview')).status, 200);
     assert.equal((await elsewhere.query('status.overview')).status, 401);
     await here.mutate('session.changePassword', { current: next, next: PASSWORD });
@@ -96,8 +96,8 @@ describe('signing in', () => {
     assert.equal(same.error?.data.code, 'UNPROCESSABLE_CONTENT');
     assert.equal((await client.query('status.overview')).error?.data.code, 'PRECONDITION_FAILED');
     const next = 'my own long password';
-    const answer = await client.mutate('session.changePassword', { current: PASSWORD, next });
-    client.cookie = answer.headers.get('set-cookie')!.split(';')[0]!;
+    const response = await client.mutate('session.changePassword', { current: PASSWORD, next });
+    client.cookie = response.headers.get('set-cookie')!.split(';')[0]!;
     assert.equal((await client.query('status.overview')).status, 200);
   });
 });
@@ -132,10 +132,10 @@ describe('lock-out', () => {
     const web = await runningWeb();
     web.stopClock();
     try {
-      const answers = await Promise.all(
+      const responses = await Promise.all(
         Array.from({ length: 12 }, () => webClient(web.url).signIn('anna', 'wrong')),
       );
-      const checked = answers.filter(({ data }) => (data as { kind: string }).kind === 'wrong');
+      const checked = responses.filter(({ data }) => (data as { kind: string }).kind === 'wrong');
       assert.equal(checked.length, 5);
     } finally {
       await web.dispose();

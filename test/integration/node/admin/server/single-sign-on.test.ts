@@ -28,24 +28,28 @@ const ROLES = [
   { value: 'audit', role: 'auditor' },
 ];
 
-let two: Awaited<ReturnType<typeof twoAdminServers>>;
+let servers: Awaited<ReturnType<typeof twoAdminServers>>;
 let provider: ProviderStandIn;
 let leader: 'a' | 'b' = 'a';
 let jobs: ReturnType<typeof createProviderChecksJob>[];
 
-const asActor = (who: string) => ({ ...two.real.asActor(who), atMs: two.clock.nowMs });
+const asActor = (who: string) => ({ ...servers.real.asActor(who), atMs: servers.clock.nowMs });
 const events = (kind: string) =>
-  two.real.parts.ledger.read(1n, 10_000).then((all) => all.filter((event) => event.kind === kind));
+  servers.real.parts.ledger.read(1n, 10_000).then((all) => all.filter((event) => event.kind === kind));
 
 before(async () => {
-  two = await twoAdminServers({ exchange: (request) => provider.exchange(request) });
-  await two.add('anna', 'administrator');
-  await two.all.a.port.setPolicy({ confirmDangerous: true }, asActor('cli'));
+  servers = await twoAdminServers({ exchange: (request) => provider.exchange(request) });
+  await servers.add('anna', 'administrator');
+  await servers.all.a.port.setPolicy({ confirmDangerous: true }, asActor('cli'));
   jobs = (['a', 'b'] as const).map((name) =>
-    createProviderChecksJob(two.all[name].parts, two.all[name].operators, async () => leader === name),
+    createProviderChecksJob(
+      servers.all[name].parts,
+      servers.all[name].operators,
+      async () => leader === name,
+    ),
   );
 });
-after(() => two.stop());
+after(() => servers.stop());
 
 function configure(more: object = {}) {
   const settings = {
@@ -57,38 +61,39 @@ function configure(more: object = {}) {
     scopes: '',
   };
   const requirements = { checkAccounts: true, graceHours: 24, acr: [], amr: [] };
-  return two.all.a.port.setProvider(
+  return servers.all.a.port.setProvider(
     { ...settings, rolesClaim: 'groups', roles: ROLES, ...requirements, ...more },
     asActor('cli'),
   );
 }
 
 /** Replaces the provider, and retires the previous test's operators. */
-async function use(vendor: Vendor, more: object = {}): Promise<void> {
-  for (const { id, enabled } of await two.all.a.operators.list())
+async function useProvider(vendor: Vendor, more: object = {}): Promise<void> {
+  for (const { id, enabled } of await servers.all.a.operators.list())
     if (enabled && id !== 'anna')
-      await two.all.a.operators.setEnabled({ id, enabled: false }, asActor('cli'));
-  provider = providerStandIn(vendor, () => two.clock.nowMs);
+      await servers.all.a.operators.setEnabled({ id, enabled: false }, asActor('cli'));
+  provider = providerStandIn(vendor, () => servers.clock.nowMs);
   await configure(more);
 }
 
 /** Advances the clock, and runs the job on both gateways. It runs only once, so both must have seen the whole log. */
 async function advanceTime(ms: number): Promise<void> {
-  two.clock.nowMs += ms;
-  await Promise.all([catchUp(two.all.a.parts), catchUp(two.all.b.parts)]);
+  servers.clock.nowMs += ms;
+  await Promise.all([catchUp(servers.all.a.parts), catchUp(servers.all.b.parts)]);
   for (const job of jobs) await job.run(new AbortController().signal);
 }
 
 async function createToken(operator: string) {
-  const { id, token } = await two.all.a.tokens.create(
+  const { id, token } = await servers.all.a.tokens.create(
     { name: 'script', scope: ['read'], days: 90, organisation: null },
     asActor(operator),
   );
   async function status(): Promise<number> {
-    await catchUp(two.all.b.parts);
+    await catchUp(servers.all.b.parts);
     const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
-    return (await fetch(`${two.all.b.web.url}/api/v1/tokens/list`, { method: 'POST', headers, body: '{}' }))
-      .status;
+    return (
+      await fetch(`${servers.all.b.web.url}/api/v1/tokens/list`, { method: 'POST', headers, body: '{}' })
+    ).status;
   }
   return { id, status };
 }
@@ -96,7 +101,7 @@ async function createToken(operator: string) {
 /** A user of the provider, with a browser. */
 function user(claims: object = { groups: ['it'] }) {
   const id = `u${randomUUID().slice(0, 8)}`;
-  const browser = two.browser();
+  const browser = servers.browser();
   const setClaims = (next: object) => provider.users.set(id, { upn: `${id}@example.org`, ...next });
   setClaims(claims);
   async function visit(confirms = false): Promise<string> {
@@ -106,7 +111,7 @@ function user(claims: object = { groups: ['it'] }) {
     ).kind;
   }
   const check = async () =>
-    (await two.all.a.port.state()).accounts.find((row) => row.id === id)?.providerCheck;
+    (await servers.all.a.port.state()).accounts.find((row) => row.id === id)?.providerCheck;
   return { id, browser, visit, setClaims, check };
 }
 
@@ -116,13 +121,13 @@ async function signedIn() {
   return { ...account, token: await createToken(account.id) };
 }
 
-const alerts = async () => await providerAlerts(two.all.a.parts.models)(two.clock.nowMs);
+const alerts = async () => await providerAlerts(servers.all.a.parts.models)(servers.clock.nowMs);
 const alertCodes = async () => (await alerts()).map(({ code }) => code);
 
 describe('an operator who is disabled at the provider', () => {
   for (const vendor of ['entra', 'google', 'okta', 'adfs'] as const) {
     it(`loses sessions and tokens on every gateway within 15 minutes (${vendor})`, async () => {
-      await use(vendor);
+      await useProvider(vendor);
       const nora = await signedIn();
       const colleague = await signedIn();
       await advanceTime(CHECK_INTERVAL_MS);
@@ -143,12 +148,12 @@ describe('an operator who is disabled at the provider', () => {
   }
 
   it('is checked without a session, and regains tokens but not sessions by signing in', async () => {
-    await use('google');
+    await useProvider('google');
     const nora = await signedIn();
     await advanceTime(5 * DAY_MS);
     assert.equal(await nora.token.status(), 200);
     await nora.visit();
-    const old = Object.assign(two.browser(), { cookie: nora.browser.cookie });
+    const old = Object.assign(servers.browser(), { cookie: nora.browser.cookie });
     nora.browser.cookie = '';
     provider.users.delete(nora.id);
     await advanceTime(CHECK_INTERVAL_MS);
@@ -164,7 +169,7 @@ describe('an operator who is disabled at the provider', () => {
 
 describe('account checks', () => {
   it('follow the roles claim, and end access when no role is left', async () => {
-    await use('entra');
+    await useProvider('entra');
     const nora = await signedIn();
     const otto = await signedIn();
     assert.equal(provider.lastRequest.get('prompt'), null, 'Entra ID is not asked for consent');
@@ -181,7 +186,7 @@ describe('account checks', () => {
   });
 
   it('notice a lost role if the provider refreshes the ID token only on request', async () => {
-    await use('okta');
+    await useProvider('okta');
     const nora = await signedIn();
     nora.setClaims({});
     await advanceTime(CHECK_INTERVAL_MS);
@@ -191,7 +196,7 @@ describe('account checks', () => {
 
   for (const fault of ['isDown', 'isSecretExpired'] as const) {
     it(`neither lock out at once nor extend access for ever when the provider fails (${fault})`, async () => {
-      await use('okta');
+      await useProvider('okta');
       const nora = await signedIn();
       provider[fault] = true;
       const failures = (await events('ProviderCheckFailed')).length;
@@ -217,7 +222,7 @@ describe('account checks', () => {
   }
 
   it('limit access to the grace period if there is no refresh token, and warn beforehand', async () => {
-    await use('withoutRefresh', { graceHours: 48 });
+    await useProvider('withoutRefresh', { graceHours: 48 });
     const nora = await signedIn();
     await advanceTime(48 * HOUR_MS);
     assert.equal(await nora.token.status(), 200);
@@ -228,13 +233,13 @@ describe('account checks', () => {
   });
 
   it('wait for a majority, during which signing in still works', async () => {
-    await use('okta');
+    await useProvider('okta');
     const nora = await signedIn();
-    two.log.isWritable = false;
+    servers.log.isWritable = false;
     await advanceTime(CHECK_INTERVAL_MS);
     assert.equal(await nora.visit(), 'signed-in');
     assert.equal(provider.refreshes, 0);
-    two.log.isWritable = true;
+    servers.log.isWritable = true;
     await nora.visit();
     await advanceTime(CHECK_INTERVAL_MS);
     assert.equal(provider.refreshes, 1);
@@ -242,15 +247,18 @@ describe('account checks', () => {
   });
 
   it('record little, keep refresh tokens sealed, and never send them to another provider', async () => {
-    await use('entra');
+    await useProvider('entra');
     const nora = await signedIn();
     const before = (await events('ProviderAccountConfirmed')).length;
     for (let round = 0; round < 5; round++) await advanceTime(CHECK_INTERVAL_MS);
     assert.equal(provider.refreshes, 5);
     assert.equal((await events('ProviderAccountConfirmed')).length - before, 1);
     const stored = (await events('ProviderGrantReceived')).map(({ payload }) => Buffer.from(payload));
-    assert.doesNotMatch(stored.join() + JSON.stringify(await two.all.a.port.state()), /refresh-[0-9a-f]{8}/);
-    provider = providerStandIn('okta', () => two.clock.nowMs);
+    assert.doesNotMatch(
+      stored.join() + JSON.stringify(await servers.all.a.port.state()),
+      /refresh-[0-9a-f]{8}/,
+    );
+    provider = providerStandIn('okta', () => servers.clock.nowMs);
     await configure();
     await advanceTime(CHECK_INTERVAL_MS);
     assert.equal(provider.refreshes, 0);
@@ -258,7 +266,7 @@ describe('account checks', () => {
   });
 
   it('write nothing that an older version cannot read while they are off', async () => {
-    await use('entra', { checkAccounts: false });
+    await useProvider('entra', { checkAccounts: false });
     const before = (await events('ProviderGrantReceived')).length;
     const nora = await signedIn();
     await advanceTime(30 * DAY_MS);
@@ -273,15 +281,15 @@ describe('account checks', () => {
 
 describe('a sign-in at the provider', () => {
   it('names the cause if the user is in too many groups', async () => {
-    await use('entra');
+    await useProvider('entra');
     assert.equal(await user({ _claim_names: { groups: 'src1' } }).visit(), 'too-many-groups');
     assert.equal(await user({ groups: ['staff'] }).visit(), 'no-role');
-    await use('adfs');
+    await useProvider('adfs');
     assert.equal(await user({}).visit(), 'no-role');
   });
 
   it('requires the configured authentication method and class, also after a change that omits them', async () => {
-    await use('entra', { amr: ['mfa', 'hwk'], acr: ['gold'] });
+    await useProvider('entra', { amr: ['mfa', 'hwk'], acr: ['gold'] });
     await configure({ name: 'Renamed', amr: undefined, acr: undefined });
     const visit = (claims: object) => user({ groups: ['it'], ...claims }).visit();
     assert.equal(await visit({ acr: 'gold', amr: ['pwd'] }), 'weak-authentication');
@@ -292,25 +300,25 @@ describe('a sign-in at the provider', () => {
 });
 
 describe('re-authentication', () => {
-  const callSensitiveProcedure = (browser: ReturnType<typeof two.browser>) =>
+  const callSensitiveProcedure = (browser: ReturnType<typeof servers.browser>) =>
     browser.call('b', 'operators.setEnabled', { id: 'anna', enabled: true, reason: 'a test' });
 
   it('uses a code of the gateway if the provider cannot authenticate again', async () => {
-    await use('google');
+    await useProvider('google');
     const { browser, visit } = await signedIn();
     const confirm = async (input: object) => (await browser.call('a', 'session.confirm', input)).kind;
     const beginApp = () => browser.call('a', 'session.beginApp', { host: 'x' });
     assert.equal(await confirm({}), 'use-provider');
     assert.equal(await callSensitiveProcedure(browser), 'needs-confirmation');
-    two.clock.nowMs += RECENT_AUTH_MS + 1;
+    servers.clock.nowMs += RECENT_AUTH_MS + 1;
     assert.equal(await beginApp(), 'needs-confirmation');
     assert.equal(await visit(true), 'needs-factor');
     const { secret, ticket } = await beginApp();
-    const code = () => totpCode(secret, Math.floor(two.clock.nowMs / 30_000));
+    const code = () => totpCode(secret, Math.floor(servers.clock.nowMs / 30_000));
     await browser.call('a', 'session.addApp', { ticket, code: code() });
     await visit();
     assert.equal(await browser.call('a', 'session.removeFactor', { factor: 'app' }), 'needs-confirmation');
-    two.clock.nowMs += 30_000;
+    servers.clock.nowMs += 30_000;
     assert.equal(await confirm({}), 'second-step');
     assert.equal(await confirm({ code: 'wrong' }), 'wrong-second-step');
     assert.equal(await confirm({ code: code() }), 'confirmed');
@@ -318,7 +326,7 @@ describe('re-authentication', () => {
   });
 
   it('comes before the first factor if the provider can authenticate again', async () => {
-    await use('entra');
+    await useProvider('entra');
     const { browser, visit } = await signedIn();
     assert.equal(await browser.call('a', 'session.beginApp', { host: 'x' }), 'needs-confirmation');
     const before = browser.cookie;
@@ -328,34 +336,34 @@ describe('re-authentication', () => {
   });
 
   it('keeps the token of a script that does not ask for a new one', async () => {
-    const anna = two.browser();
+    const anna = servers.browser();
     await anna.signIn('a', 'anna');
-    const script = Object.assign(two.browser(), { cookie: anna.cookie });
-    two.clock.nowMs += RECENT_AUTH_MS + 1;
+    const script = Object.assign(servers.browser(), { cookie: anna.cookie });
+    servers.clock.nowMs += RECENT_AUTH_MS + 1;
     await anna.call('a', 'session.confirm', { password: PASSWORD });
-    two.clock.nowMs += TOKEN_OVERLAP_MS + 1;
+    servers.clock.nowMs += TOKEN_OVERLAP_MS + 1;
     assert.equal(await callSensitiveProcedure(script), undefined);
   });
 
   it('replaces the token, and is needed to end a session', async () => {
-    const anna = two.browser();
-    const other = two.browser();
+    const anna = servers.browser();
+    const other = servers.browser();
     await other.signIn('a', 'anna');
     const [{ id }] = (await other.call('a', 'session.list')).filter((row: { isThis: boolean }) => row.isThis);
     await anna.signIn('a', 'anna');
     for (const round of [1, 2]) {
-      two.clock.nowMs += RECENT_AUTH_MS + 1;
-      const stolen = Object.assign(two.browser(), { cookie: anna.cookie });
+      servers.clock.nowMs += RECENT_AUTH_MS + 1;
+      const stolen = Object.assign(servers.browser(), { cookie: anna.cookie });
       assert.equal(await anna.call('a', 'session.end', { id }), 'needs-confirmation');
       await anna.call('a', 'session.confirm', { password: PASSWORD, replaceCookie: true });
       assert.equal(await callSensitiveProcedure(anna), undefined);
       assert.equal(await callSensitiveProcedure(stolen), 'needs-confirmation');
-      two.clock.nowMs += TOKEN_OVERLAP_MS + 1;
+      servers.clock.nowMs += TOKEN_OVERLAP_MS + 1;
       assert.equal(await anna.isIn('b'), true, `round ${round}`);
       assert.equal(await stolen.isIn('b'), false, `round ${round}`);
     }
     await anna.call('a', 'session.end', { id });
-    const copy = Object.assign(two.browser(), { cookie: anna.cookie });
+    const copy = Object.assign(servers.browser(), { cookie: anna.cookie });
     await anna.call('a', 'session.signOut', {});
     assert.equal(await other.isIn('b'), false);
     assert.equal(await copy.isIn('b'), false);
@@ -364,10 +372,10 @@ describe('re-authentication', () => {
 
 describe('a password reset', () => {
   it("revokes and lists that operator's tokens", async () => {
-    await two.add('rita', 'administrator');
+    await servers.add('rita', 'administrator');
     const hers = await createToken('rita');
     const annas = await createToken('anna');
-    const anna = two.browser();
+    const anna = servers.browser();
     await anna.signIn('a', 'anna');
     assert.equal(await hers.status(), 200);
     const { revokedTokens } = await anna.call('a', 'operators.resetPassword', {

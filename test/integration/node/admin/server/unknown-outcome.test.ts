@@ -18,14 +18,14 @@ function appendFailingWith(...codes: LogErrorCode[]): Promise<void> {
   return appendWithRetry({ append }, [], 'any').catch(throwRefusal);
 }
 
-it('says so after a failed sync, although the repeated append is refused for certain', async () => {
+it('reports an unknown outcome after a failed sync, even if the repeated append is definitely refused', async () => {
   const unknown = { code: 'not-writable', message: /^It is not known whether the change was saved.*detail/ };
   await assert.rejects(appendFailingWith('unresolved', 'log-damaged'), unknown);
   await assert.rejects(appendFailingWith('unresolved'), unknown);
   await assert.rejects(appendFailingWith('log-damaged'), { message: /^Changes cannot be saved/ });
 });
 
-it('gives the next step if there is no majority, and any other cause as it is', () => {
+it('gives the next step if there is no majority, and reports any other cause unchanged', () => {
   const refuse = (reason: string) => () => throwRefusal(new LogError('no-quorum', reason));
   assert.throws(refuse(formatNoQuorum('connection refused')), {
     code: 'not-writable',
@@ -34,7 +34,7 @@ it('gives the next step if there is no majority, and any other cause as it is', 
   assert.throws(refuse('upgrade all gateways first'), { message: /: upgrade all gateways first$/ });
 });
 
-it('says so if the gateway stops after it has received a change', async (t) => {
+it('reports an unknown outcome if the gateway stops after it has received a change', async (t) => {
   const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-outcome-')));
   t.after(() => rmSync(layout.root, { recursive: true }));
   const admin = createAdminClient(layout);

@@ -30,16 +30,16 @@ const asActor = () => stage.asActor('anna');
 describe('an external CA', () => {
   const root = makeCertificate({ name: 'Partner Root', ca: true, ...times });
   const below = makeCertificate({ name: 'Partner Issuing', ca: true, issuer: root, ...times });
-  const take = async (bytes: Uint8Array) => {
+  const importCa = async (bytes: Uint8Array) => {
     const { entries } = await certificates.import({ fileName: 'ca.cer', bytes, password: '' }, asActor());
     return entries[0]!;
   };
   const isUsable = async (id: string | null) => (await certificates.get(id!))?.usable;
 
   it('is not trusted merely by being imported, and the import says so', async () => {
-    const top = await take(root.certificate.der);
-    const next = await take(below.certificate.der);
-    const again = await take(root.certificate.der);
+    const top = await importCa(root.certificate.der);
+    const next = await importCa(below.certificate.der);
+    const again = await importCa(root.certificate.der);
     for (const { note } of [top, next, again]) assert.match(note, /until you trust it/);
     assert.equal(await isUsable(top.id), false);
     assert.equal(await isUsable(next.id), false);
@@ -54,12 +54,12 @@ describe('a CA that names a trusted CA as its issuer', () => {
     const root = makeCertificate({ name: 'Trusted Root', ca: true, ...times });
     const same = makeCertificate({ name: 'Trusted Root', ca: true, ...times });
     const claims = makeCertificate({ name: 'Claims', ca: true, issuer: same, ...times });
-    const take = async ({ certificate }: ReturnType<typeof makeCertificate>) => {
+    const importCa = async ({ certificate }: ReturnType<typeof makeCertificate>) => {
       const file = { fileName: 'ca.cer', bytes: certificate.der, password: '' };
       return (await certificates.import(file, asActor())).entries[0]!.id!;
     };
-    await certificates.setTrust({ id: await take(root), trust: 'trusted' }, asActor());
-    assert.equal((await certificates.get(await take(claims)))?.usable, false);
+    await certificates.setTrust({ id: await importCa(root), trust: 'trusted' }, asActor());
+    assert.equal((await certificates.get(await importCa(claims)))?.usable, false);
   });
 });
 

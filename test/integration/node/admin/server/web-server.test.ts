@@ -77,9 +77,9 @@ describe('the web process', () => {
     const healthy = await web.services.status.status();
     const down = healthy.processes.map((p) => (p.name === 'keys' ? { ...p, state: 'down' as const } : p));
     const restore = overrideStatus(t, web, { processes: down });
-    const not = await fetch(`${web.url}/readyz`);
-    assert.equal(not.status, 503);
-    assert.deepEqual(await not.json(), { ready: false, mode: 'single', alarms: ['process-down'] });
+    const notReady = await fetch(`${web.url}/readyz`);
+    assert.equal(notReady.status, 503);
+    assert.deepEqual(await notReady.json(), { ready: false, mode: 'single', alarms: ['process-down'] });
     restore();
     overrideStatus(t, web, { log: { ...healthy.log!, damagedAt: '17' } });
     assert.equal((await fetch(`${web.url}/readyz`)).status, 503);
@@ -116,24 +116,24 @@ describe('the web process', () => {
         headers: { 'content-type': 'application/json', ...headers },
         body: `{${' '.repeat(bytes - 2)}}`,
       });
-    const ours = { 'x-sealgate-request': 'test' };
+    const ownHeaders = { 'x-sealgate-request': 'test' };
     for (const path of ['/trpc/session.signOut', '/%74rpc/session.signOut', '/trp%63/session%2EsignOut']) {
       const forged = await send(path, {});
       assert.equal(forged.status, 403, path);
       assert.equal(forged.headers.get('cache-control'), 'no-store', path);
-      assert.equal((await send(path, { ...ours, 'sec-fetch-site': 'cross-site' })).status, 403, path);
-      assert.equal((await send(path, ours, 20_000)).status, 413, path);
-      assert.equal((await send(path, ours)).status, 200, path);
+      assert.equal((await send(path, { ...ownHeaders, 'sec-fetch-site': 'cross-site' })).status, 403, path);
+      assert.equal((await send(path, ownHeaders, 20_000)).status, 413, path);
+      assert.equal((await send(path, ownHeaders)).status, 200, path);
     }
     for (const path of ['/', '/trpc', '/%74rpc', '/nothing', '/crl/internal.crl'])
-      assert.ok([404, 413].includes((await send(path, ours, 20_000)).status), path);
-    assert.equal((await send('/nothing', ours, 20_000)).status, 413);
+      assert.ok([404, 413].includes((await send(path, ownHeaders, 20_000)).status), path);
+    assert.equal((await send('/nothing', ownHeaders, 20_000)).status, 413);
   });
 
   it('serves the command line over a socket that only its own user can open', async () => {
     assert.equal(statSync(web.layout.webSocket).mode & 0o777, 0o600);
-    const answer = await local(web.layout.webSocket, 'people.addDomain', { domain: 'socket.example' });
-    assert.equal(answer.status, 200, answer.body);
+    const response = await local(web.layout.webSocket, 'people.addDomain', { domain: 'socket.example' });
+    assert.equal(response.status, 200, response.body);
     assert.equal((await web.changes('cli')).filter(({ kind }) => kind === 'MailDomainAdded').length, 2);
   });
 });

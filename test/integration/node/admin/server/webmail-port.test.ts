@@ -23,7 +23,7 @@ const TOKEN = formatPairingToken({
 
 describe('webmail administration', () => {
   let real: RealParts;
-  let port: WebmailService;
+  let webmail: WebmailService;
   before(async () => {
     real = await realParts();
     const traces = {
@@ -32,7 +32,7 @@ describe('webmail administration', () => {
       flow: async () => ({ stepMs: 0, rows: [], silent: [] }),
       get: async () => ({ mail: null, silent: [] }),
     };
-    port = webmailService({ ...real.parts, traces });
+    webmail = webmailService({ ...real.parts, traces });
     const { parts, asActor } = real;
     const mail = { spoolId: 'gw.1.a', sender: 'anna@example.org', invitedUntil: null };
     await openAccount(
@@ -49,30 +49,30 @@ describe('webmail administration', () => {
   it('adds a server by its token, line-wrapped or not, and rejects anything else', async () => {
     const by = real.asActor('netta', 'set up');
     for (const token of ['', 'SGW1.abc', TOKEN.slice(0, -9), 'https://mail.example.org/'])
-      await assert.rejects(port.addServer({ name: 'dmz', token }, by), { code: 'malformed' });
-    await port.addServer({ name: 'dmz', token: `  ${TOKEN.slice(0, 40)}\n${TOKEN.slice(40)} ` }, by);
-    const [server, ...others] = await port.servers();
+      await assert.rejects(webmail.addServer({ name: 'dmz', token }, by), { code: 'malformed' });
+    await webmail.addServer({ name: 'dmz', token: `  ${TOKEN.slice(0, 40)}\n${TOKEN.slice(40)} ` }, by);
+    const [server, ...others] = await webmail.servers();
     assert.deepEqual(others, []);
     assert.equal(server?.name, 'dmz');
     assert.equal(server?.host, 'mail.example.org');
     assert.equal(server?.port, 8446);
     assert.equal(server?.health, null, 'nobody has looked yet');
-    await assert.rejects(port.addServer({ name: 'dmz', token: TOKEN }, real.asActor('netta')), {
+    await assert.rejects(webmail.addServer({ name: 'dmz', token: TOKEN }, real.asActor('netta')), {
       code: 'not-allowed',
     });
-    await assert.rejects(port.removeServer({ name: 'other' }, real.asActor('netta')), { code: 'unknown' });
+    await assert.rejects(webmail.removeServer({ name: 'other' }, real.asActor('netta')), { code: 'unknown' });
   });
 
   it("does not take an operator's server for a built-in one because of its name", async () => {
     const name = 'built-in-2019';
-    await port.addServer({ name, token: TOKEN }, real.asActor('netta', 'set up'));
-    assert.equal((await port.servers()).find((server) => server.name === name)?.isBuiltIn, false);
-    await port.removeServer({ name, force: true }, real.asActor('netta', 'clean up'));
+    await webmail.addServer({ name, token: TOKEN }, real.asActor('netta', 'set up'));
+    assert.equal((await webmail.servers()).find((server) => server.name === name)?.isBuiltIn, false);
+    await webmail.removeServer({ name, force: true }, real.asActor('netta', 'clean up'));
   });
 
   it('lists accounts by state and address', async () => {
     const states = async (request: object): Promise<string[]> =>
-      (await port.accounts({ ...ALL, ...request })).rows.map((row) => `${row.address} ${row.state}`);
+      (await webmail.accounts({ ...ALL, ...request })).rows.map((row) => `${row.address} ${row.state}`);
     assert.deepEqual(await states({}), [`${mia} told`]);
     assert.deepEqual(await states({ search: 'CLIENT' }), [`${mia} told`]);
     assert.deepEqual(await states({ search: 'nobody' }), []);
@@ -80,13 +80,13 @@ describe('webmail administration', () => {
   });
 
   it('generates a new password each time, and logs the operator and the reason but never the password', async () => {
-    const first = await port.resetPassword(
+    const first = await webmail.resetPassword(
       { address: 'MIA@client.example' },
       real.asActor('ursula', 'called back'),
     );
-    const second = await port.resetPassword({ address: mia }, real.asActor('ursula', 'lost again'));
+    const second = await webmail.resetPassword({ address: mia }, real.asActor('ursula', 'lost again'));
     assert.notEqual(first.password, second.password);
-    const history = await port.history({ address: mia });
+    const history = await webmail.history({ address: mia });
     assert.deepEqual(
       history.map(({ kind, actor, reason }) => [kind, actor, reason]),
       [
@@ -99,29 +99,31 @@ describe('webmail administration', () => {
   });
 
   it('closes and reopens an account', async () => {
-    await port.close({ address: mia }, real.asActor('ursula', 'left'));
-    await assert.rejects(port.resetPassword({ address: mia }, real.asActor('ursula')), { code: 'unknown' });
-    await assert.rejects(port.close({ address: mia }, real.asActor('ursula')), { code: 'unknown' });
-    assert.equal((await port.statistics()).byState.closed, 1);
-    const { password } = await port.reopen({ address: mia }, real.asActor('ursula', 'is back'));
+    await webmail.close({ address: mia }, real.asActor('ursula', 'left'));
+    await assert.rejects(webmail.resetPassword({ address: mia }, real.asActor('ursula')), {
+      code: 'unknown',
+    });
+    await assert.rejects(webmail.close({ address: mia }, real.asActor('ursula')), { code: 'unknown' });
+    assert.equal((await webmail.statistics()).byState.closed, 1);
+    const { password } = await webmail.reopen({ address: mia }, real.asActor('ursula', 'is back'));
     assert.ok(password.length > 10);
-    await assert.rejects(port.reopen({ address: mia }, real.asActor('ursula')), { code: 'already-known' });
-    assert.equal((await port.statistics()).byState.told, 1);
+    await assert.rejects(webmail.reopen({ address: mia }, real.asActor('ursula')), { code: 'already-known' });
+    assert.equal((await webmail.statistics()).byState.told, 1);
   });
 
   it('does not recall a message that is unknown or was not sent by webmail', async () => {
-    await assert.rejects(port.recall({ spoolId: 'gw.1.x', recipient: mia }, real.asActor('netta')), {
+    await assert.rejects(webmail.recall({ spoolId: 'gw.1.x', recipient: mia }, real.asActor('netta')), {
       code: 'unknown',
     });
   });
 
   it('has no account for an address that never received a message', async () => {
-    await assert.rejects(port.resetPassword({ address: 'x@y.example' }, real.asActor('ursula')), {
+    await assert.rejects(webmail.resetPassword({ address: 'x@y.example' }, real.asActor('ursula')), {
       code: 'unknown',
     });
-    await assert.rejects(port.resetPassword({ address: 'no address' }, real.asActor('ursula')), {
+    await assert.rejects(webmail.resetPassword({ address: 'no address' }, real.asActor('ursula')), {
       code: 'malformed',
     });
-    assert.deepEqual(await port.history({ address: 'x@y.example' }), []);
+    assert.deepEqual(await webmail.history({ address: 'x@y.example' }), []);
   });
 });

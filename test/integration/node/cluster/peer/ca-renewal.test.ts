@@ -22,8 +22,8 @@ const former = new Map<string, string>();
 let old: ScratchAuthority;
 let next: ScratchAuthority;
 /** Certificates from both CAs, for the first gateway (the server) and for the second. */
-let firsts: { old: PeerTls; next: PeerTls };
-let seconds: { old: PeerTls; next: PeerTls };
+let firstTls: { old: PeerTls; next: PeerTls };
+let secondTls: { old: PeerTls; next: PeerTls };
 let serverTls: PeerTls;
 let server: PeerServer;
 const clients: PeerClient[] = [];
@@ -46,9 +46,9 @@ before(async () => {
   old = await scratchAuthority();
   next = await scratchAuthority();
   const tls = await old.issueTls(FIRST, ['127.0.0.1']);
-  firsts = { old: tls, next: await next.issueTls(FIRST, ['127.0.0.1'], tls.key) }; // A gateway keeps its key.
-  seconds = { old: await old.issueTls(SECOND), next: await next.issueTls(SECOND) };
-  serverTls = firsts.old;
+  firstTls = { old: tls, next: await next.issueTls(FIRST, ['127.0.0.1'], tls.key) }; // A gateway keeps its key.
+  secondTls = { old: await old.issueTls(SECOND), next: await next.issueTls(SECOND) };
+  serverTls = firstTls.old;
   server = await startPeerServer({
     address: '127.0.0.1',
     port: 0,
@@ -66,26 +66,26 @@ after(async () => {
 
 describe('a gateway whose CA is renewed', () => {
   it('accepts certificates from both CAs while it trusts both, whichever it presents itself', async () => {
-    const early = clientWith(() => seconds.next);
+    const early = clientWith(() => secondTls.next);
     await assert.rejects(requestStatus(early), (error: PeerError) => error.code === 'unreachable');
-    for (const presented of [firsts.old, firsts.next]) {
+    for (const presented of [firstTls.old, firstTls.next]) {
       serverTls = trustBothCas(presented);
-      for (const own of [seconds.old, seconds.next])
+      for (const own of [secondTls.old, secondTls.next])
         assert.equal(await requestStatus(clientWith(() => trustBothCas(own))), 200);
     }
   });
 
   it('closes connections from the old CA once it is retired, and rejects its certificates', async () => {
-    serverTls = trustBothCas(firsts.next);
-    let tls = trustBothCas(seconds.old);
+    serverTls = trustBothCas(firstTls.next);
+    let tls = trustBothCas(secondTls.old);
     const client = clientWith(() => tls);
     assert.equal(await requestStatus(client), 200);
-    serverTls = firsts.next;
+    serverTls = firstTls.next;
     server.closeUntrustedSessions();
     // A request on the closing connection may fail with it; the next one is rejected.
     await requestStatus(client).catch(() => {});
     assert.equal(await requestStatus(client), 401);
-    tls = seconds.next;
+    tls = secondTls.next;
     client.reconnect();
     assert.equal(await requestStatus(client), 200);
     server.closeUntrustedSessions();
@@ -93,44 +93,44 @@ describe('a gateway whose CA is renewed', () => {
   });
 
   it('does not resume a TLS session that the old CA authenticated', async () => {
-    serverTls = trustBothCas(firsts.next);
+    serverTls = trustBothCas(firstTls.next);
     const dial = (session?: Buffer) => {
-      const { cert, key } = seconds.old;
-      const as = {
+      const { cert, key } = secondTls.old;
+      const options = {
         cert,
         key,
         rejectUnauthorized: false,
         ALPNProtocols: ['h2'],
         ...(session ? { session } : {}),
       };
-      return connect({ host: '127.0.0.1', port: server.port, ...as });
+      return connect({ host: '127.0.0.1', port: server.port, ...options });
     };
     const first = dial();
     const [session] = (await once(first, 'session')) as [Buffer];
     first.destroy();
-    const isTakenUp = async (): Promise<boolean> => {
+    const isSessionResumed = async (): Promise<boolean> => {
       const again = dial(session);
       await once(again, 'secureConnect');
       const reused = again.isSessionReused();
       again.destroy();
       return reused;
     };
-    assert.equal(await isTakenUp(), true);
-    serverTls = firsts.next;
-    assert.equal(await isTakenUp(), false);
+    assert.equal(await isSessionResumed(), true);
+    serverTls = firstTls.next;
+    assert.equal(await isSessionResumed(), false);
   });
 
   it('is recognised through its cross-certificate by a peer that trusts only the old CA, but admits nobody through it', async () => {
-    serverTls = firsts.next;
-    const createOutdatedClient = () => clientWith(() => seconds.old);
+    serverTls = firstTls.next;
+    const createOutdatedClient = () => clientWith(() => secondTls.old);
     await assert.rejects(
       requestStatus(createOutdatedClient(), '/open'),
       (error: PeerError) => error.code === 'unreachable',
     );
     const name = caServerName(new X509Certificate(old.pem));
-    former.set(name, firsts.old.cert + old.pem);
+    former.set(name, firstTls.old.cert + old.pem);
     assert.equal(await requestStatus(createOutdatedClient(), '/open'), 200);
     assert.equal(await requestStatus(createOutdatedClient()), 401);
-    assert.equal(await requestStatus(clientWith(() => seconds.next)), 200);
+    assert.equal(await requestStatus(clientWith(() => secondTls.next)), 200);
   });
 });

@@ -78,11 +78,14 @@ after(async () => {
 describe('a request between gateways', () => {
   it('is accepted from a member, with its path, query and body', async () => {
     const body = Buffer.from('hello');
-    const answer = await createClient(await authority.issueTls(SECOND))({ path: '/echo/a%2Fb/c?at=7', body });
+    const response = await createClient(await authority.issueTls(SECOND))({
+      path: '/echo/a%2Fb/c?at=7',
+      body,
+    });
     const sha256 = createHash('sha256').update(body).digest('hex');
-    assert.equal(answer.status, 200);
-    assert.equal(answer.headers['content-type'], 'application/json');
-    assert.deepEqual(JSON.parse(answer.body.toString()), {
+    assert.equal(response.status, 200);
+    assert.equal(response.headers['content-type'], 'application/json');
+    assert.deepEqual(JSON.parse(response.body.toString()), {
       from: SECOND,
       path: ['a/b', 'c'],
       at: '7',
@@ -153,8 +156,8 @@ describe('a request between gateways', () => {
         })(),
         { objectMode: false },
       );
-    const answers = await Promise.all(Array.from({ length: 8 }, () => call({ body: stream() })));
-    for (const answer of answers) assert.equal(JSON.parse(answer.body.toString()).sha256, sha256);
+    const responses = await Promise.all(Array.from({ length: 8 }, () => call({ body: stream() })));
+    for (const response of responses) assert.equal(JSON.parse(response.body.toString()).sha256, sha256);
   });
 
   it('is not answered without TLS', async () => {
@@ -168,13 +171,13 @@ describe('a request between gateways', () => {
   });
 });
 
-describe('closing while the line is cut', () => {
+describe('closing while the network link is cut', () => {
   /** Far below the timeouts of handshakes and requests. */
   const PROMPTLY = { timeout: 5000 };
   const NODE = 'gw-1-00000001';
 
   /** A server, and a client whose connections to it go silent at `cut`, like a pulled cable. */
-  async function line(t: TestContext) {
+  async function createLink(t: TestContext) {
     const target = await startPeerServer({
       address: '127.0.0.1',
       port: 0,
@@ -213,7 +216,7 @@ describe('closing while the line is cut', () => {
   }
 
   it('fails the requests in progress, also on a replaced connection, and later ones', PROMPTLY, async (t) => {
-    const { client, request, cut } = await line(t);
+    const { client, request, cut } = await createLink(t);
     await request();
     cut();
     const requests = [request()];
@@ -225,7 +228,7 @@ describe('closing while the line is cut', () => {
   });
 
   it('does not wait for clients, whether connected or in the handshake', PROMPTLY, async (t) => {
-    const { target, client, request, cut } = await line(t);
+    const { target, client, request, cut } = await createLink(t);
     await request();
     cut();
     client.reconnect();

@@ -63,7 +63,7 @@ describe('a message with a copy', () => {
     assert.equal(a.shadow.counts().unmirrored, 0);
   });
 
-  it('also gets one if an external user wrote it in a browser, with photos', async () => {
+  it('is also copied if it is large and comes from the portal or webmail', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const { layout, accept } = cluster.at('a');
     for (const incoming of [layout.portalBackendIncoming, layout.webmailIncoming])
@@ -128,13 +128,13 @@ describe('a message that was taken over', () => {
     const id = newMessageId('a');
     await a.accept(id, Buffer.from('mail'));
     const [second, third] = copies(cluster.at('b')).length === 1 ? ['b', 'c'] : ['c', 'b'];
-    /** Its messages belong to another gateway; it is still running, and comes back. */
-    const isAway = async (node: string, heir: string): Promise<void> => {
+    /** Cuts the running `node` off until another gateway has taken its message over, then lets it rejoin. */
+    const takeOverFrom = async (node: string, adopter: string): Promise<void> => {
       const { layout } = cluster.at(node);
       for (const other of ['a', 'b', 'c']) if (other !== node) cluster.cutLink(node, other);
       cluster.cutOff(node);
       const isTakenOver = (): boolean =>
-        cluster.at(heir).names(cluster.at(heir).layout.spoolReady).includes(sgf(id));
+        cluster.at(adopter).names(cluster.at(adopter).layout.spoolReady).includes(sgf(id));
       await until(isTakenOver, PROMISED_MS, describeWait('not taken over'));
       for (const other of ['a', 'b', 'c']) if (other !== node) cluster.mendLink(node, other);
       cluster.rejoin(node);
@@ -144,16 +144,16 @@ describe('a message that was taken over', () => {
         describeWait('not let go'),
       );
     };
-    await isAway('a', second);
+    await takeOverFrom('a', second);
     await until(
       () => cluster.at(second).shadow.counts().mirrored === 1,
       WITHIN_MS,
       describeWait('no new copy'),
     );
-    const heir = copies(a).includes(sgf(id)) ? 'a' : third;
-    await isAway(second, heir);
-    await until(() => cluster.at(heir).shadow.counts().mirrored === 1, WITHIN_MS, describeWait('no copy'));
-    await cluster.end(heir === 'a' ? third : 'a');
+    const adopter = copies(a).includes(sgf(id)) ? 'a' : third;
+    await takeOverFrom(second, adopter);
+    await until(() => cluster.at(adopter).shadow.counts().mirrored === 1, WITHIN_MS, describeWait('no copy'));
+    await cluster.end(adopter === 'a' ? third : 'a');
     await until(
       () => copies(cluster.at(second)).includes(sgf(id)),
       PROMISED_MS,

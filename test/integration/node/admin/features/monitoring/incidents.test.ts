@@ -211,7 +211,7 @@ it('reports each lost link once, and a move of the address that nothing explains
   assert.deepEqual(sent, ['red contact-lost a, b', 'red contact-lost a, b', 'amber address-moved b']);
 });
 
-it('adds nothing to a lasting alert, but reports another crash while it lasts', async (t) => {
+it('sends no incident for a crash that a lasting alert covers, but reports another crash meanwhile', async (t) => {
   const { sent, advanceSeconds, a, b, c } = await simulate(t, ['a', 'b', 'c']);
   c.down('crash');
   await advanceSeconds(120);

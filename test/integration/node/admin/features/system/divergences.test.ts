@@ -69,8 +69,8 @@ let current: Side;
 let service: ReturnType<typeof divergencesService>;
 let id: string;
 let from: bigint;
-/** What the old side made, by name. */
-const spoolIds: Record<string, string> = {};
+/** The fingerprints, passwords and spool IDs that the setup has created, by name. */
+const created: Record<string, string> = {};
 
 function toSide(stage: RealParts) {
   const deps = {
@@ -155,12 +155,12 @@ async function rejoin(): Promise<void> {
 }
 
 const OTTO = client('otto');
-const getHoldId = (name: string): string => buildQuarantineId(spoolIds[name]!, [OTTO]);
+const getHoldId = (name: string): string => buildQuarantineId(created[name]!, [OTTO]);
 
 /** The old side acts on a message that the current side has in its quarantine, unless it has delivered it. */
 async function actOnMessage(name: string, types: readonly string[], sender = SENDER): Promise<void> {
   const spoolId = newSpoolId('voter', 1, Date.now());
-  spoolIds[name] = spoolId;
+  created[name] = spoolId;
   const holdId = getHoldId(name);
   for (const type of types) {
     const action = { type, part: holdId, sender, recipients: [OTTO], pastRule: null, at: 1 };
@@ -232,8 +232,8 @@ before(async () => {
   old = toSide(await realParts());
   await old.stage.addOperator('root', 'administrator');
   await old.stage.addOperator('leaver', 'auditor');
-  for (const name of ['revoked-there', 'revoked-here']) spoolIds[name] = await old.smime(user(name));
-  for (const name of ['renewed', 'compromised']) spoolIds[name] = await old.openPgp(user(name));
+  for (const name of ['revoked-there', 'revoked-here']) created[name] = await old.smime(user(name));
+  for (const name of ['renewed', 'compromised']) created[name] = await old.openPgp(user(name));
   await old.pdf(client('erased-there'));
   await old.webmail(client('reset'));
   current = toSide(await realParts(null, old.deps.layout));
@@ -244,23 +244,23 @@ before(async () => {
   const { keys, ledger } = old.deps;
   const holders = [{ node: (await ledger.identity()).node, nodeKey: await keys.nodeKey({}) }];
   await keys.rotateClusterKey({ replacement: 'after-1', keyVersion: 1, holders });
-  await old.deps.ca.revoke(spoolIds['revoked-there']!, 'keyCompromise', old.asActor());
-  spoolIds.replacement = await old.smime(user('revoked-there'));
-  await revokeOpenPgp(old.deps, spoolIds.compromised!, 'keyCompromise', old.asActor());
+  await old.deps.ca.revoke(created['revoked-there']!, 'keyCompromise', old.asActor());
+  created.replacement = await old.smime(user('revoked-there'));
+  await revokeOpenPgp(old.deps, created.compromised!, 'keyCompromise', old.asActor());
   await renewOpenPgpKey(
     old.deps,
     [old.models.users.findEnrolled(user('renewed'))!.openPgp!.keyId],
     old.asActor(),
   );
-  await old.deps.ca.revoke(spoolIds['revoked-here']!, 'superseded', old.asActor());
-  spoolIds.successor = await old.smime(user('revoked-here'));
-  for (const name of ['both', 'erased-here']) spoolIds[name] = await old.smime(user(name));
+  await old.deps.ca.revoke(created['revoked-here']!, 'superseded', old.asActor());
+  created.successor = await old.smime(user('revoked-here'));
+  for (const name of ['both', 'erased-here']) created[name] = await old.smime(user(name));
   await old.stage.parts.ca.createIssuingCa('people', old.asActor());
-  spoolIds.domain = await old.smime(domainKeysAddress('example.org'));
-  spoolIds.openPgp = await old.openPgp(user('new'));
+  created.domain = await old.smime(domainKeysAddress('example.org'));
+  created.openPgp = await old.openPgp(user('new'));
   for (const name of ['only-there', 'both', 'erased-later'])
-    spoolIds[`pdf ${name}`] = await old.pdf(client(name));
-  for (const name of ['only-there', 'both']) spoolIds[`webmail ${name}`] = await old.webmail(client(name));
+    created[`pdf ${name}`] = await old.pdf(client(name));
+  for (const name of ['only-there', 'both']) created[`webmail ${name}`] = await old.webmail(client(name));
   const reset = { by: 'operator', spoolId: '', sender: '', reopen: false } as const;
   await resetPassword(old.deps, client('reset'), { ...POLICY, isShort: true }, reset, old.asActor());
   await old.pdf(client('unknown-here'));
@@ -268,11 +268,11 @@ before(async () => {
   await old.stage.addOperator('intruder', 'administrator');
   await createOperatorsService(old.deps).setEnabled({ id: 'leaver', enabled: false }, old.asActor());
 
-  spoolIds.currentBoth = await current.smime(user('both'));
-  await current.deps.ca.revoke(spoolIds['revoked-here']!, 'keyCompromise', current.asActor());
+  created.currentBoth = await current.smime(user('both'));
+  await current.deps.ca.revoke(created['revoked-here']!, 'keyCompromise', current.asActor());
   await current.openPgp(user('erased-here'));
   await current.erase(user('erased-here'));
-  spoolIds.currentPdf = await current.pdf(client('both'));
+  created.currentPdf = await current.pdf(client('both'));
   await current.webmail(client('both'));
   for (const name of ['deleted', 'delivered']) await actOnMessage(name, ['HeldMailDropped']);
   await actOnMessage('erased sender', ['HeldMailDropped'], user('erased-here'));
@@ -300,7 +300,7 @@ describe('diverged events', () => {
       'pending',
     );
     assert.doesNotMatch(readPreserved(), /erased-here|erased-there|unknown-here/);
-    const certificate = old.models.certificates.get(spoolIds['erased-here']!)!.facts.der;
+    const certificate = old.models.certificates.get(created['erased-here']!)!.facts.der;
     assert.ok(!readPreserved().includes(certificate));
   });
 
@@ -372,10 +372,10 @@ describe('the merge', () => {
     );
   });
 
-  it('removes the messages that were deleted or bounced there, and reports the delivered ones', async () => {
+  it('removes the messages that were deleted or bounced on the old side, and reports the delivered ones', async () => {
     const decided = { recipients: [{ recipient: OTTO, copies: [{ queueId: 'q', deliverTo: OTTO }] }] };
     const sent = [{ event: 'delivered', queueId: 'q', recipients: [OTTO] }];
-    const mails = [{ spoolId: spoolIds.delivered, parts: { decided, sent } }];
+    const mails = [{ spoolId: created.delivered, parts: { decided, sent } }];
     const traces = { handleQuery: async () => ({ sources: [{ of: null, mails }] }) };
     const queue = createLocalQueue({ ...current.deps, quarantine: {}, journal: { write() {} }, traces });
     const followUp = watchOfflineConflicts({ ...current.deps, queue, traces });
@@ -389,11 +389,11 @@ describe('the merge', () => {
     assert.equal(isBeingReleased(current.deps.layout, getHoldId('released')), false);
     assert.deepEqual(
       followUp.alerts().map(({ code, facts }) => [code, facts.gateway, facts.ids]),
-      [['removed-but-delivered', id, spoolIds.delivered]],
+      [['removed-but-delivered', id, created.delivered]],
     );
   });
 
-  it('takes the holds that still applied there, and the deletions for a domain', () => {
+  it('adopts the holds that still applied on the old side, and its deletions for a domain', () => {
     const { models, nowMs } = current.deps;
     assert.deepEqual(
       models.offlineMerges.listRecent(nowMs()).flatMap(({ holdChanges }) => holdChanges),
@@ -408,7 +408,7 @@ describe('the merge', () => {
     const { models, keys, nowMs } = current.deps;
     const certificates = listDecryptionCertificates(models, user('both'));
     for (const name of ['both', 'currentBoth', 'domain']) {
-      const { keyId } = models.certificates.get(spoolIds[name]!)!.facts;
+      const { keyId } = models.certificates.get(created[name]!)!.facts;
       assert.ok(
         certificates.some((certificate) => certificate.keyId === keyId),
         name,
@@ -421,7 +421,7 @@ describe('the merge', () => {
     }
     assert.equal(
       selectCurrentSmimeKeys(models, user('both'), nowMs(), 0)?.encryption.certificate,
-      spoolIds.currentBoth,
+      created.currentBoth,
     );
     assert.equal(selectCurrentSmimeKeys(models, domainKeysAddress('example.org'), nowMs(), 0), null);
   });
@@ -431,9 +431,9 @@ describe('the merge', () => {
     for (const address of [user('new'), user('renewed')])
       await assertDecryptsOpenPgp(address, old.models.users.findEnrolled(address)!.openPgp!.keyId);
     assert.equal(current.models.users.findEnrolled(user('new')), null);
-    assert.equal(current.models.ownKeys.findByFingerprint(spoolIds.renewed!)?.facts.keyId, renewedHere);
-    await revokeOpenPgp(current.deps, spoolIds.openPgp!, 'unspecified', current.asActor());
-    assert.equal(current.models.ownKeys.findByFingerprint(spoolIds.openPgp!)?.status, 'revoked');
+    assert.equal(current.models.ownKeys.findByFingerprint(created.renewed!)?.facts.keyId, renewedHere);
+    await revokeOpenPgp(current.deps, created.openPgp!, 'unspecified', current.asActor());
+    assert.equal(current.models.ownKeys.findByFingerprint(created.openPgp!)?.status, 'revoked');
   });
 
   it('lets no new mail be encrypted to a merged certificate, and trusts no signature of a merged key', async () => {
@@ -441,7 +441,7 @@ describe('the merge', () => {
     const validator = { canEncrypt: async () => true, isRevoked: async () => false };
     const { found } = await findEncryptionCertificate(models, user('revoked-there'), validator, nowMs());
     assert.equal(found, null);
-    assert.equal(models.certificates.get(spoolIds.both!)?.trust, 'distrusted');
+    assert.equal(models.certificates.get(created.both!)?.trust, 'distrusted');
     assert.deepEqual(findOpenPgpSigners(models, { addresses: [user('new')] }).keys, []);
     assert.equal(findOpenPgpSigners(models, { addresses: [user('renewed')] }).keys.length, 1);
   });
@@ -453,8 +453,8 @@ describe('the merge', () => {
   });
 
   it('keeps certificates revocable, also those of a CA that only the old side had', async () => {
-    const { authorityId, facts } = current.models.certificates.get(spoolIds.domain!)!;
-    await current.deps.ca.revoke(spoolIds.domain!, 'unspecified', current.asActor());
+    const { authorityId, facts } = current.models.certificates.get(created.domain!)!;
+    await current.deps.ca.revoke(created.domain!, 'unspecified', current.asActor());
     const { state } = (await readCa(current.deps, authorityId))!;
     assert.ok(revokedEntries(state.revoked).some(({ serial }) => serial === facts.serial));
     assert.equal(state.crlIsDue, false);
@@ -465,10 +465,10 @@ describe('the merge', () => {
   it('applies the revocations of both sides', () => {
     const { certificates, ownKeys, operators } = current.models;
     const states = ['revoked-there', 'replacement', 'successor'].map(
-      (name) => certificates.get(spoolIds[name]!)?.status,
+      (name) => certificates.get(created[name]!)?.status,
     );
     assert.deepEqual(states, ['revoked', 'known', 'revoked']);
-    assert.equal(ownKeys.findByFingerprint(spoolIds.compromised!)?.status, 'revoked');
+    assert.equal(ownKeys.findByFingerprint(created.compromised!)?.status, 'revoked');
     assert.equal(operators.get('leaver')?.status, 'disabled');
     assert.equal(operators.get('intruder'), null);
   });
@@ -478,7 +478,7 @@ describe('the merge', () => {
     assert.doesNotMatch((await current.deps.ledger.vault.names('')).join(), /erased-/);
     for (const name of ['erased-there', 'unknown-here'])
       assert.equal(current.models.erasures.findLatest(client(name))?.inProgress, null);
-    assert.equal(current.models.certificates.get(spoolIds['erased-here']!)?.status, 'revoked');
+    assert.equal(current.models.certificates.get(created['erased-here']!)?.status, 'revoked');
   });
 
   it('lets PDF passwords open their own PDFs only', async () => {
@@ -490,15 +490,12 @@ describe('the merge', () => {
       );
     const alone = await readPair(current.deps.ledger, { sender: SENDER, recipient: client('only-there') });
     assert.deepEqual(await texts(client('only-there'), replyPasswords(alone, alone.passwords[0]!.since)), [
-      spoolIds['pdf only-there'],
+      created['pdf only-there'],
     ]);
     assert.equal(currentPassword(alone, current.deps.nowMs()), null);
     const both = await readPair(current.deps.ledger, { sender: SENDER, recipient: client('both') });
-    assert.deepEqual(await texts(client('both'), both.passwords), [
-      spoolIds['pdf both'],
-      spoolIds.currentPdf,
-    ]);
-    assert.equal(await current.pdf(client('both')), spoolIds.currentPdf);
+    assert.deepEqual(await texts(client('both'), both.passwords), [created['pdf both'], created.currentPdf]);
+    assert.equal(await current.pdf(client('both')), created.currentPdf);
   });
 
   it('keeps a webmail account readable, and sends it nothing new', async () => {
@@ -507,7 +504,7 @@ describe('the merge', () => {
       stream: webmailAccountStream(address),
       version: 1,
     });
-    assert.equal(password, spoolIds['webmail only-there']);
+    assert.equal(password, created['webmail only-there']);
     const accounts = current.models.webmail.listAccounts(address);
     assert.equal(accounts[0]?.status, 'open');
     assert.equal(currentAccount(accounts).status, 'absent');

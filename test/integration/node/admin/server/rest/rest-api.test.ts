@@ -20,30 +20,30 @@ import { serveServices } from '#test/support/node/admin/server/serve-services.ts
 
 const DAY_MS = 86_400_000;
 let serverA: RunningWeb;
-let other: WebServer;
+let serverB: WebServer;
 /** Runs before and after an enrolment is recorded. */
-let around: { before?: () => Promise<void>; after?: () => void } = {};
+let enrolHooks: { before?: () => Promise<void>; after?: () => void } = {};
 
 before(async () => {
   serverA = await runningWeb();
   const { services, deps } = serverA;
   const { enroll } = services.users;
   services.users.enroll = async (request, by) => {
-    await around.before?.();
+    await enrolHooks.before?.();
     await enroll(request, by);
-    around.after?.();
+    enrolHooks.after?.();
   };
   for (const id of ['anna', 'otto']) await serverA.addOperator(id, ['administrator']);
-  other = await serveServices(deps, { ...services, tokens: tokensService(deps) }, deps);
+  serverB = await serveServices(deps, { ...services, tokens: tokensService(deps) }, deps);
 });
 after(async () => {
-  await other?.stop();
+  await serverB?.stop();
   await serverA?.dispose();
 });
 
 const asActor = (name: string) => serverA.asActor(name === 'cli' ? name : `operator/${name}`);
 
-const make = (scope: string[], maker = 'anna', organisation: string | null = null) =>
+const createToken = (scope: string[], maker = 'anna', organisation: string | null = null) =>
   tokensService(serverA.deps).create({ name: 'test', scope, days: 30, organisation }, asActor(maker));
 
 async function call(
@@ -64,8 +64,7 @@ async function call(
   const body = JSON.parse(await response.text());
   return { body, headers: response.headers, end: response.ok ? 'done' : `${response.status} ${body.code}` };
 }
-const callForOutcome = async (...words: Parameters<typeof call>): Promise<string> =>
-  (await call(...words)).end;
+const callForOutcome = async (...args: Parameters<typeof call>): Promise<string> => (await call(...args)).end;
 const events = () => serverA.deps.ledger.read(1n, 1000);
 const wholeLog = async (): Promise<string> =>
   (await events()).map(({ payload }) => Buffer.from(payload)).join();
@@ -81,7 +80,7 @@ it('names the gateways that lack a change in a header, but not after a dry run o
     findUnconfirmed: async () => ({ gateways: ['gw-2', 'gw-3'], stopsMessages: false }),
   }));
   t.after(() => at.stop());
-  const { token } = await make(['door.setRules']);
+  const { token } = await createToken(['door.setRules']);
   async function setRules(input: object): Promise<unknown[]> {
     const { end, headers } = await call(token, 'door/setRules', { reason: 'test', ...input }, { at });
     return [end, headers.get('x-sealgate-unconfirmed')];
@@ -93,9 +92,9 @@ it('names the gateways that lack a change in a header, but not after a dry run o
 
 describe('a token', () => {
   it('can call what its scope allows, and the log names it and its creator without containing it', async () => {
-    const { token, id } = await make(['people.enroll', 'people:read']);
+    const { token, id } = await createToken(['people.enroll', 'people:read']);
     assert.equal((await call(token, 'people/enroll', userInput('alice'))).body, null);
-    assert.equal((await call(token, 'people/list', undefined, { at: other })).body.rows[0].name, 'alice');
+    assert.equal((await call(token, 'people/list', undefined, { at: serverB })).body.rows[0].name, 'alice');
     assert.equal(
       await callForOutcome(token, 'people/withdraw', { address: 'alice@example.org', reason: 'left' }),
       '403 out-of-scope',
@@ -106,7 +105,7 @@ describe('a token', () => {
   });
 
   it('with the scope "all" cannot impersonate anyone or do anything dangerous', async () => {
-    const { token } = await make(['all', 'operators.create', 'tokens.make']);
+    const { token } = await createToken(['all', 'operators.create', 'tokens.make']);
     const closed =
       'tokens/make operators/create operators/resetPassword approvals/decide approvals/setPolicy session/signIn cluster/token';
     for (const path of closed.split(' '))
@@ -121,7 +120,7 @@ describe('a token', () => {
   it("never exceeds its creator's current rights, and becomes permanently invalid when the creator is disabled", async () => {
     const operators = createOperatorsService(serverA.deps);
     await serverA.addOperator('mia', ['administrator']);
-    const { token } = await make(['all'], 'mia');
+    const { token } = await createToken(['all'], 'mia');
     assert.equal(await callForOutcome(token, 'people/enroll', userInput('bob')), 'done');
     await operators.setRoles({ id: 'mia', roles: ['auditor'] }, asActor('anna'));
     assert.equal(await callForOutcome(token, 'people/enroll', userInput('carl')), '403 out-of-scope');
@@ -136,8 +135,8 @@ describe('a token', () => {
     for (const name of ['town', 'port'])
       await createOrganisationsService(serverA.deps).add({ name }, asActor('anna'));
     await serverA.addOperator('tom', ['administrator']);
-    const ofTown = await make(['all'], 'tom', 'town');
-    const ofAll = await make(['all'], 'tom');
+    const ofTown = await createToken(['all'], 'tom', 'town');
+    const ofAll = await createToken(['all'], 'tom');
     assert.equal(await callForOutcome(ofTown.token, 'operators/list'), '403 out-of-scope');
     assert.deepEqual(
       (await call(ofTown.token, 'tokens/list')).body.map(({ id }: { id: string }) => id),
@@ -156,7 +155,7 @@ describe('a token', () => {
     const statusWith = async (scope: string): Promise<number> => {
       const headers = {
         'x-forwarded-for': '192.0.2.7',
-        authorization: `Bearer ${(await make([scope])).token}`,
+        authorization: `Bearer ${(await createToken([scope])).token}`,
       };
       return (await fetch(`${serverA.url}/metrics`, { headers })).status;
     };
@@ -168,7 +167,7 @@ describe('a token', () => {
     const approvals = createApprovalsService(serverA.deps, ACCESS_RULES);
     await approvals.setPolicy({ acts: ['export-private-key'] }, asActor('anna'));
     const scope = ['certificates', 'certificates.exportPrivate'];
-    const { token } = await make(scope);
+    const { token } = await createToken(scope);
     const [id] = (
       await call(token, 'certificates/createKeys', { address: 'alice@example.org', technology: 'openpgp' })
     ).body;
@@ -187,7 +186,7 @@ describe('a token', () => {
     await approvals.decide(approval, asActor('otto'));
     assert.equal((await exportPrivateKey()).end, 'done');
     assert.equal(
-      await callForOutcome((await make(scope, 'cli')).token, 'certificates/exportPrivate', request),
+      await callForOutcome((await createToken(scope, 'cli')).token, 'certificates/exportPrivate', request),
       '412 not-allowed',
     );
   });
@@ -195,7 +194,7 @@ describe('a token', () => {
 
 describe('an error', () => {
   it('is a problem document with a remedy', async () => {
-    const { token } = await make(['all']);
+    const { token } = await createToken(['all']);
     const { body, headers } = await call(token, 'people/enroll', { address: 'nobody', name: '' });
     assert.match(headers.get('content-type') ?? '', /^application\/problem\+json/);
     assert.equal(body.status, 400);
@@ -226,7 +225,7 @@ describe('an error', () => {
 describe('an idempotency key', () => {
   let token = '';
   before(async () => {
-    ({ token } = await make(['all', 'devices.newPassword']));
+    ({ token } = await createToken(['all', 'devices.newPassword']));
   });
 
   it('makes a change once and replays its response, even on another gateway', async () => {
@@ -237,18 +236,20 @@ describe('an idempotency key', () => {
       token,
       'people/enrollList',
       { reason: 'list', base64 },
-      { key: '"a"', at: other },
+      { key: '"a"', at: serverB },
     );
     assert.equal(first.body[0].outcome, 'enrolled');
     assert.deepEqual(again.body, first.body);
     assert.equal(again.headers.get('idempotent-replayed'), 'true');
     assert.equal((await events()).length, length);
     assert.equal(
-      await callForOutcome(token, 'people/enroll', userInput('emil'), { key: 'a', at: other }),
+      await callForOutcome(token, 'people/enroll', userInput('emil'), { key: 'a', at: serverB }),
       '422 key-reused',
     );
     assert.equal(
-      await callForOutcome((await make(['all'])).token, 'people/enroll', userInput('emil'), { key: 'a' }),
+      await callForOutcome((await createToken(['all'])).token, 'people/enroll', userInput('emil'), {
+        key: 'a',
+      }),
       'done',
     );
   });
@@ -274,14 +275,14 @@ describe('an idempotency key', () => {
     const eventCount = await count('DevicePasswordSet');
     assert.match(Buffer.from((await events()).at(-1)!.payload).toString(), /"answer":null/);
     assert.deepEqual((await requestNewPassword(serverA)).body, first.body);
-    assert.equal((await requestNewPassword(other)).end, '409 answer-not-kept');
+    assert.equal((await requestNewPassword(serverB)).end, '409 answer-not-kept');
     assert.equal(await count('DevicePasswordSet'), eventCount);
   });
 
   it('makes the second of two gateways wait', async () => {
     const inside = Promise.withResolvers<void>();
     const mayGoOn = Promise.withResolvers<void>();
-    around = {
+    enrolHooks = {
       before() {
         inside.resolve();
         return mayGoOn.promise;
@@ -290,7 +291,7 @@ describe('an idempotency key', () => {
     const first = callForOutcome(token, 'people/enroll', userInput('gina'), { key: 'd' });
     await inside.promise;
     assert.equal(
-      await callForOutcome(token, 'people/enroll', userInput('gina'), { key: 'd', at: other }),
+      await callForOutcome(token, 'people/enroll', userInput('gina'), { key: 'd', at: serverB }),
       '409 under-way',
     );
     mayGoOn.resolve();
@@ -301,19 +302,19 @@ describe('an idempotency key', () => {
     const fail = (): never => {
       throw new AdminRefusal('unavailable', quotedText('away'));
     };
-    for (const [when, then] of [
+    for (const [when, expectedOutcome] of [
       ['before', 'done'],
       ['after', '409 outcome-unknown'],
     ] as const) {
-      around = { [when]: fail };
+      enrolHooks = { [when]: fail };
       assert.equal(
         await callForOutcome(token, 'people/enroll', userInput(when), { key: when }),
         '503 unavailable',
       );
-      around = {};
+      enrolHooks = {};
       assert.equal(
-        await callForOutcome(token, 'people/enroll', userInput(when), { key: when, at: other }),
-        then,
+        await callForOutcome(token, 'people/enroll', userInput(when), { key: when, at: serverB }),
+        expectedOutcome,
       );
     }
   });
@@ -321,10 +322,10 @@ describe('an idempotency key', () => {
 
 describe('the validity of a token', () => {
   it('ends when it is revoked or expires', async () => {
-    const revoked = await make(['read']);
-    const expiring = await make(['read']);
+    const revoked = await createToken(['read']);
+    const expiring = await createToken(['read']);
     await tokensService(serverA.deps).revoke({ id: revoked.id }, asActor('otto'));
-    assert.match((await call(revoked.token, 'people/list', {}, { at: other })).body.detail, /revoked/);
+    assert.match((await call(revoked.token, 'people/list', {}, { at: serverB })).body.detail, /revoked/);
     serverA.advance(29 * DAY_MS);
     assert.equal(await callForOutcome(expiring.token, 'people/list'), 'done');
     serverA.advance(DAY_MS);
@@ -338,7 +339,7 @@ describe('a file over the size limit', () => {
     [30, '413 too-large'],
   ] as const) {
     it(`of ${megabytes} MB is answered with the limit`, async () => {
-      const { token } = await make(['all']);
+      const { token } = await createToken(['all']);
       const base64 = Buffer.alloc(megabytes * 1024 * 1024).toString('base64');
       const response = await call(token, 'certificates/import', { fileName: 'large.pem', base64 });
       assert.equal(response.end, end);

@@ -120,7 +120,7 @@ it('lets a retry release an undeliverable message only for callers who may relea
   await expectQuarantineKept(ALL);
 });
 
-it('does not raise the log format to give an approval back', async () => {
+it('leaves an approval used after a rejected action if restoring it would raise the log format', async () => {
   const release = () =>
     withApproval(stage.parts, { kind: 'release-held-mail', about: {} }, stage.asActor('anna'), () =>
       Promise.reject(new AdminRefusal('unknown', quotedText('gone'))),
@@ -131,7 +131,7 @@ it('does not raise the log format to give an approval back', async () => {
   assert.equal((await requests())[0]?.state, 'used');
 });
 
-it('counts no administrator who still has an initial password', async () => {
+it('does not count an administrator who still has an initial password as the second one', async () => {
   const protect = () => call('anna', 'approvals.setProtection', { enabled: true });
   await assert.rejects(protect(), /needs two administrators/);
   await call('anna', 'operators.create', { id: 'otto', name: '', roles: ['administrator'] });
@@ -223,7 +223,7 @@ it('raises the alert when the local command line changes an operator or turns pr
   assert.match(await alerts(), /“Turn off four-eyes approval” was performed on the gateway’s command line/);
 });
 
-it('leaves it to the requester to apply what may concern one gateway of a cluster', async () => {
+it('lets only the requester apply an approved change that may be specific to one gateway of a cluster', async () => {
   await call('anna', 'approvals.setProtection', { enabled: true });
   const domain = 'cluster.example';
   async function requestAndApprove(kind: 'change-system' | 'change-keys'): Promise<string> {

@@ -41,12 +41,12 @@ const createRuleSet = (name: string): RuleSet => ({
   ...DEFAULT_RULE_SET,
   rules: [{ ...DEFAULT_RULE_SET.rules[0]!, name }],
 });
-const now = async () => ({ version: (await policy.state()).version });
+const currentVersion = async () => ({ version: (await policy.state()).version });
 const draft = async (name: string) =>
-  policy.saveDraft({ book: createRuleSet(name), ...(await now()) }, stage.asActor('paul'));
-const publish = async () => policy.publish(await now(), stage.asActor('paul'));
+  policy.saveDraft({ book: createRuleSet(name), ...(await currentVersion()) }, stage.asActor('paul'));
+const publish = async () => policy.publish(await currentVersion(), stage.asActor('paul'));
 const schedule = async (fromMs: number | null) =>
-  policy.schedule({ ...(await now()), fromMs }, stage.asActor('paul', 'new year'));
+  policy.schedule({ ...(await currentVersion()), fromMs }, stage.asActor('paul', 'new year'));
 async function names(): Promise<(string | undefined)[]> {
   await awaitReadModels(stage.parts);
   const { published, draft: saved } = await policy.state();
@@ -68,12 +68,15 @@ describe('rules', () => {
   it('can be rolled back, which keeps the draft', async () => {
     await draft('first');
     await publish();
-    await assert.rejects(policy.undo(await now(), stage.asActor('paul')), /no earlier published rule set/);
+    await assert.rejects(
+      policy.undo(await currentVersion(), stage.asActor('paul')),
+      /no earlier published rule set/,
+    );
     await draft('second');
     await publish();
     await draft('third');
     assert.equal((await policy.before({}))?.rules[0]?.name, 'first');
-    await policy.undo(await now(), stage.asActor('paul'));
+    await policy.undo(await currentVersion(), stage.asActor('paul'));
     assert.deepEqual(await names(), ['first', 'third']);
   });
 
@@ -84,13 +87,13 @@ describe('rules', () => {
     await publishDueDrafts(stage.parts);
     assert.deepEqual(await names(), ['first', 'third']);
     stage.advance(HOUR_MS);
-    const { version } = await now();
+    const { version } = await currentVersion();
     await Promise.all([publishDueDrafts(stage.parts), publishDueDrafts(stage.parts)]); // As two gateways would.
     assert.deepEqual(await names(), ['third', undefined]);
-    const { published, version: then } = await policy.state();
+    const { published, version: versionAfter } = await policy.state();
     assert.equal(published?.by, 'operator/paul');
     assert.equal(published?.reason, 'new year');
-    assert.equal(then, version + 1);
+    assert.equal(versionAfter, version + 1);
   });
 
   it('remain a draft if the schedule is cancelled', async () => {
@@ -109,11 +112,11 @@ describe('with four-eyes approval', () => {
   it('no procedure lets one operator publish rules', async () => {
     await assert.rejects(publish(), NEEDED);
     await assert.rejects(schedule(stage.parts.nowMs() + HOUR_MS), NEEDED);
-    await assert.rejects(policy.undo(await now(), stage.asActor('paul')), NEEDED);
+    await assert.rejects(policy.undo(await currentVersion(), stage.asActor('paul')), NEEDED);
     assert.deepEqual(await names(), ['third', 'fourth']);
   });
 
-  it('each of those requests shows the rules before and after', async () => {
+  it('each request to publish shows the rules before and after', async () => {
     await awaitReadModels(stage.parts);
     const rows = await approvals.list({
       actor: 'operator/pia',

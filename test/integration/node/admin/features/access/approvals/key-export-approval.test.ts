@@ -138,8 +138,11 @@ describe('with four-eyes approval', () => {
     const id = (await listFor('otto')).find((row) => row.state === 'waiting' && row.mayApprove)?.id ?? '';
     await decide('otto', id, 'approve');
     const requestedKey = (await listFor('anna')).find((row) => row.id === id)?.about.key ?? '';
-    const ends = await Promise.allSettled([exportBy('anna', requestedKey), exportBy('anna', requestedKey)]);
-    assert.deepEqual(ends.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
+    const results = await Promise.allSettled([
+      exportBy('anna', requestedKey),
+      exportBy('anna', requestedKey),
+    ]);
+    assert.deepEqual(results.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
   });
 
   it('a request expires', async () => {

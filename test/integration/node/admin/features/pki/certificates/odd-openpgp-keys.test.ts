@@ -93,9 +93,9 @@ describe('an import reports', () => {
       old.mustRun([...before, '--quick-gen-key', address, 'ed25519', 'sign', '0']);
       const id = /^fpr:+(\w+):/m.exec(old.mustRun(['--with-colons', '--list-keys']).toString())?.[1] ?? '';
       old.mustRun([...before, '--quick-add-key', id, 'cv25519', 'encr', '2d']);
-      const ended = await importOne(old.mustRun(['--export', address]));
+      const expired = await importOne(old.mustRun(['--export', address]));
       const day = new Date(Date.now() - 7 * DAY_MS).toISOString().slice(0, 10);
-      assert.match(ended.note, new RegExp(`key for encryption expired on ${day}`));
+      assert.match(expired.note, new RegExp(`key for encryption expired on ${day}`));
       old.mustRun(['--quick-add-key', id, 'cv25519', 'encr']);
       const renewed = await importOne(old.mustRun(['--export', address]));
       assert.equal(renewed.outcome, 'imported');

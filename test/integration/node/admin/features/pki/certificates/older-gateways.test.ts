@@ -16,7 +16,7 @@ before(async () => {
 });
 after(() => gateway.stop());
 
-it('a key is renewed, and can be revoked', async () => {
+it('a key is renewed and can be revoked while the log refuses `KeyUpdated` events', async () => {
   const { keys, ledger } = gateway.ports;
   const old: typeof ledger = {
     readStream: ledger.readStream,

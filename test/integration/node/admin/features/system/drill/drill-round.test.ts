@@ -18,19 +18,19 @@ let self: string;
 let gateways: { name: string; hostname: string }[];
 let endpoints: Endpoint[];
 /** Who answers the nth connection to a service, or null for nobody. */
-let answerer: (nth: number) => string | null;
+let responder: (nth: number) => string | null;
 const counts = { smtp: 0, http: 0 };
 
 const respond = (name: string, headers: IncomingHttpHeaders) =>
   createDrillResponder(name, real.parts.layout, real.parts.log)(headers);
 const smtp = createServer((socket) => {
-  const name = answerer(counts.smtp++);
+  const name = responder(counts.smtp++);
   const isDraining = name === self && readRunLevel(real.parts.layout)?.level === 'draining';
   socket.on('error', () => {}).resume();
   socket.end(name === null ? '' : `${isDraining ? 421 : 220} ${name}.example.org ESMTP\r\n`);
 });
 const http = createHttpServer((request, response) => {
-  const name = answerer(counts.http++);
+  const name = responder(counts.http++);
   if (name === null) request.destroy();
   else response.writeHead(200, respond(name, request.headers).headers).end();
 });
@@ -63,7 +63,7 @@ after(async () => {
 describe('a round of the failover drill', () => {
   it('measures until only the other gateway answers, and returns to service', async () => {
     const levels = new Set<string>();
-    answerer = (nth) => {
+    responder = (nth) => {
       levels.add(level());
       return nth < 10 ? [self, 'other', null][nth % 3]! : 'other';
     };
@@ -83,7 +83,7 @@ describe('a round of the failover drill', () => {
     ['alternates between the gateways', (nth: number) => (nth % 2 ? self : 'other')],
   ] as const) {
     it(`reports no failover if the address ${title}`, async () => {
-      answerer = who;
+      responder = who;
       assert.deepEqual(
         (await round())?.map(({ failoverMs }) => failoverMs),
         [null, null],
@@ -93,7 +93,7 @@ describe('a round of the failover drill', () => {
   }
 
   it('sets a run level that ends by itself, also if the clock is set back', async (t) => {
-    answerer = () => 'other';
+    responder = () => 'other';
     const running = round();
     const startMs = Date.now();
     const follow = watchRunLevel(real.parts.layout, real.parts.log);
@@ -110,7 +110,7 @@ describe('a round of the failover drill', () => {
   });
 
   it("neither overrides nor undoes an operator's run level", async () => {
-    answerer = () => 'other';
+    responder = () => 'other';
     const running = round();
     await runHostAction(real.parts, { act: 'run-level', level: 'draining' }, real.asActor('cli'));
     assert.equal(await running, null);
@@ -120,7 +120,7 @@ describe('a round of the failover drill', () => {
   });
 
   it('names no gateway for a greeting that could come from either', async () => {
-    answerer = () => 'other';
+    responder = () => 'other';
     const twins = gateways.map(({ name }) => ({ name, hostname: 'other.example.org' }));
     assert.deepEqual(await probe(endpoints[0]!, twins), { kind: 'served', gateway: null });
   });

@@ -84,7 +84,7 @@ it('reports a version that was loaded, but replaced before it could be compared'
   assert.match(entry?.after ?? '', /Unknown/);
 });
 
-it('reports such a version each time that it is loaded', async () => {
+it('reports a loaded and then replaced version each time that it is loaded', async () => {
   for (const count of [1, 2]) {
     edit(SECOND);
     start('send');

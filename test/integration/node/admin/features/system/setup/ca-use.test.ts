@@ -20,14 +20,14 @@ async function stage(t: TestContext) {
   return { deps: { ...parts, traces }, asActor };
 }
 
-it('counts as unused only as far back as the traces go', async (t) => {
+it('counts the CA as unused only while the traces reach back to its creation', async (t) => {
   const { deps } = await stage(t);
   assert.equal(await findCaUse(deps), null);
   const nowMs = () => Date.now() + (deps.settings.protect.tracesKeptDays + 1) * DAY_MS;
   assert.equal((await findCaUse({ ...deps, nowMs }))?.code, 'ca-may-be-known');
 });
 
-it('counts an OpenPGP key that the company key has certified', async (t) => {
+it('counts an OpenPGP key that the company key has certified as a use of the CA', async (t) => {
   const { deps, asActor } = await stage(t);
   const address = 'ann@acme.example';
   await usersService(deps).addDomain({ domain: 'acme.example' }, asActor('olga'));
@@ -35,7 +35,7 @@ it('counts an OpenPGP key that the company key has certified', async (t) => {
   assert.equal((await findCaUse(deps))?.name, address);
 });
 
-it('counts device certificates, and revokes more of them than fit into one append', async (t) => {
+it('counts device certificates as a use of the CA, and revokes more of them than fit into one append', async (t) => {
   const { deps, asActor } = await stage(t);
   for (let number = 0; number < BATCH_EVENTS_MAX; number++)
     await issueDeviceCertificate(deps, `scanner-${number}.acme.example`, asActor('olga'));

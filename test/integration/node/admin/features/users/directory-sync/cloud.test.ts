@@ -145,7 +145,7 @@ for (const provider of ['entra', 'google'] as const)
       assert.deepEqual(seats(), ['anna.berg', 'bert.new', 'dora', 'emil']);
     });
 
-    it('keeps nested members apart from a namesake group, and through a group outside the filter', async () => {
+    it('resolves nested members despite another group of the same name, and through a group outside the filter', async () => {
       cloud.groups.push(
         { id: 'g4', name: 'staff', members: ['emil'] },
         { id: 'g5', name: 'Paris', members: ['g4', 'g6'] },
@@ -227,7 +227,7 @@ for (const provider of ['entra', 'google'] as const)
       assert.deepEqual(getUserFacts('dora@example.org').groups, ['Staff']);
     });
 
-    it('waits as long as it is told to, and retries passing failures', async () => {
+    it('honours Retry-After, and retries transient failures', async () => {
       const limit = provider === 'google' ? apiError(403, 'userRateLimitExceeded') : apiError(503, 'busy');
       replyFirst(isMembers, apiError(429, 'TooManyRequests', { 'Retry-After': '100' }), limit, 'lost');
       await connect(provider);

@@ -81,8 +81,8 @@ before(async () => {
       modifyDirectory: () => assert.fail('nothing is written here'),
       exchange: () => assert.fail('only LDAP is used here'),
       async searchDirectory(search: DirectorySearch) {
-        const most = search.attributes.includes('userCertificate') ? certificateBytesMax : search.bytesMax;
-        const bytesMax = Math.min(most, search.bytesMax);
+        const limit = search.attributes.includes('userCertificate') ? certificateBytesMax : search.bytesMax;
+        const bytesMax = Math.min(limit, search.bytesMax);
         const result = await searchDirectory({ ...search, bytesMax }, parseAllowedRanges(['127.0.0.0/8']));
         if (result.kind === 'too-large') tooLarge += 1;
         return result;
@@ -115,8 +115,8 @@ const staff = (change: string): void =>
 function toHer(subject: string, address: string, sha256: string): string {
   partner.file('nina.der', Buffer.from(fromBase64Url(stage.models.certificates.get(sha256)!.facts.der)));
   partner.run(['x509', '-inform', 'DER', '-in', 'nina.der', '-out', 'nina.pem']);
-  const words = ['cms', '-encrypt', '-aes256', '-from', bob, '-to', address, '-subject', subject, 'nina.pem'];
-  return partner.run(words, 'Content-Type: text/plain\r\n\r\nthe secret plan\r\n').toString('latin1');
+  const args = ['cms', '-encrypt', '-aes256', '-from', bob, '-to', address, '-subject', subject, 'nina.pem'];
+  return partner.run(args, 'Content-Type: text/plain\r\n\r\nthe secret plan\r\n').toString('latin1');
 }
 
 async function read(subject: string, address: string, sha256: string): Promise<Record<string, string>> {
@@ -143,11 +143,11 @@ it('an employee joins, sends encrypted mail, changes her name and leaves, and he
   const messageFrom = (from: string) =>
     `From: ${from}\nTo: ${bob}\nSubject: [encrypt] plan\n\nthe first draft\n`;
   const first = await stage.send(messageFrom(nina), [bob], nina);
-  const opened = partner.run(
+  const decrypted = partner.run(
     ['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'],
     first.mails[0]!.bytes,
   );
-  assert.match(opened.toString(), /the first draft/);
+  assert.match(decrypted.toString(), /the first draft/);
   const certificate = stage.models.users.findEnrolled(nina)!.smime!.encryption.certificate;
 
   slapd.modify(`dn: ${getDn('nina')}\nchangetype: modify\nreplace: mail\nmail: ${married}\n`);
@@ -195,14 +195,14 @@ describe('mail client certificates in the directory', () => {
     await execute(stage.gateway.ports.ledger, certificateDecider, certificateStream(sha256), command, meta());
     await stage.refresh();
   }
-  let program: OpensslPartner;
-  let own: Buffer;
+  let mailClient: OpensslPartner;
+  let clientCertificate: Buffer;
   const decrypt = (mail: Buffer | null): string =>
-    program.run(['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'], mail ?? '').toString();
+    mailClient.run(['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'], mail ?? '').toString();
 
   before(async () => {
-    program = opensslPartner(paula);
-    own = new X509Certificate(program.certificate).raw;
+    mailClient = opensslPartner(paula);
+    clientCertificate = new X509Certificate(mailClient.certificate).raw;
     await stage.send(`From: ${omar}\nTo: ${bob}\nSubject: [encrypt] hello\n\nhello\n`, [bob], omar);
     const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
     await stage.publish({
@@ -218,10 +218,10 @@ describe('mail client certificates in the directory', () => {
     for (const uid of ['paula', 'quinn', 'rosa', 'sam', '_tim']) addUser(uid);
     slapd.modify(`dn: ${getDn('paula')}\nchangetype: modify\nadd: mail\nmail: p.roth@example.org\n`);
   });
-  after(() => program?.remove());
+  after(() => mailClient?.remove());
 
   it("are imported only after an operator has enabled and previewed that, for all of the user's addresses", async () => {
-    write('paula', [own]);
+    write('paula', [clientCertificate]);
     assert.equal((await sync()).certificates, null);
     await read(true);
     assert.deepEqual((await previewCertificates())?.taken.first, [paula]);
@@ -250,7 +250,7 @@ describe('mail client certificates in the directory', () => {
       '-inkey',
       'key.pem',
     ];
-    write('paula', [program.run(signed, 'x')], 'userSMIMECertificate');
+    write('paula', [mailClient.run(signed, 'x')], 'userSMIMECertificate');
     await sync();
     assert.match(decrypt(await sendAndReceive(paula)), /the secret plan/);
   });
@@ -296,11 +296,14 @@ describe('mail client certificates in the directory', () => {
     assert.equal(await sendAndReceive(carl, omar), null);
     assert.deepEqual(listUndecidedKeys(stage.models, Date.now()), []);
     assert.deepEqual(stage.models.certificates.listAddressesByKey(certificate.publicKeySha256), []);
-    program.file(
+    mailClient.file(
       'rosa.pem',
       `${new X509Certificate(certificate.der)}${key.export({ format: 'pem', type: 'pkcs8' })}`,
     );
-    const signed = program.run(['cms', '-sign', '-signer', 'rosa.pem', '-from', carl, '-to', omar], 'hello');
+    const signed = mailClient.run(
+      ['cms', '-sign', '-signer', 'rosa.pem', '-from', carl, '-to', omar],
+      'hello',
+    );
     const { published } = stage.models.policy;
     await stage.publish({
       rules: [{ name: 'in', when: { always: true }, passes: [{ actions: [{ do: 'verify' }] }] }],

@@ -93,8 +93,8 @@ after(async () => {
 
 describe('a company directory', () => {
   it('can be tested, with a specific cause for each kind of failure', async () => {
-    const testConnection = async (over: object) => {
-      const { servers } = await directories.test({ settings: { ...settings(), ...over } });
+    const testConnection = async (overrides: object) => {
+      const { servers } = await directories.test({ settings: { ...settings(), ...overrides } });
       return servers.map((server) => server.finding);
     };
     assert.deepEqual(await testConnection({}), ['well']);

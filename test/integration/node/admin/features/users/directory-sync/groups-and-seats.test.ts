@@ -73,11 +73,17 @@ const userLdif = (uid: string, ...lines: readonly string[]): string =>
 const group = (dn: string, ...members: readonly string[]): string =>
   entry(dn, 'groupOfNames', ...members.map((member) => `member: ${member}`));
 
-const settings = (over: object = {}) =>
-  directorySchema.parse({ name: 'Office', servers: [slapd.url], user: LDAP_ADMIN, base: STAFF, ...over });
+const settings = (overrides: object = {}) =>
+  directorySchema.parse({
+    name: 'Office',
+    servers: [slapd.url],
+    user: LDAP_ADMIN,
+    base: STAFF,
+    ...overrides,
+  });
 const sync = (confirmed = false) => directories.sync({ name: 'Office', confirmed }, stage.asActor('uwe'));
-async function connect(over: object = {}) {
-  await directories.set({ settings: settings(over) }, stage.asActor('uwe'));
+async function connect(overrides: object = {}) {
+  await directories.set({ settings: settings(overrides) }, stage.asActor('uwe'));
   return sync(true);
 }
 const getGroups = (uid: string) => stage.parts.models.directory.getUserFacts([`${uid}@example.org`]).groups;
@@ -199,7 +205,7 @@ it('an expired or permanently locked account has no seat', async () => {
     on1: 'accountExpires: 0\nshadowExpire: 0',
     on2: 'accountExpires: 9223372036854775807\nshadowExpire: -1',
     on3: 'pwdAccountLockedTime: 20200101000000Z',
-    soon1: `accountExpires: ${soonMs + 11_644_473_600_000}0000`,
+    soon1: `accountExpires: ${soonMs + 11_644_473_600_000}0000`, // In units of 100 ns since 1601.
     soon2: `shadowExpire: ${Math.floor(soonMs / DAY_MS)}`,
   };
   slapd.add(
@@ -207,13 +213,19 @@ it('an expired or permanently locked account has no seat', async () => {
       .map(([uid, state]) => userLdif(uid, state, 'title: Temp'))
       .join(''),
   );
-  const over = { peopleFilter: '(title=Temp)', seats: {} };
+  const overrides = { peopleFilter: '(title=Temp)', seats: {} };
   const uids = (addresses: readonly string[] = []) =>
     addresses.map((address) => address.split('@')[0]).sort();
-  const { people } = await directories.test({ settings: settings(over) });
+  const { people } = await directories.test({ settings: settings(overrides) });
   const disabled = people.filter(({ isDisabled }) => isDisabled).map(({ address }) => address);
   assert.deepEqual(uids(disabled), ['off1', 'off2', 'off3', 'off4']);
-  assert.deepEqual(uids((await connect(over)).seats?.given.first), ['on1', 'on2', 'on3', 'soon1', 'soon2']);
+  assert.deepEqual(uids((await connect(overrides)).seats?.given.first), [
+    'on1',
+    'on2',
+    'on3',
+    'soon1',
+    'soon2',
+  ]);
   stage.advance(2 * DAY_MS);
   assert.deepEqual(uids((await sync()).seats?.retired.first), ['soon1', 'soon2']);
 });
@@ -295,13 +307,13 @@ describe('former addresses', () => {
       },
       stage.asActor('uwe'),
     );
-  /** Those whose mail goes to a delegate. */
-  async function listPassedOn(...names: readonly string[]): Promise<string[]> {
-    const question = { receivedAtMs: stage.parts.nowMs() } as FactsRequest;
-    const ruling = { isInternal: () => true } as unknown as PolicyScope;
+  /** Returns the names whose mail goes to a delegate. */
+  async function listDelegated(...names: readonly string[]): Promise<string[]> {
+    const request = { receivedAtMs: stage.parts.nowMs() } as FactsRequest;
+    const scope = { isInternal: () => true } as unknown as PolicyScope;
     const keys = async () => ({}) as RecipientKeys;
     const found = await Promise.all(
-      names.map((name) => findAbsence(stage.parts.models, toAddress(name), question, ruling, keys)),
+      names.map((name) => findAbsence(stage.parts.models, toAddress(name), request, scope, keys)),
     );
     return names.filter((_, n) => found[n] !== undefined);
   }
@@ -332,10 +344,10 @@ describe('former addresses', () => {
     mails('eva', 'eva', 'eva.old', 'eva.desk');
     await sync();
     await appoint('eva');
-    assert.deepEqual(await listPassedOn(...all), all);
+    assert.deepEqual(await listDelegated(...all), all);
     slapd.modify(`dn: ${getDn('eva')}\nchangetype: delete\n`);
     await sync();
-    assert.deepEqual(await listPassedOn(...all), all);
+    assert.deepEqual(await listDelegated(...all), all);
     const { layout, models, log } = stage.parts;
     await usersService(stage.parts).setRecipientCheck(
       { domain: 'example.org', check: 'people' },
@@ -350,13 +362,13 @@ describe('former addresses', () => {
     );
     mails('kim', 'kim', 'eva.old');
     await sync();
-    assert.deepEqual(await listPassedOn(...all, 'kim'), ['eva', 'eva.first']);
+    assert.deepEqual(await listDelegated(...all, 'kim'), ['eva', 'eva.first']);
     stage.advance(1000);
     mails('kim', 'kim', 'eva');
     await sync();
-    assert.deepEqual(await listPassedOn(...all, 'kim'), []);
+    assert.deepEqual(await listDelegated(...all, 'kim'), []);
     await appoint('kim');
-    assert.deepEqual(await listPassedOn(...all), ['eva', 'eva.old'], 'not what came to the one before');
+    assert.deepEqual(await listDelegated(...all), ['eva', 'eva.old'], 'not what came to the one before');
   });
 
   it('and aliases pass recipient validation, but only for users with a seat', async () => {

@@ -125,7 +125,7 @@ const search = (wanted: DirectorySearch): Promise<DirectoryResult> => searchDire
 const change = (wanted: DirectoryModifyRequest): Promise<DirectoryChangeResult> =>
   modifyDirectory(wanted, loopback);
 
-const buildRequest = (over: Partial<ServerRequest> = {}): ServerRequest => ({
+const buildRequest = (overrides: Partial<ServerRequest> = {}): ServerRequest => ({
   server: samba.secureUrl,
   startTls: false,
   authority: samba.certificate,
@@ -135,11 +135,11 @@ const buildRequest = (over: Partial<ServerRequest> = {}): ServerRequest => ({
   filter: '',
   what: 'people',
   columns: [],
-  ...over,
+  ...overrides,
 });
 
-async function readAndImport(over: Partial<ServerRequest> = {}): Promise<ImportPreview> {
-  const wanted = buildRequest(over);
+async function readAndImport(overrides: Partial<ServerRequest> = {}): Promise<ImportPreview> {
+  const wanted = buildRequest(overrides);
   const { file: bytes } = await directory.read(wanted);
   const file = { bytes, encoding: null, columns: wanted.columns };
   return directory.import({ ...file, list: '', isPartial: false, confirmed: true }, stage.asActor('uwe'));
@@ -210,13 +210,13 @@ describe('an Active Directory domain', () => {
   });
 
   it('can be read through its global catalogue, and with StartTLS', async () => {
-    for (const over of [{ server: samba.globalCatalogue }, { server: samba.url, startTls: true }])
-      assert.ok((await directory.read(buildRequest(over))).file.length > 0);
+    for (const overrides of [{ server: samba.globalCatalogue }, { server: samba.url, startTls: true }])
+      assert.ok((await directory.read(buildRequest(overrides))).file.length > 0);
   });
 
   it('explains why a bind is rejected', async () => {
-    const assertReadRefused = (over: Partial<ServerRequest>, message: RegExp): Promise<void> =>
-      assert.rejects(directory.read(buildRequest(over)), { message });
+    const assertReadRefused = (overrides: Partial<ServerRequest>, message: RegExp): Promise<void> =>
+      assert.rejects(directory.read(buildRequest(overrides)), { message });
     await assertReadRefused({ server: samba.url }, /TLS: use ldaps/);
     const bindAs = (name: string, secret: string) => ({
       user: { dn: `${name}@ad.example`, password: secret },
@@ -258,17 +258,20 @@ describe('Exchange mailboxes', () => {
 
 describe("users' certificates in Active Directory", () => {
   const keys = { openToken: async () => Buffer.from(AD_ADMIN.password) };
-  /** As a gateway or Outlook would find them. */
+  /** Looks Alice up as a gateway or Outlook would. Returns how many certificates are from the other CA, and how many from ours. */
   async function searchKeys(): Promise<number[]> {
     const { server, authority } = buildRequest();
     const user = { dn: AD_ADMIN.dn, password: 'token' };
     const source = keySourceSchema.parse({ name: 'ad', kind: 'ldap', server, authority, user });
     const fetch = { searchDirectory: search } as FetchPort;
-    const answer = await querySource(source, keys, { fetch, address: ALICE, timeoutMs: 10_000 });
-    assert.equal(answer.kind, 'success');
-    const certificates = answer.kind === 'success' ? answer.found.certificates : [];
-    const ours = certificates.filter((file) => !OTHER.equals(file));
-    return [certificates.length - ours.length, ours.flatMap((file) => readCertificateFile(file)).length];
+    const result = await querySource(source, keys, { fetch, address: ALICE, timeoutMs: 10_000 });
+    assert.equal(result.kind, 'success');
+    const certificates = result.kind === 'success' ? result.found.certificates : [];
+    const gatewayFiles = certificates.filter((file) => !OTHER.equals(file));
+    return [
+      certificates.length - gatewayFiles.length,
+      gatewayFiles.flatMap((file) => readCertificateFile(file)).length,
+    ];
   }
   function gatewayCertificate(): Uint8Array {
     const { users, certificates } = stage.parts.models;
@@ -276,7 +279,10 @@ describe("users' certificates in Active Directory", () => {
       certificates.get(users.findEnrolled(ALICE)!.smime!.encryption.certificate)!.facts.der,
     );
   }
-  const request = (over: Partial<ServerRequest> = {}) => ({ ...buildRequest(over), alsoSmime: false });
+  const request = (overrides: Partial<ServerRequest> = {}) => ({
+    ...buildRequest(overrides),
+    alsoSmime: false,
+  });
   const counts = ({ added, removed, refused }: CertificatesPreview) =>
     [added, removed, refused].map(({ count }) => count);
 
@@ -312,9 +318,9 @@ describe("users' certificates in Active Directory", () => {
     const fetch = { searchDirectory: search, modifyDirectory: change, exchange: () => assert.fail() };
     const directories = directoriesService({ ...stage.parts, fetch, readScheduler: createReadScheduler() });
     const { server, authority } = buildRequest();
-    const set = (over: object) => {
+    const set = (overrides: object) => {
       const given = { name: 'AD', servers: [server], authority, user: AD_ADMIN, readsCertificates: true };
-      const settings = directorySchema.parse({ ...given, publishes: 'outlook', ...over });
+      const settings = directorySchema.parse({ ...given, publishes: 'outlook', ...overrides });
       return directories.set({ settings }, stage.asActor('uwe'));
     };
     const sync = () => directories.sync({ name: 'AD', confirmed: true }, stage.asActor('uwe'));

@@ -32,16 +32,18 @@ before(async () => {
 });
 after(() => stage?.stop());
 
-const request = (text: string, over: { list?: string; isPartial?: boolean } = {}) => ({
+const request = (text: string, overrides: { list?: string; isPartial?: boolean } = {}) => ({
   bytes: Buffer.from(text),
   list: '',
   isPartial: false,
   encoding: null,
   columns: [],
-  ...over,
+  ...overrides,
 });
-const take = (text: string, over: { list?: string; isPartial?: boolean; confirmed?: boolean } = {}) =>
-  directory.import({ confirmed: false, ...request(text, over), ...over }, stage.asActor('uwe'));
+const importText = (
+  text: string,
+  overrides: { list?: string; isPartial?: boolean; confirmed?: boolean } = {},
+) => directory.import({ confirmed: false, ...request(text, overrides), ...overrides }, stage.asActor('uwe'));
 const readGroups = async (address: string) => (await directory.about({ address })).groups;
 
 const staff = (department: string, who = 'jo') =>
@@ -54,7 +56,7 @@ describe('the user directory', () => {
     assert.equal(preview.size, 21);
     assert.equal(preview.mustConfirm, false);
     assert.deepEqual(await directory.about({ address: 'jo@example.org' }), { attributes: {}, groups: [] });
-    await take(staff('HR'));
+    await importText(staff('HR'));
     assert.deepEqual(await directory.about({ address: 'Jo@Example.org' }), {
       attributes: { department: ['HR'] },
       groups: ['HR team'],
@@ -64,7 +66,7 @@ describe('the user directory', () => {
 
   it('adds nested groups from a second file, and breaks and reports cycles', async () => {
     const groups = 'Group,Member\nBoard,HR team\nEverybody,Board\nBoard,Everybody\nBoard,ceo@example.org\n';
-    assert.deepEqual((await take(groups)).circles, [['Board', 'Everybody']]);
+    assert.deepEqual((await importText(groups)).circles, [['Board', 'Everybody']]);
     assert.deepEqual(await readGroups('jo@example.org'), ['Board', 'Everybody', 'HR team']);
     assert.deepEqual(await readGroups('ceo@example.org'), ['Board', 'Everybody']);
     assert.deepEqual(
@@ -94,7 +96,7 @@ describe('the user directory', () => {
       { type: 'PublishRuleSetDraft', at },
     ] as const)
       await perform(stage.parts, ruleSetDecider, RULE_SET_STREAM, command, stage.asActor('uwe'));
-    await assert.rejects(take(staff('Sales')), /Staff matters/);
+    await assert.rejects(importText(staff('Sales')), /Staff matters/);
     const { changed, idleRules } = await directory.preview(request(staff('Sales')));
     assert.deepEqual(changed.first, [
       { name: 'jo@example.org', what: 'department: HR → Sales; + Sales team; − HR team' },
@@ -104,10 +106,13 @@ describe('the user directory', () => {
 
   it('requires confirmation before many users lose data, and keeps other entries on request', async () => {
     const few = 'mail;department;memberOf\njo@example.org;HR;HR team\n';
-    await assert.rejects(take(few), /more than 10%/);
-    assert.equal((await take(few, { isPartial: true })).gone.count, 0);
-    await assert.rejects(take('Group,Member\nA,b@example.org\n', { list: 'People' }), /another list name/);
-    assert.equal((await take(few, { confirmed: true })).size, 1);
+    await assert.rejects(importText(few), /more than 10%/);
+    assert.equal((await importText(few, { isPartial: true })).gone.count, 0);
+    await assert.rejects(
+      importText('Group,Member\nA,b@example.org\n', { list: 'People' }),
+      /another list name/,
+    );
+    assert.equal((await importText(few, { confirmed: true })).size, 1);
     assert.deepEqual(await readGroups('p1@example.org'), []);
   });
 
@@ -117,10 +122,10 @@ describe('the user directory', () => {
       (_, n) =>
         `partner.${n}@partner.example,Dept ${n % 40},Title ${n % 500},"CN=Team ${n % 200},OU=Groups,DC=partner,DC=example;CN=All,OU=Groups,DC=partner,DC=example"`,
     ).join('\n')}\n`;
-    await take(many, { list: 'partners' });
+    await importText(many, { list: 'partners' });
     assert.deepEqual(await readGroups('partner.19999@partner.example'), ['All', 'Team 199']);
     const { position } = await stage.parts.ledger.head();
-    await take(many, { list: 'partners' });
+    await importText(many, { list: 'partners' });
     assert.equal((await stage.parts.ledger.head()).position, position);
   });
 
@@ -193,12 +198,12 @@ describe('users from an LDAP server', () => {
         ].join(''),
       );
       const server = { server: slapd.url, startTls: false, authority: null, user: LDAP_ADMIN };
-      const asked = { ...server, follow: [], base: '', filter: '', columns: ['roomNumber'] };
+      const readRequest = { ...server, follow: [], base: '', filter: '', columns: ['roomNumber'] };
       for (const what of ['people', 'groups'] as const) {
-        const { file: bytes } = await directory.read({ ...asked, what });
-        const over = { list: `staff ${what}`, confirmed: false };
+        const { file: bytes } = await directory.read({ ...readRequest, what });
+        const overrides = { list: `staff ${what}`, confirmed: false };
         const done = await directory.import(
-          { ...request(''), bytes, columns: ['roomNumber'], ...over },
+          { ...request(''), bytes, columns: ['roomNumber'], ...overrides },
           stage.asActor('uwe'),
         );
         assert.deepEqual(
@@ -213,19 +218,19 @@ describe('users from an LDAP server', () => {
         assert.deepEqual(await readGroups(`${who}@staff.example`), ['Night']);
       assert.deepEqual(await readGroups('eve@staff.example'), []);
       assert.deepEqual(await readGroups('physicians@staff.example'), ['Clinic', 'Physicians']);
-      for (const over of [{ server: slapd.secureUrl }, { startTls: true }])
+      for (const overrides of [{ server: slapd.secureUrl }, { startTls: true }])
         await assert.rejects(
-          directory.read({ ...asked, ...over, what: 'people' }),
+          directory.read({ ...readRequest, ...overrides, what: 'people' }),
           /not trusted.*--ca-file.*\(self.signed certificate\)$/,
         );
-      const inClear = slapd.secureUrl.replace('ldaps:', 'ldap:');
-      for (const over of [{}, { user: null }, { startTls: true }])
+      const plainUrlOnTlsPort = slapd.secureUrl.replace('ldaps:', 'ldap:');
+      for (const overrides of [{}, { user: null }, { startTls: true }])
         await assert.rejects(
-          directory.read({ ...asked, ...over, server: inClear, what: 'people' }),
+          directory.read({ ...readRequest, ...overrides, server: plainUrlOnTlsPort, what: 'people' }),
           /port for TLS.*ldaps:/,
         );
       await assert.rejects(
-        directory.read({ ...asked, server: slapd.url.replace('ldap:', 'ldaps:'), what: 'people' }),
+        directory.read({ ...readRequest, server: slapd.url.replace('ldap:', 'ldaps:'), what: 'people' }),
         /port without TLS/,
       );
       assert.deepEqual(await directory.about({ address: 'zoe@staff.example' }), {
@@ -233,12 +238,12 @@ describe('users from an LDAP server', () => {
         groups: ['Clinic', 'Physicians'],
       });
       await assert.rejects(
-        directory.read({ ...asked, user: { ...LDAP_ADMIN, password: 'x' }, what: 'people' }),
+        directory.read({ ...readRequest, user: { ...LDAP_ADMIN, password: 'x' }, what: 'people' }),
         {
           message: 'The directory did not respond: wrong user or password',
         },
       );
-      await assert.rejects(directory.read({ ...asked, filter: '(mail=nobody@x)', what: 'people' }), {
+      await assert.rejects(directory.read({ ...readRequest, filter: '(mail=nobody@x)', what: 'people' }), {
         code: 'unknown',
       });
     } finally {
