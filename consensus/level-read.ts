@@ -128,8 +128,8 @@ async function readIndexedEvent(
 }
 
 /** Records the damage that a read found. If LevelDB gives no position, the position being read is used. */
-function recordDamage(store: LevelStore, error: unknown, at: Position | null = null): unknown {
+function recordDamage(store: LevelStore, error: unknown, readingPosition: Position | null = null): unknown {
   const damage = toDamage(error);
-  store.reportDamage({ ...damage, position: damage.position ?? at });
+  store.reportDamage({ ...damage, position: damage.position ?? readingPosition });
   return error;
 }

@@ -27,8 +27,8 @@ export class RedactionCheck {
     const { position, redacted } = event;
     if (redacted !== undefined) {
       if (isRedaction(event)) return { position, problem: 'is a redaction, which cannot be redacted' };
-      const waiting = this.#unconfirmed.get(redacted) ?? new Map<Position, string>();
-      this.#unconfirmed.set(redacted, waiting.set(position, contentHash(event)));
+      const unconfirmedHashes = this.#unconfirmed.get(redacted) ?? new Map<Position, string>();
+      this.#unconfirmed.set(redacted, unconfirmedHashes.set(position, contentHash(event)));
       this.#redactedBy?.set(position, redacted);
     }
     const problem = isRedaction(event) ? this.#confirm(event) : null;
@@ -37,8 +37,8 @@ export class RedactionCheck {
 
   /** A redacted event that is still unconfirmed although its redaction event is due; null if there is none. */
   findUnconfirmed(isDue: (redactedBy: Position) => boolean = () => true): RedactionProblem | null {
-    for (const [redactedBy, waiting] of this.#unconfirmed) {
-      const [position] = waiting.keys();
+    for (const [redactedBy, unconfirmedHashes] of this.#unconfirmed) {
+      const [position] = unconfirmedHashes.keys();
       if (position !== undefined && isDue(redactedBy))
         return {
           position,
@@ -51,14 +51,14 @@ export class RedactionCheck {
   #confirm(event: StoredEvent): RedactionProblem | null {
     const redactions = decodeRedactions(event);
     if (!redactions) return { position: event.position, problem: 'is a malformed redaction' };
-    const waiting = this.#unconfirmed.get(event.position);
+    const unconfirmedHashes = this.#unconfirmed.get(event.position);
     for (const redaction of redactions) {
       const position = BigInt(redaction.position);
-      if (waiting?.get(position) === redaction.hash) waiting.delete(position);
+      if (unconfirmedHashes?.get(position) === redaction.hash) unconfirmedHashes.delete(position);
       if (this.#redactedBy && (this.#redactedBy.get(position) ?? 0n) < event.position)
         return { position, problem: `is not redacted as event ${event.position} records` };
     }
-    if (waiting?.size === 0) this.#unconfirmed.delete(event.position);
+    if (unconfirmedHashes?.size === 0) this.#unconfirmed.delete(event.position);
     return null;
   }
 }

@@ -57,7 +57,7 @@ class Source {
     return [this.#offsets[start]!, this.#offsets[start + count]! - this.#offsets[start]!];
   }
 
-  /** Tries the occurrences of `target[at]` from the token `from` on, and then from the beginning. */
+  /** Tries the occurrences of `target[targetIndex]` from the token `from` on, and then from the beginning. */
   longestMatch(
     target: readonly string[],
     targetIndex: number,

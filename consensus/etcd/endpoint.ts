@@ -40,7 +40,7 @@ const CHANNEL_OPTIONS = {
   'grpc.use_local_subchannel_pool': 1,
 };
 
-/** PEM. */
+/** All three are PEM text. */
 export interface ClientCredentials {
   readonly ca: string;
   readonly certificate: string;

@@ -73,7 +73,7 @@ export interface DataVersion {
   readonly lastRun: EtcdVersion | null;
 }
 
-/** Whether version `to` may run on a member's existing data. */
+/** Whether version `target` may run on a member's existing data. */
 export function checkUpgrade({ cluster, lastRun }: DataVersion, target: EtcdVersion): VersionVerdict {
   const { major, minor } = cluster;
   const label = `etcd ${formatEtcdVersion(target)} must not run on the data of etcd ${major}.${minor}`;

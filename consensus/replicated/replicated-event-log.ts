@@ -198,7 +198,10 @@ export class ReplicatedEventLog extends LevelLog {
     return this.#mirror.start();
   }
 
-  /** The quorum's copy of redacted events is trimmed only up to a checkpoint, which a restart may have lost. */
+  /**
+   * Signs a checkpoint at the last redaction, in case a restart lost it before it was published. The quorum keeps the
+   * originals of redacted events until it is trimmed, and it is trimmed only up to a checkpoint.
+   */
   async #signLastRedaction(): Promise<void> {
     const { lastRedaction, damage } = this.store;
     if (damage || lastRedaction <= (this.#replica.view.floor?.position ?? 0n)) return;

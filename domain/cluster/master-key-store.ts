@@ -175,7 +175,7 @@ export const isProtectionAttribute = (mechanism: string): boolean => mechanism.s
 export const isSameToken = (a: GatewayToken, b: GatewayToken): boolean =>
   a.token === b.token && a.wrappingKey === b.wrappingKey;
 
-/** The tokens of the other `gateways` that `node` passes keys to: those that its token trusts, and its own where they share it. */
+/** The tokens of the other `gateways` to which `node` passes keys: those that its token trusts, and those that are the same token. */
 export function listRecipientTokens(
   { tokens }: Pick<KeyStoreState, 'tokens'>,
   node: string,

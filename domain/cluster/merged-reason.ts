@@ -1,6 +1,6 @@
 /**
- * The reason of an event that was first recorded outside the current log: in a gateway's offline journal, or in a
- * divergence. It starts with that origin. A storage format.
+ * Formats and parses the reason of an event that was first recorded outside the current log: in a gateway's offline journal,
+ * or in a divergence. The reason starts with that origin. It is stored in the log, so the format must not change.
  */
 
 export interface MergeOrigin {

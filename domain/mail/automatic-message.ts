@@ -73,7 +73,7 @@ export function parseAutomaticMessage(
   return isBounce(root) ? parseBounce(octets, root) : parseAutoReply(octets, root);
 }
 
-/** Ties the message to its conversation if its own header does not. */
+/** The keys of the original message, which tie this one to its conversation if its own header does not. */
 export function originalMessageKeys({ originalId, originalSubject }: AutomaticMessage): string[] {
   if (originalId !== null) return [originalId];
   return originalSubject === '' ? [] : [subjectTopicKey(originalSubject)];

@@ -39,7 +39,7 @@ export interface ProofSection {
 /** The signed statement has the full text. */
 const DISPLAYED_CHARACTERS_MAX = 1_000;
 const CONTROL_CHARACTERS = /[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu;
-/** A tall stack of accents would cover the line above. */
+/** More than five combining marks in a row. A tall stack of accents would cover the line above. */
 const EXCESS_MARKS = /((?:\p{M}\p{Cf}*){5})[\p{M}\p{Cf}]+/gu;
 
 /** Untrusted text as one line. Control characters become visible, so they can neither disguise a name nor forge a row. */

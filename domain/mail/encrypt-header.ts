@@ -36,7 +36,10 @@ export function selectListableExceptions(addresses: readonly string[]): string[]
   return listed;
 }
 
-/** The value that holds the gateway to a preview. `exceptions` are the To and Cc addresses that were shown without a lock. */
+/**
+ * The value that demands the encryption that the sender saw in a preview. `exceptions` are the To and Cc addresses that were
+ * shown as unencrypted.
+ */
 export function formatPreviewedValue(exceptions: readonly string[]): string {
   const listed = selectListableExceptions(exceptions);
   return listed.length === 0 ? 'previewed' : `previewed; except=${listed.join(SEPARATOR)}`;

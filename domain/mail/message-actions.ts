@@ -68,7 +68,7 @@ export type DomainQueueActed = Timed<{
   mails: number;
 }>;
 
-/** What an action means for holds, without addresses. It concerns a part of a message, or the messages for a domain. */
+/** An action's effect on holds, for one part of a message or for all messages to a domain. It contains no email addresses. */
 export type HoldChange =
   | { readonly effect: 'hold' | 'release'; readonly part: string }
   | { readonly effect: 'hold' | 'release' | 'remove'; readonly domain: string; readonly at: Instant };

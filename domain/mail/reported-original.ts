@@ -1,4 +1,4 @@
-/** The bounce of a notification or a PDF's carrier quotes the sender's own message, because the sender saw neither. */
+/** The bounce of a notification, or of the email that carries a PDF, quotes the sender's own message: the sender saw neither. */
 
 import { Buffer } from 'node:buffer';
 import { fieldsNamed } from '#domain/formats/mime/header.ts';

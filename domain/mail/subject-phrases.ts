@@ -110,7 +110,7 @@ const spellOutUmlauts = (subject: string): string =>
 
 const toTruncated = (letters: string): string => `${letters.slice(0, TRUNCATED_LETTERS_MIN)}…`;
 
-/** The same for the messages of a mailing, whose subjects differ at most in their numbers or their ends. */
+/** A pattern that all messages of a mailing share, because their subjects differ at most in numbers or at the end. */
 export const toMailingPattern = (subject: string): string =>
   withoutNumbers(subject).slice(0, PHRASE_LETTERS_MAX);
 
@@ -138,5 +138,5 @@ export function toWords(text: string): string[] {
   );
 }
 
-/** The words and the other signs of a text, unchanged. */
+/** Splits a text into its words and its single punctuation marks and symbols, without normalising them. */
 export const splitText = (text: string): string[] => text.match(WORD_OR_SIGN) ?? [];

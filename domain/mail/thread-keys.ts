@@ -56,7 +56,7 @@ const UID_LINE = /^(?:UID|RELATED-TO)(?:;[^:]*)?:\s*(.+)/is;
 /** The longest text that a ticket system or an automatic reply is expected to put before the original subject. */
 const LEADING_WORDS_MAX = 8;
 const NO_NUMBER = '';
-/** In a long subject, a topic is sought if it has at most this many words and signs, or at most this many on either side. */
+/** In a long subject, a topic is searched for only if it has at most this many words and symbols, or at most this many on each side. */
 const TOPIC_PIECES_MAX = 24;
 const PARENTHESISED = /\(([^()]+)\)/g;
 
@@ -64,8 +64,8 @@ const PARENTHESISED = /\(([^()]+)\)/g;
 export const UNREADABLE_MESSAGE_KEY = 'unread:';
 
 /**
- * Among the keys of a forward or a meeting response that Thunderbird wrote. Both quote the original but drop its References,
- * and with them our own entry.
+ * Added to the keys of a forward or a meeting response that Thunderbird wrote. Both quote the original but drop its References,
+ * including the entry that the gateway added.
  */
 export const BARE_FORWARD_KEY = 'forward:';
 
@@ -290,7 +290,10 @@ export function listSubjects(octets: Octets, root: MimeEntity): string[] {
   return [...new Set(subjects)];
 }
 
-/** The same for all parts into which a mail server splits one message. Some programs use one Message-ID for all their mail. */
+/**
+ * An identifier shared by all parts into which a mail server splits one message. It includes the subject, because some programs
+ * use one Message-ID for all their mail.
+ */
 export const identifyMessage = (header: Header, spoolId: string): string =>
   `${messageIdKeys(header)[0] ?? spoolId} ${readSubject(header)}`;
 

@@ -18,7 +18,7 @@ const IDLE_AFTER_MS = 60_000; // After this long without input, background refre
 const BATCH_CALLS_MAX = 20; // The server's limit.
 const URL_CHARS_MAX = 3_500; // The server accepts up to 4,000 characters in a path parameter.
 const RATE_LIMIT_RETRIES = 15;
-const RATE_LIMIT_WAIT_MS = 2_000; // The longest Retry-After, which the lowest limit causes.
+const RATE_LIMIT_WAIT_MS = 2_000; // The longest Retry-After that the server sends, at its lowest rate limit.
 
 /** The refusals that the operator can override: by re-authenticating, or by giving up the option to downgrade. */
 export type ConfirmableErrorCode = 'needs-confirmation' | 'ends-downgrade';
@@ -86,7 +86,7 @@ for (const event of ['pointerdown', 'keydown', 'wheel', 'touchstart'] as const) 
 type UnconfirmedListener = (gateways: readonly string[], stopsMessages: boolean) => void;
 const unconfirmedListeners = new Set<UnconfirmedListener>();
 
-/** Calls the listener after each change that some gateways lack. Returns a function that removes it. */
+/** Calls the listener after each change that some gateways have not confirmed. Returns a function that removes it. */
 export function onUnconfirmedChange(listener: UnconfirmedListener): () => void {
   unconfirmedListeners.add(listener);
   return () => unconfirmedListeners.delete(listener);

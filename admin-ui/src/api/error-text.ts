@@ -7,7 +7,7 @@ import { reasonText } from './reasons.ts';
 /** An error raised by the UI itself. Its message is a translation key, and its cause fills the text's `detail`. */
 export class TextError extends Error {}
 
-/** The general text of these refusals would suggest that nothing has changed. */
+/** After these errors the change may have been saved, whereas the generic refusal text would suggest that it was not. */
 const MAY_BE_SAVED = [
   'refused.general.outcomeUnknown',
   'refused.general.savedNotApplied',

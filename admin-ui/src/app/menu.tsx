@@ -57,7 +57,7 @@ interface PageLinkProps {
   onClick?(): void;
 }
 
-/** The router would mark `/mails` as current in each of its views, so the list of pages decides that instead. */
+/** Takes `isCurrent` from the caller, because the router would mark the link to `/mails` as current in every view of that path. */
 function PageLink({ pages, isCurrent, children, ...props }: PageLinkProps) {
   const { t } = useTranslation();
   const counter = useCounter(pages);

@@ -182,4 +182,5 @@ export function findPage(path: string, search: Readonly<Record<string, unknown>>
   return PAGES.filter(matchesUrl).sort((a, b) => specificity(b) - specificity(a))[0];
 }
 
+/** Inserts `.html` before the anchor, or at the end if there is none. */
 export const helpUrl = ({ help }: Page): string => `/manual/${help.replace(/#|$/, '.html$&')}`;

@@ -21,7 +21,7 @@ const GROUP_ROWS = 5;
 const LOOKUP_CHARS_MIN = 2;
 const ADDRESS = /^[^\s@<>]+@[^\s@<>]+\.[^\s@<>]+$/;
 const DOMAIN = /^@?((?:[\p{L}\d-]+\.)+\p{L}{2,})$/u;
-const MESSAGE_ID = /^(?=.*[\d<])\S{8,}$/;
+const MESSAGE_ID = /^(?=.*[\d<])\S{8,}$/; // At least 8 characters without spaces, including a digit or `<`.
 
 export interface SearchResult {
   readonly label: string;
@@ -242,8 +242,8 @@ const normalize = (text: string): string =>
     .replace(/[\p{M}\s'’-]/gu, '');
 
 /**
- * Matches search words against labels and their keywords. The entries that contain every word: first those whose
- * label matches, then those that have the words as a phrase.
+ * Returns the entries whose label or keywords contain every search word. Those whose label contains the whole phrase
+ * come first, then those whose keywords do, then the rest.
  */
 function bestMatches<Entry extends { readonly label: string; readonly keywords: string }>(
   entries: readonly Entry[],

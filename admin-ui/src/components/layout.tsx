@@ -63,7 +63,7 @@ interface PageHeaderProps {
   /** The description below the title: one line. */
   readonly lead?: ReactNode;
   readonly actions?: ReactNode;
-  /** For a page with several menu entries: each view's heading takes the focus like that of a new page. */
+  /** For a page with several menu entries. When this changes, the heading takes the focus as it does on a new page. */
   readonly view?: string;
 }
 

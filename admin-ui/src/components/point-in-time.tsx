@@ -7,7 +7,7 @@ import { TextField } from './fields.tsx';
 import { BodyText } from './text.tsx';
 import { fromWallTime, toWallTime } from './time-zone.ts';
 
-/** Formats a moment for a `datetime-local` input. */
+/** Formats a moment for a `datetime-local` input, to the minute. Empty if the moment is a log position or invalid. */
 function toLocalTimeInput(moment: string): string {
   const time = new Date(moment);
   if (/^\d*(@|$)/.test(moment) || Number.isNaN(time.getTime())) return '';

@@ -3,7 +3,7 @@ import { Box, Code, Group } from '@mantine/core';
 import type { ReactNode } from 'react';
 import { CopyTextButton } from './buttons.tsx';
 
-/** Digits are spaced in groups for reading aloud. The gaps are not characters, so that a copy opens the PDF. */
+/** Digits are spaced in groups for reading aloud. The gaps are margins, so that a copied PDF password contains no spaces. */
 function groupDigits(secret: string): ReactNode {
   if (!/^(?:\d{5})+$/.test(secret)) return secret;
   return [...secret.matchAll(/\d{5}/g)].map(({ 0: digits, index }) => (

@@ -5,7 +5,7 @@
  * Stream `approval/<id>`. The request holds a digest of the exact action, so the approval cannot be used for anything
  * else. It expires at `until`, approved or not. Reasons are stored in the event envelopes.
  *
- * An action that cannot wait for approval is recorded as waived: a request that is used from the start.
+ * An action that cannot wait for approval is recorded as waived: its request is created with the status `used`.
  */
 
 import { accountableActor } from '#domain/admin/api-tokens/api-token.ts';

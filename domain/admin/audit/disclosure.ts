@@ -15,7 +15,7 @@ export type Disclosure = Timed<{
 export interface DescribedDisclosure extends Omit<Disclosure, 'at'> {
   /** Set if a repetition need not be recorded, and equal for all pages and refreshes of one search. */
   readonly dedupeKey?: string;
-  /** Record it even if it has the key of an earlier one. */
+  /** Record it even if an earlier disclosure had the same `dedupeKey`. */
   readonly isNew?: true;
 }
 

@@ -127,7 +127,7 @@ function analyzeRule(rule: Rule, lists: NamedLists, services: Services): RuleNee
 
 /**
  * Whether the rules would send an ordinary message with the command `secure` from one of these mail domains to a new
- * recipient unencrypted. The add-in's button and locks make such a message bounce.
+ * recipient unencrypted. Such a message bounces if the sender asked for encryption in the mail add-in.
  */
 export function ignoresSecureCommand(ruleSet: RuleSet, domains: readonly string[]): boolean {
   const { ordinary } = getAssumedRules(compileRuleSet(ruleSet));

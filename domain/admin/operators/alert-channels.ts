@@ -7,7 +7,7 @@ import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider
 
 export const ALERT_CHANNELS_STREAM = 'alarm-channels';
 
-const CHANNELS_MAX = 20; // Every channel is tried on every poll.
+const CHANNELS_MAX = 20; // Kept low because every channel is tried on every poll.
 
 export interface AlertChannel {
   readonly name: string;

@@ -122,7 +122,7 @@ export const answersSchema = z.strictObject({
 
 export type Answers = z.infer<typeof answersSchema>;
 
-/** Answers as they are given. The defaults of these sections depend on the gateway, which adds them before it saves the answers. */
+/** Answers as the wizard submits them. These sections have defaults that depend on the gateway, which adds them before saving. */
 export const partialAnswersSchema = answersSchema.extend({
   organisation: organisation.partial({ language: true }).nullish(),
   listen: listen.partial().nullish(),

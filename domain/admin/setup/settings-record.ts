@@ -7,7 +7,10 @@ import { accept, type Decider, type Instant, type Timed } from '#domain/kernel/d
 
 export const settingsStream = (node: string): string => `settings/${node}`;
 
-/** Edits of the file, recorded when they take effect. They may arrive late, and must not pass for the change that a rollback refers to. */
+/**
+ * Edits of the file, recorded when they take effect. They have their own stream because they may be recorded late, and must
+ * not be mistaken for the change that a rollback refers to.
+ */
 export const settingsFileStream = (node: string): string => `${settingsStream(node)}/sealgate.yaml`;
 
 /** Values are YAML, or empty if unset. */

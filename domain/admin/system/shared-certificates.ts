@@ -79,7 +79,7 @@ export interface SharedServer {
 
 export interface SharedCertificates {
   readonly servers: Readonly<Record<string, SharedServer>>;
-  /** `removals` of every key that was ever uploaded, by key ID. */
+  /** `SharedCertificate.removals` for every key that was ever uploaded, by key ID. */
   readonly uploadedKeys: Readonly<Record<string, number>>;
 }
 

@@ -92,12 +92,12 @@ export function buildIndexedSkeleton(characters: readonly string[]): IndexedSkel
   ] as const) {
     const mergedLetters: string[] = [];
     const mergedOffsets: number[] = [];
-    for (let at = 0; at < letters.length; at += 1) {
-      const letter = letters[at] as string;
-      const isPair = first.includes(letter) && letters[at + 1] === second;
+    for (let position = 0; position < letters.length; position += 1) {
+      const letter = letters[position] as string;
+      const isPair = first.includes(letter) && letters[position + 1] === second;
       mergedLetters.push(isPair ? (joined ?? letter) : letter);
-      mergedOffsets.push(offsets[at] as number);
-      if (isPair) at += 1;
+      mergedOffsets.push(offsets[position] as number);
+      if (isPair) position += 1;
     }
     letters = mergedLetters;
     offsets = mergedOffsets;

@@ -20,9 +20,9 @@ function blankHiddenMarkup(html: string): { readonly markup: string; readonly en
   let end = html.length;
   const hidden =
     /<!--(?:-?>|[\s\S]*?(?:--!?>|$))|<(script|style|title|textarea|xmp|template)\b[\s\S]*?(?:<\/\1\s*>|$)/gi;
-  const markup = html.replace(hidden, (match, element: string | undefined, at: number) => {
+  const markup = html.replace(hidden, (match, element: string | undefined, offset: number) => {
     const isTerminated = element === undefined ? /(?:--!?|^<!--?)>$/.test(match) : /<\/\w+\s*>$/.test(match);
-    if (!isTerminated) end = at;
+    if (!isTerminated) end = offset;
     return ' '.repeat(match.length);
   });
   return { markup, end };

@@ -17,7 +17,7 @@ export interface TextRange {
   readonly end: number;
 }
 
-/** The range is in the source. It is empty for an element, and as long as the text unless that was a reference. */
+/** Visible text with its range in the source. An element has an empty range, and a character reference a longer one than its text. */
 interface Piece extends TextRange {
   readonly text: string;
   readonly isImage?: boolean;
@@ -74,15 +74,16 @@ function* readPieces(html: string): Generator<Piece> {
 }
 
 function* splitText(source: string, offset: number): Generator<Piece> {
-  let at = 0;
+  let position = 0;
   for (const { 0: replaced, index } of source.matchAll(REPLACED)) {
-    if (index > at) yield { text: source.slice(at, index), start: offset + at, end: offset + index };
-    at = index + replaced.length;
+    if (index > position)
+      yield { text: source.slice(position, index), start: offset + position, end: offset + index };
+    position = index + replaced.length;
     yield {
       text: decodeReferences(replaced).replace(INVISIBLE, ''),
       start: offset + index,
-      end: offset + at,
+      end: offset + position,
     };
   }
-  yield { text: source.slice(at), start: offset + at, end: offset + source.length };
+  yield { text: source.slice(position), start: offset + position, end: offset + source.length };
 }

@@ -16,11 +16,11 @@ const SKIPPED_ELEMENTS = new Set(
 );
 
 export function* tokenizeHtml(html: string): Generator<HtmlToken> {
-  let at = 0;
+  let offset = 0;
   let textStart = 0;
   let quotesAreBalanced = true; // Until a tag with an unterminated quote is found.
   const lastEnd = html.lastIndexOf('>'); // No tag ends after this position.
-  for (let open = html.indexOf('<'); open !== -1; open = html.indexOf('<', at)) {
+  for (let open = html.indexOf('<'); open !== -1; open = html.indexOf('<', offset)) {
     const isComment = html.startsWith('<!--', open);
     const start = /^<(\/?)([a-z][a-z0-9:-]{0,40})|^<[!?]/i.exec(html.slice(open, open + 45));
     let end = -1;
@@ -34,19 +34,19 @@ export function* tokenizeHtml(html: string): Generator<HtmlToken> {
         end = endOfTag(html, open, false);
       }
     }
-    at = Math.max(open, end) + 1;
+    offset = Math.max(open, end) + 1;
     if (start === null || end === -1) continue; // This `<` is text.
     if (open > textStart) yield { kind: 'text', text: html.slice(textStart, open), start: textStart };
     const name = start[2]?.toLowerCase();
     if (name !== undefined) {
       const kind = start[1] === '/' ? 'close' : 'open';
       if (kind === 'open' && SKIPPED_ELEMENTS.has(name) && html[end - 1] !== '/') {
-        const [contentEnd, elementEnd] = endOfElement(html, at, name);
-        if (name === 'style') yield { kind: 'stylesheet', text: html.slice(at, contentEnd) };
-        at = elementEnd;
+        const [contentEnd, elementEnd] = endOfElement(html, offset, name);
+        if (name === 'style') yield { kind: 'stylesheet', text: html.slice(offset, contentEnd) };
+        offset = elementEnd;
       } else yield { kind, name, attributes: html.slice(open + start[0].length, end) };
     }
-    textStart = at;
+    textStart = offset;
   }
   if (textStart < html.length) yield { kind: 'text', text: html.slice(textStart), start: textStart };
 }
@@ -54,12 +54,12 @@ export function* tokenizeHtml(html: string): Generator<HtmlToken> {
 /** The position of the `>` that ends a tag, or -1. */
 export function endOfTag(html: string, open: number, respectQuotes: boolean): number {
   if (!respectQuotes) return html.indexOf('>', open);
-  for (let at = open + 1; at < html.length; at += 1) {
-    const c = html[at];
-    if (c === '>') return at;
+  for (let offset = open + 1; offset < html.length; offset += 1) {
+    const c = html[offset];
+    if (c === '>') return offset;
     if (c === '"' || c === "'") {
-      at = html.indexOf(c, at + 1);
-      if (at === -1) return -1;
+      offset = html.indexOf(c, offset + 1);
+      if (offset === -1) return -1;
     }
   }
   return -1;

@@ -56,10 +56,10 @@ function encodeLines(bytes: Buffer): Buffer {
  * eight base64 characters never are.
  */
 function moveLine(view: DataView, from: number, to: number): void {
-  for (let at = 0; at < 72; at += 24) {
-    view.setFloat64(to + at, view.getFloat64(from + at, true), true);
-    view.setFloat64(to + at + 8, view.getFloat64(from + at + 8, true), true);
-    view.setFloat64(to + at + 16, view.getFloat64(from + at + 16, true), true);
+  for (let offset = 0; offset < 72; offset += 24) {
+    view.setFloat64(to + offset, view.getFloat64(from + offset, true), true);
+    view.setFloat64(to + offset + 8, view.getFloat64(from + offset + 8, true), true);
+    view.setFloat64(to + offset + 16, view.getFloat64(from + offset + 16, true), true);
   }
   view.setInt32(to + 72, view.getInt32(from + 72, true), true);
   view.setUint16(to + 76, 0x0a0d, true);
@@ -79,26 +79,26 @@ export function* decodeBase64(chunks: Iterable<Uint8Array>): Generator<Uint8Arra
       joined.set(chunk, rest.length);
       buffer = joined.subarray(0, sizeBytes);
     }
-    let at = 0;
-    while (at < buffer.length) {
-      const run = slowDecoder.isBetweenGroups ? findUniformLines(buffer, at) : null;
-      const decoded = run === null ? null : nativeDecode(buffer, at, run);
+    let offset = 0;
+    while (offset < buffer.length) {
+      const run = slowDecoder.isBetweenGroups ? findUniformLines(buffer, offset) : null;
+      const decoded = run === null ? null : nativeDecode(buffer, offset, run);
       if (decoded !== null) {
         yield decoded;
-        at += run!.sizeBytes;
+        offset += run!.sizeBytes;
         continue;
       }
-      const lf = buffer.indexOf(0x0a, at);
+      const lf = buffer.indexOf(0x0a, offset);
       // Hold back a line that may continue in the next chunk, so that the fast path stays available.
-      if (lf === -1 && buffer.length - at < PARTIAL_LINE_BYTES_MAX) break;
+      if (lf === -1 && buffer.length - offset < PARTIAL_LINE_BYTES_MAX) break;
       // Decode the whole failed run here. Retrying it from each of its lines would take quadratic time.
       const lineEnd = lf === -1 ? buffer.length : lf + 1;
-      const end = run !== null ? at + run.sizeBytes : lineEnd;
-      const bytes = slowDecoder.decode(buffer.subarray(at, end));
+      const end = run !== null ? offset + run.sizeBytes : lineEnd;
+      const bytes = slowDecoder.decode(buffer.subarray(offset, end));
       if (bytes.length > 0) yield bytes;
-      at = end;
+      offset = end;
     }
-    rest = Buffer.from(buffer.subarray(at));
+    rest = Buffer.from(buffer.subarray(offset));
   }
   const last = Buffer.concat([slowDecoder.decode(rest), slowDecoder.finish()]);
   if (last.length > 0) yield last;
@@ -114,15 +114,15 @@ interface Run {
 }
 
 /**
- * The run of lines from `at` that end like the first and are as long, provided that length is a multiple of four. It
+ * The run of lines from `offset` that end like the first and are as long, provided that length is a multiple of four. It
  * stops before a line with padding, which would send the whole run down the slow path.
  */
-function findUniformLines(buffer: Buffer, at: number): Run | null {
-  const lf = buffer.indexOf(0x0a, at);
+function findUniformLines(buffer: Buffer, offset: number): Run | null {
+  const lf = buffer.indexOf(0x0a, offset);
   const crBytes = buffer[lf - 1] === 0x0d ? 1 : 0;
-  const characters = lf - crBytes - at;
+  const characters = lf - crBytes - offset;
   if (lf === -1 || characters < 4 || characters % 4 !== 0) return null;
-  const stride = lf + 1 - at;
+  const stride = lf + 1 - offset;
   const { length } = buffer;
   let lines = 0;
   for (let end = lf; end < length && buffer[end] === 0x0a; end += stride) {
@@ -133,8 +133,8 @@ function findUniformLines(buffer: Buffer, at: number): Run | null {
 }
 
 /** Null unless the run consists only of alphabet characters, which is exactly when the decoded length matches. */
-function nativeDecode(buffer: Buffer, at: number, run: Run): Buffer | null {
-  const decoded = Buffer.from(buffer.toString('latin1', at, at + run.sizeBytes), 'base64');
+function nativeDecode(buffer: Buffer, offset: number, run: Run): Buffer | null {
+  const decoded = Buffer.from(buffer.toString('latin1', offset, offset + run.sizeBytes), 'base64');
   return decoded.length === (run.lines * run.characters * 3) / 4 ? decoded : null;
 }
 
@@ -186,14 +186,14 @@ class Base64Decoder {
     return out.subarray(0, this.#flush(out, 0));
   }
 
-  #flush(out: Buffer, at: number): number {
+  #flush(out: Buffer, offset: number): number {
     const bits = this.#bits;
     const count = this.#count;
     this.#bits = 0;
     this.#count = 0;
     if (count < 2) return 0;
-    out[at] = count === 2 ? bits >> 4 : bits >> 10;
-    if (count === 3) out[at + 1] = bits >> 2;
+    out[offset] = count === 2 ? bits >> 4 : bits >> 10;
+    if (count === 3) out[offset + 1] = bits >> 2;
     return count - 1;
   }
 }

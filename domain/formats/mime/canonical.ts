@@ -197,13 +197,13 @@ function planComposite(context: Context, entity: MimeEntity): Plan {
   const steps: Step[] = [];
   let changed = false;
   let sevenBit = true;
-  let at = entity.bodyStart;
+  let offset = entity.bodyStart;
   const addGap = (to: number, isComment: boolean): void => {
-    const part = planGap(context.octets, at, to, isComment);
+    const part = planGap(context.octets, offset, to, isComment);
     changed ||= part.changed;
     sevenBit &&= part.sevenBit;
     steps.push(...part.steps);
-    at = to;
+    offset = to;
   };
   const isMultipart = entity.contentType.value.startsWith('multipart/');
   if (isMultipart) addGap(entity.preambleEnd, true);
@@ -214,7 +214,7 @@ function planComposite(context: Context, entity: MimeEntity): Plan {
     steps.push(...header.steps, ...(plan.steps ?? [copyStep(child.bodyStart, child.end)]));
     changed ||= header.changed || plan.steps !== null;
     sevenBit &&= header.sevenBit && plan.sevenBit;
-    at = child.end;
+    offset = child.end;
   }
   addGap(entity.epilogueStart, false);
   addGap(entity.end, true);

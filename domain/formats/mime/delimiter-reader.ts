@@ -211,9 +211,9 @@ export class DelimiterReader {
     return this.#window.bytes[offset - this.#window.start] ?? -1;
   }
 
-  /** Finds the next active delimiter. `at` is the start of a line, or the end of the previous line. */
-  find(at: number): Delimiter | null {
-    let line = at;
+  /** Finds the next active delimiter. `offset` is the start of a line, or the end of the previous line. */
+  find(offset: number): Delimiter | null {
+    let line = offset;
     while (true) {
       // The window must hold a whole delimiter line and the line ending before it.
       const keepFrom = Math.max(0, line - 2);

@@ -26,21 +26,21 @@ export function detachFiles(
 ): { readonly octets: Octets; readonly removed: readonly MimeEntity[] } {
   const removed: MimeEntity[] = [];
   const rest: Octets[] = [];
-  let at = 0;
+  let offset = 0;
   const cut = (multipart: MimeEntity): void => {
     let previousEnd = multipart.preambleEnd;
     const isEmptied = multipart.children.every((part) => files.has(part));
     for (const part of multipart.children) {
       if (files.has(part) && !isEmptied) {
         // Also remove the preceding delimiter.
-        rest.push(sliceOctets(octets, at, previousEnd));
-        at = part.end;
+        rest.push(sliceOctets(octets, offset, previousEnd));
+        offset = part.end;
         removed.push(part);
       } else cut(part);
       previousEnd = part.end;
     }
   };
   cut(root);
-  rest.push(sliceOctets(octets, at, octets.sizeBytes));
+  rest.push(sliceOctets(octets, offset, octets.sizeBytes));
   return { octets: joinOctets(rest), removed };
 }

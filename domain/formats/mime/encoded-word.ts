@@ -79,7 +79,7 @@ function decodeUtf7(bytes: Uint8Array): string {
 
 let addedSyllables: ReadonlyMap<number, string> | undefined;
 
-/** Code page 949 assigns the syllables that EUC-KR lacks to its free codes, in the order of Unicode. */
+/** Code page 949 assigns the Hangul syllables that EUC-KR lacks to its unused codes, in Unicode order (11,172 from U+AC00). */
 function listAddedSyllables(): Map<number, string> {
   const standard: number[] = [];
   const free: number[] = [];
@@ -99,13 +99,13 @@ function decodeKorean(bytes: Uint8Array): string {
   const decoder = new TextDecoder('euc-kr');
   let text = '';
   let start = 0;
-  for (let at = 0; at + 1 < bytes.length; at += bytes[at]! > 0x80 ? 2 : 1) {
-    if (bytes[at]! <= 0x80) continue;
+  for (let offset = 0; offset + 1 < bytes.length; offset += bytes[offset]! > 0x80 ? 2 : 1) {
+    if (bytes[offset]! <= 0x80) continue;
     addedSyllables ??= listAddedSyllables();
-    const syllable = addedSyllables.get(bytes[at]! * 256 + bytes[at + 1]!);
+    const syllable = addedSyllables.get(bytes[offset]! * 256 + bytes[offset + 1]!);
     if (syllable === undefined) continue;
-    text += decoder.decode(bytes.subarray(start, at)) + syllable;
-    start = at + 2;
+    text += decoder.decode(bytes.subarray(start, offset)) + syllable;
+    start = offset + 2;
   }
   return text + decoder.decode(bytes.subarray(start));
 }

@@ -98,8 +98,8 @@ const CONVERTED_BYTES_MAX = 64 * 1024;
 export function* lineEndsToCrlf(chunks: Iterable<Uint8Array>): Generator<Uint8Array> {
   let afterCr = false;
   for (const chunk of chunks) {
-    for (let at = 0; at < chunk.length; at += CONVERTED_BYTES_MAX) {
-      const part = chunk.subarray(at, at + CONVERTED_BYTES_MAX);
+    for (let offset = 0; offset < chunk.length; offset += CONVERTED_BYTES_MAX) {
+      const part = chunk.subarray(offset, offset + CONVERTED_BYTES_MAX);
       yield withCrlf(part, afterCr);
       afterCr = part[part.length - 1] === CR;
     }
@@ -115,13 +115,13 @@ function withCrlf(chunk: Uint8Array, followsCr: boolean): Uint8Array {
   const target = toDataView(out);
   let afterCr = followsCr;
   let n = 0;
-  for (let at = 0; at < length; ) {
-    for (; !afterCr && at + 4 < length; at += 4, n += 4) {
-      const word = source.getInt32(at, true);
-      if (((word - 0x0e0e0e0e) & ~word & TOP_BITS) !== 0) break; // One of them is CR or lower.
+  for (let offset = 0; offset < length; ) {
+    for (; !afterCr && offset + 4 < length; offset += 4, n += 4) {
+      const word = source.getInt32(offset, true);
+      if (((word - 0x0e0e0e0e) & ~word & TOP_BITS) !== 0) break; // One of the four octets is CR or lower.
       target.setInt32(n, word, true);
     }
-    const octet = source.getUint8(at++);
+    const octet = source.getUint8(offset++);
     if (afterCr !== (octet === LF)) out[n++] = afterCr ? LF : CR;
     out[n++] = octet;
     afterCr = octet === CR;

@@ -78,15 +78,16 @@ export function parseHeader(
   const buffer = asBuffer(bytes);
   const fields: HeaderField[] = [];
   const malformed: { start: number; end: number; raw: Uint8Array }[] = [];
-  let at = 0;
-  while (at < buffer.length) {
-    let end = endOfLine(buffer, at);
+  let offset = 0;
+  while (offset < buffer.length) {
+    let end = endOfLine(buffer, offset);
     while (end < buffer.length && isBlank(buffer[end]!)) end = endOfLine(buffer, end);
-    const colon = findColon(buffer, at, end);
-    if (colon === -1) malformed.push({ start: start + at, end: start + end, raw: bytes.subarray(at, end) });
-    else fields.push(new HeaderField(bytes.subarray(at, end), colon - at, start + at));
+    const colon = findColon(buffer, offset, end);
+    if (colon === -1)
+      malformed.push({ start: start + offset, end: start + end, raw: bytes.subarray(offset, end) });
+    else fields.push(new HeaderField(bytes.subarray(offset, end), colon - offset, start + offset));
     if (fields.length + malformed.length > HEADER_FIELDS_MAX) return null;
-    at = end;
+    offset = end;
   }
   return { start, end: start + bytes.length, fields, malformed };
 }
@@ -123,11 +124,12 @@ export function beginsField(line: Uint8Array): boolean {
 
 /** The position of the colon if a field name (RFC 5322 §3.6.8 `ftext`) precedes it, otherwise -1. */
 function findColon(buffer: Uint8Array, start: number, end: number): number {
-  let at = start;
-  while (at < end && buffer[at]! > 0x20 && buffer[at]! < 0x7f && buffer[at] !== 0x3a) at += 1;
-  if (at === start) return -1;
-  while (at < end && isBlank(buffer[at]!)) at += 1; // RFC 5322 §4.5
-  return at < end && buffer[at] === 0x3a ? at : -1;
+  let offset = start;
+  while (offset < end && buffer[offset]! > 0x20 && buffer[offset]! < 0x7f && buffer[offset] !== 0x3a)
+    offset += 1;
+  if (offset === start) return -1;
+  while (offset < end && isBlank(buffer[offset]!)) offset += 1; // RFC 5322 §4.5
+  return offset < end && buffer[offset] === 0x3a ? offset : -1;
 }
 
 /** Thrown when a field cannot be written safely. Callers that pass untrusted text must handle it. */

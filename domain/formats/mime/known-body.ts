@@ -13,7 +13,7 @@ export function parseWithKnownBody(octets: Octets, known: MimeEntity): Outcome<M
   return proceed({ ...shiftBody(known, offset), start: 0, header, headerEnd, contentType, encoding });
 }
 
-/** `head` has no body, and so no parts. */
+/** `head` was parsed from the header alone, so its missing parts and close delimiter are the only defects expected. */
 const opensSameMultipart = (head: MimeEntity, known: MimeEntity): boolean =>
   head.bodyStart === head.end &&
   head.defects.join() === 'no-parts,not-closed' &&

@@ -86,17 +86,17 @@ function* splitLines(chunks: Iterable<Buffer>): Generator<Buffer> {
   let rest: Buffer = Buffer.alloc(0);
   for (const chunk of chunks) {
     const data = Buffer.concat([rest, chunk]);
-    let at = 0;
-    for (let end = data.indexOf(LF); end >= 0; end = data.indexOf(LF, at)) {
-      yield data.subarray(at, end + 1);
-      at = end + 1;
+    let offset = 0;
+    for (let end = data.indexOf(LF); end >= 0; end = data.indexOf(LF, offset)) {
+      yield data.subarray(offset, end + 1);
+      offset = end + 1;
     }
     // The last two bytes stay, so that the end of a long line never looks like an empty one.
-    if (data.length - at > LINE_BYTES_MAX) {
-      yield data.subarray(at, -2);
-      at = data.length - 2;
+    if (data.length - offset > LINE_BYTES_MAX) {
+      yield data.subarray(offset, -2);
+      offset = data.length - 2;
     }
-    rest = data.subarray(at);
+    rest = data.subarray(offset);
   }
   if (rest.length > 0) yield rest;
 }

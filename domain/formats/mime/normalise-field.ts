@@ -43,7 +43,8 @@ export function normaliseField(field: HeaderField, octetsMax = LINE_OCTETS_MAX):
 function isShortLine(raw: Uint8Array, octetsMax: number): boolean {
   const end = raw.length - 2;
   if (raw.length > octetsMax || raw[end] !== 0x0d || raw[end + 1] !== 0x0a) return false;
-  for (let at = 0; at < end; at += 1) if (raw[at]! < 0x20 || raw[at]! > 0x7e) return false;
+  for (let offset = 0; offset < end; offset += 1)
+    if (raw[offset]! < 0x20 || raw[offset]! > 0x7e) return false;
   return true;
 }
 
@@ -81,13 +82,13 @@ const ADDRESS_TOKENS = /\((?:[^()\\]|\\[^(])*\)|<[^<>]*>|(?:"(?:[^"\\]|\\.)*"|\\
 const QUOTED = /\\.|"((?:[^"\\]|\\.)*)"/gu;
 
 function toAsciiAddresses(value: string): string {
-  return value.replace(ADDRESS_TOKENS, (token, at: number) => {
+  return value.replace(ADDRESS_TOKENS, (token, offset: number) => {
     if (isAscii(token)) return token;
     if (token.startsWith('(')) return `(${encodeWordsOnce(token.slice(1, -1))})`;
     if (token.startsWith('<')) return toAsciiDomain(token);
     const text = token.trim();
     const padding = token.split(text);
-    const isName = value[at + token.length] === '<' || !text.includes('@');
+    const isName = value[offset + token.length] === '<' || !text.includes('@');
     if (!isName) return padding.join(toAsciiDomain(text));
     const plain = text.replace(QUOTED, (match, inner?: string) => inner?.replace(/\\(.)/gu, '$1') ?? match);
     return padding.join(encodeWordsOnce(plain));

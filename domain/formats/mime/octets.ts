@@ -52,10 +52,10 @@ export function joinOctets(parts: readonly Octets[]): Octets {
     chunks,
     slice(start, end) {
       const result = new Uint8Array(end - start);
-      let at = 0;
+      let offset = 0;
       for (const chunk of chunks(start, end)) {
-        result.set(chunk, at);
-        at += chunk.length;
+        result.set(chunk, offset);
+        offset += chunk.length;
       }
       return result;
     },
@@ -69,13 +69,13 @@ export function joinOctets(parts: readonly Octets[]): Octets {
 export function replayableOctets(generate: () => Iterable<Uint8Array>): Octets {
   const sizeBytes = totalByteLength(generate());
   function* chunks(start = 0, end = sizeBytes): Iterable<Uint8Array> {
-    let at = 0;
+    let offset = 0;
     for (const chunk of generate()) {
-      if (at >= end) return;
-      const from = Math.max(start - at, 0);
-      const to = Math.min(end - at, chunk.length);
+      if (offset >= end) return;
+      const from = Math.max(start - offset, 0);
+      const to = Math.min(end - offset, chunk.length);
       if (from < to) yield chunk.subarray(from, to);
-      at += chunk.length;
+      offset += chunk.length;
     }
   }
   return { sizeBytes, chunks, slice: (start, end) => concatChunks(chunks(start, end)) };

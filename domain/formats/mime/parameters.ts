@@ -96,8 +96,8 @@ export function percentDecode(text: string): Buffer {
 const FILE_NAME = /(?<=[\s;])(?:file)?name[*=]/iy;
 const MORE_TEXT = / ?[^\s;"]/y;
 
-function matchesAt(sticky: RegExp, text: string, at: number): boolean {
-  sticky.lastIndex = at;
+function matchesAt(sticky: RegExp, text: string, offset: number): boolean {
+  sticky.lastIndex = offset;
   return sticky.test(text);
 }
 

@@ -49,8 +49,8 @@ const block = Buffer.allocUnsafeSlow(16 * 1024);
 const blockView = toDataView(block);
 
 /**
- * Skips plain lines of `width` octets, such as base64, in blocks of growing size. In a copy without the expected line
- * ends, native searches can look for any others.
+ * Skips plain lines of `width` octets, such as base64, in blocks of growing size. Each block is copied and its expected
+ * line ends are blanked out, so that a native search finds any other CR or LF.
  */
 function endOfEqualLines(view: DataView, start: number, length: number, width: number): number {
   let from = start;

@@ -117,13 +117,13 @@ function repairEntity(writer: Writer, entity: MimeEntity, newBoundary: (() => st
 function indentParameters(writer: Writer, entity: MimeEntity): boolean {
   const lines = findUnindentedParameters(writer.octets, entity);
   if (lines.length === 0) return false;
-  let at = entity.start;
+  let offset = entity.start;
   for (const line of lines) {
-    writer.copy(at, line);
+    writer.copy(offset, line);
     writer.write(asciiBytes(' '));
-    at = line;
+    offset = line;
   }
-  writer.copy(at, entity.end);
+  writer.copy(offset, entity.end);
   return true;
 }
 
@@ -189,13 +189,13 @@ function writeBody(
   end: number,
   newBoundary: (() => string) | null,
 ): void {
-  let at = start;
+  let offset = start;
   for (const child of children) {
-    writer.copy(at, child.start);
+    writer.copy(offset, child.start);
     repairEntity(writer, child, contentType.value.startsWith('message/') ? null : newBoundary);
-    at = child.end;
+    offset = child.end;
   }
-  writer.copy(at, end);
+  writer.copy(offset, end);
 }
 
 /** Writes the entity and its stray texts, in order, as the parts of a new multipart/mixed. */

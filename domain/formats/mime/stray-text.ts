@@ -17,7 +17,7 @@ export const REPAIRED_BYTES_MAX = 50_000_000;
 
 export interface StrayTexts {
   readonly before: readonly Uint8Array[];
-  /** Whole entities, unlike `before`. */
+  /** Whole entities with their headers, whereas `before` holds bare text. */
   readonly after: readonly Uint8Array[];
   /** The preamble or epilogue has moved to `before` or `after`, and must be dropped from the entity. */
   readonly includesPreamble: boolean;
@@ -98,7 +98,10 @@ export function findUnindentedParameters(octets: Octets, { header, end, defects 
   return header.fields
     .filter(({ key }) => key === 'content-type' || key === 'content-disposition')
     .map((field) => field.end)
-    .filter((at) => at < end && PARAMETER.test(latin1Text(octets.slice(at, Math.min(at + 20, end)))));
+    .filter(
+      (offset) =>
+        offset < end && PARAMETER.test(latin1Text(octets.slice(offset, Math.min(offset + 20, end)))),
+    );
 }
 
 const PARAMETER = /^(?:(?:file)?name[*\d]*|boundary|charset)=/i;

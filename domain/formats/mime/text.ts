@@ -104,8 +104,8 @@ const LINE_CHARACTERS_MAX = 65_536;
 export function* readLineBatches(chunks: Iterable<Uint8Array>): Generator<string, void> {
   let rest = '';
   for (const chunk of chunks) {
-    for (let at = 0; at < chunk.length; at += LINE_CHARACTERS_MAX) {
-      const text = latin1Text(chunk.subarray(at, at + LINE_CHARACTERS_MAX));
+    for (let offset = 0; offset < chunk.length; offset += LINE_CHARACTERS_MAX) {
+      const text = latin1Text(chunk.subarray(offset, offset + LINE_CHARACTERS_MAX));
       const end = text.lastIndexOf('\n');
       if (end !== -1) yield rest + text.slice(0, end);
       rest = end === -1 ? rest + text : text.slice(end + 1);

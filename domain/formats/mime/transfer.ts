@@ -70,9 +70,10 @@ export function* decodeUuencode(body: Iterable<Uint8Array>): Generator<Uint8Arra
 
 function decodeLine(line: string): Uint8Array {
   // A relay may have removed trailing spaces, which stand for zero.
-  const sextet = (at: number): number => (at < line.length ? (line.charCodeAt(at) - 0x20) & 0x3f : 0);
+  const sextet = (offset: number): number =>
+    offset < line.length ? (line.charCodeAt(offset) - 0x20) & 0x3f : 0;
   return new Uint8Array(sextet(0)).map((_, i) => {
-    const at = 1 + i + Math.floor(i / 3);
-    return ((sextet(at) << 6) | sextet(at + 1)) >> (4 - 2 * (i % 3));
+    const offset = 1 + i + Math.floor(i / 3);
+    return ((sextet(offset) << 6) | sextet(offset + 1)) >> (4 - 2 * (i % 3));
   });
 }

@@ -109,11 +109,11 @@ function* rewriteEntity(
     ]);
   } else yield* readText(entity.start, entity.bodyStart);
   if (isLeaf) return yield* encodeBase64(octets.chunks(entity.bodyStart, entity.end));
-  let at = entity.bodyStart;
+  let offset = entity.bodyStart;
   for (const child of entity.children) {
-    yield* readText(at, child.start);
+    yield* readText(offset, child.start);
     yield* rewriteEntity(octets, changed, child, entity.contentType.value.startsWith('message/'));
-    at = child.end;
+    offset = child.end;
   }
-  yield* readText(at, entity.end);
+  yield* readText(offset, entity.end);
 }

@@ -87,7 +87,7 @@ class TreeReader {
   readonly #activeBoundaries = new Map<string, MutableEntity[]>();
   #parts = 0;
   #headersBytes = 0;
-  #at = 0;
+  #offset = 0;
 
   constructor(octets: Octets) {
     this.lines = new DelimiterReader(octets, (boundary) => this.#activeBoundaries.has(boundary));
@@ -100,14 +100,14 @@ class TreeReader {
     while (true) {
       if (typeof next === 'string') return next;
       const delimiter: Delimiter | null =
-        next ?? (this.#activeBoundaries.size > 0 ? this.lines.find(this.#at) : null);
+        next ?? (this.#activeBoundaries.size > 0 ? this.lines.find(this.#offset) : null);
       if (delimiter === null) break;
       const multipart = this.#activeBoundaries.get(delimiter.boundary)!.at(-1)!;
       this.#endInside(multipart, delimiter.start);
       if (multipart.children.length === 0) {
         multipart.preambleEnd = Math.max(delimiter.start, multipart.bodyStart);
       }
-      this.#at = delimiter.end;
+      this.#offset = delimiter.end;
       multipart.epilogueStart = delimiter.end;
       const resolvedDefect: MimeDefect = delimiter.closes ? 'not-closed' : 'no-parts';
       multipart.defects = multipart.defects.filter((defect) => defect !== resolvedDefect);
@@ -125,7 +125,7 @@ class TreeReader {
     this.#parts += 1;
     if (this.#parts > PARTS_MAX) return `more than ${PARTS_MAX} parts`;
     if (this.#open.length >= DEPTH_MAX) return `nested deeper than ${DEPTH_MAX}`;
-    const start = this.#at;
+    const start = this.#offset;
     const lines = this.lines.readHeaderLines(start);
     if (lines === null) return `header longer than ${HEADER_BYTES_MAX} bytes`;
     let header = parseHeader(this.lines.copy(start, lines.headerEnd), start);
@@ -144,7 +144,7 @@ class TreeReader {
     if (this.root === null) this.root = entity;
     else this.#open.at(-1)!.children.push(entity);
     this.#open.push(entity);
-    this.#at = entity.bodyStart;
+    this.#offset = entity.bodyStart;
     return lines.delimiter ?? this.#descend(entity);
   }
 

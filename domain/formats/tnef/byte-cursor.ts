@@ -6,21 +6,21 @@ export class TnefError extends Error {}
 
 export class ByteCursor {
   readonly #octets: Buffer;
-  #at = 0;
+  #offset = 0;
 
   constructor(octets: Buffer) {
     this.#octets = octets;
   }
 
   get remaining(): number {
-    return this.#octets.length - this.#at;
+    return this.#octets.length - this.#offset;
   }
 
   /** A view, never a copy. */
   take(sizeBytes: number): Buffer {
     if (sizeBytes > this.remaining) throw new TnefError('it is truncated or corrupt');
-    this.#at += sizeBytes;
-    return this.#octets.subarray(this.#at - sizeBytes, this.#at);
+    this.#offset += sizeBytes;
+    return this.#octets.subarray(this.#offset - sizeBytes, this.#offset);
   }
 
   u8(): number {
@@ -37,6 +37,6 @@ export class ByteCursor {
 
   /** The remaining bytes, without advancing. */
   rest(): Buffer {
-    return this.#octets.subarray(this.#at);
+    return this.#octets.subarray(this.#offset);
   }
 }

@@ -40,10 +40,10 @@ function expand(body: Buffer, rawBytes: number): Buffer {
   INITIAL_DICTIONARY.copy(window);
   const out = Buffer.alloc(rawBytes);
   let size = 0;
-  let at = INITIAL_DICTIONARY.length;
+  let windowOffset = INITIAL_DICTIONARY.length;
   const put = (octet: number): void => {
-    window[at] = octet;
-    at = (at + 1) % WINDOW_BYTES;
+    window[windowOffset] = octet;
+    windowOffset = (windowOffset + 1) % WINDOW_BYTES;
     if (size < rawBytes) out[size++] = octet;
   };
   for (let next = 0; next < body.length && size < rawBytes; ) {
@@ -57,7 +57,7 @@ function expand(body: Buffer, rawBytes: number): Buffer {
       const reference = body.readUInt16BE(next);
       next += 2;
       const from = reference >> 4;
-      if (from === at) return out.subarray(0, size); // §3.1.1.2.3: the end marker.
+      if (from === windowOffset) return out.subarray(0, size); // §3.1.1.2.3: the end marker.
       const length = (reference & 0xf) + 2;
       for (let i = 0; i < length; i += 1) put(window[(from + i) % WINDOW_BYTES]!);
     }

@@ -114,7 +114,7 @@ export class MapiProperties {
   }
 }
 
-const EPOCH_MS = 11_644_473_600_000;
+const EPOCH_MS = 11_644_473_600_000; // From 1601 to 1970.
 const YEAR_3000_MS = 32_503_680_000_000;
 
 /** Cuts a string at its terminating NUL. */

@@ -53,7 +53,7 @@ export const isMeeting = ({ messageClass }: OutlookMessage): boolean =>
 export const isCounterProposal = ({ properties }: OutlookMessage): boolean =>
   properties.isTrue(PROPERTY.isCounterProposal);
 
-/** As iCalendar writes it. Null if the message is not about a meeting. */
+/** The meeting's UID, escaped as iCalendar text. Null if the message is not about a meeting. */
 export function getMeetingUid({ properties }: Pick<OutlookMessage, 'properties'>): string | null {
   const uid = parseUid(properties.octets(PROPERTY.cleanId) ?? properties.octets(PROPERTY.id));
   return uid === null ? null : escapeText(uid);

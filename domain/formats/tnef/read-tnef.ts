@@ -159,7 +159,7 @@ function applyAttachmentAttribute(
   data: Buffer,
   codePage: number,
 ): boolean {
-  // A damaged attribute before this one would otherwise cost a file.
+  // Content without an attachment of its own means that an earlier attribute is damaged. Reading on would lose a file.
   const isContent = attribute === ATTRIBUTE.attachData || attribute === ATTRIBUTE.attachProperties;
   const earlier = attribute === ATTRIBUTE.attachData ? file?.content : file?.properties;
   if (isContent && (file === undefined || earlier)) throw new TnefError('it is truncated or corrupt');

@@ -22,25 +22,25 @@ const WORD_LETTERS_MAX = 32;
 const DIGITS_MAX = 10;
 
 export function* tokenizeRtf(rtf: Buffer): Generator<RtfToken> {
-  let at = 0;
-  while (at < rtf.length) {
-    const octet = rtf[at]!;
+  let offset = 0;
+  while (offset < rtf.length) {
+    const octet = rtf[offset]!;
     if (octet === OPEN || octet === CLOSE) {
       yield { kind: octet === OPEN ? 'open' : 'close' };
-      at += 1;
-    } else if (octet === CR || octet === LF) at += 1;
+      offset += 1;
+    } else if (octet === CR || octet === LF) offset += 1;
     else if (octet === BACKSLASH) {
-      const { token, end } = readControlWord(rtf, at + 1);
+      const { token, end } = readControlWord(rtf, offset + 1);
       yield token;
-      at = end;
+      offset = end;
       if (token.kind === 'word' && token.word === 'bin') {
-        at += Math.max(0, token.parameter ?? 0);
-        yield { kind: 'binary', octets: rtf.subarray(end, at) };
+        offset += Math.max(0, token.parameter ?? 0);
+        yield { kind: 'binary', octets: rtf.subarray(end, offset) };
       }
     } else {
-      const start = at;
-      while (at < rtf.length && !isSpecial(rtf[at]!)) at += 1;
-      yield { kind: 'text', octets: rtf.subarray(start, at) };
+      const start = offset;
+      while (offset < rtf.length && !isSpecial(rtf[offset]!)) offset += 1;
+      yield { kind: 'text', octets: rtf.subarray(start, offset) };
     }
   }
 }
@@ -48,12 +48,12 @@ export function* tokenizeRtf(rtf: Buffer): Generator<RtfToken> {
 const isSpecial = (octet: number): boolean =>
   octet === BACKSLASH || octet === OPEN || octet === CLOSE || octet === CR || octet === LF;
 
-/** `at` is the position after the backslash. */
-function readControlWord(rtf: Buffer, at: number): { readonly token: RtfToken; readonly end: number } {
-  if (!isLetter(rtf[at])) return readControlSymbol(rtf, at);
-  let end = at;
-  while (isLetter(rtf[end]) && end - at < WORD_LETTERS_MAX) end += 1;
-  const word = rtf.toString('latin1', at, end);
+/** `offset` is the position after the backslash. */
+function readControlWord(rtf: Buffer, offset: number): { readonly token: RtfToken; readonly end: number } {
+  if (!isLetter(rtf[offset])) return readControlSymbol(rtf, offset);
+  let end = offset;
+  while (isLetter(rtf[end]) && end - offset < WORD_LETTERS_MAX) end += 1;
+  const word = rtf.toString('latin1', offset, end);
   const numberStart = end;
   if (rtf[end] === 0x2d && isDigit(rtf[end + 1])) end += 1;
   while (isDigit(rtf[end]) && end - numberStart < DIGITS_MAX) end += 1;
@@ -62,14 +62,17 @@ function readControlWord(rtf: Buffer, at: number): { readonly token: RtfToken; r
   return { token: { kind: 'word', word, parameter }, end };
 }
 
-function readControlSymbol(rtf: Buffer, at: number): { readonly token: RtfToken; readonly end: number } {
-  const symbol = rtf.toString('latin1', at, at + 1);
+function readControlSymbol(rtf: Buffer, offset: number): { readonly token: RtfToken; readonly end: number } {
+  const symbol = rtf.toString('latin1', offset, offset + 1);
   if (symbol === '\\' || symbol === '{' || symbol === '}')
-    return { token: { kind: 'text', octets: rtf.subarray(at, at + 1) }, end: at + 1 };
+    return { token: { kind: 'text', octets: rtf.subarray(offset, offset + 1) }, end: offset + 1 };
   if (symbol === "'") {
-    const octet = Number.parseInt(rtf.toString('latin1', at + 1, at + 3), 16);
-    return { token: { kind: 'word', word: "'", parameter: Number.isNaN(octet) ? 0x3f : octet }, end: at + 3 };
+    const octet = Number.parseInt(rtf.toString('latin1', offset + 1, offset + 3), 16);
+    return {
+      token: { kind: 'word', word: "'", parameter: Number.isNaN(octet) ? 0x3f : octet },
+      end: offset + 3,
+    };
   }
   const word = symbol === '\r' || symbol === '\n' ? 'par' : symbol;
-  return { token: { kind: 'word', word, parameter: null }, end: at + 1 };
+  return { token: { kind: 'word', word, parameter: null }, end: offset + 1 };
 }

@@ -143,12 +143,12 @@ const TOO_MANY_FILES = leftUnchanged(`the message has more than ${FILES_MAX} win
 
 function applyChanges(octets: Octets, changes: readonly Change[]): Octets {
   const parts: Octets[] = [];
-  let at = 0;
+  let position = 0;
   for (const { start, end, chunks } of changes.toSorted((a, b) => a.start - b.start)) {
-    parts.push(sliceOctets(octets, at, start), replayableOctets(chunks));
-    at = end;
+    parts.push(sliceOctets(octets, position, start), replayableOctets(chunks));
+    position = end;
   }
-  return joinOctets([...parts, sliceOctets(octets, at, octets.sizeBytes)]);
+  return joinOctets([...parts, sliceOctets(octets, position, octets.sizeBytes)]);
 }
 
 interface TnefPart {
@@ -297,8 +297,8 @@ function replacePart(
   settings: PartSettings,
 ): Change {
   const { start, end } = file;
-  const at = parent.children.indexOf(file);
-  const previous = parent.children[at - 1];
+  const position = parent.children.indexOf(file);
+  const previous = parent.children[position - 1];
   if (parts.length === 0 && previous !== undefined) {
     // Also remove the preceding delimiter.
     return { start: previous.end, end, chunks: () => [] };

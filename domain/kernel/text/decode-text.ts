@@ -31,7 +31,7 @@ const INVALID_UTF16 = /[\0\u0a0d]/;
 
 /** `encoding` is given for a later part of a file, which has no byte-order mark. */
 export function decodeText(bytes: Uint8Array, encoding = detectTextEncoding(bytes)): DecodedText {
-  if (OFFICE_SIGNATURES.some((signature) => signature.every((octet, at) => bytes[at] === octet)))
+  if (OFFICE_SIGNATURES.some((signature) => signature.every((octet, offset) => bytes[offset] === octet)))
     return { kind: 'refused', line: 1, reason: OFFICE_FILE };
   const text = new TextDecoder(encoding).decode(bytes).replace(/^\ufeff+/, '');
   const invalidAt = text.search(encoding === 'utf-8' ? /\0/ : INVALID_UTF16);
@@ -57,13 +57,13 @@ export function detectTextEncoding(bytes: Uint8Array): TextEncoding {
   if (zero < 0 || (lineFeed >= 0 && zero > lineFeed + 1)) return 'utf-8';
   let oddCount = 0;
   let zeroCount = 0;
-  for (let at = zero; at >= 0; at = bytes.indexOf(0, at + 1)) {
+  for (let offset = zero; offset >= 0; offset = bytes.indexOf(0, offset + 1)) {
     zeroCount++;
-    oddCount += at % 2;
+    oddCount += offset % 2;
   }
   return oddCount * 2 > zeroCount ? 'utf-16le' : 'utf-16be';
 }
 
-function lineAt(text: string, at: number): number {
-  return (text.slice(0, at).match(LINE_END)?.length ?? 0) + 1;
+function lineAt(text: string, offset: number): number {
+  return (text.slice(0, offset).match(LINE_END)?.length ?? 0) + 1;
 }

@@ -10,6 +10,6 @@ const ESCAPES: Readonly<Record<string, string>> = {
 export const escapeHtml = (text: string): string =>
   text.replace(/[&<>"']/g, (character) => ESCAPES[character]!);
 
-/** For a document in an unknown charset, which character references always fit. */
+/** Also writes characters outside printable ASCII as character references, for a document whose charset is unknown. */
 export const escapeHtmlAsAscii = (text: string): string =>
   escapeHtml(text).replace(/[^ -~]/gu, (character) => `&#${character.codePointAt(0)};`);

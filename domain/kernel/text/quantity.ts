@@ -47,7 +47,7 @@ interface Measure {
 
 /** The first match wins. */
 const MEASURES: readonly Measure[] = [
-  { name: /^lifetimeMs$/, dimension: TIME, unit: 'ms', plausibleFrom: 900_000 }, // Ten days, written in seconds.
+  { name: /^lifetimeMs$/, dimension: TIME, unit: 'ms', plausibleFrom: 900_000 }, // Just above ten days in seconds (864,000).
   { name: /^delayNoticeAfterMs$/, dimension: TIME, unit: 'ms', plausibleFrom: 60_000 },
   { name: /^heartbeatMs$/, dimension: TIME, unit: 'ms', plausibleFrom: 0 },
   { name: /[a-z]Ms(?:Max|Min)?$/, dimension: TIME, unit: 'ms', plausibleFrom: 1000 },

@@ -42,23 +42,23 @@ export function compileProgram(
   direction: 'forward' | 'backward' = 'forward',
 ): Program | null {
   const states: State[] = [];
-  let at = 0;
+  let offset = 0;
 
   const add = (state: State): number => {
     if (states.length >= STATES_MAX) throw new UnsupportedExpression();
     return states.push(state) - 1;
   };
   const consume = (token: RegExp): RegExpExecArray | null => {
-    token.lastIndex = at;
+    token.lastIndex = offset;
     const match = token.exec(source);
-    if (match) at = token.lastIndex;
+    if (match) offset = token.lastIndex;
     return match;
   };
 
   function parseAlternation(): Fragment {
     const parts = [parseSequence()];
-    while (source[at] === '|') {
-      at += 1;
+    while (source[offset] === '|') {
+      offset += 1;
       parts.push(parseSequence());
     }
     return (next) =>
@@ -67,19 +67,19 @@ export function compileProgram(
 
   function parseSequence(): Fragment {
     const parts: Fragment[] = [];
-    while (at < source.length && source[at] !== '|' && source[at] !== ')')
+    while (offset < source.length && source[offset] !== '|' && source[offset] !== ')')
       parts.push(parseQuantifier(parseAtom()));
     if (direction === 'backward') parts.reverse();
     return (next) => parts.reduceRight((following, part) => part(following), next);
   }
 
   function parseAtom(): Fragment {
-    if (source[at] === '(') {
-      if (source.startsWith('(?', at) && !/^\(\?[:<]/.test(source.slice(at, at + 3)))
+    if (source[offset] === '(') {
+      if (source.startsWith('(?', offset) && !/^\(\?[:<]/.test(source.slice(offset, offset + 3)))
         throw new UnsupportedExpression();
       consume(GROUP);
       const inner = parseAlternation();
-      at += 1; // Skip the `)`.
+      offset += 1; // Skip the `)`.
       return inner;
     }
     const [atom] = consume(ATOM) ?? [];
@@ -120,7 +120,7 @@ export function compileProgram(
 
   try {
     const root = parseAlternation();
-    if (at !== source.length) return null;
+    if (offset !== source.length) return null;
     const start = root(add({ kind: 'accept' }));
     return { states, start };
   } catch (error) {

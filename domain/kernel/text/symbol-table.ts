@@ -21,9 +21,9 @@ export function createSymbolTable(): SymbolTable {
     encode: (list) => list.map(intern).join(''),
     decode(encoded) {
       const list: string[] = [];
-      for (let at = 0; at < encoded.length; at++) {
-        const code = encoded.codePointAt(at)!;
-        if (code > 0xffff) at++;
+      for (let offset = 0; offset < encoded.length; offset++) {
+        const code = encoded.codePointAt(offset)!;
+        if (code > 0xffff) offset++;
         list.push(texts[code < SURROGATES.from ? code : code - SURROGATES.count]!);
       }
       return list;

@@ -155,7 +155,7 @@ export function buildTransportRules(setup: ExchangeSetup): TransportRules {
   });
   const testCondition: Settings = { SubjectContainsWords: [testKeyword(setup)] };
   const initiallyDisabled = { startsDisabled: true };
-  const throughCloud = { isDesired: mx === 'cloud' };
+  const onlyIfCloudIsMx = { isDesired: mx === 'cloud' };
   return {
     first: [
       rule('returned out', 'Sends mail that the gateway has signed or encrypted without further changes.', {
@@ -167,9 +167,12 @@ export function buildTransportRules(setup: ExchangeSetup): TransportRules {
         'test in',
         'Routes incoming test messages to the gateway.',
         { ...incoming, ...testCondition },
-        throughCloud,
+        onlyIfCloudIsMx,
       ),
-      rule('in', 'Routes incoming mail to the gateway.', incoming, { ...initiallyDisabled, ...throughCloud }),
+      rule('in', 'Routes incoming mail to the gateway.', incoming, {
+        ...initiallyDisabled,
+        ...onlyIfCloudIsMx,
+      }),
       rule('returned in', 'Removes the marker header of the gateway from mail for your mailboxes.', {
         ...returnedCondition('incoming'),
         RemoveHeader: CLOUD_HEADERS.incoming,

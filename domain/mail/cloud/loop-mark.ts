@@ -24,8 +24,8 @@ export async function createLoopMark(
   atMs: number,
   mac: Mac,
 ): Promise<string> {
-  const at = atMs.toString(36);
-  return `v1.${at}.${await computeMac(destination, header, at, mac)}`;
+  const timestamp = atMs.toString(36);
+  return `v1.${timestamp}.${await computeMac(destination, header, timestamp, mac)}`;
 }
 
 export async function isValidLoopMark(
@@ -35,20 +35,20 @@ export async function isValidLoopMark(
   nowMs: number,
   mac: Mac,
 ): Promise<boolean> {
-  const [, at = '', receivedMac] = /^v1\.([0-9a-z]{1,12})\.([\w-]+)$/.exec(loopMark ?? '') ?? [];
-  if (receivedMac === undefined || Math.abs(nowMs - Number.parseInt(at, 36)) > VALID_MS) return false;
-  return receivedMac === (await computeMac(destination, header, at, mac));
+  const [, timestamp = '', receivedMac] = /^v1\.([0-9a-z]{1,12})\.([\w-]+)$/.exec(loopMark ?? '') ?? [];
+  if (receivedMac === undefined || Math.abs(nowMs - Number.parseInt(timestamp, 36)) > VALID_MS) return false;
+  return receivedMac === (await computeMac(destination, header, timestamp, mac));
 }
 
 async function computeMac(
   destination: CloudDestination,
   header: Header,
-  at: string,
+  timestamp: string,
   mac: Mac,
 ): Promise<string> {
   const from = parseFrom(header.fields);
   const author = from.ok ? addressKey(from.address.text) : '';
-  const parts = ['cloud mark', destination, at, firstValue(header, 'message-id') ?? '', author];
+  const parts = ['cloud mark', destination, timestamp, firstValue(header, 'message-id') ?? '', author];
   const result = await mac(Buffer.from(JSON.stringify(parts)));
   return Buffer.from(result).toString('base64url').slice(0, MAC_CHARACTERS);
 }

@@ -57,7 +57,7 @@ export function disarmMessage(
   );
   if (parts.length === 0) return null;
   const imageIds = collectImageIds(entities);
-  // Outermost first. A second copy of a large one could exceed the size limit of the next hop.
+  // The attached messages, outermost first. Large ones are left out: a second copy could exceed the next hop's size limit.
   const messages = entities.filter(
     ({ contentType, bodyStart, end }) =>
       contentType.value.startsWith('message/') && end - bodyStart <= HTML_OCTETS_MAX,
@@ -155,13 +155,13 @@ function originalFile(part: MimeEntity, octets: Uint8Array, index: number): Smal
 }
 
 function* rewrite(octets: Octets, root: MimeEntity, parts: readonly PartRewrite[]): Generator<Uint8Array> {
-  let at = root.start;
+  let offset = root.start;
   for (const [part, chunks] of parts) {
-    yield* octets.chunks(at, part.start);
+    yield* octets.chunks(offset, part.start);
     yield* chunks();
-    at = part.end;
+    offset = part.end;
   }
-  yield* octets.chunks(at, octets.sizeBytes);
+  yield* octets.chunks(offset, octets.sizeBytes);
 }
 
 function* encodePart(header: Uint8Array, content: Iterable<Uint8Array>): Generator<Uint8Array> {

@@ -49,7 +49,9 @@ export function checkDkimRecord(
 const parseTags = (text: string): Map<string, string> =>
   new Map(
     text.split(';').flatMap((part) => {
-      const at = part.indexOf('=');
-      return at < 0 ? [] : [[part.slice(0, at).trim(), part.slice(at + 1).replace(/\s+/g, '')] as const];
+      const equals = part.indexOf('=');
+      return equals < 0
+        ? []
+        : [[part.slice(0, equals).trim(), part.slice(equals + 1).replace(/\s+/g, '')] as const];
     }),
   );

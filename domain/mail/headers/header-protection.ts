@@ -81,8 +81,8 @@ function obscureField(field: HeaderField, subject: string): Uint8Array | null {
 export function revealsSubject({ key, value }: HeaderField, subject: string): boolean {
   if (OMITTED_FIELDS.has(key)) return true;
   if (subject === '' || isUserFacing(key) || isNeverProtected(key)) return false;
-  const isTelling = subject.length >= DISTINCT_SUBJECT_CHARS_MIN || /subject|topic/.test(key);
-  return isTelling && sanitizeLine(decodeEncodedWords(value)).includes(subject);
+  const isUnlikelyCoincidence = subject.length >= DISTINCT_SUBJECT_CHARS_MIN || /subject|topic/.test(key);
+  return isUnlikelyCoincidence && sanitizeLine(decodeEncodedWords(value)).includes(subject);
 }
 
 /** RFC 9788 §2.1.1: adds `hp` to the Content-Type, creating the default one (RFC 2045 §5.2) if necessary. */

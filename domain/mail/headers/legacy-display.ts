@@ -47,7 +47,7 @@ interface RawText {
 /** Returns null if there is no subject to show, or no place for it. `boundary` is for a message without an editable text. */
 export function addLegacyDisplay(octets: Octets, root: MimeEntity, boundary: string): Octets | null {
   const subject = decodeSubject(root.header);
-  // A client that never showed the subject replies with the placeholder.
+  // Empty, or only `[...]` after any reply prefixes: a client that never showed the subject replies with the placeholder.
   if (/^(?:\p{L}{1,6} ?: ?){0,20}(?:\[\.\.\.\])?$/u.test(subject) && !subject.endsWith(':')) return null;
   const line = `Subject: ${subject}`;
   const parts = findOpeningTexts(octets, root);
@@ -121,18 +121,18 @@ function writeText(part: MimeEntity, { bytes, charset }: RawText, hasElement: bo
 const bomLength = (bytes: string): number => (bytes.startsWith(UTF8_BOM) ? UTF8_BOM.length : 0);
 
 function insertIntoText(bytes: string, line: string): string {
-  const at = bomLength(bytes);
-  return `${bytes.slice(0, at)}${latin1Text(utf8Bytes(line))}\r\n\r\n${bytes.slice(at)}`;
+  const offset = bomLength(bytes);
+  return `${bytes.slice(0, offset)}${latin1Text(utf8Bytes(line))}\r\n\r\n${bytes.slice(offset)}`;
 }
 
 function insertIntoHtml(bytes: string, line: string): string {
   const text = escapeHtmlAsAscii(line);
   const element = `<div class="${HTML_CLASS}"><pre style="white-space:pre-wrap">${text}</pre></div>`;
-  const at = bomLength(bytes) + findBodyRange(bytes.slice(bomLength(bytes))).start;
-  return `${bytes.slice(0, at)}${element}${bytes.slice(at)}`;
+  const offset = bomLength(bytes) + findBodyRange(bytes.slice(bomLength(bytes))).start;
+  return `${bytes.slice(0, offset)}${element}${bytes.slice(offset)}`;
 }
 
-/** Removes the first paragraph only if it consists of header fields, so that a wrong label cannot cost the author's text. */
+/** Removes the first paragraph only if it consists of header fields, so that a mislabelled part loses none of the author's text. */
 function removeFromText(bytes: string): string {
   const start = bomLength(bytes);
   const blankLine = /\r?\n\r?\n/.exec(bytes);

@@ -35,18 +35,18 @@ export function* applyEdits(
   for (const edit of edits) if (edit.kind === 'prepend') yield edit.bytes;
   const inPlaceEdits = edits.filter((edit) => edit.kind === 'delete' || edit.kind === 'replace');
   inPlaceEdits.sort((a, b) => a.start - b.start);
-  let at = header.start;
+  let offset = header.start;
   for (const edit of inPlaceEdits) {
-    if (edit.start < at || edit.end > header.end)
+    if (edit.start < offset || edit.end > header.end)
       throw new RangeError('header edits overlap or leave the header');
-    if (edit.start > at) yield octets.slice(at, edit.start);
+    if (edit.start > offset) yield octets.slice(offset, edit.start);
     if (edit.kind === 'replace') yield edit.bytes;
-    at = edit.end;
+    offset = edit.end;
   }
-  if (header.end > at) yield octets.slice(at, header.end);
+  if (header.end > offset) yield octets.slice(offset, header.end);
   const appended = edits.filter((edit) => edit.kind === 'append');
   // A message that consists only of a header may lack its final line ending.
-  if (appended.length > 0 && header.end > at && octets.slice(header.end - 1, header.end)[0] !== 0x0a) {
+  if (appended.length > 0 && header.end > offset && octets.slice(header.end - 1, header.end)[0] !== 0x0a) {
     yield Uint8Array.of(0x0d, 0x0a);
   }
   for (const edit of appended) yield edit.bytes;

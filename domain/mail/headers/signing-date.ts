@@ -2,7 +2,7 @@
  * Makes the Date field agree with the time of signing. Pure.
  *
  * Thunderbird rejects an S/MIME or OpenPGP signature if Date is missing, unreadable or more than an hour away from the
- * signing time. A signature is never backdated, so Date gives way. The original is kept in X-Original-Date, as in
+ * signing time. A signature is never backdated, so Date is changed instead. The original is kept in X-Original-Date, as in
  * Mailman and Proton Mail Bridge.
  */
 

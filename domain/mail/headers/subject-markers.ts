@@ -2,7 +2,7 @@
  * Finds the markers, such as `[EXTERNAL]` or `***SPAM***`, that a filter or mailing list added to the outer subject, so that
  * they are not lost when the protected subject replaces it.
  *
- * Anyone on the way can edit the outer subject. Under a valid signature, a marker therefore keeps only the words of a fixed
+ * Anyone in transit can edit the outer subject. Under a valid signature, a marker therefore keeps only the words of a fixed
  * list, which can warn the reader but say nothing else.
  */
 import { decodeEncodedWords, decodeLeniently } from '#domain/formats/mime/encoded-word.ts';

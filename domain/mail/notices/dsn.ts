@@ -123,6 +123,7 @@ const quotableSubject = ({ original, wasDecrypted }: DsnInput): string =>
 /** RFC 5322 §3.6.4. Returns no fields if the Message-ID is missing or unusual. */
 export function referenceFields(original: Header | null): Uint8Array[] {
   const id = original === null ? null : firstValue(original, 'message-id');
+  // Printable ASCII other than angle brackets, between angle brackets.
   if (id === null || !/^<[\x21-\x3b\x3d\x3f-\x7e]{3,900}>$/.test(id)) return [];
   return [structuredField('In-Reply-To', id), structuredField('References', id)];
 }

@@ -6,7 +6,7 @@ import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
 import { failureReason, joinReasons, type Reason, reason } from '#domain/policy/reasons.ts';
 
-/** The findings that explain a plan. Those of other rules, which may have stayed below their threshold, count only if they mattered. */
+/** The findings that explain a plan: those of its rule or, if that has none and the content was decisive, those of all rules. */
 export function relevantFindings({ rule, content }: Pick<RecipientPlan, 'rule' | 'content'>): RuleFinding[] {
   const findings = content?.findings.filter((finding) => !isEmptyFinding(finding)) ?? [];
   const ruleFindings = findings.filter((finding) => finding.rule === rule);

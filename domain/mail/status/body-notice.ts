@@ -97,6 +97,6 @@ function insertIntoHtml(html: string, { text, link, label }: BodyNotice, positio
   const lines = text.split('\n').map((line) => (line === link ? anchor : escapeHtml(line)));
   const noticeHtml = `<div style="${NOTICE_STYLE}">${lines.join('<br>')}</div>`;
   const { start, end } = findBodyRange(html);
-  const at = position === 'top' ? start : end;
-  return `${html.slice(0, at)}${noticeHtml}${html.slice(at)}`;
+  const offset = position === 'top' ? start : end;
+  return `${html.slice(0, offset)}${noticeHtml}${html.slice(offset)}`;
 }

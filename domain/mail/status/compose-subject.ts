@@ -81,7 +81,7 @@ function cleanSubject(subject: string, { removeTags, commands }: SubjectChanges)
   return current.replace(/[^\p{L}\p{N}]+|ǀ/gu, ' ').trim();
 }
 
-/** A reply has the markers of earlier messages in its subject. They are repeated only if they are out of sight. */
+/** A reply has the markers of earlier messages in its subject. One is added again only if a message list would not show it. */
 function addMarkers(subject: string, changes: SubjectChanges): string {
   if (!changes.markers) return subject;
   const visible = subject.slice(0, VISIBLE_CHARACTERS).toLowerCase();
@@ -93,7 +93,7 @@ function addMarkers(subject: string, changes: SubjectChanges): string {
 }
 
 function addTags(subject: string, { delegateTag = '', statusTag = '' }: SubjectChanges): string {
-  // Internal replies keep their tags, and each of them passes the same delegation.
+  // Internal replies keep their tags and reach the same delegate again, so earlier copies of the tag are removed.
   const rest = delegateTag === '' ? [subject] : subject.split(delegateTag).map((text) => text.trim());
   return joinWords([delegateTag, statusTag, ...rest]);
 }

@@ -86,18 +86,18 @@ export function removePhrases(text: string, isMarkup: boolean, phrases: readonly
     const ranges = findPhrases(clean, isMarkup, phrases);
     if (ranges.length === 0) return clean;
     const segments: string[] = [];
-    let at = 0;
+    let position = 0;
     for (const [start, end] of ranges) {
       const tags = isMarkup ? findTags(clean.slice(start, end)) : [];
-      segments.push(clean.slice(at, start), PLACEHOLDER, ...tags);
-      at = end;
+      segments.push(clean.slice(position, start), PLACEHOLDER, ...tags);
+      position = end;
     }
-    clean = segments.join('') + clean.slice(at);
+    clean = segments.join('') + clean.slice(position);
   }
   return PLACEHOLDER;
 }
 
-/** The search ends with the last tag, because each `<` after it would be followed to the end. */
+/** Stops at the last `>`, because each `<` after it would make the expression scan to the end of the text. */
 const findTags = (html: string): string[] => html.slice(0, html.lastIndexOf('>') + 1).match(/<[^>]*>/g) ?? [];
 
 /** Returns non-overlapping ranges of the text, in order. */
@@ -107,9 +107,13 @@ function findPhrases(text: string, isMarkup: boolean, phrases: readonly string[]
   const skeleton = letters.join('');
   const ranges: [number, number][] = [];
   for (const phrase of phrases) {
-    for (let at = skeleton.indexOf(phrase); at !== -1; at = skeleton.indexOf(phrase, at + phrase.length)) {
-      const first = offsets[at] as number;
-      const last = offsets[at + phrase.length - 1] as number;
+    for (
+      let position = skeleton.indexOf(phrase);
+      position !== -1;
+      position = skeleton.indexOf(phrase, position + phrase.length)
+    ) {
+      const first = offsets[position] as number;
+      const last = offsets[position + phrase.length - 1] as number;
       ranges.push([starts[first] as number, ends[last] as number]);
     }
   }
@@ -130,11 +134,11 @@ interface VisibleText {
 
 function readVisibleText(text: string): VisibleText {
   const visible: VisibleText = { characters: [], starts: [], ends: [] };
-  let at = 0;
+  let position = 0;
   for (const character of text) {
-    if (at < CHARACTERS_MAX || at > text.length - CHARACTERS_MAX)
-      addCharacter(visible, character, at, character.length);
-    at += character.length;
+    if (position < CHARACTERS_MAX || position > text.length - CHARACTERS_MAX)
+      addCharacter(visible, character, position, character.length);
+    position += character.length;
   }
   return visible;
 }
@@ -142,12 +146,12 @@ function readVisibleText(text: string): VisibleText {
 function addCharacter(
   { characters, starts, ends }: VisibleText,
   character: string,
-  at: number,
+  position: number,
   length: number,
 ): void {
   characters.push(character);
-  starts.push(at);
-  ends.push(at + length);
+  starts.push(position);
+  ends.push(position + length);
 }
 
 /**

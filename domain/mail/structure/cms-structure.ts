@@ -4,6 +4,7 @@ import { ByteReader, expectContent, tryParse } from './byte-reader.ts';
 
 const TAG = { integer: 0x02, octets: 0x04, oid: 0x06, sequence: 0x30, set: 0x31, context0: 0xa0 } as const;
 const CONSTRUCTED = 0x20;
+// The object identifiers of the content types, DER-encoded and in hex.
 const SIGNED_DATA = '2a864886f70d010702';
 const ENVELOPED_DATA = '2a864886f70d010703';
 const AUTH_ENVELOPED_DATA = '2a864886f70d0109100117';

@@ -74,7 +74,7 @@ function searchHtml(source: string): SearchResult {
   const inText = findBlocks(text, HTML_MARKS);
   const all = toSourceRanges(source, inText);
   const hasOtherContent = hasImages || hasTextOutside(text, inText);
-  // Editors also indent with `blockquote`, so a block that is all there is to see is the message.
+  // Editors also indent with `blockquote`, so a single block with nothing else visible is the message itself.
   if (all.length === 1 && !hasOtherContent) return { source, blocks: all, quotedBlocks: [], hasOtherContent };
   const blocks = all.filter(({ isQuoted }) => !isQuoted);
   const quotedBlocks = all.filter(({ isQuoted }) => isQuoted);

@@ -177,7 +177,7 @@ export function computeVerdict(
     bySender ??
     innerSignatures.at(-1) ??
     signed.at(-1);
-  // Nor must a signature that anyone could have added.
+  // An unconfirmed signature, which anyone could have added, must not hide a broken one either.
   const broken = innerSignatures.findLast(
     ({ problem }) => problem === 'bytes-altered' || problem === 'revoked',
   );
@@ -202,7 +202,8 @@ export function computeVerdict(
 
 /**
  * Whether every signature is intact and trusted, but none is the sender's, as when a mailing list has replaced From. A layer has
- * this problem only if it has no other. The verdict alone can also have it for a protected From that contradicts the outer one.
+ * `address-mismatch` only if it has no other problem. The layers are checked because the verdict also reports that problem for
+ * a protected From that contradicts the outer one.
  */
 export function isSignedByOther({ layers, signature, signer, problem }: Verdict): boolean {
   const signed = layers.filter((layer) => layer.kind === 'signed');
