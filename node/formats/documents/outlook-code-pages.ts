@@ -40,8 +40,8 @@ export function readCodePages(storage: Storage, inherited: CodePages): CodePages
   const stream = readOleStream(storage, '__properties_version1.0');
   const numbers = new Map<number, number>();
   // [MS-OXMSG] §2.4.1: the header has 8, 24 or 32 bytes.
-  for (let at = stream.length % ENTRY_BYTES; at + ENTRY_BYTES <= stream.length; at += ENTRY_BYTES)
-    numbers.set(stream.readUInt32LE(at), stream.readUInt32LE(at + 8));
+  for (let offset = stream.length % ENTRY_BYTES; offset + ENTRY_BYTES <= stream.length; offset += ENTRY_BYTES)
+    numbers.set(stream.readUInt32LE(offset), stream.readUInt32LE(offset + 8));
   const locale = numbers.get(LOCALE) ?? 0;
   const internet = numbers.get(INTERNET_CODE_PAGE) ?? 0;
   const [byLocale] =

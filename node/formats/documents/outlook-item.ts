@@ -31,6 +31,7 @@ export async function readOutlookItem(
     );
   for (const name of names) {
     const [, id = '', type = ''] = PROPERTY.exec(name) ?? [];
+    // Types 001e and 001f are 8-bit and UTF-16 strings. 101e and 101f are lists of them, with a numbered stream for each value.
     const isString =
       /^[01]01[ef]$/.test(type) && !IGNORED_PROPERTIES.has(id) && (type[0] === '0' || name.includes('-'));
     if (!isString && ![RTF, HTML, CONTENT].includes(id)) continue;

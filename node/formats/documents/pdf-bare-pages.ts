@@ -13,7 +13,7 @@ export interface PageText {
 }
 
 export interface MeasuredRegion {
-  /** Of the page. */
+  /** The share of the page that it covers. */
   readonly share: number;
   /** The characters over it. */
   readonly characters: number;
@@ -23,9 +23,9 @@ export interface MeasuredRegion {
 
 /** From this many pages, a document is expected to have figures. */
 export const REPORT_PAGES_MIN = 8;
-/** For a page that may show text which nothing reads: only a report can have one. */
+/** The weight of a page that may show text which is not extracted. Only a report stays readable with such a page. */
 export const UNREAD_PAGE_WEIGHT = REPORT_PAGES_MIN - 1;
-/** A page number is shorter. */
+/** Shorter text, such as a page number, is not a caption. */
 const CAPTION_CHARACTERS_MIN = 15;
 /** As a share of the page. Beside some text, a smaller picture is a logo or a signature. */
 const MAIN_PICTURE_MIN = 0.2;

@@ -152,16 +152,16 @@ function traceOperators(
 ): void {
   const saved: GraphicsState[] = [];
   let state = initial;
-  let isUnused = false;
+  let isUnitSquareEmpty = false;
   let isClipping = false;
   const visibleBox = (): Box => intersect(transformBox(state.matrix, []), state.clip);
   const leaveUnitSquare = (): void => {
-    if (isUnused && unitArea(state.matrix) >= PICTURE_AREA_MIN) {
+    if (isUnitSquareEmpty && unitArea(state.matrix) >= PICTURE_AREA_MIN) {
       const box = visibleBox();
       drawing.skipped.push(box);
       if (area(box) >= COVERING_SHARE_MIN * area(initial.clip)) drawing.coveredGlyphs = drawing.visibleGlyphs;
     }
-    isUnused = false;
+    isUnitSquareEmpty = false;
   };
   const transform = (inner: Matrix | null): void => {
     if (!inner) return;
@@ -169,7 +169,7 @@ function traceOperators(
     // Some programs undo the stretching instead of restoring the state.
     if (unitArea(matrix) < PICTURE_AREA_MIN) leaveUnitSquare();
     state = { ...state, matrix };
-    isUnused = true;
+    isUnitSquareEmpty = true;
   };
   const clip = (corners: Iterable<number> | null): void => {
     if (corners) state = { ...state, clip: intersect(state.clip, transformBox(state.matrix, corners)) };
@@ -216,7 +216,7 @@ function traceOperators(
         drawing.pathNumbers += operands[1]?.[0]?.length ?? 0;
         if (isClipping) clip(operands[2]);
         isClipping = false;
-        if (operands[0] !== OPS.endPath) isUnused = false;
+        if (operands[0] !== OPS.endPath) isUnitSquareEmpty = false;
         break;
       case OPS.setFillColorN:
         if (operands[0] === 'TilingPattern') tracePattern(operands[2], operands[3]);
@@ -236,18 +236,18 @@ function traceOperators(
         const isStencil = operator === OPS.paintImageMaskXObject;
         const source = isStencil ? operands[0].data : operands[0];
         drawing.painted.push({ matrix: state.matrix, box: visibleBox(), source, isStencil });
-        isUnused = false;
+        isUnitSquareEmpty = false;
         break;
       }
       case OPS.showText:
         // Text may follow a picture in the same coordinates, but is also set in units as large as an inch.
         if (unitArea(state.matrix) > 2 * SQUARE_INCH) leaveUnitSquare();
         addGlyphs(operands[0], state, drawing);
-        isUnused = false;
+        isUnitSquareEmpty = false;
         break;
       case OPS.shadingFill:
       case OPS.paintSolidColorImageMask:
-        isUnused = false;
+        isUnitSquareEmpty = false;
         break;
     }
   }

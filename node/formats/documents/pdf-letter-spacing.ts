@@ -3,7 +3,7 @@ import type { PDFPageProxy } from 'unpdf/pdfjs';
 import { joinRuns, repairLigatures, type TextRun } from './pdf-runs.ts';
 
 const SPACED_LETTERS = /(?<!\S)\p{L}(?: {1,2}\p{L}){3}(?!\p{L})/u;
-/** Each one costs a search through the page. */
+/** Limits the time for one page, since each search goes through all of its text. */
 const SEARCHES_MAX = 500;
 
 /** Returns the lines that have letter spacing, without it. */

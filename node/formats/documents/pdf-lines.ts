@@ -25,7 +25,7 @@ interface Piece extends Cell {
   readonly separator: string;
 }
 
-/** Runs whose directions differ by less, as in a skewed scan, are read together. */
+/** Angles are rounded to this many directions, so that slightly skewed runs, as in a scan, are read together. */
 const DIRECTIONS = 24;
 const BOX_FONT_SIZE = 10;
 /** The lines and boxes that a form prints for an answer to be written on. */

@@ -34,11 +34,11 @@ const RGB_KIND = 2;
 const RGBA_KIND = 3;
 /** About A4 at 250 dpi. */
 const RASTER_PIXELS_MAX = 6_000_000;
-/** A brochure's photos must fit into the limits for one file. The screen of an ultrasound machine has no more. */
+/** A brochure's photos must fit into the limits for one file. A capture of an ultrasound screen is within this size. */
 const PHOTO_PIXELS_MAX = 2_100_000;
 /** Limits the time for pictures that lie on top of each other. */
 const LAYERS_MAX = 12;
-/** Less of a picture is visible if it was cropped. */
+/** A picture of which less than this share is visible counts as cropped. */
 const WHOLE_SHARE_MIN = 0.95;
 
 /** Returns null if a part of the box could not be decoded. */
@@ -140,9 +140,9 @@ function paintLayer(raster: Raster, box: Box, picture: PaintedPicture, decoded: 
       if (column < 0 || column >= width || row < 0 || row >= height) continue;
       const target = y * raster.width + x;
       if (kind === RGB_KIND || kind === RGBA_KIND) {
-        const at = (row * width + column) * bytesPerPixel;
-        const grey = (data[at]! * 77 + data[at + 1]! * 150 + data[at + 2]! * 29) >> 8;
-        const alpha = kind === RGBA_KIND ? data[at + 3]! : 255;
+        const offset = (row * width + column) * bytesPerPixel;
+        const grey = (data[offset]! * 77 + data[offset + 1]! * 150 + data[offset + 2]! * 29) >> 8;
+        const alpha = kind === RGBA_KIND ? data[offset + 3]! : 255;
         pixels[target] = (grey * alpha + pixels[target]! * (255 - alpha)) / 255;
       } else if ((data[row * bytesPerBitRow + (column >> 3)]! & (0x80 >> (column & 7))) === 0)
         pixels[target] = 0;

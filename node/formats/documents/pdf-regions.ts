@@ -135,7 +135,7 @@ function joinPictures(pictures: readonly Box[], page: Box): Box[] {
       };
       cells.push(cell - 1, cell + 1, cell - stride, cell + stride);
     }
-    // A frame or a shadow is no picture of what it surrounds.
+    // Skips a frame or a shadow, which covers little of the box around it.
     if (covered >= area(group) / 2) groups.push(group);
   }
   return groups;

@@ -14,7 +14,7 @@ import { type ReaderContext, tryRead, UnreadableError } from './reader-context.t
 const LOST_TEXT_WARNING =
   /Invalid stream|getContentStream|getTextContent - ignoring|Filter ".*" is not supported|Unterminated string/;
 
-/** How much longer a pixel takes to decode than in JPEG. */
+/** How many times longer a pixel takes to decode in JPEG 2000 than in JPEG. */
 const JPEG_2000_SLOWDOWN = 12;
 
 /** Warnings go to the global console, so only one PDF is open at a time. */

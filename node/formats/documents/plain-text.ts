@@ -12,7 +12,7 @@ const CONTROL_CHARACTERS = /[\0-\x08\x0e-\x19]/g;
 const CHARSET_DECLARATION =
   /<\?xml[^>]{0,100}encoding\s*=\s*["']([\w.:-]{1,40})|<meta[^>]{0,200}charset\s*=\s*["']?([\w.:-]{1,40})/i;
 
-/** Random bytes have 8% of control characters. */
+/** True if more than 2% are control characters. Random bytes have 8%. */
 export const isBinary = (text: string): boolean =>
   (text.match(CONTROL_CHARACTERS)?.length ?? 0) * 50 > text.length;
 
@@ -51,10 +51,10 @@ export function decodePlainText(bytes: Uint8Array, isMarkup = false): string {
   const decoded = declared === '' ? null : decodeCharset(declared, buffer);
   if (decoded !== null) return decoded;
   let text = '';
-  for (let at = 0; at < buffer.length; ) {
-    const line = buffer.subarray(at, buffer.indexOf(0x0a, at) + 1 || buffer.length);
+  for (let offset = 0; offset < buffer.length; ) {
+    const line = buffer.subarray(offset, buffer.indexOf(0x0a, offset) + 1 || buffer.length);
     text += isUtf8(line) ? line.toString() : decodeWestern(line);
-    at += line.length;
+    offset += line.length;
   }
   return text;
 }
@@ -64,8 +64,8 @@ function decodeWestern(line: Buffer): string {
   const text = WINDOWS_1252.decode(line);
   return text.replace(
     /(?<![^\0-\x7f])[\xc2-\xf4][^\0-\x7f\xc0-\xff][^\0-\x7f]*/g,
-    (run: string, at: number) => {
-      const bytes = line.subarray(at, at + run.length);
+    (run: string, offset: number) => {
+      const bytes = line.subarray(offset, offset + run.length);
       // Programs that shorten a text by bytes may cut its last character.
       const completeBytes = bytes.subarray(
         0,
@@ -110,8 +110,8 @@ export function isMisdecoded(bytes: Uint8Array, text: string): boolean {
   if (isUtf8(bytes)) return false;
   let nonAscii = 0;
   let invalidCount = 0;
-  for (let at = 0; at < text.length; at += 1) {
-    const code = text.charCodeAt(at);
+  for (let offset = 0; offset < text.length; offset += 1) {
+    const code = text.charCodeAt(offset);
     if (code > 0x7f) nonAscii += 1;
     if (code === 0xfffd) invalidCount += 1;
   }

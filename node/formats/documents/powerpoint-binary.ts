@@ -58,22 +58,22 @@ export async function readPowerPointBinary(storage: Storage, context: ReaderCont
   let tableEnd = 0;
   const cells: TableCell[] = [];
   // A container's records follow its header, so one pass visits them all.
-  for (let at = 0; at + HEADER_BYTES <= stream.length; ) {
-    const flags = stream.readUInt16LE(at);
-    const type = stream.readUInt16LE(at + 2);
-    const end = at + HEADER_BYTES + stream.readUInt32LE(at + 4);
+  for (let offset = 0; offset + HEADER_BYTES <= stream.length; ) {
+    const flags = stream.readUInt16LE(offset);
+    const type = stream.readUInt16LE(offset + 2);
+    const end = offset + HEADER_BYTES + stream.readUInt32LE(offset + 4);
     if (end > stream.length) throw new UnreadableError('damaged');
-    const data = stream.subarray(at + HEADER_BYTES, end);
+    const data = stream.subarray(offset + HEADER_BYTES, end);
     if (type === MASTER) masterEnd = end;
     if (type === GROUP) groupEnd = end;
-    if (type === TERTIARY_PROPERTIES && readShapeProperties(stream.subarray(at)).has(TABLE_PROPERTIES))
+    if (type === TERTIARY_PROPERTIES && readShapeProperties(stream.subarray(offset)).has(TABLE_PROPERTIES))
       tableEnd = groupEnd;
     // The borders are shapes without a width or a height.
-    if (type === CHILD_ANCHOR && at < tableEnd && hasArea(data))
+    if (type === CHILD_ANCHOR && offset < tableEnd && hasArea(data))
       cells.push({ left: data.readInt32LE(0), top: data.readInt32LE(4), text: '' });
     if (type === WIDE_TEXT || type === NARROW_TEXT || type === STRING) {
       const text = `${data.toString(type === NARROW_TEXT ? 'latin1' : 'utf16le').replace(/[\r\v]/g, '\n')}\n`;
-      if (type === STRING || at < masterEnd) context.writeAuxiliary(text);
+      if (type === STRING || offset < masterEnd) context.writeAuxiliary(text);
       else if (cells.length > 0) cells.at(-1)!.text += text;
       else context.write(text);
     }
@@ -85,8 +85,8 @@ export async function readPowerPointBinary(storage: Storage, context: ReaderCont
       );
     // PowerPoint 2007 marks its table styles as a container, although they are a ZIP file.
     const isContainer = (flags & 0xf) === 0xf && data.toString('latin1', 0, 4) !== 'PK\x03\x04';
-    at = isContainer || type === TAG_DATA ? at + HEADER_BYTES : end;
-    if (cells.length > 0 && at >= tableEnd) writeTable(cells.splice(0), context);
+    offset = isContainer || type === TAG_DATA ? offset + HEADER_BYTES : end;
+    if (cells.length > 0 && offset >= tableEnd) writeTable(cells.splice(0), context);
   }
   await readShapeText(stream, context);
   readOfficeArt(readOleStream(storage, 'pictures'), context);

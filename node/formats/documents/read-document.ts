@@ -163,7 +163,7 @@ async function readMbox(bytes: Buffer, context: ReaderContext): Promise<void> {
     await context.readFile(message!);
 }
 
-/** For a picture of unknown dimensions: whether there is room for text in what is not decoded, which is all but `bitmap`. */
+/** For a picture of unknown dimensions: whether its undecoded part (everything but `bitmap`) is large enough to hold text. */
 function mayHideText(file: Buffer, bitmap: Buffer | null): boolean {
   const type = sniffMediaType(file);
   if (isPicture(type) && !DRAWING_TYPES.test(type)) return true;
@@ -207,7 +207,8 @@ class FileReaderContext implements ReaderContext {
 
   write(text: string): void {
     if (this.filesOnly) return;
-    for (let at = 0; at < text.length; at += 1) if (text.charCodeAt(at) > 0x20) this.#visibleCharacters += 1;
+    for (let offset = 0; offset < text.length; offset += 1)
+      if (text.charCodeAt(offset) > 0x20) this.#visibleCharacters += 1;
     this.writeAuxiliary(text);
   }
 
@@ -255,9 +256,12 @@ class FileReaderContext implements ReaderContext {
   /** A picture is an illustration if the document has enough text for it. */
   handOverPictures(): void {
     const large = new Set(this.#waitingPictures.filter(({ length }) => length >= LARGE_PICTURE_BYTES));
-    const plenty = Math.max(COVERING_NOTE_CHARACTERS, (large.size + this.#largePictures) * SCAN_CHARACTERS);
+    const charactersNeeded = Math.max(
+      COVERING_NOTE_CHARACTERS,
+      (large.size + this.#largePictures) * SCAN_CHARACTERS,
+    );
     for (const bytes of this.#waitingPictures.splice(0)) {
-      const isIllustration = this.#visibleCharacters >= (large.has(bytes) ? plenty : 1);
+      const isIllustration = this.#visibleCharacters >= (large.has(bytes) ? charactersNeeded : 1);
       this.#handOverPicture(bytes, isIllustration ? 'illustration' : 'attached');
     }
   }
@@ -324,11 +328,11 @@ class FileReaderContext implements ReaderContext {
     const text = this.#pending;
     this.#pending = '';
     if (BASE64_LINE.test(text)) this.#encoded += text;
-    for (let at = 0; at < text.length; ) {
-      const full = at + CHUNK_CHARACTERS;
+    for (let offset = 0; offset < text.length; ) {
+      const full = offset + CHUNK_CHARACTERS;
       const end = (text.codePointAt(full - 1) ?? 0) > 0xffff ? full + 1 : full;
-      this.#sink.text(text.slice(at, end));
-      at = end;
+      this.#sink.text(text.slice(offset, end));
+      offset = end;
     }
   }
 }

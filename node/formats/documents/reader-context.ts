@@ -57,7 +57,7 @@ export interface ReaderContext {
   write(text: string): void;
   /** Text that even a scan has, such as properties, page headers and the prompts of a template. */
   writeAuxiliary(text: string): void;
-  /** Records a recording, or a picture that cannot be extracted. A document with these and little text counts as a scan. */
+  /** Counts audio, video or a picture that cannot be extracted. A document with these and little text counts as a scan. */
   reportPicture(sizeBytes: number): void;
   /**
    * Whether a picture is worth extracting for `readPicture`. False if nothing will look at its pixels, as in a preview, or if

@@ -22,9 +22,9 @@ const EMBEDDED = 2;
 /** [MS-OLEDS] §2.2.5: a header with three strings, the first being the class, and then the data. A link has no data. */
 async function readObject(object: Buffer, context: ReaderContext): Promise<void> {
   if (object.readUInt32LE(4) !== EMBEDDED) return;
-  let at = 8;
-  for (let strings = 0; strings < 3; strings += 1) at += 4 + object.readUInt32LE(at);
-  const data = object.subarray(at + 4, at + 4 + object.readUInt32LE(at));
+  let offset = 8;
+  for (let strings = 0; strings < 3; strings += 1) offset += 4 + object.readUInt32LE(offset);
+  const data = object.subarray(offset + 4, offset + 4 + object.readUInt32LE(offset));
   if (object.toString('latin1', 12, 20) === 'Package\0') await readPackagedFile(data, context);
   else await context.readEmbedded(data);
 }

@@ -24,9 +24,9 @@ export function readShapeProperties(record: Buffer): Map<number, Buffer> {
   const entriesEnd = HEADER_BYTES + ENTRY_BYTES * (record.readUInt16LE(0) >> 4);
   if (end > record.length || entriesEnd > end) return properties;
   let dataStart = entriesEnd;
-  for (let at = HEADER_BYTES; at < entriesEnd; at += ENTRY_BYTES) {
-    const id = record.readUInt16LE(at);
-    const dataEnd = dataStart + (id & IS_COMPLEX ? record.readUInt32LE(at + 2) : 0);
+  for (let offset = HEADER_BYTES; offset < entriesEnd; offset += ENTRY_BYTES) {
+    const id = record.readUInt16LE(offset);
+    const dataEnd = dataStart + (id & IS_COMPLEX ? record.readUInt32LE(offset + 2) : 0);
     if (dataEnd > end) return new Map();
     properties.set(id & ID_MASK, record.subarray(dataStart, dataEnd));
     dataStart = dataEnd;

@@ -22,10 +22,10 @@ export async function readWordBinary(storage: Storage, context: ReaderContext): 
   const clx = table
     .subarray(document.readUInt32LE(CLX_POSITION))
     .subarray(0, document.readUInt32LE(CLX_SIZE));
-  let at = 0;
-  while (clx[at] === 1) at += 3 + clx.readUInt16LE(at + 1); // Formatting precedes the piece table.
-  const pieceTable = clx.subarray(at + 5);
-  const count = (clx.readUInt32LE(at + 1) - 4) / 12;
+  let offset = 0;
+  while (clx[offset] === 1) offset += 3 + clx.readUInt16LE(offset + 1); // Formatting precedes the piece table.
+  const pieceTable = clx.subarray(offset + 5);
+  const count = (clx.readUInt32LE(offset + 1) - 4) / 12;
   const data = readOleStream(storage, 'data');
   const writer = new WordTextWriter({ document, table, data }, context);
   for (let piece = 0; piece < count; piece += 1) {

@@ -40,11 +40,11 @@ const SPRM = {
 const OPERAND_BYTES = [1, 1, 2, 4, 2, 2, 0, 3];
 const EMPTY = Buffer.alloc(0);
 
-/** `at` is where the FIB has the structure's offset and size. */
-const readTableStructure = ({ document, table }: WordStreams, at: number): Buffer =>
-  table.subarray(document.readUInt32LE(at)).subarray(0, document.readUInt32LE(at + 4));
+/** `cursor` points to the structure's offset and size in the FIB (File Information Block). */
+const readTableStructure = ({ document, table }: WordStreams, cursor: number): Buffer =>
+  table.subarray(document.readUInt32LE(cursor)).subarray(0, document.readUInt32LE(cursor + 4));
 
-/** The interval that contains `offset`, among `count` whose limits begin `limits`, or -1. */
+/** `limits` begins with the 32-bit boundaries of `count` intervals. Returns the index of the one that contains `offset`, or -1. */
 function findInterval(limits: Buffer, count: number, offset: number): number {
   let low = 0;
   let high = count - 1;
@@ -73,12 +73,12 @@ function findFormatting(streams: WordStreams, kind: typeof PARAGRAPHS, offset: n
 
 function parseProperties(list: Buffer): Map<number, Buffer> {
   const properties = new Map<number, Buffer>();
-  for (let at = 0; at + 3 <= list.length; ) {
-    const sprm = list.readUInt16LE(at);
-    const highByte = sprm === SPRM.tableDefinition ? (list[at + 3] ?? 0) : 0;
-    const end = at + 2 + (OPERAND_BYTES[sprm >> 13] || 1 + list[at + 2]! + 256 * highByte);
-    if (end <= list.length) properties.set(sprm, list.subarray(at + 2, end));
-    at = end;
+  for (let cursor = 0; cursor + 3 <= list.length; ) {
+    const sprm = list.readUInt16LE(cursor);
+    const highByte = sprm === SPRM.tableDefinition ? (list[cursor + 3] ?? 0) : 0;
+    const end = cursor + 2 + (OPERAND_BYTES[sprm >> 13] || 1 + list[cursor + 2]! + 256 * highByte);
+    if (end <= list.length) properties.set(sprm, list.subarray(cursor + 2, end));
+    cursor = end;
   }
   return properties;
 }
@@ -114,11 +114,11 @@ export function readBookmarks(streams: WordStreams): Map<number, string> {
   const names = readTableStructure(streams, BOOKMARK_NAMES);
   const starts = readTableStructure(streams, BOOKMARK_STARTS);
   const bookmarks = new Map<number, string>();
-  for (let at = 6, index = 0; at + 2 <= names.length && 4 * index + 4 <= starts.length; index += 1) {
-    const end = at + 2 + 2 * names.readUInt16LE(at);
-    const name = names.toString('utf16le', at + 2, end);
+  for (let cursor = 6, index = 0; cursor + 2 <= names.length && 4 * index + 4 <= starts.length; index += 1) {
+    const end = cursor + 2 + 2 * names.readUInt16LE(cursor);
+    const name = names.toString('utf16le', cursor + 2, end);
     if (!name.startsWith('_')) bookmarks.set(starts.readUInt32LE(4 * index), name);
-    at = end;
+    cursor = end;
   }
   return bookmarks;
 }
@@ -140,15 +140,15 @@ export function readFormField(streams: WordStreams, offset: number): WordFormFie
   if (field.length < 10 || field.readInt32LE() !== -1) return null;
   const type = field[4]! & 3;
   const selected = (field[4]! >> 2) & 0x1f;
-  let at = 10;
+  let cursor = 10;
   function readNumber(): number {
-    at += 2;
-    return at <= field.length ? field.readUInt16LE(at - 2) : 0;
+    cursor += 2;
+    return cursor <= field.length ? field.readUInt16LE(cursor - 2) : 0;
   }
   function readString(terminatorBytes = 2): string {
     const sizeBytes = 2 * readNumber();
-    const text = field.toString('utf16le', at, at + sizeBytes);
-    at += sizeBytes + terminatorBytes;
+    const text = field.toString('utf16le', cursor, cursor + sizeBytes);
+    cursor += sizeBytes + terminatorBytes;
     return text;
   }
   const name = readString();

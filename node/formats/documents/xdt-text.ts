@@ -7,7 +7,7 @@ const CHARSET_FIELD = /^0109[12]06([1-4])/m;
 const HEAD_BYTES = 4_096;
 
 const DIN_66003 = new Map([...'[\\]{|}~'].map((character, index) => [character, 'ÄÖÜäöüß'[index]!]));
-/** From 0x80. What follows them draws boxes, apart from two letters. */
+/** Code page 437 from 0x80. Of the higher codes, which mostly draw boxes, only ß and µ are mapped. */
 const CP437_LETTERS = 'ÇüéâäàåçêëèïîìÄÅÉæÆôöòûùÿÖÜ¢£¥₧ƒáíóúñÑ';
 const CP437 = new Map([
   ...[...CP437_LETTERS].map((letter, index): [string, string] => [String.fromCharCode(0x80 + index), letter]),

@@ -54,7 +54,7 @@ export function createXmlParser(handler: XmlHandler): Parser {
 export function parseXml(bytes: Buffer, handler: XmlHandler): void {
   const parser = createXmlParser(handler);
   const decoder = new TextDecoder(detectTextEncoding(bytes) ?? 'utf-8');
-  for (let at = 0; at < bytes.length; at += CHUNK_BYTES)
-    parser.write(decoder.decode(bytes.subarray(at, at + CHUNK_BYTES), { stream: true }));
+  for (let offset = 0; offset < bytes.length; offset += CHUNK_BYTES)
+    parser.write(decoder.decode(bytes.subarray(offset, offset + CHUNK_BYTES), { stream: true }));
   parser.end();
 }

@@ -19,8 +19,8 @@ const CRC64_TABLE = Int32Array.from({ length: 512 }, (_, index) => {
 function crc64(bytes: Buffer): Buffer {
   let low = -1;
   let high = -1;
-  for (let at = 0; at < bytes.length; at += 1) {
-    const entry = 2 * ((low ^ bytes[at]!) & 0xff);
+  for (let offset = 0; offset < bytes.length; offset += 1) {
+    const entry = 2 * ((low ^ bytes[offset]!) & 0xff);
     low = ((low >>> 8) | (high << 24)) ^ CRC64_TABLE[entry]!;
     high = (high >>> 8) ^ CRC64_TABLE[entry + 1]!;
   }

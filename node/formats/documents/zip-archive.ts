@@ -88,8 +88,8 @@ export function listZipEntries(file: Buffer, context: ZipContext): Promise<ZipEn
 async function readEntries(zip: Buffer, context: ZipContext): Promise<ZipEntry[]> {
   const archive = await openZip(zip).catch(() => openZip(stripPadding(zip)));
   function hasNextEntry(): boolean {
-    const at = Number(archive.readEntryCursor);
-    return zip.toString('latin1', at, at + 4) === 'PK\x01\x02';
+    const position = Number(archive.readEntryCursor);
+    return zip.toString('latin1', position, position + 4) === 'PK\x01\x02';
   }
   // Other programs list the whole directory, whatever the end record counts.
   const declaredCount = archive.entryCount;

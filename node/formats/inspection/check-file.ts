@@ -70,9 +70,13 @@ const hidesFiles = (type: string, content: Uint8Array): boolean =>
 function usesZip64(bytes: Buffer): boolean {
   if (bytes.toString('latin1', 0, 2) !== 'PK') return false;
   for (const [signature, offsets] of ZIP64_FIELDS) {
-    for (let at = bytes.indexOf(signature); at !== -1; at = bytes.indexOf(signature, at + 1)) {
+    for (
+      let headerStart = bytes.indexOf(signature);
+      headerStart !== -1;
+      headerStart = bytes.indexOf(signature, headerStart + 1)
+    ) {
       const isEscaped = (offset: number): boolean =>
-        at + offset + 4 <= bytes.length && bytes.readUInt32LE(at + offset) === 0xffff_ffff;
+        headerStart + offset + 4 <= bytes.length && bytes.readUInt32LE(headerStart + offset) === 0xffff_ffff;
       if (offsets.some(isEscaped)) return true;
     }
   }

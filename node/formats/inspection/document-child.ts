@@ -144,7 +144,7 @@ export async function startChild({ program, prefix, memoryMb }: ChildOptions): P
   };
 }
 
-/** These limit the work that a sheet causes in this process. Tesseract accepts no longer side. */
+/** These limit the work that a sheet causes in this process. The side length is also Tesseract's maximum. */
 const SHEET_SIDE_MAX = 32_767;
 const SHEET_PHRASES_MAX = 50_000;
 

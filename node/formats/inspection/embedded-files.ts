@@ -19,7 +19,7 @@ export function extractEncodedFiles(source: string): SeparatedText {
   const files: SeparatedText['files'][number][] = [];
   const opening = /^begin(-base64)? +[0-7]{3,4} +(\S.*)\r?\n/gm;
   let text = '';
-  let at = 0;
+  let offset = 0;
   for (let match = opening.exec(source); match; match = opening.exec(source)) {
     const [, isBase64, name = ''] = match;
     const start = opening.lastIndex;
@@ -33,10 +33,10 @@ export function extractEncodedFiles(source: string): SeparatedText {
       ? Buffer.from(data, 'base64')
       : Buffer.concat([...decodeUuencode([Buffer.from(data)])]);
     files.push({ name, bytes });
-    text += source.slice(at, match.index);
-    at = closing.lastIndex;
+    text += source.slice(offset, match.index);
+    offset = closing.lastIndex;
   }
-  text += source.slice(at);
+  text += source.slice(offset);
   if (findFilesInText([Buffer.from(text)]).length > 0) return { text, files, unreadable: 'unsupported' };
   return { text, files, unreadable: /^-----BEGIN PGP MESSAGE-----/m.test(text) ? 'encrypted' : undefined };
 }

@@ -18,7 +18,7 @@ export interface PackedQuery {
   readonly keys: readonly CountKey[];
 }
 
-/** The default takes a hundred times as long. */
+/** Brotli's default quality takes a hundred times as long. */
 const QUALITY = 4;
 
 const packedQueries = new WeakMap<ContentQuery, PackedQuery>();

@@ -56,7 +56,7 @@ export function createPictureJudge(
       timeoutMs: DOCUMENT_MS_MAX,
       waitMs: Math.max(0, deadlineMs - performance.now()),
     });
-    // A cached result costs what it did at first, so that the cache cannot change a decision.
+    // A cached result is charged its original processor time, so that the cache cannot change a decision.
     usedCpuMs += response.cpuTimeMs;
     hasUsedOcr ||= response.picture?.recognised !== undefined;
     if (!isPage || response.picture) responses.set(key, response);

@@ -21,9 +21,9 @@ const ENTRY_CHARACTERS = 400;
 const CACHE_TTL_MS = 3_600_000;
 /** Per lane. */
 const PICTURES_QUEUED_MAX = 8;
-/** Per lane. A waiting message keeps its place in a worker, which has eight. */
+/** Per lane. A waiting message occupies one of a worker's eight slots. */
 const WAITING_MESSAGES_MAX = 3;
-/** For any further message. It is enough for a cached result, and for a logo without OCR. */
+/** How long a message waits if its lane is full. It is enough for a cached result, and for a logo without OCR. */
 const BRIEF_WAIT_MS = 100;
 const BUSY_MESSAGE = 'pictures are still being read';
 

@@ -12,7 +12,7 @@ import {
 import { UNREAD_LETTERS_MAX } from './picture-verdict.ts';
 import type { Recognise } from './tesseract.ts';
 
-/** With more, it is a poor scan, which a second attempt does not save. */
+/** A sheet with more doubtful phrases is a poor scan, for which a second attempt does not help. */
 const RETRIED_PHRASES_MAX = 24;
 // In line heights.
 const LETTER_WIDTH_MIN = 0.4;

@@ -17,7 +17,7 @@ import { preferForOomKill, readResidentMb, startCpuClock } from './process-usage
 const LANGUAGES = ['eng', 'deu', 'nld', 'fra'];
 /** One block of text, so that the rows of a table stay together. The sheet is never white on black. */
 const OPTIONS = ['--psm', '6', '--dpi', '300', '-c', 'tessedit_create_tsv=1', '-c', 'tessedit_do_invert=0'];
-/** It yields to mail, but still gets a tenth of a busy processor. */
+/** Tesseract runs at a lower priority than mail processing, but still gets a tenth of a busy processor. */
 const NICENESS = 10;
 const ELAPSED_MS_MAX = 300_000;
 const POLL_INTERVAL_MS = 50;

@@ -6,7 +6,7 @@ export interface Dimensions {
   readonly height: number;
 }
 
-/** The most that are decoded. A phone's photo has 12 million, and a page at 400 dpi 15.5 million. */
+/** Pictures with more pixels are not decoded. A phone's photo has 12 million, and a page at 400 dpi 15.5 million. */
 export const PIXELS_MAX = 16_000_000;
 
 export const PNM_HEADER = /^P(?:(4)\s+(\d+)\s+(\d+)|([56])\s+(\d+)\s+(\d+)\s+255)\s/;
@@ -41,9 +41,9 @@ function readHeader(bytes: Buffer): Dimensions | null {
 
 /** ITU-T T.81 §B.2.2: the frame header follows the segments with tables and metadata. */
 function readJpegHeader(bytes: Buffer): Dimensions | null {
-  for (let at = 2; bytes[at] === 0xff; at += 2 + bytes.readUInt16BE(at + 2))
-    if (bytes[at + 1]! >= 0xc0 && bytes[at + 1]! <= 0xc3)
-      return { width: bytes.readUInt16BE(at + 7), height: bytes.readUInt16BE(at + 5) };
+  for (let offset = 2; bytes[offset] === 0xff; offset += 2 + bytes.readUInt16BE(offset + 2))
+    if (bytes[offset + 1]! >= 0xc0 && bytes[offset + 1]! <= 0xc3)
+      return { width: bytes.readUInt16BE(offset + 7), height: bytes.readUInt16BE(offset + 5) };
   return null;
 }
 
@@ -58,13 +58,13 @@ function readWebpHeader(bytes: Buffer, chunk: string): Dimensions {
 
 /** TIFF 6.0 §2: the first directory. A size is a SHORT or a LONG. */
 function readTiffHeader(bytes: Buffer): Dimensions {
-  const read = (at: number, size: number): number =>
-    bytes[0] === 0x49 ? bytes.readUIntLE(at, size) : bytes.readUIntBE(at, size);
+  const read = (offset: number, size: number): number =>
+    bytes[0] === 0x49 ? bytes.readUIntLE(offset, size) : bytes.readUIntBE(offset, size);
   const directory = read(4, 4);
   const tags = new Map<number, number>();
   for (let entry = 0; entry < read(directory, 2); entry += 1) {
-    const at = directory + 2 + entry * 12;
-    tags.set(read(at, 2), read(at + 8, read(at + 2, 2) === TIFF.short ? 2 : 4));
+    const offset = directory + 2 + entry * 12;
+    tags.set(read(offset, 2), read(offset + 8, read(offset + 2, 2) === TIFF.short ? 2 : 4));
   }
   return { width: tags.get(TIFF.widthTag) ?? 0, height: tags.get(TIFF.heightTag) ?? 0 };
 }

@@ -20,6 +20,7 @@ export interface PictureExamination extends PictureFeatures {
 const BLOCK = 8;
 const PHOTO_SHARE_MIN = 0.15;
 const ROTATED_LETTERS_MIN = 40;
+/** An Exif orientation. */
 const ROTATED_CLOCKWISE = 6;
 
 /** Returns null if the picture cannot be decoded, or is too intricate to search for writing. */
@@ -76,8 +77,8 @@ function measureContinuousTone({ width, height, pixels }: GreyPicture, phrases: 
   for (let index = 0; index < hasWriting.length; index += 1) {
     if (hasWriting[index]) continue;
     const start = Math.floor(index / columns) * size * width + (index % columns) * size;
-    for (let at = 0; at < block.length; at += 1)
-      block[at] = pixels[start + Math.floor(at / BLOCK) * step * width + (at % BLOCK) * step]!;
+    for (let pixel = 0; pixel < block.length; pixel += 1)
+      block[pixel] = pixels[start + Math.floor(pixel / BLOCK) * step * width + (pixel % BLOCK) * step]!;
     if (hasContinuousTone(block)) tonedBlocks += 1;
   }
   return tonedBlocks / Math.max(1, hasWriting.length);
@@ -88,13 +89,16 @@ function hasContinuousTone(block: Uint8Array): boolean {
   const slopeX = (block[last]! - block[0]!) / last;
   const slopeY = (block[last * BLOCK]! - block[0]!) / last;
   const isGradient = block.every(
-    (shade, at) => Math.abs(shade - block[0]! - slopeX * (at % BLOCK) - slopeY * Math.floor(at / BLOCK)) <= 3,
+    (shade, pixel) =>
+      Math.abs(shade - block[0]! - slopeX * (pixel % BLOCK) - slopeY * Math.floor(pixel / BLOCK)) <= 3,
   );
   if (isGradient) return false;
   block.sort();
   const tolerance = (block.at(-1)! - block[0]!) / 24;
   const flatPixels = Math.floor(block.length * 0.4);
-  return !block.some((shade, at) => at >= flatPixels && shade - block[at - flatPixels]! <= tolerance);
+  return !block.some(
+    (shade, pixel) => pixel >= flatPixels && shade - block[pixel - flatPixels]! <= tolerance,
+  );
 }
 
 /** A PNG with an animation control chunk, or a GIF with a second graphic control extension. */

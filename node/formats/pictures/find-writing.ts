@@ -118,19 +118,19 @@ function markEdges({ width, height, pixels }: GreyPicture): Uint8Array {
   const peaks = new Uint8Array(columns * Math.ceil(height / TILE));
   for (let y = 0; y < height; y += 1) {
     const tileRow = Math.floor(y / TILE) * columns;
-    for (let x = 1, at = y * width + 1; x < width - 1; x += 1, at += 1) {
+    for (let x = 1, offset = y * width + 1; x < width - 1; x += 1, offset += 1) {
       const tile = tileRow + Math.floor(x / TILE);
-      peaks[tile] = Math.max(peaks[tile]!, Math.abs(pixels[at + 1]! - pixels[at - 1]!));
+      peaks[tile] = Math.max(peaks[tile]!, Math.abs(pixels[offset + 1]! - pixels[offset - 1]!));
     }
   }
   const edges = new Uint8Array(pixels.length);
   for (let y = 0; y < height; y += 1) {
     const tileRow = Math.floor(y / TILE) * columns;
-    for (let x = 1, at = y * width + 1; x < width - 1; x += 1, at += 1) {
-      const change = pixels[at + 1]! - pixels[at - 1]!;
+    for (let x = 1, offset = y * width + 1; x < width - 1; x += 1, offset += 1) {
+      const change = pixels[offset + 1]! - pixels[offset - 1]!;
       if (Math.abs(change) < EDGE_CONTRAST_MIN) continue;
       if (Math.abs(change) >= peaks[tileRow + Math.floor(x / TILE)]! * RINGING_SHARE)
-        edges[at] = change > 0 ? RISING : FALLING;
+        edges[offset] = change > 0 ? RISING : FALLING;
     }
   }
   return edges;
@@ -146,15 +146,15 @@ function traceStrokes(edges: Uint8Array, width: number): Box[] {
     if (direction === 0 || direction & TRACED) continue;
     const box = { left: width, top: Math.floor(start / width), right: 0, bottom: 0 };
     edges[start] = direction | TRACED;
-    for (let at: number | undefined = start; at !== undefined; at = stack.pop()) {
-      const y = Math.floor(at / width);
-      box.left = Math.min(box.left, at - y * width);
-      box.right = Math.max(box.right, at - y * width + 1);
+    for (let offset: number | undefined = start; offset !== undefined; offset = stack.pop()) {
+      const y = Math.floor(offset / width);
+      box.left = Math.min(box.left, offset - y * width);
+      box.right = Math.max(box.right, offset - y * width + 1);
       box.bottom = Math.max(box.bottom, y + 1);
       for (const step of steps) {
-        if (edges[at + step] !== direction) continue;
-        edges[at + step] = direction | TRACED;
-        stack.push(at + step);
+        if (edges[offset + step] !== direction) continue;
+        edges[offset + step] = direction | TRACED;
+        stack.push(offset + step);
       }
     }
     if (box.bottom - box.top >= HEIGHT_MIN) strokes.push(box);
@@ -221,9 +221,9 @@ function measurePhrase(picture: GreyPicture, edges: Uint8Array, box: Box): Phras
   const shades = new Uint32Array(256);
   const edgeCounts = new Uint32Array(Math.min(height, bottom + margin) - first);
   for (let row = 0; row < edgeCounts.length; row += 1) {
-    for (let at = (first + row) * width + left; at < (first + row) * width + right; at += 1) {
-      shades[pixels[at]!]! += 1;
-      if (edges[at] !== 0 && edges[at] !== edges[at - 1]) edgeCounts[row]! += 1;
+    for (let offset = (first + row) * width + left; offset < (first + row) * width + right; offset += 1) {
+      shades[pixels[offset]!]! += 1;
+      if (edges[offset] !== 0 && edges[offset] !== edges[offset - 1]) edgeCounts[row]! += 1;
     }
   }
   const total = edgeCounts.length * (right - left);
@@ -269,7 +269,8 @@ function findPaper({ width, height, pixels }: GreyPicture, { left, top, right, b
   const margin = bottom - top >= DISPLAY_HEIGHT_MIN ? 1 : 0;
   for (let y = Math.max(0, top - margin); y < Math.min(height, bottom + margin); y += 1) {
     const weight = y <= top || y >= bottom - 1 ? Math.ceil((bottom - top) / 4) : 1;
-    for (let at = y * width + left; at < y * width + right; at += 1) shades[pixels[at]!]! += weight;
+    for (let offset = y * width + left; offset < y * width + right; offset += 1)
+      shades[pixels[offset]!]! += weight;
     total += weight * (right - left);
   }
   return findPercentile(shades, total / 2);

@@ -44,7 +44,7 @@ function fromRgb({ width, height }: Dimensions, samples: Uint8Array, channels: n
 
 function fromRgba(size: Dimensions, samples: Uint8Array): GreyPicture {
   const alpha = new Uint8Array(samples.length / 4);
-  for (let at = 0; at < alpha.length; at += 1) alpha[at] = samples[at * 4 + 3]!;
+  for (let offset = 0; offset < alpha.length; offset += 1) alpha[offset] = samples[offset * 4 + 3]!;
   return flatten(fromRgb(size, samples, 4), alpha);
 }
 
@@ -53,14 +53,15 @@ function flatten(picture: GreyPicture, alpha: Uint8Array): GreyPicture {
   const { pixels } = picture;
   let outlineSum = 0;
   let outlineCount = 0;
-  for (let at = 1; at < pixels.length; at += 1) {
-    if (alpha[at]! < 128 || alpha[at - 1]! >= 128) continue;
-    outlineSum += pixels[at]!;
+  for (let offset = 1; offset < pixels.length; offset += 1) {
+    if (alpha[offset]! < 128 || alpha[offset - 1]! >= 128) continue;
+    outlineSum += pixels[offset]!;
     outlineCount += 1;
   }
   const background = outlineSum > LIGHT_OUTLINE * outlineCount ? 0 : 255;
-  for (let at = 0; at < pixels.length; at += 1)
-    if (alpha[at] !== 255) pixels[at] = (pixels[at]! * alpha[at]! + background * (255 - alpha[at]!)) / 255;
+  for (let offset = 0; offset < pixels.length; offset += 1)
+    if (alpha[offset] !== 255)
+      pixels[offset] = (pixels[offset]! * alpha[offset]! + background * (255 - alpha[offset]!)) / 255;
   return picture;
 }
 
@@ -118,9 +119,10 @@ function decodeBmp(bytes: Buffer, { width, height }: Dimensions): GreyPicture | 
   for (let y = 0; y < height; y += 1) {
     const row = start + (isTopDown ? y : height - 1 - y) * rowBytes;
     for (let x = 0; x < width; x += 1) {
-      let at = row + ((x * bits) >> 3);
-      if (bits <= 8) at = palette + 4 * ((bytes[at]! >> (8 - bits - ((x * bits) & 7))) & ((1 << bits) - 1));
-      pixels[y * width + x] = toGrey(bytes[at + 2]!, bytes[at + 1]!, bytes[at]!);
+      let offset = row + ((x * bits) >> 3);
+      if (bits <= 8)
+        offset = palette + 4 * ((bytes[offset]! >> (8 - bits - ((x * bits) & 7))) & ((1 << bits) - 1));
+      pixels[y * width + x] = toGrey(bytes[offset + 2]!, bytes[offset + 1]!, bytes[offset]!);
     }
   }
   return { width, height, pixels };

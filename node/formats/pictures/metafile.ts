@@ -73,9 +73,9 @@ export function readMetafileText(bytes: Buffer): string {
 }
 
 function* readEmfText(bytes: Buffer): Generator<TextRun> {
-  for (let at = 0; at + 8 <= bytes.length; ) {
-    const record = bytes.subarray(at, at + Math.max(8, bytes.readUInt32LE(at + 4)));
-    at += record.length;
+  for (let offset = 0; offset + 8 <= bytes.length; ) {
+    const record = bytes.subarray(offset, offset + Math.max(8, bytes.readUInt32LE(offset + 4)));
+    offset += record.length;
     if (record.readUInt32LE(0) !== EMR_EXTTEXTOUTW || record.length < 56) continue;
     if (record.readUInt32LE(52) & ETO_GLYPH_INDEX) continue;
     const start = record.readUInt32LE(48);
@@ -88,9 +88,9 @@ function* readEmfText(bytes: Buffer): Generator<TextRun> {
 function* readWmfText(bytes: Buffer): Generator<TextRun> {
   const header = WMF_HEADER.exec(bytes.toString('latin1', 0, 64));
   if (header === null) return;
-  for (let at = header[0].length; at + 6 <= bytes.length; ) {
-    const record = bytes.subarray(at, at + Math.max(6, 2 * bytes.readUInt32LE(at)));
-    at += record.length;
+  for (let offset = header[0].length; offset + 6 <= bytes.length; ) {
+    const record = bytes.subarray(offset, offset + Math.max(6, 2 * bytes.readUInt32LE(offset)));
+    offset += record.length;
     if (record.length < 14) continue;
     const type = record.readUInt16LE(4);
     if (type === META_TEXTOUT) {

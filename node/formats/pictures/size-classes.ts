@@ -9,7 +9,7 @@ const PAGE = { shortSideMin: 560, longSideMin: 780, bannerRatioMin: 1.85, banner
 /** The proportions of US Letter and of the A series. */
 const PAPER_RATIOS = [11 / 8.5, Math.SQRT2];
 const LOGO_PIXELS_MAX = 512 * 512;
-/** What may pass in a document without being decoded. A screenshot of a few rows is larger. */
+/** The largest picture that is accepted in a document without being decoded. A screenshot of a few rows is larger. */
 export const SMALL_LOGO_PIXELS_MAX = 300 * 100;
 /** A screenshot of a single row is wider. */
 const SMALL_LOGO_SIDE_MAX = 300;

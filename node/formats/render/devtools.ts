@@ -61,11 +61,11 @@ export class DevTools {
 
   #receive(chunk: Buffer): void {
     let rest = chunk;
-    for (let at = rest.indexOf(0); at >= 0; at = rest.indexOf(0)) {
-      const text = Buffer.concat([...this.#chunks, rest.subarray(0, at)]).toString('utf8');
+    for (let terminator = rest.indexOf(0); terminator >= 0; terminator = rest.indexOf(0)) {
+      const text = Buffer.concat([...this.#chunks, rest.subarray(0, terminator)]).toString('utf8');
       this.#chunks = [];
       this.#sizeBytes = 0;
-      rest = rest.subarray(at + 1);
+      rest = rest.subarray(terminator + 1);
       this.#dispatch(text);
     }
     if (rest.length > 0) this.#chunks.push(rest);

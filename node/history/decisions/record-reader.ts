@@ -14,7 +14,7 @@ const TIMEOUT_MS = 60_000; // Ten thousand messages take a few seconds.
 
 export type RecordReader = ReturnType<typeof createRecordReader>;
 
-/** Builds the error for a job that failed, in the terms of those who call the reader. */
+/** Builds the error for a failed job, so that the caller chooses its type and wording. */
 export type UnreadableRecordsError = (detail: string) => Error;
 
 export function createRecordReader(
@@ -30,7 +30,7 @@ export function createRecordReader(
     workerData: { decisions, historyCopies, decisionsPublicKey, keysDecisionsSocket } satisfies ReadLayout,
     onRequest: rejectUnknownMethod,
   });
-  const lock = new Lock(); // Each may need a lot of memory.
+  const lock = new Lock(); // One job at a time, since each may need a lot of memory.
   return {
     /** Rejects with `unreadableRecordsError` if the records cannot be read now. */
     async run<Name extends keyof RecordJobs>(name: Name, params: Request<RecordJobs[Name]>) {

@@ -127,8 +127,8 @@ const serialiseSorted = (plan: RecipientPlan): string =>
 const OPTIONAL_STEP = /^step\.(?:rule$|released|conversationHidesSubject$)/;
 
 /**
- * The order of the steps may change between versions. The earliest recorded English text instead of codes, which only their
- * trace can be compared with.
+ * The order of the steps may change between versions. The earliest versions recorded English text instead of codes, which can
+ * only be compared with the trace.
  */
 function areReproduced(recorded: readonly Reason[], replayed: readonly Reason[]): boolean {
   if (recorded.some((step) => typeof step === 'string')) return true;

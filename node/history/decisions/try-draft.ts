@@ -63,8 +63,7 @@ export interface UnknownRecipient {
   /**
    * The missing fact: a header field name; an address that the draft forwards to; `*` if the draft uses keywords newer
    * than the record; `*people` if no directory lookup was made because no rule needed one; `*tls` likewise for a
-   * domain's TLS policy; or `*content` for a search
-   * of the content that was not made.
+   * domain's TLS policy; or `*content` for a search of the content that was not made.
    */
   readonly asked: string;
 }

@@ -34,7 +34,7 @@ type ListedFile = z.infer<typeof fileSchema>;
 
 interface Listing {
   readonly closed: readonly ListedFile[];
-  /** Of `closed`. */
+  /** The hash of `closed`. */
   readonly digest: string;
   readonly growing: readonly ListedFile[];
 }

@@ -209,7 +209,7 @@ export class HistoryReplicator {
     local.updateCopy(origin, { cursors, version, mark, isComplete, isFinal });
   }
 
-  /** Unlike the origin, a copy can be incomplete, and older than what an interrupted transfer has already brought. */
+  /** Prepares to pull from another copy, which may be incomplete, or older than the data from an interrupted transfer. */
   #prepareForCopy({ origin, gateway, version, isComplete }: Holding): void {
     const { local } = this.#ports;
     const before = local.getCopy(origin);

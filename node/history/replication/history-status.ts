@@ -85,7 +85,7 @@ export function describeHistory({ gateways, histories }: HistorySurvey): History
   return { isRedundant, isUpToDate: isRedundant && histories.every(isPlaced), rows };
 }
 
-/** The names of those whose history lacks a second copy although a running gateway could hold it. */
+/** The names of the gateways whose history lacks a second copy although a running gateway could hold it. */
 export function listUncopied(survey: HistorySurvey): string[] {
   if (survey.gateways.filter(({ inventory }) => inventory !== null).length < 2) return [];
   const names = describeHistory(survey)

@@ -64,7 +64,7 @@ export type CopyState = z.infer<typeof copyStateSchema>;
 
 /** Several polls, on a gateway that is busy. */
 const FOLLOWING_MS = 30_000;
-/** A data folder that goes back by less than this may not be noticed. */
+/** A rollback of the data folder by less than this time may not be noticed. */
 const MARK_INTERVAL_MS = MINUTE_MS;
 
 export interface LocalHistoryPorts {

@@ -68,7 +68,7 @@ export function openReplication(deps: ReplicationDeps) {
     return bavail * bsize >= 2 * settings.receive.freeBytesMin;
   }
 
-  /** A trace may have reached its origin's index after an erasure, so the source cannot vouch for it. */
+  /** A trace may have reached its origin's index after an erasure, so received rows are scrubbed here too. */
   function admitTraces(rows: Row[], expiredBeforeMs: number): Row[] {
     const retained = rows.filter((row) => !isExpiredRow(row, expiredBeforeMs));
     const erasures = retained.length === 0 ? [] : models.erasures.all().flatMap(({ erased }) => erased ?? []);

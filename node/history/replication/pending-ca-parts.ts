@@ -77,7 +77,7 @@ export function createPendingCaParts(ports: PendingCaPorts): { cas: ListPart; si
       schema: inactiveCertificateSchema,
       read: (inactiveCertificates) => readInactiveCertificates({ inactiveCertificates }),
       format: formatInactiveCertificates,
-      // One that is in the log must not be activated again after an operator has deleted it.
+      // Drops a certificate that is already in the event log, so that it is not activated again if an operator deletes it.
       prune: (entry) =>
         isObsolete(entry, models.erasures, nowMs()) || models.certificates.get(entry.sha256) !== null
           ? null

@@ -11,7 +11,7 @@ export function chooseHolders(
   available: readonly SurveyedGateway[],
 ): readonly SurveyedGateway[] {
   if (owner === null) return available;
-  if (owner.isOutdated) return []; // It pushes its traces itself.
+  if (owner.isOutdated) return []; // An outdated release pushes its traces to the others itself.
   const rank = ({ node }: SurveyedGateway): string => hash('sha256', `${origin} ${node}`);
   const candidates = available
     .filter((gateway) => gateway !== owner)

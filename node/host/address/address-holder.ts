@@ -3,7 +3,7 @@
  * health level (docs/development/adr/0024-the-service-address.md).
  *
  * A gateway takes the addresses only from one with a worse health level, because the holder outranks its equals. VRRP waits
- * three advertisements before it does so, which is all the damping that a failed check gets.
+ * three advertisements before a takeover. There is no other delay after a failed check.
  */
 
 import { join } from 'node:path';
@@ -27,6 +27,7 @@ const RETRY_MS = 3000;
 /** A keepalived that has run for this long is no longer reported as failing. */
 const STABLE_AFTER_MS = 5000;
 
+/** Any `ready` gateway outranks a `degraded` one, which outranks a `not-ready` one. Within a level, the holder wins. */
 export function vrrpPriority(
   healthLevel: Exclude<HealthLevel, 'down'>,
   isHolder: boolean,

@@ -5,7 +5,7 @@ import type { StartMonitor } from './start-monitor.ts';
 import { followProgress } from './start-progress.ts';
 import type { FailedStart } from './supervisor-client.ts';
 
-/** Many times the interval of the progress reports, each of which renews it. */
+/** Each progress report extends systemd's start timeout by this much, which is many times the interval between reports. */
 const EXTEND_TIMEOUT_USEC = 150_000_000;
 
 export async function awaitStartUp(

@@ -16,7 +16,7 @@ import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { readJsonFile, readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 
-const TOUCH_INTERVAL_MS = 10_000; // A crash is dated this much early at most. An idle gateway writes nothing else.
+const TOUCH_INTERVAL_MS = 10_000; // The recorded time of a crash is at most this much too early. An idle gateway writes nothing else.
 const START_MS_MAX = 60_000; // After this, only the supervisor knows whether a start is still making progress.
 const ENTRIES_MAX = 100; // `web` reads them every second.
 
@@ -113,7 +113,7 @@ export function openDowntimeLog({ layout, log }: Pick<ProcessContext, 'layout' |
     }
   }
 
-  // A new gateway has no record, and neither has one that was just upgraded. Neither has crashed.
+  // A missing record means a new or just upgraded gateway, not a crash.
   if (previous === null && !isDamaged(layout)) begin('stop', '', 0);
   else {
     const lastRunningMs = Math.min(Math.round(lstatSync(layout.downtimeLog).mtimeMs), Date.now());

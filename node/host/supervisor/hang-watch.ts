@@ -4,7 +4,7 @@ import { isSilent } from '#node/platform/ipc/heartbeat.ts';
 import { type ProgressWatch, watchProgress } from '#node/platform/runtime/progress.ts';
 
 const CHECK_INTERVAL_MS = 10_000;
-/** A restart would only begin a long computation again, so it must have become implausibly long. */
+/** A restart would only repeat a long computation, so a busy process counts as hung only after an implausibly long time. */
 const CPU_MS_MAX = 30 * MINUTE_MS;
 
 /** Returns a function that stops watching. */

@@ -161,7 +161,7 @@ export async function serveRestarts(
     }
   }
 
-  /** Null in the same case as `restore`. */
+  /** Returns to the settings in effect without changing the file. Null if they may no longer be used, as for `restore`. */
   function revert(): Settings | null {
     try {
       supervisor.useSettings(settingsInEffect);

@@ -2,7 +2,7 @@
  * Lets `web` ask the supervisor to restart a process or to apply a changed `sealgate.yaml`.
  *
  * The socket's token is in `run/`, which sandboxed processes cannot read. Calls never reject. Without a supervisor, the
- * result is `units`, with instructions for the operator. `web` itself is restarted last, just after the response;
+ * result is `unsupervised`, with instructions for the operator. `web` itself is restarted last, just after the response;
  * `lastRestart` reports the outcome.
  */
 import type { Layout } from '#node/platform/config/layout.ts';

@@ -190,7 +190,7 @@ function processFolderPermissions(layout: Layout): FolderPermissions[] {
     ),
     { path: layout.webmail, write: ['webmail'] },
     { path: layout.webmailSessions, write: ['webmail'], skipBackup: true },
-    // `web` pairs a built-in server, and the supervisor needs the port of demo mode's.
+    // `web` pairs a built-in server, and the supervisor needs the port of the demo mode server.
     {
       path: dirname(layout.webmailPairingOffer),
       write: ['webmail'],

@@ -28,7 +28,7 @@ export const describeObstacle = (problem: UpgradeObstacle): string =>
 /** Exchanged between gateways of different versions, so fields may only be added. */
 export const gatewayFactsSchema = z.object({
   version: z.string(),
-  /** Why the gateway is unhealthy. Empty if all processes are up, the log is complete, and it votes if it is a voter. */
+  /** Why the gateway is unhealthy. Empty if all processes are up, the log is complete and, for a voter, its vote is active. */
   unwell: z.string(),
   acceptsMail: z.boolean(),
   /** An operator has drained it or changed its run level. */

@@ -10,7 +10,7 @@ import {
 } from '#domain/cluster/upgrade.ts';
 import { runUpgradeStep, type StepOutcome, type StepPorts } from './upgrade-steps.ts';
 
-/** A process that keeps crashing is still up at some polls. */
+/** How long a step must keep succeeding before it is recorded, since a process in a crash loop is still up at some polls. */
 const STABLE_AFTER_MS: Partial<Record<UpgradeStep, number>> = { check: 5000 };
 const CAUSE_CHARS_MAX = 2000;
 

@@ -1,5 +1,5 @@
 /**
- * The names and the signature under which a user last wrote to an external user, for the invitations, reminders and codes
+ * The display names and signing options of a user's last message to an external user, for the invitations, reminders and codes
  * that follow. They are kept in memory only; without them, those emails use the user's record and the rule set.
  */
 import { addressKey } from '#domain/formats/address/address.ts';

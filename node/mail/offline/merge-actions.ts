@@ -53,7 +53,7 @@ export const actionMergeRule: MergeRule = {
   },
 
   async findConflict([source], log) {
-    if (source.kind === 'PdfNoticeSent') return null; // Its request stands for it.
+    if (source.kind === 'PdfNoticeSent') return null; // Any conflict is reported for the request that caused it.
     const event = await withoutErasedAddresses(source, log);
     const position = await findPosition(event, log);
     if (position === undefined) return null;

@@ -90,7 +90,7 @@ async function mergePair(source: NewEvent, conflicts: Conflicts, log: MergeLog):
       return [superseded, ...(await requestConflictNotice(source, supersededAt, log))];
     }
     case 'PdfPasswordVoided':
-      if (conflicts.password) return []; // The password that it meant has been replaced.
+      if (conflicts.password) return []; // The voided password has already been replaced.
       return replayCommand(log, pdfPairDecider, source, { type: 'VoidPdfPassword', by: event.by, at });
     case 'PdfLanguageSet':
       return replayCommand(log, pdfPairDecider, source, {

@@ -26,8 +26,8 @@ export interface MergeRule {
   /** For changes that anyone can cause: the fraction of the journal beyond which they are refused. */
   journalShare?(change: Change): number | undefined;
   /**
-   * The events to append instead, which keep the ids of those they stand for. The stream of the change's first event
-   * must not move between this call and the append.
+   * The events to append instead, which keep the ids of those they replace. The stream of the change's first event
+   * must not change between this call and the append.
    */
   merge(change: Change, log: MergeLog): Promise<readonly NewEvent[]>;
   /** Runs after the append, and again whenever the merge is repeated. */

@@ -130,7 +130,7 @@ async function mergeOpening(ports: WebmailMergePorts, change: Change, log: Merge
   const history = log.offlineEvents(source.stream).slice(0, BATCH_EVENTS_MAX - 1); // Any more follow one by one.
   const closedAt = await findConcurrentClosure(ports, opened.address, log);
   if (closedAt === null || hasKind(history, 'WebmailAccountClosed')) return [...history];
-  // With the same time, so that both accounts are reopened together.
+  // Use the time of the operator's closure, so that both accounts are reopened together.
   const closed = { type: 'WebmailAccountClosed', by: 'operator', at: closedAt } as const;
   const meta = log.createMeta(change, 'an operator closed the account of this address');
   return [...history, toNewEvent(webmailAccountDecider, source.stream, closed, meta, 0)];

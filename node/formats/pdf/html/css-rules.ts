@@ -36,11 +36,11 @@ export class StyleSheet {
 
   constructor(sheet: string) {
     const text = sheet.replace(/\/\*[\s\S]*?(?:\*\/|$)|<!--|-->/g, '');
-    let at = 0;
-    while (at < text.length && this.#count < RULES_MAX) {
-      const open = text.indexOf('{', at);
+    let offset = 0;
+    while (offset < text.length && this.#count < RULES_MAX) {
+      const open = text.indexOf('{', offset);
       if (open === -1) break;
-      const prelude = text.slice(at, open).trim();
+      const prelude = text.slice(offset, open).trim();
       const end =
         prelude.startsWith('@') && !/^@(?:font-face|page)/i.test(prelude)
           ? findBlockEnd(text, open)
@@ -49,7 +49,7 @@ export class StyleSheet {
       // `@import …;` may precede a selector.
       const selectors = prelude.slice(prelude.lastIndexOf(';') + 1);
       if (!selectors.trim().startsWith('@')) this.#add(selectors, text.slice(open + 1, stop - 1));
-      at = stop;
+      offset = stop;
     }
   }
 

@@ -61,8 +61,8 @@ export function parseHtml(html: string, handler: HtmlHandler): void {
     },
     { decodeEntities: true },
   );
-  for (let at = 0; at < html.length && !handler.isTruncated; at += CHUNK_CHARS)
-    parser.write(html.slice(at, at + CHUNK_CHARS));
+  for (let offset = 0; offset < html.length && !handler.isTruncated; offset += CHUNK_CHARS)
+    parser.write(html.slice(offset, offset + CHUNK_CHARS));
   if (!handler.isTruncated) parser.end();
 }
 

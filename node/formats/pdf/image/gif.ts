@@ -24,29 +24,29 @@ export function readGif(octets: Buffer): PdfImage | null {
 
 function readFirstFrame(octets: Buffer): PdfImage | null {
   const flags = octets.readUInt8(10);
-  let at = 13;
+  let cursor = 13;
   let colours: Buffer | null = null;
   if (flags & HAS_COLOUR_TABLE) {
     const sizeBytes = 3 << ((flags & 7) + 1);
-    colours = octets.subarray(at, at + sizeBytes);
-    at += sizeBytes;
+    colours = octets.subarray(cursor, cursor + sizeBytes);
+    cursor += sizeBytes;
   }
   let transparentIndex = -1;
   while (true) {
-    const block = octets.readUInt8(at);
+    const block = octets.readUInt8(cursor);
     if (block === EXTENSION_INTRODUCER) {
-      if (octets.readUInt8(at + 1) === GRAPHIC_CONTROL_LABEL && octets.readUInt8(at + 3) & 1)
-        transparentIndex = octets.readUInt8(at + 6);
-      at = skipSubBlocks(octets, at + 2);
-    } else if (block === IMAGE_SEPARATOR) return readFrame(octets, at, colours, transparentIndex);
+      if (octets.readUInt8(cursor + 1) === GRAPHIC_CONTROL_LABEL && octets.readUInt8(cursor + 3) & 1)
+        transparentIndex = octets.readUInt8(cursor + 6);
+      cursor = skipSubBlocks(octets, cursor + 2);
+    } else if (block === IMAGE_SEPARATOR) return readFrame(octets, cursor, colours, transparentIndex);
     else return null;
   }
 }
 
 function skipSubBlocks(octets: Buffer, start: number): number {
-  let at = start;
-  while (octets.readUInt8(at) > 0) at += 1 + octets.readUInt8(at);
-  return at + 1;
+  let cursor = start;
+  while (octets.readUInt8(cursor) > 0) cursor += 1 + octets.readUInt8(cursor);
+  return cursor + 1;
 }
 
 function readFrame(
@@ -58,18 +58,18 @@ function readFrame(
   const width = octets.readUInt16LE(start + 5);
   const height = octets.readUInt16LE(start + 7);
   const flags = octets.readUInt8(start + 9);
-  let at = start + 10;
+  let cursor = start + 10;
   let colours = globalColours;
   if (flags & HAS_COLOUR_TABLE) {
     const sizeBytes = 3 << ((flags & 7) + 1);
-    colours = octets.subarray(at, at + sizeBytes);
-    at += sizeBytes;
+    colours = octets.subarray(cursor, cursor + sizeBytes);
+    cursor += sizeBytes;
   }
   if (colours === null || !isDrawable(width, height) || width * height > PIXELS_MAX) return null;
-  const codeBits = octets.readUInt8(at);
-  const end = skipSubBlocks(octets, at + 1);
+  const codeBits = octets.readUInt8(cursor);
+  const end = skipSubBlocks(octets, cursor + 1);
   const data: Buffer[] = [];
-  for (let i = at + 1; i < end - 1; i += 1 + octets[i]!)
+  for (let i = cursor + 1; i < end - 1; i += 1 + octets[i]!)
     data.push(octets.subarray(i + 1, i + 1 + octets[i]!));
   const pixels = decodeLzw(Buffer.concat(data), codeBits, width * height);
   if (pixels === null) return null;
@@ -119,16 +119,16 @@ function decodeLzw(data: Buffer, codeBits: number, count: number): Uint8Array | 
       if (code === clear + 1) return written === count ? out : null;
       if (code > next || (code === next && previous === -1)) return null;
       let depth = 0;
-      let at = code;
+      let cursor = code;
       if (code === next) {
         stack[depth++] = first;
-        at = previous;
+        cursor = previous;
       }
-      while (at > clear && depth < CODES_MAX - 1) {
-        stack[depth++] = suffix[at]!;
-        at = prefix[at]!;
+      while (cursor > clear && depth < CODES_MAX - 1) {
+        stack[depth++] = suffix[cursor]!;
+        cursor = prefix[cursor]!;
       }
-      first = at;
+      first = cursor;
       stack[depth++] = first;
       while (depth > 0 && written < count) out[written++] = stack[--depth]!;
       if (previous !== -1 && next < CODES_MAX) {

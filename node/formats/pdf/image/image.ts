@@ -41,8 +41,10 @@ export function readExifOrientation(segment: Buffer): Orientation {
   if (segment.toString('latin1', 0, HEADER.length) !== HEADER) return 1;
   const tiff = segment.subarray(HEADER.length);
   const isLittleEndian = tiff.toString('latin1', 0, 2) === 'II';
-  const readUint16 = (at: number): number => (isLittleEndian ? tiff.readUInt16LE(at) : tiff.readUInt16BE(at));
-  const readUint32 = (at: number): number => (isLittleEndian ? tiff.readUInt32LE(at) : tiff.readUInt32BE(at));
+  const readUint16 = (offset: number): number =>
+    isLittleEndian ? tiff.readUInt16LE(offset) : tiff.readUInt16BE(offset);
+  const readUint32 = (offset: number): number =>
+    isLittleEndian ? tiff.readUInt32LE(offset) : tiff.readUInt32BE(offset);
   if (tiff.length < 8) return 1;
   const directory = readUint32(4);
   if (directory + 2 > tiff.length) return 1;

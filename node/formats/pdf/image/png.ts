@@ -83,10 +83,10 @@ function readChunks(octets: Buffer): PngChunks | null {
   let palette: Buffer | null = null;
   let transparency: Buffer | null = null;
   const data: Buffer[] = [];
-  for (let at = 8; at + 12 <= octets.length; ) {
-    const sizeBytes = octets.readUInt32BE(at);
-    const kind = octets.toString('latin1', at + 4, at + 8);
-    const body = octets.subarray(at + 8, at + 8 + sizeBytes);
+  for (let offset = 8; offset + 12 <= octets.length; ) {
+    const sizeBytes = octets.readUInt32BE(offset);
+    const kind = octets.toString('latin1', offset + 4, offset + 8);
+    const body = octets.subarray(offset + 8, offset + 8 + sizeBytes);
     if (body.length < sizeBytes) break;
     if (kind === 'IHDR' && sizeBytes === 13) {
       type = body[9]!;
@@ -96,7 +96,7 @@ function readChunks(octets: Buffer): PngChunks | null {
     else if (kind === 'tRNS') transparency = body;
     else if (kind === 'IDAT') data.push(body);
     else if (kind === 'IEND') break;
-    at += 12 + sizeBytes;
+    offset += 12 + sizeBytes;
   }
   return header === null ? null : { header, type, palette, transparency, data: Buffer.concat(data) };
 }
@@ -220,15 +220,15 @@ function decodeSamples(raw: Buffer, header: PngHeader): Uint8Array {
   const { bits, channels, width } = header;
   const out = new Uint8Array(width * header.height * channels);
   const distance = Math.max(1, (bits * channels) >> 3);
-  let at = 0;
+  let offset = 0;
   for (const pass of interlacePasses(header)) {
     if (pass.width === 0) continue;
     const lineBytes = Math.ceil((pass.width * bits * channels) / 8);
     let previousLine = new Uint8Array(lineBytes);
     for (let row = 0; row < pass.height; row += 1) {
-      const line = Uint8Array.from(raw.subarray(at + 1, at + 1 + lineBytes));
-      undoFilter(raw[at]!, line, previousLine, distance);
-      at += 1 + lineBytes;
+      const line = Uint8Array.from(raw.subarray(offset + 1, offset + 1 + lineBytes));
+      undoFilter(raw[offset]!, line, previousLine, distance);
+      offset += 1 + lineBytes;
       previousLine = line;
       const start = (pass.y + row * pass.dy) * width + pass.x;
       for (let column = 0; column < pass.width; column += 1) {

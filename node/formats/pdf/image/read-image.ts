@@ -27,40 +27,41 @@ const COLOUR_SPACES: Readonly<Record<number, string>> = { 1: 'DeviceGray', 3: 'D
  * read. Returns null if a PDF reader could not draw it.
  */
 function readJpeg(octets: Buffer): PdfImage | null {
-  let at = 2;
+  let offset = 2;
   let orientation: Orientation = 1;
   let isInverted = false; // Adobe writes CMYK inverted.
-  while (at + 9 < octets.length) {
-    if (octets[at] !== 0xff) return null;
-    const marker = octets[at + 1]!;
+  while (offset + 9 < octets.length) {
+    if (octets[offset] !== 0xff) return null;
+    const marker = octets[offset + 1]!;
     if (marker === 0xff) {
-      at += 1;
+      offset += 1;
       continue;
     }
-    const sizeBytes = octets.readUInt16BE(at + 2);
-    if (marker === 0xee && octets.toString('latin1', at + 4, at + 9) === 'Adobe') isInverted = true;
+    const sizeBytes = octets.readUInt16BE(offset + 2);
+    if (marker === 0xee && octets.toString('latin1', offset + 4, offset + 9) === 'Adobe') isInverted = true;
     if (marker === 0xe1 && orientation === 1)
-      orientation = readExifOrientation(octets.subarray(at + 4, at + 2 + sizeBytes));
+      orientation = readExifOrientation(octets.subarray(offset + 4, offset + 2 + sizeBytes));
     // Baseline, extended and progressive frames. No reader supports lossless or arithmetic coding.
-    if (marker >= 0xc0 && marker <= 0xc2) return readJpegFrame(octets, at + 4, isInverted, orientation);
+    if (marker >= 0xc0 && marker <= 0xc2) return readJpegFrame(octets, offset + 4, isInverted, orientation);
     const isScanOrEnd = marker === 0xda || marker === 0xd9;
     const isUnsupportedFrame = marker > 0xc2 && marker <= 0xcf && marker !== 0xc4 && marker !== 0xcc;
     if (isScanOrEnd || isUnsupportedFrame) return null;
-    at += 2 + Math.max(2, sizeBytes);
+    offset += 2 + Math.max(2, sizeBytes);
   }
   return null;
 }
 
 function readJpegFrame(
   octets: Buffer,
-  at: number,
+  offset: number,
   isInverted: boolean,
   orientation: Orientation,
 ): PdfImage | null {
-  const height = octets.readUInt16BE(at + 1);
-  const width = octets.readUInt16BE(at + 3);
-  const colour = COLOUR_SPACES[octets[at + 5] ?? 0];
-  if (octets[at] !== 8 || colour === undefined || !isDrawable(width, height, JPEG_PIXELS_MAX)) return null;
+  const height = octets.readUInt16BE(offset + 1);
+  const width = octets.readUInt16BE(offset + 3);
+  const colour = COLOUR_SPACES[octets[offset + 5] ?? 0];
+  if (octets[offset] !== 8 || colour === undefined || !isDrawable(width, height, JPEG_PIXELS_MAX))
+    return null;
   const isCmyk = colour === 'DeviceCMYK';
   const [displayWidth, displayHeight] = isTransposed(orientation) ? [height, width] : [width, height];
   return {

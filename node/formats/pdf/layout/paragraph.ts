@@ -130,18 +130,18 @@ function createRunSplitter(
   let index = 0;
   return (start, end) => {
     const parts: Part[] = [];
-    let at = start;
-    while (at < end) {
-      while ((starts[index + 1] ?? Number.POSITIVE_INFINITY) <= at) index += 1;
+    let from = start;
+    while (from < end) {
+      while ((starts[index + 1] ?? Number.POSITIVE_INFINITY) <= from) index += 1;
       const inline = inlines[index]!;
-      const level = levels?.[at] ?? base;
+      const level = levels?.[from] ?? base;
       let to = Math.min(end, starts[index + 1] ?? end);
       if (levels !== null) {
-        for (let i = at + 1; i < to; i += 1) if (levels[i] !== level) to = i;
+        for (let i = from + 1; i < to; i += 1) if (levels[i] !== level) to = i;
       }
       if (inline.kind === 'image') parts.push({ ...inline, level });
-      else parts.push(...shapeText(typefaces, text.slice(at, to), inline.style, level));
-      at = to;
+      else parts.push(...shapeText(typefaces, text.slice(from, to), inline.style, level));
+      from = to;
     }
     return parts;
   };

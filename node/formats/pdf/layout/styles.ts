@@ -30,7 +30,7 @@ export const LINE_HEIGHT = 1.4;
 /** `#rrggbb`; black for anything else. */
 export function parseTemplateColour(hex: string): Colour {
   if (!/^#[0-9a-f]{6}$/i.test(hex)) return [0, 0, 0];
-  const part = (at: number) => Number.parseInt(hex.slice(at, at + 2), 16) / 255;
+  const part = (offset: number) => Number.parseInt(hex.slice(offset, offset + 2), 16) / 255;
   return [part(1), part(3), part(5)];
 }
 

@@ -374,10 +374,10 @@ function paintPart(painter: Painter, cell: PlacedCell, from: number, to: number,
       bottom: cell.bottom <= to ? border.bottom : null,
     };
     painter.artifact(() => {
-      const at = y + top - from;
+      const partY = y + top - from;
       if (cell.background !== null)
-        painter.rectangle(x + cell.x, at, cell.width, bottom - top, cell.background);
-      painter.border(x + cell.x, at, cell.width, bottom - top, edges);
+        painter.rectangle(x + cell.x, partY, cell.width, bottom - top, cell.background);
+      painter.border(x + cell.x, partY, cell.width, bottom - top, edges);
     });
   }
   const { padding, border } = cell.inner;

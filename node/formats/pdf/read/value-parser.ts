@@ -16,9 +16,9 @@ export class PdfValueParser {
   readonly text: string;
   position: number;
 
-  constructor(text: string, at: number) {
+  constructor(text: string, position: number) {
     this.text = text;
-    this.position = at;
+    this.position = position;
   }
 
   readValue(depth = 0): ImportedValue {

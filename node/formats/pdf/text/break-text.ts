@@ -14,6 +14,7 @@ export interface UnbreakableRange {
   readonly endsLine: boolean;
 }
 
+/** Text that needs neither the East Asian rules nor a dictionary. */
 const SIMPLE = /^[\u0000-\u0e00\u2010-\u2027]*$/;
 const SIMPLE_RANGE =
   /(?:[^ \t\n\u200b]*?(?:[\p{L}\p{N}][-\u2010/](?=\p{L})|[\u2013\u2014](?=\S))|[^ \t\n\u200b]+)|/uy;
@@ -23,39 +24,40 @@ const EAST_ASIAN =
 const NOT_AT_START =
   /[!%),.:;?\]}¢°·’†‡›℃∶、。〃〆〕〗〞﹚﹜！＂％＇），．：；？！］｝～々〻ぁぃぅぇぉっゃゅょゎゕゖァィゥェォッャュョヮヵヶー」』】〉》]|\u200d|\ufe0f|\p{M}|[\u{1f3fb}-\u{1f3ff}]/u;
 const NOT_AT_END = /[$(£¥[{‘“〈《「『【〔〖〝﹗﹙﹛＄（．［｛￡￥\u200d]/u;
+/** Thai, Lao, Burmese and Khmer. */
 const NO_SPACES = /[\u0e00-\u0eff\u1000-\u109f\u1780-\u17ff]/;
 let wordSegmenter: Intl.Segmenter | null = null;
 
 export function* unbreakableRanges(text: string): Generator<UnbreakableRange> {
   const isSimple = SIMPLE.test(text);
-  let at = 0;
-  while (at < text.length) {
-    const textEnd = isSimple ? findSimpleEnd(text, at) : findMixedEnd(text, at);
+  let start = 0;
+  while (start < text.length) {
+    const textEnd = isSimple ? findSimpleEnd(text, start) : findMixedEnd(text, start);
     SPACES.lastIndex = textEnd;
     const spacesEnd = textEnd + (SPACES.exec(text)?.[0].length ?? 0);
     const endsLine = text[spacesEnd] === '\n';
     const end = endsLine ? spacesEnd + 1 : spacesEnd;
-    yield { start: at, textEnd, end, endsLine };
-    at = end;
+    yield { start, textEnd, end, endsLine };
+    start = end;
   }
 }
 
-function findSimpleEnd(text: string, at: number): number {
-  SIMPLE_RANGE.lastIndex = at;
-  return at + (SIMPLE_RANGE.exec(text)?.[0].length ?? 0);
+function findSimpleEnd(text: string, start: number): number {
+  SIMPLE_RANGE.lastIndex = start;
+  return start + (SIMPLE_RANGE.exec(text)?.[0].length ?? 0);
 }
 
 const isSpace = (c: string): boolean =>
   c === '\n' || /[ \t\u200b\u1680\u2000-\u2006\u2008-\u200a\u205f\u3000]/.test(c);
 
-function findMixedEnd(text: string, at: number): number {
+function findMixedEnd(text: string, start: number): number {
   let before = '';
-  let i = at;
+  let i = start;
   while (i < text.length) {
     const c = String.fromCodePoint(text.codePointAt(i)!);
     if (isSpace(c)) return i;
     if (before !== '' && mayBreak(before, c)) return i;
-    if (NO_SPACES.test(c)) return i > at ? i : findDictionaryWordEnd(text, at);
+    if (NO_SPACES.test(c)) return i > start ? i : findDictionaryWordEnd(text, start);
     before = c;
     i += c.length;
   }
@@ -69,14 +71,14 @@ function mayBreak(before: string, after: string): boolean {
 }
 
 /** The end of the first word in a script without spaces. */
-function findDictionaryWordEnd(text: string, at: number): number {
-  let end = at;
+function findDictionaryWordEnd(text: string, start: number): number {
+  let end = start;
   while (end < text.length && NO_SPACES.test(text[end]!)) end += 1;
   wordSegmenter ??= new Intl.Segmenter('th', { granularity: 'word' });
-  const run = text.slice(at, end);
+  const run = text.slice(start, end);
   const first = wordSegmenter.segment(run)[Symbol.iterator]().next();
   let length = first.done === true ? run.length : first.value.segment.length;
   // Combining and trailing marks stay with their word.
-  while (at + length < end && /[\p{M}\u0e2f\u0e46]/u.test(text[at + length]!)) length += 1;
-  return at + length;
+  while (start + length < end && /[\p{M}\u0e2f\u0e46]/u.test(text[start + length]!)) length += 1;
+  return start + length;
 }

@@ -87,7 +87,10 @@ export class DocumentFont {
 
   #boundingBox(): number[] {
     const head = this.face.tables.getRequired('head');
-    return [36, 38, 40, 42].map((at) => Math.round((head.readInt16BE(at) * 1000) / this.face.unitsPerEm));
+    // The offsets of xMin, yMin, xMax and yMax.
+    return [36, 38, 40, 42].map((offset) =>
+      Math.round((head.readInt16BE(offset) * 1000) / this.face.unitsPerEm),
+    );
   }
 
   /** §9.7.4.2: two octets per code. */

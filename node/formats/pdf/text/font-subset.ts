@@ -22,10 +22,10 @@ export class FontTables {
   constructor(font: Buffer) {
     const count = font.readUInt16BE(4);
     for (let i = 0; i < count; i += 1) {
-      const at = 12 + i * 16;
-      const offset = font.readUInt32BE(at + 8);
-      const tag = font.toString('latin1', at, at + 4);
-      this.#tables.set(tag, font.subarray(offset, offset + font.readUInt32BE(at + 12)));
+      const recordStart = 12 + i * 16;
+      const offset = font.readUInt32BE(recordStart + 8);
+      const tag = font.toString('latin1', recordStart, recordStart + 4);
+      this.#tables.set(tag, font.subarray(offset, offset + font.readUInt32BE(recordStart + 12)));
     }
   }
 
@@ -84,15 +84,15 @@ function withComponents(readOutline: (glyph: number) => Buffer, used: Iterable<n
   for (const glyph of includedGlyphs) {
     const outline = readOutline(glyph);
     if (outline.length === 0 || outline.readInt16BE(0) >= 0) continue;
-    let at = 10;
+    let recordStart = 10;
     let flags: number;
     do {
-      flags = outline.readUInt16BE(at);
-      includedGlyphs.add(outline.readUInt16BE(at + 2)); // Iterating a Set also visits the entries added meanwhile.
-      at += 4 + (flags & ARGS_ARE_WORDS ? 4 : 2);
-      if (flags & SCALE) at += 2;
-      else if (flags & TWO_SCALES) at += 4;
-      else if (flags & TWO_BY_TWO) at += 8;
+      flags = outline.readUInt16BE(recordStart);
+      includedGlyphs.add(outline.readUInt16BE(recordStart + 2)); // Iterating a Set also visits the entries added meanwhile.
+      recordStart += 4 + (flags & ARGS_ARE_WORDS ? 4 : 2);
+      if (flags & SCALE) recordStart += 2;
+      else if (flags & TWO_SCALES) recordStart += 4;
+      else if (flags & TWO_BY_TWO) recordStart += 8;
     } while (flags & MORE_COMPONENTS);
   }
   return includedGlyphs;

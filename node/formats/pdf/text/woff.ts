@@ -15,12 +15,16 @@ export function unpackWoff(woff: Buffer): Buffer {
   if (woff.readUInt32BE(0) !== 0x774f4646) throw new Error('not a WOFF file');
   const count = woff.readUInt16BE(12);
   const tables: { tag: number; checksum: number; body: Buffer }[] = [];
-  for (let at = HEADER_BYTES; at < HEADER_BYTES + count * ENTRY_BYTES; at += ENTRY_BYTES) {
-    const offset = woff.readUInt32BE(at + 4);
-    const packed = woff.subarray(offset, offset + woff.readUInt32BE(at + 8));
-    const sizeBytes = woff.readUInt32BE(at + 12);
+  for (
+    let entryStart = HEADER_BYTES;
+    entryStart < HEADER_BYTES + count * ENTRY_BYTES;
+    entryStart += ENTRY_BYTES
+  ) {
+    const offset = woff.readUInt32BE(entryStart + 4);
+    const packed = woff.subarray(offset, offset + woff.readUInt32BE(entryStart + 8));
+    const sizeBytes = woff.readUInt32BE(entryStart + 12);
     const body = packed.length < sizeBytes ? inflateSync(packed) : packed;
-    tables.push({ tag: woff.readUInt32BE(at), checksum: woff.readUInt32BE(at + 16), body });
+    tables.push({ tag: woff.readUInt32BE(entryStart), checksum: woff.readUInt32BE(entryStart + 16), body });
   }
   return writeTables(woff.readUInt32BE(4), tables);
 }
@@ -40,11 +44,11 @@ export function writeTables(
   const chunks: Buffer[] = [head];
   let offset = head.length;
   tables.forEach(({ tag, checksum, body }, i) => {
-    const at = SFNT_HEADER_BYTES + i * SFNT_ENTRY_BYTES;
-    head.writeUInt32BE(tag, at);
-    head.writeUInt32BE(checksum, at + 4);
-    head.writeUInt32BE(offset, at + 8);
-    head.writeUInt32BE(body.length, at + 12);
+    const entryStart = SFNT_HEADER_BYTES + i * SFNT_ENTRY_BYTES;
+    head.writeUInt32BE(tag, entryStart);
+    head.writeUInt32BE(checksum, entryStart + 4);
+    head.writeUInt32BE(offset, entryStart + 8);
+    head.writeUInt32BE(body.length, entryStart + 12);
     const padding = -body.length & 3;
     chunks.push(body, Buffer.alloc(padding));
     offset += body.length + padding;

@@ -166,17 +166,17 @@ export class PdfFile {
     const rowBytes = 1 + OFFSET_BYTES + INDEX_BYTES;
     const table = Buffer.alloc(this.#xrefEntries.length * rowBytes);
     this.#xrefEntries.forEach((entry, number) => {
-      const at = number * rowBytes;
+      const rowStart = number * rowBytes;
       if (entry === undefined) {
         if (number > 0) throw new Error(`object ${number} was reserved and never written`);
-        table.writeUIntBE(0xffff, at + 1 + OFFSET_BYTES, INDEX_BYTES);
+        table.writeUIntBE(0xffff, rowStart + 1 + OFFSET_BYTES, INDEX_BYTES);
       } else if ('offset' in entry) {
-        table[at] = 1;
-        table.writeUIntBE(entry.offset, at + 1, OFFSET_BYTES);
+        table[rowStart] = 1;
+        table.writeUIntBE(entry.offset, rowStart + 1, OFFSET_BYTES);
       } else {
-        table[at] = 2;
-        table.writeUIntBE(entry.stream, at + 1, OFFSET_BYTES);
-        table.writeUIntBE(entry.index, at + 1 + OFFSET_BYTES, INDEX_BYTES);
+        table[rowStart] = 2;
+        table.writeUIntBE(entry.stream, rowStart + 1, OFFSET_BYTES);
+        table.writeUIntBE(entry.index, rowStart + 1 + OFFSET_BYTES, INDEX_BYTES);
       }
     });
     return table;

@@ -29,7 +29,8 @@ export interface MessageSummary {
   readonly direction: MessageDirection | null;
   /**
    * How an inbound message arrived, or how any other was sent. For an outbound message only the copies for
-   * external addresses count; for an inbound one, those that left unencrypted count too. Empty if nothing was sent. TLS counts only as a rule's method.
+   * external addresses count; for an inbound one, those that left unencrypted count too. Empty if nothing was sent.
+   * TLS counts only as a rule's method.
    */
   readonly encryption: readonly EncryptionShare[];
 }

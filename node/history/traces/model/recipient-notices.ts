@@ -59,7 +59,7 @@ const webmailOnlyAddresses = (copies: DecidedRecipient['copies']): string[] =>
 /** Finds the records of a message, other than those of its copies, by queue id or by recipient. */
 export type FindRecords = (...names: string[]) => SendRecord[];
 
-/** The decision names no invitations, and in the traces of earlier versions no notifications either. */
+/** Invitations are not listed in the decision, so they are found by recipient. So are notifications in traces of earlier versions. */
 function queuedNotices(decided: DecidedRecipient, find: FindRecords): NonNullable<typeof decided.notices> {
   const findEntries = (purpose: NoticeTrace['purpose'], to: string) =>
     [...new Set(find(to).map(({ queueId }) => queueId))].map((queueId) => ({ purpose, queueId, to }));

@@ -228,7 +228,7 @@ export function toMessageRow(trace: MessageTrace): MessageRow {
   };
 }
 
-/** A pending lookup and the last check quarantine a message whatever its rule says. */
+/** A message is quarantined regardless of its rule while a lookup is pending, or if it fails the final check of its protection. */
 export function mayBeDueToRule(why: string): boolean {
   const cause = parseQuarantineReason(why);
   return cause !== 'lookup-pending' && cause !== 'below-floor';

@@ -29,7 +29,7 @@ import type { TraceQuery, TraceResponse, TraceResponseSource } from './trace-que
 export interface LocalTraces extends RowStore {
   /** Counts only this gateway's own messages. */
   readonly flow: MailFlowCounters;
-  /** Their hours, for the copies. A replica stores them in its index, and hands them on with the traces. */
+  /** The hourly counts of `flow`, for replication. A replica stores them in its index, and serves them with the traces. */
   readonly flowRows: RowStore;
   handleQuery(query: TraceQuery): Promise<TraceResponse>;
   /** Removes erased addresses from the indexes, once the journals have been scrubbed. */

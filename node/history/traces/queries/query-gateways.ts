@@ -70,7 +70,7 @@ export function withHistoryCopies(
   };
 }
 
-/** Leaves out of any sum what a restored gateway has from its backup. */
+/** If the gateway was restored, counts from the copy start at the time of its backup, so that nothing is counted twice. */
 function toCopyQuery(
   query: Exclude<TraceQuery, { ask: 'find' | 'parts' }>,
   { origin, endedBy }: HistoryCopy,

@@ -62,13 +62,13 @@ async function countTerms(
   const prefix = `term!${field}!`;
   const counts: RuleHitCount[] = [];
   const end = `term!${field}"`; // `"` is the character after `!`.
-  let after = prefix;
+  let lowerBound = prefix;
   for (;;) {
-    const [first] = await store.keys({ gt: after, lt: end, limit: 1 }).all();
+    const [first] = await store.keys({ gt: lowerBound, lt: end, limit: 1 }).all();
     if (first === undefined) return counts;
     const term = first.slice(0, first.indexOf('\u0000'));
-    after = `${term}\u0001`;
-    const messages = await countKeys(store, `${term}\u0000${formatTimeKey(sinceMs)}`, after);
+    lowerBound = `${term}\u0001`;
+    const messages = await countKeys(store, `${term}\u0000${formatTimeKey(sinceMs)}`, lowerBound);
     if (messages === 0) continue;
     counts.push({ ...parseTerm(term.slice('term!'.length)), messages, isCapped: messages === MESSAGES_MAX });
   }

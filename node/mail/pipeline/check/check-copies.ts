@@ -133,7 +133,7 @@ function findCause(
   return undefined;
 }
 
-/** The order of protection ranks neither the ways to authenticate a server nor a message without its quotes. */
+/** The TLS level and the removal of quotes are compared separately, because the ranking of protections ignores both. */
 const isAsPlanned = (copy: Copy, planned: Copy): boolean =>
   minimumsOf(planned).every((minimum) => meetsMinimum(copy, minimum)) &&
   (copy.protection.encrypt !== 'tls' || copy.protection.tlsLevel === planned.protection.tlsLevel) &&

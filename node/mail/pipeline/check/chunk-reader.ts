@@ -26,13 +26,13 @@ export class ChunkReader {
     return Buffer.from(this.#take(sizeBytes), 'latin1');
   }
 
-  /** At least `sizeBytes` from the first byte on, or the whole message, wherever the reader stands. */
+  /** At least `sizeBytes` from the first byte on, or the whole message, regardless of the current position. */
   readFromStart(sizeBytes: number): Buffer {
     while (this.#pulledBytes < sizeBytes && this.#pull());
     return Buffer.concat(this.#pulled);
   }
 
-  /** The text before `marker`, which is skipped. Null if it does not come soon. */
+  /** The text before `marker`, which is skipped. Null if it is not found within the search limit. */
   readUntil(marker: string): string | null {
     let index = this.#unread.indexOf(marker);
     while (index === -1) {

@@ -33,7 +33,7 @@ export interface Original {
   readonly automatic: AutomaticMessage | undefined;
 }
 
-/** A header, with a reader that stands at the start of its body. */
+/** A header, with a reader positioned at the start of its body. */
 interface Part {
   readonly header: Header;
   readonly type: Parameterised;
@@ -55,7 +55,7 @@ const STRIPPED_START_BYTES = 256 * 1024;
 /** A Public-Key Encrypted Session Key packet, with which an encrypted message begins (RFC 9580 §4.2, §5.1). */
 const OPENPGP_SESSION_KEY_PACKET = 0xc1;
 
-/** `reader` stands at the start of the entry's bytes. */
+/** `reader` must be at the start of the entry's bytes. */
 export function inspectEntry(
   entry: OutgoingCopy,
   reader: ChunkReader,
@@ -81,7 +81,7 @@ const encrypted = (encrypt: Protection['encrypt'], hidesSubject: boolean): Inspe
   headers: hidesSubject ? 'hidden' : 'copied',
 });
 
-/** A version that does not know `tls` relies on REQUIRETLS. */
+/** REQUIRETLS must be set too, because a gateway version that does not know the `tls` field relies on it. */
 const isBoundToTls = ({ tls, envelope, ignoresTlsDemands }: QueueHeader): boolean =>
   tls !== undefined && envelope.requireTls && !ignoresTlsDemands;
 

@@ -198,7 +198,7 @@ function listDomainKeyCandidates(
   return [...listMissingKeys(message, getRuleSet)].filter(([address]) => mayUseDomainKey(address));
 }
 
-/** Restores the original bytes, so that an untouched message leaves unmodified, and lists the files that only they show. */
+/** Restores the original bytes, so that an untouched message leaves unmodified, and adds the files that appear only in the original. */
 function asReceived(
   classified: ClassifiedMail,
   { parsed, repaired, inspected }: MessageForms,

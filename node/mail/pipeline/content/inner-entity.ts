@@ -40,7 +40,7 @@ export function buildInnerEntity(
   };
 }
 
-/** A message at the MIME limits is sent without the element. */
+/** Adds the Legacy Display element (RFC 9788), unless the message would then exceed the MIME limits. */
 function withLegacyDisplay(message: MailContent): MailContent {
   const octets = addLegacyDisplay(message.octets, message.entity, newBoundary());
   return (octets && parseContent(octets)) ?? message;

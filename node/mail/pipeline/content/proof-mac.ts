@@ -1,4 +1,4 @@
-/** Authenticates what leaves `protect` and later decides about a proof of delivery. */
+/** Authenticates data that leaves `protect` and, when it comes back, determines whether a proof of delivery is issued. */
 
 import { createHmac } from 'node:crypto';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';

@@ -2,7 +2,7 @@
  * The Message-ID of an email with proofs of delivery. It identifies a mailbox's automatic forward of that email, which must not
  * cause another proof.
  *
- * Outsiders choose the IDs that our users' replies refer to. So the ID is authenticated, and expires in case one has seen it.
+ * Outsiders choose the IDs that our users' replies refer to. So the ID is authenticated, and expires in case an outsider has seen it.
  */
 
 import { timingSafeEqual } from 'node:crypto';

@@ -52,7 +52,7 @@ export function isTextFile(entity: MimeEntity): boolean {
   return !/^(?:msg|message|encrypted)\.(?:asc|pgp)$/i.test(name);
 }
 
-/** Scripts and webmail send the encrypted text of a message as a file, under a name that says no more than that. */
+/** Scripts and webmail send the encrypted text of a message as a file, under a generic name such as `msg.asc`. */
 export function isEncryptedMessageFile(content: MailContent): boolean {
   const name = getFileName(content.entity);
   if (!/^(?:msg|message|encrypted|noname|)(?:\.(?:asc|pgp|gpg))?$/i.test(name)) return false;
