@@ -309,7 +309,7 @@ function createRequestContext(deps: ApiDeps, caller: Caller | null, request: Fas
   };
 }
 
-/** Reports in headers, which leaves the response of each procedure as it is. */
+/** Reports the gateways that lack a change in response headers, so that each procedure's response body stays as it is. */
 function createChangeConfirmer(
   { watchChange }: ApiDeps,
   reply: FastifyReply,

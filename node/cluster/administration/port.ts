@@ -100,7 +100,7 @@ export interface RecoverRequest {
 export interface FoundingSettings {
   /** The values from the founder's `sealgate.yaml`. Null if it keeps them, and changes are not shared by default. */
   readonly moved: readonly SharedValue[] | null;
-  /** For the entries that have no value after that. */
+  /** Defaults for the entries that `moved` does not set. */
   readonly defaults: readonly SharedValue[];
 }
 

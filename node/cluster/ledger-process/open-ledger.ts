@@ -39,7 +39,8 @@ export async function openLedger(
   const file = readClusterFile(context.layout);
   if (!file) return openStandalone(context, identity, reopen);
   await discardFormation(context.layout);
-  const { openMember } = await import('#node/cluster/membership/member/open-member.ts'); // Loaded lazily, so that a standalone gateway spends no memory on the etcd client.
+  // Loaded lazily, so that a standalone gateway spends no memory on the etcd client.
+  const { openMember } = await import('#node/cluster/membership/member/open-member.ts');
   return openMember(context, identity, file, reopen);
 }
 
@@ -135,7 +136,8 @@ function createStandaloneAdministration(ports: FormClusterPorts, reopen: () => v
   };
   return {
     async formCluster(settings, meta) {
-      const { formCluster } = await import('#node/cluster/membership/member/form-cluster.ts'); // Loaded lazily, because it pulls in the etcd client.
+      // Loaded lazily, because it pulls in the etcd client.
+      const { formCluster } = await import('#node/cluster/membership/member/form-cluster.ts');
       try {
         await forming.run(() => formCluster(ports, settings, meta));
       } finally {

@@ -59,7 +59,7 @@ export const PERMISSIONS: readonly Permission[] = (Object.keys(AREA_ROLES) as Ar
     if (area === 'quarantined-content') return [{ name: VIEW_CONTENT_PERMISSION, area, role }];
     const viewPermission = { name: `see-${area}`, area, role: null };
     const changePermissions = role === null ? [] : [{ name: `change-${area}`, area, role }];
-    return area === 'ediscovery' ? changePermissions : [viewPermission, ...changePermissions]; // It has nothing to view.
+    return area === 'ediscovery' ? changePermissions : [viewPermission, ...changePermissions]; // eDiscovery has nothing to view.
   },
 );
 

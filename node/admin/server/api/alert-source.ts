@@ -15,7 +15,10 @@ export interface Alert {
   readonly code: string;
   /** `red`: mail has stopped or the event log is at risk. `amber`: that is about to happen, or an operator has to act. */
   readonly severity: 'red' | 'amber';
-  /** The parameters of the texts; never a secret. `day` is an ISO date, and `time` has the form `2026-03-02 08:15:00 UTC`. `name` distinguishes alerts with the same code. `context` selects a variant of the texts, such as `what_full`, as in i18next. */
+  /**
+   * The parameters of the texts; never a secret. `day` is an ISO date, and `time` has the form `2026-03-02 08:15:00 UTC`. `name`
+   * distinguishes alerts with the same code. `context` selects a variant of the texts, such as `what_full`, as in i18next.
+   */
   readonly facts: Readonly<Record<string, string | number>>;
   /** The problem and its remedy, in English. */
   readonly sentence: string;

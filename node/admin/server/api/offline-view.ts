@@ -37,7 +37,7 @@ export async function withOfflineChanges(deps: ServiceDeps): Promise<AccountMode
 }
 
 export interface AbsenceCheck {
-  /** Also allow for what an unreachable gateway may have made offline. Otherwise, a majority's event log is enough. */
+  /** Requires every gateway to be reachable, since any may have created entries offline. Otherwise, a quorum is sufficient. */
   readonly confirmAbsence?: boolean | undefined;
 }
 

@@ -31,7 +31,7 @@ export const ANONYMOUS_BODY_BYTES_MAX = 16 * 1024; // Enough for a sign-in.
 export const BODY_BYTES_MAX = 15 * 1024 * 1024; // A 10 MB file as base64, plus some overhead.
 export const REQUEST_TOO_LARGE = 'The file or other input is larger than 10 MB.';
 
-/** Returns the status and the reason with which to reject the request, or null if it may proceed. */
+/** Returns the HTTP status and the reason with which to reject the request, or null if it may proceed. */
 export async function findRejection(
   request: FastifyRequest,
   isSignedIn: () => Promise<boolean>,

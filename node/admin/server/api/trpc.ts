@@ -117,7 +117,7 @@ const withPastView = t.middleware(async ({ ctx, meta, next }) => {
   );
 });
 
-/** By maximum length. Each schema takes several kilobytes, and hundreds of fields have one. */
+/** A cache by maximum length, because each schema takes several kilobytes and hundreds of fields have one. */
 const singleLineStrings = new Map<number, z.ZodString>();
 
 /** Text that ends up in an event or a header: one line, without control characters. */
@@ -203,7 +203,7 @@ const withLogFormatKept = t.middleware(({ ctx, meta, next }) =>
   meta?.isMutation && ctx.keepsLogFormat ? runKeepingLogFormat(() => next()) : next(),
 );
 
-/** Signing in and dry runs are no changes, although the log may grow meanwhile. An anonymous caller must not learn about the cluster. */
+/** Signing in and dry runs do not count as changes, although the log may grow meanwhile. An anonymous caller must not learn about the cluster. */
 const withConfirmation = t.middleware(async ({ path, ctx, meta, getRawInput, next }) => {
   if (!ctx.confirmChange || meta?.access === 'public' || path === 'session.confirm') return next();
   const input = (await getRawInput().catch(() => null)) as { readonly dryRun?: unknown } | null | undefined;

@@ -16,7 +16,7 @@ const LAGGING_FOR_MS = 30_000;
 export interface UnconfirmedChange {
   /** The names of the gateways that have not confirmed it. Empty if all have, or if nothing was changed. */
   readonly gateways: readonly string[];
-  /** It deleted, bounced or held a message, of which those gateways may have a copy. */
+  /** The change deleted, bounced or held a message, of which those gateways may have a copy. */
   readonly stopsMessages: boolean;
 }
 
@@ -66,8 +66,8 @@ export function createChangeWatcher({ ledger, gateways, peerProxy }: Deps): Chan
 
   async function readRecorded(): Promise<Recorded | null> {
     if (gateways.isStandalone) return null;
-    const both = await orNull(Promise.all([ledger.head(), ledger.offline.status()]));
-    return both && { position: both[0].position, offlineChanges: both[1].changes };
+    const results = await orNull(Promise.all([ledger.head(), ledger.offline.status()]));
+    return results && { position: results[0].position, offlineChanges: results[1].changes };
   }
 
   async function listLacking(hasChange: (node: string) => Promise<boolean | null>): Promise<string[]> {

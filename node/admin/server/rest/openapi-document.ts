@@ -138,7 +138,7 @@ function extractComponents(name: string, schema: z.ZodType): Record<string, Sche
     $defs = {},
     ...root
   } = JSON.parse(text, (key, value: unknown) => {
-    // Few languages other than JavaScript know this class by name. It occurs only inside brackets.
+    // Few languages other than JavaScript support `\p{Cc}`. It occurs only inside brackets.
     if (key === 'pattern' && typeof value === 'string')
       return value.replaceAll('\\p{Cc}', CONTROL_CHARACTERS);
     if (key !== '$ref' || typeof value !== 'string') return value;

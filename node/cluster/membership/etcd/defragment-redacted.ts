@@ -1,6 +1,6 @@
 /**
  * Removes the originals of redacted events from the members' databases. Trimming only frees their pages, so each member
- * is defragmented once after the floor has passed a redaction. A member that is down is handled when it returns.
+ * is defragmented once after the log has been trimmed past a redaction. A member that is down is handled when it returns.
  */
 import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
 import type { Position } from '#consensus/event-log.ts';

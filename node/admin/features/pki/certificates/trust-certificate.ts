@@ -77,6 +77,6 @@ export async function trustPartnerKey(
   const certified = await certifyKey(publicKey, certifier, certification, actor.atMs);
   const key = { fingerprint, ...facts, publicKey: toBase64Url(certified) };
   const command = { type: 'ImportPartnerKey', origin: 'operator', ...key } as const;
-  // The step name is part of the stored request ID; this step records the certification.
+  // This step records the certification. Its name, `word`, is part of the stored request ID.
   await perform(deps, partnerKeyDecider, stream, command, metaForStep(actor, 'word'));
 }

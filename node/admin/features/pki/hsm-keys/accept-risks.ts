@@ -66,20 +66,20 @@ export function planAcceptance(
   const findKeys = (someTerms: readonly string[]): JudgedKey[] => selectJudgedKeys(models, judged, someTerms);
   const current = models.keyRisks.accepted;
   // The IDs of erased keys and of superseded records drop out.
-  const known = new Set(toIds(judged.keys));
-  if (decision === 'withdraw') for (const keyId of toIds(findKeys(terms))) known.delete(keyId);
-  const keyIds = current.keyIds.filter((keyId) => known.has(keyId));
-  const lostKeyIds = current.lostKeyIds.filter((keyId) => known.has(keyId));
+  const knownIds = new Set(toIds(judged.keys));
+  if (decision === 'withdraw') for (const keyId of toIds(findKeys(terms))) knownIds.delete(keyId);
+  const keyIds = current.keyIds.filter((keyId) => knownIds.has(keyId));
+  const lostKeyIds = current.lostKeyIds.filter((keyId) => knownIds.has(keyId));
   if (decision === 'withdraw')
     return { kinds: current.kinds.filter((kind) => !kinds.includes(kind)), keyIds, lostKeyIds };
   if (decision === 'lost') {
     const lost = requireAcceptableLosses(judged, findKeys(terms));
-    return requireFit({ kinds: current.kinds, keyIds, lostKeyIds: [...lostKeyIds, ...toIds(lost)] });
+    return requireWithinLimit({ kinds: current.kinds, keyIds, lostKeyIds: [...lostKeyIds, ...toIds(lost)] });
   }
   const otherTerms = terms.filter((term) => term !== 'all' && !kinds.some((kind) => kind === term));
   const named = findKeys(otherTerms).filter(({ holders }) => holders.length > 0);
   if (kinds.length === 0 && named.length === 0) throw new AdminRefusal('not-allowed', 'hsm.nothingToAccept');
-  return requireFit({
+  return requireWithinLimit({
     kinds: [...current.kinds, ...kinds],
     keyIds: [...keyIds, ...toIds(named)],
     lostKeyIds,
@@ -113,7 +113,7 @@ function requireAcceptableLosses({ useOf }: JudgedKeys, selected: readonly Judge
   return lost;
 }
 
-function requireFit(accepted: AcceptedKeyRisks): AcceptedKeyRisks {
+function requireWithinLimit(accepted: AcceptedKeyRisks): AcceptedKeyRisks {
   if (new Set(accepted.keyIds).size + new Set(accepted.lostKeyIds).size > ACCEPTED_KEYS_MAX)
     throw new AdminRefusal('not-allowed', 'hsm.tooManyAccepted', { limit: ACCEPTED_KEYS_MAX });
   return accepted;

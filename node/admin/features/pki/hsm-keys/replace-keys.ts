@@ -100,8 +100,14 @@ async function replaceKeys(deps: StepDeps, keyIds: readonly string[], actor: Act
   const requested = keyIds.map((keyId) => requireKey(deps.models, keyId).facts);
   const rows = new Map<string, KeyReplacementRow>();
   // Each round changes what the next must do: a new root brings new CAs, and a failure blocks what depends on it.
-  for (let open = keyIds; open.length > 0; open = open.filter((keyId) => !rows.has(keyId))) {
-    const planned = (await planReplacement(deps, open)).filter(({ facts }) => open.includes(facts.keyId));
+  for (
+    let remainingIds = keyIds;
+    remainingIds.length > 0;
+    remainingIds = remainingIds.filter((keyId) => !rows.has(keyId))
+  ) {
+    const planned = (await planReplacement(deps, remainingIds)).filter(({ facts }) =>
+      remainingIds.includes(facts.keyId),
+    );
     if (planned.length === 0) break;
     const results = await Promise.all(chooseRound(planned).map((group) => replaceGroup(deps, group, actor)));
     for (const row of results.flatMap((result) => result.rows)) rows.set(row.keyId, row);
@@ -113,13 +119,15 @@ async function replaceKeys(deps: StepDeps, keyIds: readonly string[], actor: Act
 
 type Group = [Replacement, ...Replacement[]];
 
-/** One issuer alone, or else one step for each user. */
+/** The replacements to run in parallel: those of a single issuer if one is planned, otherwise the next step of each user. */
 function chooseRound(planned: readonly Replacement[]): Group[] {
-  const groups = [...Map.groupBy(planned, ({ facts }) => ownerName(facts)).values()].map((ofOwner): Group => {
-    const [first, ...others] = ofOwner as Group;
-    const isShared = ['certificate', 'external-certificate', 'dkim'].includes(first.step.kind);
-    return [first, ...others.filter(({ step }) => isShared && step.kind === first.step.kind)];
-  });
+  const groups = [...Map.groupBy(planned, ({ facts }) => ownerName(facts)).values()].map(
+    (ownerReplacements): Group => {
+      const [first, ...others] = ownerReplacements as Group;
+      const isShared = ['certificate', 'external-certificate', 'dkim'].includes(first.step.kind);
+      return [first, ...others.filter(({ step }) => isShared && step.kind === first.step.kind)];
+    },
+  );
   const issuer = groups.find(([{ facts }]) => facts.owner.kind === 'authority');
   return issuer ? [issuer] : groups;
 }

@@ -139,7 +139,7 @@ function chooseStep(context: PlanContext, facts: KeyDetails, isLost: boolean): R
   const { keyId, owner, technology, usage } = facts;
   if (owner.kind === 'person') {
     const user = models.users.findDomain(owner.address) && models.users.findEnrolled(owner.address);
-    // An OpenPGP key is never just retired: that means that it has a successor with all its secrets.
+    // An OpenPGP key is never just retired, because `retired` implies a successor that has all its secrets.
     if (technology === 'openpgp') return { kind: 'openpgp' };
     return user ? chooseSmimeStep(context, facts, isLost) : { kind: 'retire' };
   }

@@ -101,7 +101,7 @@ async function replaceRootCa(deps: StepDeps, actor: Actor): Promise<StepResult> 
   return replaced(keyNote('newRoot'));
 }
 
-/** The certificates that the root has issued directly, which no revoked CA takes out of use. */
+/** The certificates that the root has issued directly. Revoking the issuing CAs does not invalidate them. */
 async function listIssuedByRoot(deps: StepDeps): Promise<string[]> {
   await awaitReadModels(deps);
   return [...deps.models.certificates.all()]
@@ -136,7 +136,7 @@ async function replaceDkimKeys(
   const affected = models.dkim
     .get(domain)
     .filter(({ keys }) => keys.some(({ keyId }) => keyIds.includes(keyId)));
-  // Keys that have never signed are revoked, because a domain can have only one set that waits.
+  // Keys that have never signed are revoked, because a domain can have only one key set awaiting activation.
   const unused = affected.find(({ status }) => status === 'new');
   if (unused) await dkim.revoke({ domain, name: unused.name }, metaForStep(actor, 'revoke'));
   const keySets = (await dkim.state()).domains.find((entry) => entry.domain === domain)?.keys ?? [];

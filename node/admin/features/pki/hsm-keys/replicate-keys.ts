@@ -27,9 +27,9 @@ export function createKeyReplicator(
   { ledger, keys, models, log }: ReplicatorDeps,
   nowMs: () => number,
 ): () => Promise<void> {
-  /** For each pair of a recipient's token and a key that has failed. */
+  /** When to retry a failed copy, by receiving gateway, token and key ID. */
   const backoffs = new Map<string, { readonly untilMs: number; readonly waitMs: number }>();
-  const lastProblems = new Map<string, string>();
+  const lastProblemByGateway = new Map<string, string>();
 
   /** A key that cannot be wrapped is retried rarely: only a token that got it another way changes the outcome. */
   function backOff(name: string, isPermanent: boolean): void {
@@ -55,12 +55,12 @@ export function createKeyReplicator(
       if (uri instanceof Error) {
         const isPermanent = errorCode(uri) !== 'unavailable';
         backOff(name, isPermanent);
-        if (wrappable && lastProblems.get(gateway) !== uri.message)
+        if (wrappable && lastProblemByGateway.get(gateway) !== uri.message)
           log.warn(
             { gateway, keyId, problem: uri.message },
             'an HSM key could not be copied to another gateway',
           );
-        if (wrappable) lastProblems.set(gateway, uri.message);
+        if (wrappable) lastProblemByGateway.set(gateway, uri.message);
         if (!isPermanent && ++failures === FAILURES_MAX) break;
         continue;
       }
@@ -79,7 +79,7 @@ export function createKeyReplicator(
         meta,
       );
       backoffs.delete(name);
-      lastProblems.delete(gateway);
+      lastProblemByGateway.delete(gateway);
       failures = 0;
       sent += 1;
     }
@@ -95,7 +95,7 @@ export function createKeyReplicator(
       self,
       members,
     );
-    // A key that is not wrappable as a whole may be in this token or in part, as after the renewal of an older OpenPGP key.
+    // A key that is not recorded as wrappable may still be wrappable in this token, or in part, like a renewed older OpenPGP key.
     const sendsAll = (await readKeyStoragePolicy({ ledger })).replicate === true;
     for (const { node, token } of recipients) await sendMissingKeys(self, node, token, sendsAll);
   };

@@ -135,7 +135,7 @@ function readJournal(path: string) {
   return header ? { header, files: rest.flatMap((line) => fileSchema.safeParse(line).data ?? []) } : null;
 }
 
-/** The journals as retention and erasure see them. */
+/** Lets the retention and erasure jobs delete journals. */
 export function importJournals({ web }: Pick<Layout, 'web'>) {
   const folder = join(web, 'imports');
   return {

@@ -20,7 +20,7 @@ import { IMPORT_CONTENTS, type ImportContent } from './imports-types.ts';
 
 const id = z.uuid();
 
-/** The procedure that the caller must also be allowed to call. Whoever sets a PDF password knows it. */
+/** The procedure that the caller must also be allowed to call. Setting a PDF password amounts to seeing it. */
 const REQUIRED_PROCEDURES: Readonly<Record<ImportContent, string>> = {
   keys: 'imports.start',
   'domain-keys': 'certificates.assign',

@@ -41,7 +41,7 @@ function toCsv(entries: readonly JobEntry[]): Buffer {
   return Buffer.from(CSV_BOM + [header, ...rows].map(csvLine).join(''));
 }
 
-const UPLOAD_BYTES_MAX = 64 * 1024 * 1024; // 15,000 PKCS#12 files.
+const UPLOAD_BYTES_MAX = 64 * 1024 * 1024; // Enough for 15,000 PKCS#12 files.
 const JOBS_MAX = 4; // Keeps the latest reports. One job runs at a time and the others wait.
 const ENTRIES_PER_BATCH = 500;
 const IDLE_MS = 10 * MINUTE_MS; // An upload idle for this long is abandoned and must not leave private keys in memory.
@@ -84,7 +84,7 @@ export function importsService(deps: ServiceDeps) {
   const frozenUploads = new Map<string, { readonly bytes: number; readonly sha256: string }>();
   const importLock = new Lock();
 
-  /** A report may name someone who has since been erased. */
+  /** First drops the jobs that finished before an erasure, since their reports may name the erased user. */
   const findJob = (id: string): Job | undefined => {
     const erasures = deps.models.erasures.all();
     for (const [key, { doneAtMs = Infinity }] of jobs)

@@ -31,7 +31,7 @@ type Columns = Record<keyof typeof HEADINGS, number>;
 /** For a table without a heading. -1 marks a missing column. */
 const DEFAULT_COLUMNS: Columns = { recipient: 0, password: 1, sender: -1, organisation: -1 };
 
-const TABLE_BYTES_MAX = 10 * 1024 * 1024; // 200,000 recipients.
+const TABLE_BYTES_MAX = 10 * 1024 * 1024; // Enough for 200,000 recipients.
 
 export function parsePdfPasswordTable(bytes: Uint8Array): PasswordRow[] {
   if (bytes.length > TABLE_BYTES_MAX) throw new AdminRefusal('malformed', 'imports.tableTooLarge');

@@ -17,7 +17,7 @@ import {
 import { type DecryptedEntry, decryptEntry, passwordEncodings } from './zip-cipher.ts';
 
 const FILE_BYTES_MAX = 10 * 1024 * 1024; // The same limit as for a single imported file.
-const TOTAL_BYTES_MAX = 256 * 1024 * 1024; // 50,000 PKCS#12 files.
+const TOTAL_BYTES_MAX = 256 * 1024 * 1024; // Enough for 50,000 PKCS#12 files.
 const FILES_MAX = 50_000;
 const DEPTH_MAX = 2; // Allows a ZIP that contains one ZIP per department.
 

@@ -1,6 +1,6 @@
 /**
- * Judges from the event log whether each HSM key survives the loss of a gateway. Alerts, the drill, the lists of keys and
- * CAs, and the warnings before a removal all rest on this.
+ * Determines from the event log whether each HSM key survives the loss of a gateway. Alerts, the drill, the lists of keys and
+ * CAs, and the warnings before a removal all use this.
  */
 import type { Instant } from '#domain/kernel/decider.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
@@ -49,7 +49,7 @@ export interface JudgedKeys {
 
 export type AvailabilityDeps = ServiceDeps & { readonly cluster: Pick<ClusterClient, 'view'> };
 
-/** Needs no majority. The members come from the read models, so that they match the keys while a gateway catches up. */
+/** Works without a quorum. The members come from the read models, so that they match the keys while a gateway catches up. */
 export async function loadJudgedKeys(deps: AvailabilityDeps): Promise<JudgedKeys> {
   const { members } = deps.models.gateways;
   const gateways =
@@ -78,7 +78,7 @@ export function judgeKeys(models: ReadModels, gateways: readonly GatewayName[], 
   const isNew = ({ facts, since }: OwnKey): boolean =>
     isWithin(NEW_KEY_MS, facts.secret ? keyRisks.lastMovedAt : since);
 
-  function judge(key: OwnKey, holderCount: number): KeyAvailability {
+  function getAvailability(key: OwnKey, holderCount: number): KeyAvailability {
     if (holderCount > 1 || (holderCount === 1 && gateways.length === 1)) return 'available';
     if (useOf(key) === 'none') return 'unused';
     if (holderCount === 0) return acceptedLosses.has(key.facts.keyId) ? 'loss-accepted' : 'lost';
@@ -91,7 +91,7 @@ export function judgeKeys(models: ReadModels, gateways: readonly GatewayName[], 
     const { resident } = key.facts;
     if (!resident || isSuperseded(key)) continue;
     const holders = gateways.filter(({ node }) => Object.hasOwn(resident, node));
-    keys.push({ key, holders, availability: judge(key, holders.length) });
+    keys.push({ key, holders, availability: getAvailability(key, holders.length) });
   }
   const newGateways = gateways.filter(({ node }) => isWithin(NEW_GATEWAY_MS, keyRisks.findJoinTime(node)));
   return { gateways, newGateways, keys, useOf };

@@ -31,7 +31,7 @@ export interface KeyRisk extends KeyGroup {
 
 export interface KeyRiskSummary {
   readonly risks: readonly KeyRisk[];
-  /** The number of keys that are too new to judge. */
+  /** The number of keys that are too new to have reached the other gateways. */
   readonly pending: number;
   /** Puts future keys at risk. Only gateways with an HSM report it. */
   readonly missingTrust?: readonly MissingTrust[];
@@ -68,13 +68,14 @@ function toRisk(judged: JudgedKeys, keys: readonly JudgedKey[]): KeyRisk {
   const first = keys[0]!;
   const holding = judged.gateways.filter((gateway) => keys.some(({ holders }) => holders.includes(gateway)));
   const lacking = judged.gateways.filter((gateway) => keys.some(({ holders }) => !holders.includes(gateway)));
-  const isArriving = holding.length > 0 && lacking.every((gateway) => judged.newGateways.includes(gateway));
+  const onlyNewGatewaysLack =
+    holding.length > 0 && lacking.every((gateway) => judged.newGateways.includes(gateway));
   return {
     problem: first.availability === 'lost' ? 'lost' : 'single',
     kind: classify(judged, first),
     ...toGroup(keys),
     gateways: holding.map(({ name }) => name),
-    joined: isArriving ? lacking.map(({ name }) => name) : [],
+    joined: onlyNewGatewaysLack ? lacking.map(({ name }) => name) : [],
   };
 }
 
@@ -83,11 +84,13 @@ export function findKeyLoss({ keys, useOf }: JudgedKeys, leaving: readonly strin
   const isLeaving = ({ node, name }: JudgedKey['holders'][number]): boolean =>
     leaving.includes(node) || leaving.includes(name);
   const held = keys.filter(({ holders }) => holders.some(isLeaving));
-  const alone = held.filter(({ key, holders }) => holders.every(isLeaving) && useOf(key) !== 'none');
+  const heldOnlyByLeaving = held.filter(
+    ({ key, holders }) => holders.every(isLeaving) && useOf(key) !== 'none',
+  );
   return {
     hasKeys: held.length > 0,
-    lost: toGroup(alone.filter(({ key }) => !hasSealedCopy(key.facts))),
-    sealed: toGroup(alone.filter(({ key }) => hasSealedCopy(key.facts))),
+    lost: toGroup(heldOnlyByLeaving.filter(({ key }) => !hasSealedCopy(key.facts))),
+    sealed: toGroup(heldOnlyByLeaving.filter(({ key }) => hasSealedCopy(key.facts))),
   };
 }
 

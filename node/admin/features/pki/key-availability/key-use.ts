@@ -1,4 +1,4 @@
-/** What a private key is still needed for. Only users' keys are retired in their records; the others' owners decide. Pure. */
+/** What a private key is still needed for. Only users' keys are recorded as retired; for CA and DKIM keys, the owner's state decides. Pure. */
 import type { Instant } from '#domain/kernel/decider.ts';
 import { ROOT_CA_ID } from '#domain/pki/certificates/certificate-authority.ts';
 import { listSmimeKeys } from '#domain/users/user.ts';
@@ -24,7 +24,7 @@ export function createKeyUseLookup(models: ReadModels, nowMs: Instant): (key: Ow
   };
 }
 
-/** An imported key, or that of a user who has left, stays active after its certificates have ended. */
+/** An imported key, or that of a user who has left, stays active after its certificates have expired. */
 function isUserKeyCurrent(models: ReadModels, key: OwnKey, address: string, nowMs: Instant): boolean {
   if (key.status !== 'active') return false;
   const user = models.users.findEnrolled(address);

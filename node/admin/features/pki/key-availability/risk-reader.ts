@@ -6,7 +6,7 @@ import { findMissingTrust } from './missing-trust.ts';
 
 const CACHE_MS = MINUTE_MS;
 
-/** Judges the keys again when the event log has changed. Without a change, only a pending key cannot wait a minute. */
+/** Caches the summary for a minute, or until the event log changes. A summary with a pending key is not cached. */
 export function createRiskReader(deps: AvailabilityDeps): () => Promise<KeyRiskSummary> {
   let last: { readonly summary: KeyRiskSummary; readonly revision: bigint; readonly atMs: number } | null =
     null;

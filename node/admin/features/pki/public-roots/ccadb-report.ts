@@ -30,7 +30,7 @@ export function readCcadbReport(text: string, purpose: RootPurpose): ListEntry[]
   if (dateColumn === -1) {
     throw new AdminRefusal('malformed', 'roots.unknownFormat', { purpose: report.name });
   }
-  // The CCADB quotes even empty cells, so here the last date has been cut off.
+  // The CCADB quotes even empty cells, so a quoted report that ends in a comma was truncated before its last date.
   if (text.includes('After Date"') && text.endsWith(','))
     throw malformedAt(rows.at(-1)!.line, refusalText('roots.incompleteRow'));
   return rows.slice(headerRow + 1).flatMap(({ line, cells }) => {

@@ -19,7 +19,7 @@ import type { PublicRootsDeps } from './public-roots-service.ts';
 import { downloadList, loadShippedList, loadShippedSummary } from './root-lists.ts';
 import { findShippedUpdate, getDistrustedKeys, getRecordedStore, markForApproval } from './root-stores.ts';
 
-const PUBLIC_ROOTS_FORMAT = 4; // The first event log format that has them.
+const PUBLIC_ROOTS_FORMAT = 4; // The first event log format with public root events.
 const FIRST_DOWNLOAD_MS = 15 * MINUTE_MS; // A gateway that keeps restarting must not flood the server.
 const RETRY_MS = 4 * HOUR_MS;
 const FAILING_MS = 7 * DAY_MS; // Shorter outages do not matter for a list that changes a few times a year.

@@ -127,10 +127,10 @@ export function publicRootsService(deps: PublicRootsDeps) {
   const { models, nowMs } = deps;
   const publishTlsRoots = createTlsRootsPublisher(deps);
 
-  async function installBundledList(purpose: RootPurpose, actor: Actor): Promise<void> {
-    const bundled = await findShippedUpdate(models, purpose);
-    if (!bundled) return;
-    const command = { type: 'UpdatePublicRoots', ...bundled, force: true } as const;
+  async function installShippedList(purpose: RootPurpose, actor: Actor): Promise<void> {
+    const shipped = await findShippedUpdate(models, purpose);
+    if (!shipped) return;
+    const command = { type: 'UpdatePublicRoots', ...shipped, force: true } as const;
     const meta = { ...metaForStep(actor, 'snapshot'), reason: 'list included with Sealgate' };
     await perform(deps, publicRootsDecider, ROOT_STREAMS[purpose], command, meta);
   }
@@ -142,7 +142,7 @@ export function publicRootsService(deps: PublicRootsDeps) {
   ): Promise<void> {
     const needsList = command.type !== 'ConfigurePublicRoots';
     if (needsList && getRecordedStore(models, purpose).origin === null)
-      await installBundledList(purpose, actor);
+      await installShippedList(purpose, actor);
     await perform(deps, publicRootsDecider, ROOT_STREAMS[purpose], command, actor);
     if (purpose === 'tls') await publishTlsRoots();
   }
@@ -160,7 +160,7 @@ export function publicRootsService(deps: PublicRootsDeps) {
     const counterpart = candidates.find(
       ({ purpose, publicKeySha256 }) => purpose !== root.purpose && publicKeySha256 === root.publicKeySha256,
     );
-    // An approval is valid for one purpose.
+    // Approving a root for one purpose does not approve it for the other.
     const isApproval = trust === 'trusted' && (root.needsApproval || counterpart?.needsApproval);
     return counterpart && !only && !isApproval ? [root, counterpart] : [root];
   }
@@ -217,7 +217,7 @@ export function publicRootsService(deps: PublicRootsDeps) {
 
     /** Absent fields are unchanged. Turning the store on also installs the shipped list, if that is newer. */
     async configure({ enabled, additions, url }: SettingsChange, actor: Actor): Promise<void> {
-      if (enabled) await installBundledList('smime', actor);
+      if (enabled) await installShippedList('smime', actor);
       const settings = {
         ...(enabled !== undefined && { enabled }),
         ...(additions !== undefined && { additions }),

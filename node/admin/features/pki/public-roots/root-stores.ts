@@ -35,7 +35,7 @@ export async function loadEffectiveStore(models: ReadModels, purpose: RootPurpos
   });
 }
 
-/** Decisions in the certificate list count for S/MIME only. */
+/** A CA that is distrusted in the certificate list is distrusted for S/MIME only. */
 export const getDistrustedKeys = (models: ReadModels, purpose: RootPurpose): ReadonlySet<string> =>
   purpose === 'smime' ? distrustedKeys(models) : new Set(models.tlsRoots.store.distrustedKeys);
 

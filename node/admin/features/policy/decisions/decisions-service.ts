@@ -108,7 +108,7 @@ export function mergeDraftResults(
   for (const { changes, changed: changedRecipients } of results) {
     for (const { change: index, looksForKey, ...example } of changedRecipients.filter(isInRange)) {
       const change = changes[index]!;
-      // Without the codes, which gateways of earlier versions do not send.
+      // The group key omits the message codes, which gateways of earlier versions do not send.
       const { effect, from, to } = change;
       const loses = getLosses(change);
       for (const loss of loses) lost[loss] += 1;
@@ -290,7 +290,7 @@ export async function loadClusterHits(
     const sources = partResponses.flatMap(({ node, sources: responseSources }) =>
       (responseSources ?? []).map(({ of, mails }) => ({ owner: of ?? node, mails })),
     );
-    // Each counted gateway's records of a message, once, however many copies there are.
+    // One record per message and counted gateway, however many gateways hold a copy of it.
     const mails = [...new Set(counted.map(({ node }) => node))].flatMap((node) => {
       const records = sources.flatMap(({ owner, mails: found }) => (owner === node ? found : []));
       return [...new Map(records.map((mail) => [mail.spoolId, mail])).values()];

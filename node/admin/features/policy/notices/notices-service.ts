@@ -97,13 +97,13 @@ export function noticesService(deps: ServiceDeps) {
     },
     /** Queues the preview as an email. It comes from postmaster, so that no user seems to have written it. */
     async sendTest(
-      { to: rawRecipient, ...request }: NoticePreviewRequest & { to: string },
+      { to: recipientInput, ...request }: NoticePreviewRequest & { to: string },
       actor: Actor,
     ): Promise<void> {
       const { kind, language } = request;
       if (kind === 'body') throw new AdminRefusal('malformed', 'notices.bannerIsNoEmail');
       requireValid(request.template);
-      const to = parseAddressInput(rawRecipient);
+      const to = parseAddressInput(recipientInput);
       const requestedDomain = parseTemplateDomain(request.domain);
       const domain = requestedDomain === ALL_DOMAINS ? firstDomain() : requestedDomain;
       const sample = buildSampleNotice(

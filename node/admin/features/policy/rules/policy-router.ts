@@ -180,7 +180,7 @@ export const policyRouter = router({
     .input(z.strictObject({ organisation }))
     .query(({ ctx, input }) => ctx.services.policy.routes(input)),
 
-  /** Checks whether a recipient without a key can open what the rule set sends through this gateway, and OCR for its content rules. Saves nothing. */
+  /** Checks that recipients without a key can open what the rule set sends, and that its content rules have OCR. Saves nothing. */
   check: queryProcedure({
     access: 'rules',
     scope: 'organisation',

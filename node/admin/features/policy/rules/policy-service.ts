@@ -57,7 +57,7 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run' | 
   const resolveOwner = (organisation: string | undefined): string | null =>
     organisation === undefined ? null : requireKnownOrganisation(deps.models, organisation);
   /** Returns the rule set's stream. Throws if it has changed since `version`. */
-  const streamAtVersion = (organisation: string | undefined, version: number): string => {
+  const requireStreamAtVersion = (organisation: string | undefined, version: number): string => {
     const owner = resolveOwner(organisation);
     if (version !== policy.get(owner).version) {
       throw new AdminRefusal('conflict', 'policy.rulesChanged');
@@ -75,7 +75,7 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run' | 
     command: RuleSetCommand,
     actor: Actor,
   ): Promise<void> => {
-    const stream = streamAtVersion(organisation, version);
+    const stream = requireStreamAtVersion(organisation, version);
     const saved = policy.get(resolveOwner(organisation));
     // Pin the draft: one saved while the approval is being looked up is not the approved one.
     const pinnedCommand = { ...command, expectedSavedAt: saved.draft?.savedAtMs };
@@ -114,11 +114,11 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run' | 
       { organisation, book, version }: RuleSetOwner & { book: RuleSet; version: number },
       actor: Actor,
     ) {
-      const stream = streamAtVersion(organisation, version);
+      const stream = requireStreamAtVersion(organisation, version);
       await perform(deps, ruleSetDecider, stream, { type: 'SaveRuleSetDraft', book }, actor);
     },
     async discardDraft({ organisation, version }: RuleSetOwner & { version: number }, actor: Actor) {
-      const stream = streamAtVersion(organisation, version);
+      const stream = requireStreamAtVersion(organisation, version);
       await perform(deps, ruleSetDecider, stream, { type: 'DiscardRuleSetDraft' }, actor);
     },
     publish: (request: RuleSetOwner & { version: number }, actor: Actor) =>

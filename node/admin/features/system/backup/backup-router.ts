@@ -16,7 +16,7 @@ import {
 } from '#node/admin/server/api/trpc.ts';
 import { trustedCasInput } from '#node/admin/server/api/trusted-authorities.ts';
 
-const KEYS_MAX = 5; // One per safe.
+const KEYS_MAX = 5; // Enough to keep a separate backup key in each of several safes.
 const KEEP_DAYS_MAX = 3660;
 
 const target = z.discriminatedUnion('kind', [
@@ -25,6 +25,7 @@ const target = z.discriminatedUnion('kind', [
     kind: z.literal('s3'),
     url: singleLineString(500).min(1),
     region: z.string().regex(/^[\w-]{1,60}$/, FIELD_MESSAGES.region),
+    // Printable ASCII except space, comma and slash.
     accessKeyId: z.string().regex(/^[!-+\--.0-~]{1,200}$/, FIELD_MESSAGES.accessKeyId),
     secretKey: z.string().min(1).max(500).optional(),
     trust: trustedCasInput.optional(),

@@ -1,6 +1,6 @@
 /**
- * Builds the admin API's member rows and cluster summary from the ledger's view, the event log and etcd. `etcdMembers` is
- * etcd and `room` its storage use. The generation increases with each recovery from a lost majority.
+ * Builds the admin API's member rows and cluster summary from the ledger's view, the event log and etcd. In the API, `engine`
+ * is etcd and `room` its storage use. The generation increases with each recovery from a lost majority.
  */
 
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';

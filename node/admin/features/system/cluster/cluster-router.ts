@@ -37,7 +37,7 @@ export const clusterRouter = router({
     scope: 'gateway',
     discloses: secretDisclosure('role'),
     dangerous: true, // The token admits a host, which then receives all keys.
-    allowApiTokens: false, // Whoever joins a gateway to the cluster has its CLI.
+    allowApiTokens: false, // Whoever joins a gateway to the cluster gains full access through its CLI.
     sensitiveAction: 'export-private-key',
   })
     .input(z.strictObject({ role: role.default('auto'), reason: optionalReason }))
@@ -77,7 +77,7 @@ export const clusterRouter = router({
     scope: 'gateway',
     discloses: 'nothing',
     dangerous: true,
-    allowApiTokens: false, // Whoever joins a gateway to the cluster has its CLI.
+    allowApiTokens: false, // Whoever joins a gateway to the cluster gains full access through its CLI.
     sensitiveAction: defineExposure<object>('change-system', { requiresResubmit: true }),
   })
     .input(z.strictObject({ member, withoutDrain: z.boolean().default(false), reason }))

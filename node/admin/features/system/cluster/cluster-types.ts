@@ -61,7 +61,7 @@ export interface ClusterMemberRow extends MemberSummary {
   } | null;
 }
 
-/** The replacement plan for the member with this node ID and name. */
+/** The replacement plan for one member. */
 export interface PlannedReplacement extends ReplacementPlan {
   readonly node: string;
   readonly name: string;

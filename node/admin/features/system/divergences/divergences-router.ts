@@ -11,7 +11,7 @@ const CHANGE = { access: 'cluster', scope: 'gateway', discloses: 'nothing', dang
 
 export const divergencesRouter = router({
   list: readCluster.query(({ ctx }) => ctx.services.divergences.list()),
-  /** They are as confidential as the audit log. */
+  /** Diverged events are as confidential as the audit log. */
   events: queryProcedure({ access: 'log', scope: 'gateway', discloses: 'nothing', supportsPastView: false })
     .input(z.strictObject({ id, ...pageInput('atMs', 'actor', 'kind') }))
     .query(({ ctx, input }) => ctx.services.divergences.events(input)),

@@ -104,7 +104,7 @@ export function divergencesService(deps: DivergenceDeps) {
   }
 
   return {
-    /** Those that have not been dismissed. */
+    /** The divergences that have not been dismissed. */
     list: (): Promise<readonly DivergenceRow[]> =>
       Promise.all(
         models.gateways.divergences.map(async ({ node, generation, from, events }) => {
@@ -123,8 +123,8 @@ export function divergencesService(deps: DivergenceDeps) {
       ),
     async events(request: PageRequest & { id: string }): Promise<Page<DivergedEventRow>> {
       assertKnown(request.id);
-      const own = await local.events(request).catch(throwRefusal);
-      if (own) return own;
+      const localPage = await local.events(request).catch(throwRefusal);
+      if (localPage) return localPage;
       const responses = await gateways.queryAll((node) =>
         sendRequest(peerProxy, node, EVENTS, request, READ_TIMEOUT_MS),
       );

@@ -44,8 +44,8 @@ import { redactDivergedEvents } from './redact-diverged.ts';
 
 /** The errors of `keys` for a secret that cannot be opened. The other items are merged regardless. */
 const SECRET_ERRORS: readonly unknown[] = ['unavailable', 'malformed', 'no-such-key'];
-/** Plans are only counted, so nothing is recorded in its name. */
-const READER: Actor = { actor: 'system', reason: '', requestId: '', atMs: 0 };
+/** For plans that are only counted and never applied. Nothing is recorded under this actor. */
+const PLANNING_ACTOR: Actor = { actor: 'system', reason: '', requestId: '', atMs: 0 };
 
 type LocalDeps = Pick<ServiceDeps, 'layout' | 'models'>;
 
@@ -112,7 +112,7 @@ async function planAll(deps: EraseDeps, divergence: LocalDivergence): Promise<Pl
       state,
     }),
   );
-  return [...erasures, ...(await planItems(deps, divergence, READER))];
+  return [...erasures, ...(await planItems(deps, divergence, PLANNING_ACTOR))];
 }
 
 const countItems = (items: readonly PlannedItem[], state: MergeItem['state']): MergeCounts =>
@@ -137,7 +137,7 @@ export function createLocalDivergences(deps: EraseDeps) {
     const before = await load(id);
     if (!before) return null;
     const merged: PlannedItem[] = [];
-    // Once only: data about the address that has arrived since is not covered.
+    // Only the first merge repeats the erasures, so that data that has arrived since then is not erased.
     if (!(await wasMerged(deps, id))) {
       await repeatErasures(deps, before, { ...actor, reason: formatMergedReason(id, actor.reason) });
       merged.push(
@@ -158,12 +158,12 @@ export function createLocalDivergences(deps: EraseDeps) {
     // The result is read from the log, so that it never claims more than was recorded.
     await awaitReadModels(deps);
     const after = await planItems(deps, divergence, actor);
-    const left = after.filter(({ state }) => state !== 'merged');
-    const leftSources = new Set(left.map(({ sources }) => sources[0]));
+    const unmerged = after.filter(({ state }) => state !== 'merged');
+    const unmergedSources = new Set(unmerged.map(({ sources }) => sources[0]));
     for (const item of items)
-      if (item.state === 'pending' && !leftSources.has(item.sources[0]))
+      if (item.state === 'pending' && !unmergedSources.has(item.sources[0]))
         merged.push({ ...item, state: 'merged' });
-    const event = { type: 'DivergenceMerged', merged: merged.length, unmerged: left.length } as const;
+    const event = { type: 'DivergenceMerged', merged: merged.length, unmerged: unmerged.length } as const;
     await perform(deps, divergenceDecider, divergenceStream(id), event, { ...actor, atMs: deps.nowMs() });
     return { ...toContents(after), merged: countItems(merged, 'merged'), problems };
   }

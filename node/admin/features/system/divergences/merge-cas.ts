@@ -66,13 +66,18 @@ async function mergeCa(
   const isNew = (await context.log.read(keyStream(keyId))).length === 0;
   if (isNew && key.status !== 'absent' && key.facts.owner.kind === 'authority')
     events.push(copyKey(context, keyEvents[0]!, key.facts));
-  const choose = (id: string, step: number): NewEvent => {
+  const createChoiceEvent = (id: string, step: number): NewEvent => {
     const chosen = { type: 'IssuingAuthorityChosen', purpose, authorityId: id, at: source.atMs } as const;
     return context.copy(source, { stream: ISSUING_STREAM, ...encodeEvent(issuingDecider, chosen) }, step);
   };
   // Only a CA that has once been chosen issues CRLs. The current one takes over again in the same batch.
   await context.merge(
-    { merge: async (change) => [...change, choose((await readIssuingCas(context.deps)).state[purpose], 2)] },
-    [choose(authorityId, 1), ...events],
+    {
+      merge: async (change) => [
+        ...change,
+        createChoiceEvent((await readIssuingCas(context.deps)).state[purpose], 2),
+      ],
+    },
+    [createChoiceEvent(authorityId, 1), ...events],
   );
 }

@@ -19,7 +19,7 @@ export interface DivergedCertificate {
   readonly facts: Extract<CertificateEvent, { type: 'CertificateIssued' | 'CertificateImported' }>;
 }
 
-/** Those that only the diverged events have, or that were merged from them. */
+/** The certificates that exist only in the diverged events, or that were merged from them. */
 export async function listDivergedCertificates(context: MergeContext): Promise<DivergedCertificate[]> {
   const certificates: DivergedCertificate[] = [];
   for (const event of context.divergence.events) {
@@ -65,7 +65,7 @@ async function mergeCertificate(context: MergeContext, certificate: DivergedCert
   await execute(ledger, certificateDecider, event.stream, erase, metaForStep(meta, 'erase'));
 }
 
-/** It is distrusted from the start. As the one trusted last, it would otherwise be chosen for new mail to its addresses. */
+/** The copy is distrusted from the start. As the most recently trusted certificate, it would otherwise be chosen for new mail. */
 export async function copyCertificate(
   context: MergeContext,
   certificate: DivergedCertificate,

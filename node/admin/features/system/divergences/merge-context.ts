@@ -1,5 +1,5 @@
 /**
- * What the parts of a divergence's merge share. They present diverged events to the merge rules of the offline journal
+ * The context shared by the steps of a divergence's merge. They pass diverged events to the merge rules of the offline journal
  * (node/mail/offline/), which decide what the current log allows.
  */
 
@@ -45,15 +45,15 @@ export interface MergeContext {
   readonly divergence: LocalDivergence;
   /** The diverged events by stream. */
   readonly streams: ReadonlyMap<string, readonly DivergedEvent[]>;
-  /** The current log. What this merge has recorded is not concurrent. */
+  /** The current log. Its `concurrentEvents` excludes the events that this merge has recorded. */
   readonly log: MergeLog;
   /** For a command that repeats a diverged event. */
   createMeta(source: DivergedEvent): CommandMeta;
-  /** An event for the current log, with the time, actor and reason of `source`. A `step` gives it a further id. */
+  /** An event for the current log, with the time, actor and reason of `source`. Each `step` yields a different event ID. */
   copy(source: DivergedEvent, content?: Partial<NewEvent>, step?: number): NewEvent;
   /** Whether the log has the first `copy` of the event, or the first event of its command. */
   isRecorded(source: DivergedEvent): Promise<boolean>;
-  /** Appends what the rule makes of the change, with its secrets sealed again. The events must be copies. */
+  /** Appends the events that the rule returns for the change, with their secrets resealed. The change must be built with `copy`. */
   merge(rule: Pick<MergeRule, 'merge' | 'finish'>, change: Change): Promise<void>;
 }
 
@@ -67,7 +67,7 @@ export function createMergeContext(deps: EraseDeps, divergence: LocalDivergence,
     reason: formatReason(actor.reason),
     atMs: nowMs(),
   });
-  // Not the old ids: some are derived from a message, and the current log may have them with other contents.
+  // The old event IDs are not reused: some are derived from a message, and the current log may have them with other contents.
   const copyId = ({ position }: DivergedEvent, step: number): string =>
     eventId(createMeta(String(position)).requestId, step);
   const offlineLog = createMergeLog({ ledger, node, nowMs }, { base, generation, changes: [], dataKeys: [] });
@@ -90,7 +90,7 @@ export function createMergeContext(deps: EraseDeps, divergence: LocalDivergence,
     createMeta: ({ position }) => createMeta(String(position)),
     copy(source, content = {}, step = 0) {
       const { stream, kind, schema, atMs, actor: sourceActor, reason, payload } = source;
-      const copyOf = {
+      const copied = {
         id: copyId(source, step),
         stream,
         kind,
@@ -100,8 +100,8 @@ export function createMergeContext(deps: EraseDeps, divergence: LocalDivergence,
         reason,
         payload,
       };
-      sourcesById.set(copyOf.id, source);
-      return { ...copyOf, ...content };
+      sourcesById.set(copied.id, source);
+      return { ...copied, ...content };
     },
     isRecorded: async (source) =>
       (await log.read(source.stream)).some((event) => event.id === copyId(source, 0)),

@@ -1,6 +1,6 @@
 /**
- * Merges PDF passwords and webmail accounts by the rules for those that were made offline. They open what was sent with
- * them, and new messages get others.
+ * Merges PDF passwords and webmail accounts by the rules for those that were made offline. They still open the messages
+ * that were sent with them, but are not used for new ones.
  */
 import { hash } from 'node:crypto';
 import { BATCH_EVENTS_MAX, type NewEvent } from '#consensus/event-log.ts';
@@ -38,7 +38,7 @@ export async function planPdfPasswords(context: MergeContext): Promise<MergeItem
     const password = decodeEvent<PdfPairEvent>(pdfPairDecider, source);
     if (password.type !== PDF_PASSWORD_EVENT || [password.sender, password.recipient].some(isPseudonym))
       continue;
-    // Its stream version may be taken here.
+    // The password gets a number, because its stream version may already be taken in the current log.
     const number =
       password.number ??
       OFFLINE_NUMBER_MIN + Number.parseInt(hash('sha256', source.hash).slice(0, NUMBER_DIGITS), 16);
@@ -125,7 +125,7 @@ async function mergeAccount(context: MergeContext, sources: readonly DivergedEve
   await context.merge({ merge }, change);
 }
 
-/** The servers still have the mailbox of an erased address, unless this log knows it. */
+/** Discards the mailbox that the webmail servers still have for an erased address, unless the current log has the account. */
 async function planErasedAccount(context: MergeContext, source: DivergedEvent): Promise<MergeItem[]> {
   const { ledger, models } = context.deps;
   const opened = decodeEvent<WebmailAccountEvent>(webmailAccountDecider, source);

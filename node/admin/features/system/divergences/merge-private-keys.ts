@@ -88,7 +88,7 @@ export function copyKey(context: MergeContext, source: DivergedEvent, facts: Key
   );
 }
 
-/** Tells the rule the key's owner and technology. It is never recorded. */
+/** An event that gives the merge rule the key's owner and technology. It is never recorded. */
 function toAssignment({ keyId, fingerprint, technology }: KeyDetails, at: number): UserEvent {
   if (technology === 'openpgp')
     return {

@@ -110,7 +110,7 @@ const REVOCATIONS: Readonly<Record<string, Revocation>> = {
   DkimKeysRevoked: {
     plan: repeat(dkimDecider, (at, source, { streams }) => {
       const { name } = readFields(source);
-      // Keys that were made there can have the same name as others that were made here.
+      // Keys created in the diverged history can have the same name as other keys in the current log.
       const isDiverged = streams
         .get(source.stream)
         ?.some((event) => event.kind === 'DkimKeysMade' && readFields(event).name === name);
@@ -128,7 +128,7 @@ const REVOCATIONS: Readonly<Record<string, Revocation>> = {
     undoneBy: ['OperatorEnabled'],
   },
   PersonRemoved: {
-    // An erased user's stream has a pseudonym, which names nobody here.
+    // An erased user's stream has a pseudonym, which matches nobody in the current log.
     plan: repeat(userDecider, (at, { stream }) => ({
       type: 'RemoveUser' as const,
       withoutSeat: !isPseudonym(stream.slice(userStream('').length)),
@@ -139,7 +139,7 @@ const REVOCATIONS: Readonly<Record<string, Revocation>> = {
   WebmailAccountClosed: {
     plan: repeat(webmailAccountDecider, (at, source) => {
       const { by } = readFields(source);
-      // An invitation that expired there may have been accepted here.
+      // An invitation that expired in the diverged history may have been accepted in the current log.
       return by === 'gateway' || source.isErased ? null : { type: 'CloseWebmailAccount' as const, by, at };
     }),
     undoneBy: ['WebmailAccountReopened', ACCOUNT_OPENED],
@@ -152,7 +152,7 @@ export async function planRevocations(
   others: readonly MergeItem[],
 ): Promise<MergeItem[]> {
   const taken = new Set(others.flatMap(({ sources, state }) => (state === 'conflict' ? [] : sources)));
-  const arriving = new Set(
+  const pendingStreams = new Set(
     others.flatMap(({ sources, state }) => (state === 'pending' ? sources.map(({ stream }) => stream) : [])),
   );
   const items: MergeItem[] = [];
@@ -161,7 +161,7 @@ export async function planRevocations(
       const revocation = Object.hasOwn(REVOCATIONS, source.kind) ? REVOCATIONS[source.kind] : undefined;
       if (!revocation || taken.has(source) || isUndone(revocation, source, events.slice(index + 1))) continue;
       if (source.isErased && revocation.subject) continue;
-      const step: Step | null = arriving.has(stream)
+      const step: Step | null = pendingStreams.has(stream)
         ? { state: 'pending', apply: async () => (await revocation.plan(context, source))?.apply() }
         : ((await revocation.plan(context, source)) ?? (await planUnknownKey(context, events[0]!, source)));
       if (step) items.push({ kind: 'revocation', sources: [source], ...step });
@@ -180,7 +180,7 @@ function isUndone(
   return later.some((event) => undoneBy.includes(event.kind) && readSubject(event) === readSubject(source));
 }
 
-/** An external user's key that is blocked only there is recorded with its block, or the next message could bring it back. */
+/** Records an external user's key that only the diverged events have, with its block, so that no message can bring it back. */
 async function planUnknownKey(
   context: MergeContext,
   first: DivergedEvent,

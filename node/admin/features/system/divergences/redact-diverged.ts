@@ -66,7 +66,7 @@ function redactEvent(event: DivergedEvent, replace: (text: string) => string): D
   const owners = event.owners.map(replace);
   const isErased =
     event.isErased || stream !== event.stream || (owners.length > 0 && owners.every(isPseudonym));
-  // Names have no digest, so free text goes whole. Somebody else's key or mailbox stays usable.
+  // Erasures have no digests for names, so free text is removed entirely. Another user's key or mailbox stays usable.
   const isNeeded = !isErased && (owners.length > 0 || [ACCOUNT_OPENED, PASSWORD_RESET].includes(event.kind));
   const kept =
     isNeeded || !(isErased || isMentionedIn(payload)) ? payload : removeContents(event.kind, payload);

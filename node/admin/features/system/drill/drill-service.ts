@@ -34,8 +34,8 @@ export function createFailoverDrill(
 ) {
   const { settings, log } = deps;
   /** The latest drill that this process has started. */
-  let current: DrillReport | null = null;
-  const drillGateways = new DrillGateways(deps, status, certificates, () => current);
+  let latestReport: DrillReport | null = null;
+  const drillGateways = new DrillGateways(deps, status, certificates, () => latestReport);
 
   const plan = ({ skip }: { readonly skip: readonly DrillService[] }): Promise<DrillPlan> =>
     planDrill(settings, drillGateways, skip);
@@ -53,7 +53,7 @@ export function createFailoverDrill(
       const round = { endpoints: [...endpoints], gateways, by: actor };
       const measurements = member && (await drillGateways.runRoundOn(member, round));
       if (!measurements) return [drillNote('interrupted', { gateway })];
-      current = { ...drill, rounds: [...(current?.rounds ?? []), { gateway, measurements }] };
+      latestReport = { ...drill, rounds: [...(latestReport?.rounds ?? []), { gateway, measurements }] };
       const problems = measurements
         .filter(({ failoverMs }) => failoverMs === null)
         .map(({ service, endpoint }) => drillNote('no-failover', { gateway, service, endpoint }));
@@ -68,14 +68,14 @@ export function createFailoverDrill(
       drillNote('error', { error: error.message }),
     ]);
     const report: DrillReport = {
-      ...(current ?? drill),
+      ...(latestReport ?? drill),
       state: problems.length === 0 ? 'passed' : 'failed',
       problems,
     };
     await recordAction(deps, { type: 'FailoverDrillFinished', report }, { ...actor, atMs: Date.now() }).catch(
       (error: Error) => log.error({ error: error.message }, 'cannot record the failover drill'),
     );
-    current = report;
+    latestReport = report;
   }
 
   const service = {
@@ -91,9 +91,9 @@ export function createFailoverDrill(
     async start(request: { readonly skip: readonly DrillService[] }, actor: Actor): Promise<DrillReport> {
       checkLogFormatFor(deps, 'FailoverDrillFinished');
       const { gateways, endpoints, untested, obstacles } = await plan(request);
-      const [obstacle] = current?.state === 'running' ? [drillNote('running')] : obstacles;
+      const [obstacle] = latestReport?.state === 'running' ? [drillNote('running')] : obstacles;
       if (obstacle) throw new AdminRefusal('not-allowed', obstacleText(obstacle));
-      current = {
+      latestReport = {
         id: randomUUID(),
         startedAtMs: Date.now(),
         state: 'running',
@@ -102,8 +102,8 @@ export function createFailoverDrill(
         problems: [],
         untested,
       };
-      void run(current, endpoints, actor);
-      return current;
+      void run(latestReport, endpoints, actor);
+      return latestReport;
     },
   };
   return { service, peerHandlers: drillGateways.createPeerHandlers() };

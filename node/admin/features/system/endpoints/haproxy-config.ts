@@ -21,7 +21,7 @@ interface Server extends Endpoint {
 }
 
 const SMTP_OPTIONS = ['balance roundrobin', 'option smtpchk EHLO haproxy.invalid'];
-/** A gateway that has lost power closes nothing. SMTP is left out, because one that drains completes its transfers. */
+/** A gateway that has lost power does not close its connections. Not for SMTP, where a draining gateway completes its transfers. */
 const CLOSE_WHEN_DOWN = 'default-server on-marked-down shutdown-sessions';
 /** A browser stays with one gateway, because some sessions exist only there. */
 const httpOptions = (status: string): string[] => [
@@ -184,7 +184,7 @@ export function generateHaproxyConfig(gateways: readonly Gateway[], bind: readon
   return { text: `${[header, PREAMBLE, ...blocks].join('\n\n')}\n`, warnings: [...warnings] };
 }
 
-/** Replies are accepted mail, so the portal also follows readiness if all its gateways report that on one port. */
+/** The portal accepts replies as mail, so it also checks `/readyz`, provided that all its gateways serve that on the same port. */
 function readinessCheck(servers: readonly Server[]): string[] {
   const ports = new Set(
     servers.map((server) => {

@@ -29,7 +29,7 @@ import {
   type RoutePassword,
 } from './system-types.ts';
 
-const REMOTE_ACTION_TIMEOUT_MS = 90_000; // A restart gets longer, for as long as the process is starting.
+const REMOTE_ACTION_TIMEOUT_MS = 90_000; // Extended during a restart, for as long as the process is starting.
 const PASSWORD_TIMEOUT_MS = 10_000;
 const POLL_MS = 500;
 const MEMBERS_WAIT_MS = 2000; // Even if `ledger` is down, this host must be visible so that the process can be restarted.
@@ -67,7 +67,7 @@ const EVENTS: Readonly<Record<MachineRequest['act'], string>> = {
   'route-password': 'RoutePasswordSet',
 };
 
-function toRefusal(error: unknown): HostResponse {
+function toRefusalResponse(error: unknown): HostResponse {
   if (error instanceof AdminRefusal) return { refused: error.message, messageCode: error.messageCode };
   throw error;
 }
@@ -130,7 +130,7 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
   }
 
   return {
-    /** This one first. */
+    /** The local gateway comes first. */
     async machines(): Promise<readonly MachineRow[]> {
       const rows = (await otherGateways()).map(async ({ node, name }) => {
         const response = await sendRequest(peerProxy, node, HOST_STATE, {});
@@ -155,7 +155,7 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
       const messageCode = peerMessageCode.parse(response.messageCode);
       throw new AdminRefusal('not-allowed', quotedText({ message: response.refused, messageCode }));
     },
-    /** Stores it on every gateway. `missingOn` names those that did not confirm it, such as older versions. */
+    /** Stores the password on every gateway. `missingOn` names those that did not confirm it, such as older versions. */
     async setRoutePassword(
       password: RoutePassword,
       actor: Actor,
@@ -173,13 +173,13 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
       return { missingOn: (await Promise.all(missing)).flat() };
     },
     peerHandlers: [
-      peerHandler(HOST_STATE, () => readLocalState().then((state) => ({ state }), toRefusal)),
+      peerHandler(HOST_STATE, () => readLocalState().then((state) => ({ state }), toRefusalResponse)),
       peerHandler(HOST_ACTION, async ({ request, by: actor }) => {
         try {
           await runLocally(request, actor);
           return {};
         } catch (error) {
-          return toRefusal(error);
+          return toRefusalResponse(error);
         }
       }),
     ],

@@ -46,9 +46,9 @@ export interface ChallengeDeps {
 export interface Challenges {
   /** Where the CA's requests must arrive, if not at a gateway. */
   readonly responder?: string;
-  /** Resolves once every reachable gateway serves it. */
+  /** Resolves once every reachable gateway serves the key authorisation. */
   add(keyAuthorization: string): Promise<void>;
-  /** Why some gateways do not serve them. */
+  /** Why some gateways do not serve the challenges. */
   problems(): readonly string[];
   close(): Promise<void>;
 }
@@ -142,7 +142,7 @@ export function createChallengeServer({ settings, gateways, peerProxy }: Challen
     ];
   }
 
-  /** A gateway that cannot serve them does not stop the order, since the name may not lead to it. Rejects if none can. */
+  /** A gateway that cannot serve the challenges does not stop the order, since the name may not lead to it. Rejects if none can. */
   const open: OpenChallenges = async ({ challengePort: port, challengeAddress: address }) => {
     const request = { id: randomUUID(), port, address };
     const keyAuthorizations: string[] = [];

@@ -31,7 +31,7 @@ export type HostInstaller = ReturnType<typeof createHostInstaller>;
 
 export function createHostInstaller(deps: ServiceDeps, keys: SharedKeys) {
   const { settings, layout, models, ledger, log } = deps;
-  /** `version` is what the file was written for. */
+  /** `version` is the value of `currentVersion` when the file was written. */
   const installed = new Map<HostServer, { readonly version: string; readonly digest: string }>();
   const problems = new Map<HostServer, string>();
   const listHosts = (server: HostServer) =>

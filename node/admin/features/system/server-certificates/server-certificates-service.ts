@@ -170,11 +170,11 @@ async function shouldShare(
 function checkNames(deps: ServiceDeps, server: ServerName, certificate: X509Certificate): void {
   const { hostname, service } = deps.settings;
   const { certificate: ownCertificate, shared } = toServerRow(deps, server);
-  const isOwnName = server === 'web' || server === 'receive';
+  const usesHostname = server === 'web' || server === 'receive';
   const previousNames = [
     ...(ownCertificate?.names ?? []),
     ...(shared?.certificate?.names ?? []),
-    ...(isOwnName ? [hostname] : []),
+    ...(usesHostname ? [hostname] : []),
   ];
   const knownNames = [
     ...new Set([...previousNames, ...(service.name && previousNames.length > 0 ? [service.name] : [])]),

@@ -50,7 +50,7 @@ export const addressAlerts =
   (monitor: Pick<AddressMonitor, 'recentPolls'>): AlertSource =>
   () => {
     const [latest = [], previous = []] = monitor.recentPolls();
-    // The gateways respond at slightly different times, so a single poll can see a move as no holder or two.
+    // The gateways respond at slightly different times, so during a move a single poll can see no holder, or two.
     const previousCodes = holderAlerts(previous).map(({ code }) => code);
     return [
       ...holderAlerts(latest).filter(({ code }) => previousCodes.includes(code)),

@@ -35,7 +35,7 @@ import { diffDraft, listSettingsEntries, withoutPasswords } from './settings-ent
 import type { SettingsOutcome } from './settings-types.ts';
 
 const POLL_MS = 250;
-/** Each reload records the file's version for these, whatever has changed. */
+/** These processes record the file's version at every reload, whatever has changed. */
 const ALWAYS_RELOADED: readonly ProcessName[] = ['receive', 'protect', 'send', 'web'];
 const NOT_RESTORED = 'The previous settings could not be restored. Fix the cause, and restart the gateway.';
 
@@ -107,7 +107,7 @@ export function createSettingsApplier(deps: ServiceDeps, pseudonymize: AddressRe
   const writeFile = (draft: SettingsDraft): Promise<SettingsOutcome> =>
     withOwnEdit(deps, draft, () => writeAndReload(draft));
 
-  /** The edits that the change applies as well come first in the audit log. */
+  /** Records earlier manual edits, which this change will also apply, so that they precede it in the audit log. */
   async function recordEarlierEdits(): Promise<void> {
     checkLogFormatFor(deps, 'SettingsChanged');
     if (!(await ledger.status()).writable) return;

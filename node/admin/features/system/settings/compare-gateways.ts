@@ -81,9 +81,11 @@ export function findDifferences(gateways: readonly GatewayReport[], revision: nu
       return entry === undefined || entry.source.includes(':') ? [] : [{ gateway, ...entry }];
     });
     const compared = present.filter(({ digest }) => digest !== undefined);
-    const isEffective = compared.every(({ effectiveDigest }) => effectiveDigest !== undefined);
+    const haveEffectiveDigests = compared.every(({ effectiveDigest }) => effectiveDigest !== undefined);
     const groups = [
-      ...Map.groupBy(compared, (entry) => (isEffective ? entry.effectiveDigest : entry.digest)).values(),
+      ...Map.groupBy(compared, (entry) =>
+        haveEffectiveDigests ? entry.effectiveDigest : entry.digest,
+      ).values(),
     ];
     const lacking = present.filter(({ lacks }) => lacks !== undefined);
     const isLacking = lacking.some(({ lacks }) => lacks === 'required');

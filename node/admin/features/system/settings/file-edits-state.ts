@@ -79,7 +79,7 @@ export function saveFileEdits(layout: StateLayout, state: FileEditsState): void 
     writeDurable(layout.settingsFileRecord, JSON.stringify(state));
 }
 
-/** A URL's query may hold a token. Nobody is asked before an edit is recorded, and an event cannot be withdrawn. */
+/** Masks a URL's query, which may hold a token: edits are recorded without confirmation, and an event cannot be withdrawn. */
 const withoutQuery = (value: string): string =>
   URL.parse(value)?.host ? value.replace(/\?.+/s, '?***') : value;
 

@@ -59,7 +59,7 @@ function listStarts({ layout }: FileDeps): ProcessStart[] {
   return PROCESS_NAMES.flatMap((name) => {
     const { sinceMs = 0, reloadedAtMs, settingsVersion: version } = readLockHolder(layout.root, name) ?? {};
     const atMs = reloadedAtMs ?? sinceMs;
-    // A process of an earlier version notes none.
+    // A process of an earlier release does not record a settings version.
     return typeof version === 'string' && Number.isSafeInteger(atMs) && atMs > 0
       ? [{ name, atMs, version }]
       : [];
@@ -106,15 +106,15 @@ export function detectFileEdits(deps: FileDeps): void {
   if (!previous) {
     // A damaged record may have held edits, so it counts as an unreadable event.
     openPendingEdits(deps.layout).save();
-    // There is nothing to compare with, so nothing is claimed.
-    const first = file && {
+    // There is no earlier snapshot to compare with, so no edit is recorded.
+    const initialState = file && {
       recorded: file,
       seenStartsMs: {},
       unknownVersion: null,
       ownEdit: null,
       pending: [],
     };
-    if (first) saveFileEdits(deps.layout, withSeen(first, starts));
+    if (initialState) saveFileEdits(deps.layout, withSeen(initialState, starts));
     return;
   }
   let state = withSeen(previous, starts);
@@ -180,11 +180,11 @@ function endOwnEdit(deps: FileDeps, isRolledBack: boolean): void {
   if (!state?.ownEdit) return;
   const { before } = state.ownEdit;
   const isRevertedByHand = !isRolledBack && isRestored(deps);
-  const explained = listStarts(deps).filter(
+  const expectedStarts = listStarts(deps).filter(
     ({ version }) => version === state.recorded.version || (!isRevertedByHand && version === before.version),
   );
   const recorded = isRolledBack ? before : state.recorded;
-  saveFileEdits(deps.layout, withSeen({ ...state, recorded, ownEdit: null }, explained));
+  saveFileEdits(deps.layout, withSeen({ ...state, recorded, ownEdit: null }, expectedStarts));
 }
 
 /** The supervisor restarts `web` last, and restores the file if that fails, so the outcome may reach only a later process. */
@@ -208,7 +208,7 @@ export async function recordFileEdits(deps: FileEditDeps, pseudonymize: AddressR
   edits.update(redact);
   const state = readFileEdits(layout);
   if (state) saveFileEdits(layout, redact(state));
-  // Nobody has been asked whether the log's format may be raised, which would prevent a downgrade.
+  // Raising the log format prevents a downgrade, so it must not happen without an operator's consent.
   if (edits.size === 0 || models.signIn.logFormat < EVENT_FORMAT) return;
   if (!(await ledger.status()).writable) return;
   await edits.flush(async ({ entries, ...edit }) => {

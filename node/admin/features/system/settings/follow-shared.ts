@@ -31,7 +31,7 @@ import { isMember } from './plan-change.ts';
 import { withoutPasswords } from './settings-entries.ts';
 import type { ApplyState } from './settings-types.ts';
 
-/** How long to wait for each preceding gateway, in case its admin server stays down. A restart always ends, and does not count. */
+/** How long to wait for each preceding gateway, in case its admin server stays down. Time spent restarting does not count. */
 const TURN_TIMEOUT_MS = MINUTE_MS;
 const UNKNOWN_PROBLEM = 'A process did not start. The log says why.';
 

@@ -38,7 +38,7 @@ const WITHDRAWN = Buffer.alloc(0);
 export interface LocalSecret extends SecretVersion {
   /** It comes from a file that `sealgate.yaml` names. */
   readonly isOwn: boolean;
-  /** Of what the stored file contained when this own file last changed. */
+  /** The digest of the stored file at the time when the file named in `sealgate.yaml` last changed. */
   readonly supersededDigest?: string | undefined;
 }
 
@@ -143,13 +143,13 @@ export function openLocalSecrets(settings: Settings, layout: Layout, clusterId: 
     return readVersion(name, path, content, false);
   }
 
-  /** What a gateway brings along only fills gaps: its files are recent even if their contents are outdated. */
+  /** Dates a joining gateway's secrets at time 0, so that they only fill gaps: its files may be new although their contents are old. */
   function startRecord(): void {
     const initial: typeof versions = {};
     const add = (name: string, content: Buffer | null, isOwn: boolean): void => {
       if (content) initial[name] = toRecordedVersion(createVersion(name, content, 0, isOwn));
     };
-    // With a record, the stored files are from another cluster, whose CAs are not trusted here.
+    // If an earlier record exists, the stored files are from another cluster, whose CAs are not trusted here.
     for (const name of saved ? listStoredNames() : []) {
       if (caFiles.includes(toPath(name))) writeDurable(toPath(name), WITHDRAWN);
       add(name, readSecret('password', toPath(name)), false);

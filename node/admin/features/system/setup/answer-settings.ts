@@ -68,7 +68,7 @@ export function findEditedRoutes(
     );
   }
   const edited: string[] = [];
-  // A domain without a route is new, but without a smart host, mail is meant to go by MX.
+  // A domain without a route is new, but a missing smart host means that mail is meant to go by MX.
   const routedDomains = domains.filter((domain) => current.some(matchesDomain(domain)));
   if (mailServer && 'host' in mailServer)
     edited.push(...findEdited(routedDomains, mailServer, routesAnsweredAt.mailServer));

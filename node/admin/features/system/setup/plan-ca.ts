@@ -18,13 +18,14 @@ import { createFinding, type Finding } from './findings.ts';
 interface CurrentCa extends CaNames {
   /** Nothing has left this machine. */
   readonly isDemo: boolean;
+  /** Whether the setup may replace the CA with one that has other names. */
   readonly mayBeNamed: boolean;
 }
 
 export interface CaPlan {
   /** Null if the CA stays. */
   readonly replacement: CaNames | null;
-  /** The replacement must be given up if the CA is used in the meantime. */
+  /** The replacement must be abandoned if the CA is used in the meantime. */
   readonly requiresUnused: boolean;
   /** Whether the answer's names go into the settings. */
   readonly updatesSettings: boolean;
@@ -53,8 +54,9 @@ function findDesiredNames({ settings }: ServiceDeps, answers: Answers, current: 
   if (authority) return { ...authority, commonName: formatCaName(authority.organization) };
   const configured = toCaSettings({ ...settings, hostname: hostname ?? settings.hostname });
   const example = findExampleName(current);
-  const isNamed = configured.organization !== EXAMPLE_ORGANIZATION && findExampleName(configured) !== example;
-  return example !== null && isNamed ? configured : null;
+  const hasConfiguredNames =
+    configured.organization !== EXAMPLE_ORGANIZATION && findExampleName(configured) !== example;
+  return example !== null && hasConfiguredNames ? configured : null;
 }
 
 function warnOfExampleName(names: CaNames): Finding[] {

@@ -39,7 +39,7 @@ function groupPairedServers({ models, settings }: ServiceDeps): Record<'real' | 
   return { demo, real: servers.map(({ name }) => name).filter((name) => !demo.includes(name)) };
 }
 
-/** The setup leaves such a server alone, because a new URL or port would break the links that it has sent. */
+/** The setup does not change a working webmail server, because a new URL or port would break the links that it has sent. */
 export function hasWorkingWebmail(deps: ServiceDeps): boolean {
   const { settings, models } = deps;
   const isLive = !settings.tryOut && settings.webmail !== undefined;

@@ -148,7 +148,7 @@ export function setupService(deps: SetupDeps) {
     },
     apply: async (options: SetupOptions, actor: Actor): Promise<SettingsOutcome> =>
       applyPlan(deps, await planSetup(deps, await readFirstRun(), options), actor),
-    /** Submits it to the mail server of the sender's domain or, in demo mode, to the gateway itself. */
+    /** Submits the test message to the mail server of the sender's domain or, in demo mode, to the gateway itself. */
     async sendTestMail(input: { sender: string; recipient: string }): Promise<SentTestMail> {
       const { encryption } = (await readFirstRun()).answers;
       return sendTestMail(deps, input, encryption?.keyword === true);

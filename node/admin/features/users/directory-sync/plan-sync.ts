@@ -229,7 +229,7 @@ const exceedsLossLimit = (lost: number, size: number, { vanishPercentMax }: Dire
 
 /** Halts if many users disappear or lose an attribute, which suggests that the bind user has lost read access. */
 function checkLostUsers(settings: DirectorySettings, { before, after, change }: PlannedImport): HaltReason[] {
-  // Names that were read only for an external CA go when its connection does.
+  // Names that were read only for an external CA disappear when that CA is disconnected, which is not a loss.
   const isExpected = (attribute: string): boolean =>
     !isNameAttribute(attribute) || settings.columns.some(isNameAttribute);
   const lostAttributes = change.changed.filter(({ name, attributes }) =>

@@ -74,7 +74,7 @@ export function createDirectorySyncJob(deps: SyncJobDeps): () => Promise<void> {
   return async () => {
     const started = models.directories.all().filter(({ isStarted }) => isStarted);
     if (started.length === 0 || !(await deps.isLeader()) || !(await ledger.status()).writable) return;
-    // Orders at a newly connected CA wait for the names.
+    // Certificate orders at a newly connected CA wait for the users' given names and surnames, so sync at once.
     const needsNames = needsPersonalNames(models);
     if (needsNames && !hasReadNames) schedules.clear();
     hasReadNames = needsNames;

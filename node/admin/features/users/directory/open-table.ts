@@ -13,7 +13,7 @@ import type { Warn } from './import-warnings.ts';
 import { createLdifReader, isLdif } from './ldif-rows.ts';
 import type { SheetTest } from './workbook-rows.ts';
 
-const FILE_BYTES_MAX = 100 * 1024 * 1024; // 100,000 users with twenty groups each.
+const FILE_BYTES_MAX = 100 * 1024 * 1024; // Enough for 100,000 users with twenty groups each.
 const BLOCK_BYTES = 64 * 1024;
 const ZIP_SIGNATURE = [0x50, 0x4b, 0x03]; // .xlsx
 const OLE_SIGNATURE = [0xd0, 0xcf, 0x11]; // .xls

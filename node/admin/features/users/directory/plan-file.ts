@@ -84,7 +84,7 @@ export async function planFile(job: FileJob, fetchEntries: FetchEntries): Promis
   };
 }
 
-/** Shares the entries that the file repeats, so that importing a list again needs no more memory than the first time. */
+/** Reuses the file's object for each unchanged entry, so that importing a list again needs no more memory than the first time. */
 async function copyLists(
   { lists }: FileJob,
   fetchEntries: FetchEntries,

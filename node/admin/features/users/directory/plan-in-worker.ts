@@ -13,7 +13,7 @@ import type { ImportPort, ImportReply } from './import-worker.ts';
 import type { FetchEntries, FileJob, FilePlan } from './plan-file.ts';
 import { listMaintainers } from './plan-import.ts';
 
-const MEMORY_MB = 256; // 200,000 users in the file, and as many others in the lists. V8 collects less often with more.
+const MEMORY_MB = 256; // Fits 200,000 users in the file and as many in the lists. With a higher limit, V8 collects less often.
 const YOUNG_GENERATION_MB = 6;
 const TIMEOUT_MS = 10 * MINUTE_MS; // The largest file takes under a minute on an idle machine.
 const LARGE_LIST_ENTRIES = 20_000;
@@ -75,7 +75,7 @@ async function runWorker(
     onRequest: callHandlers<ImportPort>({ entries: fetchEntries }),
   });
   const result = await pool.run(job, 'dedicated');
-  await pool.stop(); // Its memory is free before the lists grow.
+  await pool.stop(); // Frees the worker's memory before the lists grow.
   if (result.kind !== 'done')
     throw new AdminRefusal('malformed', 'lists.unreadable', { detail: result.reason });
   if ('refused' in result.report) throw new AdminRefusal(result.report.refused, result.report);

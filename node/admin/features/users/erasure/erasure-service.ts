@@ -50,7 +50,7 @@ export interface ErasurePreview {
   readonly hasTraces: boolean;
   /** The user's other addresses that are erased too. */
   readonly aliases: readonly string[];
-  /** Those that have data of their own or are shared. Each must be erased separately. */
+  /** The user's other addresses that have data of their own or are shared. Each must be erased separately. */
   readonly otherAddresses: readonly string[];
   /** The names that are removed. One that others may share is removed only from events that concern the address. */
   readonly names: readonly string[];

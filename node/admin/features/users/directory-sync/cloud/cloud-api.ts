@@ -101,7 +101,7 @@ export function createCloudApi(
 
   type Request = Pick<ExchangeRequest, 'method' | 'headers' | 'body'>;
 
-  /** `buildRequest` is built for each attempt, because a token or an assertion may expire during a pause. */
+  /** `buildRequest` is called for each attempt, because a token or an assertion may expire during a pause. */
   async function send(url: string, buildRequest: () => Promise<Request>): Promise<ApiResponse> {
     let failedConnections = 0;
     for (let attempt = 1; ; attempt += 1) {
