@@ -4,7 +4,7 @@ import { BATCH_BYTES_MAX, BATCH_EVENTS_MAX, LogError, PAYLOAD_BYTES_MAX } from '
 import { isRedaction } from './redaction.ts';
 
 /**
- * Limits for a batch, checked before it reaches the log. It must also be encodable without loss.
+ * Limits for a batch, checked before it reaches the log. A batch must also be encodable without loss.
  *
  * Exceeding a limit is a `too-large` error for the caller to handle; a malformed batch is a TypeError.
  */

@@ -55,7 +55,7 @@ export async function withTexts<Module>(loading: Promise<Module>): Promise<Modul
   return module;
 }
 
-/** A key that may be in the part that has not been loaded is left blank until that has arrived. */
+/** If a missing key may be in a part that is not loaded yet, loads that part and leaves the text blank until it arrives. */
 function onMissingText(key: string, fallback?: string): string {
   const part = key.startsWith('refused.') ? 'errors' : 'rest'; // A report may quote a refusal.
   if (loaded.has(i18next.language + part) || START_PREFIXES.some((prefix) => key.startsWith(prefix)))

@@ -40,7 +40,7 @@ const isWaived = (row: ApprovalRow): boolean => row.state === 'used' && !row.dec
 const stateKey = (row: ApprovalRow) => `approvals.state.${isWaived(row) ? 'waived' : row.state}` as const;
 const stateTone = (row: ApprovalRow): Tone => (isWaived(row) ? 'warn' : TONES[row.state]);
 const shortId = ({ id }: ApprovalRow): string => id.slice(0, 8);
-/** A later change may build on an earlier one. */
+/** Requests are handled oldest first, because a later change may build on an earlier one. */
 const oldestFirst = (rows: readonly ApprovalRow[]) => rows.toSorted((a, b) => a.askedAtMs - b.askedAtMs);
 
 export function ApprovalsPage() {

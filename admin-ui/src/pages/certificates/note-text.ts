@@ -3,6 +3,7 @@ import type { TFunction } from 'i18next';
 import { type ReasonValue, reasonText } from '#ui/api/reasons.ts';
 import english from '../../../../locales/en/admin/key-notes.json' with { type: 'json' };
 
+/** A regular expression for each English note, in which every `{{placeholder}}` is a named group. */
 const NOTE_PATTERNS = Object.entries(english.keyNote)
   .toSorted(([, a], [, b]) => b.length - a.length) // A short text may be part of a longer one.
   .map(([name, text]) => {

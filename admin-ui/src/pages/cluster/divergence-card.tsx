@@ -30,7 +30,7 @@ interface DialogProps {
   onClose(): void;
 }
 
-/** Only while no gateway has the events, since each request reads them all. */
+/** Polls only while the diverged events are unreachable, since each request reads them all. */
 const UNREACHABLE_POLL_MS = 5_000;
 const QUERIES = [...CLUSTER_QUERIES, trpc.divergences];
 

@@ -5,7 +5,7 @@ interface QuarantinedPart {
   readonly rule: string | null;
 }
 
-/** The gateways' `retry` also ends a hold, so only `resume` may be sent for a part that is on hold. */
+/** The API's `retry` also ends a hold, so a part that is on hold (it has no next attempt) can be resumed but not retried. */
 export function appliesToQueued(
   action: string,
   { nextAttemptMs }: { nextAttemptMs: number | null },

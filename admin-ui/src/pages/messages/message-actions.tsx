@@ -177,7 +177,7 @@ export const queueActions = (isOnHold: boolean): MessageAction[] =>
 
 interface ActionsProps {
   readonly actions: ReturnType<typeof useMessageActions>;
-  /** The first is the main one. */
+  /** The first is the main action. */
   readonly available: readonly MessageAction[];
   readonly target: Target;
 }

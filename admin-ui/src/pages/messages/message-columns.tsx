@@ -110,7 +110,7 @@ const renderFraction = (text: string, t: TFunction) =>
     </span>
   );
 
-/** A single unencrypted recipient outweighs all encrypted ones. */
+/** The message counts as unencrypted if it was unencrypted for even one recipient. */
 function summariseProtection({ encryption }: TrackedMessage, t: TFunction) {
   if (encryption.length === 0) return null;
   const countRecipients = (groups: typeof encryption): number =>

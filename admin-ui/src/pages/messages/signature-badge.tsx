@@ -1,4 +1,4 @@
-/** The result of a signature check. One that is merely unconfirmed is amber, and a bad one is red. */
+/** The result of a signature check. An unconfirmed signature is amber, and an invalid one is red. */
 import { useTranslation } from 'react-i18next';
 import type { Verdict } from '#ui/api/types.ts';
 import { BodyText, StatusBadge, type Tone } from '#ui/components/text.tsx';

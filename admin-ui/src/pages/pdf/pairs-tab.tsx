@@ -244,7 +244,7 @@ function PdfFigures() {
 }
 
 const BAR_HEIGHT = 36;
-const BAR_STEP = 6;
+const BAR_SPACING = 6;
 
 function PasswordsPerDay({ days }: { days: PdfStatistics['perDay'] }) {
   const { t } = useTranslation();
@@ -255,7 +255,7 @@ function PasswordsPerDay({ days }: { days: PdfStatistics['perDay'] }) {
     <Stack className="sg-surface sg-figure" p="md" gap={4}>
       <Hint>{name}</Hint>
       <svg
-        viewBox={`0 0 ${days.length * BAR_STEP} ${BAR_HEIGHT}`}
+        viewBox={`0 0 ${days.length * BAR_SPACING} ${BAR_HEIGHT}`}
         height={BAR_HEIGHT}
         role="img"
         aria-label={name}
@@ -265,9 +265,9 @@ function PasswordsPerDay({ days }: { days: PdfStatistics['perDay'] }) {
           return (
             <rect
               key={day.dayMs}
-              x={index * BAR_STEP}
+              x={index * BAR_SPACING}
               y={BAR_HEIGHT - height}
-              width={BAR_STEP - 2}
+              width={BAR_SPACING - 2}
               height={height}
               fill="currentColor"
               opacity={day.passwords === 0 ? 0.25 : 0.8}

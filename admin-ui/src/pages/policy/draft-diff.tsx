@@ -46,7 +46,7 @@ interface DiffLine {
 
 /** Bounds the running time. With more edits than this, everything between the common prefix and suffix is reported as replaced. */
 const EDITS_MAX = 4000;
-/** Further edits for lines that are only added or only removed, such as the word lists of ready-made rules. */
+/** Extra edits allowed for lines that are only added or only removed, such as the word lists of ready-made rules. */
 const GROWTH_MAX = 8000;
 
 const splitLines = (text: string): string[] => (text === '' ? [] : text.trimEnd().split('\n'));

@@ -80,7 +80,7 @@ function delegateColumns(t: TFunction): Column<DelegateRow>[] {
   ];
 }
 
-/** With `address`, the section of a user's page: the delegations from and to that user. */
+/** With `address`, as on a user's page, lists only the delegations from and to that user. */
 export function DelegatesTable({ address }: { address?: string }) {
   const { t } = useTranslation();
   const can = useCan();

@@ -34,7 +34,7 @@ import { RowMenu } from '#ui/components/row-menu.tsx';
 import { Hint, StatusBadge, type Tone } from '#ui/components/text.tsx';
 import { toast } from '#ui/components/toast.tsx';
 
-/** `told`: the account still has its generated password. `chosen`: the user has set their own (legacy name). */
+/** `told` (legacy name): the account still has its generated password. `chosen`: the user has set their own. */
 const STATES = ['told', 'invited', 'chosen', 'closed'] as const;
 
 export function AccountsTab() {
@@ -47,7 +47,7 @@ export function AccountsTab() {
   );
 }
 
-/** With `address`, the section of an external user's page. */
+/** With `address`, shows only that user's entry, as a section of the external user's page. */
 export function AccountsTable({ address }: { address?: string }) {
   const { t } = useTranslation();
   const [state, setState] = useState('');
@@ -184,12 +184,12 @@ function AccountMenu({ row, onAction }: { row: WebmailAccountRow; onAction(actio
   );
 }
 
-/** Statistics on webmail accounts and mailbox contents. */
 /** The accounts whose users have not chosen a password yet. */
 function countWaiting(byState: Readonly<Record<WebmailAccountRow['state'], number>>): number {
   return byState.told + byState.invited; // legacy name
 }
 
+/** Statistics on webmail accounts and mailbox contents. */
 function WebmailFigures() {
   const { t } = useTranslation();
   const formatPercent = (part: number, total: number): string =>

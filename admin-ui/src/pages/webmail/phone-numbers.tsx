@@ -46,7 +46,7 @@ const phoneNumberColumns = (t: TFunction): Column<PhoneNumberRow>[] => [
   { label: t('list.since'), value: (row) => row.sinceMs, isTime: true, order: 'sinceMs' },
 ];
 
-/** With `address`, the section of an external user's page. */
+/** With `address`, shows only that user's entry, as a section of the external user's page. */
 export function PhoneNumbersTable({ address }: { address?: string }) {
   const { t } = useTranslation();
   const canChange = useCan()('sms.setNumber');

@@ -14,7 +14,7 @@ import { toast } from '#ui/components/toast.tsx';
 import { noteText } from '../note-text.ts';
 import { useKeySelection } from './hsm-key-selection.tsx';
 
-const BATCH_KEYS = 10;
+const KEYS_PER_BATCH = 10;
 const PROBLEMS_SHOWN = 10;
 
 type Step = 'import' | 'erase';
@@ -58,10 +58,10 @@ function ImportDialog({ step, onClose }: { step: Step; onClose(): void }) {
     const { mutate } = step === 'import' ? api.residentKeys.importKeys : api.residentKeys.eraseCopies;
     const failed: string[] = [];
     try {
-      for (let start = 0; start < readyKeyIds.length; start += BATCH_KEYS)
+      for (let start = 0; start < readyKeyIds.length; start += KEYS_PER_BATCH)
         failed.push(
           ...formatProblems(
-            await mutate({ keyIds: readyKeyIds.slice(start, start + BATCH_KEYS), reason }),
+            await mutate({ keyIds: readyKeyIds.slice(start, start + KEYS_PER_BATCH), reason }),
             t,
           ),
         );

@@ -26,7 +26,7 @@ type HsmKey = HsmKeys['keys'][number];
 const DECISIONS = ['single', 'lost', 'withdraw'] as const;
 type Decision = (typeof DECISIONS)[number];
 
-/** In the order of the list. */
+/** The order of these keys is also the sort order of the table. */
 const TONES: Readonly<Record<HsmKey['availability'], Tone>> = {
   lost: 'bad',
   single: 'warn',
@@ -107,7 +107,7 @@ function AcceptButton({ keys }: { keys: readonly HsmKey[] }) {
   );
 }
 
-/** Starts with the gravest risk. A kind also covers future keys, so only one is proposed, and only if a key needs it. */
+/** Proposes the gravest risk first. Accepting a kind of key also covers future keys, so only a kind that is at risk is proposed. */
 function proposeAcceptance(keys: readonly HsmKey[]): { selector: string; decision: Decision } {
   if (keys.some(({ availability }) => availability === 'lost')) return { selector: 'all', decision: 'lost' };
   const single = keys.find(({ availability }) => availability === 'single' || availability === 'pending');

@@ -30,7 +30,7 @@ interface Report {
   readonly isReleased: boolean;
 }
 
-/** These notes name a command for what the dialog's own field does. */
+/** Replaces the notes that recommend a CLI command for something that the dialog's own field can do. */
 const DIALOG_NOTES: Readonly<Record<string, string>> = {
   'keyNote.rootNotNamed': 'residentKeys.replace.rootNotNamed',
   'keyNote.issuerLost': 'residentKeys.replace.issuerLost',
@@ -41,7 +41,7 @@ function formatNote({ note, noteCode }: Row, t: TFunction): string {
   return noteText({ note, noteCode: code }, t);
 }
 
-/** Each note once, with the first of its owners. */
+/** Lists each distinct note once, preceded by the first few owners that it applies to. */
 function formatNotes(rows: readonly Row[], t: TFunction): string[] {
   const owners = new Map<string, Set<string>>();
   for (const row of rows.filter(({ note }) => note !== '')) {

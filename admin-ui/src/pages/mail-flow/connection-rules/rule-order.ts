@@ -6,7 +6,7 @@ type Conditions = {
   readonly [Key in (typeof CONDITIONS)[number]]?: readonly (string | number)[] | undefined;
 };
 
-/** The address family and the bits of the prefix. Null if the text is not an address or a range. */
+/** The address family and the prefix's bits, such as `4:00001010` for 10.0.0.0/8. Null if the text is not an address or a range. */
 function toPrefixBits(range: string): string | null {
   const [address = '', length] = range.split('/');
   const toBits = (parts: readonly string[], radix: number, width: number): string =>

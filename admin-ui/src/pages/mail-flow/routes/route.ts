@@ -31,6 +31,7 @@ export type Route = {
 /** The host of a route that delivers to the recipient's own MX hosts. */
 export const RECIPIENT_MX = 'mx:*';
 
+/** The route's patterns, normalised: `*@example.org` becomes `example.org`, and `*.example.org` becomes `.example.org`. */
 const domainPatterns = ({ domain = '' }: Partial<Route>): string[] =>
   splitList(domain.toLowerCase()).map((text) => text.replace(/^\*?@/, '').replace(/^\*\./, '.'));
 

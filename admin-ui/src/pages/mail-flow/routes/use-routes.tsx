@@ -86,7 +86,7 @@ export function Recipients({ route, list: { rows, getLabel } }: { route: Route; 
   );
 }
 
-/** Only the fields of the chosen kind of authentication have a text. */
+/** The secret that was entered. Only the fields of the chosen kind of authentication are filled in. */
 const getSecret = ({ password, certificateFile, clientSecret, keyFile }: FieldTexts): string =>
   password || certificateFile || clientSecret || keyFile || '';
 

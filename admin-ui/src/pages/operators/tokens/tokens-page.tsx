@@ -219,7 +219,7 @@ function TokenFields({ form }: { form: Form<TokenOptions> }) {
   );
 }
 
-/** A plain link would send the session cookie without its key. */
+/** Uses `fetch`, because a plain link would send the session cookie without the browser key header. */
 async function downloadOpenApi(): Promise<void> {
   const response = await fetch('/api/v1/openapi.json', { headers: browserKeyHeader() });
   if (!response.ok) throw new Error(`${response.status} ${response.statusText}`);

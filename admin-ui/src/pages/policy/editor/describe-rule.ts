@@ -25,7 +25,7 @@ export interface Chip {
 export const formatChips = (chips: readonly Chip[]): string =>
   chips.map(({ label, value }) => (value === '' ? label : `${label}: ${value}`)).join(' · ');
 
-/** Alternatives that contain semicolons themselves, as content conditions do, each get a line. */
+/** Joins with semicolons, or puts each alternative on its own line if one contains a semicolon, as content conditions do. */
 function joinAlternatives(alternatives: readonly string[]): string {
   if (!alternatives.some((text) => text.includes('; '))) return alternatives.join('; ') || '–';
   return alternatives.map((text) => `\n• ${text}`).join('');

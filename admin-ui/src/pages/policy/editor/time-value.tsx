@@ -78,8 +78,10 @@ export function TimeValue({ weekdays, value, onChange }: FieldProps<Time> & { we
   );
 }
 
-const MONDAY = Date.UTC(2024, 0, 1);
+const SAMPLE_MONDAY_MS = Date.UTC(2024, 0, 1);
 
 /** The abbreviated name of a weekday. Index 0 is Monday. */
 export const weekdayName = (index: number, language: string): string =>
-  new Intl.DateTimeFormat(language, { weekday: 'short', timeZone: 'UTC' }).format(MONDAY + index * DAY_MS);
+  new Intl.DateTimeFormat(language, { weekday: 'short', timeZone: 'UTC' }).format(
+    SAMPLE_MONDAY_MS + index * DAY_MS,
+  );

@@ -1,10 +1,10 @@
-/** What the cluster's other gateways have, for pages that show one gateway's part of something. */
+/** Reports the other gateways' counts for a topic, on pages that show only this gateway's data. */
 import { useTranslation } from 'react-i18next';
 import { formatNumber } from '#ui/components/format.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { type CountsRequest, useOtherGateways } from './use-other-gateways.ts';
 
-/** Leaves out the gateways that have nothing. */
+/** Omits the gateways whose counts are all zero. */
 export function OtherGatewaysNotice(request: CountsRequest) {
   const { t } = useTranslation();
   return useOtherGateways(request).map(({ name, counts, isOutdated }) => {

@@ -1,4 +1,4 @@
-/** Queries what the cluster's other gateways have of a topic. */
+/** Queries the other gateways' counts for a topic, such as alerts or TLS reports. */
 import { useQuery } from '@tanstack/react-query';
 import type { api } from '#ui/api/client.ts';
 import { trpc } from '#ui/api/query-client.ts';

@@ -1,7 +1,7 @@
 /** Generates an age key pair in the browser, so that the private key never reaches the gateway. */
 
-const ALPHABET = 'qpzry9x8gf2tvdw0s3jn54khce6mua7l';
-const GENERATOR = [0x3b6a57b2, 0x26508e6d, 0x1ea119fa, 0x3d4233dd, 0x2a1462b3];
+const BECH32_ALPHABET = 'qpzry9x8gf2tvdw0s3jn54khce6mua7l';
+const CHECKSUM_GENERATOR = [0x3b6a57b2, 0x26508e6d, 0x1ea119fa, 0x3d4233dd, 0x2a1462b3];
 const KEY_BYTES = 32;
 
 /** Bech32 (BIP 173), the encoding of age keys. */
@@ -13,13 +13,13 @@ function bech32(prefix: string, bytes: Uint8Array): string {
   const expandedPrefix = [...codes.map((c) => c >> 5), 0, ...codes.map((c) => c & 31)];
   for (const word of [...expandedPrefix, ...words, 0, 0, 0, 0, 0, 0]) {
     const top = sum >> 25;
-    sum = GENERATOR.reduce(
+    sum = CHECKSUM_GENERATOR.reduce(
       (checksum, coefficient, bit) => ((top >> bit) & 1 ? checksum ^ coefficient : checksum),
       ((sum & 0x1ffffff) << 5) ^ word,
     );
   }
   const checksumWords = [25, 20, 15, 10, 5, 0].map((shift) => ((sum ^ 1) >> shift) & 31);
-  return `${prefix}1${[...words, ...checksumWords].map((word) => ALPHABET[word]).join('')}`;
+  return `${prefix}1${[...words, ...checksumWords].map((word) => BECH32_ALPHABET[word]).join('')}`;
 }
 
 /** `file` is in the format of `age-keygen`. Rejects if the page is not served over TLS or the browser lacks X25519. */

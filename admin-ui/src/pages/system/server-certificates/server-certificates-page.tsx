@@ -42,7 +42,7 @@ export function ServerCertificatesPage() {
   const query = useQuery(trpc.serverCertificates.list.queryOptions(undefined, { refetchInterval: POLL_MS }));
   const httpsAddress = `https://${location.host}/`;
   // The gateway has stopped serving HTTP, so this page can load nothing more.
-  const isLeftBehind = hasSwitchedToHttps && query.failureCount > 0;
+  const hasLostHttp = hasSwitchedToHttps && query.failureCount > 0;
   return (
     <>
       <PageHeader title={t('servers.title')} lead={t('servers.lead')} />
@@ -54,7 +54,7 @@ export function ServerCertificatesPage() {
           </Anchor>
         </Notice>
       )}
-      {!isLeftBehind && (
+      {!hasLostHttp && (
         <QueryResult query={query}>
           {({ rows, hosts }) =>
             [...rows, ...hosts.map((host) => ({ ...NO_LOCAL_CERTIFICATE, ...host }))].map(

@@ -90,7 +90,7 @@ interface NoteProps {
   readonly names: readonly string[];
 }
 
-/** Lists the settings that the form cannot change, or changes only on this gateway. */
+/** Lists the settings that the form cannot change, or can change only on this gateway. */
 export function SourceNotice({ state, names }: NoteProps) {
   const { t } = useTranslation();
   const joinLabels = (matching: readonly string[]): string =>

@@ -58,8 +58,8 @@ function Changes({ plan, state }: { plan: Plan; state: SetupState }) {
   );
 }
 
-/** A plan is the difference between the answers and the gateway, so `plan` is what `attempted` has left to do. */
-function Unfinished({ attempted, plan, state }: { attempted: Plan; plan: Plan; state: SetupState }) {
+/** Lists what a failed attempt did apply. A plan holds only the outstanding changes, so that is `attempted` minus `plan`. */
+function PartlyAppliedNotice({ attempted, plan, state }: { attempted: Plan; plan: Plan; state: SetupState }) {
   const { t } = useTranslation();
   const { authority, crlUrl } = isCaKept(plan) ? attempted : plan;
   const remaining = describePlan({ ...plan, authority, crlUrl }, state, t);
@@ -150,7 +150,7 @@ export function ApplyStep({ state, onNext }: StepProps) {
       )}
       <ErrorNotice error={apply.error} />
       {attempted?.plan && attempted.leaveDemo === leaveDemo && plan.data && !apply.isPending && (
-        <Unfinished attempted={attempted.plan} plan={plan.data} state={state} />
+        <PartlyAppliedNotice attempted={attempted.plan} plan={plan.data} state={state} />
       )}
       <Group gap="sm">
         <Button {...actionProps(apply)} disabled={!plan.isSuccess}>

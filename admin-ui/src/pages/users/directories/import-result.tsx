@@ -93,7 +93,7 @@ interface ImportResultProps {
   onClose(): void;
 }
 
-/** The dialog was scrolled down to its button, which had the focus. */
+/** Needed when the result appears, because the dialog was scrolled down to its submit button, which had the focus. */
 function focusAndScrollToTop(element: HTMLElement | null): void {
   element?.focus({ preventScroll: true });
   element?.firstElementChild?.scrollIntoView({ block: 'center' });
