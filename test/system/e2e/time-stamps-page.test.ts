@@ -24,19 +24,19 @@ describe('the time stamps page', () => {
   after(() => stage?.dispose());
 
   it('tests the servers and reports what is wrong', async (t) => {
-    const clock = opensslTsa();
-    t.after(clock.remove);
-    const server = await serveTsa(clock);
+    const tsa = opensslTsa();
+    t.after(tsa.remove);
+    const server = await serveTsa(tsa);
     t.after(() => server.close());
-    const trusted = { base64: clock.root.toString('base64') };
+    const trusted = { base64: tsa.root.toString('base64') };
     for (const url of [server.url, 'https://clock.example/'])
       await web.admin.mutate('timeStamps.set', { url, trusted, reason: 'test' });
     await page.goto(`${web.url}/certificates`);
     await page.getByRole('link', { name: 'Timestamps' }).click();
-    const tries = page.getByRole('button', { name: 'Test', exact: true });
-    await tries.first().click();
+    const testButtons = page.getByRole('button', { name: 'Test', exact: true });
+    await testButtons.first().click();
     await page.getByText(/from .*CN=/).waitFor();
-    await tries.nth(1).click();
+    await testButtons.nth(1).click();
     await page.getByText(/No timestamp: .*ECONNREFUSED/).waitFor();
     await stage.check('time stamps');
     await stage.readableInDark('time stamps');

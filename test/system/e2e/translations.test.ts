@@ -182,14 +182,14 @@ describe('the admin UI texts', () => {
       ]),
     );
     const untouched = { untouched: true, decrypt: false, protection: { encrypt: null, sign: null } };
-    const ends = [
+    const outcomes = [
       { kind: 'deleted' },
       { kind: 'hold', reason: 'held by rule' },
       { kind: 'back-to-sender', failure: 'recipient-key-missing' },
     ];
     const plans = [
       ...[...copies, untouched].map((copy) => ({ end: { kind: 'relayed' }, copies: [copy] })),
-      ...ends.map((end) => ({ end, copies: [] })),
+      ...outcomes.map((end) => ({ end, copies: [] })),
     ];
     for (const plan of plans) {
       const { resultCode } = describePlan(plan as never);

@@ -80,8 +80,8 @@ describe('the lists on the Users page', () => {
     await dialog.locator('summary', { hasText: 'Changed' }).click();
     await dialog.getByText('department: Management → Geschäftsführung').waitFor();
     await dialog.locator('textarea').fill('staff of April');
-    const take = dialog.getByRole('button', { name: 'Import', exact: true });
-    assert.ok(await take.isDisabled(), 'it takes something away from many');
+    const confirmButton = dialog.getByRole('button', { name: 'Import', exact: true });
+    assert.ok(await confirmButton.isDisabled(), 'it takes something away from many');
     await stage.accessible('import');
     await stage.shot('people-import');
     await page.setViewportSize(PHONE);
@@ -89,7 +89,7 @@ describe('the lists on the Users page', () => {
     await stage.fitsWidth('import on a phone');
     await page.setViewportSize(DESKTOP);
     await dialog.getByLabel('I have reviewed these changes').check();
-    await take.click();
+    await confirmButton.click();
     await dialog.getByText('The file was imported').waitFor();
     await dialog.getByRole('row', { name: /neu@example\.org.*new/ }).waitFor();
     await page.keyboard.press('Escape');
@@ -148,12 +148,12 @@ describe('the lists on the Users page', () => {
     });
     const dialog = page.getByRole('dialog');
     await page.goto(`${web.url}/people/directories`);
-    const startOneTimeSync = async (aim: string): Promise<void> => {
+    const startOneTimeSync = async (purpose: string): Promise<void> => {
       await page.getByRole('button', { name: 'One-time LDAP sync' }).click();
-      await dialog.getByLabel(aim).check();
+      await dialog.getByLabel(purpose).check();
       await dialog.getByRole('combobox').first().fill('dc1.example.org');
       await page.keyboard.press('Enter');
-      await stage.shot(`once ${aim}`);
+      await stage.shot(`once ${purpose}`);
       await dialog.getByRole('button', { name: 'Preview changes' }).click();
     };
     await startOneTimeSync('Import users');
@@ -218,12 +218,12 @@ describe('directories on the Users page', () => {
     const dialog = page.getByRole('dialog');
     await dialog.getByText(/Users in list people: \d+ before/).waitFor();
     await dialog.locator('textarea').fill('it is right');
-    const take = dialog.getByRole('button', { name: 'Apply changes' });
-    assert.ok(await take.isDisabled(), 'most users would vanish');
+    const confirmButton = dialog.getByRole('button', { name: 'Apply changes' });
+    assert.ok(await confirmButton.isDisabled(), 'most users would vanish');
     await stage.accessible('difference');
     await stage.shot('directory-difference');
     await dialog.getByLabel('I have reviewed these changes').check();
-    await take.click();
+    await confirmButton.click();
     await page.getByText('Head office synchronised').waitFor();
   });
 

@@ -149,9 +149,9 @@ describe('the webmail page', () => {
     await page.getByText('dmz-2 added').waitFor();
     await page.getByText('There is only one server').waitFor({ state: 'hidden' });
     await page.getByRole('button', { name: 'Remove dmz-2' }).click();
-    const leaving = page.getByRole('dialog', { name: 'Remove' });
-    await leaving.getByLabel('Reason').fill('a new machine');
-    await leaving.getByRole('button', { name: 'Remove' }).click();
+    const removeDialog = page.getByRole('dialog', { name: 'Remove' });
+    await removeDialog.getByLabel('Reason').fill('a new machine');
+    await removeDialog.getByRole('button', { name: 'Remove' }).click();
     await page.getByText('dmz-2 removed').waitFor();
     assert.deepEqual(await web.lastChange(), { kind: 'WebmailServerRemoved', reason: 'a new machine' });
   });

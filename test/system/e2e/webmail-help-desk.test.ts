@@ -42,7 +42,7 @@ describe('the help desk and a patient without her link', () => {
   let nextHop: MailCatcher;
   let browser: TestBrowser;
   let page: Page;
-  /** The reply code with which the next hop turns a recipient away. */
+  /** By recipient, the reply code with which the next hop rejects or defers mail. */
   const replies = new Map<string, number>();
   const codes: string[] = [];
 
@@ -203,7 +203,7 @@ describe('the help desk and a patient without her link', () => {
     assert.deepEqual(decision?.recipients[0]?.mailbox, [], 'she does not count as notified');
   });
 
-  it('asks nobody for a password that she never had', async () => {
+  it('tells a patient who never had a password that she does not need one', async () => {
     await page.goto(stage.url);
     await page.getByRole('link', { name: 'Forgot password?' }).click();
     await checkPage('forgot');
@@ -233,7 +233,7 @@ describe('the help desk and a patient without her link', () => {
     assert.equal((await stage.visitor().post('/code', { address: mia, code })).status, 403, 'it works once');
   });
 
-  it('shows a message that waits for a combined notification as no better than the last one', async () => {
+  it('shows a message that waits for a combined notification as bounced if the previous notification bounced', async () => {
     const ida = 'ida@client.example';
     await stage.setWebmailPolicy({ announceEveryMinutes: 60 });
     replies.set(ida, 550);
@@ -294,7 +294,7 @@ describe('the help desk and a patient without her link', () => {
     assert.equal(mailsTo(leo, CODE).length, 2);
   });
 
-  it('does not make her wait for a message after an operator has issued a password', async () => {
+  it('explains, after sign-in with a password from an operator, that a message opens with a code', async () => {
     const { password } = await stage.gateway.admin.mutate<{ password: string }>('webmail.resetPassword', {
       address: eva,
       reason: 'test',

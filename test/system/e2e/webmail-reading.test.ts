@@ -23,7 +23,7 @@ const HOSTILE =
   '<script>parent.document.title="taken"</script><img src=x onerror="parent.document.title=\'taken\'">' +
   '<style>*{position:fixed;min-height:100vh}</style><a href="javascript:top.document.title=1">x</a><p>words</p>';
 
-const ACCOUNT = ['account', 'account/second', 'account/app', 'account/delete', 'password'];
+const ACCOUNT_PATHS = ['account', 'account/second', 'account/app', 'account/delete', 'password'];
 
 describe('a mailbox in a browser', () => {
   let stage: MailboxStage;
@@ -58,12 +58,12 @@ describe('a mailbox in a browser', () => {
   it('is accessible at every width, in light and dark mode', async () => {
     const messagePaths = names.map((name) => `letters/${name}`);
     const parts = [`${messagePaths[0]}/delete`, `${messagePaths[0]}/pdf`];
-    for (const place of ['inbox', 'sent', ...messagePaths, ...parts, ...ACCOUNT]) {
+    for (const path of ['inbox', 'sent', ...messagePaths, ...parts, ...ACCOUNT_PATHS]) {
       await page.setViewportSize({ width: 320, height: 700 });
-      await page.goto(`${stage.url}/${place}`);
-      await fitsWidth(page, place);
-      await accessible(page, place);
-      await readableInDark(page, place);
+      await page.goto(`${stage.url}/${path}`);
+      await fitsWidth(page, path);
+      await accessible(page, path);
+      await readableInDark(page, path);
     }
   });
 

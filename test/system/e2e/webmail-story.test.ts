@@ -82,17 +82,20 @@ describe('webmail in a browser', () => {
       const context = await browser.another({ viewport: { width, height }, locale: 'en-GB' });
       const page = await context.newPage();
       let shots = 0;
-      const checkPage = async (place: string, what: Page = page): Promise<void> => {
+      const checkPage = async (pageName: string, tab: Page = page): Promise<void> => {
         shots += 1;
         if (SCREENSHOTS)
-          await what.screenshot({ path: join(SCREENSHOTS, `${name}-${shots}-${place}.png`), fullPage: true });
-        await accessible(what, place);
-        await fitsWidth(what, place);
+          await tab.screenshot({
+            path: join(SCREENSHOTS, `${name}-${shots}-${pageName}.png`),
+            fullPage: true,
+          });
+        await accessible(tab, pageName);
+        await fitsWidth(tab, pageName);
       };
-      const signIn = async (where: Page, password: string): Promise<void> => {
-        await where.getByLabel('Your email address').fill(address);
-        await where.getByLabel('Password', { exact: true }).fill(password);
-        await where.getByRole('button', { name: 'Sign in' }).click();
+      const signIn = async (tab: Page, password: string): Promise<void> => {
+        await tab.getByLabel('Your email address').fill(address);
+        await tab.getByLabel('Password', { exact: true }).fill(password);
+        await tab.getByRole('button', { name: 'Sign in' }).click();
       };
 
       const id = await stage.send({ to: [address], subject: 'The contract', body: 'Clause seven is new.' });

@@ -41,8 +41,8 @@ after(endAllChildren);
 async function send(smtp: RawSmtpClient, id: string, bodyBytes = 200): Promise<string | null> {
   smtp.raw('MAIL FROM:<a@sender.example>\r\nRCPT TO:<b@ours.example>\r\nDATA\r\n');
   for (let i = 0; i < 3; i += 1) {
-    const answer = await smtp.answer();
-    if (answer === null || answer.code >= 400) return answer?.lines[0] ?? null;
+    const reply = await smtp.answer();
+    if (reply === null || reply.code >= 400) return reply?.lines[0] ?? null;
   }
   smtp.raw(`X-Id: ${id}\r\n\r\n${`${'x'.repeat(98)}\r\n`.repeat(bodyBytes / 100)}.\r\n`);
   return (await smtp.answer())?.lines[0] ?? null;
@@ -55,8 +55,8 @@ async function load(receive: ChildReceive, run: number, onAck: (count: number) =
     const smtp = await RawSmtpClient.connectAndGreet(receive.port);
     for (let n = 0; ; n += 1) {
       const id = `<${run}-${connection}-${n}>`;
-      const answer = await send(smtp, id, n % 10 === 9 ? 400_000 : 200);
-      if (!answer?.startsWith('250')) break;
+      const reply = await send(smtp, id, n % 10 === 9 ? 400_000 : 200);
+      if (!reply?.startsWith('250')) break;
       acknowledged.push(id);
       onAck(acknowledged.length);
     }
@@ -108,8 +108,8 @@ describe('receive is killed', () => {
   it(`exactly at a sync, in ${RUNS} runs`, async () => {
     const acknowledged: string[] = [];
     for (let run = 0; run < RUNS; run += 1) {
-      const which = ['pwrite64', 'fsync', 'fdatasync', 'pwritev'][run % 4];
-      const rule = `${which}:signal=SIGKILL:when=${1 + Math.floor(run / 4)}`;
+      const syscall = ['pwrite64', 'fsync', 'fdatasync', 'pwritev'][run % 4];
+      const rule = `${syscall}:signal=SIGKILL:when=${1 + Math.floor(run / 4)}`;
       const receive = await childReceive(folder, { before: strace(rule), threads: 4 });
       void receive.syncService.exited.then(() => receive.end('SIGKILL'));
       acknowledged.push(...(await load(receive, 1000 + run, () => {})));
@@ -173,15 +173,15 @@ describe('the sync service is down', () => {
 });
 
 describe('a sync fails', () => {
-  for (const which of ['pwrite64', 'fdatasync', 'fsync']) {
-    it(`${which}: reports the error and accepts nothing more until an administrator has checked`, async () => {
+  for (const syscall of ['pwrite64', 'fdatasync', 'fsync']) {
+    it(`${syscall}: reports the error and accepts nothing more until an administrator has checked`, async () => {
       const folder = spoolFolder();
-      const rule = `${which}:error=EIO:when=2`; // The third sync would succeed, but must not be trusted.
+      const rule = `${syscall}:error=EIO:when=2`; // The third sync would succeed, but must not be trusted.
       const receive = await childReceive(folder, { before: strace(rule), threads: 1 });
       const smtp = await RawSmtpClient.connectAndGreet(receive.port);
       const other = await RawSmtpClient.connectAndGreet(receive.port);
       await other.envelope();
-      const bodyBytes = which === 'fdatasync' ? 400_000 : 200; // Only a streamed message is synced by this call.
+      const bodyBytes = syscall === 'fdatasync' ? 400_000 : 200; // Only a streamed message is synced by this call.
       assert.match((await send(smtp, 'first', bodyBytes))!, /^250 /);
       assert.match((await send(smtp, 'second', bodyBytes))!, /^451 4\.3\.0 /);
       await smtp.expectReply('MAIL FROM:<a@sender.example>', '451 4.3.0');
@@ -211,10 +211,10 @@ describe('no space', () => {
       threads: 1,
     });
     const smtp = await RawSmtpClient.connectAndGreet(receive.port);
-    const answers: string[] = [];
-    for (let i = 0; i < 6; i += 1) answers.push((await send(smtp, `m${i}`))!.slice(0, 9));
-    assert.equal(answers.filter((answer) => answer === '452 4.3.1').length, 1);
-    assert.equal(answers.filter((answer) => answer.startsWith('250')).length, 5);
+    const replies: string[] = [];
+    for (let i = 0; i < 6; i += 1) replies.push((await send(smtp, `m${i}`))!.slice(0, 9));
+    assert.equal(replies.filter((reply) => reply === '452 4.3.1').length, 1);
+    assert.equal(replies.filter((reply) => reply.startsWith('250')).length, 5);
     assert.match((await send(smtp, 'streamed', 400_000))!, /^452 4\.3\.1 /);
     assert.equal((await folder.mails()).length, 5);
     assert.deepEqual(readdirSync(folder.layout.spoolIncoming), []);

@@ -81,8 +81,8 @@ describe('an ACME CA', () => {
     const run = cli('--config', gateway.settingsFile);
     const contract = ['--user', BINDING.id, '--password-file', file('mac-key', `${BINDING.macKey}\n`)];
     const server = ['--contact', 'postmaster@example.org', '--authority', file('tls.pem', trust)];
-    const words = ['authorities', 'connect', 'example.org', url, '--protocol', 'acme'];
-    await expectSuccess(run(...words, ...contract, ...server, '--reason', 'contract 12'));
+    const args = ['authorities', 'connect', 'example.org', url, '--protocol', 'acme'];
+    await expectSuccess(run(...args, ...contract, ...server, '--reason', 'contract 12'));
     assert.match(await expectSuccess(run('authorities', 'connections')), /example\.org +acme +https:/);
   });
 

@@ -50,7 +50,7 @@ let gateway: Gateway;
 let s3: S3Server | null = null;
 let downPort: number;
 /** The destination as command arguments, and the folder that holds its files. */
-let place: string[];
+let destination: string[];
 let files: string;
 let newest: string;
 
@@ -109,7 +109,7 @@ before(async () => {
   files = s3?.folder ?? join(folder, 'backups');
   if (!s3) mkdirSync(files);
   writeFileSync(secretFile, s3?.access.secretKey ?? '');
-  place = s3
+  destination = s3
     ? [
         s3.access.url,
         '--access-key-id',
@@ -137,7 +137,7 @@ after(async () => {
 describe('a running gateway', () => {
   it('makes and verifies its first backup as soon as there is a plan', async () => {
     const key = execFileSync('age-keygen', ['-y', keyFile], { encoding: 'utf8' }).trim();
-    const set = await cli('backup', 'set', '--keys', key, '--to', ...place, '--reason', 'first plan');
+    const set = await cli('backup', 'set', '--keys', key, '--to', ...destination, '--reason', 'first plan');
     assert.equal(set.code, 0, set.text);
     const changed = await cli('backup', 'set', '--keep-days', '31', '--reason', 'all else stays');
     assert.equal(changed.code, 0, changed.text);
@@ -184,12 +184,12 @@ describe('a running gateway', () => {
   });
 
   it('raises an alert when a backup fails', async () => {
-    const away = join(folder, 'away');
-    mkdirSync(away);
+    const missingFolder = join(folder, 'away');
+    mkdirSync(missingFolder);
     const { plan } = await state();
-    const target = { kind: 'folder', path: away };
+    const target = { kind: 'folder', path: missingFolder };
     await gateway.admin.mutate('backups.set', { ...plan, target, everyHours: 0, reason: 'another disk' });
-    rmSync(away, { recursive: true });
+    rmSync(missingFolder, { recursive: true });
     assert.ok(!(await listAlerts()).includes('backup-failed'));
     await gateway.admin.mutate('backups.start', { reason: 'test' });
     await waitUntil(async () => (await listAlerts()).includes('backup-failed'));
@@ -243,7 +243,7 @@ describe('a restore', () => {
       rmSync(lost, { recursive: true });
     const { code, text } = await cli(
       'restore',
-      ...place,
+      ...destination,
       '--key',
       keyFile,
       '--signer',
@@ -257,7 +257,7 @@ describe('a restore', () => {
     assert.equal(readFileSync(join(gateway.folder, restoredKey), 'utf8'), statusKey);
 
     const arrived: string[] = [];
-    const back = new SMTPServer({
+    const recoveredServer = new SMTPServer({
       disabledCommands: ['STARTTLS', 'AUTH'],
       onData(stream, { envelope }, done) {
         stream.resume().on('end', () => {
@@ -267,8 +267,8 @@ describe('a restore', () => {
       },
       closeTimeout: 1,
     });
-    back.on('error', () => {}).listen(downPort, '127.0.0.1');
-    t.after(() => back.close());
+    recoveredServer.on('error', () => {}).listen(downPort, '127.0.0.1');
+    t.after(() => recoveredServer.close());
     await gateway.start();
     await waitUntil(() => arrived.length > 0);
     const entity = pkcs7(

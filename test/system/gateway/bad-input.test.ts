@@ -116,7 +116,7 @@ describe('an import', () => {
       .toLowerCase();
     const typing =
       'import os, pty, subprocess, sys; keys, tty = pty.openpty(); os.write(keys, sys.argv[1].encode()); subprocess.run(sys.argv[2:], stdin=tty, stderr=1)';
-    const words = [
+    const args = [
       PROGRAM,
       'certs',
       'import-many',
@@ -125,13 +125,13 @@ describe('an import', () => {
       stage.gateway.settingsFile,
     ];
     const runWithInput = (answer: string, ...more: string[]): string =>
-      spawnSync('python3', ['-c', typing, `${answer}\n`, process.execPath, ...words, ...more], {
+      spawnSync('python3', ['-c', typing, `${answer}\n`, process.execPath, ...args, ...more], {
         encoding: 'utf8',
       }).stdout;
     assert.match(runWithInput('y', '--look'), new RegExp(`${fingerprint}.*Nothing was imported`, 's'));
     assert.match(runWithInput('n'), new RegExp(`${fingerprint}.*1 new.*Import these\\? \\[y/N\\] $`, 's'));
     assert.match(runWithInput('y'), /1 new.*1 imported/s);
-    const script = spawnSync(process.execPath, words, { encoding: 'utf8' });
+    const script = spawnSync(process.execPath, args, { encoding: 'utf8' });
     assert.equal(script.stdout, '1 file: 0 imported, 1 already known, 0 refused\n');
   });
 
@@ -160,19 +160,19 @@ describe('an unreadable message', () => {
   });
 
   it('an unknown algorithm is reported, for encryption and for signatures', async () => {
-    const rename = (der: Buffer, from: string, to: string): Buffer => {
-      const at = der.indexOf(Buffer.from(from, 'hex'));
-      assert.ok(at > 0);
+    const replaceOid = (der: Buffer, from: string, to: string): Buffer => {
+      const offset = der.indexOf(Buffer.from(from, 'hex'));
+      assert.ok(offset > 0);
       const out = Buffer.from(der);
-      Buffer.from(to, 'hex').copy(out, at);
+      Buffer.from(to, 'hex').copy(out, offset);
       return out;
     };
-    const cipher = rename(stage.encrypt(PART), '060960864801650304012a', '06096086480165030401ff');
+    const cipher = replaceOid(stage.encrypt(PART), '060960864801650304012a', '06096086480165030401ff');
     const closed = await stage.incoming({ id: 'unknown-cipher', entity: pkcs7(cipher, 'enveloped-data') });
     assert.equal(getStatus(closed), 'not-opened');
     let signature = stage.sign(PART, []);
     for (let i = 0; i < 2; i++)
-      signature = rename(signature, '0609608648016503040201', '06096086480165030402ee');
+      signature = replaceOid(signature, '0609608648016503040201', '06096086480165030402ee');
     const unsure = await stage.incoming({ id: 'unknown-digest', entity: multipartSigned(PART, signature) });
     assert.equal(getStatus(unsure), 'not-verified');
     assert.match(unsure.text, /hello/);
@@ -204,7 +204,7 @@ describe('an unreadable message', () => {
 });
 
 describe('an invalid configuration', () => {
-  const main = (config: string): { status: number | null; text: string } => {
+  const startWith = (config: string): { status: number | null; text: string } => {
     const file = join(stage.gateway.folder, 'wrong.yaml');
     writeFileSync(file, config);
     const end = spawnSync(process.execPath, [PROGRAM, 'start', '--config', file], {
@@ -215,13 +215,13 @@ describe('an invalid configuration', () => {
   };
 
   it('is reported with its file and line, and nothing starts', () => {
-    const unknown = main('node: test-gateway\nreceive:\n  listenerz: []\n');
+    const unknown = startWith('node: test-gateway\nreceive:\n  listenerz: []\n');
     assert.equal(unknown.status, 2);
     assert.match(unknown.text, /wrong\.yaml:3: .*unknown key 'listenerz'/);
-    const value = main('node: test-gateway\nweb:\n  address: 127.0.0.1\n  port: http\n');
+    const value = startWith('node: test-gateway\nweb:\n  address: 127.0.0.1\n  port: http\n');
     assert.equal(value.status, 2);
     assert.match(value.text, /wrong\.yaml:4: web\.port/);
-    const syntax = main('node: test-gateway\nweb: {\n');
+    const syntax = startWith('node: test-gateway\nweb: {\n');
     assert.equal(syntax.status, 2);
     assert.match(syntax.text, /wrong\.yaml:\d+: /);
   });

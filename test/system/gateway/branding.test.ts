@@ -39,8 +39,8 @@ let ports: Record<'portal' | 'webmail' | 'acme' | 'challenge', number>;
 
 const waitUntil = (condition: () => Promise<boolean>): Promise<void> =>
   until(condition, WAIT_MS, () => gateway.output() + dmz.output());
-const sealgate = async (...words: string[]): Promise<string> =>
-  (await promisify(execFile)(process.execPath, [PROGRAM, ...words, '--config', gateway.settingsFile])).stdout;
+const sealgate = async (...args: string[]): Promise<string> =>
+  (await promisify(execFile)(process.execPath, [PROGRAM, ...args, '--config', gateway.settingsFile])).stdout;
 const hosts = async () => (await gateway.admin.query<ServerList>('serverCertificates.list')).hosts;
 
 /** The front page under this name, and the certificate that it came with. */
@@ -195,7 +195,7 @@ it('obtains a certificate by ACME, with the webmail server answering the challen
   assert.match(await sealgate('system', 'certificates'), /webmail\/localhost: is ordered next/);
 });
 
-it('returns to the default certificate when that of the name is removed', async () => {
+it('returns to the default certificate when the certificate of a host name is removed', async () => {
   for (const server of ['portal', 'webmail'] as const) {
     await gateway.admin.mutate('serverCertificates.remove', { server, host: OWN, shared: true });
     await waitUntil(async () => (await visit(server, OWN)).subject === 'CN=server');

@@ -90,7 +90,7 @@ function forms(secret: Buffer): Buffer[] {
 /** The names and locations of the canaries found. */
 function search(): string[] {
   const { root } = stage.gateway.layout;
-  const places: [string, Buffer][] = readdirSync(root, { recursive: true, withFileTypes: true })
+  const contents: [string, Buffer][] = readdirSync(root, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name))
     .flatMap((path): [string, Buffer][] => {
@@ -101,12 +101,12 @@ function search(): string[] {
         throw error;
       }
     });
-  assert.ok(places.length > 20, 'the data folder was read');
-  places.push(['output', Buffer.from(stage.gateway.output())]);
+  assert.ok(contents.length > 20, 'the data folder was read');
+  contents.push(['output', Buffer.from(stage.gateway.output())]);
   const found: string[] = [];
   for (const [name, secret] of canaries) {
     const wanted = forms(secret);
-    for (const [path, content] of places) {
+    for (const [path, content] of contents) {
       if (wanted.some((form) => content.includes(form))) found.push(`${name} in ${path}`);
     }
   }
@@ -142,14 +142,14 @@ describe('secrets that pass through the gateway', () => {
 
     let deep = text(plantCanary('held'));
     for (let i = 0; i < 200; i++) deep = `Content-Type: message/rfc822\r\n\r\n${deep}`;
-    const hold = `From: ${bob}\r\nTo: ${alice}\r\nSubject: ${plantCanary('held-subject')}\r\nMessage-ID: <canary-held@threats.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMIME-Version: 1.0\r\n${deep}`;
-    const reply = await submit(stage.gateway.outsidePort, { from: bob, to: [alice], mail: hold });
+    const heldMail = `From: ${bob}\r\nTo: ${alice}\r\nSubject: ${plantCanary('held-subject')}\r\nMessage-ID: <canary-held@threats.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMIME-Version: 1.0\r\n${deep}`;
+    const reply = await submit(stage.gateway.outsidePort, { from: bob, to: [alice], mail: heldMail });
     await stage.held(/(\S+\.\d+\.[0-9A-Z]{26})/.exec(reply)?.[1] ?? '');
 
-    const wait = `From: ${bob}\r\nTo: ${queued}\r\nSubject: ${plantCanary('queued-subject')}\r\nMessage-ID: <canary-queued@threats.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\n${plantCanary('queued')}\r\n`;
+    const queuedMail = `From: ${bob}\r\nTo: ${queued}\r\nSubject: ${plantCanary('queued-subject')}\r\nMessage-ID: <canary-queued@threats.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\n${plantCanary('queued')}\r\n`;
     await until(
       () =>
-        submit(stage.gateway.outsidePort, { from: bob, to: [queued], mail: wait }).then(
+        submit(stage.gateway.outsidePort, { from: bob, to: [queued], mail: queuedMail }).then(
           () => true,
           () => false,
         ),

@@ -39,16 +39,16 @@ const publishForAll = (act: 'nothing' | 'backToSender'): Promise<void> =>
 
 /** Repeats the command until its output matches. */
 async function waitForOutput(expected: RegExp, ...args: string[]): Promise<CliRunResult> {
-  let end: CliRunResult | null = null;
+  let result: CliRunResult | null = null;
   await until(
     async () => {
-      end = await sealgate(...args);
-      return expected.test(end.out);
+      result = await sealgate(...args);
+      return expected.test(result.out);
     },
     WAIT_MS,
-    () => JSON.stringify(end),
+    () => JSON.stringify(result),
   );
-  return end!;
+  return result!;
 }
 
 describe('a test message from the cloud', () => {

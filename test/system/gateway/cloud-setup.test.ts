@@ -98,8 +98,8 @@ describe('Exchange Online', () => {
     tenant.acceptedDomains.push(NAME);
     const ran = runPowerShell(await script('connect'), { switches: [], call: tenant.call });
     assert.equal(ran.error, null);
-    const [back] = tenant.inbound;
-    assert.equal(back?.TlsSenderCertificateName, NAME);
+    const [inboundConnector] = tenant.inbound;
+    assert.equal(inboundConnector?.TlsSenderCertificateName, NAME);
   });
 
   it('gets no mail returned to it before the tests have passed', async () => {

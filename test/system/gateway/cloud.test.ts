@@ -67,7 +67,7 @@ async function waitForReturned(subject: string): Promise<ReturnedMail> {
 }
 
 /** `send` learns within a second that returning is enabled; until then it delivers mail directly. */
-async function waitUntilOpen(tenant: Tenant): Promise<void> {
+async function waitUntilReturnEnabled(tenant: Tenant): Promise<void> {
   const isOpen = async (): Promise<boolean> => {
     const subject = `try ${++count}.`;
     const hasSubject = ({ text }: { text: string }): boolean => text.includes(`Subject: ${subject}`);
@@ -82,7 +82,7 @@ async function waitUntilOpen(tenant: Tenant): Promise<void> {
   await until(isOpen, WAIT_MS, () => 'the way back does not open');
 }
 
-const readTestWords = (name: string): Promise<Record<'proof' | 'outgoing' | 'incoming', string>> =>
+const readSecretTokens = (name: string): Promise<Record<'proof' | 'outgoing' | 'incoming', string>> =>
   stage.gateway.admin.mutate('cloud.words', { name });
 
 describe('Exchange Online', () => {
@@ -161,11 +161,11 @@ describe('the return route', () => {
       ['contoso', CONTOSO],
       ['fabrikam', FABRIKAM],
     ] as const) {
-      await waitUntilOpen(tenant);
+      await waitUntilReturnEnabled(tenant);
       await fromTenant(tenant, `out of ${name}`);
       const mail = await waitForReturned(`out of ${name}`);
       assert.equal(mail.tenant, tenant);
-      const { outgoing } = await readTestWords(name);
+      const { outgoing } = await readSecretTokens(name);
       assert.match(mail.text, new RegExp(`^X-Sealgate-Outgoing: ${outgoing}\r\n v1\\.`));
     }
   });
@@ -181,7 +181,7 @@ describe('the return route', () => {
     assert.deepEqual(mail.recipients, [ALICE]);
     assert.match(
       mail.text,
-      new RegExp(`^X-Sealgate-Incoming: ${(await readTestWords('contoso')).incoming}\r\n`),
+      new RegExp(`^X-Sealgate-Incoming: ${(await readSecretTokens('contoso')).incoming}\r\n`),
     );
   });
 
@@ -215,9 +215,9 @@ describe('the return route', () => {
 
   it('adds both tokens during a rotation', async () => {
     const { admin, outsidePort } = stage.gateway;
-    const { incoming: old } = await readTestWords('contoso');
+    const { incoming: old } = await readSecretTokens('contoso');
     await admin.mutate('cloud.changeWord', { name: 'contoso', use: 'incoming', ...REASON });
-    const { incoming } = await readTestWords('contoso');
+    const { incoming } = await readSecretTokens('contoso');
     const isWritten = async (): Promise<boolean> => {
       const subject = `word ${++count}`;
       await submit(outsidePort, { from: BOB, to: [ALICE], mail: buildMessage(BOB, ALICE, subject) });
@@ -309,7 +309,7 @@ describe('Google Workspace', () => {
   };
 
   it('is internal with the secret token from the customer’s rule, which nobody else sees', async () => {
-    const { proof } = await readTestWords('school');
+    const { proof } = await readSecretTokens('school');
     await send('of google', `X-Sealgate-From-Inside: ${proof}\r\n`);
     const mail = await waitForMessage('of google');
     assert.ok(!mail.text.includes(proof));
@@ -317,7 +317,7 @@ describe('Google Workspace', () => {
   });
 
   it('is external without the token, with a wrong one, or with two', async () => {
-    const { proof } = await readTestWords('school');
+    const { proof } = await readSecretTokens('school');
     const field = `X-Sealgate-From-Inside: ${proof}\r\n`;
     await assert.rejects(send('none', ''), /5\.7\.1/);
     await assert.rejects(send('wrong', 'X-Sealgate-From-Inside: guess\r\n'), /5\.7\.1/);

@@ -72,7 +72,7 @@ it('names a missing webmail server when rules are saved and published', async ()
   assert.match(published, UNTRUSTED);
 });
 
-it('shows it in the status and on the checklist, while the gateway stays ready', async () => {
+it('shows the missing server in the status and on the checklist, while the gateway stays ready', async () => {
   const status = await run('status');
   assert.equal(status.code, 1);
   assert.match(status.out, NO_SERVER);

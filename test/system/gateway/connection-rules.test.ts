@@ -28,7 +28,7 @@ describe('the connection rules of a gateway', () => {
   let gateway: Gateway;
   let relay: Postfix;
   let resolver: Resolver | null = null;
-  const endResolver = async (): Promise<void> => {
+  const stopResolver = async (): Promise<void> => {
     const ended = resolver;
     resolver = null;
     await ended?.stop();
@@ -48,27 +48,27 @@ describe('the connection rules of a gateway', () => {
   after(async () => {
     await relay?.stop();
     await gateway?.remove();
-    await endResolver();
+    await stopResolver();
   });
 
-  interface Ended {
+  interface CommandResult {
     readonly code: number;
     readonly text: string;
   }
-  const run = (program: string, ...args: string[]): Promise<Ended> =>
+  const run = (program: string, ...args: string[]): Promise<CommandResult> =>
     new Promise((resolve) => {
       execFile(program, args, { timeout: 60_000 }, (error, stdout, stderr) =>
         resolve({ code: Number(error?.code ?? 0), text: stdout + stderr }),
       );
     });
-  const cli = (...args: string[]): Promise<Ended> =>
+  const cli = (...args: string[]): Promise<CommandResult> =>
     run(process.execPath, PROGRAM, ...args, '--config', gateway.settingsFile);
-  const setRules = (rules: readonly object[], ...more: string[]): Promise<Ended> => {
+  const setRules = (rules: readonly object[], ...more: string[]): Promise<CommandResult> => {
     const file = join(gateway.folder, 'door.yaml');
     writeFileSync(file, stringify(rules));
     return cli('door', 'set', file, '--reason', 'test', ...more);
   };
-  const swaks = (port: number, ...more: string[]): Promise<Ended> =>
+  const swaks = (port: number, ...more: string[]): Promise<CommandResult> =>
     run(
       'swaks',
       '--server',
@@ -124,7 +124,7 @@ describe('the connection rules of a gateway', () => {
       { name: 'Proxy', peers: '127.0.0.1', listeners: 'outside', xclient: 'address' },
     ];
     assert.equal((await setRules(rules)).code, 0);
-    const sendFromClient = (address: string): Promise<Ended> =>
+    const sendFromClient = (address: string): Promise<CommandResult> =>
       swaks(gateway.outsidePort, '--xclient-addr', address, '--xclient-name', 'mx.sender.example');
     await until(
       async () => (await sendFromClient('198.51.100.4')).text.includes('250 2.0.0 Ok: queued'),
@@ -151,16 +151,16 @@ describe('the connection rules of a gateway', () => {
       () => gateway.output(),
     );
     assert.match(await readReplyForClient('192.0.2.7'), /250 2\.0\.0 Ok: queued/);
-    await endResolver();
+    await stopResolver();
     assert.match(await readReplyForClient('192.0.2.10'), /250 2\.0\.0 Ok: queued/);
   });
 
   it('defer a real Postfix, and accept its mail once the rule is removed', async () => {
     const readGreetingCode = async (): Promise<number | undefined> => {
       const smtp = await RawSmtpClient.to(gateway.insidePort);
-      const answer = await smtp.answer();
+      const reply = await smtp.answer();
       smtp.close();
-      return answer?.code;
+      return reply?.code;
     };
     const rule = { name: 'Not now', peers: '127.0.0.1', listeners: 'inside', connect: 'later' };
     assert.equal((await setRules([rule], '--anyway')).code, 0);
@@ -169,8 +169,12 @@ describe('the connection rules of a gateway', () => {
       WAIT_MS,
       () => gateway.output(),
     );
-    const patient = ['minimal_backoff_time = 1s', 'maximal_backoff_time = 1s', 'transport_retry_time = 1s'];
-    relay = await postfix([`relayhost = [127.0.0.1]:${gateway.insidePort}`, ...patient]);
+    const quickRetries = [
+      'minimal_backoff_time = 1s',
+      'maximal_backoff_time = 1s',
+      'transport_retry_time = 1s',
+    ];
+    relay = await postfix([`relayhost = [127.0.0.1]:${gateway.insidePort}`, ...quickRetries]);
     const mail = 'From: alice@example.org\r\nSubject: patient\r\n\r\nx\r\n';
     await submit(relay.port, { from: 'alice@example.org', to: ['bob@example.org'], mail });
     await until(
@@ -204,9 +208,9 @@ describe('the connection rules of a gateway', () => {
       const smtp = await RawSmtpClient.to(gateway.insidePort);
       await smtp.expect(220);
       smtp.raw('EHLO client.example\r\n');
-      const answer = await smtp.answer();
+      const reply = await smtp.answer();
       smtp.close();
-      return answer?.lines.join('\n') ?? '';
+      return reply?.lines.join('\n') ?? '';
     };
     await until(
       async () => (await readExtensions()).includes('RCPTMAX=7'),

@@ -151,7 +151,7 @@ it('lets only the approver apply a request for its requester, in her name', asyn
   assert.equal(((await anna.query('status.counters')).data as MenuCounters).approved?.count, 0);
 });
 
-it('shows the approver a new route, and lets a limit pass', async () => {
+it('shows the approver a new route, and needs no approval for a limit', async () => {
   const value = '[{ domain: example.org, host: elsewhere.example, tls: none }]';
   assert.equal(
     await attemptForRefusal(anna, 'settings.changeNetwork', { entries: [{ name: 'send.routes', value }] }),
@@ -293,7 +293,7 @@ it('reopens the checklist item while only one administrator is left', async () =
   await otto.signIn('otto', PASSWORD);
 });
 
-it('lets no administrator get a second account or turn it off alone, except on the host', async () => {
+it('lets no administrator get a second account or turn content protection off alone, except on the host', async () => {
   assert.equal(
     await attemptForRefusal(anna, 'operators.resetPassword', { id: 'otto', reason }),
     'needs-consent',

@@ -88,7 +88,7 @@ async function readDecision(reply: string) {
   const spoolId = /(\S+\.\d+\.[0-9A-Z]{26})/.exec(reply)?.[1] ?? '';
   const { mail } = await eventually(
     () => gateway.admin.query<MessageTraceResult>('mails.get', { spoolId }),
-    (story) => story.mail?.decision,
+    (trace) => trace.mail?.decision,
   );
   return { spoolId, ...mail!.decision!.recipients[0]! };
 }
@@ -203,11 +203,11 @@ describe('a content rule', () => {
     });
     const getProtection = ({ mail }: MessageTraceResult) =>
       mail?.decision?.recipients[0]?.copies[0]?.protection;
-    const story = await eventually(
+    const trace = await eventually(
       () => gateway.admin.query<MessageTraceResult>('mails.get', { spoolId }),
       getProtection,
     );
-    assert.equal(getProtection(story), 'pdf');
+    assert.equal(getProtection(trace), 'pdf');
   });
 
   it('explains a bounce to a user, but not to an external sender', async () => {

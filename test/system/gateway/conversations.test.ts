@@ -225,7 +225,7 @@ it('does not show a hidden subject in a receipt, or in the bounce of a redirecte
   assert.doesNotMatch((await stage.gateway.arrival(from)).text, /Wombat/);
 });
 
-it('bounds a short hidden subject, and does not spread it through its matches', async () => {
+it('hides a short subject within limits, and does not start hiding the longer subjects that contain it', async () => {
   const isEncryptedForBob = async (subject: string, to: string): Promise<boolean> => {
     const id = `<${randomUUID()}@example.org>`;
     const mail = `From: bob@example.org\r\nSubject: ${subject}\r\nMessage-ID: ${id}\r\n\r\n${SECRET}\r\n`;
@@ -329,7 +329,7 @@ it('lets only the sender override, for one message', async () => {
   assert.ok(await isEncrypted(`In-Reply-To: ${planted}`));
 });
 
-it('warns about a rule set without the rule, and adds it', async () => {
+it('warns about a rule set without the conversation rule, and adds that rule', async () => {
   const hasWarning = async (): Promise<boolean> =>
     (await sealgate('status')).includes('add-template conversation');
   await publish({
@@ -363,7 +363,7 @@ it('continues the conversation from a reply that names only a notification or an
     byWebmail('Bulk', { recipient: ['bulk@client.example'] }),
   ];
   await publish({ ...TEMPLATE, rules: [...rules, ...TEMPLATE.rules] });
-  async function isAnswerEncrypted(recipient: string, subject: string): Promise<boolean> {
+  async function isReplyEncrypted(recipient: string, subject: string): Promise<boolean> {
     await stage.send({ to: [recipient], subject, body: SECRET });
     const noticeId = /^Message-ID:\s+(\S+)/m.exec((await gateway.arrival(recipient)).text)?.[1];
     const reply = await receive(
@@ -372,10 +372,10 @@ it('continues the conversation from a reply that names only a notification or an
     );
     return isEncrypted(`In-Reply-To: ${reply}`);
   }
-  assert.equal(await isAnswerEncrypted('bulk@client.example', 'News'), false);
-  assert.ok(await isAnswerEncrypted('notified@client.example', 'Confidential'));
+  assert.equal(await isReplyEncrypted('bulk@client.example', 'News'), false);
+  assert.ok(await isReplyEncrypted('notified@client.example', 'Confidential'));
   await stage.setPolicy({ selfRegistration: true });
-  assert.ok(await isAnswerEncrypted('invited@client.example', 'Confidential'));
+  assert.ok(await isReplyEncrypted('invited@client.example', 'Confidential'));
 });
 
 it('protects a reply to a webmail message under any rules, even without a record of it', async () => {

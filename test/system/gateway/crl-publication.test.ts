@@ -20,14 +20,14 @@ import { until } from '#test/support/gateway/until.ts';
 const WAIT_MS = 30_000;
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-crl-'));
 let gateway: Gateway;
-/** The port of `web.crl`. */
-let lists: string;
-/** Its plain HTTP port, which is the one in this test's certificates. */
+/** The base URL of `web.crl`. */
+let crlServer: string;
+/** The key server's plain HTTP URL, which is the one in this test's certificates. */
 let keyServer: string;
 
 before(async () => {
   const [port, keyPort, httpPort] = await Promise.all([freePort(), freePort(), freePort()]);
-  lists = `http://127.0.0.1:${port}`;
+  crlServer = `http://127.0.0.1:${port}`;
   keyServer = `http://127.0.0.1:${httpPort}`;
   gateway = await runGateway({
     web: { crl: { port } },
@@ -88,8 +88,8 @@ describe('the CRL', () => {
     assert.equal(named.stdout, `${keyServer}/ocsp\n`);
     const issuer = await fetch(`${keyServer}/crl/people-1.cer`);
     writeFileSync(join(folder, 'issuer.cer'), Buffer.from(await issuer.arrayBuffer()));
-    const asked = ['-issuer', 'issuer.cer', '-cert', 'alice.pem', '-url', named.stdout.trim()];
-    const { stdout, stderr } = await openssl('ocsp', ...asked, '-CAfile', 'root.pem');
+    const request = ['-issuer', 'issuer.cer', '-cert', 'alice.pem', '-url', named.stdout.trim()];
+    const { stdout, stderr } = await openssl('ocsp', ...request, '-CAfile', 'root.pem');
     assert.match(stdout, /^alice\.pem: revoked$/m, stderr);
     assert.match(stderr, /Response verify OK/);
     for (const path of ['/ocsp', '/ocsp/', '/ocsp/%'])
@@ -97,13 +97,13 @@ describe('the CRL', () => {
   });
 
   it('is also served on the admin port and by the key server, with its media type and cache headers', async () => {
-    for (const base of [lists, gateway.webUrl, keyServer]) {
-      const answer = await fetch(`${base}/crl/internal.crl`);
-      assert.equal(answer.status, 200);
-      assert.equal(answer.headers.get('content-type'), 'application/pkix-crl');
-      assert.match(answer.headers.get('cache-control') ?? '', /^public, max-age=\d+$/);
-      assert.equal((await answer.arrayBuffer()).byteLength, Number(answer.headers.get('content-length')));
-      const etag = answer.headers.get('etag') ?? '';
+    for (const base of [crlServer, gateway.webUrl, keyServer]) {
+      const response = await fetch(`${base}/crl/internal.crl`);
+      assert.equal(response.status, 200);
+      assert.equal(response.headers.get('content-type'), 'application/pkix-crl');
+      assert.match(response.headers.get('cache-control') ?? '', /^public, max-age=\d+$/);
+      assert.equal((await response.arrayBuffer()).byteLength, Number(response.headers.get('content-length')));
+      const etag = response.headers.get('etag') ?? '';
       const again = await fetch(`${base}/crl/internal.crl`, { headers: { 'if-none-match': etag } });
       assert.equal(again.status, 304);
       assert.equal((await again.arrayBuffer()).byteLength, 0);
@@ -122,11 +122,11 @@ describe('the CRL', () => {
       '/crl/../crl/x.crl',
       '/crl/%2e%2e',
     ]) {
-      const answer = await fetch(`${lists}${path}`);
-      assert.equal(answer.status, 404, path);
-      assert.equal(await answer.text(), 'Not found.\n');
+      const response = await fetch(`${crlServer}${path}`);
+      assert.equal(response.status, 404, path);
+      assert.equal(await response.text(), 'Not found.\n');
     }
-    const posted = await fetch(`${lists}/crl/internal.crl`, { method: 'POST', body: 'x' });
+    const posted = await fetch(`${crlServer}/crl/internal.crl`, { method: 'POST', body: 'x' });
     assert.equal(posted.status, 404);
     await posted.arrayBuffer();
   });

@@ -100,12 +100,12 @@ describe('a mail domain with DKIM keys', () => {
   });
 
   it('signs neither for other domains nor for relayed mail', async () => {
-    const stranger = await stage.leaves({
+    const foreign = await stage.leaves({
       id: 'foreign',
       subject: 'as it is',
       from: 'Bob <bob@other.example>',
     });
-    assert.deepEqual(selectorsIn(stranger), []);
+    assert.deepEqual(selectorsIn(foreign), []);
     const fields = [
       'Received: from elsewhere by mx.example.org; Mon, 23 Nov 2026 09:00:00 +0000',
       'Resent-From: <alice@example.org>',
@@ -190,8 +190,8 @@ describe('a mail domain with DKIM keys', () => {
   });
 
   it('can also be managed from the command line', () => {
-    const run = (...words: string[]): string => {
-      const command = [PROGRAM, ...words, '--config', stage.gateway.settingsFile];
+    const run = (...args: string[]): string => {
+      const command = [PROGRAM, ...args, '--config', stage.gateway.settingsFile];
       const { stdout, stderr } = spawnSync(process.execPath, command, { encoding: 'utf8' });
       return stdout + stderr;
     };

@@ -37,8 +37,10 @@ describeInOwnNetwork('domain key discovery between two gateways', import.meta.fi
   let lab: Gateway;
   let messages = 0;
 
-  const run = (gateway: Gateway, words: string) => cli('--config', gateway.settingsFile)(...words.split(' '));
-  const change = (gateway: Gateway, words: string) => expectSuccess(run(gateway, `${words} --reason test`));
+  const run = (gateway: Gateway, commandLine: string) =>
+    cli('--config', gateway.settingsFile)(...commandLine.split(' '));
+  const change = (gateway: Gateway, commandLine: string) =>
+    expectSuccess(run(gateway, `${commandLine} --reason test`));
   const announcingZone = (zone: string) => ({ zone, signed: false, records: [formatPointerLine(zone)] });
 
   before(async () => {

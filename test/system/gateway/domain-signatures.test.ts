@@ -32,7 +32,7 @@ async function startSide(domain: string, user: string): Promise<Side> {
 }
 
 /** The administrators exchange the public keys and assign them. */
-async function handOver(from: Side, to: Side, technology: Technology): Promise<void> {
+async function sharePublicKey(from: Side, to: Side, technology: Technology): Promise<void> {
   const request = { address: from.domain, technology, reason: 'test' };
   const [id] = await from.gateway.admin.mutate<string[]>('certificates.createKeys', request);
   const format = technology === 'smime' ? 'pem' : 'openpgp-binary';
@@ -58,19 +58,19 @@ afterEach(async () => {
 
 describe('two partner gateways', () => {
   const exchange = async (from: Side, to: Side, technology: Technology): Promise<void> => {
-    await handOver(from, to, technology);
-    await handOver(to, from, technology);
+    await sharePublicKey(from, to, technology);
+    await sharePublicKey(to, from, technology);
     const text = `${technology} from ${from.domain}`;
     const header = `From: ${from.person}\r\nTo: ${to.person}\r\nSubject: plans`;
     const mail = `${header}\r\nContent-Type: text/plain\r\n\r\n${text}\r\n`;
     await submit(from.gateway.insidePort, { from: from.person, to: [to.person], mail });
-    const left = await from.gateway.arrival(to.person);
-    assert.ok(!left.text.includes(text));
+    const outgoing = await from.gateway.arrival(to.person);
+    assert.ok(!outgoing.text.includes(text));
     assert.match(
-      left.text,
+      outgoing.text,
       technology === 'smime' ? /application\/pkcs7-mime/ : /application\/pgp-encrypted/,
     );
-    await submit(to.gateway.outsidePort, { from: from.person, to: [to.person], mail: left.raw });
+    await submit(to.gateway.outsidePort, { from: from.person, to: [to.person], mail: outgoing.raw });
     const { text: shown } = await to.gateway.arrival(to.person);
     assert.match(shown, new RegExp(text));
     assert.match(shown.replace(/\r\n /g, ' '), /status=decrypted-by-gateway; signature=gateway/);

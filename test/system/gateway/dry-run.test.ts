@@ -188,8 +188,8 @@ interface Decided {
   readonly end: string;
 }
 
-/** What was sent, according to the message's trace. */
-async function sent(row: Row): Promise<readonly Decided[]> {
+/** Sends the message and returns the decision for each recipient from its trace. */
+async function sendAndTrace(row: Row): Promise<readonly Decided[]> {
   const { zone = 'inside', from = alice, to = [bob, nobody], tls = false } = row;
   const port = zone === 'inside' ? gateway.insidePort : gateway.outsidePort;
   const reply = await submit(port, { from, to, mail: buildMessage(row), tls });
@@ -208,7 +208,7 @@ async function sent(row: Row): Promise<readonly Decided[]> {
   return recipients ?? [];
 }
 
-const ENDS: readonly (readonly [RegExp, string])[] = [
+const OUTCOMES: readonly (readonly [RegExp, string])[] = [
   [/^held/, 'hold'],
   [/^back to the sender/, 'back-to-sender'],
   [/^deleted/, 'deleted'],
@@ -220,7 +220,7 @@ const asTraced = ({ recipient, rule, direction, actions, result }: DryRunDecisio
   recipient,
   rule,
   reasons: [`direction: ${direction}`, rule === null ? 'no rule matches' : `rule: ${rule}`, ...actions],
-  end: ENDS.find(([pattern]) => pattern.test(result))?.[1] ?? '',
+  end: OUTCOMES.find(([pattern]) => pattern.test(result))?.[1] ?? '',
 });
 
 const headOfLog = async (): Promise<string | undefined> =>
@@ -243,7 +243,7 @@ before(async () => {
   await gateway.admin.mutate('policy.saveDraft', { book: RULE_SET, version: await version() });
   await gateway.admin.mutate('policy.publish', { version: await version(), reason: 'test' });
   await until(
-    async () => (await sent({ rule: 'over TLS', tls: true }).catch(() => [])).length > 0,
+    async () => (await sendAndTrace({ rule: 'over TLS', tls: true }).catch(() => [])).length > 0,
     WAIT_MS,
     () => 'STARTTLS is not offered',
   );
@@ -312,12 +312,12 @@ describe('the dry run decides as the pipeline does', () => {
         (await gateway.admin.mutate<DryRunDecision[]>('policy.explain', { book: 'published', mail }));
       assert.equal(await headOfLog(), before, 'nothing is recorded');
 
-      const line = await sent(row);
-      assert.deepEqual([...new Set(line.map((entry) => entry.rule))], [row.rule]);
+      const traced = await sendAndTrace(row);
+      assert.deepEqual([...new Set(traced.map((entry) => entry.rule))], [row.rule]);
       for (const decisions of [explained, ...(stated ? [stated] : [])]) {
         assert.deepEqual(
           decisions.map(asTraced),
-          line.map(({ recipient, rule: by, reasons, end }) => ({ recipient, rule: by, reasons, end })),
+          traced.map(({ recipient, rule: by, reasons, end }) => ({ recipient, rule: by, reasons, end })),
         );
       }
     });

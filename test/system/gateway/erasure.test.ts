@@ -175,7 +175,7 @@ describe('an erasure', () => {
     assert.ok(records.some((record) => record.includes(alice)));
   });
 
-  it('leaves none in any response, even after a restart, and the statement still proves it', async () => {
+  it('leaves no address or name in any response, even after a restart, and the statement still proves it', async () => {
     await stage.gateway.stop();
     await stage.gateway.start();
     await run('users', 'erasure-proof', employee, '--out', pathTo('erasure.txt'));
@@ -206,7 +206,7 @@ describe('an erasure', () => {
     assert.deepEqual(findingsOnDisk(), []);
   });
 
-  it('leaves none in an export, which verifies, or in a new backup', async () => {
+  it('leaves no address or name in an export, which verifies, or in a new backup', async () => {
     await run('audit', 'export', pathTo('log.jsonl'), '--reason', 'yearly');
     assert.deepEqual(wordsIn(readFileSync(pathTo('log.jsonl'))), []);
     assert.match(await run('audit', 'verify', pathTo('log.jsonl')), /redacted/);
@@ -244,7 +244,7 @@ describe('an erasure', () => {
     assert.equal((await query<{ rows: unknown[] }>('mails.list', { search: patient })).rows.length, 1);
   });
 
-  it('leaves no file whose fate is undeclared', () => {
+  it('leaves no unclassified file in the data folder', () => {
     assertFilesClassified(stage.gateway.layout);
   });
 });

@@ -94,10 +94,10 @@ const digest = (bytes: Uint8Array): string => createHash('sha256').update(bytes)
 function attachments(mail: Buffer): string[] {
   const parts = mail.toString('latin1').split(/\r\n--b7(?:--)?\r\n/);
   return parts.flatMap((part) => {
-    const at = part.indexOf('\r\n\r\n');
-    if (!/octet-stream/.test(part.slice(0, at))) return [];
-    assert.match(part.slice(0, at), /Content-Transfer-Encoding: base64/i);
-    return [digest(Buffer.from(part.slice(at), 'base64'))];
+    const headerEnd = part.indexOf('\r\n\r\n');
+    if (!/octet-stream/.test(part.slice(0, headerEnd))) return [];
+    assert.match(part.slice(0, headerEnd), /Content-Transfer-Encoding: base64/i);
+    return [digest(Buffer.from(part.slice(headerEnd), 'base64'))];
   });
 }
 
@@ -141,11 +141,11 @@ describe('ETRN', () => {
     branch = await nextHop({}, branchPort);
     const { mails } = branch;
     // The branch office's mail server sends ETRN on the external listener.
-    const asks = await RawSmtpClient.connectAndGreet(gateway.outsidePort);
-    await asks.expectReply('ETRN partner.example', '459 4.7.1');
-    await asks.expectReply('ETRN #queue', '459 4.7.1');
-    await asks.expectReply('ETRN a b', '501 5.5.4');
-    await asks.expectReply(
+    const branchClient = await RawSmtpClient.connectAndGreet(gateway.outsidePort);
+    await branchClient.expectReply('ETRN partner.example', '459 4.7.1');
+    await branchClient.expectReply('ETRN #queue', '459 4.7.1');
+    await branchClient.expectReply('ETRN a b', '501 5.5.4');
+    await branchClient.expectReply(
       'ETRN branch.example',
       '253 2.0.0 OK, 1 pending messages for node branch.example started',
     );
@@ -155,7 +155,7 @@ describe('ETRN', () => {
       () => gateway.output(),
     );
     assert.deepEqual(mails[0]?.to, [eve]);
-    asks.close();
+    branchClient.close();
     smtp.close();
   });
 });

@@ -166,7 +166,7 @@ describe('after demo mode was ended in the settings file', () => {
     oldCertificate = bob.file('old.pem', Buffer.from(file.base64, 'base64'));
   });
 
-  it('replaces it on request: users get new certificates, and their old keys still decrypt', async () => {
+  it('replaces the CA on request: users get new certificates, and their old keys still decrypt', async () => {
     assert.match((await succeeds(apply('--replace-ca'))).out, /Partners need the new CA/);
     assert.match(new X509Certificate(await verifySigner()).issuer, /O=Acme/);
     const encrypt = ['smime', '-encrypt', '-aes256', '-from', BOB, '-to', alice, '-subject', 'Old key'];

@@ -35,8 +35,18 @@ function createCertificate(address: string): { readonly p12: Buffer; readonly pe
     extension,
   ]);
   const files = ['-keyout', 'own.key', '-out', 'own.pem'];
-  const made = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '5', '-subj', `/CN=${address}`];
-  run([...made, ...extensions, ...files]);
+  const requestArgs = [
+    'req',
+    '-x509',
+    '-newkey',
+    'rsa:2048',
+    '-nodes',
+    '-days',
+    '5',
+    '-subj',
+    `/CN=${address}`,
+  ];
+  run([...requestArgs, ...extensions, ...files]);
   const p12 = run(['pkcs12', '-export', '-in', 'own.pem', '-inkey', 'own.key', '-passout', 'pass:secret']);
   return { p12, pem: run(['x509', '-in', 'own.pem']) };
 }

@@ -68,8 +68,8 @@ describe('a certificate from an external CA', () => {
     const root = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-keyout', 'ca.key', '-out', 'ca.pem'];
     partner.run([...root, '-subj', '/CN=Public CA', '-days', '30']);
     const sign = ['x509', '-req', '-in', 'alice.csr', '-CA', 'ca.pem', '-CAkey', 'ca.key', '-CAcreateserial'];
-    const answer = partner.run([...sign, '-copy_extensions', 'copy', '-days', '20']);
-    const { entries } = await importCertificate(answer);
+    const issued = partner.run([...sign, '-copy_extensions', 'copy', '-days', '20']);
+    const { entries } = await importCertificate(issued);
     assert.deepEqual(
       entries.map(({ outcome }) => outcome),
       ['imported'],

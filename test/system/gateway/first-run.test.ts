@@ -205,19 +205,19 @@ describe('a first run that stays in demo mode', () => {
 });
 
 describe('changing the settings of a running gateway', () => {
-  const set = async (keeper: string, name: string, value: unknown, more = {}): Promise<SettingsOutcome> => {
+  const set = async (area: string, name: string, value: unknown, more = {}): Promise<SettingsOutcome> => {
     const entries = [{ name, value: JSON.stringify(value) }];
     return awaitRestart(
       createApi(admin),
-      await admin.mutate(`settings.change${keeper}`, { entries, reason: 'test', ...more }),
+      await admin.mutate(`settings.change${area}`, { entries, reason: 'test', ...more }),
     );
   };
   const insideListeners = (port: number, more = {}) => [{ name: 'inside', port, zone: 'inside', ...more }];
 
   it('shows the diff, keeps comments, applies the change, and records who and why', async () => {
     const port = await freePort();
-    const words = ['config', 'set', 'receive.listeners', JSON.stringify(insideListeners(port))];
-    const { status, output } = await sealgate(...words, '--reason', 'ticket 7');
+    const args = ['config', 'set', 'receive.listeners', JSON.stringify(insideListeners(port))];
+    const { status, output } = await sealgate(...args, '--reason', 'ticket 7');
     assert.equal(status, 0, output);
     assert.match(output, new RegExp(`- +port: ${gateway.insidePort}\n[^]*\\+ +port: ${port}\n`));
     assert.ok(await isListening({ host: '127.0.0.1', port }));
@@ -247,8 +247,8 @@ describe('changing the settings of a running gateway', () => {
     const passwordFile = join(gateway.folder, 'relay-password');
     writeFileSync(passwordFile, 'secret');
     const routes = [{ ...route, user: 'u', passwordFile }];
-    const assertRefused = (keeper: string, name: string, value: unknown, problem: RegExp, more = {}) =>
-      assert.rejects(set(keeper, name, value, more), problem, name);
+    const assertRefused = (area: string, name: string, value: unknown, problem: RegExp, more = {}) =>
+      assert.rejects(set(area, name, value, more), problem, name);
     for (const name of [
       'extensions',
       'hsm',

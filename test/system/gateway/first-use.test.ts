@@ -28,7 +28,7 @@ const alice = 'alice@example.org';
 const DOMAIN = 'partner.example';
 let stage: DkimStage;
 let gateway: Gateway;
-let later: OpensslCa;
+let laterTrustedCa: OpensslCa;
 let partnerCa: OpensslCa;
 const gnupgs: GnupgPartner[] = [];
 
@@ -57,12 +57,12 @@ before(async () => {
   ]);
   for (const domain of [DOMAIN, 'other.example'])
     stage.resolver.add(`s._domainkey.${domain}. 60 IN TXT "${DKIM_RECORD}"`);
-  later = opensslCa('Later');
+  laterTrustedCa = opensslCa('Later');
   partnerCa = opensslCa('Theirs');
 });
 after(async () => {
   await stage?.remove();
-  for (const fixture of [later, partnerCa, ...gnupgs]) fixture?.remove();
+  for (const fixture of [laterTrustedCa, partnerCa, ...gnupgs]) fixture?.remove();
 });
 
 const change = <T>(name: string, input: object): Promise<T> =>
@@ -77,10 +77,10 @@ const findAcceptedKey = async (search: string): Promise<FirstUseKey> =>
   (await gateway.admin.query<Page<FirstUseKey>>('certificates.firstUseKeys', { search })).rows[0] ??
   assert.fail(search);
 
-let mails = 0;
+let messageCount = 0;
 /** The spool id of the last message whose key was accepted. */
 let lastAccepted = '';
-const nextSubject = (): string => `m${++mails}.`;
+const nextSubject = (): string => `m${++messageCount}.`;
 type Compose = (subject: string) => string;
 
 /** Returns the subject tag, and what the trace says about first use. */
@@ -100,12 +100,12 @@ async function receive(from: string, compose: Compose, signingDomain: string | n
   return [/^Subject: \[(.*)\]/m.exec(text)?.[1], decision?.firstUse?.outcome];
 }
 
-async function reply(to: string, words = ''): Promise<CapturedMail> {
+async function reply(to: string, subjectPrefix = ''): Promise<CapturedMail> {
   const id = nextSubject();
-  const mail = `From: ${alice}\r\nTo: ${to}\r\nSubject: ${words} reply\r\nMessage-ID: <${id}x@example.org>\r\n\r\nthe secret\r\n`;
+  const mail = `From: ${alice}\r\nTo: ${to}\r\nSubject: ${subjectPrefix} reply\r\nMessage-ID: <${id}x@example.org>\r\n\r\nthe secret\r\n`;
   await submit(gateway.insidePort, { from: alice, to: [to], mail });
   const isReply = ({ recipients, text }: CapturedMail): boolean =>
-    recipients.includes(to) && (words !== '' || text.includes(`<${id}x@`));
+    recipients.includes(to) && (subjectPrefix !== '' || text.includes(`<${id}x@`));
   await eventually(() => gateway.delivered.some(isReply));
   return gateway.arrival(to, isReply);
 }
@@ -152,24 +152,24 @@ describe('a certificate from an untrusted CA', () => {
   };
 
   it('has no effect, although the message has a DKIM signature', async () => {
-    assert.deepEqual(await receive(paul, smime(later, 'paul', paul)), [UNKNOWN, undefined]);
+    assert.deepEqual(await receive(paul, smime(laterTrustedCa, 'paul', paul)), [UNKNOWN, undefined]);
     await receive(paul, smime(partnerCa, 'forged', paul), null);
     await eventually(() => isKept(paul));
     assert.ok(await isReadable(paul));
   });
 
   it('is erased with its owner', async () => {
-    await receive(gone, smime(later, 'gone', gone));
+    await receive(gone, smime(laterTrustedCa, 'gone', gone));
     await eventually(() => isKept(gone));
     await change('erasure.erase', { address: gone, confirm: gone, despiteWaiting: true });
     await eventually(() => !isKept(gone));
   });
 
   it('is used for the very next reply once its root is trusted', async () => {
-    const file = { fileName: 'root.pem', base64: later.root.toString('base64') };
+    const file = { fileName: 'root.pem', base64: laterTrustedCa.root.toString('base64') };
     const { entries } = await change<ImportReport>('certificates.import', file);
     await change('certificates.setTrust', { id: entries[0]?.id, trust: 'trusted' });
-    assert.match(await replyRead(later, 'paul', paul), /the secret/);
+    assert.match(await replyRead(laterTrustedCa, 'paul', paul), /the secret/);
     assert.deepEqual(await conflicts(), []);
     assert.ok(await isReadable(gone));
   });
@@ -216,11 +216,11 @@ describe('trust on first use', () => {
   });
 
   it('accepts an OpenPGP key that signed, although a stranger sent another first', async () => {
-    const stranger = gnupg(pia);
+    const impostor = gnupg(pia);
     const owner = gnupg(pia);
-    assert.deepEqual(await receive(pia, openPgp(pia, stranger, 'file', false)), [undefined, 'not-signed']);
+    assert.deepEqual(await receive(pia, openPgp(pia, impostor, 'file', false)), [undefined, 'not-signed']);
     assert.deepEqual(await receive(pia, openPgp(pia, owner, 'header')), [NOT_VERIFIED, 'accepted']);
-    assert.deepEqual(await receive(pia, openPgp(pia, stranger, 'file')), [NOT_VERIFIED, 'changed']);
+    assert.deepEqual(await receive(pia, openPgp(pia, impostor, 'file')), [NOT_VERIFIED, 'changed']);
     assert.deepEqual(await receive(pia, openPgp(pia, owner, 'file')), [NOT_VERIFIED, undefined]);
     assert.match(owner.decrypt((await reply(pia)).text).output, /the secret/);
     assert.deepEqual((await conflicts()).sort(), [pia, sam]);

@@ -20,19 +20,19 @@ import { PROGRAM } from '#test/support/program.ts';
 
 let gateway: Gateway;
 let proxy: Squid;
-let clock: TestTsa;
+let tsa: TestTsa;
 let stamps: TsaServer;
 let tls: PrivateCa;
 let hook: Server;
 let hookHost: string;
-const hooked: string[] = [];
+const webhookRequests: string[] = [];
 
 before(async () => {
-  clock = opensslTsa();
-  tls = privateCa(clock.folder);
-  stamps = await serveTsa(clock, tls.server);
+  tsa = opensslTsa();
+  tls = privateCa(tsa.folder);
+  stamps = await serveTsa(tsa, tls.server);
   hook = createServer(tls.server, ({ method, url }, response) => {
-    hooked.push(`${method} ${url}`);
+    webhookRequests.push(`${method} ${url}`);
     if (url === '/old') response.writeHead(308, { location: '/new' });
     if (url === '/busy') response.writeHead(429, { 'retry-after': '3000' });
     response.end();
@@ -48,32 +48,32 @@ after(async () => {
   await proxy?.stop();
   await stamps?.close();
   hook?.close();
-  clock?.remove();
+  tsa?.remove();
 });
 
 /** The exit code, then all output. */
-const sealgate = (...words: string[]): Promise<string> =>
+const sealgate = (...args: string[]): Promise<string> =>
   new Promise((resolve) => {
-    execFile(process.execPath, [PROGRAM, ...words, '--config', gateway.settingsFile], (error, out, err) =>
+    execFile(process.execPath, [PROGRAM, ...args, '--config', gateway.settingsFile], (error, out, err) =>
       resolve(`${error?.code ?? 0} ${out}${err}`),
     );
   });
 
 it('gets a time stamp once the CA of the server is named', async () => {
   const set = async (pem: string): Promise<void> => {
-    const file = join(clock.folder, 'trust.pem');
+    const file = join(tsa.folder, 'trust.pem');
     writeFileSync(file, pem);
     assert.match(
       await sealgate('timestamps', 'set', stamps.url, '--trust', file, '--reason', 'contracts'),
       /^0 /,
     );
   };
-  await set(clock.root.toString());
+  await set(tsa.root.toString());
   assert.match(
     await sealgate('timestamps', 'try', stamps.url),
     /^1 .*local issuer certificate; add the CA .*--trust/,
   );
-  await set(clock.root + tls.ca);
+  await set(tsa.root + tls.ca);
   assert.match(await sealgate('timestamps', 'try', stamps.url), /^0 .*by .*Clock/);
   await proxy.waitForLogLine(`CONNECT ${new URL(stamps.url).host} 200 sealgate`);
 });
@@ -85,14 +85,14 @@ it('delivers to a webhook once its CA is named, also after a move', async () => 
     await sealgate('alarms', 'test', 'chat'),
     /^1 .*first certificate; .*name that CA \(--trust\)/,
   );
-  const bundle = join(clock.folder, 'bundle.pem');
-  writeFileSync(bundle, clock.root.toString().repeat(6) + tls.ca);
+  const bundle = join(tsa.folder, 'bundle.pem');
+  writeFileSync(bundle, tsa.root.toString().repeat(6) + tls.ca);
   assert.match(await sealgate(...set, '--trust', bundle), /^0 /);
   // A change that names neither the address nor the CA keeps both.
   const secret = 'a secret of more than 24 characters';
   await gateway.admin.mutate('alarms.setChannel', { name: 'chat', kind: 'webhook', secret, reason: 'sign' });
   assert.match(await sealgate('alarms', 'test', 'chat'), /^0 /);
-  assert.deepEqual(hooked.slice(-2), ['POST /old', 'POST /new']);
+  assert.deepEqual(webhookRequests.slice(-2), ['POST /old', 'POST /new']);
   await proxy.waitForLogLine(`CONNECT ${hookHost} 200 sealgate`);
 });
 
@@ -110,7 +110,7 @@ it('does not retry a busy webhook before its Retry-After', async () => {
   );
   assert.match(await sealgate('alarms', 'test', 'busy'), /^1 .*status 429/);
   assert.match(await sealgate('alarms', 'test', 'busy'), /^1 .*asked to wait \d+ s more/);
-  assert.equal(hooked.filter((request) => request === 'POST /busy').length, 1);
+  assert.equal(webhookRequests.filter((request) => request === 'POST /busy').length, 1);
 });
 
 it('keeps the proxy password out of the log and away from a proxy that an administrator names', async () => {

@@ -75,10 +75,10 @@ describe('a user whose signing key is in an HSM', () => {
     });
     const readDetails = () =>
       Promise.all(rows.map(({ id }) => gateway.admin.query<CertificateDetail>('certificates.get', { id })));
-    const staying = (await readDetails()).filter(({ exports }) => !exports.includes('p12'));
+    const unexportable = (await readDetails()).filter(({ exports }) => !exports.includes('p12'));
     assert.equal(rows.length, 2);
-    assert.equal(staying.length, 1);
-    const input = { id: staying[0]?.id, password: 'seven green pianos on a hill', reason };
+    assert.equal(unexportable.length, 1);
+    const input = { id: unexportable[0]?.id, password: 'seven green pianos on a hill', reason };
     await assert.rejects(gateway.admin.mutate('certificates.exportPrivate', input), /is stored in the HSM/);
     assert.doesNotMatch(JSON.stringify(await readDetails()), /PrivateKeyExported/);
   });
@@ -93,7 +93,7 @@ describe('a user whose signing key is in an HSM', () => {
   });
 
   it('has messages wait while the HSM is unavailable, and sent when it returns', async () => {
-    const giveBack = keepProcessDown(gateway, 'hsm');
+    const restoreHsm = keepProcessDown(gateway, 'hsm');
     assert.match(await write('second', bob), /^250/);
     const reasons = async (): Promise<string[]> => {
       const { status } = await gateway.admin.query<{ status: GatewayStatus }>('status.overview');
@@ -114,7 +114,7 @@ describe('a user whose signing key is in an HSM', () => {
     await gateway.arrival(alice);
     const isSecond = ({ text }: { text: string }): boolean => text.includes('Subject: second');
     assert.equal(gateway.delivered.filter(isSecond).length, 0);
-    giveBack();
+    restoreHsm();
     const mail = await gateway.arrival(bob, isSecond);
     assert.match(mail.text, /smime-type=enveloped-data/);
   });

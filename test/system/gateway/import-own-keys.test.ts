@@ -87,17 +87,17 @@ function p12(name: string, ...options: string[]): Buffer {
 const fingerprint = (file: string): string =>
   partner.run(['x509', '-in', file, '-noout', '-fingerprint', '-sha256']).toString();
 
-let mails = 0;
+let messageCount = 0;
 const buildMessage = (id: string, from: string, to: string, entity: string): string =>
   `From: ${from}\r\nTo: ${to}\r\nSubject: ${id}\r\nMessage-ID: <${id}@example.org>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMIME-Version: 1.0\r\n${entity}`;
 
 /** Sends a message to Bob, and returns its signer and the certificates that came with it. */
 async function readSigner(from: string): Promise<{ signer: string; others: string }> {
-  const id = `out-${++mails}`;
+  const id = `out-${++messageCount}`;
   const mail = buildMessage(id, from, bob, 'Content-Type: text/plain\r\n\r\nhello\r\n');
   await submit(gateway.insidePort, { from, to: [bob], mail });
-  const left = await gateway.arrival(bob, (m) => m.text.includes(`<${id}@`));
-  partner.file('left.eml', left.raw);
+  const outgoing = await gateway.arrival(bob, (m) => m.text.includes(`<${id}@`));
+  partner.file('left.eml', outgoing.raw);
   partner.file(
     'signed.eml',
     partner.run(['cms', '-decrypt', '-in', 'left.eml', '-recip', 'cert.pem', '-inkey', 'key.pem']),
@@ -110,7 +110,7 @@ async function readSigner(from: string): Promise<{ signer: string; others: strin
 
 /** Asserts that a message encrypted to `NAME.pem` arrives decrypted. */
 async function assertDecrypts(address: string, name: string): Promise<void> {
-  const id = `in-${++mails}`;
+  const id = `in-${++messageCount}`;
   const content = `Content-Type: text/plain\r\n\r\nfor ${address} only\r\n`;
   const encrypted = partner.run(['cms', '-encrypt', '-aes256', `${name}.pem`], content).toString();
   const entity = encrypted.replace(/^MIME-Version.*\r?\n/m, '').replace(/\r?\n/g, '\r\n');
@@ -229,17 +229,17 @@ describe('a PEM file', () => {
 
 /** The signer of a message to Pia, according to GnuPG. */
 async function readOpenPgpSigner(address: string): Promise<string> {
-  const id = `pgp-${++mails}`;
+  const id = `pgp-${++messageCount}`;
   const mail = buildMessage(id, address, pia, 'Content-Type: text/plain\r\n\r\nhello\r\n');
   await submit(gateway.insidePort, { from: address, to: [pia], mail });
-  const left = await gateway.arrival(pia, (m) => m.text.includes(`<${id}@`));
-  const armour = /-----BEGIN PGP MESSAGE-----[\s\S]*-----END PGP MESSAGE-----/.exec(left.text)?.[0] ?? '';
+  const outgoing = await gateway.arrival(pia, (m) => m.text.includes(`<${id}@`));
+  const armour = /-----BEGIN PGP MESSAGE-----[\s\S]*-----END PGP MESSAGE-----/.exec(outgoing.text)?.[0] ?? '';
   return gnupg.decrypt(armour).status;
 }
 
 /** Asserts that a message that Pia encrypted to the key of `owner` arrives decrypted. */
-async function opensOpenPgp(address: string, owner: string): Promise<void> {
-  const id = `pgp-in-${++mails}`;
+async function assertDecryptsOpenPgp(address: string, owner: string): Promise<void> {
+  const id = `pgp-in-${++messageCount}`;
   const text = gnupg.run(['--armor', '--encrypt', '--recipient', owner], `only for ${address}\n`).toString();
   const entity = `Content-Type: text/plain\r\n\r\n${text.replace(/\n/g, '\r\n')}`;
   await submit(gateway.outsidePort, {
@@ -266,7 +266,7 @@ describe('an OpenPGP file', () => {
     assert.deepEqual(outcomes(report, 'openpgp-key'), ['<dora@example.org> already-known']);
     for (const address of addresses) {
       assert.match(await readOpenPgpSigner(address), new RegExp(`GOODSIG \\S+ <?${address}`));
-      await opensOpenPgp(address, address);
+      await assertDecryptsOpenPgp(address, address);
     }
   });
 
@@ -277,7 +277,7 @@ describe('an OpenPGP file', () => {
     assert.equal(entries[0]?.outcome, 'imported');
     assert.match(entries[0]?.note ?? '', /can decrypt but not sign.*smartcard or kept offline/);
     assert.match(await readOpenPgpSigner(address), /ERRSIG|NO_PUBKEY/, 'by a key that Pia does not know yet');
-    await opensOpenPgp(address, address);
+    await assertDecryptsOpenPgp(address, address);
   });
 
   it('with a signing subkey signs with it, even without the primary key', async () => {
@@ -290,7 +290,7 @@ describe('an OpenPGP file', () => {
     assert.equal(entries[0]?.outcome, 'imported');
     assert.equal(entries[0]?.note, '');
     assert.match(await readOpenPgpSigner(address), new RegExp(`GOODSIG \\S+ <?${address}`));
-    await opensOpenPgp(address, address);
+    await assertDecryptsOpenPgp(address, address);
   });
 
   it('for two addresses of one user serves both, is listed once, and is revoked for both', async () => {
@@ -334,7 +334,7 @@ describe('a user with a new name', () => {
     for (const address of ['anna.weber@example.org', 'anna.smit@new.example']) {
       for (const id of [smime, openPgp]) await assign(id, address);
       await assertDecrypts(address, 'anna');
-      await opensOpenPgp(address, 'anna.smit@example.org');
+      await assertDecryptsOpenPgp(address, 'anna.smit@example.org');
     }
     await assert.rejects(assign(smime, 'anna@elsewhere.example'), /not in any of your mail domains/);
   });

@@ -25,41 +25,41 @@ const WITHIN_MS = 20_000;
 
 describe('from outside', () => {
   let stage: ThreatStage;
-  let stranger: TlsCa;
+  let foreignCa: TlsCa;
   let company: TlsCa;
   let port: number;
   let password = '';
-  const sealgate = async (...words: string[]): Promise<string> => {
-    const all = [PROGRAM, ...words, '--config', stage.gateway.settingsFile];
+  const sealgate = async (...args: string[]): Promise<string> => {
+    const all = [PROGRAM, ...args, '--config', stage.gateway.settingsFile];
     return (await promisify(execFile)(process.execPath, all, { timeout: 60_000 })).stdout;
   };
   before(async () => {
     port = await freePort();
     stage = await threatStage({ receive: { submission: { address: '127.0.0.1', port, tlsPort: 'none' } } });
     await untilStartTls(stage.gateway);
-    stranger = tlsCa('Stranger');
+    foreignCa = tlsCa('Stranger');
     const added = await sealgate('devices', 'add', 'scanner', '--senders', SCANNER);
     password = /^password {2}(\S+)/m.exec(added)?.[1] ?? '';
     assert.match(password, /^[a-z0-9-]{24}$/);
     await sealgate('devices', 'add', 'ended', '--senders', SCANNER, '--until', '2020-01-01');
     await sealgate('devices', 'add', 'branch', '--senders', '*');
     company = tlsCa('Company');
-    const root = join(stranger.folder, 'company.pem');
+    const root = join(foreignCa.folder, 'company.pem');
     writeFileSync(root, company.root);
     await sealgate('devices', 'trust', 'branch', '--host', 'mail.branch.example.org', '--authority', root);
-    await sealgate('devices', 'certificate', 'branch', '--out', join(stranger.folder, 'branch.pem'));
+    await sealgate('devices', 'certificate', 'branch', '--out', join(foreignCa.folder, 'branch.pem'));
   });
   after(async () => {
     await stage?.remove();
-    stranger?.remove();
+    foreignCa?.remove();
     company?.remove();
   });
 
   async function connectWithTls(
-    at: number,
+    listenerPort: number,
     identity: { cert?: string; key?: string } = {},
   ): Promise<RawSmtpClient> {
-    const smtp = await RawSmtpClient.connectAndGreet(at);
+    const smtp = await RawSmtpClient.connectAndGreet(listenerPort);
     await smtp.expectReply('STARTTLS', 220);
     await smtp.startTls(identity);
     await smtp.expectReply('EHLO client.example', 250);
@@ -70,9 +70,9 @@ describe('from outside', () => {
   /** Asserts that mail from alice to an external recipient is rejected, so that it is not signed, decrypted or relayed. */
   async function assertCannotSend(smtp: RawSmtpClient): Promise<void> {
     smtp.raw(`MAIL FROM:<${alice}>\r\n`);
-    const answer = await smtp.answer();
-    if (answer?.code === 250) await smtp.expectReply(`RCPT TO:<${bob}>`, '550 5.7.1');
-    else assert.ok(answer === null || [530, 550].includes(answer.code), answer?.lines.join());
+    const reply = await smtp.answer();
+    if (reply?.code === 250) await smtp.expectReply(`RCPT TO:<${bob}>`, '550 5.7.1');
+    else assert.ok(reply === null || [530, 550].includes(reply.code), reply?.lines.join());
     smtp.close();
   }
 
@@ -131,7 +131,7 @@ describe('from outside', () => {
     const [cert = ''] = /-----BEGIN CERT[\s\S]+?END CERTIFICATE-----/.exec(branchFile()) ?? [];
     assert.notEqual(cert, '');
     await assertCannotSend(
-      await connectWithTls(stage.gateway.outsidePort, stranger.issue(['mail.branch.example.org'])),
+      await connectWithTls(stage.gateway.outsidePort, foreignCa.issue(['mail.branch.example.org'])),
     );
   });
 
@@ -144,7 +144,7 @@ describe('from outside', () => {
     }
   });
 
-  const branchFile = (): string => readFileSync(join(stranger.folder, 'branch.pem'), 'utf8');
+  const branchFile = (): string => readFileSync(join(foreignCa.folder, 'branch.pem'), 'utf8');
 
   it('a device that authenticates by password or certificate gets its mail encrypted', async () => {
     const signedIn = await connectWithTls(port);
@@ -176,9 +176,9 @@ describe('from outside', () => {
       const smtp = await connectWithTls(stage.gateway.outsidePort, identity);
       await smtp.expectReply(`MAIL FROM:<${SCANNER}>`, 250);
       smtp.raw(`RCPT TO:<${bob}>\r\n`);
-      const answer = await smtp.answer();
+      const reply = await smtp.answer();
       smtp.close();
-      return answer?.code === 250;
+      return reply?.code === 250;
     };
     const stolen = { cert: branchFile(), key: branchFile() };
     const sha256 = new X509Certificate(stolen.cert).fingerprint256;
@@ -198,7 +198,7 @@ describe('from outside', () => {
       () => 'a stolen key relays',
     );
 
-    const next = join(stranger.folder, 'next.pem');
+    const next = join(foreignCa.folder, 'next.pem');
     await sealgate('devices', 'certificate', 'branch', '--out', next);
     const renewed = { cert: readFileSync(next, 'utf8'), key: readFileSync(next, 'utf8') };
     await until(
@@ -231,9 +231,9 @@ describe('from outside', () => {
     const signsIn = async (secret: string): Promise<boolean> => {
       const smtp = await connectWithTls(port);
       smtp.raw(`AUTH PLAIN ${token('scanner', secret)}\r\n`);
-      const answer = await smtp.answer();
+      const reply = await smtp.answer();
       smtp.close();
-      return answer?.code === 235;
+      return reply?.code === 235;
     };
     await until(
       () => signsIn(now),

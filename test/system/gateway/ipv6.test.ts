@@ -11,8 +11,8 @@ import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.t
 import { PROGRAM } from '#test/support/program.ts';
 
 const WITHIN_MS = 20_000;
-const FOUR = '127.0.0.1';
-const SIX = '::1';
+const IPV4_LOOPBACK = '127.0.0.1';
+const IPV6_LOOPBACK = '::1';
 let gateway: Gateway;
 before(async () => {
   gateway = await runGateway({}, undefined, (_, file) => {
@@ -30,11 +30,11 @@ after(() => gateway?.remove());
 async function acceptsSender(host: string, port: number, sender: string): Promise<boolean> {
   const smtp = await RawSmtpClient.to(port, host);
   await smtp.expect(220);
-  await smtp.expectReply(`EHLO ${host === SIX ? '[IPv6:::1]' : '[127.0.0.1]'}`, 250);
+  await smtp.expectReply(`EHLO ${host === IPV6_LOOPBACK ? '[IPv6:::1]' : '[127.0.0.1]'}`, 250);
   smtp.raw(`MAIL FROM:<${sender}>\r\n`);
-  const answer = await smtp.answer();
+  const reply = await smtp.answer();
   smtp.close();
-  return answer?.code === 250;
+  return reply?.code === 250;
 }
 
 describe('listeners on ::', () => {
@@ -43,15 +43,15 @@ describe('listeners on ::', () => {
   });
 
   it('restrict both IPv4 and IPv6 devices to their allowed senders', async () => {
-    const devices = { [FOUR]: 'four', [SIX]: 'six' };
+    const devices = { [IPV4_LOOPBACK]: 'four', [IPV6_LOOPBACK]: 'six' };
     for (const [host, name] of Object.entries(devices)) {
       const sender = `${name}@example.org`;
-      const words = ['devices', 'add', name, '--senders', sender, '--by-address', 'yes', '--peers', host];
-      await promisify(execFile)(process.execPath, [PROGRAM, ...words, '--config', gateway.settingsFile]);
-      const isQuarantined = async (): Promise<boolean> =>
+      const args = ['devices', 'add', name, '--senders', sender, '--by-address', 'yes', '--peers', host];
+      await promisify(execFile)(process.execPath, [PROGRAM, ...args, '--config', gateway.settingsFile]);
+      const isRestricted = async (): Promise<boolean> =>
         !(await acceptsSender(host, gateway.insidePort, 'alice@example.org')) &&
         (await acceptsSender(host, gateway.insidePort, sender));
-      await until(isQuarantined, WITHIN_MS, () => `${name} is not known by its address`);
+      await until(isRestricted, WITHIN_MS, () => `${name} is not known by its address`);
     }
   });
 });

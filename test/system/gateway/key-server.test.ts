@@ -71,9 +71,9 @@ describe('the key server of a gateway', () => {
       '../../trpc/status.overview',
     ];
     for (const path of paths) {
-      const answer = await fetch(`${directory}/${path}`);
-      assert.equal(answer.status, 404, path);
-      assert.equal(await answer.text(), 'Not found.\n', path);
+      const response = await fetch(`${directory}/${path}`);
+      assert.equal(response.status, 404, path);
+      assert.equal(await response.text(), 'Not found.\n', path);
     }
   });
 });

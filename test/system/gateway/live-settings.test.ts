@@ -31,7 +31,7 @@ import { type Postfix, postfix } from '#test/support/node/mail/send/real-servers
 import { type TestCa, testCa } from '#test/support/node/mail/send/test-ca.ts';
 
 const ALICE = 'alice@example.org';
-const HERE = '127.0.0.1';
+const LOOPBACK = '127.0.0.1';
 const WAIT_MS = 120_000;
 
 let ca: TestCa;
@@ -52,7 +52,7 @@ const readSettings = () => parse(readFileSync(gateway.settingsFile, 'utf8'));
 
 before(async () => {
   ca = testCa();
-  const { key, cert } = ca.issue(`IP:${HERE}`);
+  const { key, cert } = ca.issue(`IP:${LOOPBACK}`);
   writeFileSync(`${ca.caFile}.chain`, key + cert);
   partner = await postfix(['smtpd_tls_security_level = may', `smtpd_tls_chain_files = ${ca.caFile}.chain`]);
   withoutTls = await nextHop();
@@ -114,7 +114,7 @@ async function duringSmtpSession(change: () => Promise<unknown>): Promise<void> 
 }
 
 async function setRoute(route: object): Promise<void> {
-  const routes = JSON.stringify([{ domain: 'postfix.example', host: HERE, ...route }, ...initialRoutes]);
+  const routes = JSON.stringify([{ domain: 'postfix.example', host: LOOPBACK, ...route }, ...initialRoutes]);
   const output = await expectSuccess(run('config', 'set', 'send.routes', routes, '--reason', 'test'));
   assert.match(output, /the change is in effect/);
 }
@@ -125,11 +125,11 @@ const write = (to: string): Promise<string> =>
 const countQuarantined = async (): Promise<number> =>
   (await gateway.admin.query<unknown[]>('queue.held')).length;
 
-/** Whether OpenSSL completes a handshake. With `ca`, the certificate must be from the test's CA. */
+/** Whether OpenSSL completes a handshake. With `isVerified`, the certificate must be from the test's CA. */
 async function offersTls(server: keyof typeof ports, { isVerified = true } = {}): Promise<boolean> {
   const verification = isVerified ? ['-CAfile', ca.caFile, '-verify_return_error'] : [];
   const protocol = server === 'receive' ? ['-starttls', 'smtp'] : [];
-  const address = `${HERE}:${ports[server]}`;
+  const address = `${LOOPBACK}:${ports[server]}`;
   const client = promisify(execFile)('openssl', [
     's_client',
     '-connect',
@@ -145,7 +145,7 @@ async function offersTls(server: keyof typeof ports, { isVerified = true } = {})
 }
 
 const speaksPlainHttp = (port: number): Promise<boolean> =>
-  fetch(`http://${HERE}:${port}/healthz`).then(
+  fetch(`http://${LOOPBACK}:${port}/healthz`).then(
     (response) => response.text().then(() => true),
     () => false,
   );
@@ -196,7 +196,7 @@ it('the deferred message takes a route from an edit of the file, which is audite
 it('repeating a change that reached only the file puts it into effect', async () => {
   const route = { port: partner.port, tls: 'mandatory' };
   const settings = readSettings();
-  settings.send.routes = [{ domain: 'postfix.example', host: HERE, ...route }, ...initialRoutes];
+  settings.send.routes = [{ domain: 'postfix.example', host: LOOPBACK, ...route }, ...initialRoutes];
   writeFileSync(gateway.settingsFile, stringify(settings));
   await duringSmtpSession(() => setRoute(route));
   const again = run('config', 'set', 'send.routes', JSON.stringify(settings.send.routes), '--reason', 'test');
@@ -312,7 +312,7 @@ it('a route with a new password file restarts only send, which could not read it
   const settings = readSettings();
   const passwordFile = join(gateway.folder, 'relay.password');
   writeFileSync(passwordFile, 'secret\n');
-  settings.send.routes.unshift({ domain: 'relayed.example', host: HERE, user: 'gateway', passwordFile });
+  settings.send.routes.unshift({ domain: 'relayed.example', host: LOOPBACK, user: 'gateway', passwordFile });
   writeFileSync(gateway.settingsFile, stringify(settings));
   assert.match(await expectSuccess(run('config', 'reload')), /^restarted: send$/m);
 });

@@ -51,7 +51,7 @@ before(async () => {
     reason,
   });
   await until(
-    async () => /^Authentication-Results: /m.test(await comesIn(buildMessage(`first${Math.random()}`))),
+    async () => /^Authentication-Results: /m.test(await receive(buildMessage(`first${Math.random()}`))),
     20_000,
     () => gateway.output(),
   );
@@ -75,7 +75,7 @@ const buildMessage = (id: string, fields: readonly string[] = [], from = 'bob@pa
     ].join('\r\n'),
   );
 
-async function comesIn(mail: Buffer, from = 'bob@partner.example'): Promise<string> {
+async function receive(mail: Buffer, from = 'bob@partner.example'): Promise<string> {
   await submit(stage.gateway.outsidePort, { from, to: [alice], mail });
   const id = /^Message-ID: (.*)\r$/m.exec(mail.toString('latin1'))?.[1] ?? '';
   return (await stage.gateway.arrival(alice, ({ text }) => text.includes(id))).text;
@@ -97,7 +97,7 @@ const seal = (mail: string): string => arcVerdict(mail, stage.resolver.server).c
 
 describe('incoming mail', () => {
   it('gets sealed SPF, DKIM and DMARC results', async () => {
-    const mail = await comesIn(signedByDkimpy(buildMessage('good'), partner));
+    const mail = await receive(signedByDkimpy(buildMessage('good'), partner));
     assert.deepEqual(resultsIn(mail), { dkim: 'pass', spf: 'pass', dmarc: 'pass', arc: 'none' });
     assert.equal(seal(mail), 'pass');
     const spoolId = /\sid (\S+?);?\r$/m.exec(mail)?.[1];
@@ -137,13 +137,13 @@ describe('incoming mail', () => {
   });
 
   it('is flagged if its sender is forged', async () => {
-    const mail = await comesIn(buildMessage('bad', [], 'boss@list.example'), 'bob@partner.example');
+    const mail = await receive(buildMessage('bad', [], 'boss@list.example'), 'bob@partner.example');
     assert.deepEqual(resultsIn(mail), { spf: 'pass', dkim: 'none', dmarc: 'fail', arc: 'none' });
     assert.match(mail, /^X-Doubtful: yes/m, 'the rule does not know it');
     const changed = Buffer.from(
       signedByDkimpy(buildMessage('changed'), partner).toString().replace('Hello.', 'Hallo.'),
     );
-    assert.equal(resultsIn(await comesIn(changed, 'x@nowhere.example')).dkim, 'fail');
+    assert.equal(resultsIn(await receive(changed, 'x@nowhere.example')).dkim, 'fail');
   });
 
   it('cannot bring its own results in our name', async () => {
@@ -153,7 +153,7 @@ describe('incoming mail', () => {
       'authentication-results : gateway.example.org',
       'Authentication-Results: mx.partner.example; spf=pass',
     ];
-    const mail = await comesIn(buildMessage('forged', forged));
+    const mail = await receive(buildMessage('forged', forged));
     assert.doesNotMatch(mail, /bank\.example|"Gateway|^authentication-results/m);
     assert.match(mail, /mx\.partner\.example; spf=pass/);
     assert.equal(resultsIn(mail).dkim, 'none');
@@ -162,7 +162,7 @@ describe('incoming mail', () => {
   it('has its ARC chain extended, or marked as broken', async () => {
     const passed = ['Authentication-Results: mx.list.example; dkim=pass header.d=partner.example'];
     const chained = sealedByDkimpy(buildMessage('chained', passed), list, 'mx.list.example');
-    const mail = await comesIn(chained);
+    const mail = await receive(chained);
     assert.equal(resultsIn(mail).arc, 'pass');
     assert.match(mail, /^ARC-Seal: i=2; a=rsa-sha256; t=\d+; cv=pass;/m);
     assert.equal(seal(mail), 'pass');
@@ -171,7 +171,7 @@ describe('incoming mail', () => {
         .toString()
         .replace('Hello.', 'Hallo.'),
     );
-    const marked = await comesIn(broken);
+    const marked = await receive(broken);
     assert.equal(resultsIn(marked).arc, 'fail');
     assert.match(marked, /^ARC-Seal: i=2; a=rsa-sha256; t=\d+; cv=fail;/m);
     assert.equal(seal(marked), 'terminated');

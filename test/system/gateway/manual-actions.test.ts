@@ -69,7 +69,7 @@ const send = (to: string): Promise<string> =>
     to: [to],
     mail: `From: ${ann}\r\nTo: ${to}\r\nSubject: x\r\n\r\nhello\r\n`,
   });
-const story = async (id: string): Promise<NonNullable<MessageTraceResult['mail']>> => {
+const readTrace = async (id: string): Promise<NonNullable<MessageTraceResult['mail']>> => {
   const { mail } = await gateway.admin.query<MessageTraceResult>('mails.get', { spoolId: id });
   assert.ok(mail, id);
   return mail;
@@ -171,13 +171,13 @@ describe('a message quarantined by a rule', () => {
     const { spoolId, rule } = await waitForQuarantined(to, 'held by rule');
     assert.equal(rule, 'boss reads it');
     await waitForState(spoolId, 'held');
-    const { decision } = await story(spoolId);
+    const { decision } = await readTrace(spoolId);
     const release = (...args: string[]) => sealgate('queue', 'release', spoolId, ...args);
     const again = await release('--reason', 'try');
     assert.equal(again.code, 1);
     assert.match(again.err, /Still quarantined by the rule "boss reads it"/);
     await until(
-      async () => ((await story(spoolId)).decision?.atMs ?? 0) > (decision?.atMs ?? 0),
+      async () => ((await readTrace(spoolId)).decision?.atMs ?? 0) > (decision?.atMs ?? 0),
       WAIT_MS,
       () => 'not decided anew',
     );
@@ -208,9 +208,16 @@ describe('a message quarantined by a rule', () => {
       'yes',
     );
     assert.match(keyless.err, /^Still quarantined: /);
-    const waits = await waitForQuarantined(secret, 'recipient-key-missing');
-    assert.equal(waits.rule, null);
-    const result = await sealgate('queue', 'release', waits.holdId, '--past-rule', '--reason', 'out with it');
+    const quarantined = await waitForQuarantined(secret, 'recipient-key-missing');
+    assert.equal(quarantined.rule, null);
+    const result = await sealgate(
+      'queue',
+      'release',
+      quarantined.holdId,
+      '--past-rule',
+      '--reason',
+      'out with it',
+    );
     assert.match(result.err, /no rule or finding that can be skipped/);
   });
 

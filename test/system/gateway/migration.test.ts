@@ -56,7 +56,7 @@ after(async () => {
 const section = (title: string): string => GUIDE.split(/^## /m).find((text) => text.startsWith(title))!;
 const block = (title: string, language: string): string =>
   section(title).split(`\`\`\`${language}\n`)[1]!.split('```')[0]!;
-const ssl = (words: string, input?: string | Buffer): Buffer => openssl.run(words.split(' '), input);
+const ssl = (args: string, input?: string | Buffer): Buffer => openssl.run(args.split(' '), input);
 
 function createExports(): void {
   const certificate = (name: string, ...options: string[]): Buffer =>
@@ -69,8 +69,8 @@ function createExports(): void {
   const leaf = '-addext basicConstraints=critical,CA:FALSE -addext keyUsage=digitalSignature,keyEncipherment';
   const p12 = (name: string, out: string, password: string): Buffer =>
     ssl(`pkcs12 -export -in ${name}.pem -inkey ${name}.key -out ${out} -passout pass:${password}`);
-  const run = (program: string, words: string) =>
-    execFileSync(program, words.split(' '), { cwd: openssl.folder });
+  const run = (program: string, args: string) =>
+    execFileSync(program, args.split(' '), { cwd: openssl.folder });
   mkdirSync(openssl.file('domain-keys'));
   certificate('roots', '-addext keyUsage=keyCertSign');
   certificate('alice', leaf, `-addext subjectAltName=email:${alice}`);
@@ -101,8 +101,8 @@ function createExports(): void {
 async function follow(title: string): Promise<string> {
   let output = '';
   for (const [, line = ''] of section(title).matchAll(/^sealgate (.*)$/gm)) {
-    const words = [...line.matchAll(/"([^"]*)"|\S+/g)].map(([word, quoted]) => quoted ?? word);
-    const command = [PROGRAM, ...words, '--config', gateway.settingsFile];
+    const args = [...line.matchAll(/"([^"]*)"|\S+/g)].map(([word, quoted]) => quoted ?? word);
+    const command = [PROGRAM, ...args, '--config', gateway.settingsFile];
     const { stdout } = await promisify(execFile)(process.execPath, command, { cwd: openssl.folder }).catch(
       (error: Error & { stdout: string }) => assert.fail(`${error.message}${error.stdout}`),
     );

@@ -44,14 +44,14 @@ const hook = createServer(async (request, response) => {
   response.end();
 });
 
-const sealgate = async (...words: string[]): Promise<string> =>
-  (await promisify(execFile)(process.execPath, [PROGRAM, ...words, '--config', gateway.settingsFile])).stdout;
+const sealgate = async (...args: string[]): Promise<string> =>
+  (await promisify(execFile)(process.execPath, [PROGRAM, ...args, '--config', gateway.settingsFile])).stdout;
 const metrics = async (): Promise<string> => (await fetch(`${gateway.webUrl}/metrics`)).text();
 const listWebhookCalls = (event: string) =>
   signed.filter((call) => call.event === event && call.code === 'syslog-away');
 
-function promtool(words: readonly string[], input = ''): void {
-  const { status, stdout, stderr } = spawnSync('promtool', words, { input, encoding: 'utf8' });
+function promtool(args: readonly string[], input = ''): void {
+  const { status, stdout, stderr } = spawnSync('promtool', args, { input, encoding: 'utf8' });
   assert.equal(status, 0, stdout + stderr);
 }
 
@@ -81,7 +81,7 @@ it('alerts that it has no mail domain, and relays mail while its log server is d
   await gateway.arrival(ANNA);
 });
 
-it('sends that alert by email and by a signed webhook', async () => {
+it('sends the alert about the log server by email and by a signed webhook', async () => {
   const file = join(gateway.folder, 'secret');
   writeFileSync(file, `${SECRET}\n`);
   const url = `http://127.0.0.1:${(hook.address() as AddressInfo).port}/canary-path`;

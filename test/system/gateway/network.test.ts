@@ -29,8 +29,8 @@ describe('the network of an appliance', {
   const view = (): Promise<NetworkView> => gateway.admin.query('network.view');
   const readMachineFile = (name: string): string => readFileSync(join(machine.root, name), 'utf8');
   const lan = (): string => machine.run('sh', '-c', 'ip -4 -brief address; ip route');
-  const sealgate = (...words: string[]) =>
-    promisify(execFile)(process.execPath, [PROGRAM, ...words, '--config', gateway.settingsFile]);
+  const sealgate = (...args: string[]) =>
+    promisify(execFile)(process.execPath, [PROGRAM, ...args, '--config', gateway.settingsFile]);
   const tryChange = (change: NetworkChange, seconds = NO_TIME_LIMIT): Promise<{ id: string }> =>
     gateway.admin.mutate('network.try', { change, seconds, reason: 'new rack' });
   async function waitForView(condition: (now: NetworkView) => boolean): Promise<void> {
@@ -45,7 +45,7 @@ describe('the network of an appliance', {
       diagnostics,
     );
   }
-  const moved = {
+  const movedLan = {
     name: 'lan0',
     dhcp: false,
     addresses: ['198.51.100.7/24'],
@@ -84,12 +84,12 @@ describe('the network of an appliance', {
       [{ hostname: '--file' }, /hostname/],
       [{ timeServers: ['a.example\nFallbackNTP=b.example'] }, /timeServers/],
       [{ dns: { servers: ['fe80::1%lan0'], search: [] } }, /dns/],
-      [{ interfaces: [{ ...moved, name: '../lan0' }] }, /name of an interface/],
-      [{ interfaces: [{ ...moved, name: 'lo' }] }, /no interface lo/],
-      [{ interfaces: [{ ...moved, addresses: ['198.51.100.7'] }] }, /with its prefix/],
-      [{ interfaces: [{ ...moved, addresses: [] }] }, /DHCP or an address/],
-      [{ interfaces: [{ ...moved, addresses: ['192.0.2.11/24'] }] }, /router 198.51.100.1 is not on any/],
-      [{ interfaces: [{ ...moved, name: 'other0' }] }, /could not be undone/],
+      [{ interfaces: [{ ...movedLan, name: '../lan0' }] }, /name of an interface/],
+      [{ interfaces: [{ ...movedLan, name: 'lo' }] }, /no interface lo/],
+      [{ interfaces: [{ ...movedLan, addresses: ['198.51.100.7'] }] }, /with its prefix/],
+      [{ interfaces: [{ ...movedLan, addresses: [] }] }, /DHCP or an address/],
+      [{ interfaces: [{ ...movedLan, addresses: ['192.0.2.11/24'] }] }, /router 198.51.100.1 is not on any/],
+      [{ interfaces: [{ ...movedLan, name: 'other0' }] }, /could not be undone/],
       [{}, /nothing is changed/],
     ];
     for (const [change, problem] of wrong)
@@ -102,7 +102,7 @@ describe('the network of an appliance', {
 
   it('reverts an unconfirmed change', async () => {
     const { id } = await tryChange(
-      { interfaces: [moved, { ...moved, name: 'spare0', addresses: ['2001:db8::7/64'], routes: [] }] },
+      { interfaces: [movedLan, { ...movedLan, name: 'spare0', addresses: ['2001:db8::7/64'], routes: [] }] },
       1,
     );
     await waitForView((now) => now.last?.id === id && isAsBefore(now));
@@ -115,7 +115,7 @@ describe('the network of an appliance', {
   it('reverts a change at startup after a power cut', async () => {
     await tryChange({
       hostname: 'new-name',
-      interfaces: [moved],
+      interfaces: [movedLan],
       dns: { servers: ['198.51.100.53'], search: [] },
     });
     await waitForView(({ trial }) => trial?.stage === 'waits');

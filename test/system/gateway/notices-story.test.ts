@@ -39,7 +39,10 @@ const nothing: Action = { do: 'nothing' };
 const encrypt: Action = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender', headers: 'copied' };
 const acknowledge: Action = { do: 'acknowledge' };
 const alert: Action = { do: 'alert', to: [soc] };
-const opens: Action[] = [{ do: 'decrypt' }, { do: 'verify', tagSubject: 'problems', inBody: 'top' }];
+const decryptAndVerify: Action[] = [
+  { do: 'decrypt' },
+  { do: 'verify', tagSubject: 'problems', inBody: 'top' },
+];
 const rule = (name: string, when: unknown, ...passes: unknown[]) => ({ name, when, passes });
 
 before(async () => {
@@ -78,14 +81,14 @@ before(async () => {
     rule(
       'moved',
       { recipient: 'dan@example.org' },
-      { actions: [...opens, { do: 'forward', to: [carol, bob], instead: true }] },
+      { actions: [...decryptAndVerify, { do: 'forward', to: [carol, bob], instead: true }] },
     ),
     rule(
       'keys',
       { subjectContains: 'keys please' },
       { actions: [nothing, { do: 'makeKeys', for: 'recipient', kinds: ['smime', 'openpgp'] }] },
     ),
-    rule('in', { direction: 'incoming' }, { actions: opens }),
+    rule('in', { direction: 'incoming' }, { actions: decryptAndVerify }),
     rule('rest', { always: true }, { actions: [nothing] }),
   ]);
 });
@@ -139,8 +142,8 @@ describe('a rule with several passes and notices', () => {
       to: ['eve@else.example'],
       mail: buildMessage('large plan'),
     });
-    const waits = await gateway.arrival(alice, mentions('large plan'));
-    assert.match(getText(waits), /Not sent yet/);
+    const quarantineNotice = await gateway.arrival(alice, mentions('large plan'));
+    assert.match(getText(quarantineNotice), /Not sent yet/);
     type QuarantineEntry = { holdId: string; rule?: string };
     const quarantined = await gateway.admin
       .query<{ rows: QuarantineEntry[] } | QuarantineEntry[]>('queue.held')
@@ -149,7 +152,10 @@ describe('a rule with several passes and notices', () => {
     assert.equal(rows.length, 1, JSON.stringify(quarantined));
     await gateway.admin.mutate('queue.release', { holdId: rows[0]?.holdId, pastRule: true, reason: 'test' });
     await gateway.arrival('eve@else.example', mentions('large plan'));
-    await gateway.arrival(alice, (mail) => mentions('large plan')(mail) && mail.text !== waits.text);
+    await gateway.arrival(
+      alice,
+      (mail) => mentions('large plan')(mail) && mail.text !== quarantineNotice.text,
+    );
     const alerts = gateway.delivered.filter(
       (mail) => mail.recipients.includes(soc) && mentions('rule: large')(mail),
     );
@@ -241,11 +247,11 @@ describe('two gateways that alert and acknowledge each other', () => {
     const other = await runGateway();
     try {
       await other.admin.mutate('people.addDomain', { domain: 'partner.example', reason: 'test' });
-      const far = 'soc@partner.example';
+      const partnerSoc = 'soc@partner.example';
       const alertRules = (to: string) => [
         rule('all', { always: true }, { actions: [nothing, acknowledge, { do: 'alert', to: [to] }] }),
       ];
-      await publish(gateway, alertRules(far));
+      await publish(gateway, alertRules(partnerSoc));
       await publish(other, alertRules(soc));
       // Carries each gateway's outgoing mail to the other.
       const carried = new Set<CapturedMail>();
@@ -285,7 +291,7 @@ describe('two gateways that alert and acknowledge each other', () => {
       await sendAndAwaitNotice('ring three');
       // Three messages and three alerts in each direction, with no alert about an alert.
       assert.equal(alertsAt(gateway, soc), 3);
-      const first = other.delivered.filter(({ recipients }) => recipients.includes(far));
+      const first = other.delivered.filter(({ recipients }) => recipients.includes(partnerSoc));
       assert.ok(first.length <= 3, `${first.length} alerts`);
     } finally {
       await other.remove();

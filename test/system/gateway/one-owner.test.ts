@@ -20,22 +20,22 @@ import { until } from '#test/support/gateway/until.ts';
 import { webClient } from '#test/support/node/admin/server/web-client.ts';
 import { PROGRAM } from '#test/support/program.ts';
 
-const MEND_MS = 60_000; // Allows for a busy machine; it normally takes a second or two.
+const RECOVERY_MS = 60_000; // Allows for a busy machine; it normally takes a second or two.
 
 describe('a data folder with a running gateway', () => {
   let gateway: Gateway;
   let portalPort: number;
   let webPort: number;
-  let mails = 0;
-  let first: number | undefined;
-  const sealgate = (...words: string[]): SpawnSyncReturns<string> =>
-    spawnSync(process.execPath, [PROGRAM, ...words], { encoding: 'utf8', timeout: 60_000 });
+  let messageCount = 0;
+  let firstWebPid: number | undefined;
+  const sealgate = (...args: string[]): SpawnSyncReturns<string> =>
+    spawnSync(process.execPath, [PROGRAM, ...args], { encoding: 'utf8', timeout: 60_000 });
   const processes = () => listChildren(gateway.process().pid ?? 0).sort((a, b) => a.pid - b.pid);
   const getPid = (name: string): number => processes().find((p) => p.name === name)?.pid ?? 0;
   /** Asserts that another message gets through without any process having restarted. */
   const assertMailFlows = async (): Promise<void> => {
-    const to = `ann-${++mails}@example.org`;
-    const mail = `From: bob@example.net\r\nSubject: ${mails}\r\n\r\nHello.\r\n`;
+    const to = `ann-${++messageCount}@example.org`;
+    const mail = `From: bob@example.net\r\nSubject: ${messageCount}\r\n\r\nHello.\r\n`;
     await submit(gateway.outsidePort, { from: 'bob@example.net', to: [to], mail });
     await gateway.arrival(to);
     assert.equal(gateway.delivered.filter(({ recipients }) => recipients.includes(to)).length, 1);
@@ -55,11 +55,11 @@ describe('a data folder with a running gateway', () => {
     const settings = { portal: { port: portalPort }, web: { port: webPort } };
     gateway = await runGateway(settings, undefined, (root) => {
       // Free the admin port only after a start has failed on it.
-      const looking = setInterval(() => {
+      const pollTimer = setInterval(() => {
         const pid = readLockHolder(root, 'web')?.pid;
-        first ??= pid;
-        if (pid === first) return;
-        clearInterval(looking);
+        firstWebPid ??= pid;
+        if (pid === firstWebPid) return;
+        clearInterval(pollTimer);
         holder.close();
       }, 20);
     });
@@ -72,8 +72,8 @@ describe('a data folder with a running gateway', () => {
     const signInLines = [...gateway.output().matchAll(/First sign-in: name (\S+), password (\S+)/g)];
     assert.equal(signInLines.length, 1, gateway.output());
     const [, name = '', password = ''] = signInLines[0] ?? [];
-    const answer = await webClient(`http://127.0.0.1:${webPort}`).signIn(name, password);
-    assert.deepEqual(answer.data, { kind: 'signed-in', name });
+    const response = await webClient(`http://127.0.0.1:${webPort}`).signIn(name, password);
+    assert.deepEqual(response.data, { kind: 'signed-in', name });
   });
 
   it('refuses a second start, and a second instance of any process, naming the first', async () => {
@@ -128,7 +128,7 @@ describe('a data folder with a running gateway', () => {
     for (const path of sockets) rmSync(path);
     await until(
       async () => (await listAlerts().catch(() => ['none'])).length === 0,
-      MEND_MS,
+      RECOVERY_MS,
       () => gateway.output(),
     );
     assert.deepEqual(processes(), before);
@@ -145,7 +145,7 @@ describe('a data folder with a running gateway', () => {
     const other = createServer();
     await until(
       async () => (await listAlerts()).includes('process-down portal'),
-      MEND_MS,
+      RECOVERY_MS,
       () => gateway.output(),
     );
     await new Promise<void>((resolve) => other.listen(portalPort, '127.0.0.1', resolve));
@@ -159,7 +159,7 @@ describe('a data folder with a running gateway', () => {
     writeFileSync(gateway.settingsFile, settings);
     await until(
       async () => (await listAlerts()).length === 0,
-      MEND_MS,
+      RECOVERY_MS,
       () => gateway.output(),
     );
     const { status } = await gateway.admin.query<{ status: GatewayStatus }>('status.overview');
@@ -183,6 +183,6 @@ describe('a data folder with a running gateway', () => {
     await gateway.start();
     assert.ok(processes().every(({ pid }) => !old.includes(pid)));
     await assertMailFlows();
-    assert.equal(gateway.delivered.length, mails);
+    assert.equal(gateway.delivered.length, messageCount);
   });
 });

@@ -58,10 +58,10 @@ describe('a message to an external user with an OpenPGP key', () => {
       'Content-Type: text/plain; charset=utf-8\r\n\r\nsecret plans\r\n',
     );
     await submit(gateway.insidePort, { from: alice, to: [bob], mail });
-    const left = await gateway.arrival(bob);
-    assert.match(left.text, /multipart\/encrypted; protocol="application\/pgp-encrypted"/);
-    assert.ok(!left.text.includes('secret plans'));
-    const { output, status } = partner.decrypt(armourIn(left.text));
+    const outgoing = await gateway.arrival(bob);
+    assert.match(outgoing.text, /multipart\/encrypted; protocol="application\/pgp-encrypted"/);
+    assert.ok(!outgoing.text.includes('secret plans'));
+    const { output, status } = partner.decrypt(armourIn(outgoing.text));
     assert.match(output, /secret plans/);
     assert.match(status, /GOODSIG/);
   });

@@ -123,9 +123,9 @@ async function rulesFor(from: string, to: string[], ...clients: WebClient[]): Pr
   const ruleFor = (client: WebClient) =>
     eventually(async () => {
       const [row] = (await callSuccessfully<MessagePage>(client, 'mails.list', { sinceMs, from })).rows;
-      const story =
+      const trace =
         row && (await callSuccessfully<MessageTraceResult>(client, 'mails.get', { spoolId: row.spoolId }));
-      return story?.mail?.decision?.recipients[0]?.rule;
+      return trace?.mail?.decision?.recipients[0]?.rule;
     });
   return Promise.all(clients.map(ruleFor));
 }
@@ -416,10 +416,10 @@ it("keeps each organisation's webmail messages in an account of its own", async 
       return page.includes(subject) ? page : undefined;
     });
   }
-  const ofTown = await write(clerk, '{webmail-reset} webmail permit');
-  const ofHospital = await write(alice, '{webmail-reset} diagnosis');
-  assert.doesNotMatch(await inboxWith(ofTown, 'permit'), /results|diagnosis/);
-  assert.doesNotMatch(await inboxWith(ofHospital, 'results'), /permit/);
+  const townPassword = await write(clerk, '{webmail-reset} webmail permit');
+  const hospitalPassword = await write(alice, '{webmail-reset} diagnosis');
+  assert.doesNotMatch(await inboxWith(townPassword, 'permit'), /results|diagnosis/);
+  assert.doesNotMatch(await inboxWith(hospitalPassword, 'results'), /permit/);
 });
 
 it("encrypts to an uploaded key only for the account's organisation", async () => {

@@ -73,8 +73,8 @@ async function createOperator(organisation: string): Promise<AdminClient> {
   return createAdminClient(gateway.layout, { name: id, password });
 }
 
-/** As if it did not exist. */
-const isNotThere = ({ refusal }: CommandFailed): boolean => refusal === 'unknown';
+/** Another organisation's object is refused as if it did not exist. */
+const isNotFound = ({ refusal }: CommandFailed): boolean => refusal === 'unknown';
 
 const mail = (from: string, to: string, subject: string): string =>
   `From: ${from}\r\nTo: ${to}\r\nSubject: ${subject}\r\nMessage-ID: <${subject.replaceAll(' ', '-')}@test>\r\n` +
@@ -93,13 +93,11 @@ after(() => gateway?.remove());
 
 const readTraces = async (admin: AdminClient, subject: string) => {
   const { rows } = await admin.query<MessagePage>('mails.list', {});
-  const stories: MessageTraceResult[] = [];
+  const traces: MessageTraceResult[] = [];
   // Sequentially, because many concurrent sign-ins are throttled as password guessing.
   for (const { spoolId } of rows)
-    stories.push(await admin.query<MessageTraceResult>('mails.get', { spoolId }));
-  return stories.flatMap(({ mail: message }) =>
-    message?.messageId === `<${subject}@test>` ? [message] : [],
-  );
+    traces.push(await admin.query<MessageTraceResult>('mails.get', { spoolId }));
+  return traces.flatMap(({ mail: message }) => (message?.messageId === `<${subject}@test>` ? [message] : []));
 };
 
 /** Waits until the message's trace includes its decision. */
@@ -127,7 +125,7 @@ describe('two organisations on one gateway', () => {
     const { published } = await town.query<{ published: { source: string } }>('policy.state');
     assert.match(published.source, /town in/);
     assert.doesNotMatch(published.source, /hospital/);
-    await assert.rejects(town.query('policy.state', { organisation: 'first' }), isNotThere);
+    await assert.rejects(town.query('policy.state', { organisation: 'first' }), isNotFound);
     const rows = await gateway.admin.query<{ name: string; ownRules: boolean }[]>('organisations.list');
     assert.deepEqual(
       rows.map(({ name, ownRules }) => [name, ownRules]),
@@ -183,8 +181,8 @@ describe('two organisations on one gateway', () => {
       groups.flatMap(({ examples }) => examples.map((example) => example.recipient)),
       [clerk],
     );
-    await assert.rejects(compare({ organisation: 'first' }), isNotThere);
-    await assert.rejects(town.query('decisions.hits', { organisation: 'first' }), isNotThere);
+    await assert.rejects(compare({ organisation: 'first' }), isNotFound);
+    await assert.rejects(town.query('decisions.hits', { organisation: 'first' }), isNotFound);
     await town.mutate('policy.discardDraft', { version: version + 1 });
   });
 
@@ -231,14 +229,14 @@ describe('two organisations on one gateway', () => {
     assert.equal(quarantined?.state, 'held');
     const { spoolId = '' } = quarantined ?? {};
     assert.equal((await hospital.query<MessageTraceResult>('mails.get', { spoolId })).mail, null);
-    const [waiting] = await town.query<{ holdId: string }[]>('queue.held');
-    assert.ok(waiting);
+    const [quarantineRow] = await town.query<{ holdId: string }[]>('queue.held');
+    assert.ok(quarantineRow);
     assert.deepEqual(await hospital.query('queue.held'), []);
-    const { holdId } = waiting;
-    await assert.rejects(hospital.mutate('queue.drop', { holdId, reason: 'test' }), isNotThere);
-    await assert.rejects(hospital.mutate('queue.release', { holdId, reason: 'test' }), isNotThere);
+    const { holdId } = quarantineRow;
+    await assert.rejects(hospital.mutate('queue.drop', { holdId, reason: 'test' }), isNotFound);
+    await assert.rejects(hospital.mutate('queue.release', { holdId, reason: 'test' }), isNotFound);
 
-    await assert.rejects(hospital.mutate('people.withdraw', { address: mayor, reason: 'test' }), isNotThere);
+    await assert.rejects(hospital.mutate('people.withdraw', { address: mayor, reason: 'test' }), isNotFound);
     const users = await hospital.query<{ rows: { address: string }[] }>('people.list', {});
     assert.deepEqual(
       users.rows.map(({ address }) => address),
@@ -255,7 +253,7 @@ describe('two organisations on one gateway', () => {
     const [{ id } = { id: '' }] = own.rows;
     await assert.rejects(
       hospital.mutate('certificates.revoke', { id, why: 'unspecified', reason: 'test' }),
-      isNotThere,
+      isNotFound,
     );
     const { rows } = await hospital.query<{ rows: { stream: string; payload: string }[] }>(
       'audit.events',

@@ -54,8 +54,8 @@ async function handshake(port: number, starttls: 'smtp' | 'ldap' | null = 'smtp'
     '-purpose',
     'sslserver',
   ];
-  const later = starttls === null ? [] : ['-starttls', starttls];
-  const args = ['s_client', ...later, '-connect', `127.0.0.1:${port}`, ...options];
+  const startTlsArgs = starttls === null ? [] : ['-starttls', starttls];
+  const args = ['s_client', ...startTlsArgs, '-connect', `127.0.0.1:${port}`, ...options];
   const run = promisify(execFile)('openssl', args);
   run.child.stdin?.end('QUIT\r\n');
   return run.then(
@@ -89,13 +89,16 @@ it('the key server also has a certificate for HTTPS and LDAP', async () => {
     [ldapPort, 'ldap'],
     [ldapsPort, null],
   ] as const;
-  for (const [at, starttls] of listeners) {
+  for (const [listenerPort, starttls] of listeners) {
     await until(
-      () => isListening({ host: '127.0.0.1', port: at }),
+      () => isListening({ host: '127.0.0.1', port: listenerPort }),
       WAIT_MS,
       () => gateway.output(),
     );
-    assert.match((await handshake(at, starttls)) ?? '', /Verification: OK|Verify return code: 0 \(ok\)/);
+    assert.match(
+      (await handshake(listenerPort, starttls)) ?? '',
+      /Verification: OK|Verify return code: 0 \(ok\)/,
+    );
   }
 });
 

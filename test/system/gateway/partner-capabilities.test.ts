@@ -89,10 +89,10 @@ function signedByOpenssl(partner: OpensslPartner): string {
     .replace(/\r?\n/g, '\r\n');
 }
 
-let mails = 0;
+let messageCount = 0;
 /** Sends an outgoing message and returns what the first recipient received. */
 async function mailTo(...to: string[]): Promise<CapturedMail> {
-  const subject = `out-${++mails}`;
+  const subject = `out-${++messageCount}`;
   const mail = `From: ${alice}\r\nTo: ${to.join(', ')}\r\nSubject: ${subject}\r\n\r\nthe plan\r\n`;
   await submit(gateway.insidePort, { from: alice, to, mail });
   return gateway.arrival(to[0] ?? '', (m) => m.text.includes(` ${subject}\r\n`));
@@ -111,11 +111,11 @@ async function receive(from: string, mail: string): Promise<void> {
 const readDetail = (partner: OpensslPartner): Promise<CertificateDetail> =>
   gateway.admin.query<CertificateDetail>('certificates.get', { id: ids.get(partner.address) });
 
-async function waitForCapability(partner: OpensslPartner, word: string): Promise<void> {
+async function waitForCapability(partner: OpensslPartner, capability: string): Promise<void> {
   const listAnnounced = async (): Promise<readonly string[]> =>
     (await readDetail(partner)).abilities[0]?.announced ?? [];
   await until(
-    async () => (await listAnnounced()).includes(word),
+    async () => (await listAnnounced()).includes(capability),
     SEEN_MS,
     () => `nothing learnt:\n${gateway.output()}`,
   );
@@ -176,7 +176,7 @@ describe("an external user's capabilities", () => {
     const mail = await mailTo(carol.address, bob.address);
     const other = await gateway.arrival(
       bob.address,
-      (m) => m.text.includes(`Subject: out-${mails}\r\n`) && !m.recipients.includes(carol.address),
+      (m) => m.text.includes(`Subject: out-${messageCount}\r\n`) && !m.recipients.includes(carol.address),
     );
     assert.match(mail.text, /smime-type=authEnveloped-data/);
     assert.match(other.text, /smime-type=enveloped-data/);

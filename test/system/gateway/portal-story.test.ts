@@ -21,7 +21,7 @@ import { extractCookie, type PortalVisitor, portalVisitor } from '#test/support/
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 
 const bob = 'bob@partner.example';
-const PUBLIC = 'https://portal.example.org/pdf';
+const PUBLIC_URL = 'https://portal.example.org/pdf';
 
 let gateway: Gateway;
 let stage: PdfStage;
@@ -37,7 +37,7 @@ before(async () => {
   reader = pdfPartner();
   await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
   stage = pdfStage(gateway);
-  await stage.setPolicy({ portalUrl: PUBLIC });
+  await stage.setPolicy({ portalUrl: PUBLIC_URL });
   await publish();
 });
 
@@ -74,7 +74,7 @@ after(async () => {
 });
 
 /** Rewrites a public link to the local portal, bypassing the reverse proxy that it names. */
-const local = (address: string): string => address.replace(PUBLIC, portalUrl);
+const local = (address: string): string => address.replace(PUBLIC_URL, portalUrl);
 
 interface Conversation {
   readonly password: string;
@@ -112,7 +112,7 @@ async function sendForm(
 const getRedirectTarget = (answer: Response): string =>
   (answer.headers.get('location') ?? '').replace('../', '');
 
-const answersFrom = (partner: string): string[] =>
+const repliesFrom = (partner: string): string[] =>
   gateway.delivered.filter((mail) => mail.sender === partner).map(extractText);
 
 describe("an external user's reply", () => {
@@ -164,8 +164,8 @@ describe("an external user's reply", () => {
 
     const earlier = await (await fetch(`${portalUrl}/earlier`, { headers: { cookie } })).text();
     assert.equal(earlier.match(/<li>/g)?.length, 1);
-    const answers = gateway.delivered.filter((mail) => mail.sender === bob);
-    assert.equal(answers.length, 1, 'the second press sent nothing');
+    const replies = gateway.delivered.filter((mail) => mail.sender === bob);
+    assert.equal(replies.length, 1, 'the second press sent nothing');
   });
 
   it("cannot reach another sender's or recipient's conversation through a link or a session", async () => {
@@ -236,7 +236,7 @@ describe("an external user's reply", () => {
     await gateway.arrival(alice, (mail) => mail.sender === paul && /and more/.test(mail.text));
     await gateway.arrival(alice, (mail) => mail.sender === olga);
     assert.deepEqual(
-      [olga, paul].map((partner) => answersFrom(partner).length),
+      [olga, paul].map((partner) => repliesFrom(partner).length),
       [1, 2],
     );
   });
@@ -453,7 +453,7 @@ describe('a forgotten password', () => {
 
 describe('two-factor authentication', () => {
   it('asks for an emailed code after the password, valid for one sign-in', async () => {
-    await stage.setPolicy({ portalUrl: PUBLIC, secondFactor: 'mail' });
+    await stage.setPolicy({ portalUrl: PUBLIC_URL, secondFactor: 'mail' });
     const heidi = 'heidi@partner.example';
     const { password, link } = await conversationWith(heidi, 'For Heidi');
     const first = await signIn(link, password);
@@ -476,11 +476,11 @@ describe('two-factor authentication', () => {
     const cookie = extractCookie(right);
     assert.match(await (await fetch(`${portalUrl}/reply`, { headers: { cookie } })).text(), /For Heidi/);
     assert.equal((await confirm(code)).status, 410, 'once');
-    await stage.setPolicy({ portalUrl: PUBLIC });
+    await stage.setPolicy({ portalUrl: PUBLIC_URL });
   });
 
   it('throttles code guessing like password guessing', async () => {
-    await stage.setPolicy({ portalUrl: PUBLIC, secondFactor: 'mail' });
+    await stage.setPolicy({ portalUrl: PUBLIC_URL, secondFactor: 'mail' });
     const { password, link } = await conversationWith('ivan@partner.example', 'For Ivan');
     const pending =
       /name="pending" value="([^"]+)"/.exec(await (await signIn(link, password)).text())?.[1] ?? '';
@@ -490,13 +490,13 @@ describe('two-factor authentication', () => {
       statuses.push((await fetch(`${portalUrl}/code`, { method: 'POST', body })).status);
     }
     assert.deepEqual(statuses, [403, 403, 429]);
-    await stage.setPolicy({ portalUrl: PUBLIC });
+    await stage.setPolicy({ portalUrl: PUBLIC_URL });
   });
 });
 
 describe('an invited external user', () => {
   it('chooses the password in the browser, once, and gets the waiting message', async () => {
-    await stage.setPolicy({ portalUrl: PUBLIC, selfRegistration: true });
+    await stage.setPolicy({ portalUrl: PUBLIC_URL, selfRegistration: true });
     const grace = 'grace@partner.example';
     await stage.send({ to: [grace], subject: 'Waiting', body: 'The waiting text.' });
     const invitation = extractText(await gateway.arrival(grace));
@@ -516,7 +516,7 @@ describe('an invited external user', () => {
 // Must run last: a client address with too many attempts is also throttled, and all these tests share one.
 describe('password guessing', () => {
   it('is limited to a few attempts, after which even the right password fails', async () => {
-    await stage.setPolicy({ portalUrl: PUBLIC });
+    await stage.setPolicy({ portalUrl: PUBLIC_URL });
     const { password, link } = await conversationWith('erin@partner.example', 'For Erin');
     const statuses: number[] = [];
     for (let i = 0; i < 20; i++) statuses.push((await signIn(link, `wrong ${i}`)).status);

@@ -30,10 +30,10 @@ import {
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';
 const now = Date.now();
-const years = { notBefore: now - DAY, notAfter: now + 900 * DAY };
+const validity = { notBefore: now - DAY, notAfter: now + 900 * DAY };
 const scheme = { scheme: 'ml-dsa', set: 65 } as const;
 const pair = (type: string) => generateKeyPairSync(type as 'ml-kem-768').privateKey;
-const authority = root({ key: pair('ml-dsa-65'), scheme, ...years });
+const authority = root({ key: pair('ml-dsa-65'), scheme, ...validity });
 const encryptionCertificate = (address: string): TestCertificate =>
   makeCertificate({
     issuer: authority,
@@ -41,17 +41,17 @@ const encryptionCertificate = (address: string): TestCertificate =>
     key: pair('ml-kem-768'),
     mail: [address],
     usage: ['keyEncipherment'],
-    ...years,
+    ...validity,
   });
-const ofAlice = encryptionCertificate(alice);
-const ofBob = encryptionCertificate(bob);
-const signsForBob = makeCertificate({
+const aliceEncryption = encryptionCertificate(alice);
+const bobEncryption = encryptionCertificate(bob);
+const bobSigning = makeCertificate({
   issuer: authority,
   scheme,
   key: pair('ml-dsa-65'),
   mail: [bob],
   usage: ['digitalSignature'],
-  ...years,
+  ...validity,
 });
 let gateway: Gateway;
 
@@ -65,11 +65,11 @@ async function importText(text: string): Promise<string> {
 before(async () => {
   gateway = await runGateway();
   await addOurDomain(gateway, 'example.org');
-  const key = ofAlice.key.export({ format: 'der', type: 'pkcs8' });
+  const key = aliceEncryption.key.export({ format: 'der', type: 'pkcs8' });
   const id = await importText(pem(authority.certificate.der));
   await gateway.admin.mutate('certificates.setTrust', { id, trust: 'trusted', reason: 'test' });
-  await importText(pem(ofAlice.certificate.der) + pem(key, 'PRIVATE KEY'));
-  await importText(pem(ofBob.certificate.der));
+  await importText(pem(aliceEncryption.certificate.der) + pem(key, 'PRIVATE KEY'));
+  await importText(pem(bobEncryption.certificate.der));
 });
 after(() => gateway?.remove());
 
@@ -84,9 +84,9 @@ const PART = 'Content-Type: text/plain\r\n\r\nno machine will read this\r\n';
 describe('mail with post-quantum keys', () => {
   it('is decrypted and verified, and the status reports it', async () => {
     const signature = await signDetached([Buffer.from(PART)], {
-      certificate: signsForBob.certificate,
+      certificate: bobSigning.certificate,
       scheme,
-      sign: (chosen, tbs) => signWith({ form: 'pkcs8', key: signsForBob.key }, chosen, tbs),
+      sign: (chosen, tbs) => signWith({ form: 'pkcs8', key: bobSigning.key }, chosen, tbs),
       signingTimeMs: now,
       otherCertificates: [],
       encryptionCertificate: null,
@@ -94,7 +94,7 @@ describe('mail with post-quantum keys', () => {
     const signed =
       `Content-Type: multipart/signed; protocol="application/pkcs7-signature"; micalg=sha-512; boundary=b\r\n\r\n--b\r\n${PART}\r\n` +
       `--b\r\nContent-Type: application/pkcs7-signature\r\nContent-Transfer-Encoding: base64\r\n\r\n${base64(signature)}\r\n--b--\r\n`;
-    const mail = encryptedMail(alice, ofAlice.certificate, Buffer.from(signed));
+    const mail = encryptedMail(alice, aliceEncryption.certificate, Buffer.from(signed));
     await submit(gateway.outsidePort, { from: bob, to: [alice], mail });
     const read = (await gateway.arrival(alice)).text;
     assert.match(read, /no machine will read this/);
@@ -118,7 +118,7 @@ describe('mail with post-quantum keys', () => {
     });
     // A newer certificate with a different key type, which would otherwise be preferred.
     const usage = ['digitalSignature', 'keyAgreement'] as const;
-    const classical = makeCertificate({ issuer: authority, scheme, mail: [bob], usage, ...years });
+    const classical = makeCertificate({ issuer: authority, scheme, mail: [bob], usage, ...validity });
     await importText(pem(classical.certificate.der));
     await gateway.admin.mutate('certificates.chooseProfile', {
       address: bob,
@@ -128,13 +128,13 @@ describe('mail with post-quantum keys', () => {
     const { signer } = await readByBob('for your program only', 'carol@example.org');
     assert.equal(signer.problem, null);
     assert.deepEqual(signer.algorithms, ['SHA-512', 'ML-DSA-65']);
-    const answersTo = signer.encryptionCertificate ?? assert.fail('no certificate for answers');
-    assert.equal(answersTo.publicKey?.asymmetricKeyType, 'ml-kem-768');
+    const replyCertificate = signer.encryptionCertificate ?? assert.fail('no certificate for answers');
+    assert.equal(replyCertificate.publicKey?.asymmetricKeyType, 'ml-kem-768');
     const part = Buffer.from('Content-Type: text/plain\r\n\r\nto the new key\r\n');
     await submit(gateway.outsidePort, {
       from: bob,
       to: ['carol@example.org'],
-      mail: encryptedMail('carol@example.org', answersTo, part),
+      mail: encryptedMail('carol@example.org', replyCertificate, part),
     });
     const { text } = await gateway.arrival('carol@example.org');
     assert.match(text, /to the new key/);
@@ -152,25 +152,26 @@ function encryptedMail(to: string, certificate: X509Certificate, content: Buffer
 }
 
 /** What Bob's client finds in an internal user's message after decrypting it with his ML-KEM key. */
-async function readByBob(words: string, from = alice): Promise<{ signer: SignerReport }> {
-  const mail = `From: ${from}\r\nTo: ${bob}\r\nSubject: ${words}\r\n\r\n${words}\r\n`;
+async function readByBob(marker: string, from = alice): Promise<{ signer: SignerReport }> {
+  const mail = `From: ${from}\r\nTo: ${bob}\r\nSubject: ${marker}\r\n\r\n${marker}\r\n`;
   const before = gateway.delivered.length;
   await submit(gateway.insidePort, { from, to: [bob], mail });
   const { text } = await gateway.arrival(bob, (message) => gateway.delivered.indexOf(message) >= before);
   const mustNotBeCalled = () => Promise.reject(new Error('not asked for'));
   const report = await decryptEnvelopedData({
     cms: () => [Buffer.from(text.slice(text.indexOf('\r\n\r\n')), 'base64')],
-    keys: [{ keyId: 'bob', certificate: ofBob.certificate }],
+    keys: [{ keyId: 'bob', certificate: bobEncryption.certificate }],
     port: {
       unwrapRsa: mustNotBeCalled,
       deriveSharedSecret: mustNotBeCalled,
-      decapsulate: async ({ ciphertext }) => decapsulateWith({ form: 'pkcs8', key: ofBob.key }, ciphertext),
+      decapsulate: async ({ ciphertext }) =>
+        decapsulateWith({ form: 'pkcs8', key: bobEncryption.key }, ciphertext),
     },
     weakCiphers: [],
   });
   assert.equal(report.outcome, 'opened');
   const inside = toBuffer(report.content!).toString('latin1');
-  assert.ok(inside.includes(words));
+  assert.ok(inside.includes(marker));
   const boundary = /boundary="([^"]+)"/.exec(inside)?.[1] ?? '';
   const [, part = '', signature = ''] = inside.split(`--${boundary}`);
   const p7s = Buffer.from(signature.slice(signature.indexOf('\r\n\r\n')), 'base64');

@@ -22,58 +22,61 @@ const RULE_SET: RuleSet = {
   rules: [{ name: 'all', when: { recipient: '*' }, passes: [{ actions: [{ do: 'nothing' }] }] }],
 };
 
-async function passOn(gateway: Gateway): Promise<void> {
+async function publishPassThroughRules(gateway: Gateway): Promise<void> {
   const { version } = await gateway.admin.query<{ version: number }>('policy.state');
   await gateway.admin.mutate('policy.saveDraft', { book: RULE_SET, version });
   await gateway.admin.mutate('policy.publish', { version: version + 1, reason: 'test' });
 }
 
-async function send(port: number, from: string, to: string, word: string, client?: string): Promise<void> {
+async function send(port: number, from: string, to: string, subject: string, client?: string): Promise<void> {
   const smtp = await RawSmtpClient.to(port, '127.0.0.1', client);
   await smtp.expect(220);
   await smtp.expectReply('EHLO client.example', 250);
-  await smtp.expectReply(`MAIL FROM:<${from}> RET=HDRS ENVID=e-${word}`, 250);
+  await smtp.expectReply(`MAIL FROM:<${from}> RET=HDRS ENVID=e-${subject}`, 250);
   await smtp.expectReply(`RCPT TO:<${to}> NOTIFY=SUCCESS,FAILURE ORCPT=rfc822;first@o.example`, 250);
   await smtp.expectReply('DATA', 354);
   await smtp.expectReply(
-    `From: ${from || 'daemon@example.org'}\r\nTo: ${to}\r\nSubject: ${word}\r\n\r\n${word}\r\n.`,
+    `From: ${from || 'daemon@example.org'}\r\nTo: ${to}\r\nSubject: ${subject}\r\n\r\n${subject}\r\n.`,
     250,
   );
   smtp.close();
 }
 
-const backSoon = ['minimal_backoff_time = 1s', 'maximal_backoff_time = 1s', 'queue_run_delay = 1s'];
+const QUICK_RETRIES = ['minimal_backoff_time = 1s', 'maximal_backoff_time = 1s', 'queue_run_delay = 1s'];
 
-function waitForArrival(hop: NextHop, word: string): Promise<void> {
-  const isThere = (): boolean => hop.mails.some(({ raw }) => raw.includes(`Subject: ${word}`));
-  return until(isThere, WAIT_MS, () => `${word} has not arrived`);
+function waitForArrival(hop: NextHop, subject: string): Promise<void> {
+  const isThere = (): boolean => hop.mails.some(({ raw }) => raw.includes(`Subject: ${subject}`));
+  return until(isThere, WAIT_MS, () => `${subject} has not arrived`);
 }
 
 describe('Sealgate as a Postfix content filter', () => {
   let gateway: Gateway;
   let server: Postfix;
   let partner: NextHop;
-  let front: number;
+  let frontPort: number;
   let submission: number;
   let submissionTls: number;
 
   before(async () => {
     const files = filesBelow('Sealgate as a content filter');
-    const back = await freePort();
+    const reinjectionPort = await freePort();
     const { send: sending } = parse(files['sealgate.yaml'] ?? '') as { send: { routes: { port: number }[] } };
     partner = await nextHop();
     const routes = [
-      ...sending.routes.map((row) => ({ ...row, domain: 'postfix.example', port: back })),
+      ...sending.routes.map((row) => ({ ...row, domain: 'postfix.example', port: reinjectionPort })),
       { domain: 'partner.example', host: '127.0.0.1', port: partner.port, tls: 'none' },
     ];
     gateway = await runGateway({ send: { routes } });
-    front = await freePort();
+    frontPort = await freePort();
     submission = await freePort();
     submissionTls = await freePort();
     const { tlsCertificate, tlsKey } = selfSigned(gateway.folder);
     const services = (files['master.cf'] ?? '')
-      .replace(/^25 (.*\n)/m, `127.0.0.1:${front} $1${files['port-25']?.replace('192.0.2.17', TRUSTED_HOST)}`)
-      .replaceAll('10026', String(back))
+      .replace(
+        /^25 (.*\n)/m,
+        `127.0.0.1:${frontPort} $1${files['port-25']?.replace('192.0.2.17', TRUSTED_HOST)}`,
+      )
+      .replaceAll('10026', String(reinjectionPort))
       .replaceAll(':2526', `:${gateway.outsidePort}`)
       .replaceAll(':2525', `:${gateway.insidePort}`);
     server = await postfix(
@@ -81,7 +84,7 @@ describe('Sealgate as a Postfix content filter', () => {
         ...splitLines(files['main.cf']?.replace(':2525', `:${gateway.insidePort}`)),
         'virtual_alias_maps = inline:{ { team@postfix.example = member@partner.example } }',
         `smtpd_tls_chain_files = ${tlsKey} ${tlsCertificate}`,
-        ...backSoon,
+        ...QUICK_RETRIES,
       ],
       [
         ...splitLines(services),
@@ -89,7 +92,7 @@ describe('Sealgate as a Postfix content filter', () => {
         `127.0.0.1:${submissionTls} inet n - n - - smtpd -o smtpd_tls_wrappermode=yes`,
       ],
     );
-    await passOn(gateway);
+    await publishPassThroughRules(gateway);
     await addOurDomain(gateway, 'postfix.example');
   });
   after(async () => {
@@ -98,11 +101,11 @@ describe('Sealgate as a Postfix content filter', () => {
     await gateway?.remove();
   });
 
-  const listDelivered = (word: string): string[] =>
-    server.delivered().filter((mail) => mail.includes(`Subject: ${word}`));
+  const listDelivered = (subject: string): string[] =>
+    server.delivered().filter((mail) => mail.includes(`Subject: ${subject}`));
 
   it('sees each message once, in both directions, and preserves DSN parameters and the null sender', async () => {
-    await send(front, 'eve@partner.example', 'bob@postfix.example', 'incoming');
+    await send(frontPort, 'eve@partner.example', 'bob@postfix.example', 'incoming');
     await send(submission, 'bob@postfix.example', 'eve@partner.example', 'outgoing');
     await send(submission, '', 'eve@partner.example', 'bounce');
     await until(
@@ -130,33 +133,33 @@ describe('Sealgate as a Postfix content filter', () => {
     server.sendmail(from, to, 'Subject: by-sendmail\n\nHello\n');
     const implicitTls = await RawSmtpClient.to(submissionTls);
     await implicitTls.startTls();
-    const listed = await RawSmtpClient.to(front, '127.0.0.1', TRUSTED_HOST);
-    for (const [word, smtp] of Object.entries({ 'by-465': implicitTls, 'by-25': listed })) {
+    const listed = await RawSmtpClient.to(frontPort, '127.0.0.1', TRUSTED_HOST);
+    for (const [subject, smtp] of Object.entries({ 'by-465': implicitTls, 'by-25': listed })) {
       await smtp.expect(220);
       await smtp.expectReply('EHLO client.example', 250);
       await smtp.envelope(from, to);
-      await smtp.expectReply(`From: ${from}\r\nSubject: ${word}\r\n\r\nHello\r\n.`, 250);
+      await smtp.expectReply(`From: ${from}\r\nSubject: ${subject}\r\n\r\nHello\r\n.`, 250);
       smtp.close();
     }
-    for (const word of ['by-sendmail', 'by-465', 'by-25']) {
-      await waitForArrival(partner, word);
+    for (const subject of ['by-sendmail', 'by-465', 'by-25']) {
+      await waitForArrival(partner, subject);
       const copies = partner.mails
         .map(({ raw }) => String(raw))
-        .filter((mail) => mail.includes(`Subject: ${word}`));
-      assert.deepEqual(copies.map(countGatewayHops), [1], word);
+        .filter((mail) => mail.includes(`Subject: ${subject}`));
+      assert.deepEqual(copies.map(countGatewayHops), [1], subject);
       assert.doesNotMatch(copies[0] ?? '', /from outside/);
     }
   });
 
   it('sees mail that an alias redirects to another domain as outgoing', async () => {
     await send(submission, 'bob@postfix.example', 'team@postfix.example', 'from-colleague');
-    await send(front, 'eve@partner.example', 'team@postfix.example', 'from-outside');
-    for (const [word, expected] of Object.entries({ 'from-colleague': 1, 'from-outside': 2 })) {
-      await waitForArrival(partner, word);
+    await send(frontPort, 'eve@partner.example', 'team@postfix.example', 'from-outside');
+    for (const [subject, expected] of Object.entries({ 'from-colleague': 1, 'from-outside': 2 })) {
+      await waitForArrival(partner, subject);
       const copies = partner.mails
         .map(({ raw }) => String(raw))
-        .filter((mail) => mail.includes(`Subject: ${word}`));
-      assert.deepEqual(copies.map(countGatewayHops), [expected], word);
+        .filter((mail) => mail.includes(`Subject: ${subject}`));
+      assert.deepEqual(copies.map(countGatewayHops), [expected], subject);
     }
   });
 
@@ -195,9 +198,9 @@ describe('Postfix in front of Sealgate and behind it', () => {
       on: (line) => (line.startsWith('RCPT TO:<no@') ? '550 5.1.1 unknown' : undefined),
     });
     const gateway = await runGateway(edge.settings);
-    const server = await edge.startRelay(partner, backSoon);
+    const server = await edge.startRelay(partner, QUICK_RETRIES);
     try {
-      await passOn(gateway);
+      await publishPassThroughRules(gateway);
       await edge.addDomain(gateway);
       await send(edge.ports.mx, 'eve@partner.example', 'ann@example.org', 'incoming');
       await waitForArrival(inside, 'incoming');

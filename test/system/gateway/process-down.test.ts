@@ -50,20 +50,20 @@ describe('a process that stays down', () => {
         WAIT_MS,
         () => gateway.output(),
       );
-      const giveBack = keepProcessDown(gateway, name);
+      const restoreProcess = keepProcessDown(gateway, name);
       try {
         await until(
           async () => (await reportedDown()).includes(name),
           WAIT_MS,
           () => gateway.output(),
         );
-        const answer = await fetch(`${gateway.webUrl}/readyz`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
-        const health = (await answer.json()) as { alarms: string[] };
+        const response = await fetch(`${gateway.webUrl}/readyz`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
+        const health = (await response.json()) as { alarms: string[] };
         assert.ok(health.alarms.includes('process-down'));
         const metrics = await (await fetch(`${gateway.webUrl}/metrics`)).text();
         assert.match(metrics, new RegExp(`^sealgate_process_up\\{process="${name}"\\} 0$`, 'm'));
       } finally {
-        giveBack();
+        restoreProcess();
       }
     });
   }

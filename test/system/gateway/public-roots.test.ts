@@ -168,9 +168,9 @@ it('downloads the list over HTTPS only, and keeps the distrust', async (t) => {
   const server = createServer({ cert, key }, (_, response) => response.end(body)).listen(0, '127.0.0.1');
   t.after(() => server.close());
   await once(server, 'listening');
-  const place = `127.0.0.1:${(server.address() as AddressInfo).port}/roots.csv`;
-  assert.notEqual((await run('roots', 'set', '--url', `http://${place}`, '--reason', 'test')).code, 0);
-  await expectSuccess(run('roots', 'set', '--url', `https://${place}`, '--reason', 'test'));
+  const hostAndPath = `127.0.0.1:${(server.address() as AddressInfo).port}/roots.csv`;
+  assert.notEqual((await run('roots', 'set', '--url', `http://${hostAndPath}`, '--reason', 'test')).code, 0);
+  await expectSuccess(run('roots', 'set', '--url', `https://${hostAndPath}`, '--reason', 'test'));
   assert.match((await run('roots', 'update', '--reason', 'test')).err, /neither certdata/);
   body = ccadbReport(...shipped, { certificate: publicCa.root, distrustAfter: '2030.01.31' });
   assert.match(

@@ -109,8 +109,8 @@ describe('a message that waits for a key', () => {
     await waitForQuarantineSize(2);
     await keyArrives(fred);
     await waitForArrival('waits', fred);
-    const left = await waitForQuarantineSize(2);
-    assert.deepEqual(left.map((row) => row.recipients).sort(), [[byHand], [eva]]);
+    const remaining = await waitForQuarantineSize(2);
+    assert.deepEqual(remaining.map((row) => row.recipients).sort(), [[byHand], [eva]]);
     await keyArrives(eva);
     await waitForArrival('waits', eva);
     await waitForQuarantineSize(1);
@@ -142,16 +142,16 @@ describe('a message that waits for a key', () => {
       );
     };
     for (let n = 0; n < addresses.length; n += 3) {
-      const now = addresses.slice(n, n + 3);
-      for (const address of now) await keyArrives(address);
+      const batch = addresses.slice(n, n + 3);
+      for (const address of batch) await keyArrives(address);
       await kill();
       // A message that is in progress during three kills is quarantined as their cause, which another test covers.
-      for (const address of now) await waitForArrival('killed', address);
+      for (const address of batch) await waitForArrival('killed', address);
     }
     await waitForQuarantineSize(0);
-    const doubles = addresses.reduce((sum, address) => sum + arrivals('killed', address) - 1, 0);
+    const duplicates = addresses.reduce((sum, address) => sum + arrivals('killed', address) - 1, 0);
     assert.ok(kills >= 3);
-    assert.ok(doubles <= kills, `${doubles} came twice after ${kills} kills`);
+    assert.ok(duplicates <= kills, `${duplicates} came twice after ${kills} kills`);
   });
 });
 
@@ -204,8 +204,8 @@ describe('a spooled file that cannot be read', () => {
     const mail = Buffer.from(
       `From: ${alice}\r\nTo: gina@partner.example\r\nSubject: restored\r\n\r\nhello\r\n`,
     );
-    const sound = Buffer.concat([...sealer.begin(header), ...sealer.push(mail), ...sealer.end()]);
-    writeFileSync(join(gateway.layout.spoolQuarantine, `${row.holdId}.sgf`), sound);
+    const intact = Buffer.concat([...sealer.begin(header), ...sealer.push(mail), ...sealer.end()]);
+    writeFileSync(join(gateway.layout.spoolQuarantine, `${row.holdId}.sgf`), intact);
     await gateway.admin.mutate('queue.release', { holdId: row.holdId, reason: 'restored from the copy' });
     await waitForArrival('restored', 'gina@partner.example');
     await waitForQuarantineSize(1);

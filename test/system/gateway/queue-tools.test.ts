@@ -61,11 +61,11 @@ const runSuccessfully = async (...args: string[]): Promise<string> => {
   assert.equal(result.code, 0, result.err);
   return result.out;
 };
-const list = (question = {}): Promise<ClusterQueueList> =>
-  gateway.admin.query<ClusterQueueList>('queue.queuedEverywhere', question);
-async function waitForQueue(condition: (list: ClusterQueueList) => boolean, question = {}): Promise<void> {
+const list = (filter = {}): Promise<ClusterQueueList> =>
+  gateway.admin.query<ClusterQueueList>('queue.queuedEverywhere', filter);
+async function waitForQueue(condition: (list: ClusterQueueList) => boolean, filter = {}): Promise<void> {
   await until(
-    async () => condition(await list(question)),
+    async () => condition(await list(filter)),
     WAIT_MS,
     () => gateway.output(),
   );

@@ -47,7 +47,7 @@ after(async () => {
   partner?.remove();
 });
 
-async function detach(detachKeys: boolean): Promise<void> {
+async function setDetachKeys(detachKeys: boolean): Promise<void> {
   const { version } = await gateway.admin.query<{ version: number }>('policy.state');
   const ruleSet = { ...DEFAULT_RULE_SET, detachKeys };
   await gateway.admin.mutate('policy.saveDraft', { book: ruleSet, version });
@@ -91,7 +91,7 @@ describe('a key file attached by an external sender', () => {
   });
 
   it('is removed once the gateway has stored it, and the status names it', async () => {
-    await detach(true);
+    await setDetachKeys(true);
     const mail = await withFiles(
       asAttachment('paul.cer', 'application/pkix-cert', getCertificate(trusted, 'paul')),
       asAttachment('offer.pdf', 'application/pdf', Buffer.from('offer')),

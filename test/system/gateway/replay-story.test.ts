@@ -177,11 +177,11 @@ describe('past decisions', () => {
     const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) =>
       entry.isFile(),
     );
-    const isOpen = files.filter((entry) =>
+    const leaking = files.filter((entry) =>
       readFileSync(join(entry.parentPath, entry.name)).includes('canary-'),
     );
     assert.deepEqual(
-      isOpen.map(({ name }) => name),
+      leaking.map(({ name }) => name),
       [],
     );
     assert.ok(readdirSync(gateway.layout.decisions).length > 0);

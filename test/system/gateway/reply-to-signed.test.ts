@@ -49,7 +49,7 @@ after(async () => {
   unknown?.remove();
 });
 
-async function comesIn(
+async function receiveSigned(
   authority: OpensslCa,
   mail: Omit<SignedMail, 'to'>,
   change = (text: string): string => text,
@@ -80,9 +80,9 @@ async function readUndecidedAlert(): Promise<Alert['facts'] | null> {
   return alarms.find(({ code }) => code === 'keys-undecided')?.facts ?? null;
 }
 
-let answers = 0;
-async function answerTo(address: string): Promise<CapturedMail> {
-  const subject = `answer-${++answers}`;
+let replyCount = 0;
+async function replyTo(address: string): Promise<CapturedMail> {
+  const subject = `answer-${++replyCount}`;
   const mail = `From: ${alice}\r\nTo: ${address}\r\nSubject: ${subject}\r\n\r\nthe answer\r\n`;
   await submit(gateway.insidePort, { from: alice, to: [address], mail });
   return gateway.arrival(address, (m) => m.text.includes(`Subject: ${subject}\r\n`));
@@ -92,10 +92,10 @@ describe('the reply to a signed message', () => {
   it('is encrypted with the certificate that came with the message, under a CA that came with it too', async () => {
     const bob = 'bob@partner.example';
     trusted.issue('bob', bob);
-    await comesIn(trusted, { by: 'bob', from: bob, subject: 'first' });
+    await receiveSigned(trusted, { by: 'bob', from: bob, subject: 'first' });
     const [row] = await waitForCertificates(bob);
     assert.equal(row?.origin, 'mail');
-    assert.match(trusted.decrypt('bob', (await answerTo(bob)).raw), /the answer/);
+    assert.match(trusted.decrypt('bob', (await replyTo(bob)).raw), /the answer/);
     const detail = await gateway.admin.query<CertificateDetail>('certificates.get', { id: row?.id });
     assert.match(detail.history.at(-1)?.reason ?? '', /came with the signed message \S+, Message-ID <first@/);
   });
@@ -104,9 +104,9 @@ describe('the reply to a signed message', () => {
     const mona = 'mona@partner.example';
     trusted.issue('mona-sign', mona, 'sign');
     trusted.issue('mona-encrypt', mona, 'encrypt');
-    await comesIn(trusted, { by: 'mona-sign', along: ['mona-encrypt'], from: mona, subject: 'two' });
+    await receiveSigned(trusted, { by: 'mona-sign', along: ['mona-encrypt'], from: mona, subject: 'two' });
     await waitForCertificates(mona);
-    assert.match(trusted.decrypt('mona-encrypt', (await answerTo(mona)).raw), /the answer/);
+    assert.match(trusted.decrypt('mona-encrypt', (await replyTo(mona)).raw), /the answer/);
   });
 
   it('is encrypted with a certificate that arrived as an attachment', async () => {
@@ -124,7 +124,7 @@ describe('the reply to a signed message', () => {
     const mail = `${header}\r\n${type}\r\n\r\n${text}${files.join('')}--x--\r\n`;
     await submit(gateway.outsidePort, { from: paul, to: [alice], mail });
     const [row] = await waitForCertificates(paul);
-    assert.match(trusted.decrypt('paul', (await answerTo(paul)).raw), /the answer/);
+    assert.match(trusted.decrypt('paul', (await replyTo(paul)).raw), /the answer/);
     const detail = await gateway.admin.query<CertificateDetail>('certificates.get', { id: row?.id });
     assert.match(detail.history.at(-1)?.reason ?? '', /came attached to the message \S+, Message-ID <p@x>/);
   });
@@ -137,13 +137,13 @@ describe('the reply to a signed message', () => {
     trusted.issue('joe', joe);
     unknown.issue('zoe', zoe);
     const tamperWith = (text: string): string => text.replace('\r\nsigned\r\n', '\r\nSIGNED\r\n');
-    await comesIn(trusted, { by: 'eve', from: eve, subject: 'altered' }, tamperWith);
-    await comesIn(trusted, { by: 'joe', from: eve, subject: 'of-another' });
-    await comesIn(unknown, { by: 'zoe', from: zoe, subject: 'unknown-ca' });
+    await receiveSigned(trusted, { by: 'eve', from: eve, subject: 'altered' }, tamperWith);
+    await receiveSigned(trusted, { by: 'joe', from: eve, subject: 'of-another' });
+    await receiveSigned(unknown, { by: 'zoe', from: zoe, subject: 'unknown-ca' });
     // Send a valid one last: once it is stored, the others would have been stored too.
     const last = 'last@partner.example';
     trusted.issue('last', last);
-    await comesIn(trusted, { by: 'last', from: last, subject: 'good' });
+    await receiveSigned(trusted, { by: 'last', from: last, subject: 'good' });
     await waitForCertificates(last);
     for (const address of [eve, joe, zoe]) assert.deepEqual(await readRows(address), [], address);
   });
@@ -166,11 +166,11 @@ describe('a second certificate for an external user who already has one', () => 
   it('is stored and reported, but used only after an administrator approves it', async () => {
     trusted.issue('ben', ben);
     trusted.issue('ben-new', ben);
-    await comesIn(trusted, { by: 'ben', from: ben, subject: 'old' });
+    await receiveSigned(trusted, { by: 'ben', from: ben, subject: 'old' });
     const [first] = await waitForCertificates(ben);
-    await comesIn(trusted, { by: 'ben-new', from: ben, subject: 'new' });
+    await receiveSigned(trusted, { by: 'ben-new', from: ben, subject: 'new' });
     const second = (await waitForCertificates(ben, 2)).find(({ id }) => id !== first?.id);
-    assert.match(trusted.decrypt('ben', (await answerTo(ben)).raw), /the answer/);
+    assert.match(trusted.decrypt('ben', (await replyTo(ben)).raw), /the answer/);
     assert.deepEqual(await readUndecidedAlert(), { count: 1, address: ben });
     // The list shows which of the two is in use and which awaits a decision.
     assert.equal(first?.usable, true);
@@ -178,7 +178,7 @@ describe('a second certificate for an external user who already has one', () => 
     assert.equal(second?.trust, 'undecided');
     await trust(second?.id);
     assert.ok((await readRows(ben)).find(({ id }) => id === second?.id)?.usable);
-    assert.match(trusted.decrypt('ben-new', (await answerTo(ben)).raw), /the answer/);
+    assert.match(trusted.decrypt('ben-new', (await replyTo(ben)).raw), /the answer/);
     assert.equal(await readUndecidedAlert(), null);
   });
 });
@@ -238,7 +238,7 @@ describe('the reply to a message signed with OpenPGP', () => {
       await trust(row?.id);
       assert.equal(await readUndecidedAlert(), null);
       assert.match(await signaturesOn(partner, row?.id), /^sig:[^\n]*:10l:/m);
-      const armour = /-----BEGIN PGP MESSAGE[\s\S]*END PGP MESSAGE-----/.exec((await answerTo(address)).text);
+      const armour = /-----BEGIN PGP MESSAGE[\s\S]*END PGP MESSAGE-----/.exec((await replyTo(address)).text);
       assert.match(partner.decrypt(armour?.[0] ?? '').output, /the answer/);
     });
   }
@@ -271,7 +271,7 @@ describe('an address that no certificate names', () => {
   const bob = 'bob@partner.example';
 
   it('uses the certificate of the untagged address, as long as the domain has tags', async () => {
-    assert.match(trusted.decrypt('bob', (await answerTo('bob+orders@partner.example')).raw), /the answer/);
+    assert.match(trusted.decrypt('bob', (await replyTo('bob+orders@partner.example')).raw), /the answer/);
     const tags = (mark: string) =>
       gateway.admin.mutate('certificates.chooseTagMark', { domain: 'partner.example', mark, reason: 'test' });
     await tags('none');
@@ -279,7 +279,7 @@ describe('an address that no certificate names', () => {
     await submit(gateway.insidePort, { from: alice, to: ['bob+orders@partner.example'], mail });
     await gateway.arrival(alice, (m) => m.text.includes('In-Reply-To: <tag@example.org>'));
     await tags('-');
-    assert.match(trusted.decrypt('bob', (await answerTo('bob-orders@partner.example')).raw), /the answer/);
+    assert.match(trusted.decrypt('bob', (await replyTo('bob-orders@partner.example')).raw), /the answer/);
     await tags('+');
   });
 
@@ -288,7 +288,7 @@ describe('an address that no certificate names', () => {
     const partner = gnupgPartner(address);
     try {
       await importPem('keys.asc', partner.run(['--armor', '--export']));
-      const armour = /-----BEGIN PGP MESSAGE[\s\S]*END PGP MESSAGE-----/.exec((await answerTo(address)).text);
+      const armour = /-----BEGIN PGP MESSAGE[\s\S]*END PGP MESSAGE-----/.exec((await replyTo(address)).text);
       assert.match(partner.decrypt(armour?.[0] ?? '').output, /the answer/);
     } finally {
       partner.remove();
@@ -303,14 +303,14 @@ describe('an address that no certificate names', () => {
       ['sales@shop.example', 'sales@shop.example'],
     ] as const) {
       await gateway.admin.mutate('certificates.assign', { id, to, reason: 'their gateway has one for all' });
-      assert.match(trusted.decrypt('company', (await answerTo(address)).raw), /the answer/);
+      assert.match(trusted.decrypt('company', (await replyTo(address)).raw), /the answer/);
     }
     const { reach } = await gateway.admin.query<CertificateDetail>('certificates.get', { id });
     assert.deepEqual(reach.assignedTo, ['company.example', 'sales@shop.example']);
     // A recipient with a trusted certificate of their own does not get the company's.
     trusted.issue('joan', 'joan@company.example');
     await importPem('joan.pem', trusted.run(['x509', '-in', 'joan.pem']));
-    assert.match(trusted.decrypt('joan', (await answerTo('joan@company.example')).raw), /the answer/);
+    assert.match(trusted.decrypt('joan', (await replyTo('joan@company.example')).raw), /the answer/);
     await gateway.admin.mutate('certificates.unassign', { id, to: 'sales@shop.example', reason: 'test' });
     const mail = `From: ${alice}\r\nTo: ${bob}\r\nMessage-ID: <gone@example.org>\r\n\r\ngone\r\n`;
     await submit(gateway.insidePort, { from: alice, to: ['sales@shop.example'], mail });

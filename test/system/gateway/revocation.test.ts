@@ -55,11 +55,11 @@ const ca = root({ name: 'Parted CA', ...valid });
 const lists = new Map<string, Uint8Array>();
 /** CRLs whose second half is held back until a promise resolves. */
 const stalled = new Map<string, Promise<void>>();
-const isHolding = new Set<string>();
+const stalledPaths = new Set<string>();
 let server: Server;
 let gateway: Gateway;
-let at: (path: string) => string;
-let mails = 0;
+let urlOf: (path: string) => string;
+let messageCount = 0;
 
 before(async () => {
   server = createServer(async ({ url = '' }, response) => {
@@ -67,13 +67,13 @@ before(async () => {
     response.writeHead(list ? 200 : 503, { 'content-type': 'application/pkix-crl', 'retry-after': '1' });
     if (!list || !stalled.has(url)) return void response.end(list);
     response.write(list.subarray(0, list.length / 2));
-    isHolding.add(url);
+    stalledPaths.add(url);
     await stalled.get(url);
     response.end(list.subarray(list.length / 2));
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
-  at = (path) => `http://127.0.0.1:${port}${path}`;
+  urlOf = (path) => `http://127.0.0.1:${port}${path}`;
   gateway = await runGateway({ fetch: { allowPrivate: ['127.0.0.0/8'] } });
   await addOurDomain(gateway, 'example.org');
   const report = await gateway.admin.mutate<ImportReport>('certificates.import', {
@@ -92,7 +92,7 @@ after(async () => {
 });
 
 function createCertificate(name: string, listPath: string | null, ocsp?: string): TestCertificate {
-  const lists = listPath === null ? [] : [distributionPoints({ at: at(listPath) })];
+  const lists = listPath === null ? [] : [distributionPoints({ at: urlOf(listPath) })];
   const more = [...lists, ...(ocsp === undefined ? [] : [aiaExtension({ ocsp })])];
   const usage = ['digitalSignature', 'keyAgreement'] as const;
   return userCertificate(ca, { name, mail: [`${name}@partner.example`], usage, more, ...valid });
@@ -108,7 +108,7 @@ async function statusOfMailBy(name: string, { certificate, key }: TestCertificat
   writeFileSync(path('cert.pem'), pem(certificate.der));
   writeFileSync(path('key.pem'), key.export({ format: 'pem', type: 'pkcs8' }));
   const from = `${name}@partner.example`;
-  const subject = `${++mails} by ${name}`;
+  const subject = `${++messageCount} by ${name}`;
   const names = ['-from', from, '-to', alice, '-subject', subject];
   const args = ['cms', '-sign', '-signer', path('cert.pem'), '-inkey', path('key.pem'), ...names];
   const text = execFileSync('openssl', args, { input: 'Content-Type: text/plain\r\n\r\nhello\r\n' });
@@ -121,8 +121,8 @@ describe('a signature under a CA that partitions its CRL', () => {
   it("is checked against its certificate's partition, regardless of other known partitions", async () => {
     const ann = createCertificate('ann', '/1.crl');
     const ben = createCertificate('ben', '/2.crl');
-    publish('/1.crl', { at: at('/1.crl') });
-    publish('/2.crl', { at: at('/2.crl'), revoked: [ben.certificate] });
+    publish('/1.crl', { at: urlOf('/1.crl') });
+    publish('/2.crl', { at: urlOf('/2.crl'), revoked: [ben.certificate] });
     assert.match(await statusOfMailBy('ann', ann), /status=verified; signature=valid/);
     assert.match(await statusOfMailBy('ben', ben), /signature=not-verified; .*problem=revoked/);
   });
@@ -154,7 +154,7 @@ describe('a signature under a CA that partitions its CRL', () => {
       (await waitAlerts()).join(),
       /1 message is waiting: .*gone.crl: status 503.*Allow outbound HTTP to that URL/,
     );
-    publish('/gone.crl', { at: at('/gone.crl') });
+    publish('/gone.crl', { at: urlOf('/gone.crl') });
     assert.match(
       (await gateway.arrival('cyd@partner.example')).text,
       /smime-type="?(?:authE|e)nveloped-data/,
@@ -165,8 +165,8 @@ describe('a signature under a CA that partitions its CRL', () => {
 describe('a signature whose certificate was revoked after the base CRL', () => {
   it('is found to be revoked through the delta CRL that the base CRL names', async () => {
     const dan = createCertificate('dan', '/base.crl');
-    const scope = { at: at('/base.crl') };
-    publish('/base.crl', { ...scope, number: 5, deltaAt: at('/changes.crl') });
+    const scope = { at: urlOf('/base.crl') };
+    publish('/base.crl', { ...scope, number: 5, deltaAt: urlOf('/changes.crl') });
     publish('/changes.crl', { ...scope, number: 6, changesSince: 5, revoked: [dan.certificate] });
     assert.match(await statusOfMailBy('dan', dan), /problem=revoked/);
   });
@@ -225,7 +225,7 @@ describe('a signature under a CA with a 20 MB CRL', () => {
     stalled.set('/large.crl', flows.promise);
     const status = statusOfMailBy('lea', lea);
     await until(
-      () => isHolding.has('/large.crl'),
+      () => stalledPaths.has('/large.crl'),
       WAIT_MS,
       () => gateway.output(),
     );
@@ -254,7 +254,7 @@ const listPipelineWaits = async () =>
 describe("a signature without its issuer's certificate", () => {
   it('is verified with the certificates downloaded from its issuer URL, and the reply is encrypted', async () => {
     const middle = intermediateCa(ca, 'Middle', valid);
-    const more = [aiaExtension({ issuer: at('/middle.cer') })];
+    const more = [aiaExtension({ issuer: urlOf('/middle.cer') })];
     const low = intermediateCa(middle, 'Low', { more, ...valid });
     lists.set('/middle.cer', middle.certificate.der);
     lists.set('/low.pem', Buffer.from(pem(low.certificate.der)));
@@ -263,7 +263,7 @@ describe("a signature without its issuer's certificate", () => {
       name: 'kim',
       mail: ['kim@partner.example'],
       usage,
-      more: [aiaExtension({ issuer: at('/low.pem') })],
+      more: [aiaExtension({ issuer: urlOf('/low.pem') })],
       ...valid,
     });
     assert.match(await statusOfMailBy('kim', kim), /status=verified; signature=valid/);
@@ -288,7 +288,7 @@ describe('without the process that checks revocation', () => {
     publish('/known.crl', {});
     const jan = createCertificate('jan', '/known.crl');
     assert.match(await statusOfMailBy('jan', jan), /status=verified; signature=valid/);
-    const giveBack = keepProcessDown(gateway, 'validate');
+    const restoreProcess = keepProcessDown(gateway, 'validate');
     try {
       assert.match(await statusOfMailBy('jan', jan), /signature=not-verified; .*problem=revocation-unknown/);
       // A message that must be encrypted to jan waits.
@@ -301,7 +301,7 @@ describe('without the process that checks revocation', () => {
         () => gateway.output(),
       );
     } finally {
-      giveBack();
+      restoreProcess();
     }
     const { text } = await gateway.arrival('jan@partner.example');
     assert.match(text, /smime-type="?(?:authE|e)nveloped-data/);

@@ -187,14 +187,14 @@ describe('rules', () => {
     await publishRuleSet({ version: 1, ...names, rules });
     const guid = 'f265efc6-e181-49d6-80f4-fae95cf838a0';
     const label = `msip_labels: MSIP_Label_${guid}_Enabled=True;\r\n MSIP_Label_${guid}_Name=Confidential\r\n`;
-    for (const [subject, headers, left, isEncrypted] of [
+    for (const [subject, headers, expectedSubject, isEncrypted] of [
       ['labelled', label, 'labelled', true],
       ['plan of operation Sunrise', '', 'plan of operation Sunrise', true],
       ['AW: { SICHER } contract', '', 'AW: contract', true],
       ['lunch', '', 'lunch', false],
     ] as const) {
       await submit(gateway.insidePort, { from: alice, to: [bob], mail: buildMessage(subject, headers) });
-      const mail = await gateway.arrival(bob, ({ text }) => text.includes(`Subject: ${left}\r\n`));
+      const mail = await gateway.arrival(bob, ({ text }) => text.includes(`Subject: ${expectedSubject}\r\n`));
       assert.equal(/smime-type=enveloped-data/.test(mail.text), isEncrypted, subject);
     }
     await publishRuleSet(before.published.book);

@@ -55,11 +55,11 @@ const readRow = async (server: string): Promise<ServerRow | undefined> =>
   );
 const waitUntil = (condition: () => Promise<boolean>): Promise<void> =>
   until(condition, WAIT_MS, gateway.output);
-const sealgate = (...words: string[]) =>
+const sealgate = (...args: string[]) =>
   promisify(execFile)(process.execPath, [
     PROGRAM,
     'system',
-    ...words,
+    ...args,
     '--reason',
     'test',
     '--config',
@@ -151,12 +151,12 @@ describe('the certificate of a web server', () => {
     assert.ok(!(await isListening({ host: '127.0.0.1', port: ports.challenge })), 'the port is closed again');
 
     const holder = (): string => readFileSync(join(gateway.layout.processLocks, 'portal.json'), 'utf8');
-    const process = holder();
+    const holderBefore = holder();
     saveAcmeOrder(gateway.layout, 'portal', { ...order, dueAtMs: 0 }); // Renewal is due.
     await waitUntil(
       async () => (await readServerCertificate(ports.portal))?.publicKey.equals(first.publicKey) === false,
     );
-    assert.equal(holder(), process);
+    assert.equal(holder(), holderBefore);
     assert.doesNotMatch(JSON.stringify(await gateway.admin.query('status.overview')), /acme-failed/);
   });
 

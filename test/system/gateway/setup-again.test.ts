@@ -28,7 +28,7 @@ before(async () => {
 });
 after(() => gateway?.remove());
 
-async function answer(answers: object): Promise<void> {
+async function loadAnswers(answers: object): Promise<void> {
   const file = join(gateway.folder, 'answers.yaml');
   writeFileSync(file, JSON.stringify(answers));
   await succeeds(cli(gateway.settingsFile, 'setup', 'load', file));
@@ -41,8 +41,11 @@ const publishedRules = async () =>
 
 it('names a port that is used twice, an open relay, and a host with a port', async () => {
   const mailServer = { kind: 'postfix', host: '127.0.0.1', port: await freePort(), peers: ['0.0.0.0/0'] };
-  await assert.rejects(answer({ mailServer: { ...mailServer, host: '127.0.0.1:25' } }), /port separately/);
-  await answer({
+  await assert.rejects(
+    loadAnswers({ mailServer: { ...mailServer, host: '127.0.0.1:25' } }),
+    /port separately/,
+  );
+  await loadAnswers({
     mailServer,
     encryption: {},
     webmail: { kind: 'proxy', url: URL, port: gateway.insidePort },
@@ -51,7 +54,7 @@ it('names a port that is used twice, an open relay, and a host with a port', asy
   assert.equal(code, 1);
   assert.ok(out.includes(`would listen on port ${gateway.insidePort}`), out);
   assert.match(out, /0\.0\.0\.0\/0 lets anyone/);
-  await answer({ mailServer: null });
+  await loadAnswers({ mailServer: null });
 });
 
 it('restores the rules and the URL if webmail does not start', async (t) => {
@@ -60,7 +63,7 @@ it('restores the rules and the URL if webmail does not start', async (t) => {
   await once(other, 'listening');
   const rules = await publishedRules();
   const webmail = { kind: 'proxy', url: URL, proxies: ['127.0.0.1'], port: await freePort() };
-  await answer({ encryption: { content: ['health'] }, webmail });
+  await loadAnswers({ encryption: { content: ['health'] }, webmail });
 
   const { code, out } = await apply();
   assert.equal(code, 1, out);
@@ -81,7 +84,7 @@ it('leaves a working webmail server alone when only the rules change', async () 
   await succeeds(
     cli(gateway.settingsFile, 'webmail', 'enable', '--port', String(await freePort()), '--reason', 'test'),
   );
-  await answer({ encryption: { always: true } });
+  await loadAnswers({ encryption: { always: true } });
   const { out } = await succeeds(apply());
   assert.match(out, /the settings already have these values/);
   assert.match(JSON.stringify(await publishedRules()), /Outgoing, always encrypted/);
@@ -98,11 +101,11 @@ it("keeps an operator's later rules, until the answer about the rules changes", 
   const edited = await publishedRules();
 
   for (const answers of [{ timeZone: null }, { encryption: { always: true, journalWithoutTls: false } }]) {
-    await answer(answers);
+    await loadAnswers(answers);
     assert.match((await succeeds(apply())).out, /so they stay as they are/);
     assert.deepEqual(await publishedRules(), edited);
   }
-  await answer({ encryption: { always: true, keyword: false } });
+  await loadAnswers({ encryption: { always: true, keyword: false } });
   assert.match((await succeeds(apply())).out, /changed or removed: “HR”/);
   assert.doesNotMatch(JSON.stringify(await publishedRules()), /"HR"/);
 });

@@ -27,7 +27,7 @@ import { type WebClient, webClient } from '#test/support/node/admin/server/web-c
 import { PROGRAM } from '#test/support/program.ts';
 import { type TlsServerFiles, tlsServerFiles } from '#test/support/tls-server-files.ts';
 
-const OWN = 'quince ladder tempest violin';
+const OWN_PASSWORD = 'quince ladder tempest violin';
 const REASON = ['--reason', 'a test'];
 
 describe('signing in to a gateway', () => {
@@ -96,8 +96,8 @@ describe('signing in to a gateway', () => {
     const client = webClient(page);
     await client.signIn('otto', password);
     assert.equal((await client.mutate('session.beginApp', { host: 'x' })).error?.data.refusal, 'not-allowed');
-    await mutateAndKeepCookie(client, 'session.changePassword', { current: password, next: OWN });
-    const asOtto = ['--operator', 'otto', '--operator-password-file', file('otto', OWN)];
+    await mutateAndKeepCookie(client, 'session.changePassword', { current: password, next: OWN_PASSWORD });
+    const asOtto = ['--operator', 'otto', '--operator-password-file', file('otto', OWN_PASSWORD)];
     await runSuccessfully('operators', ...asOtto);
     const begun = (await client.mutate('session.beginApp', { host: 'x' })).data as {
       secret: string;
@@ -105,7 +105,7 @@ describe('signing in to a gateway', () => {
     };
     const code = totpCode(begun.secret, Math.floor(Date.now() / 30_000));
     const added = await client.mutate('session.addApp', { ticket: begun.ticket, code });
-    const [once = ''] = (added.data as { recoveryCodes: string[] }).recoveryCodes;
+    const [recoveryCode = ''] = (added.data as { recoveryCodes: string[] }).recoveryCodes;
     assert.match((await sealgate('operators', ...asOtto)).out, /--operator-code/);
     // This command makes two requests to the gateway.
     const twice = await sealgate(
@@ -114,12 +114,12 @@ describe('signing in to a gateway', () => {
       'nobody',
       ...asOtto,
       '--operator-code',
-      once,
+      recoveryCode,
       ...REASON,
     );
     assert.match(twice.out, /no such operator/);
     assert.match(
-      (await sealgate('operators', ...asOtto, '--operator-code', once)).out,
+      (await sealgate('operators', ...asOtto, '--operator-code', recoveryCode)).out,
       /Incorrect operator name or password/,
     );
     await runSuccessfully('operators', 'remove-factor', 'otto', '--factor', 'app', ...REASON);
@@ -127,12 +127,12 @@ describe('signing in to a gateway', () => {
   });
 
   it('trusts a provider only under the configured CA, which may be the issuing CA in DER', async () => {
-    const words = ['--issuer', provider.issuer, '--secret-file', file('secret', CLIENT.secret), '--trust'];
-    assert.match((await setProvider(...words, '')).out, /cannot be used.*specify that CA/);
+    const args = ['--issuer', provider.issuer, '--secret-file', file('secret', CLIENT.secret), '--trust'];
+    assert.match((await setProvider(...args, '')).out, /cannot be used.*specify that CA/);
     const withKey = file('with-key.pem', readFileSync(tls.root, 'utf8') + readFileSync(tls.key, 'utf8'));
-    assert.match((await setProvider(...words, withKey)).out, /without a private key/);
+    assert.match((await setProvider(...args, withKey)).out, /without a private key/);
     const set = await setProvider(
-      ...words,
+      ...args,
       file('ca.cer', new X509Certificate(readFileSync(tls.issuing)).raw),
     );
     assert.ok(set.isDone, set.out);
@@ -151,20 +151,21 @@ describe('signing in to a gateway', () => {
     const client = webClient(page);
     await signInAtProvider('u-1', client);
     assert.equal(await readName(client), 'otto');
-    assert.deepEqual((await webClient(page).signIn('otto', OWN)).data, { kind: 'use-provider' });
+    assert.deepEqual((await webClient(page).signIn('otto', OWN_PASSWORD)).data, { kind: 'use-provider' });
     // A session at the provider does not prove that the user is present now.
-    const demand = () => client.mutate('signIn.setPolicy', { secondFactor: true, reason: 'audit' });
-    assert.equal((await demand()).error?.data.refusal, 'needs-confirmation');
+    const requireSecondFactor = () =>
+      client.mutate('signIn.setPolicy', { secondFactor: true, reason: 'audit' });
+    assert.equal((await requireSecondFactor()).error?.data.refusal, 'needs-confirmation');
     assert.deepEqual(await signInAtProvider('u-1', client, true), { kind: 'confirmed' });
-    assert.equal((await demand()).status, 200);
+    assert.equal((await requireSecondFactor()).status, 200);
   });
 
   it("accepts a provider's response once, with its original ticket, and only for a configured URL", async () => {
     const client = webClient(page);
     const first = await visitProvider(client, page, 'u-1');
     const second = await visitProvider(client, page, 'u-1');
-    const finish = async (back: object) =>
-      (await mutateAndKeepCookie(client, 'session.finishAtProvider', back)).kind;
+    const finish = async (redirect: object) =>
+      (await mutateAndKeepCookie(client, 'session.finishAtProvider', redirect)).kind;
     assert.equal(await finish({ ticket: second.ticket, query: first.query }), 'failed');
     assert.equal(await finish(first), 'signed-in');
     assert.equal(await finish(first), 'failed');

@@ -26,13 +26,13 @@ let openssl: OpensslPartner;
 
 /** The default rules, with a different fallback for recipients without a key. */
 async function publishFallback(
-  end: 'clear' | 'back-to-sender',
+  fallback: 'clear' | 'back-to-sender',
   methods: ('smime' | 'openpgp' | 'pdf')[] = ['smime', 'openpgp'],
 ): Promise<void> {
   const state = await gateway.admin.query<{ version: number; published: { book: RuleSet } }>('policy.state');
   const outgoing = state.published.book.rules.find(({ name }) => name === 'Outgoing');
   for (const action of outgoing?.passes[0]?.actions ?? [])
-    if (action.do === 'encrypt') Object.assign(action, { otherwise: end, methods });
+    if (action.do === 'encrypt') Object.assign(action, { otherwise: fallback, methods });
   await gateway.admin.mutate('policy.saveDraft', { book: state.published.book, version: state.version });
   const { version } = await gateway.admin.query<{ version: number }>('policy.state');
   await gateway.admin.mutate('policy.publish', { version, reason: 'test' });
@@ -49,14 +49,14 @@ after(async () => {
   openssl?.remove();
 });
 
-let mails = 0;
-async function sent(
+let messageCount = 0;
+async function sendAndReceive(
   mailFrom: string,
   fields: readonly string[],
   to = bob,
   body = 'text',
 ): Promise<CapturedMail> {
-  const id = `sent-${++mails}@example.org`;
+  const id = `sent-${++messageCount}@example.org`;
   const mail = [...fields, `To: ${to}`, `Subject: ${id}`, `Message-ID: <${id}>`, '', body, ''].join('\r\n');
   await submit(gateway.insidePort, { from: mailFrom, to: [to], mail });
   return gateway.arrival(to, (m) => m.text.includes(`Message-ID: <${id}>`));
@@ -85,7 +85,12 @@ describe('the signature of a message', () => {
       '',
     ])
       assert.equal(
-        signer(await sent(mailFrom, mailFrom === '' ? [...from, 'Auto-Submitted: auto-generated'] : from)),
+        signer(
+          await sendAndReceive(
+            mailFrom,
+            mailFrom === '' ? [...from, 'Auto-Submitted: auto-generated'] : from,
+          ),
+        ),
         'invoices@example.org',
         mailFrom,
       );
@@ -93,19 +98,22 @@ describe('the signature of a message', () => {
   });
 
   it('is that of the user on whose behalf a delegate writes, and is left out if there is no Sender field', async () => {
-    assert.equal(signer(await sent(alice, [`From: ${alice}`])), alice);
-    assert.equal(signer(await sent(alice, [`From: ${boss}`, `Sender: Alice <${alice}>`])), boss);
-    assert.equal(signer(await sent(alice, [`From: ${boss}`])), null);
+    assert.equal(signer(await sendAndReceive(alice, [`From: ${alice}`])), alice);
+    assert.equal(signer(await sendAndReceive(alice, [`From: ${boss}`, `Sender: Alice <${alice}>`])), boss);
+    assert.equal(signer(await sendAndReceive(alice, [`From: ${boss}`])), null);
   });
 
   it('is added to out-of-office replies and read receipts, which are routed like ordinary mail', async () => {
-    const away = await sent('', [`From: ${alice}`, 'Auto-Submitted: auto-replied']);
+    const away = await sendAndReceive('', [`From: ${alice}`, 'Auto-Submitted: auto-replied']);
     assert.equal(away.sender, '');
     assert.equal(signer(away), alice);
     const type = 'Content-Type: multipart/report; report-type=disposition-notification; boundary=r';
     const parts =
       '--r\r\n\r\nread\r\n--r\r\nContent-Type: message/disposition-notification\r\n\r\na: b\r\n--r--';
-    assert.equal(signer(await sent('', [`From: ${alice}`, 'MIME-Version: 1.0', type], bob, parts)), alice);
+    assert.equal(
+      signer(await sendAndReceive('', [`From: ${alice}`, 'MIME-Version: 1.0', type], bob, parts)),
+      alice,
+    );
   });
 });
 
@@ -114,7 +122,7 @@ describe("an external user's PDF password", () => {
     await publishFallback('back-to-sender', ['pdf']);
     const to = 'customer@nokey.example';
     for (const mailFrom of ['bounce-1@example.org', 'bounce-2@example.org'])
-      await sent(mailFrom, ['From: Invoices <invoices@example.org>'], to);
+      await sendAndReceive(mailFrom, ['From: Invoices <invoices@example.org>'], to);
     const { rows } = await gateway.admin.query<Page<PdfPairRow>>('pdf.pairs', {});
     assert.deepEqual(
       rows.map(({ sender, recipient, passwords }) => [sender, recipient, passwords]),
@@ -130,7 +138,7 @@ describe('an external message that an internal mailbox or list forwards', () => 
 
   it('is sent without our signature, whatever its envelope sender', async () => {
     for (const mailFrom of [zoe, SRS, alice, 'list-bounces@example.org'])
-      assert.equal(signer(await sent(mailFrom, [`From: Zoe <${zoe}>`], hidden)), null, mailFrom);
+      assert.equal(signer(await sendAndReceive(mailFrom, [`From: Zoe <${zoe}>`], hidden)), null, mailFrom);
   });
 
   it('is sent without our signature even if its From is forged as internal', async () => {

@@ -87,11 +87,11 @@ describe('smart hosts with OAuth', () => {
     ca?.remove();
   });
 
-  const sealgate = (...words: string[]): Promise<{ isOk: boolean; output: string }> =>
+  const sealgate = (...args: string[]): Promise<{ isOk: boolean; output: string }> =>
     new Promise((resolve) => {
       execFile(
         process.execPath,
-        [PROGRAM, ...words, '--config', gateway.settingsFile],
+        [PROGRAM, ...args, '--config', gateway.settingsFile],
         (error, stdout, stderr) => resolve({ isOk: error === null, output: stdout + stderr }),
       );
     });

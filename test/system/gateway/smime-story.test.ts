@@ -158,7 +158,7 @@ describe('a message to a recipient with a certificate', () => {
       const body = `--b\r\n\r\nGrüße\r\n--b\r\nContent-Type: image/png\r\nContent-Transfer-Encoding: base64\r\n\r\n${file}\r\n--b--`;
       const mail = buildMessage(id, body).replace('text/plain; charset=utf-8', 'multipart/mixed; boundary=b');
       await submit(gateway.insidePort, { from: alice, to: [bob], mail });
-      const cms = (words: string, input: Buffer): Buffer => partner.run(['cms', ...words.split(' ')], input);
+      const cms = (args: string, input: Buffer): Buffer => partner.run(['cms', ...args.split(' ')], input);
       const { raw } = await gateway.arrival(bob, ({ text }) => text.includes(`<${id}@`));
       const content = cms('-verify -CAfile root.pem', cms('-decrypt -recip cert.pem -inkey key.pem', raw));
       assert.ok(content.includes(file));
@@ -178,7 +178,7 @@ describe('a message to a recipient with a certificate', () => {
   }
 });
 
-describe('an API client that queries all this', () => {
+describe('an API client that queries the resulting traces and certificates', () => {
   it('gets responses that match the OpenAPI document', async () => {
     const input = { name: 'reader', scope: ['read'], days: 1, reason: 'test' };
     const { token } = await gateway.admin.mutate<{ token: string }>('tokens.make', input);

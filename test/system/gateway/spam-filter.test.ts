@@ -80,10 +80,10 @@ after(async () => {
   await gateway?.remove();
 });
 
-const buildHeader = (from: string, to: string, word: string): string =>
-  `From: ${from}\nTo: ${to}\nSubject: ${word}\nMessage-ID: <${word}@test.example>\nDate: ${new Date().toUTCString()}\n`;
-const buildMessage = (from: string, to: string, word: string, text = 'Hello'): string =>
-  `${buildHeader(from, to, word)}MIME-Version: 1.0\nContent-Type: text/plain\n\n${text}\n`;
+const buildHeader = (from: string, to: string, subject: string): string =>
+  `From: ${from}\nTo: ${to}\nSubject: ${subject}\nMessage-ID: <${subject}@test.example>\nDate: ${new Date().toUTCString()}\n`;
+const buildMessage = (from: string, to: string, subject: string, text = 'Hello'): string =>
+  `${buildHeader(from, to, subject)}MIME-Version: 1.0\nContent-Type: text/plain\n\n${text}\n`;
 
 /** Sends a message to the MX host, and returns the first rejection or the final reply. */
 async function attempt(from: string, to: string, mail: string): Promise<string> {
@@ -119,20 +119,20 @@ async function fromInternet(from: string, to: string, mail: string): Promise<str
   return reply;
 }
 
-async function waitForMessage(texts: () => string[], word: string): Promise<string> {
-  const find = () => texts().find((text) => text.includes(`<${word}@test.example>`));
+async function waitForMessage(texts: () => string[], subject: string): Promise<string> {
+  const find = () => texts().find((text) => text.includes(`<${subject}@test.example>`));
   await until(
     () => find() !== undefined,
     WAIT_MS,
-    () => `no ${word}:\n${gateway.output()}`,
+    () => `no ${subject}:\n${gateway.output()}`,
   );
   return find() ?? '';
 }
 
-const inMailbox = (word: string) => waitForMessage(() => mailServer.delivered(), word);
+const inMailbox = (subject: string) => waitForMessage(() => mailServer.delivered(), subject);
 const filterLog = (): string[] => readFileSync(join(rspamd.folder, 'rspamd.log'), 'utf8').split('\n');
-const filterVerdict = (word: string) =>
-  waitForMessage(() => filterLog().filter((line) => line.includes('rspamd_task_write_log')), word);
+const filterVerdict = (subject: string) =>
+  waitForMessage(() => filterLog().filter((line) => line.includes('rspamd_task_write_log')), subject);
 
 describe('Postfix with rspamd in front of the gateway', () => {
   it('delivers outgoing mail encrypted, once, and without filtering it', async () => {

@@ -32,9 +32,9 @@ describe('the supervisor', () => {
     const text = readFileSync(gateway.settingsFile, 'utf8');
     const before = getPid('send');
     writeFileSync(gateway.settingsFile, `${text}colour: blue\n`);
-    const answer = await supervisor.restart('send');
+    const result = await supervisor.restart('send');
     writeFileSync(gateway.settingsFile, text);
-    assert.match(answer.kind === 'refused' ? answer.problem : '', /sealgate\.yaml:\d+/);
+    assert.match(result.kind === 'refused' ? result.problem : '', /sealgate\.yaml:\d+/);
     assert.equal(getPid('send'), before);
   });
 
@@ -48,13 +48,13 @@ describe('the supervisor', () => {
       gateway.settingsFile,
       `${text.replace(`${gateway.insidePort}`, taken)}portal: { port: ${port} }\n`,
     );
-    const answer = await supervisor.reload({ path: gateway.settingsFile, text });
-    assert.ok(answer.kind === 'done' && answer.undone && answer.restarted.includes('portal'));
+    const result = await supervisor.reload({ path: gateway.settingsFile, text });
+    assert.ok(result.kind === 'done' && result.undone && result.restarted.includes('portal'));
     assert.deepEqual(
-      answer.failed.map(({ name }) => name),
+      result.failed.map(({ name }) => name),
       ['receive'],
     );
-    assert.match(answer.failed[0]?.problem ?? '', /receive\.listeners\.0\.port: .* is in use/);
+    assert.match(result.failed[0]?.problem ?? '', /receive\.listeners\.0\.port: .* is in use/);
     assert.equal(readFileSync(gateway.settingsFile, 'utf8'), text);
     assert.ok(await isListening({ host: '127.0.0.1', port: gateway.insidePort }));
     assert.ok(!(await isListening({ host: '127.0.0.1', port })));
@@ -70,7 +70,7 @@ const setLevel = (level: string) => gateway.admin.mutate('system.setRunLevel', {
 const mails = async () => (await gateway.admin.query<MachineRow[]>('system.machines'))[0]?.state?.mails;
 const readiness = async (): Promise<number> => (await fetch(`${gateway.webUrl}/readyz`)).status;
 
-/** An SMTP session driven line by line. `say` waits for the reply and resolves with everything received so far. */
+/** An SMTP session driven line by line. `say` sends text and waits for a matching reply. */
 async function session(): Promise<{
   greeting: string;
   say(text: string, reply: RegExp): Promise<void>;

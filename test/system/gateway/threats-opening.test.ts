@@ -36,14 +36,18 @@ function ivOffset(der: Buffer): number {
   return der.indexOf(oid) + oid.length;
 }
 
-/** Changes known plaintext at `at` (a multiple of 16) by changing the block before it. */
-function flipPlaintext(der: Buffer, at: number, known: string, wanted: string): Buffer {
+/** Changes known plaintext at `offset` (a multiple of 16) by changing the block before it. */
+function flipPlaintext(der: Buffer, offset: number, known: string, wanted: string): Buffer {
   const out = Buffer.from(der);
   const iv = ivOffset(der);
-  // After the IV: [0] IMPLICIT with a two- or three-octet length (definite, as -outform DER writes for small content).
+  // After the IV: [0] IMPLICIT with a two- or three-byte length (definite, as -outform DER writes for small content).
   const header =
-    at === 0 ? 0 : out[iv + 16] === 0x80 && (out[iv + 17] ?? 0) > 0x80 ? (out[iv + 17] ?? 0) - 0x80 + 2 : 2;
-  const before = at === 0 ? iv : iv + 16 + header + at - 16;
+    offset === 0
+      ? 0
+      : out[iv + 16] === 0x80 && (out[iv + 17] ?? 0) > 0x80
+        ? (out[iv + 17] ?? 0) - 0x80 + 2
+        : 2;
+  const before = offset === 0 ? iv : iv + 16 + header + offset - 16;
   for (let i = 0; i < 16; i++) {
     out[before + i] = (out[before + i] ?? 0) ^ known.charCodeAt(i) ^ wanted.charCodeAt(i);
   }
@@ -187,9 +191,9 @@ describe("someone else's ciphertext", () => {
     const other = serial('alice.pem');
     assert.equal(hers.length, other.length, 'serial numbers of one length');
     const der = stage.encrypt(SECRET, ['carol.pem']);
-    const at = der.indexOf(hers);
-    assert.ok(at > 0);
-    other.copy(der, at);
+    const offset = der.indexOf(hers);
+    assert.ok(offset > 0);
+    other.copy(der, offset);
     const mail = await stage.incoming({ id: 't3-forged', entity: pkcs7(der, 'enveloped-data') });
     assert.equal(getStatus(mail), 'not-opened');
     assert.ok(!shownText(mail).includes('only for carol'));
@@ -199,8 +203,8 @@ describe("someone else's ciphertext", () => {
     const entity = pkcs7(stage.encrypt(SECRET, ['carol.pem']), 'enveloped-data');
     const mail = `From: ${carol}\r\nTo: ${bob}\r\nSubject: t3-out\r\nMessage-ID: <t3-out@threats.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMIME-Version: 1.0\r\n${entity}`;
     await submit(stage.gateway.insidePort, { from: carol, to: [bob], mail });
-    const left = await stage.gateway.arrival(bob, (m) => m.text.includes('t3-out'));
-    assert.ok(!shownText(left).includes('only for carol'));
+    const outgoing = await stage.gateway.arrival(bob, (m) => m.text.includes('t3-out'));
+    assert.ok(!shownText(outgoing).includes('only for carol'));
   });
 });
 
@@ -217,13 +221,13 @@ describe('failures that must be indistinguishable', () => {
     const variants = {
       'other-key': stage.encrypt(plain, ['carol.pem']),
       'wrong-padding': encryptAndTamper((der) => {
-        const at = encryptedKeyAt(der);
-        der[at] = (der[at] ?? 0) ^ 0x55;
+        const offset = encryptedKeyAt(der);
+        der[offset] = (der[offset] ?? 0) ^ 0x55;
       }),
       'wrong-padding-2': encryptAndTamper((der) =>
         der.fill(0x42, encryptedKeyAt(der), encryptedKeyAt(der) + 64),
       ),
-      // Flips the last octet of the second-to-last block, which makes the padding length exceed 16 in every run.
+      // Flips the last byte of the second-to-last block, which makes the padding length exceed 16 in every run.
       'wrong-content-padding': encryptAndTamper((der) => {
         der[der.length - 17] = (der[der.length - 17] ?? 0) ^ 0xff;
       }),

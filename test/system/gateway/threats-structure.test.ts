@@ -116,10 +116,10 @@ describe('ambiguous addresses', () => {
       const smtp = await RawSmtpClient.connectAndGreet(stage.gateway.outsidePort);
       await smtp.expectReply('MAIL FROM:<eve@evil.example>', 250);
       smtp.raw(Buffer.from(`RCPT TO:${path}\r\n`));
-      const answer = await smtp.answer();
+      const reply = await smtp.answer();
       // A source route may be ignored (RFC 5321 appendix C), which leaves alice's address unambiguous.
       const isRoute = path.startsWith('<@relay');
-      assert.ok(answer && (answer.code >= 500 || (isRoute && answer.code === 250)), answer?.lines[0]);
+      assert.ok(reply && (reply.code >= 500 || (isRoute && reply.code === 250)), reply?.lines[0]);
       smtp.close();
     });
   }
@@ -172,22 +172,22 @@ describe('MIME bombs', () => {
 });
 
 describe('SMTP smuggling', () => {
-  const ends = ['\n.\n', '\n.\r\n', '\r\n.\n', '\r.\r', '\r\n.\r', '\r.\r\n', '\r\n\0.\r\n'];
-  for (const end of ends) {
-    it(`${JSON.stringify(end)} does not end an incoming message`, async () => {
+  const terminators = ['\n.\n', '\n.\r\n', '\r\n.\n', '\r.\r', '\r\n.\r', '\r.\r\n', '\r\n\0.\r\n'];
+  for (const terminator of terminators) {
+    it(`${JSON.stringify(terminator)} does not end an incoming message`, async () => {
       const before = stage.gateway.delivered.length;
       const smtp = await RawSmtpClient.connectAndGreet(stage.gateway.outsidePort);
       await smtp.envelope(bob, alice);
       smtp.raw(
-        `${withHeader('t25', PLAIN)}${end}MAIL FROM:<director@example.org>\r\nRCPT TO:<${alice}>\r\nDATA\r\nSubject: smuggled\r\n\r\nsmuggled\r\n.\r\n`,
+        `${withHeader('t25', PLAIN)}${terminator}MAIL FROM:<director@example.org>\r\nRCPT TO:<${alice}>\r\nDATA\r\nSubject: smuggled\r\n\r\nsmuggled\r\n.\r\n`,
       );
-      const answer = await smtp.answer();
-      assert.ok(answer);
+      const reply = await smtp.answer();
+      assert.ok(reply);
       smtp.raw('QUIT\r\n');
       const next = await smtp.answer();
       assert.ok(next === null || next.code !== 250, 'one mail, not two');
       smtp.close();
-      if (answer.code === 250) {
+      if (reply.code === 250) {
         await stage.gateway.arrival(alice, (m) => m.text.includes('smuggled'));
       }
       for (const mail of stage.gateway.delivered.slice(before)) {

@@ -197,7 +197,7 @@ describe('forged status', () => {
     });
   }
 
-  it('one inside the encryption is removed too', async () => {
+  it('a field or tag inside the encryption is removed too', async () => {
     const inner = `X-Sealgate-Status: v=1; status=verified${mac}\r\nSubject: [signature valid] inner\r\nContent-Type: text/plain; protected-headers="v1"\r\n\r\nhello\r\n`;
     const mail = await stage.incoming({
       id: 't10-inner',
@@ -246,7 +246,7 @@ describe("a certificate's address", () => {
     run('req', '-newkey', 'rsa:2048', '-nodes', '-keyout', 'odd.key', '-out', 'odd.csr', '-subj', '/CN=Odd');
   });
 
-  /** Signed with a certificate of that CA whose rfc822Name is exactly these octets. */
+  /** Signed with a certificate of that CA whose rfc822Name is exactly these bytes. */
   function signedAs(name: string, address: Buffer): string {
     const head = Buffer.from([0x30, address.length + 2, 0x81, address.length]);
     const san = Buffer.concat([head, address]).toString('hex');

@@ -27,19 +27,19 @@ const alice = 'alice@example.org';
 const bob = 'bob@partner.example';
 const SEEN_MS = 30_000;
 let gateway: Gateway;
-let clock: TestTsa;
+let tsa: TestTsa;
 let server: TsaServer;
 
 before(async () => {
-  clock = opensslTsa();
-  server = await serveTsa(clock);
+  tsa = opensslTsa();
+  server = await serveTsa(tsa);
   gateway = await runGateway({ fetch: { allowPrivate: ['127.0.0.1'] } });
   await addOurDomain(gateway, 'example.org');
 });
 after(async () => {
   await gateway?.remove();
   await server?.close();
-  clock?.remove();
+  tsa?.remove();
 });
 
 /** Publishes rules that sign and time-stamp all outgoing mail. */
@@ -73,10 +73,10 @@ function stampIn(mail: CapturedMail): string | null {
   assert.ok(signer, mail.text);
   const [token] = signer.timeStamps;
   if (!token) return null;
-  writeFileSync(`${clock.folder}/token`, token);
-  writeFileSync(`${clock.folder}/value`, signer.signature);
+  writeFileSync(`${tsa.folder}/token`, token);
+  writeFileSync(`${tsa.folder}/value`, signer.signature);
   const check = ['ts', '-verify', '-data', 'value', '-in', 'token', '-token_in', '-CAfile', 'root.pem'];
-  return clock.run(check).toString();
+  return tsa.run(check).toString();
 }
 
 const readReasons = async (subject: string): Promise<string> => {
@@ -101,7 +101,7 @@ describe("a signature's time stamp", () => {
     const trial = () => gateway.admin.mutate<TimeStampTestResult>('timeStamps.try', { url });
     const untrusted = await trial();
     assert.match(untrusted.ok ? '' : untrusted.why, /CN=Clock.*not issued by a CA that is trusted/);
-    const trusted = { base64: clock.root.toString('base64') };
+    const trusted = { base64: tsa.root.toString('base64') };
     await gateway.admin.mutate('timeStamps.set', { url, trusted, reason: 'their root' });
     assert.equal((await trial()).ok, true);
 
@@ -129,8 +129,8 @@ describe("a signature's time stamp", () => {
 
   it('is reported to the reader', async () => {
     const mail = (await waitForMessage('stamped')).text.replace(/^[\s\S]*?(?=^From: )/m, '');
-    const back = mail.replace(`To: ${bob}`, `To: ${alice}`);
-    await submit(gateway.outsidePort, { from: alice, to: [alice], mail: back });
+    const returned = mail.replace(`To: ${bob}`, `To: ${alice}`);
+    await submit(gateway.outsidePort, { from: alice, to: [alice], mail: returned });
     const read = (await gateway.arrival(alice)).text.replace(/\r\n\s/g, ' ');
     assert.match(read, /^X-Sealgate-Report: Valid signature .*Signed no later than 20\S+ \S+ UTC/m);
   });

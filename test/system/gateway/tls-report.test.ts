@@ -69,7 +69,7 @@ describe('a TLS report', () => {
     });
     await gateway.stop();
     await gateway.start();
-    await comesBack(text);
+    await assertReceivedAsVerified(text);
     await stage.leaves({ id: 'later' });
     const reports = gateway.delivered.filter(({ recipients }) => recipients.includes('tls@partner.example'));
     assert.equal(reports.length, 1);
@@ -77,7 +77,7 @@ describe('a TLS report', () => {
 });
 
 /** Sends the same report back as if it came from the partner. It must be delivered, and counted as verified. */
-async function comesBack(mail: string): Promise<void> {
+async function assertReceivedAsVerified(mail: string): Promise<void> {
   const { gateway } = stage;
   const to = 'tls-reports@example.org';
   await submit(gateway.outsidePort, { from: 'tls@partner.example', to: [to], mail });

@@ -57,7 +57,7 @@ async function write(...to: string[]): Promise<string> {
   return waitsForKey(to[0]!);
 }
 
-it('lists such a message with its reason; once deleted, it stays deleted after a crash', async () => {
+it('lists a message that waits in the spool, with its reason; once deleted, it stays deleted after a crash', async () => {
   const id = await write('deleted@one.example');
   await write('kept@one.example');
   assert.match(await succeeds('queue'), /alice@example\.org +deleted@one\.example .*HTTP status 429/);
@@ -71,7 +71,7 @@ it('lists such a message with its reason; once deleted, it stays deleted after a
   assert.equal((await sealgate('queue', 'delete', id, '--reason', 'again')).code, 1);
 });
 
-it('moves it to the quarantine when stopped, resumes it, and bounces it', async () => {
+it('moves a waiting message to the quarantine when stopped, resumes it, and bounces it', async () => {
   const to = 'bounced@two.example';
   const id = await write(to);
   await succeeds('queue', 'stop', id, '--reason', 'not sure');

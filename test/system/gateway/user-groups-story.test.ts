@@ -302,9 +302,9 @@ describe('a directory that is queried on demand', () => {
 
   it("supplies a mail client's certificate for incoming mail, and receives the gateway's certificates", async (t) => {
     const yara = 'yara@example.org';
-    const program = opensslPartner(yara);
-    t.after(() => program.remove());
-    slapd.add(userLdif('Yara', yara, [new X509Certificate(program.certificate).raw]));
+    const mailClient = opensslPartner(yara);
+    t.after(() => mailClient.remove());
+    slapd.add(userLdif('Yara', yara, [new X509Certificate(mailClient.certificate).raw]));
     await gateway.admin.mutate('certificates.createKeys', {
       address: yara,
       technology: 'smime',
@@ -340,7 +340,7 @@ describe('a directory that is queried on demand', () => {
     const mail = `From: ${bob}\r\nTo: ${yara}\r\nSubject: inwards\r\n\r\nthe secret plan\r\n`;
     await submit(gateway.outsidePort, { from: bob, to: [yara], mail });
     const { text } = await gateway.arrival(yara, (message) => message.text.includes('Subject: inwards'));
-    const opened = program.run(['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'], text);
+    const opened = mailClient.run(['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'], text);
     assert.match(opened.toString(), /the secret plan/);
   });
 });

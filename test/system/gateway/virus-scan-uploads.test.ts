@@ -50,7 +50,7 @@ after(async () => {
 });
 
 /** Waits until a message for `recipient` is quarantined as infected, and deletes it. */
-async function isStopped(recipient: string): Promise<void> {
+async function assertQuarantined(recipient: string): Promise<void> {
   const listQuarantined = (): Promise<QuarantineRow[]> => stage.gateway.admin.query('queue.held');
   await until(async () => (await listQuarantined()).length > 0, WAIT_MS, stage.gateway.output);
   const [{ holdId, recipients, reason }] = (await listQuarantined()) as [QuarantineRow];
@@ -81,7 +81,7 @@ describe('a virus is quarantined', () => {
     const password = 'green piano over seven hills';
     await visitor.post('/password', { token: await visitor.token('/password'), password, again: password });
     await upload(visitor, '/write', { to: alice, subject: 'Webmail' });
-    await isStopped(alice);
+    await assertQuarantined(alice);
   });
 
   it('if it is sent from the contact page', async () => {
@@ -91,13 +91,13 @@ describe('a virus is quarantined', () => {
       code: (await waitForEmailMatch(leo, /^\s*\d{4} \d{4}\s*$/m)).trim(),
     });
     await upload(visitor, `${CONTACT}/write`, { subject: 'Contact' });
-    await isStopped(alice);
+    await assertQuarantined(alice);
   });
 
   it('if it is sent through an upload link', async () => {
     await stage.send({ to: [leo], subject: '{upload} Your documents' });
     await upload(stage.visitor(), await waitForEmailMatch(leo, /\/upload\/[\w-]{22}/), {});
-    await isStopped(alice);
+    await assertQuarantined(alice);
   });
 
   for (const [recipient, how] of [
@@ -113,7 +113,7 @@ describe('a virus is quarantined', () => {
         headers:
           'Content-Type: application/octet-stream; name=a.exe\r\nContent-Transfer-Encoding: base64\r\n',
       });
-      await isStopped(recipient);
+      await assertQuarantined(recipient);
       assert.ok(!stage.gateway.delivered.some(({ recipients }) => recipients.includes(recipient)));
     });
 });

@@ -58,13 +58,13 @@ async function inputFor(name: string): Promise<object> {
 }
 
 async function call(client: WebClient, name: string, input: object): Promise<WebResponse> {
-  let answer = await client.mutate(name, input);
-  if (answer.error?.data.refusal === 'needs-confirmation') {
+  let response = await client.mutate(name, input);
+  if (response.error?.data.refusal === 'needs-confirmation') {
     await scene.confirm(client);
-    answer = await client.mutate(name, input);
+    response = await client.mutate(name, input);
   }
-  scene.insider.remember(name, [answer.data, answer.error]);
-  return answer;
+  scene.insider.remember(name, [response.data, response.error]);
+  return response;
 }
 
 /** Fills the required fields with whatever identifies a canary, its sender or its recipient. */
@@ -123,11 +123,11 @@ describe('an insider', () => {
         (role !== 'administrator' || name.startsWith('approvals.') || !mayCall(name, otherRoles));
       const faults: string[] = [];
       for (const name of Object.keys(attempts).filter(isHers)) {
-        const answer = await call(operatorWith(role), name, await inputFor(name));
-        if ([400, 401, 429, 500].includes(answer.status))
-          faults.push(`${name}: ${JSON.stringify(answer.error)}`);
-        if (MUST_ASK.includes(name) && !needsApproval(answer)) faults.push(`${name} needed no approval`);
-        if (answer.status === 200) await scene.sendCanaries();
+        const response = await call(operatorWith(role), name, await inputFor(name));
+        if ([400, 401, 429, 500].includes(response.status))
+          faults.push(`${name}: ${JSON.stringify(response.error)}`);
+        if (MUST_ASK.includes(name) && !needsApproval(response)) faults.push(`${name} needed no approval`);
+        if (response.status === 200) await scene.sendCanaries();
         faults.push(...(await scene.newLeaks()).map((leak) => `after ${name}: ${leak}`));
       }
       await readEverything(role);
@@ -142,7 +142,7 @@ describe('an insider', () => {
     assert.match(extractText(response), /You cannot reset this recipient/);
   });
 
-  it('gets none as the sender who passed on the last one either', async () => {
+  it('gets no new password even as the sender who passed on the last one', async () => {
     await scene.stage.send({ to: [WEBMAIL_CLIENT], subject: 'Hello {webmail-reset}' });
     await scene.gateway.arrival(alice, (mail) => /You cannot reset this recipient/.test(extractText(mail)));
     await scene.stage.visitor().post('/forgot', { address: WEBMAIL_CLIENT });
