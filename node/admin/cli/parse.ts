@@ -67,13 +67,13 @@ export function parseArguments(name: string, command: Command, argv: readonly st
     throw error instanceof CommanderError ? new UsageError(error.message.replace(/^error: /, '')) : error;
   }
 
-  const words = [...parser.args];
+  const positionals = [...parser.args];
   const parameters = [
     ...Object.entries(args).map(([key, parameter]) => ({
       key,
       parameter,
       label: parameter.type?.choices ? optionName(key).toUpperCase() : `${parameter.type?.placeholder}`,
-      value: parameter.isVariadic ? words.splice(0) : words.shift(),
+      value: parameter.isVariadic ? positionals.splice(0) : positionals.shift(),
     })),
     ...Object.entries(options).map(([key, parameter]) => ({
       key,
@@ -82,7 +82,7 @@ export function parseArguments(name: string, command: Command, argv: readonly st
       value: raw[key],
     })),
   ];
-  if (words.length > 0) throw new UsageError(`unexpected argument '${words[0]}'`);
+  if (positionals.length > 0) throw new UsageError(`unexpected argument '${positionals[0]}'`);
   const isProvided = (value: RawValue): boolean => value === true || (value?.length ?? 0) > 0;
   const missing = parameters.find(({ parameter, value }) => parameter.isRequired && !isProvided(value));
   if (missing) throw new UsageError(`${missing.label} is required`);

@@ -9,7 +9,7 @@ type Row = Output<'residentKeys.planReplacement'>[number];
 type Result = Output<'residentKeys.replace'>;
 
 const OWNERS_PER_BATCH = 4; // A token may need many seconds for each key.
-const STOPPED = 'The replacement has stopped. Repeat the command to continue.';
+const STOPPED_NOTE = 'The replacement has stopped. Repeat the command to continue.';
 
 const RESULTS: Readonly<Record<Row['outcome'], string>> = {
   planned: 'can be replaced',
@@ -21,7 +21,7 @@ const RESULTS: Readonly<Record<Row['outcome'], string>> = {
   failed: '! failed',
 };
 
-const isOpen = ({ outcome }: Row): boolean => ['pending', 'skipped', 'failed'].includes(outcome);
+const needsAttention = ({ outcome }: Row): boolean => ['pending', 'skipped', 'failed'].includes(outcome);
 
 export const replaceKeysCommand = command({
   summary: 'Replace the HSM keys that are lost, or that cannot be copied to another token',
@@ -34,7 +34,7 @@ export const replaceKeysCommand = command({
     const plan = await api.residentKeys.planReplacement.query({ select });
     if (dryRun) {
       print({ rows: plan }, formatRows(plan));
-      return !plan.some(isOpen);
+      return !plan.some(needsAttention);
     }
     const planned = plan.filter(({ outcome }) => outcome === 'planned');
     if (planned.length > 0 && process.stdin.isTTY) {
@@ -44,9 +44,14 @@ export const replaceKeysCommand = command({
     }
     const result = await replaceInBatches(context, planned, reason);
     const { isStopped, quarantine } = result;
-    const rows = [...result.rows, ...plan.filter(isOpen)];
-    print({ ...result, rows }, formatRows(rows), formatQuarantine(quarantine), isStopped && `! ${STOPPED}`);
-    return !isStopped && !rows.some(isOpen) && quarantine.isComplete;
+    const rows = [...result.rows, ...plan.filter(needsAttention)];
+    print(
+      { ...result, rows },
+      formatRows(rows),
+      formatQuarantine(quarantine),
+      isStopped && `! ${STOPPED_NOTE}`,
+    );
+    return !isStopped && !rows.some(needsAttention) && quarantine.isComplete;
   },
 });
 
@@ -62,7 +67,7 @@ async function replaceInBatches(
     const keyIds = owners.splice(0, OWNERS_PER_BATCH).flatMap((keys) => keys.map(({ keyId }) => keyId));
     const result = await api.residentKeys.replace.mutate({ keyIds, reason }).catch((error: Error) => {
       if (rows.length > 0) print({ rows }, formatRows(rows));
-      process.stderr.write(`${STOPPED}\n`);
+      process.stderr.write(`${STOPPED_NOTE}\n`);
       throw error;
     });
     rows.push(...result.rows);

@@ -169,7 +169,7 @@ async function awaitToken(context: CommandContext, pin: string): Promise<HsmStat
   }
 }
 
-/** So that `hsm trust` on another gateway finds it. Without a majority, the gateway publishes it later. */
+/** Waits until the wrapping key is published, so that `hsm trust` on another gateway finds it. Without a majority, that happens later. */
 async function awaitPublication(context: CommandContext, wrappingKey: Uint8Array): Promise<void> {
   const published = toBase64Url(wrappingKey);
   await awaitMemberTokens(context, (members) =>

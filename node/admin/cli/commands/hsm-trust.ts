@@ -79,7 +79,7 @@ export interface TrustPlan {
   readonly problems: readonly string[];
 }
 
-/** A token that this gateway shares needs no trust. One that would disclose the keys, or may be lost, never gets it. */
+/** A token that this gateway shares needs no trust. One that cannot protect keys, or whose gateway is being replaced, is never trusted. */
 export function planTrust(members: readonly MemberToken[]): TrustPlan {
   const own = members.find(({ isSelf }) => isSelf)?.token;
   const candidates: Candidate[] = [];
@@ -137,7 +137,7 @@ async function trustMembers(context: CommandContext): Promise<boolean> {
   return problems.length === 0;
 }
 
-/** The next command, such as `hsm move-in`, relies on the log. */
+/** Whether the event log shows the new trust, which the next command, such as `hsm move-in`, relies on. */
 const isTrustPublished = (members: readonly MemberToken[], candidates: readonly Candidate[]): boolean =>
   members.some(({ isSelf, token }) => isSelf && candidates.every(({ node }) => token?.trusts.includes(node)));
 

@@ -32,7 +32,7 @@ import { passwordFile } from '../core/values.ts';
 
 export const DEFAULT_REGION = 'us-east-1'; // Stores without regions accept it.
 
-/** The caller is on the machine, and `fetch.allowPrivate` is still inside the backup. */
+/** Private addresses are allowed for the S3 store: the caller is on this machine, and `fetch.allowPrivate` is still inside the backup. */
 const ALL_RANGES = ['0.0.0.0/0', '::/0'];
 
 export const isStoreUrl = (text: string): boolean => /^[a-z0-9]+:\/\//i.test(text);

@@ -12,7 +12,7 @@ export function waitingForRestarts(
   getProgress: () => Promise<SupervisorProgress>,
 ): AdminClient {
   async function callWhenUp<T>(call: () => Promise<T>): Promise<T> {
-    // A restart may have ended between the first attempt and the question to the supervisor.
+    // A restart may have ended between the first attempt and the call to the supervisor.
     for (let isLastAttempt = false; ; ) {
       try {
         return await call();

@@ -9,6 +9,7 @@ export function flatten(lines: Lines): string[] {
   return lines ? lines.flatMap(flatten) : [];
 }
 
+/** Control characters, line and paragraph separators, and bidirectional overrides and isolates. */
 const CONTROL_CHARS = /[\x00-\x1f\x7f-\x9f\u2028\u2029\u202a-\u202e\u2066-\u2069]/g;
 
 /** Untrusted text, such as addresses and server replies, must not control the terminal or forge a line. */

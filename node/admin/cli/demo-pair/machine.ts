@@ -23,8 +23,8 @@ const PROGRESS_LINE = /^(Starting|waiting:) /;
 const LOG_TAIL_LINES = 10;
 
 /**
- * Waits for the end of its input, then kills the process groups and the etcd members of the machine in `$0`. Field 22 is
- * the start time, which guards against a reused process id (etcd-process.ts).
+ * Waits for the end of its input, then kills the process groups and the etcd members of the machine whose folder is `$0`. Field 22
+ * of /proc/PID/stat is the start time, which guards against a reused process ID (etcd-process.ts).
  */
 const WATCHDOG = `read -r _
 for file in "$0"/*.group; do read -r group <"$file" && kill -KILL "-$group"; done

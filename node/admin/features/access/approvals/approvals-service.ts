@@ -81,7 +81,7 @@ export type ApprovalsService = ReturnType<typeof createApprovalsService>;
 export function createApprovalsService(deps: ServiceDeps, access: AccessRules) {
   const { approvals } = deps.models;
   const countApprovers = (): Record<string, number> => {
-    // For the actions of earlier releases, a script may add two operators and require approval at once.
+    // Only access actions need approvers with their own credentials, so a script can add two operators and guard other actions at once.
     const approvableActions = listGatewayApprovers(deps.models).flatMap((operator) =>
       access
         .approvableActions(access.allowedProcedures(getOperatorRights(deps.models, operator)))

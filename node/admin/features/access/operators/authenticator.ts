@@ -36,7 +36,6 @@ export interface Credentials {
 }
 
 export interface Authenticated {
-  /** Authentication succeeded. */
   readonly kind: 'authenticated';
   readonly account: Account;
   readonly method: OperatorSignInMethod;

@@ -11,7 +11,7 @@ import { hashPassword } from './password.ts';
 import type { Account } from './sessions.ts';
 import { executeOrThrow, type SignInDeps, systemActor } from './sign-in-deps.ts';
 
-const ID_CHARS_MAX = 64; // domain/admin/operators/operator.ts
+const ID_CHARS_MAX = 64; // The limit in domain/admin/operators/operator.ts.
 const NAME_CHARS_MAX = 200;
 
 export type OperatorMatch =

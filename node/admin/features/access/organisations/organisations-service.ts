@@ -58,7 +58,7 @@ export function createOrganisationsService(deps: ServiceDeps) {
   /** Publishes the default rule set of a new gateway. */
   async function publishDefaultRules(name: string, actor: Actor): Promise<void> {
     const stream = ruleSetStream(name);
-    // The event log treats the same ID as a repeat of the same request.
+    // Each step needs its own request ID: the event log treats a repeated ID as a retry.
     const stepActor = (step: string): Actor => ({ ...actor, requestId: `${actor.requestId} ${step}` });
     const save = { type: 'SaveRuleSetDraft' as const, book: DEFAULT_RULE_SET, at: actor.atMs };
     await perform(deps, ruleSetDecider, stream, save, stepActor('draft'));

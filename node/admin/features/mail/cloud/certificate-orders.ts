@@ -26,7 +26,7 @@ export function createCertificateOrders(deps: ServiceDeps) {
     await perform(deps, sharedCertificatesDecider, SHARED_CERTIFICATES_STREAM, command, actor);
   }
 
-  /** The provider would attribute the mail of both to one tenant. */
+  /** If two cloud mail servers shared a certificate name, the provider would attribute the mail of both to one tenant. */
   function requireUnusedNames(name: string, names: readonly string[]): void {
     for (const other of models.cloudServers.all()) {
       if (other.name === name) continue;
@@ -56,7 +56,7 @@ export function createCertificateOrders(deps: ServiceDeps) {
       requireCloudServer(models, name);
       await runCommand({ type: 'StopOrdering', server: cloudKey(name) }, actor);
     },
-    /** Also forgets the issued certificate, which would otherwise be installed again. A step of another request. */
+    /** Ends the order and forgets the issued certificate, which would otherwise be installed again. A step of the caller's request. */
     discard: (name: string, actor: Actor): Promise<void> =>
       runCommand({ type: 'Remove', server: cloudKey(name) }, { ...actor, ...metaForStep(actor, 'acme') }),
   };

@@ -152,7 +152,7 @@ export function createCloudTests(deps: ServiceDeps, queryGateways: QueryGateways
       return { ...failure, hint: findReplyHint(failure.answer) };
     },
     /** Whether a message from this tenant has arrived. The pipeline records the first one. */
-    checkArrival: async ({ name }: { name: string }, _by: Actor): Promise<boolean> =>
+    checkArrival: async ({ name }: { name: string }, _actor: Actor): Promise<boolean> =>
       requireCloudServer(models, name).passed.arrival !== undefined,
   };
 }

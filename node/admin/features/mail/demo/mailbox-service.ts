@@ -227,7 +227,7 @@ function listPdfPasswords(
     );
 }
 
-/** Only the first PDF with a password causes a notification that has it. */
+/** The sender is notified of a password only with the first PDF that uses it, so later PDFs fall back to an earlier notification. */
 function findPdfPassword(
   message: StoredMessage,
   messages: readonly StoredMessage[],

@@ -4,7 +4,7 @@ import { hash } from 'node:crypto';
 
 /** Exchange's limit is 150 MB. */
 export const MESSAGE_BYTES_MAX = 200 * 1024 * 1024;
-/** Their digests fit in one request. */
+/** Messages per job. The digests of this many fit in one request. */
 export const MESSAGES_MAX = 250_000;
 export const DIGEST_BYTES = 32;
 /** One request carries at most this much, and at most this many messages. */

@@ -25,7 +25,7 @@ import { type ArchiveClient, decryptInChunks } from '#node/mail/protect/port/arc
 import { DIGEST_BYTES, inputDigest, MESSAGE_BYTES_MAX, messageDigest } from './archive-limits.ts';
 
 const IDLE_TIMEOUT_MS = HOUR_MS;
-/** A response ends with the message that exceeds this. */
+/** A soft limit: the message that takes a response beyond it is the last in that response. */
 const RESPONSE_BYTES_MAX = 32 * 1024 * 1024;
 /** Long enough for a process to restart, which must not cost the job its approval. */
 const RETRIES_MAX = 30;

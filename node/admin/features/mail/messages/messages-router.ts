@@ -38,7 +38,7 @@ export async function listMessages(
   traces: Pick<ClusterTraces, 'search'>,
   { order = '-atMs', limit, ...query }: ListRequest,
 ): Promise<MessagePage> {
-  // Set only where they matter, because gateways running an earlier version do not respond to them.
+  // These two fields are set only when needed, because gateways running an earlier version do not respond to a search that has them.
   const request: Omit<TraceSearch, 'limit'> = {
     ...query,
     ...(order === 'atMs' && { isOldestFirst: true }),

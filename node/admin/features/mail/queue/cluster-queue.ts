@@ -51,7 +51,7 @@ import type {
 } from './queue-types.ts';
 import { mergeQueueLists } from './queued-messages.ts';
 
-const LEGACY_ROWS_MAX = 500;
+const LEGACY_ROWS_MAX = 500; // The most that a gateway running an earlier version lists.
 const PREVIEW_TIMEOUT_MS = 90_000; // Includes decrypting the message and reading its attachments.
 const ACTION_CONCURRENCY = 25; // Each waits about half a second for its outcome.
 

@@ -31,11 +31,11 @@ export interface MergedHolds {
 }
 
 export function createMergedHolds(queue: Pick<LocalQueue, 'list' | 'applyHolds'>): MergedHolds {
-  /** A command for `send` is durable, so it is given only once. */
+  /** The parts for which `send` has been given a hold command. Such a command is durable, so it is given only once. */
   const commandedIds = new Set<string>();
   /** The messages that have been on hold as a whole. A later part comes from an operator's release or bounce. */
   const finishedIds = new Set<string>();
-  /** Each part is put on hold only once, because the record of its release may be late or missing. */
+  /** The parts that have been seen on hold. Each is put on hold only once, because the record of its release may be late or missing. */
   const confirmedIds = new Set<string>();
   let onHoldIds: string[] = [];
 
@@ -103,7 +103,7 @@ export function watchMissedHolds({ trace }: Pick<Layout, 'trace'>): (merge: Merg
   };
 }
 
-/** The function tells whether the merge would have prevented a delivery. */
+/** Returns a predicate: whether the merge would have prevented a delivery. */
 function createMissedHoldTest(merge: Merge): (delivery: SendRecord) => boolean {
   const findChanges = indexChanges(merge.holdChanges);
   const isAffected = createSelector(merge);
@@ -124,7 +124,7 @@ const parseSendRecords = (lines: readonly string[]): SendRecord[] =>
 
 const isOnHold = ({ nextAttemptMs }: QueuedRow): boolean => nextAttemptMs === null;
 
-/** The function tells whether the merge puts a message on hold. */
+/** Returns a predicate: whether the merge puts a message on hold. */
 function createSelector({ holdChanges, laterReleases }: Merge): (message: Message) => boolean {
   const findChanges = indexChanges(holdChanges);
   const findReleases = indexChanges(laterReleases);
@@ -142,7 +142,7 @@ const namesPart = (part: string, { queueId, spoolId }: Message): boolean =>
 const releasesOtherPart = (change: HoldChange, message: Message): boolean =>
   change.effect === 'release' && 'part' in change && !namesPart(change.part, message);
 
-/** The function returns the changes that concern a message, in order. */
+/** Returns a lookup of the changes that concern a message, in their original order. */
 function indexChanges(changes: readonly HoldChange[]): (message: Message) => HoldChange[] {
   const bySpoolId = Map.groupBy(changes.entries(), ([, change]) =>
     'part' in change ? toSpoolId(change.part) : null,

@@ -20,7 +20,7 @@ import { createMergedHolds, type MergedHolds, watchMissedHolds } from './merged-
 
 const POLL_MS = 2 * SECOND_MS;
 const FOLLOW_UP_MS = 5 * MINUTE_MS; // Outlasts a delivery or a handover that was in progress at the merge.
-const LATE_POLL_MS = MINUTE_MS; // After that. Each run lists the whole queue.
+const LATE_POLL_MS = MINUTE_MS; // Applies after FOLLOW_UP_MS, because each run lists the whole queue.
 const LISTED_MAX = 10;
 
 interface ConflictDeps extends Pick<ServiceDeps, 'layout' | 'ledger' | 'models' | 'settings' | 'nowMs'> {
@@ -138,7 +138,7 @@ function wasDelivered({ decided, sent }: MessageRecords, { deleted, bounced }: O
   const copies = (decided?.recipients ?? []).flatMap(({ recipient, copies: all }) =>
     all.filter(({ deliverTo }) => removed.has(recipient) || removed.has(deliverTo)),
   );
-  // A record without recipients is about all of the copy's.
+  // A record without recipients applies to all recipients of the copy.
   return sent.some(
     ({ event, queueId, recipients }) =>
       event === 'delivered' &&

@@ -1,4 +1,4 @@
-/** Procedures for queued and quarantined messages. `held` means quarantined. The names of actions are released spellings. */
+/** Procedures for queued and quarantined messages. `held` means quarantined. Actions keep the names under which the API was released. */
 
 import { z } from 'zod';
 import { canonicalDomain } from '#domain/formats/address/address.ts';

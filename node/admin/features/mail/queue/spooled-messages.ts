@@ -29,7 +29,7 @@ const UNKNOWN_ENVELOPE: SpooledEnvelope = { sender: '?', recipients: [], mayBoun
 
 export interface SpooledEntry extends ListedMessage {
   readonly mayBounce: boolean;
-  /** Set for a stopped message. */
+  /** Set for a message on hold, which is kept in the quarantine. */
   readonly holdId?: string;
 }
 

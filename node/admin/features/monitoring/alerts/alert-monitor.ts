@@ -61,6 +61,7 @@ export function createAlertMonitor(deps: MonitorDeps) {
   const state = createAlertState(file.read());
   const senders = createAlertSenders(deps);
   const { health, recordAttempt } = createHealthTracker(deps);
+  /** Channels whose last failure concerned an incident. Their next alert is sent without waiting for the retry delay. */
   const failedOnIncident = new WeakSet<AlertChannel>();
 
   async function attempt(channel: AlertChannel, messages: readonly AlertMessage[]): Promise<string | null> {

@@ -68,7 +68,7 @@ const problemIf = (condition: boolean, code: string): ChecklistProblem | null =>
 const problemWith = (names: readonly string[], code: string): ChecklistProblem | null =>
   names.length > 0 ? { code, names: [...new Set(names)].sort() } : null;
 
-/** These are listed under `configuration`, but links are not public either while they last. */
+/** These findings are listed under `configuration`, but they also keep `public-links` from being done. */
 const DEAD_LINK_CODES = ['webmail-no-server', 'webmail-no-url', 'link-loopback', 'link-not-served'];
 
 function listExampleNames({ models }: ChecklistFacts): string[] {
@@ -100,9 +100,9 @@ export function checklistProblems(
     names.filter((node) => matches(getBackupStatus({ models, settings: { ...settings, node } }, nowMs)));
   const failed = filterGatewaysByBackup((status) => status.failed !== null);
   // A backup to an earlier target says nothing about the current one.
-  const redirectedAt = models.backups.planState?.destinationChangedAt ?? 0;
+  const destinationChangedAt = models.backups.planState?.destinationChangedAt ?? 0;
   const notBackedUp = filterGatewaysByBackup(
-    ({ lastTested, isOld: isStale }) => !lastTested || lastTested.begunAt < redirectedAt || isStale,
+    ({ lastTested, isOld: isStale }) => !lastTested || lastTested.begunAt < destinationChangedAt || isStale,
   );
   const notDrilled = names.filter((name) => !drill?.gateways.includes(name));
   const failedRoutes = gateways.flatMap(({ name, facts }) =>

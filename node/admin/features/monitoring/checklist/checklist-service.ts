@@ -105,7 +105,7 @@ export function createGoLiveChecklist(deps: ChecklistDeps) {
         findings,
       });
       const { dismissed } = models.goLive;
-      // The setup names almost every CA, so that item is listed only while it is not done.
+      // The setup almost always gives the CA a proper name, so `ca-name` is listed only while it is not done.
       return CHECKLIST_ITEMS.filter((item) => item !== 'ca-name' || problems[item]).map((item) => {
         const problem = problems[item];
         if (!problem) return { item, state: 'done', problem };

@@ -137,7 +137,7 @@ function gatherFacts(deps: Deps, planned: PlannedConfiguration): ConfigurationFa
   };
 }
 
-/** Where no domain has a route to another host, the default route is how mail gets inside. */
+/** The domains without a route of their own. Empty if none is routed to another host than the default, which then serves them all. */
 function unroutedDomains(models: ReadModels, { send }: Settings, domains: readonly string[]): string[] {
   const findRow = createRowFinder(send.routes);
   const defaultHost = send.routes.find(({ domain, name }) => domain === '*' && name === undefined)?.host;

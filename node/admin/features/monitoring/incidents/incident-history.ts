@@ -47,15 +47,15 @@ export function addIncident(
   const pending = channels
     .filter(({ least }) => !isSilent && (least === 'amber' || alert.severity === 'red'))
     .map(({ name }) => name);
-  const held = earlier.find((item) => item.sender === sender && (item.dueAtMs ?? 0) > nowMs);
-  if (held && !isSilent) {
-    const repeats = Number(held.alarm.facts.repeats ?? 1) + Number(alert.facts.repeats ?? 1);
-    const severity = held.alarm.severity === 'red' ? 'red' : alert.severity;
-    held.alarm = createAlert(severity, alert.code as AlertCode, { ...alert.facts, repeats });
-    held.endedAtMs = endedAtMs;
-    held.crashIds = [...held.crashIds, ...crashIds].slice(-CRASH_IDS_MAX);
-    held.pending = [...new Set([...held.pending, ...pending])];
-    held.revision += 1;
+  const delayed = earlier.find((item) => item.sender === sender && (item.dueAtMs ?? 0) > nowMs);
+  if (delayed && !isSilent) {
+    const repeats = Number(delayed.alarm.facts.repeats ?? 1) + Number(alert.facts.repeats ?? 1);
+    const severity = delayed.alarm.severity === 'red' ? 'red' : alert.severity;
+    delayed.alarm = createAlert(severity, alert.code as AlertCode, { ...alert.facts, repeats });
+    delayed.endedAtMs = endedAtMs;
+    delayed.crashIds = [...delayed.crashIds, ...crashIds].slice(-CRASH_IDS_MAX);
+    delayed.pending = [...new Set([...delayed.pending, ...pending])];
+    delayed.revision += 1;
     return;
   }
   const sentTimes = earlier.flatMap(({ dueAtMs }) => dueAtMs ?? []).filter((atMs) => atMs > nowMs - DAY_MS);

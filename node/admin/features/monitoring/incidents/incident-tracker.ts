@@ -71,7 +71,7 @@ export function createIncidentTracker(deps: TrackerDeps) {
   let saved = JSON.stringify(state);
   let isSaveFailing = false;
   let hasSampled = false;
-  /** Another gateway may have sent this one's incidents while it was away. */
+  /** Nothing is sent before the first review, because another gateway may have sent this one's incidents while it was away. */
   let hasReviewed = false;
 
   /** A failure is not fatal: incidents must be reported with a full disk too. */

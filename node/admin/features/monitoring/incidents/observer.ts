@@ -63,7 +63,7 @@ const CONDITION_KINDS: readonly ObservationKind[] = [
 ];
 
 export function createObserver(gateway: string, state: ObserverState) {
-  /** When each condition was first seen that has not lasted long enough yet. */
+  /** For each condition that has not yet lasted OUTAGE_MS_MIN: when it was first seen. */
   let firstSeen = new Map<string, number>();
 
   function add(fields: Pick<Observation, 'kind' | 'sinceMs' | 'untilMs'> & Partial<Observation>): void {

@@ -40,7 +40,7 @@ export interface ReportEntry {
 /** `address` is a digest, and `atMs` the time at which the copy was queued. */
 type OutgoingCopy = Omit<ReportEntry, 'month' | 'direction'> & { readonly address: string };
 
-/** Null for a copy that was bounced, deleted or passed on to another method. */
+/** When a copy left the gateway. Null for one that was bounced, deleted or passed on to another method. */
 type Departure = (Pick<ReportEntry, 'atMs' | 'month'> & { readonly hasTls: boolean }) | null;
 
 /** Unencrypted mail has the method `tlsUnknown`, which `toReportEntries` resolves. */

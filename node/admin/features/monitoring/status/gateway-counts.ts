@@ -1,4 +1,4 @@
-/** What the other gateways have of the things that each gateway keeps for itself, in numbers. */
+/** Counts from the other gateways for data that each gateway keeps locally, such as alerts and TLS results. */
 import { z } from 'zod';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import { definePeerRequest, sendRequest } from '#node/cluster/requests/gateway-requests.ts';

@@ -13,7 +13,7 @@ const COUNTERS: Readonly<Record<CountsRequest['topic'], Counter>> = {
   async status(services) {
     const status = await services.status.status({ skipPortProbes: true });
     const { spool, queue } = status;
-    // The gateway that asks shows the cluster's alerts itself.
+    // The requesting gateway shows the cluster's alerts itself.
     const alerts = allAlerts(status, Date.now()).filter(({ of, isEcho }) => of === 'gateway' && !isEcho);
     return {
       processing: spool.waiting,
@@ -24,7 +24,7 @@ const COUNTERS: Readonly<Record<CountsRequest['topic'], Counter>> = {
     };
   },
   async alerts(services) {
-    // The gateway that asks lists the cluster's incidents itself.
+    // The requesting gateway lists the cluster's incidents itself.
     const history = (await services.alerts.history()).filter(({ isIncident }) => !isIncident);
     return { raised: history.length, active: history.filter(({ endedAtMs }) => endedAtMs === null).length };
   },

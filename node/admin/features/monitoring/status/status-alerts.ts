@@ -190,7 +190,7 @@ function duplicateDeliveryAlerts({ copies }: GatewayStatus): Alert[] {
     : [{ ...createAlert('amber', 'possible-doubles', facts), of: 'gateway' }];
 }
 
-/** Senders get 452. */
+/** While this is true, senders get SMTP reply 452. */
 const isSpoolFull = ({ spool }: GatewayStatus): boolean => spool.freeBytes < spool.freeBytesMin;
 
 /** Whether the gateway accepts and processes mail, for load balancers. It does so without a quorum too, using the last known policy. */

@@ -29,7 +29,7 @@ export const statusRouter = router({
     supportsPastView: false,
     discloses: 'nothing',
   }).query(({ ctx }) => loadMenuCounters(ctx)),
-  /** What the other gateways have of a topic that each gateway keeps for itself. */
+  /** The other gateways' counts for a topic whose data each gateway keeps locally. */
   otherGateways: queryProcedure({
     access: 'signed-in',
     scope: 'gateway',

@@ -249,7 +249,7 @@ export function pdfService(deps: OfflineActionDeps & OfflineViewDeps) {
   };
 }
 
-/** For a pair that was not found. Throws if no sender was given, and the recipient's passwords each belong to one. */
+/** For a pair that was not found. Throws if the sender is `*` although the recipient has passwords for specific senders. */
 function rejectMissingSender(view: PairsView, { sender, recipient }: PairAddresses): void {
   if (
     isAnySender(sender) &&

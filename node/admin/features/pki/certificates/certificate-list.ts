@@ -140,13 +140,13 @@ function buildMatcher(search: string): Matcher {
   if (search === '') return () => true;
   const pattern = new RegExp(search.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'), 'i');
   const isHex = /^[0-9a-f]+$/i.test(search);
-  const isMatchByIssuer = new Map<string, boolean>();
+  const issuerMatches = new Map<string, boolean>();
   return (name, addresses, fingerprint, issuer) => {
     if (pattern.test(name) || addresses.some((address) => pattern.test(address))) return true;
     if (isHex && pattern.test(fingerprint)) return true;
     if (issuer === undefined) return false;
-    const isIssuerMatch = isMatchByIssuer.get(issuer) ?? pattern.test(issuer);
-    isMatchByIssuer.set(issuer, isIssuerMatch);
+    const isIssuerMatch = issuerMatches.get(issuer) ?? pattern.test(issuer);
+    issuerMatches.set(issuer, isIssuerMatch);
     return isIssuerMatch;
   };
 }
