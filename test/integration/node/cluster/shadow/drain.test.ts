@@ -50,7 +50,7 @@ async function quarantine(gateway: FakeGateway, id: string): Promise<void> {
 
 const queueIdFor = (id: string): string => buildQueueId(id, 0, ['x@example.com']);
 
-/** `send` has tried it once. */
+/** Writes the queue state that `send` leaves after one delivery attempt. */
 function writeQueueState({ layout }: FakeGateway, id: string, isOnHold: boolean): void {
   mkdirSync(layout.queueState, { recursive: true });
   const state = {
@@ -64,13 +64,13 @@ function writeQueueState({ layout }: FakeGateway, id: string, isOnHold: boolean)
   appendFileSync(journalPath(layout), `${JSON.stringify(state)}\n`);
 }
 
-const state = (of: string): Promise<DrainState> =>
-  cluster.request('b', of, 'GET', '/drain') as Promise<DrainState>;
+const state = (node: string): Promise<DrainState> =>
+  cluster.request('b', node, 'GET', '/drain') as Promise<DrainState>;
 
-async function waitForDrainState(of: string, condition: (now: DrainState) => boolean): Promise<void> {
+async function waitForDrainState(node: string, condition: (now: DrainState) => boolean): Promise<void> {
   let last: DrainState | null = null;
   const isConditionMet = async (): Promise<boolean> => {
-    last = await state(of);
+    last = await state(node);
     return condition(last);
   };
   await until(isConditionMet, WITHIN_MS, () => JSON.stringify(last));
@@ -196,9 +196,9 @@ describe('a draining gateway', () => {
     await cluster.at('a').accept(id, Buffer.from('sealed'));
     cluster.depart('a');
     await cluster.end('a', { keepsLease: true });
-    const again = await cluster.start('a');
-    assert.equal(isAccepting(again), false);
-    await quarantine(again, id);
+    const restarted = await cluster.start('a');
+    assert.equal(isAccepting(restarted), false);
+    await quarantine(restarted, id);
     await waitForDrainState('a', ({ draining, left }) => draining && left === 0);
     assert.deepEqual(cluster.at('b').names(cluster.at('b').layout.spoolReady), [sgf(id)]);
   });
@@ -236,7 +236,7 @@ describe('a draining gateway', () => {
     const ids = [newMessageId('a'), newMessageId('a'), newMessageId('a')] as const;
     const [waits, stopped, requested] = ids;
     const { spoolReady, spoolRetained, queueReady, queueCommands, shadow } = a.layout;
-    // A drain puts a message on hold only if it can be handed over, which takes its original.
+    // A drain puts a message on hold only if it can be handed over, which requires its original.
     for (const id of [waits, requested]) {
       await a.accept(id, Buffer.from('sealed'));
       renameSync(join(spoolReady, sgf(id)), join(spoolRetained, sgf(id)));

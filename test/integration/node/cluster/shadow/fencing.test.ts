@@ -15,7 +15,7 @@ const { SEALGATE_SEED, SEALGATE_SEEDS = '100' } = process.env;
 const [first, last] = SEALGATE_SEED ? [SEALGATE_SEED, SEALGATE_SEED] : ['1', SEALGATE_SEEDS];
 const CONTROL_SEEDS = '60';
 
-async function worlds(
+async function runSimulations(
   from: string,
   to: string,
   controls?: Controls,
@@ -29,12 +29,12 @@ async function worlds(
 }
 
 async function findsViolation(controls: Controls): Promise<boolean> {
-  return (await worlds('1', CONTROL_SEEDS, controls)).some(({ violations }) => violations.length > 0);
+  return (await runSimulations('1', CONTROL_SEEDS, controls)).some(({ violations }) => violations.length > 0);
 }
 
 describe('messages on gateways that are partitioned, paused and restarted', () => {
   it(`are never delivered by their former owner, and never lost (seeds ${first} to ${last})`, async () => {
-    const outcomes = await worlds(first, last);
+    const outcomes = await runSimulations(first, last);
     for (const { seed, violations, lost } of outcomes) {
       assert.deepEqual(violations, [], `SEALGATE_SEED=${seed}`);
       assert.deepEqual(lost, [], `SEALGATE_SEED=${seed}`);
@@ -61,7 +61,7 @@ describe('messages on gateways that are partitioned, paused and restarted', () =
 
 describe('messages on a pair without a witness', () => {
   it(`are never lost, and delivered by their former owner only while the two are apart (seeds ${first} to ${last})`, async () => {
-    const outcomes = await worlds(first, last, { pair: true });
+    const outcomes = await runSimulations(first, last, { pair: true });
     for (const { seed, violations, lost } of outcomes) {
       assert.deepEqual(violations, [], `SEALGATE_SEED=${seed}`);
       assert.deepEqual(lost, [], `SEALGATE_SEED=${seed}`);
@@ -77,8 +77,8 @@ describe('messages on a pair without a witness', () => {
     assert.ok(await findsViolation({ pair: true, blindToStandby: true }));
   });
 
-  it('are lost if the voter takes a message that it gave up for finished, and the check notices', async () => {
-    const outcomes = await worlds('1', CONTROL_SEEDS, { pair: true, forgetsDropped: true });
+  it('are lost if the voter mistakes a message that it gave up for a finished one, and the check notices', async () => {
+    const outcomes = await runSimulations('1', CONTROL_SEEDS, { pair: true, forgetsDropped: true });
     assert.ok(outcomes.some(({ lost }) => lost.length > 0));
   });
 });

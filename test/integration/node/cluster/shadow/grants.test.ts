@@ -22,11 +22,11 @@ const listOwners = (id: string): string[] =>
     .filter(({ layout, names }) => names(layout.spoolReady).includes(`${id}.sgf`))
     .map(({ node }) => node);
 
-/** The responses of `c`, which has owned the spool of `a` since epoch 2. */
+/** The copy routes of gateway `c`, which has owned the spool of `a` since epoch 2. */
 function claimant(t: TestContext): {
   readonly store: CopyStore;
   readonly notes: OwnerJournal;
-  call(from: string, what: string, question: object): Promise<unknown>;
+  call(from: string, what: string, request: object): Promise<unknown>;
 } {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-grants-'));
   const store = new CopyStore(folder, 0);
@@ -46,18 +46,18 @@ function claimant(t: TestContext): {
   return {
     store,
     notes,
-    async call(from, what, question) {
-      const body = Readable.from([Buffer.from(JSON.stringify(question))]);
-      const answer = await post.handle({
+    async call(from, what, request) {
+      const body = Readable.from([Buffer.from(JSON.stringify(request))]);
+      const response = await post.handle({
         from,
         path: what.split('/'),
         query: new URLSearchParams(),
         headers: {},
         body,
       });
-      return answer.body
-        ? JSON.parse(Buffer.from(answer.body as Uint8Array).toString('utf8'))
-        : answer.status;
+      return response.body
+        ? JSON.parse(Buffer.from(response.body as Uint8Array).toString('utf8'))
+        : response.status;
     },
   };
 }
@@ -101,7 +101,7 @@ describe('a message that was granted to its holder', () => {
     cluster = await FakeCluster.of(['a', 'b', 'c']);
     const a = cluster.at('a');
     const ids: string[] = [];
-    // One copy on each.
+    // One message is copied to `b`, and the other to `c`.
     for (const [holder, other] of [
       ['b', 'c'],
       ['c', 'b'],

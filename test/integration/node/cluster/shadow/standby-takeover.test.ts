@@ -41,13 +41,13 @@ async function voterReturns(world: WaitingWorld): Promise<void> {
   world.cluster.rejoin('b');
 }
 
-function cutLine({ cluster }: WaitingWorld): void {
+function cutLink({ cluster }: WaitingWorld): void {
   cluster.cutLink('a', 'b');
   cluster.lapse('b');
   cluster.cutOff('b');
 }
 
-function healLine({ cluster }: WaitingWorld): void {
+function healLink({ cluster }: WaitingWorld): void {
   cluster.mendLink('a', 'b');
   cluster.rejoin('b');
 }
@@ -76,7 +76,7 @@ async function finish(
 }
 
 describe('the standby of a pair', { concurrency: true }, () => {
-  it('takes over after the stated time, also across its own restart, and the voter learns of it first', async (t) => {
+  it('takes over after the stated time, also across its own restart, and the returning voter delivers nothing until it knows what was taken', async (t) => {
     const world = await createPair(t, AFTER_MS);
     const quarantined = await world.accept('a', QUARANTINED);
     const later = await world.accept('a', LATER);
@@ -97,7 +97,7 @@ describe('the standby of a pair', { concurrency: true }, () => {
     world.cluster.cutLink('a', 'b');
     await world.start('a');
     assert.deepEqual(await world.cluster.at('a').verdicts(later, sent), ['wait', 'wait']);
-    healLine(world);
+    healLink(world);
     await world.check('the voter returns');
     assert.equal(world.ownerOf(quarantined).node, 'b');
     assert.equal(world.ownerOf(later).node, 'b');
@@ -141,7 +141,7 @@ describe('the standby of a pair', { concurrency: true }, () => {
     const stopped = await world.accept('a', LATER);
     const twice = await world.accept('a', LATER);
     const ofStandby = await world.accept('b', QUARANTINED, LATER);
-    cutLine(world);
+    cutLink(world);
     await untilOn(world, 'b', [untouched, deleted, partly, stopped, twice]);
     await untilOn(world, 'a', [ofStandby]);
     const { layout } = world.cluster.at('a');
@@ -160,7 +160,7 @@ describe('the standby of a pair', { concurrency: true }, () => {
       async () => (await world.cluster.at('a').verdicts(untouched))[0] === 'proceed',
       'fenced',
     );
-    healLine(world);
+    healLink(world);
     await world.check('heal');
     const owners = [untouched, partly, stopped, ofStandby].map((id) => world.ownerOf(id).node);
     assert.deepEqual(owners, ['b', 'a', 'a', 'a']);
@@ -194,7 +194,7 @@ describe('the standby of a pair', { concurrency: true }, () => {
         'other duplicates',
       );
     await deliver('a', early); // The cut is not noticed yet.
-    cutLine(world);
+    cutLink(world);
     await untilOn(world, 'b', [early, split]);
     await untilOn(world, 'a', [ofStandby, late]);
     for (const id of [early, split, ofStandby, late]) await deliver('b', id);
@@ -203,7 +203,7 @@ describe('the standby of a pair', { concurrency: true }, () => {
     assert.deepEqual(getStandbyCounts(world).duplicates, { confirmed: 0, ids: [ofStandby, late] });
     await world.stop('b');
     await world.start('b');
-    healLine(world);
+    healLink(world);
     await waitUntilBothList(early, ofStandby);
     await deliver('a', late);
     await waitUntilBothList(early, ofStandby, late);
@@ -217,21 +217,21 @@ describe('the standby of a pair', { concurrency: true }, () => {
     await finish(world, 'a', sent, 0, LATER);
     world.waiting.delete(sent);
     await world.until(() => getStandbyCounts(world).held === 1, 'not discarded');
-    cutLine(world);
-    const since = newSpoolId('a', 1, Date.now());
-    assert.equal(await cluster.at('a').accept(since, Buffer.from(LATER)), false);
-    world.waiting.add(since);
+    cutLink(world);
+    const duringCut = newSpoolId('a', 1, Date.now());
+    assert.equal(await cluster.at('a').accept(duringCut, Buffer.from(LATER)), false);
+    world.waiting.add(duringCut);
     await untilOn(world, 'b', [waiting]);
-    healLine(world);
+    healLink(world);
     await world.check('heal');
-    assert.equal(world.ownerOf(since).node, 'a');
+    assert.equal(world.ownerOf(duringCut).node, 'a');
     assert.equal(getStandbyCounts(world).adopted, 1);
   });
 
   it('keeps the messages that it accepted during a cut, although their copies arrive before its new lease', async (t) => {
     const world = await createPair(t, AFTER_MS);
     const { cluster } = world;
-    cutLine(world);
+    cutLink(world);
     const id = newSpoolId('b', 1, Date.now());
     assert.equal(await cluster.at('b').accept(id, Buffer.from(LATER)), false);
     world.waiting.add(id);
@@ -241,7 +241,7 @@ describe('the standby of a pair', { concurrency: true }, () => {
     await world.until(() => getStandbyCounts(world).mirrored === 1, 'not copied');
     cluster.tellAll();
     assert.deepEqual(cluster.spoolOf('b'), { epoch: 1, owner: 'b' });
-    healLine(world);
+    healLink(world);
     await world.check('heal');
     assert.equal(world.ownerOf(id).node, 'b');
     assert.equal(cluster.at('a').shadow.counts().adopted, 0);

@@ -149,7 +149,7 @@ describe('what an operator has deleted', { concurrency: true }, () => {
     assert.deepEqual(quarantinedRecipients(world, id), [QUARANTINED_TOO]);
   });
 
-  it('or bounced is learnt from the event log if the holder was not notified', async (t) => {
+  it('is learnt from the event log, as are bounces, if the holder of the copy was not notified', async (t) => {
     const cluster = await FakeCluster.of(['a', 'b']);
     t.after(() => cluster.remove());
     const id = newSpoolId('a', 1, Date.now());
@@ -196,7 +196,7 @@ describe('a gateway that is restored from a backup', { concurrency: true }, () =
     await world.accept('a', LATER);
   });
 
-  it('loses none if its epoch has advanced either', async (t) => {
+  it('also loses no message if its epoch has advanced since the backup', async (t) => {
     const world = await createWorld(t, 'a', 'b');
     const restore = await world.backUp('a');
     const id = await world.accept('a', QUARANTINED);

@@ -61,12 +61,12 @@ for (const command of COMMANDS)
     if (!command.includes('--check=none'))
       it('is never unpacked to other bytes if one bit is changed', async () => {
         const packed = pack(command, sample);
-        for (let at = SIGNATURE_BYTES; at < packed.length; at += 1) {
+        for (let offset = SIGNATURE_BYTES; offset < packed.length; offset += 1) {
           const { content, causes } = await unpack(
-            Buffer.from(packed).fill(packed[at]! ^ 1, at, at + 1),
+            Buffer.from(packed).fill(packed[offset]! ^ 1, offset, offset + 1),
             1000,
           );
-          assert.ok(causes.length > 0 || content.equals(sample), `byte ${at}`);
+          assert.ok(causes.length > 0 || content.equals(sample), `byte ${offset}`);
         }
       });
   });

@@ -91,8 +91,8 @@ describe(`a mutated archive, seed ${SEED}`, () => {
   it('in tar is reported if a header is damaged, or if text follows the end of a file', async () => {
     const file = archive('files.tar', 'tar', '--format=ustar', '-cf');
     const textEnd = file.indexOf(MARKER) + MARKER.length + 1;
-    for (const at of [0, textEnd]) {
-      const { causes } = await readWithinLimits(Buffer.from(file).fill('x', at, at + 1));
+    for (const offset of [0, textEnd]) {
+      const { causes } = await readWithinLimits(Buffer.from(file).fill('x', offset, offset + 1));
       assert.deepEqual(causes, ['damaged']);
     }
   });
@@ -111,6 +111,7 @@ describe(`a mutated archive, seed ${SEED}`, () => {
     const corpus = [sevenZip('-mhc=off'), sevenZip('-mhc=off', '-m0=LZMA', '-ms=off')];
     await assertIntact(corpus);
     async function feed(input: Buffer): Promise<void> {
+      // The start header is 32 bytes long, with the offset of the main header at 12 and its CRC at 28.
       if (input.length >= 32) input.writeUInt32LE(crc32(input.subarray(32 + input.readUInt32LE(12))), 28);
       await readWithinLimits(input);
     }

@@ -102,7 +102,7 @@ describe('from LibreOffice', () => {
       assert.deepEqual(await readCauses(fixture(`scan.${extension}`)), ['no-text'], extension);
   });
 
-  it('never takes half a file for a whole one', async () => {
+  it('reports the first half of a file as damaged', async () => {
     for (const name of [
       'letter.odt',
       'letter.fodt',
@@ -218,7 +218,7 @@ describe('PDF', () => {
 });
 
 describe('RTF', () => {
-  const font = (words: string): string => `{\\fonttbl{\\f0${words} Name;}}\\f0`;
+  const font = (controlWords: string): string => `{\\fonttbl{\\f0${controlWords} Name;}}\\f0`;
   for (const declaration of ['\\ansicpg850', '\\pc', '\\pca', font('\\fcharset255'), font('\\cpg852')])
     it(`reports text that it cannot decode after ${declaration}`, async () => {
       await assertReads(Buffer.from(`{\\rtf1${declaration} f\\'81r Anna}`), ['Anna'], ['unsupported']);

@@ -70,7 +70,7 @@ describe('the document reader', () => {
     assert.deepEqual(await findings(withFiles(file('letter', pdf)), read), ['attachments 1']);
   });
 
-  it('matches long texts in their own place', async () => {
+  it('matches a long body in a document process, and reports it as the body', async () => {
     const message = text(`${'Nothing to see here.\r\n'.repeat(60_000)}PAT-0000001`);
     let calls = 0;
     const found = await findings(message, (request) => {
@@ -234,7 +234,7 @@ describe('a document process', () => {
     assert.deepEqual((await read(request('pid'))).unreadable, []);
   });
 
-  it('cannot return text in the place of counts', async (t) => {
+  it('cannot return text instead of counts', async (t) => {
     assert.deepEqual(await findings(withFiles(file('a.pdf', '%PDF-smuggle')), startProcesses(t).read), [
       'attachments damaged',
     ]);
@@ -276,13 +276,13 @@ describe('a document process', () => {
     await assert.rejects(read(request('kill')), isDeferred);
   });
 
-  it('does not count the time without a processor', async (t) => {
+  it('counts only processor time towards the time limit', async (t) => {
     const { unreadable, cpuTimeMs } = await startProcesses(t).read(request('sleep 600', { timeoutMs: 500 }));
     assert.deepEqual(unreadable, []);
     assert.ok(cpuTimeMs < 500);
   });
 
-  it('keeps a process free of the searches for drafts', async (t) => {
+  it('refuses a second optional request, so that one process stays free for mail', async (t) => {
     const { read } = startProcesses(t);
     const first = read(request('pid', { isOptional: true }));
     await assert.rejects(read(request('pid', { isOptional: true })), /busy/);

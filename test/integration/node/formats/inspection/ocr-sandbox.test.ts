@@ -13,6 +13,7 @@ import type { Log } from '#node/platform/runtime/log.ts';
 
 const SHEET = { width: 1, height: 1, pixels: new Uint8Array(1) };
 const ALL_ATTEMPTS = ['read', 'list', 'write', 'create', 'chmod', 'truncate', 'connect', 'pair', 'proc'];
+// System call 444 is landlock_create_ruleset; with flag 1 it returns the ABI version.
 const HAS_LANDLOCK = spawnSync('perl', ['-e', 'exit(syscall(444, 0, 0, 1) < 1)']).status === 0;
 
 /** Returns a Perl script that prints the attempts that succeed, and the folder with their targets. */
@@ -93,7 +94,7 @@ it('turns OCR off if the program works in no sandbox, and says how to turn it on
   assert.match(log, /^warn - OCR is off: .* set protect\.ocr to its full path$/);
 });
 
-it('runs it without a sandbox if it is given by path, and warns', async (t) => {
+it('runs a program that works in no sandbox without one if it is given by path, and warns', async (t) => {
   const { reached, log } = await runStandIn(t, { needsOwnFiles: true });
   assert.deepEqual(reached, ALL_ATTEMPTS);
   assert.match(log, /^warn none starting OCR without a sandbox/);

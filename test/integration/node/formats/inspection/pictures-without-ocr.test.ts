@@ -76,8 +76,8 @@ describe('pictures without OCR', () => {
   it('finds white print on a transparent background', async () => {
     const { width, height, pixels } = ROWS;
     const rows = Buffer.alloc((1 + width * 2) * height);
-    for (const [at, shade] of pixels.entries())
-      rows.set([255, 255 - shade], Math.floor(at / width) + 1 + at * 2);
+    for (const [offset, shade] of pixels.entries())
+      rows.set([255, 255 - shade], Math.floor(offset / width) + 1 + offset * 2);
     await check(withInlinePicture(encodePng(width, height, 4, rows)), IN_BODY);
   });
 
@@ -140,13 +140,13 @@ describe('pictures without OCR', () => {
 
   it('reads a table that was pasted as a metafile', async () => {
     const record = Buffer.alloc(100);
-    for (const [at, value] of [
+    for (const [offset, value] of [
       [0, 84],
       [4, record.length],
       [44, 11],
       [48, 76],
     ] as const)
-      record.writeUInt32LE(value, at);
+      record.writeUInt32LE(value, offset);
     record.write('PAT-0000001', 76, 'utf16le');
     await check(await inWord(metafile(record), REPORT), ['attachments 1']);
   });

@@ -24,8 +24,8 @@ const HTML = 'text/html; charset=utf-8';
 const seed = fuzzSeed(2026);
 
 /** The failure message omits the text, which may be a megabyte long. */
-const assertContains = (text: string, words: RegExp) =>
-  assert.ok(words.test(text), `${words} is not in ${text.slice(-300)}`);
+const assertContains = (text: string, pattern: RegExp) =>
+  assert.ok(pattern.test(text), `${pattern} is not in ${text.slice(-300)}`);
 
 function renderAndInspect(mail: Buffer, draw = true): { text: string; attachments: string[]; pages: number } {
   return withPdf(renderPdf(mail), (disk) => {
@@ -150,7 +150,7 @@ describe('malformed images', () => {
       fc.nat(),
       (picture, edits, cut) => {
         const bytes = Buffer.from(picture.subarray(0, cut % 3 === 0 ? cut % picture.length : picture.length));
-        for (const [at, value] of edits) if (bytes.length > 0) bytes[at % bytes.length] = value;
+        for (const [offset, value] of edits) if (bytes.length > 0) bytes[offset % bytes.length] = value;
         readImage(bytes);
       },
     );
@@ -286,8 +286,8 @@ describe('mutated HTML', () => {
       fc.array(edit, { minLength: 1, maxLength: 25 }),
       (source, edits) => {
         let html = source;
-        for (const [at, length, bit] of edits) {
-          const start = at % (html.length + 1);
+        for (const [offset, length, bit] of edits) {
+          const start = offset % (html.length + 1);
           html = html.slice(0, start) + bit + html.slice(start + length);
         }
         withPdf(renderPdf(htmlMail('Mutated', html)), (disk) => {

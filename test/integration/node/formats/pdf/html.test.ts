@@ -28,11 +28,11 @@ function renderHtml(html: string): RenderedPdf {
 const fixture = (name: string): RenderedPdf => renderHtml(pdfFixture(name).toString());
 
 function inOrder(text: string, ...words: string[]): void {
-  let at = 0;
+  let offset = 0;
   for (const word of words) {
-    const found = text.indexOf(word, at);
-    assert.ok(found >= 0, `${word} is not behind ${at} in: ${text}`);
-    at = found + word.length;
+    const found = text.indexOf(word, offset);
+    assert.ok(found >= 0, `${word} is not behind ${offset} in: ${text}`);
+    offset = found + word.length;
   }
 }
 

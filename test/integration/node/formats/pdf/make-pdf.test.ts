@@ -175,12 +175,12 @@ describe('the PDF of a message', () => {
 
   it('has one link, the button, and no other active content', () => {
     withPdf(renderPdf(MAIL), (disk) => {
-      const clear = disk.decryptedSource();
-      assert.equal(clear.match(/\/S \/URI/g)?.length, 1);
-      assert.equal(clear.match(/\/Subtype \/Link/g)?.length, 1);
-      assert.ok(clear.includes('(https://reply.clinic.example/r/token-1)'));
+      const source = disk.decryptedSource();
+      assert.equal(source.match(/\/S \/URI/g)?.length, 1);
+      assert.equal(source.match(/\/Subtype \/Link/g)?.length, 1);
+      assert.ok(source.includes('(https://reply.clinic.example/r/token-1)'));
       assert.doesNotMatch(
-        clear,
+        source,
         /\/(?:JavaScript|JS|AcroForm|OpenAction|AA|Launch|SubmitForm|GoToR|RichMedia|XFA)\b/,
       );
     });
@@ -191,11 +191,11 @@ describe('the PDF of a message', () => {
   it('is tagged, has bookmarks, a title and its language', () => {
     const template = standardTemplate('Klinik am See', 'de');
     withPdf(renderPdf(MAIL, { template, language: 'de' }), (disk) => {
-      const clear = disk.decryptedSource();
-      assert.match(clear, /\/Marked true/);
-      assert.match(clear, /\/Lang \(de\)/);
-      assert.match(clear, /\/DisplayDocTitle true/);
-      assert.match(clear, /\/AFRelationship/);
+      const source = disk.decryptedSource();
+      assert.match(source, /\/Marked true/);
+      assert.match(source, /\/Lang \(de\)/);
+      assert.match(source, /\/DisplayDocTitle true/);
+      assert.match(source, /\/AFRelationship/);
       const info = disk.run('pdfinfo', [disk.path]).out;
       assert.match(info, /Title: +Your results, Kilimanjaro/);
       assert.match(info, /Tagged: +yes/);

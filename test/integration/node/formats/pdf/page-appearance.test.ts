@@ -86,8 +86,8 @@ function readBar(mail: Buffer): string {
     const [head, width] = /^P6\s+(\d+)\s+\d+\s+255\s/.exec(ppm.toString('latin1', 0, 40))!;
     const columns = Number(width);
     const red: [number, number][] = [];
-    for (let i = head.length, at = 0; i < ppm.length; i += 3, at += 1)
-      if (ppm[i]! > 200 && ppm[i + 1]! < 90) red.push([at % columns, Math.floor(at / columns)]);
+    for (let i = head.length, pixel = 0; i < ppm.length; i += 3, pixel += 1)
+      if (ppm[i]! > 200 && ppm[i + 1]! < 90) red.push([pixel % columns, Math.floor(pixel / columns)]);
     assert.ok(red.length > 100, 'the picture is on the page');
     const xs = red.map(([x]) => x).sort((a, b) => a - b);
     const ys = red.map(([, y]) => y).sort((a, b) => a - b);

@@ -91,17 +91,17 @@ describe('a message that Chromium prints', () => {
     });
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     try {
-      const there = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
-      const html = `<html><head><meta http-equiv="refresh" content="0;url=${there}"><base href="${there}">
-        <link rel="stylesheet" href="${there}a.css"><link rel="prefetch" href="${there}b">
-        <style>@import url(${there}c.css); body { background: url(${there}d.png) } @font-face { font-family: f; src: url(${there}e) }
+      const serverUrl = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+      const html = `<html><head><meta http-equiv="refresh" content="0;url=${serverUrl}"><base href="${serverUrl}">
+        <link rel="stylesheet" href="${serverUrl}a.css"><link rel="prefetch" href="${serverUrl}b">
+        <style>@import url(${serverUrl}c.css); body { background: url(${serverUrl}d.png) } @font-face { font-family: f; src: url(${serverUrl}e) }
         p { font-family: f; list-style-image: url(file:///etc/passwd) }</style></head>
         <body onload="document.body.textContent='acted'"><p>Before</p><script>document.write('acted')</script>
-        <iframe src="file:///etc/passwd"></iframe><object data="file:///etc/passwd"></object><embed src="${there}f">
-        <img src="${there}g.png"><img src="file:///etc/passwd" alt="file"><img srcset="${there}h.png 2x">
-        <svg><image href="${there}i.png" xlink:href="${there}j.png"/><use href="file:///etc/passwd#x"/><script>acted()</script></svg>
-        <video poster="${there}k"></video><form action="${there}"><input autofocus onfocus="acted()"></form>
-        <a href="javascript:acted()">press</a><p style="background:url(${there}l)">After</p></body></html>`;
+        <iframe src="file:///etc/passwd"></iframe><object data="file:///etc/passwd"></object><embed src="${serverUrl}f">
+        <img src="${serverUrl}g.png"><img src="file:///etc/passwd" alt="file"><img srcset="${serverUrl}h.png 2x">
+        <svg><image href="${serverUrl}i.png" xlink:href="${serverUrl}j.png"/><use href="file:///etc/passwd#x"/><script>acted()</script></svg>
+        <video poster="${serverUrl}k"></video><form action="${serverUrl}"><input autofocus onfocus="acted()"></form>
+        <a href="javascript:acted()">press</a><p style="background:url(${serverUrl}l)">After</p></body></html>`;
       const { pdf, why } = await printToPdf(textMail('Hostile', html, HTML));
       assert.equal(why, null);
       withPdf(pdf, (disk) => {

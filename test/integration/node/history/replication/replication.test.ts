@@ -53,7 +53,7 @@ const { signal } = new AbortController();
 type Gateway = Awaited<ReturnType<typeof start>>;
 
 let stage: RealParts;
-/** Their sites, by node id. */
+/** The site of each member, by node ID. */
 let members: Map<string, string>;
 let admitted: Set<string>;
 let running: Map<string, Gateway>;
@@ -270,7 +270,7 @@ function erase(name: string): void {
   });
 }
 
-it('keeps a copy at the other site, and hands it on until no original gateway is left', async () => {
+it('keeps a copy at the other site, and hands it over until no original gateway is left', async () => {
   const originals = [
     await start('a', { site: '1' }),
     await start('b', { site: '1' }),
@@ -468,7 +468,7 @@ it('does not wait for a handover to gateways that cannot hold a copy', async () 
   assert.equal(isHandedOver({ ...survey, gateways }, 0), true);
 });
 
-it('vouches for a copy only if it was up to date when its gateway went away', async () => {
+it('marks a copy as final only if it was up to date when its gateway went away', async () => {
   const a = await start('a');
   const c = await start('c');
   await c.poll();
@@ -486,7 +486,7 @@ it('vouches for a copy only if it was up to date when its gateway went away', as
   assert.deepEqual(await listFinal(returned), [false]);
 });
 
-it('hands on the traces that release 0.3.0 pushed, but not those of another cluster', async () => {
+it('hands over the traces that release 0.3.0 pushed, but not those of another cluster', async () => {
   const a = await start('a');
   const b = await start('b');
   admitted.add('old');

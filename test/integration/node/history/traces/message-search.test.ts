@@ -151,7 +151,7 @@ describe('the message search', () => {
     assert.equal((await searchAll({ search: '.all', limit: 1_000 })).length, 1_200);
   });
 
-  it('pages through both kinds in either order, each once', async () => {
+  it('pages through accepted and rejected mail in either order, and lists each entry once', async () => {
     const expected = Array.from({ length: 40 }, (_, n) => {
       const folder = n % 4 === 0 ? here : there;
       if (n % 3 === 0) send(folder, `m${n}`, { 'bob@p.example': 'clear' });

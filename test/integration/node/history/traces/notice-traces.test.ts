@@ -145,7 +145,7 @@ it('keeps a message with a bounced notification recallable, and delivered once a
   assert.equal((await search({ sinceMs: START_MS - 1 })).length, 1);
 });
 
-it('does not call a message delivered that has expired unread', async (t) => {
+it('does not report a message that has expired unread as delivered', async (t) => {
   const { first, second, status, traces } = await cluster(t);
   first.decide({ notices: [NOTIFICATION] });
   first.send(NOTIFICATION, 'delivered');

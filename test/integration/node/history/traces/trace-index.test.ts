@@ -44,13 +44,13 @@ describe('the trace index', () => {
     await index.close();
     await rm(layout.root, { recursive: true, force: true });
   });
-  const findSpoolIds = async (over: Partial<TraceSearch>): Promise<string[]> =>
-    (await index.find({ ...ALL, ...over })).moments.map(spoolIdFromTimeKey);
-  async function walk(over: Partial<TraceSearch>): Promise<string[]> {
+  const findSpoolIds = async (overrides: Partial<TraceSearch>): Promise<string[]> =>
+    (await index.find({ ...ALL, ...overrides })).moments.map(spoolIdFromTimeKey);
+  async function findAllPages(overrides: Partial<TraceSearch>): Promise<string[]> {
     const listed: string[] = [];
     let before: string | null = null;
     do {
-      const page: TraceMatches = await index.find({ ...ALL, ...over, before });
+      const page: TraceMatches = await index.find({ ...ALL, ...overrides, before });
       listed.push(...page.moments.map(spoolIdFromTimeKey));
       before = page.next;
     } while (before !== null);
@@ -106,9 +106,9 @@ describe('the trace index', () => {
       JSON.stringify({ ...journals.receive[0], spoolId, atMs: 1000 + n }),
     );
     appendFileSync(join(layout.trace, 'receive.jsonl'), `${lines.join('\n')}\n`);
-    assert.deepEqual(await walk({ search: 'gw.1.A', limit: 100 }), ids.toReversed());
+    assert.deepEqual(await findAllPages({ search: 'gw.1.A', limit: 100 }), ids.toReversed());
     assert.deepEqual(
-      await walk({ search: 'gw.1.A1', limit: 100, isOldestFirst: true }),
+      await findAllPages({ search: 'gw.1.A1', limit: 100, isOldestFirst: true }),
       ids.filter((id) => id.startsWith('gw.1.A1')),
     );
   });
@@ -183,8 +183,8 @@ describe('the trace index', () => {
       .filter((n) => n % 3 === 1 && n % 5 === 4)
       .map((n) => `new-${n}`);
     const query = { search: 'p1@example.org q4@', limit: 4 };
-    assert.deepEqual(await walk(query), expected.toReversed());
-    assert.deepEqual(await walk({ ...query, isOldestFirst: true }), expected);
+    assert.deepEqual(await findAllPages(query), expected.toReversed());
+    assert.deepEqual(await findAllPages({ ...query, isOldestFirst: true }), expected);
   });
 
   it('returns the full trace of one message', async () => {

@@ -38,7 +38,7 @@ let log = '';
 function gateway(name: string, number: number, priority: number, asUser: readonly string[] = []) {
   const machine = network.add(`192.0.2.${number}/24`, `2001:db8::${number}/64`);
   const folder = join(root, name);
-  const mark = join(root, `${name}.not-ready`);
+  const notReadyFile = join(root, `${name}.not-ready`);
   const run = (...args: string[]): ChildProcess => {
     const child = spawn(...machine.command(...args));
     for (const input of [child.stdout, child.stderr])
@@ -56,12 +56,13 @@ function gateway(name: string, number: number, priority: number, asUser: readonl
     run,
     startHelper,
     socket: join(folder, 'address.sock'),
-    server: run(process.execPath, '-e', STAND_IN, name, mark),
+    server: run(process.execPath, '-e', STAND_IN, name, notReadyFile),
     helper: startHelper(),
     plan: { addresses: [V6, V4], priority, peers: [], health } as AddressPlan | null,
     isBeating: true,
     state: null as HelperState | null,
-    setReady: (isReady: boolean) => (isReady ? rmSync(mark, { force: true }) : writeFileSync(mark, '')),
+    setReady: (isReady: boolean) =>
+      isReady ? rmSync(notReadyFile, { force: true }) : writeFileSync(notReadyFile, ''),
     change(change: Partial<AddressPlan>) {
       self.plan = { addresses: [V6, V4], priority, peers: [], health, ...self.plan, ...change };
     },
@@ -124,7 +125,7 @@ async function assertAddressStaysWith({ name }: Gateway): Promise<void> {
   });
 }
 
-async function end(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
+async function stopChild(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return;
   child.kill('SIGCONT');
   child.kill(signal);
@@ -133,7 +134,7 @@ async function end(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
 
 before(() => second.setReady(false));
 after(async () => {
-  await Promise.all(children.map((child) => end(child, 'SIGTERM')));
+  await Promise.all(children.map((child) => stopChild(child, 'SIGTERM')));
   network.remove();
   rmSync(root, { recursive: true });
 });
@@ -144,7 +145,7 @@ test('the ready gateway takes the IPv4 and IPv6 addresses', async () => {
   assert.match(first.machine.ip('-6', 'address'), /2001:db8::10\/64 .*deprecated/);
 });
 
-test('they return when a network manager removes them', async () => {
+test('the addresses return when a network manager removes them', async () => {
   for (const address of ['192.0.2.10/32', V6]) {
     first.machine.ip('address', 'delete', address, 'dev', 'eth0');
     await servedBy(first);
@@ -161,10 +162,10 @@ test('another cluster with the same router ID takes nothing away, and keeps its 
   const neighbour = spawn(...client.command('keepalived', ...options), { stdio: 'ignore' });
   children.push(neighbour);
   await eventually(() => client.has(addresses[0].cidr));
-  await assertAddressStaysWith(first).finally(() => end(neighbour, 'SIGTERM'));
+  await assertAddressStaysWith(first).finally(() => stopChild(neighbour, 'SIGTERM'));
 });
 
-test('they use unicast once they know each other, and a further gateway does not interrupt the holder', async () => {
+test('the gateways use unicast once they know each other, and a further gateway does not interrupt the holder', async () => {
   let logged = first.watch();
   first.change({ peers: ['192.0.2.2', '198.51.100.7'] });
   second.change({ peers: ['192.0.2.1'] });
@@ -199,6 +200,7 @@ test('the election goes on after an interface has been reconfigured', async () =
   first.machine.ip('address', 'flush', 'dev', 'eth0', 'scope', 'global');
   first.machine.ip('address', 'add', '192.0.2.1/24', 'dev', 'eth0');
   first.machine.ip('address', 'add', '2001:db8::1/64', 'dev', 'eth0', 'nodad');
+  // A length of 3 is "one" or "two": exactly one holder.
   await eventually(() => holders().length === 3);
   second.setReady(false);
   await servedBy(first);
@@ -221,7 +223,7 @@ test('a backup still takes over after its interface has been deleted and created
   second.setReady(true);
 });
 
-test('they move when the holder accepts no mail, and do not move back to the higher priority', async () => {
+test('the addresses move when the holder accepts no mail, and do not move back to the higher priority', async () => {
   first.setReady(false);
   await servedBy(second);
   first.setReady(true);
@@ -229,13 +231,13 @@ test('they move when the holder accepts no mail, and do not move back to the hig
   await assertAddressStaysWith(second);
 });
 
-test('they move when the SMTP server hangs', async () => {
+test('the addresses move when the SMTP server hangs', async () => {
   second.server.kill('SIGSTOP');
   await servedBy(first);
   second.server.kill('SIGCONT');
 });
 
-test('they move when only the admin UI is down', async () => {
+test('the addresses move when only the admin UI is down', async () => {
   first.isBeating = false;
   await servedBy(second);
 });
@@ -245,12 +247,12 @@ test('a gateway that accepts mail outranks one that only has its admin UI', asyn
   await servedBy(first);
 });
 
-test('if no gateway accepts mail, they go to one whose admin UI works', async () => {
+test('if no gateway accepts mail, the addresses go to one whose admin UI works', async () => {
   first.setReady(false);
   await servedBy(second);
 });
 
-test('a gateway that is down releases them even if no other takes them', async () => {
+test('a gateway that is down releases the addresses even if no other takes them', async () => {
   second.isBeating = false;
   await eventually(() => holders() === '');
   for (const member of [first, second]) member.isBeating = true;
@@ -259,7 +261,7 @@ test('a gateway that is down releases them even if no other takes them', async (
   second.setReady(true);
 });
 
-test('they move when the machine is cut off, and only one gateway keeps them afterwards', async () => {
+test('the addresses move when the machine is cut off, and only one gateway keeps them afterwards', async () => {
   first.machine.setConnected(false);
   await eventually(async () => (await fetchFrom('192.0.2.10')) === 'two');
   assert.equal(holders(), 'one,two');
@@ -277,8 +279,8 @@ test('a killed keepalived leaves no address behind, is reported, and is restarte
   second.setReady(true);
 });
 
-test('they move when the helper is killed', async () => {
-  await end(first.helper, 'SIGKILL');
+test('the addresses move when the helper is killed', async () => {
+  await stopChild(first.helper, 'SIGKILL');
   await servedBy(second);
   await eventually(() => !existsSync(join(first.folder, 'keepalived.pid')));
   first.helper = first.startHelper();

@@ -14,14 +14,14 @@ after(() => rmSync(parent, { recursive: true, force: true }));
 const original = join(parent, 'data');
 const copy = join(parent, 'restored');
 
-/** A folder on which a gateway has run and exited. */
+/** Claims the folder in a process that then exits. Returns its stderr. */
 function claimFolder(root: string): string {
   const program = `
     import { dataLayout } from '#node/platform/config/layout.ts';
     import { claimDataFolder } from '#node/host/supervisor/claim-data-folder.ts';
     await claimDataFolder({ layout: dataLayout(${JSON.stringify(root)}) }, []);`;
-  const words = ['--input-type=module', '--eval', program];
-  return spawnSync(process.execPath, words, { encoding: 'utf8' }).stderr;
+  const args = ['--input-type=module', '--eval', program];
+  return spawnSync(process.execPath, args, { encoding: 'utf8' }).stderr;
 }
 
 it('refuses the copy while the original runs, and the original while its copy runs', async () => {

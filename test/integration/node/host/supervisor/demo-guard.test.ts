@@ -36,10 +36,10 @@ it('refuses to start on production data without its settings', (t) => {
   assert.equal(status, 2);
 });
 
-for (const place of ['spoolReady', 'spoolQuarantine', 'queueReady'] as const)
-  it(`refuses demo mode while a real message is in ${place}`, (t) => {
+for (const folderName of ['spoolReady', 'spoolQuarantine', 'queueReady'] as const)
+  it(`refuses demo mode while a real message is in ${folderName}`, (t) => {
     const { layout } = liveData(t);
-    addMessage(layout[place]);
+    addMessage(layout[folderName]);
     assert.throws(() => guardDemoMode(DEMO, layout), /real messages are waiting/);
     assert.ok(existsSync(layout.liveMarker));
   });

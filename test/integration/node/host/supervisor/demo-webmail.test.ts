@@ -61,13 +61,13 @@ it('recognises its own store without the offer, which a backup leaves out', asyn
   assert.equal(demoStartsWebmail(), true);
 });
 
-it('leaves the store of a stopped server that was paired with a token', async (t) => {
+it('starts no server on the store of a stopped server that was paired with a token', async (t) => {
   const { layout, demoStartsWebmail } = await stage(t);
   pairWithToken(layout);
   assert.equal(demoStartsWebmail(), false);
 });
 
-it('leaves it also if the folder served a demo before', async (t) => {
+it('starts no server on a store that was paired with a token, even if the folder served a demo before', async (t) => {
   const { server, layout, demoStartsWebmail } = await stage(t);
   pairBuiltIn(layout, { isDemo: true });
   await server.start();

@@ -24,24 +24,24 @@ after(() => rmSync(folder, { recursive: true }));
 
 describe('the settings that the supervisor has just read', () => {
   it('are passed to the first run of a child, and the next run reads the file', async (t) => {
-    const ends: { code: number | null }[] = [];
-    const log = pino({}, { write: (line) => ends.push(JSON.parse(line)) });
-    const kept = createSupervisedProcess('fetch', { main: PROGRAM, args }, () => ({
+    const exits: { code: number | null }[] = [];
+    const log = pino({}, { write: (line) => exits.push(JSON.parse(line)) });
+    const child = createSupervisedProcess('fetch', { main: PROGRAM, args }, () => ({
       settings,
       layout: dataLayout(folder),
       log,
     }));
-    t.after(() => kept.stop());
-    const start = kept.start(settings);
+    t.after(() => child.stop());
+    const start = child.start(settings);
     await start.settled;
     assert.equal(start.problem, null);
     process.kill(readLockHolder(folder, 'fetch')!.pid, 'SIGKILL');
     await until(
-      () => ends.length > 1,
+      () => exits.length > 1,
       30_000,
       () => 'the second run has not missed the file',
     );
-    assert.equal(ends[1]?.code, 2);
+    assert.equal(exits[1]?.code, 2);
   });
 
   it('are passed to a socket-activated service, which reports a clean exit', async (t) => {
@@ -67,13 +67,13 @@ describe('the settings that the supervisor has just read', () => {
     socket.write(encodeFrame({ forwards: false, settings } satisfies UnitRequest));
     const exitCodes: number[] = [];
     const state = await new Promise((resolve) => {
-      const take = (message: UnitMessage): void => {
+      const onMessage = (message: UnitMessage): void => {
         if ('news' in message) resolve(message.news);
         if ('exitCode' in message) exitCodes.push(message.exitCode);
       };
       socket.on(
         'data',
-        createFrameReader((message) => take(message as UnitMessage)),
+        createFrameReader((message) => onMessage(message as UnitMessage)),
       );
     });
     assert.equal(state, 'ready');

@@ -36,7 +36,7 @@ import { webmailOnlyMarker } from '#node/platform/config/webmail-only.ts';
 import { PACKAGE_SETTINGS } from '#node/platform/runtime/unit.ts';
 
 const users = Object.fromEntries(
-  ALL_PROCESSES.map((who, at) => [who, { uid: 61_000 + at, gid: 61_000 + at }]),
+  ALL_PROCESSES.map((who, index) => [who, { uid: 61_000 + index, gid: 61_000 + index }]),
 ) as SystemUsers;
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-rights-'));
 const layout = dataLayout(join(folder, 'the data'));
@@ -63,7 +63,7 @@ it('the rights table covers every folder that the supervisor would create for a 
   const known = new Set(folderPermissions(other).map(({ path }) => path));
   const settings = { ...settingsSchema.parse({}), data: other.root, publish: { tls: 'own-ca' } } as Settings;
   const written = PROCESS_NAMES.flatMap((name) => buildPermissionArgs(name, settings, other)).flatMap(
-    (word) => /^--allow-fs-write=(.*)\/\*$/.exec(word)?.[1] ?? [],
+    (arg) => /^--allow-fs-write=(.*)\/\*$/.exec(arg)?.[1] ?? [],
   );
   assert.ok(written.length > 10);
   assert.deepEqual(
@@ -109,12 +109,12 @@ describe('the data folder of a single-user version', {
   });
 
   it('lets each process that keeps a trace write it', () => {
-    const keepers = globSync('node/*/*/start.ts')
+    const traceWriters = globSync('node/*/*/start.ts')
       .filter((path) => readFileSync(path, 'utf8').includes('openJournal(layout.trace'))
       .map((path) => basename(dirname(path)).replace('server', 'web') as Principal);
-    assert.ok(keepers.length >= 4);
+    assert.ok(traceWriters.length >= 4);
     assert.deepEqual(
-      keepers.filter((who) => !canCreate(who, join(layout.trace, `${who}.1.jsonl`))),
+      traceWriters.filter((who) => !canCreate(who, join(layout.trace, `${who}.1.jsonl`))),
       [],
     );
   });

@@ -23,8 +23,8 @@ const env = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', APT_CONFIG: join(root, 'apt
 const DPKG = [`--root=${root}`, `--log=${root}/dpkg.log`, '--force-not-root', '--force-unsafe-io'];
 const installer = createInstaller(socket);
 const server = createServer({ pauseOnConnect: true }, (connection) => {
-  const words = ['deploy/debian/upgrade/install-newer.sh', folder, state];
-  spawn('sh', words, { env, stdio: [connection, connection, 'ignore'] }).on('exit', () =>
+  const args = ['deploy/debian/upgrade/install-newer.sh', folder, state];
+  spawn('sh', args, { env, stdio: [connection, connection, 'ignore'] }).on('exit', () =>
     connection.destroy(),
   );
 });
@@ -63,7 +63,7 @@ describe('the installer', { skip: !existsSync('/usr/bin/apt-get') && 'this is no
     for (const name of folders.split(' ')) mkdirSync(join(root, name), { recursive: true, mode: 0o755 });
     writeFileWithFolders(
       'apt.conf',
-      `Dir "${root}";\nDir::State::status "${root}/var/lib/dpkg/status";\nDPkg::Options { ${DPKG.map((word) => `"${word}";`).join(' ')} };\n`,
+      `Dir "${root}";\nDir::State::status "${root}/var/lib/dpkg/status";\nDPkg::Options { ${DPKG.map((option) => `"${option}";`).join(' ')} };\n`,
     );
     execFileSync('dpkg', [...DPKG, '--install', pack('2.0')], { env, stdio: 'ignore' });
     pack('1.0');
@@ -81,16 +81,16 @@ describe('the installer', { skip: !existsSync('/usr/bin/apt-get') && 'this is no
 
   it('offers newer versions of this package only, and no file that others can change or replace', async () => {
     assert.deepEqual(await installer.listVersions(), ['3.0', '4.0']);
-    for (const open of [folder, root]) {
-      chmodSync(open, 0o775);
-      assert.deepEqual(await installer.listVersions(), [], open);
-      chmodSync(open, 0o755);
+    for (const writableFolder of [folder, root]) {
+      chmodSync(writableFolder, 0o775);
+      assert.deepEqual(await installer.listVersions(), [], writableFolder);
+      chmodSync(writableFolder, 0o755);
     }
   });
 
   it('accepts only an available version', async () => {
-    for (const requests of ['1.0', '5.0', '6.0', '3.*', '3.0 other', join(root, 'sealgate_7.0.deb'), ''])
-      await assert.rejects(installer.install(requests), /refuses: this version is not available/, requests);
+    for (const requested of ['1.0', '5.0', '6.0', '3.*', '3.0 other', join(root, 'sealgate_7.0.deb'), ''])
+      await assert.rejects(installer.install(requested), /refuses: this version is not available/, requested);
     assert.equal(await installer.getLastInstallation(), null);
   });
 

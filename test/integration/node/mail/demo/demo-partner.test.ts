@@ -21,7 +21,7 @@ import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 const root = mkdtempSync(join(tmpdir(), 'sealgate-mailbox-'));
 const layout = dataLayout(root);
 const now = Date.now();
-const NOBODY: PartnerTrustStore = { caCertificates: [], openPgpKeys: [] };
+const EMPTY_TRUST_STORE: PartnerTrustStore = { caCertificates: [], openPgpKeys: [] };
 const CONTENT = 'Content-Type: text/plain; charset=utf-8\r\n\r\nGrüße, the plans\r\n';
 const YEARS_3_MS = 3 * 365 * 86_400_000;
 
@@ -69,7 +69,7 @@ function mailFromAlice(signed: Buffer, from = DEMO_USER): Buffer {
   return crlf(alice.run(['cms', '-encrypt', '-aes256', '-in', 'signed', ...header, 'bob.pem']));
 }
 
-const read = (raw: Buffer, trustStore = NOBODY, recipients = [DEMO_PARTNER]) =>
+const read = (raw: Buffer, trustStore = EMPTY_TRUST_STORE, recipients = [DEMO_PARTNER]) =>
   readAsPartner(layout, partner, { raw, recipients, trustStore, atMs: Date.now() });
 
 describe('the partner', () => {
@@ -115,9 +115,9 @@ describe('the partner reads', () => {
   });
 
   it('a signature by an unknown signer, by another sender or over altered text, and reports it as such', async () => {
-    const stranger = await read(mailFromAlice(signedByAlice()));
-    assert.equal(stranger.view.signature, 'not-verified');
-    assert.equal(stranger.view.problem, 'not-trusted');
+    const unknownSigner = await read(mailFromAlice(signedByAlice()));
+    assert.equal(unknownSigner.view.signature, 'not-verified');
+    assert.equal(unknownSigner.view.problem, 'not-trusted');
     const known = knownCa();
     const forged = await read(mailFromAlice(signedByAlice(), 'carol@example.org'), known);
     assert.equal(forged.view.problem, 'address-mismatch');
@@ -127,16 +127,18 @@ describe('the partner reads', () => {
   });
 
   it('nothing that is for someone else', async () => {
-    const { view } = await read(mailFromAlice(signedByAlice()), NOBODY, ['carol@elsewhere.example']);
+    const { view } = await read(mailFromAlice(signedByAlice()), EMPTY_TRUST_STORE, [
+      'carol@elsewhere.example',
+    ]);
     assert.equal(view.encryption, 'not-opened');
     assert.equal(view.text, '');
   });
 
   it('an unencrypted message, and input that is not a message', async () => {
-    const clear = await read(Buffer.from(`From: a@example.org\r\nSubject: Hi\r\n${CONTENT}`));
-    assert.equal(clear.view.encryption, 'none');
-    assert.equal(clear.view.signature, 'none');
-    assert.equal(clear.view.subject, 'Hi');
+    const unencrypted = await read(Buffer.from(`From: a@example.org\r\nSubject: Hi\r\n${CONTENT}`));
+    assert.equal(unencrypted.view.encryption, 'none');
+    assert.equal(unencrypted.view.signature, 'none');
+    assert.equal(unencrypted.view.subject, 'Hi');
     const broken = await read(Buffer.from([0, 255, 13, 10]));
     assert.equal(broken.view.encryption, 'none');
   });
@@ -145,13 +147,13 @@ describe('the partner reads', () => {
 describe('the partner replies', () => {
   it('signed, and encrypted to the enclosed certificate, and OpenSSL decrypts it', async () => {
     const raw = mailFromAlice(signedByAlice());
-    const request = { raw, recipients: [DEMO_PARTNER], trustStore: NOBODY, atMs: now };
-    const answer = await replyAsPartner(layout, partner, DEMO_USER, request);
-    assert.equal(answer.from, DEMO_PARTNER);
-    assert.equal(answer.to, DEMO_USER);
-    assert.match(Buffer.from(answer.raw).toString('latin1'), /^Subject: Re: Plans\r$/m);
-    alice.file('answer.eml', Buffer.from(answer.raw));
-    const opened = alice.run([
+    const request = { raw, recipients: [DEMO_PARTNER], trustStore: EMPTY_TRUST_STORE, atMs: now };
+    const reply = await replyAsPartner(layout, partner, DEMO_USER, request);
+    assert.equal(reply.from, DEMO_PARTNER);
+    assert.equal(reply.to, DEMO_USER);
+    assert.match(Buffer.from(reply.raw).toString('latin1'), /^Subject: Re: Plans\r$/m);
+    alice.file('answer.eml', Buffer.from(reply.raw));
+    const decrypted = alice.run([
       'cms',
       '-decrypt',
       '-in',
@@ -161,7 +163,7 @@ describe('the partner replies', () => {
       '-inkey',
       'key.pem',
     ]);
-    alice.file('opened.eml', opened);
+    alice.file('opened.eml', decrypted);
     const trust = ['-CAfile', 'bob.pem', '-partial_chain', '-purpose', 'smimesign'];
     const text = alice.run(['cms', '-verify', '-in', 'opened.eml', ...trust]).toString();
     assert.match(text, /This reply is signed and encrypted, too/);
@@ -190,8 +192,8 @@ describe('the partner replies', () => {
       assert.equal(view.encryption, 'opened');
       assert.equal(view.signature, 'valid');
       assert.equal(view.text, 'Grüße, the plans\n');
-      const answer = Buffer.from((await replyAsPartner(layout, partner, DEMO_USER, request)).raw);
-      const armour = /-----BEGIN PGP MESSAGE[\s\S]*END PGP MESSAGE-----/.exec(answer.toString('latin1'))?.[0];
+      const reply = Buffer.from((await replyAsPartner(layout, partner, DEMO_USER, request)).raw);
+      const armour = /-----BEGIN PGP MESSAGE[\s\S]*END PGP MESSAGE-----/.exec(reply.toString('latin1'))?.[0];
       const { status, stdout, stderr } = gpg.run(['--decrypt'], armour ?? '');
       assert.equal(status, 0, stderr);
       assert.match(stdout.toString(), /This reply is signed and encrypted, too/);
@@ -202,8 +204,13 @@ describe('the partner replies', () => {
   });
 
   it('only where a reply is possible', async () => {
-    const clear = Buffer.from(`From: ${DEMO_USER}\r\nSubject: Hi\r\n${CONTENT}`);
-    const request = { raw: clear, recipients: [DEMO_PARTNER], trustStore: NOBODY, atMs: now };
+    const unencrypted = Buffer.from(`From: ${DEMO_USER}\r\nSubject: Hi\r\n${CONTENT}`);
+    const request = {
+      raw: unencrypted,
+      recipients: [DEMO_PARTNER],
+      trustStore: EMPTY_TRUST_STORE,
+      atMs: now,
+    };
     const refused = { code: 'not-answerable' };
     await assert.rejects(replyAsPartner(layout, partner, DEMO_USER, request), refused);
     await assert.rejects(replyAsPartner(layout, partner, null, request), refused);

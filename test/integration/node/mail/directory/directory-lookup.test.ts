@@ -68,17 +68,17 @@ function stage(servers: readonly string[], lookup: object = {}, base = '', userF
     users: { findDomain: (address: string) => (address.endsWith('@example.org') ? {} : null) },
     keyAssignments: { listAddressVariants: (address: string) => [address, address.replace(/\+[^@]*/, '')] },
   } as unknown as ReadModels;
-  const made: Omit<Stage, 'people'> = { searches: [], nowMs: Date.now(), timeoutMs: 5000 };
+  const state: Omit<Stage, 'people'> = { searches: [], nowMs: Date.now(), timeoutMs: 5000 };
   const fetch = {
-    searchDirectory(wanted: DirectorySearch) {
-      made.searches.push(wanted);
-      const timeoutMs = Math.min(wanted.timeoutMs, made.timeoutMs);
-      return searchDirectory({ ...wanted, timeoutMs }, parseAllowedRanges(['127.0.0.0/8']));
+    searchDirectory(request: DirectorySearch) {
+      state.searches.push(request);
+      const timeoutMs = Math.min(request.timeoutMs, state.timeoutMs);
+      return searchDirectory({ ...request, timeoutMs }, parseAllowedRanges(['127.0.0.0/8']));
     },
   };
   const keys = { openToken: async () => Buffer.from(LDAP_ADMIN.password) };
-  return Object.assign(made, {
-    people: createDirectoryCache({ models, fetch, keys, nowMs: () => made.nowMs }),
+  return Object.assign(state, {
+    people: createDirectoryCache({ models, fetch, keys, nowMs: () => state.nowMs }),
   });
 }
 
@@ -108,15 +108,15 @@ describe('an on-demand directory lookup', () => {
   });
 
   it('finds groups outside the user search base', async () => {
-    const place = `ou=Ward,${LDAP_BASE}`;
+    const userBase = `ou=Ward,${LDAP_BASE}`;
     const kim = 'objectClass: inetOrgPerson\ncn: Kim\nsn: Kim\nmail: kim@example.org';
     slapd.add(
       [
-        `dn: ${place}\nobjectClass: organizationalUnit\nou: Ward\n\ndn: cn=Kim,${place}\n${kim}\n\n`,
-        `dn: cn=Board,${LDAP_BASE}\nobjectClass: groupOfNames\ncn: Board\nmember: cn=Kim,${place}\n`,
+        `dn: ${userBase}\nobjectClass: organizationalUnit\nou: Ward\n\ndn: cn=Kim,${userBase}\n${kim}\n\n`,
+        `dn: cn=Board,${LDAP_BASE}\nobjectClass: groupOfNames\ncn: Board\nmember: cn=Kim,${userBase}\n`,
       ].join(''),
     );
-    const { people } = stage([slapd.url], {}, place);
+    const { people } = stage([slapd.url], {}, userBase);
     await people.prefetch(['kim@example.org']);
     assert.deepEqual(people.getUserFacts('kim@example.org'), {
       attributes: {},

@@ -136,15 +136,16 @@ describe('a DKIM signature', () => {
   });
 
   it('changes no byte of an already signed message that passes through unchanged', async () => {
-    const old = 'DKIM-Signature: v=1; a=rsa-sha256; d=list.example; s=list; h=from; bh=x; b=x\r\n';
+    const existingSignature =
+      'DKIM-Signature: v=1; a=rsa-sha256; d=list.example; s=list; h=from; bh=x; b=x\r\n';
     const part = 'Content-Type: text/plain; charset=utf-8\r\n\r\nGr\u00fc\u00dfe\r\n';
-    const mail = Buffer.from(`${old}From: J\u00f6rg <a@${DOMAIN}>\r\n${part}`);
+    const mail = Buffer.from(`${existingSignature}From: J\u00f6rg <a@${DOMAIN}>\r\n${part}`);
     const ports = { keys, hostname: 'gateway.example.org', scratch: tmpdir() };
     const copy = { header, chunks: [mail], writtenBy: { domain: DOMAIN }, untouched: true } as const;
-    const left = await finishCopy(copy, signing, ports);
-    const whole = Buffer.concat([...left.chunks]);
+    const finished = await finishCopy(copy, signing, ports);
+    const whole = Buffer.concat([...finished.chunks]);
     assert.ok(whole.subarray(-mail.length).equals(mail), whole.toString());
-    assert.equal(left.header.envelope.body, '8BITMIME');
+    assert.equal(finished.header.envelope.body, '8BITMIME');
     assert.equal((await verdicts(whole)).filter((verdict) => verdict === 'pass').length, 2);
   });
 });
@@ -183,10 +184,11 @@ describe('the signing queue', () => {
   });
 
   it('signs the whole of a body whose first 8-bit byte comes late', async () => {
-    const old = 'DKIM-Signature: v=1; a=rsa-sha256; d=list.example; s=list; h=from; bh=x; b=x\r\n';
+    const existingSignature =
+      'DKIM-Signature: v=1; a=rsa-sha256; d=list.example; s=list; h=from; bh=x; b=x\r\n';
     const body = [lines(1000), Buffer.from('a '), Buffer.from(' Gr\u00fc\u00dfe\r\n'), lines(1000)];
     const [unchanged, encoded] = await queueCopies([
-      { chunks: [Buffer.from(old + fields), ...body], untouched: true },
+      { chunks: [Buffer.from(existingSignature + fields), ...body], untouched: true },
       { chunks: [Buffer.from(fields), ...body] },
     ]);
     assert.ok(unchanged!.includes(Buffer.concat(body)));

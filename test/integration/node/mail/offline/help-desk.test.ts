@@ -383,7 +383,7 @@ describe('waiting messages without a majority', () => {
   });
 });
 
-describe('what still waits', () => {
+describe('what has to wait for a majority', () => {
   it('is every other change, with the cause', async () => {
     const recipient = 'waits@clients.example';
     await on.pdf('voter', recipient);

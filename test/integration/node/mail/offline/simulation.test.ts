@@ -40,7 +40,7 @@ async function simulate(seed: number): Promise<void> {
   const unseenErasures = new Set<string>();
   const getFate = (side: Side, address: string) =>
     side === 'standby' && unseenErasures.has(address) ? 'either' : 'kept';
-  const orErased = (error: { code?: string }) => {
+  const nullIfErased = (error: { code?: string }) => {
     // `malformed` if the address has since got a new data key.
     if (error.code !== 'no-such-key' && error.code !== 'malformed') throw error;
     return null;
@@ -48,10 +48,10 @@ async function simulate(seed: number): Promise<void> {
 
   async function sendPdf(side: Side): Promise<void> {
     const address = pick(recipients);
-    const pdf = await on.pdf(side, address).catch(orErased);
+    const pdf = await on.pdf(side, address).catch(nullIfErased);
     if (!pdf) return assert.ok(unseenErasures.has(address));
-    const isUsable = async (at: Side) =>
-      (await on.textOf(at, address, pdf.version).catch(orErased)) === pdf.text;
+    const isUsable = async (checkedSide: Side) =>
+      (await on.textOf(checkedSide, address, pdf.version).catch(nullIfErased)) === pdf.text;
     issued.push({ address, fate: getFate(side, address), isUsable });
   }
 
@@ -59,8 +59,10 @@ async function simulate(seed: number): Promise<void> {
     const address = pick(users);
     const keyId = await on.sign(side, address, pick(['smime', 'openpgp']));
     if (keyId === null) return;
-    const isUsable = async (at: Side) => {
-      const key = pair[at].models.ownKeys.listByAddress(address).find(({ facts }) => facts.keyId === keyId);
+    const isUsable = async (checkedSide: Side) => {
+      const key = pair[checkedSide].models.ownKeys
+        .listByAddress(address)
+        .find(({ facts }) => facts.keyId === keyId);
       return (
         key !== undefined &&
         (await pair.voter.ledger.vault.get(`data-key/${key.facts.secret?.subject}`)) !== null
@@ -98,11 +100,15 @@ async function simulate(seed: number): Promise<void> {
   await heal();
 
   assert.equal(await pair.standby.journal.read(), null);
-  for (const at of ['voter', 'standby'] as const) {
-    await on.caughtUp(at);
+  for (const checkedSide of ['voter', 'standby'] as const) {
+    await on.caughtUp(checkedSide);
     for (const { address, fate, isUsable } of issued)
       if (fate !== 'either')
-        assert.equal(await isUsable(at), fate === 'kept', `${address} on the ${at}: ${fate}`);
+        assert.equal(
+          await isUsable(checkedSide),
+          fate === 'kept',
+          `${address} on the ${checkedSide}: ${fate}`,
+        );
   }
   const replayed = new ReadModels();
   await (

@@ -198,7 +198,7 @@ describe('a webmail account that was opened offline', () => {
     await heal();
   });
 
-  it('is invited and registered there, and is then simply the account of its address', async () => {
+  it('is invited and registered there, and is the account of its address after the merge', async () => {
     const address = await begin(true);
     await pair.cut();
     assert.equal(await destination('standby', address), 'registration');
@@ -614,8 +614,8 @@ describe('seeded runs of both sides', () => {
         const account = pick(pair[side].models.webmail.listAccounts(address));
         if (account) await choose(side, account);
       }
-      const toggleLine = () => (pair.isCut() ? heal() : caughtUp('standby').then(() => pair.cut()));
-      const steps = [deliver, deliver, deliver, signIn, signIn, publish, toggleLine];
+      const toggleCut = () => (pair.isCut() ? heal() : caughtUp('standby').then(() => pair.cut()));
+      const steps = [deliver, deliver, deliver, signIn, signIn, publish, toggleCut];
       await pair.cut();
       for (let n = 0; n < 25; n++) await pick(steps)(pick(['voter', 'standby'] as const), pick(addresses));
       await heal();

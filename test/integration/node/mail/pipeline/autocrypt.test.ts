@@ -56,7 +56,7 @@ describe('the Autocrypt field', () => {
       ':signature packet',
     ]);
     const message = gpg.mustRun(['--encrypt', '--recipient', alice], 'an answer');
-    const opened = await decryptOpenPgp({
+    const decrypted = await decryptOpenPgp({
       message,
       ownKeys: listOwnOpenPgpKeys(stage.models, alice),
       keys: stage.gateway.ports.keys,
@@ -64,7 +64,7 @@ describe('the Autocrypt field', () => {
       budget: { remainingBytes: 10_000 },
       atMs: Date.now(),
     });
-    assert.equal(opened.kind === 'opened' && Buffer.from(opened.content).toString(), 'an answer');
+    assert.equal(decrypted.kind === 'opened' && Buffer.from(decrypted.content).toString(), 'an answer');
     assert.ok(
       mail
         .toString()

@@ -169,7 +169,7 @@ describe('content that is encrypted beside other content', () => {
     assert.match(getVisibleText(mail), /Hello&#10;\[encrypted text moved by the mail gateway\]&#10;Regards/);
   });
 
-  it('does not take the text between stray marks with it', async () => {
+  it('does not remove text that stands between stray armour lines', async () => {
     const note = 'Sorry, that was cut off.';
     const block = armour(bob);
     for (const content of [
@@ -264,7 +264,7 @@ describe('content that is encrypted beside other content', () => {
     assert.deepEqual(Object.values(files).map(String), ['one', 'two']);
   });
 
-  it('is tried twenty times at most', async () => {
+  it('is decrypted for at most twenty blocks', async () => {
     const block = (i: number): string =>
       `-----BEGIN PGP MESSAGE-----\n\nhQEMAwAAAAA${10_000 + i}\n-----END PGP MESSAGE-----\n`;
     const { version } = await read(text(Array.from({ length: 5000 }, (_, i) => block(i)).join('')));
@@ -324,7 +324,7 @@ describe('armour that a reply quotes in a blockquote', () => {
   });
 });
 
-describe('armour that is all there is to see', () => {
+describe('armour that is the only visible content', () => {
   const asWord = (block: string): string =>
     block
       .replace('\n', '\nVersion: GnuPG v2\n')

@@ -37,7 +37,7 @@ after(async () => {
   await stage?.stop();
 });
 
-const names = ['-from', alice, '-to', bob, '-subject', 'own'];
+const headerArgs = ['-from', alice, '-to', bob, '-subject', 'own'];
 const envelope = `From: ${alice}\r\nTo: ${bob}\r\nSubject: own\r\nMIME-Version: 1.0\r\n`;
 const removeSmimeType = (mail: string): string => mail.replace(/;\s*smime-type=[\w-]+/, '');
 const armour = (...args: string[]): string =>
@@ -46,10 +46,21 @@ const armour = (...args: string[]): string =>
     .toString()
     .replace(/\r?\n/g, '\r\n');
 const encryptInClient = (): string =>
-  client.run(['cms', '-encrypt', '-aes256', ...names, 'bob.pem'], inner).toString();
-const signInClient = (...how: string[]): string =>
+  client.run(['cms', '-encrypt', '-aes256', ...headerArgs, 'bob.pem'], inner).toString();
+const signInClient = (...options: string[]): string =>
   client
-    .run(['cms', '-sign', ...how, '-in', 'content', '-signer', 'cert.pem', '-inkey', 'key.pem', ...names])
+    .run([
+      'cms',
+      '-sign',
+      ...options,
+      '-in',
+      'content',
+      '-signer',
+      'cert.pem',
+      '-inkey',
+      'key.pem',
+      ...headerArgs,
+    ])
     .toString();
 const pgpMime = (): string =>
   `${envelope}Content-Type: multipart/encrypted; protocol="application/pgp-encrypted"; boundary=b\r\n\r\n--b\r\nContent-Type: application/pgp-encrypted\r\n\r\nVersion: 1\r\n\r\n--b\r\nContent-Type: application/octet-stream\r\n\r\n${armour('--encrypt', '-r', bob)}\r\n--b--\r\n`;
@@ -68,7 +79,7 @@ async function sendToGil(mail: string): Promise<Buffer> {
   return mails[0]!.bytes;
 }
 
-function openedBy(reader: OpensslPartner, mail: string): string {
+function decryptAs(reader: OpensslPartner, mail: string): string {
   reader.file('in.eml', Buffer.from(mail, 'latin1'));
   return reader
     .run(['cms', '-decrypt', '-in', 'in.eml', '-recip', 'cert.pem', '-inkey', 'key.pem'])
@@ -101,15 +112,15 @@ describe('an outgoing message', () => {
       'inline PGP': `${envelope}Content-Type: text/plain\r\n\r\n${armour('--clearsign')}`,
     };
     for (const [name, mail] of Object.entries(forms)) {
-      const opened = openedBy(partner, await sendAndReceive(mail));
-      if (name === 'inline PGP') assert.match(opened, /BEGIN PGP SIGNED MESSAGE/);
+      const decrypted = decryptAs(partner, await sendAndReceive(mail));
+      if (name === 'inline PGP') assert.match(decrypted, /BEGIN PGP SIGNED MESSAGE/);
       else {
-        partner.file('signed.eml', Buffer.from(opened, 'latin1'));
+        partner.file('signed.eml', Buffer.from(decrypted, 'latin1'));
         partner.file('alice.pem', client.certificate);
         const args = ['cms', '-verify', '-in', 'signed.eml', '-CAfile', 'alice.pem', '-purpose', 'any'];
         assert.match(partner.run(args).toString(), /the secret plan/, name);
       }
-      assert.equal(opened.match(/multipart\/signed|signed-data|SIGNED MESSAGE/g)?.length ?? 1, 1, name);
+      assert.equal(decrypted.match(/multipart\/signed|signed-data|SIGNED MESSAGE/g)?.length ?? 1, 1, name);
     }
   });
 
@@ -141,7 +152,7 @@ describe('an outgoing message', () => {
 
   it('keeps only the content of an opaque signature for OpenPGP, not its copies of the header', async () => {
     const entity = `Subject: {pdf-password=hunter2}\r\nBcc: eve@example.net\r\n${inner}`;
-    const sign = ['cms', '-sign', '-nodetach', '-signer', 'cert.pem', '-inkey', 'key.pem', ...names];
+    const sign = ['cms', '-sign', '-nodetach', '-signer', 'cert.pem', '-inkey', 'key.pem', ...headerArgs];
     const sent = await sendToGil(client.run(sign, entity).toString());
     const decrypted = gnupg.run(['--decrypt'], sent).stdout.toString();
     assert.match(decrypted, /^Subject: own\r$.*the secret plan/ms);
@@ -153,7 +164,7 @@ describe('an outgoing message', () => {
     const mail = `${envelope}Content-Type: multipart/signed; protocol="application/pgp-signature"; boundary=b\r\n\r\n--b\r\n${inner}\r\n--b\r\n${signature}\r\n--b--\r\n`;
     const content = partner.run(
       ['cms', '-verify', '-noverify'],
-      openedBy(partner, await sendAndReceive(mail)),
+      decryptAs(partner, await sendAndReceive(mail)),
     );
     assert.match(content.toString(), /the secret plan.*BEGIN PGP SIGNATURE/s);
   });
@@ -176,7 +187,7 @@ describe('an incoming message for the key of the recipient’s mail client', () 
     const text = await receiveEncrypted(alice, client.certificate);
     assert.match(text, /^Subject: plan\r$/m);
     assert.match(text, /^X-Sealgate-Status: .*status=not-opened;/m);
-    assert.match(openedBy(client, text), /the secret plan/);
+    assert.match(decryptAs(client, text), /the secret plan/);
     assert.match(
       await receiveEncrypted('dora@example.org', partner.certificate),
       /^Subject: \[.*\] plan\r$/m,

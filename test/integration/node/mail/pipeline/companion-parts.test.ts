@@ -51,21 +51,21 @@ describe('PGP/MIME that was converted to multipart/mixed', () => {
 });
 
 describe('the text of a message in an encrypted file', () => {
-  const WORDS = 'Grüße aus Köln';
+  const PLAINTEXT = 'Grüße aus Köln';
   const bodyText = ({ parts }: ReadMail): string =>
     parts.flatMap((part) => (part.name === '' ? part.text.trim() : [])).join('\n');
 
   it('becomes the body if nothing else is there', async () => {
-    const armour = encrypt(WORDS, '--armor');
+    const armour = encrypt(PLAINTEXT, '--armor');
     for (const part of [
       file('message', armour),
-      file('noname', encrypt(WORDS, '--armor', '--set-filename', 'msg.txt')),
+      file('noname', encrypt(PLAINTEXT, '--armor', '--set-filename', 'msg.txt')),
       file('encrypted.asc', armour, 'text/plain'),
-      file('msg.gpg', encrypt(WORDS)),
+      file('msg.gpg', encrypt(PLAINTEXT)),
     ])
       for (const read of [await readParts(text(''), part), await stage.read(buildMessage(part))]) {
         assert.equal(read.status, 'decrypted');
-        assert.equal(bodyText(read), WORDS);
+        assert.equal(bodyText(read), PLAINTEXT);
         assert.deepEqual(read.files, {});
       }
   });
@@ -83,9 +83,9 @@ describe('the text of a message in an encrypted file', () => {
   });
 
   it('is attached beside other text, so that a reply cannot quote it', async () => {
-    const read = await readParts(text('Please reply.'), file('message', encrypt(WORDS, '--armor')));
+    const read = await readParts(text('Please reply.'), file('message', encrypt(PLAINTEXT, '--armor')));
     assert.doesNotMatch(bodyText(read), /Köln/);
-    assert.ok(read.files['decrypted-message.txt']?.includes(WORDS));
+    assert.ok(read.files['decrypted-message.txt']?.includes(PLAINTEXT));
   });
 
   it('stays a file if it has a name of its own', async () => {

@@ -76,17 +76,17 @@ describe('a delegate', () => {
     await stage.publish(createRuleSet());
     assert.deepEqual(receivers(await arrive(forAlice('before'))), [alice]);
     await stage.appointDeputy({ address: alice, deputy: dora });
-    const left = await arrive(forAlice('plan'));
-    assert.deepEqual(receivers(left), [alice, dora]);
-    const [own, other] = readByPython(left.mails.map(({ bytes }) => bytes));
+    const result = await arrive(forAlice('plan'));
+    assert.deepEqual(receivers(result), [alice, dora]);
+    const [own, other] = readByPython(result.mails.map(({ bytes }) => bytes));
     assert.deepEqual(own?.fields.Subject, ['plan']);
     assert.deepEqual(other?.fields.Subject, [`[for ${alice}] plan`]);
     for (const shown of [own, other]) assert.match(shown?.texts.join() ?? '', /the secret plan/);
-    assert.match(left.mails[1]!.bytes.toString('latin1'), /^X-Sealgate-Status: .*status=decrypted;/m);
-    const copy = left.mail.outgoing.find(({ recipients }) => recipients[0]?.address === dora);
+    assert.match(result.mails[1]!.bytes.toString('latin1'), /^X-Sealgate-Status: .*status=decrypted;/m);
+    const copy = result.mail.outgoing.find(({ recipients }) => recipients[0]?.address === dora);
     assert.equal(copy?.recipients[0]?.knownAs, alice, 'a report names the one whom the sender wrote to');
     assert.match(
-      left.mail.plans[0]!.reasons.map(formatReason).join('\n'),
+      result.mail.plans[0]!.reasons.map(formatReason).join('\n'),
       /^copy for the delegate dora@example\.org/m,
     );
   });
@@ -94,8 +94,11 @@ describe('a delegate', () => {
   it('does not get private mail, mail addressed to both, or mail that only the absent user can decrypt', async () => {
     assert.deepEqual(receivers(await arrive(forAlice('p', 'Sensitivity: private\n'))), [alice]);
     assert.deepEqual(receivers(await arrive(forAlice('both'), [alice, dora])).sort(), [alice, dora]);
-    const closed = partner.run(['cms', '-encrypt', '-aes256', '-from', bob, '-to', alice, 'cert.pem'], inner);
-    assert.deepEqual(receivers(await arrive(closed.toString('latin1'))), [alice]);
+    const encrypted = partner.run(
+      ['cms', '-encrypt', '-aes256', '-from', bob, '-to', alice, 'cert.pem'],
+      inner,
+    );
+    assert.deepEqual(receivers(await arrive(encrypted.toString('latin1'))), [alice]);
     await stage.appointDeputy({ address: alice, deputy: dora, withPrivate: true });
     assert.deepEqual(receivers(await arrive(forAlice('p', 'Sensitivity: Personal\n'))), [alice, dora]);
   });
@@ -121,14 +124,18 @@ describe('a delegate', () => {
     const rest = { losing: 0, confirmed: false, at: Date.now() };
     const command = { type: 'ImportUserList', ...list, ...rest } as const;
     await execute(stage.gateway.ports.ledger, userListDecider, userListStream('people'), command, meta());
-    const clear = `From: ${bob}\nSubject: hello\n\nhello\n`;
+    const unencrypted = `From: ${bob}\nSubject: hello\n\nhello\n`;
     for (const [absent, address] of [
       users[0],
       [alice, 'alice+news@example.org'],
       ['fay.born@example.org', 'fay@example.org'],
     ] as const) {
       await stage.appointDeputy({ address: absent, deputy: emil });
-      assert.deepEqual(receivers(await arrive(clear, [address])), [address, emil], `${absent} ${address}`);
+      assert.deepEqual(
+        receivers(await arrive(unencrypted, [address])),
+        [address, emil],
+        `${absent} ${address}`,
+      );
     }
   });
 
@@ -163,10 +170,10 @@ describe('a delegate', () => {
     await stage.publish(
       createRuleSet({ do: 'encrypt', to: 'client', methods: ['smime'], otherwise: 'clear' }),
     );
-    const left = await arrive(forAlice('closed'));
-    assert.deepEqual(receivers(left), [alice, dora]);
-    client.file('in.eml', left.mails[1]!.bytes);
-    const opened = client.run([
+    const result = await arrive(forAlice('closed'));
+    assert.deepEqual(receivers(result), [alice, dora]);
+    client.file('in.eml', result.mails[1]!.bytes);
+    const decrypted = client.run([
       'cms',
       '-decrypt',
       '-in',
@@ -176,7 +183,7 @@ describe('a delegate', () => {
       '-inkey',
       'key.pem',
     ]);
-    assert.match(opened.toString(), /the secret plan/);
+    assert.match(decrypted.toString(), /the secret plan/);
   });
 
   it('who is also absent has a delegate in turn, and cycles and periods end', async () => {
@@ -186,7 +193,7 @@ describe('a delegate', () => {
     assert.deepEqual(receivers(await arrive(forAlice('chain'))), [alice, dora, emil]);
     const later = { zone: 'outside', listener: 'outside', receivedAtMs: Date.now() + 3_700_000, tls: null };
     const session = later as unknown as SpoolHeader['session'];
-    const left = await stage.send(forAlice('back'), [alice], bob, 'outside', { session });
-    assert.deepEqual(receivers(left), [alice]);
+    const result = await stage.send(forAlice('back'), [alice], bob, 'outside', { session });
+    assert.deepEqual(receivers(result), [alice]);
   });
 });

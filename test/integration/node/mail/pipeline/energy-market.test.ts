@@ -44,7 +44,7 @@ describe('the energy market profile', () => {
     await stage?.stop();
   });
 
-  async function choose(target: string, profile: ProfileName): Promise<void> {
+  async function chooseProfile(target: string, profile: ProfileName): Promise<void> {
     const capabilities = (findProfileCapabilities(profile) ?? assert.fail(profile)).map(
       ({ oid, parameters }) => ({
         oid,
@@ -63,9 +63,9 @@ describe('the energy market profile', () => {
   }
 
   /** Every algorithm and parameter that `openssl cms -cmsout -print` shows in the envelope and the inner signature. */
-  function getAlgorithms(left: Left): string[] {
-    const [mail] = left.mails;
-    assert.ok(mail, JSON.stringify(left.mail.bounced));
+  function getAlgorithms(result: Left): string[] {
+    const [mail] = result.mails;
+    assert.ok(mail, JSON.stringify(result.mail.bounced));
     const print = (message: Buffer): string =>
       partner.run(['cms', '-cmsout', '-print', '-noout'], message).toString();
     const inside = partner.run(['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'], mail.bytes);
@@ -86,12 +86,12 @@ describe('the energy market profile', () => {
   const SIGNED = ['signed', 'sha256', 'rsassaPss', 'sha256', 'mgf1', 'sha256'];
 
   it('is followed for content, key and signature, and can be chosen for a whole domain', async () => {
-    await choose('stadtwerk.example', 'energy-market');
+    await chooseProfile('stadtwerk.example', 'energy-market');
     assert.deepEqual(getAlgorithms(await stage.send(MAIL, [market])), [...OAEP, 'aes-128-gcm', ...SIGNED]);
   });
 
   it('can be overridden for one address', async () => {
-    await choose(market, 'energy-market-cbc');
+    await chooseProfile(market, 'energy-market-cbc');
     assert.deepEqual(getAlgorithms(await stage.send(MAIL, [market])), [...OAEP, 'aes-256-cbc', ...SIGNED]);
   });
 

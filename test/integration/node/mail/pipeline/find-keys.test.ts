@@ -12,7 +12,7 @@ import { type GnupgPartner, gnupgPartner } from '#test/support/gateway/gnupg-par
 const bob = 'bob@partner.example';
 let partner: GnupgPartner;
 let first: Buffer;
-let prolonged: Buffer;
+let extended: Buffer;
 let revoked: Buffer;
 let revocation: Buffer;
 
@@ -24,7 +24,7 @@ before(() => {
   const [certificate = ''] = readdirSync(revocations);
   const fingerprint = certificate.replace('.rev', '');
   partner.run(['--quick-set-expire', fingerprint, '5y']);
-  prolonged = key();
+  extended = key();
   revocation = Buffer.from(
     readFileSync(join(revocations, certificate), 'utf8').replace(/^.*:(?=-----BEGIN)/s, ''),
   );
@@ -33,25 +33,29 @@ before(() => {
 });
 after(() => partner?.remove());
 
-/** What is reported to the main thread if the server has `there` and `here` is already known. */
-async function lookUpKeys(there: Buffer, here: Buffer | null, address = bob): Promise<FoundKeys['openPgp']> {
+/** What is reported to the main thread if the server has `serverKey` and `knownKey` is already imported. */
+async function lookUpKeys(
+  serverKey: Buffer,
+  knownKey: Buffer | null,
+  address = bob,
+): Promise<FoundKeys['openPgp']> {
   const reported: FoundKeys[] = [];
-  const answers: Record<string, (params: never) => unknown> = {
+  const responders: Record<string, (params: never) => unknown> = {
     keySources: () => ({ sources: ['Server'], waitMs: 5000 }),
-    queryKeySource: () => ({ kind: 'success', found: { certificates: [], openPgp: [there] } }),
+    queryKeySource: () => ({ kind: 'success', found: { certificates: [], openPgp: [serverKey] } }),
     openPgpSigners: () => ({ keys: [] }),
-    partnerKey: () => here,
+    partnerKey: () => knownKey,
     recordFoundKeys: (keys: FoundKeys) => {
       reported.push(keys);
       return { availableMethods: [] };
     },
   };
-  const callMain = (async (question: string, params: never) =>
-    answers[question]!(params)) as unknown as CallMain;
+  const callMain = (async (method: string, params: never) =>
+    responders[method]!(params)) as unknown as CallMain;
   const mail = { spoolId: 'x', messageId: null };
-  if (here)
+  if (knownKey)
     await importKeyUpdates(
-      { fingerprint: readFingerprint(), address, source: 'Server', files: [there] },
+      { fingerprint: readFingerprint(), address, source: 'Server', files: [serverKey] },
       Date.now(),
       callMain,
     );
@@ -98,15 +102,15 @@ describe('a key on a server', () => {
   });
 
   it('extends or revokes the known key, and an older copy changes nothing', async () => {
-    const [later] = await lookUpKeys(prolonged, first);
+    const [later] = await lookUpKeys(extended, first);
     assert.ok((later?.facts.expiresAt ?? 0) > Date.now() && later?.revoked === false);
-    assert.deepEqual(await lookUpKeys(first, prolonged), []);
+    assert.deepEqual(await lookUpKeys(first, extended), []);
     assert.equal((await lookUpKeys(revoked, first))[0]?.revoked, true);
   });
 
   it('revokes the known key even without user IDs, or as a bare signature', async () => {
-    for (const there of [joinParts(splitKeyParts(revoked).slice(0, 1)), revocation]) {
-      const [key] = await lookUpKeys(there, first);
+    for (const serverKey of [joinParts(splitKeyParts(revoked).slice(0, 1)), revocation]) {
+      const [key] = await lookUpKeys(serverKey, first);
       assert.equal(key?.revoked, true);
       assert.deepEqual(key?.facts.addresses, [bob]);
     }

@@ -10,13 +10,13 @@ import { type OpensslPartner, opensslPartner } from '#test/support/gateway/opens
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';
-const far = 'far@partner.example';
+const forwardTarget = 'far@partner.example';
 
 let stage: SendingStage;
 const partners = new Map<string, OpensslPartner>();
 before(async () => {
   stage = await sendingStage();
-  for (const address of [bob, far]) {
+  for (const address of [bob, forwardTarget]) {
     const partner = opensslPartner(address);
     partners.set(address, partner);
     await stage.importCertificate(partner.certificate);
@@ -30,11 +30,11 @@ after(async () => {
 describe('a forwarded message', () => {
   it('from outside is encrypted as the rule says unless all of it is encrypted', async () => {
     const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'clear' };
-    const passes = [{ actions: [encrypt, { do: 'forward', to: [far] }] }];
+    const passes = [{ actions: [encrypt, { do: 'forward', to: [forwardTarget] }] }];
     await stage.publish({ rules: [{ name: 'x', when: { always: true }, passes }] });
     const sent = async (entity: string): Promise<string> => {
       const { mails } = await stage.send(`From: ${bob}\nSubject: x\n${entity}`, [alice], bob, 'outside');
-      return (mails.find((copy) => copy.to === far) ?? assert.fail()).bytes.toString();
+      return (mails.find((copy) => copy.to === forwardTarget) ?? assert.fail()).bytes.toString();
     };
     const whole = partners.get(bob)!.run(['cms', '-encrypt', '-aes256', 'cert.pem'], 'x').toString();
     const partly = `Content-Type: multipart/mixed; boundary=b\n\n--b\n\nreadable text\n--b\n${whole}\n--b--\n`;
@@ -42,16 +42,16 @@ describe('a forwarded message', () => {
     assert.ok((await sent(whole)).includes(whole.trim().split('\n').at(-2)!.trim()));
   });
 
-  it('waits as a whole if a key of those recipients is withdrawn during encryption', async () => {
+  it('waits as a whole if the key of a forwarding target is withdrawn during encryption', async () => {
     const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
-    const forward = { do: 'forward', to: [far] };
+    const forward = { do: 'forward', to: [forwardTarget] };
     await stage.publish({
       rules: [{ name: 'x', when: { always: true }, passes: [{ actions: [encrypt, forward] }] }],
     });
     const { mails, mail } = await stage.send(`From: ${alice}\nTo: ${bob}\nSubject: x\n\nhello\n`, [bob]);
     assert.deepEqual(
       mails.map(({ to }) => to),
-      [bob, far],
+      [bob, forwardTarget],
     );
     const keys = (address: string, certificate: Buffer | null) => ({
       address,
@@ -60,7 +60,10 @@ describe('a forwarded message', () => {
       capabilities: null,
     });
     const facts = {
-      recipients: [keys(bob, new X509Certificate(partners.get(bob)!.certificate).raw), keys(far, null)],
+      recipients: [
+        keys(bob, new X509Certificate(partners.get(bob)!.certificate).raw),
+        keys(forwardTarget, null),
+      ],
     };
     const ports = { settings: { hostname: 'gw.example' }, progressEntries: new Set() };
     const late = await protectMessage(

@@ -24,13 +24,13 @@ import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';
 const DOMAIN = 'example.org';
-let ours: SendingStage;
+let ownStage: SendingStage;
 let partnerStage: SendingStage;
 let openssl: OpensslCa;
 let gnupg: GnupgPartner;
 
 before(async () => {
-  [ours, partnerStage] = await Promise.all([sendingStage(), sendingStage()]);
+  [ownStage, partnerStage] = await Promise.all([sendingStage(), sendingStage()]);
   openssl = opensslCa('Other CA');
   gnupg = gnupgPartner(bob);
   const { ledger } = partnerStage.gateway.ports;
@@ -44,17 +44,17 @@ before(async () => {
 after(async () => {
   openssl?.remove();
   gnupg?.remove();
-  await Promise.all([ours?.stop(), partnerStage?.stop()]);
+  await Promise.all([ownStage?.stop(), partnerStage?.stop()]);
 });
 
 const messageFrom = (from = alice): string =>
   `From: ${from}\nTo: ${bob}\nSubject: plans\nContent-Type: text/plain\n\nour plans\n`;
 
 async function sendSigned(sign: object, from = alice): Promise<Buffer> {
-  await ours.publish({
+  await ownStage.publish({
     rules: [{ name: 'out', when: { always: true }, passes: [{ actions: [{ do: 'sign', ...sign }] }] }],
   });
-  const { mails, mail } = await ours.send(messageFrom(from), [bob], from);
+  const { mails, mail } = await ownStage.send(messageFrom(from), [bob], from);
   return mails[0]?.bytes ?? assert.fail(JSON.stringify(mail.bounced));
 }
 
@@ -99,14 +99,14 @@ const importFromOpenssl = (who: string): Promise<string> =>
   importCertificate(openssl.run(['x509', '-in', `${who}.pem`, '-outform', 'DER']));
 
 const domainUser = () =>
-  ours.models.users.findEnrolled(domainKeysAddress(DOMAIN)) ?? assert.fail('the domain has no keys');
+  ownStage.models.users.findEnrolled(domainKeysAddress(DOMAIN)) ?? assert.fail('the domain has no keys');
 
 const OTHER_SIGNER = /^The signature is intact, but the signer is not the sender/;
 
 describe('a message with a domain signature', () => {
   it('in S/MIME verifies with OpenSSL, and names the domain', async () => {
     const mail = await sendSigned({ as: 'domain' });
-    const authorities = [...ours.models.cas.listActive()].map(({ facts }) => fromBase64Url(facts.der));
+    const authorities = [...ownStage.models.cas.listActive()].map(({ facts }) => fromBase64Url(facts.der));
     const root = authorities.find((der) => readCertificate(der).isSelfIssued);
     openssl.run(['x509', '-inform', 'DER', '-out', 'ours.pem'], Buffer.from(root ?? assert.fail()));
     const text = openssl.run(['cms', '-verify', '-CAfile', 'ours.pem', '-signer', 'gateway.pem'], mail);
@@ -120,14 +120,16 @@ describe('a message with a domain signature', () => {
       'domain-confidentiality-authority@example.org',
       'domain-signing-authority@example.org',
     ]);
-    assert.equal(ours.models.users.findEnrolled(alice), null, 'alice needs no keys of her own');
+    assert.equal(ownStage.models.users.findEnrolled(alice), null, 'alice needs no keys of her own');
   });
 
   it('is valid for the partner once an operator there has assigned the certificate', async () => {
     const mail = await sendSigned({ as: 'domain' });
     assert.match((await verifyAtPartner(mail)).report, /NOT valid/);
     const { certificate } = domainUser().smime!.signature;
-    const id = await importCertificate(fromBase64Url(ours.models.certificates.get(certificate)!.facts.der));
+    const id = await importCertificate(
+      fromBase64Url(ownStage.models.certificates.get(certificate)!.facts.der),
+    );
     await assign(id);
     const { status, report } = await verifyAtPartner(mail);
     assert.match(report, /^Signed by the gateway of example\.org, not by the sender in person\./);
@@ -150,7 +152,7 @@ describe('a message with a domain signature', () => {
   it('in OpenPGP verifies with GnuPG, and is valid for the partner once the key is assigned', async () => {
     const mail = await sendSigned({ as: 'domain', method: 'openpgp' });
     const { keyId, fingerprint } = domainUser().openPgp!;
-    const publicKey = fromBase64Url(ours.models.ownKeys.get(keyId)!.facts.publicKey);
+    const publicKey = fromBase64Url(ownStage.models.ownKeys.get(keyId)!.facts.publicKey);
     gnupg.run(['--import'], Buffer.from(publicKey));
     const text = mail.toString('latin1');
     const boundary = /boundary="?([^";\r]+)/.exec(text)?.[1] ?? '';
@@ -200,7 +202,7 @@ describe('a certificate for mail of the domain example.org', () => {
     assert.match((await verifyAtPartner(mailBy('office'))).report, OTHER_SIGNER);
   });
 
-  it('is not one that a trusted CA issued to whoever owns the mailbox of that name', async () => {
+  it('is not accepted just because a trusted CA issued it for the address domain-signing-authority', async () => {
     openssl.issue('mailbox', 'domain-signing-authority@example.org');
     const root = await importFromOpenssl('root');
     const anchor = { type: 'TrustCertificate', at: Date.now() } as const;

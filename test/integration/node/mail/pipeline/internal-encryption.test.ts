@@ -74,7 +74,7 @@ const receiveOne = async (mail: string, to: string): Promise<string> => {
 };
 
 /** Decrypts it as the recipient's mail client would. */
-function openedByClient(mail: string): string {
+function decryptInClient(mail: string): string {
   client.file('in.eml', Buffer.from(mail, 'latin1'));
   return client
     .run(['cms', '-decrypt', '-in', 'in.eml', '-recip', 'cert.pem', '-inkey', 'key.pem'])
@@ -92,24 +92,24 @@ function encryptMessage(certificate: Buffer, content: string, subject: string): 
 
 describe('incoming mail', () => {
   it('is encrypted to the certificate of the recipient’s mail client, whether it arrived unencrypted or encrypted for the gateway', async () => {
-    const clear = await receiveOne(buildMessage(alice, 'in clear'), alice);
-    assert.ok(!clear.includes('secret plan'));
-    assert.match(openedByClient(clear), /the secret plan/);
+    const fromUnencrypted = await receiveOne(buildMessage(alice, 'in clear'), alice);
+    assert.ok(!fromUnencrypted.includes('secret plan'));
+    assert.match(decryptInClient(fromUnencrypted), /the secret plan/);
 
-    const closed = encryptMessage(gatewayCertificate(), inner, 'for the gateway');
-    assert.ok(!closed.includes('secret plan'));
-    const again = await receiveOne(closed, alice);
-    assert.match(again, /smime-type=enveloped-data/);
-    assert.match(again, /^X-Sealgate-Status: .*status=decrypted;/m);
-    assert.match(openedByClient(again), /the secret plan/);
+    const encrypted = encryptMessage(gatewayCertificate(), inner, 'for the gateway');
+    assert.ok(!encrypted.includes('secret plan'));
+    const delivered = await receiveOne(encrypted, alice);
+    assert.match(delivered, /smime-type=enveloped-data/);
+    assert.match(delivered, /^X-Sealgate-Status: .*status=decrypted;/m);
+    assert.match(decryptInClient(delivered), /the secret plan/);
   });
 
   it('keeps a subject hidden that its sender has hidden (RFC 9788)', async () => {
     const content = `Subject: merger with Acme\r\nFrom: Bob <${bob}>\r\nTo: ${alice}\r\nContent-Type: text/plain; hp="cipher"\r\n\r\nthe secret plan\r\n`;
-    const again = await receiveOne(encryptMessage(gatewayCertificate(), content, '[...]'), alice);
-    assert.ok(!again.includes('with Acme'));
-    assert.match(again, /^Subject: \[\.\.\.\]\r$/m);
-    assert.match(openedByClient(again), /^Subject: merger with Acme\r$/m);
+    const delivered = await receiveOne(encryptMessage(gatewayCertificate(), content, '[...]'), alice);
+    assert.ok(!delivered.includes('with Acme'));
+    assert.match(delivered, /^Subject: \[\.\.\.\]\r$/m);
+    assert.match(decryptInClient(delivered), /^Subject: merger with Acme\r$/m);
     const known = encryptMessage(gatewayCertificate(), content, 'merger with Acme');
     assert.match(await receiveOne(known, alice), /^Subject: merger with Acme\r$/m);
   });
@@ -126,12 +126,12 @@ describe('incoming mail', () => {
       '-inkey',
       'key.pem',
     ]);
-    const again = await receiveOne(
+    const delivered = await receiveOne(
       encryptMessage(gatewayCertificate(), signed.toString('latin1'), 'signed'),
       alice,
     );
-    assert.match(again, /^X-Sealgate-Status: .*status=decrypted-verified;/m);
-    assert.match(openedByClient(again), /the secret plan/);
+    assert.match(delivered, /^X-Sealgate-Status: .*status=decrypted-verified;/m);
+    assert.match(decryptInClient(delivered), /the secret plan/);
   });
 
   it('passes unchanged if only the recipient’s mail client can decrypt it', async () => {
@@ -140,9 +140,9 @@ describe('incoming mail', () => {
       inner,
       'own',
     );
-    const again = await receiveOne(own, alice);
-    assert.equal(again.match(/smime-type=/g)?.length, 1, 'not encrypted twice');
-    assert.match(openedByClient(again), /the secret plan/);
+    const delivered = await receiveOne(own, alice);
+    assert.equal(delivered.match(/smime-type=/g)?.length, 1, 'not encrypted twice');
+    assert.match(decryptInClient(delivered), /the secret plan/);
   });
 
   it('is encrypted to an OpenPGP key in the same way', async () => {
@@ -178,7 +178,10 @@ describe('incoming mail', () => {
       await receiveOne(buildMessage('eva@example.org', 'to eva'), 'eva@example.org'),
       /smime-type=/,
     );
-    assert.match(openedByClient(await receiveOne(buildMessage(alice, 'to alice'), alice)), /the secret plan/);
+    assert.match(
+      decryptInClient(await receiveOne(buildMessage(alice, 'to alice'), alice)),
+      /the secret plan/,
+    );
   });
 });
 

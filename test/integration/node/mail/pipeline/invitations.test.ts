@@ -108,16 +108,16 @@ after(async () => {
   await stage?.stop();
 });
 
-const protects = {
+const protectRule = {
   name: 'out',
   when: { always: true },
   passes: [{ actions: [{ do: 'sign' }, { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' }] }],
 };
-const secure = { ...protects, name: 'secure', when: { command: 'secure' } };
+const secure = { ...protectRule, name: 'secure', when: { command: 'secure' } };
 const publish = (meetingRequests?: string): Promise<void> =>
   stage.publish({
     commands: { secure: 'secure' },
-    rules: [secure, protects],
+    rules: [secure, protectRule],
     ...(meetingRequests && { meetingRequests }),
   });
 
@@ -128,7 +128,7 @@ async function sendAndReceive(mail: string): Promise<string> {
 }
 
 /** A calendar looks for exactly this part, and reads the whole event. */
-function canAccept(mail: string, method: string): void {
+function assertAcceptable(mail: string, method: string): void {
   assert.match(mail, new RegExp(`^Content-Type: text/calendar;.*?method="?${method}\\b`, 'ms'));
   const parsedMail = readByPython([Buffer.from(mail, 'latin1')])[0]!;
   const calendars = parsedMail.texts.filter((text) => text.includes('BEGIN:VCALENDAR'));
@@ -145,13 +145,13 @@ describe('meeting requests', () => {
     for (const { name, method, entity } of all) {
       const untouched = await sendAndReceive(invitation(entity));
       assert.ok(untouched.includes(Buffer.from(entity).toString('latin1')), `${name}: as it came`);
-      canAccept(untouched, method);
+      assertAcceptable(untouched, method);
     }
     await publish('signed');
     for (const { name, method, entity } of all) {
       const signed = await sendAndReceive(invitation(entity));
       assert.match(signed, /^Content-Type: multipart\/signed/m, name);
-      canAccept(signed, method);
+      assertAcceptable(signed, method);
       partner.file('in.eml', Buffer.from(signed, 'latin1'));
       partner.run(['cms', '-verify', '-noverify', '-in', 'in.eml', '-out', 'content']);
     }
@@ -198,7 +198,7 @@ describe('meeting requests', () => {
           when: { direction: 'incoming' },
           passes: [{ actions: [{ do: 'decrypt' }, { do: 'verify' }] }],
         },
-        protects,
+        protectRule,
       ],
     });
     const { encryption } = stage.models.users.findEnrolled(alice)?.smime ?? assert.fail('not equipped');
@@ -219,9 +219,9 @@ describe('meeting requests', () => {
         'x',
         'alice.pem',
       ];
-      const closed = partner.run(args, form('REQUEST')).toString('latin1');
-      const { mails } = await stage.send(closed, [alice], bob, 'outside');
-      canAccept(mails[0]!.bytes.toString('latin1'), 'REQUEST');
+      const encrypted = partner.run(args, form('REQUEST')).toString('latin1');
+      const { mails } = await stage.send(encrypted, [alice], bob, 'outside');
+      assertAcceptable(mails[0]!.bytes.toString('latin1'), 'REQUEST');
     }
   });
 });

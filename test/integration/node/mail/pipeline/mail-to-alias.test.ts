@@ -27,6 +27,7 @@ async function importList(list: string, also: string[], source: object = {}): Pr
 async function isDecryptedFor(to: string): Promise<boolean> {
   const { mails } = await stage.send(`From: ${bob}\nTo: ${to}\n\n${armour}`, [to], bob, 'outside');
   assert.equal(mails.length, 1);
+  // The second alternative is the same text in base64.
   return /the results|dGhlIHJlc3VsdHM/.test(mails[0].bytes.toString());
 }
 
@@ -47,7 +48,7 @@ it("decrypts with the owner's key if a synchronised directory has the alias", as
   assert.ok(await isDecryptedFor('a.smith@example.org'));
 });
 
-it('does not for a colleague, or for an alias from a file, which may have changed hands', async () => {
+it('does not decrypt for a colleague, or for an alias from a file, which may have changed hands', async () => {
   for (const to of ['carol@example.org', 'reception@example.org'])
     assert.equal(await isDecryptedFor(to), false, to);
 });

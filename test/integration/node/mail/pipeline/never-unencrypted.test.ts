@@ -101,7 +101,7 @@ const MAILBOXES: RewrittenMail['mailboxes'] = new Map(
 );
 
 const optional = <T>(...values: T[]) => fc.constantFrom(undefined, ...values);
-const random = fc.record({
+const conditions = fc.record({
   when: fc.constantFrom<object>({ always: true }, { content: { words: [SECRET], unreadable: 'no-match' } }),
   /** An earlier rule in monitor mode would deliver the message unchanged. */
   isMonitored: fc.boolean(),
@@ -130,15 +130,15 @@ const random = fc.record({
   /** The state of the recipients' keys at the time of encryption. */
   keysThen: fc.constantFrom('there', 'there', 'gone', 'wrong', 'for signatures'),
 });
-type Random = typeof random extends fc.Arbitrary<infer Value> ? Value : never;
+type Conditions = typeof conditions extends fc.Arbitrary<infer Value> ? Value : never;
 
 const throwUnavailable = (): never => {
   throw new Error('the process does not answer');
 };
 
-function createResponder({ signingKeys, stamp, tls, readerFails }: Random & { readerFails?: true }) {
+function createResponder({ signingKeys, stamp, tls, readerFails }: Conditions & { readerFails?: true }) {
   const own = { keyId: 'k', certificate: CERTIFICATE, chain: [], encryptionCertificate: null };
-  const answers: Readonly<Record<string, () => unknown>> = {
+  const responders: Readonly<Record<string, () => unknown>> = {
     signingKeys: () => {
       if (signingKeys === 'fails') throwUnavailable();
       return { smime: signingKeys === 'there' ? own : null, openpgp: null };
@@ -154,13 +154,13 @@ function createResponder({ signingKeys, stamp, tls, readerFails }: Random & { re
     }),
     keysToSend: () => ({ certificates: [CERTIFICATE], openPgp: [] }),
   };
-  return async (question: string, params: unknown): Promise<unknown> =>
-    question === 'readDocuments' && !readerFails
+  return async (request: string, params: unknown): Promise<unknown> =>
+    request === 'readDocuments' && !readerFails
       ? documents.read(params as DocumentRequest)
-      : (answers[question] ?? throwUnavailable)();
+      : (responders[request] ?? throwUnavailable)();
 }
 
-function factsOnRetry(facts: FactsResponse, keysThen: Random['keysThen']): FactsResponse {
+function factsOnRetry(facts: FactsResponse, keysThen: Conditions['keysThen']): FactsResponse {
   if (keysThen === 'there') return facts;
   const key = { gone: null, wrong: Buffer.from('no key at all'), 'for signatures': ED25519 }[keysThen];
   const recipients = facts.recipients.map((recipient) => ({
@@ -171,7 +171,16 @@ function factsOnRetry(facts: FactsResponse, keysThen: Random['keysThen']): Facts
   return { ...facts, recipients };
 }
 
-function createRuleSet({ when, isMonitored, methods, otherwise, sign, form, timeStamp, attachKeys }: Random) {
+function createRuleSet({
+  when,
+  isMonitored,
+  methods,
+  otherwise,
+  sign,
+  form,
+  timeStamp,
+  attachKeys,
+}: Conditions) {
   const signs = { do: 'sign', ...(form && { form }), ...(timeStamp && { timeStamp }) };
   const encrypt = { do: 'encrypt', methods, otherwise };
   const unchanged = [{ actions: [{ do: 'nothing' }] }];
@@ -189,7 +198,7 @@ function createRuleSet({ when, isMonitored, methods, otherwise, sign, form, time
 }
 
 async function queueCopies(
-  given: Random,
+  given: Conditions,
   layout: PipelinePorts['settings']['layout'],
   message = MAIL,
   ruleSet = createRuleSet(given),
@@ -221,16 +230,16 @@ async function queueCopies(
   const parsed = parseMail({ header, octets: toOctets(Buffer.from(message)) });
   assert.ok(parsed.kind === 'continue');
   const policy = { ruleSet: compileRuleSet(ruleSet) };
-  const answerFactsRequest = async (question: object) => ({
-    facts: factsAbout(question as FactsRequest),
+  const answerFactsRequest = async (request: object) => ({
+    facts: factsAbout(request as FactsRequest),
     policy,
     getPolicy: () => policy,
   });
   const { mail, facts } = await classify(parsed.value, answerFactsRequest, () =>
     assert.fail('no directory here'),
   );
-  const opened = await decryptMessage(mail, facts, () => ruleSet, ports);
-  const searched = await withContentFindings(opened, () => policy.ruleSet, ports.callMain);
+  const decrypted = await decryptMessage(mail, facts, () => ruleSet, ports);
+  const searched = await withContentFindings(decrypted, () => policy.ruleSet, ports.callMain);
   const planned = {
     ...searched,
     ...planWithFloors(
@@ -278,11 +287,11 @@ describe('a message whose rule requires encryption', () => {
   it('is sent encrypted or not at all, whatever fails', async () => {
     let encrypted = 0;
     let sealed = 0;
-    let bound = 0;
-    const check = async (given: Random): Promise<void> => {
+    let tlsBound = 0;
+    const check = async (given: Conditions): Promise<void> => {
       for (const { header, chunks } of await queueCopies(given, folder.layout)) {
         if (header.tls) {
-          bound += 1;
+          tlsBound += 1;
           assert.equal(given.tls, 'dane');
           assert.equal(header.tls.level, 'dane');
           assert.equal(header.ignoresTlsDemands, undefined);
@@ -305,9 +314,9 @@ describe('a message whose rule requires encryption', () => {
         else assert.match(text, /\.p7b|\.asc/, 'only keys leave unencrypted');
       }
     };
-    await fc.assert(fc.property(random, check), { seed: SEED, numRuns: RUNS });
+    await fc.assert(fc.property(conditions, check), { seed: SEED, numRuns: RUNS });
     assert.ok(encrypted > 10, `${encrypted} mails left encrypted`);
-    assert.ok(bound > 2, `${bound} messages were bound to TLS`);
+    assert.ok(tlsBound > 2, `${tlsBound} messages were bound to TLS`);
     assert.ok(sealed > 10, `${sealed} mails left for a mailbox`);
   });
 });
@@ -319,8 +328,8 @@ describe('a message that has come back after TLS failed', () => {
       methods: ['tls', 'smime'],
       otherwise: 'clear',
       keysThen: 'there',
-    } as unknown as Random;
-    const queueWithTls = async (tls: Random['tls']): Promise<QueueCopy[]> =>
+    } as unknown as Conditions;
+    const queueWithTls = async (tls: Conditions['tls']): Promise<QueueCopy[]> =>
       (await queueCopies({ ...given, tls }, folder.layout)).filter(({ header }) => header.kind !== 'notice');
     const first = await queueWithTls('dane');
     const second = await queueWithTls('failed');
@@ -354,16 +363,16 @@ describe('a message that has come back after TLS failed', () => {
 });
 
 describe('a message that looks exempt from encryption', () => {
-  const working = { signingKeys: 'there', signature: 'made', keysThen: 'there' } as Random;
+  const working = { signingKeys: 'there', signature: 'made', keysThen: 'there' } as Conditions;
   const ENCRYPT = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
   const NOTHING = { do: 'nothing' };
   const pdf = { attachment: { name: '*.pdf' } };
-  let made: Disguises;
+  let samples: Disguises;
   before(() => {
-    made = disguises(SECRET);
+    samples = disguises(SECRET);
   });
 
-  function rules(when: object, first: object, rest: object, beside = {}): RuleSet {
+  function rules(when: object, first: object, rest: object, settings = {}): RuleSet {
     const rule = (name: string, condition: object, action: object) => ({
       name,
       when: condition,
@@ -371,7 +380,7 @@ describe('a message that looks exempt from encryption', () => {
     });
     const read = parseRuleSet({
       version: 1,
-      ...beside,
+      ...settings,
       rules: [rule('first', when, first), rule('rest', { always: true }, rest)],
     });
     assert.ok('ruleSet' in read);
@@ -395,7 +404,10 @@ describe('a message that looks exempt from encryption', () => {
     });
   }
 
-  const isNeverUnencrypted = (messages: fc.Arbitrary<string>, ruleSets: readonly RuleSet[]): Promise<void> =>
+  const assertNeverUnencrypted = (
+    messages: fc.Arbitrary<string>,
+    ruleSets: readonly RuleSet[],
+  ): Promise<void> =>
     fc.assert(
       fc.property(messages, fc.constantFrom(...ruleSets), async (entity, ruleSet) => {
         assert.deepEqual(await listDeliveredTexts(entity, ruleSet), ['bob encrypted']);
@@ -409,8 +421,8 @@ describe('a message that looks exempt from encryption', () => {
       rules({ always: true }, ENCRYPT, ENCRYPT),
       rules({ isEncrypted: true }, NOTHING, ENCRYPT),
     ];
-    await isNeverUnencrypted(made.falselyEncrypted, ruleSets);
-    for (const entity of made.encrypted)
+    await assertNeverUnencrypted(samples.falselyEncrypted, ruleSets);
+    for (const entity of samples.encrypted)
       assert.deepEqual(await listDeliveredTexts(entity, ruleSets[0]!), UNCHANGED);
   });
 
@@ -419,7 +431,7 @@ describe('a message that looks exempt from encryption', () => {
       rules({ always: true }, ENCRYPT, ENCRYPT, { meetingRequests: 'untouched' }),
       rules({ isCalendar: true }, NOTHING, ENCRYPT),
     ];
-    await isNeverUnencrypted(made.falseMeeting, ruleSets);
+    await assertNeverUnencrypted(samples.falseMeeting, ruleSets);
     for (const ruleSet of ruleSets)
       assert.deepEqual(
         await listDeliveredTexts(part('text/calendar', calendar('REQUEST')), ruleSet),
@@ -430,7 +442,10 @@ describe('a message that looks exempt from encryption', () => {
   it('counts as free of a phrase only if all of it has been read', async () => {
     const phrase = { content: { words: [SECRET], unreadable: 'match' } };
     const ruleSets = [rules(phrase, ENCRYPT, NOTHING), rules({ not: phrase }, NOTHING, ENCRYPT)];
-    await isNeverUnencrypted(fc.oneof(made.falselyEncrypted, made.falseMeeting, made.wrappedPdf), ruleSets);
+    await assertNeverUnencrypted(
+      fc.oneof(samples.falselyEncrypted, samples.falseMeeting, samples.wrappedPdf),
+      ruleSets,
+    );
     for (const ruleSet of ruleSets)
       assert.deepEqual(await listDeliveredTexts(part('text/plain', 'Hello'), ruleSet), UNCHANGED);
   });
@@ -450,7 +465,7 @@ describe('a message that looks exempt from encryption', () => {
       rules({ not: pdf }, NOTHING, ENCRYPT),
       rules({ attachment: { any: false } }, NOTHING, ENCRYPT),
     ];
-    await isNeverUnencrypted(made.wrappedPdf, ruleSets);
+    await assertNeverUnencrypted(samples.wrappedPdf, ruleSets);
     for (const ruleSet of ruleSets)
       assert.deepEqual(await listDeliveredTexts(part('text/plain', SECRET), ruleSet), UNCHANGED);
   });
@@ -500,7 +515,7 @@ describe('a recipient whom the preview showed with a lock', () => {
     previewedTls: fc.constantFrom('dane', 'none', 'lookup fails'),
     visibleCount: fc.integer({ min: 0, max: TO.length }),
     encrypt: fc.boolean(),
-    given: random,
+    given: conditions,
   });
 
   it('never gets the message unencrypted, whatever has changed or fails by then', async () => {

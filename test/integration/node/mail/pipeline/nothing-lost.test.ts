@@ -221,9 +221,10 @@ function multipart(node: Extract<Tree, { kind: 'multipart' }>, id: string): Buil
       const content = `${preamble.trim()}|${epilogue.trim()}`;
       // Decrypted parts move to the top level, which can leave a multipart without its first part, or empty.
       const isIntact = hasPart(parts, { type, content });
-      const isBeheaded = isMoved(node.parts[0]!) && hasPart(parts, { type: 'multipart/mixed', content });
+      const hasLostFirstPart =
+        isMoved(node.parts[0]!) && hasPart(parts, { type: 'multipart/mixed', content });
       const isEmptied = isMoved(node) && parts.some((part) => part.content.includes(epilogue.trim()));
-      assert.ok(isIntact || isBeheaded || isEmptied, `${type} ${id}`);
+      assert.ok(isIntact || hasLostFirstPart || isEmptied, `${type} ${id}`);
       for (const child of children) child.check(parts, report);
     },
   };

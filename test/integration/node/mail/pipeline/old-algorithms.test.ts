@@ -13,7 +13,7 @@ import {
 
 const PART = 'Content-Type: text/plain\r\n\r\nhello alice\r\n';
 const LEGACY = ['-provider', 'legacy', '-provider', 'default'];
-const NUMBER = /\d+\.\d+\.\d+/;
+const DOTTED_OID = /\d+\.\d+\.\d+/;
 
 let stage: OpeningStage;
 before(async () => {
@@ -27,7 +27,8 @@ describe('a signature over a broken digest', () => {
   /** No program creates one any more, so the SHA-1 identifier in a signature is replaced with that of MDC2. */
   const withMdc2 = (): Buffer => {
     const der = stage.cmsSign(PART, ['-md', 'sha1']);
-    for (let at = der.indexOf(sha1); at >= 0; at = der.indexOf(sha1, at)) mdc2.copy(der, at);
+    for (let offset = der.indexOf(sha1); offset >= 0; offset = der.indexOf(sha1, offset))
+      mdc2.copy(der, offset);
     return der;
   };
   const signers: Readonly<Record<string, () => Buffer>> = {
@@ -41,7 +42,7 @@ describe('a signature over a broken digest', () => {
       const read = await stage.read(buildMessage(clearSigned(PART, signature())));
       assert.equal(read.version.verdict.problem, 'forbidden-algorithm');
       assert.match(read.report, new RegExp(`insecure algorithm\\. Weak algorithms: .*${name}`));
-      assert.doesNotMatch(read.report, NUMBER);
+      assert.doesNotMatch(read.report, DOTTED_OID);
     });
   }
 });
@@ -57,7 +58,7 @@ describe('an unsupported encryption algorithm', () => {
       const read = await stage.read(buildMessage(pkcs7(stage.cmsEncrypt(PART, [cipher, ...LEGACY]))));
       assert.equal(read.status, 'not-opened');
       assert.match(read.report, new RegExp(`does not support its encryption algorithm: ${name}\\.`));
-      assert.doesNotMatch(read.report, NUMBER);
+      assert.doesNotMatch(read.report, DOTTED_OID);
     });
   }
 

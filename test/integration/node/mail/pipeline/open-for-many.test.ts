@@ -27,24 +27,24 @@ const withCertificates = (own: readonly CmsUser[]): object => ({
 });
 
 /** `readings`: how often the last line of the encrypted part was read. */
-async function openedFor(
+async function decryptFor(
   part: string,
   keysOfEach: readonly object[],
   keys: Partial<KeysPort>,
 ): Promise<{ opened: boolean[]; readings: number }> {
   const whole = toOctets(Buffer.from(buildMessage(part)));
-  const place = whole.sizeBytes - 20;
+  const watchedOffset = whole.sizeBytes - 20;
   let readings = 0;
-  const sizeBytes: Octets = {
+  const countingOctets: Octets = {
     sizeBytes: whole.sizeBytes,
     slice: (start, end) => whole.slice(start, end),
     *chunks(start = 0, end = whole.sizeBytes) {
-      if (start <= place && place < end) readings += 1;
+      if (start <= watchedOffset && watchedOffset < end) readings += 1;
       yield* whole.chunks(start, end);
     },
   };
   const mail = {
-    ...parseContent(sizeBytes),
+    ...parseContent(countingOctets),
     header: { session: { receivedAtMs: 0 }, envelope: { body: '7BIT' } },
     facts: { zone: 'outside' },
     from: null,
@@ -77,11 +77,11 @@ describe('a message that is encrypted to a domain key', () => {
     );
     const recipients = [[domain], [], [other], [domain], [], [domain]].map(withCertificates);
     let uses = 0;
-    const deriveSharedSecret: UnwrapPort['deriveSharedSecret'] = (asked) => {
+    const deriveSharedSecret: UnwrapPort['deriveSharedSecret'] = (request) => {
       uses += 1;
-      return users.port.deriveSharedSecret(asked);
+      return users.port.deriveSharedSecret(request);
     };
-    const { opened } = await openedFor(pkcs7(cms), recipients, { deriveSharedSecret });
+    const { opened } = await decryptFor(pkcs7(cms), recipients, { deriveSharedSecret });
     assert.deepEqual(opened, [true, false, false, true, false, true]);
     assert.equal(uses, 1);
   });
@@ -102,9 +102,9 @@ describe('a message that is encrypted to each user', () => {
       ...users.port,
       unwrapRsa: async ({ lengthBytes }) => Buffer.alloc(lengthBytes),
     };
-    const all = await openedFor(part, recipients, keys);
+    const all = await decryptFor(part, recipients, keys);
     assert.deepEqual(all.opened, [true, true, false, true]);
-    assert.equal(all.readings, (await openedFor(part, recipients.slice(0, 2), keys)).readings);
+    assert.equal(all.readings, (await decryptFor(part, recipients.slice(0, 2), keys)).readings);
   });
 
   it('in OpenPGP is decoded no more often either, and each key is tried on its own entry and on hidden ones', async () => {
@@ -126,12 +126,12 @@ describe('a message that is encrypted to each user', () => {
       entries.push([...scanPackets(pkesk)].length);
       return decryptSessionKey(generatedKeys[Number(keyId)]!.privateKey, pkesk);
     };
-    const all = await openedFor(part, recipients, { openPgpSessionKey });
+    const all = await decryptFor(part, recipients, { openPgpSessionKey });
     assert.deepEqual(all.opened, [true, true, true, false]);
     assert.deepEqual(entries, [2, 2, 1, 1]);
     assert.equal(
       all.readings,
-      (await openedFor(part, recipients.slice(0, 2), { openPgpSessionKey })).readings,
+      (await decryptFor(part, recipients.slice(0, 2), { openPgpSessionKey })).readings,
     );
   });
 });

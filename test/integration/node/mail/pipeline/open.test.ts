@@ -72,7 +72,7 @@ describe('a decrypted message', () => {
     assert.equal(version.octets.slice(version.entity.bodyStart, version.entity.end)[3], 0x0d);
   });
 
-  it('is green if the signer, the outer From and the inner From agree', async () => {
+  it('has a valid signature if the signer, the outer From and the inner From agree', async () => {
     const { verdict } = await verifyAndUnwrap(
       `From: ${bob}\r\nContent-Type: text/plain; hp="clear"\r\n\r\nhello\r\n`,
     );
@@ -81,7 +81,7 @@ describe('a decrypted message', () => {
   });
 
   for (const inside of ['From: director@partner.example', `From: ${bob}\r\nFrom: director@partner.example`]) {
-    it(`is not green with a different inner From: ${inside.split('\r\n').length}`, async () => {
+    it(`has no valid signature with a different inner From, number of From fields: ${inside.split('\r\n').length}`, async () => {
       const version = await verifyAndUnwrap(
         `${inside}\r\nContent-Type: text/plain; hp="clear"\r\n\r\nhello\r\n`,
       );

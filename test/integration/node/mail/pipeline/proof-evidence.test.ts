@@ -57,8 +57,8 @@ const compose = (subject: string, rest = '\ntext\n'): string =>
 
 async function readEvidence(sending: Promise<Left>): Promise<ProofEvidence[]> {
   const sealed = (await sending).mail.outgoing.flatMap(({ proof }) => proof?.evidence ?? []);
-  const opened = await Promise.all(sealed.map((evidence) => openEvidence(stage.ports, evidence)));
-  return opened.map((evidence) => evidence ?? assert.fail('not authentic'));
+  const decrypted = await Promise.all(sealed.map((evidence) => openEvidence(stage.ports, evidence)));
+  return decrypted.map((evidence) => evidence ?? assert.fail('not authentic'));
 }
 
 const buildProofId = (atMs = Date.now()): Promise<string> =>

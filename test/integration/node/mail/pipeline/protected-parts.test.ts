@@ -111,10 +111,10 @@ describe('a message that was restructured in transit is decrypted', () => {
     };
     for (const first of Object.values(texts)) {
       const read = await stage.read(buildMessage(multipart('multipart/mixed', first, offer)));
-      const opened = read.parts.at(-1);
-      assert.equal(opened?.name, 'offer.pdf');
-      assert.equal(opened?.type, 'application/pdf');
-      assert.equal(opened?.text, '%PDF offer');
+      const decrypted = read.parts.at(-1);
+      assert.equal(decrypted?.name, 'offer.pdf');
+      assert.equal(decrypted?.type, 'application/pdf');
+      assert.equal(decrypted?.text, '%PDF offer');
       assert.match(read.text, /the file/);
       assert.equal(read.status, 'decrypted');
     }
@@ -169,8 +169,8 @@ describe('an OpenPGP file', () => {
   });
 
   it('is left alone when it is only signed, or has text around its armour', async () => {
-    const signContract = (how: string): Buffer =>
-      stage.gpg(['--local-user', bob, '--armor', how], 'the contract\n');
+    const signContract = (option: string): Buffer =>
+      stage.gpg(['--local-user', bob, '--armor', option], 'the contract\n');
     const documents = [
       ['contract.txt.asc', 'application/octet-stream', signContract('--sign'), 'not-checked'],
       ['contract.txt', 'text/plain', signContract('--sign'), 'not-checked'],
@@ -435,7 +435,7 @@ describe('what stays encrypted is reported, with the reason', () => {
     }
   });
 
-  it('nor does a report that returns what was encrypted or signed for somebody else', async () => {
+  it('a delivery report that returns a message encrypted or signed for somebody else gets no status', async () => {
     for (const returned of [buildEnveloped(), clearSigned(ENTITY, stage.cmsSign(ENTITY, []))]) {
       const report = multipart(
         'multipart/report; report-type=delivery-status',
@@ -465,10 +465,10 @@ describe('whatever an incoming protected message contains', () => {
     'PGP/MIME': () => pgpEncrypted(stage.gpg(['--armor', '--encrypt'], text(`${word}\r\n`))),
   });
   /** Cached, because the external programs are slow. */
-  const known = new Map<string, string>();
+  const partCache = new Map<string, string>();
   const cachedPart = (kind: string, word: string): string => {
-    const part = known.get(kind + word) ?? leaf(word)[kind]?.() ?? assert.fail(kind);
-    known.set(kind + word, part);
+    const part = partCache.get(kind + word) ?? leaf(word)[kind]?.() ?? assert.fail(kind);
+    partCache.set(kind + word, part);
     return part;
   };
   const wraps: Record<string, (entity: string) => string> = {

@@ -30,7 +30,7 @@ print(json.dumps([part.get_filename() or (part.get_content().strip() if part.get
 const listParts = (input: Uint8Array): string[] =>
   JSON.parse(execFileSync('python3', ['-c', LIST_PARTS], { input }).toString()) as string[];
 
-const text = (words: string): string => `Content-Type: text/plain\r\n\r\n${words}\r\n`;
+const text = (content: string): string => `Content-Type: text/plain\r\n\r\n${content}\r\n`;
 const TEXT = 'Error 4711.';
 const ENTITY = text(TEXT);
 const MIXED = 'multipart/mixed';
@@ -147,7 +147,7 @@ it('removes the signature only for the recipients of the rule, and only from inc
   assert.equal(listParts(outgoing.mails[0]!.bytes)[0], 'multipart/signed');
 });
 
-it('needs `decrypt` in the same pass, and log format 5', () => {
+it('`removeSignature` needs `decrypt` in the same pass, and log format 5', () => {
   const parse = (...actions: object[]): ReturnType<typeof parseRuleSet> =>
     parseRuleSet({ version: 1, rules: [{ name: 'in', when: { always: true }, passes: [{ actions }] }] });
   const verify = { do: 'verify', removeSignature: true };

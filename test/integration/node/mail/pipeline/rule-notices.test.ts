@@ -16,8 +16,8 @@ import { readByPython, type ShownMail } from '#test/support/mail-reader.ts';
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';
-const soc = 'soc@example.org';
-const far = 'soc@partner.example';
+const internalSoc = 'soc@example.org';
+const externalSoc = 'soc@partner.example';
 const rules = (...actions: object[]) => ({
   rules: [{ name: 'told', when: { always: true }, passes: [{ actions }] }],
 });
@@ -86,11 +86,11 @@ describe('an acknowledgement', () => {
 
 describe('an alert', () => {
   it('names the rule, addresses, time and trace ID, and none of the content', async () => {
-    await stage.publish(rules({ do: 'delete' }, { do: 'alert', to: [soc, far] }));
+    await stage.publish(rules({ do: 'delete' }, { do: 'alert', to: [internalSoc, externalSoc] }));
     const alerts = await collectNotices(buildMessage());
     assert.deepEqual(
       alerts.map(({ to }) => to),
-      [soc, far],
+      [internalSoc, externalSoc],
     );
     for (const { bytes, shown } of alerts) {
       const text = shown.texts.join();
@@ -102,7 +102,7 @@ describe('an alert', () => {
   });
 
   it('about an automatic message goes only to our own users, so that two gateways do not alert each other', async () => {
-    await stage.publish(rules({ do: 'nothing' }, { do: 'alert', to: [soc, far] }));
+    await stage.publish(rules({ do: 'nothing' }, { do: 'alert', to: [internalSoc, externalSoc] }));
     for (const [fields, from] of [
       ['Auto-Submitted: auto-generated\n', alice],
       ['', null],
@@ -110,7 +110,7 @@ describe('an alert', () => {
       const alerts = await collectNotices(buildMessage(fields), [bob], from);
       assert.deepEqual(
         alerts.map(({ to }) => to),
-        [soc],
+        [internalSoc],
       );
     }
   });
@@ -122,7 +122,10 @@ describe('an alert', () => {
       passes: [{ actions: [action, { do: 'alert', to: [to] }] }],
     });
     await stage.publish({
-      rules: [ruleWithAlert('first', { do: 'hold' }, soc), ruleWithAlert('second', { do: 'nothing' }, alice)],
+      rules: [
+        ruleWithAlert('first', { do: 'hold' }, internalSoc),
+        ruleWithAlert('second', { do: 'nothing' }, alice),
+      ],
     });
     const { mail } = await stage.send(buildMessage(), [bob]);
     const notified = mail.notices.flatMap(({ ruleNotices }) => ruleNotices ?? []);
@@ -134,7 +137,12 @@ describe('an alert', () => {
 
   it('reaches users of another organisation from their own mail domain', async () => {
     const { mail } = await stage.send(buildMessage(), [bob]);
-    const options = { acknowledge: false, alertTo: [soc, far], makeKeys: [], hidesSubject: false };
+    const options = {
+      acknowledge: false,
+      alertTo: [internalSoc, externalSoc],
+      makeKeys: [],
+      hidesSubject: false,
+    };
     const facts = { recipients: [], domainOwners: { 'example.org': 'daughter' } };
     const ports = {
       settings: { hostname: 'gw.mother.example' },
@@ -165,15 +173,15 @@ describe('an alert', () => {
   });
 
   it('for one rule is sent at most 20 times an hour, and the last one says how long the pause lasts', async () => {
-    const actions = [{ do: 'nothing' }, { do: 'alert', to: [soc] }];
+    const actions = [{ do: 'nothing' }, { do: 'alert', to: [internalSoc] }];
     await stage.publish({ rules: [{ name: 'flood', when: { always: true }, passes: [{ actions }] }] });
     const texts: string[] = [];
     for (let mail = 0; mail < 22; mail += 1)
       texts.push(...(await collectNotices(buildMessage())).map(({ shown }) => shown.texts.join()));
     assert.equal(texts.length, 20);
     assert.deepEqual(
-      texts.flatMap((text, at) =>
-        /Further alerts are suppressed until \d+ \w+ \d{4} at \d\d:\d\d \w+/.test(text) ? [at] : [],
+      texts.flatMap((text, index) =>
+        /Further alerts are suppressed until \d+ \w+ \d{4} at \d\d:\d\d \w+/.test(text) ? [index] : [],
       ),
       [19],
     );

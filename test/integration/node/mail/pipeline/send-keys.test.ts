@@ -35,13 +35,13 @@ after(async () => {
   await stage?.stop();
 });
 
-async function shownTo(mail: string, to = bob): Promise<ShownMail> {
+async function sendAndRead(mail: string, to = bob): Promise<ShownMail> {
   const { mails } = await stage.send(mail, [to]);
   assert.equal(mails.length, 1, 'one mail leaves');
   return readByPython([mails[0]!.bytes])[0]!;
 }
 
-const namesIn = ({ files }: ShownMail): string[] =>
+const listFileNames = ({ files }: ShownMail): string[] =>
   files.map(({ name }) => name).filter((n) => n !== 'smime.p7s');
 const getFile = ({ files }: ShownMail, name: string): Buffer =>
   Buffer.from(files.find((file) => file.name === name)?.content ?? assert.fail(name), 'base64');
@@ -51,10 +51,10 @@ const COMPANY = 'OpenPGP_company.asc';
 describe('{send_keys}', () => {
   it('attaches keys that OpenSSL, GnuPG and NSS import, and is removed from the subject', async () => {
     await stage.publish(rules({ do: 'sign' }));
-    const received = await shownTo(buildMessage('{send_keys} our plans'));
+    const received = await sendAndRead(buildMessage('{send_keys} our plans'));
     assert.deepEqual(received.fields.Subject, ['our plans']);
     assert.match(received.texts.join(), /hello bob/);
-    assert.deepEqual(namesIn(received), [`SMIME_${alice}.p7b`, `OpenPGP_${alice}.asc`, COMPANY]);
+    assert.deepEqual(listFileNames(received), [`SMIME_${alice}.p7b`, `OpenPGP_${alice}.asc`, COMPANY]);
     assert.deepEqual(
       received.files.filter(({ name }) => name !== 'smime.p7s').map(({ type }) => type),
       ['application/x-pkcs7-certificates', 'application/pgp-keys', 'application/pgp-keys'],
@@ -82,8 +82,8 @@ describe('{send_keys}', () => {
       gpg.mustRun(['--import'], getFile(received, COMPANY));
       gpg.mustRun(['--import'], getFile(received, `OpenPGP_${alice}.asc`));
       assert.match(gpg.mustRun(['--check-sigs', alice]).toString(), /sig!.* \(certifies keys\)/);
-      const sealed = gpg.mustRun(['--encrypt', '--recipient', alice], 'secret');
-      assert.ok(sealed.length > 0);
+      const encrypted = gpg.mustRun(['--encrypt', '--recipient', alice], 'secret');
+      assert.ok(encrypted.length > 0);
       const home = ['--homedir', gpg.home, '--batch', '--disable-dirmngr'];
       mustRun('gpgsm', [...home, '--import', p7b]);
       assert.match(
@@ -118,7 +118,7 @@ describe('{send_keys}', () => {
     ['send_keys_pgp', [`OpenPGP_${alice}.asc`, COMPANY]],
   ] as const) {
     it(`sends only one kind: ${command}`, async () => {
-      assert.deepEqual(namesIn(await shownTo(buildMessage(`hello {${command}}`))), names);
+      assert.deepEqual(listFileNames(await sendAndRead(buildMessage(`hello {${command}}`))), names);
     });
   }
 
@@ -131,9 +131,9 @@ describe('{send_keys}', () => {
   };
   for (const [name, rest] of Object.entries(bodies)) {
     it(`keeps all texts of ${name}`, async () => {
-      const received = await shownTo(buildMessage('{send_keys}', rest));
+      const received = await sendAndRead(buildMessage('{send_keys}', rest));
       assert.match(received.texts.join(), /hello bob/);
-      assert.equal(namesIn(received).length, 3);
+      assert.equal(listFileNames(received).length, 3);
     });
   }
 
@@ -154,7 +154,7 @@ describe('{send_keys}', () => {
       assert.doesNotMatch(bytes.toString(), /send_keys|pgp-keys/);
       const armour = /-----BEGIN PGP MESSAGE[\s\S]*END PGP MESSAGE-----/.exec(bytes.toString())?.[0] ?? '';
       const [shown] = readByPython([gpg.run(['--decrypt'], armour).stdout]);
-      assert.deepEqual(namesIn(shown!), [`SMIME_${alice}.p7b`, `OpenPGP_${alice}.asc`, COMPANY]);
+      assert.deepEqual(listFileNames(shown!), [`SMIME_${alice}.p7b`, `OpenPGP_${alice}.asc`, COMPANY]);
       gpg.mustRun(['--import'], getFile(shown!, `OpenPGP_${alice}.asc`));
       assert.match(gpg.run(['--status-fd', '2', '--decrypt'], armour).stderr, /GOODSIG/);
     } finally {
@@ -181,7 +181,7 @@ describe('keys that cannot be attached to the message', () => {
     assert.deepEqual(copies, []);
     assert.deepEqual(keys.fields.Subject, [`Keys for sending encrypted email to ${alice}`]);
     assert.doesNotMatch(JSON.stringify(keys), /secret|hello bob/);
-    assert.deepEqual(namesIn(keys), [`SMIME_${alice}.p7b`, `OpenPGP_${alice}.asc`, COMPANY]);
+    assert.deepEqual(listFileNames(keys), [`SMIME_${alice}.p7b`, `OpenPGP_${alice}.asc`, COMPANY]);
     assert.ok(
       keys.files.some(({ name }) => name === 'smime.p7s'),
       'signed',
@@ -229,10 +229,10 @@ describe('the sender of the command', () => {
 
   it('uses the keyword from the rule set, and the old keyword is then plain text', async () => {
     await stage.publish({ ...rules({ do: 'sign' }), commands: { send_keys: 'Schlüssel' } });
-    const renamed = await shownTo(buildMessage('=?utf-8?q?=7Bschl=C3=BCssel=7D_plans?='));
-    assert.deepEqual([renamed.fields.Subject, namesIn(renamed).length], [['plans'], 3]);
-    const old = await shownTo(buildMessage('{send_keys} plans'));
-    assert.deepEqual([old.fields.Subject, namesIn(old)], [['{send_keys} plans'], []]);
+    const renamed = await sendAndRead(buildMessage('=?utf-8?q?=7Bschl=C3=BCssel=7D_plans?='));
+    assert.deepEqual([renamed.fields.Subject, listFileNames(renamed).length], [['plans'], 3]);
+    const old = await sendAndRead(buildMessage('{send_keys} plans'));
+    assert.deepEqual([old.fields.Subject, listFileNames(old)], [['{send_keys} plans'], []]);
   });
 
   it('also sends the domain keys, once there are any', async () => {
@@ -242,8 +242,8 @@ describe('the sender of the command', () => {
     const done = await provisionOpenPgpKey(ports, { ...request, language: 'en' }, meta({ atMs: Date.now() }));
     assert.ok(done.kind === 'done');
     await stage.refresh();
-    const received = await shownTo(buildMessage('{send_keys_pgp} plans'));
-    assert.deepEqual(namesIn(received), [`OpenPGP_${alice}.asc`, 'OpenPGP_example.org.asc', COMPANY]);
+    const received = await sendAndRead(buildMessage('{send_keys_pgp} plans'));
+    assert.deepEqual(listFileNames(received), [`OpenPGP_${alice}.asc`, 'OpenPGP_example.org.asc', COMPANY]);
     await stage.withdraw(request.address);
   });
 
@@ -263,6 +263,9 @@ describe('the sender of the command', () => {
 describe('a rule with attachKeys', () => {
   it('sends keys without a command', async () => {
     await stage.publish(rules({ do: 'sign' }, { do: 'attachKeys', kinds: ['openpgp'] }));
-    assert.deepEqual(namesIn(await shownTo(buildMessage('plans'))), [`OpenPGP_${alice}.asc`, COMPANY]);
+    assert.deepEqual(listFileNames(await sendAndRead(buildMessage('plans'))), [
+      `OpenPGP_${alice}.asc`,
+      COMPANY,
+    ]);
   });
 });

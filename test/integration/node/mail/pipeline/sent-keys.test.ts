@@ -94,8 +94,8 @@ describe('a newer copy of a known key', () => {
     assert.equal(old.version.verdict.problem, 'expired');
     const read = await stage.read(buildMessage(buildSigned(withKey(greta), greta), from));
     assert.equal(read.status, 'verified', read.report);
-    const [recordReceivedKey] = stage.sentKeys;
-    assert.ok(recordReceivedKey?.signed && (recordReceivedKey.facts.expiresAt ?? 0) > Date.now());
+    const [receivedKey] = stage.sentKeys;
+    assert.ok(receivedKey?.signed && (receivedKey.facts.expiresAt ?? 0) > Date.now());
   });
 
   it('is ignored if the message was altered', async () => {

@@ -76,8 +76,8 @@ describe('a signature around an encryption', () => {
 
 describe('an OpenPGP signature from a clock that is an hour ahead', () => {
   it('is reported as dated in the future', async () => {
-    const clock = ['--faked-system-time', `${Math.floor(Date.now() / 1000) + 3600}`];
-    const armour = stage.gpg([...clock, '--local-user', bob, '--armor', '--sign', '--encrypt'], PART);
+    const fakedTime = ['--faked-system-time', `${Math.floor(Date.now() / 1000) + 3600}`];
+    const armour = stage.gpg([...fakedTime, '--local-user', bob, '--armor', '--sign', '--encrypt'], PART);
     const read = await stage.read(buildMessage(pgpEncrypted(armour)));
     assert.equal(read.status, 'decrypted-not-verified');
     assert.equal(read.version.verdict.problem, 'future-dated');

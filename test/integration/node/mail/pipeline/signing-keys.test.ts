@@ -16,7 +16,7 @@ const DAY_MS = 86_400_000;
 const ALICE = 'alice@example.org';
 const models = new ReadModels();
 let gateway: ScratchGateway;
-let endsMs: number;
+let expiresAtMs: number;
 
 before(async () => {
   gateway = await scratchGateway();
@@ -24,7 +24,7 @@ before(async () => {
   await authority.ensure(meta());
   await authority.enrol({ address: ALICE, name: 'Alice', isOnDemand: false }, meta());
   for (const event of await gateway.events()) models.apply(event);
-  endsMs = models.users.findEnrolled(ALICE)?.smime?.notAfter ?? 0;
+  expiresAtMs = models.users.findEnrolled(ALICE)?.smime?.notAfter ?? 0;
 });
 after(() => gateway.stop());
 
@@ -42,8 +42,8 @@ describe('a certificate that is due for renewal', () => {
     ['its renewal fails', failingProvision(new Error('a fault'))],
   ] as const) {
     it(`is used until it expires while ${problem}`, async () => {
-      const beforeExpiry = (): number => endsMs - 10 * DAY_MS;
-      const afterExpiry = (): number => endsMs + DAY_MS;
+      const beforeExpiry = (): number => expiresAtMs - 10 * DAY_MS;
+      const afterExpiry = (): number => expiresAtMs + DAY_MS;
       const { smime } = await ensureSigningKeys({ models, provision, nowMs: beforeExpiry }, ALICE, 'smime');
       assert.ok(smime);
       await assert.rejects(
@@ -54,7 +54,7 @@ describe('a certificate that is due for renewal', () => {
   }
 
   it('that was never issued makes the message wait', async () => {
-    const nowMs = (): number => endsMs - 10 * DAY_MS;
+    const nowMs = (): number => expiresAtMs - 10 * DAY_MS;
     const pending = ensureSigningKeys({ models, provision: noQuorum, nowMs }, 'bert@example.org', 'smime');
     await assert.rejects(pending, { code: 'no-quorum' });
   });
@@ -67,7 +67,7 @@ describe('keys that a rule requests because of an incoming message', () => {
     const domainWithCheck = (recipientCheck: string) => () => ({ recipientCheck }) as never;
     for (const recipientCheck of ['none', 'mail-server']) {
       const users = { findEnrolled: () => null, findDomain: domainWithCheck(recipientCheck) };
-      const ports = { models: { ...models, users } as never, provision, nowMs: () => endsMs };
+      const ports = { models: { ...models, users } as never, provision, nowMs: () => expiresAtMs };
       const address = `${recipientCheck}@example.org`;
       await resolveSigningKeys(ports, { address, method: 'smime', isExternalSender: true });
     }

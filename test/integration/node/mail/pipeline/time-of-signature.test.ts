@@ -38,28 +38,28 @@ import {
 
 const PART = 'Content-Type: text/plain\r\n\r\nhello alice\r\n';
 const now = Date.now();
-const years = { notBefore: now - 900 * DAY, notAfter: now + 900 * DAY };
-const top = root({ name: 'Root', ...years });
-const stranger = root({ name: 'Stranger', ...years });
-const clock = timeStampCertificate(top, years);
+const validity = { notBefore: now - 900 * DAY, notAfter: now + 900 * DAY };
+const rootCa = root({ name: 'Root', ...validity });
+const untrustedRoot = root({ name: 'Stranger', ...validity });
+const tsa = timeStampCertificate(rootCa, validity);
 /** Expired yesterday. */
-const ended = userCertificate(top, { mail: [bob], notBefore: now - 400 * DAY, notAfter: now - DAY });
-const current = userCertificate(top, { mail: [bob], ...years });
+const expired = userCertificate(rootCa, { mail: [bob], notBefore: now - 400 * DAY, notAfter: now - DAY });
+const current = userCertificate(rootCa, { mail: [bob], ...validity });
 
-/** Revoked yesterday, each for a different reason. */
-const LISTS = 'http://ca.example/';
-const lists = new Map<string, Uint8Array>();
+/** The certificates below were revoked yesterday. Reason 5 is cessationOfOperation, and 1 is keyCompromise (RFC 5280 §5.3.1). */
+const CRL_BASE_URL = 'http://ca.example/';
+const crls = new Map<string, Uint8Array>();
 function createRevoked(name: string, list: CrlShape): TestCertificate {
-  const created = userCertificate(top, {
+  const created = userCertificate(rootCa, {
     mail: [bob],
-    more: [distributionPoints({ at: LISTS + name })],
-    ...years,
+    more: [distributionPoints({ at: CRL_BASE_URL + name })],
+    ...validity,
   });
   const at = { thisUpdateMs: Math.floor(now / 1000) * 1000 - DAY };
-  lists.set(LISTS + name, makeCrl(top, { revoked: [created.certificate], ...at, ...list }));
+  crls.set(CRL_BASE_URL + name, makeCrl(rootCa, { revoked: [created.certificate], ...at, ...list }));
   return created;
 }
-const left = createRevoked('left', { reason: 5 });
+const ceased = createRevoked('left', { reason: 5 });
 const stolen = createRevoked('stolen', { reason: 1 });
 const invalid = createRevoked('invalid', {
   reason: 5,
@@ -67,14 +67,14 @@ const invalid = createRevoked('invalid', {
 });
 
 /** Revoked yesterday by a local operator; its CA does not list it. */
-const withdrawn = userCertificate(top, { mail: [bob], ...years });
+const withdrawn = userCertificate(rootCa, { mail: [bob], ...validity });
 
 function modelsTrusting({ certificate }: TestCertificate): ReadModels {
   const { sha256, der, notAfterMs: notAfter } = certificate;
   const facts = { sha256, der: toBase64Url(der), subject: '', notAfter, at: now };
   const models = new ReadModels();
   const gone = withdrawn.certificate;
-  const happened = recordEvents(
+  const events = recordEvents(
     { anchor: sha256, event: { type: 'TrustAnchorAdded', ...facts } },
     {
       certificate: gone.sha256,
@@ -90,24 +90,24 @@ function modelsTrusting({ certificate }: TestCertificate): ReadModels {
       event: { type: 'CertificateRevoked', reason: 'superseded', at: now - DAY },
     },
   );
-  for (const event of happened) models.apply(event);
+  for (const event of events) models.apply(event);
   return models;
 }
 
 let stage: OpeningStage;
 before(async () => {
   const validator = createCertificateValidator(
-    modelsTrusting(top),
-    localValidation(() => now, lists),
+    modelsTrusting(rootCa),
+    localValidation(() => now, crls),
     () => now,
   );
-  stage = await openingStage((question) => validator.validateSigner(question));
+  stage = await openingStage((query) => validator.validateSigner(query));
 });
 after(() => stage?.remove());
 
 type Stamp = (signature: Uint8Array) => Promise<Uint8Array>;
 
-async function arrival(signer: TestCertificate, requestTimeStamp?: Stamp): Promise<ReadMail> {
+async function receiveSigned(signer: TestCertificate, requestTimeStamp?: Stamp): Promise<ReadMail> {
   const signature = await signDetached([Buffer.from(PART)], {
     certificate: signer.certificate,
     scheme: { scheme: 'ecdsa', hash: 'sha256' },
@@ -121,19 +121,19 @@ async function arrival(signer: TestCertificate, requestTimeStamp?: Stamp): Promi
 }
 
 const stampedAt =
-  (atMs: number, by = clock): Stamp =>
+  (atMs: number, by = tsa): Stamp =>
   (signature) =>
     createTimeStamp(by, signature, atMs);
 
 describe('a signature whose certificate has expired', () => {
   it('is not valid by itself', async () => {
-    const read = await arrival(ended);
+    const read = await receiveSigned(expired);
     assert.equal(read.version.verdict.problem, 'expired');
     assert.doesNotMatch(read.report, /timestamp/);
   });
 
   it('is valid with a time stamp from before the expiry', async () => {
-    const read = await arrival(ended, stampedAt(now - 2 * DAY));
+    const read = await receiveSigned(expired, stampedAt(now - 2 * DAY));
     assert.equal(read.status, 'verified', read.report);
     const at = new Date(now - 2 * DAY).toISOString();
     assert.match(read.report, new RegExp(`Signed no later than ${at.slice(0, 10)} ${at.slice(11, 16)} UTC`));
@@ -142,20 +142,23 @@ describe('a signature whose certificate has expired', () => {
   });
 
   it('is not valid with a time stamp from after the expiry', async () => {
-    const read = await arrival(ended, stampedAt(now - 1000));
+    const read = await receiveSigned(expired, stampedAt(now - 1000));
     assert.equal(read.version.verdict.problem, 'expired');
     assert.match(read.report, /not valid at that time\. Signed no later than /);
   });
 
   it('is not valid with an untrusted time stamp, and the recipient is told', async () => {
-    const read = await arrival(ended, stampedAt(now - 2 * DAY, timeStampCertificate(stranger, years)));
+    const read = await receiveSigned(
+      expired,
+      stampedAt(now - 2 * DAY, timeStampCertificate(untrustedRoot, validity)),
+    );
     assert.equal(read.version.verdict.problem, 'expired');
     assert.match(read.report, /timestamp in the signature is from CN=Clock, which is not trusted here/);
     assert.match(read.statusLine, /time-stamp=not-trusted/);
   });
 
   it('is not valid with a time stamp from a mail signing certificate', async () => {
-    const read = await arrival(ended, stampedAt(now - 2 * DAY, current));
+    const read = await receiveSigned(expired, stampedAt(now - 2 * DAY, current));
     assert.equal(read.version.verdict.problem, 'expired');
     assert.equal(read.version.verdict.timeStamp?.outcome, 'not-trusted');
   });
@@ -164,8 +167,8 @@ describe('a signature whose certificate has expired', () => {
 describe('a signature whose certificate was revoked', () => {
   it('is valid with a time stamp from before the revocation, and the recipient is told of both', async () => {
     const day = new Date(now - DAY).toISOString().slice(0, 10);
-    for (const signer of [left, withdrawn]) {
-      const read = await arrival(signer, stampedAt(now - 2 * DAY));
+    for (const signer of [ceased, withdrawn]) {
+      const read = await receiveSigned(signer, stampedAt(now - 2 * DAY));
       assert.equal(read.status, 'verified', read.report);
       assert.match(read.report, new RegExp(`no later than.*revoked later, on ${day}`));
       assert.match(read.statusLine, /revocation=later/);
@@ -173,35 +176,35 @@ describe('a signature whose certificate was revoked', () => {
   });
 
   const others: Readonly<Record<string, [TestCertificate, Stamp?]>> = {
-    'without a time stamp': [left],
-    'with one of after': [left, stampedAt(now - DAY / 2)],
+    'without a time stamp': [ceased],
+    'with one of after': [ceased, stampedAt(now - DAY / 2)],
     'with one of before, by a key that was stolen': [stolen, stampedAt(now - 2 * DAY)],
     'with one of before, but after the certificate had become invalid': [invalid, stampedAt(now - 2 * DAY)],
   };
   for (const [how, [signer, stamp]] of Object.entries(others)) {
     it(`is not valid ${how}`, async () => {
-      const read = await arrival(signer, stamp);
+      const read = await receiveSigned(signer, stamp);
       assert.equal(read.version.verdict.problem, 'revoked', read.report);
     });
   }
-  it('is valid when the time stamp is older than that, too', async () => {
-    assert.equal((await arrival(invalid, stampedAt(now - 4 * DAY))).status, 'verified');
+  it('is valid with a time stamp from before its invalidity date', async () => {
+    assert.equal((await receiveSigned(invalid, stampedAt(now - 4 * DAY))).status, 'verified');
   });
 });
 
 describe('an invalid time stamp', () => {
   const wrong: Readonly<Record<string, Stamp>> = {
-    'over something else': () => createTimeStamp(clock, Buffer.from('another signature'), now - 2 * DAY),
+    'over something else': () => createTimeStamp(tsa, Buffer.from('another signature'), now - 2 * DAY),
     'of tomorrow': stampedAt(now + DAY),
     'that is none': async () => Buffer.from('3003020101', 'hex'),
   };
   for (const [how, stamp] of Object.entries(wrong)) {
     it(`is reported, and does not affect a valid signature: ${how}`, async () => {
-      const read = await arrival(current, stamp);
+      const read = await receiveSigned(current, stamp);
       assert.equal(read.status, 'verified');
       assert.match(read.report, /The timestamp in the signature is NOT valid\./);
       assert.match(read.statusLine, /time-stamp=wrong/);
-      assert.equal((await arrival(ended, stamp)).version.verdict.problem, 'expired');
+      assert.equal((await receiveSigned(expired, stamp)).version.verdict.problem, 'expired');
     });
   }
 });

@@ -24,17 +24,17 @@ import { recordEvents } from '#test/support/projections/history.ts';
 
 const HOUR = 3_600_000;
 const signature = Buffer.from('the value of a signature');
-let clock: TestTsa;
+let tsa: TestTsa;
 let server: TsaServer;
 let root: string;
 before(async () => {
-  clock = opensslTsa();
-  server = await serveTsa(clock);
-  root = toBase64Url(clock.run(['x509', '-in', 'root.pem', '-outform', 'DER']));
+  tsa = opensslTsa();
+  server = await serveTsa(tsa);
+  root = toBase64Url(tsa.run(['x509', '-in', 'root.pem', '-outform', 'DER']));
 });
 after(async () => {
   await server?.close();
-  clock?.remove();
+  tsa?.remove();
 });
 
 type ServerSet = Extract<TimeStampEvent, { type: 'TimeStampServerSet' }>;
@@ -89,10 +89,10 @@ describe('a time stamp for a signature', () => {
   });
 
   it('comes from the next server if the first is down', async () => {
-    const away = { url: 'http://127.0.0.1:9/' };
-    assert.ok((await withServers(away, {}).ask()).token);
+    const unreachable = { url: 'http://127.0.0.1:9/' };
+    assert.ok((await withServers(unreachable, {}).ask()).token);
     assert.match(
-      failureReason(await withServers(away).ask()),
+      failureReason(await withServers(unreachable).ask()),
       /^http:\/\/127\.0\.0\.1:9\/: connect ECONNREFUSED/,
     );
     assert.equal(failureReason(await withServers().ask()), 'no time stamp server is set');
@@ -115,7 +115,7 @@ describe('a time stamp that must not be relied on', () => {
   it('answers another request, has the wrong time, or is not a time stamp', async () => {
     let old: Buffer | null = null;
     server.answerWith((query) => {
-      old ??= clock.answer(query);
+      old ??= tsa.answer(query);
       return old;
     });
     assert.ok((await withServers({}).ask()).token);

@@ -418,7 +418,7 @@ describe('a scanner that responds', () => {
     });
 });
 
-describe('only rspamd', () => {
+describe('rspamd in particular', () => {
   async function startRspamd(t: TestContext, options: object, port = clamd.port) {
     const program = await runRspamd({ port }, options);
     t.after(() => program.remove());
@@ -545,7 +545,7 @@ describe('a scanner that fails', () => {
     assert.deepEqual(await scan(multipartMixed(file('a.exe', VIRUS))), { virus: VIRUS_NAME });
   });
 
-  it('by silence gets no more mail until it responds again', async (t) => {
+  it('by not responding gets no more mail until it responds again', async (t) => {
     const { scan, client, check } = await connectTo(t, { ...SCANNERS['clamd by TCP'](), timeoutMs: 1000 });
     clamd.signal('SIGSTOP');
     try {

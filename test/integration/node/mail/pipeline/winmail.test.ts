@@ -56,17 +56,17 @@ describe('winmail.dat in an outgoing message', () => {
 
   it('is unpacked before the message is signed', async () => {
     await stage.publish(rules({ do: 'sign' }));
-    const left = await stage.send(buildMessage(alice, bob, WINMAIL), [bob]);
-    assert.deepEqual(getFiles(left), ['The list.pdf']);
-    assert.match(getNote(left), /winmail\.dat was unpacked/);
+    const result = await stage.send(buildMessage(alice, bob, WINMAIL), [bob]);
+    assert.deepEqual(getFiles(result), ['The list.pdf']);
+    assert.match(getNote(result), /winmail\.dat was unpacked/);
   });
 
   it('is kept if unpacking would only break its DKIM signature, and always for internal recipients', async () => {
     await stage.publish(rules({ do: 'addHeader', name: 'X-A', value: 'b' }));
     const signed = buildMessage(alice, bob, WINMAIL, 'DKIM-Signature: v=1; d=example.org; b=x');
-    const left = await stage.send(signed, [bob]);
-    assert.deepEqual(getFiles(left), ['winmail.dat']);
-    assert.match(getNote(left), /unpacking would break the DKIM signature/);
+    const result = await stage.send(signed, [bob]);
+    assert.deepEqual(getFiles(result), ['winmail.dat']);
+    assert.match(getNote(result), /unpacking would break the DKIM signature/);
     assert.deepEqual(getFiles(await stage.send(buildMessage(alice, bob, WINMAIL), [bob])), ['The list.pdf']);
     await stage.publish({ ...rules({ do: 'addHeader', name: 'X-A', value: 'b' }), unpackWinmail: 'always' });
     assert.deepEqual(getFiles(await stage.send(signed, [bob])), ['The list.pdf']);
@@ -84,9 +84,9 @@ describe('winmail.dat in an outgoing message', () => {
     ] as const;
     for (const [draft, expected] of cases) {
       const file = writeTnef({ ...draft, text: Buffer.from('See the list.'), files: [FILE] });
-      const left = await stage.send(buildMessage(alice, bob, file), [bob]);
-      assert.deepEqual(getFiles(left), ['The list.pdf', 'winmail.dat']);
-      const { texts, files } = readByPython([left.mails[0]!.bytes])[0]!;
+      const result = await stage.send(buildMessage(alice, bob, file), [bob]);
+      assert.deepEqual(getFiles(result), ['The list.pdf', 'winmail.dat']);
+      const { texts, files } = readByPython([result.mails[0]!.bytes])[0]!;
       assert.equal(files[1]?.content, file.toString('base64'));
       assert.equal(
         texts.join().replace(/\s+/g, ' ').trim(),

@@ -97,12 +97,12 @@ describe('a transaction with TRANSID', () => {
     const smtp = await beginTransaction('<taken@client.example>');
     const mail = 'Subject: taken\r\n\r\nx\r\n';
     smtp.raw(`${mail}.\r\n`);
-    const answer = await smtp.expect('250 2.0.0 Ok');
+    const firstReply = await smtp.expect('250 2.0.0 Ok');
     smtp.close();
     const again = await reconnect('<taken@client.example>');
     assert.equal(again.offset, mail.length);
     await again.talk.expectReply('DATA', 354);
-    assert.equal(await again.talk.expectReply('.', 250), answer);
+    assert.equal(await again.talk.expectReply('.', 250), firstReply);
     again.talk.close();
     const other = await reconnect('<taken@client.example>');
     await other.talk.expectReply('DATA', 354);

@@ -13,14 +13,14 @@ import { type TlsCa, type TlsIdentity, tlsCa } from '#test/support/node/mail/rec
 import { publishTlsRoots, toTlsRoot } from '#test/support/node/pki/tls-roots.ts';
 
 describe('a client certificate', () => {
-  let world: TlsCa;
-  let stranger: TlsCa;
+  let publicCa: TlsCa;
+  let unknownCa: TlsCa;
   let receive: RunningReceive;
   before(async () => {
-    world = tlsCa('World');
-    stranger = tlsCa('Stranger');
-    setDefaultCACertificates([...getCACertificates('default'), world.root]); // Treated as publicly trusted.
-    const own = world.issue(['gateway.test.example'], { use: 'serverAuth' });
+    publicCa = tlsCa('World');
+    unknownCa = tlsCa('Stranger');
+    setDefaultCACertificates([...getCACertificates('default'), publicCa.root]); // Treated as publicly trusted.
+    const own = publicCa.issue(['gateway.test.example'], { use: 'serverAuth' });
     receive = await runningReceive({
       tlsCertificate: own.certFile,
       tlsKey: own.keyFile,
@@ -29,8 +29,8 @@ describe('a client certificate', () => {
   });
   after(() => {
     receive?.remove();
-    world?.remove();
-    stranger?.remove();
+    publicCa?.remove();
+    unknownCa?.remove();
   });
 
   async function connectWithCertificate(
@@ -50,7 +50,7 @@ describe('a client certificate', () => {
   it('is recorded with its names and its issuer', async () => {
     const names = ['mail.protection.outlook.example', 'second.example'];
     for (const use of ['clientAuth', 'serverAuth']) {
-      const certificate = await connectWithCertificate(world.issue(names, { use }));
+      const certificate = await connectWithCertificate(publicCa.issue(names, { use }));
       assert.deepEqual(certificate?.names, names);
       assert.equal(certificate.authority, 'public');
       assert.match(certificate.issuer, /CN=Issuing/);
@@ -76,13 +76,13 @@ describe('a client certificate', () => {
   it('proves nothing if it is invalid, but the message is still accepted', async () => {
     const names = ['mail.protection.outlook.example'];
     const identities = {
-      'of another authority': stranger.issue(names),
-      'self-signed': world.issue(names, { selfSigned: true }),
-      expired: world.issue(names, { days: -1 }),
-      'for mail only': world.issue(names, { use: 'emailProtection' }),
-      'with a short key': world.issue(names, { newKey: ['rsa:1024'], selfSigned: true }),
-      'issued for a short key': world.issue(names, { newKey: ['rsa:1024'] }),
-      'signed with SHA-1': world.issue(names, { digest: 'sha1' }),
+      'of another authority': unknownCa.issue(names),
+      'self-signed': publicCa.issue(names, { selfSigned: true }),
+      expired: publicCa.issue(names, { days: -1 }),
+      'for mail only': publicCa.issue(names, { use: 'emailProtection' }),
+      'with a short key': publicCa.issue(names, { newKey: ['rsa:1024'], selfSigned: true }),
+      'issued for a short key': publicCa.issue(names, { newKey: ['rsa:1024'] }),
+      'signed with SHA-1': publicCa.issue(names, { digest: 'sha1' }),
     };
     for (const [which, identity] of Object.entries(identities)) {
       const certificate = await connectWithCertificate(identity);
@@ -91,18 +91,20 @@ describe('a client certificate', () => {
     }
     assert.equal(await connectWithCertificate(null), undefined);
     assert.equal(
-      await connectWithCertificate(world.issue(names), { minVersion: 'TLSv1', maxVersion: 'TLSv1.1' }),
+      await connectWithCertificate(publicCa.issue(names), { minVersion: 'TLSv1', maxVersion: 'TLSv1.1' }),
       undefined,
     );
   });
 
   it('still counts when a client resumes its TLS session', async () => {
-    const { certFile, keyFile } = world.issue(['client.example']);
-    const session = join(world.folder, 'session');
+    const { certFile, keyFile } = publicCa.issue(['client.example']);
+    const session = join(publicCa.folder, 'session');
     const connect = async (...more: string[]): Promise<string> => {
-      const shows = ['-cert', certFile, '-cert_chain', certFile, '-key', keyFile];
+      const certificateArgs = ['-cert', certFile, '-cert_chain', certFile, '-key', keyFile];
       const to = ['s_client', '-connect', `127.0.0.1:${receive.outside}`, '-starttls', 'smtp'];
-      const running = promisify(execFile)('openssl', [...to, ...shows, ...more], { timeout: 10_000 });
+      const running = promisify(execFile)('openssl', [...to, ...certificateArgs, ...more], {
+        timeout: 10_000,
+      });
       running.child.stdin!.end('QUIT\r\n');
       return (await running).stdout;
     };

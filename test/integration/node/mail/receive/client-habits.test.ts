@@ -30,7 +30,7 @@ const lastMail = async () => (await gateway.mails()).at(-1)!;
 async function halfClose(smtp: RawSmtpClient, text: string): Promise<number[]> {
   smtp.socket.end(text);
   const codes: number[] = [];
-  for (let answer = await smtp.answer(); answer; answer = await smtp.answer()) codes.push(answer.code);
+  for (let reply = await smtp.answer(); reply; reply = await smtp.answer()) codes.push(reply.code);
   return codes;
 }
 

@@ -42,9 +42,9 @@ describe('connection rules', () => {
     const smtp = await RawSmtpClient.to(gateway.outside);
     await smtp.expect(220);
     smtp.raw('EHLO probe.example\r\n');
-    const answer = await smtp.answer();
+    const response = await smtp.answer();
     smtp.close();
-    return Number(/SIZE (\d+)/.exec(answer?.lines.join('\n') ?? '')?.[1]);
+    return Number(/SIZE (\d+)/.exec(response?.lines.join('\n') ?? '')?.[1]);
   }
   const refusals = (): { rule?: string; reply: string; peer: string }[] => {
     const journal = join(gateway.layout.trace, 'receive.jsonl');
@@ -183,9 +183,9 @@ describe('XCLIENT', () => {
       const smtp = await RawSmtpClient.to(gateway.outside);
       await smtp.expect(220);
       smtp.raw('EHLO probe.example\r\n');
-      const answer = await smtp.answer();
+      const response = await smtp.answer();
       smtp.close();
-      return answer?.lines.some((line) => line.includes('XCLIENT')) === true;
+      return response?.lines.some((line) => line.includes('XCLIENT')) === true;
     };
     await until(isApplied, WAIT_MS, () => 'not told');
   });
@@ -230,11 +230,11 @@ describe('XCLIENT', () => {
     const blocked = await RawSmtpClient.connectAndGreet(gateway.outside);
     await blocked.expectReply('XCLIENT ADDR=203.0.113.5', '554 5.7.1');
     await blocked.expectClosed();
-    const sixth = await RawSmtpClient.connectAndGreet(gateway.outside);
-    await sixth.expectReply('XCLIENT ADDR=IPV6:2001:db8::7', 220);
-    await sixth.expectReply('EHLO x.example', 250);
-    await sixth.expectReply('MAIL FROM:<a@sender.example>', '550 5.7.1');
-    sixth.close();
+    const ipv6Client = await RawSmtpClient.connectAndGreet(gateway.outside);
+    await ipv6Client.expectReply('XCLIENT ADDR=IPV6:2001:db8::7', 220);
+    await ipv6Client.expectReply('EHLO x.example', 250);
+    await ipv6Client.expectReply('MAIL FROM:<a@sender.example>', '550 5.7.1');
+    ipv6Client.close();
   });
 
   it('makes a client internal only through the listener, or through a login if the rule allows it', async () => {
@@ -278,9 +278,9 @@ describe('unreadable rules', () => {
       writeFileSync(gateway.layout.receiveConnectionRules, '{ "v": 1, "rules": [');
       const readGreetingCode = async (): Promise<number | undefined> => {
         const smtp = await RawSmtpClient.to(gateway.inside);
-        const answer = await smtp.answer();
+        const response = await smtp.answer();
         smtp.close();
-        return answer?.code;
+        return response?.code;
       };
       await until(
         async () => (await readGreetingCode()) === 421,

@@ -20,9 +20,9 @@ describe('receive', () => {
     const smtp = await RawSmtpClient.to(gateway.inside);
     await smtp.expect('220 gateway.test.example ESMTP');
     smtp.raw('EHLO client.example\r\n');
-    const answer = await smtp.answer();
+    const ehloReply = await smtp.answer();
     assert.deepEqual(
-      answer?.lines.map((line) => line.slice(4)),
+      ehloReply?.lines.map((line) => line.slice(4)),
       [
         'gateway.test.example',
         'PIPELINING',
@@ -96,7 +96,7 @@ describe('receive', () => {
   });
 
   it('derives a missing From from the sender for devices, but not for external clients', async () => {
-    for (const [port, from, made] of [
+    for (const [port, from, isFromAdded] of [
       [gateway.inside, 'a@sender.example', true],
       [gateway.inside, '', false],
       [gateway.outside, 'a@sender.example', false],
@@ -105,7 +105,11 @@ describe('receive', () => {
       await smtp.envelope(from);
       await smtp.expectReply('Subject: Scan\r\n\r\nHello\r\n.', 250);
       const text = (await gateway.mails()).at(-1)!.bytes.toString();
-      assert.equal(/\r\nFrom: <a@sender\.example>\r\nSubject: Scan\r\n\r\nHello/.test(text), made, text);
+      assert.equal(
+        /\r\nFrom: <a@sender\.example>\r\nSubject: Scan\r\n\r\nHello/.test(text),
+        isFromAdded,
+        text,
+      );
       smtp.close();
     }
   });

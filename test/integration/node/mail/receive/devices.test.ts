@@ -95,9 +95,9 @@ describe('an authenticated device', () => {
     writeFileSync(mail, 'From: scanner@ours.example\r\nSubject: scan\r\n\r\npage 1\r\n');
     const from = 'scanner@ours.example';
     for (const kind of ['PLAIN', 'LOGIN']) {
-      const signsIn = ['-k', '--user', `scanner:${PASSWORD}`, '--login-options', `AUTH=${kind}`];
-      const sends = ['--mail-from', from, '--mail-rcpt', 'x@partner.example', '-T', mail];
-      await run('curl', '--ssl-reqd', `smtp://127.0.0.1:${receive.submission}`, ...signsIn, ...sends);
+      const authArgs = ['-k', '--user', `scanner:${PASSWORD}`, '--login-options', `AUTH=${kind}`];
+      const messageArgs = ['--mail-from', from, '--mail-rcpt', 'x@partner.example', '-T', mail];
+      await run('curl', '--ssl-reqd', `smtp://127.0.0.1:${receive.submission}`, ...authArgs, ...messageArgs);
       const pipe = `openssl s_client -quiet -connect 127.0.0.1:${receive.submissionTls}`;
       const account = ['--auth', kind, '--auth-user', 'scanner', '--auth-password', PASSWORD];
       await run('swaks', '--pipe', pipe, '--from', from, '--to', 'x@partner.example', ...account);
@@ -120,8 +120,8 @@ describe('an authenticated device', () => {
       'From: scanner@ours.example\nSubject: scan\n\npage 1\n.\nMAIL FROM:<x@y.example>\rmore\n.\r\n..end\r\n';
     for (const size of [1, 1000]) {
       await smtp.envelope('scanner@ours.example', 'x@partner.example');
-      for (let at = 0; at < text.length; at += size) {
-        smtp.raw(text.slice(at, at + size));
+      for (let offset = 0; offset < text.length; offset += size) {
+        smtp.raw(text.slice(offset, offset + size));
         await new Promise((resolve) => setImmediate(resolve));
       }
       await smtp.expectReply('.', 250);
@@ -145,11 +145,11 @@ describe('an authenticated device', () => {
       const salted = pbkdf2Sync(password, Buffer.from(salt, 'base64'), Number(rounds), 32, 'sha256');
       const mac = (key: Buffer, text: string): Buffer => createHmac('sha256', key).update(text).digest();
       const clientKey = mac(salted, 'Client Key');
-      const both = `${first},${challenge},c=biws,r=${nonce}`;
-      const signature = mac(sha256(clientKey), both);
+      const authMessage = `${first},${challenge},c=biws,r=${nonce}`;
+      const signature = mac(sha256(clientKey), authMessage);
       const proof = clientKey.map((byte, i) => byte ^ signature[i]!);
-      const answer = await sendBase64(`c=biws,r=${nonce},p=${Buffer.from(proof).toString('base64')}`, 334);
-      assert.equal(answer, `v=${mac(mac(salted, 'Server Key'), both).toString('base64')}`);
+      const reply = await sendBase64(`c=biws,r=${nonce},p=${Buffer.from(proof).toString('base64')}`, 334);
+      assert.equal(reply, `v=${mac(mac(salted, 'Server Key'), authMessage).toString('base64')}`);
       await smtp.expectReply('', 235);
       await smtp.expectReply('MAIL FROM:<scanner@ours.example>', 250);
       smtp.close();
@@ -204,16 +204,16 @@ describe('an authenticated device', () => {
     const smtp = await signedIn('relay');
     const isRefused = async (more: string): Promise<boolean> => {
       smtp.raw(`MAIL FROM:<relay@ours.example>${more}\r\n`);
-      const answer = await smtp.answer();
-      if (answer?.code === 250) await smtp.expectReply('RSET', 250);
-      return answer?.code === 550;
+      const reply = await smtp.answer();
+      if (reply?.code === 250) await smtp.expectReply('RSET', 250);
+      return reply?.code === 550;
     };
     await until(
       () => isRefused(''),
       5000,
       () => 'the rule does not count',
     );
-    const isFound = await isRefused(' AUTH=<>');
+    const isRefusedWithAuth = await isRefused(' AUTH=<>');
     writeFileSync(receive.layout.receiveConnectionRules, JSON.stringify({ v: 1, rules: [], limits: {} }));
     await until(
       async () => !(await isRefused('')),
@@ -221,7 +221,7 @@ describe('an authenticated device', () => {
       () => 'the rule still counts',
     );
     smtp.close();
-    assert.ok(isFound);
+    assert.ok(isRefusedWithAuth);
   });
 
   it('is rejected without its password, after it expires, from another address, or without TLS', async () => {
@@ -251,8 +251,8 @@ describe('an authenticated device', () => {
   });
 
   it('may authenticate on many connections at once', async () => {
-    const talks = await Promise.all(Array.from({ length: 12 }, () => signedIn('many')));
-    for (const smtp of talks) smtp.close();
+    const sessions = await Promise.all(Array.from({ length: 12 }, () => signedIn('many')));
+    for (const smtp of sessions) smtp.close();
   });
 
   it('is limited to its messages per hour', async () => {
@@ -275,13 +275,13 @@ describe('an authenticated device', () => {
     await guess('wrong', 454);
     await guess(PASSWORD, 235);
     await waitForRefusal(({ why }) => why === 'locked');
-    const marks = parseDeviceActivity(readTextIfExists(deviceActivityPath(receive.layout)))!;
+    const activity = parseDeviceActivity(readTextIfExists(deviceActivityPath(receive.layout)))!;
     assert.ok(
-      marks.refused.some(
+      activity.refused.some(
         ({ device: name, why, count }) => name === 'scanner' && why === 'password' && count >= 5,
       ),
     );
-    assert.equal(marks.devices.scanner?.by, 'password');
+    assert.equal(activity.devices.scanner?.by, 'password');
   });
 
   it('that is too old for TLS 1.2 is reported to the operator', async () => {
@@ -310,18 +310,18 @@ describe('an authenticated device', () => {
     write(await relayWith('newp-newp-newp-newp-newp'));
     const isRefused = async (): Promise<boolean> => {
       smtp.raw('MAIL FROM:<relay@ours.example>\r\n');
-      const answer = await smtp.answer();
-      if (answer?.code === 250) await smtp.expectReply('RSET', 250);
-      return answer?.code === 530;
+      const reply = await smtp.answer();
+      if (reply?.code === 250) await smtp.expectReply('RSET', 250);
+      return reply?.code === 530;
     };
     await until(isRefused, 5000, () => 'still taken').finally(async () => write(await relayWith(PASSWORD)));
     smtp.close();
     const canAuthenticate = async (): Promise<boolean> => {
       const next = await connectWithTls();
       next.raw(`AUTH PLAIN ${token('relay')}\r\n`);
-      const answer = await next.answer();
+      const reply = await next.answer();
       next.close();
-      return answer?.code === 235;
+      return reply?.code === 235;
     };
     await until(canAuthenticate, 5000, () => 'not told');
   });
@@ -333,9 +333,9 @@ describe('an authenticated device', () => {
     write();
     const isRefused = async (): Promise<boolean> => {
       smtp.raw('MAIL FROM:<relay@ours.example>\r\n');
-      const answer = await smtp.answer();
-      if (answer?.code === 250) await smtp.expectReply('RSET', 250);
-      return answer?.code === 530;
+      const reply = await smtp.answer();
+      if (reply?.code === 250) await smtp.expectReply('RSET', 250);
+      return reply?.code === 530;
     };
     await until(isRefused, 5000, () => 'still taken');
     smtp.close();

@@ -19,6 +19,7 @@ const encodeDnsName = (name: string): Buffer =>
   ]);
 const mx = (name: string): Buffer => Buffer.concat([Buffer.from([0, 10]), encodeDnsName(name)]);
 
+// Record type 12 is PTR.
 describe('DNS checks', () => {
   let resolver: Resolver;
   before(async () => {

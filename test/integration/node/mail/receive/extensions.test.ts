@@ -26,8 +26,8 @@ async function connectWithTls(port: number): Promise<{ talk: RawSmtpClient; offe
   await smtp.expectReply('STARTTLS', 220);
   await smtp.startTls();
   smtp.raw('EHLO client.example\r\n');
-  const answer = await smtp.answer();
-  return { talk: smtp, offered: answer!.lines.map((line) => line.slice(4)) };
+  const reply = await smtp.answer();
+  return { talk: smtp, offered: reply!.lines.map((line) => line.slice(4)) };
 }
 
 describe('BINARYMIME', () => {
@@ -44,8 +44,8 @@ describe('BINARYMIME', () => {
     await smtp.expectReply('RCPT TO:<b@ours.example>', 250);
     await smtp.expectReply('DATA', '503 5.5.1');
     const mail = Buffer.concat([Buffer.from(HEAD), CONTENT]);
-    for (let at = 0; at < mail.length; at += 7) {
-      const chunk = mail.subarray(at, at + 7);
+    for (let offset = 0; offset < mail.length; offset += 7) {
+      const chunk = mail.subarray(offset, offset + 7);
       smtp.raw(`BDAT ${chunk.length}\r\n`);
       smtp.raw(chunk);
       await smtp.expect(250);
@@ -76,9 +76,9 @@ describe('BINARYMIME', () => {
 
 describe('REQUIRETLS', () => {
   it('is offered and accepted only over TLS, and stays with the message', async () => {
-    const clear = await RawSmtpClient.connectAndGreet(gateway.inside);
-    await clear.expectReply('MAIL FROM:<a@sender.example> REQUIRETLS', '555 5.5.4');
-    clear.close();
+    const withoutTls = await RawSmtpClient.connectAndGreet(gateway.inside);
+    await withoutTls.expectReply('MAIL FROM:<a@sender.example> REQUIRETLS', '555 5.5.4');
+    withoutTls.close();
     const { talk, offered } = await connectWithTls(gateway.inside);
     assert.ok(offered.includes('REQUIRETLS'));
     await talk.expectReply('MAIL FROM:<a@sender.example> REQUIRETLS=1', '501 5.5.4');

@@ -1,4 +1,4 @@
-/** Hostile peers: smuggling, injection, floods. The numbers are those of the threat list. */
+/** Hostile peers: smuggling, injection, floods. */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
@@ -34,12 +34,12 @@ describe('only CRLF.CRLF ends a message', () => {
     '.\n',
   ]) {
     for (const zone of ['outside', 'inside'] as const) {
-      for (const cut of [false, true]) {
-        it(`${JSON.stringify(end)} from ${zone}, ${cut ? 'octet by octet' : 'in one piece'}`, async () => {
+      for (const isByteWise of [false, true]) {
+        it(`${JSON.stringify(end)} from ${zone}, ${isByteWise ? 'octet by octet' : 'in one piece'}`, async () => {
           const smtp = await RawSmtpClient.connectAndGreet(gateway[zone]);
           await smtp.envelope();
           const text = `Subject: x\r\n\r\nfirst${end}${smuggled}\r\n.\r\n`;
-          if (cut) {
+          if (isByteWise) {
             for (const byte of Buffer.from(text, 'latin1')) {
               smtp.raw(Uint8Array.of(byte));
               await new Promise(setImmediate);
@@ -193,13 +193,13 @@ describe('connection limits', () => {
     await third.expect('421 4.7.0');
     await third.expectClosed();
     second.close();
-    let answer = '421';
-    while (answer.startsWith('421')) {
+    let greeting = '421';
+    while (greeting.startsWith('421')) {
       const again = await RawSmtpClient.to(gateway.inside);
-      answer = (await again.answer())!.lines[0]!;
+      greeting = (await again.answer())!.lines[0]!;
       again.close();
     }
-    assert.match(answer, /^220 /);
+    assert.match(greeting, /^220 /);
     first.close();
     await gateway.stop();
     gateway.remove();

@@ -23,21 +23,21 @@ const hex = (pem: string): string =>
   new X509Certificate(pem).fingerprint256.replaceAll(':', '').toLowerCase();
 
 describe('a relay', () => {
-  let company: TlsCa;
-  let stranger: TlsCa;
+  let companyCa: TlsCa;
+  let unknownCa: TlsCa;
   let pinned: TlsIdentity;
   let receive: RunningReceive;
   let relay: Postfix;
   before(async () => {
-    company = tlsCa('Company');
-    stranger = tlsCa('Stranger');
-    const own = company.issue(['gateway.test.example'], { use: 'serverAuth' });
-    pinned = stranger.issue(['pinned.example'], { selfSigned: true });
+    companyCa = tlsCa('Company');
+    unknownCa = tlsCa('Stranger');
+    const own = companyCa.issue(['gateway.test.example'], { use: 'serverAuth' });
+    pinned = unknownCa.issue(['pinned.example'], { selfSigned: true });
     const verifier = await createVerifier(PASSWORD, null);
     const devices = [
       testDevice('branch', {
         senders: ['*'],
-        certificates: [{ by: 'name', name: BRANCH, authority: hex(company.root) }],
+        certificates: [{ by: 'name', name: BRANCH, authority: hex(companyCa.root) }],
       }),
       testDevice('pinned', { certificates: [{ by: 'fingerprint', sha256: hex(pinned.cert) }] }),
       testDevice('signs-in', { senders: ['*'], passwords: [{ verifier, untilMs: null }] }),
@@ -46,15 +46,15 @@ describe('a relay', () => {
     receive = await runningReceive({
       tlsCertificate: own.certFile,
       tlsKey: own.keyFile,
-      devices: { v: 1, devices, authorities: [company.root] },
+      devices: { v: 1, devices, authorities: [companyCa.root] },
     });
     relay = await postfix(['smtp_tls_security_level = encrypt']);
   });
   after(async () => {
     await relay?.stop();
     receive?.remove();
-    company?.remove();
-    stranger?.remove();
+    companyCa?.remove();
+    unknownCa?.remove();
   });
 
   /** What `receive` records about a message that Postfix delivers to it. */
@@ -84,7 +84,7 @@ describe('a relay', () => {
       const facts = await relayMessage(
         receive.outside,
         'x@partner.example',
-        ...clientCertificateSettings(company.issue([BRANCH], { use })),
+        ...clientCertificateSettings(companyCa.issue([BRANCH], { use })),
       );
       assert.deepEqual(proof(facts), ['inside', 'branch', 'certificate']);
     }
@@ -94,14 +94,14 @@ describe('a relay', () => {
     const facts = await relayMessage(
       receive.outside,
       'b@ours.example',
-      ...clientCertificateSettings(stranger.issue([BRANCH])),
+      ...clientCertificateSettings(unknownCa.issue([BRANCH])),
     );
     assert.deepEqual(proof(facts), ['outside', null, undefined]);
     assert.deepEqual(facts.clientCertificate?.names, [BRANCH]);
   });
 
   it('authenticates without sending its password (SCRAM-SHA-256)', async () => {
-    const file = join(company.folder, 'passwords');
+    const file = join(companyCa.folder, 'passwords');
     writeFileSync(file, `[127.0.0.1]:${receive.submission} signs-in:${PASSWORD}\n`);
     const facts = await relayMessage(
       receive.submission,

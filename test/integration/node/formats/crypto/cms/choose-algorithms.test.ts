@@ -59,9 +59,9 @@ describe('the choice of algorithms (RFC 8551 §2.7)', () => {
   });
 
   it('is post-quantum if all announced both ML-KEM and ML-DSA, as we do', () => {
-    const ours = readCapabilities(readBer(encodeAnnouncedCapabilities()));
-    assert.equal(allSupportPostQuantum([ours]), true);
-    assert.equal(allSupportPostQuantum([ours, null]), false);
+    const announced = readCapabilities(readBer(encodeAnnouncedCapabilities()));
+    assert.equal(allSupportPostQuantum([announced]), true);
+    assert.equal(allSupportPostQuantum([announced, null]), false);
     assert.equal(allSupportPostQuantum([plain(OID.mlDsa65, OID.mlDsa87)]), false);
     assert.equal(allSupportPostQuantum([]), false);
     assert.equal(allSupportPostQuantum([PROFILE_CAPABILITIES['post-quantum']]), true);

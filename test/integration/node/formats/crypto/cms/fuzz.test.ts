@@ -54,38 +54,42 @@ const INTERESTING = [0x00, 0x01, 0x7f, 0x80, 0x81, 0x84, 0x88, 0xff, 0x30, 0x31,
 function mutate(original: Buffer, other: Buffer, random: (below: number) => number): Buffer {
   let bytes = Buffer.from(original);
   for (let count = 1 + random(4); count > 0 && bytes.length > 0; count--) {
-    const at = random(bytes.length);
+    const offset = random(bytes.length);
     const length = 1 + random(20);
     switch (random(7)) {
       case 0:
-        bytes[at] = (bytes[at] as number) ^ (1 << random(8));
+        bytes[offset] = (bytes[offset] as number) ^ (1 << random(8));
         break;
       case 1:
-        bytes[at] = INTERESTING[random(INTERESTING.length)] as number;
+        bytes[offset] = INTERESTING[random(INTERESTING.length)] as number;
         break;
       case 2:
-        bytes = bytes.subarray(0, at);
+        bytes = bytes.subarray(0, offset);
         break;
       case 3:
-        bytes = Buffer.concat([bytes.subarray(0, at), bytes.subarray(at + length)]);
+        bytes = Buffer.concat([bytes.subarray(0, offset), bytes.subarray(offset + length)]);
         break;
       case 4:
-        bytes = Buffer.concat([bytes.subarray(0, at), bytes.subarray(at, at + length), bytes.subarray(at)]);
+        bytes = Buffer.concat([
+          bytes.subarray(0, offset),
+          bytes.subarray(offset, offset + length),
+          bytes.subarray(offset),
+        ]);
         break;
       case 5: {
         const from = random(other.length);
         bytes = Buffer.concat([
-          bytes.subarray(0, at),
+          bytes.subarray(0, offset),
           other.subarray(from, from + length * 10),
-          bytes.subarray(at),
+          bytes.subarray(offset),
         ]);
         break;
       }
       default:
         bytes = Buffer.concat([
-          bytes.subarray(0, at),
+          bytes.subarray(0, offset),
           Buffer.from('3080'.repeat(length), 'hex'),
-          bytes.subarray(at),
+          bytes.subarray(offset),
         ]);
     }
   }
@@ -129,8 +133,8 @@ async function feed(cms: Buffer, pieceBytes: number): Promise<void> {
   readSigned({ cms: chunks(), detached: [MAIL], onContent: () => {} });
   readSigned({ cms: chunks() });
   for (const kind of ['rsa-1024', 'p-256'] as const) {
-    const opened = await open(users, users.person(kind), cms, { weakCiphers: WEAK_CIPHERS, pieceBytes });
-    assert.ok(opened.content.length <= cms.length);
+    const decrypted = await open(users, users.person(kind), cms, { weakCiphers: WEAK_CIPHERS, pieceBytes });
+    assert.ok(decrypted.content.length <= cms.length);
   }
   let inflated = 0;
   const onContent = (piece: Uint8Array) => {

@@ -12,7 +12,7 @@ const GROWN_BYTES_MAX = 64 * MB;
 const users = new CmsUsers();
 const child = fileURLToPath(new URL('large.child.ts', import.meta.url));
 
-function assertFlat(sizeBytes: number, cipher: string): void {
+function assertConstantMemory(sizeBytes: number, cipher: string): void {
   const { keyPem } = users.person('rsa-2048');
   users.openssl('x509 -in rsa-2048.pem -outform DER -out large.der');
   const args = [child, keyPem, users.path('large.der'), String(sizeBytes), cipher];
@@ -24,10 +24,10 @@ function assertFlat(sizeBytes: number, cipher: string): void {
 
 describe('a message of 50 MB', () => {
   it('is streamed through signing, verification, encryption and decryption, and 100 MB needs no more memory', () => {
-    for (const sizeMb of [50, 100]) assertFlat(sizeMb * MB, 'aes-256-cbc');
+    for (const sizeMb of [50, 100]) assertConstantMemory(sizeMb * MB, 'aes-256-cbc');
   });
 
   it('is also streamed with GCM, which releases nothing until the tag is verified', () => {
-    assertFlat(50 * MB, 'aes-256-gcm');
+    assertConstantMemory(50 * MB, 'aes-256-gcm');
   });
 });

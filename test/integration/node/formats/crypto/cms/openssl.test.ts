@@ -49,11 +49,11 @@ describe('signatures made here', () => {
 describe('separate certificates for signature and encryption', () => {
   it('are both sent, and the second is marked as preferred for replies (RFC 8551 §2.5.3)', async () => {
     const signer = users.person('p-256');
-    const answers = users.person('rsa-2048').certificate;
+    const encryptionCert = users.person('rsa-2048').certificate;
     const signRequest = {
       ...request(signer, { scheme: 'ecdsa', hash: 'sha256' }),
-      otherCertificates: [answers.der, users.caDer, answers.der],
-      encryptionCertificate: answers,
+      otherCertificates: [encryptionCert.der, users.caDer, encryptionCert.der],
+      encryptionCertificate: encryptionCert,
     } as const;
     const cms = await signDetached([MAIL], signRequest);
     writeFileSync(users.path('p7s'), cms);
@@ -61,12 +61,12 @@ describe('separate certificates for signature and encryption', () => {
     const report = read(cms, MAIL);
     assert.equal(report.problem, null);
     assert.equal(report.certificates.length, 3, 'each certificate once');
-    assert.equal(report.signers[0]?.encryptionCertificate?.sha256, answers.sha256);
+    assert.equal(report.signers[0]?.encryptionCertificate?.sha256, encryptionCert.sha256);
     assert.equal(report.signers[0]?.certificate?.sha256, signer.certificate.sha256);
     const printed = users.openssl('cms -cmsout -inform DER -in p7s -print -noout').toString();
     const forOutlook =
       /object: [^\n]*1\.3\.6\.1\.4\.1\.311\.16\.4\)?\n[\s\S]{0,80}SEQUENCE[\s\S]*?INTEGER\s*:([0-9A-F]+)/;
-    assert.equal(BigInt(`0x${forOutlook.exec(printed)?.[1]}`), BigInt(`0x${answers.serial}`));
+    assert.equal(BigInt(`0x${forOutlook.exec(printed)?.[1]}`), BigInt(`0x${encryptionCert.serial}`));
   });
 });
 
@@ -95,10 +95,10 @@ describe('algorithms that openssl 3.0 lacks in CMS', () => {
       { certificate, transport: 'rsa-pkcs1', identifierType: 'issuer-and-serial' },
     ] as const;
     const cms = toBuffer(createEnvelope(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
-    const opened = await open(users, user, cms);
-    assert.equal(opened.outcome, 'opened');
-    assert.deepEqual(opened.content, MAIL);
-    assert.deepEqual(opened.algorithms, ['AES-256-GCM', 'ECDH-HKDF, AES-256 key wrap']);
+    const decrypted = await open(users, user, cms);
+    assert.equal(decrypted.outcome, 'opened');
+    assert.deepEqual(decrypted.content, MAIL);
+    assert.deepEqual(decrypted.algorithms, ['AES-256-GCM', 'ECDH-HKDF, AES-256 key wrap']);
   });
 });
 
@@ -174,11 +174,11 @@ describe('messages encrypted here', () => {
         writeFileSync(users.path('p7m'), cms);
         users.openssl(`cms -decrypt -inform DER -in p7m -recip ${kind}.pem -inkey ${kind}.key -out out`);
         assert.deepEqual(readFileSync(users.path('out')), MAIL);
-        const opened = await open(users, user, cms);
-        assert.equal(opened.outcome, 'opened');
-        assert.equal(opened.authenticated, algorithm.endsWith('gcm'));
-        assert.deepEqual(opened.content, MAIL);
-        assert.deepEqual(opened.weak, []);
+        const decrypted = await open(users, user, cms);
+        assert.equal(decrypted.outcome, 'opened');
+        assert.equal(decrypted.authenticated, algorithm.endsWith('gcm'));
+        assert.deepEqual(decrypted.content, MAIL);
+        assert.deepEqual(decrypted.weak, []);
       });
     }
   }
@@ -261,12 +261,12 @@ describe('messages encrypted by openssl', () => {
             ...others,
             command,
           ];
-      const opened = await open(users, user, users.run(args));
-      assert.equal(opened.outcome, 'opened');
-      assert.deepEqual(opened.content, MAIL);
-      assert.deepEqual(opened.algorithms, algorithms);
-      assert.deepEqual(opened.weak, weak);
-      assert.equal(opened.keyId, kind);
+      const decrypted = await open(users, user, users.run(args));
+      assert.equal(decrypted.outcome, 'opened');
+      assert.deepEqual(decrypted.content, MAIL);
+      assert.deepEqual(decrypted.algorithms, algorithms);
+      assert.deepEqual(decrypted.weak, weak);
+      assert.equal(decrypted.keyId, kind);
     });
   }
 
@@ -287,10 +287,10 @@ describe('messages encrypted by openssl', () => {
       assert.equal(refused.outcome, 'failed');
       assert.equal(refused.reason, 'weak-cipher');
       assert.equal(refused.content.length, 0);
-      const opened = await open(users, user, cms, { weakCiphers: WEAK_CIPHERS });
-      assert.equal(opened.outcome, 'opened');
-      assert.deepEqual(opened.content, MAIL);
-      assert.deepEqual(opened.weak, [name]);
+      const decrypted = await open(users, user, cms, { weakCiphers: WEAK_CIPHERS });
+      assert.equal(decrypted.outcome, 'opened');
+      assert.deepEqual(decrypted.content, MAIL);
+      assert.deepEqual(decrypted.weak, [name]);
     });
   }
 });

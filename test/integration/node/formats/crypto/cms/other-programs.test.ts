@@ -107,10 +107,10 @@ describe('gpgsm', () => {
         '--encrypt',
         'mail',
       );
-      const opened = await open(users, alice, readFileSync(users.path('enc')));
-      assert.deepEqual(opened.content, MAIL);
-      assert.equal(opened.outcome, 'opened');
-      assert.deepEqual(opened.algorithms, [algorithm.toUpperCase(), 'RSA']);
+      const decrypted = await open(users, alice, readFileSync(users.path('enc')));
+      assert.deepEqual(decrypted.content, MAIL);
+      assert.equal(decrypted.outcome, 'opened');
+      assert.deepEqual(decrypted.algorithms, [algorithm.toUpperCase(), 'RSA']);
     });
   }
 });
@@ -163,8 +163,8 @@ describe('NSS cmsutil', () => {
 
   it('encrypts what is decrypted here', async () => {
     cmsutil('-E', '-r', 'rsa-2048@example.org', '-i', 'mail', '-o', 'enc');
-    const opened = await open(users, alice, readFileSync(users.path('enc')));
-    assert.equal(opened.outcome, 'opened');
-    assert.deepEqual(opened.content, MAIL);
+    const decrypted = await open(users, alice, readFileSync(users.path('enc')));
+    assert.equal(decrypted.outcome, 'opened');
+    assert.deepEqual(decrypted.content, MAIL);
   });
 });

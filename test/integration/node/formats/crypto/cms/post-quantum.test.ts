@@ -85,10 +85,10 @@ describe('a message to an ML-KEM key', () => {
     ];
     const cms = toBuffer(createEnvelope(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
     const whole = await decrypt(cms, recipient);
-    const at = cms.length - MAIL.length - 400; // Within the KEM ciphertext.
-    for (const place of [at, cms.length - MAIL.length - 70]) {
+    const ciphertextOffset = cms.length - MAIL.length - 400; // Within the KEM ciphertext.
+    for (const offset of [ciphertextOffset, cms.length - MAIL.length - 70]) {
       const altered = Uint8Array.from(cms);
-      altered[place] = (altered[place] as number) ^ 1;
+      altered[offset] = (altered[offset] as number) ^ 1;
       const report = await decrypt(altered, recipient);
       assert.deepEqual(report, { ...whole, outcome: 'failed', text: '' });
     }

@@ -56,12 +56,13 @@ describe('a message that was already parsed for another recipient', () => {
       ['sha1', 'another key'],
     ] as const) {
       const cms = buildEnveloped('subject-key-id');
-      const at = cms.indexOf(extensions.subjectKeyId ?? assert.fail());
-      createHash(hash).update(hashed).digest().copy(cms, at, 0, 20);
+      const offset = cms.indexOf(extensions.subjectKeyId ?? assert.fail());
+      createHash(hash).update(hashed).digest().copy(cms, offset, 0, 20);
       const cache: RecipientCache = {};
       // The second pass uses the list that the first one cached.
       for (const _ of [1, 2]) outcomes.push((await decrypt(cms, user, cache)).outcome);
     }
+    // Two passes each for the three identifiers of this key, and for that of another key.
     assert.deepEqual(outcomes, [...Array(6).fill('opened'), 'no-key', 'no-key']);
   });
 

@@ -50,19 +50,19 @@ function buildEnveloped(cipher: ContentAlgorithm, content: Uint8Array = MAIL, us
   return toBuffer(createEnvelope(chunkedContent(content, 60_000), { recipients, algorithm: cipher }));
 }
 
-function flipBit(bytes: Uint8Array, at: number): Buffer {
+function flipBit(bytes: Uint8Array, offset: number): Buffer {
   const copy = Buffer.from(bytes);
-  copy[at] = (copy[at] as number) ^ 1;
+  copy[offset] = (copy[offset] as number) ^ 1;
   return copy;
 }
 
 describe('altered ciphertext', () => {
   it('may decrypt in CBC mode, but never counts as authenticated', async () => {
     const cms = buildEnveloped('aes-256-cbc');
-    const opened = await open(users, alice, flipBit(cms, cms.length - 60));
-    assert.equal(opened.outcome, 'opened');
-    assert.equal(opened.authenticated, false);
-    assert.notDeepEqual(opened.content, MAIL);
+    const decrypted = await open(users, alice, flipBit(cms, cms.length - 60));
+    assert.equal(decrypted.outcome, 'opened');
+    assert.equal(decrypted.authenticated, false);
+    assert.notDeepEqual(decrypted.content, MAIL);
   });
 
   it('in GCM mode includes the authenticated attributes, and leaves no plaintext stored', async () => {
@@ -110,10 +110,10 @@ describe('altered ciphertext', () => {
       const right = await open(users, alice, cms, { pieceBytes: 50_000 });
       assert.equal(right.outcome, 'opened');
       assert.equal(Buffer.compare(right.content, content), 0);
-      for (const at of [cms.length - 1, cms.length - 20, cms.length - MAIL.length]) {
-        const opened = await open(users, alice, flipBit(cms, at), { pieceBytes: 50_000 });
-        assert.equal(opened.outcome, 'failed');
-        assert.equal(opened.content.length, 0);
+      for (const offset of [cms.length - 1, cms.length - 20, cms.length - MAIL.length]) {
+        const decrypted = await open(users, alice, flipBit(cms, offset), { pieceBytes: 50_000 });
+        assert.equal(decrypted.outcome, 'failed');
+        assert.equal(decrypted.content.length, 0);
       }
     });
   }
@@ -346,8 +346,8 @@ describe('failures after a key is used are indistinguishable', () => {
     const pointAt = cms.indexOf(Buffer.from('034200', 'hex')) + 3;
     const wrappedAt = cms.indexOf(Buffer.from('0428', 'hex'), pointAt + 65) + 10;
     const reports = [];
-    for (const at of [pointAt + 5, wrappedAt, cms.length - 1]) {
-      reports.push(await open(users, bob, flipBit(cms, at)));
+    for (const offset of [pointAt + 5, wrappedAt, cms.length - 1]) {
+      reports.push(await open(users, bob, flipBit(cms, offset)));
     }
     for (const report of reports) assert.deepEqual(report, reports[0]);
     assert.equal(reports[0]?.outcome, 'failed');
@@ -355,10 +355,10 @@ describe('failures after a key is used are indistinguishable', () => {
   });
 
   it('an unavailable keys process does not count as a failed decryption', async () => {
-    const away = Object.assign(new Error('away'), { code: 'unavailable' });
+    const unavailable = Object.assign(new Error('away'), { code: 'unavailable' });
     const cms = buildEnveloped('aes-256-cbc');
-    const port = { ...users.port, unwrapRsa: () => Promise.reject(away) };
-    await assert.rejects(open(Object.create(users, { port: { value: port } }), alice, cms), away);
+    const port = { ...users.port, unwrapRsa: () => Promise.reject(unavailable) };
+    await assert.rejects(open(Object.create(users, { port: { value: port } }), alice, cms), unavailable);
   });
 });
 

@@ -13,24 +13,24 @@ const MODES = { OCB: enums.aead.ocb, GCM: enums.aead.gcm, EAX: enums.aead.eax };
 const CHUNK = 256 * 1024;
 
 describe('SEIPDv2 interoperability with the library', () => {
-  let ours: OurSide;
-  let own: OurKey;
+  let ourSide: OurSide;
+  let ourKey: OurKey;
   let privateKey: PrivateKey;
   before(async () => {
-    ours = await OurSide.start();
+    ourSide = await OurSide.start();
     ({ privateKey } = await generateKey({
       type: 'curve25519',
       userIDs: [{ email: 'alice@example.org' }],
       format: 'object',
       config: { aeadProtect: true },
     }));
-    own = await ours.import(privateKey.write());
+    ourKey = await ourSide.import(privateKey.write());
   });
-  after(() => ours.gateway.stop());
+  after(() => ourSide.gateway.stop());
 
   for (const [name, preferredAEADAlgorithm] of Object.entries(MODES)) {
     for (const size of [0, 1, 70_000]) {
-      it(`reads its ${name}, ${size} bytes, also in small chunks`, async () => {
+      it(`reads what OpenPGP.js encrypts with ${name}, ${size} bytes, also in small chunks`, async () => {
         for (const aeadChunkSizeByte of [6, 12]) {
           const content = new Uint8Array(randomBytes(size));
           const message = await encrypt({
@@ -39,25 +39,25 @@ describe('SEIPDv2 interoperability with the library', () => {
             format: 'binary',
             config: { aeadProtect: true, preferredAEADAlgorithm, aeadChunkSizeByte },
           });
-          const opening = await decryptOpenPgp({ ...ours.opening(own), message: message as Uint8Array });
-          assert.ok(opening.kind === 'opened', JSON.stringify(opening));
-          assert.deepEqual(Buffer.from(opening.content), Buffer.from(content));
-          const [layer] = opening.layers;
+          const result = await decryptOpenPgp({ ...ourSide.opening(ourKey), message: message as Uint8Array });
+          assert.ok(result.kind === 'opened', JSON.stringify(result));
+          assert.deepEqual(Buffer.from(result.content), Buffer.from(content));
+          const [layer] = result.layers;
           assert.ok(layer?.kind === 'encrypted' && layer.algorithms[0] === `AES-256-${name}`);
         }
       });
     }
   }
 
-  it('is read by it, across chunk boundaries', async () => {
+  it('writes what OpenPGP.js can read, across chunk boundaries', async () => {
     for (const size of [0, 1, CHUNK - 20, CHUNK, 2 * CHUNK + 1]) {
       const content = randomBytes(size);
       const request = {
         content,
-        recipients: [{ publicKey: own.publicKey, hidden: false }],
+        recipients: [{ publicKey: ourKey.publicKey, hidden: false }],
         atMs: Date.now(),
       };
-      const { message } = await encryptOpenPgp({ ...request, signer: ours.signer(own) });
+      const { message } = await encryptOpenPgp({ ...request, signer: ourSide.signer(ourKey) });
       const { data, signatures } = await decrypt({
         message: await readMessage({ armoredMessage: message.toString() }),
         decryptionKeys: privateKey,
@@ -79,8 +79,8 @@ describe('SEIPDv2 data', () => {
   ]);
   const decrypt = (body: Buffer, sessionKey: Buffer): Buffer =>
     Buffer.concat([...decryptAead(new ChunkReader([body]), body.length, createSecretKey(sessionKey))]);
-  const head = 36;
-  const sealedChunk = CHUNK + 16;
+  const head = 36; // Version, cipher, AEAD mode, chunk size and 32 bytes of salt.
+  const sealedChunk = CHUNK + 16; // With its authentication tag.
 
   it('survives a round trip', () => {
     assert.ok(decrypt(sealed, key).equals(plain));
@@ -102,10 +102,10 @@ describe('SEIPDv2 data', () => {
       nothing: Buffer.alloc(0),
       'only the head': start,
     };
-    for (const at of [0, 1, 2, 3, 4, 35, 36, 1000, sealed.length - 1, sealed.length - 17]) {
+    for (const offset of [0, 1, 2, 3, 4, 35, 36, 1000, sealed.length - 1, sealed.length - 17]) {
       const changed = Buffer.from(sealed);
-      changed[at] = (changed[at] as number) ^ 1;
-      changes[`octet ${at}`] = changed;
+      changed[offset] = (changed[offset] as number) ^ 1;
+      changes[`octet ${offset}`] = changed;
     }
     for (const [what, bytes] of Object.entries(changes)) {
       assert.throws(() => decrypt(bytes, key), { code: 'malformed' }, what);

@@ -7,22 +7,22 @@ import { packet, TAG } from '#node/formats/crypto/openpgp/packets.ts';
 import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 import { type OurKey, OurSide } from '#test/support/node/formats/crypto/openpgp/our-side.ts';
 
-let ours: OurSide;
+let ourSide: OurSide;
 let gpg: Gnupg;
 let company: OurKey;
 before(async () => {
-  ours = await OurSide.start();
+  ourSide = await OurSide.start();
   gpg = new Gnupg('gpg');
-  company = await ours.make('curve25519', 'keys@example.org');
+  company = await ourSide.make('curve25519', 'keys@example.org');
   gpg.mustRun(['--import'], company.publicKey);
 });
 after(async () => {
   gpg.close();
-  await ours.gateway.stop();
+  await ourSide.gateway.stop();
 });
 
-const certify = (publicKey: Uint8Array, word: Certification): Promise<Uint8Array> =>
-  certifyKey(publicKey, ours.signer(company), word, Date.now());
+const certify = (publicKey: Uint8Array, certification: Certification): Promise<Uint8Array> =>
+  certifyKey(publicKey, ourSide.signer(company), certification, Date.now());
 
 /** The `--check-sigs` lines for third-party signatures on user IDs: type, validity and class. */
 function importAndList(publicKey: Uint8Array, address: string, options: readonly string[] = []): string[] {
@@ -35,27 +35,27 @@ function importAndList(publicKey: Uint8Array, address: string, options: readonly
       ([kind, , , , issuer]) =>
         /^(sig|rev)$/.test(kind!) && company.fingerprint.endsWith(issuer!.toLowerCase()),
     )
-    .map(([kind, right, , , , , , , , , type]) => `${kind} ${right} ${type}`);
+    .map(([kind, validity, , , , , , , , , type]) => `${kind} ${validity} ${type}`);
 }
 
 describe('a key that we certify', () => {
   for (const algorithm of ['curve25519', 'rsa3072'] as const)
     it(`is certified for GnuPG: ${algorithm}`, async () => {
-      const alice = await ours.make(algorithm);
+      const alice = await ourSide.make(algorithm);
       assert.deepEqual(importAndList(await certify(alice.publicKey, 'public'), 'alice@example.org'), [
         'sig ! 10x',
       ]);
     });
 
   it('does not export a local certification, and any certification can be revoked', async () => {
-    const { publicKey } = await ours.make('curve25519', 'bob@example.org');
+    const { publicKey } = await ourSide.make('curve25519', 'bob@example.org');
     const local = await certify(publicKey, 'local');
     const keepLocal = ['--import-options', 'import-local-sigs'];
     assert.deepEqual(importAndList(local, 'bob@example.org'), []);
     assert.deepEqual(importAndList(local, 'bob@example.org', keepLocal), ['sig ! 10l']);
-    const open = await certify(local, 'public');
-    assert.deepEqual(importAndList(open, 'bob@example.org', keepLocal), ['sig ! 10x']);
-    assert.deepEqual(importAndList(await certify(open, 'withdrawn'), 'bob@example.org'), ['rev ! 30x']);
+    const exportable = await certify(local, 'public');
+    assert.deepEqual(importAndList(exportable, 'bob@example.org', keepLocal), ['sig ! 10x']);
+    assert.deepEqual(importAndList(await certify(exportable, 'withdrawn'), 'bob@example.org'), ['rev ! 30x']);
   });
 
   it('is certified only for its own valid user IDs', async () => {
@@ -76,9 +76,9 @@ describe('a key that we certify', () => {
   });
 
   it('is not certified by an expired key', async () => {
-    const { publicKey } = await ours.make('curve25519');
+    const { publicKey } = await ourSide.make('curve25519');
     const nextWeek = Date.now() + 7 * 86_400_000;
-    const late = certifyKey(publicKey, ours.signer(company), 'public', nextWeek);
+    const late = certifyKey(publicKey, ourSide.signer(company), 'public', nextWeek);
     await assert.rejects(late, { code: 'signing-key-unusable' });
   });
 });

@@ -32,25 +32,30 @@ const tokens = [
 ];
 
 describe('OpenPGP parsers', () => {
-  let ours: OurSide;
+  let ourSide: OurSide;
   before(async () => {
-    ours = await OurSide.start();
+    ourSide = await OurSide.start();
   });
-  after(() => ours.gateway.stop());
+  after(() => ourSide.gateway.stop());
 
   it(`survive mutated input, seed ${SEED}`, async () => {
-    const own = await ours.make('curve25519');
+    const ourKey = await ourSide.make('curve25519');
     const atMs = Date.now();
-    const recipients = [{ publicKey: own.publicKey, hidden: false }];
-    const { message } = await encryptOpenPgp({ content: MAIL, recipients, signer: ours.signer(own), atMs });
-    const { signature } = await signDetached(MAIL, ours.signer(own), atMs);
+    const recipients = [{ publicKey: ourKey.publicKey, hidden: false }];
+    const { message } = await encryptOpenPgp({
+      content: MAIL,
+      recipients,
+      signer: ourSide.signer(ourKey),
+      atMs,
+    });
+    const { signature } = await signDetached(MAIL, ourSide.signer(ourKey), atMs);
     const binary = readArmour(message)[0]?.binary as Buffer;
     const corpus = [
       message,
       binary,
       Buffer.from(signature),
-      Buffer.from(own.publicKey),
-      armourKeys([own.publicKey]),
+      Buffer.from(ourKey.publicKey),
+      armourKeys([ourKey.publicKey]),
     ];
     const feed = async (input: Buffer): Promise<void> => {
       try {
@@ -59,14 +64,14 @@ describe('OpenPGP parsers', () => {
         if (!(error instanceof OpenPgpError)) throw error;
       }
       await importPublicKeys(input, { atMs, selfSignaturesOnly: true });
-      const opened = await decryptOpenPgp({
-        ...ours.opening(own, [trustedKey(own.publicKey)]),
+      const result = await decryptOpenPgp({
+        ...ourSide.opening(ourKey, [trustedKey(ourKey.publicKey)]),
         message: input,
       });
       // Two mutations can produce an unencrypted packet, which contains none of our plaintext.
-      if (opened.kind === 'opened' && opened.layers.some((layer) => layer.kind === 'encrypted'))
-        assert.deepEqual(Buffer.from(opened.content), MAIL, 'altered plaintext was released');
-      const findSigners = async () => [trustedKey(own.publicKey)];
+      if (result.kind === 'opened' && result.layers.some((layer) => layer.kind === 'encrypted'))
+        assert.deepEqual(Buffer.from(result.content), MAIL, 'altered plaintext was released');
+      const findSigners = async () => [trustedKey(ourKey.publicKey)];
       const report = await verifyDetached({
         content: Buffer.from('other'),
         signature: input,
@@ -81,11 +86,11 @@ describe('OpenPGP parsers', () => {
 
   // Anyone can encrypt to our key, so the integrity check does not protect the parsers behind it.
   it(`survive mutated packets inside intact encryption and compression, seed ${SEED}`, async () => {
-    const own = await ours.make('curve25519');
-    const { before, after } = await signedFrame(await chooseSigner(ours.signer(own), Date.now()), MAIL);
+    const ourKey = await ourSide.make('curve25519');
+    const { before, after } = await signedFrame(await chooseSigner(ourSide.signer(ourKey), Date.now()), MAIL);
     const data = new Uint8Array(32).fill(7);
     const key = createSecretKey(data);
-    const encryptionKeys = await readKey({ binaryKey: Uint8Array.from(own.publicKey) });
+    const encryptionKeys = await readKey({ binaryKey: Uint8Array.from(ourKey.publicKey) });
     const pkesk = await encryptSessionKey({ data, algorithm: 'aes256', encryptionKeys, format: 'binary' });
     const suite = { cipher: enums.symmetric.aes256, aead: enums.aead.ocb };
     const zipPacket = (inside: Buffer): Buffer =>
@@ -99,10 +104,13 @@ describe('OpenPGP parsers', () => {
     };
     const isValid = async (inside: Buffer, form: number): Promise<boolean> => {
       const message = encryptPacket(form & 1 ? zipPacket(inside) : inside, form >= 2);
-      const opened = await decryptOpenPgp({ ...ours.opening(own, [trustedKey(own.publicKey)]), message });
-      const valid = opened.layers.some((layer) => layer.kind === 'signed' && layer.outcome === 'valid');
+      const result = await decryptOpenPgp({
+        ...ourSide.opening(ourKey, [trustedKey(ourKey.publicKey)]),
+        message,
+      });
+      const valid = result.layers.some((layer) => layer.kind === 'signed' && layer.outcome === 'valid');
       if (valid)
-        assert.ok(opened.kind === 'opened' && MAIL.equals(opened.content), 'altered content is valid');
+        assert.ok(result.kind === 'opened' && MAIL.equals(result.content), 'altered content is valid');
       return valid;
     };
     const signed = Buffer.concat([before, MAIL, after]);

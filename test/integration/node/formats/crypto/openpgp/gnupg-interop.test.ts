@@ -39,19 +39,19 @@ const KEYS: Record<string, string[]> = {
 };
 
 describe('OpenPGP with GnuPG 2', () => {
-  let ours: OurSide;
+  let ourSide: OurSide;
   let gpg: Gnupg;
-  const own: Record<string, OurKey> = {};
+  const ourKeys: Record<string, OurKey> = {};
   before(async () => {
-    ours = await OurSide.start();
+    ourSide = await OurSide.start();
     gpg = new Gnupg('gpg');
-    own.Ed25519 = await ours.make('curve25519');
-    own['RSA-3072'] = await ours.make('rsa3072');
-    for (const key of Object.values(own)) gpg.mustRun(['--import'], key.publicKey);
+    ourKeys.Ed25519 = await ourSide.make('curve25519');
+    ourKeys['RSA-3072'] = await ourSide.make('rsa3072');
+    for (const key of Object.values(ourKeys)) gpg.mustRun(['--import'], key.publicKey);
   });
   after(async () => {
     gpg.close();
-    await ours.gateway.stop();
+    await ourSide.gateway.stop();
   });
 
   for (const [name, parameters] of Object.entries(KEYS)) {
@@ -76,7 +76,7 @@ describe('OpenPGP with GnuPG 2', () => {
         const { message } = await encryptOpenPgp({
           content: MAIL,
           recipients: [{ publicKey: partner, hidden: false }],
-          signer: ours.signer(own.Ed25519 as OurKey),
+          signer: ourSide.signer(ourKeys.Ed25519 as OurKey),
           atMs: Date.now(),
         });
         const { stdout, stderr } = gpg.run(['--status-fd', '2', '--decrypt'], message);
@@ -86,15 +86,15 @@ describe('OpenPGP with GnuPG 2', () => {
       });
 
       it('sends signed and encrypted messages that we can read', async () => {
-        const key = own['RSA-3072'] as OurKey;
+        const key = ourKeys['RSA-3072'] as OurKey;
         const message = gpg.mustRun(
           ['--local-user', address, '--recipient', key.fingerprint, '--armor', '--sign', '--encrypt'],
           MAIL,
         );
-        const opening = await decryptOpenPgp({ ...ours.opening(key, [trustedKey(partner)]), message });
-        assert.equal(opening.kind, 'opened');
-        assert.deepEqual(Buffer.from(opening.kind === 'opened' ? opening.content : ''), MAIL);
-        const [encrypted, signed] = opening.layers;
+        const result = await decryptOpenPgp({ ...ourSide.opening(key, [trustedKey(partner)]), message });
+        assert.equal(result.kind, 'opened');
+        assert.deepEqual(Buffer.from(result.kind === 'opened' ? result.content : ''), MAIL);
+        const [encrypted, signed] = result.layers;
         assert.deepEqual(encrypted, {
           kind: 'encrypted',
           technology: 'openpgp',
@@ -127,20 +127,20 @@ describe('OpenPGP with GnuPG 2', () => {
 
       it('has a key that can be imported as our own, and then signs and decrypts', async () => {
         const secret = gpg.mustRun(['--export-secret-keys', address]);
-        const key = await ours.import(secret);
-        const { signature } = await signDetached(MAIL, ours.signer(key), Date.now());
+        const key = await ourSide.import(secret);
+        const { signature } = await signDetached(MAIL, ourSide.signer(key), Date.now());
         const file = gpg.file('mail', MAIL);
         assert.equal(gpg.run(['--verify', gpg.file('sig', signature), file]).status, 0);
         const message = gpg.mustRun(['--recipient', address, '--encrypt'], MAIL);
-        const opening = await decryptOpenPgp({ ...ours.opening(key), message });
-        assert.deepEqual(opening.kind === 'opened' ? Buffer.from(opening.content) : opening, MAIL);
+        const result = await decryptOpenPgp({ ...ourSide.opening(key), message });
+        assert.deepEqual(result.kind === 'opened' ? Buffer.from(result.content) : result, MAIL);
       });
     });
   }
 
   for (const name of ['Ed25519', 'RSA-3072']) {
-    it(`our ${name} signatures verify there: detached, cleartext, large`, async () => {
-      const signer = ours.signer(own[name] as OurKey);
+    it(`our ${name} signatures verify in GnuPG: detached, cleartext, large`, async () => {
+      const signer = ourSide.signer(ourKeys[name] as OurKey);
       for (const content of [MAIL, randomBytes(1_000_000)]) {
         const { signature, micalg } = await signDetached(content, signer, Date.now());
         assert.equal(micalg, 'pgp-sha256');
@@ -174,23 +174,23 @@ describe('OpenPGP with GnuPG 2', () => {
     assert.equal(keyIds.filter((keyId) => keyId === '0000000000000000').length, 2);
     for (const address of ['bob', 'carol']) {
       const secret = gpg.mustRun(['--export-secret-keys', `${address}.bcc@example.net`]);
-      const opening = await decryptOpenPgp({ ...ours.opening(await ours.import(secret)), message });
-      assert.equal(opening.kind, 'opened');
+      const result = await decryptOpenPgp({ ...ourSide.opening(await ourSide.import(secret)), message });
+      assert.equal(result.kind, 'opened');
     }
   });
 
   it('decrypts what was encrypted to an anonymous recipient', async () => {
-    for (const key of Object.values(own)) {
+    for (const key of Object.values(ourKeys)) {
       const message = gpg.mustRun(['--hidden-recipient', key.fingerprint, '--encrypt'], MAIL);
-      assert.equal((await decryptOpenPgp({ ...ours.opening(key), message })).kind, 'opened');
+      assert.equal((await decryptOpenPgp({ ...ourSide.opening(key), message })).kind, 'opened');
     }
   });
 
   it("decrypts nothing with another user's key", async () => {
-    const message = gpg.mustRun(['--recipient', (own.Ed25519 as OurKey).fingerprint, '--encrypt'], MAIL);
-    const opening = await decryptOpenPgp({ ...ours.opening(own['RSA-3072'] as OurKey), message });
-    assert.equal(opening.kind, 'not-opened');
-    const [layer] = opening.layers;
+    const message = gpg.mustRun(['--recipient', (ourKeys.Ed25519 as OurKey).fingerprint, '--encrypt'], MAIL);
+    const result = await decryptOpenPgp({ ...ourSide.opening(ourKeys['RSA-3072'] as OurKey), message });
+    assert.equal(result.kind, 'not-opened');
+    const [layer] = result.layers;
     assert.ok(layer?.kind === 'encrypted' && layer.outcome === 'no-key');
   });
 });

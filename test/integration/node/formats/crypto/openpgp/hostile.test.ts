@@ -45,64 +45,64 @@ interface DataPacket {
 }
 
 describe('a hostile OpenPGP message', () => {
-  let ours: OurSide;
-  let own: OurKey;
+  let ourSide: OurSide;
+  let ourKey: OurKey;
   let sessionKeyPackets: Uint8Array;
   before(async () => {
-    ours = await OurSide.start();
-    own = await ours.make('rsa3072');
-    const encryptionKeys = await readKey({ binaryKey: Uint8Array.from(own.publicKey) });
+    ourSide = await OurSide.start();
+    ourKey = await ourSide.make('rsa3072');
+    const encryptionKeys = await readKey({ binaryKey: Uint8Array.from(ourKey.publicKey) });
     sessionKeyPackets = await encryptSessionKey({ ...KEY, encryptionKeys, format: 'binary' });
   });
-  after(() => ours.gateway.stop());
+  after(() => ourSide.gateway.stop());
 
   /** A message to our key whose encrypted packet contains these bytes. */
   async function encryptPacket(inside: Uint8Array, kind: 'seipd' | 'unprotected' = 'seipd'): Promise<Buffer> {
-    const protectedOne = kind === 'seipd';
-    const dataPacket = protectedOne
+    const isProtected = kind === 'seipd';
+    const dataPacket = isProtected
       ? new SymEncryptedIntegrityProtectedDataPacket()
       : new SymmetricallyEncryptedDataPacket();
     const data = dataPacket as unknown as DataPacket;
-    if (protectedOne) data.version = 1;
+    if (isProtected) data.version = 1;
     data.packets = { write: () => new Uint8Array(inside) };
     await data.encrypt(enums.symmetric.aes256, KEY.data, config);
     return Buffer.concat([
       sessionKeyPackets,
-      packet(protectedOne ? TAG.seipd : TAG.symmetricallyEncrypted, data.write()),
+      packet(isProtected ? TAG.seipd : TAG.symmetricallyEncrypted, data.write()),
     ]);
   }
 
-  const open = (message: Uint8Array, budgetBytes = 1_000_000): Promise<DecryptionResult> =>
-    decryptOpenPgp({ ...ours.opening(own, [], { remainingBytes: budgetBytes }), message });
+  const decrypt = (message: Uint8Array, budgetBytes = 1_000_000): Promise<DecryptionResult> =>
+    decryptOpenPgp({ ...ourSide.opening(ourKey, [], { remainingBytes: budgetBytes }), message });
 
-  function assertNotDecrypted(opening: DecryptionResult): LayerReport {
-    assert.equal(opening.kind, 'not-opened');
-    assert.equal(opening.layers.length, 1);
-    assert.ok(!JSON.stringify(opening).includes('secret'));
-    return opening.layers[0] as LayerReport;
+  function assertNotDecrypted(result: DecryptionResult): LayerReport {
+    assert.equal(result.kind, 'not-opened');
+    assert.equal(result.layers.length, 1);
+    assert.ok(!JSON.stringify(result).includes('secret'));
+    return result.layers[0] as LayerReport;
   }
 
   it('without integrity protection is never released (EFAIL)', async () => {
-    const layer = assertNotDecrypted(await open(await encryptPacket(literalPacket(MAIL), 'unprotected')));
+    const layer = assertNotDecrypted(await decrypt(await encryptPacket(literalPacket(MAIL), 'unprotected')));
     assert.ok(layer.kind === 'encrypted' && layer.outcome === 'failed' && !layer.authenticated);
   });
 
   it('with one byte changed anywhere in its data is never released', async () => {
     const good = await encryptPacket(literalPacket(MAIL));
-    assert.equal((await open(good)).kind, 'opened');
+    assert.equal((await decrypt(good)).kind, 'opened');
     for (const back of [1, 10, 21, 22, 23, 40, 60, 100]) {
       const bad = Buffer.from(good);
       bad[bad.length - back] = (bad[bad.length - back] as number) ^ 1;
-      assertNotDecrypted(await open(bad));
+      assertNotDecrypted(await decrypt(bad));
     }
-    assertNotDecrypted(await open(good.subarray(0, good.length - 22))); // without its end
+    assertNotDecrypted(await decrypt(good.subarray(0, good.length - 22))); // without its end
   });
 
   it('turned from protected to unprotected by its packet tag is not released', async () => {
     const good = await encryptPacket(literalPacket(MAIL));
     const body = good.subarray(sessionKeyPackets.length + 7);
     assertNotDecrypted(
-      await open(Buffer.concat([sessionKeyPackets, packet(TAG.symmetricallyEncrypted, body)])),
+      await decrypt(Buffer.concat([sessionKeyPackets, packet(TAG.symmetricallyEncrypted, body)])),
     );
   });
 
@@ -112,7 +112,7 @@ describe('a hostile OpenPGP message', () => {
     bad[100] = (bad[100] as number) ^ 1; // in the RSA block
     const damaged = Buffer.from(good);
     damaged[damaged.length - 5] = (damaged[damaged.length - 5] as number) ^ 1;
-    assert.deepEqual(assertNotDecrypted(await open(bad)), assertNotDecrypted(await open(damaged)));
+    assert.deepEqual(assertNotDecrypted(await decrypt(bad)), assertNotDecrypted(await decrypt(damaged)));
   });
 
   it('cannot decompress to more than the budget for the whole message', async () => {
@@ -123,10 +123,10 @@ describe('a hostile OpenPGP message', () => {
     );
     const budget = { remainingBytes: 4_000_000 };
     const message = await encryptPacket(bomb);
-    const opened = await decryptOpenPgp({ ...ours.opening(own, [], budget), message });
+    const opened = await decryptOpenPgp({ ...ourSide.opening(ourKey, [], budget), message });
     assert.equal(opened.kind, 'opened');
     assert.ok(budget.remainingBytes < 1_000_000);
-    const again = await decryptOpenPgp({ ...ours.opening(own, [], budget), message });
+    const again = await decryptOpenPgp({ ...ourSide.opening(ourKey, [], budget), message });
     assert.equal(again.kind, 'not-opened');
   });
 
@@ -134,18 +134,20 @@ describe('a hostile OpenPGP message', () => {
     const buildCompressed = (inside: Uint8Array): Buffer =>
       packet(TAG.compressed, Buffer.from([enums.compression.zip]), deflateRawSync(inside));
     const literal = literalPacket(MAIL);
-    assertNotDecrypted(await open(await encryptPacket(buildCompressed(buildCompressed(literal)))));
-    assertNotDecrypted(await open(await encryptPacket(buildCompressed(await encryptPacket(literal)))));
-    assertNotDecrypted(await open(await encryptPacket(await encryptPacket(literal))));
-    assertNotDecrypted(await open(await encryptPacket(Buffer.concat([literal, literal]))));
-    assertNotDecrypted(await open(await encryptPacket(Buffer.concat([buildCompressed(literal), literal]))));
-    assertNotDecrypted(await open(await encryptPacket(Buffer.alloc(0))));
+    assertNotDecrypted(await decrypt(await encryptPacket(buildCompressed(buildCompressed(literal)))));
+    assertNotDecrypted(await decrypt(await encryptPacket(buildCompressed(await encryptPacket(literal)))));
+    assertNotDecrypted(await decrypt(await encryptPacket(await encryptPacket(literal))));
+    assertNotDecrypted(await decrypt(await encryptPacket(Buffer.concat([literal, literal]))));
+    assertNotDecrypted(
+      await decrypt(await encryptPacket(Buffer.concat([buildCompressed(literal), literal]))),
+    );
+    assertNotDecrypted(await decrypt(await encryptPacket(Buffer.alloc(0))));
   });
 
   it('with data after the encrypted packet is not released', async () => {
     const good = await encryptPacket(literalPacket(MAIL));
-    assertNotDecrypted(await open(Buffer.concat([good, literalPacket(Buffer.from('more'))])));
-    assertNotDecrypted(await open(Buffer.concat([good, good])));
+    assertNotDecrypted(await decrypt(Buffer.concat([good, literalPacket(Buffer.from('more'))])));
+    assertNotDecrypted(await decrypt(Buffer.concat([good, good])));
   });
 
   it('of arbitrary bytes neither throws nor decrypts (fuzz)', async () => {
@@ -154,16 +156,16 @@ describe('a hostile OpenPGP message', () => {
     await fc.assert(
       fc.property(changes, async (list) => {
         const bad = Buffer.from(good);
-        for (const [at, value] of list) bad[at] = value;
-        const opening = await open(bad);
+        for (const [offset, value] of list) bad[offset] = value;
+        const result = await decrypt(bad);
         // Unauthenticated parts (packet headers, key IDs) may change without affecting the content.
-        if (opening.kind === 'opened') assert.deepEqual(Buffer.from(opening.content), MAIL);
+        if (result.kind === 'opened') assert.deepEqual(Buffer.from(result.content), MAIL);
       }),
       { numRuns: 300, seed: 9580 },
     );
     await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 400 }), async (bytes) => {
-        assert.equal((await open(bytes)).kind, 'not-opened');
+        assert.equal((await decrypt(bytes)).kind, 'not-opened');
       }),
       { numRuns: 300, seed: 4880 },
     );
@@ -171,7 +173,7 @@ describe('a hostile OpenPGP message', () => {
 
   it('that is too large is rejected', async () => {
     const request = {
-      recipients: [{ publicKey: own.publicKey, hidden: false }],
+      recipients: [{ publicKey: ourKey.publicKey, hidden: false }],
       signer: null,
       atMs: Date.now(),
     };
@@ -182,29 +184,29 @@ describe('a hostile OpenPGP message', () => {
 });
 
 describe('a hostile OpenPGP signature', () => {
-  let ours: OurSide;
-  let own: OurKey;
+  let ourSide: OurSide;
+  let ourKey: OurKey;
   let other: PrivateKey;
   const request = { content: MAIL, atMs: Date.now(), whole: true };
   before(async () => {
-    ours = await OurSide.start();
-    own = await ours.make('curve25519');
+    ourSide = await OurSide.start();
+    ourKey = await ourSide.make('curve25519');
     ({ privateKey: other } = await generateKey({
       userIDs: [{ email: 'eve@example.net' }],
       format: 'object',
     }));
   });
-  after(() => ours.gateway.stop());
+  after(() => ourSide.gateway.stop());
 
   const signature = async (content = MAIL) =>
-    (await signDetached(content, ours.signer(own), Date.now())).signature;
+    (await signDetached(content, ourSide.signer(ourKey), Date.now())).signature;
   const binarySignature = async (content = MAIL): Promise<Buffer> =>
     readArmour(await signature(content))[0]?.binary as Buffer;
 
   it('is not verified if there is a second one, whichever is correct', async () => {
     const message = await createMessage({ binary: new Uint8Array(MAIL) });
     const eve = await sign({ message, signingKeys: other, detached: true, format: 'binary' });
-    const keys = [trustedKey(own.publicKey), trustedKey(other.toPublic().write())];
+    const keys = [trustedKey(ourKey.publicKey), trustedKey(other.toPublic().write())];
     for (const pair of [
       [await binarySignature(), eve as Uint8Array],
       [eve as Uint8Array, await binarySignature()],
@@ -228,7 +230,7 @@ describe('a hostile OpenPGP signature', () => {
       findSigners: knownSigners(),
     });
     assert.equal(unknown.problem, 'signer-key-unknown');
-    const untrusted = { publicKey: own.publicKey, trusted: false };
+    const untrusted = { publicKey: ourKey.publicKey, trusted: false };
     const report = await verifyDetached({
       ...request,
       signature: signaturePacket,
@@ -246,7 +248,7 @@ describe('a hostile OpenPGP signature', () => {
   });
 
   it('that is empty, not a signature, or a flood of signatures is malformed', async () => {
-    const findSigners = knownSigners(trustedKey(own.publicKey));
+    const findSigners = knownSigners(trustedKey(ourKey.publicKey));
     const bad = [
       Buffer.alloc(0),
       Buffer.from('no packets'),
@@ -260,7 +262,7 @@ describe('a hostile OpenPGP signature', () => {
     }
   });
 
-  it('by a revoked or expired key is not valid', async () => {
+  it('by a revoked key is not valid, but one made before its key expired is', async () => {
     const { privateKey, revocationCertificate } = await generateKey({
       userIDs: [{ email: 'bob@example.net' }],
       keyExpirationTime: 3600,

@@ -11,15 +11,15 @@ import { type OurKey, OurSide, trustedKey } from '#test/support/node/formats/cry
 const TEXT = Buffer.from('Hello,\r\n\r\n- a list\r\n-- \r\nFrom the partner  \r\n');
 
 describe('inline PGP', () => {
-  let ours: OurSide;
-  let own: OurKey;
+  let ourSide: OurSide;
+  let ourKey: OurKey;
   let gpg: Gnupg;
   let partner: Buffer;
   before(async () => {
-    ours = await OurSide.start();
-    own = await ours.make('curve25519');
+    ourSide = await OurSide.start();
+    ourKey = await ourSide.make('curve25519');
     gpg = new Gnupg('gpg');
-    gpg.mustRun(['--import'], own.publicKey);
+    gpg.mustRun(['--import'], ourKey.publicKey);
     partner = gpg.makeKey('bob@example.net', [
       'Key-Type: EDDSA',
       'Key-Curve: ed25519',
@@ -29,23 +29,23 @@ describe('inline PGP', () => {
   });
   after(async () => {
     gpg.close();
-    await ours.gateway.stop();
+    await ourSide.gateway.stop();
   });
 
-  const open = (text: Uint8Array) =>
-    decryptAndVerifyInline({ ...ours.opening(own, [trustedKey(partner)]), text });
+  const readInline = (text: Uint8Array) =>
+    decryptAndVerifyInline({ ...ourSide.opening(ourKey, [trustedKey(partner)]), text });
 
   it('is not detected where there is none', async () => {
     for (const text of ['', 'plain', '-----BEGIN PGP MESSAGE-----', '> -----BEGIN PGP MESSAGE-----\n> x\n']) {
-      assert.equal(await open(Buffer.from(text)), null);
+      assert.equal(await readInline(Buffer.from(text)), null);
     }
   });
 
   it('that is encrypted and signed as a whole is decrypted as a whole', async () => {
-    const body = gpg.mustRun(['-r', own.fingerprint, '--armor', '--sign', '--encrypt'], TEXT);
-    const opening = await open(Buffer.concat([Buffer.from('\r\n'), body, Buffer.from('\r\n \r\n')]));
-    assert.equal(opening?.whole, true);
-    const [piece] = opening?.pieces ?? [];
+    const body = gpg.mustRun(['-r', ourKey.fingerprint, '--armor', '--sign', '--encrypt'], TEXT);
+    const result = await readInline(Buffer.concat([Buffer.from('\r\n'), body, Buffer.from('\r\n \r\n')]));
+    assert.equal(result?.whole, true);
+    const [piece] = result?.pieces ?? [];
     assert.ok(piece?.kind === 'opened');
     assert.deepEqual(Buffer.from(piece.content), TEXT);
     assert.ok(
@@ -54,16 +54,16 @@ describe('inline PGP', () => {
   });
 
   it('is kept separate from surrounding text', async () => {
-    const block = gpg.mustRun(['-r', own.fingerprint, '--armor', '--sign', '--encrypt'], TEXT);
-    const opening = await open(
+    const block = gpg.mustRun(['-r', ourKey.fingerprint, '--armor', '--sign', '--encrypt'], TEXT);
+    const result = await readInline(
       Buffer.concat([Buffer.from('before\r\n'), block, Buffer.from('after\r\n'), block]),
     );
-    assert.equal(opening?.whole, false);
+    assert.equal(result?.whole, false);
     assert.deepEqual(
-      opening?.pieces.map(({ kind }) => kind),
+      result?.pieces.map(({ kind }) => kind),
       ['text', 'opened', 'text', 'opened'],
     );
-    for (const piece of opening?.pieces ?? []) {
+    for (const piece of result?.pieces ?? []) {
       if (piece.kind !== 'opened') continue;
       for (const layer of piece.layers) assert.ok(layer.kind !== 'signed' || !layer.whole);
     }
@@ -72,9 +72,9 @@ describe('inline PGP', () => {
   it('with a cleartext signature verifies, with dashes, spaces and both kinds of line ending', async () => {
     const clear = gpg.mustRun(['--local-user', 'bob@example.net', '--clearsign'], TEXT);
     for (const body of [clear, Buffer.from(clear.toString('latin1').replace(/\r?\n/g, '\r\n'), 'latin1')]) {
-      const opening = await open(body);
-      assert.equal(opening?.whole, true);
-      const [piece] = opening?.pieces ?? [];
+      const result = await readInline(body);
+      assert.equal(result?.whole, true);
+      const [piece] = result?.pieces ?? [];
       assert.ok(piece?.kind === 'opened');
       assert.equal(
         Buffer.from(piece.content).toString(),
@@ -90,8 +90,8 @@ describe('inline PGP', () => {
     const changed = clear.replace('Hello', 'Hallo');
     const hidden = clear.replace(/\n\n/, '\nComment: hidden text\n\n');
     for (const body of [changed, hidden]) {
-      const opening = await open(Buffer.from(body));
-      for (const piece of opening?.pieces ?? []) {
+      const result = await readInline(Buffer.from(body));
+      for (const piece of result?.pieces ?? []) {
         if (piece.kind === 'text') continue;
         assert.ok(piece.layers.every((layer) => layer.kind === 'signed' && layer.outcome === 'not-verified'));
       }
@@ -99,12 +99,16 @@ describe('inline PGP', () => {
   });
 
   it('that we produce can be read back', async () => {
-    const body = await signCleartext('Gr\u00fc\u00dfe\n- x\n\ntrailing   \n', ours.signer(own), Date.now());
-    const opening = await decryptAndVerifyInline({
-      ...ours.opening(null, [trustedKey(own.publicKey)]),
+    const body = await signCleartext(
+      'Gr\u00fc\u00dfe\n- x\n\ntrailing   \n',
+      ourSide.signer(ourKey),
+      Date.now(),
+    );
+    const result = await decryptAndVerifyInline({
+      ...ourSide.opening(null, [trustedKey(ourKey.publicKey)]),
       text: body,
     });
-    const [piece] = opening?.pieces ?? [];
+    const [piece] = result?.pieces ?? [];
     assert.ok(piece?.kind === 'opened');
     const [layer] = piece.layers;
     assert.ok(layer?.kind === 'signed' && layer.outcome === 'valid');
@@ -113,9 +117,9 @@ describe('inline PGP', () => {
 
   it('for another recipient is left unchanged', async () => {
     const body = gpg.mustRun(['-r', 'bob@example.net', '--armor', '--encrypt'], TEXT);
-    const opening = await open(body);
+    const result = await readInline(body);
     assert.deepEqual(
-      opening?.pieces.map(({ kind }) => kind),
+      result?.pieces.map(({ kind }) => kind),
       ['not-opened'],
     );
   });
@@ -124,9 +128,9 @@ describe('inline PGP', () => {
     const clear = gpg.mustRun(['--local-user', 'bob@example.net', '--clearsign'], TEXT).toString();
     const started = cpuMs();
     for (const blanks of [' '.repeat(1_000_000), '\t '.repeat(500_000)]) {
-      await open(Buffer.from(clear.replace('a list', `a${blanks}list`)));
-      await open(Buffer.from(clear.replace('Hash: ', `Hash: ${blanks}x`)));
-      await open(
+      await readInline(Buffer.from(clear.replace('a list', `a${blanks}list`)));
+      await readInline(Buffer.from(clear.replace('Hash: ', `Hash: ${blanks}x`)));
+      await readInline(
         Buffer.from(
           clear.replace('-----BEGIN PGP SIGNATURE-----', `-----BEGIN PGP SIGNATURE-----${blanks}x`),
         ),
@@ -156,8 +160,8 @@ describe('inline PGP', () => {
           Buffer.from(middle, 'latin1'),
           clear.subarray(to),
         ]);
-        const opening = await open(text);
-        for (const piece of opening?.pieces ?? []) {
+        const result = await readInline(text);
+        for (const piece of result?.pieces ?? []) {
           if (piece.kind !== 'opened') continue;
           const valid = piece.layers.some((layer) => layer.kind === 'signed' && layer.outcome === 'valid');
           if (valid)

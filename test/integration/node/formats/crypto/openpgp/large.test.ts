@@ -1,4 +1,4 @@
-/** Messages that are too large for the paths that small ones take. */
+/** OpenPGP messages that are large enough to be streamed instead of processed in memory. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
@@ -32,26 +32,26 @@ const KEYS = {
 };
 
 describe('a large OpenPGP message', () => {
-  let ours: OurSide;
-  let own: OurKey;
+  let ourSide: OurSide;
+  let ourKey: OurKey;
   let gpg: Gnupg;
   let partners: ReturnType<typeof trustedKey>[];
   before(async () => {
-    ours = await OurSide.start();
-    own = await ours.make('curve25519');
+    ourSide = await OurSide.start();
+    ourKey = await ourSide.make('curve25519');
     gpg = new Gnupg('gpg');
-    gpg.mustRun(['--import'], own.publicKey);
+    gpg.mustRun(['--import'], ourKey.publicKey);
     partners = Object.entries(KEYS).map(([name, lines]) =>
       trustedKey(gpg.makeKey(`${name}@example.net`, lines)),
     );
   });
   after(async () => {
     gpg.close();
-    await ours.gateway.stop();
+    await ourSide.gateway.stop();
   });
 
   const signAndEncrypt = (content: Buffer, options: string): Buffer =>
-    gpg.mustRun(['--sign', '--encrypt', '-r', own.fingerprint, ...options.split(' ')], content);
+    gpg.mustRun(['--sign', '--encrypt', '-r', ourKey.fingerprint, ...options.split(' ')], content);
 
   it('from GnuPG is decrypted and verified, whatever its form', async () => {
     const huge = randomBytes(5_000_000);
@@ -63,7 +63,7 @@ describe('a large OpenPGP message', () => {
       [huge, '-a -u eddsa@example.net -z 0'],
     ] as const) {
       const message = signAndEncrypt(content, options);
-      const request = { ...ours.opening(own, partners), message: () => splitIntoBlocks([message]) };
+      const request = { ...ourSide.opening(ourKey, partners), message: () => splitIntoBlocks([message]) };
       const result = await decryptAndVerifyToScratch(request, () => createSealedScratch(gpg.home));
       assert.ok(result.kind === 'opened', options);
       assert.ok(content.equals(concatChunks(result.content.chunks())), options);
@@ -73,7 +73,7 @@ describe('a large OpenPGP message', () => {
   });
 
   it('is read by GnuPG 1 and 2', async () => {
-    const signer = await ours.make('rsa3072');
+    const signer = await ourSide.make('rsa3072');
     for (const program of ['gpg1', 'gpg'] as const) {
       const other = new Gnupg(program);
       try {
@@ -84,7 +84,7 @@ describe('a large OpenPGP message', () => {
         const { message } = await encryptOpenPgp({
           content: () => splitIntoBlocks([MAIL]),
           recipients: [{ publicKey, hidden: false }],
-          signer: ours.signer(signer),
+          signer: ourSide.signer(signer),
           atMs: Date.now(),
         });
         const { status, stdout, stderr } = other.run(['--status-fd', '2', '--decrypt'], message);
@@ -148,7 +148,7 @@ describe('a large OpenPGP message', () => {
     const deflated = deflateRawSync(packet(TAG.literal, Buffer.from('b\0\0\0\0\0'), MAIL));
     const decryptForOutcome = async (data: Buffer, remainingBytes = 1_000_000): Promise<string> => {
       const message = packet(TAG.compressed, Buffer.of(enums.compression.zip), data);
-      return (await decryptOpenPgp({ ...ours.opening(null, [], { remainingBytes }), message })).kind;
+      return (await decryptOpenPgp({ ...ourSide.opening(null, [], { remainingBytes }), message })).kind;
     };
     assert.equal(await decryptForOutcome(Buffer.concat([deflated, randomBytes(200_000)])), 'opened');
     assert.equal(await decryptForOutcome(deflated.subarray(0, -1)), 'not-opened');
@@ -160,7 +160,7 @@ describe('a large OpenPGP message', () => {
     const message = signAndEncrypt(MAIL, '-u eddsa@example.net --compress-algo zlib');
     const changed = Buffer.from(message);
     changed[changed.length - 1]! ^= 1;
-    assert.equal((await decryptOpenPgp({ ...ours.opening(own), message: changed })).kind, 'not-opened');
+    assert.equal((await decryptOpenPgp({ ...ourSide.opening(ourKey), message: changed })).kind, 'not-opened');
     for (const [sent, failing] of [
       [message, 2],
       [signAndEncrypt(Buffer.alloc(IN_MEMORY_BYTES_MAX), '-z 0'), 1],
@@ -175,9 +175,12 @@ describe('a large OpenPGP message', () => {
         close: () => void closed++,
         ...(++producedCount === failing && { write }),
       });
-      await assert.rejects(decryptAndVerifyToScratch({ ...ours.opening(own), message: sent }, newScratch), {
-        code: 'ENOSPC',
-      });
+      await assert.rejects(
+        decryptAndVerifyToScratch({ ...ourSide.opening(ourKey), message: sent }, newScratch),
+        {
+          code: 'ENOSPC',
+        },
+      );
       assert.equal(closed, producedCount);
     }
   });

@@ -17,15 +17,15 @@ import {
 const MAIL = Buffer.from('Content-Type: text/plain\r\n\r\nAs it was in 1998\r\n');
 
 describe('OpenPGP with GnuPG 1', () => {
-  let ours: OurSide;
+  let ourSide: OurSide;
   let gpg1: Gnupg;
-  let own: OurKey;
+  let ourKey: OurKey;
   let partner: Buffer;
   before(async () => {
-    ours = await OurSide.start();
+    ourSide = await OurSide.start();
     gpg1 = new Gnupg('gpg1');
-    own = await ours.make('rsa3072');
-    gpg1.mustRun(['--import'], own.publicKey);
+    ourKey = await ourSide.make('rsa3072');
+    gpg1.mustRun(['--import'], ourKey.publicKey);
     partner = gpg1.makeKey('rsa@example.net', [
       'Key-Type: RSA',
       'Key-Length: 2048',
@@ -35,11 +35,11 @@ describe('OpenPGP with GnuPG 1', () => {
   });
   after(async () => {
     gpg1.close();
-    await ours.gateway.stop();
+    await ourSide.gateway.stop();
   });
 
   it('reads what we sign and encrypt', async () => {
-    const request = { content: MAIL, signer: ours.signer(own), atMs: Date.now() };
+    const request = { content: MAIL, signer: ourSide.signer(ourKey), atMs: Date.now() };
     const { message } = await encryptOpenPgp({
       ...request,
       recipients: [{ publicKey: partner, hidden: false }],
@@ -47,7 +47,7 @@ describe('OpenPGP with GnuPG 1', () => {
     const { stdout, stderr } = gpg1.run(['--status-fd', '2', '--decrypt'], message);
     assert.deepEqual(stdout, MAIL, stderr);
     assert.match(stderr, /GOODSIG/);
-    const { signature } = await signDetached(MAIL, ours.signer(own), Date.now());
+    const { signature } = await signDetached(MAIL, ourSide.signer(ourKey), Date.now());
     assert.equal(gpg1.run(['--verify', gpg1.file('sig', signature), gpg1.file('mail', MAIL)]).status, 0);
   });
 
@@ -66,7 +66,7 @@ describe('OpenPGP with GnuPG 1', () => {
         const message = gpg1.mustRun(
           [
             '-r',
-            own.fingerprint,
+            ourKey.fingerprint,
             '--cipher-algo',
             cipher,
             '--compress-algo',
@@ -76,22 +76,25 @@ describe('OpenPGP with GnuPG 1', () => {
           ],
           MAIL,
         );
-        const opening = await decryptOpenPgp({ ...ours.opening(own), message });
-        assert.ok(opening.kind === 'opened', JSON.stringify(opening));
-        assert.deepEqual(Buffer.from(opening.content), MAIL);
-        const [layer] = opening.layers;
+        const result = await decryptOpenPgp({ ...ourSide.opening(ourKey), message });
+        assert.ok(result.kind === 'opened', JSON.stringify(result));
+        assert.deepEqual(Buffer.from(result.content), MAIL);
+        const [layer] = result.layers;
         assert.ok(layer?.kind === 'encrypted');
         assert.equal(layer.weak.length, weak ? 1 : 0, layer.weak.join());
-        assert.equal(opening.layers.length, compression === 'none' ? 1 : 2);
+        assert.equal(result.layers.length, compression === 'none' ? 1 : 2);
       });
     }
   }
 
   it('reports a cipher that cannot be read: IDEA', async () => {
-    const message = gpg1.mustRun(['-r', own.fingerprint, '--cipher-algo', 'IDEA', '--force-mdc', '-e'], MAIL);
-    const opening = await decryptOpenPgp({ ...ours.opening(own), message });
-    const [layer] = opening.layers;
-    assert.ok(opening.kind === 'not-opened' && layer?.kind === 'encrypted');
+    const message = gpg1.mustRun(
+      ['-r', ourKey.fingerprint, '--cipher-algo', 'IDEA', '--force-mdc', '-e'],
+      MAIL,
+    );
+    const result = await decryptOpenPgp({ ...ourSide.opening(ourKey), message });
+    const [layer] = result.layers;
+    assert.ok(result.kind === 'not-opened' && layer?.kind === 'encrypted');
     assert.equal(layer.unknownMethod, 'IDEA');
   });
 
@@ -148,14 +151,14 @@ describe('OpenPGP with GnuPG 1', () => {
     await assert.rejects(encryptOpenPgp({ content: MAIL, recipients, signer: null, atMs: Date.now() }), {
       code: 'recipient-key-unusable',
     });
-    const key = await ours.import(gpg1.mustRun(['--export-secret-keys', 'dsa@example.net']));
+    const key = await ourSide.import(gpg1.mustRun(['--export-secret-keys', 'dsa@example.net']));
     const message = gpg1.mustRun(
       ['-u', 'dsa@example.net', '-r', 'dsa@example.net', '--digest-algo', 'SHA256', '-se'],
       MAIL,
     );
-    const opening = await decryptOpenPgp({ ...ours.opening(key, [trustedKey(dsa)]), message });
-    assert.ok(opening.kind === 'opened', JSON.stringify(opening));
-    const [encrypted, , signed] = opening.layers;
+    const result = await decryptOpenPgp({ ...ourSide.opening(key, [trustedKey(dsa)]), message });
+    assert.ok(result.kind === 'opened', JSON.stringify(result));
+    const [encrypted, , signed] = result.layers;
     assert.ok(encrypted?.kind === 'encrypted' && signed?.kind === 'signed');
     assert.deepEqual(
       encrypted.weak.filter((name) => name.startsWith('ElGamal')),
@@ -163,7 +166,9 @@ describe('OpenPGP with GnuPG 1', () => {
     );
     assert.equal(signed.outcome, 'valid');
     assert.deepEqual(signed.weak, ['DSA-2048']);
-    await assert.rejects(signDetached(MAIL, ours.signer(key), Date.now()), { code: 'signing-key-unusable' });
+    await assert.rejects(signDetached(MAIL, ourSide.signer(key), Date.now()), {
+      code: 'signing-key-unusable',
+    });
   });
 });
 

@@ -33,8 +33,8 @@ const mergeAndDescribe = async (
   copy: Uint8Array,
   known: Uint8Array = first,
 ): Promise<OpenPgpKeyDescription | null> => {
-  const whole = await mergeKey(known, copy, Date.now());
-  return whole && describeKey(whole, Date.now());
+  const merged = await mergeKey(known, copy, Date.now());
+  return merged && describeKey(merged, Date.now());
 };
 
 describe('a newer copy of a known key', () => {
@@ -85,17 +85,17 @@ describe('a copy that someone else has modified', () => {
   const concatPackets = (...packets: Uint8Array[]): Buffer => Buffer.concat(packets);
 
   it('adds nothing: neither a subkey, nor a revocation, nor a later binding', async () => {
-    const ours = splitKeyParts(first);
+    const bobParts = splitKeyParts(first);
     const eveParts = splitKeyParts(eve);
     const foreign = eveParts.at(-1)!;
     assert.equal(await mergeAndDescribe(concatPackets(first, foreign.packet, ...foreign.signatures)), null);
-    const binding = Buffer.from(ours.at(-1)!.signatures[0]!);
+    const binding = Buffer.from(bobParts.at(-1)!.signatures[0]!);
     binding[binding.length - 1] ^= 1;
     assert.equal(await mergeAndDescribe(concatPackets(first, binding)), null);
     const revocation = packet(TAG.signature, Buffer.from('0420160800060502', 'hex'), Buffer.alloc(60));
     assert.equal(
       await mergeAndDescribe(
-        concatPackets(ours[0]!.packet, revocation, first.subarray(ours[0]!.packet.length)),
+        concatPackets(bobParts[0]!.packet, revocation, first.subarray(bobParts[0]!.packet.length)),
       ),
       null,
     );

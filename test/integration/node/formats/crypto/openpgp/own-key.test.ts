@@ -8,25 +8,25 @@ import { unpadSessionKey } from '#node/pki/keys/process/openpgp-session.ts';
 import { OurSide } from '#test/support/node/formats/crypto/openpgp/our-side.ts';
 
 describe('our own OpenPGP key', () => {
-  let ours: OurSide;
+  let ourSide: OurSide;
   before(async () => {
-    ours = await OurSide.start();
+    ourSide = await OurSide.start();
   });
-  after(() => ours.gateway.stop());
+  after(() => ourSide.gateway.stop());
 
   it('is imported with its passphrase, and rejected with another', async () => {
     const { privateKey } = await generateKey({ userIDs: [{ email: 'alice@example.org' }], format: 'object' });
     const locked = await encryptKey({ privateKey, passphrase: 'correct horse' });
-    const key = await ours.import(locked.write(), 'correct horse');
+    const key = await ourSide.import(locked.write(), 'correct horse');
     assert.equal(key.fingerprint, privateKey.getFingerprint());
-    await signDetached(Buffer.from('x'), ours.signer(key), Date.now());
+    await signDetached(Buffer.from('x'), ourSide.signer(key), Date.now());
     assert.equal(
-      (await ours.import(Buffer.from(locked.armor()), 'correct horse')).fingerprint,
+      (await ourSide.import(Buffer.from(locked.armor()), 'correct horse')).fingerprint,
       key.fingerprint,
     );
-    await assert.rejects(ours.import(Buffer.from(locked.toPublic().armor()), ''), { code: 'malformed' });
-    await assert.rejects(ours.import(locked.write(), 'wrong'), { code: 'wrong-password' });
-    await assert.rejects(ours.import(locked.write(), ''), { code: 'wrong-password' });
+    await assert.rejects(ourSide.import(Buffer.from(locked.toPublic().armor()), ''), { code: 'malformed' });
+    await assert.rejects(ourSide.import(locked.write(), 'wrong'), { code: 'wrong-password' });
+    await assert.rejects(ourSide.import(locked.write(), ''), { code: 'wrong-password' });
   });
 
   it('is rejected if it is not a key, is public only, or has mismatched public and private parts', async () => {
@@ -34,44 +34,44 @@ describe('our own OpenPGP key', () => {
       (await generateKey({ userIDs: [{ email: 'alice@example.org' }], format: 'object' })).privateKey;
     const keyA = await make();
     const keyB = await make();
-    await assert.rejects(ours.import(randomBytes(50)), { code: 'malformed' });
-    await assert.rejects(ours.import(keyA.toPublic().write()), { code: 'malformed' });
+    await assert.rejects(ourSide.import(randomBytes(50)), { code: 'malformed' });
+    await assert.rejects(ourSide.import(keyA.toPublic().write()), { code: 'malformed' });
     const packets = keyA.toPacketList();
     const mixed = new PacketList();
     mixed.push(...packets);
     const [first] = packets;
     const secret = first as unknown as { privateParams: object };
     secret.privateParams = (keyB.keyPacket as unknown as { privateParams: object }).privateParams;
-    await assert.rejects(ours.import(mixed.write()), { code: 'malformed' });
+    await assert.rejects(ourSide.import(mixed.write()), { code: 'malformed' });
   });
 
   it('signs only if selected by the fingerprint of one of its packets, and never with SHA-1', async () => {
-    const key = await ours.make('curve25519');
+    const key = await ourSide.make('curve25519');
     const request = { keyId: key.keyId, input: randomBytes(10), prehashed: false, hash: 'sha256' } as const;
-    await assert.rejects(ours.gateway.keys.openPgpSign({ ...request, fingerprint: 'ab'.repeat(20) }), {
+    await assert.rejects(ourSide.gateway.keys.openPgpSign({ ...request, fingerprint: 'ab'.repeat(20) }), {
       code: 'no-such-key',
     });
     await assert.rejects(
-      ours.gateway.keys.openPgpSign({ ...request, fingerprint: key.fingerprint, hash: 'sha1' }),
+      ourSide.gateway.keys.openPgpSign({ ...request, fingerprint: key.fingerprint, hash: 'sha1' }),
       { code: 'wrong-key-type' },
     );
     await assert.rejects(
-      ours.gateway.keys.openPgpSign({ ...request, fingerprint: key.fingerprint, prehashed: true }),
+      ourSide.gateway.keys.openPgpSign({ ...request, fingerprint: key.fingerprint, prehashed: true }),
       { code: 'malformed' },
     );
   });
 
   it('decrypts nothing that is not addressed to it', async () => {
-    const key = await ours.make('curve25519');
+    const key = await ourSide.make('curve25519');
     for (const pkesk of [Buffer.alloc(0), randomBytes(100), Buffer.from('c10102', 'hex')]) {
-      assert.equal(await ours.gateway.keys.openPgpSessionKey({ keyId: key.keyId, pkesk }), null);
+      assert.equal(await ourSide.gateway.keys.openPgpSessionKey({ keyId: key.keyId, pkesk }), null);
     }
   });
 
   it('survives a restart', async () => {
-    const key = await ours.make('rsa3072');
-    await ours.gateway.restart();
-    const { signature } = await signDetached(Buffer.from('x'), ours.signer(key), Date.now());
+    const key = await ourSide.make('rsa3072');
+    await ourSide.gateway.restart();
+    const { signature } = await signDetached(Buffer.from('x'), ourSide.signer(key), Date.now());
     assert.ok(signature.length > 0);
     assert.ok(
       await readPrivateKey({ binaryKey: new Uint8Array(key.publicKey) }).then(
@@ -100,10 +100,10 @@ describe('the session key in an RSA block', () => {
 
   it('is not found when any part is wrong', () => {
     const good = block(filledBuffer(218), Buffer.from([9]), key, checksum);
-    for (const at of [0, 1, 2 + 218, good.length - 1, good.length - 2, good.length - 10, 2 + 218 + 1]) {
+    for (const offset of [0, 1, 2 + 218, good.length - 1, good.length - 2, good.length - 10, 2 + 218 + 1]) {
       const bad = Buffer.from(good);
-      bad[at] = (bad[at] as number) ^ 0x41;
-      assert.equal(unpadSessionKey(bad, false), null, `octet ${at}`);
+      bad[offset] = (bad[offset] as number) ^ 0x41;
+      assert.equal(unpadSessionKey(bad, false), null, `octet ${offset}`);
     }
     const zero = Buffer.from(good);
     zero[100] = 0;

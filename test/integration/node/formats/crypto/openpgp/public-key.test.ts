@@ -112,8 +112,8 @@ describe('public OpenPGP keys', () => {
 
   it('bind no address through a user ID that they did not sign', async () => {
     const key = toPublicKeyBytes(await generateTestKey());
-    const places = [...scanPackets(key)];
-    const userId = places.find(({ tag }) => tag === TAG.userId);
+    const packets = [...scanPackets(key)];
+    const userId = packets.find(({ tag }) => tag === TAG.userId);
     assert.ok(userId);
     const forged = Buffer.concat([
       key.subarray(0, userId.start),
@@ -136,9 +136,9 @@ describe('public OpenPGP keys', () => {
     assert.ok(foreign);
     const foreignPacket = stranger.subarray(foreign.start, foreign.end);
     const floodWithSignatures = (count: number): Buffer => {
-      const places = [...scanPackets(key)];
-      const at = places.findIndex(({ tag }) => tag === TAG.signature);
-      const cut = places[at]?.end as number;
+      const packets = [...scanPackets(key)];
+      const index = packets.findIndex(({ tag }) => tag === TAG.signature);
+      const cut = packets[index]?.end as number;
       const many = Array.from({ length: count }, () => foreignPacket);
       return Buffer.concat([key.subarray(0, cut), ...many, key.subarray(cut)]);
     };
@@ -165,7 +165,7 @@ describe('a file of public keys, mangled in any way (fuzz)', () => {
       await fc.assert(
         fc.property(changes, fc.nat(file.length), fc.boolean(), async (list, cut, selfSignaturesOnly) => {
           const bad = Buffer.from(cut % 3 === 0 ? file.subarray(0, cut) : file);
-          for (const [at, value] of list) if (at < bad.length) bad[at] = value;
+          for (const [index, value] of list) if (index < bad.length) bad[index] = value;
           const { keys } = await importPublicKeys(bad, { ...now, selfSignaturesOnly });
           for (const { addresses } of keys) assert.ok(addresses.every((a) => a === 'alice@example.net'));
         }),

@@ -6,15 +6,15 @@ import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 import { OurSide } from '#test/support/node/formats/crypto/openpgp/our-side.ts';
 
 const DAY_MS = 86_400_000;
-let ours: OurSide;
+let ourSide: OurSide;
 let gpg: Gnupg;
 before(async () => {
-  ours = await OurSide.start();
+  ourSide = await OurSide.start();
   gpg = new Gnupg('gpg');
 });
 after(async () => {
   gpg.close();
-  await ours.gateway.stop();
+  await ourSide.gateway.stop();
 });
 
 /** The validity and expiry of the primary key and its subkeys. */
@@ -25,16 +25,19 @@ const listGpgKeys = (address: string): (string | undefined)[][] =>
     .split('\n')
     .map((line) => line.split(':'))
     .filter(([kind]) => kind === 'pub' || kind === 'sub')
-    .map(([, validity, , , , , ends]) => [validity === 'r' || validity === 'e' ? validity : 'good', ends]);
+    .map(([, validity, , , , , expires]) => [
+      validity === 'r' || validity === 'e' ? validity : 'good',
+      expires,
+    ]);
 
 describe('our own key', () => {
   for (const algorithm of ['curve25519', 'rsa3072'] as const)
     it(`is extended with all its subkeys, also for holders of the old copy: ${algorithm}`, async () => {
       const address = `${algorithm}@example.org`;
-      const key = await ours.make(algorithm, address);
+      const key = await ourSide.make(algorithm, address);
       const end = Math.floor(Date.now() / 1000) * 1000 + 500 * DAY_MS;
       gpg.mustRun(['--import'], key.publicKey);
-      const longer = await withExtendedExpiry(ours.signer(key), end, Date.now() + DAY_MS / 2);
+      const longer = await withExtendedExpiry(ourSide.signer(key), end, Date.now() + DAY_MS / 2);
       const later = ['--faked-system-time', `${Math.floor(Date.now() / 1000) + 86_400}`];
       gpg.mustRun([...later, '--import'], longer);
       assert.deepEqual(listGpgKeys(address), [
@@ -45,9 +48,9 @@ describe('our own key', () => {
     });
 
   it('carries its own revocation, with the reason', async () => {
-    const key = await ours.make('curve25519', 'gone@example.org');
+    const key = await ourSide.make('curve25519', 'gone@example.org');
     gpg.mustRun(['--import'], key.publicKey);
-    gpg.mustRun(['--import'], await revokeOpenPgpKey(ours.signer(key), 'superseded', Date.now()));
+    gpg.mustRun(['--import'], await revokeOpenPgpKey(ourSide.signer(key), 'superseded', Date.now()));
     assert.equal(listGpgKeys('gone@example.org')[0]?.[0], 'r');
     const listing = gpg.mustRun(['--with-colons', '--list-sigs', 'gone@example.org']).toString();
     assert.match(listing, /^rev:.*:20x,01/m);

@@ -22,22 +22,22 @@ import {
 const MAIL = Buffer.from('Content-Type: text/plain\r\n\r\nHello sequoia\r\n');
 
 describe('OpenPGP with sq', () => {
-  let ours: OurSide;
-  let own: OurKey;
+  let ourSide: OurSide;
+  let ourKey: OurKey;
   let folder: string;
   const file = (name: string, content: Uint8Array): string => {
     writeFileSync(join(folder, name), content);
     return join(folder, name);
   };
   before(async () => {
-    ours = await OurSide.start();
-    own = await ours.make('curve25519');
+    ourSide = await OurSide.start();
+    ourKey = await ourSide.make('curve25519');
     folder = mkdtempSync(join(tmpdir(), 'sealgate-sq-'));
-    file('ours.pgp', armourKeys([own.publicKey]));
+    file('ours.pgp', armourKeys([ourKey.publicKey]));
   });
   after(async () => {
     rmSync(folder, { recursive: true });
-    await ours.gateway.stop();
+    await ourSide.gateway.stop();
   });
 
   for (const suite of ['cv25519', 'rsa3k', 'rsa4k']) {
@@ -53,22 +53,22 @@ describe('OpenPGP with sq', () => {
       const { message } = await encryptOpenPgp({
         content: MAIL,
         recipients: [{ publicKey: partner.publicKey, hidden: false }],
-        signer: ours.signer(own),
+        signer: ourSide.signer(ourKey),
         atMs: Date.now(),
       });
-      const oursFile = join(folder, 'ours.pgp');
-      const args = ['--recipient-key', secret, '--signer-cert', oursFile, '--signatures', '1'];
+      const ourKeyFile = join(folder, 'ours.pgp');
+      const args = ['--recipient-key', secret, '--signer-cert', ourKeyFile, '--signatures', '1'];
       assert.deepEqual(mustRun('sq', ['decrypt', ...args], message), MAIL);
 
-      const fromSq = mustRun('sq', ['encrypt', '--recipient-cert', oursFile, '--signer-key', secret], MAIL);
-      const opening = await decryptOpenPgp({
-        ...ours.opening(own, [trustedKey(partner.publicKey)]),
+      const fromSq = mustRun('sq', ['encrypt', '--recipient-cert', ourKeyFile, '--signer-key', secret], MAIL);
+      const result = await decryptOpenPgp({
+        ...ourSide.opening(ourKey, [trustedKey(partner.publicKey)]),
         message: fromSq,
       });
-      assert.ok(opening.kind === 'opened', JSON.stringify(opening));
-      assert.deepEqual(Buffer.from(opening.content), MAIL);
-      const signed = opening.layers.at(-1);
-      assert.ok(signed?.kind === 'signed' && signed.outcome === 'valid', JSON.stringify(opening.layers));
+      assert.ok(result.kind === 'opened', JSON.stringify(result));
+      assert.deepEqual(Buffer.from(result.content), MAIL);
+      const signed = result.layers.at(-1);
+      assert.ok(signed?.kind === 'signed' && signed.outcome === 'valid', JSON.stringify(result.layers));
 
       const signature = mustRun('sq', ['sign', '--detached', '--signer-key', secret], MAIL);
       const findSigners = knownSigners(trustedKey(partner.publicKey));
@@ -80,19 +80,19 @@ describe('OpenPGP with sq', () => {
         whole: true,
       });
       assert.equal(report.outcome, 'valid');
-      const made = await signDetached(MAIL, ours.signer(own), Date.now());
-      const verifyArgs = ['verify', '--signer-cert', oursFile, '--detached', file('sig', made.signature)];
+      const made = await signDetached(MAIL, ourSide.signer(ourKey), Date.now());
+      const verifyArgs = ['verify', '--signer-cert', ourKeyFile, '--detached', file('sig', made.signature)];
       mustRun('sq', [...verifyArgs, file('mail', MAIL)]);
     });
   }
 });
 
 describe('RFC 9580 OpenPGP', () => {
-  let ours: OurSide;
+  let ourSide: OurSide;
   before(async () => {
-    ours = await OurSide.start();
+    ourSide = await OurSide.start();
   });
-  after(() => ours.gateway.stop());
+  after(() => ourSide.gateway.stop());
 
   for (const type of ['curve25519', 'curve448', 'rsa'] as const) {
     it(`version 6 keys with SEIPDv2, both directions: ${type}`, async () => {
@@ -103,23 +103,26 @@ describe('RFC 9580 OpenPGP', () => {
         format: 'object',
         config: { v6Keys: true, aeadProtect: true },
       });
-      const key = await ours.import(privateKey.write());
+      const key = await ourSide.import(privateKey.write());
       assert.equal(key.fingerprint.length, 64);
-      const request = { content: MAIL, signer: ours.signer(key), atMs: Date.now() };
+      const request = { content: MAIL, signer: ourSide.signer(key), atMs: Date.now() };
       for (const hidden of [false, true]) {
         const { message, algorithms } = await encryptOpenPgp({
           ...request,
           recipients: [{ publicKey: key.publicKey, hidden }],
         });
         assert.equal(algorithms[0], 'AES-256-OCB');
-        const opening = await decryptOpenPgp({ ...ours.opening(key, [trustedKey(key.publicKey)]), message });
-        assert.ok(opening.kind === 'opened', JSON.stringify(opening));
-        assert.deepEqual(Buffer.from(opening.content), MAIL);
-        const [encrypted, signed] = opening.layers;
+        const result = await decryptOpenPgp({
+          ...ourSide.opening(key, [trustedKey(key.publicKey)]),
+          message,
+        });
+        assert.ok(result.kind === 'opened', JSON.stringify(result));
+        assert.deepEqual(Buffer.from(result.content), MAIL);
+        const [encrypted, signed] = result.layers;
         assert.ok(encrypted?.kind === 'encrypted' && encrypted.algorithms[0] === 'AES-256-OCB');
         assert.ok(signed?.kind === 'signed' && signed.outcome === 'valid', JSON.stringify(signed));
       }
-      const { signature } = await signDetached(MAIL, ours.signer(key), Date.now());
+      const { signature } = await signDetached(MAIL, ourSide.signer(key), Date.now());
       const findSigners = knownSigners(trustedKey(key.publicKey));
       const report = await verifyDetached({
         content: MAIL,

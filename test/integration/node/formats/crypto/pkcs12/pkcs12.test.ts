@@ -220,7 +220,7 @@ describe('input that is not a PKCS#12 file', () => {
     }
   });
   it('with an absurd iteration count is rejected quickly', () => {
-    const at = good.lastIndexOf(Buffer.from('02020800', 'hex'));
+    const at = good.lastIndexOf(Buffer.from('02020800', 'hex')); // INTEGER 2048, the iteration count of the MAC.
     const bytes = Buffer.concat([good.subarray(0, at), Buffer.from('020407ffffff', 'hex')]);
     bytes.writeUInt16BE(bytes.length - 4, 2);
     const started = cpuMs();

@@ -10,17 +10,17 @@ import { MAIL, read, request } from '#test/support/node/formats/crypto/cms/messa
 import { CmsUsers } from '#test/support/node/formats/crypto/cms/users.ts';
 import { opensslTsa, TSA_POLICY } from '#test/support/node/formats/crypto/time-stamp/openssl-tsa.ts';
 
-const clock = opensslTsa();
-after(() => clock.remove());
+const tsa = opensslTsa();
+after(() => tsa.remove());
 const users = new CmsUsers();
 
-const queryFor = (over: Uint8Array, policy: string | null = null, nonce = 0xfedcba9876543210n): Buffer =>
-  writeTimeStampQuery({ imprint: createHash('sha256').update(over).digest(), nonce, policy });
+const queryFor = (data: Uint8Array, policy: string | null = null, nonce = 0xfedcba9876543210n): Buffer =>
+  writeTimeStampQuery({ imprint: createHash('sha256').update(data).digest(), nonce, policy });
 
-function stampOver(over: Uint8Array, policy?: string): Uint8Array {
-  const answer = readTimeStampResponse(clock.answer(queryFor(over, policy)));
-  if (answer.kind === 'refused') throw new Error(answer.reason);
-  return answer.token;
+function stampOver(data: Uint8Array, policy?: string): Uint8Array {
+  const response = readTimeStampResponse(tsa.answer(queryFor(data, policy)));
+  if (response.kind === 'refused') throw new Error(response.reason);
+  return response.token;
 }
 
 describe('a time stamp', () => {
@@ -37,7 +37,7 @@ describe('a time stamp', () => {
   });
 
   it('that is refused comes with a reason', () => {
-    const refusal = (query: Uint8Array) => readTimeStampResponse(clock.answer(query));
+    const refusal = (query: Uint8Array) => readTimeStampResponse(tsa.answer(query));
     assert.deepEqual(refusal(queryFor(text, '1.9.9')), {
       kind: 'refused',
       reason:
@@ -54,9 +54,9 @@ describe('a time stamp', () => {
   it('covers exactly these bytes, and must be intact', () => {
     const token = stampOver(text);
     assert.equal(readTimeStamp(token, Buffer.from('something else')), null);
-    for (let at = 0; at < token.length; at += 7) {
+    for (let offset = 0; offset < token.length; offset += 7) {
       const altered = Uint8Array.from(token);
-      altered[at] = (altered[at] as number) ^ 1;
+      altered[offset] = (altered[offset] as number) ^ 1;
       const stamp = readTimeStamp(altered, text);
       if (stamp === null) continue;
       // The accompanying root certificate is not covered by the signature.
@@ -86,10 +86,10 @@ describe('a signature with a time stamp', () => {
     const token = signer?.timeStamps[0] ?? new Uint8Array(0);
     assert.ok(readTimeStamp(token, value));
 
-    writeFileSync(`${clock.folder}/token`, token);
-    writeFileSync(`${clock.folder}/value`, value);
+    writeFileSync(`${tsa.folder}/token`, token);
+    writeFileSync(`${tsa.folder}/value`, value);
     const check = ['ts', '-verify', '-data', 'value', '-in', 'token', '-token_in', '-CAfile', 'root.pem'];
-    assert.match(clock.run(check).toString(), /OK/);
+    assert.match(tsa.run(check).toString(), /OK/);
     writeFileSync(users.path('p7s'), cms);
     writeFileSync(users.path('mail'), MAIL);
     users.openssl('cms -verify -binary -inform DER -in p7s -content mail -CAfile ca.pem -out out');

@@ -77,7 +77,7 @@ describe('the addresses of a certificate', () => {
       assert.deepEqual(listBoundAddresses({ mail: [odd] }), [], JSON.stringify(odd));
     }
   });
-  it('a bad one does not hide a good one', () => {
+  it('include a valid address next to a malformed one', () => {
     assert.deepEqual(listBoundAddresses({ mail: ['a@example.org\0', 'b@example.org'] }), ['b@example.org']);
   });
   it("come from the subject's emailAddress only if there is no rfc822Name", () => {
@@ -127,22 +127,22 @@ describe('a certificate', () => {
         der,
       );
       const bytes = readFileSync(der);
-      const ours = readCertificate(bytes);
+      const parsed = readCertificate(bytes);
       const reference = new NodeCertificate(bytes);
-      assert.equal(ours.sha256, reference.fingerprint256.replaceAll(':', '').toLowerCase());
-      assert.equal(ours.serial, reference.serialNumber.toLowerCase());
-      assert.equal(ours.notAfterMs, Date.parse(reference.validTo));
-      assert.equal(ours.notBeforeMs, Date.parse(reference.validFrom));
-      assert.equal(formatDn(ours.subject), 'CN=Alice\\, \\"A/B\\", O=Beispiel GmbH, C=DE');
-      assert.deepEqual(certificateAddresses(ours), ['alice@example.org']);
-      assert.deepEqual([...ours.extensions.keyUsage!], ['digitalSignature', 'nonRepudiation']);
-      assert.deepEqual(ours.extensions.crlUrls, ['http://ca.example.org/a.crl']);
-      assert.deepEqual(ours.extensions.ocspUrls, ['http://ocsp.example.org/']);
-      assert.deepEqual(ours.extensions.issuerUrls, ['http://ca.example.org/ca.cer']);
-      assert.deepEqual(ours.extensions.policies, ['1.2.3.4', '2.23.140.1.5.1.3']);
-      assert.equal(ours.isSignedBy(ours), true);
-      assert.equal(allowsMailUsage(ours, 'sign'), true);
-      assert.equal(allowsMailUsage(ours, 'encrypt'), false);
+      assert.equal(parsed.sha256, reference.fingerprint256.replaceAll(':', '').toLowerCase());
+      assert.equal(parsed.serial, reference.serialNumber.toLowerCase());
+      assert.equal(parsed.notAfterMs, Date.parse(reference.validTo));
+      assert.equal(parsed.notBeforeMs, Date.parse(reference.validFrom));
+      assert.equal(formatDn(parsed.subject), 'CN=Alice\\, \\"A/B\\", O=Beispiel GmbH, C=DE');
+      assert.deepEqual(certificateAddresses(parsed), ['alice@example.org']);
+      assert.deepEqual([...parsed.extensions.keyUsage!], ['digitalSignature', 'nonRepudiation']);
+      assert.deepEqual(parsed.extensions.crlUrls, ['http://ca.example.org/a.crl']);
+      assert.deepEqual(parsed.extensions.ocspUrls, ['http://ocsp.example.org/']);
+      assert.deepEqual(parsed.extensions.issuerUrls, ['http://ca.example.org/ca.cer']);
+      assert.deepEqual(parsed.extensions.policies, ['1.2.3.4', '2.23.140.1.5.1.3']);
+      assert.equal(parsed.isSignedBy(parsed), true);
+      assert.equal(allowsMailUsage(parsed, 'sign'), true);
+      assert.equal(allowsMailUsage(parsed, 'encrypt'), false);
     });
   });
   for (const [name, args] of [

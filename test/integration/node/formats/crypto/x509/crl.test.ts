@@ -43,7 +43,7 @@ import {
 const ca = root();
 const alice = userCertificate(ca);
 const bob = userCertificate(ca, { name: 'Bob', mail: ['bob@example.org'] });
-const line = (serial: string, change: Partial<RevokedSerial> = {}): RevokedSerial => ({
+const revokedEntry = (serial: string, change: Partial<RevokedSerial> = {}): RevokedSerial => ({
   serial,
   reason: 'unspecified',
   revokedAt: NOW - DAY,
@@ -65,14 +65,18 @@ const getEntry = (crl: Crl, serial: string, issuer = ca.certificate) =>
 
 describe('our own CRL', () => {
   it('is honoured by OpenSSL', async () => {
-    const crl = await issue([line(alice.certificate.serial, { reason: 'keyCompromise' })]);
+    const crl = await issue([revokedEntry(alice.certificate.serial, { reason: 'keyCompromise' })]);
     const roots = [ca.certificate];
     const verdict = (leaf: typeof alice) => opensslVerdict({ leaf: leaf.certificate, roots, crl });
     assert.match(verdict(alice), /certificate revoked/);
     assert.equal(verdict(bob), 'OK');
   });
   it('has version 2, a number, the key identifier, and a reason for each entry', async () => {
-    const crl = await issue([line('4a0b0c', { reason: 'superseded' }), line('00ff')], NOW, 300);
+    const crl = await issue(
+      [revokedEntry('4a0b0c', { reason: 'superseded' }), revokedEntry('00ff')],
+      NOW,
+      300,
+    );
     const output = inFolder((folder) => {
       const file = join(folder, 'crl.pem');
       writeFileSync(file, pem(crl, 'X509 CRL'));
@@ -87,7 +91,7 @@ describe('our own CRL', () => {
   });
   it('can be read back', async () => {
     const crl = readCrl(
-      await issue([line('4a0b0c', { reason: 'affiliationChanged' }), line('ff')], NOW, 255),
+      await issue([revokedEntry('4a0b0c', { reason: 'affiliationChanged' }), revokedEntry('ff')], NOW, 255),
     );
     assert.equal(crl.entryCount, 2);
     assert.equal(crl.number, 255n);
@@ -104,26 +108,26 @@ describe('our own CRL', () => {
     assert.equal(readCrl(await issue([])).entryCount, 0);
   });
   it('with 20,000 entries is read and indexed', async () => {
-    const lines = Array.from({ length: 20_000 }, (_, i) => {
+    const entries = Array.from({ length: 20_000 }, (_, i) => {
       const serial = Buffer.concat([Buffer.from([0x40]), randomBytes(15)]).toString('hex');
-      return line(serial, i % 2 ? { reason: 'superseded' } : {});
+      return revokedEntry(serial, i % 2 ? { reason: 'superseded' } : {});
     });
-    const der = await issue(lines);
+    const der = await issue(entries);
     const crl = readCrl(der);
     assert.equal(crl.entryCount, 20_000);
-    assert.ok(getEntry(crl, lines[19_999]!.serial));
+    assert.ok(getEntry(crl, entries[19_999]!.serial));
   });
 });
 
 describe('a CRL of twenty megabytes', () => {
   it('is read and verified, and every entry is found', () => {
-    const lines = manyCrlEntries(NOW - DAY);
-    const der = bareCrl([extension(OID.crlNumber, integer(1))], lines);
+    const entries = manyCrlEntries(NOW - DAY);
+    const der = bareCrl([extension(OID.crlNumber, integer(1))], entries);
     assert.ok(der.length > 20_000_000, String(der.length));
     const crl = readCrl(der);
     assert.equal(crl.isSignedBy(ca.certificate), true);
     assert.equal(crl.entryCount, LARGE_CRL_ENTRIES);
-    for (const serialOctets of sampleSerials(lines, 97)) {
+    for (const serialOctets of sampleSerials(entries, 97)) {
       assert.ok(crl.find({ serialOctets, issuer: ca.certificate.subject }));
     }
     assert.equal(getEntry(crl, '01'), null);
@@ -200,18 +204,18 @@ authorityKeyIdentifier = keyid
 describe('what CRLs say about a certificate', () => {
   it('good, revoked, or unknown without a CRL', async () => {
     assert.equal(checkStatus([]), 'unknown');
-    const lists = verifyCrls(await issue([line(alice.certificate.serial)]));
+    const lists = verifyCrls(await issue([revokedEntry(alice.certificate.serial)]));
     assert.equal(checkStatus(lists, alice), 'revoked');
     assert.equal(checkStatus(lists, bob), 'good');
   });
   it('an outdated CRL leaves it unknown, but its revocations still apply', async () => {
-    const lists = verifyCrls(await issue([line(alice.certificate.serial)]));
+    const lists = verifyCrls(await issue([revokedEntry(alice.certificate.serial)]));
     assert.equal(checkStatus(lists, bob, NOW + 8 * DAY), 'unknown');
     assert.equal(checkStatus(lists, alice, NOW + 8 * DAY), 'revoked');
     assert.equal(checkStatus(lists, bob, NOW - DAY), 'unknown');
   });
   it('the later CRL wins, in whatever order they arrive', async () => {
-    const before = await issue([line(alice.certificate.serial)], NOW - DAY, 1);
+    const before = await issue([revokedEntry(alice.certificate.serial)], NOW - DAY, 1);
     const after = await issue([], NOW, 2);
     assert.equal(checkStatus(verifyCrls(before, after)), 'good');
     assert.equal(checkStatus(verifyCrls(after, before)), 'good');
@@ -229,14 +233,14 @@ describe('what CRLs say about a certificate', () => {
     assert.equal(verdict(scope(implicit(1, boolean(true)))), 'good'); // users
     assert.equal(verdict(scope(implicit(2, boolean(true)))), 'unknown'); // CAs
     assert.equal(verdict(scope(implicit(3, bitString(Buffer.from([0x40]), 6)))), 'unknown'); // some reasons
-    assert.equal(verdict(scope(implicit(4, boolean(true)))), 'good'); // other issuers', too
+    assert.equal(verdict(scope(implicit(4, boolean(true)))), 'good'); // also those of other issuers
     assert.equal(verdict(extension(OID.deltaCrlIndicator, integer(1), true)), 'unknown');
     assert.equal(verdict(extension('1.3.6.1.4.1.99999.1', integer(1), true)), 'unknown');
   });
 });
 
 /** Signed by `ca`, with the given extensions and no entries. */
-function bareCrl(extensions: readonly ReturnType<typeof extension>[], lines?: Uint8Array): Uint8Array {
+function bareCrl(extensions: readonly ReturnType<typeof extension>[], entries?: Uint8Array): Uint8Array {
   const algorithm = writeSignatureAlgorithm({ scheme: 'ecdsa', hash: 'sha256' });
   const tbs = encodeDer(
     sequence(
@@ -245,7 +249,7 @@ function bareCrl(extensions: readonly ReturnType<typeof extension>[], lines?: Ui
       ca.certificate.subject.der,
       time(NOW - DAY),
       time(NOW + DAY),
-      ...(lines ? [sequence(lines)] : []),
+      ...(entries ? [sequence(entries)] : []),
       explicit(0, sequence(...extensions)),
     ),
   );

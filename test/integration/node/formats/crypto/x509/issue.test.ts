@@ -296,7 +296,7 @@ describe('the profile check', () => {
       notAfter: NOW + 900 * 86_400_000,
       more: [extension('1.3.6.1.4.1.99999.1', sequence(), true)],
     });
-    const breaches = mailProfileViolations(flawed.certificate, ca.certificate, NOW);
+    const violations = mailProfileViolations(flawed.certificate, ca.certificate, NOW);
     for (const expected of [
       'valid for more than 825 days',
       'dated back by more than 48 hours',
@@ -312,11 +312,11 @@ describe('the profile check', () => {
       'key usage does not fit the key',
       'an unknown critical extension',
     ]) {
-      assert.ok(breaches.includes(expected), `${expected}: not in ${breaches.join('; ')}`);
+      assert.ok(violations.includes(expected), `${expected}: not in ${violations.join('; ')}`);
     }
   });
   it('detects each violation in a root', () => {
-    const breaches = rootProfileViolations(root().certificate);
-    assert.deepEqual(breaches, ['validity of 8 to 25 years', 'subject without CN, O and C']);
+    const violations = rootProfileViolations(root().certificate);
+    assert.deepEqual(violations, ['validity of 8 to 25 years', 'subject without CN, O and C']);
   });
 });

@@ -1,7 +1,7 @@
 /**
  * Each rule of RFC 5280 §6.1, with one chain that satisfies it and one that violates it, validated by this gateway,
- * `openssl verify` and `gpgsm`. Where one of them disagrees, the row gives the reason. Name constraints are in
- * `name-rules.test.ts`.
+ * `openssl verify` and `gpgsm`. Where one of them disagrees, the row gives the reason. The letter that begins a title is
+ * the step in §6.1.3 to §6.1.5. Name constraints are in `name-rules.test.ts`.
  */
 import { describe } from 'node:test';
 import {
@@ -35,7 +35,7 @@ const policies = (...types: string[]): DerNode =>
   extension(OID.certificatePolicies, sequence(...types.map((type) => sequence(oid(type)))));
 const policyMapping = (from: string, to: string): DerNode =>
   extension(OID.policyMappings, sequence(sequence(oid(from), oid(to))), true);
-const demand = (explicit: number, mappings?: number): DerNode =>
+const requireExplicitPolicy = (explicit: number, mappings?: number): DerNode =>
   extension(
     OID.policyConstraints,
     sequence(
@@ -191,32 +191,50 @@ const CROSSED: readonly Row[] = [
 
 const POLICIES: readonly Row[] = [
   ['none in common, and nobody asks', 'ok', chainWithExtensions([[policies(GOLD)]], [policies(SILVER)])],
-  ['f one that a CA demands', 'ok', chainWithExtensions([[policies(GOLD), demand(0)]], [policies(GOLD)])],
-  ['f another one', 'policy', chainWithExtensions([[policies(GOLD), demand(0)]], [policies(SILVER)])],
-  ['f none', 'policy', chainWithExtensions([[policies(GOLD), demand(0)]], [])],
-  ['i a demand from the third certificate on', 'ok', chainWithExtensions([[policies(GOLD), demand(2)]], [])],
-  ['i from the second on', 'policy', chainWithExtensions([[policies(GOLD), demand(1)]], [])],
+  [
+    'f one that a CA demands',
+    'ok',
+    chainWithExtensions([[policies(GOLD), requireExplicitPolicy(0)]], [policies(GOLD)]),
+  ],
+  [
+    'f another one',
+    'policy',
+    chainWithExtensions([[policies(GOLD), requireExplicitPolicy(0)]], [policies(SILVER)]),
+  ],
+  ['f none', 'policy', chainWithExtensions([[policies(GOLD), requireExplicitPolicy(0)]], [])],
+  [
+    'i a demand from the third certificate on',
+    'ok',
+    chainWithExtensions([[policies(GOLD), requireExplicitPolicy(2)]], []),
+  ],
+  ['i from the second on', 'policy', chainWithExtensions([[policies(GOLD), requireExplicitPolicy(1)]], [])],
   [
     '§6.1.5 b the demand of the last one',
     'policy',
-    chainWithExtensions([[policies(GOLD)]], [policies(SILVER), demand(0)]),
+    chainWithExtensions([[policies(GOLD)]], [policies(SILVER), requireExplicitPolicy(0)]),
   ],
   [
     'b under the name that a CA maps it to',
     'ok',
-    chainWithExtensions([[policies(GOLD), demand(0), policyMapping(GOLD, SILVER)]], [policies(SILVER)]),
+    chainWithExtensions(
+      [[policies(GOLD), requireExplicitPolicy(0), policyMapping(GOLD, SILVER)]],
+      [policies(SILVER)],
+    ),
   ],
   [
     'b under the old name',
     'policy',
-    chainWithExtensions([[policies(GOLD), demand(0), policyMapping(GOLD, SILVER)]], [policies(GOLD)]),
+    chainWithExtensions(
+      [[policies(GOLD), requireExplicitPolicy(0), policyMapping(GOLD, SILVER)]],
+      [policies(GOLD)],
+    ),
   ],
   [
     'b mapped where a CA above inhibits it',
     'policy',
     chainWithExtensions(
       [
-        [policies(GOLD), demand(0, 0)],
+        [policies(GOLD), requireExplicitPolicy(0, 0)],
         [policies(GOLD), policyMapping(GOLD, SILVER)],
       ],
       [policies(SILVER)],
@@ -242,7 +260,7 @@ const POLICIES: readonly Row[] = [
     'd any policy for one more certificate',
     'ok',
     chainWithExtensions(
-      [[policies(GOLD), demand(0), inhibitAny(1)], [policies(OID.anyPolicy)]],
+      [[policies(GOLD), requireExplicitPolicy(0), inhibitAny(1)], [policies(OID.anyPolicy)]],
       [policies(GOLD)],
     ),
   ],
@@ -250,7 +268,7 @@ const POLICIES: readonly Row[] = [
     'd and not for the one after it',
     'policy',
     chainWithExtensions(
-      [[policies(GOLD), demand(0), inhibitAny(1)], [policies(GOLD)]],
+      [[policies(GOLD), requireExplicitPolicy(0), inhibitAny(1)], [policies(GOLD)]],
       [policies(OID.anyPolicy)],
     ),
   ],

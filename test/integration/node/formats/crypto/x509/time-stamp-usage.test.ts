@@ -20,7 +20,7 @@ const top = root();
 const usage = (critical: boolean, ...types: readonly string[]) =>
   extension(OID.extendedKeyUsage, sequence(...types.map(oid)), critical);
 
-const clock = (issuer: TestCertificate, shape: CertificateShape = {}): TestCertificate =>
+const tsaCertificate = (issuer: TestCertificate, shape: CertificateShape = {}): TestCertificate =>
   makeCertificate({
     name: 'Clock',
     issuer,
@@ -55,17 +55,20 @@ function verdictFor(
 
 describe('a time-stamping certificate', () => {
   it('has no other purpose, in a critical extension', () => {
-    assert.equal(verdictFor(clock(top)), 'ok');
-    assert.equal(verdictFor(clock(top, { more: [usage(false, OID.timeStamping)] })), 'wrong-usage');
+    assert.equal(verdictFor(tsaCertificate(top)), 'ok');
+    assert.equal(verdictFor(tsaCertificate(top, { more: [usage(false, OID.timeStamping)] })), 'wrong-usage');
     const mail = usage(true, OID.timeStamping, OID.emailProtection);
-    assert.equal(verdictFor(clock(top, { more: [mail] })), 'wrong-usage');
-    assert.equal(verdictFor(clock(top, { more: [] })), 'wrong-usage');
-    assert.equal(verdictFor(clock(top, { usage: ['digitalSignature', 'keyEncipherment'] })), 'wrong-usage');
+    assert.equal(verdictFor(tsaCertificate(top, { more: [mail] })), 'wrong-usage');
+    assert.equal(verdictFor(tsaCertificate(top, { more: [] })), 'wrong-usage');
+    assert.equal(
+      verdictFor(tsaCertificate(top, { usage: ['digitalSignature', 'keyEncipherment'] })),
+      'wrong-usage',
+    );
   });
   it('comes from a CA that is not restricted to other purposes', () => {
-    const clocks = intermediateCa(top, 'Clocks', { extendedUsage: [OID.timeStamping] });
-    assert.equal(verdictFor(clock(clocks), [clocks]), 'ok');
+    const timeStampingCa = intermediateCa(top, 'Clocks', { extendedUsage: [OID.timeStamping] });
+    assert.equal(verdictFor(tsaCertificate(timeStampingCa), [timeStampingCa]), 'ok');
     const mail = intermediateCa(top, 'Mail', { extendedUsage: [OID.emailProtection] });
-    assert.equal(verdictFor(clock(mail), [mail], 'OK'), 'wrong-usage'); // As for mail, and as browsers do.
+    assert.equal(verdictFor(tsaCertificate(mail), [mail], 'OK'), 'wrong-usage'); // As for mail, and as browsers do.
   });
 });

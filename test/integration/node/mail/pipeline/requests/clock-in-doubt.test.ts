@@ -18,11 +18,11 @@ import { localValidation } from '#test/support/node/pki/revocation/local-validat
 import { recordEvents } from '#test/support/projections/history.ts';
 
 const now = Date.now();
-const years = { notBefore: now - 900 * DAY, notAfter: now + 900 * DAY };
-const top = root(years);
+const validity = { notBefore: now - 900 * DAY, notAfter: now + 900 * DAY };
+const rootCa = root(validity);
 const models = new ReadModels();
-const { sha256, der } = top.certificate;
-const anchor = { sha256, der: toBase64Url(der), subject: '', notAfter: years.notAfter, at: now };
+const { sha256, der } = rootCa.certificate;
+const anchor = { sha256, der: toBase64Url(der), subject: '', notAfter: validity.notAfter, at: now };
 for (const event of recordEvents({ anchor: sha256, event: { type: 'TrustAnchorAdded', ...anchor } }))
   models.apply(event);
 
@@ -35,7 +35,7 @@ const lookups = createLookupHandlers({
 } as unknown as LookupPorts);
 
 async function readProblem(shape: CertificateShape): Promise<SignerResult['problem']> {
-  const { certificate } = userCertificate(top, { ...years, ...shape });
+  const { certificate } = userCertificate(rootCa, { ...validity, ...shape });
   const query = { certificate: certificate.der, extraCertificates: [], atMs: now + 2 * HOUR_MS };
   return (await lookups.signer(query)).problem;
 }

@@ -58,7 +58,7 @@ it('tolerates clocks that differ by less than the distance to the nearest change
   assert.equal(await changesApplied([-30, 30], 10), 1);
 });
 
-it('gives up if the clocks differ by more than that', async () => {
+it('gives up if the clocks differ by more than the distance to the nearest change', async () => {
   assert.equal(await changesApplied([-30, -5], 10), null);
   assert.equal(await changesApplied([-30, 5], 10), null);
 });

@@ -61,7 +61,7 @@ describe('a gateway in a cluster', () => {
     assert.equal(await readValue(layout.policyLeaseSocket), null, 'after its end it may not');
   });
 
-  it('may not while it lacks events, or cannot find out whether it does', async () => {
+  it('may not reject permanently while it lacks events, or cannot find out whether it does', async () => {
     rmSync(path); // As after a join or an upgrade: `receive` would take that for a standalone gateway.
     assert.equal(await grantsLease(MEMBER, 6n), false);
     assert.equal(readFileSync(path, 'utf8'), '0');

@@ -20,16 +20,16 @@ import { createProcessLog } from '#node/platform/runtime/log.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
 process.env.SEALGATE_LOG_LEVEL = 'silent';
-const marks = mkdtempSync(join(tmpdir(), 'sealgate-dispatch-'));
+const markerFolder = mkdtempSync(join(tmpdir(), 'sealgate-dispatch-'));
 const stops: (() => Promise<void>)[] = [];
 after(async () => {
   for (const stop of stops) await stop();
-  rmSync(marks, { recursive: true });
+  rmSync(markerFolder, { recursive: true });
 });
 
-const ROUGH = new URL('../../workers/rough-worker.ts', import.meta.url);
+const MISBEHAVING_WORKER = new URL('../../workers/rough-worker.ts', import.meta.url);
 
-function pool(timeoutMs = 20_000, entry = ROUGH, isSmall = (_: SpooledJob) => false) {
+function pool(timeoutMs = 20_000, entry = MISBEHAVING_WORKER, isSmall = (_: SpooledJob) => false) {
   const workerPool = createWorkerPool<SpooledJob, string>({
     entry,
     workers: 2,
@@ -38,8 +38,8 @@ function pool(timeoutMs = 20_000, entry = ROUGH, isSmall = (_: SpooledJob) => fa
     memoryMb: 48,
     timeoutMs,
     workerData: null,
-    onRequest: async (question) => {
-      if (question !== 'facts') throw new Error('?');
+    onRequest: async (request) => {
+      if (request !== 'facts') throw new Error('?');
       return 'answered';
     },
   });
@@ -53,7 +53,7 @@ function gateway(
   timeoutMs?: number,
   suspects: ReadonlySet<string> = new Set(),
   isInLocalSpool = () => true,
-  { entry = ROUGH, onWait = () => {} }: { entry?: URL; onWait?: () => void } = {},
+  { entry = MISBEHAVING_WORKER, onWait = () => {} }: { entry?: URL; onWait?: () => void } = {},
 ) {
   const settled: string[] = [];
   const held: string[] = [];
@@ -73,7 +73,7 @@ function gateway(
       },
       log: createProcessLog('test'),
     },
-    marks,
+    markerFolder,
     suspects,
   );
   return { settled, held, reasons, dispatch };
@@ -93,16 +93,16 @@ async function withoutWaits(dispatch: Dispatcher, job: SpooledJob): Promise<void
 
 describe('the worker pool', () => {
   it('runs jobs concurrently and answers their calls', async () => {
-    const p = pool();
-    const ends = await Promise.all(
+    const workers = pool();
+    const outcomes = await Promise.all(
       ['a', 'ask', 'slow', 'b', 'c', 'd', 'e', 'f', 'g', 'h'].map((path) =>
-        p.run({ spoolId: path, path }, 'shared'),
+        workers.run({ spoolId: path, path }, 'shared'),
       ),
     );
-    assert.deepEqual(ends[0], { kind: 'done', report: 'did a' });
-    assert.deepEqual(ends[1], { kind: 'done', report: 'answered' });
-    assert.ok(ends.every((e) => e.kind === 'done'));
-    assert.equal(p.runningJobs, 0);
+    assert.deepEqual(outcomes[0], { kind: 'done', report: 'did a' });
+    assert.deepEqual(outcomes[1], { kind: 'done', report: 'answered' });
+    assert.ok(outcomes.every((e) => e.kind === 'done'));
+    assert.equal(workers.runningJobs, 0);
   });
 
   for (const [blocking, passing, blockingBytes, passingBytes] of [
@@ -110,24 +110,26 @@ describe('the worker pool', () => {
     ['small', 'large', 20e3, 20e6],
   ] as const)
     it(`completes ${passing} messages while ${blocking} ones block their workers and more are waiting`, async () => {
-      const p = pool(undefined, undefined, isSmallMessage);
+      const workers = pool(undefined, undefined, isSmallMessage);
       let ended = 0;
       for (let n = 0; n < 12; n++)
-        void p.run({ spoolId: 'x', path: 'block', sizeBytes: blockingBytes }, 'shared').then(() => ended++);
+        void workers
+          .run({ spoolId: 'x', path: 'block', sizeBytes: blockingBytes }, 'shared')
+          .then(() => ended++);
       const job = { spoolId: 'a', path: 'a', sizeBytes: passingBytes };
-      for (const end of await Promise.all([1, 2, 3].map(() => p.run(job, 'shared'))))
-        assert.deepEqual(end, { kind: 'done', report: 'did a' });
+      for (const outcome of await Promise.all([1, 2, 3].map(() => workers.run(job, 'shared'))))
+        assert.deepEqual(outcome, { kind: 'done', report: 'did a' });
       assert.equal(ended, 0);
-      p.drain();
-      await p.stop();
+      workers.drain();
+      await workers.stop();
     });
 
   it('does not give a waiting message to a worker that is being terminated', async () => {
-    const p = pool();
+    const workers = pool();
     mock.timers.enable({ apis: ['setTimeout'] });
-    const hanging = Array.from({ length: 8 }, () => p.run({ spoolId: 'x', path: 'hang' }, 'shared'));
-    const waiting = p.run({ spoolId: 'a', path: 'a' }, 'shared');
-    while (p.runningJobs < hanging.length) await setImmediate();
+    const hanging = Array.from({ length: 8 }, () => workers.run({ spoolId: 'x', path: 'hang' }, 'shared'));
+    const waiting = workers.run({ spoolId: 'a', path: 'a' }, 'shared');
+    while (workers.runningJobs < hanging.length) await setImmediate();
     mock.timers.tick(20_000);
     mock.timers.reset();
     assert.ok((await Promise.all(hanging)).every(({ kind }) => kind === 'crashed'));
@@ -147,9 +149,9 @@ describe('a message that needs something that is unavailable', () => {
 
 describe('a message that arrives while an upgrade replaces the program', () => {
   it('waits until the program is back, and is not quarantined', async () => {
-    const file = join(marks, 'worker.ts');
+    const file = join(markerFolder, 'worker.ts');
     const onWait = (): void => {
-      if (!existsSync(file)) symlinkSync(fileURLToPath(ROUGH), file);
+      if (!existsSync(file)) symlinkSync(fileURLToPath(MISBEHAVING_WORKER), file);
     };
     const more = { entry: pathToFileURL(file), onWait };
     const { settled, held, dispatch } = gateway(undefined, new Set(), () => true, more);
@@ -187,17 +189,17 @@ describe('the messages that were in progress at an unclean exit', () => {
 
 describe('a suspect message that has to wait', () => {
   it('has not used up an attempt', async () => {
-    const mark = join(marks, 's.attempt');
+    const marker = join(markerFolder, 's.attempt');
     const deferred = Promise.withResolvers<void>();
     const { held, dispatch } = gateway(undefined, new Set(['s']), () => true, { onWait: deferred.resolve });
     dispatch.submit({ spoolId: 's', path: 'later' });
     await setImmediate();
-    assert.ok(existsSync(mark));
+    assert.ok(existsSync(marker));
     await deferred.promise;
     dispatch.stop();
     await dispatch.idle();
     assert.deepEqual(held, []);
-    assert.equal(existsSync(mark), false);
+    assert.equal(existsSync(marker), false);
   });
 });
 
@@ -243,7 +245,7 @@ describe('a message that crashes its worker', () => {
       await dispatch.idle();
       assert.deepEqual(held, [path]);
       assert.deepEqual(settled.sort(), ['n1: did n1', 'n2: did n2']);
-      assert.equal(existsSync(join(marks, `${path}.attempt`)), false);
+      assert.equal(existsSync(join(markerFolder, `${path}.attempt`)), false);
     });
   }
 
@@ -256,7 +258,7 @@ describe('a message that crashes its worker', () => {
   });
 
   it('is recognised by its marker after it has crashed the whole process twice', async () => {
-    writeFileSync(join(marks, 'bad.attempt'), '2');
+    writeFileSync(join(markerFolder, 'bad.attempt'), '2');
     const { settled, held, dispatch } = gateway(undefined, new Set(['bad']));
     dispatch.submit({ spoolId: 'bad', path: 'x' });
     dispatch.submit({ spoolId: 'good', path: 'y' });
@@ -267,7 +269,7 @@ describe('a message that crashes its worker', () => {
 });
 
 describe('the set of messages in progress at a crash', () => {
-  const path = join(marks, 'running');
+  const path = join(markerFolder, 'running');
 
   it('is suspect, and no other message is', () => {
     const first = openInFlight(path);
@@ -280,7 +282,7 @@ describe('the set of messages in progress at a crash', () => {
   });
 
   it('does not keep messages from starting on a full disk', () => {
-    const full = join(marks, 'full');
+    const full = join(markerFolder, 'full');
     const run = openInFlight(full);
     const write = mock.method(fs, 'writeSync', () => assert.fail('ENOSPC'));
     syncBuiltinESMExports();
@@ -327,7 +329,7 @@ it('retries each message of a chain when the one before it leaves, and only the 
       findAwaited: (spoolId) => order.findAwaited(spoolId),
       log: createProcessLog('test'),
     },
-    marks,
+    markerFolder,
     new Set(),
   );
   for (const spoolId of ids) dispatcher.submit({ spoolId, path: spoolId });
@@ -366,7 +368,7 @@ it('retries a message of a chain on a timer if it was deferred for another reaso
       findAwaited: (spoolId) => order.findAwaited(spoolId),
       log: createProcessLog('test'),
     },
-    marks,
+    markerFolder,
     new Set(),
   );
   for (const spoolId of ids) dispatcher.submit({ spoolId, path: spoolId });

@@ -14,7 +14,7 @@ import { root, userCertificate } from '#test/support/node/formats/crypto/x509/bu
 import { type AddInStage, addInStage } from './add-in-stage.ts';
 
 const alice = 'alice@example.org';
-const holder = 'kim@partner.example';
+const keyHolder = 'kim@partner.example';
 const stranger = 'sam@stranger.example';
 
 const OUTGOING = { direction: 'outgoing' };
@@ -40,13 +40,13 @@ async function trustCertificate(address: string): Promise<void> {
 beforeEach(async () => {
   stage = await addInStage();
   await stage.setPreview(true);
-  await trustCertificate(holder);
+  await trustCertificate(keyHolder);
   token = await stage.signIn(alice);
 });
 afterEach(() => stage.stop());
 
 const preview = (draft: Partial<Draft>) =>
-  stage.preview(token, { from: alice, to: [holder, stranger], ...draft });
+  stage.preview(token, { from: alice, to: [keyHolder, stranger], ...draft });
 
 /** By default for the key holder and the stranger. */
 const results = async (draft: Partial<Draft> = {}): Promise<string> =>
@@ -91,7 +91,7 @@ it('shows a lock for a subject that contains a hidden one', async () => {
     spoolId: 'original',
     organisation: FIRST_ORGANISATION,
     sender: alice,
-    recipients: [holder],
+    recipients: [keyHolder],
   };
   const hidden = {
     ...original,
@@ -120,7 +120,7 @@ describe("under the wizard's rules", () => {
       await preview({ cc: ['Bob@example.org', 'Sales team'], bcc: ['bea@stranger.example'] }),
       {
         recipients: [
-          { address: holder, result: 'smime' },
+          { address: keyHolder, result: 'smime' },
           { address: stranger, result: 'unencrypted' },
           { address: 'Bob@example.org', result: 'internal' },
           { address: 'Sales team', result: 'undecided' },
@@ -194,7 +194,7 @@ describe('under custom rules', () => {
     assert.equal(await results(), 'undecided undecided');
   });
 
-  it('is certain of nothing but a lock among very many open rules', async () => {
+  it('reports only a lock or "undecided" if very many rules depend on the rest of the message', async () => {
     const open = Array.from({ length: 31 }, (_, i): [object, object[]] => [
       { sizeOver: i + 1 },
       encrypt(['smime'], 'clear'),
@@ -204,7 +204,7 @@ describe('under custom rules', () => {
   });
 
   it('does not reveal a quarantine or a deletion', async () => {
-    await publishRules([{ recipient: holder }, [{ do: 'hold' }]], [OUTGOING, [{ do: 'delete' }]]);
+    await publishRules([{ recipient: keyHolder }, [{ do: 'hold' }]], [OUTGOING, [{ do: 'delete' }]]);
     assert.equal(await results(), 'undecided undecided');
   });
 
@@ -234,7 +234,7 @@ it("reveals neither another organisation's correspondents nor its users", async 
   const known = 'known@partner.example';
   await trustCertificate(known);
   stage.world.correspondents.add(known);
-  const to = [holder, stranger, 'olga@other.example', known];
+  const to = [keyHolder, stranger, 'olga@other.example', known];
   assert.equal(await results({ to }), 'undecided undecided undecided smime');
   assert.equal(await results({ to, encrypt: true }), 'encrypted encrypted encrypted smime');
 });
@@ -245,7 +245,7 @@ it('takes 100 recipients and any subject, and refuses what is not a draft', asyn
   const subject = `ü\r\nX-Sealgate-Encrypt: yes\r\n\r\n\ud800${'x'.repeat(3000)}`;
   assert.deepEqual(new Set((await results({ to, subject })).split(' ')), new Set(['unencrypted']));
   const getError = async (draft: unknown) => (await stage.post('preview', draft, token)).json();
-  assert.deepEqual(await getError({ ...EMPTY_DRAFT, from: alice, to, bcc: [holder] }), {
+  assert.deepEqual(await getError({ ...EMPTY_DRAFT, from: alice, to, bcc: [keyHolder] }), {
     error: 'too-many-recipients',
   });
   for (const draft of [null, [], 'text', { from: alice }, { ...EMPTY_DRAFT, from: alice, to: [1] }])

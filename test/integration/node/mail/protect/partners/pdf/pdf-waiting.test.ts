@@ -48,9 +48,9 @@ let queueKey: KeyObject;
 const models = new ReadModels();
 let nowMs = AT;
 let cutOff = false;
-let fed = 0n;
+let appliedPosition = 0n;
 let outbox: Outbox;
-let facts = 0;
+let pendingFactCount = 0;
 let ports: PdfPasswordPorts & Pick<PdfWaitPorts, 'layout' | 'hostname' | 'signSystemMail'>;
 
 /** The messenger records its requests and responds as configured. */
@@ -61,9 +61,9 @@ const orders: { headers: IncomingHttpHeaders; body: Buffer }[] = [];
 
 async function feed(): Promise<void> {
   const all = await gateway.events();
-  for (const event of all.slice(Number(fed))) {
+  for (const event of all.slice(Number(appliedPosition))) {
     models.apply(event);
-    fed = event.position;
+    appliedPosition = event.position;
   }
 }
 
@@ -84,21 +84,21 @@ before(async () => {
   mkdirSync(dirname(gateway.layout.queuePublicKey), { recursive: true });
   writeFileSync(gateway.layout.queuePublicKey, exportRawPublicKey(queueKey));
   const { ledger, keys } = gateway.ports;
-  const also = parseAllowedRanges(['127.0.0.0/8']);
+  const allowedRanges = parseAllowedRanges(['127.0.0.0/8']);
   ports = {
     models,
     feed: { waitForPosition: feed },
     ledger: {
       readStream: ledger.readStream,
-      append: async (...given) => {
+      append: async (...args) => {
         if (cutOff) throw new LogError('no-quorum', 'cut off');
-        return ledger.append(...given);
+        return ledger.append(...args);
       },
-      head: async () => ({ position: fed, hash: new Uint8Array(32), generation: 1 }),
+      head: async () => ({ position: appliedPosition, hash: new Uint8Array(32), generation: 1 }),
     },
     keys,
     pdfKeys,
-    fetch: { post: (request) => guardedPost(request, also) },
+    fetch: { post: (request) => guardedPost(request, allowedRanges) },
     outbox: { record: (fact) => outbox.record(fact), has: (id) => outbox.has(id) },
     node: 'gateway-1',
     nowMs: () => nowMs,
@@ -113,7 +113,7 @@ before(async () => {
     layout: gateway.layout,
     ledger: { ...ports.ledger, status: async () => ({ writable: !cutOff }) as LogStatus },
     onSizeChange: (count) => {
-      facts = count;
+      pendingFactCount = count;
     },
     log: ports.log,
   });
@@ -140,7 +140,7 @@ async function setPolicy(change: Partial<PdfPolicy>): Promise<void> {
 }
 
 let mails = 0;
-function question(recipient: string): PdfPasswordRequest {
+function buildRequest(recipient: string): PdfPasswordRequest {
   mails += 1;
   const spoolId = `gateway-1.1.MAIL${mails}`;
   const base = {
@@ -156,7 +156,7 @@ function question(recipient: string): PdfPasswordRequest {
   return { ...base, spoolId, commands: NO_PDF_COMMANDS };
 }
 
-/** The messages queued since the last call, as text, by recipient. */
+/** The queued messages, each with its header and text. */
 async function listQueued(): Promise<{ header: QueueHeader; text: string }[]> {
   const found: { header: QueueHeader; text: string }[] = [];
   for (const name of readdirSync(gateway.layout.queueReady).sort()) {
@@ -174,17 +174,17 @@ describe('an open invitation', () => {
   const bob = 'bob@partner.example';
   it('is repeated once on each reminder day, whichever gateway polls', async () => {
     await setPolicy({ selfRegistration: true, portalUrl: 'https://portal.example.org' });
-    const answer = await createPdfPasswordHandler(ports)(question(bob));
-    assert.ok(answer.kind === 'deferred' && answer.reason === 'registration');
-    assert.match(answer.invitationLink ?? '', /^https:\/\/portal\.example\.org\/register\//);
-    const second = await createPdfPasswordHandler(ports)(question(bob));
+    const result = await createPdfPasswordHandler(ports)(buildRequest(bob));
+    assert.ok(result.kind === 'deferred' && result.reason === 'registration');
+    assert.match(result.invitationLink ?? '', /^https:\/\/portal\.example\.org\/register\//);
+    const second = await createPdfPasswordHandler(ports)(buildRequest(bob));
     assert.ok(second.kind === 'deferred' && second.invitationLink === null, 'one invitation for all');
     const other = createPdfReminderSender({ ...ports, node: 'gateway-2' });
-    const mailings = createPdfReminderSender(ports);
+    const sendReminders = createPdfReminderSender(ports);
     mkdirSync(gateway.layout.queueReady, { recursive: true });
     for (const day of [1, 3.1, 4, 10.1, 11]) {
       nowMs = AT + day * DAY;
-      await Promise.all([mailings(), other()]);
+      await Promise.all([sendReminders(), other()]);
     }
     const reminders = await listQueued();
     assert.equal(reminders.length, 2);
@@ -206,17 +206,17 @@ describe('a password that is delivered by the messenger', () => {
   it('waits until the messenger has accepted it, and the request is signed', async () => {
     await setPolicy({ delivery: 'messenger', messengerUrl });
     messengerStatus = 503;
-    const request = question('carol@partner.example');
+    const request = buildRequest('carol@partner.example');
     const first = await createPdfPasswordHandler(ports)(request);
     assert.ok(first.kind === 'deferred' && first.reason === 'messenger');
     messengerStatus = 204;
     const second = await createPdfPasswordHandler(ports)(request);
     assert.ok(second.kind === 'ready' && second.isNew && second.delivery === 'messenger');
     assert.equal(orders.length, 2);
-    const [refused, taken] = orders;
-    if (!refused || !taken) return assert.fail();
+    const [refused, accepted] = orders;
+    if (!refused || !accepted) return assert.fail();
     assert.equal(
-      taken.headers['sealgate-order'],
+      accepted.headers['sealgate-order'],
       refused.headers['sealgate-order'],
       'a repeated order is known',
     );
@@ -226,16 +226,16 @@ describe('a password that is delivered by the messenger', () => {
       format: 'jwk',
     });
     const signed = Buffer.concat([
-      Buffer.from(`${taken.headers['sealgate-timestamp']}.${taken.headers['sealgate-order']}.`),
-      taken.body,
+      Buffer.from(`${accepted.headers['sealgate-timestamp']}.${accepted.headers['sealgate-order']}.`),
+      accepted.body,
     ]);
-    const signature = Buffer.from(String(taken.headers['sealgate-signature']), 'base64url');
+    const signature = Buffer.from(String(accepted.headers['sealgate-signature']), 'base64url');
     assert.ok(verify(null, signed, key, signature));
-    const body = JSON.parse(taken.body.toString('utf8')) as Record<string, string>;
+    const body = JSON.parse(accepted.body.toString('utf8')) as Record<string, string>;
     const { stream, version } = second;
     assert.equal(body.password, await pdfKeys.pdfPassword({ stream, version }));
     assert.equal(body.recipient, 'carol@partner.example');
-    const third = await createPdfPasswordHandler(ports)(question('carol@partner.example'));
+    const third = await createPdfPasswordHandler(ports)(buildRequest('carol@partner.example'));
     assert.equal(third.kind, 'ready');
     assert.equal(orders.length, 2, 'ordered once');
     await setPolicy({});
@@ -247,16 +247,19 @@ describe('a password that the messenger accepts while there is no quorum', () =>
     await setPolicy({ delivery: 'messenger', messengerUrl });
     const before = orders.length;
     messengerStatus = 503;
-    const request = question('greta@partner.example');
+    const request = buildRequest('greta@partner.example');
     const first = await createPdfPasswordHandler(ports)(request);
     assert.ok(first.kind === 'deferred' && first.reason === 'messenger', 'made, and not taken yet');
     cutOff = true;
     messengerStatus = 204;
     const second = await createPdfPasswordHandler(ports)(request);
     assert.equal(second.kind, 'ready');
-    assert.equal((await createPdfPasswordHandler(ports)(question('greta@partner.example'))).kind, 'ready');
+    assert.equal(
+      (await createPdfPasswordHandler(ports)(buildRequest('greta@partner.example'))).kind,
+      'ready',
+    );
     assert.equal(orders.length, before + 2, 'refused once, taken once');
-    assert.equal(facts, 1);
+    assert.equal(pendingFactCount, 1);
     const arePasswordsHandedOver = (): boolean =>
       models.pdf.getPair(alice, 'greta@partner.example').passwords.every((p) => p.handedOver);
     assert.equal(arePasswordsHandedOver(), false);
@@ -264,10 +267,10 @@ describe('a password that the messenger accepts while there is no quorum', () =>
     await until(
       async () => {
         await feed();
-        return arePasswordsHandedOver() && facts === 0;
+        return arePasswordsHandedOver() && pendingFactCount === 0;
       },
       60_000,
-      () => `${facts} facts`,
+      () => `${pendingFactCount} facts`,
     );
     const handovers = (await gateway.kinds()).filter((kind) => kind === 'PdfPasswordHandedOver');
     assert.equal(handovers.length, 2, 'this one, and the one of the test before');
@@ -277,15 +280,15 @@ describe('a password that the messenger accepts while there is no quorum', () =>
 
 describe('without a quorum', () => {
   it('the first PDF waits, and a known pair continues', async () => {
-    const known = await createPdfPasswordHandler(ports)(question('dora@partner.example'));
+    const known = await createPdfPasswordHandler(ports)(buildRequest('dora@partner.example'));
     assert.equal(known.kind, 'ready');
     cutOff = true;
-    const again = await createPdfPasswordHandler(ports)(question('dora@partner.example'));
+    const again = await createPdfPasswordHandler(ports)(buildRequest('dora@partner.example'));
     assert.ok(again.kind === 'ready' && !again.isNew);
-    const fresh = await createPdfPasswordHandler(ports)(question('erik@partner.example'));
+    const fresh = await createPdfPasswordHandler(ports)(buildRequest('erik@partner.example'));
     assert.ok(fresh.kind === 'deferred' && fresh.reason === 'quorum');
     cutOff = false;
-    const later = await createPdfPasswordHandler(ports)(question('erik@partner.example'));
+    const later = await createPdfPasswordHandler(ports)(buildRequest('erik@partner.example'));
     assert.ok(later.kind === 'ready' && later.isNew);
   });
 });
@@ -294,7 +297,7 @@ describe('two gateways', () => {
   it('that send to the same new recipient at the same time create one password', async () => {
     const responses = await Promise.all(
       [1, 2, 3].map((n) =>
-        createPdfPasswordHandler({ ...ports, node: `gateway-${n}` })(question('fritz@partner.example')),
+        createPdfPasswordHandler({ ...ports, node: `gateway-${n}` })(buildRequest('fritz@partner.example')),
       ),
     );
     const ready = responses.filter((a) => a.kind === 'ready');

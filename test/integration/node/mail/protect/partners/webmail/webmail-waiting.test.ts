@@ -47,15 +47,15 @@ let queueKey: KeyObject;
 const models = new ReadModels();
 let nowMs = AT;
 let cutOff = false;
-let fed = 0n;
-let messengerAnswers = true;
+let appliedPosition = 0n;
+let messengerAccepts = true;
 const orders: string[] = [];
 let ports: ChangePorts & Parameters<typeof createMailboxHandler>[0];
 
 async function feed(): Promise<void> {
-  for (const event of (await gateway.events()).slice(Number(fed))) {
+  for (const event of (await gateway.events()).slice(Number(appliedPosition))) {
     models.apply(event);
-    fed = event.position;
+    appliedPosition = event.position;
   }
 }
 
@@ -81,7 +81,7 @@ before(async () => {
   const { ledger, keys } = gateway.ports;
   const post: FetchPort['post'] = async ({ headers, body }) => {
     orders.push(`${headers['sealgate-order']} ${Buffer.from(body).toString('utf8')}`);
-    return messengerAnswers
+    return messengerAccepts
       ? ({ kind: 'ok', bytes: new Uint8Array() } as unknown as Awaited<ReturnType<FetchPort['post']>>)
       : { kind: 'refused', detail: 'not now' };
   };
@@ -98,11 +98,11 @@ before(async () => {
     fetch: { post },
     ledger: {
       readStream: ledger.readStream,
-      append: async (...given) => {
+      append: async (...args) => {
         if (cutOff) throw new LogError('no-quorum', 'cut off');
-        return ledger.append(...given);
+        return ledger.append(...args);
       },
-      head: async () => ({ position: fed, hash: new Uint8Array(32), generation: 1 }),
+      head: async () => ({ position: appliedPosition, hash: new Uint8Array(32), generation: 1 }),
       status: async () => ({ writable: !cutOff }) as LogStatus,
       offline: { status: async () => ({ active: false, untilMs: null, changes: 0 }) },
     },
@@ -182,13 +182,13 @@ describe('an external user who is to choose a password', () => {
     await publishedNotices();
   });
 
-  it('gets one from the sender once self-registration is turned off', async () => {
+  it('gets a password from the sender once self-registration is turned off', async () => {
     await setPolicy({});
-    const answer = await requestMailbox('mia@client.example');
-    assert.ok(answer.kind === 'ready' && answer.isNew && answer.sharedBy === alice);
+    const response = await requestMailbox('mia@client.example');
+    assert.ok(response.kind === 'ready' && response.isNew && response.sharedBy === alice);
   });
 
-  it('gets one with the very message that invited her, and only once', async () => {
+  it('gets a password with the message that invited her, and only once', async () => {
     const request = { spoolId: 'gateway-1.1.INVITING', sender: alice, recipient: 'ida@client.example' };
     const retry = () => createMailboxHandler(ports)({ ...request, reset: false });
     await setPolicy({ selfRegistration: true, portalUrl: 'https://portal.example.org/' });
@@ -200,7 +200,7 @@ describe('an external user who is to choose a password', () => {
     assert.equal(second.password, first.password);
   });
 
-  it('gets one, through the sender, even if the waiting message needs only a code', async () => {
+  it('gets a password, through the sender, even if the waiting message needs only a code', async () => {
     const request = { sender: alice, recipient: 'una@client.example', reset: false };
     await setPolicy({ selfRegistration: true, portalUrl: 'https://portal.example.org/' });
     await createMailboxHandler(ports)({ ...request, spoolId: 'gateway-1.1.INVITES' });
@@ -208,18 +208,18 @@ describe('an external user who is to choose a password', () => {
       createMailboxHandler(ports)({ ...request, spoolId: 'gateway-1.1.CODE', signIn: ['email'] });
     assert.equal((await byCode()).kind, 'deferred');
     await setPolicy({});
-    const answer = await byCode();
-    assert.ok(answer.kind === 'ready' && answer.isNew && answer.isCodeOnly);
+    const response = await byCode();
+    assert.ok(response.kind === 'ready' && response.isNew && response.isCodeOnly);
   });
 });
 
 describe('the messenger', () => {
   it('gets the password once, and messages wait until it has accepted it', async () => {
     await setPolicy({ delivery: 'messenger', messengerUrl: 'https://sms.example.org/orders' });
-    messengerAnswers = false;
+    messengerAccepts = false;
     const first = await requestMailbox('noah@client.example');
     assert.ok(first.kind === 'deferred' && first.reason === 'messenger');
-    messengerAnswers = true;
+    messengerAccepts = true;
     const next = await requestMailbox('noah@client.example');
     assert.ok(next.kind === 'ready' && next.sharedBy === null);
     const before = orders.length;
