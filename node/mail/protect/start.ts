@@ -22,7 +22,10 @@ import { startReports } from './reports/start-reports.ts';
 import { useSmallPools } from './spool/small-pools.ts';
 import { startSpool } from './spool/start-spool.ts';
 
-/** At shutdown. Documents and pictures can take longer than the supervisor waits, so their messages are left for the next start. */
+/**
+ * How long a shutdown waits for documents and pictures. They can take longer than the supervisor allows, so their messages are
+ * left for the next start.
+ */
 const DOCUMENTS_STOP_WAIT_MS = 5000;
 
 export const start: StartProcess = async (context) => {

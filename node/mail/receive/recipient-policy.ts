@@ -70,11 +70,11 @@ export function openRecipientPolicy(
     classify(address) {
       const { checks, users, isServedByRule, ownRules } = current() ?? EMPTY_SNAPSHOT;
       const lowerAddress = address.toLowerCase();
-      const at = lowerAddress.lastIndexOf('@');
-      const domain = lowerAddress.slice(at + 1);
+      const atSignIndex = lowerAddress.lastIndexOf('@');
+      const domain = lowerAddress.slice(atSignIndex + 1);
       const isServed = ownRules.get(domain) ?? isServedByRule;
       // Every domain has a postmaster (RFC 5321 §4.5.1).
-      if (lowerAddress.slice(0, at) === 'postmaster' || isServed(lowerAddress)) return 'known';
+      if (lowerAddress.slice(0, atSignIndex) === 'postmaster' || isServed(lowerAddress)) return 'known';
       const check = checks.get(domain);
       if (check === 'mail-server') return 'verify';
       if (check !== 'people') return 'known';
@@ -82,7 +82,9 @@ export function openRecipientPolicy(
         users.has(candidate) || users.has(candidate.replace(/\+[^@]*@/, '@'));
       if (isUser(lowerAddress) || listBatvOriginals(lowerAddress).some(isUser)) return 'known';
       // These are not users, so only the mail server can tell: the return address of a forwarded message, and abuse (RFC 2142).
-      return isRewrittenSender(lowerAddress) || lowerAddress.slice(0, at) === 'abuse' ? 'verify' : 'unknown';
+      return isRewrittenSender(lowerAddress) || lowerAddress.slice(0, atSignIndex) === 'abuse'
+        ? 'verify'
+        : 'unknown';
     },
   };
 }

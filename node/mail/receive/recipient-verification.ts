@@ -55,7 +55,7 @@ export function createRecipientVerifier(
   cloudPeers: () => readonly CloudPeer[],
   log: Log,
 ): RecipientVerifier {
-  /** Those that may have an open session. */
+  /** The servers that may have an open session. */
   const servers = new Set<Server>();
   /** Other routes may lead to other servers, so neither the results nor the sessions carry over. Idle sessions time out. */
   const getRouting = derived(

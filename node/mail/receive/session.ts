@@ -78,7 +78,7 @@ export class ReceiveSession extends SMTPConnection {
   #transaction: Transaction | null = null;
   readonly #transfer: MessageTransfer;
   #errors = 0;
-  /** A message could end at an LF.LF that its author wrote, so the rest must not start another transaction. */
+  /** Set if bare LFs end lines. An LF.LF in the message's text could then end it, so what follows must not start a transaction. */
   #isLastTransaction = false;
   /** The facts of a proxied client, which inherits none of this connection's authentication. */
   #proxiedFacts: Partial<SessionInfo> | null = null;
@@ -152,7 +152,7 @@ export class ReceiveSession extends SMTPConnection {
     return parser;
   }
 
-  /** The client's address is a load balancer's, so it proves nothing. */
+  /** Whether the client's address is a load balancer's, and so says nothing about the sender. */
   get #isBalancer(): boolean {
     return this.#admission.isBalancer(this.#connection.peer);
   }
@@ -230,7 +230,7 @@ export class ReceiveSession extends SMTPConnection {
     } else super._onCommand(line, callback);
   }
 
-  /** The listener has consumed any legitimate header. The third line of a version 2 header is a single NUL. */
+  /** Rejects a PROXY protocol header: the listener has consumed any legitimate one. In version 2, the third line is a single NUL. */
   #rejectProxyHeader(line: Buffer): boolean {
     if (this.#helo !== '' || !/^(PROXY |\0$)/.test(line.toString('latin1', 0, 6))) return false;
     traceConnection(this.#context, this.#connection, REPLIES.proxyProtocolNotAllowed, PROXY_RULE);
@@ -335,7 +335,7 @@ export class ReceiveSession extends SMTPConnection {
     return this.#isProxy(rule) ? [...offered, `XCLIENT ${XCLIENT_ATTRIBUTES.join(' ')}`] : offered;
   }
 
-  /** The server's certificate may come or go during a session, which keeps the offer that it began with. */
+  /** The server may gain or lose its certificate during a session. The session keeps the STARTTLS offer that it began with. */
   override _isSupported(command: string): boolean {
     if (command === 'STARTTLS' && !this.#listener.offersTls) return false;
     return super._isSupported(command);
@@ -599,7 +599,8 @@ export class ReceiveSession extends SMTPConnection {
       return;
     }
     const isNewClient = attributes.address !== undefined && this.#client?.address !== undefined;
-    const client: XclientAttributes = isNewClient ? attributes : { ...this.#client, ...attributes }; // Nothing carries over from a previous client.
+    // Nothing carries over from a previous client.
+    const client: XclientAttributes = isNewClient ? attributes : { ...this.#client, ...attributes };
     this.#client = client;
     const { peer, localAddress, localPort } = this.#connection;
     this.#connection = {

@@ -42,8 +42,8 @@ export class HeaderEndFinder {
     if (base === 0 && window.subarray(0, 2).equals(CRLF)) return 0;
     this.#bytesSeen += piece.length;
     this.#tail = window.subarray(Math.max(0, window.length - 3));
-    const at = window.indexOf('\r\n\r\n');
-    return at === -1 ? -1 : base + at + 2;
+    const offset = window.indexOf('\r\n\r\n');
+    return offset === -1 ? -1 : base + offset + 2;
   }
 }
 
@@ -56,10 +56,10 @@ export function readHeader(header: Buffer): HeaderSummary {
   let hasFrom = false;
   let hasKnownName = header.length === 0; // The message then starts with its own empty line.
   let startsWith: HeaderSummary['startsWith'] = 'field';
-  for (let at = 0; at < header.length; ) {
-    const end = findLineEnd(header, at);
-    const isFolded = isWhiteSpace(header[at]);
-    const name = isFolded ? undefined : readFieldName(header, at, end);
+  for (let offset = 0; offset < header.length; ) {
+    const end = findLineEnd(header, offset);
+    const isFolded = isWhiteSpace(header[offset]);
+    const name = isFolded ? undefined : readFieldName(header, offset, end);
     if (name === undefined) fieldsEnded ||= !isFolded;
     else if (!fieldsEnded) fields += 1;
     if (name === 'received') receivedLines += 1;
@@ -67,11 +67,11 @@ export function readHeader(header: Buffer): HeaderSummary {
     else if (name === 'date') hasDate = true;
     else if (name === 'from') hasFrom = true;
     if (name !== undefined && isKnownName(name)) hasKnownName = true;
-    if (at === 0 && name === undefined) {
+    if (offset === 0 && name === undefined) {
       startsWith = classifyLeadingLine(header.subarray(0, end));
       fieldsEnded = startsWith === 'text';
     }
-    at = end + 2;
+    offset = end + 2;
   }
   if (startsWith === 'text' || !hasKnownName)
     return { fields, receivedLines, hasMessageId: false, hasDate: false, hasFrom: false, startsWith: 'text' };

@@ -148,10 +148,10 @@ export class Transaction {
    */
   #resolveLocal(address: string): string | null {
     const { settings, recipients } = this.#context;
-    const at = address.lastIndexOf('@');
-    const hostname = address.slice(at + 1);
+    const atSignIndex = address.lastIndexOf('@');
+    const hostname = address.slice(atSignIndex + 1);
     if (!isGatewayName(settings, hostname) || recipients.isLocalDomain(hostname) !== false) return address;
-    if (address.slice(0, at).toLowerCase() !== 'postmaster') {
+    if (address.slice(0, atSignIndex).toLowerCase() !== 'postmaster') {
       return this.#session.zone === 'inside' || this.#isDecryptAddress(address) ? address : null;
     }
     const homeDomain = recipients.homeDomain(hostname);

@@ -270,7 +270,7 @@ export function hasOneDomain({ name, domain: pattern }: RouteRow): boolean {
   return name === undefined && !domain.includes('*') && !domain.startsWith('.');
 }
 
-/** Has the domain that `mx:*` stands for, because messages with one key all go to the same servers. */
+/** For `mx:*`, the key contains the recipient's domain, because messages with the same key all go to the same servers. */
 export function hopKey({ target, port }: Hop): string {
   if (target.kind === 'host') return `${target.host}:${port}`;
   return `${target.isNamed ? 'mx:' : 'mx/'}${target.domain}${port === SMTP_PORT ? '' : `:${port}`}`;
@@ -291,13 +291,13 @@ export function compileTextPattern(pattern: string): (text: string) => boolean {
     const text = input.toLowerCase();
     if (last === undefined) return text === first;
     if (!text.startsWith(first) || !text.endsWith(last)) return false;
-    let at = first.length;
+    let offset = first.length;
     for (const part of parts) {
-      const found = text.indexOf(part, at);
+      const found = text.indexOf(part, offset);
       if (found < 0) return false;
-      at = found + part.length;
+      offset = found + part.length;
     }
-    return at + last.length <= text.length;
+    return offset + last.length <= text.length;
   };
 }
 

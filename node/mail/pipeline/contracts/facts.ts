@@ -179,9 +179,9 @@ export interface FactsResponse {
   readonly uploadCommand?: string;
   /** The marks of the conversation that the message belongs to. */
   readonly conversationMarks?: ConversationFlags;
-  /** They stand in for marks that may be missing, and are not recorded for the whole conversation. */
+  /** `conversationMarks` are a substitute for marks that may be missing, and are not recorded for the whole conversation. */
   readonly hasFallbackMarks?: true;
-  /** The message has them only because its subject contains a hidden one. */
+  /** The message has these marks only because its subject contains a hidden subject. */
   readonly isMatchedBySubject?: true | undefined;
   /** See `MailFacts`. */
   readonly repeatsHiddenSubject?: true | undefined;

@@ -69,7 +69,7 @@ export interface UploadLinksRequest {
   readonly linksWereAdded: boolean;
 }
 
-/** A subject that the gateway keeps from being read. */
+/** A subject that the gateway hides in the messages that it sends. */
 export interface HiddenSubject {
   /** From `identifyMessage`. */
   readonly origin: string;
@@ -109,7 +109,10 @@ export interface LookupRequests {
   /** Reads one file in a confined process. */
   readDocuments(request: DocumentRequest): DocumentResponse;
   timeStamp(request: TimeStampRequest): TimeStampResponse;
-  /** The sources to query for this address, in order, and the total time that a message waits for them. `hasKey`: another message has just found a key. */
+  /**
+   * The sources to query for this address, in order, and the total time that a message waits for them. `hasKey`: another
+   * message has just found a key.
+   */
   keySources(request: { address: string; methods: readonly SignMethod[] }): {
     sources: readonly string[];
     waitMs: number;
@@ -217,7 +220,7 @@ export interface RecallRequest {
 /** What the request applies to. `part`: an online copy or linked files, whose email has been delivered. */
 export type RecallResponse = 'message' | 'part' | 'none';
 
-/** How a user writes to an external user. */
+/** The display names and signing options with which a user writes to an external user. */
 export interface Correspondence extends Pick<Notice, 'from' | 'fromName' | 'to' | 'toName'> {
   readonly sign: NoticeSigning | undefined;
   /** The user's message, as the bounce of an invitation quotes it. */

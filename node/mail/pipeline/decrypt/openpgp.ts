@@ -136,7 +136,7 @@ function buildMessageEntity(content: Octets): Iterable<Uint8Array> | null {
 
 const EDGE_BYTES = 4096;
 
-/** Decrypting such a file would drop that text. */
+/** Whether the file has text before or after its armour, which decrypting it would drop. */
 function hasTextAroundArmour(file: Source): boolean {
   let head = Buffer.alloc(0);
   let tail = Buffer.alloc(0);

@@ -157,7 +157,7 @@ function isSoleAttachment(parts: readonly Part[]): boolean {
   return other === undefined && part !== undefined && isAttachment({ part });
 }
 
-/** All of it was encrypted. Content that only has encrypted parts has been laid out already, and stays in its place. */
+/** Whether the whole item was encrypted. Content that merely contains encrypted parts is already laid out, and stays in place. */
 const isPlaintext = (item: UnwrappedItem): item is Plaintext =>
   item.content !== null &&
   item.layers.some(

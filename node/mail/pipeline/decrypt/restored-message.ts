@@ -22,6 +22,6 @@ export function buildRestoredMessage(
   const isEncrypted =
     encrypted.length > 0 && encrypted.every(({ outcome, whole }) => outcome === 'opened' && whole !== false);
   if (!message || !isEncrypted || scheme !== 'hp' || !hasSubject) return message;
-  const withoutElement = removeLegacyDisplay(message.octets, message.entity);
-  return (withoutElement && parseContent(withoutElement)) ?? message;
+  const withoutLegacyDisplay = removeLegacyDisplay(message.octets, message.entity);
+  return (withoutLegacyDisplay && parseContent(withoutLegacyDisplay)) ?? message;
 }

@@ -40,7 +40,7 @@ export interface DryRunDecision extends PlanResult {
     readonly matched: boolean;
     /** The reason for the result, in English. */
     readonly why: string;
-    /** The rule only counts, so a later one decides. */
+    /** The rule is in monitor mode: its matches are only counted, and a later rule decides. */
     readonly isMonitor?: true;
     /** Each of its conditions, with the value that was tested. */
     readonly when: EvaluatedCondition;

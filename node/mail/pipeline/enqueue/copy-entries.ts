@@ -13,7 +13,7 @@ import { buildNoticeEntry } from './notice-entry.ts';
 import { buildQueueHeader, deriveEntryId, withReentry, withReportedAddress } from './queue-header.ts';
 import { ignoresTlsPolicy, requiresVerifiedRoute } from './tls-policy.ts';
 
-/** The function returns one entry, or one per server for a copy that goes to webmail. */
+/** The returned function builds one entry, or one per server for a copy that goes to webmail. */
 export function createEntryBuilder(
   message: AddressedMail,
   ports: PipelinePorts,

@@ -56,7 +56,7 @@ export async function reconstructDecisions(
   const searched = await withRequiredContent(accepted, getRuleSet, ports.callMain);
   const plans = planMessage(await withTlsFacts(searched, context, ports), getRuleSet);
   for (const plan of plans) {
-    if (!isAdopted && awaitsLookupResult(plan)) continue; // It has been waiting for that response.
+    if (!isAdopted && awaitsLookupResult(plan)) continue; // No decision was made at acceptance: the message was waiting for the lookup.
     const decision = toFirstDecision(searched, plan, getRuleSet(plan.recipient));
     const methods = encryptActions(decision.passes).flatMap((action) => action.methods);
     // A domain's TLS policy has no history. An owner that has reported any progress has also reported its bindings.

@@ -6,7 +6,7 @@ import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import { addLoopMarks } from '#node/mail/pipeline/enqueue/cloud-marks.ts';
 import { listUnsentNotices } from './sealed-outcome.ts';
 
-/** Returns their queue ids. */
+/** Returns the queue ids of the notices. */
 export async function queueUnsentNotices(header: SpoolHeader, ports: PipelinePorts): Promise<string[]> {
   const notices = listUnsentNotices(header, ports.progressEntries);
   if (notices.length === 0) return [];

@@ -69,7 +69,7 @@ export function packSystemMail(
 export const renameEntries = (spoolId: string, entries: readonly QueueCopy[]): QueueCopy[] =>
   entries.map((entry) => ({ ...entry, header: renameHeader(entry.header, spoolId) }));
 
-/** Whether the entry, or one that follows it, would pass for a part of the message that it is about. */
+/** Whether the queue id of the entry, or of a follow-up, contains a spool id, so that it would be taken for a part of that message. */
 export const isNamedAfterMessage = ({ header }: Pick<QueueCopy, 'header'>): boolean =>
   extractSpoolId(header.queueId) !== null || (header.then ?? []).some(isNamedAfterMessage);
 

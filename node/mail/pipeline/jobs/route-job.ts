@@ -111,7 +111,7 @@ function withDelayNotified(
   return isNotified ? { ...header, delayNotified: true } : header;
 }
 
-/** The entries were signed when they were generated. */
+/** Pass a `queue` that does not sign: the entries were signed when they were generated. */
 async function queueSystemMail(
   message: ReceivedMessage,
   progress: PriorProgress | null,

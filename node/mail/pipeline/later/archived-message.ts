@@ -35,7 +35,7 @@ export async function decryptArchived(
       recipient,
       header: placeholderSpoolHeader(content.octets.sizeBytes),
       resolveKeys: async () => keys,
-      // Old mail uses old ciphers, and evidence is converted as little as possible.
+      // Old mail uses old ciphers. An archived message may serve as evidence, so it is converted as little as possible.
       policy: { weakCiphers: WEAK_CIPHERS, unpackWinmail: 'never' },
     },
     requestFacts,

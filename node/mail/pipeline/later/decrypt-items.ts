@@ -25,7 +25,7 @@ import { withOverrides } from '#node/platform/ipc/port.ts';
 import { type DecryptedMessage, decryptStoredMessage, hasPlaintext } from './decrypt-stored-message.ts';
 import { type ForwardedItem, findForwardedItems } from './forwarded-items.ts';
 
-/** Each costs private key operations, and all must finish within the time limit of one message. */
+/** Each item costs private key operations, and all must finish within the time limit of one message. */
 export const ITEMS_MAX = 50;
 
 export interface DecryptRequest {
@@ -107,7 +107,7 @@ function findItemsIn({ version, mail }: DecryptedMessage): ForwardedItem[] {
   }));
 }
 
-/** The request is the old message itself, rather than a new one that contains it. */
+/** Whether the request is the old message itself, rather than a new one that contains it. */
 function isResent({ mail, owner }: DecryptRequest): boolean {
   if (firstValue(mail.entity.header, 'resent-from') !== null) return true;
   const isFromOwner = mail.from !== null && addressKey(mail.from) === addressKey(owner);

@@ -93,7 +93,7 @@ function withoutDelegates(message: DecryptedMail): DecryptedMail {
   return { ...message, recipientFacts: new Map(facts) };
 }
 
-/** The rule decrypts for the owner's mailbox. It may encrypt again, to the owner's mail client. */
+/** Whether the copy is decrypted for the owner's mailbox. It may be encrypted again, to the owner's mail client. */
 const isReadableBy = (owner: string, { protection: { encrypt }, ...copy }: Copy): boolean =>
   copy.deliverTo === owner &&
   (copy.protectFor ?? owner) === owner &&

@@ -73,7 +73,7 @@ export async function offerRecall(
     untilMs && differentUntilMs === undefined
       ? formatZonedTime(untilMs, language, resolveTimeZone(settings))
       : null;
-  // A message that is released in parts causes several notices, and `all` does not tell them apart.
+  // A message that is released in parts causes several notices. A reference to `all` copies would give them the same Message-ID.
   const suffix = reference.includes('.all.') ? `.${messageId.slice(1, 9)}` : '';
   return {
     messageId: `<${reference}${suffix}@${settings.hostname}>`,

@@ -2,8 +2,8 @@
  * Builds the single notice to a message's sender: what each recipient received, if a rule requests that or the content
  * decided it, and any PDF or webmail passwords.
  *
- * It goes from the null sender to the internal author, and to whoever sent the message on the author's behalf. Automatic messages, lists and bounces get no notice (RFC 3834
- * §2), except to convey a password, which nobody else knows.
+ * It goes from the null sender to the internal author, and to whoever sent the message on the author's behalf. Automatic
+ * messages, lists and bounces get no notice (RFC 3834 §2), except to convey a password, which nobody else knows.
  * The messenger is an external service, such as an SMS gateway, that delivers passwords to recipients.
  */
 

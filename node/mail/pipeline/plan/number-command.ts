@@ -37,7 +37,7 @@ function conflictsWithOtherSenders(facts: Facts, command: Command): boolean {
   return numberFromOtherSenders !== command.number;
 }
 
-/** Lets the rules count on the number in the subject. */
+/** Makes the rules treat SMS as possible for the recipient whose number is in the subject. */
 export function withSubjectNumber(message: ClassifiedMail, facts: Facts): ClassifiedMail {
   const command = parseNumberCommand(message, facts);
   if (command?.kind !== 'number' || conflictsWithOtherSenders(facts, command)) return message;

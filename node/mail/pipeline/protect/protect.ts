@@ -165,7 +165,7 @@ interface ProtectionContext {
   readonly ports: PipelinePorts;
 }
 
-/** `blocked` maps the recipients for whom nothing may be sent to the reason. */
+/** `blocked` holds the quarantine reason of each recipient to whom nothing may be sent. */
 async function protectCopies(
   context: ProtectionContext,
   blocked: ReadonlyMap<string, string> = new Map(),

@@ -54,7 +54,7 @@ type ConversationFacts = Pick<
   'conversationMarks' | 'hasFallbackMarks' | 'isMatchedBySubject' | 'repeatsHiddenSubject'
 >;
 
-/** Must precede the search for marks, which an original adds before it leaves the spool. Mail from outside never waits. */
+/** Call this before looking up marks: the original message adds them before it leaves the spool. Mail from outside never waits. */
 export async function awaitOriginals(
   { replyOrder, models }: ConversationPorts,
   { spoolId, zone, thread, sender, recipients }: FactsRequest,
@@ -111,7 +111,7 @@ export async function findConversationFacts(
   const wait = (threadMarks === 0 ? threadWait : null) ?? subjectWait;
   if (wait !== null && !repeatsHiddenSubject)
     throw Object.assign(new Error(wait.reason), { code: 'unavailable', subcode: wait.subcode });
-  // Any other mark would take from a visitor the emailed code that opens replies.
+  // With any other mark, the visitor could no longer open replies with an emailed code.
   if (threadMarks === CONVERSATION_MARK.visitor)
     return { conversationMarks: threadMarks, repeatsHiddenSubject };
   const linkedMarks = threadMarks || getFallbackMarksIfPartitioned(ports, request);

@@ -15,7 +15,7 @@ import type { MarkStore } from '#node/storage/conversations/mark-store.ts';
 type Store = Pick<MarkStore, 'find' | 'add'>;
 
 const HIDDEN = CONVERSATION_MARK.encrypted | CONVERSATION_MARK.subjectHidden;
-/** Under the key of a phrase: it counts for some addresses, which have keys of their own. Elsewhere: the key exists. */
+/** Under a phrase's key, it means that the phrase applies only to some addresses, which have their own keys. Elsewhere it is a flag. */
 const PRESENT = 1;
 /** A key with an address counts in the period in which it was recorded, and in the next. */
 const PERIOD_MS = { from: 7 * DAY_MS, to: 30 * DAY_MS } as const;
@@ -29,7 +29,7 @@ const phraseKey = (organisation: string, phrase: string): string => `subject:${o
 /** This message was the first to hide its subject, and does not repeat it in its other parts or when it is decided again. */
 const originKey = (origin: string): string => `origin:${origin}`;
 
-/** Tells a topic from one that release 1.0.0 recorded, which is all that it kept of a hidden subject. */
+/** Marks a topic as not recorded by release 1.0.0, which stored only the topic of a hidden subject. */
 const supersededKey = (topicKey: string): string => `superseded:${topicKey}`;
 
 function toScope(role: Role, address: string, atMs: number): string {
@@ -88,12 +88,12 @@ export async function listSupersededKeys(
 ): Promise<string[]> {
   if (!(marks & CONVERSATION_MARK.subjectHidden)) return [];
   const topics = keys.filter(isTopicKey);
-  const released = await filterReleasedTopics(store, topics);
-  return topics.filter((key) => !released.includes(key)).map(supersededKey);
+  const legacyTopics = await filterLegacyTopics(store, topics);
+  return topics.filter((key) => !legacyTopics.includes(key)).map(supersededKey);
 }
 
 /** The topics whose subject release 1.0.0 has hidden. */
-async function filterReleasedTopics(store: Store, topics: readonly string[]): Promise<string[]> {
+async function filterLegacyTopics(store: Store, topics: readonly string[]): Promise<string[]> {
   const stored = await findAll(store, topics);
   const hidden = topics.filter((_, index) => stored[index]! & CONVERSATION_MARK.subjectHidden);
   const superseded = await findAll(store, hidden.map(supersededKey));
@@ -123,15 +123,15 @@ export async function findHiddenSubject(store: Store, query: SubjectQuery): Prom
 }
 
 async function findMarks(store: Store, query: SubjectQuery): Promise<ConversationFlags> {
-  if (query.candidates === null) return HIDDEN; // What has not been searched may contain one.
+  if (query.candidates === null) return HIDDEN; // A subject that was not searched may contain a hidden one.
   const keys = query.candidates.map((phrase) => phraseKey(query.organisation, phrase));
   const stored = await findAll(store, keys);
   const marks = stored.reduce((combined, found) => combined | found, 0) & HIDDEN;
   if (marks === HIDDEN) return HIDDEN;
   const limited = keys.filter((_, index) => stored[index]! & PRESENT);
   if (limited.length > 0 && (await isInScope(store, limited, query))) return HIDDEN;
-  const released = await filterReleasedTopics(store, containedTopicKeys(query.subjects));
-  return released.length > 0 ? HIDDEN : marks;
+  const legacyTopics = await filterLegacyTopics(store, containedTopicKeys(query.subjects));
+  return legacyTopics.length > 0 ? HIDDEN : marks;
 }
 
 async function isInScope(store: Store, keys: readonly string[], query: SubjectQuery): Promise<boolean> {
@@ -148,6 +148,6 @@ async function isInScope(store: Store, keys: readonly string[], query: SubjectQu
   return (await store.find(scoped)).some(Boolean) || query.isInHiddenThread();
 }
 
-/** A dry run reads all files for each search. */
+/** Skips an empty search, because a dry run reads all files for each one. */
 const findAll = async (store: Store, keys: readonly string[]): Promise<ConversationFlags[]> =>
   keys.length === 0 ? [] : store.find(keys);

@@ -35,7 +35,7 @@ interface Subject {
   readonly text: string;
   readonly sender: string | null;
   readonly organisation?: string;
-  /** The external ones. */
+  /** Only the external recipients. */
   readonly recipients: readonly string[];
 }
 

@@ -8,7 +8,7 @@ import { userAddressVariants } from '#node/pki/keyring/user-names.ts';
 import { visibleLists } from '#projections/list-visibility.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-/** Has no signers if the author may not sign as `from`. */
+/** Both signers are undefined if the author may not sign as `from`. */
 export function findFromSigners(
   models: ReadModels,
   organisation: string,
@@ -50,7 +50,7 @@ function findListedUser({ directory }: ReadModels, address: string): string | nu
   return primary !== null && directory.isUserEntry(primary) ? primary : null;
 }
 
-/** The same for all addresses of one user. */
+/** Returns the same string for all addresses of one user. */
 export function identifyUser(models: ReadModels, address: string): string {
   const untagged = listVariants(models, address).at(-1) ?? address;
   return findListedUser(models, address) ?? findListedUser(models, untagged) ?? addressKey(untagged);

@@ -58,7 +58,7 @@ export function withStatusInBody(
 
 /** Adds a notice to the body about content that was lost in a conversion. */
 export function withConversionNotice(version: MessageVersion, language: Language): MessageVersion {
-  // Above the separator, that notice would read as part of the signed text.
+  // Above the separator, the notice about disarmed HTML would read as part of the signed text.
   const { disarmed, ...others } = version;
   const text = conversionNotices(disarmed === 'below-separator' ? others : version, language).join('\n');
   if (text === '') return version;

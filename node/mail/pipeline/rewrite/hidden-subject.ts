@@ -13,7 +13,7 @@ import type { FactsResponse, PolicyContext, PolicySnapshot } from '#node/mail/pi
 import type { HiddenSubject } from '#node/mail/pipeline/contracts/requests.ts';
 import { planMessage } from '#node/mail/pipeline/plan/decide.ts';
 
-/** Undefined if the subject leaves readable, or is hidden only because a recipient happens to have a key. */
+/** Undefined if the subject is sent unencrypted, or is hidden only because a recipient happens to have a key. */
 export function describeHiddenSubject(
   message: PlannedMail,
   { facts, policy, getPolicy }: PolicyContext<PolicySnapshot>,

@@ -74,7 +74,7 @@ function withResponse(
   return response.isSpam && isOriginal ? { ...result, isSpam: true } : result;
 }
 
-/** Whether a virus scanner took part, and yet there is a message that none has checked. */
+/** Whether some message was not checked for viruses. False if only spam filters responded. */
 function wasAnySkipped(messages: readonly Octets[], scans: readonly Scan[]): boolean {
   if (scans.every(({ response }) => 'isSpamFilter' in response)) return false;
   const checked = new Set(

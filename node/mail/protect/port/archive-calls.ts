@@ -1,5 +1,6 @@
 /**
- * The calls with which `web` has archived messages decrypted, one at a time. A message may be larger than a frame, so it is sent in chunks.
+ * The calls that `web` uses to decrypt archived messages, one at a time. A message may be larger than an IPC frame, so it is
+ * sent in chunks.
  *
  * Errors: `unavailable` if a process that decryption needs is down, or if chunks were lost in a restart.
  */
@@ -13,7 +14,7 @@ import type {
 export const CHUNK_BYTES = 16 * 1024 * 1024;
 
 export interface ArchiveClient {
-  /** `offset: 0` begins a new message. */
+  /** `at` is the chunk's offset; 0 begins a new message. */
   putArchived(request: { at: number; chunk: Uint8Array }): Promise<null>;
   /** `sizeBytes` is null if nothing was decrypted. */
   decryptArchived(

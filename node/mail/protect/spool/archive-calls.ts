@@ -1,6 +1,6 @@
 /**
- * The calls with which `web` has archived messages decrypted, one at a time. They run in a worker of their own, so a message that
- * crashes it does not affect mail in transit. A message may be larger than a frame, so it is sent in chunks.
+ * The calls that `web` uses to decrypt archived messages, one at a time. They run in a worker of their own, so a message that
+ * crashes it does not affect mail in transit. A message may be larger than an IPC frame, so it is sent in chunks.
  *
  * Errors: `unavailable` if a process that decryption needs is down, or if chunks were lost in a restart.
  */

@@ -108,7 +108,7 @@ export function createDelayNotices(ports: DelayNoticePorts): DelayNotices {
   };
 }
 
-/** The files of each waiting message. Those in the quarantine count if they are there for want of a service, not by a decision. */
+/** The files of each waiting message. Quarantined parts count only if a service was unavailable, not if a rule put them there. */
 function listWaitingFiles({ layout, reasons }: DelayNoticePorts): Map<string, string[]> {
   const files = new Map([...reasons.keys()].map((spoolId) => [spoolId, [spoolFilePath(layout, spoolId)]]));
   for (const { holdId, spoolId, metadata, cause } of listQuarantineEntries(layout)) {
@@ -119,7 +119,7 @@ function listWaitingFiles({ layout, reasons }: DelayNoticePorts): Map<string, st
   return files;
 }
 
-/** Those in the spool or the quarantine, which are read in the order in which a message moves. */
+/** The ids that are still in the spool or the quarantine. The spool is read first, so that a message that moves is not missed. */
 function findRemaining({ layout }: DelayNoticePorts, spoolIds: ReadonlySet<string>): Set<string> {
   if (spoolIds.size === 0) return new Set();
   const spooled = [...spoolIds].filter((spoolId) => existsSync(spoolFilePath(layout, spoolId)));

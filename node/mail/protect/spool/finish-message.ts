@@ -1,9 +1,8 @@
 /**
  * Removes a processed message from the spool.
  *
- * A single gateway discards the file. A cluster keeps the sealed original until all resulting copies have been sent, so
- * that it can be replicated again if its replica's holder is lost, and tells `peer` what to wait for.
- * On a single gateway the file becomes a spare: it is kept for reuse by a later message.
+ * A single gateway recycles the file for a later message. A cluster keeps the sealed original until all resulting copies have
+ * been sent, so that it can be replicated again if its replica's holder is lost, and tells `peer` what to wait for.
  */
 
 import { existsSync, mkdirSync } from 'node:fs';

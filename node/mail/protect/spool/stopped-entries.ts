@@ -29,7 +29,7 @@ type RecordedAction = MessageActed & { readonly position: bigint };
 const isRelease = ({ type }: MessageActed): boolean =>
   type === 'QueuedMailRetried' || type === 'HeldMailReleased';
 
-/** Returns their queue ids. */
+/** Returns the queue ids of the stopped entries. */
 export async function findStoppedEntries(
   ledger: Pick<LedgerPort, 'readStream'>,
   { spoolId, entries }: Request<MainPort['findStoppedEntries']>,

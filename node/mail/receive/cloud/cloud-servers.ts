@@ -1,5 +1,5 @@
 /**
- * The configured cloud mail servers, as published by `protect` (node/mail/protect/cloud/).
+ * The configured cloud mail servers, as published by `protect` (node/mail/protect/publishing/publish-cloud.ts).
  *
  * The file is checked at most every CHECK_INTERVAL_MS. If it is missing there are none; if it is unreadable, the previous list
  * stays.

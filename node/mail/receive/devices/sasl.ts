@@ -56,7 +56,8 @@ function createScramExchange(check: PasswordCheck, peer: string): Exchange {
   let finalStep: SaslStep | null = null;
   return (response) => {
     if (response === null) return { challenge: '' };
-    if (finalStep !== null) return finalStep; // The client has received our proof, which cannot be sent with the success reply (RFC 4954 §4).
+    // The client has received our proof, which cannot be sent with the success reply (RFC 4954 §4).
+    if (finalStep !== null) return finalStep;
     const text = response.toString('utf8');
     if (firstRound === null) {
       const [, header = '', authzid, bare = '', encodedName = '', clientNonce = ''] =

@@ -273,7 +273,7 @@ function toFailedServer(
 
 const withoutOptionalTls = (level: TlsLevel): TlsLevel => (level === 'opportunistic' ? 'none' : level);
 
-/** A failed handshake comes first, because the next attempt must know of it, and then any temporary failure. */
+/** Prefers a failed handshake, because the next attempt must know of it, and then any temporary failure. */
 const chooseReportedFailure = (failed: readonly FailedServer[]): FailedServer =>
   failed.find(({ mayFallBack }) => mayFallBack) ??
   failed.findLast(({ error }) => error.result.outcome === 'deferred' && !error.result.isUnverified) ??

@@ -1,9 +1,9 @@
 /**
  * One destination: its waiting jobs, its connections and its reachability.
  *
- * A connection is reused while it meets the current TLS policy. An unreachable destination is suspended and all its jobs are deferred at once, so that they
- * wait on disk and do not affect other destinations. throttle.ts limits the rate and the connections. Recipients that
- * one server defers are tried at the next immediately (RFC 5321 §5.1).
+ * A connection is reused while it meets the current TLS policy. An unreachable destination is suspended and all its jobs are
+ * deferred at once, so that they wait on disk and do not affect other destinations. throttle.ts limits the rate and the
+ * connections. Recipients that one server defers are tried at the next immediately (RFC 5321 §5.1).
  *
  * Jobs start in order, except that large messages leave some connections to small ones, which then overtake them.
  */
@@ -31,7 +31,7 @@ const CONNECTION_AGE_MAX_MS = 300_000; // Postfix's limit for reusing a connecti
 const SERVERS_MAX = 5; // Per message and attempt, like Postfix's smtp_mx_address_limit.
 const SERVERS_REDUCED_MAX = 2; // When other servers will probably give the same reply, like Postfix's smtp_mx_session_limit.
 const LARGE_BYTES = 256 * 1024; // Beyond this, the transfer rather than the round trips occupies a connection.
-const RESERVED_SHARE = 0.2; // Of the connections beyond the first, rounded up.
+const RESERVED_SHARE = 0.2; // Kept for small messages: this share of the connections beyond the first, rounded up.
 const WAITING_MAX = 2000; // Jobs in memory, a few MB. The rest wait on disk.
 const WAITING_SLOW_MAX = 100; // For a rate-limited destination, so that operators can see the backlog on disk.
 const PROBES_MAX = 10; // Messages that probe whether a failed destination is back.
@@ -52,8 +52,7 @@ export interface Job {
   mayRun(): boolean;
   /**
    * `reconnect`: the connection ended before all recipients had a reply.
-   * `next-server`: deferred recipients are left for another
-   * server; `run` or `onWithdrawn` must follow.
+   * `next-server`: deferred recipients are left for another server; `run` or `onWithdrawn` must follow.
    */
   run(slot: Slot): Promise<'done' | 'reconnect' | 'next-server'>;
   /** Its previous attempt ended with a failed TLS handshake. */

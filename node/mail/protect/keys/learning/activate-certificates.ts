@@ -50,7 +50,7 @@ export function createCertificateActivation(ports: ActivationPorts): Certificate
 
   const isUnusable = (entry: InactiveCertificate): boolean => isObsolete(entry, models.erasures, nowMs());
 
-  /** The sender has since moved to another certificate, so this one would only cause a conflict. */
+  /** Whether the sender has since moved to another certificate, so that this one would only cause a conflict. */
   const isSuperseded = ({ address, sha256, lastAtMs }: InactiveCertificate): boolean =>
     models.certificates
       .listByAddress(address)

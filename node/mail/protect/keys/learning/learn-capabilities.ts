@@ -56,7 +56,7 @@ export function createCapabilityLearner(ports: LearnPorts): CapabilityLearner {
 
   return async ({ address, capabilities, certificate, signedAtMs }) => {
     const key = addressKey(address);
-    // Our own users are reached internally. An incoming message with their valid signature has merely come back.
+    // Our own users are reached internally. An incoming message with their valid signature is their own mail returning.
     if (inFlight.has(key) || models.users.findDomain(address) !== null) return;
     const at = nowMs();
     const command: LearnCommand = {

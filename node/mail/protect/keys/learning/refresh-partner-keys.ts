@@ -2,7 +2,8 @@
  * Refreshes the OpenPGP keys in use every day, whether or not mail is sent: their owners may have revoked or extended them, or
  * added a subkey. Key servers are queried by fingerprint, because address lookups omit revoked keys and are rate-limited.
  *
- * Each key is checked every REFRESH_CYCLE_MS, and is fetched if the cached response is out of date (node/pki/key-search/partner-key-search.ts).
+ * Each key is checked every REFRESH_CYCLE_MS, and is fetched if the cached response is out of date
+ * (node/pki/key-search/partner-key-search.ts).
  */
 
 import { HOUR_MS } from '#domain/kernel/time-units.ts';

@@ -84,7 +84,7 @@ export function createCertificateImporter(ports: ImportPorts): AnnouncementHandl
 
   return (announcement) => {
     const { address, replyCertificate } = announcement;
-    // Our own users have our certificates. An incoming message with their valid signature has merely come back.
+    // Our own users have our certificates. An incoming message with their valid signature is their own mail returning.
     if (replyCertificate === null || models.users.findDomain(address) !== null) return;
     const { sha256 } = readCertificateCached(replyCertificate.certificate);
     if (pendingImports.has(sha256) || !isNewCertificate(models.certificates.get(sha256))) return;

@@ -186,7 +186,7 @@ async function findRejectionReason(
   return hasPassword(models, new Set(names.map(addressKey))) ? 'has-password' : null;
 }
 
-/** A PDF password with any of our users, an invitation to choose one, or a webmail account. */
+/** Whether the address has a PDF password with any of our users, an invitation to choose one, or a webmail account. */
 function hasPassword({ pdf, webmail }: ReadModels, names: ReadonlySet<string>): boolean {
   return (
     [...names].some((name) => webmail.listAccounts(name).some(({ status }) => status === 'open')) ||

@@ -27,7 +27,7 @@ import { planMessage } from '#node/mail/pipeline/plan/decide.ts';
 import { withTlsFacts } from '#node/mail/pipeline/plan/tls-facts.ts';
 import type { Draft, Preview } from '#node/partners/add-in/port.ts';
 
-/** Each costs a run of the planner on the main thread. Beyond this number, no result is certain. */
+/** Each open rule costs a run of the planner on the main thread. Beyond this number, no result is certain. */
 const OPEN_RULES_MAX = 30;
 
 export interface PreviewPorts {
@@ -143,7 +143,7 @@ const mayBeReply = ({ octets, entity }: ParsedMail): boolean =>
   isReplyOrForward(entity.header) ||
   referencedKeys(octets, entity).length + tagKeys(entity.header).length > 0;
 
-/** The first is that of an ordinary message. Each of the others differs from it in one respect. */
+/** The first scenario is that of an ordinary message. Each of the others differs from it in one respect. */
 function listScenarios(
   mail: ClassifiedMail,
   ruleSet: CompiledRuleSet,

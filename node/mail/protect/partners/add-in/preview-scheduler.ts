@@ -14,7 +14,7 @@ import { withTimeout } from '#node/platform/runtime/timeout.ts';
 
 /** Milliseconds of CPU time, for all previews. */
 const THREAD_SHARE: Rate = { capacity: 1000, periodMs: 4000 };
-/** Milliseconds for which a user's previews keep all others waiting, even if only for a lookup. */
+/** Milliseconds of elapsed time, for one user's previews. Waiting for a lookup counts, because it blocks other previews. */
 const USER_SHARE: Rate = { capacity: 5000, periodMs: MINUTE_MS };
 const PENDING_MAX = { perUser: 4, users: 20 };
 const USERS_MAX = 20_000;

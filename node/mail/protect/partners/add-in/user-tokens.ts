@@ -1,6 +1,6 @@
 /**
  * The tokens with which users request previews. No gateway stores them. Each carries a digest of its user's history, so
- * it ends when the user leaves, and does not work for the next holder of the address.
+ * it becomes invalid when the user leaves, and does not work for the next holder of the address.
  */
 
 import { createHmac, hash, timingSafeEqual } from 'node:crypto';

@@ -79,7 +79,7 @@ export const sessionSchema = z.strictObject({
   messageId: z.string(),
   subject: z.string(),
   sentAtMs: z.number(),
-  /** The version of the password used to sign in. A password change ends the session. 0 with `method`. */
+  /** The version of the password used to sign in, or 0 if `method` is set. A password change ends the session. */
   password: z.number().int(),
   /** The recipient signed in with a one-time code instead. */
   method: z.enum(['sms', 'email']).optional(),

@@ -22,7 +22,7 @@ export interface SignInCodeDeps extends CodePorts, NoticePorts {
   readonly sms: Sms;
 }
 
-/** A code alone must not replace a policy's two factors. */
+/** Empty if the policy requires a second factor, which a code alone must not replace. */
 export function allowedCodeMethods(
   { pdf }: ReadModels,
   { sender, recipient, details }: PdfLink,

@@ -4,8 +4,8 @@
  * cannot be sent twice.
  *
  * Only the content comes from the portal process; the envelope and session data are built here from the validated session.
- * After a crash the steps are repeated with the same IDs, and the spool accepts each ID once. While the event log is read-
- * only the reply is still sent, and its event waits in the outbox.
+ * After a crash the steps are repeated with the same IDs, and the spool accepts each ID once. While the event log is
+ * read-only, the reply is still sent, and its event waits in the outbox.
  * A pair is one sender and one recipient, who share a PDF password.
  */
 

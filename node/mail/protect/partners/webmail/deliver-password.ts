@@ -1,5 +1,6 @@
 /**
- * Sends a webmail account's password to the messenger or by SMS, if the policy says so (docs/reference/webmail.md), and records that once.
+ * Sends a webmail account's password to the messenger or by SMS, if the policy says so (docs/reference/webmail.md), and
+ * records that once.
  * The messenger is an external service, such as an SMS gateway, that delivers passwords to recipients.
  */
 

@@ -93,7 +93,7 @@ export function startSubmissionImport(ports: SubmissionPorts): () => Promise<voi
       try {
         await importItem(join(folder, name));
       } catch (error) {
-        outcome = noteFailure(name, error);
+        outcome = handleFailure(name, error);
       }
       if (outcome === 'all-deferred') return;
       if (outcome === 'deferred') continue;
@@ -103,7 +103,7 @@ export function startSubmissionImport(ports: SubmissionPorts): () => Promise<voi
   }
 
   /** Logs the failure, and schedules the next attempt if there is to be one. */
-  function noteFailure(name: string, error: unknown): ImportOutcome {
+  function handleFailure(name: string, error: unknown): ImportOutcome {
     const { code = '', message, syscall } = error as NodeJS.ErrnoException;
     if (code === 'too-early') return 'deferred';
     if (

@@ -195,7 +195,7 @@ async function ensureAccount(
       invitedUntil,
       isCodeOnly: needsPassword ? undefined : true,
     };
-    // An invitation's password is in a link. One that nobody gets must not lock a key.
+    // An invitation's password is in a link. A password that is given to nobody must not lock the mailbox key.
     const format = currentPasswordFormat(ports);
     const passwordForm: PasswordFormat =
       invitedUntil === null ? { ...format, isShort: !needsPassword || format.isShort } : policy;

@@ -43,7 +43,7 @@ export interface ReceiptPorts extends SenderPorts {
   readonly keys: Pick<KeysPort, 'mac' | 'sealToken'>;
 }
 
-/** `metadata` is null if the servers have no metadata for the message. */
+/** `about` is the message's metadata, or null if the servers have none. */
 interface WebmailMessage extends ListedCopy {
   readonly atMs: number;
   readonly about: MessageMetadata | null;

@@ -38,7 +38,7 @@ export async function requestOpeningProof(
     deliveries: [{ recipient, delivery, handedOver: null }],
     spoolId: parseItemSpoolId(item) ?? undefined,
   };
-  // Not named after the message, which the cluster has finished with.
+  // The id does not contain the message's spool id, because the cluster already treats that message as finished.
   const id = `${ports.node}.0.proof-${hash('sha256', item).slice(0, 32)}`;
   await storeProofRequest(ports.layout, id, sealProofRequest(ports.layout, request));
 }

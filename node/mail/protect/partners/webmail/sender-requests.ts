@@ -48,7 +48,7 @@ interface SenderRequest {
   readonly subject: string;
 }
 
-/** Stands for a copy that has not been made yet, because the message waits in the quarantine. */
+/** A placeholder id for a copy that has not been made yet, because the message waits in the quarantine. */
 export const waitingItemId = (spoolId: string, recipient: string): string =>
   `w.${spoolId}.${hash('sha256', addressKey(recipient)).slice(0, 12)}`;
 

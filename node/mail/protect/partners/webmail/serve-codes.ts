@@ -147,7 +147,7 @@ async function checkPassword(ports: CodeHandlerPorts, mailbox: string, submitted
   return isCorrect ? releaseMailboxKey(ports, account, 'password') : { kind: 'wrong' };
 }
 
-/** A password can reach its owner by SMS or through the help desk before the queue has brought it to the server. */
+/** A password can reach its owner by SMS or through the help desk before the queue has delivered it to the server. */
 async function checkNewerPassword(
   ports: CodeHandlerPorts,
   stored: { readonly mailbox: string; readonly passwordVersion: number } | undefined,
