@@ -6,7 +6,7 @@ import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
 const report = { hasQuorum: false, isDiskFull: false, runLevel: 'running' } as const;
 
-it('is the reachable gateway with the lowest ID', async () => {
+it('chooses the reachable gateway with the lowest ID to send the alerts', async () => {
   const reachable = ['b', 'c'];
   const isLeader = (self: string): Promise<boolean> => {
     const probes = ['a', 'b', 'c', 'd', 'e']

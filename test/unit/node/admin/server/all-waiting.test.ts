@@ -63,34 +63,34 @@ function gateway(mails: number[]): LocalQueue {
   return lists as LocalQueue;
 }
 
-type Answers = (question: string) => Promise<string | null>;
+type Responder = (query: string) => Promise<string | null>;
 
 const current =
-  (own: LocalQueue): Answers =>
+  (own: LocalQueue): Responder =>
   async (text) =>
     JSON.stringify(await createPeerRequestDispatcher(queueHandlers(own))(JSON.parse(text)));
 
 /** An earlier version rejects unknown parameters, and its responses have no `next`. */
 const olderGateway =
-  (own: LocalQueue): Answers =>
+  (own: LocalQueue): Responder =>
   async (text) => {
-    const { question } = JSON.parse(text);
-    if ('order' in question || 'after' in question || question.limit > 500) return null;
-    const answer = await createPeerRequestDispatcher(queueHandlers(own))(JSON.parse(text));
-    return JSON.stringify(answer, (name, value) =>
+    const { question: query } = JSON.parse(text);
+    if ('order' in query || 'after' in query || query.limit > 500) return null;
+    const response = await createPeerRequestDispatcher(queueHandlers(own))(JSON.parse(text));
+    return JSON.stringify(response, (name, value) =>
       /^(next|hasMoreDomains)$/.test(name) ? undefined : value,
     );
   };
 
-function cluster(own: LocalQueue, other: Answers) {
+function cluster(own: LocalQueue, other: Responder) {
   const gateways: OtherGateways = {
     self: () => ({ node: 'one', name: 'gw-1' }),
     isStandalone: false,
     isMember: true,
-    queryAll: async (question) => [{ node: 'two', name: 'gw-2', response: await question('two') }],
+    queryAll: async (query) => [{ node: 'two', name: 'gw-2', response: await query('two') }],
     close: () => {},
   };
-  const all = createClusterQueue(own, gateways, (_, question) => other(question));
+  const all = createClusterQueue(own, gateways, (_, query) => other(query));
   return {
     held: (query: object) => all.listQuarantinedEverywhere(quarantineQuerySchema.parse(query)),
     queued: (query: object) => all.listQueuedEverywhere(queuedQuerySchema.parse(query)),
@@ -101,12 +101,12 @@ type Lists = ReturnType<typeof cluster>;
 
 async function walk(list: Lists[keyof Lists], query: object): Promise<string[]> {
   const ids: string[] = [];
-  let place: string | null = null;
+  let cursor: string | null = null;
   do {
-    const { rows, next }: Awaited<ReturnType<typeof list>> = await list({ ...query, after: place });
+    const { rows, next }: Awaited<ReturnType<typeof list>> = await list({ ...query, after: cursor });
     ids.push(...rows.map(({ spoolId }) => spoolId));
-    place = next;
-  } while (place !== null);
+    cursor = next;
+  } while (cursor !== null);
   return ids;
 }
 
@@ -116,9 +116,9 @@ describe('the waiting messages of all gateways', () => {
   const many = all.filter((n) => n % 5 !== 0);
   const bySender = all.toSorted((a, b) => (a % 4) - (b % 4)).map(getId);
 
-  for (const [version, answering] of Object.entries({ current, olderGateway })) {
+  for (const [version, createResponder] of Object.entries({ current, olderGateway })) {
     it(`are listed page by page, each once, in the requested order; the other gateway is ${version}`, async () => {
-      const { held, queued } = cluster(gateway(few), answering(gateway(many)));
+      const { held, queued } = cluster(gateway(few), createResponder(gateway(many)));
       for (const [list, time] of [
         [held, 'heldAtMs'],
         [queued, 'queuedAtMs'],

@@ -1,4 +1,4 @@
-/** A message that the last check has quarantined needs attention, but the gateway goes on accepting mail. */
+/** A message that is quarantined because its protection is below the required minimum raises an alert, but mail is still accepted. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { isReady, statusAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';

@@ -22,7 +22,7 @@ function depsWithCertificates(certificates: number): ServiceDeps {
 }
 
 describe('the certificate list', () => {
-  const parts = depsWithCertificates(CERTIFICATES);
+  const deps = depsWithCertificates(CERTIFICATES);
   const requests: string[] = [];
   const validator = {
     canEncrypt: async (known: { facts: { sha256: string } }) => {
@@ -33,7 +33,7 @@ describe('the certificate list', () => {
   const list = (change: object) => {
     requests.length = 0;
     const request = { search: '', kind: null, technology: null, page: 0, pageRows: 10, ...change };
-    return listCertificates(parts, request, {
+    return listCertificates(deps, request, {
       validator: validator as never,
       nowMs: 1000,
       isTrustedCa: () => assert.fail(),
@@ -78,7 +78,7 @@ describe('the certificate list', () => {
       isListedInDirectory: () => assert.fail(),
       undecidedIds: new Set<string>(),
     };
-    const [row] = (await listCertificates(parts, request, { validator: revoked as never, ...rows })).rows;
+    const [row] = (await listCertificates(deps, request, { validator: revoked as never, ...rows })).rows;
     assert.equal(row?.revoked, true);
     assert.equal(row?.usable, false);
   });

@@ -69,7 +69,7 @@ describe('a test message', () => {
 });
 
 describe("a cloud's reply", () => {
-  const answers: readonly [string, string][] = [
+  const replies: readonly [string, string][] = [
     ['550 5.7.64 TenantAttribution; Relay Access Denied SMTP', 'not-attributed'],
     ['550 5.7.51 TenantInboundAttribution; There is a partner connector configured', 'other-connector'],
     ['550 5.7.68 TenantInboundAttribution; Direct Send not allowed for this organization', 'direct-send'],
@@ -82,7 +82,7 @@ describe("a cloud's reply", () => {
     ['connect ETIMEDOUT 192.0.2.1:25', 'no-connection'],
     ['550 something else', 'other'],
   ];
-  for (const [answer, hint] of answers) {
+  for (const [answer, hint] of replies) {
     it(`is recognised: ${hint}`, () => assert.equal(findReplyHint(answer), hint));
   }
 });

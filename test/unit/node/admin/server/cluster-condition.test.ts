@@ -14,23 +14,23 @@ import {
 } from '#test/support/node/admin/server/fake-cluster/cluster-states.ts';
 import { healthy } from '#test/support/node/admin/server/sample-status.ts';
 
-type Word = 'there' | 'away' | 'unknown';
+type Availability = 'there' | 'away' | 'unknown';
 
 /** Takes members such as `voter there, witness away`. The first is this gateway. */
 function condition(
   members: string,
-  over: { obstacle?: WriteBlocker; shadow?: 'require' | 'prefer' | 'off'; refusing?: boolean } = {},
+  overrides: { obstacle?: WriteBlocker; shadow?: 'require' | 'prefer' | 'off'; refusing?: boolean } = {},
 ): string {
-  const alive: Record<Word, boolean | null> = { there: true, away: false, unknown: null };
+  const alive: Record<Availability, boolean | null> = { there: true, away: false, unknown: null };
   return clusterCondition({
     self: '0',
     members: members.split(', ').map((text, index) => {
-      const [role, word] = text.split(' ') as [GatewayRole, Word];
+      const [role, word] = text.split(' ') as [GatewayRole, Availability];
       return { node: String(index), role, alive: alive[word] };
     }),
-    writeBlocker: over.obstacle ?? null,
-    shadow: over.shadow ?? 'prefer',
-    refusing: over.refusing ?? false,
+    writeBlocker: overrides.obstacle ?? null,
+    shadow: overrides.shadow ?? 'prefer',
+    refusing: overrides.refusing ?? false,
   });
 }
 

@@ -6,7 +6,7 @@ import { buildMemberRows as rowsOf } from '#node/admin/features/system/cluster/c
 import type { EtcdMember } from '#node/cluster/administration/port.ts';
 import type { ClusterMember, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
-const member = (node: string, over: Partial<ClusterMember> = {}): ClusterMember => ({
+const member = (node: string, overrides: Partial<ClusterMember> = {}): ClusterMember => ({
   node,
   name: node,
   role: 'voter',
@@ -19,7 +19,7 @@ const member = (node: string, over: Partial<ClusterMember> = {}): ClusterMember 
   twinHosts: [],
   version: '0.1.0',
   maxLogFormat: 1,
-  ...over,
+  ...overrides,
 });
 
 const view: ClusterView = {

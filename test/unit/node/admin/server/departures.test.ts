@@ -13,7 +13,7 @@ import {
 } from '#test/unit/node/cluster/membership/recorded-cluster.ts';
 
 const by = { actor: 'operator/ada', reason: REASON, requestId: 'request', atMs: 5 };
-const STAYS: DrainState = {
+const NOT_DRAINING: DrainState = {
   draining: false,
   left: 0,
   inLine: 0,
@@ -41,7 +41,7 @@ function createService() {
   return createDrainService(
     { ledger: cluster.ledger } as never,
     { view: async () => ({ members, self: 'a' }) } as never,
-    { getDrainState: async () => STAYS },
+    { getDrainState: async () => NOT_DRAINING },
   );
 }
 

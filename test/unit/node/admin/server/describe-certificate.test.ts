@@ -11,9 +11,9 @@ import {
   root,
 } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
-const parts = { models: new ReadModels() } as unknown as ServiceDeps;
+const deps = { models: new ReadModels() } as unknown as ServiceDeps;
 const preview = (shape: CertificateShape) =>
-  previewCertificate(parts, makeCertificate(shape).certificate, NOW);
+  previewCertificate(deps, makeCertificate(shape).certificate, NOW);
 const mail = ['bob@partner.example'];
 
 it('treats a self-signed certificate whose key may not sign certificates as a personal one', () => {
@@ -25,5 +25,5 @@ it('warns that mail is not encrypted to a CA certificate that names an email add
   const { what, note } = preview({ ca: true, mail }); // As `openssl req -x509` generates it.
   assert.equal(what, 'authority');
   assert.match(note, /not used for encryption/);
-  assert.match(previewCertificate(parts, root().certificate, NOW).note, /until you trust it/);
+  assert.match(previewCertificate(deps, root().certificate, NOW).note, /until you trust it/);
 });

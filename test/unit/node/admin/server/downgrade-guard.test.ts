@@ -1,4 +1,4 @@
-/** The guard that refuses calls which would weaken protection. */
+/** The guard that refuses calls which would raise the log format, and so prevent a downgrade to the earlier release. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {

@@ -11,8 +11,8 @@ import type { SignInDeps } from '#node/admin/features/access/operators/sign-in-d
 const ISSUER = 'https://id.example.org';
 const CHECKS = { page: 'https://gateway.example.org', state: 's', nonce: 'n', verifier: 'v'.repeat(43) };
 const newKeys = () => generateKeyPairSync('ec', { namedCurve: 'P-256' });
-const own = newKeys();
-/** Its keys seal nothing. */
+const providerKeys = newKeys();
+/** `sealToken` only encodes the data, and does not encrypt it. */
 const deps = {
   nowMs: Date.now,
   keys: {
@@ -23,20 +23,20 @@ const deps = {
 const signWith = (key: KeyObject) => (signed: Buffer) =>
   sign('sha256', signed, { key, dsaEncoding: 'ieee-p1363' });
 
-async function readSubject({ claims = {}, header = {}, signer = signWith(own.privateKey), issuer = ISSUER }) {
+async function readSubject({ claims = {}, header = {}, signer = signWith(providerKeys.privateKey), issuer = ISSUER }) {
   const now = Math.floor(Date.now() / 1000);
   const all = { iss: ISSUER, aud: 'sealgate', sub: 'u-1', nonce: 'n', iat: now, exp: now + 3600, ...claims };
   const signed = [{ alg: 'ES256', ...header }, all]
     .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
     .join('.');
-  const answers: Record<string, object> = {
+  const responses: Record<string, object> = {
     '/.well-known/openid-configuration': {
       issuer,
       token_endpoint: `${ISSUER}/token`,
       jwks_uri: `${ISSUER}/keys`,
       id_token_signing_alg_values_supported: ['ES256', 'HS256', 'none'],
     },
-    '/keys': { keys: [own.publicKey.export({ format: 'jwk' })] },
+    '/keys': { keys: [providerKeys.publicKey.export({ format: 'jwk' })] },
     '/token': {
       access_token: 'a',
       token_type: 'Bearer',
@@ -44,7 +44,7 @@ async function readSubject({ claims = {}, header = {}, signer = signWith(own.pri
     },
   };
   const exchange = async ({ url }: { url: string }) => {
-    const bytes = Buffer.from(JSON.stringify(answers[new URL(url).pathname]));
+    const bytes = Buffer.from(JSON.stringify(responses[new URL(url).pathname]));
     return { kind: 'ok', status: 200, headers: { 'content-type': ['application/json'] }, bytes } as never;
   };
   const secret = await sealSecret(deps, 'secret');

@@ -16,9 +16,9 @@ const traces = { get: async () => ({ mail: { decision: { recipients: [{ copies }
 /** Lists one row per page. */
 const fakeQueue = (rows: object[], gaps = {}) => ({
   async listQueuedEverywhere({ after }: { after: string | null }) {
-    const at = Number(after);
-    const next = at + 1 < rows.length ? String(at + 1) : null;
-    return { rows: [rows[at]], next, fresh: 0, silent: [], partial: [], ...gaps };
+    const index = Number(after);
+    const next = index + 1 < rows.length ? String(index + 1) : null;
+    return { rows: [rows[index]], next, fresh: 0, silent: [], partial: [], ...gaps };
   },
   actOnMany: async ({ ids }: { ids: string[] }) =>
     ids.map((id) => ({ id, problem: id === 'gone' ? 'Too late' : null })),

@@ -29,7 +29,7 @@ for (const [procedure, field, limit] of [
   ['alarms.test', 'name', 40],
   ['operators.create', 'id', 64],
 ] as const) {
-  it(`${procedure} tells length from characters`, () => {
+  it(`${procedure} reports a wrong length and invalid characters with different messages`, () => {
     assert.deepEqual(problems(procedure, field, 'a'.repeat(limit)), []);
     assert.deepEqual(problems(procedure, field, 'a'.repeat(limit + 1)), [
       `${field} must have at most ${limit} characters`,

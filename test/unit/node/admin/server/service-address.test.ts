@@ -66,7 +66,7 @@ test('a missing interface is reported even if Sealgate does not run keepalived',
   assert.deepEqual(await codes(rows), ['address-no-interface']);
 });
 
-test('listeners that do not answer on the address are reported, except beside others on loopback', async () => {
+test('listeners that do not answer on the address are reported, except a loopback listener while another one answers on it', async () => {
   const web = (address: string) => ({ setting: 'web', address, port: 8080 });
   const alertsFor = (...listeners: AddressReport['listeners']) => codes([row(1, true, { listeners })]);
   assert.deepEqual(await alertsFor(smtp('192.0.2.1'), web('127.0.0.1')), []);

@@ -27,14 +27,14 @@ const gateway = (node: string, authorities: SeenCa[] | null): GatewayResponse =>
   sources: authorities && [{ of: null, moments: [], next: null, mails: [], authorities }],
 });
 
-it('are merged into one row, whichever gateway received the messages, even if one does not respond', async () => {
+it('merges the sightings of a CA into one row, whichever gateway received the messages, even if one does not respond', async () => {
   const queryGateways = async (): Promise<GatewayResponse[]> => [
     gateway('a', [observedCa('ann@x.example', { mails: 3, lastAtMs: NOW + 5 })]),
     gateway('b', [observedCa('bob@x.example', { firstAtMs: NOW - 7 })]),
     gateway('c', null),
   ];
-  const parts = { models: new ReadModels(), queryGateways } as unknown as AuthoritiesDeps;
-  const [row, ...others] = await createTrustDecisionMethods(parts).undecided();
+  const deps = { models: new ReadModels(), queryGateways } as unknown as AuthoritiesDeps;
+  const [row, ...others] = await createTrustDecisionMethods(deps).undecided();
   assert.deepEqual(others, []);
   assert.deepEqual(row?.addresses, ['ann@x.example', 'bob@x.example']);
   assert.equal(row?.mails, 4);

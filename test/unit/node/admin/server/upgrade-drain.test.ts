@@ -40,7 +40,7 @@ async function startDrainStep(t: TestContext, drain: DrainMode) {
     for (const event of await cluster.ledger.readStream(CLUSTER_STREAM)) models.gateways.apply(event);
     for (const event of await cluster.ledger.readStream(UPGRADE_STREAM)) models.upgrade.apply(event);
   }
-  const parts = {
+  const deps = {
     layout,
     models,
     feed: { waitForPosition: updateModels },
@@ -50,7 +50,7 @@ async function startDrainStep(t: TestContext, drain: DrainMode) {
     peerProxy: { getDrainState: async () => ({ draining: true, left: 0 }) },
   } as unknown as UpgradeDrainDeps;
   const record = (command: UpgradeCommand) =>
-    perform(parts, upgradeDecider, UPGRADE_STREAM, command, gatewayActor(parts, 'b'));
+    perform(deps, upgradeDecider, UPGRADE_STREAM, command, gatewayActor(deps, 'b'));
   await record({
     type: 'BeginUpgrade',
     version: '2',
@@ -63,11 +63,11 @@ async function startDrainStep(t: TestContext, drain: DrainMode) {
   return {
     layout,
     byOperator: (command: Parameters<typeof cluster.change>[0]) => cluster.change(command).then(updateModels),
-    drained: () => createDrainStep(parts, status as never, 'b')(drain, models.upgrade.last!),
+    drained: () => createDrainStep(deps, status as never, 'b')(drain, models.upgrade.last!),
     callOff: () => record({ type: 'CancelUpgrade', at: 4 }),
     /** The drained gateways and the run level, after the gateway has polled. */
     async left() {
-      await endOwnDrain(parts, 'b');
+      await endOwnDrain(deps, 'b');
       return [models.gateways.departure?.node, readRunLevel(layout)?.level];
     },
   };

@@ -16,9 +16,9 @@ const NOW = Date.UTC(2026, 11, 20);
 const MINUTE = 60_000;
 
 const counts = { mailboxes: 1, items: 2, itemsBytes: 3, posts: 0, freeBytes: 50 * GB, freeBytesMin: GB / 4 };
-const well: WebmailServerState = { name: 'one', problem: null, seenAtMs: NOW, counts, behindSinceMs: null };
+const healthyServer: WebmailServerState = { name: 'one', problem: null, seenAtMs: NOW, counts, behindSinceMs: null };
 const stateWithProblem = (kind: NonNullable<WebmailServerState['problem']>['kind'], minutes: number) => ({
-  ...well,
+  ...healthyServer,
   problem: { kind, text: 'no answer', sinceMs: NOW - minutes * MINUTE },
 });
 
@@ -28,52 +28,52 @@ const alertsWith = (servers: WebmailServerState[], refusedPosts = 0): string[] =
   return statusAlerts(status, NOW).map(({ severity, code }) => `${severity} ${code}`);
 };
 
-for (const [what, servers, expected] of [
-  ['a server that answers', [well], []],
+for (const [situation, servers, expected] of [
+  ['a server that answers', [healthyServer], []],
   ['a silence of two minutes', [stateWithProblem('away', 2)], []],
   ['a silence of three minutes', [stateWithProblem('away', 3)], ['red webmail-away']],
   [
     'the silence of one of two',
-    [stateWithProblem('away', 3), { ...well, name: 'two' }],
+    [stateWithProblem('away', 3), { ...healthyServer, name: 'two' }],
     ['amber webmail-away'],
   ],
   ['a server that was set up anew', [stateWithProblem('unknown', 0)], ['red webmail-strange']],
   ['another server in its place', [stateWithProblem('another', 0)], ['red webmail-strange']],
-  ['an older release that ignores a setting', [{ ...well, isOutdated: true }], ['amber webmail-outdated']],
+  ['an older release that ignores a setting', [{ ...healthyServer, isOutdated: true }], ['amber webmail-outdated']],
   ['damaged data', [stateWithProblem('damaged', 0)], ['red webmail-damaged']],
   ['a full disk', [stateWithProblem('full', 0)], ['red webmail-full']],
-  ['little room', [{ ...well, counts: { ...counts, freeBytes: GB / 2 } }], ['amber webmail-full']],
+  ['little room', [{ ...healthyServer, counts: { ...counts, freeBytes: GB / 2 } }], ['amber webmail-full']],
   [
     'a page whose certificate ends in a week',
-    [{ ...well, counts: { ...counts, pageEndsAtMs: NOW + 7 * 1440 * MINUTE } }],
+    [{ ...healthyServer, counts: { ...counts, pageEndsAtMs: NOW + 7 * 1440 * MINUTE } }],
     ['amber webmail-certificate'],
   ],
   [
     'one whose certificate has ended',
-    [{ ...well, counts: { ...counts, pageEndsAtMs: NOW - MINUTE } }],
+    [{ ...healthyServer, counts: { ...counts, pageEndsAtMs: NOW - MINUTE } }],
     ['red webmail-certificate'],
   ],
   [
     'one that is good for a month',
-    [{ ...well, counts: { ...counts, pageEndsAtMs: NOW + 30 * 1440 * MINUTE } }],
+    [{ ...healthyServer, counts: { ...counts, pageEndsAtMs: NOW + 30 * 1440 * MINUTE } }],
     [],
   ],
-  ['mails that it lacks', [{ ...well, behindSinceMs: NOW - 5 * MINUTE }], ['amber webmail-behind']],
-  ['mails that it has lacked for a moment', [{ ...well, behindSinceMs: NOW - MINUTE }], []],
+  ['mails that it lacks', [{ ...healthyServer, behindSinceMs: NOW - 5 * MINUTE }], ['amber webmail-behind']],
+  ['mails that it has lacked for a moment', [{ ...healthyServer, behindSinceMs: NOW - MINUTE }], []],
 ] as const) {
-  it(`${what}: ${expected.join(', ') || 'no alert'}`, () => {
+  it(`${situation}: ${expected.join(', ') || 'no alert'}`, () => {
     assert.deepEqual(alertsWith([...servers]), expected);
   });
 }
 
 it('replies that could not be accepted raise their own alert', () => {
-  assert.deepEqual(alertsWith([well], 1), ['amber webmail-answers']);
+  assert.deepEqual(alertsWith([healthyServer], 1), ['amber webmail-answers']);
 });
 
 it('a message that an older server does not understand raises an alert', () => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-state-'));
   const webmailState = join(folder, 'webmail.json');
-  writeFileSync(webmailState, JSON.stringify({ v: 1, servers: [well], refusedPosts: 0 }));
+  writeFileSync(webmailState, JSON.stringify({ v: 1, servers: [healthyServer], refusedPosts: 0 }));
   const deferred = [{ unreachable: null, lastAnswer: `451 4.3.3 ${OUTDATED_SERVER}` }] as never;
   const alerts = statusAlerts(
     { ...healthy, webmail: readWebmailHealth({ webmailState }, { deferred }) },

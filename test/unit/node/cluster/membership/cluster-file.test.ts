@@ -1,4 +1,6 @@
 /**
+ * Reading and writing `cluster.json`.
+ *
  * @story
  */
 import assert from 'node:assert/strict';

@@ -4,15 +4,15 @@ import { it } from 'node:test';
 import { OwnLease } from '#node/cluster/membership/member/own-lease.ts';
 import { FakeQuorum } from '#test/support/consensus/fake-quorum.ts';
 
-it('has one holder, is only read while it is held, and is taken over from a non-member', async (t) => {
+it('a job lock has one holder, is only read while it is held, and is taken over from a non-member', async (t) => {
   const etcd = new FakeQuorum();
   const members = new Set(['a', 'b']);
-  let writing = 0;
+  let writeCount = 0;
   const createLease = (node: string): OwnLease => {
     const quorum = etcd.client();
     const txn = quorum.txn.bind(quorum);
     quorum.txn = (request, ...rest) => {
-      if (request.success.some(({ type }) => type !== 'range')) writing += 1;
+      if (request.success.some(({ type }) => type !== 'range')) writeCount += 1;
       return txn(request, ...rest);
     };
     const isMember = (other: string): boolean => members.has(other);
@@ -29,10 +29,10 @@ it('has one holder, is only read while it is held, and is taken over from a non-
     a.acquireJobLock('crl'),
   ]);
   assert.deepEqual({ holder, rival, holderAgain }, { holder: true, rival: false, holderAgain: true });
-  writing = 0;
+  writeCount = 0;
   assert.equal(await a.acquireJobLock('crl'), true);
   assert.equal(await b.acquireJobLock('crl'), false);
-  assert.equal(writing, 0);
+  assert.equal(writeCount, 0);
   members.delete('a');
   assert.equal(await b.acquireJobLock('crl'), true);
   assert.equal(await a.acquireJobLock('crl'), false);

@@ -13,9 +13,9 @@ import { FakeQuorum } from '#test/support/consensus/fake-quorum.ts';
 import { memoryLedger } from '#test/support/node/pki/keys/running-keys.ts';
 
 const atMs = Date.UTC(2026, 10, 23);
-const text = (bytes: number): string => randomBytes(bytes).toString('base64url');
+const randomText = (bytes: number): string => randomBytes(bytes).toString('base64url');
 
-it('is rejected with the reason before it is admitted, and can reuse its join token', async () => {
+it('a gateway without an HSM is rejected with the reason before it is admitted, and can reuse its join token', async () => {
   const ledger = memoryLedger();
   const commands: KeyStoreCommand[] = [
     {
@@ -56,7 +56,7 @@ it('is rejected with the reason before it is admitted, and can reuse its join to
       version: RELEASE,
       atMs,
       publicKey: 'a2V5',
-      nodeKey: text(32),
+      nodeKey: randomText(32),
       publicKeys: {},
       site: '',
       peerAddress: 'gw-2:1',

@@ -15,7 +15,7 @@ const root = mkdtempSync(join(tmpdir(), 'sealgate-aside-'));
 const layout = dataLayout(root);
 after(() => rmSync(root, { recursive: true }));
 
-const leave = (name: string): void => void mkdirSync(join(layout.etcd, name), { recursive: true });
+const createFolder = (name: string): void => void mkdirSync(join(layout.etcd, name), { recursive: true });
 
 describe('etcd data that was set aside', () => {
   it('is initially empty', () => {
@@ -24,9 +24,9 @@ describe('etcd data that was set aside', () => {
   });
 
   it('from the previous generation is not evicted by attempts in the current one', () => {
-    leave('left-gen1-1000');
-    for (let attempt = 0; attempt < 8; attempt++) leave(`left-gen2-${2000 + attempt}`);
-    leave('gen2');
+    createFolder('left-gen1-1000');
+    for (let attempt = 0; attempt < 8; attempt++) createFolder(`left-gen2-${2000 + attempt}`);
+    createFolder('gen2');
     const newest = archiveEtcdData(layout, 2);
     const left = readdirSync(layout.etcd);
     assert.ok(left.includes('left-gen1-1000'));

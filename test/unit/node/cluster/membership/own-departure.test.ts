@@ -22,13 +22,13 @@ const EMPTY: DrainState = {
 };
 
 let cluster: RecordedCluster;
-let mails: DrainState | null;
+let drainState: DrainState | null;
 let history: HandoverState | null;
 let nowMs: number;
 
 beforeEach(async () => {
   cluster = await recordedCluster('a', 'b');
-  mails = EMPTY;
+  drainState = EMPTY;
   history = { isDone: true, progress: 0 };
   nowMs = 0;
 });
@@ -50,7 +50,7 @@ const createJob = (): OwnDeparture =>
     node: 'b',
     ledger: cluster.ledger,
     log: createProcessLog('test'),
-    getDrainState: async () => mails,
+    getDrainState: async () => drainState,
     getHistoryHandover: async () => history,
     nowMs: () => nowMs,
   });
@@ -61,10 +61,10 @@ describe('a gateway that is asked to leave', () => {
   it("removes itself once, with the operator's reason, when it has no messages left", async () => {
     const departure = await beginDeparture('out');
     const gateway = createJob();
-    mails = { ...EMPTY, left: 2, queued: 2 };
+    drainState = { ...EMPTY, left: 2, queued: 2 };
     await gateway.poll(departure);
     assert.deepEqual(await kinds(), ['DepartureBegun']);
-    mails = EMPTY;
+    drainState = EMPTY;
     await gateway.poll(departure);
     await gateway.poll(departure); // It has not seen its own event yet.
     assert.deepEqual(await kinds(), ['DepartureBegun', 'GatewayRemoved']);
@@ -74,7 +74,7 @@ describe('a gateway that is asked to leave', () => {
   it('does not leave until its messages are known and it has begun to hand them over', async () => {
     const departure = await beginDeparture('out');
     for (const unknown of [null, { ...EMPTY, draining: false }]) {
-      mails = unknown;
+      drainState = unknown;
       nowMs += 10 * MINUTE_MS;
       await createJob().poll(departure);
     }
@@ -85,7 +85,7 @@ describe('a gateway that is asked to leave', () => {
     const departure = await beginDeparture('out');
     const gateway = createJob();
     for (const left of [3, 2, 1]) {
-      mails = { ...EMPTY, left, held: left, waitsFor: 'no other gateway can accept 1 messages' };
+      drainState = { ...EMPTY, left, held: left, waitsFor: 'no other gateway can accept 1 messages' };
       await gateway.poll(departure);
       nowMs += MINUTE_MS;
     }
@@ -95,7 +95,7 @@ describe('a gateway that is asked to leave', () => {
     assert.deepEqual(await kinds(), ['DepartureBegun', 'DepartureGivenUp']);
     const { departure: after } = await cluster.change({ type: 'CancelDeparture', node: 'a', at: 3 });
     assert.match(after!.givenUp, /^1 messages are left .*no other gateway can accept 1 messages/);
-    mails = EMPTY;
+    drainState = EMPTY;
     await gateway.poll(after);
     assert.equal((await kinds()).length, 2);
   });
@@ -104,7 +104,7 @@ describe('a gateway that is asked to leave', () => {
     const departure = await beginDeparture('out');
     const gateway = createJob();
     for (const left of [5, 4000, 3000, 2000, 1000]) {
-      mails = { ...EMPTY, left, queued: left };
+      drainState = { ...EMPTY, left, queued: left };
       await gateway.poll(departure);
       nowMs += MINUTE_MS;
     }
@@ -140,7 +140,7 @@ describe('a gateway that is asked to leave', () => {
     const gateway = createJob();
     await gateway.poll(departure);
     nowMs += 10 * MINUTE_MS;
-    mails = { ...EMPTY, left: 1, held: 1 }; // Messages taken over from a dead gateway.
+    drainState = { ...EMPTY, left: 1, held: 1 }; // Messages taken over from a dead gateway.
     await gateway.poll(departure);
     assert.deepEqual(await kinds(), ['DepartureBegun']);
   });

@@ -15,14 +15,14 @@ let nowMs: number;
 let departure: Departure | null;
 let observed: ObservedCluster;
 
-const member = (node: string, over: Partial<ObservedMember> = {}): ObservedMember => ({
+const member = (node: string, overrides: Partial<ObservedMember> = {}): ObservedMember => ({
   node,
   name: node,
   role: 'gateway',
   alive: true,
   behind: 0,
   engine: null,
-  ...over,
+  ...overrides,
 });
 const founder = member('a', { role: 'voter' });
 
@@ -132,13 +132,13 @@ describe('a replacement', () => {
   it('removes an unresponsive gateway only after a minute, because one that is restarting has messages to hand over', async () => {
     await requestReplacement();
     observed = { ...observed, members: [founder, member('b', { alive: false }), member('c')] };
-    const going = createJob();
-    await going.poll();
+    const job = createJob();
+    await job.poll();
     nowMs = 60_000;
-    await going.poll();
+    await job.poll();
     assert.deepEqual(await changes(), []);
     nowMs = 60_001;
-    await going.poll();
+    await job.poll();
     assert.deepEqual(await changes(), ['GatewayRemoved']);
   });
 

@@ -20,29 +20,29 @@ const threeVoters: ClusterStatus = { ...cluster, warnings: [], progress: [] };
 const lost = threeVoters.members[2]!;
 const begun = buildReplacement(threeVoters, lost, 0);
 const follower = { ...newcomer, engine: null };
-const there: Partial<ClusterMemberRow> = {
+const runningVoter: Partial<ClusterMemberRow> = {
   alive: true,
   engine: { state: 'voter', version: '3.5.33', leader: false, answers: true },
 };
 
-const withMember = (to: ClusterStatus, member: ClusterMemberRow): ClusterStatus => {
-  return { ...to, members: [...to.members, member] };
+const withMember = (status: ClusterStatus, member: ClusterMemberRow): ClusterStatus => {
+  return { ...status, members: [...status.members, member] };
 };
-const allVote = (of: ClusterStatus): ClusterStatus => {
-  return { ...of, members: of.members.map((member) => ({ ...member, ...there })) };
+const allVote = (status: ClusterStatus): ClusterStatus => {
+  return { ...status, members: status.members.map((member) => ({ ...member, ...runningVoter })) };
 };
 
 describe('the replacement of a voter', () => {
-  const getProgress = (of: ClusterStatus): [number, ReplacementStage] => {
-    const { at, now } = replacementProgress(of, begun);
+  const getProgress = (status: ClusterStatus): [number, ReplacementStage] => {
+    const { at, now } = replacementProgress(status, begun);
     return [at, now];
   };
 
   it('needs a token, waits until the new gateway has started and caught up, then removes the lost one', () => {
     assert.deepEqual(planReplacement(threeVoters, lost), { steps: ['token', 'out', 'votes'], spare: '' });
     assert.deepEqual(getProgress(threeVoters), [0, { stage: 'token', joins: 'gateway' }]);
-    const progressAfterJoin = (over: Partial<ClusterMemberRow>) =>
-      getProgress(withMember(threeVoters, { ...follower, ...over }));
+    const progressAfterJoin = (overrides: Partial<ClusterMemberRow>) =>
+      getProgress(withMember(threeVoters, { ...follower, ...overrides }));
     assert.deepEqual(progressAfterJoin({ alive: false, behind: null }), [
       0,
       { stage: 'starts', name: 'gw-4' },

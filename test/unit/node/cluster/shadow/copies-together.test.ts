@@ -23,7 +23,7 @@ import {
 import { HOLDER_TIMEOUT_MS } from '#node/cluster/shadow/protocol/timing.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
-type Answering = (options: PeerRequestOptions) => Promise<PeerResponse>;
+type Responder = (options: PeerRequestOptions) => Promise<PeerResponse>;
 
 const buildMessages = (count: number) =>
   Array.from({ length: count }, (_, n) => ({ id: newSpoolId('a', 1, n), bytes: randomBytes(10 + n) }));
@@ -48,8 +48,8 @@ function createHolder(t: TestContext, ownId = '') {
     getOwnerJournal: () => ({ getAdopter: () => null }),
     isInLocalSpool: (id: string) => id === ownId,
   } as unknown as CopyRoutesPorts);
-  const answer: Answering = async ({ method, path, headers = {}, body }) => {
-    const given = await routes
+  const respond: Responder = async ({ method, path, headers = {}, body }) => {
+    const response = await routes
       .find((route) => route.method === method)!
       .handle({
         from: 'a',
@@ -58,17 +58,17 @@ function createHolder(t: TestContext, ownId = '') {
         headers,
         body: body instanceof Readable ? body : Readable.from([body]),
       });
-    return { ...emptyResponse(given.status), headers: given.headers ?? {} };
+    return { ...emptyResponse(response.status), headers: response.headers ?? {} };
   };
-  return { store, answer };
+  return { store, answer: respond };
 }
 
-function createOwner(answer: Answering) {
+function createOwner(respond: Responder) {
   const methods: string[] = [];
   const request = createCopySender({
     request(_, options) {
       methods.push(options.method);
-      return answer(options);
+      return respond(options);
     },
   });
   const copy = (mails: ReturnType<typeof buildMessages>, epoch = 1): Promise<(number | string)[]> =>
@@ -93,8 +93,8 @@ function createOwner(answer: Answering) {
 describe('concurrent copies', () => {
   it('are sent in one request, and each is stored or rejected individually', async (t) => {
     const mails = buildMessages(3);
-    const { store, answer } = createHolder(t, mails[1]!.id);
-    const { methods, copy } = createOwner(answer);
+    const { store, answer: respond } = createHolder(t, mails[1]!.id);
+    const { methods, copy } = createOwner(respond);
     assert.deepEqual(await copy(mails), [204, 410, 204]);
     assert.deepEqual(methods, ['POST']);
     assert.equal(store.count, 2);
@@ -109,15 +109,15 @@ describe('concurrent copies', () => {
   });
 
   it('are all rejected under an expired epoch', async (t) => {
-    const { store, answer } = createHolder(t);
-    assert.deepEqual(await createOwner(answer).copy(buildMessages(2), 0), [409, 409]);
+    const { store, answer: respond } = createHolder(t);
+    assert.deepEqual(await createOwner(respond).copy(buildMessages(2), 0), [409, 409]);
     assert.equal(store.count, 0);
   });
 
   it('are sent one by one to a holder of an earlier release', async (t) => {
-    const { store, answer } = createHolder(t);
+    const { store, answer: respond } = createHolder(t);
     const { methods, copy } = createOwner(async (request) =>
-      request.method === 'POST' ? emptyResponse(404) : answer(request),
+      request.method === 'POST' ? emptyResponse(404) : respond(request),
     );
     assert.deepEqual(
       [...(await copy(buildMessages(2))), ...(await copy(buildMessages(2)))],
@@ -158,21 +158,21 @@ describe('a holder that receives a batch of copies', () => {
   });
 
   it('keeps none if the bytes do not match the list, or the list is invalid', async (t) => {
-    const { store, answer } = createHolder(t);
+    const { store, answer: respond } = createHolder(t);
     for (const size of [3, 5])
-      assert.equal((await answer(buildRequest(Buffer.alloc(size)))).headers[STATUSES_HEADER], '400,400');
+      assert.equal((await respond(buildRequest(Buffer.alloc(size)))).headers[STATUSES_HEADER], '400,400');
     for (const copies of ['', 'mail 4', first, `${first} 9999999`])
-      assert.equal((await answer(buildRequest(Buffer.alloc(4), copies))).status, 400);
+      assert.equal((await respond(buildRequest(Buffer.alloc(4), copies))).status, 400);
     assert.equal(store.count, 0);
   });
 
   it('does not keep a copy that is discarded while the batch arrives', async (t) => {
-    const { store, answer } = createHolder(t);
+    const { store, answer: respond } = createHolder(t);
     const body = new PassThrough();
-    const answered = answer(buildRequest(body));
+    const response = respond(buildRequest(body));
     await store.discard('a', [first]);
     body.end(Buffer.alloc(4));
-    assert.equal((await answered).headers[STATUSES_HEADER], '400,204');
+    assert.equal((await response).headers[STATUSES_HEADER], '400,204');
     assert.equal(store.count, 1);
   });
 });

@@ -1,4 +1,4 @@
-/** Which HSM keys are at risk, and what the alerts, the drill and the preview of a removal make of that. */
+/** Which HSM keys are at risk, and how that affects the alerts, the drill and the preview of a gateway's removal. */
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { describe, it } from 'node:test';
@@ -140,13 +140,13 @@ describe('the availability of an HSM key', () => {
 
   it('matters for a signing key that stays active until its certificates have expired', () => {
     const publicKeySha256 = hash('sha256', fromBase64Url('MAA'));
-    const until = (notAfter: number) =>
+    const assessWithExpiry = (notAfter: number) =>
       assessKeys([
         key('k'),
         certificateImported('c', { addresses: [ANNA], publicKeySha256, notAfter }, 'operator'),
       ]);
-    assert.equal(until(NOW + 1).states.k, 'single');
-    assert.equal(until(NOW - 1).states.k, 'unused');
+    assert.equal(assessWithExpiry(NOW + 1).states.k, 'single');
+    assert.equal(assessWithExpiry(NOW - 1).states.k, 'unused');
   });
 
   it('matters for a replaced CA until it expires', () => {
@@ -301,7 +301,7 @@ describe('the acceptance of a risk', () => {
     assert.deepEqual(obstacles, []);
   });
 
-  it('of replaced keys leaves the keys in use, and that of a requested CA, at risk', () => {
+  it('for replaced keys covers neither a key in use nor the key of a requested CA', () => {
     const { plan } = assessKeys([
       key('old', { usage: 'encrypt' }),
       retiredEvent('old'),
@@ -321,7 +321,7 @@ describe('the acceptance of a risk', () => {
     assert.deepEqual(plan('single', 'replaced'), { kinds: [], keyIds: ['old'], lostKeyIds: [] });
   });
 
-  it("of a kind does not cover the root's key", () => {
+  it("for a kind of key does not cover the root CA's key", () => {
     const caKey = (id) => key(id, { owner: { kind: 'authority', id }, usage: 'sign' });
     const { states } = assessKeys([
       risksAcceptedEvent({ kinds: ['dkim'] }),

@@ -69,7 +69,7 @@ describe('a new list', () => {
     );
   });
 
-  it('is refused if it looks truncated or older, unless it is forced; an empty one always', () => {
+  it('is refused if it looks truncated or older, unless it is forced, and is always refused if it is empty', () => {
     const dated = { ...TEN[0]!, distrustAfter: NOW };
     const earlier = toRootList(dated, ...ROOTS.slice(1));
     const cases: [RootList, string][] = [

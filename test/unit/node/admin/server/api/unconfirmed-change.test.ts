@@ -1,4 +1,4 @@
-/** Which gateways are named after a call. */
+/** Which gateways are reported as not having confirmed the change that an admin API call made. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -64,7 +64,7 @@ it('covers a message that another gateway has deleted, and a hold that could not
   assert.deepEqual(await watch(false, markMessageStopped), { gateways: ['down'], stopsMessages: true });
 });
 
-/** A pair whose ledger grows with each reading, except for the readings in `failing`. */
+/** A pair whose ledger head advances each time it is read. The reads numbered in `failing` throw instead. */
 function watchPair(waitUntilStored: () => Promise<boolean>, { failing = [] as number[], alive = true } = {}) {
   const members = ['self', 'other'].map((node) => ({ node, name: node, role: 'voter', alive }));
   let readings = 0;

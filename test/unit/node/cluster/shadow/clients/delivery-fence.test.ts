@@ -16,13 +16,13 @@ it('checks again before a later attempt, as long as the fence is closed', async 
   t.after(() => rmSync(folder, { recursive: true }));
   const path = join(folder, 'fence.json');
   createFencePublisher(path, readBootId()).publish({ openUntilNs: 0n, askUnless: '', graceMs: 60_000 });
-  let answer: Verdict = 'proceed';
+  let currentVerdict: Verdict = 'proceed';
   let nowMs = 0;
   t.mock.method(performance, 'now', () => nowMs);
   const fence = createDeliveryFence({
     path,
     progress: {
-      getVerdicts: async (ids) => ids.map(() => answer),
+      getVerdicts: async (ids) => ids.map(() => currentVerdict),
       getExtension: async () => null,
     },
     nowNs: () => process.hrtime.bigint(),
@@ -35,13 +35,13 @@ it('checks again before a later attempt, as long as the fence is closed', async 
     return fence.verdict('a.1.01');
   };
   assert.equal(await checkVerdict(), 'proceed');
-  answer = 'wait';
+  currentVerdict = 'wait';
   nowMs += 2100;
   assert.equal(fence.verdict('a.1.01'), 'wait');
   assert.equal(await checkVerdict(), 'wait');
 });
 
-it('is rewritten at the next renewal if its file was lost', (t) => {
+it('rewrites the fence file at the next renewal if it was lost', (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-fence-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const path = join(folder, 'fence.json');

@@ -36,6 +36,7 @@ function pair(t: TestContext) {
     });
   const a = finder('a', 'b');
   const b = finder('b', 'a');
+  /** Lets time pass and both gateways compare, and returns each one's count of possible duplicates. */
   async function advance(ms = 30_000): Promise<number[]> {
     state.nowMs += ms;
     for (const gateway of [a, b]) await gateway.save();

@@ -14,11 +14,11 @@ import { extractOnHoldParts } from '#node/cluster/shadow/protocol/progress.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
-it('is registered before the pipeline can finish it, or it would be copied and sent again', async (t) => {
+it('an adopted message is registered before the pipeline can finish it, or it would be copied and sent again', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-adoption-'));
   const layout = dataLayout(folder);
   const store = new CopyStore(layout.shadow, 0);
-  const notes = new OwnerJournal(store.ownerFolder('a'));
+  const ownerJournal = new OwnerJournal(store.ownerFolder('a'));
   const id = newSpoolId('a', 1, Date.now());
   const isInSpool = (): boolean => existsSync(join(layout.spoolReady, `${id}.sgf`));
   const known: { ids: readonly string[]; inLine: boolean }[] = [];
@@ -26,7 +26,7 @@ it('is registered before the pipeline can finish it, or it would be copied and s
     layout,
     self: () => 'b',
     store,
-    getOwnerJournal: () => notes,
+    getOwnerJournal: () => ownerJournal,
     requestGrant: async () => null,
     admit: async (ids) => ({ ready: ids, owned: [] }),
     getOperatorActions: async () => ({ deleted: [], bounced: [], deletedQueueIds: [], released: [] }),
@@ -35,7 +35,7 @@ it('is registered before the pipeline can finish it, or it would be copied and s
     log: pino({ level: 'silent' }),
   });
   t.after(async () => {
-    await Promise.all([adopting.close(), notes.close(), store.close()]);
+    await Promise.all([adopting.close(), ownerJournal.close(), store.close()]);
     rmSync(folder, { recursive: true });
   });
   await store.put('a', 1, id, Readable.from([Buffer.from('mail')]), 4);

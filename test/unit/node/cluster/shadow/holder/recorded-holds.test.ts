@@ -55,7 +55,7 @@ it('drops a hold that was released, also under another id or with its domain', a
   }
 });
 
-it('keeps it if only something else was released', async () => {
+it('keeps a hold if only something else was released', async () => {
   const others = [
     onMessage('QueuedMailRetried', 'another-id', 'eve@other.example'),
     onDomain('resume', 'partner.example'),

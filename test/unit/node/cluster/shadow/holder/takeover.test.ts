@@ -5,9 +5,9 @@ import pino from 'pino';
 import { Takeover } from '#node/cluster/shadow/holder/takeover.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
-it("is recorded with the previous owner, even if etcd's response is lost", async () => {
+it("a claim is recorded with the previous owner, even if etcd's response is lost", async () => {
   let owner = 'b';
-  const followed: unknown[] = [];
+  const recorded: unknown[] = [];
   const gone = ['a', 'b'].map((node) => ({ node, alive: false, spoolEpoch: 2, spoolOwner: 'b' }));
   const takeover = new Takeover({
     cluster: {
@@ -19,7 +19,7 @@ it("is recorded with the previous owner, even if etcd's response is lost", async
     store: { owners: () => ['a'], listEpochs: () => [{ epoch: 1, ids: new Set(['a.1.01']) }] },
     promises: { grant: assert.fail, canClaim: () => true },
     adopt: async () => {},
-    recordPreviousClaimant: async (...args) => void followed.push(args),
+    recordPreviousClaimant: async (...args) => void recorded.push(args),
     log: pino({ level: 'silent' }),
   });
   await takeover.poll({
@@ -29,5 +29,5 @@ it("is recorded with the previous owner, even if etcd's response is lost", async
     formerMembers: [],
   } as unknown as ClusterView);
   assert.equal(owner, 'c');
-  assert.deepEqual(followed, [['a', 3, 'b']]);
+  assert.deepEqual(recorded, [['a', 3, 'b']]);
 });

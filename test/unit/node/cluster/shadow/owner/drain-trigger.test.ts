@@ -22,45 +22,45 @@ const members = ['a', 'b'].map(
     maxLogFormat: 1,
   }),
 );
-const wanted = { self: 'a', members, quorum: true, departure };
+const leavingView = { self: 'a', members, quorum: true, departure };
 
 function gateway() {
   const state = { drains: false, nowMs: 0 };
   const begin = (): void => void Object.assign(state, { drains: true });
   const end = (): void => void Object.assign(state, { drains: false });
-  const told = new DrainTrigger({ begin, end }, () => state.nowMs);
-  return { state, told };
+  const trigger = new DrainTrigger({ begin, end }, () => state.nowMs);
+  return { state, told: trigger };
 }
 
 describe('a gateway', () => {
   it('accepts no mail while the log says that it is leaving', () => {
-    const { state, told } = gateway();
-    told.update(wanted);
+    const { state, told: trigger } = gateway();
+    trigger.update(leavingView);
     assert.equal(state.drains, true);
-    told.update({ ...wanted, departure: { ...departure, givenUp: 'nothing has moved' } });
+    trigger.update({ ...leavingView, departure: { ...departure, givenUp: 'nothing has moved' } });
     assert.equal(state.drains, false);
-    told.update({ ...wanted, departure: { ...departure, node: 'b' } });
+    trigger.update({ ...leavingView, departure: { ...departure, node: 'b' } });
     assert.equal(state.drains, false);
   });
 
   it('accepts mail again after a minute without a majority, because no one could cancel the departure', () => {
-    const { state, told } = gateway();
-    told.update(wanted);
-    told.update({ ...wanted, quorum: false });
+    const { state, told: trigger } = gateway();
+    trigger.update(leavingView);
+    trigger.update({ ...leavingView, quorum: false });
     state.nowMs = 60_000;
-    told.update({ ...wanted, quorum: false });
+    trigger.update({ ...leavingView, quorum: false });
     assert.equal(state.drains, true);
     state.nowMs = 60_001;
-    told.update({ ...wanted, quorum: false });
+    trigger.update({ ...leavingView, quorum: false });
     assert.equal(state.drains, false);
-    told.update(wanted);
+    trigger.update(leavingView);
     assert.equal(state.drains, true);
   });
 
   it('accepts no mail once it is no longer a member', () => {
-    const { state, told } = gateway();
-    told.update(wanted);
-    told.update({ ...wanted, members: members.slice(1), quorum: false, departure: null });
+    const { state, told: trigger } = gateway();
+    trigger.update(leavingView);
+    trigger.update({ ...leavingView, members: members.slice(1), quorum: false, departure: null });
     assert.equal(state.drains, true);
   });
 });

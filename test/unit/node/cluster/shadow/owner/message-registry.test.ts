@@ -7,8 +7,8 @@ import { fallbackId } from '#node/storage/queue/tls-fallback.ts';
 
 const spoolId = 'message';
 
-/** The registry's answers as a queue entry and then its report leave the queue. */
-function getAnswers(registry: MessageRegistry) {
+/** The registry's results as a queue entry and then its report leave the queue. */
+function applyDequeues(registry: MessageRegistry) {
   registry.register(spoolId, 'holder');
   registry.apply({ type: 'decided', spoolId, recipients: [], queued: ['entry'], hasQuarantinedPart: false });
   registry.apply({ type: 'reported', spoolId, queueId: 'report' });
@@ -17,7 +17,7 @@ function getAnswers(registry: MessageRegistry) {
 
 describe('the registry of messages', () => {
   it('says that a message is done when its last queue entry has left', () => {
-    assert.deepEqual(getAnswers(new MessageRegistry(() => 0n)), ['progress', 'done']);
+    assert.deepEqual(applyDequeues(new MessageRegistry(() => 0n)), ['progress', 'done']);
   });
 
   it('reports a recipient as bound to TLS, and as pending after the connection has failed', () => {
@@ -71,6 +71,6 @@ describe('the registry of messages', () => {
   it('leaves a message that was first found on disk to the next comparison', () => {
     const registry = new MessageRegistry(() => 0n);
     registry.registerFromDisk(spoolId);
-    assert.deepEqual(getAnswers(registry), ['progress', 'progress']);
+    assert.deepEqual(applyDequeues(registry), ['progress', 'progress']);
   });
 });

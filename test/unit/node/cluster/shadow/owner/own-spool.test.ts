@@ -77,7 +77,7 @@ describe('a gateway without a lease', () => {
 });
 
 describe("the gateway's own notifications", () => {
-  it('need no lease, and alerts leave a removed gateway too', () => {
+  it('are sent without a lease, and alerts are sent even by a removed gateway', () => {
     const { spool } = ownSpool({ isRegistryComplete: () => false });
     const verdicts = () => [MAIL, 'a.0.pdf-code.0.1f', 'a.0.endings.0.1f'].map((id) => spool.verdict(id));
     spool.onView({ ...buildView(1, 'a'), leaseUntilNs: 0n });

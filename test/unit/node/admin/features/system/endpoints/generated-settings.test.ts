@@ -65,7 +65,7 @@ describe('mail server settings', () => {
     );
   });
 
-  it('give Exchange no host on another port', () => {
+  it('leave a gateway that listens on another port out of the Exchange connector', () => {
     const { exchange = '' } = generateTexts([
       buildGateway(1),
       withListeners(2, { name: 'a', zone: 'inside', address: '::', port: 26 }),
@@ -73,7 +73,7 @@ describe('mail server settings', () => {
     assert.match(exchange, /-SmartHosts 'gw1.example.org' -Port 2525 .*# gw2.example.org is left out/s);
   });
 
-  it('keep a host name that is none out of the commands', () => {
+  it('keep an invalid host name out of the commands', () => {
     const gateways = [buildGateway(1), buildGateway(2, { hostname: "a'; reboot; '" })];
     assert.doesNotMatch(JSON.stringify(generateTexts(gateways)), /reboot/);
     assert.match(buildMailServerSettings(gateways, [], undefined).warnings.join(), /host name of gateway-2/);
@@ -143,7 +143,7 @@ describe('the HAProxy configuration', () => {
     ]);
   });
 
-  it('leads port 80 to whatever answers ACME challenges', () => {
+  it('forwards port 80 to the listener that answers ACME challenges', () => {
     const open = { address: '0.0.0.0', proxyProtocol: ['10.1.0.5'] };
     const generateConfig = (settings: object) =>
       generateHaproxyConfig([buildGateway(1, settings), buildGateway(2, settings)], []);

@@ -221,9 +221,9 @@ it("leaves an operator's choice alone, and raises no alert for it", async () => 
 it('says in a dry run that the file is edited, and that older gateways cannot join', async () => {
   const rows = [{ name: 'send.routes', action: 'shared', scope: 'cluster', value: '' }];
   const dryRun = async (isWritable: boolean, ...flags: string[]): Promise<string> => {
-    const answer = (procedure: string) =>
+    const respond = (procedure: string) =>
       procedure === 'cluster.plan' ? [] : { file: '/etc/sealgate.yaml', isWritable, rows };
-    return (await runWith(answer, 'cluster', 'init', '--dry-run', ...flags)).text;
+    return (await runWith(respond, 'cluster', 'init', '--dry-run', ...flags)).text;
   };
   assert.match(
     await dryRun(true),

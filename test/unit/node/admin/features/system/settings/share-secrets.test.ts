@@ -151,7 +151,7 @@ it('does not let a restored copy of an outdated password win', async () => {
   assert.equal(two.password(), 'new');
 });
 
-it('dates a password by its entry, also if the gateway failed before it could share it', async () => {
+it('orders passwords by the time at which they were entered, also if the gateway failed before it could share it', async () => {
   const { start } = createCluster();
   const one = start(ROUTE);
   const two = start(ROUTE);
@@ -318,7 +318,7 @@ it('shares only the certificates of a CA file, until no gateway names it', async
   assert.equal(three.cas(), '');
 });
 
-it("brings no CA from an earlier cluster, and does not replace the new cluster's password", async () => {
+it("lets a gateway from another cluster neither bring its CAs along nor replace the new cluster's password", async () => {
   const earlier = createCluster();
   const mover = earlier.start(ROUTE);
   const next = createCluster('second');

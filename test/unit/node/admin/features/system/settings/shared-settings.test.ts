@@ -120,7 +120,7 @@ describe('the merged settings', () => {
     assert.equal(gateway('tryOut: true', values).receive.listeners[0]?.address, '127.0.0.1');
   });
 
-  it("give a demo gateway no share in the cluster's webmail", () => {
+  it("ignore the cluster's webmail settings on a demo gateway", () => {
     const values = [forAll('webmail', '{ builtIn: true, address: 0.0.0.0, port: 443 }')];
     assert.equal(gateway('', values).webmail?.builtIn, true);
     assert.equal(gateway('tryOut: true', values).webmail, undefined);

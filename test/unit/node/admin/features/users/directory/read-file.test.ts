@@ -105,7 +105,7 @@ describe('an export of users', () => {
       'SMTP:jo@example.org',
     ];
     for (const joined of [
-      ...[' ', '+', ';', ',', '|'].map((between) => values.join(between)),
+      ...[' ', '+', ';', ',', '|'].map((separator) => values.join(separator)),
       `{${values.join(', ')}}`,
     ]) {
       const { entries, problems } = await read(`Name\tEmailAddresses\nJo\t${joined}\n`);
@@ -256,7 +256,7 @@ describe('a workbook', () => {
       '<t>Cost center</t>',
       '<t>Enabled</t>',
     ];
-    const header = [0, 1, 3, 4].map((n, at) => `<c r="${'ACDE'[at]}2" t="s"><v>${n}</v></c>`).join('');
+    const header = [0, 1, 3, 4].map((n, index) => `<c r="${'ACDE'[index]}2" t="s"><v>${n}</v></c>`).join('');
     const row =
       '<x:c r="A7" t="str"><x:f>B7&amp;"@"</x:f><x:v>jo@example.org</x:v></x:c><c r="B7" s="1"/><c r="C7" t="s"><v>2</v></c><c r="D7"><v>4711</v></c><c r="E7" t="b"><v>0</v></c>';
     const sheet = `<sheetData><row r="2">${header}</row><row r="7" hidden="1">${row}</row></sheetData><mergeCells><mergeCell ref="A1:E1"/><mergeCell ref="D7:D8"/></mergeCells>`;
