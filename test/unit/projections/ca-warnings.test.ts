@@ -37,10 +37,10 @@ describe("warnings about the gateway's own CAs", () => {
     assert.deepEqual(codes({ list: 1 }), ['CN=0 authority-list-ending']);
   });
   it('appear a month ahead if the key is kept offline, and when its CRL lacks a revocation', () => {
-    const away = { isKeyOffline: true } as const;
-    assert.deepEqual(codes({ ...away, list: 31 }), []);
-    assert.deepEqual(codes({ ...away, list: 29 }), ['CN=0 authority-list-ending']);
-    assert.deepEqual(codes({ ...away, list: 200, crlIsDue: true }), ['CN=0 authority-list-incomplete']);
+    const offline = { isKeyOffline: true } as const;
+    assert.deepEqual(codes({ ...offline, list: 31 }), []);
+    assert.deepEqual(codes({ ...offline, list: 29 }), ['CN=0 authority-list-ending']);
+    assert.deepEqual(codes({ ...offline, list: 200, crlIsDue: true }), ['CN=0 authority-list-incomplete']);
   });
   it('appear a year before the issuing CA expires, but not for its predecessors', () => {
     const below = { below: true } as const;

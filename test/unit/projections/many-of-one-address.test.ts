@@ -51,12 +51,12 @@ describe('many certificates for one address', () => {
   });
 
   it('expire with the last one', (t) => {
-    const parts = {
+    const deps = {
       models: modelsAfter(certificates),
       settings: { receive: {} },
       layout: dataLayout('/nowhere'),
     };
-    const rows = assertFewLookups(t, () => listExpiries(parts as ExpiryDeps, NOW_MS, 9000));
+    const rows = assertFewLookups(t, () => listExpiries(deps as ExpiryDeps, NOW_MS, 9000));
     assert.deepEqual(
       rows.map(({ id }) => id),
       [`smime/c${MANY - 1}`],

@@ -1,4 +1,4 @@
-/** Each check of the watch stands for a second, and the test's clock makes it come at once. */
+/** Detecting a process that hangs. Progress is checked once a second, on a mocked clock. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type Activity, describeHang, type Hang, watchProgress } from '#node/platform/runtime/progress.ts';

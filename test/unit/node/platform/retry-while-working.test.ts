@@ -1,4 +1,4 @@
-/** The clock is mocked, so minutes of waiting take no time. */
+/** Retrying for as long as a process is still working. The clock is mocked, so minutes of waiting take no time. */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';

@@ -23,7 +23,12 @@ const deps = {
 const signWith = (key: KeyObject) => (signed: Buffer) =>
   sign('sha256', signed, { key, dsaEncoding: 'ieee-p1363' });
 
-async function readSubject({ claims = {}, header = {}, signer = signWith(providerKeys.privateKey), issuer = ISSUER }) {
+async function readSubject({
+  claims = {},
+  header = {},
+  signer = signWith(providerKeys.privateKey),
+  issuer = ISSUER,
+}) {
   const now = Math.floor(Date.now() / 1000);
   const all = { iss: ISSUER, aud: 'sealgate', sub: 'u-1', nonce: 'n', iat: now, exp: now + 3600, ...claims };
   const signed = [{ alg: 'ES256', ...header }, all]

@@ -16,7 +16,13 @@ const NOW = Date.UTC(2026, 11, 20);
 const MINUTE = 60_000;
 
 const counts = { mailboxes: 1, items: 2, itemsBytes: 3, posts: 0, freeBytes: 50 * GB, freeBytesMin: GB / 4 };
-const healthyServer: WebmailServerState = { name: 'one', problem: null, seenAtMs: NOW, counts, behindSinceMs: null };
+const healthyServer: WebmailServerState = {
+  name: 'one',
+  problem: null,
+  seenAtMs: NOW,
+  counts,
+  behindSinceMs: null,
+};
 const stateWithProblem = (kind: NonNullable<WebmailServerState['problem']>['kind'], minutes: number) => ({
   ...healthyServer,
   problem: { kind, text: 'no answer', sinceMs: NOW - minutes * MINUTE },
@@ -39,7 +45,11 @@ for (const [situation, servers, expected] of [
   ],
   ['a server that was set up anew', [stateWithProblem('unknown', 0)], ['red webmail-strange']],
   ['another server in its place', [stateWithProblem('another', 0)], ['red webmail-strange']],
-  ['an older release that ignores a setting', [{ ...healthyServer, isOutdated: true }], ['amber webmail-outdated']],
+  [
+    'an older release that ignores a setting',
+    [{ ...healthyServer, isOutdated: true }],
+    ['amber webmail-outdated'],
+  ],
   ['damaged data', [stateWithProblem('damaged', 0)], ['red webmail-damaged']],
   ['a full disk', [stateWithProblem('full', 0)], ['red webmail-full']],
   ['little room', [{ ...healthyServer, counts: { ...counts, freeBytes: GB / 2 } }], ['amber webmail-full']],

@@ -120,7 +120,7 @@ describe('a message that finishes during the comparison', () => {
 describe('a holder that failed partway', () => {
   it('is told to discard what it may have kept', async () => {
     const discarded: string[] = [];
-    const copies = createCopier({
+    const copier = createCopier({
       client: { request: async () => ({ status: 500, headers: {}, body: Buffer.alloc(0) }) },
       view: () => VIEW,
       epoch: () => 1,
@@ -131,7 +131,7 @@ describe('a holder that failed partway', () => {
       hasPendingDiscards: () => false,
       onDeposed: assert.fail,
     });
-    assert.deepEqual(await copies.copy(ID, 4, () => Buffer.from('mail'), 'prefer'), {
+    assert.deepEqual(await copier.copy(ID, 4, () => Buffer.from('mail'), 'prefer'), {
       holder: null,
       mayExist: true,
     });
@@ -144,7 +144,7 @@ describe('a holder that timed out', () => {
     it(`gets the message again only after it has discarded the first copy: ${purpose}`, async () => {
       let discarding = false;
       let requestCount = 0;
-      const copies = createCopier({
+      const copier = createCopier({
         client: {
           async request() {
             assert.ok(!discarding);
@@ -167,7 +167,7 @@ describe('a holder that timed out', () => {
         hasPendingDiscards: () => discarding,
         onDeposed: assert.fail,
       });
-      assert.deepEqual(await copies.copy(ID, 4, () => Buffer.from('mail'), purpose), { holder: 'b' });
+      assert.deepEqual(await copier.copy(ID, 4, () => Buffer.from('mail'), purpose), { holder: 'b' });
       assert.equal(requestCount, 2);
     });
 
@@ -178,7 +178,7 @@ describe('a holder that timed out', () => {
     it(`is waited for once, for ${waitMs} ms, where a copy is only preferred, and gets copies again as soon as it responds`, async () => {
       let nowMs = 0;
       let isSilent = true;
-      const copies = createCopier({
+      const copier = createCopier({
         client: {
           async request(_node, { timeoutMs }) {
             if (!isSilent) return { status: 204, headers: {}, body: Buffer.alloc(0) };
@@ -196,14 +196,14 @@ describe('a holder that timed out', () => {
         prefersSpeed: () => prefersSpeed,
         onDeposed: assert.fail,
       });
-      const copy = (): Promise<unknown> => copies.copy(ID, 0, () => Buffer.alloc(0), 'prefer');
+      const copy = (): Promise<unknown> => copier.copy(ID, 0, () => Buffer.alloc(0), 'prefer');
       assert.deepEqual(await copy(), result);
       assert.equal(nowMs, waitMs);
       assert.deepEqual(await copy(), { holder: null });
       assert.equal(nowMs, waitMs);
-      assert.equal(copies.canCopy(), false);
+      assert.equal(copier.canCopy(), false);
       isSilent = false;
-      assert.equal(copies.canCopy(), true);
+      assert.equal(copier.canCopy(), true);
       assert.deepEqual(await copy(), { holder: 'b' });
     });
 });

@@ -8,7 +8,7 @@ import { labelledNumbers } from '#test/support/labelled-numbers.ts';
 const SEED = 4711;
 const SAMPLES_EACH = 500;
 
-/** In per cent. */
+/** The minimum precision and recall of each detector, in per cent. */
 const FLOORS: Readonly<Record<NumberDetector, [precision: number, recall: number]>> = {
   iban: [99, 99],
   'payment-card': [95, 97],

@@ -74,7 +74,7 @@ it('keeps the supporting words of each query when queries are combined', async (
   );
 });
 
-it('refuses what it would otherwise ignore', () => {
+it('refuses `near` with an unknown list or without words, and `within` without `near`', () => {
   const problems = (written: Written): string =>
     contentQueryProblems(written, LISTS).map(formatReason).join();
   assert.match(problems({ words: ['gout'], near: ['list:missing'] }), /missing/);
@@ -82,7 +82,7 @@ it('refuses what it would otherwise ignore', () => {
   assert.match(problems({ words: ['gout'], within: 50 }), /needs near/);
 });
 
-it('is not published to gateways that do not know it', () => {
+it('needs schema 8 for `near`, so that it is not published to gateways that do not know it', () => {
   assert.equal(content.requiredSchema?.({ words: ['gout'], unreadable: 'match' }), 7);
   assert.equal(content.requiredSchema?.({ words: ['gout'], near: ['patient'], unreadable: 'match' }), 8);
 });

@@ -39,9 +39,9 @@ describe('unwrapping an RSA transported key', () => {
     const key = randomBytes(32);
     const good = Buffer.concat([Buffer.from([0, 2]), Buffer.alloc(221, 7), Buffer.from([0]), key]);
     assert.deepEqual(unwrapRsa(privateKey, PKCS1, raw(good), 32), key);
-    const corruptedBlock = (at: number, value: number) => {
+    const corruptedBlock = (offset: number, value: number) => {
       const block = Buffer.from(good);
-      block[at] = value;
+      block[offset] = value;
       return raw(block);
     };
     const wrong: Record<string, Buffer> = {

@@ -148,7 +148,7 @@ const run = (options: Partial<FuzzOptions> & Pick<FuzzOptions, 'corpus'>): Promi
 
 describe(`a mutated document, seed ${SEED}`, () => {
   for (const name of PACKAGES)
-    it(`has a damaged part of ${name} read within the limits, and hides no other part`, async () => {
+    it(`is read within the limits as ${name} with a damaged part, which hides no other part`, async () => {
       const parts = await unzip(fixture(name));
       assert.ok((await readWithinLimits(zip(parts))).text.includes(IBAN));
       const names = Object.keys(parts).filter((part) => MAIN_PART.test(part));

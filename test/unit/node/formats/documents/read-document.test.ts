@@ -50,7 +50,7 @@ describe('text', () => {
       assert.deepEqual((await read(latin1(content))).causes, ['unsupported']);
   });
 
-  it('has the syllables that Windows adds to EUC-KR', async () => {
+  it('is decoded with the syllables that Windows adds to EUC-KR', async () => {
     const html = '<meta charset="ks_c_5601-1987">\x81\x41\x8c\x63\xb9\xe6 \xa1\x41\xc6\x52';
     assert.equal((await readText(latin1(html))).trim(), '갂똠방 좥힣');
   });
@@ -69,7 +69,7 @@ describe('text', () => {
       assert.deepEqual((await read(Buffer.from(binary).fill(first, 0, 1))).causes, ['unsupported']);
   });
 
-  it('is unreadable where it turns into something else', async () => {
+  it('is unreadable if it is or becomes binary data, another encoding, ciphertext or a picture', async () => {
     const binary = Buffer.from(Array.from({ length: 9_000 }, (_, index) => (index * 7) % 256));
     for (const [content, cause] of [
       [binary, 'unsupported'],

@@ -123,7 +123,7 @@ describe(`content inspection, seed ${SEED}`, () => {
     });
   });
 
-  it('reads on after a mutated calendar, which is no mere meeting request while it embeds a file', () => {
+  it('reads the parts after a mutated calendar, and never treats one with an embedded file as a plain meeting request', () => {
     const toMessage = (calendar: Buffer): Buffer =>
       Buffer.from(encodedPart('Content-Type: text/calendar', calendar));
     const isRequest = (calendar: Buffer): boolean =>

@@ -1,4 +1,4 @@
-/** Where a message can carry text, and what counts as unreadable. Only their pictures need the confined process. */
+/** Where a message can carry text, and what counts as unreadable. In these messages, only pictures need the confined process. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { deflateSync } from 'node:zlib';
@@ -47,7 +47,7 @@ const buildCompressed = (content: Buffer | string): Buffer =>
   cms('060b2a864886f70d0109100109', hex('300d060b2a864886f70d0109100308'), deflateSync(content));
 const ENVELOPED = ber(0x30, hex('06092a864886f70d010703'), Buffer.alloc(64));
 const ARMOUR = '-----BEGIN PGP MESSAGE-----\r\n\r\nhQEMAwAAAAAAAAAA\r\n-----END PGP MESSAGE-----\r\n';
-/** `uuencode` of the number with a line feed. */
+/** `uuencode` of `ONE` with a line feed. */
 const UUENCODED = 'begin 644 list.txt\r\n,4$%4+3`P,#`P,#$*\r\n`\r\nend\r\n';
 
 function png(width: number, height: number): Buffer {

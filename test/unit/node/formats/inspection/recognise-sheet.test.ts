@@ -1,4 +1,4 @@
-/** What a second attempt at a sheet may clear. Tesseract's answers are scripted. */
+/** Which doubts about a sheet a second OCR attempt may remove. Tesseract's output is scripted. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { recogniseSheet } from '#node/formats/inspection/recognise-sheet.ts';
@@ -7,18 +7,18 @@ import { blankPicture } from '#test/support/node/formats/inspection/pictures.ts'
 
 const LINE = { left: 20, top: 20, right: 420, bottom: 52, letters: 20 };
 
-/** Each answer is one line of words with their confidence, and each word covers the whole sheet. */
-async function read(phrase: SheetPhrase, ...answers: Record<string, number>[]) {
+/** Each response is one line of words with their confidence, and each word covers the whole sheet. */
+async function read(phrase: SheetPhrase, ...responses: Record<string, number>[]) {
   const { recognised } = await recogniseSheet(
     { ...blankPicture(500, 500), phrases: [phrase] },
     async ({ width, height }) => {
-      const rows = Object.entries(answers.shift()!).map(([text, confidence]) =>
+      const rows = Object.entries(responses.shift()!).map(([text, confidence]) =>
         [5, 1, 1, 1, 1, 1, 0, 0, width, height, confidence, text].join('\t'),
       );
       return { output: rows.join('\n'), cpuTimeMs: 1, hasCrashed: false };
     },
   );
-  assert.deepEqual(answers, []);
+  assert.deepEqual(responses, []);
   return recognised!;
 }
 

@@ -81,10 +81,10 @@ describe('a PDF from Chromium', () => {
         fc.array(fc.tuple(fc.nat(whole.length - 1), fc.nat(255)), { maxLength: 6 }),
         fc.nat(whole.length),
         (changes, length) => {
-          const odd = Buffer.from(whole);
-          for (const [at, byte] of changes) odd[at] = byte;
-          readPages(odd, 10);
-          readPages(odd.subarray(0, length), 10);
+          const mutated = Buffer.from(whole);
+          for (const [offset, byte] of changes) mutated[offset] = byte;
+          readPages(mutated, 10);
+          readPages(mutated.subarray(0, length), 10);
         },
       ),
       { seed: 1, numRuns: 300 },

@@ -30,8 +30,8 @@ describe('the preview of a template', () => {
       return preview.kind === 'picture' ? preview.svg : assert.fail();
     };
     assert.notEqual(previewWithTitle('one'), previewWithTitle('two'));
-    const odd = previewWithTitle('<script>alert(1)</script><image href="http://x.example/"/>');
-    assert.deepEqual([...new Set(odd.match(/<[a-z]+/g))].sort(), [
+    const svgWithMarkup = previewWithTitle('<script>alert(1)</script><image href="http://x.example/"/>');
+    assert.deepEqual([...new Set(svgWithMarkup.match(/<[a-z]+/g))].sort(), [
       '<defs',
       '<g',
       '<path',

@@ -22,7 +22,7 @@ const OPTIONS = { share: 1 / 4, seed: SEED, tokens: TOKENS, mutators: BINARY_MUT
 
 const fixture = (name: string): Buffer => readFileSync(`test/support/fixtures/pdf/${name}`);
 const uint16s = (...values: number[]): Buffer => Buffer.from(Uint16Array.from(values).buffer);
-const longs = (...values: number[]): Buffer => Buffer.from(Uint32Array.from(values).buffer);
+const uint32s = (...values: number[]): Buffer => Buffer.from(Uint32Array.from(values).buffer);
 
 const WRITING = drawWriting(72, 32, 1, 7);
 const SMALL_BITMAP = toDib(drawWriting(16, 20, 1, 1));
@@ -36,8 +36,8 @@ const PICTURES = [
 
 /** Formats that are not decoded, of which only the size or the text is read. */
 const UNDECODED = [
-  Buffer.concat([Buffer.from('II*\0'), longs(8), uint16s(2, 256, 3, 1, 0, 72, 0, 257, 4, 1, 0, 32, 0)]),
-  Buffer.concat([Buffer.from('RIFF\0\0\0\0WEBPVP8X'), longs(10, 0), Buffer.of(71, 0, 0, 31, 0, 0)]),
+  Buffer.concat([Buffer.from('II*\0'), uint32s(8), uint16s(2, 256, 3, 1, 0, 72, 0, 257, 4, 1, 0, 32, 0)]),
+  Buffer.concat([Buffer.from('RIFF\0\0\0\0WEBPVP8X'), uint32s(10, 0), Buffer.of(71, 0, 0, 31, 0, 0)]),
   // WMF and EMF, each with a text and a bitmap.
   Buffer.concat([
     uint16s(1, 9, 0x0300, 0, 0, 0, 0, 0, 0, 8, 0, 0x0521, 4),
@@ -47,9 +47,9 @@ const UNDECODED = [
     SMALL_BITMAP.subarray(0, 80),
   ]),
   Buffer.concat([
-    longs(1, 44, 0, 0, 0, 0, 0, 0, 0, 0),
+    uint32s(1, 44, 0, 0, 0, 0, 0, 0, 0, 0),
     Buffer.from(' EMF'),
-    longs(84, 64, 0, 0, 0, 0, 0, 0, 0, 0, 10, 4, 56, 0),
+    uint32s(84, 64, 0, 0, 0, 0, 0, 0, 0, 0, 10, 4, 56, 0),
     Buffer.from('text', 'utf16le'),
     SMALL_BITMAP.subarray(0, 80),
   ]),
@@ -76,7 +76,9 @@ describe(`a mutated picture, seed ${SEED}`, () => {
     fuzz({
       ...OPTIONS,
       cases: 200,
-      corpus: [Buffer.from(WRITING.pixels.map((shade, at) => (at % 72 === 0 ? (at / 72) % 5 : shade)))],
+      corpus: [
+        Buffer.from(WRITING.pixels.map((shade, offset) => (offset % 72 === 0 ? (offset / 72) % 5 : shade))),
+      ],
       feed(rows, random) {
         const [colourType, width] = [
           [0, 71],

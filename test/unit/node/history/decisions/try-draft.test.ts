@@ -67,7 +67,7 @@ function trialResult(
     ruleBooks: ruleSets,
     ...decideAndRecord(() => compiled, view, []),
   });
-  const trier = createDraftEvaluator({
+  const evaluator = createDraftEvaluator({
     published,
     draft,
     excludedOrganisations: [],
@@ -75,8 +75,8 @@ function trialResult(
     sinceMs: 0,
     ...trial,
   });
-  trier.add(line);
-  return trier.result();
+  evaluator.add(line);
+  return evaluator.result();
 }
 
 it('reports that a message would be sent unencrypted, and nothing if nothing changes', () => {
@@ -144,21 +144,27 @@ it('has facts about a forwarding target who is also a recipient, as the replay d
     wordsGiven: [],
   } as unknown as DecisionView;
   const compiled = compileRuleSet(ruleSet);
-  const place = { organisation: 'first', position: '1' };
-  const name = { spoolId: 'a', atMs: 1, position: '1', words: RULE_SET_SCHEMA, ruleBooks: [place, place] };
+  const ruleSetRef = { organisation: 'first', position: '1' };
+  const name = {
+    spoolId: 'a',
+    atMs: 1,
+    position: '1',
+    words: RULE_SET_SCHEMA,
+    ruleBooks: [ruleSetRef, ruleSetRef],
+  };
   const line = serialiseDecision({ ...name, ...decideAndRecord(() => compiled, view, []) });
   const traced = [{ recipient: bob, rule: 'All', reasons: [] }];
   const [replayed] = replayDecision(parseDecision(line), new Map([['1', ruleSet]]), traced);
   assert.deepEqual(replayed?.differences, []);
-  const trier = createDraftEvaluator({
+  const evaluator = createDraftEvaluator({
     published: createRuleSet(encrypt),
     draft: ruleSet,
     excludedOrganisations: [],
     mailsMax: 10,
     sinceMs: 0,
   });
-  trier.add(line);
-  assert.deepEqual(trier.result().unknown, []);
+  evaluator.add(line);
+  assert.deepEqual(evaluator.result().unknown, []);
 });
 
 it('does not report a message as quarantined just because its sender needed no directory lookup', () => {

@@ -22,7 +22,7 @@ test('each address goes to its subnet, and VRRP uses IPv4 from an address that i
   });
 });
 
-test("an IPv4 address takes a host prefix, and an IPv6 address that or its subnet's", () => {
+test('an IPv4 address gets a host prefix, and an IPv6 address either a host prefix or that of its subnet', () => {
   for (const [written, assigned] of [
     ['192.0.2.10/8', '192.0.2.10/32'],
     ['192.0.2.10/24', '192.0.2.10/32'],

@@ -17,7 +17,7 @@ import { UpgradeJob, type UpgradeJobPorts } from '#node/host/upgrade/upgrade-job
 import { DONE } from '#node/host/upgrade/upgrade-steps.ts';
 
 const POLL_MS = 2000;
-const WELL: GatewayFacts = {
+const HEALTHY: GatewayFacts = {
   version: '1.0',
   unwell: '',
   acceptsMail: true,
@@ -30,7 +30,7 @@ const WELL: GatewayFacts = {
 class FakeGateway {
   readonly name: string;
   readonly role: GatewayRole;
-  facts = { ...WELL };
+  facts = { ...HEALTHY };
   isUp = true;
   chore = new UpgradeJob();
   last: Installation | null = null;
@@ -135,16 +135,16 @@ function startUpgrade(t: TestContext, ...all: FakeGateway[]) {
 
 const createPair = (): [FakeGateway, FakeGateway] => [new FakeGateway('a'), new FakeGateway('b')];
 
-describe('the turns of an upgrade', () => {
-  it('run one at a time, non-voters first, and skip witnesses and gateways that already have the version', async (t) => {
-    const has = new FakeGateway('has');
-    has.restarts('2.0');
+describe('rolling upgrades', () => {
+  it('handle one gateway at a time, non-voters first, and skip witnesses and gateways that already have the version', async (t) => {
+    const upToDate = new FakeGateway('has');
+    upToDate.restarts('2.0');
     const others = [
       new FakeGateway('w', 'witness'),
       new FakeGateway('s', 'standby'),
       new FakeGateway('f', 'gateway'),
     ];
-    const { acts, after } = startUpgrade(t, new FakeGateway('v'), has, ...others);
+    const { acts, after } = startUpgrade(t, new FakeGateway('v'), upToDate, ...others);
     assert.equal(await after(), 'complete');
     assert.deepEqual(
       acts,
@@ -247,7 +247,7 @@ describe('the turns of an upgrade', () => {
 
   it('do not allow a manual downgrade', () => {
     const [member] = buildSurvey([new FakeGateway('a')]).members;
-    const facts = { ...WELL, version: '1.10.0+5.gabc', offers: null };
+    const facts = { ...HEALTHY, version: '1.10.0+5.gabc', offers: null };
     assert.match(describeObstacle(checkVersionAvailable({ ...member!, facts }, '1.9.0')), /which is newer/);
     assert.equal(checkVersionAvailable({ ...member!, facts }, '1.10.0+6.gdef'), '');
     assert.equal(checkVersionAvailable({ ...member!, facts }, '1.10.0+10.gdef'), '');

@@ -135,14 +135,14 @@ describe('the authentication check of an incoming message', () => {
   });
 
   it('writes no line break from untrusted input, and never rejects', async () => {
-    const odd = [
+    const malformed = [
       'From: <a@x.example>, <b@y.example>\r\nFrom: c\r\n\r\n',
       '\r\n',
       '',
       `From: "${'x'.repeat(2000)}" <a@partner.example>\r\nDKIM-Signature: d=a\u0000b; i=@(\r\n\r\n`,
       `ARC-Seal: i=1; cv=none\r\nARC-Seal: i=99; cv=pass\r\n${MAIL}`,
     ];
-    for (const text of odd) {
+    for (const text of malformed) {
       const mail = receivedMessage(text, '8.8.8.8', '"a;b\r\nX-Evil: 1"@partner.example');
       const { results } = await checkMessageAuthentication(mail, HOST, dns(REJECTS));
       for (const line of results.split('\r\n').slice(1)) assert.match(line, /^\t[\x20-\x7e]{0,998}$/);

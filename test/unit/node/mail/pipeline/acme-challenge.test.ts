@@ -13,11 +13,11 @@ it('the header is read once, not once for each of a thousand recipients', async 
   const recipients = Array.from({ length: 1000 }, (_, i) => `p${i}@example.org`);
   const text = `From: bob@partner.example\r\nTo: ${recipients.join(', ')}\r\n\r\nhello\r\n`;
   const { octets, entity } = parseContent(toOctets(Buffer.from(text))) ?? assert.fail();
-  let pollCount = 0;
+  let readCount = 0;
   const header = {
     ...entity.header,
     get fields() {
-      pollCount += 1;
+      readCount += 1;
       return entity.header.fields;
     },
   };
@@ -31,5 +31,5 @@ it('the header is read once, not once for each of a thousand recipients', async 
   const plans = recipients.map((recipient) => ({ recipient }) as unknown as RecipientPlan);
   const { notices } = await respondToChallenge(mail, plans, {} as PipelinePorts);
   assert.deepEqual(notices, []);
-  assert.ok(pollCount < 10, `${pollCount} times`);
+  assert.ok(readCount < 10, `${readCount} times`);
 });

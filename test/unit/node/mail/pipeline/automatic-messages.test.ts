@@ -1,4 +1,4 @@
-/** What leaves the gateway of a bounce, a read receipt, an automatic reply or a journal report under the ready-made rules. */
+/** How much of a bounce, a read receipt, an automatic reply or a journal report leaves the gateway under the ready-made rules. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';
@@ -56,7 +56,7 @@ const PROTECTED_TEXT = /Biopsy|positive/;
 
 interface Options {
   readonly to?: string;
-  /** Those of the original's conversation. */
+  /** The marks of the original message's conversation. */
   readonly marks?: number;
   readonly pastRules?: readonly string[];
   readonly hasVerifiedTls?: boolean;
@@ -76,11 +76,11 @@ async function send(ruleSet: RuleSet, { sender, text }: Sample, options: Options
   const policy = { ruleSet: compileRuleSet(ruleSet) };
   const requestFacts = async (input: object) => {
     const request = input as FactsRequest;
-    const isAnswer = request.thread?.referenced.some((key) =>
+    const isReply = request.thread?.referenced.some((key) =>
       [ORIGINAL_ID, subjectTopicKey(SUBJECT)].includes(key),
     );
     const author = { address: request.claim.isBounce ? null : request.claim.from, missingReason: '' };
-    const facts = { ...factsAbout(request), author, conversationMarks: isAnswer ? marks : 0 };
+    const facts = { ...factsAbout(request), author, conversationMarks: isReply ? marks : 0 };
     return { facts, policy, getPolicy: () => policy };
   };
   const callMain = (() => assert.fail('the main thread is not needed')) as CallMain;
@@ -168,7 +168,7 @@ describe('a bounce', () => {
     assert.equal((await send(DEFAULT_RULE_SET, BOUNCES.Postfix!, options)).method, 'smime');
   });
 
-  it('is quarantined without the option, and then released without its content', async () => {
+  it('is quarantined if it is not stripped automatically, and then released without its content', async () => {
     const unknown = { sender: null, text: `From: app@example.org\nSubject: ${SUBJECT}\n\n${BODY}\n` };
     for (const [ruleSet, bounce] of [
       [DEFAULT_RULE_SET, BOUNCES.Postfix!],
@@ -199,7 +199,7 @@ describe('a read receipt', () => {
     });
 });
 
-it('a rejection in the form of a receipt does not read like one', async () => {
+it('a rejection in the form of a receipt does not read like a read receipt', async () => {
   const [receipt] = Object.values(RECEIPTS) as [Sample];
   const text = receipt.text.replace(
     /^Disposition:.*/m,
@@ -335,7 +335,7 @@ it('nothing of a protected conversation leaves in an automatic message', async (
       }
 });
 
-it('a header field exempts no message from encryption, and costs none its text', async () => {
+it('a header field alone neither exempts a message from encryption nor removes its text', async () => {
   const message = (field: string): string =>
     `From: alice@example.org\nSubject: Results\n${field}\n\n${BODY}, NHS number 943 476 5919\n`;
   const forged: Sample[] = [

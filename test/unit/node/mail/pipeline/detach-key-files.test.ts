@@ -21,7 +21,7 @@ const pem = `-----BEGIN CERTIFICATE-----\r\n${Buffer.from(der).toString('base64'
 /** Every queried certificate is in the store. */
 const callMain = (async () => true) as unknown as CallMain;
 
-async function isTaken(file: Uint8Array | string): Promise<boolean> {
+async function isDetached(file: Uint8Array | string): Promise<boolean> {
   const mail = [
     `From: ${from}\r\nContent-Type: multipart/mixed; boundary=x\r\n\r\n`,
     '--x\r\n\r\nhello\r\n--x\r\nContent-Type: application/pkix-cert; name=bob.cer\r\n',
@@ -33,17 +33,17 @@ async function isTaken(file: Uint8Array | string): Promise<boolean> {
 }
 
 it('a file with only a certificate is detached, as DER or PEM', async () => {
-  assert.equal(await isTaken(der), true);
-  assert.equal(await isTaken(pem), true);
-  assert.equal(await isTaken(pem + pem), true);
+  assert.equal(await isDetached(der), true);
+  assert.equal(await isDetached(pem), true);
+  assert.equal(await isDetached(pem + pem), true);
 });
 
 it('a file with additional text or trailing data stays attached', async () => {
-  assert.equal(await isTaken(`Call me to compare: 0123 456\r\n${pem}`), false);
-  assert.equal(await isTaken(`${pem}The contract is signed.`), false);
+  assert.equal(await isDetached(`Call me to compare: 0123 456\r\n${pem}`), false);
+  assert.equal(await isDetached(`${pem}The contract is signed.`), false);
   assert.equal(
-    await isTaken(`${pem}-----BEGIN PGP MESSAGE-----\r\n\r\nx\r\n-----END PGP MESSAGE-----`),
+    await isDetached(`${pem}-----BEGIN PGP MESSAGE-----\r\n\r\nx\r\n-----END PGP MESSAGE-----`),
     false,
   );
-  assert.equal(await isTaken(Buffer.concat([der, Buffer.from('The contract is signed.')])), false);
+  assert.equal(await isDetached(Buffer.concat([der, Buffer.from('The contract is signed.')])), false);
 });

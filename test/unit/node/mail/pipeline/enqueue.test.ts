@@ -248,7 +248,7 @@ describe('a message whose attachments go to webmail', () => {
     return written;
   };
 
-  it('is queued behind them', async () => {
+  it('is queued to follow the attachments', async () => {
     const [mailboxCopy, ...others] = await run(() => []);
     assert.equal(others.length, 0);
     assert.equal(mailboxCopy?.header.webmail?.server, 'dmz');

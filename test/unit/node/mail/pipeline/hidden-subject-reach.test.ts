@@ -18,23 +18,23 @@ async function describeFor(scenario: Partial<Scenario>, otherwise = 'back-to-sen
   return describeHiddenSubject(mail, context);
 }
 
-it('applies to everyone if the rule would have hidden it from any recipient', async () => {
+it('a hidden subject applies to everyone if the rule would have hidden it from any recipient', async () => {
   assert.equal((await describeFor({ when: { sender: ALICE } }))?.reach, 'everyone');
   const byKeyword = { all: [{ recipient: BOB }, { subjectContains: 'biopsy' }] };
   assert.equal((await describeFor({ when: byKeyword }))?.reach, 'everyone');
 });
 
-it('applies only to the recipients of a rule for certain recipients', async () => {
+it('a hidden subject applies only to the recipients of a rule for certain recipients', async () => {
   const hidden = await describeFor({ when: { recipient: '*@partner.example' } });
   assert.equal(hidden?.reach, 'recipients');
   assert.deepEqual(hidden?.recipients, [BOB]);
 });
 
-it('does not count if the rule would also have sent it unencrypted', async () => {
+it('a hidden subject does not count if the rule would also have sent it unencrypted', async () => {
   assert.equal(await describeFor({}, 'clear'), undefined);
 });
 
-it('comes from the same message in each part of a split one, unless the subject differs', async () => {
+it('a hidden subject has the same origin in each part of a split message, unless the subject differs', async () => {
   const readOrigin = async (to: string, subject: string, id = '<1@example.org>') =>
     (await describeFor({ to: [to], text: `From: ${ALICE}\nMessage-ID: ${id}\nSubject: ${subject}\n\n` }))
       ?.origin;
@@ -44,7 +44,7 @@ it('comes from the same message in each part of a split one, unless the subject 
   assert.notEqual(await readOrigin(BOB, SUBJECT, '<2@example.org>'), first);
 });
 
-it('is named as the cause in the bounce of a later message', async () => {
+it('a hidden subject is named as the cause in the bounce of a later message', async () => {
   using pipeline = new CheckedPipeline();
   const passes = [{ actions: [{ do: 'nothing' }] }];
   const decided = await pipeline.decide({

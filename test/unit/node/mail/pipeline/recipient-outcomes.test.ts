@@ -16,12 +16,12 @@ describe("a recipient's outcome", () => {
       waitsFor: [],
     }));
     const bounced = [{ recipient: { address: 'b' }, failure: 'recipient-key-missing', text: '' } as const];
-    const fates = ['a', 'b', 'c'].map(indexRecipientResults({ outgoing, quarantined, bounced }));
+    const results = ['a', 'b', 'c'].map(indexRecipientResults({ outgoing, quarantined, bounced }));
     assert.deepEqual(
-      fates.map((fate) => [
-        fate.copies.map(({ index }) => index),
-        fate.quarantined?.reason,
-        fate.bounced?.failure,
+      results.map((result) => [
+        result.copies.map(({ index }) => index),
+        result.quarantined?.reason,
+        result.bounced?.failure,
       ]),
       [
         [[0, 2], undefined, undefined],

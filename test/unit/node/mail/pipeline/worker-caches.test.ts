@@ -8,13 +8,13 @@ import type { SignerResult } from '#node/pki/validation/port.ts';
 
 const IDENTITY = { name: 'Bob', addresses: [], fingerprint: 'ab', issuer: 'CA', claimedAtMs: null };
 
-function countingCaller(answers: (SignerResult | null)[]): { ask: CallMain; count: () => number } {
+function countingCaller(responses: (SignerResult | null)[]): { ask: CallMain; count: () => number } {
   let count = 0;
-  const ask = (async () => answers[Math.min(count++, answers.length - 1)]) as unknown as CallMain;
+  const ask = (async () => responses[Math.min(count++, responses.length - 1)]) as unknown as CallMain;
   return { ask, count: () => count };
 }
 
-const question = (certificate: string, atMs = 1000) => ({
+const request = (certificate: string, atMs = 1000) => ({
   certificate: Buffer.from(certificate),
   extraCertificates: [Buffer.from('issuer')],
   atMs,
@@ -26,7 +26,7 @@ test('a validation result is valid only for the log position at which it was com
     { problem: 'revoked', identity: IDENTITY },
   ]);
   const verdict = async (position: string | null) =>
-    (await validateSigner(ask, question('one'), position)).problem;
+    (await validateSigner(ask, request('one'), position)).problem;
   assert.equal(await verdict('17'), null);
   assert.equal(await verdict('17'), null);
   assert.equal(count(), 1);
@@ -38,12 +38,12 @@ test('a validation result is valid only for the log position at which it was com
 
 test('a different certificate, different supporting material or a different time is a cache miss', async () => {
   const { ask, count } = countingCaller([{ problem: null, identity: IDENTITY }]);
-  await validateSigner(ask, question('two'), '20');
-  await validateSigner(ask, question('three'), '20');
-  await validateSigner(ask, { ...question('two'), extraCertificates: [] }, '20');
+  await validateSigner(ask, request('two'), '20');
+  await validateSigner(ask, request('three'), '20');
+  await validateSigner(ask, { ...request('two'), extraCertificates: [] }, '20');
   // The same bytes, split at a different place.
-  await validateSigner(ask, { ...question('twois'), extraCertificates: [Buffer.from('suer')] }, '20');
-  await validateSigner(ask, question('two', 3_600_000), '20');
+  await validateSigner(ask, { ...request('twois'), extraCertificates: [Buffer.from('suer')] }, '20');
+  await validateSigner(ask, request('two', 3_600_000), '20');
   assert.equal(count(), 5);
 });
 

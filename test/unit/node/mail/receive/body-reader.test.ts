@@ -64,13 +64,13 @@ describe('the message body reader', () => {
           whole.length,
         ];
         const found = read(points.slice(1).map((end, i) => whole.slice(points[i], end)));
-        const wanted = reference(whole);
-        assert.equal(found.ended, wanted.ended);
+        const expected = reference(whole);
+        assert.equal(found.ended, expected.ended);
         // Whether a final CR is bare is not known until the next byte.
-        if (wanted.ended || !whole.endsWith('\r')) assert.equal(found.bare, wanted.bare);
-        assert.equal(found.rest, wanted.rest);
+        if (expected.ended || !whole.endsWith('\r')) assert.equal(found.bare, expected.bare);
+        assert.equal(found.rest, expected.rest);
         // A rejected message may have lost a CR after a dot, and an unterminated one is dropped anyway.
-        if (wanted.ended && !wanted.bare) assert.equal(found.mail, wanted.mail);
+        if (expected.ended && !expected.bare) assert.equal(found.mail, expected.mail);
       }),
       { numRuns: 5000, seed: 20261123 },
     );

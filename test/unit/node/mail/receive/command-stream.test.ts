@@ -7,7 +7,7 @@ import { CommandStream, NEEDS_MORE } from '#node/mail/receive/command-stream.ts'
 
 it('lets other connections run while a large message arrives, and keeps its order', async () => {
   const chunks = Array.from({ length: 32 }, (_, n) => Buffer.alloc(64 * 1024, n));
-  const taken: Uint8Array[] = [];
+  const consumed: Uint8Array[] = [];
   const stream = new CommandStream({
     command: async () => assert.fail('message data was read as a command'),
     lineTooLong: () => assert.fail('message data was read as a command'),
@@ -15,13 +15,13 @@ it('lets other connections run while a large message arrives, and keeps its orde
   });
   stream.divertTo({
     consume(chunk) {
-      taken.push(chunk);
+      consumed.push(chunk);
       return NEEDS_MORE;
     },
   });
-  const otherWork = nextTurn().then(() => taken.length);
+  const otherWork = nextTurn().then(() => consumed.length);
   for (const chunk of chunks) stream.write(chunk);
   await once(stream.end(), 'finish');
   assert.equal(await otherWork, 4);
-  assert.ok(Buffer.concat(taken).equals(Buffer.concat(chunks)));
+  assert.ok(Buffer.concat(consumed).equals(Buffer.concat(chunks)));
 });

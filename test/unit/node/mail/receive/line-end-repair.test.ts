@@ -26,11 +26,12 @@ function repair(text: string, scope: RepairScope, size: number, by: 'BDAT' | 'DA
   };
   const lines = { reader: new BodyReader(by === 'DATA'), repair: new LineEndRepair(scope) };
   const ended = async (): Promise<void> => {};
-  const taker =
+  const consumer =
     by === 'DATA'
       ? createDataConsumer(sink, lines, ended)
       : createChunkConsumer(sink, lines, text.length, ended);
-  for (let at = 0; at < text.length; at += size) void taker.consume(Buffer.from(text.slice(at, at + size)));
+  for (let offset = 0; offset < text.length; offset += size)
+    void consumer.consume(Buffer.from(text.slice(offset, offset + size)));
   if (by === 'BDAT') endChunks(sink, lines);
   return isRejected ? null : Buffer.concat(pieces).toString();
 }
@@ -43,8 +44,8 @@ describe('the repair of line endings', () => {
   it('changes nothing but line endings (property)', async () => {
     await fc.assert(
       fc.property(bodies, sizes, (body, size) => {
-        const wanted = body.replace(/\r*\n|\r+$|\r/g, '\r\n');
-        assert.equal(repair(HEADER + body, 'body', size), HEADER + wanted);
+        const expected = body.replace(/\r*\n|\r+$|\r/g, '\r\n');
+        assert.equal(repair(HEADER + body, 'body', size), HEADER + expected);
       }),
       { seed: 1, numRuns: 2000 },
     );
@@ -70,7 +71,7 @@ describe('the repair of line endings', () => {
     );
   });
 
-  it('rejects what it could get wrong', () => {
+  it('rejects ambiguous line endings unless the scope allows their repair', () => {
     const accepted: Record<string, readonly RepairScope[]> = {
       'Subject: a\nTo: b\r\r\n\nc\r\n': ['all', 'unambiguous'],
       'Subject: a\r\n\nTo: b\r\n\r\n': ['all', 'unambiguous'],

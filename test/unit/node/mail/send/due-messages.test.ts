@@ -17,7 +17,7 @@ class Waiting extends Map<string, DeferredMessage> {
   }
 }
 
-const buildMessage = (given: Partial<DeferredMessage>): DeferredMessage => ({
+const buildMessage = (overrides: Partial<DeferredMessage>): DeferredMessage => ({
   line: '',
   nextAtMs: NOW,
   held: false,
@@ -26,11 +26,11 @@ const buildMessage = (given: Partial<DeferredMessage>): DeferredMessage => ({
   deadlineMs: NOW + 100 * HOUR,
   asksFor: [],
   isCancelled: false,
-  ...given,
+  ...overrides,
 });
 
 function createQueue(mails: Record<string, Partial<DeferredMessage>>) {
-  const waiting = new Waiting(Object.entries(mails).map(([id, given]) => [id, buildMessage(given)]));
+  const waiting = new Waiting(Object.entries(mails).map(([id, overrides]) => [id, buildMessage(overrides)]));
   const place = { spec: { key: 'there' }, suspendedUntilMs: 0, isFull: false };
   const destinations = { find: () => place as Destination };
   const calendar = createDueIndex({ journal: { waiting }, destinations, longestWaitMs: () => HOUR });
@@ -44,8 +44,8 @@ function createQueue(mails: Record<string, Partial<DeferredMessage>>) {
   return { waiting, place, calendar, due, countPollsFrom };
 }
 
-const manyMessages = (given: Partial<DeferredMessage>) =>
-  Object.fromEntries(Array.from({ length: 200 }, (_, n) => [`m${n}`, given]));
+const manyMessages = (overrides: Partial<DeferredMessage>) =>
+  Object.fromEntries(Array.from({ length: 200 }, (_, n) => [`m${n}`, overrides]));
 
 describe('a queued message', () => {
   it('is due from its exact time until it is delivered or rescheduled', () => {

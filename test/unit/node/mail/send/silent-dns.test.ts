@@ -7,14 +7,14 @@ import { createHostResolver } from '#node/mail/smtp-client/dial-host.ts';
 
 describe('the addresses of a host in the mailer table', () => {
   it('are looked up once for all connections, and served from the cache while DNS does not respond', async () => {
-    let questions = 0;
+    let lookupCount = 0;
     let isSilent = false;
     const addressesOf = createHostResolver(() => {
-      questions += 1;
+      lookupCount += 1;
       return isSilent ? new Promise(() => {}) : Promise.resolve(['192.0.2.1']);
     }, 50);
     const all = await Promise.all(Array.from({ length: 20 }, () => addressesOf('relay.example')));
-    assert.equal(questions, 1);
+    assert.equal(lookupCount, 1);
     assert.deepEqual(all[0], ['192.0.2.1']);
     isSilent = true;
     assert.deepEqual(await addressesOf('relay.example'), ['192.0.2.1']);

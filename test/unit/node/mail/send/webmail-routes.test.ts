@@ -40,8 +40,13 @@ describe('the route of a message for a mailbox', () => {
     change: object = {},
   ): Promise<DestinationSpec> {
     const path = join(folder, 'webmail.sgf');
-    const about = { host: '127.0.0.1', port: 1, secret: '', identity: { certificate: '', key: '' } };
-    const servers = (names ?? []).map((name) => ({ name, fingerprint: name.repeat(9), ...about, ...change }));
+    const connection = { host: '127.0.0.1', port: 1, secret: '', identity: { certificate: '', key: '' } };
+    const servers = (names ?? []).map((name) => ({
+      name,
+      fingerprint: name.repeat(9),
+      ...connection,
+      ...change,
+    }));
     const file: WebmailFile = { v: 1, servers, settings: {} };
     if (names) writeFileSync(path, Buffer.concat(new Sealer(publicKey).sealAll(file, [])));
     const key = importBoxPrivateKey(privateKey);
@@ -85,9 +90,9 @@ describe('a message that follows one for a mailbox', () => {
       log: createProcessLog('test'),
     };
     const then = [{ header: { ...headerFor('one'), queueId: 'word' }, mail: '' }];
-    const round = newAttempt({ ...headerFor('one'), envelope: { recipients: [] } as never, then }, null, 1);
+    const attempt = newAttempt({ ...headerFor('one'), envelope: { recipients: [] } as never, then }, null, 1);
     assert.ok(
-      await queueFollowUps(ports, round, [parseReplyResult('250 2.0.0 delivered to the mailbox', false)]),
+      await queueFollowUps(ports, attempt, [parseReplyResult('250 2.0.0 delivered to the mailbox', false)]),
     );
     assert.deepEqual(
       queued.map(({ queueId, createdAtMs }) => [queueId, createdAtMs]),
@@ -102,9 +107,9 @@ describe('the delay of a message for a mailbox', () => {
   });
 
   it('is reported to operators once another server has it, also after a restart, until the message is obsolete', () => {
-    const taken = asRedundantCopy(headerFor('one'), null, (id) => id === 'mail.two');
-    assert.equal(taken.kind, 'copy');
-    assert.equal(taken.expiresAtMs, END_MS);
+    const redundant = asRedundantCopy(headerFor('one'), null, (id) => id === 'mail.two');
+    assert.equal(redundant.kind, 'copy');
+    assert.equal(redundant.expiresAtMs, END_MS);
     assert.equal(asRedundantCopy(headerFor('one'), { expiresAtMs: END_MS }, () => false).kind, 'copy');
   });
 });

@@ -14,7 +14,7 @@ const to = '+41791234567';
 const text = 'a&b="c" {secret}\nü';
 const GET = { kind: 'http', url: 'https://sms.example/?to={number}&text={text}&key={secret}' };
 
-function stage(t: TestContext, settings: object, response: object = {}) {
+function setUp(t: TestContext, settings: object, response: object = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-sms-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const requests: ExchangeRequest[] = [];
@@ -39,7 +39,7 @@ function stage(t: TestContext, settings: object, response: object = {}) {
 
 it('escapes each value for its place in the request', async (t) => {
   const sent = async (provider: object): Promise<ExchangeRequest> => {
-    const { requests, start } = stage(t, { provider });
+    const { requests, start } = setUp(t, { provider });
     assert.deepEqual(await start().sendSms({ to, text }), { kind: 'sent' });
     return requests[0]!;
   };
@@ -77,7 +77,7 @@ it('reports a failure without the request or the response', async (t) => {
     [{ provider: GET, countries: ['49'] }, {}, 'the country code +41 is not allowed'],
   ];
   for (const [settings, response, detail] of cases)
-    assert.deepEqual(await stage(t, settings, response).start().sendSms({ to, text }), {
+    assert.deepEqual(await setUp(t, settings, response).start().sendSms({ to, text }), {
       kind: 'failed',
       detail,
     });
@@ -123,7 +123,7 @@ it('without successText, counts only a recognised confirmation as sent', async (
     ['failed', 200, 'OK 0 messages sent'],
   ] as const;
   for (const [kind, status, body] of responses) {
-    const sms = stage(t, { provider: GET }, { status, bytes: Buffer.from(body) }).start();
+    const sms = setUp(t, { provider: GET }, { status, bytes: Buffer.from(body) }).start();
     const result = await sms.sendSms({ to, text });
     assert.equal(result.kind, kind, body);
     assert.ok(mayHaveBeenSent(result), 'a sign-in code stays valid');
@@ -131,7 +131,7 @@ it('without successText, counts only a recognised confirmation as sent', async (
 });
 
 it('limits concurrent SMS to one number for an hour', async (t) => {
-  const { clock, start } = stage(t, { provider: GET, perNumberPerHour: 2 });
+  const { clock, start } = setUp(t, { provider: GET, perNumberPerHour: 2 });
   const sms = start();
   const results = await Promise.all(
     [to, to, to, '+41780000000'].map((number) => sms.sendSms({ to: number, text })),
@@ -152,7 +152,7 @@ it("traces a code with the provider's response, but without the number or the te
   } as const;
   const results = [];
   for (const status of [200, 500]) {
-    const { records, start } = stage(t, { provider: GET, perNumberPerHour: 1 }, { status });
+    const { records, start } = setUp(t, { provider: GET, perNumberPerHour: 1 }, { status });
     const sms = start();
     for (let i = 0; i < 2; i++) await sms.sendSms({ to, text: '12345678 is your code', traceFields });
     assert.doesNotMatch(JSON.stringify(records), /791234567|your code/);
@@ -170,7 +170,7 @@ it("traces a code with the provider's response, but without the number or the te
 });
 
 it('keeps the daily limit across a restart, until the next day', async (t) => {
-  const { requests, clock, start } = stage(t, { provider: GET, perDay: 1 });
+  const { requests, clock, start } = setUp(t, { provider: GET, perDay: 1 });
   await start().sendSms({ to, text });
   assert.equal((await start().sendSms({ to, text })).kind, 'limited');
   assert.equal(requests.length, 1);

@@ -24,8 +24,8 @@ describe('a message on the wire', () => {
     it(`is dot-stuffed and has terminated lines, however it is chunked: ${JSON.stringify(mail)}`, () => {
       assert.equal(onTheWire([mail]), wire);
       assert.equal(onTheWire([...mail]), wire);
-      for (let at = 0; at <= mail.length; at++)
-        assert.equal(onTheWire([mail.slice(0, at), mail.slice(at)]), wire);
+      for (let offset = 0; offset <= mail.length; offset++)
+        assert.equal(onTheWire([mail.slice(0, offset), mail.slice(offset)]), wire);
     });
   }
 

@@ -28,11 +28,13 @@ function sent(to: string, header: Partial<ContentInfo>, offer = OLD_SERVER) {
 
 describe('a message with raw UTF-8 in its header', () => {
   it('is encoded for a server without SMTPUTF8, and sent unchanged to one with it', () => {
-    const old = sent('dora@bücher.example', {});
-    assert.ok('addresses' in old && old.asciiHeader, JSON.stringify(old));
-    assert.deepEqual(old.addresses, ['dora@xn--bcher-kva.example']);
-    const able = sent('dora@plain.example', {}, { ...OLD_SERVER, smtpUtf8: true });
-    assert.ok('addresses' in able && !able.asciiHeader && able.parameters.mail.includes(' SMTPUTF8'));
+    const withoutUtf8 = sent('dora@bücher.example', {});
+    assert.ok('addresses' in withoutUtf8 && withoutUtf8.asciiHeader, JSON.stringify(withoutUtf8));
+    assert.deepEqual(withoutUtf8.addresses, ['dora@xn--bcher-kva.example']);
+    const withUtf8 = sent('dora@plain.example', {}, { ...OLD_SERVER, smtpUtf8: true });
+    assert.ok(
+      'addresses' in withUtf8 && !withUtf8.asciiHeader && withUtf8.parameters.mail.includes(' SMTPUTF8'),
+    );
   });
   it('is bounced only if an address has no ASCII form', () => {
     assert.equal(

@@ -149,7 +149,7 @@ describe('the folder of TLS reports', () => {
       assert.deepEqual(listIds(layout).sort(), ['last', 'real']);
     });
 
-  it('takes from the largest source when it is full', (t) => {
+  it('evicts from the largest source when it is full', (t) => {
     const layout = createLayout(t);
     writeTlsReport(layout, real);
     for (const [index, count] of [1999, 1600, 1600, 1600, 1600, 1600].entries())

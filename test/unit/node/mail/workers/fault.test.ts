@@ -27,7 +27,7 @@ describe('an exception in the pipeline', () => {
       assert.match(waitReason(Object.assign(new Error(code), { code })), /has to be recorded first/);
     }
     assert.equal(waitReason(new Error('keys are away')), 'Error: keys are away');
-    const away = Object.assign(new Error('the HSM cannot be used'), { code: 'unavailable' });
-    assert.equal(waitReason(away), 'the HSM cannot be used');
+    const unavailable = Object.assign(new Error('the HSM cannot be used'), { code: 'unavailable' });
+    assert.equal(waitReason(unavailable), 'the HSM cannot be used');
   });
 });

@@ -6,7 +6,7 @@ import { createRateLimitedLookup, type Lookup } from '#node/partners/key-server/
 const findKey = async (): Promise<string> => 'key';
 const findNothing = async (): Promise<null> => null;
 
-/** `tookMs` is the duration of the internal lookup. */
+/** `waited` collects the delays that the lookup adds. */
 function createLimitedLookup(): { lookUp: Lookup; clock: { ms: number }; waited: number[] } {
   const clock = { ms: 0 };
   const waited: number[] = [];
@@ -16,54 +16,54 @@ function createLimitedLookup(): { lookUp: Lookup; clock: { ms: number }; waited:
   return { lookUp: createRateLimitedLookup(() => {}, { nowMs: () => clock.ms, wait }), clock, waited };
 }
 
-async function kinds(
+async function countResults(
   lookUp: Lookup,
   count: number,
-  question: () => Promise<string | null>,
+  find: () => Promise<string | null>,
   client = '192.0.2.1',
 ) {
-  const answers = await Promise.all(Array.from({ length: count }, () => lookUp(client, question)));
+  const results = await Promise.all(Array.from({ length: count }, () => lookUp(client, find)));
   const counted: Record<string, number> = {};
-  for (const { kind } of answers) counted[kind] = (counted[kind] ?? 0) + 1;
+  for (const { kind } of results) counted[kind] = (counted[kind] ?? 0) + 1;
   return counted;
 }
 
 describe('a key request', () => {
   it('is served for a partner who writes to many users', async () => {
     const { lookUp } = createLimitedLookup();
-    assert.deepEqual(await kinds(lookUp, 90, findKey), { found: 90 });
-    assert.deepEqual(await kinds(lookUp, 90, findKey), { found: 90 });
+    assert.deepEqual(await countResults(lookUp, 90, findKey), { found: 90 });
+    assert.deepEqual(await countResults(lookUp, 90, findKey), { found: 90 });
   });
 
   it('is rejected for a client that guesses addresses, whether or not the key exists', async () => {
     const { lookUp, clock } = createLimitedLookup();
-    assert.deepEqual(await kinds(lookUp, 300, findNothing), { 'not-found': 100, 'rate-limited': 200 });
+    assert.deepEqual(await countResults(lookUp, 300, findNothing), { 'not-found': 100, 'rate-limited': 200 });
     assert.deepEqual(await lookUp('192.0.2.1', findKey), { kind: 'rate-limited', waitMs: 60_000 });
-    assert.deepEqual(await kinds(lookUp, 1, findNothing, '192.0.2.2'), { 'not-found': 1 });
+    assert.deepEqual(await countResults(lookUp, 1, findNothing, '192.0.2.2'), { 'not-found': 1 });
     clock.ms += 60_000;
-    assert.deepEqual(await kinds(lookUp, 2, findNothing), { 'not-found': 1, 'rate-limited': 1 });
+    assert.deepEqual(await countResults(lookUp, 2, findNothing), { 'not-found': 1, 'rate-limited': 1 });
   });
 
   it('for a kind of key that a user lacks does not count as a guess, and reveals nothing either', async () => {
     const { lookUp, waited } = createLimitedLookup();
     const findUser = async () => ({ openPgp: null });
     for (let i = 0; i < 200; i++) {
-      const answer = await lookUp('192.0.2.1', findUser, ({ openPgp }) => openPgp);
-      assert.deepEqual(answer, { kind: 'not-found' });
+      const result = await lookUp('192.0.2.1', findUser, ({ openPgp }) => openPgp);
+      assert.deepEqual(result, { kind: 'not-found' });
     }
     assert.deepEqual(waited, Array(200).fill(50));
-    assert.deepEqual(await kinds(lookUp, 1, findNothing), { 'not-found': 1 });
+    assert.deepEqual(await countResults(lookUp, 1, findNothing), { 'not-found': 1 });
   });
 
   it('is counted per IPv6 network, because one client has a whole network', async () => {
     const { lookUp } = createLimitedLookup();
-    assert.deepEqual(await kinds(lookUp, 100, findNothing, '2001:db8:1:2::1'), { 'not-found': 100 });
-    assert.deepEqual(await kinds(lookUp, 1, findNothing, '2001:db8:1:2::2'), { 'rate-limited': 1 });
+    assert.deepEqual(await countResults(lookUp, 100, findNothing, '2001:db8:1:2::1'), { 'not-found': 100 });
+    assert.deepEqual(await countResults(lookUp, 1, findNothing, '2001:db8:1:2::2'), { 'rate-limited': 1 });
   });
 
   it('is rejected briefly when the global limit is exceeded', async () => {
     const { lookUp, clock } = createLimitedLookup();
-    for (let client = 0; client < 20; client++) await kinds(lookUp, 50, findKey, `192.0.2.${client}`);
+    for (let client = 0; client < 20; client++) await countResults(lookUp, 50, findKey, `192.0.2.${client}`);
     assert.deepEqual(await lookUp('198.51.100.1', findKey), { kind: 'rate-limited', waitMs: 10 });
     clock.ms += 10;
     assert.deepEqual(await lookUp('198.51.100.1', findKey), { kind: 'found', value: 'key' });
@@ -83,7 +83,7 @@ describe('a key request', () => {
   it('that the back end does not answer is reported as such, and does not count as a guess', async () => {
     const { lookUp } = createLimitedLookup();
     const failLookup = async (): Promise<null> => Promise.reject(new Error('away'));
-    assert.deepEqual(await kinds(lookUp, 100, failLookup), { unavailable: 100 });
-    assert.deepEqual(await kinds(lookUp, 100, findNothing), { 'not-found': 100 });
+    assert.deepEqual(await countResults(lookUp, 100, failLookup), { unavailable: 100 });
+    assert.deepEqual(await countResults(lookUp, 100, findNothing), { 'not-found': 100 });
   });
 });

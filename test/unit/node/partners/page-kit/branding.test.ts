@@ -56,7 +56,7 @@ describe('a template', () => {
     assert.equal(telUrl('+44 (0)20 7946-0000'), 'tel:+442079460000');
   });
 
-  it("keeps its URLs when an organisation's operator saves it, who cannot change them", async () => {
+  it("keeps its URLs when it is saved by an organisation's operator, who cannot change them", async () => {
     const webmailUrl = 'https://secure.a.example/';
     const saved: unknown[] = [];
     const service = {

@@ -54,14 +54,14 @@ it('a chosen password is reported again at the next sign-in, as the same choice'
   const store = await folder.open();
   const notes: Note[] = [];
   const session = { id: 'one', mailbox: MAILBOX, network: '' };
-  const parts = {
+  const deps = {
     store,
     createComposeCalls: () => ({}),
     failedSignIns: { recordSuccess: () => {} },
     isGatewayConnected: () => false,
     writeNote: (note: Note) => void notes.push(note),
   };
-  const calls = createMailboxCalls(parts as never, session as never, new Map(), null as never);
+  const calls = createMailboxCalls(deps as never, session as never, new Map(), null as never);
   try {
     await store.putMailbox(mailboxRecord());
     await calls.recordSignIn({ about: '', methods: ['password'] });
@@ -83,7 +83,7 @@ it('a new password or second factor is confirmed only once another server has it
   t.after(() => store.close().then(folder.remove));
   const notes: Note[] = [];
   const copies: { row: MailboxRow; notesBefore: number }[] = [];
-  const parts = {
+  const deps = {
     store,
     createComposeCalls: () => ({}),
     writeNote: (note: Note) => void notes.push(note),
@@ -96,7 +96,7 @@ it('a new password or second factor is confirmed only once another server has it
     },
   };
   const session = { id: 'one', mailbox: MAILBOX, state: 'open', methods: ['password'] };
-  const calls = createMailboxCalls(parts as never, session as never, new Map(), null as never);
+  const calls = createMailboxCalls(deps as never, session as never, new Map(), null as never);
   await store.putMailbox(mailboxRecord());
 
   await calls.setPassword({ lock: chosenLock });

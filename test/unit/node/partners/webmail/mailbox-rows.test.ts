@@ -51,10 +51,10 @@ const mailboxes: fc.Arbitrary<MailboxRow> = fc
   })
   .map(({ series, changes, isOver, language, chosen, second }): MailboxRow => {
     const lock = isOver || chosen ? null : buildLock(series);
-    const about = { v: 1, mailbox: 'a'.repeat(32), publicKey: 'k'.repeat(43), isClosed: false };
+    const base = { v: 1, mailbox: 'a'.repeat(32), publicKey: 'k'.repeat(43), isClosed: false };
     // As in a real account, it never decreases.
     const secondRemoved = series === 2 ? 2 : changes > 2 ? 1 : undefined;
-    const record = { ...about, series, changes, lock, language, ...(secondRemoved && { secondRemoved }) };
+    const record = { ...base, series, changes, lock, language, ...(secondRemoved && { secondRemoved }) };
     const factor = second && { ...second, sealed: JSON.stringify(second), publicKey: record.publicKey };
     const owner = { owner: { ...EMPTY_OWNER_ROW, second: factor && isKept(factor, record) ? factor : null } };
     return { record: record as MailboxRecord, chosen, ...(second && owner) } as MailboxRow;

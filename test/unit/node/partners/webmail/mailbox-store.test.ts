@@ -25,17 +25,17 @@ import {
 } from '#test/support/node/partners/webmail/store-folder.ts';
 
 const DAY_MS = 86_400_000;
-let place: StoreFolder;
+let storage: StoreFolder;
 let store: MailboxStore;
 
 beforeEach(async () => {
-  place = storeFolder();
-  store = await place.open();
+  storage = storeFolder();
+  store = await storage.open();
   await store.putMailbox(mailboxRecord());
 });
 afterEach(async () => {
   await store.close().catch(() => {});
-  place.remove();
+  storage.remove();
 });
 
 const readText = async (name: string): Promise<string> => {
@@ -50,7 +50,7 @@ describe('a message in the store', () => {
     await store.putItem(MAILBOX, mailNamed('m.1'), streamText('another try'));
     const { id, lastChangeNumber } = store;
     await store.close();
-    store = await place.open();
+    store = await storage.open();
     assert.deepEqual(await names(), ['m.1']);
     assert.equal(await readText('m.1'), 'sealed');
     assert.equal(store.id, id);
@@ -65,7 +65,7 @@ describe('a message in the store', () => {
     };
     await assert.rejects(store.putItem(MAILBOX, mailNamed('m.1'), abortedStream()), /aborted/);
     assert.deepEqual(await names(), []);
-    assert.deepEqual(readdirSync(join(place.folder, 'incoming')), []);
+    assert.deepEqual(readdirSync(join(storage.folder, 'incoming')), []);
   });
 
   it('can be written concurrently', async () => {
@@ -84,7 +84,7 @@ describe('a message in the store', () => {
     assert.ok(!existsSync(store.filePath(MAILBOX, row)));
   });
 
-  it('is deleted when it expires, and its row when no server can still have it', async () => {
+  it('is deleted when it expires, and its row is deleted once no server can still have it', async () => {
     await store.putItem(MAILBOX, mailNamed('m.1', { expiresAtMs: 5000 }), streamText('sealed'));
     await store.putItem(MAILBOX, mailNamed('m.2', { expiresAtMs: 2 * DAY_MS }), streamText('sealed'));
     await removeExpiredItems(store, DAY_MS);
@@ -123,18 +123,18 @@ describe('a damaged disk', () => {
     for (const name of ['m.1', 'm.2', 'm.3'])
       await store.putItem(MAILBOX, mailNamed(name), streamText('sealed'));
     await store.close();
-    const rows = join(place.folder, 'rows');
+    const rows = join(storage.folder, 'rows');
     const manifest = readdirSync(rows).find((file) => file.startsWith('MANIFEST')) ?? assert.fail();
     truncateSync(join(rows, manifest), 10);
-    await assert.rejects(place.open(), RowsDamagedError);
+    await assert.rejects(storage.open(), RowsDamagedError);
   });
 
   it('loses no message when the rows are rebuilt from the files', async () => {
     await store.putItem(MAILBOX, mailNamed('m.1'), streamText('sealed'));
     const file = store.filePath(MAILBOX, { name: 'm.1', version: 1 });
     await store.close();
-    rmSync(join(place.folder, 'rows'), { recursive: true });
-    store = await place.open();
+    rmSync(join(storage.folder, 'rows'), { recursive: true });
+    store = await storage.open();
     await store.putMailbox(mailboxRecord());
     const old = new Date(Date.now() - DAY_MS);
     utimesSync(file, old, old);
@@ -153,11 +153,11 @@ describe('a damaged disk', () => {
 
   it('is cleared of files that a crash left behind', async () => {
     await store.putItem(MAILBOX, mailNamed('d.1', { version: 2 }), streamText('new'));
-    const left = store.filePath(MAILBOX, { name: 'd.1', version: 1 });
-    writeFileSync(left, 'old');
-    utimesSync(left, 1, 1);
+    const leftover = store.filePath(MAILBOX, { name: 'd.1', version: 1 });
+    writeFileSync(leftover, 'old');
+    utimesSync(leftover, 1, 1);
     await reconcileFiles(store, Date.now(), DAY_MS);
-    assert.ok(!existsSync(left));
+    assert.ok(!existsSync(leftover));
     assert.equal(await readText('d.1'), 'new');
   });
 });
@@ -174,7 +174,7 @@ it("an expired message's metadata leaves the disk, and another server does not b
   const expired = 'Zq8Xw3Kj7Vb1Ny5Hd9Rf';
   const current = 'Gm2Tc6Lp0Ju4Ws8Ek3Yx';
   const isOnDisk = (text: string): boolean => {
-    const rows = join(place.folder, 'rows');
+    const rows = join(storage.folder, 'rows');
     return readdirSync(rows).some((name) => readFileSync(join(rows, name)).includes(text.slice(2, -2)));
   };
   await store.putItem(MAILBOX, mailNamed('m.1', { about: expired, expiresAtMs: DAY_MS }), streamText('a'));
@@ -190,6 +190,6 @@ it("an expired message's metadata leaves the disk, and another server does not b
   await store.close();
   assert.equal(isOnDisk(expired), false);
   assert.equal(isOnDisk(current), true);
-  store = await place.open();
+  store = await storage.open();
   assert.deepEqual(await names(), ['m.2']);
 });

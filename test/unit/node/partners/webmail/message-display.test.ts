@@ -33,8 +33,7 @@ describe('a search', () => {
 });
 
 describe('an attachment', () => {
-  const headersFor = (name: string, type: string, isLookedAt = false) =>
-    fileHeaders({ name, type }, isLookedAt);
+  const headersFor = (name: string, type: string, isInline = false) => fileHeaders({ name, type }, isInline);
   it('has its name for old and new browsers (RFC 6266)', () => {
     assert.equal(
       headersFor('Übersicht "1".pdf', 'application/pdf')['content-disposition'],

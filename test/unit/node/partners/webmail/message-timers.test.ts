@@ -20,7 +20,7 @@ const MAILBOX = 'a'.repeat(32);
 describe('the message timers', () => {
   let folder = '';
   let store: MailboxStore;
-  let clock: MessageTimers;
+  let timers: MessageTimers;
   let changeAccess: ChangeAccess;
   const request = (name: string, change: AccessChange, requestedAtMs = 1) =>
     changeAccess({ v: 1, mailbox: MAILBOX, name, server: 'dmz', requestedAtMs, change });
@@ -32,7 +32,7 @@ describe('the message timers', () => {
     store = await MailboxStore.open(folder, 0);
     notes = [];
     const write = (note: Note): void => void notes.push(note);
-    clock = createMessageTimers(store, write);
+    timers = createMessageTimers(store, write);
     changeAccess = createAccessChanger(store, write);
   });
   afterEach(async () => {
@@ -40,7 +40,7 @@ describe('the message timers', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  async function keep(name: string, more: Partial<ItemRow> = {}): Promise<void> {
+  async function putMessage(name: string, more: Partial<ItemRow> = {}): Promise<void> {
     const item = { name, version: 1, atMs: 0, expiresAtMs: 90 * DAY_MS, ...more };
     await store.putItem(
       MAILBOX,
@@ -52,45 +52,45 @@ describe('the message timers', () => {
   }
   const notesAt = async (nowMs: number): Promise<string[]> => {
     notes = [];
-    await clock.tick(nowMs);
+    await timers.tick(nowMs);
     return notes.map((note) => ('item' in note ? `${note.note} ${note.item}` : note.note));
   };
 
   it('notify of unread messages together and once', async () => {
-    await keep('m.one', { announceAtMs: 60, atMs: 1 });
-    await keep('m.two', { announceAtMs: 60, atMs: 2 });
-    await keep('m.read', { announceAtMs: 60, atMs: 3, readAtMs: 4 });
-    await keep('m.at-once');
+    await putMessage('m.one', { announceAtMs: 60, atMs: 1 });
+    await putMessage('m.two', { announceAtMs: 60, atMs: 2 });
+    await putMessage('m.read', { announceAtMs: 60, atMs: 3, readAtMs: 4 });
+    await putMessage('m.at-once');
     assert.deepEqual(await notesAt(59), []);
     assert.deepEqual(await notesAt(60), ['waiting m.two']);
     assert.deepEqual(await notesAt(61), []);
-    clock = createMessageTimers(store, (note) => void notes.push(note));
+    timers = createMessageTimers(store, (note) => void notes.push(note));
     assert.deepEqual(await notesAt(62), [], 'after a restart');
   });
 
   it("report only the expiry of a PDF's copy, and only if it has metadata", async () => {
     const record = mailboxRecord(MAILBOX, { ofPdf: true });
     await store.mergeMailbox({ record, chosen: null });
-    await keep('m.described', { about: 'x'.repeat(64) });
-    await keep('m.older');
+    await putMessage('m.described', { about: 'x'.repeat(64) });
+    await putMessage('m.older');
     assert.deepEqual(await notesAt(89 * DAY_MS), []);
     assert.deepEqual(await notesAt(90 * DAY_MS), ['ended m.described']);
   });
 
   it('warn about unread messages before they expire, combining several days in one warning', async () => {
-    await keep('m.one');
-    await keep('m.next', { expiresAtMs: 92 * DAY_MS });
-    await keep('m.later', { expiresAtMs: 120 * DAY_MS });
-    await keep('m.read', { readAtMs: 5 });
+    await putMessage('m.one');
+    await putMessage('m.next', { expiresAtMs: 92 * DAY_MS });
+    await putMessage('m.later', { expiresAtMs: 120 * DAY_MS });
+    await putMessage('m.read', { readAtMs: 5 });
     assert.deepEqual(await notesAt(82 * DAY_MS), []);
     assert.deepEqual(await notesAt(83 * DAY_MS), ['ending m.one']);
     assert.deepEqual(await notesAt(85 * DAY_MS), []);
   });
 
   it('delete expired messages, and report those that were never read', async () => {
-    await keep('m.one', { expiresAtMs: 100 });
-    await keep('m.read', { expiresAtMs: 100, readAtMs: 5 });
-    await keep('s.sent', { expiresAtMs: 100 });
+    await putMessage('m.one', { expiresAtMs: 100 });
+    await putMessage('m.read', { expiresAtMs: 100, readAtMs: 5 });
+    await putMessage('s.sent', { expiresAtMs: 100 });
     const file = store.filePath(MAILBOX, { name: 'm.one', version: 1 });
     assert.ok(existsSync(file));
     assert.deepEqual(await notesAt(100), ['ended m.one']);
@@ -102,15 +102,15 @@ describe('the message timers', () => {
   it('report messages that arrived in a closed mailbox, or that a new account cannot decrypt', async () => {
     const closed = { ...EMPTY_OWNER_ROW, closedSeries: 1 };
     await store.putMailbox(mailboxRecord());
-    await keep('m.before');
+    await putMessage('m.before');
     assert.deepEqual(await notesAt(0), []);
     await store.mergeMailbox({ record: mailboxRecord(), chosen: null, owner: closed });
-    await keep('m.late');
+    await putMessage('m.late');
     assert.deepEqual(await notesAt(1), [], 'another server may know that it was read, or of a new password');
     assert.deepEqual(await notesAt(600_001), ['ended m.before', 'ended m.late']);
     assert.deepEqual(await store.listItems(MAILBOX), []);
     await store.putMailbox(mailboxRecord(MAILBOX, { series: 2 }));
-    await keep('m.next');
+    await putMessage('m.next');
     assert.deepEqual(await notesAt(2_000_000), []);
     const unreadable: string[] = [];
     store.onUnreadable = (_mailbox, { name }) => void unreadable.push(name);
@@ -120,7 +120,7 @@ describe('the message timers', () => {
   });
 
   it('hide a recalled message, and delete it a day later', async () => {
-    await keep('m.one');
+    await putMessage('m.one');
     await request('m.one', { action: 'recall' });
     assert.equal(notes[0]?.note === 'recalled' && notes[0].found, 'unread');
     assert.deepEqual(await store.listItems(MAILBOX), []);
@@ -129,10 +129,10 @@ describe('the message timers', () => {
   });
 
   it('do not recall a message that was read, on this or another server', async () => {
-    await keep('m.one', { readAtMs: 5 });
+    await putMessage('m.one', { readAtMs: 5 });
     await request('m.one', { action: 'recall' });
     assert.equal(notes[0]?.note === 'recalled' && notes[0].found, 'read');
-    await keep('m.two');
+    await putMessage('m.two');
     await request('m.two', { action: 'recall' });
     const row = await store.getItem(MAILBOX, 'm.two');
     await store.mergeItem(MAILBOX, { ...(row as ItemRow), readAtMs: 5 });
@@ -141,31 +141,31 @@ describe('the message timers', () => {
 
   it('keep nothing of a message that was recalled in transit', async () => {
     await request('m.one', { action: 'recall' });
-    await keep('m.one');
+    await putMessage('m.one');
     assert.deepEqual(await store.listItems(MAILBOX), []);
     assert.ok(!existsSync(store.filePath(MAILBOX, { name: 'm.one', version: 1 })));
   });
 
   it('delete a withdrawn message at once, and give the same finding when asked again', async () => {
-    await keep('m.read', { readAtMs: 5 });
-    await keep('m.unread');
-    await keep('m.deleted', { goneAtMs: 5 });
+    await putMessage('m.read', { readAtMs: 5 });
+    await putMessage('m.unread');
+    await putMessage('m.deleted', { goneAtMs: 5 });
     for (const name of ['m.read', 'm.unread', 'm.unread', 'm.deleted', 'm.late'])
       await request(name, { action: 'withdraw' });
-    await keep('m.late');
+    await putMessage('m.late');
     assert.deepEqual(findings(), ['read', 'unread', 'unread', 'gone', 'unread']);
     assert.deepEqual(await store.listItems(MAILBOX), []);
     assert.ok(!existsSync(store.filePath(MAILBOX, { name: 'm.read', version: 1 })));
     assert.equal(removalReason((await store.getItem(MAILBOX, 'm.read')) as ItemRow), 'withdrawn');
   });
 
-  it('delete a message at the expiry that was requested last, in whatever order the rows meet', async () => {
+  it('delete a message at the expiry that was requested last, in whatever order the rows are merged', async () => {
     await assert.rejects(request('m.one', { action: 'expire', untilMs: 9 }), { statusCode: 409 });
-    await keep('m.one', { readAtMs: 5 });
+    await putMessage('m.one', { readAtMs: 5 });
     const original = (await store.getItem(MAILBOX, 'm.one')) as ItemRow;
     await request('m.one', { action: 'expire', untilMs: 2 * DAY_MS }, 2);
     await request('m.one', { action: 'expire', untilMs: DAY_MS }, 1);
-    await keep('m.one');
+    await putMessage('m.one');
     const row = (await store.getItem(MAILBOX, 'm.one')) as ItemRow;
     assert.deepEqual(mergeItemRows(original, row), row);
     await notesAt(2 * DAY_MS - 1);

@@ -8,7 +8,7 @@ import { issuePairingToken, openPairing, type Pairing } from '#node/partners/web
 import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 
 const DAY_MS = 86_400_000;
-const place = { host: '::1', port: 8446, fingerprint: 'a'.repeat(64) };
+const endpoint = { host: '::1', port: 8446, fingerprint: 'a'.repeat(64) };
 let folder: string;
 let nowMs: number;
 let pairing: Pairing;
@@ -21,7 +21,7 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true }));
 
 const getSecret = (forNewOwner = false): string =>
-  parsePairingToken(issuePairingToken(folder, place, { nowMs, forNewOwner }))?.secret ?? assert.fail();
+  parsePairingToken(issuePairingToken(folder, endpoint, { nowMs, forNewOwner }))?.secret ?? assert.fail();
 
 it('a token works once, and expires after a day', () => {
   const secret = getSecret();

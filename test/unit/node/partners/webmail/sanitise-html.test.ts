@@ -6,9 +6,9 @@ import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { type SanitisedHtml, sanitiseHtml } from '#node/partners/webmail/mailbox/sanitise-html.ts';
 
 const logo = { contentType: { value: 'image/png' } } as MimeEntity;
-const clean = (html: string, showsInternet = false): SanitisedHtml =>
+const clean = (html: string, showsRemoteImages = false): SanitisedHtml =>
   sanitiseHtml(html, {
-    showsRemoteImages: showsInternet,
+    showsRemoteImages,
     resolveImage: (source) => (source === 'cid:logo' ? logo : undefined),
   });
 const getText = ({ pieces }: SanitisedHtml): string =>
@@ -97,8 +97,8 @@ describe('the HTML of a message', () => {
   });
 
   it("shows a link's target, unless its text already does", () => {
-    const hasLinkNote = (href: string, words: string): boolean =>
-      getText(clean(`<a href="${href}">${words}</a>`)).includes('<bdi>');
+    const hasLinkNote = (href: string, text: string): boolean =>
+      getText(clean(`<a href="${href}">${text}</a>`)).includes('<bdi>');
     assert.ok(hasLinkNote('https://evil.example/', 'https://bank.example'));
     assert.ok(hasLinkNote('https://bank.example.evil.example/', 'bank.example'));
     assert.ok(hasLinkNote('https://bank.example@evil.example/', 'bank.example@evil.example'));

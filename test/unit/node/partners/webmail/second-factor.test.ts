@@ -24,10 +24,10 @@ describe('authenticator app codes', () => {
 });
 
 describe('a passkey', () => {
-  const place = toRelyingParty('https://mail.example.org/webmail');
+  const relyingParty = toRelyingParty('https://mail.example.org/webmail');
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const text = (bytes: Uint8Array | string): string => Buffer.from(bytes).toString('base64url');
-  const client = (type: string, challenge: string, origin = place.origin): string =>
+  const client = (type: string, challenge: string, origin = relyingParty.origin): string =>
     text(JSON.stringify({ type, challenge, origin }));
   const data = Buffer.concat([
     createHash('sha256').update('mail.example.org').digest(),
@@ -47,24 +47,28 @@ describe('a passkey', () => {
 
   it('signs in only on the site where it was created, and for the issued challenge', () => {
     const passkey =
-      verifyRegistration(registrationResponse(client('webauthn.create', 'q1')), 'q1', place, 5) ??
+      verifyRegistration(registrationResponse(client('webauthn.create', 'q1')), 'q1', relyingParty, 5) ??
       assert.fail();
     assert.equal(
-      verifyAssertion(assertionResponse(client('webauthn.get', 'q2')), [passkey], 'q2', place),
+      verifyAssertion(assertionResponse(client('webauthn.get', 'q2')), [passkey], 'q2', relyingParty),
       passkey,
     );
     assert.equal(
-      verifyAssertion(assertionResponse(client('webauthn.get', 'q2')), [passkey], 'q3', place),
+      verifyAssertion(assertionResponse(client('webauthn.get', 'q2')), [passkey], 'q3', relyingParty),
       null,
     );
     const elsewhere = client('webauthn.get', 'q2', 'https://mail.example.com');
-    assert.equal(verifyAssertion(assertionResponse(elsewhere), [passkey], 'q2', place), null);
-    assert.equal(verifyAssertion(assertionResponse(client('webauthn.get', 'q2')), [], 'q2', place), null);
-    const changed = JSON.parse(assertionResponse(client('webauthn.get', 'q2')));
+    assert.equal(verifyAssertion(assertionResponse(elsewhere), [passkey], 'q2', relyingParty), null);
     assert.equal(
-      verifyAssertion(JSON.stringify({ ...changed, signature: text('no') }), [passkey], 'q2', place),
+      verifyAssertion(assertionResponse(client('webauthn.get', 'q2')), [], 'q2', relyingParty),
       null,
     );
-    for (const odd of ['', '{}', 'null', '[']) assert.equal(verifyRegistration(odd, 'q1', place, 5), null);
+    const changed = JSON.parse(assertionResponse(client('webauthn.get', 'q2')));
+    assert.equal(
+      verifyAssertion(JSON.stringify({ ...changed, signature: text('no') }), [passkey], 'q2', relyingParty),
+      null,
+    );
+    for (const malformed of ['', '{}', 'null', '['])
+      assert.equal(verifyRegistration(malformed, 'q1', relyingParty, 5), null);
   });
 });

@@ -46,9 +46,9 @@ function deliver(signIn: SignInMethod[], key: Uint8Array | null = linkKey) {
     email: exportRawPublicKey(all.getKey('email')),
   };
   const record = { mailbox: 'a'.repeat(32), publicKey: account.publicKey.toString('base64url') };
-  const answer = { record, linkKey: key, opened: 1, numericPassword: 0, codes: { publicKeys } };
+  const response = { record, linkKey: key, opened: 1, numericPassword: 0, codes: { publicKeys } };
   const names = { address: 'mia@client.example', sender: 'anna@example.org', senderName: 'Anna Berg' };
-  return buildMessageAccess(answer as never, { item: 'm.1', signIn, ...names });
+  return buildMessageAccess(response as never, { item: 'm.1', signIn, ...names });
 }
 
 describe('a message', () => {

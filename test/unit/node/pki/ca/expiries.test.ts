@@ -23,7 +23,7 @@ const DAY = 86_400_000;
 const NOW = 1000 * DAY;
 const until = (days: number) => ({ notAfter: NOW + days * DAY });
 
-function endings(...testEvents: TestEvent[]) {
+function expiriesAfter(...testEvents: TestEvent[]) {
   const models = new ReadModels();
   for (const event of recordEvents(...testEvents)) models.apply(event);
   const root = '/no-such-data-folder';
@@ -114,7 +114,7 @@ describe('the list of upcoming expiries', () => {
   });
 
   it('omits a certificate that has a successor', () => {
-    const rows = endings(
+    const rows = expiriesAfter(
       certificateImported('aa', until(5)),
       certificateImported('bb', until(400)),
       certificateImported('cc', { ...until(9), addresses: ['carol@partner.example'] }),
@@ -131,7 +131,7 @@ describe('the list of upcoming expiries', () => {
 
   it('needs an operator for a trusted CA, but not for a partner', () => {
     const anchor = { type: 'TrustAnchorAdded', sha256: 'ca', der: 'MAA', subject: 'CN=CA', at: 1 } as const;
-    const rows = endings(certificateImported('aa', until(2)), {
+    const rows = expiriesAfter(certificateImported('aa', until(2)), {
       anchor: 'ca',
       event: { ...anchor, ...until(20) },
     });

@@ -87,9 +87,9 @@ describe('a key server', () => {
   it('is queried once for many concurrent messages to the same person', async () => {
     const { stage, found } = createSearch();
     stage.answer = async () => keyResponse('key');
-    const answers = await Promise.all([1, 2, 3].map(() => found.query('Server', bob, 1000)));
+    const responses = await Promise.all([1, 2, 3].map(() => found.query('Server', bob, 1000)));
     assert.equal(stage.requestCount, 1);
-    assert.ok(answers.every(({ kind }) => kind === 'success'));
+    assert.ok(responses.every(({ kind }) => kind === 'success'));
   });
 
   it('that fails gets no requests for a minute, and every lookup reports the failure', async () => {
@@ -170,13 +170,13 @@ describe('a key server', () => {
 
   it('that responds too late for one message has its result used for the next', async () => {
     const { stage, found } = createSearch();
-    let answer: (end: ExchangeResult) => void = () => {};
+    let respond: (response: ExchangeResult) => void = () => {};
     stage.answer = () =>
       new Promise((resolve) => {
-        answer = resolve;
+        respond = resolve;
       });
     assert.equal((await found.query('Server', bob, 1)).kind, 'unavailable');
-    answer(keyResponse('key'));
+    respond(keyResponse('key'));
     assert.deepEqual(found.listDueSources(bob, methods), ['Server']);
     assert.equal((await found.query('Server', bob, 1000)).kind, 'success');
     assert.equal(stage.requestCount, 1);
@@ -323,7 +323,7 @@ it('an error text or a damaged key is a failed lookup at every attempt', async (
 
 it('a failed OPENPGPKEY query is a failed lookup although SMIMEA has a record', async () => {
   const { found } = createSearch('dane');
-  const answers: Record<string, () => unknown> = {
+  const responses: Record<string, () => unknown> = {
     keySources: () => ({ sources: found.listDueSources(bob, methods), waitMs: 60_000 }),
     queryKeySource: () => found.query('Server', bob, 60_000),
     recordFoundKeys() {
@@ -331,7 +331,7 @@ it('a failed OPENPGPKEY query is a failed lookup although SMIMEA has a record', 
       return { availableMethods: [] };
     },
   };
-  const callMain = (async (question: string) => answers[question]!()) as unknown as CallMain;
+  const callMain = (async (method: string) => responses[method]!()) as unknown as CallMain;
   for (const spoolId of ['first', 'second']) {
     const { failed } = await findKeys(new Map([[bob, methods]]), { spoolId, messageId: null }, 0, callMain);
     assert.equal(failed.get(bob)?.why, 'Server: SERVFAIL', spoolId);
@@ -361,13 +361,13 @@ describe('a key in use', () => {
   });
 
   it('is requested less and less often from a server that never has an answer', async () => {
-    for (const [kind, end] of [
+    for (const [kind, response] of [
       ['wkd', body('<html>Welcome')],
       ['vks', { ...nothing, status: 400 }],
       ['vks', { ...nothing, status: 500 }],
     ] as const) {
       const { stage, found } = createSearch(kind);
-      stage.answer = async () => end;
+      stage.answer = async () => response;
       for (let ms = 0; ms < HOUR; ms += 5000) {
         await found.refresh(fingerprint, [bob]);
         stage.nowMs += 5000;
@@ -388,7 +388,7 @@ describe('a key in use', () => {
   });
 });
 
-describe('a mail that waits for a key', () => {
+describe('a message that waits for a key', () => {
   it('is notified of a newly published key, and not of the same key again', async () => {
     const { stage, found } = createSearch();
     await found.query('Server', bob, 1000);

@@ -17,17 +17,17 @@ function source(fields: object): KeySource {
   return keySourceSchema.parse({ name: 'test', ...fields });
 }
 
-/** `answers` is keyed by URL prefix. Any other URL gets a 404. */
+/** `responses` is keyed by URL prefix. Any other URL gets a 404. */
 async function searchSource(
   keySource: KeySource,
-  answers: Readonly<Record<string, ExchangeResult | Buffer>>,
+  responses: Readonly<Record<string, ExchangeResult | Buffer>>,
   address: string,
 ) {
   const requestedUrls: string[] = [];
   const fetch = {
     exchange: async ({ url }: { url: string }): Promise<ExchangeResult> => {
       requestedUrls.push(url);
-      const answer = Object.entries(answers).find(([start]) => url.startsWith(start))?.[1];
+      const answer = Object.entries(responses).find(([start]) => url.startsWith(start))?.[1];
       if (answer === undefined) return { kind: 'ok', status: 404, headers: {}, bytes: Buffer.alloc(0) };
       return Buffer.isBuffer(answer) ? { kind: 'ok', status: 200, headers: {}, bytes: answer } : answer;
     },
@@ -48,8 +48,8 @@ describe('a Web Key Directory', () => {
   });
 
   it('is queried at the domain itself if the subdomain does not exist', async () => {
-    const answers = { 'https://openpgpkey.': noName, 'https://example.org/': key };
-    const { requestedUrls, answer } = await searchSource(wkd, answers, 'Joe.Doe@example.org');
+    const responses = { 'https://openpgpkey.': noName, 'https://example.org/': key };
+    const { requestedUrls, answer } = await searchSource(wkd, responses, 'Joe.Doe@example.org');
     assert.equal(requestedUrls[1], `https://example.org/.well-known/openpgpkey/hu/${name}`);
     assert.deepEqual(answer, { kind: 'success', found: { certificates: [], openPgp: [key] } });
   });

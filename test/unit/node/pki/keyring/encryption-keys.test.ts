@@ -53,7 +53,7 @@ it('never encrypts to a revoked certificate, whoever trusts it', async () => {
   assert.equal(await chooseCertificate(), 'other');
 });
 
-it('reports it as revoked by its CA, not as untrusted', async () => {
+it('reports a certificate as revoked by its CA, not as untrusted', async () => {
   const validator = { isRevoked: async () => true, canEncrypt: async () => false };
   const { reason } = await findEncryptionCertificate(
     modelsWith([knownCertificate('one', 'by-path')]),

@@ -11,10 +11,10 @@ it('an OpenPGP key is not reported as malformed while its parser cannot be loade
   const eventRef = { stream: keyStream('new'), version: 1, kind: 'KeyImported' };
   const seal = (): Promise<unknown> =>
     keys.seal('openpgp', new Uint8Array(8), 'person/a@example.org', eventRef);
-  const away = registerHooks({
+  const hooks = registerHooks({
     resolve: (name, context, next) => next(name.replace('openpgp-keys', 'replaced'), context),
   });
   await assert.rejects(seal(), { code: 'unavailable' });
-  away.deregister();
+  hooks.deregister();
   await assert.rejects(seal(), { code: 'malformed' });
 });

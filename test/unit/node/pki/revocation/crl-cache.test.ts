@@ -11,8 +11,8 @@ import { root } from '#test/support/node/formats/crypto/x509/build-certificate.t
 import { makeCrl } from '#test/support/node/formats/crypto/x509/build-crl.ts';
 import { NO_FOLDER } from '#test/support/node/pki/revocation/local-validation.ts';
 
-const place = mkdtempSync(join(tmpdir(), 'sealgate-lists-'));
-after(() => rmSync(place, { recursive: true }));
+const tempDir = mkdtempSync(join(tmpdir(), 'sealgate-lists-'));
+after(() => rmSync(tempDir, { recursive: true }));
 const ca = root();
 const fail = (error: Error): never => {
   throw error;
@@ -39,7 +39,7 @@ function server(): {
 }
 
 it('a CRL is still available after a restart, and while its server is down', async () => {
-  const path = join(place, 'restart');
+  const path = join(tempDir, 'restart');
   const folder = createCrlStore(path, fail);
   const web = server();
   let nowMs = Date.now();
@@ -67,21 +67,21 @@ it('a CRL is still available after a restart, and while its server is down', asy
 it('the most recently used CRLs stay in memory, and the others are reloaded from disk', async () => {
   const web = server();
   const urls = [1, 2, 3].map((n) => `http://lists.example/${n}.crl`);
-  const folder = createCrlStore(join(place, 'memory'), fail);
-  const lists = createCrlCache(web, folder, () => Date.now(), octets.length * 2);
-  for (const url of urls) await lists.refresh([url]);
+  const folder = createCrlStore(join(tempDir, 'memory'), fail);
+  const cache = createCrlCache(web, folder, () => Date.now(), octets.length * 2);
+  for (const url of urls) await cache.refresh([url]);
   assert.deepEqual(
-    lists.getCached(urls).map(({ url }) => url),
+    cache.getCached(urls).map(({ url }) => url),
     urls.slice(1),
   );
   await folder.write(ONE, octets); // Queued behind all the others.
-  await lists.refresh(urls.slice(0, 1));
-  assert.equal(lists.getCached(urls.slice(0, 1)).length, 1);
+  await cache.refresh(urls.slice(0, 1));
+  assert.equal(cache.getCached(urls.slice(0, 1)).length, 1);
   assert.equal(web.requestedUrls.length, 3);
 });
 
 it('the folder does not grow beyond its limit', async () => {
-  const path = join(place, 'small');
+  const path = join(tempDir, 'small');
   const folder = createCrlStore(path, fail, 250);
   for (const [i, url] of ['a', 'b', 'c'].entries()) {
     await folder.write(url, new Uint8Array(100));
@@ -111,7 +111,7 @@ it('a CRL is fetched again at its nextUpdate, conditionally, also after a restar
     sent.push(request.validators);
     return response;
   };
-  const folder = createCrlStore(join(place, 'expiring'), fail);
+  const folder = createCrlStore(join(tempDir, 'expiring'), fail);
   const running = createCrlCache({ get }, folder, () => nowMs);
   await running.refresh([ONE]);
   nowMs = nextUpdateMs + 1;
@@ -135,13 +135,13 @@ it('a slow download continues in the background, and is started once', async () 
     requests += 1;
     return download.promise;
   };
-  const lists = createCrlCache({ get }, NO_FOLDER, Date.now, undefined, 1);
-  for (const _ of [1, 2]) await lists.refresh([ONE]);
-  assert.deepEqual(lists.problems([ONE]), [`${ONE}: the download has not finished`]);
+  const cache = createCrlCache({ get }, NO_FOLDER, Date.now, undefined, 1);
+  for (const _ of [1, 2]) await cache.refresh([ONE]);
+  assert.deepEqual(cache.problems([ONE]), [`${ONE}: the download has not finished`]);
   download.resolve(okResponse(octets));
   await new Promise(setImmediate);
-  assert.equal(lists.getCached([ONE]).length, 1);
-  assert.deepEqual(lists.problems([ONE]), []);
+  assert.equal(cache.getCached([ONE]).length, 1);
+  assert.deepEqual(cache.problems([ONE]), []);
   assert.equal(requests, 1);
 });
 
@@ -150,14 +150,14 @@ it('a rate-limited CRL server is queried again as Retry-After says', async () =>
   const retryAtMs = nowMs + 600_000;
   const get = async (): Promise<FetchResult> =>
     nowMs < retryAtMs - 1 ? { kind: 'failed', detail: 'status 429', retryAtMs } : okResponse(octets);
-  const lists = createCrlCache({ get }, NO_FOLDER, () => nowMs);
+  const cache = createCrlCache({ get }, NO_FOLDER, () => nowMs);
   for (const [atMs, count] of [
     [nowMs, 0],
     [retryAtMs - 1, 0],
     [retryAtMs, 1],
   ] as const) {
     nowMs = atMs;
-    await lists.refresh([ONE]);
-    assert.equal(lists.getCached([ONE]).length, count);
+    await cache.refresh([ONE]);
+    assert.equal(cache.getCached([ONE]).length, count);
   }
 });

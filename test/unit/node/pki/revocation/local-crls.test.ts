@@ -41,18 +41,18 @@ const { certificate } = userCertificate(ca);
 
 async function status(): Promise<string> {
   nowMs += 10_000;
-  const question = { certificate, issuer: ca.certificate, anchor: ca.certificate, otherCertificates: [] };
-  return (await checkCertificateStatus(ports, question, 0)).kind;
+  const query = { certificate, issuer: ca.certificate, anchor: ca.certificate, otherCertificates: [] };
+  return (await checkCertificateStatus(ports, query, 0)).kind;
 }
 const writeCrl = (bytes: Uint8Array | string): void => writeFileSync(join(folder, 'ca.crl'), bytes);
-const list = (shape: CrlShape, by = ca): Uint8Array => makeCrl(by, shape);
+const crl = (shape: CrlShape, by = ca): Uint8Array => makeCrl(by, shape);
 
 describe('a CRL in the folder', () => {
   it('reports good and revoked, in DER and PEM', async () => {
     assert.equal(await status(), 'unknown');
-    writeCrl(list({}));
+    writeCrl(crl({}));
     assert.equal(await status(), 'good');
-    writeCrl(pem(list({ number: 2, revoked: [certificate] }), 'X509 CRL'));
+    writeCrl(pem(crl({ number: 2, revoked: [certificate] }), 'X509 CRL'));
     assert.equal(await status(), 'revoked');
   });
   it('stays in effect while its file is damaged', async () => {
@@ -60,9 +60,9 @@ describe('a CRL in the folder', () => {
     assert.equal(await status(), 'revoked');
   });
   it('is ignored if it is from another issuer or has expired', async () => {
-    writeCrl(list({}, root()));
+    writeCrl(crl({}, root()));
     assert.equal(await status(), 'unknown');
-    writeCrl(list({ number: 3, thisUpdateMs: NOW - 9 * DAY }));
+    writeCrl(crl({ number: 3, thisUpdateMs: NOW - 9 * DAY }));
     assert.equal(await status(), 'unknown');
   });
 });

@@ -21,7 +21,7 @@ const facts = {
   subject: '',
   notAfter: notAfterMs,
 };
-const list = (number: number) => ({
+const crlIssued = (number: number) => ({
   authority: 'internal',
   event: {
     type: 'CrlIssued' as const,
@@ -41,45 +41,44 @@ const revoked = {
 } as const;
 
 function buildIndex(): LogIndex {
-  const knowledge = new LogIndex();
+  const index = new LogIndex();
   const history = recordEvents(
     {
       authority: 'internal',
       event: { type: 'AuthorityCreated', ...facts, crlUrl: 'http://ca.example/', at: NOW },
     },
-    list(1),
-    list(2),
+    crlIssued(1),
+    crlIssued(2),
     { authority: 'internal', event: revoked },
     ...Array.from({ length: PARTNERS }, (_, i) => certificateImported(`c${i}`, { serial: i.toString(16) })),
   );
-  for (const event of history) knowledge.apply(event);
-  return knowledge;
+  for (const event of history) index.apply(event);
+  return index;
 }
 
-function saveAndRestore(knowledge: LogIndex): LogIndex {
-  const again = new LogIndex();
-  again.restore(deserialize(serialize(knowledge.save())) as SavedLogIndex);
-  return again;
+function saveAndRestore(index: LogIndex): LogIndex {
+  const restored = new LogIndex();
+  restored.restore(deserialize(serialize(index.save())) as SavedLogIndex);
+  return restored;
 }
 
 describe('the index of the log', () => {
-  for (const [how, knowledge] of Object.entries({
+  for (const [how, index] of Object.entries({
     followed: buildIndex(),
     restored: saveAndRestore(buildIndex()),
   })) {
     it(`reports which of the gateway's certificates are revoked: ${how}`, () => {
-      const status = (certificate: typeof ann) =>
-        knowledge.knownCas.getStatus(certificate, ca.certificate, NOW);
+      const status = (certificate: typeof ann) => index.knownCas.getStatus(certificate, ca.certificate, NOW);
       assert.equal(status(ann)?.kind, 'good');
       assert.deepEqual(status(ben), { kind: 'revoked', atMs: NOW, reason: 'superseded' });
-      assert.equal(knowledge.knownCas.getStatus(ann, root().certificate, NOW), null);
+      assert.equal(index.knownCas.getStatus(ann, root().certificate, NOW), null);
     });
     it(`finds each certificate by its serial number: ${how}`, () => {
       for (let i = 0; i < PARTNERS; i++) {
-        const found = [...knowledge.certificates.find(i.toString(16))];
+        const found = [...index.certificates.find(i.toString(16))];
         assert.ok(found.includes(BigInt(5 + i)), `${i}: ${found}`);
       }
-      assert.deepEqual([...knowledge.certificates.find('ffffff')], []);
+      assert.deepEqual([...index.certificates.find('ffffff')], []);
     });
   }
   it("keeps only a CA's newest CRL", () => {

@@ -64,8 +64,8 @@ function setUp(waitMs?: number) {
     },
     async statusAfter(ms: number, timeoutMs = 2000) {
       nowMs += ms;
-      const question = { certificate, issuer: ca.certificate, anchor: ca.certificate, otherCertificates: [] };
-      return (await checkCertificateStatus(ports, question, timeoutMs)).kind;
+      const query = { certificate, issuer: ca.certificate, anchor: ca.certificate, otherCertificates: [] };
+      return (await checkCertificateStatus(ports, query, timeoutMs)).kind;
     },
   };
 }
@@ -165,12 +165,12 @@ describe('a response that arrives after the wait', { timeout: 30_000 }, () => {
 });
 
 it('a timeout of LDAP or a web firewall is not taken for a missing CA certificate', async () => {
-  for (const [issuer, end] of [
+  for (const [issuer, response] of [
     ['ldap://ca.example/cn=ca?cACertificate', { kind: 'timeout', detail: 'silent' }],
     ['http://ca.example/ca.cer', { kind: 'failed', detail: 'status 202', status: 202 }],
   ] as const) {
     const { der } = userCertificate(ca, { more: [aiaExtension({ issuer })] }).certificate;
-    await assert.rejects(createIssuerCache({ get: async () => end }, () => NOW)(der), {
+    await assert.rejects(createIssuerCache({ get: async () => response }, () => NOW)(der), {
       code: 'issuer-unavailable',
     });
   }
@@ -186,14 +186,14 @@ describe('a CRL that is published by LDAP and by HTTP', () => {
   });
   async function statusWith(ldap: Promise<FetchResult>, http: Promise<FetchResult>): Promise<string> {
     const crls = createCrlCache({ get: ({ url }) => (url === LDAP ? ldap : http) }, NO_FOLDER, () => NOW);
-    const question = {
+    const query = {
       certificate: both,
       issuer: ca.certificate,
       anchor: ca.certificate,
       otherCertificates: [],
     };
     const ports = { ...localStatusPorts(new Map(), () => NOW), crls };
-    return (await checkCertificateStatus(ports, question, 60_000)).kind;
+    return (await checkCertificateStatus(ports, query, 60_000)).kind;
   }
 
   it('does not delay a message when a firewall drops LDAP', { timeout: 8000 }, async (t) => {

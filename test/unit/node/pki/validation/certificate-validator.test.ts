@@ -44,14 +44,14 @@ for (const type of ['CertificateDistrusted', 'CertificateRevoked'] as const) {
       localValidation(() => at),
       () => at,
     );
-    const question = {
+    const query = {
       certificate: bob.certificate.der,
       extraCertificates: [below.certificate.der],
       atMs: at,
     };
-    assert.equal((await validator.validateSigner(question)).problem, null);
+    assert.equal((await validator.validateSigner(query)).problem, null);
     models.apply(last!);
-    assert.equal((await validator.validateSigner(question)).problem, 'not-trusted');
+    assert.equal((await validator.validateSigner(query)).problem, 'not-trusted');
   });
 }
 
@@ -109,8 +109,8 @@ it('a CA certificate that cannot be downloaded is a failed lookup, and a missing
     { ...localValidation(clock), fetchIssuerCertificates: ({ certificate }) => fetchIssuers(certificate) },
     clock,
   );
-  const chosenAfter = (end: FetchResult) => {
-    response = end;
+  const chosenAfter = (result: FetchResult) => {
+    response = result;
     nowMs += 301_000;
     return selectEncryptionCertificate(
       models.certificates.listByAddress('ann@partner.example'),

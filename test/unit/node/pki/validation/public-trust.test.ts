@@ -32,7 +32,7 @@ const cross = intermediateCa(other, 'Public Root', { key: top.key, ...years });
 const bob = userCertificate(issuing, { notBefore: NOW - 10 * DAY });
 const SERVER_AUTH = '1.3.6.1.5.5.7.3.1';
 
-function stage(...roots: Parameters<typeof toRootList>) {
+function setUp(...roots: Parameters<typeof toRootList>) {
   const store = rootStore();
   const update = (...list: Parameters<typeof toRootList>): void =>
     void store.run({ type: 'UpdatePublicRoots', ...toRootList(...list), force: true, at: NOW });
@@ -82,7 +82,7 @@ const distrust = { type: 'DistrustPublicRoot', sha256: top.certificate.sha256, a
 
 describe('a public root', () => {
   it('validates signatures and encryption certificates, until it is turned off or removed', async () => {
-    const { findProblem, validator, run, update } = stage(top, other);
+    const { findProblem, validator, run, update } = setUp(top, other);
     assert.equal(await findProblem(bob), null);
     const forEncryption = userCertificate(issuing, { usage: ['keyAgreement'] }).certificate.der;
     assert.equal(
@@ -98,18 +98,18 @@ describe('a public root', () => {
   });
 
   it('is reached through a cross-certificate, past a useless one, and through a downloaded issuer', async () => {
-    assert.equal(await stage(other).findProblem(bob, [issuing, cross]), null);
+    assert.equal(await setUp(other).findProblem(bob, [issuing, cross]), null);
     const expired = intermediateCa(other, 'Public Root', { key: top.key, ...years, notAfter: NOW - DAY });
-    assert.equal(await stage(other, top).findProblem(bob, [expired, issuing]), null);
+    assert.equal(await setUp(other, top).findProblem(bob, [expired, issuing]), null);
     const bare = userCertificate(issuing, {
       more: [aiaExtension({ issuer: 'http://ca.example/issuing.cer' })],
     });
-    assert.equal(await stage(top).findProblem(bare, []), null);
+    assert.equal(await setUp(top).findProblem(bare, []), null);
   });
 
   it('is reached although the signature has an expired issuer, or a new root instead of its cross-certificate', async () => {
     const more = [aiaExtension({ issuer: 'http://ca.example/issuer.cer' })];
-    const { findProblem, download } = stage(other);
+    const { findProblem, download } = setUp(other);
     const linked = intermediateCa(top, 'Linked', { more, ...years });
     download.issuers = async () => [cross.certificate.der];
     assert.equal(await findProblem(userCertificate(linked), [linked, top]), null);
@@ -129,7 +129,7 @@ describe('a public root', () => {
   });
 
   it('requires emailProtection wherever there is an extended key usage', async () => {
-    const { findProblem } = stage(top);
+    const { findProblem } = setUp(top);
     for (const usage of [SERVER_AUTH, OID.anyExtendedKeyUsage]) {
       const notForEmail = intermediateCa(top, 'TLS', { extendedUsage: [usage], ...years });
       assert.equal(await findProblem(userCertificate(notForEmail), [notForEmail]), 'wrong-usage');
@@ -140,14 +140,14 @@ describe('a public root', () => {
   it('does not vouch for time stamps, unlike the same root as a private CA', async () => {
     const usage = extension('2.5.29.37', sequence(oid(OID.timeStamping)), true);
     const stamper = makeCertificate({ name: 'TSA', issuer: top, usage: ['digitalSignature'], more: [usage] });
-    const { findProblem, record } = stage(top);
+    const { findProblem, record } = setUp(top);
     assert.notEqual(await findProblem(stamper, [], { purpose: 'time-stamp' }), null);
     record(anchorEvent(top));
     assert.equal(await findProblem(stamper, [], { purpose: 'time-stamp' }), null);
   });
 
   it("compares its distrust date with the start of the signer's validity, also on a cross-certified path", async () => {
-    const { findProblem, unknown } = stage({ ...top, distrustAfter: NOW - 10 * DAY }, other);
+    const { findProblem, unknown } = setUp({ ...top, distrustAfter: NOW - 10 * DAY }, other);
     assert.equal(await findProblem(bob), null);
     const later = userCertificate(issuing, { notBefore: NOW - 10 * DAY + 1000 });
     assert.equal(await findProblem(later), 'not-trusted');
@@ -156,7 +156,7 @@ describe('a public root', () => {
   });
 
   it('is not trusted before it is approved', async () => {
-    const { findProblem, run, update } = stage(other);
+    const { findProblem, run, update } = setUp(other);
     run({ type: 'ConfigurePublicRoots', additions: 'approved', at: NOW });
     update(other, top);
     assert.notEqual(await findProblem(bob), null);
@@ -165,7 +165,7 @@ describe('a public root', () => {
   });
 
   it('counts as a trusted CA, with its intermediates, until it is distrusted', () => {
-    const { models, run } = stage(top);
+    const { models, run } = setUp(top);
     const isTrusted = ({ certificate }: TestCertificate): boolean => {
       const facts = toCertificateDetails(certificate, null);
       return isTrustedCa(models, { status: 'known', trust: 'by-path', origin: 'operator', facts });
@@ -181,7 +181,7 @@ describe('a public root', () => {
 
 describe("an operator's decision", () => {
   it('to distrust a root covers its cross-certificates and reissues, and survives updates', async () => {
-    const { findProblem, run, update, unknown } = stage(top, other);
+    const { findProblem, run, update, unknown } = setUp(top, other);
     run(distrust);
     assert.equal(await findProblem(bob, [issuing, cross]), 'not-trusted');
     assert.deepEqual(unknown, [], 'its CAs are not offered for a decision');
@@ -193,14 +193,14 @@ describe("an operator's decision", () => {
 
   it('to distrust a CA in the certificate list also wins over the public list', async () => {
     for (const ca of [top, issuing]) {
-      const { findProblem, record } = stage(top, other);
+      const { findProblem, record } = setUp(top, other);
       record(...distrustEvents(ca));
       assert.equal(await findProblem(bob, [issuing, cross]), 'not-trusted');
     }
   });
 
   it('to distrust a root is not undone by a validation that was under way', async () => {
-    const { findProblem, run, validate } = stage(top, other);
+    const { findProblem, run, validate } = setUp(top, other);
     const requested = Promise.withResolvers<void>();
     const response = Promise.withResolvers<void>();
     const { getPathStatuses } = validate;
@@ -219,7 +219,7 @@ describe("an operator's decision", () => {
 
   it('to distrust a certificate covers its other encodings', async () => {
     for (const refused of [bob, issuing]) {
-      const { findProblem, record, validate } = stage(other);
+      const { findProblem, record, validate } = setUp(other);
       validate.fetchIssuerCertificates = async () => [];
       record(anchorEvent(top));
       const problem = () => findProblem(reencode(bob), [reencode(issuing)]);
@@ -230,7 +230,7 @@ describe("an operator's decision", () => {
   });
 
   it('to trust a root outlasts its distrust date and its removal from the list', async () => {
-    const { findProblem, record, update } = stage({ ...top, distrustAfter: 0 }, other);
+    const { findProblem, record, update } = setUp({ ...top, distrustAfter: 0 }, other);
     record(anchorEvent(top));
     assert.equal(await findProblem(bob), null);
     update(other);

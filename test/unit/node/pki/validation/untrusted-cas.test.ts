@@ -31,20 +31,20 @@ const signedBy = (fingerprint: string, change: Partial<Verdict> = {}): Verdict =
   ...change,
 });
 
-type Mails = (watch: UntrustedCaTracker, later: (ms: number) => void) => void;
+type Scenario = (tracker: UntrustedCaTracker, advance: (ms: number) => void) => void;
 
 /** The file's content after these messages and a restart. */
-function listCasAfter(...runs: readonly Mails[]): SeenCa[] {
+function listCasAfter(...runs: readonly Scenario[]): SeenCa[] {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-seen-'));
   const layout = { seenCas: join(folder, 'authorities.json') };
   let nowMs = 1_000_000_000_000;
   try {
     for (const run of runs) {
-      const watch = trackUntrustedCas(layout, () => nowMs);
-      run(watch, (ms) => {
+      const tracker = trackUntrustedCas(layout, () => nowMs);
+      run(tracker, (ms) => {
         nowMs += ms;
       });
-      watch.stop();
+      tracker.stop();
     }
     return readSeenCas(layout);
   } finally {
@@ -52,26 +52,26 @@ function listCasAfter(...runs: readonly Mails[]): SeenCa[] {
   }
 }
 
-const recordMessage = (watch: UntrustedCaTracker, signer: string, authority: X509Certificate): void => {
-  watch.recordUntrusted(certificate(signer, false), authority);
-  watch.recordMessage(signedBy(signer));
+const recordMessage = (tracker: UntrustedCaTracker, signer: string, authority: X509Certificate): void => {
+  tracker.recordUntrusted(certificate(signer, false), authority);
+  tracker.recordMessage(signedBy(signer));
 };
 
 describe('the list of CAs awaiting a trust decision', () => {
   it('has one entry per CA, also after a restart', () => {
-    const mails: Mails = (watch) => {
-      for (const signer of ['ann', 'bob', 'ann']) recordMessage(watch, signer, certificate('a'));
+    const scenario: Scenario = (tracker) => {
+      for (const signer of ['ann', 'bob', 'ann']) recordMessage(tracker, signer, certificate('a'));
     };
-    const [first, ...others] = listCasAfter(mails, mails);
+    const [first, ...others] = listCasAfter(scenario, scenario);
     assert.equal(first?.mails, 6);
     assert.deepEqual(first?.addresses, ['ann@x.example', 'bob@x.example']);
     assert.deepEqual(others, []);
   });
 
   it('keeps the CAs that partners use while an attacker creates a new CA for each message', () => {
-    const cas = listCasAfter((watch) => {
-      for (const _ of [1, 2]) recordMessage(watch, 'ann', certificate('real'));
-      for (let i = 0; i < 500; i++) recordMessage(watch, `s${i}`, certificate(`made-${i}`));
+    const cas = listCasAfter((tracker) => {
+      for (const _ of [1, 2]) recordMessage(tracker, 'ann', certificate('real'));
+      for (let i = 0; i < 500; i++) recordMessage(tracker, `s${i}`, certificate(`made-${i}`));
     });
     assert.equal(cas.length, 50);
     assert.ok(cas.some(({ sha256 }) => sha256 === 'real'));
@@ -82,10 +82,10 @@ describe('the list of CAs awaiting a trust decision', () => {
   });
 
   it('drops CAs that are no longer used', () => {
-    const cas = listCasAfter((watch, later) => {
-      recordMessage(watch, 'ann', certificate('old'));
-      later(91 * DAY_MS);
-      recordMessage(watch, 'bob', certificate('new'));
+    const cas = listCasAfter((tracker, advance) => {
+      recordMessage(tracker, 'ann', certificate('old'));
+      advance(91 * DAY_MS);
+      recordMessage(tracker, 'bob', certificate('new'));
     });
     assert.deepEqual(
       cas.map(({ sha256 }) => sha256),
@@ -94,21 +94,21 @@ describe('the list of CAs awaiting a trust decision', () => {
   });
 
   it('ignores a modified message, a self-signed certificate and an oversized certificate', () => {
-    const cas = listCasAfter((watch) => {
-      watch.recordUntrusted(certificate('ann', false), certificate('a'));
-      watch.recordMessage(signedBy('ann', { problem: 'bytes-altered' }));
+    const cas = listCasAfter((tracker) => {
+      tracker.recordUntrusted(certificate('ann', false), certificate('a'));
+      tracker.recordMessage(signedBy('ann', { problem: 'bytes-altered' }));
       const own = certificate('self');
-      watch.recordUntrusted(own, own);
-      watch.recordMessage(signedBy('self'));
-      recordMessage(watch, 'leaf', certificate('no-authority', false));
-      recordMessage(watch, 'huge', certificate('huge', true, 100_000));
+      tracker.recordUntrusted(own, own);
+      tracker.recordMessage(signedBy('self'));
+      recordMessage(tracker, 'leaf', certificate('no-authority', false));
+      recordMessage(tracker, 'huge', certificate('huge', true, 100_000));
     });
     assert.deepEqual(cas, []);
   });
 
   it('works without its file if that cannot be written, as on a full disk', () => {
-    const watch = trackUntrustedCas({ seenCas: '/dev/null/authorities.json' }, () => 1_000_000_000_000);
-    recordMessage(watch, 'ann', certificate('a'));
-    assert.doesNotThrow(() => watch.stop());
+    const tracker = trackUntrustedCas({ seenCas: '/dev/null/authorities.json' }, () => 1_000_000_000_000);
+    recordMessage(tracker, 'ann', certificate('a'));
+    assert.doesNotThrow(() => tracker.stop());
   });
 });

@@ -23,9 +23,9 @@ describe('a chosen password', () => {
       'hallohallo12',
       '09.11.1989 09',
     ];
-    const ofTheDay = ['Sommer2026!!', 'Dezember2026!', 'januari2026januari', 'Mercredi-2026'];
-    const ofThePair = ['Blumenhaus2026', 'blumenhaus-example'];
-    for (const password of [...common, ...patterns, ...ofTheDay, ...ofThePair]) {
+    const seasonal = ['Sommer2026!!', 'Dezember2026!', 'januari2026januari', 'Mercredi-2026'];
+    const fromAddresses = ['Blumenhaus2026', 'blumenhaus-example'];
+    for (const password of [...common, ...patterns, ...seasonal, ...fromAddresses]) {
       assert.equal(await isGuessable(password, addresses), true, password);
     }
   });

@@ -221,7 +221,7 @@ describe('sealgate.yaml', () => {
     assert.match(ignored?.[0]?.problem ?? '', /'x y' is not a host name/);
   });
 
-  it('behaves as intended despite them: other entries apply, and no mail is routed differently', () => {
+  it('behaves as intended despite invalid entries: other entries apply, and no mail is routed differently', () => {
     const { send, web, portal, fetch } = load(`
 send:
   routes:

@@ -22,7 +22,7 @@ const listClashes = (text: string): string[] => findPortClashes(load(text)).map(
 const bothOn443 = (portal: string, webmail: string): string =>
   `portal: {address: "${portal}", port: 443}\nwebmail: {builtIn: true, address: "${webmail}", port: 443}\n`;
 
-it('is a clash only if the addresses overlap', () => {
+it('reports a clash only if the addresses overlap', () => {
   for (const [portal, webmail, count] of [
     ['0.0.0.0', '0.0.0.0', 1],
     ['192.0.2.10', '0.0.0.0', 1],
@@ -41,7 +41,7 @@ it('covers every listener, but no port that stays closed or is chosen at start-u
   assert.deepEqual(listClashes('portal: {port: 0}\nweb: {port: 0}'), []);
 });
 
-it('is named by `config check` and after a failed start, instead of another program', async () => {
+it('names the clash in `config check` and after a failed start, instead of blaming another program', async () => {
   const settings = load(bothOn443('0.0.0.0', '0.0.0.0'));
   const expected = /yaml:1: portal\.port: 0\.0\.0\.0:443 is in use by webmail\.port too/;
   const { code, out } = await cli('--config', file)('config', 'check');

@@ -17,7 +17,7 @@ const route = {
 };
 const parse = (change: object) => sendSettings.safeParse({ routes: [{ ...route, ...change }] });
 
-it('needs a mailbox, named servers, verified TLS and an HTTPS sign-in URL', () => {
+it('an OAuth route needs a mailbox, named servers, verified TLS and an HTTPS sign-in URL', () => {
   const findProblem = (change: object) => parse(change).error?.issues[0]?.path.slice(2).join('.');
   assert.equal(findProblem({}), undefined);
   assert.equal(findProblem({ user: undefined }), 'user');
@@ -36,7 +36,7 @@ it('keeps a secret from another sign-in URL, scope or application, and from use 
   assert.equal(findFile(Object.fromEntries(Object.entries(oauth).reverse())), findFile(oauth));
 });
 
-it('is shared only once every gateway can read it', () => {
+it('an OAuth route is shared only once every gateway can read it', () => {
   const findSchema = (after: string) =>
     sharedSettingsDecider.minSchemaVersion?.({
       type: 'SharedSettingsChanged',

@@ -12,11 +12,11 @@ it("a Unix account is in the group of its gidNumber, unless that group merely ha
   const groups = [entry('staff', 500), entry('jo', 1001)];
   for (const others of [0, 100, 2000]) {
     const more = Array.from({ length: others }, (_, n) => entry(`p${n}`, 2000 + n));
-    let questions = 0;
+    let queryCount = 0;
     const result = await withPrimaryGroups(
       [...more, entry('ann', 500), entry('jo', 1001)],
       async (filter) => {
-        questions += 1;
+        queryCount += 1;
         const entries = groups.filter(({ attributes }) =>
           new RegExp(`=(\\*|${attributes.gidnumber})\\)`).test(filter),
         );
@@ -30,7 +30,7 @@ it("a Unix account is in the group of its gidNumber, unless that group merely ha
           )
         : result;
     assert.deepEqual(found, ['cn=ann,o=x cn=staff,o=x']);
-    assert.ok(questions <= 3);
+    assert.ok(queryCount <= 3);
   }
 });
 

@@ -12,9 +12,9 @@ function createWatchedFolder(t: TestContext) {
   const counts = { nowMs: 0, readings: 0 };
   t.mock.method(performance, 'now', () => counts.nowMs);
   const texts = cacheWhileUnchanged(
-    (at) => {
+    (path) => {
       counts.readings += 1;
-      return readdirSync(at).map((name) => readFileSync(join(at, name), 'utf8'));
+      return readdirSync(path).map((name) => readFileSync(join(path, name), 'utf8'));
     },
     (found) => !found.includes('torn'),
   );

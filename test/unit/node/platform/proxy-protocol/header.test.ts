@@ -75,15 +75,15 @@ it('waits for the whole of any header, and finds its end whatever follows', asyn
     localPort: port,
   });
   await fc.assert(
-    fc.property(conveyed, fc.array(tlv), fc.uint8Array(), (ends, tlvs, rest) => {
-      const { remoteAddress, localAddress, remotePort, localPort } = ends;
+    fc.property(conveyed, fc.array(tlv), fc.uint8Array(), (endpoints, tlvs, rest) => {
+      const { remoteAddress, localAddress, remotePort, localPort } = endpoints;
       const addresses = `${remoteAddress}.${localAddress}`.split('.').map(Number);
       const ports = [remotePort, localPort].flatMap((value) => [value >> 8, value & 0xff]);
       for (const header of [
         Buffer.from(`PROXY TCP4 ${remoteAddress} ${localAddress} ${remotePort} ${localPort}\r\n`),
         proxyV2(0x21, 0x11, Buffer.from([...addresses, ...ports, ...tlvs.flat()])),
       ]) {
-        const expected = { kind: 'header', length: header.length, clientAddresses: { ...ends } };
+        const expected = { kind: 'header', length: header.length, clientAddresses: { ...endpoints } };
         assert.deepEqual(parseProxyHeader(Buffer.concat([header, rest])), expected);
         for (let end = 0; end < header.length; end++)
           assert.equal(getClient(header.subarray(0, end)), 'incomplete');
@@ -101,7 +101,7 @@ it('never throws, and never claims more bytes than it was given', async () => {
   await fc.assert(
     fc.property(valid, fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 3 }), (header, changes) => {
       const bytes = Buffer.from(header);
-      for (const [at, value] of changes) bytes[6 + (at % (bytes.length - 6))] = value;
+      for (const [offset, value] of changes) bytes[6 + (offset % (bytes.length - 6))] = value;
       const parsed = parseProxyHeader(bytes);
       assert.ok(parsed.kind !== 'header' || parsed.length <= bytes.length);
     }),

@@ -5,16 +5,16 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { batchPerTick, endOfTick } from '#node/platform/runtime/batch.ts';
 
 test('items added in one turn are processed together and in order, and those added meanwhile in the next batch', async () => {
-  const taken: number[][] = [];
-  const give = batchPerTick<number>((items) => {
-    taken.push(items);
-    if (items[0] === 1) give(3);
+  const batches: number[][] = [];
+  const add = batchPerTick<number>((items) => {
+    batches.push(items);
+    if (items[0] === 1) add(3);
   });
-  give(1);
+  add(1);
   await Promise.resolve();
-  give(2);
+  add(2);
   for (let turns = 0; turns < 3; turns++) await nextTurn();
-  assert.deepEqual(taken, [[1, 2], [3]]);
+  assert.deepEqual(batches, [[1, 2], [3]]);
 });
 
 test('callers that wait for the end of a turn take each step together', async () => {

@@ -5,16 +5,16 @@ import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 
 describe('a concurrency limit', () => {
   it('is never exceeded, starts work in order, and continues after a failure', async () => {
-    const inTurn = concurrencyLimit(2);
-    const begun: number[] = [];
+    const limit = concurrencyLimit(2);
+    const started: number[] = [];
     let running = 0;
-    let most = 0;
-    const ends = await Promise.allSettled(
+    let maxRunning = 0;
+    const results = await Promise.allSettled(
       Array.from({ length: 50 }, (_, i) =>
-        inTurn(async () => {
-          begun.push(i);
+        limit(async () => {
+          started.push(i);
           running += 1;
-          most = Math.max(most, running);
+          maxRunning = Math.max(maxRunning, running);
           await new Promise(setImmediate);
           running -= 1;
           if (i % 3 === 0) throw new Error('failed');
@@ -22,12 +22,12 @@ describe('a concurrency limit', () => {
         }),
       ),
     );
-    assert.equal(most, 2);
+    assert.equal(maxRunning, 2);
     assert.deepEqual(
-      begun,
-      [...begun].sort((a, b) => a - b),
+      started,
+      [...started].sort((a, b) => a - b),
     );
-    assert.equal(ends.filter(({ status }) => status === 'fulfilled').length, 33);
-    assert.equal(await inTurn(async () => 'free again'), 'free again');
+    assert.equal(results.filter(({ status }) => status === 'fulfilled').length, 33);
+    assert.equal(await limit(async () => 'free again'), 'free again');
   });
 });

@@ -4,21 +4,21 @@ import { describe, it, type TestContext } from 'node:test';
 import { releaseMemoryWhenIdle, STARTUP_CHECK_INTERVALS_MS } from '#node/platform/runtime/idle-memory.ts';
 
 /**
- * A thread that holds 20 MB and needs `needsMb`. `pass` advances the clock, and returns the seconds in which memory was
- * released.
+ * A thread that needs `needsMb` and starts with 10 MB more. The returned function advances the clock, and returns the
+ * seconds in which memory was released.
  */
 function startWatching({ mock }: TestContext, earlyMs: readonly number[], needsMb = 10) {
   mock.timers.enable({ apis: ['setTimeout'] });
   let second = 0;
   let usedMs = 0;
   let allocatedMb = needsMb + 10;
-  const given: number[] = [];
+  const releasedAt: number[] = [];
   releaseMemoryWhenIdle(earlyMs, {
     cpuTimeMs: () => usedMs,
     memoryBytes: () => allocatedMb * 1e6,
     release() {
       allocatedMb = needsMb;
-      given.push(second);
+      releasedAt.push(second);
     },
   });
   return (seconds: number, { busyMs = 0, growsMb = 0 } = {}): number[] => {
@@ -28,7 +28,7 @@ function startWatching({ mock }: TestContext, earlyMs: readonly number[], needsM
       allocatedMb += growsMb;
       mock.timers.tick(1000);
     }
-    return given.splice(0);
+    return releasedAt.splice(0);
   };
 }
 

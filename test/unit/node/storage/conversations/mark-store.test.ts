@@ -25,10 +25,10 @@ it('unites the marks of a key, and keeps them for a restart, a dry run and a bac
   const keys = Array.from({ length: 10_000 }, (_, n) => `<${n}@example.org>`);
   await store.add(keys, 4);
   await store.add(['<7@EXAMPLE.org>'], 2);
-  const wanted = [...keys, '<other@example.org>'];
+  const queried = [...keys, '<other@example.org>'];
   const expected = [...keys.map((_, n) => (n === 7 ? 6 : 4)), 0];
-  assert.deepEqual(await openMarkStore(folder, Date.now).find(wanted), expected);
-  assert.deepEqual(await searchFiles(folder, wanted), expected);
+  assert.deepEqual(await openMarkStore(folder, Date.now).find(queried), expected);
+  assert.deepEqual(await searchFiles(folder, queried), expected);
   assert.deepEqual(
     [...listDataFiles(layout)].filter((path) => path.startsWith(folder)),
     [join(folder, readdirSync(folder)[0]!)],

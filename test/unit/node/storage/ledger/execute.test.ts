@@ -31,8 +31,8 @@ after(async () => {
 const settings = { enrolAtFirstNeed: true, certificatesPerPerson: 'two', language: 'en' } as const;
 const meta = (requestId: string) => ({ requestId, actor: 'operator/ada', reason: 'because', atMs: 5 });
 const add = (domain: string): MailDomainCommand => ({ type: 'AddMailDomain', domain, settings, at: 5 });
-const run = (domain: string, command: MailDomainCommand, requestId: string, over = ledger) =>
-  execute(over, mailDomainDecider, mailDomainStream(domain), command, meta(requestId));
+const run = (domain: string, command: MailDomainCommand, requestId: string, port = ledger) =>
+  execute(port, mailDomainDecider, mailDomainStream(domain), command, meta(requestId));
 
 describe('a command', () => {
   it('is recorded with who, why and when', async () => {

@@ -115,18 +115,18 @@ describe('read models with such a file', () => {
       certificateImported('aa', { der }),
       certificateImported('bb', { der: text(900) }),
     );
-    const there = new ReadModels(openTextFile(path, { isPersistent: true }));
-    const here = new ReadModels();
-    for (const models of [there, here]) for (const event of events) models.apply(event);
-    const again = new ReadModels(openTextFile(path, { isPersistent: false }));
-    again.restore(structuredClone(there.save()));
+    const withFile = new ReadModels(openTextFile(path, { isPersistent: true }));
+    const inMemory = new ReadModels();
+    for (const models of [withFile, inMemory]) for (const event of events) models.apply(event);
+    const restored = new ReadModels(openTextFile(path, { isPersistent: false }));
+    restored.restore(structuredClone(withFile.save()));
     const listCertificates = ({ certificates }: ReadModels): unknown =>
       [...certificates.all()].map((certificate) => ({
         ...certificate,
         facts: { ...certificate.facts, der: certificate.facts.der },
       }));
-    assert.equal(there.certificates.get('aa')?.facts.der, der);
-    assert.deepEqual(listCertificates(there), listCertificates(here));
-    assert.deepEqual(listCertificates(again), listCertificates(here));
+    assert.equal(withFile.certificates.get('aa')?.facts.der, der);
+    assert.deepEqual(listCertificates(withFile), listCertificates(inMemory));
+    assert.deepEqual(listCertificates(restored), listCertificates(inMemory));
   });
 });

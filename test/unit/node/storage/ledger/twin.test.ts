@@ -27,7 +27,7 @@ const gateways = {
 const status = { mode: 'voter', generation: 1, writable: true, reason: '' } as unknown as LogStatus;
 const running: MemberCluster[] = [];
 
-async function runs(node: string, client = quorum.client()): Promise<MemberCluster> {
+async function startMember(node: string, client = quorum.client()): Promise<MemberCluster> {
   const options = { quorum: client, gateways, clusterId: 'c', node, leaseTtlMs: LEASE_MS };
   const cluster = await MemberCluster.start({ ...options, status: () => status });
   running.push(cluster);
@@ -45,9 +45,9 @@ afterEach(async () => {
 
 describe('two machines that run as one gateway', () => {
   it('are reported to all, and the original remains when the copy is gone', async () => {
-    const original = await runs('gw-1');
-    const other = await runs('gw-2');
-    const copy = await runs('gw-1');
+    const original = await startMember('gw-1');
+    const other = await startMember('gw-2');
+    const copy = await startMember('gw-1');
     for (const cluster of [original, other, copy]) {
       await until(
         async () => (await findMemberIn(cluster)).twinHosts.length === 2,
@@ -68,7 +68,7 @@ describe('two machines that run as one gateway', () => {
 
 describe('an upgraded gateway that starts without a quorum', () => {
   it('announces its new version when the quorum is back', async () => {
-    const other = await runs('gw-2');
+    const other = await startMember('gw-2');
     const waitForLogFormat = (format: number) =>
       until(
         async () => (await findMemberIn(other)).maxLogFormat === format,
@@ -77,14 +77,14 @@ describe('an upgraded gateway that starts without a quorum', () => {
       );
     process.env.SEALGATE_TEST_READS_FORMAT = '2';
     try {
-      const older = await runs('gw-1');
+      const older = await startMember('gw-1');
       await waitForLogFormat(2);
       await older.close();
     } finally {
       delete process.env.SEALGATE_TEST_READS_FORMAT;
     }
     const client = Object.assign(quorum.client(), { reachable: false });
-    await runs('gw-1', client);
+    await startMember('gw-1', client);
     client.reachable = true;
     await waitForLogFormat(LOG_FORMAT);
   });

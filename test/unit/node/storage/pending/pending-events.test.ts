@@ -35,7 +35,7 @@ const NOTES: PendingKind<Note> = {
   schema: z.object({ id: z.string(), text: z.string().optional() }),
   key: ({ id }) => id,
 };
-/** Takes the place of a kind that has a released file. */
+/** Stands in for a kind whose events an earlier release kept in a single file. */
 const ACTIONS = { ...NOTES, name: 'host-action' };
 
 let layout: Layout;
@@ -152,14 +152,14 @@ it('counts a folder that cannot be read as missing events', () => {
   assert.ok(countPendingEvents(layout) > 0);
 });
 
-it('rejects an event that the disk does not take', () => {
+it('rejects an event that cannot be written', () => {
   const notes = open();
   breakDisk();
   assert.throws(() => notes.add({ id: 'a' }));
   assert.equal(notes.has('a'), false);
 });
 
-it('keeps such an event in memory on request, and saves it with the next one', () => {
+it('keeps an event that cannot be written in memory on request, and saves it with the next one', () => {
   const errors: Error[] = [];
   const notes = new PendingEvents(layout, NOTES, (error) => errors.push(error));
   const repairDisk = breakDisk();
@@ -170,7 +170,7 @@ it('keeps such an event in memory on request, and saves it with the next one', (
   assert.deepEqual(waitingIds(), ['a', 'b']);
 });
 
-it('moves a released file once, also if a crash brings it back', () => {
+it('migrates the file of an earlier release once, also if a crash brings it back', () => {
   const released = join(layout.web, 'machine-acts.json');
   for (let start = 0; start < 2; start++) {
     writeFileSync(released, '[{"id":"b"},{"id":"a"}]');
@@ -180,7 +180,7 @@ it('moves a released file once, also if a crash brings it back', () => {
   }
 });
 
-it('counts a damaged released file, and keeps none of its content', async () => {
+it('counts a damaged file of an earlier release, and keeps none of its content', async () => {
   writeFileSync(join(layout.web, 'machine-acts.json'), '[{"id":"a"');
   assert.equal(countPendingEvents(layout), 1);
   await assert.rejects(

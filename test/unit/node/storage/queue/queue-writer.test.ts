@@ -102,12 +102,12 @@ describe('a queued message', () => {
   it('with a hundred copies writes few at a time, and queues none until the last is written', async () => {
     const descriptors = (): number => readdirSync('/proc/self/fd').length;
     const before = descriptors();
-    let most = 0;
+    let maxDescriptors = 0;
     const copies = (failing: number | null) =>
       Array.from({ length: 100 }, (_, n) => ({
         header: newCopy({ recipients: [`p${n}@o.example`] }, n).header,
         chunks: (function* (): Generator<Uint8Array> {
-          most = Math.max(most, descriptors() - before);
+          maxDescriptors = Math.max(maxDescriptors, descriptors() - before);
           assert.deepEqual(folder.queued(), []);
           if (n === failing) throw new Error('stage broke');
           yield Buffer.from('text\r\n');
@@ -117,7 +117,7 @@ describe('a queued message', () => {
     assert.deepEqual(readdirSync(folder.layout.queueIncoming), []);
     await folder.writer.write(copies(null));
     assert.equal(folder.queued().length, 100);
-    assert.ok(most < 50, `${most} descriptors`);
+    assert.ok(maxDescriptors < 50, `${maxDescriptors} descriptors`);
   });
 });
 

@@ -41,12 +41,12 @@ function sealed(header: object, pieces: readonly Uint8Array[]): Buffer {
 
 function sealedLate(header: object, headerBytesMax: number, pieces: readonly Uint8Array[]): Buffer {
   const sealer = new Sealer(key.publicKey);
-  const at = sealer.beginWithoutHeader(headerBytesMax);
+  const offset = sealer.beginWithoutHeader(headerBytesMax);
   const out: Buffer[] = [];
   for (const piece of pieces) out.push(...sealer.push(piece));
   out.push(...sealer.end());
   const front = Buffer.concat(sealer.sealHeader(header));
-  assert.equal(front.length, at);
+  assert.equal(front.length, offset);
   return Buffer.concat([front, ...out]);
 }
 
@@ -56,7 +56,7 @@ async function openSealed<H>(bytes: Uint8Array): Promise<OpenedFile<H>> {
   return openSealedFile<H>(path, openBox);
 }
 
-/** The next `opened` then creates a new file instead of overwriting this one. */
+/** The next `openSealed` then creates a new file instead of overwriting this one. */
 function withOwnName<F>(file: F): F {
   rmSync(join(folder, 'mail.sgf'));
   return file;
@@ -94,11 +94,11 @@ describe('a sealed box', () => {
     const ephemeral = new Set(boxes.map((box) => box.subarray(0, 32).toString('hex')));
     assert.ok(ephemeral.size >= 3, 'an ephemeral key serves a bounded number of boxes');
     for (const box of boxes) assert.equal(openWithPrivateKey(privateKey, box).toString(), 'secret');
-    const makers = Array.from({ length: 100 }, () => {
+    const fromNewAgreements = Array.from({ length: 100 }, () => {
       sealToPublicKey(newBoxKey().publicKey, Buffer.alloc(1)); // Another recipient in between forces a new key agreement.
       return seal();
     });
-    for (const box of [...makers, ...makers]) {
+    for (const box of [...fromNewAgreements, ...fromNewAgreements]) {
       assert.equal(openWithPrivateKey(privateKey, box).toString(), 'secret');
     }
   });
@@ -135,7 +135,7 @@ describe('a sealed file', () => {
           assert.equal(file.octets.sizeBytes, sizeBytes);
           assert.ok(Buffer.concat([...file.octets.chunks()]).equals(mail));
           for (const range of ranges) {
-            const [start, end] = range.map((at) => at % (sizeBytes + 1)).sort((a, b) => a - b) as [
+            const [start, end] = range.map((offset) => offset % (sizeBytes + 1)).sort((a, b) => a - b) as [
               number,
               number,
             ];
@@ -222,10 +222,10 @@ describe('a sealed file', () => {
     };
     await readAll(whole);
     const damaged: [string, Buffer][] = [];
-    for (const at of [0, 5, 6, 50, front, front + 70_000, whole.length - 1]) {
+    for (const offset of [0, 5, 6, 50, front, front + 70_000, whole.length - 1]) {
       const changed = Buffer.from(whole);
-      changed[at]! ^= 1;
-      damaged.push([`octet ${at}`, changed]);
+      changed[offset]! ^= 1;
+      damaged.push([`octet ${offset}`, changed]);
     }
     const lengths = [1, 3, 4, 12, 15, 16, 17, 100].map((less) => whole.length - less);
     for (const length of [0, 4, 60, front, front + 10, front + stride, front + 2 * stride + 4, ...lengths]) {

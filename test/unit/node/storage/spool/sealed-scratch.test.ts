@@ -38,8 +38,8 @@ describe('a sealed scratch file', () => {
         (sizeBytes, pieceBytes, ranges) => {
           const content = randomBytes(sizeBytes);
           const scratch = createSealedScratch(folder);
-          for (let at = 0; at < sizeBytes; at += pieceBytes) {
-            const piece = Buffer.from(content.subarray(at, at + pieceBytes));
+          for (let offset = 0; offset < sizeBytes; offset += pieceBytes) {
+            const piece = Buffer.from(content.subarray(offset, offset + pieceBytes));
             scratch.write(piece);
             piece.fill(0); // The writer may reuse its buffer.
           }
@@ -47,7 +47,7 @@ describe('a sealed scratch file', () => {
           assert.equal(octets.sizeBytes, sizeBytes);
           assert.ok(Buffer.concat([...octets.chunks()]).equals(content));
           for (const range of ranges) {
-            const [start, end] = range.map((at) => at % (sizeBytes + 1)).sort((a, b) => a - b) as [
+            const [start, end] = range.map((offset) => offset % (sizeBytes + 1)).sort((a, b) => a - b) as [
               number,
               number,
             ];

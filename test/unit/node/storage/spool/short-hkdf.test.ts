@@ -13,8 +13,8 @@ test('matches OpenSSL for every length of salt, secret, info and result', () => 
     const salt = seededBytes(`salt ${n}`, n % 131);
     const info = 'i'.repeat(n % 96);
     const sizeBytes = 1 + (n % 101);
-    const wanted = Buffer.from(hkdfSync('sha256', secret, salt, info, sizeBytes));
-    assert.deepEqual(shortHkdf(secret, salt, info, sizeBytes), wanted, `case ${n}`);
+    const expected = Buffer.from(hkdfSync('sha256', secret, salt, info, sizeBytes));
+    assert.deepEqual(shortHkdf(secret, salt, info, sizeBytes), expected, `case ${n}`);
   }
 });
 

@@ -24,7 +24,7 @@ import { writeSynced } from '#node/storage/spool/synced-file.ts';
 let root: string;
 let ready: string;
 let spare: string;
-let keeper: FileRecycler;
+let recycler: FileRecycler;
 let spares: SpareFiles;
 let sync: FolderSync;
 
@@ -33,13 +33,13 @@ beforeEach(async () => {
   ready = join(root, 'ready');
   spare = join(root, 'spare');
   mkdirSync(ready);
-  keeper = createFileRecycler(spare);
+  recycler = createFileRecycler(spare);
   spares = new SpareFiles(spare);
   sync = await FolderSync.open(ready, spares);
 });
 
 afterEach(async () => {
-  keeper.stop();
+  recycler.stop();
   await sync.close();
   rmSync(root, { recursive: true, force: true });
 });
@@ -49,7 +49,7 @@ async function recycleFile(name: string, sizeBytes: number): Promise<number> {
   const path = join(ready, name);
   writeFileSync(path, randomBytes(sizeBytes));
   const { ino } = statSync(path);
-  await keeper.recycle(path);
+  await recycler.recycle(path);
   return ino;
 }
 
@@ -102,7 +102,7 @@ describe('a spare file', () => {
     const bytes = randomBytes(8192);
     writeFileSync(join(ready, 'a'), bytes);
     linkSync(join(ready, 'a'), kept);
-    await keeper.recycle(join(ready, 'a'));
+    await recycler.recycle(join(ready, 'a'));
     await sync.sync();
     await writeReadyFile('b', randomBytes(8192));
     assert.ok(readFileSync(kept).equals(bytes));
@@ -122,15 +122,15 @@ describe('finishing a message', () => {
     await recycleFile('a', 1_000_000);
     assert.deepEqual(readdirSync(ready), []);
     assert.deepEqual(readdirSync(spare), []);
-    await keeper.recycle(join(ready, 'a'));
+    await recycler.recycle(join(ready, 'a'));
   });
 
   it('keeps a limited number of spares, and none from an earlier run', async () => {
     for (let i = 0; i < 1030; i += 1) await recycleFile(`m${i}`, 10);
     assert.deepEqual(readdirSync(ready), []);
     assert.equal(readdirSync(spare).length, 1024);
-    keeper.stop();
-    keeper = createFileRecycler(spare);
+    recycler.stop();
+    recycler = createFileRecycler(spare);
     assert.deepEqual(readdirSync(spare), []);
   });
 
@@ -139,6 +139,6 @@ describe('finishing a message', () => {
     mkdirSync(folder);
     writeFileSync(join(folder, 'inside'), '');
     rmSync(spare, { recursive: true });
-    await assert.rejects(keeper.recycle(folder));
+    await assert.rejects(recycler.recycle(folder));
   });
 });

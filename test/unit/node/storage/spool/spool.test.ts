@@ -63,25 +63,25 @@ describe('the spool', () => {
   async function writeToSpool(bytes: Buffer, pieceBytes: number): Promise<string> {
     const spoolId = newSpoolId('n', 1, Date.now());
     const mail = writer.createFile(spoolId, HEADER_BYTES);
-    for (let at = 0; at < bytes.length; at += pieceBytes)
-      await mail.push(bytes.subarray(at, at + pieceBytes));
+    for (let offset = 0; offset < bytes.length; offset += pieceBytes)
+      await mail.push(bytes.subarray(offset, offset + pieceBytes));
     await writer.commit(mail, buildHeader(spoolId, mail.sizeBytes));
     return spoolId;
   }
 
   it('stores small and large messages, many at a time', async () => {
     const sizes = [0, 1, 5000, MEMORY_BYTES_MAX, MEMORY_BYTES_MAX + 1, 3_000_000, 70_000, 1_200_000];
-    const wanted = new Map<string, Buffer>();
+    const expected = new Map<string, Buffer>();
     await Promise.all(
       sizes.map(async (size) => {
         const bytes = randomBytes(size);
-        wanted.set(await writeToSpool(bytes, 65_000), bytes);
+        expected.set(await writeToSpool(bytes, 65_000), bytes);
       }),
     );
     const mails = await folder.mails();
     assert.equal(mails.length, sizes.length);
     for (const { header, bytes } of mails) {
-      assert.ok(wanted.get(header.spoolId)?.equals(bytes));
+      assert.ok(expected.get(header.spoolId)?.equals(bytes));
       assert.equal(header.sizeBytes, bytes.length);
     }
     assert.deepEqual(readdirSync(folder.layout.spoolIncoming), []);

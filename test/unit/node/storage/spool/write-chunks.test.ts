@@ -14,8 +14,8 @@ describe('writing sealed chunks', () => {
       const sealed = [CHUNK_BYTES, 16, CHUNK_BYTES, 16, 0, 16].map((bytes) => randomBytes(bytes));
       const expected = Buffer.concat([Buffer.alloc(POSITION), ...sealed]);
       const disk = Buffer.alloc(expected.length);
-      const writev = async (pieces: Uint8Array[], at: number) => ({
-        bytesWritten: Buffer.concat(pieces).copy(disk, at, 0, bytesPerWrite),
+      const writev = async (pieces: Uint8Array[], position: number) => ({
+        bytesWritten: Buffer.concat(pieces).copy(disk, position, 0, bytesPerWrite),
       });
       await writeChunks({ writev } as unknown as FileHandle, sealed, POSITION);
       assert.ok(disk.equals(expected));

@@ -45,33 +45,33 @@ describe('a report of an earlier release', () => {
     t.after(() => rmSync(folder, { recursive: true }));
     const earlier = { spoolId, recipients: ['delivered', 'deferred'], left: [queueId] };
     writeFileSync(join(folder, 'progress.jsonl'), `${JSON.stringify(earlier)}\n`);
-    const notes = new OwnerJournal(folder);
-    assert.deepEqual(notes.getProgress(spoolId), { ...earlier, recipients: [] });
-    await notes.addProgress([earlier]);
-    assert.deepEqual(notes.getProgress(spoolId), { ...earlier, recipients: [] });
+    const journal = new OwnerJournal(folder);
+    assert.deepEqual(journal.getProgress(spoolId), { ...earlier, recipients: [] });
+    await journal.addProgress([earlier]);
+    assert.deepEqual(journal.getProgress(spoolId), { ...earlier, recipients: [] });
     const registry = new MessageRegistry(() => 0n);
     registry.register(spoolId, 'b');
     registry.addProgress({ spoolId, recipients: ['delivered'], left: [] });
-    await notes.addProgress([registry.unsentProgress(spoolId)!]);
-    assert.deepEqual(notes.getProgress(spoolId)?.recipients, ['delivered']);
-    await notes.close();
+    await journal.addProgress([registry.unsentProgress(spoolId)!]);
+    assert.deepEqual(journal.getProgress(spoolId)?.recipients, ['delivered']);
+    await journal.close();
   });
 });
 
 describe('the recipients of a message', () => {
-  it('leave the disk when it is finished, also if the holder missed that, and stay while it has a copy', async (t) => {
+  it('are removed from the disk when it is finished, even if the holder missed that, and are kept while the holder has a copy', async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-notes-'));
     t.after(() => rmSync(folder, { recursive: true }));
     const ids = ['finished', 'missed', 'waiting'].map((name) => `${spoolId}${name.toUpperCase()}`);
-    const notes = new OwnerJournal(folder);
-    await notes.addProgress(ids.map((id) => ({ spoolId: id, recipients: ['x'], left: [] })));
+    const journal = new OwnerJournal(folder);
+    await journal.addProgress(ids.map((id) => ({ spoolId: id, recipients: ['x'], left: [] })));
     const storedAfterSweep = async (): Promise<string[]> => {
-      notes.sweep((id) => id === ids[2]);
-      await notes.close();
+      journal.sweep((id) => id === ids[2]);
+      await journal.close();
       await setImmediate();
       return ids.filter((id) => readFileSync(join(folder, 'progress.jsonl'), 'utf8').includes(id));
     };
-    notes.forgetProgress(ids.slice(0, 1));
+    journal.forgetProgress(ids.slice(0, 1));
     assert.deepEqual(await storedAfterSweep(), ids.slice(1));
     assert.deepEqual(await storedAfterSweep(), ids.slice(2));
   });
@@ -126,7 +126,7 @@ describe('an adopted message', () => {
       }),
     ).map(({ envelope }) => envelope.recipients.map(({ address }) => address));
 
-  it('goes on for the addresses that it waited for, and is bounced as an operator has ordered', () => {
+  it('is delivered to the recipients that were still waiting, and bounced for those that an operator has bounced', () => {
     assert.deepEqual(addressesFor(['y', 'z'], ['z']), [['Y'], ['z']]);
   });
 
@@ -145,7 +145,7 @@ describe('an adopted message', () => {
     );
   });
 
-  it('goes on for all recipients when it waited for an address that a rule has chosen', () => {
+  it('is processed for all recipients if it waited for an address that a rule has chosen', () => {
     assert.deepEqual(addressesFor(['y', 'forwarded']), [['x', 'Y', 'z'], []]);
   });
 });

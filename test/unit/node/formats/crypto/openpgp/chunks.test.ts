@@ -21,8 +21,8 @@ const noise = (sizeBytes: number): Buffer =>
 /** Every piece is in the same memory, which the next one overwrites. */
 function* borrowedChunks(whole: Uint8Array, pieceBytes: number): Generator<Uint8Array> {
   const shared = Buffer.alloc(pieceBytes);
-  for (let at = 0; at < whole.length; at += pieceBytes) {
-    const piece = whole.subarray(at, at + pieceBytes);
+  for (let offset = 0; offset < whole.length; offset += pieceBytes) {
+    const piece = whole.subarray(offset, offset + pieceBytes);
     shared.set(piece);
     yield shared.subarray(0, piece.length);
   }
@@ -81,14 +81,14 @@ describe('armour in pieces', () => {
       '\n-----END PGP MESSAGE-----\n',
       '\n-----BEGIN PGP MESSAGE-----\n',
     );
-    const place = fc.oneof(fc.integer({ min: -120, max: 60 }), fc.nat(8000));
-    const edits = fc.array(fc.tuple(place, fc.nat(2), tokens), { minLength: 1, maxLength: 2 });
+    const position = fc.oneof(fc.integer({ min: -120, max: 60 }), fc.nat(8000));
+    const edits = fc.array(fc.tuple(position, fc.nat(2), tokens), { minLength: 1, maxLength: 2 });
     let accepted = 0;
     await fc.assert(
       fc.property(fc.nat(2), edits, pieceSizes, (extra, list, pieceBytes) => {
         let text = writeArmour('MESSAGE', noise(6000 + extra), true).toString();
-        for (const [at, removed, token] of list)
-          text = text.slice(0, at) + token + text.slice(at).slice(removed);
+        for (const [offset, removed, token] of list)
+          text = text.slice(0, offset) + token + text.slice(offset).slice(removed);
         const message = Buffer.from(text, 'latin1');
         let read: Buffer;
         try {
@@ -116,7 +116,7 @@ describe('SEIPDv1 data in pieces', () => {
     2 * BLOCK_BYTES_MAX + 5,
   ];
 
-  it('is what OpenSSL makes of it in one piece, and is decrypted only unchanged', () => {
+  it('can be decrypted by OpenSSL in one piece, and is rejected after any change', () => {
     for (const [i, size] of sizes.entries()) {
       const key = createSecretKey(noise(16 + 8 * (i % 3)));
       const body = concatChunks(encryptCfb(new ChunkReader(borrowedChunks(noise(size), 1000)), size, key));
@@ -131,9 +131,17 @@ describe('SEIPDv1 data in pieces', () => {
         concatChunks(decryptCfb(new ChunkReader(borrowedChunks(data, 777)), data.length, key));
       assert.ok(decrypt(body).equals(noise(size)));
       assert.throws(() => decrypt(body.subarray(0, -1)), { code: 'malformed' });
-      for (const at of [0, 1, 18, body.length >> 1, body.length - 21, body.length - 20, body.length - 1]) {
+      for (const offset of [
+        0,
+        1,
+        18,
+        body.length >> 1,
+        body.length - 21,
+        body.length - 20,
+        body.length - 1,
+      ]) {
         const changed = Buffer.from(body);
-        changed[at]! ^= 1;
+        changed[offset]! ^= 1;
         assert.throws(() => decrypt(changed), { code: 'malformed' });
       }
     }

@@ -9,7 +9,7 @@ const key = {} as Key;
 const dateAt = (seconds: number): Date => new Date(seconds * 1000);
 
 /** A key whose subkeys expire one after another, at the given seconds. */
-function parts(...endsAt: readonly number[]) {
+function keyWithSubkeys(...endsAt: readonly number[]) {
   const all = endsAt.map((end) => ({ end, selectedKey: {} as Key }));
   let readCount = 0;
   const find = cachedPerMinute(async (_key, date) => {
@@ -23,18 +23,18 @@ function parts(...endsAt: readonly number[]) {
 
 describe('the selected subkey', () => {
   it('is looked up once a minute', async () => {
-    const { find, looks } = parts(1000);
+    const { find, looks: countLookups } = keyWithSubkeys(1000);
     const first = await find(0);
     await settled();
-    const before = looks();
+    const before = countLookups();
     assert.equal(await find(59), first);
-    assert.equal(looks(), before);
+    assert.equal(countLookups(), before);
     await find(60);
-    assert.ok(looks() > before);
+    assert.ok(countLookups() > before);
   });
 
   it('is not used after it expires', async () => {
-    const { find, all } = parts(30, 1000);
+    const { find, all } = keyWithSubkeys(30, 1000);
     assert.equal(await find(0), all[0]);
     await settled();
     assert.equal(await find(29), all[0]);
@@ -42,18 +42,18 @@ describe('the selected subkey', () => {
   });
 
   it('is absent once the last one has expired', async () => {
-    const { find } = parts(30);
+    const { find } = keyWithSubkeys(30);
     await find(0);
     await settled();
     await assert.rejects(find(31));
   });
 
-  it('may have been created after the requested time', async () => {
-    const { find, looks } = parts(1000);
+  it('is looked up again for an earlier time, at which it may not have existed yet', async () => {
+    const { find, looks: countLookups } = keyWithSubkeys(1000);
     await find(100);
     await settled();
-    const before = looks();
+    const before = countLookups();
     await find(99);
-    assert.ok(looks() > before);
+    assert.ok(countLookups() > before);
   });
 });

@@ -17,7 +17,7 @@ import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
 const NOW = Date.now();
 
-function stage(t: TestContext) {
+function setUp(t: TestContext) {
   const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-flow-')));
   mkdirSync(layout.trace, { recursive: true });
   const file = (journal: string): string => join(layout.trace, `${journal}.jsonl`);
@@ -47,7 +47,7 @@ const recipientRecord = (recipient: string, protection: string) => ({
 });
 
 it('counts each recipient by how the message was sent or received', async (t) => {
-  const { write, open, file } = stage(t);
+  const { write, open, file } = setUp(t);
   const quarantined = { recipient: 'd@x.example', end: 'hold', copies: [] };
   const recipients = [
     recipientRecord('b@x.example', 'smime signed and encrypted'),
@@ -85,7 +85,7 @@ it('counts each recipient by how the message was sent or received', async (t) =>
 });
 
 it('counts nothing twice after a restart, a rotation, or a move of the files', async (t) => {
-  const { write, open, file } = stage(t);
+  const { write, open, file } = setUp(t);
   write('receive', { event: 'refused', atMs: NOW - 2 });
   await open().close();
   write('receive', { event: 'refused', atMs: NOW - 1 });
@@ -99,23 +99,23 @@ it('counts nothing twice after a restart, a rotation, or a move of the files', a
 });
 
 it('sums the gateways per interval, and names one that does not respond', async (t) => {
-  const { write, open } = stage(t);
+  const { write, open } = setUp(t);
   for (const hours of [0, 2, 2, 30])
     write('receive', { event: 'received', zone: 'inside', atMs: NOW - hours * HOUR_MS });
   const tally = open();
   for (const ageMs of [5, 9, 2]) tally.recordQueueAge(NOW, ageMs);
-  const question = createFlowQuery('24h', NOW, 0);
+  const query = createFlowQuery('24h', NOW, 0);
   // In the form in which they are sent between gateways.
-  const flow = await tally.steps(traceQuerySchema.parse(question) as typeof question);
+  const flow = await tally.steps(traceQuerySchema.parse(query) as typeof query);
   const { sources } = traceResponseSchema.parse(
     JSON.parse(JSON.stringify({ sources: [{ of: null, flow }] })),
   );
-  const answers = ['a', 'b', 'c'].map((name) => ({
+  const responses = ['a', 'b', 'c'].map((name) => ({
     node: name,
     name,
     sources: name === 'c' ? null : sources,
   }));
-  const { rows, silent } = await createClusterTraces(async () => answers).flow(question);
+  const { rows, silent } = await createClusterTraces(async () => responses).flow(query);
   assert.deepEqual(silent, ['c']);
   assert.deepEqual(
     rows.map(({ fromInside }) => fromInside),

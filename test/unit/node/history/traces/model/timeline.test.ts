@@ -136,14 +136,14 @@ describe('the history of a message', () => {
 });
 
 describe("the reason for a recipient's protection", () => {
-  const answer = (over: object): OutcomeExplanation =>
+  const explain = (overrides: object): OutcomeExplanation =>
     explainOutcome({
       rule: 'R',
       reasons: ['direction: outgoing'],
       end: 'delivered',
       why: '',
       copies: [],
-      ...over,
+      ...overrides,
     });
   const withCopy = (protection: string) => ({
     copies: [{ queueId: 'q', deliverTo: otto, protection, attempts: [] }],
@@ -151,63 +151,63 @@ describe("the reason for a recipient's protection", () => {
 
   it('is no rule for a decryption request, whether or not anything was decrypted', () => {
     const request = { rule: null, reasonCodes: [reason('decrypt.requested', { owner: otto })] };
-    for (const over of [withCopy('clear'), { end: 'deleted' as const }])
-      assert.deepEqual(answer({ ...request, ...over }), { kind: 'decrypt-request', rule: '' });
-    assert.equal(answer({ ...request, end: 'hold' }).kind, 'held');
+    for (const overrides of [withCopy('clear'), { end: 'deleted' as const }])
+      assert.deepEqual(explain({ ...request, ...overrides }), { kind: 'decrypt-request', rule: '' });
+    assert.equal(explain({ ...request, end: 'hold' }).kind, 'held');
   });
 
   it('is not the rule if the gateway had to add the encryption', () => {
     const added = { ...withCopy('webmail'), reasonCodes: [reason('step.repeatsHiddenSubject')] };
-    assert.deepEqual(answer(added), { kind: 'mailbox', rule: '' });
-    assert.deepEqual(answer(withCopy('webmail')), { kind: 'mailbox', rule: 'R' });
+    assert.deepEqual(explain(added), { kind: 'mailbox', rule: '' });
+    assert.deepEqual(explain(withCopy('webmail')), { kind: 'mailbox', rule: 'R' });
   });
 
   it("is a rule that did not require it, a missing key, or the sender's own encryption", () => {
-    assert.deepEqual(answer(withCopy('clear')), { kind: 'not-asked', rule: 'R' });
+    assert.deepEqual(explain(withCopy('clear')), { kind: 'not-asked', rule: 'R' });
     const reasons = [
       'smime not possible: no certificate known',
       'openpgp not possible: no key known',
       'no encryption possible, the rule says: clear',
     ];
     const missing = ['smime', 'openpgp'];
-    assert.deepEqual(answer({ reasons, ...withCopy('smime signed') }), {
+    assert.deepEqual(explain({ reasons, ...withCopy('smime signed') }), {
       kind: 'not-possible',
       missing,
       rule: 'R',
     });
     const before = ['already encrypted by the sender: not encrypted twice'];
-    assert.equal(answer({ reasons: before, ...withCopy('clear') }).kind, 'encrypted-before');
-    assert.equal(answer({ reasons: ['direction: internal'], ...withCopy('untouched') }).kind, 'inside');
+    assert.equal(explain({ reasons: before, ...withCopy('clear') }).kind, 'encrypted-before');
+    assert.equal(explain({ reasons: ['direction: internal'], ...withCopy('untouched') }).kind, 'inside');
   });
 
   it('is the same for a trace with reason codes', () => {
-    const answerFor = (...steps: Reason[]) => answer({ ...describeReasons(steps), ...withCopy('clear') });
+    const explainSteps = (...steps: Reason[]) => explain({ ...describeReasons(steps), ...withCopy('clear') });
     const noKey = reason('step.methodUnavailable', {
       method: methodName('smime'),
       cause: reason('cause.noCertificate'),
     });
-    assert.deepEqual(answerFor(noKey, reason('step.noEncryption.clear')), {
+    assert.deepEqual(explainSteps(noKey, reason('step.noEncryption.clear')), {
       kind: 'not-possible',
       missing: ['smime'],
       rule: 'R',
     });
-    assert.equal(answerFor(reason('step.alreadyEncrypted')).kind, 'encrypted-before');
-    assert.equal(answerFor(reason('step.meeting.untouched')).kind, 'meeting');
-    assert.equal(answerFor(reason('step.meetingWarning')).kind, 'not-asked');
-    assert.equal(answerFor(reason('step.direction.internal')).kind, 'inside');
+    assert.equal(explainSteps(reason('step.alreadyEncrypted')).kind, 'encrypted-before');
+    assert.equal(explainSteps(reason('step.meeting.untouched')).kind, 'meeting');
+    assert.equal(explainSteps(reason('step.meetingWarning')).kind, 'not-asked');
+    assert.equal(explainSteps(reason('step.direction.internal')).kind, 'inside');
   });
 
   it('is the removal of its content for an automatic message that the rule would encrypt', () => {
     for (const removed of ['all', 'quotes'] as const) {
       const steps = describeReasons([reason(`step.stripped.${removed}`)]);
-      assert.deepEqual(answer({ ...steps, ...withCopy('clear') }), { kind: 'stripped', removed, rule: 'R' });
+      assert.deepEqual(explain({ ...steps, ...withCopy('clear') }), { kind: 'stripped', removed, rule: 'R' });
     }
   });
 
   it('distinguishes a bounce by a rule from a message that matches no rule', () => {
     const bounced = { end: 'back-to-sender', why: 'no-rule-matches' };
-    assert.deepEqual(answer(bounced), { kind: 'returned', why: 'bounced-by-rule', rule: 'R' });
-    assert.deepEqual(answer({ ...bounced, rule: null }), {
+    assert.deepEqual(explain(bounced), { kind: 'returned', why: 'bounced-by-rule', rule: 'R' });
+    assert.deepEqual(explain({ ...bounced, rule: null }), {
       kind: 'returned',
       why: 'no-rule-matches',
       rule: '',
@@ -215,13 +215,13 @@ describe("the reason for a recipient's protection", () => {
   });
 
   it('does not blame the rule for a pending lookup or for the last check', () => {
-    assert.equal(answer({ end: 'hold', why: 'below-floor-button' }).rule, '');
-    assert.equal(answer({ end: 'hold', why: 'lookup-pending' }).rule, '');
+    assert.equal(explain({ end: 'hold', why: 'below-floor-button' }).rule, '');
+    assert.equal(explain({ end: 'hold', why: 'lookup-pending' }).rule, '');
   });
 
   it('never says encrypted if any copy is unencrypted', () => {
-    assert.equal(answer(withCopy('pdf, carrier signed with smime')).kind, 'encrypted');
+    assert.equal(explain(withCopy('pdf, carrier signed with smime')).kind, 'encrypted');
     const two = { copies: [...withCopy('smime encrypted').copies, ...withCopy('clear').copies] };
-    assert.equal(answer(two).kind, 'not-asked');
+    assert.equal(explain(two).kind, 'not-asked');
   });
 });

@@ -32,30 +32,26 @@ function toMessageRecords(
 }
 
 /** A gateway that serves these messages. */
-function source(
-  of: string | null,
-  mails: Mails,
-  question: Parameters<QueryGateways>[0],
-): TraceResponseSource {
-  if (question.ask === 'parts') {
-    const known = question.spoolIds.flatMap((spoolId) =>
+function source(of: string | null, mails: Mails, query: Parameters<QueryGateways>[0]): TraceResponseSource {
+  if (query.ask === 'parts') {
+    const known = query.spoolIds.flatMap((spoolId) =>
       mails[spoolId] ? [{ spoolId, parts: mails[spoolId] }] : [],
     );
     return { of, moments: [], next: null, mails: known };
   }
-  if (question.ask !== 'find') return { of, moments: [], next: null, mails: [] };
-  const { state, before, limit, isOldestFirst } = question;
-  const fits = Object.entries(mails)
+  if (query.ask !== 'find') return { of, moments: [], next: null, mails: [] };
+  const { state, before, limit, isOldestFirst } = query;
+  const matches = Object.entries(mails)
     .filter(([id, parts]) => state === null || buildTrace(id, parts).state === state)
     .map(([id, parts]) => toTimeKey(parts, id))
     .filter((moment) => before === null || (isOldestFirst ? moment > before : moment < before))
     .sort();
-  if (!isOldestFirst) fits.reverse();
-  const moments = fits.slice(0, limit);
-  return { of, moments, next: fits.length > limit ? moments.at(-1)! : null, mails: [] };
+  if (!isOldestFirst) matches.reverse();
+  const moments = matches.slice(0, limit);
+  return { of, moments, next: matches.length > limit ? moments.at(-1)! : null, mails: [] };
 }
 
-interface World {
+interface Gateways {
   readonly [name: string]: {
     readonly own: Mails;
     readonly copies?: Readonly<Record<string, Mails>>;
@@ -65,18 +61,18 @@ interface World {
 
 const nodeOf = (name: string): string => `${name}-0000000a`;
 
-function createTraces(world: World): ClusterTraces {
-  return createClusterTraces(async (question) =>
-    Object.entries(world).map(([name, gateway]): GatewayResponse => {
-      if (gateway === null || (gateway.isEarlier && 'isOldestFirst' in question))
+function createTraces(gateways: Gateways): ClusterTraces {
+  return createClusterTraces(async (query) =>
+    Object.entries(gateways).map(([name, gateway]): GatewayResponse => {
+      if (gateway === null || (gateway.isEarlier && 'isOldestFirst' in query))
         return { node: nodeOf(name), name, sources: null };
       const copies = Object.entries(gateway.copies ?? {});
       return {
         node: nodeOf(name),
         name,
         sources: [
-          source(null, gateway.own, question),
-          ...copies.map(([of, mails]) => source(nodeOf(of), mails, question)),
+          source(null, gateway.own, query),
+          ...copies.map(([of, mails]) => source(nodeOf(of), mails, query)),
         ],
       };
     }),
@@ -175,10 +171,10 @@ describe('a search across all gateways', () => {
     const earlier = { own: old, isEarlier: true };
     const copied = createTraces({ 'gw-1': { own, copies: { 'gw-2': old } }, 'gw-2': earlier });
     assert.deepEqual(await walk(copied), ['young', 'old']);
-    const bare = createTraces({ 'gw-1': { own }, 'gw-2': earlier });
-    const { silent } = await listMessages(bare, { ...ALL, order: 'atMs' });
+    const withoutReplica = createTraces({ 'gw-1': { own }, 'gw-2': earlier });
+    const { silent } = await listMessages(withoutReplica, { ...ALL, order: 'atMs' });
     assert.deepEqual(silent, [{ name: 'gw-2', hasCopy: false }]);
-    assert.deepEqual((await listMessages(bare, { ...ALL, order: 'sender' })).silent, []);
+    assert.deepEqual((await listMessages(withoutReplica, { ...ALL, order: 'sender' })).silent, []);
   });
 
   it('sorts the newest messages by another field, and continues to the older ones', async (context) => {
@@ -197,9 +193,9 @@ describe('a search across all gateways', () => {
         .map(([, parts]) => Number(parts.received?.sender?.replace(/\D/g, '')))
         .sort((a, b) => b - a)
         .map((n) => `p${n}@example.org`);
-    const asked = { ...ALL, order: '-sender', limit: 250 };
-    const first = await listMessages(traces, asked);
-    const second = await listMessages(traces, { ...asked, before: first.next });
+    const request = { ...ALL, order: '-sender', limit: 250 };
+    const first = await listMessages(traces, request);
+    const second = await listMessages(traces, { ...request, before: first.next });
     assert.deepEqual(
       [first, second].map(({ rows }) => rows.map(({ sender }) => sender)),
       [senders(mails.slice(10)), senders(mails.slice(0, 10))],
@@ -214,10 +210,13 @@ describe('a search across all gateways', () => {
     const page = await gone.search(ALL);
     assert.deepEqual(page.rows[0]?.gateways, [{ name: 'gw-2', isCopy: true }]);
     assert.deepEqual(page.silent, [{ name: 'gw-2', hasCopy: true }]);
-    const there = createTraces({ 'gw-1': { own: {} }, 'gw-2': { own: lost }, 'gw-3': holder });
-    assert.deepEqual((await there.get('lost')).mail?.gateways, [{ name: 'gw-2', isCopy: false }]);
-    const bare = createTraces({ 'gw-1': { own: {} }, 'gw-2': null, 'gw-3': { own: {} } });
-    assert.deepEqual(await bare.get('lost'), { mail: null, silent: [{ name: 'gw-2', hasCopy: false }] });
+    const reachable = createTraces({ 'gw-1': { own: {} }, 'gw-2': { own: lost }, 'gw-3': holder });
+    assert.deepEqual((await reachable.get('lost')).mail?.gateways, [{ name: 'gw-2', isCopy: false }]);
+    const withoutReplica = createTraces({ 'gw-1': { own: {} }, 'gw-2': null, 'gw-3': { own: {} } });
+    assert.deepEqual(await withoutReplica.get('lost'), {
+      mail: null,
+      silent: [{ name: 'gw-2', hasCopy: false }],
+    });
   });
 
   it('names a removed gateway by its node ID', async () => {

@@ -1,4 +1,4 @@
-/** The last check believes the bytes and the queue header of a copy, not what the copy says about itself. */
+/** The last check relies on the bytes and the queue header of a copy, not what the copy says about itself. */
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';

@@ -143,7 +143,7 @@ describe('the other recipients', () => {
     { actions: [encrypt(), { do: 'acknowledge' }] },
   ];
 
-  it('get the copies that they shared with the quarantined one, and the sender learns the truth', async () => {
+  it('get the copies that they shared with the quarantined one, and the sender is told about the quarantine', async () => {
     const { queued, quarantine, result } = await run(
       { to: [BOB, NOBODY, OTHER_BOB], passes },
       removeEncryption,

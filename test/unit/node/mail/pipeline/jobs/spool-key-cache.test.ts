@@ -72,9 +72,9 @@ describe('the keys of spooled messages', () => {
       Buffer,
     ];
     for (const box of [first, second]) box[60] = (box[60] as number) ^ 1;
-    const ends = await Promise.allSettled([first, second, whole, whole].map(open));
+    const results = await Promise.allSettled([first, second, whole, whole].map(open));
     assert.deepEqual(
-      ends.map(({ status }) => status),
+      results.map(({ status }) => status),
       ['rejected', 'rejected', 'fulfilled', 'fulfilled'],
     );
   });

@@ -134,7 +134,7 @@ it('finds a subject without its prefixes and tags, in any script, and when it ha
   }
 });
 
-it('does not know a subject by a few letters after a colon', async (t) => {
+it('does not recognise a subject by a few letters after a colon', async (t) => {
   const { hide, repeats } = setUp(t);
   for (const subject of ['Patient: 1', 'Diagnosis: A', 'Confidential: Update']) await hide(subject);
   for (const subject of ['Lunch on 1 March', 'Just a question', 'Software update tonight'])

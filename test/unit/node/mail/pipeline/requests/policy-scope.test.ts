@@ -36,7 +36,7 @@ const HISTORY: TestEvent[] = [
 const COMMON = '1';
 const TOWN = '2';
 
-function rulingFor(question: Partial<FactsRequest>, boundTo: string | null = null): PolicyScope {
+function scopeFor(request: Partial<FactsRequest>, boundTo: string | null = null): PolicyScope {
   const models = new ReadModels();
   for (const event of recordEvents(...HISTORY)) models.apply(event);
   const base = {
@@ -46,7 +46,7 @@ function rulingFor(question: Partial<FactsRequest>, boundTo: string | null = nul
     receivedAtMs: 1,
     cachedRuleSets: [],
   } as const;
-  return resolvePolicyScope(models, { ...base, recipients: [], ...question }, boundTo);
+  return resolvePolicyScope(models, { ...base, recipients: [], ...request }, boundTo);
 }
 
 describe('the owners of mail domains', () => {
@@ -55,12 +55,12 @@ describe('the owners of mail domains', () => {
     const events = recordEvents(...HISTORY, ...domain('library.example', 'town'));
     for (const event of events.slice(0, HISTORY.length)) models.apply(event);
     const sent: number[] = [];
-    const answer = async (_: 'facts', question: FactsRequest): Promise<object> => {
-      const { ruleSetRef, newRuleSets, owners } = resolvePolicyScope(models, question, null);
+    const respond = async (_: 'facts', request: FactsRequest): Promise<object> => {
+      const { ruleSetRef, newRuleSets, owners } = resolvePolicyScope(models, request, null);
       sent.push(Object.keys(owners.domainOwners).length);
       return { ruleSetRef, newRuleSets, ...owners, recipients: [] };
     };
-    const askFacts = createRuleSetCache(answer as CallMain);
+    const requestFacts = createRuleSetCache(respond as CallMain);
     const mail = {
       sender: null,
       claim: directClaim(null),
@@ -68,7 +68,7 @@ describe('the owners of mail domains', () => {
       receivedAtMs: 1,
       recipients: [],
     } as const;
-    const owners = async (): Promise<object> => (await askFacts(mail)).facts.domainOwners;
+    const owners = async (): Promise<object> => (await requestFacts(mail)).facts.domainOwners;
     const before = { 'hospital.example': 'first', 'town.example': 'town', 'school.example': 'school' };
     assert.deepEqual(await owners(), before);
     assert.deepEqual(await owners(), before);
@@ -83,52 +83,52 @@ describe('the owners of mail domains', () => {
 describe('the applicable rule set', () => {
   it("is the author's for mail from inside, for every recipient", () => {
     const recipients = ['x@partner.example', 'nurse@hospital.example', 'clerk@town.example'];
-    const ruling = rulingFor({ sender: 'mayor@town.example', recipients });
+    const scope = scopeFor({ sender: 'mayor@town.example', recipients });
     for (const recipient of recipients)
-      assert.deepEqual(ruling.getRecipientRuleSet(recipient), { organisation: 'town', position: TOWN });
-    assert.deepEqual(recipients.filter(ruling.isInternal), ['clerk@town.example']);
+      assert.deepEqual(scope.getRecipientRuleSet(recipient), { organisation: 'town', position: TOWN });
+    assert.deepEqual(recipients.filter(scope.isInternal), ['clerk@town.example']);
   });
   it("is each recipient's for mail from outside", () => {
     const recipients = ['nurse@hospital.example', 'clerk@town.example', 'pupil@school.example'];
-    const ruling = rulingFor({ sender: 'mayor@town.example', zone: 'outside', recipients });
-    assert.deepEqual(recipients.map(ruling.getRecipientRuleSet), [
+    const scope = scopeFor({ sender: 'mayor@town.example', zone: 'outside', recipients });
+    assert.deepEqual(recipients.map(scope.getRecipientRuleSet), [
       { organisation: 'first', position: COMMON },
       { organisation: 'town', position: TOWN },
       { organisation: 'school', position: COMMON }, // This organisation has no rule set of its own.
     ]);
-    assert.deepEqual(recipients.filter(ruling.isSenderInOtherOrganisation), [
+    assert.deepEqual(recipients.filter(scope.isSenderInOtherOrganisation), [
       'nurse@hospital.example',
       'pupil@school.example',
     ]);
     assert.deepEqual(
-      ruling.newRuleSets.map(({ owner }) => owner),
+      scope.newRuleSets.map(({ owner }) => owner),
       [null, 'town'],
     );
   });
   it('is sent only to a worker that lacks it', () => {
     const recipients = ['clerk@town.example', 'nurse@hospital.example'];
-    const { newRuleSets } = rulingFor({ zone: 'outside', recipients, cachedRuleSets: [TOWN] });
+    const { newRuleSets } = scopeFor({ zone: 'outside', recipients, cachedRuleSets: [TOWN] });
     assert.deepEqual(
       newRuleSets.map(({ position }) => position),
       [COMMON],
     );
   });
   it('is found from any sender information in a message from inside', () => {
-    const getRulingOrganisation = (question: Partial<FactsRequest>): string =>
-      rulingFor(question).ruleSetRef.organisation;
+    const getRulingOrganisation = (request: Partial<FactsRequest>): string =>
+      scopeFor(request).ruleSetRef.organisation;
     assert.equal(getRulingOrganisation({ sender: 'invoice-17@bounces.town.example' }), 'town');
     assert.equal(getRulingOrganisation({ claim: directClaim('postmaster@town.example') }), 'town');
     assert.equal(getRulingOrganisation({ sender: 'x@partner.example' }), 'first');
-    const passedOn = {
+    const forwarded = {
       ...directClaim('mayor@town.example'),
       isForwarded: true,
       addressedTo: ['a@school.example'],
     };
-    assert.equal(getRulingOrganisation({ sender: 'x@partner.example', claim: passedOn }), 'school'); // The From address is external.
+    assert.equal(getRulingOrganisation({ sender: 'x@partner.example', claim: forwarded }), 'school'); // The From address is external.
   });
   it("is that of the listener's organisation, whoever the message claims to be from", () => {
-    const ruling = rulingFor({ sender: 'mayor@town.example', recipients: ['clerk@town.example'] }, 'first');
-    assert.equal(ruling.ruleSetRef.organisation, 'first');
-    assert.equal(ruling.isInternal('mayor@town.example'), false);
+    const scope = scopeFor({ sender: 'mayor@town.example', recipients: ['clerk@town.example'] }, 'first');
+    assert.equal(scope.ruleSetRef.organisation, 'first');
+    assert.equal(scope.isInternal('mayor@town.example'), false);
   });
 });

@@ -37,7 +37,7 @@ it('bounces a message, or processes it after all if that is requested later', as
   const cause = { reason: 'held by rule', waitsFor: [], rule: 'Boss' };
   const octets = toOctets(Buffer.from('Subject: x\r\n\r\nhello\r\n'));
   const { holdId } = await writeToQuarantine(layout, header, octets, header.envelope.recipients, cause);
-  const now = async (): Promise<SpoolHeader> => {
+  const readHeader = async (): Promise<SpoolHeader> => {
     const file = await openSealedFile<SpoolHeader>(quarantineFilePath(layout, holdId), (box) =>
       keys.openSealedKey({ box }),
     );
@@ -45,19 +45,19 @@ it('bounces a message, or processes it after all if that is requested later', as
     return file.header;
   };
   await applyReleaseRequest(layout, keys, holdId, { pastRule: null, sendBack: { text: 'no' } });
-  assert.deepEqual((await now()).sendBack, { text: 'no' });
+  assert.deepEqual((await readHeader()).sendBack, { text: 'no' });
   await applyReleaseRequest(layout, keys, holdId, { pastRule: null });
-  assert.equal((await now()).sendBack, undefined);
+  assert.equal((await readHeader()).sendBack, undefined);
   const beforeMs = Date.now();
   await applyReleaseRequest(layout, keys, holdId, { pastRule: 'Boss' });
   const queued = buildQueueHeader(
-    { header: await now(), domainOwners: {} },
+    { header: await readHeader(), domainOwners: {} },
     'id',
     header.envelope,
     'inside',
     'mail',
   );
   assert.ok(queued.createdAtMs >= beforeMs, 'its lifetime counts from the release');
-  assert.deepEqual((await now()).pastRules, ['Boss']);
+  assert.deepEqual((await readHeader()).pastRules, ['Boss']);
   assert.equal(listQuarantineEntries(layout).length, 1);
 });

@@ -26,7 +26,7 @@ const school: CloudPeer = {
   name: 'school',
   kind: 'google-workspace',
   tenantId: null,
-  proofs: ['old', 'new'].map((word) => createHash('sha256').update(word).digest()),
+  proofs: ['old', 'new'].map((secret) => createHash('sha256').update(secret).digest()),
   ranges: buildBlockList('192.0.2.2'),
   unverified: buildBlockList('192.0.2.3'),
 };
@@ -82,8 +82,8 @@ describe('a message from a cloud', () => {
   });
 
   it('is attributed to the customer by a valid secret, which is then removed', () => {
-    for (const word of ['old', 'new']) {
-      const { origin, header } = identifyTenant(school, [`X-Sealgate-From-Inside: ${word}`]);
+    for (const secret of ['old', 'new']) {
+      const { origin, header } = identifyTenant(school, [`X-Sealgate-From-Inside: ${secret}`]);
       assert.deepEqual(origin, { server: 'school', by: 'tenant' });
       assert.equal(header.toString(), 'Subject: x\r\n');
     }

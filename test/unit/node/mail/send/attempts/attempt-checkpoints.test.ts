@@ -17,23 +17,23 @@ describe('replies that arrive while a checkpoint is being written', () => {
       );
     const mark = createAttemptCheckpointer({ put }, () => 0);
     const recipients = Array.from({ length: 50 }, (_, n) => `r@outside-${n}.example`);
-    const round = newAttempt(newCopy({ recipients }, 0).header, null, 1000);
+    const attempt = newAttempt(newCopy({ recipients }, 0).header, null, 1000);
     let resolvedCount = 0;
-    const answer = (index: number): void => {
-      recordResult(round, index, localResult('refused', '5.1.1', 'unknown'));
-      void mark(round).then(() => resolvedCount++);
+    const recordReply = (index: number): void => {
+      recordResult(attempt, index, localResult('refused', '5.1.1', 'unknown'));
+      void mark(attempt).then(() => resolvedCount++);
     };
     const resolvedAfter = async (write: number): Promise<number> => {
       writes[write]?.end();
       await nextTurn();
       return resolvedCount;
     };
-    for (let index = 0; index < 48; index++) answer(index);
+    for (let index = 0; index < 48; index++) recordReply(index);
     assert.equal(await resolvedAfter(0), 1);
-    answer(48);
+    recordReply(48);
     assert.equal(await resolvedAfter(1), 48);
     assert.equal(await resolvedAfter(2), 49);
-    answer(49);
+    recordReply(49);
     assert.deepEqual(
       writes.map(({ marked }) => marked),
       [1, 48, 49, 50],

@@ -20,9 +20,9 @@ describe('the queue state journal', () => {
       const journal = await openStateJournal(dataLayout(folder), createProcessLog('test'), assert.fail);
       for (let n = 0; n < 50; n++) await journal.markFinished(`mail-${n}`);
       await journal.close();
-      const again = await openStateJournal(dataLayout(folder), createProcessLog('test'), assert.fail);
-      assert.equal(again.isFinished('mail-49'), true);
-      await again.close();
+      const reopened = await openStateJournal(dataLayout(folder), createProcessLog('test'), assert.fail);
+      assert.equal(reopened.isFinished('mail-49'), true);
+      await reopened.close();
     } finally {
       rmSync(folder, { recursive: true, force: true });
     }
@@ -44,7 +44,7 @@ describe('the queue state journal', () => {
     await journal.close();
   });
 
-  it('remembers what followed a message for as long as that waits for a second server', {
+  it('remembers the finished entries that a message refers to while it waits for a second server', {
     timeout: 60_000,
   }, async () => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-journal-'));
@@ -74,10 +74,10 @@ describe('the queue state journal', () => {
       await Promise.all(['for-first', 'announcement', ...others].map((id) => journal.markFinished(id)));
       await journal.markFinished('last');
       await journal.close();
-      const again = await openStateJournal(layout, createProcessLog('test'), assert.fail);
-      const known = ['for-first', 'announcement', 'mail-0', 'last'].filter((id) => again.isFinished(id));
+      const reopened = await openStateJournal(layout, createProcessLog('test'), assert.fail);
+      const known = ['for-first', 'announcement', 'mail-0', 'last'].filter((id) => reopened.isFinished(id));
       assert.deepEqual(known, ['for-first', 'announcement', 'last']);
-      await again.close();
+      await reopened.close();
     } finally {
       rmSync(folder, { recursive: true, force: true });
     }

@@ -25,7 +25,11 @@ const emptyDirectory = new DirectoryProjection();
 const withList = (lists: DirectoryProjection, name: string, entries: readonly ListEntry[]) =>
   copyDirectoryWithList(lists, name, new Map(entries.map((entry) => [entryKey(entry.name), entry])));
 const buildList = (...users: DirectoryEntry[]) =>
-  withList(emptyDirectory, 'people', readRows(entriesToTable(users, 'people', [], emptyDirectory), [], emptyDirectory).entries);
+  withList(
+    emptyDirectory,
+    'people',
+    readRows(entriesToTable(users, 'people', [], emptyDirectory), [], emptyDirectory).entries,
+  );
 
 function rowsIn(text: string): TableRow[] {
   if (!isLdif(text)) return parseCsvRows(text);
@@ -75,9 +79,9 @@ describe('a name that a user has chosen', () => {
       userEntry('ann', { memberof: ['cn=HR,o=x'] }),
       userEntry('eve', { cn: ['jo', 'HR'] }),
     );
-    const { of: groupsOf, told: problemText } = importGroups(users, 'Group,Member\nA,jo\nA,HR\n');
-    assert.deepEqual(groupsOf('jo', 'ann', 'eve'), ['A', 'A,HR', '']);
-    assert.match(problemText, /^HR is both a group and a user/);
+    const { of, told } = importGroups(users, 'Group,Member\nA,jo\nA,HR\n');
+    assert.deepEqual(of('jo', 'ann', 'eve'), ['A', 'A,HR', '']);
+    assert.match(told, /^HR is both a group and a user/);
   });
 
   it('identifies a user in a file, and is reported if several have it', () => {
@@ -86,9 +90,9 @@ describe('a name that a user has chosen', () => {
       userEntry('eve', { displayname: ['Jo Doe'] }),
       userEntry('ann', { cn: ['Ann Lee'] }),
     );
-    const { of: groupsOf, told: problemText } = importGroups(users, 'Group,Member\nA,Jo Doe\nA,Ann Lee\n');
-    assert.deepEqual(groupsOf('jo', 'eve', 'ann'), ['', '', 'A']);
-    assert.match(problemText, /several users are named Jo Doe \(jo@example.org, eve@example.org\)/);
+    const { of, told } = importGroups(users, 'Group,Member\nA,Jo Doe\nA,Ann Lee\n');
+    assert.deepEqual(of('jo', 'eve', 'ann'), ['', '', 'A']);
+    assert.match(told, /several users are named Jo Doe \(jo@example.org, eve@example.org\)/);
   });
 
   it('for a group does not displace a user', () => {
@@ -99,11 +103,11 @@ describe('a name that a user has chosen', () => {
 
 describe('a member', () => {
   it('whose account name several users share means all of them, and is reported', () => {
-    const { of: groupsOf, told: problemText } = importGroups(buildList(userEntry('jo'), userEntry('jo2', { uid: ['jo'] })), [
+    const { of, told } = importGroups(buildList(userEntry('jo'), userEntry('jo2', { uid: ['jo'] })), [
       group('A', { memberuid: ['jo'] }),
     ]);
-    assert.deepEqual(groupsOf('jo', 'jo2'), ['A', 'A']);
-    assert.match(problemText, /several users match uid=jo/);
+    assert.deepEqual(of('jo', 'jo2'), ['A', 'A']);
+    assert.match(told, /several users match uid=jo/);
   });
 
   it('is found in a list that preserves all names as written', () => {
@@ -121,9 +125,9 @@ describe('a member', () => {
   ]) {
     it(`is found as ${dn}, which is not an address`, () => {
       const users = buildList(userEntry('jo', {}, dn), userEntry('ann', { uid: ['a@b'] }));
-      const { of: groupsOf, told: problemText, lists } = importGroups(users, [group('A', { memberuid: ['a@b'], member: [dn] })]);
-      assert.deepEqual(groupsOf('jo', 'ann'), ['A', 'A']);
-      assert.equal(problemText, '');
+      const { of, told, lists } = importGroups(users, [group('A', { memberuid: ['a@b'], member: [dn] })]);
+      assert.deepEqual(of('jo', 'ann'), ['A', 'A']);
+      assert.equal(told, '');
       assert.deepEqual([...new Set(lists.listAddresses('jo@example.org'))], ['jo@example.org']);
     });
   }
@@ -138,15 +142,15 @@ describe('a member', () => {
 
   it("that merely has a group's name is not that group", () => {
     const admins = group('Admins', { member: ['cn=Board,ou=Services,o=x'] });
-    const { of: groupsOf, told: problemText } = importGroups(board, [group('Board', { member: ['uid=jo,o=x'] }), admins]);
-    assert.deepEqual(groupsOf('jo'), ['Board']);
-    assert.match(problemText, /ou=Services,o=x; the group Board is a different entry/);
+    const { of, told } = importGroups(board, [group('Board', { member: ['uid=jo,o=x'] }), admins]);
+    assert.deepEqual(of('jo'), ['Board']);
+    assert.match(told, /ou=Services,o=x; the group Board is a different entry/);
   });
 
   it('may be a group that is not imported, which is reported', () => {
-    const { of: groupsOf, told: problemText } = importGroups(board, [group('All', { member: ['cn=Board,ou=Groups,o=x'] })]);
-    assert.deepEqual(groupsOf('jo'), ['All,Board']);
-    assert.match(problemText, /was matched to the group Board by name only/);
+    const { of, told } = importGroups(board, [group('All', { member: ['cn=Board,ou=Groups,o=x'] })]);
+    assert.deepEqual(of('jo'), ['All,Board']);
+    assert.match(told, /was matched to the group Board by name only/);
   });
 });
 

@@ -109,7 +109,7 @@ function gateway(layout = newLayout()) {
 
 const REAL = [issuing.certificate.sha256, bob.certificate.sha256];
 
-it('imports it once, with its intermediate and capabilities, when the root is trusted after a restart', async () => {
+it('imports the certificate once, with its intermediate and capabilities, when the root is trusted after a restart', async () => {
   const layout = newLayout();
   const first = gateway(layout);
   first.signed(bob, [bob, issuing]);
@@ -140,7 +140,7 @@ it('keeps the real certificate and capabilities despite forgeries and replays', 
   assert.deepEqual(state.learnt, ['1.1']);
 });
 
-it('defers a message to its owner while the log is not writable, and tries again', async () => {
+it('defers a message to the owner of the certificate while the log is not writable, and tries again', async () => {
   const { signed, trustRoot, activateFor, state } = gateway();
   signed(bob, [bob, issuing]);
   state.isWritable = false;
@@ -153,7 +153,7 @@ it('defers a message to its owner while the log is not writable, and tries again
   assert.deepEqual(state.imported, REAL);
 });
 
-it('drops it after 90 days without a message', async () => {
+it('drops the certificate after 90 days without a message', async () => {
   const { signed, trustRoot, run, state } = gateway();
   signed(bob, [bob, issuing]);
   state.nowMs += 91 * DAY;
@@ -162,7 +162,7 @@ it('drops it after 90 days without a message', async () => {
   assert.deepEqual(state.imported, []);
 });
 
-it('is bounded in total and per CA, and evicts nothing that was seen in the last 14 days', () => {
+it('limits inactive certificates in total and per CA, and evicts nothing that was seen in the last 14 days', () => {
   const inactive = new InactiveCertificates(newLayout());
   const keep = (name: string, issuer: string, lastAtMs = at): boolean =>
     inactive.add({

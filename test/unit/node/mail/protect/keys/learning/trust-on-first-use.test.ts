@@ -106,7 +106,7 @@ it('accepts one of two certificates that arrive at once', async () => {
   assert.deepEqual(await Promise.all(both.map(isUsed)), [true, false]);
 });
 
-it('is used while its revocation status is unknown, and not once its CA revokes it', async () => {
+it('a certificate is used while its revocation status is unknown, and not once its CA revokes it', async () => {
   const { offer, isUsed, state } = gateway();
   const first = createCertificate();
   await offer(first);
@@ -116,7 +116,7 @@ it('is used while its revocation status is unknown, and not once its CA revokes 
   assert.equal(await isUsed(first), false);
 });
 
-it('is not used once its CA is distrusted', async () => {
+it('a certificate is not used once its CA is distrusted', async () => {
   const { offer, isUsed, ledger } = gateway();
   const first = createCertificate();
   await offer(first);
@@ -134,7 +134,7 @@ it('is not used once its CA is distrusted', async () => {
   assert.equal(await isUsed(first), false);
 });
 
-it('is not replaced when it expires, and at most three successors await review', async () => {
+it('a certificate is not replaced when it expires, and at most three successors await review', async () => {
   const { offer, isUsed, state, models } = gateway();
   const first = createCertificate();
   const second = createCertificate([bob], 90);
@@ -151,7 +151,7 @@ it('is not replaced when it expires, and at most three successors await review',
   );
 });
 
-it('is not used once its owner is erased', async () => {
+it('a certificate is not used once its owner is erased', async () => {
   const { offer, isUsed, ledger } = gateway();
   const first = createCertificate();
   await offer(first);

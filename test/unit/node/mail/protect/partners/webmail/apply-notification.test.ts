@@ -70,7 +70,7 @@ it("tells the sender once that a PDF's files expired unread", async () => {
   );
 });
 
-it('does not if the copy in the account was read, or if the PDF has the files', async () => {
+it('tells the sender nothing if the copy in the account was read, or if the PDF has the files', async () => {
   const emails = await emailsAfter(
     null,
     ['read', 'm.2', pdfNotification('m.1')],

@@ -29,7 +29,7 @@ it('sends sign-in codes while the log accepts no changes', async () => {
       Buffer.concat(new Sealer(publicKey).sealAll({ v: 1, told: note }, [])),
     );
   const requests: string[] = [];
-  let isAway = true;
+  let isLogUnavailable = true;
   const key = importBoxPrivateKey(privateKey);
   const stop = startSubmissionImport({
     layout: { webmailSubmissions: folder },
@@ -38,7 +38,8 @@ it('sends sign-in codes while the log accepts no changes', async () => {
     models: { webmail: { findAccountByName: () => ({}) } },
     async handleNotification({ note }: Note) {
       requests.push(note);
-      if (isAway && note !== 'code') throw Object.assign(new Error('cut off'), { code: 'no-quorum' });
+      if (isLogUnavailable && note !== 'code')
+        throw Object.assign(new Error('cut off'), { code: 'no-quorum' });
     },
   } as unknown as SubmissionPorts);
   const listSealedFiles = (): string[] => readdirSync(folder).filter((name) => name.endsWith('.sgf'));
@@ -48,7 +49,7 @@ it('sends sign-in codes while the log accepts no changes', async () => {
     () => listSealedFiles().join(' '),
   );
   deepEqual(requests.slice(0, 3), ['closed', 'language', 'code'], 'one that waits does not block the next');
-  isAway = false;
+  isLogUnavailable = false;
   await until(
     () => listSealedFiles().length === 0,
     10_000,
