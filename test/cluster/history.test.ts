@@ -144,6 +144,7 @@ describe('the history of a pair', () => {
     const second = cluster.gateways[1]!;
     const third = await cluster.join('auto', second, { node: 'gw-1' });
     await cluster.waitUntilHealthy(third);
+    await cluster.waitUntilHealthy(second);
     await succeeds(cli(second.settingsFile, 'cluster', 'switchover', '--reason', 'test'));
     await cluster.waitUntilHealthy(third);
     const { out } = await succeeds(cli(third.settingsFile, 'cluster', 'remove', 'gw-2', '--dry-run'));
