@@ -63,7 +63,7 @@ interface Replication {
 
 interface Target {
   readonly node: string;
-  /** The files of which its copy may be incomplete. */
+  /** The files that this gateway may not have in full. */
   readonly pending: Set<string>;
   /** The sizes of its files; null if they must be requested. */
   sizes: Record<string, number> | null;

@@ -100,7 +100,7 @@ export function joinRoute(
     return { ...reply, headers: { ...reply.headers, [SHADOW_HEADER]: settings.spool.shadow } };
   }
 
-  /** It connects only for the holder of a valid token, who could also make it connect by joining. */
+  /** Connects to the requested endpoints only for the holder of a valid token, who could cause the same connections by joining. */
   async function check(body: unknown): Promise<PeerReply> {
     const request = checkRequestSchema.safeParse(body).data;
     if (!request) return refusalReply('malformed');

@@ -60,7 +60,7 @@ export function createGatewayProbes(
     const response = await client.request(node, request).catch(() => null);
     const remoteMs = Date.parse(response?.headers.date ?? '') + HALF_SECOND_MS;
     const roundTripMs = performance.now() - sentMs;
-    // It takes longer than the timeout only if this process was stalled.
+    // The round trip exceeds the timeout only if this process was stalled.
     if (!Number.isNaN(remoteMs) && roundTripMs <= TIMEOUT_MS)
       readings.set(node, { remoteMs, elapsedMs: sentMs + roundTripMs / 2 });
     const report =

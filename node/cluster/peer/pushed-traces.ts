@@ -1,7 +1,7 @@
 /**
  * Release 0.3.0 pushes its trace journals to another gateway; later ones have their history pulled by `web`. This route
- * stores them in `trace-copies/<node>/<journal>.jsonl`, with the same format and
- * size limits as the originals. `PUT trace/<node>/<journal>?from=&at=` appends lines.
+ * stores them in `trace-copies/<node>/<journal>.jsonl`, with the same format and size limits as the originals.
+ * `PUT trace/<node>/<journal>?from=&at=` appends lines.
  *
  * `from` is the position in the owner's journal that the copy must have reached, and `at` is the position after the new
  * lines (`<inode>.<offset>`, opaque to the holder). The response is 204 once they are stored, or 409 with `{at}`, the

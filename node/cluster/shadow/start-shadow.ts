@@ -159,7 +159,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
   }
   function isTakeoverPending(): boolean {
     const others = view ? listOtherGateways(view) : [];
-    // A third gateway may hold copies too. It takes them over when the owner's lease ends.
+    // A third gateway may hold copies too. It takes them over when the owner's lease expires.
     const hasOtherHolders = others.length > 1 && view?.quorum === true;
     return others.some(
       ({ node, alive }) =>

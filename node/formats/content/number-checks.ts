@@ -7,7 +7,7 @@ import { validate as validateSsn } from 'stdnum/lib/cjs/us/ssn.js';
 import { weightedSum } from 'stdnum/lib/cjs/util/checksum.js';
 import type { NumberChecks } from '#domain/policy/content/detector-forms.ts';
 
-/** Every number of a table is checked, and `stdnum` takes several times as long for these sums. */
+/** Implemented here because a table may hold many numbers to check, and `stdnum` takes several times as long for these sums. */
 function passesModulus11(value: string, weights: readonly number[]): boolean {
   let sum = 0;
   for (let index = 0; index < weights.length; index += 1)

@@ -24,6 +24,7 @@ export interface KeyBlock {
   readonly isComplete: boolean;
 }
 
+/** Leading white space, quote marks and dash escapes, and trailing white space. Zero-width spaces count as white space. */
 const LINE_DECORATION = /^(?:[\s>|\u200b\ufeff]|- (?=-))+|(?<![\s\u200b\ufeff])[\s\u200b\ufeff]+$/g;
 /** Word processors turn two hyphens into a dash, and users miss the first or last one when copying. */
 const BOUNDARY_LINE =

@@ -1,7 +1,7 @@
 /**
  * Verifies a CMS signature of a proof of delivery, more strictly than that of a message.
  *
- * Much of SignedData is not signed: versions, algorithms, the signer's name and the certificates. So it must be the one
+ * Much of SignedData is not signed: versions, algorithms, the signer's name and the certificates. So it must have exactly the
  * encoding that a gateway writes, and its certificates must be exactly the signer's chain. No byte can then change.
  */
 import { algorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
@@ -69,7 +69,7 @@ function orderChain(signer: X509Certificate, ders: readonly Uint8Array[]): X509C
   throw new ProofError('changed');
 }
 
-/** Independent of `cms/sign.ts`, because proofs that are already issued must verify whatever becomes of that. */
+/** Independent of `cms/sign.ts`, because proofs that are already issued must still verify if that file changes. */
 function encodeSignedData(
   chain: readonly X509Certificate[],
   content: Buffer | null,

@@ -24,7 +24,7 @@ const typefaces = new TypefaceCache();
 
 /** Rejects a statement that no verifier would accept. */
 export async function signStatement(statement: DeliveryStatement, signer: SignRequest): Promise<Buffer> {
-  // Escaped, so that they cannot affect the terminal or editor of whoever reads the JSON.
+  // Control and bidirectional characters are escaped, so that they cannot affect the terminal or editor of whoever reads the JSON.
   const text = JSON.stringify(deliveryStatementSchema.parse(statement), null, 2).replace(
     /[\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
@@ -36,7 +36,7 @@ export async function signStatement(statement: DeliveryStatement, signer: SignRe
 export interface ProofPdfRequest extends ProofAttachments {
   readonly statement: DeliveryStatement;
   readonly language: Language;
-  /** The same that signed the statement. */
+  /** The signer that signed the statement. */
   readonly signer: SignRequest;
   readonly root: X509Certificate;
 }

@@ -123,23 +123,24 @@ function readTarPath(header: Buffer): string {
 
 /** POSIX pax, "ustar Interchange Format". The entries that hold long names are text. */
 export async function readTar(bytes: Buffer, context: ReaderContext): Promise<void> {
-  for (let at = 0; at < bytes.length; ) {
-    const header = bytes.subarray(at, at + TAR_BLOCK_BYTES);
-    at += TAR_BLOCK_BYTES;
+  for (let offset = 0; offset < bytes.length; ) {
+    const header = bytes.subarray(offset, offset + TAR_BLOCK_BYTES);
+    offset += TAR_BLOCK_BYTES;
     if (header.every((octet) => octet === 0)) continue;
     const size = Number.parseInt(header.toString('latin1', 124, 136), 8); // The size field is octal.
-    if (!(size >= 0 && at + size <= bytes.length)) throw new UnreadableError('damaged');
+    if (!(size >= 0 && offset + size <= bytes.length)) throw new UnreadableError('damaged');
     if (!hasValidChecksum(header)) context.reportUnreadable('damaged');
     const name = readTarPath(header);
-    const content = bytes.subarray(at, at + size);
+    const content = bytes.subarray(offset, offset + size);
     context.write(`${name}\n`);
     const typeFlag = header.toString('latin1', 156, 157);
+    // `x` and `g` are pax headers; `L` and `K` are GNU long names and link targets.
     const isExtendedHeader = /[xgLK]/.test(typeFlag);
     if (isExtendedHeader) context.write(`${content.toString()}\n`);
     else if (size > 0) await readEntry(name, content, context);
-    const end = at + Math.ceil(size / TAR_BLOCK_BYTES) * TAR_BLOCK_BYTES;
-    const padding = bytes.subarray(at + size, end);
+    const end = offset + Math.ceil(size / TAR_BLOCK_BYTES) * TAR_BLOCK_BYTES;
+    const padding = bytes.subarray(offset + size, end);
     if (padding.some((octet) => octet !== 0)) context.reportUnreadable('damaged');
-    at = end;
+    offset = end;
   }
 }

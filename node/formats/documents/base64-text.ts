@@ -91,10 +91,10 @@ function findPiece(source: string, pattern: RegExp, from: number): Piece | null 
 /** Reads the shortest piece from its end, so that most characters of ordinary words are skipped. */
 function findFirstPiece(source: string, from: number): Piece | null {
   for (let start = from; start + PIECE_CHARACTERS_MIN <= source.length; ) {
-    let at = start + PIECE_CHARACTERS_MIN - 1;
-    while (at >= start && isCharacter(source.charCodeAt(at))) at -= 1;
-    if (at < start) return findPiece(source, FIRST_PIECE, start);
-    start = at + 1;
+    let index = start + PIECE_CHARACTERS_MIN - 1;
+    while (index >= start && isCharacter(source.charCodeAt(index))) index -= 1;
+    if (index < start) return findPiece(source, FIRST_PIECE, start);
+    start = index + 1;
   }
   return null;
 }
@@ -176,8 +176,9 @@ function recognise(decoded: Buffer): DecodedFile | null {
 function startsAsText(bytes: Buffer): boolean {
   const head = bytes.subarray(0, HEAD_BYTES);
   const latin1 = head.toString('latin1');
-  if (/^(?:\xff\xfe|\xfe\xff)?\0?(?:[\t-~]\0){6}/.test(latin1)) return true;
+  if (/^(?:\xff\xfe|\xfe\xff)?\0?(?:[\t-~]\0){6}/.test(latin1)) return true; // ASCII in UTF-16.
   if (/[\0-\x08\x0e-\x19]/.test(latin1)) return false;
+  // The head may end in the middle of a UTF-8 sequence.
   const complete = bytes.length > HEAD_BYTES ? latin1.replace(/[\xc0-\xff][\x80-\xbf]{0,2}$/, '') : latin1;
   return (
     isUtf8(head.subarray(0, complete.length)) || latin1.replace(/[\0-~]+/g, '').length * 8 < latin1.length

@@ -17,7 +17,8 @@ const CRC_TABLE = Int32Array.from({ length: 256 }, (_, byte) => {
 
 function computeChecksum(bytes: Buffer): number {
   let crc = -1;
-  for (let at = 0; at < bytes.length; at += 1) crc = (crc << 8) ^ CRC_TABLE[(crc >>> 24) ^ bytes[at]!]!;
+  for (let position = 0; position < bytes.length; position += 1)
+    crc = (crc << 8) ^ CRC_TABLE[(crc >>> 24) ^ bytes[position]!]!;
   return ~crc >>> 0;
 }
 
@@ -34,8 +35,8 @@ class BitReader {
   }
 
   readBit(): number {
-    const at = this.#position++;
-    return (this.#bytes.readUInt8(at >>> 3) >> (7 - (at & 7))) & 1;
+    const position = this.#position++;
+    return (this.#bytes.readUInt8(position >>> 3) >> (7 - (position & 7))) & 1;
   }
 
   readBits(bits: number): number {
@@ -147,7 +148,8 @@ function inverseBwt(block: Buffer, origin: number): Buffer {
   const next = new Uint32Array(block.length);
   for (let i = 0; i < block.length; i += 1) next[starts[block[i]!]!++] = i;
   const output = Buffer.alloc(block.length);
-  for (let i = 0, at = next[origin]!; i < block.length; i += 1, at = next[at]!) output[i] = block[at]!;
+  for (let i = 0, position = next[origin]!; i < block.length; i += 1, position = next[position]!)
+    output[i] = block[position]!;
   return output;
 }
 
@@ -155,13 +157,16 @@ function inverseBwt(block: Buffer, origin: number): Buffer {
 function expandRuns(block: Buffer, context: ReaderContext): Buffer {
   const chunks: Buffer[] = [];
   let start = 0;
-  for (let at = 0, run = 0; at < block.length; at += 1) {
+  for (let position = 0, run = 0; position < block.length; position += 1) {
     if (run < 4) {
-      run = run > 0 && block[at] === block[at - 1] ? run + 1 : 1;
+      run = run > 0 && block[position] === block[position - 1] ? run + 1 : 1;
       continue;
     }
-    chunks.push(block.subarray(start, at), Buffer.allocUnsafe(block[at]!).fill(block[at - 1]!));
-    start = at + 1;
+    chunks.push(
+      block.subarray(start, position),
+      Buffer.allocUnsafe(block[position]!).fill(block[position - 1]!),
+    );
+    start = position + 1;
     run = 0;
   }
   const output = Buffer.concat([...chunks, block.subarray(start)]);

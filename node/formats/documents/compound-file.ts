@@ -61,6 +61,7 @@ export function openCompoundFile(file: Buffer): Storage {
     return data.subarray(0, lengthBytes);
   }
 
+  // The DIFAT lists the sectors of the allocation table. It starts in the header and continues in a chain of sectors.
   const tableSectors: Buffer[] = [];
   for (
     let list = file.subarray(HEADER.difat, HEADER.end), next = file.readUInt32LE(HEADER.firstDifatSector);

@@ -63,23 +63,24 @@ function findDataSet(bytes: Buffer, context: ReaderContext): Buffer {
 /** Steps into sequences and items, and ends at the pixels. Files often contradict their transfer syntax, so the bytes decide. */
 function* readElements(bytes: Buffer): Generator<DataElement> {
   const isBigEndian = bytes[0] === 0 && bytes[1] !== 0;
-  const uint = (at: number, size: number): number =>
-    isBigEndian ? bytes.readUIntBE(at, size) : bytes.readUIntLE(at, size);
-  for (let at = 0; at + 8 <= bytes.length; ) {
-    const group = uint(at, 2);
-    const tag = group * 0x1_0000 + uint(at + 2, 2);
+  const uint = (offset: number, size: number): number =>
+    isBigEndian ? bytes.readUIntBE(offset, size) : bytes.readUIntLE(offset, size);
+  for (let offset = 0; offset + 8 <= bytes.length; ) {
+    const group = uint(offset, 2);
+    const tag = group * 0x1_0000 + uint(offset + 2, 2);
     if (group === ITEM_GROUP) {
-      at += 8;
+      offset += 8;
       continue;
     }
-    const vr = /^[A-Z]{2}$/.exec(bytes.toString('latin1', at + 4, at + 6))?.[0] ?? '';
-    const start = at + (LONG_VR.test(vr) ? 12 : 8);
+    const vr = /^[A-Z]{2}$/.exec(bytes.toString('latin1', offset + 4, offset + 6))?.[0] ?? '';
+    const start = offset + (LONG_VR.test(vr) ? 12 : 8);
     if (start > bytes.length) return;
     const length = vr === '' || LONG_VR.test(vr) ? uint(start - 4, 4) : uint(start - 2, 2);
     if (tag === PIXEL_DATA && length === UNDEFINED_LENGTH) return;
     const startsWithItem = length >= 8 && start + 2 <= bytes.length && uint(start, 2) === ITEM_GROUP;
     const isSequence = vr === 'SQ' || length === UNDEFINED_LENGTH || (/^(?:|UN)$/.test(vr) && startsWithItem);
-    at = isSequence ? start : start + length;
-    if (!isSequence && tag !== PIXEL_DATA) yield { tag, vr, value: bytes.subarray(start, at), end: at };
+    offset = isSequence ? start : start + length;
+    if (!isSequence && tag !== PIXEL_DATA)
+      yield { tag, vr, value: bytes.subarray(start, offset), end: offset };
   }
 }

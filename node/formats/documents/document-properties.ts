@@ -16,7 +16,8 @@ const NARROW_STRING = 0x1e;
 const WIDE_STRING = 0x1f;
 
 /** Office opens a document whose properties are cut off, so they end where the data does. */
-const readUint = (data: Buffer, at: number): number => (at + 4 <= data.length ? data.readUInt32LE(at) : 0);
+const readUint = (data: Buffer, offset: number): number =>
+  offset + 4 <= data.length ? data.readUInt32LE(offset) : 0;
 
 const decode = (bytes: Buffer, codePage: number): string =>
   (codePage === UTF_16 ? bytes.toString('utf16le') : decodeCodePage(codePage, bytes)).split('\0', 1)[0]!;
@@ -25,16 +26,16 @@ export function readDocumentProperties(storage: Storage, context: ReaderContext)
   if (context.filesOnly) return;
   for (const name of STREAMS) {
     const stream = readOleStream(storage, name);
-    for (const at of SET_OFFSETS.slice(0, readUint(stream, SET_COUNT)))
-      readPropertySet(stream.subarray(readUint(stream, at)), context);
+    for (const offset of SET_OFFSETS.slice(0, readUint(stream, SET_COUNT)))
+      readPropertySet(stream.subarray(readUint(stream, offset)), context);
   }
 }
 
 function readPropertySet(set: Buffer, context: ReaderContext): void {
   const values = new Map<number, Buffer>();
   const entriesEnd = Math.min(set.length, 8 + 8 * readUint(set, 4));
-  for (let at = 8; at < entriesEnd; at += 8)
-    values.set(readUint(set, at), set.subarray(readUint(set, at + 4)));
+  for (let offset = 8; offset < entriesEnd; offset += 8)
+    values.set(readUint(set, offset), set.subarray(readUint(set, offset + 4)));
   const codePage = readUint(values.get(CODE_PAGE) ?? Buffer.alloc(0), 4) & 0xff_ff || WESTERN_CODE_PAGE;
   const names = readDictionary(values.get(DICTIONARY) ?? Buffer.alloc(0), codePage);
   for (const [id, value] of values) {
@@ -54,12 +55,12 @@ function readPropertySet(set: Buffer, context: ReaderContext): void {
 /** §2.17: the names of custom properties. */
 function readDictionary(data: Buffer, codePage: number): Map<number, string> {
   const names = new Map<number, string>();
-  let at = 4;
-  for (let remaining = readUint(data, 0); remaining > 0 && at < data.length; remaining -= 1) {
-    const length = readUint(data, at + 4);
-    const end = at + 8 + (codePage === UTF_16 ? 4 * Math.ceil(length / 2) : length);
-    names.set(readUint(data, at), decode(data.subarray(at + 8, end), codePage));
-    at = end;
+  let offset = 4;
+  for (let remaining = readUint(data, 0); remaining > 0 && offset < data.length; remaining -= 1) {
+    const length = readUint(data, offset + 4);
+    const end = offset + 8 + (codePage === UTF_16 ? 4 * Math.ceil(length / 2) : length);
+    names.set(readUint(data, offset), decode(data.subarray(offset + 8, end), codePage));
+    offset = end;
   }
   return names;
 }

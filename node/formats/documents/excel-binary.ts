@@ -39,14 +39,14 @@ const HAS_FORMATTING_RUNS = 8;
 
 /** Yields the type of each record, with its data and that of the records that continue it. */
 function* readRecords(stream: Buffer): Generator<[number, Buffer[]]> {
-  for (let at = 0; at + 4 <= stream.length; ) {
-    const type = stream.readUInt16LE(at);
+  for (let position = 0; position + 4 <= stream.length; ) {
+    const type = stream.readUInt16LE(position);
     const chunks: Buffer[] = [];
     do {
-      const end = at + 4 + stream.readUInt16LE(at + 2);
-      chunks.push(stream.subarray(at + 4, end));
-      at = end;
-    } while (at + 4 <= stream.length && stream.readUInt16LE(at) === CONTINUE);
+      const end = position + 4 + stream.readUInt16LE(position + 2);
+      chunks.push(stream.subarray(position + 4, end));
+      position = end;
+    } while (position + 4 <= stream.length && stream.readUInt16LE(position) === CONTINUE);
     yield [type, chunks];
   }
 }
@@ -54,15 +54,15 @@ function* readRecords(stream: Buffer): Generator<[number, Buffer[]]> {
 /** §2.5.293: where a string continues in the next record, a flag byte repeats its character width. */
 function createStringReader(chunks: readonly Buffer[], start: number) {
   let index = 0;
-  let at = start;
+  let position = start;
   function currentChunk(): Buffer {
-    while (index < chunks.length && at >= chunks[index]!.length) at -= chunks[index++]!.length;
+    while (index < chunks.length && position >= chunks[index]!.length) position -= chunks[index++]!.length;
     if (index >= chunks.length) throw new UnreadableError('damaged');
     return chunks[index]!;
   }
   function readUint(sizeBytes: number): number {
-    const value = currentChunk().readUIntLE(at, sizeBytes);
-    at += sizeBytes;
+    const value = currentChunk().readUIntLE(position, sizeBytes);
+    position += sizeBytes;
     return value;
   }
   return (length = readUint(2)): string => {
@@ -71,22 +71,22 @@ function createStringReader(chunks: readonly Buffer[], start: number) {
       (flags & HAS_FORMATTING_RUNS ? 4 * readUint(2) : 0) + (flags & HAS_PHONETIC_DATA ? readUint(4) : 0);
     let text = '';
     while (text.length < length) {
-      if (at >= chunks[index]!.length) flags = readUint(1);
+      if (position >= chunks[index]!.length) flags = readUint(1);
       const octets = chunks[index]!.subarray(
-        at,
-        at + (length - text.length) * (flags & HAS_WIDE_CHARACTERS ? 2 : 1),
+        position,
+        position + (length - text.length) * (flags & HAS_WIDE_CHARACTERS ? 2 : 1),
       );
       text += octets.toString(flags & HAS_WIDE_CHARACTERS ? 'utf16le' : 'latin1');
-      at += octets.length;
+      position += octets.length;
     }
-    at += trailingBytes;
+    position += trailingBytes;
     return text;
   };
 }
 
 /** §2.5.217: an integer or the first bits of a double, perhaps multiplied by 100. */
-function readRkNumber(data: Buffer, at: number): number {
-  const packed = data.readInt32LE(at);
+function readRkNumber(data: Buffer, position: number): number {
+  const packed = data.readInt32LE(position);
   const double = Buffer.alloc(8);
   double.writeInt32LE(packed & ~3, 4);
   return (packed & 2 ? packed >> 2 : double.readDoubleLE()) / (packed & 1 ? 100 : 1);
@@ -171,8 +171,8 @@ class CellReader {
         break;
       case RK:
       case MUL_RK:
-        for (let at = 6; at + 4 <= data.length; at += 6)
-          this.#addNumberCell(data, readRkNumber(data, at), at / 6 - 1);
+        for (let position = 6; position + 4 <= data.length; position += 6)
+          this.#addNumberCell(data, readRkNumber(data, position), position / 6 - 1);
         break;
       case FORMULA:
         if (data.readUInt16LE(12) === 0xff_ff) this.#formula = data;
@@ -184,13 +184,13 @@ class CellReader {
     }
   }
 
-  #addCell(data: Buffer, text: string, offset = 0): void {
-    this.#writeCell(this.sheet * 0x1_00_00 + data.readUInt16LE(0), data.readUInt16LE(2) + offset, text);
+  #addCell(data: Buffer, text: string, columnOffset = 0): void {
+    this.#writeCell(this.sheet * 0x1_00_00 + data.readUInt16LE(0), data.readUInt16LE(2) + columnOffset, text);
   }
 
-  #addNumberCell(data: Buffer, value: number, offset = 0): void {
-    const format = this.#formats[data.readUInt16LE(4 + 6 * offset)] ?? formatPlainNumber;
-    this.#addCell(data, format(String(value)), offset);
+  #addNumberCell(data: Buffer, value: number, columnOffset = 0): void {
+    const format = this.#formats[data.readUInt16LE(4 + 6 * columnOffset)] ?? formatPlainNumber;
+    this.#addCell(data, format(String(value)), columnOffset);
   }
 }
 

@@ -57,8 +57,12 @@ export class HtmlTables {
     while ((table.freeFromRow[column] ?? 0) > table.row) column += 1;
     table.nextColumn = column + Math.max(1, Math.min(readSpan('colspan') || 1, SPANNED_COLUMNS_MAX - column));
     const rows = readSpan('rowspan') === 0 ? Infinity : readSpan('rowspan');
-    for (let at = column; rows > 1 && at < Math.min(table.nextColumn, SPANNED_COLUMNS_MAX); at += 1)
-      table.freeFromRow[at] = table.row + rows;
+    for (
+      let spanned = column;
+      rows > 1 && spanned < Math.min(table.nextColumn, SPANNED_COLUMNS_MAX);
+      spanned += 1
+    )
+      table.freeFromRow[spanned] = table.row + rows;
     table.edges.push(column);
     table.isInCell = true;
   }

@@ -111,32 +111,32 @@ class LzmaDecoder {
   /** Fills `output` from `start` on. The bytes before it are the dictionary. */
   decode(packed: Buffer, output: Buffer, start: number): void {
     const input = new RangeDecoder(packed);
-    for (let at = start; at < output.length; ) {
-      const positionState = at & this.#positionMask;
+    for (let position = start; position < output.length; ) {
+      const positionState = position & this.#positionMask;
       if (!input.decodeBit(this.#isMatch, this.#state * 16 + positionState)) {
-        output[at] = this.#decodeLiteral(input, output, at);
-        at += 1;
+        output[position] = this.#decodeLiteral(input, output, position);
+        position += 1;
         continue;
       }
       const end =
-        at +
+        position +
         (input.decodeBit(this.#isRepeat, this.#state)
           ? this.#decodeRepeat(input, positionState)
           : this.#decodeMatch(input, positionState));
       const distance = this.#distances[0]!;
-      if (distance > at || end > output.length) throw new UnreadableError('damaged');
-      for (; at < end; at += 1) output[at] = output[at - distance]!;
+      if (distance > position || end > output.length) throw new UnreadableError('damaged');
+      for (; position < end; position += 1) output[position] = output[position - distance]!;
     }
   }
 
-  #decodeLiteral(input: RangeDecoder, output: Buffer, at: number): number {
-    const context = (at > 0 ? output[at - 1]! : 0) >> (8 - this.#contextBits);
-    const offset = 0x300 * (((at & this.#literalMask) << this.#contextBits) + context);
+  #decodeLiteral(input: RangeDecoder, output: Buffer, position: number): number {
+    const context = (position > 0 ? output[position - 1]! : 0) >> (8 - this.#contextBits);
+    const offset = 0x300 * (((position & this.#literalMask) << this.#contextBits) + context);
     let node = 1;
     // After a match, the byte that would have continued it predicts the bits, until one differs.
     if (this.#state >= LITERAL_STATES)
       for (let shift = 7; shift >= 0; shift -= 1) {
-        const predicted = (output[at - this.#distances[0]!]! >> shift) & 1;
+        const predicted = (output[position - this.#distances[0]!]! >> shift) & 1;
         node = node * 2 + input.decodeBit(this.#literals, offset + 0x100 * (1 + predicted) + node);
         if ((node & 1) !== predicted) break;
       }
@@ -231,15 +231,19 @@ export function decompressLzma2(input: ByteCursor, context: ReaderContext): Buff
   const output = Buffer.alloc(totalBytes);
   let decoder: LzmaDecoder | undefined;
   let dictionaryStart = 0;
-  let at = 0;
+  let position = 0;
   for (const { kind, properties, sizeBytes, data } of chunks) {
-    if (kind === CHUNK.storedReset || kind >= CHUNK.reset) dictionaryStart = at;
+    if (kind === CHUNK.storedReset || kind >= CHUNK.reset) dictionaryStart = position;
     if (kind >= CHUNK.newState) decoder = new LzmaDecoder(properties);
-    if (kind <= CHUNK.stored) data.copy(output, at);
+    if (kind <= CHUNK.stored) data.copy(output, position);
     else if (decoder)
-      decoder.decode(data, output.subarray(dictionaryStart, at + sizeBytes), at - dictionaryStart);
+      decoder.decode(
+        data,
+        output.subarray(dictionaryStart, position + sizeBytes),
+        position - dictionaryStart,
+      );
     else throw new UnreadableError('damaged');
-    at += sizeBytes;
+    position += sizeBytes;
   }
   return output;
 }

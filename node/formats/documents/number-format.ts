@@ -61,6 +61,7 @@ function parseSection(tokens: readonly string[]): Section {
   let symbols = '';
   for (const token of tokens) {
     const [, operator, limit] = CONDITION.exec(token) ?? [];
+    // The condition holds if its operator contains the relation (`<`, `=` or `>`) of the value to the limit.
     if (operator) appliesTo = (value) => operator.includes('<=>'[Math.sign(value - Number(limit)) + 1] ?? '');
     else if (/^(?:[0#?]|General)$/i.test(token)) {
       placeholders.push(token);

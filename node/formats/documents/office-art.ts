@@ -19,8 +19,8 @@ export function readOfficeArt(stream: Buffer, context: ReaderContext): void {
     const sizeBytes = stream.readUInt32LE(index + 4);
     if (index < end || sizeBytes > stream.length - index) continue;
     end = index + HEADER_BYTES + sizeBytes;
-    const uids = stream[index]! & 0x10 ? 2 : 1;
-    const data = stream.subarray(index + HEADER_BYTES + uids * UID_BYTES, end);
+    const uidCount = stream[index]! & 0x10 ? 2 : 1;
+    const data = stream.subarray(index + HEADER_BYTES + uidCount * UID_BYTES, end);
     const picture = METAFILE_TYPES.includes(stream[index + 2]!)
       ? unpackMetafile(data, context)
       : data.subarray(1);

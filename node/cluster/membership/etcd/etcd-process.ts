@@ -119,7 +119,8 @@ export function lastEtcdLogLine(folder: string): string {
     const { msg, error } = JSON.parse(last) as { msg?: string; error?: string };
     return [msg, error].filter(Boolean).join(': ').slice(0, MESSAGE_CHARS_MAX);
   } catch {
-    return last.replace(/^[\d-]+ [\d:.]+ \w \| /, '').slice(0, MESSAGE_CHARS_MAX); // The format of etcd 3.4 before its logger is initialised.
+    // The format of etcd 3.4 before its logger is initialised.
+    return last.replace(/^[\d-]+ [\d:.]+ \w \| /, '').slice(0, MESSAGE_CHARS_MAX);
   }
 }
 

@@ -23,7 +23,8 @@ const LOCK_KEY = `lock/${TRIM_JOB}`;
 const TXN_TIMEOUT_MS = 10_000;
 /** Above this fraction of the quota, operators are warned and space is reclaimed if worthwhile. */
 export const LARGE_FRACTION = 1 / 4;
-const DEFRAGMENT_FRACTION = 1 / 2; // Defragment only if at most this fraction of the file is in use, since the member is unresponsive while that is copied.
+/** Defragment only if at most this fraction of the file is in use, since the member is unresponsive while that is copied. */
+const DEFRAGMENT_FRACTION = 1 / 2;
 
 export interface TrimPorts {
   readonly settings: Settings;

@@ -11,7 +11,7 @@ import type { CheckRequest, CheckResponse, GatewayPort } from '#node/cluster/mem
 import type { Settings } from '#node/platform/config/settings.ts';
 
 export interface PathFinding {
-  /** False if the cluster works despite it. */
+  /** False if the cluster works despite this problem. */
   readonly isBlocking: boolean;
   readonly text: string;
 }

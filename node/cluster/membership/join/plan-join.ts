@@ -32,7 +32,7 @@ export interface JoinPlan {
   readonly needsTrust: boolean;
 }
 
-const sharedBy = ({ settings }: CheckResponse): SettingsDraft['shared'] => ({
+const toSharedValues = ({ settings }: CheckResponse): SettingsDraft['shared'] => ({
   before: settings,
   after: settings,
 });
@@ -53,7 +53,7 @@ export async function planJoin(
   if (isNew) assertCanJoin(layout);
   const pending = readPendingJoin(layout);
   const node = pending?.tokenId === token.id ? pending.node : null;
-  async function askMember(endpoints: CheckRequest['endpoints']): Promise<CheckResponse> {
+  async function queryMember(endpoints: CheckRequest['endpoints']): Promise<CheckResponse> {
     const request = {
       ...describeCandidate(settings, token, nowMs()),
       witness: false,
@@ -64,10 +64,14 @@ export async function planJoin(
     if (response) return response;
     throw new ClusterError('refused', `${address} runs an earlier release. Upgrade the cluster first.`);
   }
-  const member = await askMember([]);
+  const member = await queryMember([]);
   const changes = isNew ? await deriveSettings(options, member, hostname) : [];
-  const draft = draftSettings(settings, changes, sharedBy(member));
-  const findings = await checkPath(draft.settings, member, async (ports) => (await askMember(ports)).errors);
+  const draft = draftSettings(settings, changes, toSharedValues(member));
+  const findings = await checkPath(
+    draft.settings,
+    member,
+    async (ports) => (await queryMember(ports)).errors,
+  );
   findings.push(...(await checkNames(draft.settings, member)));
   return { draft, findings, needsTrust: member.needsTrust };
 }
@@ -85,7 +89,7 @@ async function deriveSettings(
   const [host, port] = splitAddress(address);
   const ownAddress = await findSourceAddress(host, Number(port));
   if (ownAddress === null) throw new ClusterError('unreachable', `This machine has no route to ${host}.`);
-  const serviceName = draftSettings(settings, [], sharedBy(member)).settings.service.name;
+  const serviceName = draftSettings(settings, [], toSharedValues(member)).settings.service.name;
   const hostname = await chooseHostname(givenHostname, settings.hostname, {
     member: member.hostname,
     service: serviceName,
@@ -105,19 +109,19 @@ export async function chooseHostname(
   current: string,
   { member, service }: { readonly member: string; readonly service: string | undefined },
 ): Promise<string> {
-  const uses = new Map([
+  const reservedNames = new Map([
     [EXAMPLE_HOSTNAME, 'only an example'],
     [member.toLowerCase(), 'the name of a member'],
     [service?.toLowerCase(), 'the name that the gateways share'],
   ]);
-  const findUse = (name: string): string | undefined => uses.get(name.toLowerCase());
-  const hostname = given ?? (findUse(current) ? await findMachineName() : current);
-  if (hostname !== null && !findUse(hostname)) return hostname;
+  const findReservation = (name: string): string | undefined => reservedNames.get(name.toLowerCase());
+  const hostname = given ?? (findReservation(current) ? await findMachineName() : current);
+  if (hostname !== null && !findReservation(hostname)) return hostname;
   throw new ClusterError(
     'refused',
     given === undefined
       ? 'This machine needs a DNS name of its own. Pass it with --hostname.'
-      : `--hostname ${given} is ${findUse(given)}. Choose a DNS name that only this machine has.`,
+      : `--hostname ${given} is ${findReservation(given)}. Choose a DNS name that only this machine has.`,
   );
 }
 

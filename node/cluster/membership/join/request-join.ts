@@ -97,7 +97,7 @@ async function post(
     );
   const caPem = await fetchPinnedCa(host, Number(port), token);
   const send = (): Promise<MemberReply> => {
-    // The member would take the time spent waiting for a difference between the clocks.
+    // Advance the timestamp, or the member would mistake the time spent waiting for clock skew.
     const atMs = request.atMs + Math.round(performance.now() - createdMs);
     return sendOnce({ address, host, port, path, caPem }, { ...request, atMs });
   };

@@ -148,7 +148,7 @@ async function prepareAndCommit(
   await appendWithRetry(ledger, batch, { stream: CLUSTER_STREAM, version: stored.length });
 }
 
-/** The defaults are the last change, so that a failed restart cannot roll back the values that have left the file. */
+/** The defaults are recorded last, so that the rollback after a failed restart cannot undo the values moved out of `sealgate.yaml`. */
 async function draftSettingsEvents(
   { settings, ledger }: FormClusterPorts,
   { moved, defaults }: FoundingSettings,

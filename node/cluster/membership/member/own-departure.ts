@@ -88,7 +88,7 @@ export class OwnDeparture {
 
   async #leave({ node, at: startedAt }: Departure): Promise<void> {
     const result = await this.#execute((at) => ({ type: 'CompleteDeparture', node, startedAt, at }));
-    // Other members have left since the departure began.
+    // It is refused if other members have left since the departure began.
     if (result.kind === 'refused')
       await this.#abort({ node, at: startedAt }, clusterRefusalError(result.refusal).message);
     else if (result.events.length > 0) this.#ports.log.warn({}, 'has left the cluster');

@@ -53,7 +53,8 @@ export class ReplacementJob {
       return;
     }
     const cluster = await observeCluster();
-    const { replacement, reason } = await this.#readReplacement(); // Reading the cluster can take seconds, during which it may have been cancelled.
+    // Observing the cluster can take seconds, during which the replacement may have been cancelled.
+    const { replacement, reason } = await this.#readReplacement();
     if (replacement?.at !== request.at) return;
     const isGone = this.#isGone(cluster, replacement);
     const progress = replacementProgress(cluster, replacement);

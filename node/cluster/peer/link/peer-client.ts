@@ -200,7 +200,8 @@ function readResponse(stream: ClientHttp2Stream): Promise<PeerResponse> {
     });
     stream.on('error', reject);
     stream.on('close', () => {
-      if (!stream.readableEnded) reject(new Error('the connection was closed')); // Create the error only if needed, because capturing its stack is costly.
+      // Create the error only if needed, because capturing its stack is costly.
+      if (!stream.readableEnded) reject(new Error('the connection was closed'));
     });
   });
 }

@@ -16,7 +16,8 @@ import type { ProgressClient } from './progress-client.ts';
 const POLL_MS = 500; // Poll interval for an open fence. It states its own expiry, which nothing can bring forward.
 const CLOSED_POLL_MS = 100;
 const REQUERY_INTERVAL_MS = 1000;
-const PROCEED_VERDICT_TTL_MS = 2000; // How long a `proceed` verdict is valid, since the message may then have been taken over. Less than the lease margin.
+/** A `proceed` verdict expires because the message may since have been taken over. Less than the lease margin. */
+const PROCEED_VERDICT_TTL_MS = 2000;
 const QUERY_IDS_MAX = 5000;
 
 export interface DeliveryFence {

@@ -15,7 +15,8 @@ import {
   type Verdict,
 } from '../protocol/local-protocol.ts';
 
-const BATCH_DELAY_MS = 20; // Messages still unreported at a crash are delivered twice, but reporting each one singly would cost more than delivering it.
+/** Messages still unreported at a crash are delivered twice, but reporting each one singly would cost more than delivering it. */
+const BATCH_DELAY_MS = 20;
 const PENDING_MAX = 50_000; // Queue limit while `peer` does not respond.
 
 export interface ProgressClient {

@@ -18,11 +18,11 @@ import {
   withoutExpired,
 } from './delivery-list.ts';
 
-const OUTAGE_NOTICED_MS = 20_000; // A delivery just before a failure is noticed may not have reached the holder.
-const REPORTED_MS = DAY_MS;
-const NAMED_MAX = 500;
+const OUTAGE_DETECTION_MS = 20_000; // A delivery just before a failure is noticed may not have reached the holder.
+const REPORT_PERIOD_MS = DAY_MS;
+const REPORTED_IDS_MAX = 500;
 const COMPARE_INTERVAL_MS = 3000;
-const IDLE_COMPARE_INTERVAL_MS = 10_000; // For a gateway that has no part in any duplicate. Below OUTAGE_NOTICED_MS.
+const IDLE_COMPARE_INTERVAL_MS = 10_000; // For a gateway that has no part in any duplicate. Below OUTAGE_DETECTION_MS.
 
 export interface DuplicateFinderPorts {
   readonly list: DeliveryList;
@@ -87,7 +87,7 @@ export class DuplicateFinder {
   counts(): Pick<ShadowCounts, 'possibleDoubles' | 'duplicates'> {
     const confirmed = this.#confirmed;
     const unconfirmed = [...this.#suspects.keys()].filter((id) => !confirmed.has(id));
-    const ids = [...confirmed, ...unconfirmed].slice(0, NAMED_MAX);
+    const ids = [...confirmed, ...unconfirmed].slice(0, REPORTED_IDS_MAX);
     return {
       possibleDoubles: confirmed.size + unconfirmed.length,
       duplicates: { confirmed: confirmed.size, ids },
@@ -108,7 +108,7 @@ export class DuplicateFinder {
       const { id, to, holder } = entry.delivery;
       if (!inContact.has(holder ?? '') || this.#listedElsewhere.has(id))
         list.add(toDelivery(id, to, entry.atMs));
-      else if (Math.abs(now - entry.atMs) < OUTAGE_NOTICED_MS) this.#recent.push(entry);
+      else if (Math.abs(now - entry.atMs) < OUTAGE_DETECTION_MS) this.#recent.push(entry);
     }
     await list.save(now);
   }
@@ -130,7 +130,7 @@ export class DuplicateFinder {
     for (const [id, { atMs, awaited }] of suspects) {
       for (const node of fetched) awaited.delete(node);
       const isSettled = awaited.size === 0 && !this.#mayLackOwnDelivery(id);
-      if (isSettled || nowMs() - atMs > REPORTED_MS) this.#suspects.delete(id);
+      if (isSettled || nowMs() - atMs > REPORT_PERIOD_MS) this.#suspects.delete(id);
     }
   }
 
@@ -145,7 +145,7 @@ export class DuplicateFinder {
     const remote = remoteLists.map(({ deliveries }) => deliveries);
     this.#listedHere = new Set(list.deliveries.map(({ id }) => id));
     this.#listedElsewhere = new Set(remote.flat().map(({ id }) => id));
-    this.#confirmed = findDuplicates([list.deliveries, ...remote], nowMs() - REPORTED_MS);
+    this.#confirmed = findDuplicates([list.deliveries, ...remote], nowMs() - REPORT_PERIOD_MS);
   }
 
   /** Another gateway has delivered the message, and a delivery from here may have gone unlisted in a crash. */

@@ -101,16 +101,16 @@ export function createAdoption(ports: AdoptionPorts): Adoption {
     ids: readonly string[],
     claimEpoch: number,
   ): Promise<void> {
-    const notes = getOwnerJournal(owner);
+    const journal = getOwnerJournal(owner);
     mkdirSync(layout.spoolReady, { recursive: true, mode: FOLDER_MODE });
     readyFolderSync ??= FolderSync.open(layout.spoolReady);
     for (let offset = 0; offset < ids.length; offset += BATCH_SIZE) {
       const batch = ids.slice(offset, offset + BATCH_SIZE);
-      await notes.recordAdopted(batch, claimEpoch, ports.self());
+      await journal.recordAdopted(batch, claimEpoch, ports.self());
       const actions = await Promise.all(batch.map(ports.getOperatorActions));
       const holds = await Promise.all(batch.map(ports.getRecordedHolds));
       const messages = batch.map((spoolId, i): Progress => {
-        const { recipients = [], left = [] } = notes.getProgress(spoolId) ?? {};
+        const { recipients = [], left = [] } = journal.getProgress(spoolId) ?? {};
         const { deleted, deletedQueueIds, released } = actions[i]!;
         const holdMarkers = holds[i]!.length > 0 ? [onHoldMarker(holds[i]!)] : [];
         return {
@@ -127,16 +127,16 @@ export function createAdoption(ports: AdoptionPorts): Adoption {
       }
       await (await readyFolderSync).sync();
       await store.syncMoves(owner, epoch);
-      notes.forgetProgress(batch);
+      journal.forgetProgress(batch);
     }
   }
 
   /** Returns the copies from this epoch that this gateway may adopt, and discards those granted to others. */
   async function findAdoptable(owner: string, epoch: number, state: SpoolState): Promise<readonly string[]> {
     const storedIds = [...getCopyIds(owner, epoch)];
-    const notes = getOwnerJournal(owner);
-    const alreadyAdopted = storedIds.filter((id) => notes.getAdopter(id) === ports.self());
-    const undecided = storedIds.filter((id) => notes.getAdopter(id) === null);
+    const journal = getOwnerJournal(owner);
+    const alreadyAdopted = storedIds.filter((id) => journal.getAdopter(id) === ports.self());
+    const undecided = storedIds.filter((id) => journal.getAdopter(id) === null);
     if (undecided.length === 0 || state.owner === owner) return alreadyAdopted;
     if (state.owner === ports.self()) return [...alreadyAdopted, ...undecided];
     const grant = await ports.requestGrant(state.owner, owner, state.epoch, undecided, epoch);

@@ -22,7 +22,8 @@ import { FolderSync } from '#node/storage/spool/folder-sync.ts';
 import { SPOOL_FILE_SUFFIX } from '#node/storage/spool/spool-id.ts';
 import { writeSynced } from '#node/storage/spool/synced-file.ts';
 
-const RECYCLED_BYTES_MAX = 128 * 1024; // Covers most messages. RECYCLED_FILES_MAX of them take at most 128 MB, typically about 16 MB.
+/** Covers most messages. RECYCLED_FILES_MAX of them take at most 128 MB, typically about 16 MB. */
+const RECYCLED_BYTES_MAX = 128 * 1024;
 const RECYCLED_FILES_MAX = 1024; // Covers a few seconds in which arrivals outpace deliveries.
 const RECYCLED_TTL_MS = 60_000;
 

@@ -92,9 +92,9 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     if (!isSpoolId(id) || epoch === null || sizeBytes === null) return { status: 400 };
     const rejection = checkEpoch(request.from, epoch);
     if (rejection !== null) return rejection;
-    const notes = getOwnerJournal(request.from);
-    if (request.headers[OWNED_HEADER] === '1' && !ports.isInLocalSpool(id) && !notes.unclaimed.has(id))
-      await notes.recordReturned(id);
+    const journal = getOwnerJournal(request.from);
+    if (request.headers[OWNED_HEADER] === '1' && !ports.isInLocalSpool(id) && !journal.unclaimed.has(id))
+      await journal.recordReturned(id);
     return { status: await storeCopy(request.from, epoch, id, request.body, sizeBytes) };
   }
 
@@ -146,7 +146,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     owner: string,
     { since, epoch, ids }: Request<ShadowPort['adopted']>,
   ): Promise<AdoptedResponse> {
-    const notes = getOwnerJournal(owner);
+    const journal = getOwnerJournal(owner);
     returnEpochs.set(owner, epoch);
     const storedIds = new Set<string>();
     for (const stored of store.listEpochs(owner)) {
@@ -154,12 +154,12 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
       for (const id of stored.ids) storedIds.add(id);
     }
     const presentIds = ids.filter((id) => storedIds.has(id));
-    await notes.recordAdopted(presentIds, epoch, ports.self());
-    const adopted = notes.adoptedSince(since, ids);
-    const byNode = Map.groupBy(adopted, (id) => notes.getAdopter(id) ?? '');
+    await journal.recordAdopted(presentIds, epoch, ports.self());
+    const adopted = journal.adoptedSince(since, ids);
+    const byNode = Map.groupBy(adopted, (id) => journal.getAdopter(id) ?? '');
     byNode.delete(ports.self());
     const granted = [...byNode].map(([node, nodeIds]) => ({ node, ids: nodeIds }));
-    return { ids: adopted, claimants: notes.claimantsSince(since), granted };
+    return { ids: adopted, claimants: journal.claimantsSince(since), granted };
   }
 
   /** Responds with 503 unless this gateway currently decides about these messages. */
@@ -171,13 +171,13 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     const state = takeover.getSpoolState(owner);
     const isClaimant = state !== null && state.owner === ports.self() && state.epoch === epoch;
     if (!isClaimant || (returnEpochs.get(owner) ?? 0) > epoch) return UNAVAILABLE;
-    const notes = getOwnerJournal(owner);
+    const journal = getOwnerJournal(owner);
     const storedIds = new Set<string>();
     for (const stored of store.listEpochs(owner)) for (const id of stored.ids) storedIds.add(id);
     const granted = ids.filter(
-      (id) => !storedIds.has(id) && (notes.getAdopter(id, copyEpoch) ?? holder) === holder,
+      (id) => !storedIds.has(id) && (journal.getAdopter(id, copyEpoch) ?? holder) === holder,
     );
-    await notes.recordAdopted(granted, epoch, holder, copyEpoch);
+    await journal.recordAdopted(granted, epoch, holder, copyEpoch);
     const grantedIds = new Set(granted);
     return { granted, taken: ids.filter((id) => !grantedIds.has(id)) };
   }
@@ -190,10 +190,10 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
   }: Request<ShadowPort['taken-over']>): Promise<Response<'taken-over'>> {
     const isStored = (id: string): boolean => store.listEpochs(owner).some((stored) => stored.ids.has(id));
     if (ids.some(isStored)) return UNAVAILABLE;
-    // The gateway that first took a message over may since have been removed, along with its notes.
-    const notes = getOwnerJournal(owner);
+    // The gateway that first took a message over may since have been removed, along with its journal.
+    const journal = getOwnerJournal(owner);
     const taken = ids.filter(
-      (id) => notes.getAdopter(id, since) !== null || notes.unclaimed.has(id) || ports.owns(id),
+      (id) => journal.getAdopter(id, since) !== null || journal.unclaimed.has(id) || ports.owns(id),
     );
     return { taken };
   }
@@ -203,21 +203,21 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
    * its own or done.
    */
   async function discardObsoleteCopies(owner: string, epoch: number): Promise<void> {
-    const notes = getOwnerJournal(owner);
+    const journal = getOwnerJournal(owner);
     for (const stored of store.listEpochs(owner)) {
       if (stored.epoch >= epoch) continue;
-      const unadopted = [...stored.ids].filter((id) => notes.getAdopter(id) === null);
+      const unadopted = [...stored.ids].filter((id) => journal.getAdopter(id) === null);
       await store.discard(owner, unadopted);
     }
   }
 
   const handlers: ShadowHandlers = {
     async discard({ ids }, { from }) {
-      const notes = getOwnerJournal(from);
+      const journal = getOwnerJournal(from);
       // A discard issued before a takeover may arrive after it. Messages adopted here no longer belong to the owner.
-      const unadopted = ids.filter((id) => notes.getAdopter(id) !== ports.self());
+      const unadopted = ids.filter((id) => journal.getAdopter(id) !== ports.self());
       await store.discard(from, unadopted);
-      notes.forgetProgress(unadopted);
+      journal.forgetProgress(unadopted);
     },
     async progress({ progress }, { from }) {
       await getOwnerJournal(from).addProgress(progress);

@@ -28,7 +28,7 @@ export async function loadDomainActions(
   return actions.sort((a, b) => Number(a.position - b.position));
 }
 
-/** `a.example`, `.a.example` and `.example`. */
+/** The patterns that match the address's domain: for `a.example`, they are `a.example`, `.a.example` and `.example`. */
 function listDomainPatterns(address: string): string[] {
   const domain = getDomain(address).toLowerCase();
   const labels = (canonicalDomain(domain) ?? domain).split('.');

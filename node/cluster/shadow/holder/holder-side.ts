@@ -36,11 +36,11 @@ export function createHolderSide(
 ): HolderSide {
   const { settings, layout, log, cluster, client, view, nowNs, bootId } = ports;
   const store = new CopyStore(layout.shadow, settings.receive.freeBytesMin);
-  const notes = new Map<string, OwnerJournal>();
+  const journals = new Map<string, OwnerJournal>();
   const getOwnerJournal = (owner: string): OwnerJournal => {
-    const ownerNotes = notes.get(owner) ?? new OwnerJournal(store.ownerFolder(owner));
-    notes.set(owner, ownerNotes);
-    return ownerNotes;
+    const journal = journals.get(owner) ?? new OwnerJournal(store.ownerFolder(owner));
+    journals.set(owner, journal);
+    return journal;
   };
   const self = (): string => view()?.self ?? '';
   const adoption = createAdoption({
@@ -122,7 +122,7 @@ export function createHolderSide(
     async stop() {
       await standby.close();
       await adoption.close();
-      for (const ownerNotes of notes.values()) await ownerNotes.close();
+      for (const journal of journals.values()) await journal.close();
       await store.close();
     },
   };

@@ -1,5 +1,5 @@
 /**
- * A holder's notes on another gateway's messages: their progress and who adopted them. A holder is a gateway that
+ * A holder's records of another gateway's messages: their progress and who adopted them. A holder is a gateway that
  * stores the second copy of a message accepted by another one, its owner. The epoch increases each time a spool is
  * taken over or handed back.
  *
@@ -174,8 +174,8 @@ export class OwnerJournal {
   }
 
   /**
-   * The first adopter of a message keeps it. The note takes effect immediately, so that nobody else is granted the
-   * message, and is durable with all earlier notes once resolved. Adoptions up to epoch `since` are obsolete, because
+   * The first adopter of a message keeps it. The record takes effect immediately, so that nobody else is granted the
+   * message, and is durable with all earlier records once resolved. Adoptions up to epoch `since` are obsolete, because
    * the owner had the message after them.
    */
   recordAdopted(ids: readonly string[], epoch: number, to: string, since = -1): Promise<void> {

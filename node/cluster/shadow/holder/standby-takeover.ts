@@ -177,21 +177,21 @@ export class StandbyTakeover {
     } = this.#ports;
     this.recordContact(owner);
     return this.#lock.run(async () => {
-      const notes = getOwnerJournal(owner);
-      await notes.recordOwnerSupport();
+      const journal = getOwnerJournal(owner);
+      await journal.recordOwnerSupport();
       if (decision && decision.round === this.#rounds.get(owner) && !isOutdated(owner, epoch)) {
-        const isUndecided = (id: string): boolean => notes.unclaimed.has(id);
+        const isUndecided = (id: string): boolean => journal.unclaimed.has(id);
         const returned = decision.mine.filter(isUndecided);
         const kept = decision.yours.filter(isUndecided);
-        await notes.recordKept(kept, epoch, this.#self());
+        await journal.recordKept(kept, epoch, this.#self());
         // Record this first. A message that is missing here while it is unclaimed would be reported as finished.
-        await Promise.all(returned.map((id) => notes.recordReturned(id)));
-        notes.forgetProgress([...kept, ...returned]);
+        await Promise.all(returned.map((id) => journal.recordReturned(id)));
+        journal.forgetProgress([...kept, ...returned]);
         if (returned.length > 0) await returnToOwner(owner, returned);
       }
       const round = newRoundId();
       this.#rounds.set(owner, round);
-      const ids = [...notes.unclaimed].slice(0, UNCLAIMED_MAX);
+      const ids = [...journal.unclaimed].slice(0, UNCLAIMED_MAX);
       const waiting = new Set(ids.length === 0 ? [] : this.#ports.listCopyIds(owner));
       const states = ids.length === 0 ? [] : await getMessageStates(ids);
       const limitMs = takeoverAfterMs();
@@ -202,7 +202,7 @@ export class StandbyTakeover {
         messages: ids.map((id, i) => ({
           id,
           state: waiting.has(id) ? 'unknown' : states[i]!,
-          wasOnHold: [...extractOnHoldParts(notes.getProgress(id)?.left ?? [])],
+          wasOnHold: [...extractOnHoldParts(journal.getProgress(id)?.left ?? [])],
         })),
       };
     });

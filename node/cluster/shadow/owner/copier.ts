@@ -64,7 +64,7 @@ export type CopyResult = { readonly holder: string | null; readonly mayExist?: t
  */
 type CopyPurpose = 'require' | 'prefer' | 'repair';
 
-/** Of one attempt at one holder. */
+/** The outcome of one attempt at one holder. */
 type Outcome = 'copied' | 'rejected' | 'in-local-spool' | 'failed' | 'no-response' | 'unsent' | 'deposed';
 
 export interface Copier {

@@ -65,7 +65,7 @@ export function createCopySender(
     return client.request(node, { method: 'PUT', path: `/shadow/${spoolId}`, headers, body, timeoutMs });
   }
 
-  /** Returns the responses in the order of the group. */
+  /** Returns the responses in the order of the batch. */
   async function sendBatch(batch: readonly QueuedCopy[]): Promise<(CopyResponse | Promise<CopyResponse>)[]> {
     const { node, epoch } = batch[0]!.copy;
     const body = Buffer.concat(batch.map(({ bytes }) => bytes));

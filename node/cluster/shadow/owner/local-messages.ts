@@ -101,7 +101,7 @@ export function listFileNames(folder: string): string[] {
 }
 
 /**
- * The path of the sealed message as it was accepted, or null if it is not here. A kept file comes first, because a part that is
+ * The path of the sealed message as it was accepted, or null if it is not here. A retained file comes first, because a part that is
  * back in the spool has only some of the recipients. It is also tried last, because the message may just be moving there.
  */
 export function findOriginalFile(layout: Layout, spoolId: string): string | null {

@@ -205,7 +205,7 @@ export class MessageRegistry {
     const left = [...message.dequeued].filter((queueId) => !failed.has(queueId));
     if (recipients.length > 0 || message.priorProgress?.recipients.length) left.push(PER_RECIPIENT);
     const progress = mergeProgress(message.priorProgress, { spoolId: id, recipients, left });
-    // Frees the notices that have been sent.
+    // Drops the entries that the merge has removed, which frees the notices that have been sent.
     const current = new Set(progress.left);
     message.priorProgress &&= {
       ...message.priorProgress,

@@ -24,7 +24,7 @@ export interface OperatorActions {
   /** Recipients for whom it was bounced. The sender may not have the bounce yet. */
   readonly bounced: readonly string[];
   readonly deletedQueueIds: readonly string[];
-  /** Markers for the rules that it may skip. */
+  /** Markers for the rules that the message has been released past. */
   readonly released: readonly string[];
 }
 
@@ -46,7 +46,7 @@ const queueIdDigest = (queueId: string): string | undefined => queueId.split('.'
 export type Part = Pick<MessageActed, 'part' | 'recipients'> & Partial<Pick<MessageActed, 'type'>>;
 
 /**
- * Whether it is certainly the message, and not a notice to one of its recipients. A notice's id is not derived from its
+ * Whether the part is certainly the message, and not a notice to one of its recipients. A notice's id is not derived from its
  * recipients alone. Nor is that of a partly delivered entry, because an action names only the pending ones.
  */
 export const isMessagePart = (spoolId: string, { type, part, recipients }: Part): boolean =>

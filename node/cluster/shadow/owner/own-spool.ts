@@ -27,7 +27,7 @@ import type { StandbyCheck } from './standby-check.ts';
 
 const NS_PER_MS = 1_000_000n;
 const DROPPED_RETENTION_MS = HOUR_MS;
-const NO_PREFIX = '!'; // No spool id has this prefix, so every message needs a verdict.
+const UNMATCHED_PREFIX = '!'; // No spool id has this prefix, so every message needs a verdict.
 const HAND_BACK_INTERVAL_MS = 1000;
 
 export interface OwnSpoolPorts extends PromiseRequestsPorts {
@@ -204,7 +204,7 @@ export class OwnSpool {
 
   fence(): FenceState {
     const { standbyCheck, graceMs } = this.#ports;
-    if (this.#view?.superseded) return { openUntilNs: 0n, askUnless: NO_PREFIX, graceMs };
+    if (this.#view?.superseded) return { openUntilNs: 0n, askUnless: UNMATCHED_PREFIX, graceMs };
     const ownedNs: bigint = this.#ownedUntilNs();
     const checkedNs: bigint = standbyCheck.openUntilNs;
     return {
@@ -226,14 +226,14 @@ export class OwnSpool {
   #exemptPrefix(): string {
     if (this.#state === null) return '';
     const { returning, epoch } = this.#state;
-    if (returning !== null && !returning.renewed) return NO_PREFIX;
+    if (returning !== null && !returning.renewed) return UNMATCHED_PREFIX;
     return returning !== null || this.#dropped.size + this.#idsBeforeRemoval.size > 0
       ? this.#prefix(epoch)
       : '';
   }
 
   #prefix(epoch: number): string {
-    return `${this.#view?.self ?? NO_PREFIX}.${epoch}.`;
+    return `${this.#view?.self ?? UNMATCHED_PREFIX}.${epoch}.`;
   }
 
   publish(): void {

@@ -2,7 +2,7 @@
  * Compares this gateway's disk with the copies that the others hold, and repairs any difference. It runs once a minute
  * and soon after changes.
  *
- * - A finished message (only its kept original on disk, in two scans) loses its original and its copies.
+ * - A finished message (only its retained original on disk, in two scans) loses its original and its copies.
  * - A copy whose message is absent here in two comparisons is discarded, as is any surplus copy.
  * - A message without a live holder, or accepted while none was available, is copied again from its original.
  * - The holder of a quarantined or deferred message learns which recipients are still pending.
@@ -31,7 +31,8 @@ import {
 } from './waiting-messages.ts';
 
 const COPY_CONCURRENCY = 4; // In addition to the copies of incoming messages.
-const PAUSE_NS_PER_MESSAGE = 200_000n; // Pause between comparisons, per message: about twenty times the cost of reading its state.
+/** Pause between comparisons, per message: about twenty times the cost of reading its state. */
+const PAUSE_NS_PER_MESSAGE = 200_000n;
 const UNCOPIED_GRACE_MS = 2000; // A message that has just moved gets its copy within this time.
 const NS_PER_MS = 1_000_000n;
 
@@ -95,7 +96,7 @@ export class CopyReconciler {
     this.#compareRequested = true;
   }
 
-  /** A scan in progress then removes nothing, because the registry no longer learns of new messages. */
+  /** After this, a scan in progress removes nothing, because the registry no longer learns of new messages. */
   stop(): void {
     this.#isStopped = true;
   }

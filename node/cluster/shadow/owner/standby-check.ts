@@ -194,7 +194,7 @@ export class StandbyCheck {
     check.dueNs = 0n;
   }
 
-  /** Gives up the messages that the other gateway keeps before it is informed, so that none is delivered by both. */
+  /** Gives up the messages that the other gateway keeps before informing it, so that none is delivered by both. */
   async #decide(node: string, { round, messages }: UnclaimedResponse): Promise<PeerCheck['decision']> {
     const { getMessageStates, mayBeMissing, hasOperatorActions, relinquish, onPossibleDuplicates, log } =
       this.#ports;

@@ -31,7 +31,7 @@ const countsSchema = z.object({
   takenOver: countSchema.default(0),
   /** Messages adopted from failed gateways since `peer` started. */
   adopted: countSchema,
-  /** Messages that were delivered twice in the last 24 hours, or may have been, if the other gateway cannot be asked. */
+  /** Messages that were delivered twice in the last 24 hours, or may have been, if the other gateway cannot be queried. */
   possibleDoubles: countSchema,
   /** How many of those are `confirmed` by both gateways, and the IDs of up to 500, the confirmed ones first. */
   duplicates: z

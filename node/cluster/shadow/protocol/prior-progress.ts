@@ -27,7 +27,7 @@ export interface PriorProgress {
   readonly sentIds: ReadonlySet<string>;
   /** The addresses that were still pending; empty if unknown. */
   readonly waiting: readonly string[];
-  /** Recipients for whom an operator has bounced it. */
+  /** Recipients for whom an operator has bounced the message. */
   readonly bounced: ReadonlySet<string>;
 }
 

@@ -33,6 +33,7 @@ export const PER_RECIPIENT = 'per recipient';
 
 const STATE_MARKERS = [WAITING, ON_HOLD, QUARANTINED];
 
+/** The queue id of a bounce: that of the failed entry, followed by one of the suffixes that `send` adds. */
 const FAILURE_REPORT = /^([^@]+)\.(?:f\d+\.\d+|x\d*|b\d+)$/;
 
 /** If this is the queue id of a bounce from `send`, the id of the entry that failed. */

@@ -79,7 +79,7 @@ const messageStateSchema = z.union([
 ]);
 export type MessageState = z.infer<typeof messageStateSchema>;
 const unclaimedResponseSchema = z.object({
-  /** It adopts nothing more for this long. Null: it never does. */
+  /** The responding gateway adopts nothing more for this long. Null if it never adopts without a claim. */
   afterMs: z.number().int().positive().nullable(),
   round: z.string(),
   /** False while its own spool is claimed or returning, when it may yet drop a message that it lists. */

@@ -53,6 +53,7 @@ function decode(content: Uint8Array): string {
   for (const byte of content) {
     if (!isMidArc && byte === 0x80) throw new Asn1Error('malformed', 'object identifier with leading zero');
     isMidArc = byte >= 0x80;
+    // Switch to bigint well before the arc could exceed the safe integer range.
     if (bigArc === null && arc > 0x3f_ffff_ffff) bigArc = BigInt(arc);
     if (bigArc === null) arc = arc * 128 + (byte & 0x7f);
     else bigArc = (bigArc << 7n) | BigInt(byte & 0x7f);

@@ -13,7 +13,7 @@ const SMALL_ELEMENT_BYTES_MAX = 4096;
 
 export interface CompressedSource {
   readonly cms: Iterable<Uint8Array>;
-  /** Receives the content, which must be discarded unless the outcome is `opened`. */
+  /** Receives the content, which must be discarded unless the outcome is `decompressed`. */
   readonly onContent: (chunk: Uint8Array) => void;
   /** The remaining budget for decompressed data. */
   readonly bytesMax: number;

@@ -51,6 +51,7 @@ export function formatTransport(transport: KeyTransport): string {
 
 function readHash(cursor: BerCursor | undefined): HashName | null {
   if (cursor === undefined) return 'sha1';
+  // An unknown digest is rejected like MD5.
   const hash = digestByOid(readAlgorithm(cursor).oid)?.hash ?? 'md5';
   return hash === 'md5' ? null : hash;
 }

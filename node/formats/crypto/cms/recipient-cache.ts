@@ -28,10 +28,10 @@ export function createEntryFinder(entries: readonly Uint8Array[]): EntryFinder {
   return (keys) => {
     const index = positions ?? indexByRecipientId(entries);
     positions = index;
-    const names = keys.flatMap(({ certificate }) =>
+    const recipientIds = keys.flatMap(({ certificate }) =>
       [certificate.serialOctets, ...candidateKeyIds(certificate)].map(toBinaryString),
     );
-    const found = new Set([null, ...names].flatMap((name) => index.get(name) ?? []));
+    const found = new Set([null, ...recipientIds].flatMap((recipientId) => index.get(recipientId) ?? []));
     return [...found].sort((a, b) => a - b).map((position) => entries[position] as Uint8Array);
   };
 }
@@ -39,16 +39,20 @@ export function createEntryFinder(entries: readonly Uint8Array[]): EntryFinder {
 function indexByRecipientId(entries: readonly Uint8Array[]): Map<string | null, number[]> {
   const positions = new Map<string | null, number[]>();
   for (const [position, entry] of entries.entries())
-    for (const name of readRecipientIds(entry)) {
-      const namePositions = positions.get(name) ?? [];
-      positions.set(name, namePositions);
-      namePositions.push(position);
+    for (const recipientId of readRecipientIds(entry)) {
+      const idPositions = positions.get(recipientId) ?? [];
+      positions.set(recipientId, idPositions);
+      idPositions.push(position);
     }
   return positions;
 }
 
 /** Serial numbers or key identifiers. Null marks an entry that affects every recipient, because it is malformed or unsupported. */
 function readRecipientIds(entry: Uint8Array): (string | null)[] {
-  const names = readOrNull(() => (isDiffieHellman(entry) ? null : readRecipientIdentifiers(entry)));
-  return names?.map((name) => toBinaryString('serial' in name ? name.serial : name.keyId)) ?? [null];
+  const recipientIds = readOrNull(() => (isDiffieHellman(entry) ? null : readRecipientIdentifiers(entry)));
+  return (
+    recipientIds?.map((recipientId) =>
+      toBinaryString('serial' in recipientId ? recipientId.serial : recipientId.keyId),
+    ) ?? [null]
+  );
 }

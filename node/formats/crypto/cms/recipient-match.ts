@@ -27,7 +27,7 @@ export interface DecryptionKey {
   readonly certificate: X509Certificate;
 }
 
-/** The operations of the `keys` process that opening needs. */
+/** The operations of the `keys` process that decryption needs. */
 export type UnwrapPort = Pick<PrivateKeyOperations, 'unwrapRsa' | 'deriveSharedSecret' | 'decapsulate'>;
 
 export interface RecipientMatch {

@@ -14,7 +14,7 @@ import { brokenDigestName, type DigestAlgorithm, digestByName, digestByOid } fro
 import { type AlgorithmAssessment, keyStrength } from './key-strength.ts';
 import type { SignedAttributes, SignerInfo } from './signer-info.ts';
 
-// The signature algorithm of a SignerInfo, with its strength and a verification function.
+/** The signature algorithm of a SignerInfo, with its strength and a verification function. */
 
 export interface CmsSignature extends AlgorithmAssessment {
   readonly verify: (key: KeyObject, tbs: Uint8Array, value: Uint8Array) => boolean;
@@ -168,7 +168,10 @@ function findProblem(
     : null;
 }
 
-/** The positions of the digest and the signature in `algorithms`. A weak one invalidates the signature, whereas a short key is only reported. */
+/**
+ * The positions of the digest and the signature in `algorithms`. A weak one invalidates the signature, whereas a short key
+ * is only reported.
+ */
 const HASH_ALGORITHM_INDEXES = [0, 1] as const;
 
 /** RFC 5035 §4: the certificate must be the one whose hash was signed, not another for the same key. */

@@ -24,7 +24,7 @@ const SALT_BYTES = 32;
 const TAG_BYTES = 16;
 const CIPHER_OPTIONS = { authTagLength: TAG_BYTES };
 const HEAD_BYTES = 4; // version, cipher, mode, chunk size
-const CHUNK_OCTET = 12; // 256 KiB; all programs take up to 4 MiB (§5.13.2).
+const CHUNK_OCTET = 12; // Encodes a chunk size of 256 KiB; all programs accept up to 4 MiB (§5.13.2).
 const CHUNK_BYTES = 2 ** (CHUNK_OCTET + 6);
 const CHUNK_OCTET_MAX = 16;
 

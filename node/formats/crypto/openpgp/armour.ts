@@ -31,7 +31,8 @@ export function isArmoured(bytes: Uint8Array): boolean {
 
 /** Returns all blocks in order. Throws `malformed` for an unterminated block. */
 export function readArmour(text: Uint8Array): ArmouredBlock[] {
-  const latin1Text = Buffer.from(text.buffer, text.byteOffset, text.length).toString('latin1'); // Latin-1 preserves byte offsets.
+  // Latin-1 preserves byte offsets.
+  const latin1Text = Buffer.from(text.buffer, text.byteOffset, text.length).toString('latin1');
   const blocks: ArmouredBlock[] = [];
   BEGIN.lastIndex = 0;
   for (let begin = BEGIN.exec(latin1Text); begin; begin = BEGIN.exec(latin1Text)) {

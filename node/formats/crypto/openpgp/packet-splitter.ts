@@ -30,16 +30,16 @@ export class PacketSplitter {
   #remainingBytes = 0;
 
   *split(chunk: Uint8Array): Generator<PacketChunk> {
-    for (let at = 0; at < chunk.length; ) {
+    for (let offset = 0; offset < chunk.length; ) {
       if (this.#remainingBytes > 0) {
-        const octets = chunk.subarray(at, at + this.#remainingBytes);
+        const octets = chunk.subarray(offset, offset + this.#remainingBytes);
         this.#remainingBytes -= octets.length;
-        at += octets.length;
+        offset += octets.length;
         yield { tag: this.#tag, isStart: false, octets };
       } else if (this.#headerOctet === 0) {
-        this.#begin(chunk[at++] as number);
+        this.#begin(chunk[offset++] as number);
         yield { tag: this.#tag, isStart: true, octets: NO_OCTETS };
-      } else this.#readLength(chunk[at++] as number);
+      } else this.#readLength(chunk[offset++] as number);
     }
   }
 

@@ -70,29 +70,29 @@ function readOldFormatPacket(bytes: Uint8Array, start: number, first: number): P
 
 /** RFC 9580 §4.2.1; a body in partial lengths is followed to its end. */
 function readNewFormatPacket(bytes: Uint8Array, start: number, tag: number): PacketRange {
-  let at = start + 1;
+  let offset = start + 1;
   let bodyStart = -1;
   for (;;) {
-    const first = bytes[at];
+    const first = bytes[offset];
     if (first === undefined) throw new OpenPgpError('malformed', 'packet header cut off');
     const partial = first >= 224 && first < 255;
     const octets = first < 192 || partial ? 1 : first < 224 ? 2 : 5;
     let length: number;
     if (partial) length = 2 ** (first & 0x1f);
     else if (octets === 1) length = first;
-    else if (octets === 2) length = ((first - 192) << 8) + readUint(bytes, at + 1, 1) + 192;
-    else length = readUint(bytes, at + 1, 4);
-    if (bodyStart < 0) bodyStart = at + octets;
-    at += octets + length;
-    if (!partial) return { tag, start, bodyStart, end: at };
-    if (at > bytes.length) throw new OpenPgpError('malformed', 'packet longer than the message');
+    else if (octets === 2) length = ((first - 192) << 8) + readUint(bytes, offset + 1, 1) + 192;
+    else length = readUint(bytes, offset + 1, 4);
+    if (bodyStart < 0) bodyStart = offset + octets;
+    offset += octets + length;
+    if (!partial) return { tag, start, bodyStart, end: offset };
+    if (offset > bytes.length) throw new OpenPgpError('malformed', 'packet longer than the message');
   }
 }
 
-function readUint(bytes: Uint8Array, at: number, octets: number): number {
+function readUint(bytes: Uint8Array, offset: number, octets: number): number {
   let value = 0;
   for (let i = 0; i < octets; i++) {
-    const octet = bytes[at + i];
+    const octet = bytes[offset + i];
     if (octet === undefined) throw new OpenPgpError('malformed', 'packet header cut off');
     value = value * 256 + octet;
   }

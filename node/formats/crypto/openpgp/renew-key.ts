@@ -63,6 +63,7 @@ export async function withExtendedExpiry(
       continue;
     }
     const keyBody = part.tag === TAG.publicSubkey ? part.body : primary.body;
+    // The expiry is relative to the key's creation time, which follows the version octet.
     const seconds = encodeSeconds(expiresAtMs - Buffer.from(keyBody).readUInt32BE(1) * 1000);
     const copiedSubpackets = fields
       .filter(({ type }) => !REPLACED_SUBPACKETS.includes(type) && type !== SUBPACKET.keyExpires)

@@ -40,23 +40,23 @@ function readArea(bytes: Buffer, start: number): { subpackets: Subpacket[]; end:
   if (start + lengthBytes > bytes.length) return { subpackets: [], end: bytes.length };
   const end = start + lengthBytes + bytes.readUIntBE(start, lengthBytes);
   const subpackets: Subpacket[] = [];
-  for (let at = start + lengthBytes; at < end; ) {
-    const { next, ...subpacket } = readSubpacket(bytes, at);
+  for (let offset = start + lengthBytes; offset < end; ) {
+    const { next, ...subpacket } = readSubpacket(bytes, offset);
     subpackets.push(subpacket);
-    at = next;
+    offset = next;
   }
   return { subpackets, end };
 }
 
-function readSubpacket(bytes: Buffer, at: number): Subpacket & { readonly next: number } {
-  const first = bytes[at] ?? 0;
+function readSubpacket(bytes: Buffer, offset: number): Subpacket & { readonly next: number } {
+  const first = bytes[offset] ?? 0;
   const octets = first < 192 ? 1 : first < 255 ? 2 : 5;
-  if (at + octets > bytes.length) throw new OpenPgpError('malformed', 'signature subpacket cut off');
+  if (offset + octets > bytes.length) throw new OpenPgpError('malformed', 'signature subpacket cut off');
   let length: number;
   if (octets === 1) length = first;
-  else if (octets === 2) length = ((first - 192) << 8) + (bytes[at + 1] as number) + 192;
-  else length = bytes.readUInt32BE(at + 1);
-  const start = at + octets;
+  else if (octets === 2) length = ((first - 192) << 8) + (bytes[offset + 1] as number) + 192;
+  else length = bytes.readUInt32BE(offset + 1);
+  const start = offset + octets;
   if (length === 0 || start + length > bytes.length) {
     throw new OpenPgpError('malformed', 'signature subpacket of a wrong length');
   }

@@ -91,7 +91,7 @@ function wrapFileKey(fileKey: Buffer, password: Buffer): { verifier: Buffer; wra
   return { verifier: Buffer.concat([verifier, salts]), wrapped: cipher.update(fileKey) };
 }
 
-/** Algorithm 2.B, for a user's password */
+/** Algorithm 2.B, for a user password. */
 function hashPassword(password: Buffer, salt: Buffer): Buffer {
   let key = createHash('sha256').update(password).update(salt).digest();
   let last = 0;
@@ -109,7 +109,7 @@ function hashPassword(password: Buffer, salt: Buffer): Buffer {
   return key.subarray(0, KEY_BYTES);
 }
 
-/** Algorithm 10 */
+/** Algorithm 10: the `Perms` entry. */
 function encryptPermissions(fileKey: KeyObject, permissions: number): Buffer {
   const plain = Buffer.concat([Buffer.alloc(4), Buffer.alloc(4, 0xff), Buffer.from('Tadb'), randomBytes(4)]);
   plain.writeInt32LE(permissions);

@@ -118,7 +118,7 @@ function decryptOrWrongPassword(decrypt: () => Buffer): Buffer {
   }
 }
 
-// A hash for the PKCS#12 key derivation (RFC 7292 appendix B), which is used for the MAC and for pre-PBES2 ciphers.
+/** A hash for the PKCS#12 key derivation (RFC 7292 appendix B), which is used for the MAC and for pre-PBES2 ciphers. */
 
 export type Pkcs12Hash = 'md5' | 'sha1' | 'sha224' | 'sha256' | 'sha384' | 'sha512';
 
@@ -175,7 +175,7 @@ function addToEachBlock(input: Buffer, addend: Uint8Array, blockBytes: number): 
   }
 }
 
-// The MAC of a PKCS#12 file: of RFC 7292 §4 with PKCS#12's own derivation, or PBMAC1 (RFC 9579).
+// The MAC of a PKCS#12 file: either that of RFC 7292 §4, with PKCS#12's own derivation, or PBMAC1 (RFC 9579).
 
 const OID_PBMAC1 = '1.2.840.113549.1.5.14';
 

@@ -125,8 +125,8 @@ export function readCertRep(
   const chunks: Uint8Array[] = [];
   const source = {
     cms: [der],
-    findCertificate: (name: Parameters<typeof matchesIdentifier>[1]) =>
-      signers.find((candidate) => matchesIdentifier(candidate, name))?.der ?? null,
+    findCertificate: (signerId: Parameters<typeof matchesIdentifier>[1]) =>
+      signers.find((candidate) => matchesIdentifier(candidate, signerId))?.der ?? null,
   };
   let report = readSigned({ ...source, onContent: (chunk) => void chunks.push(Buffer.from(chunk)) });
   // §3.3.2: only a successful response has content.

@@ -47,27 +47,27 @@ class CrlIndex {
     let count = 0;
     let hasCritical = false;
     let nextCriticalFlag = findCriticalFlag(der, start);
-    for (let at = start; at < end; ) {
-      const next = entryEnd(der, at, end);
+    for (let offset = start; offset < end; ) {
+      const next = entryEnd(der, offset, end);
       count += 1;
       if (nextCriticalFlag < next) {
-        hasCritical = isCritical(der, at);
+        hasCritical = isCritical(der, offset);
         nextCriticalFlag = hasCritical ? Number.POSITIVE_INFINITY : findCriticalFlag(der, next);
       }
-      at = next;
+      offset = next;
     }
     this.count = count;
     this.hasCritical = hasCritical;
     this.#slots = new Uint32Array(2 ** Math.ceil(Math.log2(Math.max(4, count * 2))));
     let probesLeft = (count + 16) * PROBES_PER_ENTRY_MAX;
     const slotMask = this.#slots.length - 1;
-    for (let at = start; at < end; at = entryEnd(der, at, end)) {
-      const serial = serialStart(der, at);
+    for (let offset = start; offset < end; offset = entryEnd(der, offset, end)) {
+      const serial = serialStart(der, offset);
       let slot = hashSerial(der, serial, serial + der[serial - 1]!) & slotMask;
       for (; this.#slots[slot] !== 0; slot = (slot + 1) & slotMask) {
         if (probesLeft-- <= 0) throw malformed('too many colliding serial numbers');
       }
-      this.#slots[slot] = at;
+      this.#slots[slot] = offset;
     }
   }
 
@@ -76,17 +76,17 @@ class CrlIndex {
     const slotMask = this.#slots.length - 1;
     let slot = hashSerial(serial, 0, serial.length) & slotMask;
     for (; this.#slots[slot] !== 0; slot = (slot + 1) & slotMask) {
-      const at = this.#slots[slot]!;
-      const start = serialStart(this.#der, at);
+      const offset = this.#slots[slot]!;
+      const start = serialStart(this.#der, offset);
       const found = this.#der.subarray(start, start + this.#der[start - 1]!);
-      if (Buffer.compare(found, serial) === 0) return at;
+      if (Buffer.compare(found, serial) === 0) return offset;
     }
     return null;
   }
 }
 
-function findCriticalFlag(der: Uint8Array, at: number): number {
-  const found = Buffer.from(der.buffer, der.byteOffset, der.length).indexOf(CRITICAL_FLAG, at);
+function findCriticalFlag(der: Uint8Array, offset: number): number {
+  const found = Buffer.from(der.buffer, der.byteOffset, der.length).indexOf(CRITICAL_FLAG, offset);
   return found < 0 ? Number.POSITIVE_INFINITY : found;
 }
 
@@ -112,14 +112,15 @@ function serialStart(der: Uint8Array, entry: number): number {
 }
 
 /** Has a fast path for typical entries, because creating an element object for each would be ten times slower. */
-function entryEnd(der: Uint8Array, at: number, end: number): number {
-  const length = der[at + 1]!;
-  const next = at + 2 + length;
-  const isTypical = length < 0x80 && next <= end && der[at] === TAG.sequence && der[at + 2] === TAG.integer;
-  if (isTypical && der[at + 3]! < length - 1) return next;
-  const cursor = new BerCursor(der, at, end);
+function entryEnd(der: Uint8Array, offset: number, end: number): number {
+  const length = der[offset + 1]!;
+  const next = offset + 2 + length;
+  const isTypical =
+    length < 0x80 && next <= end && der[offset] === TAG.sequence && der[offset + 2] === TAG.integer;
+  if (isTypical && der[offset + 3]! < length - 1) return next;
+  const cursor = new BerCursor(der, offset, end);
   const serial = cursor.sequence().next(TAG.integer);
-  if (serial.contentStart !== serialStart(der, at) || serial.contentEnd - serial.contentStart >= 0x80) {
+  if (serial.contentStart !== serialStart(der, offset) || serial.contentEnd - serial.contentStart >= 0x80) {
     throw malformed('invalid serial number');
   }
   return cursor.position;
@@ -271,10 +272,10 @@ export class Crl {
   find(certificate: Pick<X509Certificate, 'serialOctets' | 'issuer'>): CrlEntry | null {
     const { serialOctets, issuer } = certificate;
     const key = indirectKey(issuer.key, octetsKey(serialOctets));
-    const at = this.#byIssuer ? this.#byIssuer.get(key) : this.#entries.find(serialOctets);
-    if (at === undefined || at === null) return null;
+    const offset = this.#byIssuer ? this.#byIssuer.get(key) : this.#entries.find(serialOctets);
+    if (offset === undefined || offset === null) return null;
     try {
-      return readEntry(this.der, at);
+      return readEntry(this.der, offset);
     } catch (error) {
       if (!(error instanceof Asn1Error || error instanceof X509Error)) throw error;
       // The certificate is listed but its entry is unreadable, so treat it as always revoked.
@@ -320,8 +321,8 @@ function indexByIssuer(
   return { offsets, hasUnknownCritical };
 }
 
-function readEntry(der: Uint8Array, at: number): CrlEntry {
-  const entry = new BerCursor(der, at).sequence();
+function readEntry(der: Uint8Array, offset: number): CrlEntry {
+  const entry = new BerCursor(der, offset).sequence();
   entry.next(TAG.integer);
   const atMs = entry.next().time();
   let reason: RevocationReason = 'unspecified';

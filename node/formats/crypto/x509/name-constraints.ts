@@ -71,14 +71,14 @@ const toMatch = (within: boolean): SubtreeMatch => (within ? 'yes' : 'no');
  * compared as A-labels, as in mail-usage.ts.
  */
 function matchMailbox(mailbox: string, base: string): SubtreeMatch {
-  const at = mailbox.lastIndexOf('@');
-  const host = canonicalDomain(mailbox.slice(at + 1));
-  if (at < 1 || base === '' || host === null) return 'unknown';
-  const baseAt = base.lastIndexOf('@');
-  if (baseAt < 0) return toMatch(isHostWithin(host, base));
-  if (host !== canonicalDomain(base.slice(baseAt + 1))) return 'no';
-  const local = mailbox.slice(0, at);
-  const baseLocal = base.slice(0, baseAt);
+  const atIndex = mailbox.lastIndexOf('@');
+  const host = canonicalDomain(mailbox.slice(atIndex + 1));
+  if (atIndex < 1 || base === '' || host === null) return 'unknown';
+  const baseAtIndex = base.lastIndexOf('@');
+  if (baseAtIndex < 0) return toMatch(isHostWithin(host, base));
+  if (host !== canonicalDomain(base.slice(baseAtIndex + 1))) return 'no';
+  const local = mailbox.slice(0, atIndex);
+  const baseLocal = base.slice(0, baseAtIndex);
   if (local === baseLocal) return 'yes';
   // These differ under RFC 5280 §7.5 but are the same mailbox in practice, so they are neither permitted nor clear of
   // an exclusion.

@@ -147,7 +147,8 @@ function readStatus(element: BerElement): OcspCertStatus {
 // revocation, unless its certificate has id-pkix-ocsp-nocheck.
 
 const CLOCK_SKEW_MS = 5 * MINUTE_MS;
-const DEFAULT_LIFETIME_MS = HOUR_MS; // A response without nextUpdate is valid only momentarily (§2.4); allow for clocks and caches.
+/** A response without nextUpdate is valid only momentarily (§2.4); allow for clocks and caches. */
+const DEFAULT_LIFETIME_MS = HOUR_MS;
 
 interface StatusFields {
   readonly thisUpdateMs: number;
