@@ -142,7 +142,8 @@ const DEFINITION_BOX: BoxStyle = { ...PLAIN_BOX, margin: { top: 0, right: 0, bot
 export function htmlToBlocks(html: string, ports: HtmlPorts): { blocks: Block[]; isTruncated: boolean } {
   const { root, sheet, isTruncated } = buildHtmlTree(html);
   const walker = new HtmlWalker(ports, new StyleSheet(sheet));
-  return { blocks: walker.convertChildren(root, ROOT_STYLE), isTruncated };
+  const blocks = walker.convertChildren(root, ROOT_STYLE);
+  return { blocks, isTruncated: isTruncated || walker.isTruncated };
 }
 
 type Walk = (element: HtmlElement, style: ComputedStyle) => void;
@@ -151,6 +152,7 @@ class HtmlWalker {
   readonly #ports: HtmlPorts;
   readonly #sheet: StyleSheet;
   #quoteDepth = 0;
+  isTruncated = false;
 
   constructor(ports: HtmlPorts, sheet: StyleSheet) {
     this.#ports = ports;

@@ -1,5 +1,6 @@
 /** Converts HTML tables, both data tables and the layout tables of newsletters. */
 import { allSides, type Block, type Cell, type Edge, type Table } from '#node/formats/pdf/text/model.ts';
+import { buildGrid } from '#node/formats/pdf/text/table-grid.ts';
 import { type ComputedStyle, toBoxStyle, withDefaultSides } from './computed-style.ts';
 import { POINTS_PER_PIXEL } from './css-values.ts';
 import type { HtmlElement } from './html-tree.ts';
@@ -7,6 +8,8 @@ import type { HtmlElement } from './html-tree.ts';
 export interface TableWalker {
   resolveStyle(element: HtmlElement, parent: ComputedStyle): ComputedStyle;
   convertChildren(element: HtmlElement, style: ComputedStyle): Block[];
+  /** Set if content is left out. */
+  isTruncated: boolean;
 }
 
 /** Further rows are dropped. */
@@ -48,7 +51,15 @@ export function convertHtmlTable(element: HtmlElement, style: ComputedStyle, wal
     spacing: cellSpacing(element, style),
     direction: style.direction,
   };
+  if (rows.length > ROWS_MAX || hasContentBeyondGrid(table)) walker.isTruncated = true;
   return table.rows.length === 0 ? before : [...before, table];
+}
+
+function hasContentBeyondGrid(table: Table): boolean {
+  const grid = buildGrid(table);
+  return table.rows.some(({ cells }, row) =>
+    cells.slice(grid.rows[row]!.length).some(({ children }) => children.length > 0),
+  );
 }
 
 function convertCells(row: FoundRow, table: HtmlElement, walker: TableWalker): Cell[] {

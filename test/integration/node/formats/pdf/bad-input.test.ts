@@ -51,6 +51,21 @@ describe('markup bombs', () => {
     assert.deepEqual(attachments, ['Subject.html']);
   });
 
+  for (const [title, rows] of [
+    ['61 columns', `<tr>${'<td>x</td>'.repeat(60)}<td>last</td></tr>`],
+    ['5,001 rows', `<tr><td>x</td></tr>${'<tr></tr>'.repeat(4999)}<tr><td>last</td></tr>`],
+  ])
+    it(`of a table with ${title} are truncated, and attached in full`, () => {
+      const { text, attachments } = renderAndInspect(textMail('Table', `<table>${rows}</table>`, HTML));
+      assertContains(text, /too long to show in full/);
+      assert.deepEqual(attachments, ['Subject.html']);
+    });
+
+  it('of a table with only an empty cell beyond the last column are complete', () => {
+    const html = '<table><tr><td colspan="100">x</td><td></td></tr></table>';
+    assert.deepEqual(renderAndInspect(textMail('Table', html, HTML)).attachments, []);
+  });
+
   it('of a table with a million columns, huge row spans and nonsensical widths', () => {
     const cell =
       '<td colspan="1000000" rowspan="1000000" width="99999999" style="padding:99999px;margin:-9e9px;width:1e99px">x</td>';
