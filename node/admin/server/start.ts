@@ -81,8 +81,8 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   const keys = shutdown.add(createKeysClient(layout));
   const fetch = shutdown.add(createFetchClient(layout));
   const validate = shutdown.add(createValidateClient(layout));
-  const quarantine = shutdown.add(createProtectClient(layout));
-  const systemQueue = createSystemQueueClient(layout, quarantine);
+  const protect = shutdown.add(createProtectClient(layout));
+  const systemQueue = createSystemQueueClient(layout, protect);
   const models = new ReadModels(openTextFile(layout.modelTexts, { isPersistent: false }));
   const feed = shutdown.add(await subscribeReadModels(ledger, models));
   feed.done.catch((error: Error) => {
@@ -123,7 +123,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   const localReports = createLocalReports(reportCounters, (address) =>
     models.users.findOrganisation(address),
   );
-  const localQueue = createLocalQueue({ ...deps, journal, quarantine, traces });
+  const localQueue = createLocalQueue({ ...deps, journal, quarantine: protect, traces });
   const queue = createClusterQueue(localQueue, gateways, peerProxy.adminRequest);
   const mailDeps = { ...deps, gateways, peerProxy };
   const sampler = shutdown.add(createSampler({ ...mailDeps, cluster }));
@@ -178,8 +178,8 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     surveyHistory: history.survey,
     replication,
     queue,
-    archive: quarantine,
-    protect: quarantine,
+    archive: protect,
+    protect,
     offlineConflicts: watchOfflineConflicts({ ...deps, queue: localQueue, traces }),
     eraseLocally: privacy.localErasure.erase,
     retention: privacy.retention,
