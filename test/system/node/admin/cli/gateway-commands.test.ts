@@ -142,8 +142,8 @@ describe('keys and certificates', () => {
   it('a certificate is imported with a report, and not twice', async () => {
     const file = partner.file('cert.pem');
     assert.match(await expectSuccess(run('certs', 'import', file)), /^imported +certificate/m);
-    const again = await json<ImportReport>(run('certs', 'import', file, '--json')).catch(() => null);
-    assert.equal(again?.entries[0]?.outcome ?? 'already-known', 'already-known');
+    const again = await json<ImportReport>(run('certs', 'import', file, '--json'));
+    assert.equal(again.entries[0]?.outcome, 'already-known');
     await expectSuccess(run('certs', 'import', unreachablePartner.file('cert.pem')));
   });
 
