@@ -80,7 +80,7 @@ export async function applyCommand(
     );
   }
   if (action === 'delete' && !attempt && affected.length === waiting.length) {
-    traceCommand(ports, target, 'removed', command); // It need not be opened, so this also works for a damaged file.
+    traceCommand(ports, target, 'removed', command); // The file is not opened, so this also works if it is damaged.
     await ports.settlement.removeFromQueue(queueId);
     return { outcome: 'done' };
   }
@@ -114,7 +114,7 @@ async function release(
   return { outcome: 'done' };
 }
 
-/** Journals a hold or a cancellation, and withdraws the deliveries that have not begun. An attempt carries out a cancellation. */
+/** Journals a hold or a cancellation, and withdraws the deliveries that have not begun. The cancellation itself happens in an attempt. */
 async function interrupt(
   { journal, scheduler }: MessageCommandPorts,
   target: Target,

@@ -37,7 +37,7 @@ export interface TestedRoute {
 
 export function toTestedRoute(row: RouteRow): TestedRoute {
   const domain = row.domain.slice(row.domain.lastIndexOf('@') + 1);
-  // A partner's outage must not prevent a drill, but a password must be tested.
+  // MX routes are skipped, so that a partner's outage does not fail the test, unless there is a password to check.
   const isDirect = row.host === 'mx:*' && (!hasOneDomain(row) || row.user === undefined);
   const otherHosts = row.otherHosts?.filter((host) => hasOneDomain(row) || !host.startsWith('mx:*'));
   return {

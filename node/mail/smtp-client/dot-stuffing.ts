@@ -24,17 +24,17 @@ export function createDotStuffer(): ContentEncoder {
     const view = toDataView(octets);
     const parts: Buffer[] = [];
     let from = 0;
-    for (let at = 0; at < octets.length; at++) {
-      if (previousOctet === LF) at = endOfPlainLines(view, at, octets.length);
-      if (at === octets.length) break;
-      const octet = octets[at] as number;
+    for (let offset = 0; offset < octets.length; offset++) {
+      if (previousOctet === LF) offset = endOfPlainLines(view, offset, octets.length);
+      if (offset === octets.length) break;
+      const octet = octets[offset] as number;
       let inserted = '';
       if (previousOctet === CR && octet !== LF) inserted = octet === DOT ? '\n.' : '\n';
       else if (octet === LF && previousOctet !== CR) inserted = '\r';
       else if (octet === DOT && previousOctet === LF) inserted = '.';
       if (inserted !== '') {
-        parts.push(octets.subarray(from, at), Buffer.from(inserted));
-        from = at;
+        parts.push(octets.subarray(from, offset), Buffer.from(inserted));
+        from = offset;
       }
       previousOctet = octet;
     }

@@ -155,7 +155,7 @@ function parseExtensions(reply: string): Extensions {
 
 /** Errors of the network rather than of TLS. */
 const NETWORK_ERRORS = new Set(['ETIMEDOUT', 'EHOSTUNREACH', 'ENETUNREACH', 'ENETDOWN', 'EHOSTDOWN']);
-/** Errors that a firewall can cause, as opposed to those of a certificate. A close or a timeout has no code. */
+/** Errors that a firewall can cause, as opposed to those of a certificate. The empty code is a close or a timeout. */
 const INTERRUPTION = /^(?:|ECONNRESET|EPIPE|EPROTO|ERR_SSL_.*)$/;
 const HYBRID_KEY_SHARE_BYTES = 1216;
 

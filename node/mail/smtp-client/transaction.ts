@@ -212,14 +212,14 @@ async function sendContent(
   let blocks = 0;
   for await (const chunk of iterateContent(content)) {
     const octets = encoder.encode(chunk);
-    for (let at = 0; at < octets.length; at += BLOCK_BYTES) {
+    for (let offset = 0; offset < octets.length; offset += BLOCK_BYTES) {
       if (pendingBlock !== null) {
         blocks += 1;
         if (blocks % BLOCKS_PER_TURN === 0) await yieldToEventLoop();
         if (!(await writeBlock(session, pendingBlock, timeouts.blockMs)))
           return readEarlyReply(session, timeouts);
       }
-      pendingBlock = octets.subarray(at, at + BLOCK_BYTES);
+      pendingBlock = octets.subarray(offset, offset + BLOCK_BYTES);
     }
   }
   if (replies.hasUnsolicitedReply) return readEarlyReply(session, timeouts);
@@ -291,7 +291,7 @@ async function quitAfterBdat(session: SmtpSession, results: readonly DeliveryRes
   session.write(['QUIT']);
   const next = (): Promise<string | null> => nextReply(session, QUIT_WAIT_MS).catch(() => null);
   const reply = await next();
-  // A server may answer QUIT with another code. Distrusting that would repeat the message at every attempt.
+  // Some servers answer QUIT with another code. Treating that as out of sync would resend the message at every attempt.
   const isInSync =
     reply === null || reply.startsWith('221') || (/^(?:2|50[02])/.test(reply) && (await next()) === null);
   session.socket.destroy();

@@ -42,7 +42,7 @@ export function writeTlsReport(layout: Layout, report: StoredReport): void {
   for (const name of listSurplus([...names, newName])) rmSync(join(folder, name), { force: true });
 }
 
-/** The first arrivals of each source that exceeds its quota. If the folder is still too full, those of the largest source. */
+/** The files to delete: the oldest of each source over its quota and, if the folder is still too full, of the largest source. */
 function listSurplus(names: readonly string[]): string[] {
   const parseSource = (name: string): string => /^[^.]+\.([^.]+)\.[^.]+\.json$/.exec(name)?.[1] ?? '';
   const sources = [...Map.groupBy(names.toSorted(), parseSource).values()];

@@ -13,7 +13,7 @@ import { RELEASE } from '#node/platform/runtime/version.ts';
 import { OUTLOOK_MANIFEST, THUNDERBIRD_EXTENSION } from './add-in-url.ts';
 import type { AddInSite } from './port.ts';
 
-/** By path. */
+/** File contents by path. */
 export type ClientFiles = ReadonlyMap<string, Buffer>;
 
 export const OUTLOOK_EVENTS_SCRIPT = 'outlook/events.js';

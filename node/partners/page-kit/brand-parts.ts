@@ -6,10 +6,10 @@ import type { Branding } from './branding.ts';
 import { Html, html } from './html.ts';
 import { pageTexts } from './texts.ts';
 
-/** Punctuation at its end belongs to the sentence. */
+/** Excludes trailing punctuation, which belongs to the sentence. */
 const WEB_ADDRESS = /((?:https?:\/\/|\bwww\.)[^\s<>"]*[^\s<>".,;:!?)])/;
 
-/** A new tab, so that text which the visitor has typed is not lost. */
+/** Opens in a new tab, so that text which the visitor has typed is not lost. */
 const externalLink = (url: string, label: string): Html =>
   html`<a href="${url}" target="_blank" rel="noopener">${label}</a>`;
 

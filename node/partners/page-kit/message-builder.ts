@@ -114,6 +114,7 @@ export class MessageBuilder {
   }
 }
 
+/** Finds each `<id>` that consists of printable ASCII without spaces or angle brackets. */
 const extractMessageIds = (text: string): string[] => text.match(/<[\x21-\x3b\x3d\x3f-\x7e]{1,300}>/g) ?? [];
 
 function toSingleLine(text: string): string {

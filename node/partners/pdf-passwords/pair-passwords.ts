@@ -231,9 +231,9 @@ export async function readPair(ledger: Pick<LedgerPort, 'readStream'>, pair: Pai
 }
 
 /**
- * Whether the link of the invitation from `invitedAt` is spent. A link from an earlier invitation, or from the other
- * side of a partition, is valid for the open one unless the recipient has registered since: an interceptor could do so
- * again.
+ * Whether the link of the invitation sent at `invitedAt` has been used. A link from an earlier invitation, or from the other
+ * side of a partition, is valid for the open invitation too, unless the recipient has registered since. Otherwise, somebody
+ * who intercepted the link could register again.
  */
 export async function isInvitationUsed(
   ledger: Pick<LedgerPort, 'readStream'>,

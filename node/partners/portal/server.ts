@@ -1,7 +1,8 @@
 /**
  * The portal's HTTP server. It renders the pages and leaves every decision to the back end.
  *
- * Routes: `answer/<link>` signs in from a PDF, `forgot/<link>` helps without its password, `register/<link>` chooses a password, and `language`. After signing in,
+ * Routes: `answer/<link>` signs in from a PDF, `forgot/<link>` handles a forgotten password, `register/<link>` lets an
+ * invited recipient choose one, and `language` switches the language. The pages for a signed-in recipient are
  * under `letter/<key>/`: `reply`, `sent`, `earlier`, `password` and `sign-out`. Cross-site posts are blocked by Fetch
  * Metadata, the SameSite cookie and the form token. The mail add-in is under `add-in/`.
  */

@@ -40,7 +40,7 @@ export async function orderMailboxesForSignIn(
     names.map(async (name) => {
       const messages = (await store.listItems(name)).filter((item) => item.name.startsWith('m.'));
       const newestTimestamp = (items: typeof messages): number =>
-        items.reduce((at, { atMs }) => Math.max(at, atMs), 0);
+        items.reduce((latestMs, { atMs }) => Math.max(latestMs, atMs), 0);
       const isLinked = messages.some((item) => item.name === linkedItem);
       return {
         name,

@@ -36,8 +36,8 @@ export async function resolveServerSettings(context: ProcessContext): Promise<We
 }
 
 /**
- * Keeps the ports of the previous run, so that links in messages stay valid. A demo with its own port for the admin UI
- * leaves the default ports to others.
+ * Keeps the ports of the previous run, so that links in messages stay valid. Otherwise, the default ports are preferred only
+ * if the admin UI uses its default port too.
  */
 async function chooseDemoPorts({ settings, layout }: ProcessContext, defaults: WebmailSettings) {
   const hasDefaultPorts = settings.web.port === settingsSchema.parse({}).web.port;

@@ -47,7 +47,7 @@ interface Attempt {
 
 /**
  * Counts the failures of one of an address's several mailboxes, so that signing in to another earns no guesses at it.
- * These counts also serve as their own network, since the real one is charged once per attempt.
+ * The same name is passed as the network, so that the real network is charged only once per attempt.
  */
 const mailboxCounter = (mailbox: string): string => `mailbox-${mailbox}`;
 

@@ -180,7 +180,7 @@ export const start: StartProcess = async (processContext) => {
   });
   hosts.onChange(frontEnd.restart);
 
-  // Beside a demo gateway, a server that was built in stays registered. With a section of its own, it does not.
+  // A formerly built-in server stays paired with a demo gateway, but needs a token once it has its own `webmail` settings.
   const needsToken = !pairing.hasOwner || (wasBuiltIn && processContext.settings.webmail !== undefined);
   if (needsToken && !webmail.builtIn) {
     const endpoint = { host: webmail.linkHost ?? settings.hostname, port: webmail.linkPort };

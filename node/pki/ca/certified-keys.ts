@@ -62,12 +62,15 @@ export function findAssignedKeys(models: ReadModels, sha256: string, domain: str
 /** The user's key that a certificate belongs to, for example after a request to an external CA. */
 export function findOwnKey(
   models: Pick<ReadModels, 'ownKeys'>,
-  { addresses, publicKeySha256: requested }: Pick<KnownCertificate['facts'], 'addresses' | 'publicKeySha256'>,
+  {
+    addresses,
+    publicKeySha256: publicKeyDigest,
+  }: Pick<KnownCertificate['facts'], 'addresses' | 'publicKeySha256'>,
 ): { readonly keyId: string; readonly address: string } | null {
   for (const address of addresses) {
     const key = models.ownKeys
       .listByAddress(address)
-      .find((item) => getPublicKeyInfo(item).sha256 === requested);
+      .find((item) => getPublicKeyInfo(item).sha256 === publicKeyDigest);
     if (key) return { keyId: key.facts.keyId, address };
   }
   return null;
@@ -159,7 +162,7 @@ export function findUpdatedSmimeKeys(models: ReadModels, address: string, at: In
   return isDeepStrictEqual(certificateIds(smime), certificateIds(recordedKeys)) ? null : smime;
 }
 
-/** The users that a reissue is not done for, including those whose imported certificate outranks their new one. */
+/** The users who still use a certificate from before a reissue, including those whose imported certificate outranks their new one. */
 export function listUsersWithOldCertificates(
   models: ReadModels,
   scope: ReissueScope,

@@ -75,8 +75,8 @@ async function loadProfile(
   { ledger }: Pick<CaPorts, 'ledger'>,
   domain: string,
 ): Promise<CertificateProfile | null> {
-  for (const name of [domain, ALL_DOMAINS]) {
-    const profile = await loadState(ledger, certificateProfileDecider, profileStream(name));
+  for (const profileDomain of [domain, ALL_DOMAINS]) {
+    const profile = await loadState(ledger, certificateProfileDecider, profileStream(profileDomain));
     if (profile) return profile;
   }
   return null;

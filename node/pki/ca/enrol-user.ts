@@ -208,8 +208,8 @@ async function certifyUser(
   meta: CommandMeta,
 ): Promise<CertifiedUser> {
   const { validKeys, profile } = user;
-  const certifyAll = (requested: readonly KeyRequest[]) =>
-    Promise.all(requested.map((item) => certify(ports, user, item, meta)));
+  const certifyAll = (requests: readonly KeyRequest[]) =>
+    Promise.all(requests.map((item) => certify(ports, user, item, meta)));
   const classical = await certifyAll(validKeys ? [] : classicalKeyRequests(user));
   const postQuantumKeys = await certifyAll(
     profile.postQuantum.map((algorithm) => ({

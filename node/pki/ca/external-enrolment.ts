@@ -211,7 +211,7 @@ async function claimRetry(
   return tryAppend(ledger, [newEvent], { stream, version: stored.length }, 0);
 }
 
-/** Backs off by a quarter each time, so that an issuer that takes days does not cause thousands of events. */
+/** Waits a quarter of the time elapsed so far, so that an issuer that takes days does not cause thousands of events. */
 function nextAttemptAt(since: number, retryAtMs: number | null, at: number): number {
   const backoffMs = (at - since) / 4;
   if (retryAtMs === null)

@@ -85,7 +85,7 @@ export function needsOrder(
   const applicableIssuers = listIssuersForAddress(issuers, address);
   if (!applicableIssuers.some((issuer) => isEligibleForOrder(issuer, user))) return false;
   const mayBeCharged = !applicableIssuers.every(isUnmetered);
-  // A connected CA's response still applies after the user's groups change, which may happen repeatedly.
+  // A request to a CA that is still connected counts even after the user's groups change, which may happen repeatedly.
   const request = externalIssuing.getRequest(address);
   if (request.status !== 'none' && findIssuerForRequest(issuers, address, request)) {
     if (request.status === 'waiting') return false;
@@ -175,7 +175,7 @@ export function shouldContinueOrder(models: ReadModels, address: string): boolea
   return models.users.findEnrolled(address) !== null || (request.resume !== '' && issuer.autoRevoke === true);
 }
 
-/** `unknown` if the user is from a directory that has not been synchronised since names are needed. */
+/** The user's personal name, or null. `unknown` if the user is from a directory that has not supplied any surnames yet. */
 export function findPerson(
   { models, directory }: OrderDeps,
   address: string,

@@ -52,13 +52,13 @@ export async function areKeysUsable(
 export async function hasPostQuantumKeys(
   { ledger }: Pick<CaPorts, 'ledger'>,
   { postQuantum = [] }: SmimeKeys,
-  requested: number,
+  requiredCount: number,
   at: Instant,
 ): Promise<boolean> {
   const usable = await Promise.all(
     postQuantum.map((item) => isUsable(ledger, item, null, 0, at, at + RENEW_BEFORE_MS)),
   );
-  return usable.filter(Boolean).length >= requested;
+  return usable.filter(Boolean).length >= requiredCount;
 }
 
 async function isUsable(

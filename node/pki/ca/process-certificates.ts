@@ -63,7 +63,7 @@ function startCertificateIssuer(
   requested: readonly RequestedCertificate[],
 ): () => void {
   const { log, nowMs } = ports;
-  const issuedAt = new Map<string, number[]>();
+  const issueTimesByFolder = new Map<string, number[]>();
 
   async function poll(): Promise<void> {
     for (const spec of requested) {
@@ -78,9 +78,10 @@ function startCertificateIssuer(
         rmSync(publicKeyPath(folder), { force: true }); // The process then generates a new key and requests a certificate for it.
         continue;
       }
-      const recentIssues = (issuedAt.get(folder) ?? []).filter((at) => at > nowMs() - DAY_MS);
+      const recentIssues = (issueTimesByFolder.get(folder) ?? []).filter((at) => at > nowMs() - DAY_MS);
       if (recentIssues.length >= ISSUED_PER_DAY_MAX) continue;
-      if (await issueCertificate(ports, spec, publicKeyPem)) issuedAt.set(folder, [...recentIssues, nowMs()]);
+      if (await issueCertificate(ports, spec, publicKeyPem))
+        issueTimesByFolder.set(folder, [...recentIssues, nowMs()]);
     }
   }
 

@@ -23,10 +23,13 @@ export interface ExternalOrders {
   readonly settings: CaSettings;
 }
 
-/** The next step for a user who still has an old certificate. */
+/**
+ * The next step for a user who still has an old certificate. `keepExternalCertificate` means that the external CA's new
+ * certificate is only for signing.
+ */
 export type ReissueRoute = {
   readonly user: EnrolledUser;
-} /** `keepExternalCertificate`: the external CA's new certificate is only for signing. */ & (
+} & (
   | { readonly kind: 'built-in'; readonly keepExternalCertificate: boolean }
   /** Without an issuer, the certificate has arrived and only needs to be activated. */
   | { readonly kind: 'order'; readonly issuer: ExternalIssuer | null }

@@ -64,21 +64,21 @@ export async function renewUserCertificates(
 ): Promise<number> {
   const at = meta.atMs;
   let renewed = 0;
-  const postQuantum = new Map<string, number>();
+  const postQuantumCountByDomain = new Map<string, number>();
   for (const { domain } of models.users.domains()) {
-    postQuantum.set(domain, await countPostQuantum(ports, domain));
+    postQuantumCountByDomain.set(domain, await countPostQuantum(ports, domain));
   }
   for (const { address, name, smime } of [...models.users.listEnrolledUsers()]) {
     if (renewed >= USERS_MAX) break;
-    const requested = postQuantum.get(address.slice(address.lastIndexOf('@') + 1)) ?? 0;
+    const requiredCount = postQuantumCountByDomain.get(address.slice(address.lastIndexOf('@') + 1)) ?? 0;
     if (!smime) continue;
     const signingCertificate = models.certificates.get(smime.signature.certificate);
     const isDue =
       smime.notAfter < at + RENEW_BEFORE_MS ||
       (signingCertificate && isIssuerRevoked(models, signingCertificate));
-    if (!isDue && requested === 0) continue;
+    if (!isDue && requiredCount === 0) continue;
     const current = selectCurrentSmimeKeys(models, address, at, RENEW_BEFORE_MS);
-    if (current && (current.postQuantum?.length ?? 0) >= requested) continue; // An imported certificate also counts.
+    if (current && (current.postQuantum?.length ?? 0) >= requiredCount) continue; // An imported certificate also counts.
     const request = { address, name, isOnDemand: true };
     const reason = await ca.enrol(request, { ...meta, requestId: randomUUID() }).then(
       (result) => (result.kind === 'done' ? null : result.refusal),

@@ -65,8 +65,8 @@ export async function revokeMany(
 ): Promise<void> {
   const byCa = Map.groupBy(certificates, ({ authorityId }) => authorityId ?? '');
   for (const [authorityId, group] of byCa) {
-    for (let from = 0; from < group.length; from += BATCH_EVENTS_MAX - 1) {
-      const batch = group.slice(from, from + BATCH_EVENTS_MAX - 1);
+    for (let offset = 0; offset < group.length; offset += BATCH_EVENTS_MAX - 1) {
+      const batch = group.slice(offset, offset + BATCH_EVENTS_MAX - 1);
       const requestId = `${meta.requestId}|${authorityId}|${batch[0]?.facts.serial}`;
       await revokeBatch(ports, authorityId, batch, reason, { ...meta, requestId });
     }

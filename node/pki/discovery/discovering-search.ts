@@ -31,7 +31,7 @@ interface Ports extends RecordPorts {
 
 interface Lookup {
   expiresAtMs: number;
-  /** The accepted statement when the lookup ended. A change by an operator or another gateway invalidates the result. */
+  /** The issue time of the accepted statement when the lookup ended. If that changes, the cached result is discarded. */
   issued?: number | undefined;
   /** Resolves to the reason for a failure, or to null. */
   readonly failure: Promise<string | null>;

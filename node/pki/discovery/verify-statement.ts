@@ -24,7 +24,7 @@ export function readStatement(text: string, domain: string, nowMs: number): Sign
   const statement = parseStatement(text);
   if (!statement) throw new Error('the statement is malformed');
   if (statement.domain !== domain) throw new Error('the statement is for another domain');
-  // It would outrank every genuine statement until then.
+  // A statement dated in the future would outrank every genuine one until that date.
   if (statement.issued * 1000 > nowMs + DAY_MS) throw new Error('the statement is dated in the future');
   if (!statement.signatures.every((signature) => isValidSignature(signature, statement.body)))
     throw new Error('a signature of the statement is invalid');

@@ -81,7 +81,7 @@ function createContentInfo(octets: Octets): Pick<QueuedMessage, 'contentInfo' | 
   let scannedBytes = 0;
   let sevenBit: SevenBitForm | null | undefined;
 
-  /** A read error leaves `scannedBytes` unchanged, so `hasEightBit` meets it again. */
+  /** A read error leaves `scannedBytes` unchanged, so `hasEightBit` reads that range again. */
   function scanNext(bytes: number): void {
     const end = Math.min(octets.sizeBytes, scannedBytes + bytes);
     if (hasEightBit(octets.chunks(scannedBytes, end))) eightBit = true;

@@ -24,7 +24,7 @@ import {
 } from '#node/storage/queue/queue-state.ts';
 import { syncFolderEntries } from '#node/storage/spool/folder-sync.ts';
 
-/** A minute at full load, which is the longest span that the pipeline could repeat. */
+/** Covers a minute at full load, which is the most that the pipeline could queue again after a crash. */
 const FINISHED_IDS_MAX = 50_000;
 const COMPACT_LINES_MIN = 100_000; // Compaction writes a few MB, and a shorter file is small anyway.
 /** Each write returns once it is on stable storage, so recording a delivery does not depend on another process. */

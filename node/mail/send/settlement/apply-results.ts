@@ -108,7 +108,7 @@ function recordFallback(attempt: Attempt, indices: readonly number[], failure: D
 function notifyDelivered({ progress }: ResultPorts, attempt: Attempt, accepted: readonly number[]): void {
   const { queueId, then: followUps } = attempt.header;
   const spoolId = toSpoolId(queueId);
-  // It does not count as delivered until its follow-up has left, so a gateway that takes over sends that.
+  // A message counts as delivered only once its follow-up has left, so that a gateway that takes over still sends the follow-up.
   if (accepted.length > 0 && !followUps)
     progress.notify({ type: 'delivered', spoolId, queueId, to: addressesAt(attempt, accepted) });
 }

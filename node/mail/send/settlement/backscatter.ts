@@ -5,7 +5,7 @@ import type { Attempt } from '../attempts/attempt.ts';
 
 /** RFC 7372: DKIM, SPF and reverse DNS. 5.7.27 is a sender domain with a null MX (RFC 7505). */
 const FAILED_CHECK_STATUS = /^5\.7\.2[0-7]$/;
-/** Exim has no enhanced status codes. */
+/** 5.7.x is a policy rejection. 5.0.0 is included because Exim has no enhanced status codes. */
 const POLICY_STATUS = /^5\.(?:7\.\d+|0\.0)$/;
 const VERDICT = /\b(?:SPF|DMARC|spam(?:assassin)?|phish\w*|virus\w*|malware|infected)\b/i;
 /** Default replies of filters that name no such verdict: rspamd, Gmail, Proxmox, Postfix's header checks and milters, Exim. */

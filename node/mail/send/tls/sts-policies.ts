@@ -17,7 +17,7 @@ import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const POLICIES_MAX = 20_000; // A few MB.
-const USE_UPDATE_INTERVAL_MS = DAY_MS; // More frequent updates are not worth a write.
+const USE_UPDATE_INTERVAL_MS = DAY_MS; // Updating `usedAtMs` more often is not worth a disk write.
 
 const LOOKUP_TTL_MS = 60_000; // One DNS lookup serves all connections to a domain for this long.
 const FETCH_RETRY_MS = 300_000; // At least five minutes between attempts after a failure (RFC 8461 §3.3).

@@ -117,7 +117,7 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
         (submission) => allServers.some(({ listedItems }) => listedItems?.has(submission)),
         now(),
       );
-    // Like senders of mail, users do not wait for a machine that is known to be down.
+    // Servers that are known to be down are skipped, so that users do not wait for them.
     const others = allServers
       .map(({ follower }) => follower.client)
       .filter((other) => other !== client && states.get(other.route.name)?.problem?.kind !== 'away');

@@ -131,11 +131,11 @@ function matchesSubstrings(value: string, pieces: readonly string[]): boolean {
   const [first = '', ...rest] = pieces.map((piece) => piece.toLowerCase());
   const last = rest.pop() ?? '';
   if (!text.startsWith(first)) return false;
-  let at = first.length;
+  let offset = first.length;
   for (const piece of rest) {
-    const found = text.indexOf(piece, at);
+    const found = text.indexOf(piece, offset);
     if (found === -1) return false;
-    at = found + piece.length;
+    offset = found + piece.length;
   }
-  return text.length - last.length >= at && text.endsWith(last);
+  return text.length - last.length >= offset && text.endsWith(last);
 }

@@ -65,12 +65,12 @@ export function createRateLimitedLookup(
   const globalBucket = new TokenBucket();
 
   function getClientBuckets(address: string): { queries: TokenBucket; guesses: TokenBucket } {
-    const name = toNetworkKey(address);
-    const clientBuckets = clients.get(name) ?? {
+    const networkKey = toNetworkKey(address);
+    const clientBuckets = clients.get(networkKey) ?? {
       queries: new TokenBucket(),
       guesses: new TokenBucket(),
     };
-    clients.set(name, clientBuckets);
+    clients.set(networkKey, clientBuckets);
     return clientBuckets;
   }
 

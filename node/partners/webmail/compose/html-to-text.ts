@@ -105,12 +105,12 @@ class TextWriter {
   #writeChildren(element: HtmlElement, inherited: InheritedStyle): void {
     const { tag, attributes, children } = element;
     const fillsCell = isCell(tag) && visibleChildren(element).length === 1;
-    let number = Number.parseInt(attributes.start ?? '', 10) || 1;
+    let itemNumber = Number.parseInt(attributes.start ?? '', 10) || 1;
     for (const child of children) {
       if (typeof child === 'string')
         this.#writeText(mapSymbolFont(child, inherited.font), inherited.preservesWhitespace);
       else {
-        if (child.tag === 'li') this.#marker = tag === 'ol' ? `${number++}. ` : '* ';
+        if (child.tag === 'li') this.#marker = tag === 'ol' ? `${itemNumber++}. ` : '* ';
         this.writeElement(child, inherited, fillsCell);
         if (child.tag === 'li') this.#marker = '';
       }

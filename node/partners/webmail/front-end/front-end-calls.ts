@@ -65,7 +65,7 @@ export interface FrontEndConfig {
 
 export interface FrontEndCalls extends RelayCall {
   start(params: Record<never, never>): FrontEndConfig;
-  /** Null if no gateway has connected yet, as for `branding`. */
+  /** This and `branding` return null if no gateway has connected yet. */
   getSharedSettings(params: Record<never, never>): Omit<SharedSettings, 'looks' | 'sites'> | null;
   branding(params: BrandingRequest): Branding | null;
   /** Starts a session even for a nonexistent account, which no password can then open. */

@@ -90,7 +90,7 @@ async function respond(site: Site, request: PdfLinkRequest, reply: FastifyReply)
     attemptSignIn(site, request, reply, { address, password, next: `letters/${item}` });
   const signInToPdf = () => attempt(card.mailbox, target);
   const signInToAccount = account?.hasOwnPassword ? () => attempt(account.address, account.target) : null;
-  // The likelier one comes first, because a failure counts against its mailbox.
+  // The mailbox that the password more likely belongs to is tried first, because a failure counts against that mailbox.
   const looksGenerated = !card.isNumeric || /^[\d\s-]+$/.test(password);
   const [firstAttempt, fallbackAttempt] =
     signInToAccount && !looksGenerated ? [signInToAccount, null] : [signInToPdf, signInToAccount];

@@ -22,27 +22,27 @@ export function openHostStore(folder: string): HostStore {
   const path = join(folder, 'hosts.json');
   let hosts = parseHostCertificates(readTextIfExists(path));
   const initialDigest = hostCertificatesDigest(hosts);
-  let installed: string | undefined;
+  let digestInUse: string | undefined;
   let install: (() => Promise<void>) | null = null;
-  const installing = new Lock();
+  const installLock = new Lock();
 
   const currentDigest = (): string | undefined =>
     hosts.length === 0 ? undefined : hostCertificatesDigest(hosts);
 
   function installCurrent(): void {
-    installing
+    installLock
       .run(async () => {
         const digest = currentDigest();
         if (install === null) return;
         await install();
-        installed = digest;
+        digestInUse = digest;
       })
       .catch(() => {}); // It is logged, and the gateways keep showing the certificates as pending.
   }
 
   return {
     current: () => hosts,
-    installedDigest: () => installed,
+    installedDigest: () => digestInUse,
     save(next) {
       if (hostCertificatesDigest(next) === hostCertificatesDigest(hosts)) return;
       writeDurable(path, JSON.stringify(next));
@@ -51,7 +51,7 @@ export function openHostStore(folder: string): HostStore {
     },
     onChange(listener) {
       install = listener;
-      if (hostCertificatesDigest(hosts) === initialDigest) installed = currentDigest();
+      if (hostCertificatesDigest(hosts) === initialDigest) digestInUse = currentDigest();
       else installCurrent();
     },
   };

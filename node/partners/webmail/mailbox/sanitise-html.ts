@@ -61,7 +61,7 @@ const ATTRIBUTES = nameSet(
 );
 const COLOURED = /(?:^|[\s;{"'])(?:background(?:-color|-image)?|color)\s*:/i;
 const REMOTE_CSS_URL = /url\(\s*["']?\s*(?:https?:)?\/\//i;
-/** Detects tracking pixels. */
+/** An image that is at most two pixels wide or high. */
 const isTrackingPixel = ({ width = '', height = '' }: Attributes): boolean =>
   /^[012](?:px)?$/.test(width.trim()) || /^[012](?:px)?$/.test(height.trim());
 

@@ -16,7 +16,7 @@ export function createMessageFilter(query: string): ((header: MessageHeader) => 
   };
 }
 
-/** Ignores accents and case, so `Müller`, `muller` and `MÜLLER` match. */
+/** Ignores accents, case, and zero-width and bidirectional control characters, so `Müller`, `muller` and `MÜLLER` match. */
 const normalise = (text: string): string =>
   text
     .normalize('NFKD')

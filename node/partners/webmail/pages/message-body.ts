@@ -13,8 +13,8 @@ import { type Html, html } from '#node/partners/page-kit/html.ts';
 import type { MessagePart } from '#node/partners/webmail/mailbox/message-parts.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
 
-/** Trailing punctuation belongs to the sentence, not to the URL. */
 const URL_PATTERN = /\bhttps?:\/\/[^\s<>"'`\u2066-\u2069]{1,2000}/gi;
+/** Trailing punctuation belongs to the sentence, not to the URL. */
 const TRAILING_PUNCTUATION = /[.,;:!?)\]}»”’*_]+$/;
 
 export function textHtml(lines: readonly TextLine[], depth = 0): Html {
@@ -37,16 +37,16 @@ export function textHtml(lines: readonly TextLine[], depth = 0): Html {
 
 function linkify(text: string): Html {
   const pieces: Html[] = [];
-  let at = 0;
+  let offset = 0;
   for (const { 0: match, index } of text.matchAll(URL_PATTERN)) {
     const address = match.replace(TRAILING_PUNCTUATION, '');
     if (!URL.canParse(address)) continue;
     pieces.push(
-      html`${text.slice(at, index)}<a href="${address}" target="_blank" rel="noopener noreferrer">${address}</a>`,
+      html`${text.slice(offset, index)}<a href="${address}" target="_blank" rel="noopener noreferrer">${address}</a>`,
     );
-    at = index + address.length;
+    offset = index + address.length;
   }
-  return html`${pieces}${text.slice(at)}`;
+  return html`${pieces}${text.slice(offset)}`;
 }
 
 /** The frame's height in pixels when no script can measure it. */

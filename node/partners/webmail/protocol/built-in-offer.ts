@@ -4,7 +4,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
 import { pairingTokenSchema } from './pairing-token.ts';
 
-/** It names no host, so that a compromised server cannot direct the gateways elsewhere. */
+/** The offer names no host, so that a compromised server cannot direct the gateways elsewhere. */
 const offerSchema = z.object({
   fingerprint: pairingTokenSchema.shape.fingerprint,
   /** Not redeemed yet. */

@@ -1,6 +1,6 @@
 /**
- * The link that leads a recipient to one message: `URL/m/<token>`. A webmail server stores only the token's digest, and a payload (`card`):
- * a small record, encrypted under the token, with which the page names the sender and offers the right sign-in
+ * The link that leads a recipient to one message: `URL/m/<token>`. A webmail server stores only the token's digest and a
+ * small payload (`card`), encrypted under the token, with which the page names the sender and offers the right sign-in
  * methods. The link alone gives no access to the message.
  */
 import {

@@ -21,7 +21,7 @@ const resultFields = {
 /** How long an emailed code is valid. */
 export const EMAIL_CODE_VALID_MINUTES = 10;
 
-const notificationSchema = z.discriminatedUnion('note', [
+const noteSchema = z.discriminatedUnion('note', [
   /** The partner chose a password, so the gateway-issued one no longer opens the mailbox. */
   z.strictObject({
     note: z.literal('password-chosen'),
@@ -63,7 +63,7 @@ const notificationSchema = z.discriminatedUnion('note', [
   z.strictObject({ note: z.literal('closed'), ...commonFields }),
 ]);
 
-export type Note = z.infer<typeof notificationSchema>;
+export type Note = z.infer<typeof noteSchema>;
 
 /** Header of the sealed file of a note. */
 export interface NoteHeader {
@@ -81,4 +81,4 @@ export function toNoteHeader(note: Note): NoteHeader {
 }
 
 export const parseNoteHeader = ({ signIn, ...header }: NoteHeader): Note =>
-  notificationSchema.parse({ ...header.told, ...(signIn && { signIn }) }); // legacy name
+  noteSchema.parse({ ...header.told, ...(signIn && { signIn }) }); // legacy name

@@ -184,7 +184,7 @@ function serveFactorChanges(app: FastifyInstance, session: Session): void {
   const secret = newTotpSecret();
   const relyingParty = ({ host }: FastifyRequest) => toRelyingParty(siteUrlForHost(config.shared, host));
   let challenge = randomBytes(32).toString('base64url');
-  /** The latest from this session, for a browser that has missed the response and submits the form again. */
+  /** The codes last issued in this session, for a browser that has missed the response and submits the form again. */
   let recoveryCodes: readonly string[] | null = null;
 
   function show(request: FastifyRequest, reply: FastifyReply, hasFailed: boolean): FastifyReply {

@@ -180,7 +180,7 @@ export async function serveSession(
   );
   app.setErrorHandler((error: Error & { statusCode?: number }, request, reply) => {
     const status = error.statusCode ?? 500;
-    // The error message could quote a message.
+    // The error's text is not logged, because it could quote the user's mail.
     const isDamaged = error instanceof SealedFileError;
     const fault = isDamaged ? 'damaged file' : error.name;
     if (status >= 500) log.error({ fault, route: request.routeOptions.url }, 'request failed');

@@ -34,7 +34,7 @@ export async function unlockWithPassword(
   const mayBeIssued = shared.hasShortPasswords === true && (isShort || looksGenerated(password));
   if (!mayBeIssued || (unlocked?.lock.isMade && !isShort)) return unlocked ?? 'wrong';
   if (unlocked) {
-    // A chosen password that looks like an issued one. A wrong guess would need a gateway, so the right one does too.
+    // A chosen password that looks like an issued one. A wrong guess would call a gateway, so the correct one must too.
     const verdict = await callGateway(parent, shared, VERIFY_SHORT_PASSWORD, { mailbox: '', password: '' });
     return verdict === null ? 'unavailable' : unlocked;
   }

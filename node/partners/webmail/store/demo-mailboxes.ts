@@ -1,4 +1,4 @@
-/** The mailboxes of demo mode's server do not stay on a server that goes live. */
+/** Deletes the mailboxes that were created in demo mode when the server goes live. */
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';

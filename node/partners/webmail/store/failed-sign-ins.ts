@@ -83,14 +83,15 @@ export function openFailedSignIns(path: string): FailedSignIns {
   };
   /** Drops old entries, and future ones too, so that setting the clock back locks nobody out. */
   const prune = (nowMs: number): void => {
-    const isRecent = (at: number): boolean => nowMs - at < FORGET_AFTER_MS && at <= nowMs + WRITE_AFTER_MS;
+    const isRecent = (eventAtMs: number): boolean =>
+      nowMs - eventAtMs < FORGET_AFTER_MS && eventAtMs <= nowMs + WRITE_AFTER_MS;
     right = Object.fromEntries(
       Object.entries(right)
-        .filter(([, at]) => isRecent(at))
+        .filter(([, eventAtMs]) => isRecent(eventAtMs))
         .slice(-FAILURES_MAX),
     );
     failures = failures
-      .filter(([at, account]) => isRecent(at) && at > (right[account] ?? 0))
+      .filter(([eventAtMs, account]) => isRecent(eventAtMs) && eventAtMs > (right[account] ?? 0))
       .slice(-FAILURES_MAX);
   };
   const computeDelay = (
@@ -138,8 +139,8 @@ export function openFailedSignIns(path: string): FailedSignIns {
     },
     listSince(cursor) {
       const mark = `${runId} ${dropped + localEvents.length}`;
-      const [cursorRunId, number] = cursor.split(' ');
-      const from = Number(number) - dropped;
+      const [cursorRunId, cursorPosition] = cursor.split(' ');
+      const from = Number(cursorPosition) - dropped;
       if (cursorRunId !== runId || !(from >= 0)) return { failures, right, mark };
       const added = localEvents.slice(from);
       return {
@@ -151,7 +152,9 @@ export function openFailedSignIns(path: string): FailedSignIns {
     merge(other, nowMs) {
       const existing = new Set(failures.map(String));
       const added = other.failures.filter((failure) => !existing.has(String(failure)));
-      const newer = Object.entries(other.right).filter(([account, at]) => at > (right[account] ?? 0));
+      const newer = Object.entries(other.right).filter(
+        ([account, eventAtMs]) => eventAtMs > (right[account] ?? 0),
+      );
       if (added.length === 0 && newer.length === 0) return;
       failures = [...failures, ...added].sort(([a], [b]) => a - b);
       right = { ...right, ...Object.fromEntries(newer) };

@@ -54,7 +54,8 @@ export interface MergeResult<Row> {
 type Level = ClassicLevel<string, unknown>;
 type Batch = Map<string, unknown>;
 
-const changeKey = (number: number): string => `change/${String(number).padStart(NUMBER_DIGITS, '0')}`;
+const changeKey = (changeNumber: number): string =>
+  `change/${String(changeNumber).padStart(NUMBER_DIGITS, '0')}`;
 /** The range of all keys with this prefix. */
 const prefixRange = (prefix: string) => ({ gte: prefix, lt: `${prefix}\uffff` });
 const EMPTY_DERIVED: DerivedData = { tallies: {}, indexKeys: [] };

@@ -45,8 +45,8 @@ export async function removeExpiredItems(store: MailboxStore, nowMs: number): Pr
 }
 
 /**
- * A tombstone outlasts the retention period, but the message's sender and subject must not. In a merge, the row without
- * them wins.
+ * Removes the sender and subject from expired tombstones, which outlast the retention period. When two servers merge a row,
+ * the version without them wins.
  */
 export async function purgeMetadata(store: MailboxStore, nowMs: number): Promise<void> {
   for (const mailbox of await store.listMailboxNames()) {

@@ -40,7 +40,7 @@ export interface EnrolmentRequest {
   readonly keyId: string;
   /** The user's certificate from this issuer, if it has the same names as the request. */
   readonly previous: DecryptionKey | null;
-  /** From the last `later` response. Empty on the first attempt. */
+  /** From the last `pending` response. Empty on the first attempt. */
   readonly resume: string;
 }
 

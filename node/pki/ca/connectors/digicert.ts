@@ -126,8 +126,8 @@ async function findOrder(
 const readCreationTime = ({ date_created }: Order): number => Date.parse(date_created ?? '');
 
 /**
- * Users can have orders of their own that await a CSR. A pending order that does not show one is therefore ours only if
- * its date, product and address are. Its certificate is checked once it is issued.
+ * Users can have orders of their own that await a CSR. A pending order that does not show one therefore counts as ours only
+ * if its date, product and address match. Its certificate is checked once it is issued.
  */
 async function isOrderFor(
   call: Call,
@@ -149,8 +149,8 @@ async function isOrderFor(
   );
 }
 
-/** Null if there is none. Earlier releases could follow a user's own older order. */
-async function readFollowedOrder(
+/** The order named in `resume`. Null if there is none, or if it is a user's own older order, which earlier releases could record. */
+async function readResumedOrder(
   call: Call,
   { resume, requestedAtMs }: EnrolmentRequest,
 ): Promise<Order | null> {
@@ -235,7 +235,7 @@ export const digicert: Connector = {
     catchIssuerError(async () => {
       const call = await createClient(ports, issuer);
       const order =
-        (await readFollowedOrder(call, enrolment)) ??
+        (await readResumedOrder(call, enrolment)) ??
         (await findOrder(call, issuer, enrolment)) ??
         (await placeOrder(call, issuer, enrolment));
       return toIssuerResponse(call, order, ports.nowMs());

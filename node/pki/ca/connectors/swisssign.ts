@@ -141,14 +141,14 @@ async function findOrPlaceOrder(
 }
 
 const PSEUDONYM_PREFIX = 'pseudo: ';
-const DIGEST_CHARS = 8;
+const PSEUDONYM_DIGEST_CHARS = 8;
 
 /** A pseudonym must be unique, and fit into the common name. */
 function toPseudonym(address: string): string {
   const charsMax = COMMON_NAME_CHARS_MAX - PSEUDONYM_PREFIX.length;
   if (address.length <= charsMax) return address;
-  const digest = createHash('sha256').update(address).digest('hex').slice(0, DIGEST_CHARS);
-  return `${address.slice(0, charsMax - DIGEST_CHARS - 1)}-${digest}`;
+  const digest = createHash('sha256').update(address).digest('hex').slice(0, PSEUDONYM_DIGEST_CHARS);
+  return `${address.slice(0, charsMax - PSEUDONYM_DIGEST_CHARS - 1)}-${digest}`;
 }
 
 /** "E-Mail ID Gold" products require an official name or a pseudonym. The others name only the mailbox. */

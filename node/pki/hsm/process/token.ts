@@ -70,7 +70,7 @@ export function createHsmToken(pool: SessionPool, options: TokenOptions): Token 
       if (wrappableTypes.has(type)) return null;
       await createOnce('wrappingKey', {}, GENERATE_TIMEOUT_MS); // The test needs it.
       const test = () => createWithRetries(connection, 'findWrappingLimit', { type }, GENERATE_TIMEOUT_MS);
-      // A chance failure looks like a limit, and would make a key unexportable for good.
+      // A failed test is repeated, because a transient failure looks like a limit and would make a key unexportable for good.
       const limit = (await test()) === null ? null : await test();
       if (limit === null) wrappableTypes.add(type);
       return limit;
