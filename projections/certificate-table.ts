@@ -56,10 +56,10 @@ class PackedStrings {
       this.#bytes.toString(fingerprintHeader & 1 ? 'hex' : 'utf8', fingerprintsStart, othersStart) +
       this.#bytes.toString('utf8', othersStart, othersStart + this.#readNumber(offset, 2));
     const texts: string[] = [];
-    for (let index = 0, begin = 0; index < count; index++) {
-      const end = begin + this.#readNumber(offset, 3 + index);
-      texts.push(joined.slice(begin, end));
-      begin = end;
+    for (let index = 0, start = 0; index < count; index++) {
+      const end = start + this.#readNumber(offset, 3 + index);
+      texts.push(joined.slice(start, end));
+      start = end;
     }
     return texts;
   }

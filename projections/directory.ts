@@ -68,8 +68,8 @@ function indexAddressesById(holderMaps: readonly ReadonlyMap<string, AddressHold
   const found = new KeysByName();
   for (const holders of holderMaps) {
     for (const [address, { ids }] of holders) {
-      const [id, second] = ids;
-      if (id !== undefined && second === undefined) found.add(id, address);
+      const [id, secondMatch] = ids;
+      if (id !== undefined && secondMatch === undefined) found.add(id, address);
     }
   }
   return found;
@@ -245,8 +245,8 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
   findEntryName(address: string): string | null {
     const key = entryKey(address);
     const direct = this.#findEntries(key).find((entry) => !isGroupAddress(entry))?.name;
-    const [firstKey, second] = this.#getIndex().byAlias.get(key);
-    const isUnique = firstKey !== undefined && second === undefined;
+    const [firstKey, secondMatch] = this.#getIndex().byAlias.get(key);
+    const isUnique = firstKey !== undefined && secondMatch === undefined;
     return direct ?? (isUnique ? (this.#findEntries(firstKey)[0]?.name ?? null) : null);
   }
 
@@ -273,8 +273,8 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
     const key = entryKey(address);
     for (const { state, entries } of this.rows.values())
       if (state.kind === 'people' && entries.has(key)) return key;
-    const [firstKey = null, second] = this.#getIndex().byAlias.get(key);
-    return second === undefined ? firstKey : null;
+    const [firstKey = null, secondMatch] = this.#getIndex().byAlias.get(key);
+    return secondMatch === undefined ? firstKey : null;
   }
 
   /** All email addresses of the user with this address, or just the address if it identifies no single user. */
@@ -292,8 +292,8 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
     const key = entryKey(address);
     const isFormer = (item: string): boolean =>
       this.#findHolders(item).length === 1 && !this.#isAssigned(item, () => true);
-    const [id, second] = this.#findHolders(key).flatMap(({ ids }) => ids);
-    if (id === undefined || second !== undefined) return { current: [], former: [] };
+    const [id, secondMatch] = this.#findHolders(key).flatMap(({ ids }) => ids);
+    if (id === undefined || secondMatch !== undefined) return { current: [], former: [] };
     const [name] = this.findUsersByName(id);
     if (!isFormer(key) && this.findPrimaryAddress(key) !== name) return { current: [], former: [] };
     return {

@@ -39,9 +39,9 @@ export interface Divergence {
 interface Gateways {
   readonly cluster: Cluster;
   readonly spans: readonly SignerSpan[];
-  /** Those that no operator has dismissed. */
+  /** The divergences that no operator has dismissed. */
   readonly divergences: readonly Divergence[];
-  /** The ids of the others. */
+  /** The ids of the dismissed divergences. */
   readonly dismissedDivergences: readonly string[];
   /** A gateway was removed, and the cluster key that it knows has not been replaced since. */
   readonly needsKeyRotation: boolean;

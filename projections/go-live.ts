@@ -1,4 +1,4 @@
-/** What the configuration check needs to know about going live, without reading the event log on every poll. */
+/** The go-live state for the configuration check, so that it need not read the event log on every poll. */
 import { CHECKLIST_STREAM, type ChecklistItem, checklistDecider } from '#domain/admin/setup/checklist.ts';
 import { evolve, StateProjection } from './folds.ts';
 import { type RecordedEvent, streamId } from './recorded-event.ts';

@@ -1,4 +1,4 @@
-/** What decides whether an HSM key on a single gateway is a problem: operators' acceptance, and changes that are still under way. */
+/** The state that determines whether an HSM key on a single gateway is a problem: accepted risks, and changes in progress. */
 
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { ClusterEvent } from '#domain/cluster/cluster-messages.ts';

@@ -24,7 +24,7 @@ const RECENT_MS = 12 * HOUR_MS; // An alert about a merge is resolved before a r
 export interface OfflineMerge {
   /** For diverged events, the ID of the divergence, since their gateway has rejoined as a new member. */
   readonly gateway: string;
-  /** How the reasons of its events start. */
+  /** The prefix of its events' reasons. */
   readonly origin: string;
   readonly position: bigint;
   readonly atMs: number;
@@ -39,7 +39,7 @@ export interface OfflineMerge {
 
 interface OfflineMerges {
   merges: readonly OfflineMerge[];
-  /** Those of the merges that have not ended, by the start of their reason, which names the gateway. */
+  /** This and `holdChanges` collect the data of unfinished merges, by the merge's `origin`. */
   readonly removedIds: Map<string, Set<string>>;
   readonly holdChanges: Map<string, HoldChange[]>;
 }

@@ -75,7 +75,7 @@ export class RowIndex {
   }
 }
 
-/** 32-bit FNV-1a: fast, but not collision-resistant. */
+/** 32-bit FNV-1a, with the high bits folded into the low ones. Fast, but not collision-resistant. */
 export function fnv1aHash(text: string): number {
   let hash = 0x811c9dc5;
   for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);

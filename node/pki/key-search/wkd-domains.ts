@@ -4,7 +4,7 @@ import { getDomain } from '#domain/formats/address/address.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-const RESCAN_MS = 10 * MINUTE_MS; // Most lookups find no directory, and each asks.
+const RESCAN_MS = 10 * MINUTE_MS; // The result is cached, because every lookup that finds no directory needs it.
 
 /** Returns a function that gives the time at which a key last came from the domain's directory, or null. */
 export function createWkdImportLookup(

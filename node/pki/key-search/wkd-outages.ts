@@ -76,7 +76,7 @@ export function wkdWithOutageDetection(ports: OutagePorts): WkdLookup {
     return response;
   };
 
-  /** Connects to the hosts that have responded before, as controls. */
+  /** Connects to control hosts, which have responded before. If they refuse the connection too, a firewall is the likely cause. */
   async function isFirewalled(): Promise<boolean> {
     const controls = recent('responded');
     const publicControl = controls.length < CONTROLS_MIN ? publicHost?.() : null;

@@ -43,7 +43,7 @@ async function selectClientKeys(
   validator: EncryptionValidator,
   nowMs: number,
 ): Promise<ClientKeys> {
-  const assigned = addresses.flatMap((name) => models.keyAssignments.listAssignedKeys(name, false));
+  const assigned = addresses.flatMap((variant) => models.keyAssignments.listAssignedKeys(variant, false));
   const certificates = listClientCertificates(models, addresses, assigned);
   const certificate =
     certificates.length > 0
@@ -65,8 +65,8 @@ function listClientCertificates(
   addresses: readonly string[],
   assigned: readonly AssignedKey[],
 ): KnownCertificate[] {
-  const byAddress = addresses.flatMap((name) =>
-    listVisibleCertificates(models, name, models.users.findOrganisation(name)),
+  const byAddress = addresses.flatMap((variant) =>
+    listVisibleCertificates(models, variant, models.users.findOrganisation(variant)),
   );
   const asTrusted = (sha256: string, since: number): KnownCertificate[] => {
     const certificate = models.certificates.get(sha256);
@@ -78,7 +78,8 @@ function listClientCertificates(
     key.startsWith('smime/') ? asTrusted(key.slice('smime/'.length), since) : [],
   );
   const userAddress = addresses.find(
-    (name, index) => index === addresses.length - 1 || models.directory.findPrimaryAddress(name) !== null,
+    (variant, index) =>
+      index === addresses.length - 1 || models.directory.findPrimaryAddress(variant) !== null,
   );
   const listed =
     userAddress === undefined ? [] : models.clientCertificates.listByAddress(userAddress, models.directory);
@@ -98,8 +99,8 @@ function listClientOpenPgpKeys(
   addresses: readonly string[],
   assigned: readonly AssignedKey[],
 ): KnownPartnerKey[] {
-  const byAddress = addresses.flatMap((name) =>
-    listVisiblePartnerKeys(models, name, models.users.findOrganisation(name)),
+  const byAddress = addresses.flatMap((variant) =>
+    listVisiblePartnerKeys(models, variant, models.users.findOrganisation(variant)),
   );
   const fromAssignments = assigned.flatMap(({ key, since }): KnownPartnerKey[] => {
     const partnerKey = key.startsWith('openpgp/')

@@ -39,16 +39,18 @@ async function findFirstKey(
   address: string,
   nowMs: number,
   organisation: string | null,
-  find: (name: string, assigned: readonly AssignedKey[]) => Promise<KeySelection>,
+  find: (variant: string, assigned: readonly AssignedKey[]) => Promise<KeySelection>,
 ): Promise<KeySelection> {
   const variants = models.keyAssignments.listAddressVariants(address);
-  const names = hasExactAddressKey(models, address, nowMs, organisation) ? variants.slice(0, 1) : variants;
+  const variantsToTry = hasExactAddressKey(models, address, nowMs, organisation)
+    ? variants.slice(0, 1)
+    : variants;
   const reasons: Reason[] = [];
   let failedLookup: FailedLookup | undefined;
-  for (const [index, name] of names.entries()) {
+  for (const [index, variant] of variantsToTry.entries()) {
     const selection = await find(
-      name,
-      models.keyAssignments.listAssignedKeys(name, index === variants.length - 1),
+      variant,
+      models.keyAssignments.listAssignedKeys(variant, index === variants.length - 1),
     );
     if (selection.found) return selection;
     reasons.push(selection.reason);
@@ -85,8 +87,8 @@ export function findEncryptionCertificate(
   nowMs: number,
   organisation: string | null = null,
 ): Promise<KeySelection> {
-  return findFirstKey(models, address, nowMs, organisation, async (name, assigned) => {
-    const byAddress = listVisibleCertificates(models, name, organisation);
+  return findFirstKey(models, address, nowMs, organisation, async (variant, assigned) => {
+    const byAddress = listVisibleCertificates(models, variant, organisation);
     const trusted = byAddress.filter(({ trust }) => trust === 'trusted');
     const fromAssignments = assigned.flatMap(({ key, since }): KnownCertificate[] => {
       const certificate = models.certificates.get(key.replace(/^smime\//, ''));
@@ -97,11 +99,11 @@ export function findEncryptionCertificate(
       return [{ ...certificate, trust: 'trusted', trustSince: since }]; // Assigning a certificate implies trusting it.
     });
     const others = byAddress.filter((item) => !containsKey(fromAssignments, item));
-    const pinned = models.partners.pinnedKey(name);
+    const pinned = models.partners.pinnedKey(variant);
     const certificates = [...others, ...fromAssignments].map((item) =>
       pinned === `smime/${item.facts.sha256}` ? { ...item, isPinned: true } : item,
     );
-    if (!prefersPostQuantum(models.partners.getEffective(name)))
+    if (!prefersPostQuantum(models.partners.getEffective(variant)))
       return selectEncryptionCertificate(certificates, validator, nowMs);
     const postQuantum = certificates.filter(({ facts }) =>
       isPostQuantum(readCertificate(fromBase64Url(facts.der)).spki),
@@ -118,8 +120,8 @@ export function findEncryptionOpenPgpKey(
   nowMs: number,
   organisation: string | null = null,
 ): Promise<KeySelection> {
-  return findFirstKey(models, address, nowMs, organisation, async (name, assigned) => {
-    const byAddress = listVisiblePartnerKeys(models, name, organisation);
+  return findFirstKey(models, address, nowMs, organisation, async (variant, assigned) => {
+    const byAddress = listVisiblePartnerKeys(models, variant, organisation);
     const trusted = byAddress.filter(({ status }) => status === 'trusted');
     const fromAssignments = assigned.flatMap(({ key, since }): KnownPartnerKey[] => {
       const partnerKey = models.partnerKeys.get(key.replace(/^openpgp\//, ''));
@@ -128,7 +130,7 @@ export function findEncryptionOpenPgpKey(
       return [{ ...partnerKey, status: 'trusted', importedAtMs: since }];
     });
     const others = byAddress.filter((item) => !containsKey(fromAssignments, item));
-    return selectEncryptionKey([...others, ...fromAssignments], nowMs, models.partners.pinnedKey(name));
+    return selectEncryptionKey([...others, ...fromAssignments], nowMs, models.partners.pinnedKey(variant));
   });
 }
 

@@ -56,8 +56,8 @@ export async function collectKeysToSend(
 
 /** The domain's signing and decryption keys that are still valid. */
 function collectDomainKeys({ models, nowMs }: SigningPorts, domain: string): KeysToSend {
-  const name = domainKeysAddress(domain);
-  const domainUser = models.users.findEnrolled(name);
+  const domainAddress = domainKeysAddress(domain);
+  const domainUser = models.users.findEnrolled(domainAddress);
   const inUse = [
     domainUser?.smime?.signature.certificate,
     domainUser?.smime?.encryption.certificate,
@@ -66,8 +66,8 @@ function collectDomainKeys({ models, nowMs }: SigningPorts, domain: string): Key
   // A key that names the domain's reserved address is sent only while in use, even if it is also assigned to the
   // domain.
   const hasDomainAddress = (id: string): boolean =>
-    models.certificates.listByAddress(name).some(({ facts }) => facts.sha256 === id) ||
-    models.ownKeys.listByAddress(name).some(({ facts }) => facts.fingerprint === id);
+    models.certificates.listByAddress(domainAddress).some(({ facts }) => facts.sha256 === id) ||
+    models.ownKeys.listByAddress(domainAddress).some(({ facts }) => facts.fingerprint === id);
   const assigned = models.keyAssignments.get(domain).keys.map(({ key }) => key.slice(key.indexOf('/') + 1));
   const otherAssignedIds = assigned.filter((id) => !hasDomainAddress(id));
   const ids = [...new Set([...inUse, ...otherAssignedIds])].filter((id) => id !== undefined);

@@ -42,8 +42,8 @@ export function listDecryptionCertificates(
   const assigned = listAssignedFingerprints(models, address, 'smime', withDomain).flatMap((sha256) =>
     findAssignedKeys(models, sha256, getDomain(address)),
   );
-  const names = withDomain ? [...new Set([address, domainKeysOwner(address)])] : [address];
-  const all = [...names.flatMap((name) => listCertifiedKeys(models, name)), ...assigned];
+  const owners = withDomain ? [...new Set([address, domainKeysOwner(address)])] : [address];
+  const all = [...owners.flatMap((owner) => listCertifiedKeys(models, owner)), ...assigned];
   const unique = new Map(all.map((item) => [item.certificate.facts.sha256, item]));
   return [...unique.values()].map(({ certificate, key }) =>
     toOwnCertificate(models, certificate, key.facts.keyId),
@@ -87,9 +87,9 @@ export function listDecryptionOpenPgpKeys(
   const assigned = listAssignedFingerprints(models, address, 'openpgp', withDomain).flatMap(
     (fingerprint) => models.ownKeys.findByFingerprint(fingerprint) ?? [],
   );
-  const names = withDomain ? [...new Set([address, domainKeysOwner(address)])] : [address];
+  const owners = withDomain ? [...new Set([address, domainKeysOwner(address)])] : [address];
   const all = [
-    ...names.flatMap((name) => listOwnOpenPgpKeys(models, name)),
+    ...owners.flatMap((owner) => listOwnOpenPgpKeys(models, owner)),
     ...assigned.map(toOwnOpenPgpKey),
   ];
   return [...new Map(all.map((key) => [key.keyId, key])).values()];

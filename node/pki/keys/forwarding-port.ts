@@ -72,9 +72,9 @@ export interface ForwardingPort {
 }
 
 /**
- * The total across all gateways. It allows for modules that take two seconds per operation; on a timeout the message is
- * deferred, not lost. Small modules take a minute to generate a key, and giving up would orphan it in the token. An offer
- * is short, because a new key waits for the answer.
+ * The total timeout across all gateways. It allows for modules that take two seconds per operation; on a timeout the message is
+ * deferred, not lost. Small modules take a minute to generate a key, and giving up would orphan it in the token. The timeout
+ * for offering a key is short, because the creation of a new key waits for the response.
  */
 export function operationTimeoutMs(operation: HsmOperation): number {
   if (operation.do === 'generate') return 180_000;

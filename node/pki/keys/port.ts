@@ -73,7 +73,7 @@ export interface ReplicationLimit {
 export interface OpenPgpInHsm {
   readonly resident: HsmKeyUris;
   readonly hsmParts: HsmParts;
-  /** Whether the parts that were just generated are. */
+  /** The parts that were just generated can be wrapped for trusted tokens. */
   readonly wrappable?: true;
 }
 

@@ -101,7 +101,7 @@ function isSignerUnrevoked(
   });
 }
 
-const HEAD_START_MS = 2_000; // A healthy responder replies within a few hundred milliseconds.
+const HEAD_START_MS = 2_000; // OCSP's lead over CRLs. A healthy responder replies within a few hundred milliseconds.
 const REFRESH_TIMEOUT_MS = 3_000;
 const LDAP_GRACE_MS = 1_000;
 

@@ -38,9 +38,9 @@ export async function followLog(
   let isStale = false;
   const saved = await ledger.snapshots.load(SNAPSHOT).catch(() => null); // Fall back to a full replay.
   if (saved) index.restore(deserialize(saved.data) as SavedLogIndex);
-  let savedAt = index.position;
+  let savedPosition = index.position;
   const save = (head: Head): void => {
-    savedAt = head.position;
+    savedPosition = head.position;
     const { position, hash, generation } = head;
     const data = serialize(index.save());
     ledger.snapshots.save(SNAPSHOT, { position, hash, generation }, data).catch(() => {}); // The next start just replays more.
@@ -52,7 +52,7 @@ export async function followLog(
     if (isChanged) onChange();
     isStale ||= events.some((event) => isRedaction(event) && event.position > start.position);
     const head = events.at(-1);
-    if (caughtUp && !isStale && head && head.position - savedAt >= SAVE_EVERY_EVENTS) save(head);
+    if (caughtUp && !isStale && head && head.position - savedPosition >= SAVE_EVERY_EVENTS) save(head);
     if (caughtUp) initialSync.resolve();
   });
   await Promise.race([initialSync.promise, subscription.done]);
@@ -124,7 +124,7 @@ class SerialIndex {
   #count = 0;
 
   add(serial: string, position: bigint): void {
-    if (this.#count * 4 >= this.#positions.length * 3) this.#grow();
+    if (this.#count * 4 >= this.#positions.length * 3) this.#grow(); // Three quarters full.
     const digest = hash('sha256', serial, 'buffer');
     this.#put(digest.readUInt32LE(0), Number(position));
     this.#count += 1;

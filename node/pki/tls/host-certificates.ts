@@ -1,5 +1,5 @@
 /**
- * The certificates of the domains' own host names, as `web` installs them for the portal and as the gateways send them to
+ * The certificates for the domains' own host names. `web` installs them for the portal, and the gateways send them to
  * the webmail servers.
  */
 import { hash } from 'node:crypto';

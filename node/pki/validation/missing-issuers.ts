@@ -9,7 +9,7 @@ import type { PathFault } from '#node/formats/crypto/x509/path-validation.ts';
 
 const FETCHED_MAX = 4; // Per path. Each fetch may cost a full timeout.
 
-/** Fetches the issuers of one certificate. Without `isRequired`, a failure does not leave the verdict open. */
+/** Fetches the issuers of one certificate. A failure affects the verdict only if `isRequired` is set. */
 type FetchIssuers = (
   certificate: X509Certificate,
   isRequired: boolean,

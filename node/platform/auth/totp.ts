@@ -42,8 +42,8 @@ export const looksLikeTotp = (input: string): boolean => input.replace(/\s/g, ''
 export function findTotpStep(secret: string, input: string, usedStep: number, nowMs: number): number | null {
   const code = Buffer.from(input.replace(/\s/g, ''));
   if (code.length !== DIGITS) return null;
-  const now = Math.floor(nowMs / TOTP_STEP_MS);
-  const found = STEP_WINDOW.map((offset) => now + offset).find(
+  const currentStep = Math.floor(nowMs / TOTP_STEP_MS);
+  const found = STEP_WINDOW.map((offset) => currentStep + offset).find(
     (step) => step > usedStep && timingSafeEqual(Buffer.from(totpCode(secret, step)), code),
   );
   return found ?? null;

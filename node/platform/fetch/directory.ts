@@ -134,7 +134,7 @@ async function search(
 const stripFilterWhitespace = (filter: string): string =>
   filter.trim().replace(/(\)|\([&|!])\s+(?=[()])/g, '$1');
 
-/** Decodes `Z\\c3\\bcrich` to `Zürich` (RFC 4515 §3), because ldapts would treat each byte as a character. */
+/** Decodes `Z\c3\bcrich` to `Zürich` (RFC 4515 §3), because ldapts would treat each byte as a character. */
 const decodeUtf8Escapes = (filter: string): string =>
   filter.replace(/(?:\\[89a-f][0-9a-f])+/gi, (run) => {
     const text = Buffer.from(run.replaceAll('\\', ''), 'hex');

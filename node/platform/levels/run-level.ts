@@ -52,7 +52,7 @@ export function endPowerDrain(layout: Layout): void {
   } catch {}
 }
 
-/** The result is cheap enough to call for each message. A change takes effect within a second. */
+/** The returned function is cheap enough to call for each message. A change takes effect within a second. */
 export function watchRunLevel(layout: Layout, log: Log): () => RunLevel {
   const current = watchRunLevelFile(layout, log);
   return () => current()?.level ?? 'running';

@@ -1,5 +1,5 @@
 /**
- * Tells a slow process from one that hangs. Elapsed time decides nothing, because it depends on the machine and its load.
+ * Distinguishes a slow process from a hung one. Elapsed time is no criterion, because it depends on the machine and its load.
  * A process hangs if it does nothing for two minutes, or if it uses up its allowance of CPU time without advancing.
  */
 import { readdirSync, readFileSync } from 'node:fs';

@@ -101,7 +101,7 @@ export async function openSyslog(
   };
 }
 
-/** Waits for an event that not every server causes. Rejects if the socket fails meanwhile. */
+/** Waits briefly for an event that only some servers trigger. Rejects if the socket fails meanwhile. */
 async function waitBriefly(socket: Socket, event: string): Promise<void> {
   await once(socket, event, { signal: AbortSignal.timeout(REJECTION_WAIT_MS) }).catch((error: Error) => {
     if (error.name !== 'AbortError') throw error;

@@ -222,7 +222,7 @@ function findErasable(
   };
 }
 
-/** A subject that seals something is included even if this gateway's vault does not have it yet. */
+/** A subject whose data key seals a secret is included even if this gateway's vault does not have that key yet. */
 async function listDataKeySubjects(
   { ledger }: LogPorts,
   address: string,

@@ -73,7 +73,7 @@ export function createLocalErasure({
     ? saved
     : { done: [], offsets: {} };
   let savedAtMs = performance.now();
-  let isMarked = saved?.includesCopies === true;
+  let hasSavedIncludesCopies = saved?.includesCopies === true;
   let isIndexStale = false;
   let applied: string | null = null;
 
@@ -104,7 +104,7 @@ export function createLocalErasure({
     writeDurable(path, JSON.stringify({ ...next, includesCopies: true }));
     progress = next;
     savedAtMs = performance.now();
-    isMarked = true;
+    hasSavedIncludesCopies = true;
   }
 
   async function scrubFiles(
@@ -130,7 +130,8 @@ export function createLocalErasure({
       imports.scrub(scrub);
     }
     progress = { done: [...progress.done, ...unapplied.map((erased) => erased.pseudonym)], offsets };
-    if (unapplied.length > 0 || !isMarked || performance.now() - savedAtMs >= SAVE_EVERY_MS) save(progress);
+    if (unapplied.length > 0 || !hasSavedIncludesCopies || performance.now() - savedAtMs >= SAVE_EVERY_MS)
+      save(progress);
   }
 
   return { erase: (pseudonym) => removalLock.run(() => applyErasures(pseudonym)), applied: () => applied };

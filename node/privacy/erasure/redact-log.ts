@@ -62,7 +62,7 @@ export interface Redaction {
   readonly changes: readonly Change[];
   /** What the log must keep. */
   readonly remains: readonly RemainingData[];
-  /** Those of the identity, and subaddresses that have data of their own. */
+  /** The identity's `otherAddresses`, plus subaddresses that have data of their own. */
   readonly otherAddresses: readonly string[];
   /** A stream that cannot be renamed. */
   readonly oversizedStream: { readonly category: string; readonly events: number } | null;
@@ -121,10 +121,10 @@ export async function planRedaction(
       continue;
     }
     const isSetting = !isPersonalDataStream(stream) && streamCategory(stream) !== 'people-list';
-    const isNamed =
+    const mentionsSubject =
       content.payload !== event.payload ||
       (streamCategory(stream) === 'operator' && subject.isMentionedIn(stream));
-    if (isSetting && isNamed && !isStillMentioned.has(stream))
+    if (isSetting && mentionsSubject && !isStillMentioned.has(stream))
       isStillMentioned.set(stream, await settingStillMentions(deps, stream, subject));
     const effectiveContent = isStillMentioned.get(stream) ? { ...content, payload: event.payload } : content;
     const isSame = (['stream', 'actor', 'reason', 'payload'] as const).every(

@@ -29,9 +29,9 @@ export const entryMarks = (entry: number): ConversationFlags => entry % MARKS_RA
 export const formatMonth = (atMs: number): string => new Date(atMs).toISOString().slice(0, 7);
 /** A file expires by its name, so one for short-lived marks is named after an earlier month. */
 export function formatShortLivedMonth(atMs: number): string {
-  const at = new Date(atMs);
+  const date = new Date(atMs);
   return formatMonth(
-    Date.UTC(at.getUTCFullYear(), at.getUTCMonth() - RETENTION_MONTHS + SHORT_RETENTION_MONTHS),
+    Date.UTC(date.getUTCFullYear(), date.getUTCMonth() - RETENTION_MONTHS + SHORT_RETENTION_MONTHS),
   );
 }
 

@@ -33,7 +33,7 @@ export interface MarkStore {
   readonly find: FindMarks;
   /** `pending`: a takeover may add marks shortly. `incomplete`: marks may be missing, for an unknown time. */
   state(): 'complete' | 'pending' | 'incomplete';
-  /** Resolves when the marks are on stable storage. Short-lived ones expire two months after the current one. */
+  /** Resolves when the marks are on stable storage. Short-lived marks expire two months after the current month. */
   add(keys: readonly string[], marks: ConversationFlags, options?: { isShortLived: boolean }): Promise<void>;
   /** Deletes the files that have expired by `atMs`, and reads the others. */
   prune(atMs: number): Promise<void>;

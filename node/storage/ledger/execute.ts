@@ -140,8 +140,8 @@ export function wasRecorded(stored: readonly StoredEvent[], meta: CommandMeta): 
 /** A version 8 UUID (RFC 9562 §5.8) derived from the request id and the event's index. */
 export function eventId(requestId: string, index: number): string {
   const bytes = createHash('sha256').update(`${index}|${requestId}`).digest().subarray(0, 16);
-  bytes[6] = (bytes[6]! & 0x0f) | 0x80;
-  bytes[8] = (bytes[8]! & 0x3f) | 0x80;
+  bytes[6] = (bytes[6]! & 0x0f) | 0x80; // The version.
+  bytes[8] = (bytes[8]! & 0x3f) | 0x80; // The variant.
   const hex = bytes.toString('hex');
   const parts = [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)];
   return parts.join('-');

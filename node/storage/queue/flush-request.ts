@@ -1,5 +1,5 @@
 /**
- * The request (send-request.ts) with which `receive` has a domain's messages retried now. It has a folder of its own,
+ * The request (send-request.ts) with which `receive` asks `send` to retry a domain's messages now. It has a folder of its own,
  * because `receive` is exposed to the Internet and must not be able to hold or delete mail.
  */
 import { z } from 'zod';

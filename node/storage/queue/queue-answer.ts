@@ -1,5 +1,5 @@
 /**
- * The answers that `send` records in place of a server's reply and that are read back. A storage format: they are kept
+ * The texts that `send` records in place of a server's reply, and their predicates. A storage format: they are kept
  * in the queue's journal and in traces.
  */
 

@@ -79,7 +79,7 @@ export interface QueuedForWebmail {
 }
 
 interface QueuedProof {
-  /** Begins the ids of its requests (proof-requests.ts). */
+  /** The prefix of the ids of its proof requests (proof-requests.ts). */
   readonly id: string;
   /** Sealed to `protect`. */
   readonly evidence: string;

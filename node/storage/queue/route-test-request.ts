@@ -1,4 +1,4 @@
-/** The request (send-request.ts) with which `web` has the routes tested, because only `send` has their passwords. */
+/** The request (send-request.ts) with which `web` asks `send` to test the routes, because only `send` has their passwords. */
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type RequestKind, submitAndWait } from './send-request.ts';

@@ -25,7 +25,7 @@ const TIME_DIGITS = 15;
 const POLL_MS = 20;
 
 export interface RequestKind<Request, Response> {
-  /** Ends the names of its files. */
+  /** The suffix of its file names. */
   readonly suffix: string;
   readonly requestSchema: z.ZodType<Request>;
   readonly responseSchema: z.ZodType<Response>;

@@ -39,7 +39,7 @@ export const isSharedNoticeId = (id: string): boolean => /^[^.]+\.0\.(?!cloud-te
 /** Matches the shared id of alerts and other notifications to administrators, `<node>.0.endings`. */
 export const isInternalNoticeId = (id: string): boolean => /^[^.]+\.0\.endings\b/.test(id);
 
-/** The spool id that a cluster gives to an invitation or receipt has no time, and no trace of its own. */
+/** Matches the spool id that a cluster gives to an invitation or receipt. Its time part is 0, and it has no trace of its own. */
 export const isSystemMailId = (id: string): boolean => parseSpoolIdTime(id) === 0;
 
 /** A spooled message's ID in queue listings. The bare spool id would also match the copies that are queued for other recipients. */

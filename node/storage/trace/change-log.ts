@@ -73,9 +73,10 @@ export async function readRowPage<Value>(
   cursorText: string,
 ): Promise<RowPage> {
   const [pruned, last] = await Promise.all([readPruned(store), readLastStamp(store)]);
-  const given = cursorSchema.safeParse(parseJsonOrNull(cursorText)).data;
-  const isUsable = given && given.stamp >= pruned && given.stamp <= Math.max(last, Date.now());
-  const cursor = isUsable ? given : { stamp: last, skip: 0, scanned: '' };
+  const parsedCursor = cursorSchema.safeParse(parseJsonOrNull(cursorText)).data;
+  const isUsable =
+    parsedCursor && parsedCursor.stamp >= pruned && parsedCursor.stamp <= Math.max(last, Date.now());
+  const cursor = isUsable ? parsedCursor : { stamp: last, skip: 0, scanned: '' };
   const page = new PageBuilder();
   const next =
     cursor.scanned === null

@@ -30,14 +30,14 @@ export interface UnwrapResult {
 
 export function unwrapRsa(session: TokenSession, request: RsaRequest): UnwrapResult {
   const cached = session.privateKeys.get(request.uri);
-  // Such a ciphertext never reaches the token, which therefore could not reveal that the cached key has been replaced.
+  // An out-of-range ciphertext never reaches the token, so a stale cached key would go unnoticed. Look the key up again.
   if (cached && !isInRange(request.ciphertext, cached.publicParameters))
     session.privateKeys.delete(request.uri);
   const { handle: key, publicParameters: modulus } = getPrivateKey(session, request.uri, 'rsa');
   const random = randomBytes(request.lengthBytes);
-  const bytes = modulus.length;
+  const modulusBytes = modulus.length;
   // Some senders drop leading zeros. The ciphertext's length and value are public, so returning early leaks nothing.
-  const missingBytes = bytes - request.ciphertext.length;
+  const missingBytes = modulusBytes - request.ciphertext.length;
   if (missingBytes < 0) return { key: random, isPaddingCheckedByModule: false };
   const ciphertext = Buffer.concat([Buffer.alloc(missingBytes), request.ciphertext]);
   if (!isInRange(ciphertext, modulus)) return { key: random, isPaddingCheckedByModule: false };
@@ -46,8 +46,8 @@ export function unwrapRsa(session: TokenSession, request: RsaRequest): UnwrapRes
     return { key: unwrapped, isPaddingCheckedByModule: true };
   }
   const raw = decryptInToken(session, key, { mechanism: pkcs11.CKM_RSA_X_509 }, ciphertext);
-  const block = Buffer.alloc(bytes); // Some modules drop leading zeros, too.
-  raw.copy(block, bytes - raw.length);
+  const block = Buffer.alloc(modulusBytes); // Some modules drop leading zeros, too.
+  raw.copy(block, modulusBytes - raw.length);
   return { key: unpadKey(block, request.transport, random), isPaddingCheckedByModule: false };
 }
 

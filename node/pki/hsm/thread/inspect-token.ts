@@ -22,13 +22,13 @@ export interface FoundToken extends TokenSelector {
 /** Without `name`, the module must have exactly one token. Needs no PIN. */
 export function locateToken(module: string, name: string | undefined): FoundToken {
   return withModule(module, (p11) => {
-    const token = name ?? nameOnlyToken(p11);
+    const token = name ?? getSoleTokenName(p11);
     const details = openSession(p11, { module, token }).token;
     return { module, token, serial: details.serial, folder: findSoftHsmFolder(details) };
   });
 }
 
-function nameOnlyToken(p11: PKCS11): string {
+function getSoleTokenName(p11: PKCS11): string {
   const tokens = listTokens(p11).map(({ token }) => token);
   const [first, second] = tokens;
   if (!first) throw new TokenAbsentError('the module has no initialised token that this user can access');

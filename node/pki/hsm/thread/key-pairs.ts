@@ -55,7 +55,7 @@ function buildTemplates(algorithm: KeyAlgorithm): readonly KeyTemplate[] {
           mechanism: pkcs11.CKM_RSA_PKCS_KEY_PAIR_GEN,
           publicAttributes: [
             { type: pkcs11.CKA_MODULUS_BITS, value: algorithm.bits },
-            { type: pkcs11.CKA_PUBLIC_EXPONENT, value: Buffer.of(1, 0, 1) },
+            { type: pkcs11.CKA_PUBLIC_EXPONENT, value: Buffer.of(1, 0, 1) }, // 65537
           ],
           privateAttributes: KEY_USES.rsa,
         },

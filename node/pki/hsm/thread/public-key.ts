@@ -15,11 +15,11 @@ export const CURVES: Readonly<Record<CurveName, { readonly parameters: Buffer; r
 /** PKCS#11 3.0 specifies the curve's name, and later versions the OID of RFC 8410. Modules accept one or the other. */
 export const ED25519_PARAMETERS = [
   encodeDer(oid('1.3.101.112')),
-  Buffer.from('130c656477617264733235353139', 'hex'),
+  Buffer.from('130c656477617264733235353139', 'hex'), // PrintableString "edwards25519"
 ];
 export const X25519_PARAMETERS = [
   encodeDer(oid('1.3.101.110')),
-  Buffer.from('130a63757276653235353139', 'hex'),
+  Buffer.from('130a63757276653235353139', 'hex'), // PrintableString "curve25519"
 ];
 
 const DER_OCTET_STRING = 0x04;

@@ -4,7 +4,7 @@
  * Sealing takes two steps. The token encrypts 32 zero bytes under a fresh random IV, which yields a key for this one
  * secret. The secret is then encrypted here with AES-256-GCM, with its name as additional data. A module therefore
  * needs only AES-CBC, which all support, and not GCM, which some lack and others allow only with their own IVs
- * (docs/adr/0013). The sealed format is `1 | IV (16) | tag (16) | ciphertext`.
+ * (docs/development/adr/0013). The sealed format is `1 | IV (16) | tag (16) | ciphertext`.
  *
  * A sealing key is an AES key in the token that encrypts the gateway's stored secrets. The wrapping key is the token's
  * RSA key, to which other tokens export a sealing key.
@@ -172,7 +172,7 @@ export function wrappingKey(session: TokenSession): Buffer {
       ...wrappingKeyTemplate(pkcs11.CKO_PUBLIC_KEY),
       { type: pkcs11.CKA_TOKEN, value: true },
       { type: pkcs11.CKA_MODULUS_BITS, value: WRAPPING_BITS },
-      { type: pkcs11.CKA_PUBLIC_EXPONENT, value: Buffer.of(1, 0, 1) },
+      { type: pkcs11.CKA_PUBLIC_EXPONENT, value: Buffer.of(1, 0, 1) }, // 65537
       { type: pkcs11.CKA_WRAP, value: true },
       { type: pkcs11.CKA_ENCRYPT, value: false },
       { type: pkcs11.CKA_VERIFY, value: false },

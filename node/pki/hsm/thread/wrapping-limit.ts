@@ -38,7 +38,7 @@ export function findWrappingLimit(session: TokenSession, { type }: { type: HsmKe
   }
 }
 
-/** The transport key travels as a sealing key does. */
+/** The transport key is exported in the same way as a sealing key, so the same limits apply. */
 function findSecretKeyLimit(session: TokenSession): string | null {
   const missing = listMissingMechanisms(session).find(
     ({ use }) => use === 'seal' || use === 'move-sealing-key',
@@ -88,14 +88,17 @@ function testPrivateKeys(session: TokenSession, type: HsmKeyType, created: Handl
   );
   const secret = type === 'rsa' ? pkcs11.CKA_PRIVATE_EXPONENT : pkcs11.CKA_VALUE;
   const trusted = { type: pkcs11.CKA_TRUSTED, value: true };
-  const lifted = { type: pkcs11.CKA_WRAP_WITH_TRUSTED, value: false };
+  const withoutWrapRestriction = { type: pkcs11.CKA_WRAP_WITH_TRUSTED, value: false };
   for (const key of [imported, generate(restricted)]) {
     if (!isRejected(() => readAttributes(session, key, [secret]))) return 'the token ignores CKA_SENSITIVE';
     if (!isRejected(() => wrap(key, generateAesKey(trusted))))
       return 'the token lets its user create trusted keys';
     // A token may accept these changes and ignore them, so only the wrapping counts.
-    isRejected(() => p11.C_SetAttributeValue(handle, key, [lifted]));
-    const attempts = [() => wrap(key), () => wrap(keep(p11.C_CopyObject(handle, key, [lifted])))];
+    isRejected(() => p11.C_SetAttributeValue(handle, key, [withoutWrapRestriction]));
+    const attempts = [
+      () => wrap(key),
+      () => wrap(keep(p11.C_CopyObject(handle, key, [withoutWrapRestriction]))),
+    ];
     if (!attempts.every(isRejected)) return 'the token ignores CKA_WRAP_WITH_TRUSTED';
   }
   return null;

@@ -129,7 +129,7 @@ export class HsmReplication {
     return uri;
   }
 
-  /** Answers another gateway. A key counts as received only once it has worked in this token. */
+  /** Handles another gateway's offer or delivery of a key. A key counts as received only once it has worked in this token. */
   async receive({ keyId, publicKey: spki, wrapped }: ReceiveOperation): Promise<ReceivedKey> {
     const { hsm } = this.#deps;
     const publicKey = parseSpki(spki);

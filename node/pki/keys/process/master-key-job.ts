@@ -304,10 +304,10 @@ export class OwnToken {
     const { state, token, lacks } = await hsm.status({});
     if (state !== 'ready' || !token) return null;
     const facts = { token: tokenUri(token), wrappingKey: toBase64Url(await hsm.wrappingKey({})) };
-    const missingMechanism = (requested: HsmCapability) =>
-      lacks.find(({ use }) => use === requested)?.mechanism;
+    const missingMechanism = (capability: HsmCapability) =>
+      lacks.find(({ use }) => use === capability)?.mechanism;
     const limit = missingMechanism('seal') ? null : await hsm.findSealingLimit({});
-    // A bare attribute name would mean that the token ignores the attribute.
+    // The prefix distinguishes a rejected attribute from an ignored one, which is reported by its bare name.
     const describeLimit = (operation: SealingRestriction['operation']) =>
       limit?.operation === operation ? `support for ${limit.rejected}` : null;
     // A token that reveals keys to anyone with the PIN cannot hold the cluster key either.

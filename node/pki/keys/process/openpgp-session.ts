@@ -180,8 +180,8 @@ export function parseSessionKey(payload: Uint8Array, { version }: Pkesk): OpenPg
   };
 }
 
-function cipherName(number: number | null): string {
-  const name = Object.entries(enums.symmetric).find(([, value]) => value === number)?.[0];
+function cipherName(cipherId: number | null): string {
+  const name = Object.entries(enums.symmetric).find(([, value]) => value === cipherId)?.[0];
   return name ?? 'unknown';
 }
 
@@ -247,9 +247,9 @@ function cipherMatches(
 
 /** RFC 9580 §5.1.6: the sum of the key's octets modulo 65536, in the two octets after it. */
 function checksumMatches(block: Uint8Array, keyStart: number): number {
-  const sumAt = block.length - 2;
+  const checksumOffset = block.length - 2;
   let sum = 0;
-  for (let i = keyStart; i < sumAt; i++) sum = (sum + (block[i] as number)) & 0xffff;
-  const expected = ((block[sumAt] as number) << 8) | (block[sumAt + 1] as number);
+  for (let i = keyStart; i < checksumOffset; i++) sum = (sum + (block[i] as number)) & 0xffff;
+  const expected = ((block[checksumOffset] as number) << 8) | (block[checksumOffset + 1] as number);
   return zeroMask(sum ^ expected);
 }

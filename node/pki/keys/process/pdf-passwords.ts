@@ -30,7 +30,7 @@ import { recordedSecretSchema } from './sealed-secret.ts';
 import type { VaultKeys } from './vault-keys.ts';
 import type { WebmailKeys } from './webmail-keys.ts';
 
-/** An operator views it immediately. An old record must not authorise viewing it again. */
+/** An operator views a password right after the reason is recorded. An old record must not authorise viewing it again. */
 const REVEAL_WINDOW_MS = 120_000;
 
 const recordedPassword = z.object({ origin: z.string(), secret: recordedSecretSchema });
@@ -93,7 +93,7 @@ export class PdfPasswords {
     return { password, isGenerated: payload.data.origin === 'made', subject: sealed.subject };
   }
 
-  /** Only to a stream with the same recipient and a pseudonym as its sender, which no message uses. */
+  /** Reseals for `to`, which must be a stream with the same recipient and a pseudonym as its sender, which no message uses. */
   async move(stream: string, version: number, to: string): Promise<SealedSecret> {
     const { password, subject } = await this.open(stream, version);
     const recipient = subjectOwner(subject).slice('partner'.length);

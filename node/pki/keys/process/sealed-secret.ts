@@ -58,12 +58,12 @@ export function openSecret(
   sealed: SealedSecret,
   eventRef: SecretEventRef,
 ): { form: SecretForm; secret: Buffer } {
-  const tagAt = sealed.ciphertext.length - TAG_BYTES;
+  const tagOffset = sealed.ciphertext.length - TAG_BYTES;
   let plain: Buffer;
   try {
     const decipher = createDecipheriv('aes-256-gcm', dataKey, sealed.nonce, { authTagLength: TAG_BYTES });
-    decipher.setAAD(additionalData(eventRef)).setAuthTag(sealed.ciphertext.subarray(tagAt));
-    plain = Buffer.concat([decipher.update(sealed.ciphertext.subarray(0, tagAt)), decipher.final()]);
+    decipher.setAAD(additionalData(eventRef)).setAuthTag(sealed.ciphertext.subarray(tagOffset));
+    plain = Buffer.concat([decipher.update(sealed.ciphertext.subarray(0, tagOffset)), decipher.final()]);
   } catch {
     throw new KeysError('malformed', `the secret of ${eventRef.stream} cannot be decrypted for this event`);
   }

@@ -60,14 +60,18 @@ export function createTokenOperations(
     },
     async openToken({ purpose, token }) {
       const sealed = Buffer.from(token, 'base64url');
-      const tagAt = sealed.length - TAG_BYTES;
-      if (sealed[0] !== VERSION || tagAt < 1 + NONCE_BYTES) throw new KeysError('malformed', 'not a token');
+      const tagOffset = sealed.length - TAG_BYTES;
+      if (sealed[0] !== VERSION || tagOffset < 1 + NONCE_BYTES)
+        throw new KeysError('malformed', 'not a token');
       const key = await tokenKey(vaultKeys, purpose);
       try {
         const nonce = sealed.subarray(1, 1 + NONCE_BYTES);
         const decipher = createDecipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES });
-        decipher.setAAD(Buffer.from(purpose)).setAuthTag(sealed.subarray(tagAt));
-        return Buffer.concat([decipher.update(sealed.subarray(1 + NONCE_BYTES, tagAt)), decipher.final()]);
+        decipher.setAAD(Buffer.from(purpose)).setAuthTag(sealed.subarray(tagOffset));
+        return Buffer.concat([
+          decipher.update(sealed.subarray(1 + NONCE_BYTES, tagOffset)),
+          decipher.final(),
+        ]);
       } catch {
         throw new KeysError('malformed', 'not a token of this cluster');
       } finally {

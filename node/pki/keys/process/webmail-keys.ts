@@ -33,8 +33,8 @@ import { recordedSecretSchema, type SecretForm } from './sealed-secret.ts';
 import type { VaultKeys } from './vault-keys.ts';
 
 const NAME_BYTES = 16;
-const REVEAL_WINDOW_MS = 120_000; // An operator views it immediately.
-const CONCURRENT_LOCKS_MAX = 2; // Each takes 64 MiB, and two use half of the threads that signatures also need.
+const REVEAL_WINDOW_MS = 120_000; // An operator views a password right after resetting it.
+const CONCURRENT_LOCKS_MAX = 2; // Locking a key takes 64 MiB, and two use half of the threads that signatures also need.
 
 const recordedSecrets = z.object({ password: recordedSecretSchema, key: recordedSecretSchema.optional() });
 

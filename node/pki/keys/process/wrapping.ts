@@ -59,13 +59,13 @@ export class SoftwareClusterKey implements WrappingKey {
   }
 
   #open(name: string, wrapped: Uint8Array): Buffer | null {
-    const tagAt = wrapped.length - TAG_BYTES;
-    if (wrapped[0] !== VERSION || tagAt < 1 + NONCE_BYTES) return null;
+    const tagOffset = wrapped.length - TAG_BYTES;
+    if (wrapped[0] !== VERSION || tagOffset < 1 + NONCE_BYTES) return null;
     const nonce = wrapped.subarray(1, 1 + NONCE_BYTES);
     const decipher = createDecipheriv('aes-256-gcm', this.octets, nonce, { authTagLength: TAG_BYTES });
-    decipher.setAAD(Buffer.from(name)).setAuthTag(wrapped.subarray(tagAt));
+    decipher.setAAD(Buffer.from(name)).setAuthTag(wrapped.subarray(tagOffset));
     try {
-      return Buffer.concat([decipher.update(wrapped.subarray(1 + NONCE_BYTES, tagAt)), decipher.final()]);
+      return Buffer.concat([decipher.update(wrapped.subarray(1 + NONCE_BYTES, tagOffset)), decipher.final()]);
     } catch {
       return null;
     }

@@ -14,7 +14,7 @@ export async function scanWithClamd(socket: Socket, { body }: ScanRequest): Prom
       yield Buffer.concat([length, chunk]);
     }
     isComplete = true;
-    yield Buffer.alloc(4);
+    yield Buffer.alloc(4); // A chunk of length zero ends the stream.
   }
   void send(socket, request());
   const reply = await new ResponseReader(socket).readLine('\0');

@@ -95,5 +95,5 @@ export interface ScanRequest {
   readonly envelope?: ScanEnvelope | undefined;
 }
 
-/** Starts the reason of a message that waits for a scanner. */
+/** The prefix of the reason that is given for a message that waits for a scanner. */
 export const SCAN_PENDING = 'the virus scan is pending';

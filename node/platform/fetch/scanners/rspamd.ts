@@ -22,7 +22,7 @@ const NEUTRAL_ACTIONS = ['no action', 'greylist', 'soft reject'];
 const ANTIVIRUS_SYMBOL = /(?:^|_)(?:VIRUS|EICAR)(?:_FOUND)?$/;
 /** What rspamd appends to a scanner's symbol for its other results. */
 const RESULT_SUFFIX = /_(?:FAIL|ENCRYPTED|MACRO)$/;
-/** How the module begins the text of results that are not viruses, whatever their symbol is called. */
+/** The prefixes of the antivirus module's results that are not viruses, whatever their symbol is called. */
 const NOT_A_VIRUS =
   /^(?:File is encrypted: |Limits Exceeded: |failed to scan and retransmits|unhandled response)/;
 const UNNAMED_FINDING: ScanVerdict = { kind: 'infected', virus: "reported by rspamd's antivirus module" };
