@@ -27,6 +27,9 @@ const BODY_TEXT_MIN = 0.12;
 const LARGE_PICTURE_MIN = 0.02;
 /** After this many larger pictures, one at the edge belongs to a grid, and is no logo. */
 const LOGO_RANK_MAX = 16;
+/** In points. */
+const STRIP_WIDTH_MIN = 100;
+const STRIP_RATIO_MIN = 4;
 /** A4 at 600 dpi. PDF.js decodes all the pictures of a page at once, so the large ones share this. */
 const PAGE_PIXELS_MAX = 36_000_000;
 /** Enough for a thumbnail, however many a page has. */
@@ -36,6 +39,10 @@ export const isUnderText = ({ characters, textShare }: Region): boolean =>
   characters >= SCAN_CHARACTERS && textShare >= BODY_TEXT_MIN;
 
 const isPageSized = ({ share }: Region): boolean => share >= PAGE_SIZED_MIN;
+
+/** It has the shape of a row or a heading that was cut from a screen. */
+const isStrip = ({ box }: Region): boolean =>
+  box.right - box.left >= Math.max(STRIP_WIDTH_MIN, STRIP_RATIO_MIN * (box.bottom - box.top));
 
 /** Stationery, a watermark or a scan, which only its pixels tell apart. */
 const mayBeBackground = (region: Region): boolean =>
@@ -49,6 +56,7 @@ export function listPagePictures(
   page: Box,
   pageMatrix: Matrix,
   mode: ReadingMode,
+  isFirstPage: boolean,
 ): PagePictures {
   const boxes = drawing.skipped;
   const regions = withoutTextLayer(findRegions(boxes, runs, page, pageMatrix), drawing);
@@ -64,7 +72,7 @@ export function listPagePictures(
   const foreground =
     mode === 'with-ocr'
       ? [...ownRegions, ...ownDetails]
-      : ownRegions.filter((region) => standsOut(region, regions.indexOf(region), mode));
+      : ownRegions.filter((region) => standsOut(region, regions.indexOf(region), mode, isFirstPage));
   const largePictures = boxes.filter((box) => area(box) >= LARGE_PICTURE_MIN * area(page)).length;
   return {
     pictures: [
@@ -80,8 +88,10 @@ export function listPagePictures(
 }
 
 /** Without OCR, nothing reads a figure. Unless it is a logo, its print therefore counts towards the background. */
-function standsOut(region: Region, rank: number, mode: ReadingMode): boolean {
-  if (region.share < LARGE_PICTURE_MIN) return false;
+function standsOut(region: Region, rank: number, mode: ReadingMode, isFirstPage: boolean): boolean {
+  // After the first page, a strip at the edge is stationery.
+  const isOwnStrip = isStrip(region) && rank < LOGO_RANK_MAX && (isFirstPage || !region.isAtEdge);
+  if (region.share < LARGE_PICTURE_MIN && !isOwnStrip) return false;
   if (isUnderText(region)) return !region.isAtEdge && mode !== 'preview';
   return !region.isAtEdge || rank < LOGO_RANK_MAX;
 }

@@ -63,7 +63,7 @@ export class PdfPictures {
   readonly #pages: Page[] = [];
   readonly #decodedPages = new Set<Page>();
   readonly #measurements = new Map<Picture, Measurement>();
-  /** By the result of `identifyDrawing`. */
+  /** Those that are no scans, by the result of `identifyDrawing`. */
   readonly #backgrounds = new Map<string, Measurement>();
   #filledPages = 0;
   #outlinedPages = 0;
@@ -82,7 +82,7 @@ export class PdfPictures {
       number: proxy.pageNumber,
       characters,
       hasTitle: runs.some(({ size }) => size >= TITLE_SIZE_MIN),
-      ...listPagePictures(drawing, runs, clip, matrix, this.#mode),
+      ...listPagePictures(drawing, runs, clip, matrix, this.#mode, proxy.pageNumber === 1),
     };
     if (mayHaveOutlinedText(page, drawing, () => countBodyCharacters(runs, clip, matrix))) {
       if (page.hasTitle) this.#outlinedPages += 1;
@@ -91,10 +91,7 @@ export class PdfPictures {
     if (!page.isComplete && this.#mustRead('figure')) this.#context.reportUnreadable('no-text');
     if (characters > 0 || page.pictures.length > 0) this.#filledPages += 1;
     if (page.pictures.length > 0) this.#pages.push(page);
-    this.#repetitions.addPlaces(
-      page.number,
-      page.pictures.map(({ box }) => box),
-    );
+    this.#repetitions.addPlaces(page.number, page.pictures);
   }
 
   /** Call after the last page. */
@@ -135,7 +132,16 @@ export class PdfPictures {
   #isUndecided(page: Page): boolean {
     if (!page.pictures.some((picture) => this.#isPending(picture))) return false;
     if (!this.#isReport || this.#decodedPages.has(page) || this.#mayBeScanned(page)) return true;
-    return !this.#repetitions.isRepetition(page.number);
+    return this.#mayRepeatAsScan(page) || !this.#repetitions.isRepetition(page.number);
+  }
+
+  /** What passed as stationery on another page may be a scan under less text. */
+  #mayRepeatAsScan({ pictures }: Page): boolean {
+    const background = pictures.find(({ isBackground }) => isBackground);
+    if (!background) return false;
+    return [...this.#backgrounds.values()].some(
+      (known) => classifyPicture(background, this.#isReport, known) === 'scan',
+    );
   }
 
   #weigh(page: Page): number {
@@ -195,11 +201,13 @@ export class PdfPictures {
     this.#decodedPages.add(page);
     const drawing = await readDrawing(proxy);
     for (const picture of page.pictures) {
-      const whole = picture.isDetail && page.pictures.find((other) => this.#includes(other, picture));
-      if (whole) this.#measurements.set(picture, this.#measurements.get(whole)!);
+      const whole = page.pictures.find((other) => this.#includes(other, picture));
+      // A detail in a figure is measured on its own, since it may be a screenshot.
+      if (whole && this.#classify(whole) !== 'figure')
+        this.#measurements.set(picture, this.#measurements.get(whole)!);
       else if (picture.isBackground)
         await this.#examineBackground(proxy, omit(drawing, page.foreground), picture);
-      else if (this.#isWorthMeasuring(picture, page)) await this.#examine(proxy, drawing, picture);
+      else if (this.#isWorthMeasuring(picture, page)) await this.#examine(proxy, drawing, picture, whole);
     }
     if (page.pictures.every((picture) => this.#measurements.has(picture)))
       this.#repetitions.addExamined(await listPaintedIds(proxy, drawing));
@@ -208,9 +216,9 @@ export class PdfPictures {
 
   /** Whether the detail has been examined as a part of `whole`. In a photo, OCR would miss it more easily. */
   #includes(whole: Picture, detail: Picture): boolean {
+    if (!detail.isDetail || whole.isDetail || whole.isBackground) return false;
     const measurement = this.#measurements.get(whole);
-    if (!measurement || whole.isBackground || whole.isDetail || !isMostlyIn(detail.box, whole.box))
-      return false;
+    if (!measurement || !isMostlyIn(detail.box, whole.box)) return false;
     const kind = this.#classify(whole);
     return kind === 'scan' || (kind !== 'decoration' && !measurement.isPhoto);
   }
@@ -225,17 +233,18 @@ export class PdfPictures {
     }
     await this.#examine(proxy, drawing, picture);
     const measurement = this.#measurements.get(picture);
-    if (key !== null && measurement) this.#backgrounds.set(key, measurement);
+    if (key !== null && measurement && this.#classify(picture) !== 'scan')
+      this.#backgrounds.set(key, measurement);
   }
 
-  /** A picture that cannot be decoded gets no measurement. */
-  async #examine(proxy: PDFPageProxy, drawing: Drawing, picture: Picture): Promise<void> {
+  /** A picture that cannot be decoded gets no measurement. A figure is not handed over again if `whole` includes it. */
+  async #examine(proxy: PDFPageProxy, drawing: Drawing, picture: Picture, whole?: Picture): Promise<void> {
     const raster = await paintRaster(proxy, drawing, picture.box);
     if (raster === null) return;
     const measurement = measure(raster, picture);
     this.#measurements.set(picture, measurement);
     const kind = this.#classify(picture);
-    if (!this.#mustRead(kind)) return;
+    if (!this.#mustRead(kind) || (whole && kind === 'figure')) return;
     const isScan = kind === 'scan';
     if (kind === 'figure')
       this.#context.readFigure(encodeRaster(measurement.isPhoto ? shrinkPhoto(raster) : raster));

@@ -1,6 +1,6 @@
 /** Tells, without decoding it, that a page of a PDF can only repeat pictures that were examined on other pages. */
-import type { Box } from './pdf-drawing.ts';
 import { mayHaveInlinePictures } from './pdf-inline-pictures.ts';
+import type { Picture } from './pdf-page-pictures.ts';
 import { listPictures } from './pdf-picture-ids.ts';
 
 export class Repetitions {
@@ -15,10 +15,11 @@ export class Repetitions {
     this.#bytes = bytes;
   }
 
-  /** Call in the order of the pages. */
-  addPlaces(pageNumber: number, boxes: readonly Box[]): void {
+  /** Call in the order of the pages. The places of details are kept apart from those of regions. */
+  addPlaces(pageNumber: number, pictures: readonly Picture[]): void {
     const knownPlaces = this.#places.size;
-    for (const box of boxes) this.#places.add(Object.values(box).map(Math.round).join());
+    for (const { box, isDetail } of pictures)
+      this.#places.add([isDetail, ...Object.values(box).map(Math.round)].join());
     if (this.#places.size > knownPlaces) this.#pagesWithNewPlace.add(pageNumber);
   }
 

@@ -178,6 +178,7 @@ describe('pictures', () => {
     'inline-rows-in-place-of-logo': ['figure', 'figure'],
     'rows-on-empty-screen': ['figure'],
     'rows-on-photo': ['figure', 'figure'],
+    'logo-on-panel': ['figure'],
     'print-in-photo': ['figure'],
     'slides-with-print': ['illustration', 'illustration'],
     'figures-in-report': Array(10).fill('figure'),
@@ -205,6 +206,8 @@ describe('pictures', () => {
   for (const [name, usedMs, expected] of [
     ['jpeg-screenshot-in-report', 9_000, ['illustration']],
     ['jpeg-screenshot-in-report', 15_000, ['no-text']],
+    ['rows-in-place-of-detail', 9_000, ['illustration']],
+    ['stationery-under-less-text', 9_000, ['page']],
     ['emblem-in-report', 9_000, []],
     ['long-report', 15_000, []],
     ['long-report-on-stationery', 13_000, []],
@@ -255,6 +258,12 @@ describe('pictures', () => {
 
   it('finds a screenshot among many larger pictures without OCR', async () =>
     assert.deepEqual(await collect(load('screenshot-after-photos'), false), ['illustration']));
+
+  it('finds a screenshot that lies on a larger figure', async () =>
+    assert.ok((await collect(load('rows-on-panels'))).includes('illustration')));
+
+  it('measures a background without a sharper strip beside it', async () =>
+    assert.equal((await collect(load('strip-beside-background'), false)).length, 1));
 
   it('reads each crop of a picture, even when time is short', async (t) => {
     assert.deepEqual(await collect(load('two-crops')), ['figure', 'figure']);

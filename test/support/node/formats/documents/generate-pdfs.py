@@ -210,3 +210,15 @@ write('small-watermark', *[[picture('watermark.png', 100, 300, 300, 300), *prose
 stored_rows = [picture(scan.crop((60, 250, 420, 380)), 60, 60, 144, 52), *prose(40)]
 late_inline = inline.replace('60 200 cm', '60 60 cm')
 write('late-inline-rows-in-place-of-logo', *[stored_rows] * 8, [*prose(40), lambda pdf: pdf.addLiteral(late_inline)])
+
+panel = Image.new('L', (200, 280), 245)
+panels = [picture(panel), picture(panel, 20, 420, 330, 300), picture(panel.rotate(90), 100, 480, 470, 200)]
+write('rows-on-panels', *[prose(5)] * 8, [*panels, picture(rows, 380, 560, 180, 65), *prose(14, 665)])
+write('logo-on-panel', [*prose(8), picture(panel, 60, 60, 250, 250), picture(rows.crop((0, 0, 360, 100)), 70, 70, 90, 25)])
+rows_as_logo = [picture(panel), picture(photo, 60, 100, 180, 65), picture(rows, 60, 760, 180, 65), *prose(35, 740)]
+write('rows-in-place-of-detail', rows_as_logo, *[prose(20)] * 7, [*prose(20), picture(rows, 60, 100, 180, 65)])
+write('stationery-under-less-text', *[[picture(few_lines), *prose(40)]] * 8, [picture(few_lines), *(text(60, 700 - 8 * line, f'{SENTENCE} {line}', 5) for line in range(4))])
+coarse = Image.new('L', scan.size, 255)
+coarse.paste(scan.crop((60, 255, 480, 285)), (60, 400))
+joined = [picture(coarse.resize((413, 584), Image.LANCZOS), 0, 0, WIDTH, 640), picture(panel.resize((20, 40)), 0, 640, 100, 202)]
+write('strip-beside-background', [*joined, picture(Image.new('L', (1000, 100), 200), 200, 720, 200, 20), *prose(35, 600)])
