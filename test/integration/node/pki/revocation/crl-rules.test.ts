@@ -85,48 +85,53 @@ const OUTDATED = { thisUpdateMs: NOW - 9 * DAY };
 const since5 = { number: 6, changesSince: 5 };
 
 const WHOLE: readonly Row[] = [
-  ['a list without it', 'good', ann, [[ONE, {}]]],
-  ['a list with it', 'revoked', ann, [[ONE, revokes(ann)]]],
-  ['a.1 an outdated list without it', 'unknown', ann, [[ONE, OUTDATED]]],
+  ['a CRL that does not list the certificate', 'good', ann, [[ONE, {}]]],
+  ['a CRL that lists the certificate', 'revoked', ann, [[ONE, revokes(ann)]]],
+  ['a.1 an expired CRL that does not list the certificate', 'unknown', ann, [[ONE, OUTDATED]]],
   [
-    'a.1 an outdated list with it',
+    'a.1 an expired CRL that lists the certificate',
     'revoked',
     ann,
     [[ONE, revokes(ann, OUTDATED)]],
-    'reads no further than its date',
+    'rejects an expired CRL without reading its entries',
   ],
-  ['a list of tomorrow', 'unknown', ann, [[ONE, { thisUpdateMs: NOW + DAY }]]],
+  ['a CRL that is not yet valid', 'unknown', ann, [[ONE, { thisUpdateMs: NOW + DAY }]]],
   [
-    '§5.1.2.5 a list that names no next one',
+    '§5.1.2.5 a CRL without nextUpdate',
     'unknown',
     ann,
     [[ONE, { nextUpdateMs: null }]],
-    'takes it for ever',
+    'accepts it indefinitely',
   ],
   [
-    'f by a key that may not sign lists',
+    'f signed by a key without cRLSign',
     'unknown',
     ann,
     [[ONE, {}, { ...ca, certificate: noSigner.certificate }]],
   ],
-  ['g by another key', 'unknown', ann, [[ONE, {}, { ...ca, key: foreignRoot.key }]]],
-  ['§5.2 an extension that is not known', 'good', ann, [[ONE, { more: [unknownExtension(false)] }]]],
-  ['§5.2 a critical one', 'unknown', ann, [[ONE, { more: [unknownExtension(true)] }]]],
+  ['g signed by the wrong key', 'unknown', ann, [[ONE, {}, { ...ca, key: foreignRoot.key }]]],
+  ['§5.2 an unknown non-critical extension', 'good', ann, [[ONE, { more: [unknownExtension(false)] }]]],
+  ['§5.2 an unknown critical extension', 'unknown', ann, [[ONE, { more: [unknownExtension(true)] }]]],
   [
-    '§5.3 an extension of another entry',
+    '§5.3 an unknown non-critical extension in another entry',
     'good',
     ann,
     [[ONE, revokes(both, { moreOfEntry: [unknownExtension(false)] })]],
   ],
-  ['§5.3 a critical one', 'unknown', ann, [[ONE, revokes(both, { moreOfEntry: [unknownExtension(true)] })]]],
   [
-    '§5.3.1 a reason that is none',
+    '§5.3 an unknown critical extension in another entry',
+    'unknown',
+    ann,
+    [[ONE, revokes(both, { moreOfEntry: [unknownExtension(true)] })]],
+  ],
+  [
+    '§5.3.1 a malformed reason code',
     'revoked',
     ann,
     [[ONE, revokes(ann, { moreOfEntry: [malformedExtension(OID.reasonCode)] })]],
   ],
   [
-    '§5.3.2 a date that is none',
+    '§5.3.2 a malformed invalidity date',
     'revoked',
     ann,
     [[ONE, revokes(ann, { moreOfEntry: [malformedExtension(OID.invalidityDate)] })]],
@@ -134,17 +139,22 @@ const WHOLE: readonly Row[] = [
 ];
 
 const SCOPES: readonly Row[] = [
-  ['b.2 i its own part', 'good', ann, [[ONE, { at: ONE }]]],
-  ['b.2 i another part', 'unknown', ann, [[ONE, { at: TWO }]]],
-  ['b.2 i a part, where it names none', 'unknown', userCertificate(ca), [[ONE, { at: ONE }]]],
-  ['b.2 ii a list for users', 'good', ann, [[ONE, { only: 'users' }]]],
-  ['b.2 ii about a CA', 'unknown', sub, [[ONE, { only: 'users' }]]],
-  ['b.2 iii a list for authorities', 'good', sub, [[ONE, { only: 'authorities' }]]],
-  ['b.2 iii about a person', 'unknown', ann, [[ONE, { only: 'authorities' }]]],
-  ['b.2 iv a list for attribute certificates', 'unknown', ann, [[ONE, { only: 'attributes' }]]],
-  ['d one for some reasons', 'unknown', both, [[ONE, COMPROMISE_REASONS]]],
+  ['b.2 i the certificate’s own distribution point', 'good', ann, [[ONE, { at: ONE }]]],
+  ['b.2 i another distribution point', 'unknown', ann, [[ONE, { at: TWO }]]],
   [
-    'd those for all together',
+    'b.2 i a distribution point, although the certificate names none',
+    'unknown',
+    userCertificate(ca),
+    [[ONE, { at: ONE }]],
+  ],
+  ['b.2 ii a CRL of user certificates, checked for a user', 'good', ann, [[ONE, { only: 'users' }]]],
+  ['b.2 ii a CRL of user certificates, checked for a CA', 'unknown', sub, [[ONE, { only: 'users' }]]],
+  ['b.2 iii a CRL of CA certificates, checked for a CA', 'good', sub, [[ONE, { only: 'authorities' }]]],
+  ['b.2 iii a CRL of CA certificates, checked for a user', 'unknown', ann, [[ONE, { only: 'authorities' }]]],
+  ['b.2 iv a CRL of attribute certificates', 'unknown', ann, [[ONE, { only: 'attributes' }]]],
+  ['d one CRL that covers only some reasons', 'unknown', both, [[ONE, COMPROMISE_REASONS]]],
+  [
+    'd two CRLs that together cover all reasons',
     'good',
     both,
     [
@@ -153,7 +163,7 @@ const SCOPES: readonly Row[] = [
     ],
   ],
   [
-    'd it stands in one of them',
+    'd one of those two CRLs lists the certificate',
     'revoked',
     both,
     [
@@ -171,26 +181,21 @@ const baseAndDeltaCrls = (complete: CrlShape, changes: CrlShape): readonly Serve
 const onHold = revokes(ann, { reason: 6 });
 
 const DELTAS: readonly Row[] = [
-  ['c, i changes that revoke', 'revoked', ann, baseAndDeltaCrls({}, revokes(ann))],
-  ['j changes without it', 'good', ann, baseAndDeltaCrls({}, {})],
-  ['k changes that lift a hold', 'good', ann, baseAndDeltaCrls(onHold, releases(ann))],
+  ['c, i that lists the certificate', 'revoked', ann, baseAndDeltaCrls({}, revokes(ann))],
+  ['j that does not list the certificate', 'good', ann, baseAndDeltaCrls({}, {})],
+  ['k that lifts a hold', 'good', ann, baseAndDeltaCrls(onHold, releases(ann))],
   [
-    'k outdated ones that do',
+    'k that lifts a hold but has expired',
     'revoked',
     ann,
     baseAndDeltaCrls(onHold, releases(ann, OUTDATED)),
-    'believes them',
+    'accepts the expired delta CRL',
   ],
-  ['a.1 changes of today to an outdated list', 'good', ann, baseAndDeltaCrls(OUTDATED, {})],
-  ['§5.2.4 changes to a later list', 'unknown', ann, baseAndDeltaCrls({ ...OUTDATED, number: 4 }, {})],
-  ['c.2 changes of another part', 'unknown', ann, baseAndDeltaCrls(OUTDATED, { at: CHANGES })],
-  ['changes alone', 'unknown', ann, [[ONE, since5]]],
-  [
-    '§5.2.3 changes that a complete list has overtaken',
-    'good',
-    ann,
-    baseAndDeltaCrls({ number: 7 }, revokes(ann)),
-  ],
+  ['a.1 that is current, with an expired base CRL', 'good', ann, baseAndDeltaCrls(OUTDATED, {})],
+  ['§5.2.4 for a later base CRL', 'unknown', ann, baseAndDeltaCrls({ ...OUTDATED, number: 4 }, {})],
+  ['c.2 for another distribution point', 'unknown', ann, baseAndDeltaCrls(OUTDATED, { at: CHANGES })],
+  ['without a base CRL', 'unknown', ann, [[ONE, since5]]],
+  ['§5.2.3 that a complete CRL has superseded', 'good', ann, baseAndDeltaCrls({ number: 7 }, revokes(ann))],
 ];
 
 /** The AuthorityKeyIdentifier by which OpenSSL finds the signer. */
@@ -199,11 +204,11 @@ const authorityKeyId = ({ certificate }: TestCertificate): DerNode =>
     OID.authorityKeyIdentifier,
     sequence(implicit(0, octetString(certificate.extensions.subjectKeyId ?? new Uint8Array()))),
   );
-const ASKS_LEAF = 'asks about the signer with -crl_check_all only';
+const ASKS_LEAF = 'checks the signer for revocation only with -crl_check_all';
 
 const SIGNERS: readonly Row[] = [
   [
-    'b.1 the list of whom it names',
+    'b.1 an indirect CRL from the named CRL issuer',
     'good',
     served,
     [
@@ -212,7 +217,7 @@ const SIGNERS: readonly Row[] = [
     ],
   ],
   [
-    'b.1 with it',
+    'b.1 an indirect CRL that lists the certificate',
     'revoked',
     served,
     [
@@ -221,7 +226,7 @@ const SIGNERS: readonly Row[] = [
     ],
   ],
   [
-    'b.1 one that is not for other issuers',
+    'b.1 a CRL from the named CRL issuer that is not marked indirect',
     'unknown',
     served,
     [
@@ -230,7 +235,7 @@ const SIGNERS: readonly Row[] = [
     ],
   ],
   [
-    'b.1 the list of whom it does not name',
+    'b.1 an indirect CRL from an issuer that the certificate does not name',
     'unknown',
     ann,
     [
@@ -239,7 +244,7 @@ const SIGNERS: readonly Row[] = [
     ],
   ],
   [
-    'f by somebody whose certificate is revoked',
+    'f the signer is revoked',
     'unknown',
     served,
     [
@@ -248,11 +253,17 @@ const SIGNERS: readonly Row[] = [
     ],
     ASKS_LEAF,
   ],
-  ['f by somebody who may be revoked', 'unknown', served, [[ONE, { indirect: true }, signer]], ASKS_LEAF],
-  ['f by somebody about whom nobody speaks', 'good', served, [[ONE, { indirect: true }, plainSigner]]],
-  ['f by somebody who may not sign lists', 'unknown', served, [[ONE, { indirect: true }, noSigner]]],
-  ['f by somebody below another anchor', 'unknown', served, [[ONE, { indirect: true }, foreignRoot]]],
-  ['by the new key of its CA', 'good', ann, [[ONE, { more: [authorityKeyId(newKey)] }, newKey]]],
+  [
+    'f the signer’s own CRL is unavailable',
+    'unknown',
+    served,
+    [[ONE, { indirect: true }, signer]],
+    ASKS_LEAF,
+  ],
+  ['f the signer has no distribution point', 'good', served, [[ONE, { indirect: true }, plainSigner]]],
+  ['f the signer lacks cRLSign', 'unknown', served, [[ONE, { indirect: true }, noSigner]]],
+  ['f the signer is under another trust anchor', 'unknown', served, [[ONE, { indirect: true }, foreignRoot]]],
+  ['signed with the CA’s new key', 'good', ann, [[ONE, { more: [authorityKeyId(newKey)] }, newKey]]],
 ];
 
 async function checkStatus(leaf: TestCertificate, lists: readonly Served[]): Promise<string> {
@@ -286,10 +297,10 @@ function openssl(leaf: TestCertificate, lists: readonly Served[]): string {
 }
 
 const TABLES = {
-  'a list about all': WHOLE,
-  'a list about some': SCOPES,
-  'a list of changes': DELTAS,
-  'a list by somebody else': SIGNERS,
+  'a complete CRL': WHOLE,
+  'a CRL with a limited scope': SCOPES,
+  'a delta CRL': DELTAS,
+  'a CRL from another signer': SIGNERS,
 };
 for (const [what, rows] of Object.entries(TABLES)) {
   describe(what, () => {

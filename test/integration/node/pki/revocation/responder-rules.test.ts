@@ -91,36 +91,49 @@ const RESPONSES: readonly Row[] = [
     respondWith({ id: createCertificateId(ben.certificate, ca.certificate) }),
   ],
   [
-    '§3.2 about the number at another CA',
+    '§3.2 about the same serial number at another CA',
     'unknown',
     respondWith({ id: createCertificateId(ann.certificate, other.certificate) }),
   ],
-  ['§3.2 of tomorrow', 'unknown', respondWith({ fromMs: nowMs + DAY, untilMs: nowMs + 2 * DAY })],
-  ['§3.2 outdated', 'unknown', respondWith({ fromMs: nowMs - 2 * DAY, untilMs: nowMs - DAY })],
-  ['§4.4.1 to another question', 'unknown', respondWith({ nonce: randomBytes(32) })],
-  ['§4.4.1 made for all, without a nonce', 'good', respondWith({ nonce: null })],
+  ['§3.2 not yet valid', 'unknown', respondWith({ fromMs: nowMs + DAY, untilMs: nowMs + 2 * DAY })],
+  ['§3.2 expired', 'unknown', respondWith({ fromMs: nowMs - 2 * DAY, untilMs: nowMs - DAY })],
+  ['§4.4.1 with the wrong nonce', 'unknown', respondWith({ nonce: randomBytes(32) })],
+  ['§4.4.1 pre-produced, without a nonce', 'good', respondWith({ nonce: null })],
 ];
 
 const RESPONDERS: readonly Row[] = [
-  ['whom the CA has certified for it', 'good', respondWith({ by: responderCertificate() })],
   [
-    'whom it has certified for something else',
+    'a responder that the CA has certified for OCSP signing',
+    'good',
+    respondWith({ by: responderCertificate() }),
+  ],
+  [
+    'a responder that is certified for another purpose',
     'unknown',
     respondWith({ by: responderCertificate({ extendedUsage: [OID.emailProtection] }) }),
   ],
   [
-    'whom it has certified for anything',
+    'a responder with only anyExtendedKeyUsage',
     'unknown',
     respondWith({ by: responderCertificate({ extendedUsage: [OID.anyExtendedKeyUsage] }) }),
   ],
-  ['whom another CA has certified', 'unknown', respondWith({ by: responderCertificate({}, other) })],
+  [
+    'a responder that another CA has certified',
+    'unknown',
+    respondWith({ by: responderCertificate({}, other) }),
+  ],
   ['another CA', 'unknown', respondWith({ by: other })],
   [
-    'whose certificate has ended',
+    'a responder whose certificate has expired',
     'unknown',
     respondWith({ by: responderCertificate({ notAfter: nowMs - DAY }) }),
   ],
-  ['who may be revoked', 'unknown', respondWith({ by: listed }), 'does not ask about the responder'],
+  [
+    'a responder whose own CRL is unavailable',
+    'unknown',
+    respondWith({ by: listed }),
+    'does not check the responder for revocation',
+  ],
 ];
 
 async function checkStatus(
@@ -170,7 +183,10 @@ function openssl(respond: Respond): string {
   });
 }
 
-for (const [what, rows] of Object.entries({ 'an answer': RESPONSES, 'an answer by somebody': RESPONDERS })) {
+for (const [what, rows] of Object.entries({
+  'an OCSP response': RESPONSES,
+  'the signer of an OCSP response': RESPONDERS,
+})) {
   describe(what, () => {
     for (const [rule, status, respond, opensslDifference] of rows) {
       it(`${status}: ${rule}`, async () => {

@@ -103,55 +103,77 @@ function bridgedChain(shape: CertificateShape, back: boolean): Chain {
 
 const BASIC: readonly Row[] = [
   ['a.1 the signature is the issuer’s', 'ok', buildChain([{}])],
-  ['a.1 not some octets', 'bad-signature', buildChain([{}], { signature: new Uint8Array(70) })],
+  ['a.1 the signature is invalid', 'bad-signature', buildChain([{}], { signature: new Uint8Array(70) })],
   [
-    'a.1 not one with SHA-1',
+    'a.1 the signature uses SHA-1',
     'weak-algorithm',
     buildChain([], { scheme: { scheme: 'ecdsa', hash: 'sha1' } }),
-    { openssl: 'takes it at its default level; RFC 8550 §4.3 does not', gpgsm: 'takes it in certificates' },
+    {
+      openssl: 'accepts it at its default security level; RFC 8550 §4.3 does not',
+      gpgsm: 'accepts it in certificates',
+    },
   ],
   ['a.2 each certificate is valid now', 'ok', buildChain([{ notAfter: NOW + DAY }], { notBefore: NOW })],
-  ['a.2 the last one has ended', 'expired', buildChain([{}], { notAfter: NOW - DAY })],
-  ['a.2 the last one has not begun', 'not-yet-valid', buildChain([{}], { notBefore: NOW + DAY })],
-  ['a.2 the one in between has ended', 'expired', buildChain([{ notAfter: NOW - DAY }])],
+  ['a.2 the leaf has expired', 'expired', buildChain([{}], { notAfter: NOW - DAY })],
+  ['a.2 the leaf is not yet valid', 'not-yet-valid', buildChain([{}], { notBefore: NOW + DAY })],
+  ['a.2 the intermediate CA has expired', 'expired', buildChain([{ notAfter: NOW - DAY }])],
   [
-    'a.4 the issuer is the subject above, whatever its case (§7.1)',
+    'a.4 the issuer name matches the CA’s subject in a different letter case (§7.1)',
     'ok',
     chainWithIssuerName('HOME'),
     { gpgsm: 'compares names octet by octet' },
   ],
-  ['a.4 another name with the same key', 'no-path', chainWithIssuerName('House')],
+  ['a.4 the issuer name differs, although the key matches', 'no-path', chainWithIssuerName('House')],
   [
-    'f an extension that is not known',
+    'f an unknown non-critical extension',
     'ok',
     chainWithExtensions([[unknownExtension(false)]], [unknownExtension(false)]),
   ],
-  ['f not a critical one', 'unknown-critical-extension', chainWithExtensions([[]], [unknownExtension(true)])],
-  ['o nor in a CA', 'unknown-critical-extension', chainWithExtensions([[unknownExtension(true)]], [])],
-  ['k the issuer is a CA', 'ok', buildChain([{}, {}])],
-  ['k one that says it is none', 'not-a-ca', buildChain([{ ca: false }])],
-  ['k one that does not say', 'not-a-ca', buildChain([{ ca: 'absent' }])],
-  ['l, m as many CAs below it as it permits', 'ok', buildChain([{ pathLength: 1 }, {}])],
-  ['l, m one more', 'path-too-long', buildChain([{ pathLength: 0 }, {}])],
   [
-    'l, m a CA that certifies its new key is not counted',
+    'f an unknown critical extension in the leaf',
+    'unknown-critical-extension',
+    chainWithExtensions([[]], [unknownExtension(true)]),
+  ],
+  [
+    'o an unknown critical extension in a CA',
+    'unknown-critical-extension',
+    chainWithExtensions([[unknownExtension(true)]], []),
+  ],
+  ['k the issuer is a CA', 'ok', buildChain([{}, {}])],
+  ['k the issuer has cA set to false', 'not-a-ca', buildChain([{ ca: false }])],
+  ['k the issuer has no basicConstraints', 'not-a-ca', buildChain([{ ca: 'absent' }])],
+  ['l, m as many CAs as the path length constraint permits', 'ok', buildChain([{ pathLength: 1 }, {}])],
+  [
+    'l, m one CA more than the path length constraint permits',
+    'path-too-long',
+    buildChain([{ pathLength: 0 }, {}]),
+  ],
+  [
+    'l, m a self-issued certificate for a new CA key is not counted',
     'ok',
     buildChain([{ pathLength: 0, name: 'A' }, { name: 'A' }]),
     { gpgsm: 'counts self-issued certificates' },
   ],
-  ['n the key may sign certificates', 'ok', buildChain([{ usage: ['keyCertSign'] }])],
+  ['n the CA’s key usage includes keyCertSign', 'ok', buildChain([{ usage: ['keyCertSign'] }])],
   [
-    'n it may not',
+    'n the CA’s key usage lacks keyCertSign',
     'not-a-ca',
     buildChain([{ usage: ['cRLSign', 'digitalSignature'] }]),
-    { gpgsm: 'looks at the usage of a CA when it verifies a mail, not in a list of certificates' },
+    { gpgsm: 'checks a CA’s key usage when it verifies a message, but not when it lists certificates' },
   ],
-  ['§4.2.1.12 a CA for mail', 'ok', buildChain([{ extendedUsage: [OID.emailProtection, OID.clientAuth] }])],
   [
-    '§4.2.1.12 a CA for servers',
+    '§4.2.1.12 the CA’s extended key usage includes email',
+    'ok',
+    buildChain([{ extendedUsage: [OID.emailProtection, OID.clientAuth] }]),
+  ],
+  [
+    '§4.2.1.12 the CA’s extended key usage is for servers only',
     'wrong-usage',
     buildChain([{ extendedUsage: [OID.serverAuth] }]),
-    { gpgsm: 'does not read a purpose of a CA as one of what it issues; RFC 5280 leaves it open' },
+    {
+      gpgsm:
+        'does not apply a CA’s extended key usage to the certificates it issues; RFC 5280 leaves this open',
+    },
   ],
 ];
 
@@ -159,16 +181,20 @@ const confined = root({ name: 'Confined', more: [constraints([rfc822('example.or
 
 /** RFC 5937 §3.2: the constraints of a trust anchor apply. */
 const ANCHORS: readonly Row[] = [
-  ['for the names that it permits', 'ok', buildChain([], {}, confined)],
-  ['for others', 'name-constraints', buildChain([], { mail: ['a@x.example'] }, confined)],
+  ['with a leaf that its name constraints permit', 'ok', buildChain([], {}, confined)],
   [
-    'for more CAs than it permits',
+    'with a leaf outside its name constraints',
+    'name-constraints',
+    buildChain([], { mail: ['a@x.example'] }, confined),
+  ],
+  [
+    'with more CAs than its path length constraint permits',
     'path-too-long',
     buildChain([{}], {}, root({ name: 'Short', pathLength: 0 })),
   ],
-  ['after its end', 'expired', buildChain([], {}, root({ name: 'Old', notAfter: NOW - DAY }))],
+  ['that has expired', 'expired', buildChain([], {}, root({ name: 'Old', notAfter: NOW - DAY }))],
   [
-    'signed by itself with SHA-1, which proves nothing',
+    'that is self-signed with SHA-1, since that signature is irrelevant',
     'ok',
     buildChain([], {}, root({ name: 'SHA-1', scheme: { scheme: 'ecdsa', hash: 'sha1' } })),
   ],
@@ -179,42 +205,54 @@ const CROSSED: readonly Row[] = [
     'a bridge between two companies, with loops',
     'ok',
     bridgedChain({}, true),
-    { gpgsm: 'follows one way up, and stops at a loop' },
+    { gpgsm: 'follows only one path, and stops at a loop' },
   ],
-  ['a bridge that may certify no CA', 'path-too-long', bridgedChain({ pathLength: 0 }, false)],
+  ['a bridge with a path length constraint of 0', 'path-too-long', bridgedChain({ pathLength: 0 }, false)],
   [
-    'a bridge for other addresses',
+    'a bridge that is constrained to other addresses',
     'name-constraints',
     bridgedChain({ more: [constraints([rfc822('example.net')])] }, false),
   ],
 ];
 
 const POLICIES: readonly Row[] = [
-  ['none in common, and nobody asks', 'ok', chainWithExtensions([[policies(GOLD)]], [policies(SILVER)])],
   [
-    'f one that a CA demands',
+    'no common policy, and none is required',
+    'ok',
+    chainWithExtensions([[policies(GOLD)]], [policies(SILVER)]),
+  ],
+  [
+    'f the leaf has the policy that a CA requires',
     'ok',
     chainWithExtensions([[policies(GOLD), requireExplicitPolicy(0)]], [policies(GOLD)]),
   ],
   [
-    'f another one',
+    'f the leaf has a different policy from the required one',
     'policy',
     chainWithExtensions([[policies(GOLD), requireExplicitPolicy(0)]], [policies(SILVER)]),
   ],
-  ['f none', 'policy', chainWithExtensions([[policies(GOLD), requireExplicitPolicy(0)]], [])],
   [
-    'i a demand from the third certificate on',
+    'f the leaf has no policy, although one is required',
+    'policy',
+    chainWithExtensions([[policies(GOLD), requireExplicitPolicy(0)]], []),
+  ],
+  [
+    'i a policy is required only beyond the end of the path',
     'ok',
     chainWithExtensions([[policies(GOLD), requireExplicitPolicy(2)]], []),
   ],
-  ['i from the second on', 'policy', chainWithExtensions([[policies(GOLD), requireExplicitPolicy(1)]], [])],
   [
-    '§6.1.5 b the demand of the last one',
+    'i a policy is required from the leaf on',
+    'policy',
+    chainWithExtensions([[policies(GOLD), requireExplicitPolicy(1)]], []),
+  ],
+  [
+    '§6.1.5 b the leaf itself requires an explicit policy',
     'policy',
     chainWithExtensions([[policies(GOLD)]], [policies(SILVER), requireExplicitPolicy(0)]),
   ],
   [
-    'b under the name that a CA maps it to',
+    'b the leaf has the policy that a CA maps to',
     'ok',
     chainWithExtensions(
       [[policies(GOLD), requireExplicitPolicy(0), policyMapping(GOLD, SILVER)]],
@@ -222,7 +260,7 @@ const POLICIES: readonly Row[] = [
     ),
   ],
   [
-    'b under the old name',
+    'b the leaf has the policy that a CA maps from',
     'policy',
     chainWithExtensions(
       [[policies(GOLD), requireExplicitPolicy(0), policyMapping(GOLD, SILVER)]],
@@ -230,7 +268,7 @@ const POLICIES: readonly Row[] = [
     ),
   ],
   [
-    'b mapped where a CA above inhibits it',
+    'b a policy mapping that a higher CA inhibits',
     'policy',
     chainWithExtensions(
       [
@@ -241,23 +279,23 @@ const POLICIES: readonly Row[] = [
     ),
   ],
   [
-    '§4.2.1.4 critical ones with a qualifier',
+    '§4.2.1.4 critical policies with a known qualifier',
     'ok',
     chainWithExtensions([], [policyWithQualifier(OID.policyQualifierCps)]),
   ],
   [
-    '§4.2.1.4 with one that is not known',
+    '§4.2.1.4 critical policies with an unknown qualifier',
     'unknown-critical-extension',
     chainWithExtensions([], [policyWithQualifier('1.3.6.1.4.1.99999.2')]),
-    { openssl: 'passes over it' },
+    { openssl: 'ignores it' },
   ],
   [
-    'a any policy mapped',
+    'a anyPolicy is mapped',
     'policy',
     chainWithExtensions([[policies(OID.anyPolicy), policyMapping(OID.anyPolicy, SILVER)]], []),
   ],
   [
-    'd any policy for one more certificate',
+    'd anyPolicy in the last certificate that inhibitAnyPolicy allows',
     'ok',
     chainWithExtensions(
       [[policies(GOLD), requireExplicitPolicy(0), inhibitAny(1)], [policies(OID.anyPolicy)]],
@@ -265,7 +303,7 @@ const POLICIES: readonly Row[] = [
     ),
   ],
   [
-    'd and not for the one after it',
+    'd anyPolicy after inhibitAnyPolicy has taken effect',
     'policy',
     chainWithExtensions(
       [[policies(GOLD), requireExplicitPolicy(0), inhibitAny(1)], [policies(GOLD)]],
@@ -275,6 +313,6 @@ const POLICIES: readonly Row[] = [
 ];
 
 describe('a path', () => testChains(BASIC, { gpgsm: true }));
-describe('an anchor', () => testChains(ANCHORS, { gpgsm: false }));
+describe('a trust anchor', () => testChains(ANCHORS, { gpgsm: false }));
 describe('a path over cross-certificates', () => testChains(CROSSED, { gpgsm: true }));
 describe('policies along a path', () => testChains(POLICIES, { gpgsm: false }));
