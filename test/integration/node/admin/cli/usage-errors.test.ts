@@ -77,10 +77,13 @@ describe('a usage error exits with 2 and shows the correct usage', () => {
 });
 
 describe('a choice of keywords', () => {
-  it('is part of the command, as its usage shows', async () => {
+  it('is accepted, so the command fails only because no gateway is running', async () => {
     for (const args of [
       ['domains', 'recipients', 'example.org', 'none'],
+      ['domains', 'recipients', 'example.org', 'people'],
+      ['domains', 'recipients', 'example.org', 'mail-server'],
       ['certs', 'tags', 'partner.example', 'none', '--reason', 'test'],
+      ['certs', 'tags', 'partner.example', '-', '--reason', 'test'],
       ['certs', 'tags', 'partner.example', '+', '--reason', 'test'],
     ]) {
       const result = await cli('--data', folder)(...args);
@@ -113,7 +116,18 @@ describe('a text file in a code page', () => {
 
 describe('without a running gateway', () => {
   it('every command that needs it exits with 1 and says why', async () => {
-    for (const args of [['status'], ['queue'], ['trace'], ['certs'], ['audit'], ['people'], ['operators']]) {
+    for (const args of [
+      ['status'],
+      ['queue'],
+      ['trace'],
+      ['certs'],
+      ['audit'],
+      ['audit', 'state'],
+      ['audit', 'key'],
+      ['audit', 'export', join(folder, 'log')],
+      ['people'],
+      ['operators'],
+    ]) {
       const result = await cli('--data', folder)(...args);
       assert.equal(result.code, 1, args.join(' '));
       assert.match(result.err, /No gateway is responding in .*sealgate-cli-/);
@@ -127,29 +141,6 @@ describe('without a running gateway', () => {
       assert.match(noGatewayError(dataLayout(folder)).message, /Permission denied: .*sudo sealgate/);
     } finally {
       process.seteuid?.(0);
-    }
-  });
-  it('a keyword from a choice is handled like any other', async () => {
-    for (const args of [
-      ['domains', 'recipients', 'example.net', 'people'],
-      ['domains', 'recipients', 'example.net', 'mail-server'],
-      ['certs', 'tags', 'partner.example', 'none', '--reason', 'each is somebody else'],
-      ['certs', 'tags', 'partner.example', '-', '--reason', 'their mark'],
-    ]) {
-      const result = await cli('--data', folder)(...args);
-      assert.equal(result.code, 1, `${args.join(' ')}: ${result.err}`);
-      assert.match(result.err, /No gateway is responding/);
-    }
-  });
-  it('commands that use the ledger also exit with 1 and say why', async () => {
-    for (const args of [
-      ['audit', 'state'],
-      ['audit', 'key'],
-      ['audit', 'export', join(folder, 'log')],
-    ]) {
-      const result = await cli('--data', folder)(...args);
-      assert.equal(result.code, 1, args.join(' '));
-      assert.match(result.err, /No gateway is responding/);
     }
   });
   it('a missing file exits with 1', async () => {

@@ -13,20 +13,20 @@ import { overrideStatus } from '#test/support/node/admin/server/sample-status.ts
 
 describe('the web process', () => {
   let web: RunningWeb;
-  let uiRoot: string;
+  let folder: string;
   before(async () => {
-    uiRoot = await mkdtemp(join(tmpdir(), 'sealgate-built-'));
-    mkdirSync(join(uiRoot, 'assets'));
+    folder = await mkdtemp(join(tmpdir(), 'sealgate-built-'));
+    const uiRoot = join(folder, 'ui');
+    mkdirSync(join(uiRoot, 'assets'), { recursive: true });
     const html = '<!doctype html><meta name="style-nonce" content="__STYLE_NONCE__"><p>start page';
     writeFileSync(join(uiRoot, 'index.html'), html);
     writeFileSync(join(uiRoot, 'assets', 'app-1a2b.js'), 'export {};');
-    writeFileSync(join(uiRoot, '..', 'beside.txt'), 'not for you');
+    writeFileSync(join(folder, 'beside.txt'), 'not for you');
     web = await runningWeb({ uiRoot });
   });
   after(async () => {
     await web.dispose();
-    await rm(uiRoot, { recursive: true, force: true });
-    await rm(join(uiRoot, '..', 'beside.txt'), { force: true });
+    await rm(folder, { recursive: true, force: true });
   });
 
   it('sends the start page with a policy that blocks third-party and inline code', async () => {

@@ -345,7 +345,7 @@ describe('armoured text', () => {
   });
 });
 
-describe('what stays encrypted is reported, with the reason', () => {
+describe('what stays encrypted or unverified is reported, with the reason', () => {
   const cases: readonly [string, () => string, string, RegExp][] = [
     [
       'armour in an HTML file',
@@ -380,19 +380,19 @@ describe('what stays encrypted is reported, with the reason', () => {
       /not checked: the gateway does not support this format/,
     ],
     [
-      'an answer that quotes what somebody else signed',
+      'a reply that quotes text signed by somebody else',
       () => text(`I agree.\r\n\r\n${clearSignedText()}`),
       'not-checked',
       /not checked: it is from someone whose key is not known here, for example in quoted text/,
     ],
     [
-      'one that quotes two of them, and goes on below',
+      'a reply with two signed quotations and more text below',
       () => text(`I agree.\r\n${clearSignedText()}\r\nand\r\n${clearSignedText()}\r\nBob\r\n`),
       'not-checked',
       /in quoted text/,
     ],
     [
-      'the same beside a file',
+      'a reply with a signed quotation and an attachment',
       () =>
         multipart(
           'multipart/mixed',
@@ -411,11 +411,13 @@ describe('what stays encrypted is reported, with the reason', () => {
   ];
   for (const [name, entity, status, report] of cases) {
     it(name, async () => {
-      const raw = buildMessage(entity());
-      const read = await stage.read(raw);
+      const read = await stage.read(buildMessage(entity()));
       assert.equal(read.status, status, read.report);
       assert.match(read.report, report);
-      assert.doesNotMatch(read.text, /secret plans, Gr/.test(entity()) ? /never/ : /secret plans, Gr.*evil/s);
+      if (status === 'not-opened') {
+        for (const shown of [read.text, read.report, read.statusLine, read.subject])
+          assert.doesNotMatch(shown, /secret plans/, 'no plaintext leaks');
+      }
       assert.equal(read.version.isUnwrapped, false, 'the mail stays as it came');
       assert.equal(read.subject !== 'plans', status === 'not-opened', read.subject);
     });

@@ -11,6 +11,7 @@ import {
   runningSend,
   waitUntil,
 } from '#test/support/node/mail/send/running-send.ts';
+import { sendChild, writeSettings } from '#test/support/node/mail/send/send-child.ts';
 
 let send: RunningSend;
 let hop: NextHop;
@@ -115,15 +116,22 @@ describe('a list of recipients', () => {
     });
   }
 
-  it('remembers who has the message if the process dies midway', async () => {
+  it('remembers who has the message if the process dies midway', async (t) => {
     await sendTo({ on: (line) => (line.startsWith('RCPT TO:<r100@') ? 'silent' : undefined) });
+    await send.stop();
     await send.queue({ recipients: list(150) });
+    const child = await sendChild(send, writeSettings(send, [routeTo(hop.port)]));
+    t.after(() => child.kill('SIGKILL'));
     const countDelivered = (): number =>
       listQueue(send.layout).deferred[0]?.recipients.filter(({ state }) => state === 'delivered').length ?? 0;
-    await waitUntil(
-      () => countDelivered() === 100,
-      'the first hundred are marked while the others are under way',
-    );
+    await waitUntil(() => countDelivered() === 100, 'the first 100 recipients are recorded as delivered');
+    assert.equal(await child.kill('SIGKILL'), 'SIGKILL');
+    assertOnceEach(100);
+
     hop.script = {};
+    send.clock.nowMs = Date.now();
+    await send.start();
+    await empty(send);
+    assertOnceEach(150);
   });
 });

@@ -156,10 +156,12 @@ describe('operators', () => {
 
     submitCommand({ command: 'retry', queueId: first, by: 'cli' });
     await waitUntil(() => listDeferredIds().length === 2, 'retried');
+    assert.deepEqual(listDeferredIds(), [second, third].sort());
     submitCommand({ command: 'hold', queueId: second, by: 'cli' });
     await waitUntil(() => listQueue(send.layout).deferred.some((state) => state.held), 'held');
     submitCommand({ command: 'flush', domain: 'THREE.example', by: 'cli' });
     await waitUntil(() => listDeferredIds().length === 1, 'flushed');
+    assert.deepEqual(listDeferredIds(), [second]);
     send.clock.nowMs += HOUR_MS;
     submitCommand({ command: 'flush', domain: 'two.example', by: 'cli' });
     submitCommand({ command: 'release', queueId: second, by: 'cli' });
@@ -179,7 +181,6 @@ describe('operators', () => {
       () => send.trace().some((r) => r.event === 'removed' && r.by === 'operator/root'),
       'traced',
     );
-    assert.ok(third);
   });
 });
 

@@ -55,7 +55,7 @@ async function start(script: HopScript): Promise<void> {
 }
 
 /** Advances some hours into the next day. `rua` is what the domain publishes. */
-async function reportTo(rua: string, takesPosts = true): Promise<void> {
+async function reportTo(rua: string, { acceptsPosts = true } = {}): Promise<void> {
   const settings = structuredClone(send.settings);
   settings.send.tlsReports = { contact: 'tls@inside.example', organisation: 'Inside Ltd' };
   send.clock.nowMs = MIDNIGHT_MS + 5 * HOUR_MS;
@@ -68,7 +68,7 @@ async function reportTo(rua: string, takesPosts = true): Promise<void> {
     },
     post: async ({ url, body }) => {
       posted.push({ url, body });
-      return takesPosts
+      return acceptsPosts
         ? { kind: 'ok', bytes: new Uint8Array(), mediaType: '' }
         : { kind: 'failed', detail: '503' };
     },
@@ -168,7 +168,7 @@ describe('a TLS report', () => {
     ]);
   });
 
-  it('is sent over HTTPS, once, and by email if that fails', async () => {
+  it('is sent over HTTPS, once, and then not by email', async () => {
     await start({ tls: ca.server('DNS:mx.o.example') });
     await send.queue({ recipients: ['bob@o.example'] });
     await empty(send);
@@ -181,6 +181,25 @@ describe('a TLS report', () => {
       'total-successful-session-count': 1,
       'total-failure-session-count': 0,
     });
-    assert.equal(hop.mails.length, 1);
+    await empty(send);
+    assert.deepEqual(
+      hop.mails.map(({ to }) => to),
+      [['bob@o.example']],
+    );
+  });
+
+  it('is sent by email, once, if the HTTPS request fails', async () => {
+    await start({ tls: ca.server('DNS:mx.o.example') });
+    await send.queue({ recipients: ['bob@o.example'] });
+    await empty(send);
+    await send.stop();
+    await send.start();
+    await reportTo('https://o.example/tls,mailto:tls-reports@o.example', { acceptsPosts: false });
+    await empty(send);
+    assert.equal(posted.length, 1);
+    assert.deepEqual(
+      hop.mails.map(({ to }) => to),
+      [['bob@o.example'], ['tls-reports@o.example']],
+    );
   });
 });

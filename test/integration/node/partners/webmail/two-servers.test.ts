@@ -46,12 +46,15 @@ async function snapshotStore(store: MailboxStore): Promise<object> {
   return { mailbox: await store.getMailbox(MAILBOX), items: Object.fromEntries(texts) };
 }
 
-/** A failed read counts as a difference. */
-async function areSame(): Promise<boolean> {
-  const [a, b] = await Promise.all([snapshotStore(first.store), snapshotStore(second.store)]).catch(() => [
-    1, 2,
-  ]);
-  return isDeepStrictEqual(a, b);
+/** A missing file counts as a difference: it may be lost, or be replaced during the comparison. */
+async function areStoresInSync(): Promise<boolean> {
+  try {
+    const [a, b] = await Promise.all([snapshotStore(first.store), snapshotStore(second.store)]);
+    return isDeepStrictEqual(a, b);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return false;
+    throw error;
+  }
 }
 
 describe('a change that a user waits for', () => {
@@ -113,7 +116,7 @@ describe('two webmail servers', () => {
     const removed = (await second.store.getItem(MAILBOX, 'm.removed')) ?? assert.fail();
     await second.store.mergeItem(MAILBOX, { ...removed, goneAtMs: 40 });
     await followBoth();
-    await waitUntil(areSame);
+    await waitUntil(areStoresInSync);
     assert.deepEqual((await first.store.listItems(MAILBOX)).map(({ name }) => name).sort(), [
       'd.text',
       'm.both',
@@ -137,16 +140,16 @@ describe('two webmail servers', () => {
     assert.equal(gateway.state().servers[1]?.hasAllOf, undefined);
     second.store.putItem = putItem;
     await waitUntil(() => isDeepStrictEqual(copies(), [['two'], ['one']]));
-    assert.ok(await areSame());
+    assert.ok(await areStoresInSync());
   });
 
   it('transfer nothing when they are in sync', async () => {
     await first.store.putMailbox(mailboxRecord());
     await followBoth();
-    await waitUntil(areSame);
+    await waitUntil(areStoresInSync);
     const before = [first.store.lastChangeNumber, second.store.lastChangeNumber];
     await first.store.setChosenPassword(MAILBOX, chosenLock, 50);
-    await waitUntil(areSame);
+    await waitUntil(areStoresInSync);
     assert.ok(first.store.lastChangeNumber > (before[0] ?? 0));
     const after = [first.store.lastChangeNumber, second.store.lastChangeNumber];
     await second.store.putMailbox(mailboxRecord('b'.repeat(32)));
@@ -164,14 +167,14 @@ describe('two webmail servers', () => {
     for (let i = 0; i < 30; i++)
       await first.store.putItem(MAILBOX, mailNamed(`m.${i}`), streamText(`mail ${i}`));
     await followBoth();
-    await waitUntil(areSame);
+    await waitUntil(areStoresInSync);
     await first.remove();
     await waitUntil(() =>
       gateway.state().servers.some(({ name, problem }) => name === 'one' && problem?.kind === 'away'),
     );
     first = await testServer();
     gateway.follow(await first.routeNamed('new'), await second.routeNamed('two'));
-    await waitUntil(areSame);
+    await waitUntil(areStoresInSync);
     assert.equal((await first.store.listItems(MAILBOX)).length, 30);
     assert.deepEqual((await first.store.getMailbox(MAILBOX))?.chosen?.lock, chosenLock);
     await waitUntil(() => gateway.state().servers.every(({ problem }) => problem === null));
@@ -183,7 +186,7 @@ describe('two webmail servers', () => {
     first.failed.beginAttempt('mia', 'net', Date.now());
     await first.store.putMailbox(mailboxRecord());
     await followBoth();
-    await waitUntil(areSame);
+    await waitUntil(areStoresInSync);
     second.failed.merge = merge;
     await first.store.putMailbox(mailboxRecord('b'.repeat(32)));
     await waitUntil(() => second.failed.listSince('').failures.some(([, account]) => account === 'mia'));
@@ -198,6 +201,6 @@ describe('two webmail servers', () => {
     rmSync(first.store.filePath(MAILBOX, row));
     first.lost.push({ mailbox: MAILBOX, row });
     await followBoth();
-    await waitUntil(areSame);
+    await waitUntil(areStoresInSync);
   });
 });

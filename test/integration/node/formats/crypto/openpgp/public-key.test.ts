@@ -36,8 +36,8 @@ describe('public OpenPGP keys', () => {
     const a = toPublicKeyBytes(await generateTestKey());
     const b = toPublicKeyBytes(await generateTestKey({ userIDs: [{ email: 'bob@example.net' }] }));
     const secret = await generateTestKey();
-    const broken = Uint8Array.from(b);
-    broken.fill(0, 60, 70);
+    const unknownVersion = Buffer.from(b);
+    unknownVersion[2] = 99; // The version follows the two bytes of the packet header.
     const files: [Uint8Array, number, string[]][] = [
       [a, 1, []],
       [Buffer.concat([a, b]), 2, []],
@@ -46,6 +46,7 @@ describe('public OpenPGP keys', () => {
       [Buffer.from(secret.armor()), 0, ['secret-key']],
       [secret.write(), 0, ['secret-key']],
       [Buffer.concat([armourKeys([a]), Buffer.from(secret.armor())]), 1, ['secret-key']],
+      [Buffer.concat([unknownVersion, a]), 1, ['malformed']],
       [randomBytes(200).fill(0x01, 0, 1), 0, ['malformed']],
       [Buffer.from('no key at all'), 0, ['malformed']],
       [Buffer.alloc(0), 0, ['malformed']],

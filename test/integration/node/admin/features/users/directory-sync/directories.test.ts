@@ -29,7 +29,7 @@ let slapd: Slapd;
 let directories: DirectoriesService;
 let files: DirectoryService;
 let poll: () => Promise<void>;
-const network = { isUp: true, isInLocalSpool: true, questions: 0 };
+const network = { isUp: true, isFetchReachable: true, searches: 0 };
 
 const ou = (name: string): string =>
   `dn: ou=${name},${LDAP_BASE}\nobjectClass: organizationalUnit\nou: ${name}\n\n`;
@@ -75,8 +75,8 @@ before(async () => {
     modifyDirectory: () => assert.fail('nothing is written here'),
     exchange: () => assert.fail('only LDAP is used here'),
     async searchDirectory(wanted: DirectorySearch) {
-      network.questions += 1;
-      if (!network.isInLocalSpool) throw new Error('fetch is not there');
+      network.searches += 1;
+      if (!network.isFetchReachable) throw new Error('fetch is not there');
       if (!network.isUp) return { kind: 'timeout', detail: 'no answer' } as const;
       return searchDirectory(wanted, parseAllowedRanges(['127.0.0.0/8']));
     },
@@ -242,12 +242,12 @@ describe('a company directory', () => {
 
   it('is synchronised at once when its connection settings change', async () => {
     await poll();
-    const { questions } = network;
+    const searchesBefore = network.searches;
     await poll();
-    assert.equal(network.questions, questions);
+    assert.equal(network.searches, searchesBefore);
     await directories.set({ settings: { ...settings(), patienceHours: 71 } }, stage.asActor('uwe'));
     await poll();
-    assert.ok(network.questions > questions);
+    assert.ok(network.searches > searchesBefore);
     await directories.set({ settings: settings() }, stage.asActor('uwe'));
     await poll();
   });
@@ -258,9 +258,9 @@ describe('a company directory', () => {
     const tries: number[] = [];
     for (let minute = 1; minute <= 240; minute++) {
       stage.advance(MINUTE_MS);
-      const { questions } = network;
+      const searchesBefore = network.searches;
       await poll();
-      if (network.questions > questions) tries.push(minute);
+      if (network.searches > searchesBefore) tries.push(minute);
     }
     const pauses = tries.slice(1).map((minute, n) => minute - tries[n]!);
     assert.deepEqual(pauses.slice(0, 7), [1, 2, 4, 8, 16, 32, 60]);
@@ -274,13 +274,13 @@ describe('a company directory', () => {
     network.isUp = true;
     await poll();
     assert.equal(await condition(), 'well');
-    network.isInLocalSpool = false;
+    network.isFetchReachable = false;
     for (let hour = 1; hour <= 2; hour++) {
       stage.advance(HOUR_MS);
       await poll();
     }
     assert.equal(await condition(), 'silent', 'whatever the fault is');
-    network.isInLocalSpool = true;
+    network.isFetchReachable = true;
     stage.advance(HOUR_MS);
     await poll();
     assert.equal(await condition(), 'well');
