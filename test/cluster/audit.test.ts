@@ -105,7 +105,7 @@ it('marks an export as incomplete without a majority, and records an edit made m
   await until(
     async () => openPendingEdits(standby.layout).size === 1,
     WITHIN_MS,
-    () => 'no edit waits',
+    () => 'the offline edit is not pending',
   );
   const file = join(cluster.folder, 'offline.jsonl');
   assert.match(await run(standby, 'audit', 'export', file), /INCOMPLETE/);

@@ -57,6 +57,6 @@ export async function flowsUntil(
   await until(
     () => mails.every(hasLeft),
     APPEARS_MS,
-    () => `mails are missing: ${mails.filter((to) => !hasLeft(to))}\n${cluster.output()}`,
+    () => `messages are missing: ${mails.filter((to) => !hasLeft(to))}\n${cluster.output()}`,
   );
 }

@@ -279,7 +279,7 @@ async function losesPower(t: TestContext, victim: Member, survivor: Member): Pro
   const late = await mailCatcher('0.0.0.0', LATE_PORT);
   t.after(() => late.close());
   const seconds = (atMs: number): string => `${((atMs - offMs) / 1000).toFixed(1)} s`;
-  await eventually(showsAdminUi, 'the browser is not served', FAILOVER_MS);
+  await eventually(showsAdminUi, 'the admin UI is not served', FAILOVER_MS);
   t.diagnostic(`browser, still signed in: ${seconds(performance.now())}`);
   for (const route of Object.keys(routes))
     t.diagnostic(`${route}: delivered after ${seconds(await mail.servedAt(route, offMs))}`);

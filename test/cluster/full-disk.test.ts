@@ -67,7 +67,11 @@ it('keeps working without the full gateway, which loses nothing and recovers aut
     await addDomain(cluster.first, `full-${changes}.example`);
     return findEtcdPid(etcdPath) !== originalPid || (await isBehind(full));
   };
-  await until(hasEtcdFailed, WAIT_MS, () => `the full one takes all changes\n${cluster.output()}`);
+  await until(
+    hasEtcdFailed,
+    WAIT_MS,
+    () => `the gateway with the full disk still stores every change\n${cluster.output()}`,
+  );
   await waitForReplyCode(cluster.first, 'without the full one', '250');
   await cluster.first.arrival(TO, ({ text }) => text.includes('without the full one'));
   disk!.empty();

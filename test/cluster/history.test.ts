@@ -154,7 +154,11 @@ describe('the history of a pair', () => {
     await second.stop();
     await cluster.alone(third);
     assert.deepEqual(await readHistory(third), expected);
-    assert.deepEqual(await listGaps(third), ['removed gw-1'], 'only the lost gateway may have had more');
+    assert.deepEqual(
+      await listGaps(third),
+      ['removed gw-1'],
+      'only the lost gateway may have had more events',
+    );
     assertFilesClassified(third.layout);
   });
 

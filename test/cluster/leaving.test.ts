@@ -108,11 +108,7 @@ describe('a removed member', () => {
     const all = { client: true, peer: true, gateway: true };
     const isLetIn = async () =>
       isDeepStrictEqual(await probeAccess(forged, second, cluster.first.layout), all);
-    await until(
-      isLetIn,
-      APPEARS_MS,
-      () => `as long as it is a member its keys are good\n${cluster.output()}`,
-    );
+    await until(isLetIn, APPEARS_MS, () => `the keys of a current member are rejected\n${cluster.output()}`);
     await succeeds(cli(settingsFile, 'cluster', 'remove', 'gw-3', '--without-drain', '--reason', 'stolen'));
     const remaining = cluster.gateways.slice(0, 2);
     const seenOn = cluster.gateways[3]!;

@@ -71,7 +71,7 @@ describe('a cluster of two', () => {
       smtp.close();
       return reply?.code === 550;
     };
-    await until(isRefused, WITHIN_MS, () => 'the rule does not count on the other gateway');
+    await until(isRefused, WITHIN_MS, () => 'the rule is not in effect on the other gateway');
   });
 
   it('recognises on one gateway a device that was added on the other, and restricts it to its senders', async () => {

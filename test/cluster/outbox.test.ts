@@ -150,7 +150,7 @@ describe('a gateway without a majority', () => {
     assert.deepEqual(
       first.delivered.filter(({ recipients }) => recipients.includes(DORA)),
       [],
-      'its sender was not bothered',
+      'the sender receives no notice',
     );
     assert.equal(await countLearntEvents(first), 1);
     await until(

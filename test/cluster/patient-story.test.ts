@@ -116,7 +116,11 @@ describe('a patient', () => {
       WITHIN_MS,
       () => cluster.output(),
     );
-    assert.equal(await readDraft(page), 'Better. I send a photo.', 'what was written is still there');
+    assert.equal(
+      await readDraft(page),
+      'Better. I send a photo.',
+      'the data that was written is still there',
+    );
     await page.getByLabel('Attachments').setInputFiles(PHOTO);
     // There may be no majority for a few seconds, until the others notice that it is gone.
     await until(
@@ -134,7 +138,7 @@ describe('a patient', () => {
     await accessible(page, 'sent');
 
     const reply = await waitForMessage(alice, (mail) => mail.sender === patient);
-    assert.match(reply.text, /smime-type=enveloped-data/, 'protected to the doctor');
+    assert.match(reply.text, /smime-type=enveloped-data/, 'the reply to the doctor is encrypted');
     assert.doesNotMatch(reply.text, /I send a photo|knee\.jpg/);
     const copy = await waitForMessage(
       patient,

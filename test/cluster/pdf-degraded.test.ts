@@ -129,7 +129,7 @@ describe('a gateway that cannot reach the log', () => {
     const alert = alerts.find(({ code }) => code === 'mails-waiting');
     assert.equal(alert?.facts.count, 1);
     assert.match(String(alert?.facts.reason), /password for a PDF cannot be generated/);
-    assert.ok(!alerts.some(({ code }) => code === 'mails-held'), 'nobody has to decide');
+    assert.ok(!alerts.some(({ code }) => code === 'mails-held'), 'no alert about quarantined mail');
     const [row] = await standby.admin.query<QuarantineRow[]>('queue.held');
     assert.deepEqual(row?.recipients, [FRESH]);
     assert.match(row?.reason ?? '', /waits: no password can be generated while the event log is read-only/);

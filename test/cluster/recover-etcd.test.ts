@@ -80,7 +80,7 @@ describe('a survivor whose log was behind its own etcd member', () => {
     await until(
       async () => isDeepStrictEqual(await knownTo(first, node), await knownTo(second, node)),
       WITHIN_MS,
-      () => `the engine of the survivor is behind\n${cluster.output()}`,
+      () => `etcd on the surviving gateway is behind\n${cluster.output()}`,
     );
     assert.equal((await knownTo(first, node)).claim?.epoch, EPOCH);
     await killWithEtcd(second);

@@ -46,7 +46,7 @@ async function assertRecoveryAborts(args: readonly string[]): Promise<void> {
   await interrupted.kill();
   const repeated = runningCommand(first, ...args);
   await repeated.waitForOutput(/retrying after an error: A voter needs etcd/);
-  assert.ok(existsSync(join(first.layout.etcd, 'gen1')), 'the old engine is where it was');
+  assert.ok(existsSync(join(first.layout.etcd, 'gen1')), 'the old etcd data stays in place');
   await succeeds(cli(first.settingsFile, 'cluster', 'recover', '--cancel', '--reason', 'test'));
   assert.equal(await repeated.ended, 1);
   assert.match(repeated.output(), /No new generation has begun: the recovery was cancelled/);
@@ -101,7 +101,7 @@ describe('the survivor of a lost majority', () => {
     console.log(`changes can be made ${Math.round(tookMs / 1000)} s after the command`);
     await addDomain(first, 'second-generation.example');
     await cluster.waitForDomain(first, 'known-to-all.example');
-    assert.ok(!existsSync(join(first.layout.etcd, 'gen1')), 'the old engine was set aside');
+    assert.ok(!existsSync(join(first.layout.etcd, 'gen1')), 'the old etcd data was set aside');
   });
 
   it('is followed by a returning gateway, whose extra events are kept and reported', async () => {

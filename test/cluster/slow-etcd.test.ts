@@ -87,5 +87,5 @@ it('reports the problem, rejects changes, delivers mail, and recovers when etcd 
   await cluster.waitForDomain(first, 'quick-again.example');
   const domains = await first.admin.query<{ domain: string }[]>('people.domains');
   const late = domains.filter(({ domain }) => domain === 'while-slow.example').length;
-  assert.ok(late <= 1, 'what was refused without a clear answer stands once at most');
+  assert.ok(late <= 1, 'a change with an unknown outcome is recorded at most once');
 });

@@ -184,7 +184,7 @@ describe('a gateway that dies permanently', () => {
     );
     assert.ok(
       accepted.some((name) => !isCopied(name)),
-      'copies of mails that had left were discarded',
+      'copies of delivered messages were discarded',
     );
   });
 

@@ -49,7 +49,7 @@ describe("a cluster's etcd", () => {
     const floor = await readFloor(cluster.first);
     assert.ok(
       floor > Number(thirdPosition),
-      `the engine begins behind ${floor}, the gateway has ${thirdPosition}`,
+      `etcd is trimmed up to ${floor}, and the gateway is at ${thirdPosition}`,
     );
     await third.start();
     for (const i of [0, CHANGES - 1]) await cluster.waitForDomain(third, `more-${i}.example`);

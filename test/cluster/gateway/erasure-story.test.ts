@@ -233,7 +233,7 @@ describe('the log afterwards', () => {
     );
     const { path } = await admin.mutate<{ path: string }>('logExport.begin', { reason: 'yearly' });
     writeFileSync(pathTo('log.jsonl'), Buffer.from(await (await fetch(webUrl + path)).arrayBuffer()));
-    assert.equal((await fetch(webUrl + path)).status, 404, 'a link serves once');
+    assert.equal((await fetch(webUrl + path)).status, 404, 'a link works only once');
     const roots = join(tsa.folder, 'root.pem');
     const verified = await run(
       'audit',

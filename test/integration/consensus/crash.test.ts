@@ -142,7 +142,7 @@ describe('a failing disk', () => {
         const storedCount = await assertLogContains(where, done);
         assert.ok(
           storedCount === done.length || storedCount === done.length + 1,
-          'the unresolved one, or not',
+          'only the interrupted append may be present or absent',
         );
       }
     }));

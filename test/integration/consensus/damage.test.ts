@@ -79,7 +79,7 @@ async function assertServedAsItWas(log: LevelEventLog, original: Original): Prom
     assert.equal(log.status().writable, false);
   }
   assert.deepEqual(served, original.events.slice(0, served.length));
-  if (served.length < EVENTS) assert.equal(log.status().writable, false, 'a shorter log is known to be');
+  if (served.length < EVENTS) assert.equal(log.status().writable, false, 'a truncated log is detected');
   for (const [name, value] of original.vault) {
     const kept = await log.vault.get(name).catch(assertLogDamaged);
     if (kept !== undefined) assert.deepEqual(kept, value);
@@ -165,7 +165,7 @@ describe('a flipped byte', () => {
           await assert.rejects(openLog(folder, { checkedBytesMax: 0 }), { code: 'log-damaged' });
         });
       }
-      assert.ok(silent > 0, 'some flips are seen by the scrub only');
+      assert.ok(silent > 0, 'only the scrub detects some flipped bits');
     } finally {
       await removeFolder(good);
     }

@@ -71,7 +71,7 @@ async function floorLoad(testbed: Testbed, kind: Kind, sizes: readonly number[])
   for (const message of new Set(plain.messages)) {
     sealed.set(message, await passThrough(load.from.replace('-in@', '-out@'), message));
     const back = await passThrough(load.from, sealed.get(message)!);
-    assert.ok(back.subarray(-message.length).equals(message), `the floor damages ${kind.title}`);
+    assert.ok(back.subarray(-message.length).equals(message), `the baseline damages ${kind.title}`);
   }
   return { ...load, messages: plain.messages.map((message) => sealed.get(message)!) };
 }

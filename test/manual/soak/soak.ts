@@ -106,7 +106,7 @@ async function assertIdle({ layout }: Gateway, operator: Operator, restMs: numbe
   await until(
     () => listLeftFiles().length === 0,
     SETTLE_MS,
-    () => `files of mails are left: ${listLeftFiles().join(' ')}`,
+    () => `message files are left: ${listLeftFiles().join(' ')}`,
   );
   const failed = Promise.withResolvers<never>();
   const stop = poll(TURN_MS, operator.glance, failed.reject);

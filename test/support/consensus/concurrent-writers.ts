@@ -53,7 +53,7 @@ export async function concurrentWriters(log: EventLog, freshStream: () => string
         );
         for (const event of events) {
           assert.ok(!stored.has(event.id), 'recorded once');
-          assert.ok(!refused.has(event.id), 'a refused event is not there');
+          assert.ok(!refused.has(event.id), 'a rejected event must not be in the log');
           stored.set(event.id, event);
         }
       }

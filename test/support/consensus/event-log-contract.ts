@@ -241,7 +241,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       subscription.stop();
       await subscription.done;
       assert.equal(most, 1);
-      assert.ok(received.length <= 51, 'nothing after stop but what was under way');
+      assert.ok(received.length <= 51, 'after stop, only events already in flight arrive');
     });
 
     it('resumes at any position, even a future one', async () => {

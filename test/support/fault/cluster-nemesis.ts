@@ -54,7 +54,7 @@ export async function waitForLeader(gateways: readonly Gateway[]): Promise<Gatew
     leader = await findLeader(gateways);
     return leader !== null;
   };
-  await until(hasLeader, ELECTION_MS, () => 'nobody leads');
+  await until(hasLeader, ELECTION_MS, () => 'the cluster has no leader');
   return leader as unknown as Gateway;
 }
 

@@ -174,7 +174,7 @@ export class ClusterStage {
     await this.step('stopping the load', this.load.stop());
     const { accepted, history } = this.load;
     const isSettled = (): boolean => this.counter.missing(accepted).length === 0;
-    await until(isSettled, SETTLES_MS, () => 'mails are missing').catch(() => {});
+    await until(isSettled, SETTLES_MS, () => 'messages are missing').catch(() => {});
     await this.hasTwoCopies(gateways);
     await this.step('comparing the heads of the logs', this.#equalHeads(gateways));
     if (this.#head <= CHECKED_EVENTS_MAX) await this.step('reading the logs', this.load.check(gateways));

@@ -226,7 +226,7 @@ describe('the first minutes', () => {
   it('signs in to webmail with the code that the page shows, and receives the reply', async () => {
     await sendSample('Send by webmail');
     await result().getByText('Demo: webmail for Walter').waitFor();
-    assert.doesNotMatch(await source(), /pkcs7-signature/, 'a stranger does not trust the built-in CA');
+    assert.doesNotMatch(await source(), /pkcs7-signature/, 'an external user does not trust the built-in CA');
     const tab = await openTab(body().getByRole('link', { name: 'Read message' }));
     await click(button('Send me a code by email', tab));
     const code = await secretIn('sent to walter@patient.example').innerText();
@@ -308,7 +308,7 @@ describe('the first minutes', () => {
     });
     await row('carol@example.org').first().click();
     await page.getByText('→ carol@example.org').waitFor();
-    assert.ok(!(await source()).includes('secret plans'), 'nothing left in clear');
+    assert.ok(!(await source()).includes('secret plans'), 'no plaintext remains');
   });
 
   it('shows the trace of each message', async () => {

@@ -37,7 +37,7 @@ describe('the PDF mail page', () => {
     await page.getByLabel('Cover title').fill('Grüße aus dem Norden');
     const isPreviewUpdated = async (): Promise<boolean> =>
       (await picture.getAttribute('src')) !== before && (await isDrawn());
-    await until(isPreviewUpdated, 20_000, () => 'the preview does not follow');
+    await until(isPreviewUpdated, 20_000, () => 'the preview is not updated');
     await page.getByLabel('Colour', { exact: true }).pressSequentially('#1C5D99');
     assert.equal(await page.getByLabel('Open the colour picker').inputValue(), '#1c5d99');
     await accessible('pdf template');

@@ -53,12 +53,12 @@ describe('the pages in each role', () => {
     const found = new Set(await page.evaluate<string[]>(OFFERED));
     for (const path of found) {
       await navigate(page, path);
-      assert.deepEqual(await forbiddenCalls(page), [], `${path} asks for what is refused`);
+      assert.deepEqual(await forbiddenCalls(page), [], `${path} makes a forbidden API call`);
       for (const more of await page.evaluate<string[]>(OFFERED)) found.add(more);
     }
     for (const view of await page.evaluate<string[]>(VIEWS)) {
       await navigate(page, view);
-      assert.deepEqual(await forbiddenCalls(page), [], `${view} asks for what is refused`);
+      assert.deepEqual(await forbiddenCalls(page), [], `${view} makes a forbidden API call`);
     }
     return [...found];
   }

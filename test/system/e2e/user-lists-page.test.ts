@@ -81,7 +81,7 @@ describe('the lists on the Users page', () => {
     await dialog.getByText('department: Management → Geschäftsführung').waitFor();
     await dialog.locator('textarea').fill('staff of April');
     const confirmButton = dialog.getByRole('button', { name: 'Import', exact: true });
-    assert.ok(await confirmButton.isDisabled(), 'it takes something away from many');
+    assert.ok(await confirmButton.isDisabled(), 'an import that affects many users needs confirmation');
     await stage.accessible('import');
     await stage.shot('people-import');
     await page.setViewportSize(PHONE);

@@ -154,7 +154,7 @@ describe('secrets that pass through the gateway', () => {
           () => false,
         ),
       QUEUED_MS,
-      () => 'the new domain is not taken',
+      () => 'the new domain is not accepted',
     );
     await until(
       () => readdirSync(stage.gateway.layout.queueReady).length > 0,

@@ -102,7 +102,7 @@ describe('a test bounce with a null sender', () => {
       await sendFrom(CONTOSO, buildMessage(ALICE, BOB, `way-${++count}`));
       return false;
     };
-    await until(isOn, WAIT_MS, () => 'nothing is given back');
+    await until(isOn, WAIT_MS, () => 'no message is returned to Exchange');
   });
 });
 
@@ -126,7 +126,7 @@ describe('the complete route', () => {
     await until(
       () => findReturned('circle') !== undefined,
       WAIT_MS,
-      () => 'not given back',
+      () => 'the message is not returned to Exchange',
     );
     await sendFrom(CONTOSO, findReturned('circle')!.text);
     await waitForOutput(/The message looped back to the gateway/, 'cloud', 'test', 'contoso', 'out', ALICE);

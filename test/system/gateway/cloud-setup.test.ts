@@ -116,7 +116,7 @@ describe('Exchange Online', () => {
     runPowerShell(await script('connect'), { switches: [], call: tenant.call });
     assert.notDeepEqual(readExceptionWords(), before);
     const again = await sealgate('cloud', 'word', 'office', 'outgoing', ...REASON);
-    assert.equal(again.code, 1, 'a third word would leave the rules with one that counts no more');
+    assert.equal(again.code, 1, 'a third secret would invalidate the one that the rules still use');
     await expectSuccess(sealgate('cloud', 'drop-word', 'office', 'outgoing', ...REASON));
   });
 

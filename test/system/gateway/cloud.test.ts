@@ -61,7 +61,7 @@ async function waitForReturned(subject: string): Promise<ReturnedMail> {
   await until(
     () => findMessage() !== undefined,
     WAIT_MS,
-    () => `${subject} was not given back: ${stage.gateway.output()}`,
+    () => `${subject} was not returned to Exchange: ${stage.gateway.output()}`,
   );
   return findMessage() as ReturnedMail;
 }
@@ -75,11 +75,11 @@ async function waitUntilReturnEnabled(tenant: Tenant): Promise<void> {
     await until(
       () => stage.exchange.returned.some(hasSubject) || stage.gateway.delivered.some(hasSubject),
       WAIT_MS,
-      () => `${subject} is nowhere`,
+      () => `${subject} was neither returned to Exchange nor delivered`,
     );
     return stage.exchange.returned.some(hasSubject);
   };
-  await until(isOpen, WAIT_MS, () => 'the way back does not open');
+  await until(isOpen, WAIT_MS, () => 'messages are not yet returned to Exchange');
 }
 
 const readSecretTokens = (name: string): Promise<Record<'proof' | 'outgoing' | 'incoming', string>> =>
@@ -224,7 +224,7 @@ describe('the return route', () => {
       const { text } = await waitForReturned(subject);
       return text.startsWith(`X-Sealgate-Incoming: ${incoming}\r\n ${old}\r\n`);
     };
-    await until(isWritten, WAIT_MS, () => 'the new word is not written');
+    await until(isWritten, WAIT_MS, () => 'the new secret is not in the header');
   });
 
   it('relays a message that comes back unchanged, and breaks a loop', async () => {

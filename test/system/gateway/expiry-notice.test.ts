@@ -93,7 +93,7 @@ it('notifies the owner once, in the language of the mail domain, and never an ex
   await gateway.arrival(carl); // His private key is on a smart card.
   const events = await gateway.admin.query<{ rows: unknown[] }>('audit.events', { search: 'OwnersTold' });
   assert.equal(events.rows.length, 1);
-  assert.doesNotMatch(JSON.stringify(events.rows), /domain-/, 'nobody has the mailbox of a whole domain');
+  assert.doesNotMatch(JSON.stringify(events.rows), /domain-/, 'no notice is sent for a domain certificate');
   const count = (address: string): number =>
     gateway?.delivered.filter(({ recipients }) => recipients.includes(address)).length ?? 0;
   assert.equal(count(anna), 1);

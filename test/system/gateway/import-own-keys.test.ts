@@ -160,7 +160,11 @@ describe('a PKCS#12 file', () => {
       await importFile('second.p12', p12(`${name}-${second}`), PASSWORD);
       const { signer, others } = await readSigner(`${name}@example.org`);
       assert.equal(signer, fingerprint(`${name}-sign.pem`));
-      assert.match(others, new RegExp(`CN ?= ?${name}-encrypt`), 'partners get the one to encrypt to');
+      assert.match(
+        others,
+        new RegExp(`CN ?= ?${name}-encrypt`),
+        'partners receive the encryption certificate',
+      );
       await assertDecrypts(`${name}@example.org`, `${name}-encrypt`);
     }
   });
@@ -183,7 +187,7 @@ describe('a PKCS#12 file', () => {
     assert.equal(
       (await readSigner('paul@example.org')).signer,
       fingerprint('paul-short.pem'),
-      'until it ends',
+      'the imported key signs until it expires',
     );
     await importFile('good.p12', p12('paul-good'), PASSWORD);
     const { entries } = await importFile('old.p12', p12('paul-old'), PASSWORD);

@@ -204,7 +204,7 @@ describe('from outside', () => {
     await until(
       () => relays(renewed),
       WITHIN_MS,
-      () => 'the next certificate does not count',
+      () => 'the renewed certificate is not accepted',
     );
     const id = `smime/${new X509Certificate(renewed.cert).fingerprint256.replaceAll(':', '').toLowerCase()}`;
     await stage.gateway.admin.mutate('certificates.revoke', { id, why: 'superseded', reason: 'test' });
@@ -238,14 +238,14 @@ describe('from outside', () => {
     await until(
       () => signsIn(now),
       WITHIN_MS,
-      () => 'the new password does not count',
+      () => 'the new password is not accepted',
     );
     assert.ok(await signsIn(before));
     await sealgate('devices', 'distrust', 'scanner', '--password', '--reason', 'lost');
     await until(
       async () => !(await signsIn(now)),
       WITHIN_MS,
-      () => 'a dropped password counts',
+      () => 'a removed password is still accepted',
     );
   });
 });

@@ -139,7 +139,7 @@ describe('incoming mail', () => {
   it('is flagged if its sender is forged', async () => {
     const mail = await receive(buildMessage('bad', [], 'boss@list.example'), 'bob@partner.example');
     assert.deepEqual(resultsIn(mail), { spf: 'pass', dkim: 'none', dmarc: 'fail', arc: 'none' });
-    assert.match(mail, /^X-Doubtful: yes/m, 'the rule does not know it');
+    assert.match(mail, /^X-Doubtful: yes/m, 'the rule did not match');
     const changed = Buffer.from(
       signedByDkimpy(buildMessage('changed'), partner).toString().replace('Hello.', 'Hallo.'),
     );

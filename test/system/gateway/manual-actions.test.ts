@@ -179,7 +179,7 @@ describe('a message quarantined by a rule', () => {
     await until(
       async () => ((await readTrace(spoolId)).decision?.atMs ?? 0) > (decision?.atMs ?? 0),
       WAIT_MS,
-      () => 'not decided anew',
+      () => 'no new decision was recorded',
     );
     await waitForQuarantined(to, 'held by rule');
     assert.equal((await sealgate('queue', 'release', spoolId, '--past-rule')).code, 2);

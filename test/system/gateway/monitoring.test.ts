@@ -136,7 +136,7 @@ it('counts the message in metrics that promtool accepts, and in the charts', asy
   promtool(['check', 'metrics'], all);
   assert.match(all, /^sealgate_mails_total\{direction="incoming",protection="clear",outcome="passed"\} 1$/m);
   assert.match(all, /^sealgate_mail_transit_seconds_bucket\{le="3600"\} 1$/m);
-  assert.match(all, /^sealgate_web_nodejs_active_handles_total \d/m, 'a name of the release');
+  assert.match(all, /^sealgate_web_nodejs_active_handles_total \d/m, 'a released metric name');
   assert.doesNotMatch(all, /@|example/);
   const { rows } = await gateway.admin.query<MailFlow>('mails.flow', { range: '7d' });
   assert.equal(

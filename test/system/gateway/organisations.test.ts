@@ -155,7 +155,7 @@ describe('two organisations on one gateway', () => {
     );
     assert.doesNotMatch(JSON.stringify(seen), /hospital\.example|hospital in/);
     const found = await town.query<MessagePage>('mails.list', { search: nurse });
-    assert.deepEqual(found.rows, [], 'a search tells nothing about who else got it');
+    assert.deepEqual(found.rows, [], 'a search does not reveal other recipients');
   });
 
   it('count hits and preview a draft on their own mail only', async () => {

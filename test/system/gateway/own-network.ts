@@ -110,7 +110,7 @@ export async function ownNetwork(): Promise<OwnNetwork> {
       await until(
         () => isListening({ path: socket }),
         WAIT_MS,
-        () => 'the network part does not answer',
+        () => 'the process in the network namespace does not respond',
       );
     },
     kill,

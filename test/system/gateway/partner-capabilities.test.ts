@@ -117,7 +117,7 @@ async function waitForCapability(partner: OpensslPartner, capability: string): P
   await until(
     async () => (await listAnnounced()).includes(capability),
     SEEN_MS,
-    () => `nothing learnt:\n${gateway.output()}`,
+    () => `no capabilities were learnt:\n${gateway.output()}`,
   );
 }
 

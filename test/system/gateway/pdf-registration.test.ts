@@ -139,7 +139,7 @@ describe('the first message to a recipient who has to choose a password', () => 
     await until(
       async () => (await listQuarantined()).length === 2,
       20_000,
-      () => 'not two that wait',
+      () => 'the quarantine does not hold exactly two messages',
     );
     const before = gateway.delivered.filter((m) => m.recipients.includes('bob@partner.example')).length;
     await register(carol, 'Eight green bottles 3');

@@ -243,7 +243,7 @@ describe('a subject command', () => {
     const jan = 'jan@partner.example';
     const subject = '{pdf-password=Correct Horse Battery 9} hello';
     const before = extractPdfPassword(await stage.noticeAbout(await stage.send({ to: [jan], subject })), jan);
-    assert.match(before, /^\d{25}$/, 'not allowed: made by the gateway');
+    assert.match(before, /^\d{25}$/, 'where that is not allowed, the gateway generates the password');
     await stage.setPolicy({ senderMayState: true });
     const id = await stage.send({ to: [jan], subject });
     const pdf = extractPdf(await stage.carrierFor(jan, id));
@@ -340,7 +340,7 @@ describe('a message that was being processed when its gateway died', () => {
         (await gateway.admin.query<PdfPairDetail>('pdf.pair', { sender: alice, recipient: lia }))
           .passwords === 1,
       20_000,
-      () => 'not one password',
+      () => 'the pair does not have exactly one password',
     );
     for (const m of gateway.delivered.filter((d) => d.recipients.includes(lia))) {
       assert.ok(reader.canOpen(extractPdf(m), extractPdfPassword(notice, lia)));

@@ -121,7 +121,7 @@ describe("an external user's reply", () => {
     const wrong = await signIn(link, 'not the password');
     assert.equal(wrong.status, 403);
     const signedIn = await signIn(link, password.toUpperCase().replaceAll('-', ' '));
-    assert.equal(signedIn.status, 303, 'as it is told on the telephone');
+    assert.equal(signedIn.status, 303, 'the password works as it is dictated over the telephone');
     const cookie = extractCookie(signedIn);
     const files = {
       'photo.jpg': Buffer.alloc(300_000, 5),
@@ -135,7 +135,7 @@ describe("an external user's reply", () => {
     assert.equal(
       (await visitor.reply(cookie, form)).headers.get('location'),
       './sent',
-      'a second press is the same answer',
+      'submitting twice gives the same response',
     );
 
     const answer = await gateway.arrival(alice, (mail) =>
@@ -165,7 +165,7 @@ describe("an external user's reply", () => {
     const earlier = await (await fetch(`${portalUrl}/earlier`, { headers: { cookie } })).text();
     assert.equal(earlier.match(/<li>/g)?.length, 1);
     const replies = gateway.delivered.filter((mail) => mail.sender === bob);
-    assert.equal(replies.length, 1, 'the second press sent nothing');
+    assert.equal(replies.length, 1, 'the second submission sent nothing');
   });
 
   it("cannot reach another sender's or recipient's conversation through a link or a session", async () => {
@@ -267,7 +267,11 @@ describe("an external user's reply", () => {
     assert.notEqual(copy, extractCookie(own), 'renewed with each page');
     const out = await sendForm(await page.text(), copy, 'sign-out', {});
     assert.equal(out.status, 200);
-    assert.match(out.headers.get('set-cookie') ?? '', /^[\w-]+=; [^,]*Max-Age=0$/, 'and no fresh one');
+    assert.match(
+      out.headers.get('set-cookie') ?? '',
+      /^[\w-]+=; [^,]*Max-Age=0$/,
+      'the cookie is cleared and not renewed',
+    );
     for (const cookie of [copy, extractCookie(own)]) {
       assert.equal((await fetchPage(getRedirectTarget(own), cookie)).status, 401);
     }
@@ -284,7 +288,7 @@ describe("an external user's reply", () => {
       body: form,
     });
     assert.equal(late.status, 401);
-    assert.match(await late.text(), /Written too late\./, 'the text comes back');
+    assert.match(await late.text(), /Written too late\./, 'the form keeps the text');
   });
 
   it('to an old message uses the password that opens that message', async () => {
@@ -295,7 +299,7 @@ describe("an external user's reply", () => {
     assert.equal(
       (await fetchPage(getRedirectTarget(before), extractCookie(before))).status,
       401,
-      'ended with its password',
+      'the session ends with its password',
     );
     assert.equal((await signIn(old.link, old.password)).status, 303, 'there is no newer one yet');
     const next = await conversationWith(rosa, 'New letter');
@@ -303,7 +307,11 @@ describe("an external user's reply", () => {
     for (const password of [old.password, next.password]) {
       assert.equal((await signIn(old.link, password)).status, 303);
     }
-    assert.equal((await signIn(next.link, old.password)).status, 403, 'a new letter has the new one only');
+    assert.equal(
+      (await signIn(next.link, old.password)).status,
+      403,
+      'a new message accepts only the new password',
+    );
     const signedIn = await signIn(old.link, old.password);
     const change = getRedirectTarget(signedIn).replace('reply', 'password');
     const page = await (await fetchPage(change, extractCookie(signedIn))).text();
@@ -314,7 +322,7 @@ describe("an external user's reply", () => {
       headers: { cookie: extractCookie(signedIn) },
       body: new URLSearchParams({ token, password: chosen, again: chosen }),
     });
-    assert.equal(refused.status, 403, 'who knows an old password does not set the next one');
+    assert.equal(refused.status, 403, 'an old password is not enough to set the next one');
   });
 
   it('continues with a new password chosen by the external user, which ends the old session', async () => {
@@ -522,7 +530,7 @@ describe('password guessing', () => {
     for (let i = 0; i < 20; i++) statuses.push((await signIn(link, `wrong ${i}`)).status);
     assert.deepEqual(statuses.slice(0, 3), [403, 403, 403]);
     assert.deepEqual(new Set(statuses.slice(3)), new Set([429]));
-    assert.equal((await signIn(link, password)).status, 429, 'not even the right one now');
+    assert.equal((await signIn(link, password)).status, 429, 'even the correct password is now rejected');
   });
 
   it('is tracked by address on every gateway, until an administrator unlocks the user', async () => {
@@ -530,7 +538,11 @@ describe('password guessing', () => {
     const targets: Conversation[] = [];
     for (const name of names) targets.push(await conversationWith(name, 'Guess me'));
     const friend = await conversationWith('friend@partner.example', 'No guesser');
-    assert.equal((await signIn(friend.link, friend.password)).status, 303, 'begins at nothing');
+    assert.equal(
+      (await signIn(friend.link, friend.password)).status,
+      303,
+      'the count of failures starts at zero',
+    );
     for (const { link } of targets.slice(0, 3)) {
       for (let i = 0; i < 3; i++) {
         assert.equal((await signIn(link, `wrong ${i}`)).status, 403);
@@ -543,7 +555,11 @@ describe('password guessing', () => {
       gateway.admin.mutate('pdf.unlock', { sender: alice, recipient, reason: 'called' });
     await unlock(names[4]!);
     const unlocked = targets[4]!;
-    assert.equal((await signIn(last.link, last.password)).status, 429, 'nobody else');
-    assert.equal((await signIn(unlocked.link, unlocked.password)).status, 303, 'who never tried before');
+    assert.equal((await signIn(last.link, last.password)).status, 429, 'no other account can sign in');
+    assert.equal(
+      (await signIn(unlocked.link, unlocked.password)).status,
+      303,
+      'an account without earlier attempts can sign in',
+    );
   });
 });

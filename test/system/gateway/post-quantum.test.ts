@@ -128,7 +128,7 @@ describe('mail with post-quantum keys', () => {
     const { signer } = await readByBob('for your program only', 'carol@example.org');
     assert.equal(signer.problem, null);
     assert.deepEqual(signer.algorithms, ['SHA-512', 'ML-DSA-65']);
-    const replyCertificate = signer.encryptionCertificate ?? assert.fail('no certificate for answers');
+    const replyCertificate = signer.encryptionCertificate ?? assert.fail('no certificate for replies');
     assert.equal(replyCertificate.publicKey?.asymmetricKeyType, 'ml-kem-768');
     const part = Buffer.from('Content-Type: text/plain\r\n\r\nto the new key\r\n');
     await submit(gateway.outsidePort, {

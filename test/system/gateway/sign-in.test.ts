@@ -233,7 +233,11 @@ describe('signing in to a gateway', () => {
     provider.people.set('u-3', { preferred_username: 'admin', groups: ['ca'] });
     assert.equal((await signInAtProvider('u-3')).kind, 'not-bound');
     provider.people.set('u-1', { groups: ['ca'] });
-    assert.deepEqual(await signInAtProvider('u-1', client, true), { kind: 'not-confirmed' }, 'somebody else');
+    assert.deepEqual(
+      await signInAtProvider('u-1', client, true),
+      { kind: 'not-confirmed' },
+      'another user does not confirm the sign-in',
+    );
     await runSuccessfully('sign-in', 'remove-provider', ...REASON);
     assert.equal(await readName(client), undefined);
     const log = JSON.stringify(await gateway.admin.query('audit.events', { search: 'sign-in' }));

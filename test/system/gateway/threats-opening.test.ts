@@ -189,7 +189,7 @@ describe("someone else's ciphertext", () => {
     };
     const hers = serial('carol.pem');
     const other = serial('alice.pem');
-    assert.equal(hers.length, other.length, 'serial numbers of one length');
+    assert.equal(hers.length, other.length, 'the serial numbers have the same length');
     const der = stage.encrypt(SECRET, ['carol.pem']);
     const offset = der.indexOf(hers);
     assert.ok(offset > 0);

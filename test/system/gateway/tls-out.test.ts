@@ -133,7 +133,7 @@ describe('a message to a domain with TLSA records', () => {
         return /TLSv1\.3 \w+ \(DANE\)/.test(JSON.stringify(mail));
       },
       10_000,
-      () => 'its way is not told',
+      () => 'the message trace does not show TLS with DANE',
     );
   });
 

@@ -81,7 +81,11 @@ it('moves a waiting message to the quarantine when stopped, resumes it, and boun
     quarantined.map(({ recipients }) => recipients),
     [[to]],
   );
-  assert.deepEqual([...listPartsOnHold(gateway.layout, () => false).values()], [[to]], 'for a takeover');
+  assert.deepEqual(
+    [...listPartsOnHold(gateway.layout, () => false).values()],
+    [[to]],
+    'the parts on hold are listed for a takeover',
+  );
   await succeeds('queue', 'retry', id);
   await waitsForKey(to);
   await succeeds('queue', 'bounce', id, '--reason', 'gives up', '--text', 'Please call instead.');

@@ -93,7 +93,11 @@ describe('writing in webmail', () => {
     assert.match(text, /^I agree\./m);
     assert.match(text, /^> Clause seven is new\./m);
     assert.match(text, /^In-Reply-To: <letter-/m);
-    assert.match(text, /^Message-ID: <\w{26}@example\.org>/m, 'whichever gateway takes it');
+    assert.match(
+      text,
+      /^Message-ID: <\w{26}@example\.org>/m,
+      'the Message-ID does not depend on the gateway',
+    );
     assert.match(text, /^X-Sealgate-Status: [^;]*;[^;]*;\s+status=from-webmail;/m);
     const octets = toOctets(Buffer.from(text, 'latin1'));
     const parsed = parseMime(octets);

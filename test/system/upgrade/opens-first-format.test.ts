@@ -33,7 +33,7 @@ describe('data in log format 1', () => {
       await submit(gateway.insidePort, { from: 'alice@example.org', to: ['bob@partner.example'], mail });
       await gateway.arrival('bob@partner.example', (m) => m.text.includes('after the upgrade'));
       const own = await gateway.admin.query<{ total: number }>('certificates.list', { kind: 'own' });
-      assert.ok(own.total >= 2, 'the keys of its person are there');
+      assert.ok(own.total >= 2, 'the keys of its user are present');
       const policy = await gateway.admin.query<{ published: { book: { rules: { name: string }[] } } }>(
         'policy.state',
       );

@@ -61,7 +61,7 @@ describe('a delayed head file', () => {
       );
       assert.notEqual(slot, undefined);
       await corruptSlot(path, slot!);
-      assert.equal(await readWriteCount(path), before, 'the state before is still there');
+      assert.equal(await readWriteCount(path), before, 'the previous state is still there');
       await writeFile(path, bytes);
     }
   });

@@ -29,7 +29,7 @@ const certificates = Array.from({ length: MANY }, (_, i) =>
 function assertFewLookups<T>({ mock }: TestContext, work: () => T): T {
   const at = mock.method(CertificateTable.prototype, 'at');
   const done = work();
-  assert.ok(at.mock.callCount() <= 3 * MANY, `${at.mock.callCount()} looks at ${MANY} certificates`);
+  assert.ok(at.mock.callCount() <= 3 * MANY, `${at.mock.callCount()} accesses for ${MANY} certificates`);
   return done;
 }
 

@@ -44,7 +44,7 @@ describe('the passwords of pairs', () => {
     assert.equal(
       rows.resolvePairSender('mayor@town.example', 'bob@partner.example', 'town'),
       '*@town',
-      'no password of another company',
+      'a password of another organisation is not used',
     );
   });
 });

@@ -35,7 +35,11 @@ describe('members', () => {
     await etcd.quorum().txn({ compare: [], success: [{ type: 'put', key: 'before', value: text }] });
     const { index, id } = await etcd.join();
     const { peerUrl } = etcd.members[index]!.start.self;
-    assert.equal((await administration.addLearner(peerUrl)).id, id, 'added twice is added once');
+    assert.equal(
+      (await administration.addLearner(peerUrl)).id,
+      id,
+      'adding a learner twice returns the same ID',
+    );
     const learner = (await administration.members()).find((member) => member.id === id);
     assert.equal(learner?.learner, true);
     await until(() => promotes(administration, id), 60_000, describeLag);

@@ -116,7 +116,7 @@ describe('a member failure', () => {
     await until(
       () => seen.length === 1,
       10_000,
-      () => 'nothing was told',
+      () => 'the watch reported no change',
     );
     etcd.pause(first);
     try {
@@ -151,7 +151,7 @@ describe('a member failure', () => {
     await etcd.kill(second);
     const hasNoLeader = async () =>
       (await etcd.administration.status(etcd.members[third]!.address).catch(() => null))?.leader === 0n;
-    await until(hasNoLeader, 20_000, () => 'the leader is not missed');
+    await until(hasNoLeader, 20_000, () => 'the remaining member still reports a leader');
     await assert.rejects(putKey(quorum, 'lost', { timeoutMs: 500 }), { code: 'unavailable' });
     await assert.rejects(quorum.range({ key: 'last' }, { timeoutMs: 500 }), { code: 'unavailable' });
     etcd.run(leader);

@@ -57,7 +57,7 @@ it('removes redacted events from the databases and write-ahead logs of etcd', as
   await until(
     async () => (await displaceWal(...job)) === 'finished',
     DISPLACED_MS,
-    () => 'not displaced',
+    () => 'the redacted data is still in the write-ahead log',
   );
   assert.equal(await displaceWal(...job), 'already-finished');
   let found: string[] = [];

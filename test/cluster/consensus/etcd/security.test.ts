@@ -146,7 +146,7 @@ describe('authorisation', () => {
     await enableAuthentication(etcd.administration);
     gatewayClient = etcd.quorum({ credentials: etcd.clients.credentials('gw-1') });
     const acceptsClient = () => putKey(gatewayClient, 'head').then(Boolean, () => false);
-    await until(acceptsClient, 10_000, () => 'the gateway is not let in');
+    await until(acceptsClient, 10_000, () => 'etcd rejects the gateway');
   });
   after(() => etcd.remove());
 

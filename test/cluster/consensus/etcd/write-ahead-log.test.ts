@@ -66,7 +66,11 @@ describe('the write-ahead log of a member', () => {
       await etcd.kill(leader);
       return values.map(({ key }) => key);
     };
-    assert.deepEqual(await readKeysAsSoleMember(), ['before'], 'the control: by force alone it is dropped');
+    assert.deepEqual(
+      await readKeysAsSoleMember(),
+      ['before'],
+      'control case: forcing a new cluster alone drops the entry',
+    );
     cpSync(copy, start.dataFolder, { recursive: true, force: true });
     const segment = newestSegment(leader);
     const found = buildCommitRecord(readFileSync(segment));

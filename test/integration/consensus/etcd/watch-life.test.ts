@@ -90,7 +90,7 @@ describe('a watch without changes', () => {
     await until(
       () => end !== null,
       WITHIN_MS,
-      () => 'the watch goes on over a silent member',
+      () => 'the watch did not end when the member stopped responding',
     );
     assert.match(String(end), /silent/);
   });

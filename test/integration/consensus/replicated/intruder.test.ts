@@ -138,7 +138,9 @@ describe('an intruder with access to the quorum', () => {
       'they are back',
       () => store.range({ key: 'events/', end: eventKey(EVENTS + 1n) }).values.length === Number(EVENTS),
     );
-    const late = await cluster.join({ peers: { segments: () => assert.fail('the quorum has all') } });
+    const late = await cluster.join({
+      peers: { segments: () => assert.fail('every event should come from the quorum') },
+    });
     await eventually('a new gateway has everything', () => late.log.status().localHead === EVENTS);
   });
 });

@@ -45,8 +45,8 @@ describe('the replicated log under simulation', () => {
     const sum = (of: (report: SeedsReport) => number): number =>
       reports.reduce((all, report) => all + of(report), 0);
     assert.ok(sum(({ runs }) => runs) >= SEEDS);
-    assert.ok(sum(({ events }) => events) > 5 * SEEDS, 'the callers get somewhere');
-    assert.ok(sum(({ rogues }) => rogues) > SEEDS / 50, 'the stranger is there');
+    assert.ok(sum(({ events }) => events) > 5 * SEEDS, 'the simulated callers append enough events');
+    assert.ok(sum(({ rogues }) => rogues) > SEEDS / 50, 'enough runs include an intruder');
   });
 
   it('blocks every gateway if an intruder alters an event that none has stored', async () => {

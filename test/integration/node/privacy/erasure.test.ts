@@ -191,7 +191,7 @@ describe('an erasure', () => {
       ['otto@example.org'],
     );
     assert.equal(models.ownKeys.listByAddress('otto@example.org').length, 1);
-    assert.equal(models.users.mayHaveSeat(olga), false, 'no mail brings her back');
+    assert.equal(models.users.mayHaveSeat(olga), false, 'a new message does not give her a seat again');
   });
 
   it('tells the operator to cancel an order that is pending at an external CA', async () => {
@@ -289,7 +289,11 @@ describe('an erasure', () => {
     await assert.rejects(broken.erase(request, stage.asActor('anna', 'case 9')), { code: 'unavailable' });
     await assert.rejects(erasure.proof({ address: ida, position: null }), { code: 'unknown' });
     await resumeErasures({ ...parts, ...erasureRecordingPorts(parts) }, async () => true);
-    assert.equal((await listDataKeys()).length, 1, 'whoever began it may still be at work');
+    assert.equal(
+      (await listDataKeys()).length,
+      1,
+      'the key stays, because the erasure may still be running elsewhere',
+    );
 
     stage.advance(61_000);
     await resumeErasures({ ...parts, ...erasureRecordingPorts(parts) }, async () => true);

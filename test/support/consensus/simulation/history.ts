@@ -72,7 +72,7 @@ export class History {
     const positions = new Map<string, bigint>();
     for (const { id, position } of events) {
       assert.ok(requested.has(id), `nobody asked for event ${position}`);
-      assert.ok(!positions.has(id), `event ${position} stands at ${positions.get(id)}, too`);
+      assert.ok(!positions.has(id), `event ${position} is also at position ${positions.get(id)}`);
       positions.set(id, position);
     }
     return positions;
@@ -96,7 +96,7 @@ export class History {
       const { highestBefore } = call as AppendCall & { highestBefore: bigint };
       assert.ok(
         appended.first > highestBefore,
-        `${appended.first} was called after ${highestBefore} was answered`,
+        `the append at ${appended.first} began after position ${highestBefore} was acknowledged`,
       );
     }
     this.#checkRefusals();
@@ -106,7 +106,11 @@ export class History {
   #checkRefusals(): void {
     for (const { expect, outcome, calledAt } of this.told) {
       if (outcome.kind !== 'refused' || expect === 'any' || 'head' in expect) continue;
-      assert.notEqual(outcome.actual, BigInt(expect.version), 'refused with the version that was expected');
+      assert.notEqual(
+        outcome.actual,
+        BigInt(expect.version),
+        'an append was rejected although the expected version matched',
+      );
       if (outcome.actual > BigInt(expect.version)) continue;
       let known = 0;
       for (const other of this.told) {
@@ -115,7 +119,7 @@ export class History {
       }
       assert.ok(
         outcome.actual >= BigInt(known),
-        `refused at version ${outcome.actual}, ${known} were answered before`,
+        `rejected at version ${outcome.actual}, although ${known} was already acknowledged`,
       );
     }
   }
@@ -147,11 +151,11 @@ function checkCall(
     assert.deepEqual(
       [found[0], found.at(-1)],
       [first, last],
-      'an answered event stands where its caller was told',
+      'an acknowledged event is at the position that its caller was given',
     );
   }
   if (outcome.kind === 'refused' || outcome.kind === 'failed') {
-    assert.equal(stored.length, 0, `an event that was ${outcome.kind} stands at ${stored[0]}`);
+    assert.equal(stored.length, 0, `an event with outcome ${outcome.kind} is stored at ${stored[0]}`);
   }
   if (stored.length === 0 || expect === 'any') return;
   const first = found[0]!;

@@ -47,7 +47,7 @@ describe('a message whose rule requires encryption', () => {
         // Combined rules share only the recipient's own copy.
         if (isCombined && copy.deliverTo !== recipient.address) continue;
         const pass = isCombined ? rule.passes.find(isRecipientPass) : rule.passes[index];
-        assert.ok(pass, 'each copy is one of a pass');
+        assert.ok(pass, 'each copy belongs to a pass');
         if (!demandsEncryption(pass)) continue;
         demanded += 1;
         assert.equal(copy.untouched, false);
@@ -66,6 +66,6 @@ describe('a message whose rule requires encryption', () => {
       numRuns: RUNS,
     });
     assert.ok(demanded >= DEMANDED_MIN, `${demanded} copies`);
-    assert.ok(refused < RUNS / 2, `${refused} books refused`);
+    assert.ok(refused < RUNS / 2, `${refused} rule sets were rejected`);
   });
 });

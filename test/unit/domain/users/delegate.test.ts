@@ -76,7 +76,7 @@ describe('a delegate', () => {
     assert.deepEqual(
       readers(15 * day, delegation(), bob, carol),
       ['bob@example.org', 'carol@example.org'],
-      'no circle',
+      'circular delegation does not loop',
     );
     const [, last] = resolveDelegates('alice@example.org', 15 * day, lookupIn(delegation(), bob)).delegates;
     assert.equal(last?.withPrivate, false, 'Alice keeps hers to herself, whatever Bob allows');

@@ -234,7 +234,7 @@ describe('a flipped byte in an exported log', () => {
           changed[from + i]! ^= 1 << (i % 8);
           writeFileSync(path, changed);
           const { firstWrong } = await verifyExport(path);
-          assert.ok(firstWrong, `octet ${i} of line ${n + 1}`);
+          assert.ok(firstWrong, `byte ${i} of line ${n + 1}`);
           if (line.startsWith('{"event"')) assert.equal(firstWrong.position, String(position));
         }
       }

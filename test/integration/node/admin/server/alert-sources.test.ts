@@ -28,7 +28,7 @@ it('links every alert to an existing page', () => {
       /(?:\bpage: |\bgatewayAlert\(|\bclusterAlert\()('\/[^']*')/g,
     ),
   ];
-  assert.ok(pages.length > 40, 'this test sees nothing');
+  assert.ok(pages.length > 40, 'the scan found too few pages to prove anything');
   assert.deepEqual(
     pages.map(([, page = '']) => page.replace(/\?tab=\w+/, '')).filter((page) => !routes.includes(page)),
     [],

@@ -83,7 +83,7 @@ describe('the daily quarantine digest', () => {
     assert.equal((await mails()).length, 0, 'off until it is set');
     await createDigestService(real.parts).setDigest(settings, real.asActor('cli'));
     await pollBoth();
-    assert.equal((await mails()).length, 0, 'its time was over when it was set');
+    assert.equal((await mails()).length, 0, 'its time had already passed when it was set');
     real.advance(DAY_MS);
     await pollBoth();
     await pollBoth();

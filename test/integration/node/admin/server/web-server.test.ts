@@ -38,7 +38,7 @@ describe('the web process', () => {
     assert.doesNotMatch(policy, /unsafe/);
     const nonce = /'nonce-([\w-]+)'/.exec(policy)?.[1];
     assert.ok(nonce && (await first.text()).includes(`content="${nonce}"`));
-    assert.ok(!(await second.text()).includes(nonce), 'another one each time');
+    assert.ok(!(await second.text()).includes(nonce), 'each response has a new nonce');
     assert.equal(first.headers.get('x-content-type-options'), 'nosniff');
     assert.equal(first.headers.get('referrer-policy'), 'no-referrer');
     assert.equal(first.headers.get('cache-control'), 'no-store');
@@ -58,7 +58,7 @@ describe('the web process', () => {
     const asset = await fetch(`${web.url}/assets/app-1a2b.js`);
     assert.equal(asset.status, 200);
     assert.match(asset.headers.get('cache-control') ?? '', /immutable/);
-    assert.doesNotMatch((await raw(web.url, '/assets/')).body, /app-1a2b/, 'no list of a folder');
+    assert.doesNotMatch((await raw(web.url, '/assets/')).body, /app-1a2b/, 'no directory listing');
     for (const path of [
       '/assets/../../beside.txt',
       '/..%2fbeside.txt',

@@ -56,7 +56,7 @@ describe('webmail administration', () => {
     assert.equal(server?.name, 'dmz');
     assert.equal(server?.host, 'mail.example.org');
     assert.equal(server?.port, 8446);
-    assert.equal(server?.health, null, 'nobody has looked yet');
+    assert.equal(server?.health, null, 'no health check has run yet');
     await assert.rejects(webmail.addServer({ name: 'dmz', token: TOKEN }, real.asActor('netta')), {
       code: 'not-allowed',
     });

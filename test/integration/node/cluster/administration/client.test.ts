@@ -38,7 +38,7 @@ describe('a standalone gateway', () => {
     await until(
       () => views.length === 1,
       WAIT_MS,
-      () => 'no first view',
+      () => 'the initial cluster view did not arrive',
     );
     await ledger.stop();
     await ledger.start();

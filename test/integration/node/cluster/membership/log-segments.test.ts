@@ -66,7 +66,8 @@ describe('log segments', () => {
   });
 
   it('are empty beyond the end of the log', async () => {
-    for await (const _ of fetchLogRecords(client, node, BigInt(EVENTS) + 1n)) assert.fail('an event');
+    for await (const _ of fetchLogRecords(client, node, BigInt(EVENTS) + 1n))
+      assert.fail('expected an event');
     const wrong = await client.request(node, { method: 'GET', path: '/log/segments/x', timeoutMs: 10_000 });
     assert.equal(wrong.status, 404);
   });

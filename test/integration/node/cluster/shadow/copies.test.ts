@@ -235,7 +235,7 @@ describe('a gateway that comes back', () => {
     assert.deepEqual(await back.verdicts(adopted, queued, alone), ['wait', 'wait', 'wait']);
     await until(() => cluster.spoolOf('a').owner === 'a', WITHIN_MS, describeWait('not renewed'));
     assert.equal(cluster.spoolOf('a').epoch, 3);
-    assert.deepEqual(await back.verdicts(alone), ['wait'], 'the claimant has said nothing yet');
+    assert.deepEqual(await back.verdicts(alone), ['wait'], 'the claimant has not reported yet');
     cluster.mendLink('a', 'b');
     await until(() => !back.shadow.counts().returning, WITHIN_MS, describeWait('still returning'));
     assert.deepEqual(await back.verdicts(adopted, queued, alone), ['drop', 'drop', 'proceed']);
@@ -257,7 +257,7 @@ describe('a gateway that comes back', () => {
     const late = newMessageId('a');
     assert.equal(await a.accept(late, Buffer.from('late')), false);
     assert.equal(copies(b).length, 0);
-    assert.equal(a.shadow.counts().returning, true, 'it has learnt of it from the holder');
+    assert.equal(a.shadow.counts().returning, true, 'it has learnt from the holder that it is returning');
     assert.deepEqual(await a.verdicts(adopted), ['wait']);
     cluster.rejoin('a');
     await until(() => !a.shadow.counts().returning, WITHIN_MS, describeWait('still returning'));

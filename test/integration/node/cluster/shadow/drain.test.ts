@@ -183,7 +183,7 @@ describe('a draining gateway', () => {
       await until(
         () => listQueue(layout).deferred[0]?.held === false,
         WITHIN_MS,
-        () => 'it cannot leave',
+        () => 'the queued message is still on hold',
       );
     } finally {
       await stop();
@@ -215,7 +215,7 @@ describe('a draining gateway', () => {
     await until(
       () => b.names(b.layout.spoolReady).length === 1,
       WITHIN_MS,
-      () => 'not taken',
+      () => 'no other gateway has taken over the message',
     );
     await waitForDrainState(
       'a',
@@ -277,7 +277,7 @@ describe('a draining gateway', () => {
     await until(
       () => listReceivingNodes().length > 0,
       WITHIN_MS,
-      () => 'not taken',
+      () => 'no other gateway has taken over the message',
     );
     await cluster.takeOut(listReceivingNodes()[0]!);
     cluster.loseAnswers(null);

@@ -43,7 +43,7 @@ describe('messages on gateways that are partitioned, paused and restarted', () =
     const total = (what: 'accepted' | 'adopted' | 'doubled' | 'promises'): number =>
       outcomes.reduce((sum, outcome) => sum + outcome[what], 0);
     assert.ok(total('accepted') > 10 * outcomes.length, 'mails were accepted');
-    assert.ok(total('adopted') > 0 && total('promises') > 0, 'there was something to see');
+    assert.ok(total('adopted') > 0 && total('promises') > 0, 'the runs include adoptions and promises');
     assert.ok(
       total('doubled') < total('accepted') / 20,
       `${total('doubled')} of ${total('accepted')} doubled`,

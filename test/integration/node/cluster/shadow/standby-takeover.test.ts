@@ -83,7 +83,10 @@ describe('the standby of a pair', { concurrency: true }, () => {
     const sent = await world.accept('a', LATER);
     const diedMs = Date.now();
     await voterDies(world);
-    await world.until(() => getStandbyCounts(world).takeover?.outlook === 'due', 'no outlook');
+    await world.until(
+      () => getStandbyCounts(world).takeover?.outlook === 'due',
+      'the takeover outlook has not changed as expected',
+    );
     assert.deepEqual(getStandbyCounts(world).heldFor, [{ node: 'a', messages: 3 }]);
     assert.ok(getStandbyCounts(world).takeover!.atMs! > diedMs + AFTER_MS - 2500);
     await untilOn(world, 'b', [quarantined, later, sent]);
@@ -110,7 +113,10 @@ describe('the standby of a pair', { concurrency: true }, () => {
     const world = await createPair(t, 60_000);
     const id = await world.accept('a', LATER);
     await voterDies(world);
-    await world.until(() => getStandbyCounts(world).takeover?.outlook === 'due', 'no outlook');
+    await world.until(
+      () => getStandbyCounts(world).takeover?.outlook === 'due',
+      'the takeover outlook has not changed as expected',
+    );
     await voterReturns(world);
     await world.until(async () => (await world.cluster.at('a').verdicts(id))[0] === 'proceed', 'fenced');
     await world.check('restart');
@@ -125,7 +131,10 @@ describe('the standby of a pair', { concurrency: true }, () => {
       });
       await world.accept('a', LATER);
       await voterDies(world);
-      await world.until(() => getStandbyCounts(world).takeover !== null, 'no outlook');
+      await world.until(
+        () => getStandbyCounts(world).takeover !== null,
+        'the takeover outlook has not changed as expected',
+      );
       const { takeover, heldFor, adopted } = getStandbyCounts(world);
       assert.deepEqual(takeover, { node: 'a', outlook, atMs: null });
       assert.deepEqual(heldFor, [{ node: 'a', messages: 1 }]);
@@ -235,7 +244,10 @@ describe('the standby of a pair', { concurrency: true }, () => {
     const id = newSpoolId('b', 1, Date.now());
     assert.equal(await cluster.at('b').accept(id, Buffer.from(LATER)), false);
     world.waiting.add(id);
-    await world.until(() => getStandbyCounts(world).takeover?.outlook === 'done', 'not alone');
+    await world.until(
+      () => getStandbyCounts(world).takeover?.outlook === 'done',
+      'the takeover is not complete',
+    );
     assert.deepEqual(await cluster.at('b').verdicts(id), ['proceed']); // Its delivery may have begun.
     cluster.mendLink('a', 'b');
     await world.until(() => getStandbyCounts(world).mirrored === 1, 'not copied');

@@ -94,7 +94,10 @@ describe('waiting messages', { concurrency: true }, () => {
     const listUncopied = async (): Promise<UncopiedMessages> =>
       (await world.cluster.request('b', 'a', 'GET', '/uncopied')) as UncopiedMessages;
     const expected = JSON.stringify({ count: 1, ids: [deferred], withoutOriginal: 1 });
-    await world.until(async () => JSON.stringify(await listUncopied()) === expected, 'not named');
+    await world.until(
+      async () => JSON.stringify(await listUncopied()) === expected,
+      'the messages without a copy are not listed',
+    );
     await world.until(() => findCopies(world.cluster.at('b'), quarantined).length === 1, 'not copied');
     world.cluster.depart('a');
     await world.until(async () => {
@@ -108,7 +111,10 @@ describe('waiting messages', { concurrency: true }, () => {
     }, 'the drain does not say why it waits');
     const { layout } = world.cluster.at('a');
     assert.match(queuedMessageWarnings(layout).join(), /deferred now \(1\) get no second copy/);
-    await world.until(() => listQueue(layout).deferred[0]?.held === false, 'it cannot leave');
+    await world.until(
+      () => listQueue(layout).deferred[0]?.held === false,
+      'the queued message is still on hold',
+    );
   });
 
   it('stay on hold in a takeover when an operator has stopped them, but not when a drain has', async (t) => {

@@ -45,7 +45,7 @@ export class WaitingWorld {
     const notes = join(world.cluster.at('b').layout.shadow, 'a', 'adopted.jsonl');
     await world.until(
       () => world.cluster.earlierReleases.has('a') || existsSync(notes),
-      'the voter does not ask',
+      'the voter has not created its adoption notes',
     );
     return world;
   }

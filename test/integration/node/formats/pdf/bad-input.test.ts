@@ -132,7 +132,11 @@ describe('malformed images', () => {
   it('with a false size are not drawn', () => {
     const ok = deflateSync(Buffer.alloc(2 * (1 + 6)));
     assert.ok(readImage(png(2, 2, ok)));
-    assert.equal(readImage(png(2_000_000, 2_000_000, ok)), null, 'no memory for a claim');
+    assert.equal(
+      readImage(png(2_000_000, 2_000_000, ok)),
+      null,
+      'no memory is allocated for the claimed size',
+    );
     assert.equal(readImage(png(4, 4, ok)), null, 'fewer pixels than claimed');
     assert.equal(
       readImage(png(2, 2, deflateSync(Buffer.alloc(50_000_000)))),

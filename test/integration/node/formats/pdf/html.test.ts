@@ -58,7 +58,11 @@ describe('an HTML message in the PDF', () => {
     assert.match(tags, /\n\s*L[\s\S]*LI[\s\S]*Lbl[\s\S]*LBody/);
     assert.match(tags, /Figure/);
     assert.equal(pictures, 2, 'the logo and its mask');
-    assert.deepEqual(attachments, ['Image.gif', 'Image.jpg'], 'what the text does not show is not lost');
+    assert.deepEqual(
+      attachments,
+      ['Image.gif', 'Image.jpg'],
+      'images that the text does not show are attached',
+    );
   });
 
   it('from a newsletter: layout tables, which are not tagged as tables for screen readers', () => {

@@ -19,7 +19,7 @@ describe('a message of 50 MB', () => {
     for (const size of [50 * MB, 150 * MB]) {
       const { written, grownBytes } = renderInChild(size);
       assert.ok(written > size * 0.7 && written < size, `${written} octets`);
-      assert.ok(grownBytes < GROWN_BYTES_MAX, `grew by ${grownBytes} octets`);
+      assert.ok(grownBytes < GROWN_BYTES_MAX, `grew by ${grownBytes} bytes`);
     }
   });
 });

@@ -45,7 +45,7 @@ describe('a message that Chromium prints', () => {
       assert.match(structure, /H2[\s\S]*Findings/);
       assert.match(structure, /TD[\s\S]*Samarkand/);
       assert.match(structure, /Figure/);
-      assert.deepEqual(disk.attachments(), ['Image.gif', 'Image.png'], 'the picture that is shown is none');
+      assert.deepEqual(disk.attachments(), ['Image.gif', 'Image.png'], 'the displayed image is not attached');
       const links = disk.links().map(({ text, url }) => [text, url]);
       assert.deepEqual(links, [
         ['a link', 'https://elsewhere.example/x'],
@@ -78,7 +78,8 @@ describe('a message that Chromium prints', () => {
         // An image that is too wide would shrink everything.
         const { out } = disk.run('pdftotext', ['-bbox', '-f', '2', '-l', '2', disk.path, '-']);
         const small = /yMin="([\d.]+)" xMax="[\d.]+" yMax="([\d.]+)">small</.exec(out);
-        if (small !== null) assert.ok(Number(small[2]) - Number(small[1]) > 10, 'words have their size');
+        if (small !== null)
+          assert.ok(Number(small[2]) - Number(small[1]) > 10, 'the text is not scaled down');
       });
     }
   });

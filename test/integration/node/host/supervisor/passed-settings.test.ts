@@ -39,7 +39,7 @@ describe('the settings that the supervisor has just read', () => {
     await until(
       () => exits.length > 1,
       30_000,
-      () => 'the second run has not missed the file',
+      () => 'the restarted process did not exit',
     );
     assert.equal(exits[1]?.code, 2);
   });

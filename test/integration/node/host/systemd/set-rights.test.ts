@@ -243,7 +243,7 @@ describe('the data folder of a single-user version', {
     );
     assert.deepEqual(readers(pin), ['hsm']);
     assert.deepEqual(readers(outside), []);
-    assert.equal(statSync(dirname(file)).mode & 0o1000, 0, 'not sticky');
+    assert.equal(statSync(dirname(file)).mode & 0o1000, 0, 'the sticky bit is not set');
     writeFileSync(file, 'node: other\n');
     chmodSync(file, 0o444);
     applySettingsPermissions(file, users);

@@ -54,7 +54,8 @@ const createRuleSet = (...more: object[]) => ({
 
 /** Encrypted to the certificate that the gateway holds for Alice. */
 function forAlice(subject: string, headers = ''): string {
-  const { encryption } = stage.models.users.findEnrolled(alice)?.smime ?? assert.fail('not equipped');
+  const { encryption } =
+    stage.models.users.findEnrolled(alice)?.smime ?? assert.fail('the user was not provisioned');
   partner.file(
     'alice.der',
     Buffer.from(fromBase64Url(stage.models.certificates.get(encryption.certificate)!.facts.der)),
@@ -84,7 +85,7 @@ describe('a delegate', () => {
     for (const shown of [own, other]) assert.match(shown?.texts.join() ?? '', /the secret plan/);
     assert.match(result.mails[1]!.bytes.toString('latin1'), /^X-Sealgate-Status: .*status=decrypted;/m);
     const copy = result.mail.outgoing.find(({ recipients }) => recipients[0]?.address === dora);
-    assert.equal(copy?.recipients[0]?.knownAs, alice, 'a report names the one whom the sender wrote to');
+    assert.equal(copy?.recipients[0]?.knownAs, alice, 'a report names the original recipient');
     assert.match(
       result.mail.plans[0]!.reasons.map(formatReason).join('\n'),
       /^copy for the delegate dora@example\.org/m,

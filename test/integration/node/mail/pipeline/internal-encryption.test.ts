@@ -63,7 +63,8 @@ after(async () => {
 
 /** The certificate that external users encrypt to, as DER. */
 function gatewayCertificate(): Buffer {
-  const { encryption } = stage.models.users.findEnrolled(alice)?.smime ?? assert.fail('not equipped');
+  const { encryption } =
+    stage.models.users.findEnrolled(alice)?.smime ?? assert.fail('the user was not provisioned');
   return Buffer.from(fromBase64Url(stage.models.certificates.get(encryption.certificate)!.facts.der));
 }
 

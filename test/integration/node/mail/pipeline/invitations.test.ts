@@ -144,7 +144,7 @@ describe('meeting requests', () => {
     await publish('untouched');
     for (const { name, method, entity } of all) {
       const untouched = await sendAndReceive(invitation(entity));
-      assert.ok(untouched.includes(Buffer.from(entity).toString('latin1')), `${name}: as it came`);
+      assert.ok(untouched.includes(Buffer.from(entity).toString('latin1')), `${name}: unchanged`);
       assertAcceptable(untouched, method);
     }
     await publish('signed');
@@ -166,7 +166,7 @@ describe('meeting requests', () => {
     await publish('untouched');
     assert.match(await sendAndReceive(invitation(request, '{secure} Handover')), /smime-type=enveloped-data/);
     const message = await sendAndReceive(invitation(plain));
-    assert.match(message, /smime-type=enveloped-data/, 'other mail has nothing to do with it');
+    assert.match(message, /smime-type=enveloped-data/, 'other messages are not affected');
   });
 
   it('have the attendee who forwards them as their author, not their organiser', async () => {
@@ -201,7 +201,8 @@ describe('meeting requests', () => {
         protectRule,
       ],
     });
-    const { encryption } = stage.models.users.findEnrolled(alice)?.smime ?? assert.fail('not equipped');
+    const { encryption } =
+      stage.models.users.findEnrolled(alice)?.smime ?? assert.fail('the user was not provisioned');
     const der = Buffer.from(stage.models.certificates.get(encryption.certificate)!.facts.der, 'base64url');
     partner.file('alice.der', der);
     partner.run(['x509', '-inform', 'DER', '-in', 'alice.der', '-out', 'alice.pem']);

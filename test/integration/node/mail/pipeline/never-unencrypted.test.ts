@@ -309,15 +309,15 @@ describe('a message whose rule requires encryption', () => {
           continue;
         if (header.webmail) {
           sealed += 1;
-          assert.ok(!text.includes('Offer'), 'the subject stands in the mailbox only');
+          assert.ok(!text.includes('Offer'), 'the subject appears only in the webmail mailbox');
         } else if (/enveloped-?data|multipart\/encrypted/i.test(text)) encrypted += 1;
         else assert.match(text, /\.p7b|\.asc/, 'only keys leave unencrypted');
       }
     };
     await fc.assert(fc.property(conditions, check), { seed: SEED, numRuns: RUNS });
-    assert.ok(encrypted > 10, `${encrypted} mails left encrypted`);
+    assert.ok(encrypted > 10, `${encrypted} messages were sent encrypted`);
     assert.ok(tlsBound > 2, `${tlsBound} messages were bound to TLS`);
-    assert.ok(sealed > 10, `${sealed} mails left for a mailbox`);
+    assert.ok(sealed > 10, `${sealed} messages were sent to a webmail mailbox`);
   });
 });
 

@@ -418,7 +418,7 @@ describe('what stays encrypted or unverified is reported, with the reason', () =
         for (const shown of [read.text, read.report, read.statusLine, read.subject])
           assert.doesNotMatch(shown, /secret plans/, 'no plaintext leaks');
       }
-      assert.equal(read.version.isUnwrapped, false, 'the mail stays as it came');
+      assert.equal(read.version.isUnwrapped, false, 'the message is unchanged');
       assert.equal(read.subject !== 'plans', status === 'not-opened', read.subject);
     });
   }

@@ -37,7 +37,7 @@ after(async () => {
 
 async function sendAndRead(mail: string, to = bob): Promise<ShownMail> {
   const { mails } = await stage.send(mail, [to]);
-  assert.equal(mails.length, 1, 'one mail leaves');
+  assert.equal(mails.length, 1, 'one message is sent');
   return readByPython([mails[0]!.bytes])[0]!;
 }
 

@@ -138,7 +138,7 @@ describe('a signature whose certificate has expired', () => {
     const at = new Date(now - 2 * DAY).toISOString();
     assert.match(read.report, new RegExp(`Signed no later than ${at.slice(0, 10)} ${at.slice(11, 16)} UTC`));
     assert.match(read.statusLine, new RegExp(`time-stamp=${at.slice(0, 19)}`));
-    assert.match(read.statusLine, /revocation=unchecked/, 'lists leave out what has ended');
+    assert.match(read.statusLine, /revocation=unchecked/, 'CRLs omit expired certificates');
   });
 
   it('is not valid with a time stamp from after the expiry', async () => {

@@ -126,7 +126,7 @@ describe('a transaction with TRANSID', () => {
         return true;
       },
       WAIT_MS,
-      () => 'it never goes on',
+      () => 'the transfer was not resumed',
     );
     await old.expectClosed();
     assert.match(String((await listSpooled('half-open'))[0]), /\r\nfirst\r\n\.second\r\n$/);

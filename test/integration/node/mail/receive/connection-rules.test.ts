@@ -35,7 +35,7 @@ describe('connection rules', () => {
     await until(
       async () => (await sizeOffered()) === 5_000_000 + revision,
       WAIT_MS,
-      () => 'not told',
+      () => 'the new connection policy is not in effect',
     );
   }
   async function sizeOffered(): Promise<number> {
@@ -187,7 +187,7 @@ describe('XCLIENT', () => {
       smtp.close();
       return response?.lines.some((line) => line.includes('XCLIENT')) === true;
     };
-    await until(isApplied, WAIT_MS, () => 'not told');
+    await until(isApplied, WAIT_MS, () => 'the new connection policy is not in effect');
   });
   after(() => gateway.remove());
   const readFacts = async (smtp: RawSmtpClient) => {

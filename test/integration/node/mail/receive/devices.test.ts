@@ -211,14 +211,14 @@ describe('an authenticated device', () => {
     await until(
       () => isRefused(''),
       5000,
-      () => 'the rule does not count',
+      () => 'the rule is not in effect',
     );
     const isRefusedWithAuth = await isRefused(' AUTH=<>');
     writeFileSync(receive.layout.receiveConnectionRules, JSON.stringify({ v: 1, rules: [], limits: {} }));
     await until(
       async () => !(await isRefused('')),
       5000,
-      () => 'the rule still counts',
+      () => 'the rule is still in effect',
     );
     smtp.close();
     assert.ok(isRefusedWithAuth);
@@ -314,7 +314,9 @@ describe('an authenticated device', () => {
       if (reply?.code === 250) await smtp.expectReply('RSET', 250);
       return reply?.code === 530;
     };
-    await until(isRefused, 5000, () => 'still taken').finally(async () => write(await relayWith(PASSWORD)));
+    await until(isRefused, 5000, () => 'mail from the device is still accepted').finally(async () =>
+      write(await relayWith(PASSWORD)),
+    );
     smtp.close();
     const canAuthenticate = async (): Promise<boolean> => {
       const next = await connectWithTls();
@@ -323,7 +325,7 @@ describe('an authenticated device', () => {
       next.close();
       return reply?.code === 235;
     };
-    await until(canAuthenticate, 5000, () => 'not told');
+    await until(canAuthenticate, 5000, () => 'the device still cannot authenticate');
   });
 
   it('cannot submit once it is disabled, even in an open session', async () => {
@@ -337,7 +339,7 @@ describe('an authenticated device', () => {
       if (reply?.code === 250) await smtp.expectReply('RSET', 250);
       return reply?.code === 530;
     };
-    await until(isRefused, 5000, () => 'still taken');
+    await until(isRefused, 5000, () => 'mail from the device is still accepted');
     smtp.close();
   });
 });

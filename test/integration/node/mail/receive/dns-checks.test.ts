@@ -54,13 +54,13 @@ describe('DNS checks', () => {
   it('distinguish passes from failures', async () => {
     const { check } = createDnsChecker(resolver.server);
     assert.equal(await check('peerName', '192.0.2.7'), 'yes');
-    assert.equal(await check('peerName', '192.0.2.8'), 'no', 'the name leads elsewhere');
+    assert.equal(await check('peerName', '192.0.2.8'), 'no', 'the name resolves to another address');
     assert.equal(await check('peerName', '192.0.2.9'), 'no');
     assert.equal(await check('heloName', 'mail.sender.example'), 'yes');
     assert.equal(await check('heloName', 'scanner.sender.example'), 'no');
     assert.equal(await check('heloName', '[192.0.2.9]'), 'yes');
     assert.equal(await check('senderDomain', 'with-mx.sender.example'), 'yes');
-    assert.equal(await check('senderDomain', 'mail.sender.example'), 'yes', 'an address is enough');
+    assert.equal(await check('senderDomain', 'mail.sender.example'), 'yes', 'an address record is enough');
     assert.equal(await check('senderDomain', 'no-mail.sender.example'), 'no', 'null MX');
     assert.equal(await check('recipientDomain', 'slip.sender.example'), 'no');
   });

@@ -240,7 +240,7 @@ describe('connection limits', () => {
           rule?.includes('peers of this listener'),
         ),
       WAIT_MS,
-      () => 'the operator is not told why',
+      () => 'the reason is not reported to the operator',
     );
     await gateway.stop();
     gateway.remove();

@@ -208,7 +208,7 @@ describe('a recipient from outside', () => {
     await smtp.expectReply('RCPT TO:<nobody.else@ours.example>', 250);
     const before = mailServer.sessions;
     await smtp.expectReply('RCPT TO:<nobody.either@ours.example>', 250);
-    assert.equal(mailServer.sessions, before, 'and nobody waits for it again at once');
+    assert.equal(mailServer.sessions, before, 'the mail server is not contacted again immediately');
   });
 });
 

@@ -38,7 +38,10 @@ it('failing next hops delay nobody else, and get their messages once they recove
   for (let n = 0; n < MESSAGES_PER_HOP; n++)
     for (const name of ['down', 'silent', 'trickle', 'later', 'good'])
       await send.queue({ recipients: [`${n}@${name}.example`] });
-  await waitUntil(() => hops.good.mails.length === MESSAGES_PER_HOP, 'the good server has its mails');
+  await waitUntil(
+    () => hops.good.mails.length === MESSAGES_PER_HOP,
+    'the working server has received its messages',
+  );
   assert.equal(hops.trickle.mails.length + hops.silent.mails.length + hops.later.mails.length, 0);
   await waitUntil(() => listQueue(send.layout).deferred.length > 0, 'some are deferred');
 
@@ -48,7 +51,7 @@ it('failing next hops delay nobody else, and get their messages once they recove
   await waitUntil(() => {
     send.clock.nowMs += 60_000;
     return send.queued().length === 0;
-  }, 'it drains');
+  }, 'the queue is empty');
   for (const [name, hop] of Object.entries(hops))
     assert.equal(new Set(hop.mails.map(({ to }) => to[0])).size, MESSAGES_PER_HOP, name);
 });

@@ -104,7 +104,7 @@ describe('binary content', () => {
       await until(
         () => hop.mails.length > 0 || hop.lines.some((line) => line.includes('evil@')),
         10_000,
-        () => 'nothing came',
+        () => 'the next hop received nothing',
       );
       const [mail] = hop.mails;
       assert.ok(!hop.lines.some((line) => line.includes('evil@')), 'content was read as a command');

@@ -85,7 +85,7 @@ describe('a sender that is killed under load', () => {
     await queueing;
     child = await sendChild(folder, settings);
     await empty(folder);
-    assert.equal(arrivals.size, MAILS, `lost mails, seed ${seed}`);
+    assert.equal(arrivals.size, MAILS, `lost messages, seed ${seed}`);
     for (const [id, times] of arrivals) {
       if (times.length === 1) continue;
       const first = times[0] as number;
@@ -93,7 +93,7 @@ describe('a sender that is killed under load', () => {
       const isExplainedByKill = killedAt.some(
         (killMs) => first >= killMs - UNMARKED_MS && first <= killMs + UNMARKED_MS && last > killMs,
       );
-      assert.ok(isExplainedByKill, `mail ${id} came twice without a kill in between, seed ${seed}`);
+      assert.ok(isExplainedByKill, `message ${id} arrived twice without a kill in between, seed ${seed}`);
     }
   });
 
@@ -152,7 +152,7 @@ describe('a damaged message in the queue', () => {
       'held and sent',
     );
     for (const state of listQueue(send.layout).deferred) assert.ok(state.held);
-    await waitUntil(() => send.queued().length === 3, 'the good one has left');
+    await waitUntil(() => send.queued().length === 3, 'the intact message has been sent');
     assert.deepEqual(send.queued().sort(), damaged.sort());
     await send.stop();
   });

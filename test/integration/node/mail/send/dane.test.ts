@@ -114,7 +114,7 @@ async function sendTo(address: string, port: number, policy: StsPolicy | null = 
     return hidesTlsa && type === 'TLSA' ? { ...answer, records: [] } : answer;
   };
   const dial = createDial({
-    resolveRecords: async () => assert.fail('asked past the resolver that validates'),
+    resolveRecords: async () => assert.fail('a query bypassed the validating resolver'),
     blockLocalAddresses: false,
     policies: policy && { getPolicy: async () => policy },
     dns,

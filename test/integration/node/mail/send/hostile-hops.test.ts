@@ -54,7 +54,7 @@ describe('bad next hops', () => {
       for (let i = 0; i < 20; i++) await send.queue({ raw: numberedMessage(i) });
       await waitUntil(
         () => good.mails.length === 20,
-        'the good ones, long before the time-out of the bad one',
+        'messages for the working server arrive long before the faulty one times out',
       );
     });
   }
@@ -214,7 +214,7 @@ describe('a clean shutdown', () => {
     send = await runningSend([routeTo(hop.port)], { perDestinationMax: 1 });
     await send.queue();
     await send.queue();
-    await waitUntil(() => hop.lines.includes('DATA'), 'under way');
+    await waitUntil(() => hop.lines.includes('DATA'), 'the transfer has begun');
     const stopped = send.stop();
     answer('250 2.0.0 Ok');
     await stopped;

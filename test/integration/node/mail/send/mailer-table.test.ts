@@ -126,11 +126,14 @@ describe('a row of the mailer table', () => {
     await waitUntil(() => state()?.attempts === 1, 'deferred');
     assert.equal((state()?.nextAtMs ?? 0) - running.clock.nowMs, HOUR_MS);
     running.clock.nowMs += 1.6 * HOUR_MS;
-    await waitUntil(() => hop.mails.length === 1, 'the report');
+    await waitUntil(() => hop.mails.length === 1, 'the report has arrived');
     const report = hop.mails[0]?.raw.toString() ?? '';
     assert.match(report, /Final-Recipient: rfc822; ?a@short\.example/);
     assert.doesNotMatch(report, /b@long\.example/);
-    await waitUntil(() => state()?.recipients[0]?.state !== 'waiting', 'the journal');
+    await waitUntil(
+      () => state()?.recipients[0]?.state !== 'waiting',
+      'the outcome is recorded in the journal',
+    );
     assert.deepEqual(
       state()?.recipients.map((recipient) => recipient.state),
       ['failed', 'waiting'],
@@ -146,7 +149,7 @@ describe('a destination with limits', () => {
     const running = await start(rows);
     for (let n = 0; n < 10; n++) await running.queue({ recipients: [`${n}@slow.example`] });
     for (let n = 0; n < 10; n++) await running.queue();
-    await waitUntil(() => quick.mails.length === 10, 'the others');
+    await waitUntil(() => quick.mails.length === 10, 'the messages for the other server have arrived');
     assert.ok(slow.mails.length <= 2, `${slow.mails.length} at once`);
     for (let second = 1; second <= 10; second++) {
       const before = slow.mails.length;
@@ -177,9 +180,9 @@ describe('a destination with limits', () => {
     const running = await start([routeTo(hop.port)], { retryAfterMs: [MINUTE_MS] });
     const countAttempts = (): number => hop.lines.filter((line) => line.startsWith('MAIL')).length;
     for (let n = 0; n < 100; n++) await running.queue();
-    await waitUntil(() => countAttempts() > 0, 'asked for less');
+    await waitUntil(() => countAttempts() > 0, 'the first delivery attempt is made');
     await waitUntil(() => listQueue(running.layout).deferred.length > 0, 'deferred');
-    assert.ok(countAttempts() <= 20, `${countAttempts()} mails were shown`);
+    assert.ok(countAttempts() <= 20, `${countAttempts()} delivery attempts`);
     hop.script = {};
     await waitUntil(() => {
       running.clock.nowMs += 2000;

@@ -161,7 +161,7 @@ describe('a server that defers', () => {
     );
     // A command does not wait for the silent server.
     submitQueueCommand(send.layout, { command: 'return', queueId, by: 'cli' }, send.clock.nowMs);
-    await waitUntil(() => first.mails.some(({ from }) => from === ''), 'the bounce');
+    await waitUntil(() => first.mails.some(({ from }) => from === ''), 'the bounce has arrived');
   });
 
   it('remains the reason shown in the queue, and still gets other mail, when the next server is down', async () => {
@@ -173,7 +173,7 @@ describe('a server that defers', () => {
     await waitForDeferred(1);
     assert.equal(listQueue(send.layout).deferred[0]?.lastAnswer, '452 4.2.2 Mailbox full');
     await send.queue();
-    await waitUntil(() => first.mails.length === 1, 'the next message');
+    await waitUntil(() => first.mails.length === 1, 'the next message has arrived');
   });
 
   it('is not given as the reason in the queue once the next server has accepted its recipient', async () => {
@@ -223,7 +223,7 @@ describe('a server that defers', () => {
     );
     send.clock.nowMs += send.settings.send.delayNoticeAfterMs;
     await send.start();
-    await waitUntil(() => inside.mails.length === 1, 'the delay notice');
+    await waitUntil(() => inside.mails.length === 1, 'the delay notice has arrived');
     const notice = inside.mails[0]?.raw.toString() ?? '';
     assert.match(notice, /Remote-MTA: dns; \[127\.0\.0\.1\]\r\nDiagnostic-Code: smtp; 451 4\.3\.0 first/);
     assert.match(notice, /Remote-MTA: dns; \[127\.0\.0\.2\]\r\nDiagnostic-Code: smtp; 421 4\.3\.2 second/);

@@ -115,7 +115,7 @@ describe('a Postfix that rejects', () => {
     const send = await runningSend([routeTo(server.port)]);
     await send.queue({ sender: 'mallory@postfix.example', recipients: ['bob@postfix.example'] });
     const report = (): string => server.delivered().find((mail) => mail.includes('Action: failed')) ?? '';
-    await waitUntil(() => report() !== '', 'the report');
+    await waitUntil(() => report() !== '', 'the report has arrived');
     assert.match(report(), /554 5\.7\.1 <mallory@postfix\.example>: Sender address rejected: no/);
     await send.stop();
     send.remove();

@@ -152,7 +152,7 @@ describe('a report that is rejected', () => {
     await send.stop(); // Also after a restart.
     await send.start();
     send.clock.nowMs += 4 * DAY_MS;
-    await waitUntil(() => listDeferred().some((state) => state.held), 'held still');
+    await waitUntil(() => listDeferred().some((state) => state.held), 'the message is still on hold');
     send.clock.nowMs += 2 * DAY_MS;
     await empty(send);
     await send.stop();

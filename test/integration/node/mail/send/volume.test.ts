@@ -89,7 +89,7 @@ describe('10,000 deferred messages', () => {
     writeFileSync(journalPath(send.layout), `${lines.join('\n')}\n`);
     await send.start();
     await send.queue();
-    await waitUntil(() => counting.mails.length === 1, 'the new mail');
+    await waitUntil(() => counting.mails.length === 1, 'the new message has arrived');
     assert.equal(listQueue(send.layout).deferred.length, 10_000);
     await send.stop();
   });
@@ -112,7 +112,7 @@ describe('the journal of a busy sender', () => {
     writeFileSync(path, `${readFileSync(path, 'utf8')}${gone.join('\n')}\n`);
     await send.start();
     await send.queue();
-    await waitUntil(() => readFileSync(path).length < 4 * MB, 'written anew');
+    await waitUntil(() => readFileSync(path).length < 4 * MB, 'the file is compacted');
     await send.stop();
     const listing = listQueue(send.layout);
     assert.deepEqual(

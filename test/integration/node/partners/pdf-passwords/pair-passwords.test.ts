@@ -218,6 +218,10 @@ describe('a login', () => {
     const locked = await attempt(pair, right, AT + 4_000);
     assert.deepEqual(locked, { kind: 'locked', untilMs: AT + 5_000 });
     assert.equal((await attempt(pair, right, AT + 5_000)).kind, 'authenticated');
-    assert.equal((await attempt(pair, 'wrong again', AT + 5_001)).kind, 'wrong', 'counted anew');
+    assert.equal(
+      (await attempt(pair, 'wrong again', AT + 5_001)).kind,
+      'wrong',
+      'the count of failures starts again',
+    );
   });
 });

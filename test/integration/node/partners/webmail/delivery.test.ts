@@ -93,7 +93,7 @@ describe('a message for a mailbox', () => {
     assert.equal(server.store.counts.items, 1);
     assert.ok(
       to.capabilities.sizeBytesMax > LARGE_BYTES,
-      'a larger one than it takes is refused before it is sent',
+      'the server must accept this size, or the message is rejected before it is sent',
     );
   });
 

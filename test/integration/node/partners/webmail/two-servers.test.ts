@@ -132,7 +132,7 @@ describe('two webmail servers', () => {
   it('are reported in sync only while each has everything', async () => {
     const copies = (): unknown => gateway.state().servers.map(({ hasAllOf = [] }) => hasAllOf);
     const { putItem } = second.store;
-    second.store.putItem = () => assert.fail('not taken');
+    second.store.putItem = () => assert.fail('simulated failure of the second server');
     await first.store.putMailbox(mailboxRecord());
     await first.store.putItem(MAILBOX, mailNamed('m.1'), streamText('sealed'));
     await followBoth();
@@ -157,7 +157,7 @@ describe('two webmail servers', () => {
     assert.equal(
       (await first.store.listChanges(after[0] ?? 0, 10)).length,
       1,
-      'what came from here does not come back',
+      'a change is not copied back to its source',
     );
   });
 
@@ -182,7 +182,7 @@ describe('two webmail servers', () => {
 
   it('count failed sign-ins together, and have the same messages even if one does not accept the counts', async () => {
     const { merge } = second.failed;
-    second.failed.merge = () => assert.fail('not taken');
+    second.failed.merge = () => assert.fail('simulated failure of the second server');
     first.failed.beginAttempt('mia', 'net', Date.now());
     await first.store.putMailbox(mailboxRecord());
     await followBoth();

@@ -139,7 +139,7 @@ describe('the life cycle of a certificate', () => {
     const next = await certificateAt(atMs);
     assert.notEqual(next.issuer.key, old.issuer.key);
     assert.equal(await verdict(next, atMs), 'OK');
-    assert.equal((await certificateAt(atMs)).sha256, next.sha256, 'and keeps it');
+    assert.equal((await certificateAt(atMs)).sha256, next.sha256, 'the new certificate stays in use');
   });
 
   it('leaves what was encrypted to it readable, two years later', async () => {

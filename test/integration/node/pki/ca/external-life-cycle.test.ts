@@ -549,7 +549,7 @@ describe('a bulk reissue', () => {
       feed: { waitForPosition: ports.waitForModels },
       external: { ports, settings },
     });
-    for (let steps = 0; await step(); steps++) assert.ok(steps < 10, 'it does not end');
+    for (let steps = 0; await step(); steps++) assert.ok(steps < 10, 'too many steps');
     await ports.waitForModels();
     return (await state()).status;
   }

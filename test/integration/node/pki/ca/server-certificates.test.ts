@@ -120,7 +120,7 @@ describe('a server of the gateway', () => {
     await until(
       () => reported.length === countAtLimit + 1,
       WAIT_MS,
-      () => 'the next day it gets one again',
+      () => 'no new certificate on the next day',
     );
   });
 

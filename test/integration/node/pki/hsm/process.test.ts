@@ -107,7 +107,10 @@ describe('the hsm process', () => {
     assert.equal(written.size, 2); // The token's own file, and the key.
     for (const file of written) {
       assert.ok(findLastCall('fsync', file) > findLastCall('write', file), file);
-      assert.ok(findLastCall('fsync', dirname(file)) > findLastCall('write', file), `the folder of ${file}`);
+      assert.ok(
+        findLastCall('fsync', dirname(file)) > findLastCall('write', file),
+        `the folder of ${file} is synced after the write`,
+      );
     }
   });
 

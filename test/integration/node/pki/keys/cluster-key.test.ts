@@ -161,7 +161,7 @@ describe('a replaced cluster key', () => {
     }
     await keys.rotateClusterKey({ replacement: 'r2', keyVersion: 2, holders: [await readHolder(running)] });
     const newest = own.values.get('spool-key/2');
-    assert.ok(newest, 'begun, and not told here yet');
+    assert.ok(newest, 'the new key exists, although this process does not know it yet');
     assert.equal(await openBox(after), 'accepted after');
     await running.stop();
   });

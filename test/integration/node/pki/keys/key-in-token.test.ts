@@ -320,7 +320,7 @@ describe('gateways with a token each', () => {
     await until(
       async () => isDeepStrictEqual(await listUnmetPrerequisites(), untrusted),
       WAIT_MS,
-      () => 'both told',
+      () => 'the missing trust is not reported for both gateways',
     );
     await assert.rejects(begin(ledger, 'token'), /not-ready/);
     await trust('gateway-1', 'gateway-2');

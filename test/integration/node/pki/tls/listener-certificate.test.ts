@@ -48,7 +48,7 @@ it('a renewed certificate is used once both of its files are there', async () =>
     await until(
       () => renewed.length > 0,
       10_000,
-      () => 'not taken up',
+      () => 'the renewed certificate was not loaded',
     );
     assert.deepEqual(renewed.at(-1), { cert: second, key: readFileSync(tlsKey) });
   } finally {

@@ -238,7 +238,7 @@ describe('keys and certificates', () => {
     const [, row = ''] = (await expectSuccess(run('approvals'))).split('\n');
     assert.match(row, /^[0-9a-f]{8} +waiting +export-private-key .*operator\/anna +new laptop/);
     const request = row.slice(0, 8);
-    assert.equal((await run('status')).code, 1, 'it is an alarm');
+    assert.equal((await run('status')).code, 1, 'the status reports an alert');
     await assertRefused(['approvals', 'approve', request, '--reason', 'seen'], /[Ii]dentify yourself/);
     await assertRefused(
       ['approvals', 'approve', request, '--reason', 'seen', ...operatorFlags('anna')],
@@ -502,7 +502,7 @@ describe('messages', () => {
     );
     assert.ok(
       (await listQuarantined()).some((row) => row.holdId === holdId),
-      'nothing had changed for it',
+      'the message stays quarantined',
     );
 
     // Once the key arrives, the message is released automatically.

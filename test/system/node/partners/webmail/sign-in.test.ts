@@ -208,7 +208,7 @@ describe('signing in to webmail', () => {
     const guess = async (password: string): Promise<number> =>
       (await visitor.post('/account/delete', { token, password })).status;
     for (let i = 0; i < 6; i++) assert.equal(await guess(`wrong ${i}`), 403);
-    assert.ok([401, 403].includes(await guess(PASSWORD)), 'also the right one comes too late');
+    assert.ok([401, 403].includes(await guess(PASSWORD)), 'even the correct password is now rejected');
     const isSignedOut = async (): Promise<boolean> => (await visitor.get('/inbox')).status === 401;
     await until(isSignedOut, 10_000, () => 'still signed in');
   });

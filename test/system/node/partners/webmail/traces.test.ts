@@ -121,9 +121,9 @@ it('a webmail server keeps nothing readable of a user who has signed out', async
   const all = withChildren(process.pid).slice(1);
   const serverPid =
     all.find((pid) => readCommand(pid).includes('webmail')) ?? assert.fail('no webmail process');
-  assert.deepEqual(tracesInMemory(serverPid, MARKERS), [], 'while she is there');
+  assert.deepEqual(tracesInMemory(serverPid, MARKERS), [], 'while she is signed in');
   const holders = withChildren(serverPid).filter((pid) => tracesInMemory(pid, MARKERS).length > 0);
-  assert.ok(holders.length >= 2, 'her session and the process for browsers have it meanwhile');
+  assert.ok(holders.length >= 2, 'her session process and the front end hold it in the meantime');
   assert.equal((await visitor.post('/sign-out', { token: await visitor.token('/account') })).status, 303);
   const haveHoldersExited = (): boolean => holders.every((pid) => readCommand(pid).join('') === '');
   await until(haveHoldersExited, WAIT_MS, () => holders.map((pid) => readCommand(pid).at(-2)).join('\n'));

@@ -44,7 +44,10 @@ function assertPartition(entity: MimeEntity, sizeBytes: number): void {
   offset = isMultipart ? preambleEnd : bodyStart;
   assert.ok(bodyStart <= offset && offset <= epilogueStart && epilogueStart <= end);
   for (const child of entity.children) {
-    assert.ok(offset <= child.start && child.end <= end, 'child inside, behind the one before');
+    assert.ok(
+      offset <= child.start && child.end <= end,
+      'a child lies within its parent, after the previous child',
+    );
     if (!isMultipart) {
       assert.equal(child.start, bodyStart);
       assert.equal(child.end, end);

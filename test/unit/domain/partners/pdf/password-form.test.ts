@@ -104,7 +104,7 @@ describe('a chosen password', () => {
     assert.equal(problem('abababababababab'), 'too-simple');
     assert.equal(problem('aaaaaaaaaaaaaaaaaaaaa'), 'too-simple');
     assert.equal(problem('hello Alice.Miller 2026'), 'names-a-person');
-    assert.equal(problem('bo knows very much of this'), null, 'two letters are no name');
+    assert.equal(problem('bo knows very much of this'), null, 'two letters do not count as a name');
   });
   it('is rejected if a PDF cannot represent it (ISO 32000-2 §7.6.4.3.3)', () => {
     assert.equal(problem('line\r\nbreak and more'), 'odd-character');

@@ -35,7 +35,7 @@ const OBJECTS = [
 describe('a PDF from Chromium', () => {
   it('yields its pages in order, with their resources and without active content', () => {
     const read = readPages(pdf(OBJECTS), 10)!;
-    assert.deepEqual(importedPagesSchema.parse(read), read, 'it passes the socket');
+    assert.deepEqual(importedPagesSchema.parse(read), read, 'it survives the schema of the socket');
     const [page] = read.pages;
     assert.equal(page?.width, 200);
     assert.equal(page?.height, 300);

@@ -275,7 +275,7 @@ describe('the preview in Outlook’s events', () => {
       assert.match(header() ?? '', /^previewed; except=/);
       assert.match(bar(), /0 \w+ 100\..*…$/);
       await click();
-      assert.match(bar(), /\.$/, 'the promise is not cut off');
+      assert.match(bar(), /\.$/, 'the sentence is not truncated');
       draft.to = addresses.map((address) => ({
         emailAddress: `bounce@${'a'.repeat(150)}${address.slice(12)}`,
       }));

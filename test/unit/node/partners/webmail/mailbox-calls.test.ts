@@ -65,7 +65,7 @@ it('a chosen password is reported again at the next sign-in, as the same choice'
   try {
     await store.putMailbox(mailboxRecord());
     await calls.recordSignIn({ about: '', methods: ['password'] });
-    assert.equal(notes.length, 0, 'the password is still the one from inside');
+    assert.equal(notes.length, 0, 'the password is still the one that the gateway issued');
     await calls.setPassword({ lock: chosenLock });
     await calls.recordSignIn({ about: '', methods: ['password'] });
     const [first, again] = notes;

@@ -67,9 +67,9 @@ async function convergesWith<Row>(
   await fc.assert(
     fc.property(rows, rows, rows, (a, b, c) => {
       assert.deepEqual(merged(a, b), merged(b, a), 'in any order');
-      assert.deepEqual(merged(merged(a, b), c), merged(a, merged(b, c)), 'over any way');
+      assert.deepEqual(merged(merged(a, b), c), merged(a, merged(b, c)), 'merging is associative');
       const both = merged(a, b);
-      assert.equal(merged(both, b), both, 'as often as you like');
+      assert.equal(merged(both, b), both, 'merging is idempotent');
     }),
     { seed: 1, numRuns: 2000 },
   );

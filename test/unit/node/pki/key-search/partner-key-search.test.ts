@@ -393,7 +393,7 @@ describe('a message that waits for a key', () => {
     const { stage, found } = createSearch();
     await found.query('Server', bob, 1000);
     stage.answer = async () => keyResponse('key');
-    assert.equal(await found.hasNewKeys(bob, methods), false, 'within the hour nobody is asked');
+    assert.equal(await found.hasNewKeys(bob, methods), false, 'no new lookup within the hour');
     stage.nowMs += HOUR;
     assert.equal(await found.hasNewKeys(bob, methods), true);
     await found.query('Server', bob, 1000); // The message is retried, and the key turns out to be unusable.

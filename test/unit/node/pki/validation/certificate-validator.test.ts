@@ -77,7 +77,7 @@ it('checks the revocation of a certificate from a directory, although its CA was
       () => at,
     ).isRevoked(listed);
   assert.equal(await isRevokedWith(below.certificate.der), true);
-  assert.equal(await isRevokedWith(top.certificate.der), false, 'only its own issuer is heard');
+  assert.equal(await isRevokedWith(top.certificate.der), false, 'only its own issuer can revoke it');
 });
 
 it('a CA certificate that cannot be downloaded is a failed lookup, and a missing one is not', async () => {

@@ -40,7 +40,7 @@ it('an issuer that publishes no CRL is checked once a minute', async () => {
   assert.deepEqual(await readStatus(partner('eve')), first);
   assert.equal(requestCount, 1);
   await readStatus(partner('dan', { more: [distributionPoints({ at: 'http://partner.example/a.crl' })] }));
-  assert.equal(requestCount, 2, 'who names a list is asked about');
+  assert.equal(requestCount, 2, 'a certificate with a CRL distribution point is checked');
   nowMs += 61_000;
   await readStatus(partner('eve'));
   assert.equal(requestCount, 3);

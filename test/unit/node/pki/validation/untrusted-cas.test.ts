@@ -77,7 +77,7 @@ describe('the list of CAs awaiting a trust decision', () => {
     assert.ok(cas.some(({ sha256 }) => sha256 === 'real'));
     assert.ok(
       cas.some(({ sha256 }) => sha256 === 'made-499'),
-      'a new one is always seen',
+      'a new CA is always listed',
     );
   });
 

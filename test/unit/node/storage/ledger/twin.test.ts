@@ -52,7 +52,7 @@ describe('two machines that run as one gateway', () => {
       await until(
         async () => (await findMemberIn(cluster)).twinHosts.length === 2,
         WITHIN_MS,
-        () => 'nobody tells of the copy',
+        () => 'the duplicate gateway is not reported',
       );
       assert.deepEqual((await findMemberIn(cluster)).twinHosts, [hostname(), hostname()]);
       assert.deepEqual((await findMemberIn(cluster, 'gw-2')).twinHosts, []);
@@ -61,7 +61,7 @@ describe('two machines that run as one gateway', () => {
     await until(
       async () => (await findMemberIn(other)).twinHosts.length === 0 && (await findMemberIn(other)).alive,
       WITHIN_MS,
-      () => 'the original is taken for dead, or still for two',
+      () => 'the original is still reported as down or as duplicated',
     );
   });
 });

@@ -19,7 +19,7 @@ function assertConstantMemory(sizeBytes: number, cipher: string): void {
   const result = JSON.parse(execFileSync(process.execPath, args, { encoding: 'utf8' }));
   assert.equal(result.right, true);
   assert.equal(result.contentBytes, sizeBytes);
-  assert.ok(result.grownBytes < GROWN_BYTES_MAX, `grew by ${result.grownBytes} octets`);
+  assert.ok(result.grownBytes < GROWN_BYTES_MAX, `grew by ${result.grownBytes} bytes`);
 }
 
 describe('a message of 50 MB', () => {

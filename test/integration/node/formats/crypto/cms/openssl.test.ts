@@ -170,7 +170,7 @@ describe('messages encrypted here', () => {
         const recipients = [{ certificate: user.certificate, transport, identifierType }];
         const content = createEnvelope(chunkedContent(MAIL, 13), { recipients, algorithm });
         const cms = toBuffer(content);
-        assert.deepEqual(toBuffer(content), cms, 'walked over again, the same');
+        assert.deepEqual(toBuffer(content), cms, 'a second iteration yields the same bytes');
         writeFileSync(users.path('p7m'), cms);
         users.openssl(`cms -decrypt -inform DER -in p7m -recip ${kind}.pem -inkey ${kind}.key -out out`);
         assert.deepEqual(readFileSync(users.path('out')), MAIL);

@@ -81,6 +81,6 @@ describe('a message that was already parsed for another recipient', () => {
       }
       if (outcomes.size > 1) differing += 1;
     }
-    assert.ok(differing > 0, 'somebody stands before a damaged entry');
+    assert.ok(differing > 0, 'some damaged entries change the result');
   });
 });

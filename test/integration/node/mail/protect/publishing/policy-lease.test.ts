@@ -48,7 +48,7 @@ async function grantsLease(status: LogStatus, position: bigint): Promise<boolean
   await until(
     () => callCount > 1,
     20_000,
-    () => 'no second look',
+    () => 'the log status was not polled again',
   );
   const isGranted = Number(await readValue(layout.policyLeaseSocket)) > Date.now();
   await stop();
@@ -58,7 +58,7 @@ async function grantsLease(status: LogStatus, position: bigint): Promise<boolean
 describe('a gateway in a cluster', () => {
   it('may reject permanently while it has all the events of the quorum', async () => {
     assert.equal(await grantsLease(MEMBER, 7n), true);
-    assert.equal(await readValue(layout.policyLeaseSocket), null, 'after its end it may not');
+    assert.equal(await readValue(layout.policyLeaseSocket), null, 'an expired lease is not served');
   });
 
   it('may not reject permanently while it lacks events, or cannot find out whether it does', async () => {

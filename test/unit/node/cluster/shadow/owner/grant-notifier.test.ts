@@ -27,6 +27,6 @@ describe('grant notifications', () => {
     });
     assert.equal(knowsAll, true);
     assert.deepEqual(notified, [[first], [first, second]]);
-    assert.equal(await new GrantNotifier(path).notify('b', async () => assert.fail('told again')), true);
+    assert.equal(await new GrantNotifier(path).notify('b', async () => assert.fail('notified twice')), true);
   });
 });

@@ -94,7 +94,10 @@ async function pages(traces: ClusterTraces, state: MessageState | null, order: s
     const { rows, next } = await listMessages(traces, { ...ALL, state, before, order });
     ids.push(...rows.map(({ spoolId }) => spoolId));
     if (next === null) return ids;
-    assert.ok(before === null || (order === 'atMs' ? next > before : next < before), 'no page goes back');
+    assert.ok(
+      before === null || (order === 'atMs' ? next > before : next < before),
+      'the pages are in order',
+    );
     before = next;
   }
 }

@@ -63,7 +63,7 @@ describe('without four-eyes approval', () => {
     assert.equal(fileName, 'alice@example.org.p12');
     const show = ['pkcs12', '-info', '-nokeys', '-passin', `pass:${PASSWORD}`];
     const out = execFileSync('openssl', show, { input: bytes, stdio: 'pipe' }).toString();
-    assert.equal(out.match(/BEGIN CERTIFICATE/g)?.length, 3, 'the authorities are in it, too');
+    assert.equal(out.match(/BEGIN CERTIFICATE/g)?.length, 3, 'the export includes the CA certificates');
     execFileSync('openssl', ['pkcs12', '-nocerts', '-nodes', '-passin', `pass:${PASSWORD}`], {
       input: bytes,
       stdio: 'pipe',
@@ -125,7 +125,7 @@ describe('with four-eyes approval', () => {
     const id = (await listFor('otto'))[0]?.id ?? '';
     await assert.rejects(decide('anna', id, 'approve'), /your own request/);
     await decide('otto', id.slice(0, 8), 'approve');
-    await assert.rejects(exportBy('otto'), NEEDED, 'it is not his');
+    await assert.rejects(exportBy('otto'), NEEDED, 'the approval is for another operator');
     await assert.rejects(exportBy('anna', openpgp), NEEDED, 'it is for another key');
     assert.ok((await exportBy('anna')).bytes.length > 0);
     await assert.rejects(exportBy('anna'), NEEDED, 'it is used up');

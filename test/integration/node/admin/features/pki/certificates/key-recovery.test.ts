@@ -80,7 +80,7 @@ describe("a user's decryption keys", () => {
     const p12 = `${ALICE}.p12`;
     const output = run('openssl', 'pkcs12', '-in', p12, '-passin', `pass:${PASSWORD}`, '-nodes');
     assert.equal(output.match(/BEGIN PRIVATE KEY/g)?.length, 3);
-    assert.equal(output.match(/BEGIN CERTIFICATE/g)?.length, 5, 'three of persons, and who issued them');
+    assert.equal(output.match(/BEGIN CERTIFICATE/g)?.length, 5, 'three user certificates and their CAs');
     run('mkdir', 'nss');
     run('certutil', '-N', '-d', 'nss', '--empty-password');
     run('pk12util', '-i', p12, '-d', 'nss', '-W', PASSWORD);

@@ -158,10 +158,10 @@ it('an employee joins, sends encrypted mail, changes her name and leaves, and he
   staff(`delete: member\nmember: ${getDn('nina')}`);
   await sync();
   const last = await stage.send(messageFrom(married), [bob], married);
-  assert.equal(stage.models.users.findEnrolled(married), null, 'no certificate is made for her any more');
+  assert.equal(stage.models.users.findEnrolled(married), null, 'she is no longer enrolled for certificates');
   assert.ok(
     last.mails.every(({ to }) => to !== bob),
-    'and no mail leaves as hers',
+    'no message is sent in her name',
   );
   await stage.appointDeputy({ address: married, deputy: omar, keepsMail: false });
   assert.deepEqual(Object.keys(await read('after she left', married, certificate)), [omar]);
@@ -312,7 +312,7 @@ describe('mail client certificates in the directory', () => {
     assert.match(mails[0]!.bytes.toString(), /not-trusted/);
     await stage.publish(published!.book);
     await distrust(certificate.sha256);
-    assert.equal(await sendAndReceive(rosa), null, 'the word of an operator counts at once');
+    assert.equal(await sendAndReceive(rosa), null, 'the change by an operator takes effect at once');
   });
 
   it('are read in batches if one response cannot hold them, and a mass removal needs confirmation', async () => {
@@ -453,7 +453,7 @@ describe('mail client certificates in the directory', () => {
       const [kept] = models.certificates.listByAddress(address);
       assert.equal(kept?.origin, 'signed-mail');
       assert.equal(kept?.trust, 'by-path');
-      assert.ok(kept!.firstPosition > position, 'it stands behind those that came before');
+      assert.ok(kept!.firstPosition > position, 'its first position is after the earlier events');
     });
 
     it('do not give a user the seat and keys of a colleague whose entry he refers to in his own', async () => {

@@ -152,15 +152,15 @@ describe('a company directory', () => {
       stage.asActor('uwe'),
     );
     const beside = (await directories.preview({ name: 'Office' })).seats;
-    assert.equal(beside?.given.count, STAFF, 'groups are beside the people');
-    assert.deepEqual(beside?.emptyGroups, ['Mial'], 'groups are beside the people');
+    assert.equal(beside?.given.count, STAFF, 'the groups are outside the search base for users');
+    assert.deepEqual(beside?.emptyGroups, ['Mial'], 'the groups are outside the search base for users');
     await directories.set({ settings: settings() }, stage.asActor('uwe'));
     await poll();
     await assert.rejects(sync(), /not been synchronised before/);
     assert.equal(findUser('p0@example.org'), null);
     await sync(true);
     assert.equal(findUser('p0@example.org')?.name, 'p0');
-    assert.equal(findUser('p9@example.org')?.name, 'p9', 'by way of another group');
+    assert.equal(findUser('p9@example.org')?.name, 'p9', 'a member through a nested group');
     assert.equal(findUser('guest@example.org'), null);
     const [row] = await directories.list();
     assert.equal(row?.seats, STAFF);
@@ -191,7 +191,7 @@ describe('a company directory', () => {
     assert.ok(findUser('guest@example.org'));
     await usersService(stage.parts).withdraw({ address: 'p0@example.org' }, stage.asActor('uwe'));
     await sync();
-    assert.equal(findUser('p0@example.org'), null, 'the word of the operator counts');
+    assert.equal(findUser('p0@example.org'), null, 'the decision of the operator takes precedence');
   });
 
   it('recognises a user after a change of name and address', async () => {
@@ -264,7 +264,7 @@ describe('a company directory', () => {
     }
     const pauses = tries.slice(1).map((minute, n) => minute - tries[n]!);
     assert.deepEqual(pauses.slice(0, 7), [1, 2, 4, 8, 16, 32, 60]);
-    assert.equal(await headNow(), before + 1n, 'told once');
+    assert.equal(await headNow(), before + 1n, 'recorded only once');
     assert.ok(findUser('p20@example.org'));
     const isStale = async () => (await directories.list())[0]?.isStale;
     assert.equal(await isStale(), false);
@@ -279,7 +279,7 @@ describe('a company directory', () => {
       stage.advance(HOUR_MS);
       await poll();
     }
-    assert.equal(await condition(), 'silent', 'whatever the fault is');
+    assert.equal(await condition(), 'silent', 'the same condition for any kind of failure');
     network.isFetchReachable = true;
     stage.advance(HOUR_MS);
     await poll();

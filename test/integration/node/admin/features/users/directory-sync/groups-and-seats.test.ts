@@ -277,7 +277,7 @@ it('a small group with seats halts the synchronisation when it disappears, but n
   slapd.modify(`dn: ${mail}\nchangetype: modrdn\nnewrdn: cn=Post\ndeleteoldrdn: 1\n`);
   await assert.rejects(sync(), /too much: group Mail: 2 → 0\./);
   slapd.add(group(`cn=Mail,${GROUPS}`, `uid=stranger,${GROUPS}`));
-  await assert.rejects(sync(), /group Mail: 2 → 0/, 'a namesake does not stand in for it');
+  await assert.rejects(sync(), /group Mail: 2 → 0/, 'another group with the same name does not replace it');
   assert.ok(stage.parts.models.users.findEnrolled('jo@example.org'));
   slapd.modify(
     [
@@ -334,7 +334,7 @@ describe('former addresses', () => {
     assert.deepEqual(getGroups('hal.b'), ['HR']);
     slapd.modify(`dn: ${getDn('hal2')}\nchangetype: delete\n`);
     await sync();
-    assert.deepEqual(getGroups('hal'), [], 'it does not fall back to the one before');
+    assert.deepEqual(getGroups('hal'), [], 'it does not fall back to the previous owner');
   });
 
   it('lead to the delegate, even for a deleted user, until they are reassigned', async () => {
@@ -355,7 +355,11 @@ describe('former addresses', () => {
     );
     mkdirSync(dirname(layout.receivePolicy), { recursive: true });
     receiveConfigJob(layout, models, log).publishRecipients();
-    assert.match(readFileSync(layout.receivePolicy, 'utf8'), /eva\.first@.*eva\.old@/, 'and are let in');
+    assert.match(
+      readFileSync(layout.receivePolicy, 'utf8'),
+      /eva\.first@.*eva\.old@/,
+      'the receive policy accepts these addresses',
+    );
     await usersService(stage.parts).enroll(
       { address: toAddress('eva.desk'), name: 'Desk' },
       stage.asActor('uwe'),
@@ -368,7 +372,11 @@ describe('former addresses', () => {
     await sync();
     assert.deepEqual(await listDelegated(...all, 'kim'), []);
     await appoint('kim');
-    assert.deepEqual(await listDelegated(...all), ['eva', 'eva.old'], 'not what came to the one before');
+    assert.deepEqual(
+      await listDelegated(...all),
+      ['eva', 'eva.old'],
+      'mail for the previous owner is not delegated',
+    );
   });
 
   it('and aliases pass recipient validation, but only for users with a seat', async () => {

@@ -61,7 +61,11 @@ describe('the user directory', () => {
       attributes: { department: ['HR'] },
       groups: ['HR team'],
     });
-    assert.deepEqual(await readGroups('jo+news@example.org'), ['HR team'], 'a tag leads to the same person');
+    assert.deepEqual(
+      await readGroups('jo+news@example.org'),
+      ['HR team'],
+      'a subaddress resolves to the same user',
+    );
   });
 
   it('adds nested groups from a second file, and breaks and reports cycles', async () => {

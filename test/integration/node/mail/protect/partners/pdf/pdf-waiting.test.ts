@@ -218,7 +218,7 @@ describe('a password that is delivered by the messenger', () => {
     assert.equal(
       accepted.headers['sealgate-order'],
       refused.headers['sealgate-order'],
-      'a repeated order is known',
+      'a repeated order has the same ID',
     );
     const { publicKey } = await gateway.ports.keys.signMessengerRequest({ data: new Uint8Array(0) });
     const key = createPublicKey({
@@ -249,7 +249,10 @@ describe('a password that the messenger accepts while there is no quorum', () =>
     messengerStatus = 503;
     const request = buildRequest('greta@partner.example');
     const first = await createPdfPasswordHandler(ports)(request);
-    assert.ok(first.kind === 'deferred' && first.reason === 'messenger', 'made, and not taken yet');
+    assert.ok(
+      first.kind === 'deferred' && first.reason === 'messenger',
+      'created, but not yet accepted by the messenger',
+    );
     cutOff = true;
     messengerStatus = 204;
     const second = await createPdfPasswordHandler(ports)(request);
@@ -258,7 +261,7 @@ describe('a password that the messenger accepts while there is no quorum', () =>
       (await createPdfPasswordHandler(ports)(buildRequest('greta@partner.example'))).kind,
       'ready',
     );
-    assert.equal(orders.length, before + 2, 'refused once, taken once');
+    assert.equal(orders.length, before + 2, 'one rejected order and one accepted order');
     assert.equal(pendingFactCount, 1);
     const arePasswordsHandedOver = (): boolean =>
       models.pdf.getPair(alice, 'greta@partner.example').passwords.every((p) => p.handedOver);
@@ -273,7 +276,7 @@ describe('a password that the messenger accepts while there is no quorum', () =>
       () => `${pendingFactCount} facts`,
     );
     const handovers = (await gateway.kinds()).filter((kind) => kind === 'PdfPasswordHandedOver');
-    assert.equal(handovers.length, 2, 'this one, and the one of the test before');
+    assert.equal(handovers.length, 2, 'this handover and that of the previous test');
     await setPolicy({});
   });
 });
@@ -303,6 +306,6 @@ describe('two gateways', () => {
     const ready = responses.filter((a) => a.kind === 'ready');
     assert.equal(ready.length, 3);
     assert.deepEqual(new Set(ready.map((a) => a.version)), new Set([1]));
-    assert.equal(ready.filter((a) => a.isNew).length, 1, 'one sender is told');
+    assert.equal(ready.filter((a) => a.isNew).length, 1, 'only one sender is notified');
   });
 });

@@ -149,7 +149,10 @@ async function publishedNotices(): Promise<{ isClosed: boolean; mail: string }[]
     file.close();
     rmSync(join(folder, name));
     const { webmail, then = [], expiresAtMs = 0 } = file.header;
-    assert.ok(webmail && expiresAtMs >= nowMs + 90 * DAY, 'a server that was away for weeks learns it');
+    assert.ok(
+      webmail && expiresAtMs >= nowMs + 90 * DAY,
+      'it lasts long enough to reach a server that was down for weeks',
+    );
     const { record } = webmail.delivery as { record: { isClosed: boolean } };
     const mail = then.map((notice) => Buffer.from(notice.mail, 'base64').toString('latin1')).join('');
     found.push({ isClosed: record.isClosed, mail });
@@ -178,7 +181,7 @@ describe('an external user who is to choose a password', () => {
     // The servers are notified, but the external user gets no email about it.
     assert.deepEqual(await publishedNotices(), [{ isClosed: true, mail: '' }]);
     nowMs += 1;
-    assert.equal((await requestMailbox(mia)).kind, 'deferred', 'a later mail invites anew');
+    assert.equal((await requestMailbox(mia)).kind, 'deferred', 'a later message needs a new invitation');
     await publishedNotices();
   });
 

@@ -147,7 +147,7 @@ it('keeps the file if an earlier request created the cluster without sharing', a
   };
   assert.equal(await gateway.init(false, formClusterAndFail), null);
   await gateway.follower.poll();
-  assert.equal(await gateway.init(), null, 'nor does a repetition share them');
+  assert.equal(await gateway.init(), null, 'repeating the command does not share them either');
   assert.equal(gateway.hasRoutesInFile(), true);
   assert.deepEqual(await gateway.names(), [TAKEOVER, OFFLINE]);
 });

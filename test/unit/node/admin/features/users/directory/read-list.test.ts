@@ -53,7 +53,11 @@ describe('a user list', () => {
       assert.deepEqual(await readUsers(gzipSync(text)), wanted);
       const ansi = await read(Buffer.from(text, 'latin1'));
       assert.deepEqual(ansi.entries, (await read(text)).entries);
-      assert.equal(ansi.isEncodingAssumed, /[^\x00-\x7f]/.test(text), 'other letters could be meant');
+      assert.equal(
+        ansi.isEncodingAssumed,
+        /[^\x00-\x7f]/.test(text),
+        'the encoding is assumed only if the text is not ASCII',
+      );
     });
   }
 
