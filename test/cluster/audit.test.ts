@@ -147,7 +147,7 @@ it('reports a gateway that is down as missing from the export, and still lists i
   await until(isNamed, WITHIN_MS, () => 'the standby is not named');
   await run(voter, 'cluster', 'remove', 'gw-2', '--without-drain', '--reason', 'lost');
   const file = join(cluster.folder, 'later.jsonl');
-  await cluster.alone(voter);
+  await cluster.waitUntilSoleMember(voter);
   await run(voter, 'audit', 'export', file);
   const report: AuditReport = await verifyExport(file);
   const { keys } = JSON.parse(await run(voter, 'audit', 'key', '--json')) as { keys: GatewaySigningKey[] };

@@ -123,7 +123,7 @@ describe('built-in webmail on a pair', () => {
       () => cluster.output(),
     );
     await serversInSync(voter, ['built-in-gw-1']);
-    await cluster.alone(voter);
+    await cluster.waitUntilSoleMember(voter);
     await pdfStage(voter).send({ to: [mia], subject: 'After the removal' });
     await readInbox(getUrl('voter'), 'Before the join', 'During the failure', 'After the removal');
   });

@@ -25,7 +25,7 @@ const PATIENT = 'patient@client.example';
 async function send(gateway: Gateway, subject: string, headers = ''): Promise<{ id: string; text: string }> {
   const stage = pdfStage(gateway);
   const id = await stage.send({ to: [PATIENT], subject, headers });
-  return { id, text: (await stage.carrierFor(PATIENT, id)).text };
+  return { id, text: (await stage.waitForPdfMessage(PATIENT, id)).text };
 }
 
 it('encrypts replies on a gateway that joined later and has lost its majority', async (t) => {
@@ -200,7 +200,7 @@ it('keeps subjects hidden after their gateway has been removed, and after a rest
     assert.match(await sendAndReceive('About lunch'), /About lunch/);
   }
   await sealgate('cluster', 'remove', 'gw-2', '--reason', 'test');
-  await cluster.alone(first);
+  await cluster.waitUntilSoleMember(first);
   await assertHidden();
 
   const target = join(cluster.folder, 'backups');

@@ -131,7 +131,7 @@ describe('a pair that loses its voter while the standby is out of date', () => {
     assert.match(out, /deleted, bounced or put on hold there meanwhile can be delivered/);
     await succeeds(run(standby, ...recover, '--reason', 'power supply'));
     await cluster.waitForStatus(standby, ({ generation, writable }) => generation === 2 && writable);
-    await cluster.alone(standby);
+    await cluster.waitUntilSoleMember(standby);
   });
 
   it('lists the missed events after the rejoin, and refuses to dismiss them while they contain unmerged keys', async () => {

@@ -135,7 +135,7 @@ describe('a gateway that is removed while it is running', () => {
     const command = runningCommand(remaining, 'cluster', 'remove', 'gw-2', '--reason', 'old machine');
     await command.waitForOutput(/continues even if you interrupt this command/);
     await command.kill();
-    const { members } = await cluster.alone(remaining);
+    const { members } = await cluster.waitUntilSoleMember(remaining);
     assert.deepEqual(
       members.map(({ name }) => name),
       ['gw-1'],

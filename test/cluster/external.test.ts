@@ -103,9 +103,9 @@ describe('an external etcd', () => {
       cli(cluster.first.settingsFile, 'cluster', 'token', '--role', 'voter', '--json'),
     );
     const { address, token } = JSON.parse(out) as { address: string; token: string };
-    await assert.rejects(cluster.attempt([address, token]), /no gateway votes/);
+    await assert.rejects(cluster.tryJoin([address, token]), /no gateway votes/);
     const words = await cluster.token();
-    await assert.rejects(cluster.attempt(words, { external: undefined }), /set cluster\.external/);
+    await assert.rejects(cluster.tryJoin(words, { external: undefined }), /set cluster\.external/);
   });
 
   it('replicates changes in both directions, and mail flows while it is down', async () => {
@@ -161,7 +161,7 @@ describe('an external etcd', () => {
     );
     assert.match(out, /remove its user from the external etcd yourself/);
     assert.equal((await cluster.status(first!)).members.length, 1);
-    await cluster.alone(first!);
+    await cluster.waitUntilSoleMember(first!);
     assert.notEqual(readCaCertificate('gateway'), gatewayCas);
     assert.equal(readCaCertificate('client'), etcdCas); // Unused: etcd's CAs belong to its operator.
     await addDomain(first!, 'alone-again.example');

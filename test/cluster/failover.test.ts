@@ -334,7 +334,7 @@ describeInOwnNetwork('a highly available pair', import.meta.filename, HOSTS, () 
     const late = await mailCatcher('0.0.0.0', LATE_PORT); // The drill tests every route.
     await pair.succeedsOnBoth('cluster', 'drill', '--dry-run').finally(late.close);
     browser = await testBrowser([SERVICE]);
-    page = await (await browser.another({ ignoreHTTPSErrors: true, locale: 'en-GB' })).newPage();
+    page = await (await browser.newContext({ ignoreHTTPSErrors: true, locale: 'en-GB' })).newPage();
     const [, name = '', password = ''] =
       /First sign-in: name (\S+), password (\S+)/.exec(pair.first.output()) ?? [];
     const call = (procedure: string, data: object) =>

@@ -61,7 +61,7 @@ export async function forge(thief: Layout, victim: KnownMember): Promise<Forged>
   }
 }
 
-export interface Opened {
+export interface AcceptingPorts {
   readonly client: boolean;
   readonly peer: boolean;
   readonly gateway: boolean;
@@ -72,7 +72,7 @@ export async function probeAccess(
   { certificates, key }: Forged,
   target: KnownMember,
   member: Pick<Layout, 'cluster'>,
-): Promise<Opened> {
+): Promise<AcceptingPorts> {
   const ca = (name: 'gateway' | 'client') => readFileSync(caCertificateFile(member.cluster, name), 'utf8');
   const address = urlToEndpoint(target.etcdClient);
   const credentials = { ca: ca('client'), certificate: certificates['etcd-root'], key };

@@ -136,7 +136,7 @@ describe('the history of a pair', () => {
     await succeeds(
       cli(second.settingsFile, 'cluster', 'recover', '--confirm-dead', 'gw-1', '--reason', 'lost'),
     );
-    await cluster.alone(second);
+    await cluster.waitUntilSoleMember(second);
     assert.deepEqual(await readHistory(second), expected);
   });
 
@@ -152,7 +152,7 @@ describe('the history of a pair', () => {
     assert.match(out, /only one copy, on gw-1,/);
     await succeeds(cli(third.settingsFile, 'cluster', 'remove', 'gw-2', '--reason', 'test'));
     await second.stop();
-    await cluster.alone(third);
+    await cluster.waitUntilSoleMember(third);
     assert.deepEqual(await readHistory(third), expected);
     assert.deepEqual(
       await listGaps(third),

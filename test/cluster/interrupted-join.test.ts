@@ -38,7 +38,7 @@ it('a gateway keeps the node key that the cluster has recorded', async () => {
 });
 
 it('a witness whose etcd cannot start does not claim to vote', async () => {
-  const { settingsFile } = await cluster.stranger({}, 'witness');
+  const { settingsFile } = await cluster.createUnjoined({}, 'witness');
   const { clientPort } = parse(readFileSync(settingsFile, 'utf8')).cluster.etcd;
   const joinArgs = await cluster.token('witness');
   const squatter = createServer((socket) => socket.destroy());

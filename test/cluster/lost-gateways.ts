@@ -121,9 +121,9 @@ export function loseEveryGateway(sites: readonly string[]): void {
     await openMailbox(first.gateway, webmailUrl(first), 'Old results');
     const stage = pdfStage(second.gateway);
     const id = await stage.send({ to: [PATIENT], subject: 'Your knee' });
-    const password = extractPdfPassword(await stage.noticeAbout(id), PATIENT);
+    const password = extractPdfPassword(await stage.waitForNotice(id), PATIENT);
     const reader = pdfPartner();
-    const link = reader.link(extractPdf(await stage.carrierFor(PATIENT, id)), password);
+    const link = reader.link(extractPdf(await stage.waitForPdfMessage(PATIENT, id)), password);
     reader.remove();
     const stranger = opensslCa('Unknown Practice');
     for (const { name, gateway } of members) {
@@ -185,7 +185,7 @@ export function loseEveryGateway(sites: readonly string[]): void {
     if (members.length === 1 && mode === 'voter') {
       await cluster.waitForStatus(survivor, ({ writable }) => !writable);
       await sealgate(survivor, 'cluster', 'recover', '--confirm-dead', lost.name, ...REASON);
-      await cluster.alone(survivor);
+      await cluster.waitUntilSoleMember(survivor);
       await joinAt(lost.site, await cluster.token('gateway', survivor));
     } else {
       await cluster.waitForStatus(survivor, ({ writable }) => writable);

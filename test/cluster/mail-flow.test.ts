@@ -67,7 +67,7 @@ describe('a cluster of two', () => {
     const isRefused = async (): Promise<boolean> => {
       const smtp = await RawSmtpClient.connectAndGreet(first.outsidePort);
       smtp.raw('MAIL FROM:<bad@partner.example>\r\n');
-      const reply = await smtp.answer();
+      const reply = await smtp.readReply();
       smtp.close();
       return reply?.code === 550;
     };
@@ -80,7 +80,7 @@ describe('a cluster of two', () => {
     const isSenderRejected = async (): Promise<boolean> => {
       const smtp = await RawSmtpClient.connectAndGreet(second.insidePort);
       smtp.raw(`MAIL FROM:<a@${OURS}>\r\n`);
-      const reply = await smtp.answer();
+      const reply = await smtp.readReply();
       smtp.close();
       return reply?.code === 550;
     };

@@ -108,7 +108,7 @@ const accountsOn = async (gateway: Gateway): Promise<string[]> =>
 /** The notices about this message that contain the text, from either gateway. */
 const notices = (id: string, text: string): string[] =>
   cluster.gateways
-    .flatMap((gateway) => pdfStage(gateway).noticesAbout(id))
+    .flatMap((gateway) => pdfStage(gateway).listNotices(id))
     .map((mail) => decodeQuotedPrintable(mail.text))
     .filter((notice) => notice.includes(text));
 
@@ -153,7 +153,7 @@ describe('webmail on a pair', () => {
   it('accepts the reply to a PDF from either side', async () => {
     for (const [i, gateway] of [voter, standby].entries()) {
       const id = await pdfStage(gateway).send({ to: [paula], subject: 'Your results' });
-      const password = extractPdfPassword(await pdfStage(gateway).noticeAbout(id), paula);
+      const password = extractPdfPassword(await pdfStage(gateway).waitForNotice(id), paula);
       pdfPasswords.push(password);
       const path = await waitForEmailMatch(gateway, paula, /(\/p\/\w{20})/);
       const visitor = visitorAt(server.url);
@@ -205,7 +205,7 @@ describe('webmail on a pair', () => {
     assert.match(findNotice() ?? '', new RegExp(`Password: ${pdfPasswords[0]}`));
     const id = await pdfStage(standby).send({ to: [paula], subject: 'More results' });
     assert.match(
-      extractText(await pdfStage(standby).noticeAbout(id)),
+      extractText(await pdfStage(standby).waitForNotice(id)),
       /the\s+one\s+that\s+was\s+issued\s+on/,
     );
   });

@@ -117,7 +117,7 @@ async function assertDecrypts(on: Gateway, user: string, file: string): Promise<
 async function firstPdf(on: Gateway, recipient: string) {
   const stage = pdfStage(on);
   const id = await stage.send({ to: [recipient], subject: 'Your results' });
-  const pdf = extractPdf(await stage.carrierFor(recipient, id));
+  const pdf = extractPdf(await stage.waitForPdfMessage(recipient, id));
   const hasPassword = (mail: Parameters<typeof extractText>[0]) =>
     mail.text.includes(`In-Reply-To: ${id}`) && extractText(mail).includes('Password: ');
   const password = extractPdfPassword(await on.arrival(alice, hasPassword), recipient);

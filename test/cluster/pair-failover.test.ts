@@ -173,7 +173,7 @@ describe('a pair without a witness', () => {
     await succeeds(switchover(second, '--reason', 'retire gw-1'));
     await succeeds(leave());
     await killWithEtcd(first);
-    await cluster.alone(second);
+    await cluster.waitUntilSoleMember(second);
     await addDomain(second, 'alone.example');
     assert.equal((await quarantinedIds(second)).length, 1);
   });

@@ -173,7 +173,7 @@ describe('a pair without a witness', () => {
     const args = ['cluster', 'recover', '--confirm-dead', 'gw-1', '--reason', 'burnt'];
     await succeeds(cli(second.settingsFile, ...args));
     await cluster.waitForStatus(second, ({ generation, writable }) => generation === 2 && writable);
-    await cluster.alone(second);
+    await cluster.waitUntilSoleMember(second);
     await addDomain(second, 'goes-on.example');
     await cluster.waitForDomain(second, 'goes-on.example');
     await mailPasses(second, 'after-the-promotion');

@@ -95,8 +95,8 @@ describe('a patient', () => {
     await rulesForAll();
     const stage = pdfStage(victim);
     const id = await stage.send({ to: [patient], subject: 'Your knee', body: 'How is the knee today?' });
-    const password = extractPdfPassword(await stage.noticeAbout(id), patient);
-    const pdf = await readByPdfJs(extractPdf(await stage.carrierFor(patient, id)), password);
+    const password = extractPdfPassword(await stage.waitForNotice(id), patient);
+    const pdf = await readByPdfJs(extractPdf(await stage.waitForPdfMessage(patient, id)), password);
     assert.match(pdf.text, /How is the knee today\?/);
     assert.equal(pdf.links.length, 1);
 

@@ -91,8 +91,8 @@ after(async () => {
 /** Sends the first message to a recipient, through the standby. */
 async function conversationWith(recipient: string): Promise<Conversation> {
   const id = await stage.send({ to: [recipient], subject: 'Your results', body: 'How are you?' });
-  const pdf = extractPdf(await stage.carrierFor(recipient, id));
-  const password = extractPdfPassword(await stage.noticeAbout(id), recipient);
+  const pdf = extractPdf(await stage.waitForPdfMessage(recipient, id));
+  const password = extractPdfPassword(await stage.waitForNotice(id), recipient);
   const address = reader.link(pdf, password);
   return { password, link: (portalUrl) => address.replace(PUBLIC, portalUrl) };
 }
@@ -119,8 +119,8 @@ describe('a gateway that cannot reach the log', () => {
     await killWithEtcd(voter);
     await cluster.waitForStatus(standby, ({ writable }) => !writable);
     const id = await stage.send({ to: [KNOWN], subject: 'again' });
-    assert.ok(reader.canOpen(extractPdf(await stage.carrierFor(KNOWN, id)), known.password));
-    assert.deepEqual(stage.noticesAbout(id), []);
+    assert.ok(reader.canOpen(extractPdf(await stage.waitForPdfMessage(KNOWN, id)), known.password));
+    assert.deepEqual(stage.listNotices(id), []);
   });
 
   it('defers a message that needs a first password, reports it separately, and does not bounce it', async () => {
@@ -140,7 +140,7 @@ describe('a gateway that cannot reach the log', () => {
     );
     const quarantineOutput = await succeeds(cli(standby.settingsFile, 'queue', 'held'));
     assert.match(quarantineOutput.out, /fresh@partner\.example.*waits: no password can be generated/);
-    const notice = await stage.noticeAbout(deferredId);
+    const notice = await stage.waitForNotice(deferredId);
     assert.match(extractText(notice), /as soon as a password is available\. You do not need to do anything/);
     assert.ok(!standby.delivered.some(({ text }) => text.includes('multipart/report')), 'no bounce');
   });
@@ -175,14 +175,14 @@ describe('a gateway that cannot reach the log', () => {
 
   it('records everything once when the log is back, and sends the deferred message automatically', async () => {
     await voter.start();
-    const carrier = await stage.carrierFor(FRESH, deferredId);
-    const notices = (): string[] => stage.noticesAbout(deferredId).map(extractText);
+    const carrier = await stage.waitForPdfMessage(FRESH, deferredId);
+    const notices = (): string[] => stage.listNotices(deferredId).map(extractText);
     await until(
       () => notices().some((text) => text.includes('Password: ')),
       WITHIN_MS,
       () => `${notices().join('\n')}\n${cluster.output()}`,
     );
-    const notice = stage.noticesAbout(deferredId).find((mail) => extractText(mail).includes('Password: '))!;
+    const notice = stage.listNotices(deferredId).find((mail) => extractText(mail).includes('Password: '))!;
     assert.ok(reader.canOpen(extractPdf(carrier), extractPdfPassword(notice, FRESH)));
     await waitForAlerts(({ line }) => line.facts === 0 && line.waits.length === 0);
     for (const gateway of [standby, voter]) {

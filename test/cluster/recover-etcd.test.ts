@@ -99,7 +99,7 @@ describe('a survivor whose log was behind its own etcd member', () => {
       [],
     );
     await cluster.waitForDomain(first, 'only-in-the-engine.example');
-    await cluster.alone(first);
+    await cluster.waitUntilSoleMember(first);
     await addDomain(first, 'second-generation.example');
     const spools = JSON.parse(readFileSync(join(first.layout.cluster, 'spools.json'), 'utf8')) as Record<
       string,
@@ -144,7 +144,7 @@ describe('a survivor whose etcd data cannot be read', () => {
     const [folder = ''] = /\S*left-gen1-\d+/.exec(unreadWarning) ?? [];
     assert.ok(existsSync(folder));
     await cluster.waitForDomain(first, 'known.example');
-    await cluster.alone(first);
+    await cluster.waitUntilSoleMember(first);
     await addDomain(first, 'goes-on.example');
     rmSync(folder, { recursive: true });
     await cluster.waitForStatus(first, (status) => !status.warnings.includes(unreadWarning));

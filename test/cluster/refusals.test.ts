@@ -53,7 +53,7 @@ async function assertJoinRefused(
   node?: string,
 ) {
   const headBefore = await head();
-  const stranger = await cluster.stranger({}, node);
+  const stranger = await cluster.createUnjoined({}, node);
   await assert.rejects(joining(stranger), words);
   assert.equal(await head(), headBefore);
   assert.equal(readClusterFile(stranger.layout), null);
@@ -86,7 +86,7 @@ describe('a join', () => {
 
   it('is rejected with a used or expired token', async () => {
     const used = await cluster.token('gateway');
-    await cluster.attempt(used);
+    await cluster.tryJoin(used);
     await assertJoinRefused(byCommand(...used), /Another gateway has used this token\. Make a new one/);
     const late = await cluster.token('gateway');
     await expire(late[1]);
@@ -110,7 +110,7 @@ describe('a join', () => {
 
   it('succeeds with the same token once the problem is fixed', async () => {
     const words = await cluster.token('gateway');
-    const stranger = await cluster.stranger({}, 'late-clock');
+    const stranger = await cluster.createUnjoined({}, 'late-clock');
     await assert.rejects(joinAt(words, () => Date.now() - HOUR_MS)(stranger), /Set it, then join/);
     await joinAt(words, Date.now)(stranger);
     await assertIsMember(stranger, 'late-clock');
@@ -122,7 +122,7 @@ describe('an interrupted join', () => {
     let killed = 0;
     for (let n = 1; ; n += 1) {
       const name = `cut-${n}`;
-      const stranger = await cluster.stranger({}, name);
+      const stranger = await cluster.createUnjoined({}, name);
       // The log of a standalone gateway, which must be moved aside exactly once.
       mkdirSync(stranger.layout.ledger, { recursive: true });
       writeFileSync(join(stranger.layout.ledger, 'old'), name);

@@ -102,7 +102,7 @@ describe('the backup of a gateway', () => {
     const args = ['cluster', 'recover', '--confirm-dead', 'gw-2', '--reason', 'nothing else is left'];
     await succeeds(cli(first.settingsFile, ...args));
     await cluster.waitForStatus(first, ({ generation, writable }) => generation === 2 && writable);
-    await cluster.alone(first);
+    await cluster.waitUntilSoleMember(first);
     await cluster.waitForDomain(first, 'from-the-restored.example');
     await addDomain(first, 'goes-on.example');
     await cluster.waitForDomain(first, 'goes-on.example');

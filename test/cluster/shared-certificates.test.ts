@@ -211,7 +211,7 @@ describe('the TLS certificates of a pair', () => {
     );
     await eventually(async () => !(await overHttps(ports.standbyPortal)).publicKey.equals(known.publicKey));
     assert.equal(portalProcess(), running);
-    await cluster.alone(standby);
+    await cluster.waitUntilSoleMember(standby);
     assert.equal(await countEvents(standby, 'SharedCertificateIssued'), 2);
     await eventually(async () => !/certificate-key-renewing/.test(await alertsOn(standby)));
 

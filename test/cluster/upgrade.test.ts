@@ -42,13 +42,13 @@ async function upgrade(gateway: Gateway): Promise<void> {
   const beganMs = performance.now();
   stage.endLoadOn(gateway);
   await gateway.stop();
-  await stage.goesOn(stage.others(gateway), beganMs);
+  await stage.waitForRecovery(stage.others(gateway), beganMs);
   await gateway.start();
   await stage.cluster.waitUntilHealthy(gateway);
   const endedMs = performance.now();
   stage.fault('upgraded', { beganMs, endedMs });
   stage.loadOn(gateway);
-  await stage.goesOn(stage.gateways, endedMs);
+  await stage.waitForRecovery(stage.gateways, endedMs);
 }
 
 it('loses and rejects nothing, and writes no newer format until the last gateway can read it', async (t) => {

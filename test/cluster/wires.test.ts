@@ -59,8 +59,8 @@ before(async () => {
   });
   port = await freePort();
   await new Promise<void>((resolve) => server.listen(port, '127.0.0.2', resolve));
-  await wires.lay({ folder: HERE, host: '127.0.0.2', port });
-  await wires.lay({ folder: THERE, host: '127.0.0.2', port: await freePort() });
+  await wires.listen({ folder: HERE, host: '127.0.0.2', port });
+  await wires.listen({ folder: THERE, host: '127.0.0.2', port: await freePort() });
 });
 after(() => {
   for (const child of children) child.kill('SIGKILL');

@@ -125,8 +125,8 @@ describe('PDF', () => {
     const encrypt = { do: 'encrypt', methods: ['pdf'], otherwise: 'back-to-sender', headers: 'copied' };
     await stage.publish([{ name: 'PDF', when: { always: true }, passes: [{ actions: [encrypt] }] }]);
     const id = await stage.send({ to: [PDF_PARTNER], subject: 'Results', body: SECRET });
-    const pdf = extractPdf(await stage.carrierFor(PDF_PARTNER, id));
-    const password = extractPdfPassword(await stage.noticeAbout(id), PDF_PARTNER);
+    const pdf = extractPdf(await stage.waitForPdfMessage(PDF_PARTNER, id));
+    const password = extractPdfPassword(await stage.waitForNotice(id), PDF_PARTNER);
     assert.ok((await readByPdfJs(pdf, password)).text.includes(SECRET));
     await assert.rejects(readByPdfJs(pdf, ''), { name: 'PasswordException' });
   });

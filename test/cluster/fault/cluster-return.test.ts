@@ -8,14 +8,14 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { comeBackAll } from '#test/support/fault/cluster-return.ts';
+import { bringBackGateways } from '#test/support/fault/cluster-return.ts';
 import { listViolations } from '#test/support/fault/cluster-stage.ts';
 
 const SEED = Number(process.env.SEALGATE_FAULT_SEED ?? 407_059);
 
 describe('a cluster whose gateways come back', () => {
   it(`loses nothing, seed ${SEED}`, async (t) => {
-    const result = await comeBackAll(1, SEED);
+    const result = await bringBackGateways(1, SEED);
     t.diagnostic(JSON.stringify(result));
     assert.deepEqual(listViolations(result), [], JSON.stringify(result));
     assert.ok(result.accepted > 30 && result.changes > 30, JSON.stringify(result));

@@ -102,7 +102,7 @@ describe('an erasure on a pair', () => {
     const recoverArgs = ['cluster', 'recover', '--confirm-dead', 'gw-2', '--reason', 'burnt'];
     await succeeds(cli(first.settingsFile, ...recoverArgs));
     await cluster.waitForStatus(first, ({ generation, writable }) => generation === 2 && writable);
-    await cluster.alone(first);
+    await cluster.waitUntilSoleMember(first);
     await acceptMessage(first, 'afterwards', [getAddress(KEPT)]);
     await eventually(() => hop.mails.some(({ raw }) => raw.includes('afterwards')));
     const file = `${cluster.folder}/log.jsonl`;

@@ -63,8 +63,8 @@ const ownCertificates = async () =>
   ).rows;
 
 async function writeToAll(subject: string): Promise<{ pdf: string; webmail: string }> {
-  await stage.carrierFor(bob, await stage.send({ to: [bob], subject }));
-  const pdf = extractPdfPassword(await stage.noticeAbout(await stage.send({ to: [paula], subject })), paula);
+  await stage.waitForPdfMessage(bob, await stage.send({ to: [bob], subject }));
+  const pdf = extractPdfPassword(await stage.waitForNotice(await stage.send({ to: [paula], subject })), paula);
   const webmail = await stage.passwordFor(await stage.send({ to: [walter], subject }));
   await until(
     () => messages().length === 2,

@@ -44,7 +44,7 @@ async function fingerprintAt(port: number): Promise<string> {
 }
 
 async function signIn(browser: TestBrowser, port: number, password: string): Promise<Page> {
-  const page = await (await browser.another({ ignoreHTTPSErrors: true, locale: 'en-GB' })).newPage();
+  const page = await (await browser.newContext({ ignoreHTTPSErrors: true, locale: 'en-GB' })).newPage();
   page.setDefaultTimeout(TIMEOUT_MS);
   await page.goto(`https://127.0.0.1:${port}/`);
   await page.locator('input[autocomplete=username]').fill('admin');

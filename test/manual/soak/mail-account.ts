@@ -16,7 +16,7 @@ const refusal = (responseCode: number, text: string): Error =>
   Object.assign(new Error(text), { responseCode });
 
 /** A bounce starts at the gateway, so it has no first hop. */
-function hasProductionSettings({ zone, comesBack }: MailKind, text: string, isTls: boolean): boolean {
+function hasProductionSettings({ zone, bounces: comesBack }: MailKind, text: string, isTls: boolean): boolean {
   const { tlsIn, tlsOut, dkim } = getTransport({ head: text, isTls });
   return comesBack ? tlsOut : tlsIn && tlsOut && dkim === (zone === 'inside');
 }
@@ -129,7 +129,7 @@ export class MailAccount {
     this.#inFlight.delete(serial);
     if (kind === undefined)
       this.#fault(`a mail to ${recipient} came twice, or unasked:\n${text.slice(0, 1500)}`);
-    else if (recipient !== (kind.comesBack ? kind.from : kind.to(serial)) || !kind.arrivesAs(text))
+    else if (recipient !== (kind.bounces ? kind.from : kind.to(serial)) || !kind.arrivesAs(text))
       this.#fault(`mail ${serial} (${kind.name}) came to ${recipient} as:\n${text.slice(0, 1500)}`);
     else if (!hasProductionSettings(kind, text, isTls))
       this.#fault(`mail ${serial} (${kind.name}) lacks TLS or DKIM:\n${text.slice(0, 3000)}`);

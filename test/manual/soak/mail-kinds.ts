@@ -28,7 +28,7 @@ export interface MailKind {
   /** Additional header fields and the body. */
   readonly entity: string;
   /** It is expected to bounce. */
-  readonly comesBack?: true;
+  readonly bounces?: true;
   arrivesAs(text: string): boolean;
 }
 
@@ -121,7 +121,7 @@ export async function mailKinds(gateway: Gateway): Promise<MailKind[]> {
       name: 'bounced',
       share: 7,
       to: () => `${REFUSED}@partner.example`,
-      comesBack: true,
+      bounces: true,
       arrivesAs: (text) => text.includes('Status: 5.1.1'),
     },
     { ...out, name: 'deferred', share: 7, to: (serial) => `${DEFERRED}-${serial}@slow.example` },

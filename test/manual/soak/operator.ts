@@ -27,9 +27,9 @@ const reason = 'soak';
 
 export interface Operator {
   /** Visits one page and occasionally makes a change. Rejects if the gateway refuses. */
-  turn(): Promise<void>;
+  visitPage(): Promise<void>;
   /** The polling of an open, idle page. */
-  glance(): Promise<void>;
+  poll(): Promise<void>;
   changes(): number;
 }
 
@@ -65,7 +65,7 @@ export async function signInOperator({ admin, webUrl, output }: Gateway): Promis
 
   let released = new Set<string>();
   return {
-    async turn() {
+    async visitPage() {
       turns += 1;
       const [procedure, input] = PAGES[turns % PAGES.length] ?? [''];
       await query(procedure, input);
@@ -78,7 +78,7 @@ export async function signInOperator({ admin, webUrl, output }: Gateway): Promis
       const isNew = turns % (2 * TURNS_A_CHANGE) !== 0;
       await change(isNew ? 'people.addDomain' : 'people.removeDomain', { domain: 'second.example' });
     },
-    async glance() {
+    async poll() {
       const headers = { cookie: page.cookie, [IDLE_HEADER]: '1' };
       for (const path of ['/trpc/status.overview', '/metrics', '/readyz'])
         await (await fetch(`${webUrl}${path}`, { headers })).arrayBuffer();

@@ -68,7 +68,7 @@ async function underLoad(
   await signWithDkim(gateway, 'example.org');
   await waitForStartTls(gateway);
   const kinds = await mailKinds(gateway);
-  const stopOperator = poll(TURN_MS, operator.turn, (error) => fault(`admin page: ${error.message}`));
+  const stopOperator = poll(TURN_MS, operator.visitPage, (error) => fault(`admin page: ${error.message}`));
   const end = new AbortController();
   const sending = account.send(gateway, kinds, perSecond, end.signal);
   const samples: Sample[] = [];
@@ -109,6 +109,6 @@ async function assertIdle({ layout }: Gateway, operator: Operator, restMs: numbe
     () => `message files are left: ${listLeftFiles().join(' ')}`,
   );
   const failed = Promise.withResolvers<never>();
-  const stop = poll(TURN_MS, operator.glance, failed.reject);
+  const stop = poll(TURN_MS, operator.poll, failed.reject);
   await Promise.race([waitForDiskIdle(layout, restMs, SETTLE_MS + 2 * restMs), failed.promise]).finally(stop);
 }

@@ -29,7 +29,7 @@ async function signedIn(
 ): Promise<void> {
   const browser = await testBrowser();
   try {
-    const page = await (await browser.another(options)).newPage();
+    const page = await (await browser.newContext(options)).newPage();
     await watchCalls(page);
     await page.goto(gateway.webUrl);
     await page.locator('input[autocomplete=username]').fill(OPERATOR.id);

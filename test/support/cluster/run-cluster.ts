@@ -171,7 +171,7 @@ export class ScratchCluster {
    * Creates the settings and an empty data folder for a gateway, without starting it. `given`: its `cluster` settings.
    * `node`: its name.
    */
-  async stranger(overrides: object = {}, node?: string): Promise<UnjoinedGateway> {
+  async createUnjoined(overrides: object = {}, node?: string): Promise<UnjoinedGateway> {
     const folder = mkdtempSync(join(this.folder, 'stranger-'));
     const { settings: own } = await this.#buildSettings(overrides);
     const settings = node === undefined ? own : { ...own, node };
@@ -181,8 +181,8 @@ export class ScratchCluster {
   }
 
   /** Joins a gateway without starting it. Rejects if the join is refused. */
-  async attempt(words: readonly string[], overrides: object = {}): Promise<CliResult> {
-    const { settingsFile } = await this.stranger(overrides);
+  async tryJoin(words: readonly string[], overrides: object = {}): Promise<CliResult> {
+    const { settingsFile } = await this.createUnjoined(overrides);
     return succeeds(cli(settingsFile, 'cluster', 'join', ...words));
   }
 
@@ -244,7 +244,7 @@ export class ScratchCluster {
    * Waits until it is the only member left and the clean-up after the removals is done. Until then it restarts its etcd
    * twice, and briefly cannot make changes.
    */
-  async alone(gateway: Gateway): Promise<ClusterStatus> {
+  async waitUntilSoleMember(gateway: Gateway): Promise<ClusterStatus> {
     return this.waitForStatus(
       gateway,
       ({ writable, members, progress }) => writable && members.length === 1 && progress.length === 0,
@@ -292,7 +292,7 @@ export class ScratchCluster {
       this.folder,
       async (data, settingsFile) => {
         const folder = dirname(settingsFile);
-        for (const port of ports) await wires?.lay({ folder, host: address, port });
+        for (const port of ports) await wires?.listen({ folder, host: address, port });
         await prepare(data, settingsFile);
       },
     );

@@ -3,7 +3,7 @@
  * forwards to the gateway's real port while the link is up. Needs neither root nor namespaces.
  *
  *   const wires = new Wires();
- *   const port = await wires.lay({ folder, host: '127.0.0.2', port: 2379 });   // the port to advertise
+ *   const port = await wires.listen({ folder, host: '127.0.0.2', port: 2379 });   // the port to advertise
  *   wires.cut(a, b);        // blocks traffic from a to b, but not the reverse
  *   wires.heal();
  *
@@ -50,7 +50,7 @@ export class Wires {
   }
 
   /** Accepts connections for it on `port` of 127.0.0.1. */
-  async lay(end: WireEnd): Promise<void> {
+  async listen(end: WireEnd): Promise<void> {
     this.#folders.add(end.folder);
     const server = createServer({ allowHalfOpen: true, noDelay: true, pauseOnConnect: true }, (near) =>
       this.#dialed(near, end),

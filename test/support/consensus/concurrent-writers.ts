@@ -18,14 +18,14 @@ interface Step {
   /** Repeats the request at once, with the same IDs. */
   readonly twice: boolean;
   /** The version to expect without reading it; null reads it first. */
-  readonly believes: number | null;
+  readonly assumedVersion: number | null;
 }
 
 const step: fc.Arbitrary<Step> = fc.record({
   stream: fc.nat({ max: 2 }),
   count: fc.integer({ min: 1, max: 4 }),
   twice: fc.boolean(),
-  believes: fc.option(fc.nat({ max: 6 }), { nil: null }),
+  assumedVersion: fc.option(fc.nat({ max: 6 }), { nil: null }),
 });
 const writers = fc.array(fc.array(step, { minLength: 1, maxLength: 8 }), {
   minLength: 2,
@@ -72,7 +72,7 @@ async function write(
   plan: readonly Step[],
   record: { streams: readonly string[]; told: Acknowledgement[]; refused: Set<string> },
 ): Promise<void> {
-  for (const { stream: index, count, twice, believes } of plan) {
+  for (const { stream: index, count, twice, assumedVersion: believes } of plan) {
     const stream = record.streams[index]!;
     const batch = Array.from({ length: count }, () => draft(stream));
     const version = believes ?? (await collect(log.readStream(stream))).length;

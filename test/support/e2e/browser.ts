@@ -29,7 +29,7 @@ const TIMEOUT_MS = 120_000;
 export interface TestBrowser {
   readonly context: BrowserContext;
   /** Another user's browser, with its own cookies and settings. */
-  another(options: BrowserContextOptions): Promise<BrowserContext>;
+  newContext(options: BrowserContextOptions): Promise<BrowserContext>;
   dispose(): Promise<void>;
 }
 
@@ -77,7 +77,7 @@ function wrapContext(context: BrowserContext, dispose: () => Promise<void>): Tes
   context.setDefaultTimeout(TIMEOUT_MS);
   return {
     context,
-    async another(options) {
+    async newContext(options) {
       const other = await context.browser()!.newContext(options);
       other.setDefaultTimeout(TIMEOUT_MS);
       return other;

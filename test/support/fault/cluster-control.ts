@@ -12,7 +12,7 @@ export async function loseWithoutCopies(rounds: number, seed: number): Promise<F
   const stage = await ClusterStage.start(seed, { settings: SETTINGS });
   try {
     const lost = await pileUpAndLose(stage, seededRandom(seed));
-    await stage.goesOn(stage.others(lost), performance.now());
+    await stage.waitForRecovery(stage.others(lost), performance.now());
     return await stage.end(rounds, stage.others(lost));
   } finally {
     await stage.remove();

@@ -22,7 +22,7 @@ export async function drainInTurn(rounds: number, seed: number): Promise<FaultRe
       for (const member of stage.gateways) await stage.cluster.waitUntilHealthy(member);
       await succeeds(cli(gateway.settingsFile, ...words, '--cancel'));
       stage.loadOn(gateway);
-      await stage.goesOn(stage.gateways, performance.now());
+      await stage.waitForRecovery(stage.gateways, performance.now());
       await stage.hasTwoCopies(stage.gateways);
     }
     return await stage.end(rounds);

@@ -54,14 +54,14 @@ async function stopLeader(stage: ClusterStage): Promise<void> {
   const leader = await waitForLeader(stage.gateways);
   const beganMs = performance.now();
   signalAll(leader, 'SIGSTOP');
-  await stage.goesOn(stage.others(leader), beganMs);
+  await stage.waitForRecovery(stage.others(leader), beganMs);
   stage.recoveredMs.push(performance.now() - beganMs);
   await pause(Math.max(0, beganMs + PAUSE_MS - performance.now()));
   const endedMs = performance.now();
   signalAll(leader, 'SIGCONT');
   stage.fault('leader stopped', { beganMs, endedMs, stale: leader });
   await stage.cluster.waitUntilHealthy(leader);
-  await stage.goesOn(stage.gateways, endedMs);
+  await stage.waitForRecovery(stage.gateways, endedMs);
   await stage.hasTwoCopies(stage.gateways);
 }
 
@@ -72,7 +72,7 @@ async function loseOne(stage: ClusterStage, random: () => number): Promise<Gatew
   const own = load.accepted.filter(({ gateway }) => gateway === victim);
   await stage.wait(() => counter.missing(own).length === 0, 'mails of a lost gateway are not delivered');
   stage.recoveredMs.push(performance.now() - lostMs);
-  await stage.goesOn(stage.others(victim), lostMs);
+  await stage.waitForRecovery(stage.others(victim), lostMs);
   await stage.hasTwoCopies(stage.others(victim));
   return victim;
 }
@@ -103,6 +103,6 @@ async function comeBack(stage: ClusterStage, gateway: Gateway): Promise<void> {
   for (const member of stage.gateways) await stage.cluster.waitUntilHealthy(member);
   const sinceMs = performance.now();
   stage.loadOn(gateway);
-  await stage.goesOn(stage.gateways, sinceMs);
+  await stage.waitForRecovery(stage.gateways, sinceMs);
   await stage.hasTwoCopies(stage.gateways);
 }

@@ -45,14 +45,14 @@ async function cutOne(stage: ClusterStage, wires: Wires, n: number, random: () =
       else wires.cut(folder, victim.folder);
     }
   }
-  await stage.goesOn(others, beganMs);
+  await stage.waitForRecovery(others, beganMs);
   stage.recoveredMs.push(performance.now() - beganMs);
-  await stage.mailGoesOn(victim, beganMs);
+  await stage.waitForMailFlow(victim, beganMs);
   wires.heal();
   const endedMs = performance.now();
   stage.fault(`${role} ${cut}`, { beganMs, endedMs });
   for (const gateway of stage.gateways) await stage.cluster.waitUntilHealthy(gateway);
-  await stage.goesOn(stage.gateways, endedMs);
+  await stage.waitForRecovery(stage.gateways, endedMs);
   await stage.hasTwoCopies(stage.gateways);
 }
 

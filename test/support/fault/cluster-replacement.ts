@@ -85,7 +85,7 @@ export async function replaceLost(stage: ClusterStage, survivor: Gateway): Promi
       'its processes must wait for the log',
     );
     stage.loadOn(joined);
-    await stage.goesOn([survivor, joined], performance.now());
+    await stage.waitForRecovery([survivor, joined], performance.now());
     return { events: Number(position), tookMs: Math.round(tookMs), shown: [...shown] };
   } finally {
     clearInterval(pollTimer);

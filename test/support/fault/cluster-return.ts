@@ -17,7 +17,7 @@ const TORN_BYTES_MAX = 4000; // Covers a few events of the load, whose LevelDB r
 const APPEARS_MS = 60_000;
 
 /** Prints each phase as it ends, so that a run that is stopped from outside shows how far it got, and how fast. */
-export async function comeBackAll(rounds: number, seed: number): Promise<FaultResult> {
+export async function bringBackGateways(rounds: number, seed: number): Promise<FaultResult> {
   const beganMs = performance.now();
   const stage = await ClusterStage.start(seed, {});
   const report = (phase: string): void => {
@@ -51,7 +51,7 @@ async function restart(stage: ClusterStage, gateway: Gateway): Promise<void> {
   const beganMs = performance.now();
   stage.endLoadOn(gateway);
   await stage.step('stopping a gateway', gateway.stop());
-  await stage.goesOn(stage.others(gateway), beganMs);
+  await stage.waitForRecovery(stage.others(gateway), beganMs);
   await gateway.start();
   stage.fault('restarted', { beganMs, endedMs: performance.now() });
   await assertRejoined(stage, gateway, beganMs);
@@ -80,7 +80,7 @@ async function oldLog(stage: ClusterStage, gateway: Gateway): Promise<void> {
   await gateway.start();
   await stage.step('waiting for all members to be alive', stage.cluster.waitUntilHealthy(gateway));
   stage.loadOn(gateway);
-  await stage.changesGoOn(gateway);
+  await stage.waitForChanges(gateway);
   const beganMs = await killGateway(stage, gateway);
   rmSync(ledger, { recursive: true });
   cpSync(copy, ledger, { recursive: true });
@@ -106,7 +106,7 @@ async function otherKey(stage: ClusterStage, gateway: Gateway): Promise<void> {
   gateway.start().catch(() => {}); // It never becomes ready with this key.
   const isRefused = (): boolean => gateway.output().includes('is not the one that the cluster knows');
   await stage.wait(isRefused, 'a gateway with another signing key is not refused');
-  await stage.goesOn(stage.others(gateway), performance.now());
+  await stage.waitForRecovery(stage.others(gateway), performance.now());
   await stage.step('killing a gateway', lose(gateway));
   for (const path of copies) cpSync(`${path}.kept`, path);
   await gateway.start();
@@ -119,7 +119,7 @@ async function killGateway(stage: ClusterStage, gateway: Gateway): Promise<numbe
   await stage.step('killing a gateway', lose(gateway));
   const goneMs = performance.now();
   stage.fault('killed', { beganMs: goneMs, endedMs: goneMs });
-  await stage.goesOn(stage.others(gateway), goneMs);
+  await stage.waitForRecovery(stage.others(gateway), goneMs);
   return goneMs;
 }
 
@@ -140,6 +140,6 @@ async function assertRejoined(stage: ClusterStage, gateway: Gateway, sinceMs: nu
   await until(isDomainListed, APPEARS_MS, () => `${domain} is not on the gateway that came back`);
   const backMs = performance.now();
   stage.loadOn(gateway);
-  await stage.goesOn(stage.gateways, backMs);
+  await stage.waitForRecovery(stage.gateways, backMs);
   await stage.hasTwoCopies(stage.gateways);
 }

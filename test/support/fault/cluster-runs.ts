@@ -3,7 +3,7 @@ import { loseWithoutCopies } from './cluster-control.ts';
 import { drainInTurn } from './cluster-drain.ts';
 import { stopAndLose } from './cluster-lost.ts';
 import { cutWires } from './cluster-partition.ts';
-import { comeBackAll } from './cluster-return.ts';
+import { bringBackGateways } from './cluster-return.ts';
 import { type FaultResult, listViolations } from './cluster-stage.ts';
 
 interface ClusterRun {
@@ -45,7 +45,7 @@ export const CLUSTER_RUNS: Readonly<Record<string, ClusterRun>> = {
     mustLose: true,
   },
   'cluster-drain': { target: 'gateways drained and restarted', rounds: 12, run: drainInTurn },
-  'cluster-return': { target: 'gateways that come back', rounds: 12, run: comeBackAll },
+  'cluster-return': { target: 'gateways that come back', rounds: 12, run: bringBackGateways },
 };
 
 /** Returns true on success. A failure is reported with its seed. */

@@ -87,7 +87,7 @@ export class ClusterStage {
       if ((options.settings?.spool as { shadow?: string } | undefined)?.shadow !== 'off')
         await stage.step('submitting the waiting messages', stage.#addWaiting());
       for (const gateway of cluster.gateways) stage.loadOn(gateway);
-      await stage.goesOn(cluster.gateways, performance.now());
+      await stage.waitForRecovery(cluster.gateways, performance.now());
       return stage;
     } catch (error) {
       await stage.remove();
@@ -124,11 +124,11 @@ export class ClusterStage {
   }
 
   /** Waits until each of them makes changes, and messages that it accepted after `sinceMs` arrive. */
-  async goesOn(gateways: readonly Gateway[], sinceMs: number): Promise<void> {
+  async waitForRecovery(gateways: readonly Gateway[], sinceMs: number): Promise<void> {
     await Promise.all(
       gateways.map(async (gateway) => {
-        await this.changesGoOn(gateway);
-        await this.mailGoesOn(gateway, sinceMs);
+        await this.waitForChanges(gateway);
+        await this.waitForMailFlow(gateway, sinceMs);
       }),
     );
   }
@@ -148,7 +148,7 @@ export class ClusterStage {
     await this.hasTwoCopies(this.gateways);
   }
 
-  async changesGoOn(gateway: Gateway): Promise<void> {
+  async waitForChanges(gateway: Gateway): Promise<void> {
     const before = this.load.changesOn.get(gateway) ?? 0;
     await this.wait(
       () => (this.load.changesOn.get(gateway) ?? 0) > before,
@@ -156,7 +156,7 @@ export class ClusterStage {
     );
   }
 
-  async mailGoesOn(gateway: Gateway, sinceMs: number): Promise<void> {
+  async waitForMailFlow(gateway: Gateway, sinceMs: number): Promise<void> {
     const { accepted } = this.load;
     const flows = (): boolean => this.counter.flowsOn(gateway, accepted, sinceMs);
     await this.wait(flows, `no mail of ${this.#name(gateway)} arrives`);
@@ -181,7 +181,7 @@ export class ClusterStage {
     return {
       seed: this.seed,
       rounds,
-      changes: history.told.filter(({ outcome }) => outcome.kind === 'recorded').length,
+      changes: history.calls.filter(({ outcome }) => outcome.kind === 'recorded').length,
       refused: this.load.refused,
       faults: this.#names,
       recoveredMs: this.recoveredMs.map(Math.round),

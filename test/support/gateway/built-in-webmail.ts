@@ -45,7 +45,7 @@ export async function openMailbox(gateway: Gateway, url: string, subject: string
   const stage = pdfStage(gateway);
   const id = await stage.send({ to: [mia], subject });
   await gateway.arrival(mia);
-  await changePassword(url, extractWebmailPassword(await stage.noticeAbout(id)), CHOSEN);
+  await changePassword(url, extractWebmailPassword(await stage.waitForNotice(id)), CHOSEN);
 }
 
 /** Mia signs in at `url` and changes her password. */

@@ -17,11 +17,11 @@ export interface DkimStage {
   /** Creates keys for the domain, publishes them, and waits until they sign. */
   signWithNewKeys(): Promise<DkimKeysRow>;
   /** Sends from Alice to an external recipient, and returns the message as it arrived. */
-  leaves(mail: LeavingMail): Promise<string>;
+  sendOutgoing(mail: OutgoingMail): Promise<string>;
   remove(): Promise<void>;
 }
 
-export interface LeavingMail {
+export interface OutgoingMail {
   readonly id: string;
   readonly subject?: string;
   readonly from?: string;
@@ -83,7 +83,7 @@ export async function dkimStage(settings: Record<string, object | string> = {}):
       await until(
         async () => {
           count += 1;
-          const mail = await stage.leaves({ id: `${keys.name}.${count}`, subject: 'as it is' });
+          const mail = await stage.sendOutgoing({ id: `${keys.name}.${count}`, subject: 'as it is' });
           return selectorsIn(mail).includes(keys.name);
         },
         SIGNING_MS,
@@ -91,7 +91,7 @@ export async function dkimStage(settings: Record<string, object | string> = {}):
       );
       return keys;
     },
-    async leaves({
+    async sendOutgoing({
       id,
       subject = id,
       from = 'Alice <alice@example.org>',

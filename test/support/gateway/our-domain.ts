@@ -12,7 +12,7 @@ export async function addOurDomain(gateway: Gateway, domain: string): Promise<vo
     try {
       await smtp.expectReply('MAIL FROM:<someone@elsewhere.example>', 250);
       smtp.raw(`RCPT TO:<someone@${domain}>\r\n`);
-      return (await smtp.answer())?.code === 250;
+      return (await smtp.readReply())?.code === 250;
     } finally {
       smtp.close();
     }

@@ -21,9 +21,9 @@ export interface PdfStage {
   setPolicy(change: Partial<PdfPolicy>): Promise<void>;
   /** Returns its Message-ID, which its carriers keep and its notice quotes. */
   send(message: TestMessage): Promise<string>;
-  carrierFor(recipient: string, id: string): Promise<CapturedMail>;
-  noticeAbout(id: string): Promise<CapturedMail>;
-  noticesAbout(id: string): CapturedMail[];
+  waitForPdfMessage(recipient: string, id: string): Promise<CapturedMail>;
+  waitForNotice(id: string): Promise<CapturedMail>;
+  listNotices(id: string): CapturedMail[];
 }
 
 let messageCount = 0;
@@ -51,9 +51,9 @@ export function pdfStage(gateway: Gateway): PdfStage {
       await submit(gateway.insidePort, { from: alice, to: [...to, ...bcc], mail });
       return id;
     },
-    carrierFor: (recipient, id) => gateway.arrival(recipient, (m) => m.text.includes(`Message-ID: ${id}`)),
-    noticeAbout: (id) => gateway.arrival(alice, isNoticeAbout(id)),
-    noticesAbout: (id) =>
+    waitForPdfMessage: (recipient, id) => gateway.arrival(recipient, (m) => m.text.includes(`Message-ID: ${id}`)),
+    waitForNotice: (id) => gateway.arrival(alice, isNoticeAbout(id)),
+    listNotices: (id) =>
       gateway.delivered.filter((m) => m.recipients.includes(alice) && isNoticeAbout(id)(m)),
   };
 }

@@ -65,7 +65,7 @@ async function stageOn(gateway: Gateway, url: string): Promise<WebmailStage> {
     url,
     setWebmailPolicy,
     async passwordFor(id) {
-      return extractWebmailPassword(await stage.noticeAbout(id));
+      return extractWebmailPassword(await stage.waitForNotice(id));
     },
     visitor: () => visitorAt(url),
   };

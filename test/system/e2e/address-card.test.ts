@@ -45,6 +45,6 @@ describe('the service address on the cluster page', () => {
       fake.commands.slice(from).map(({ name }) => name),
       ['address set mail.example.org 198.51.100.10/24', 'address remove'],
     );
-    assert.deepEqual(stage.complaints, []);
+    assert.deepEqual(stage.browserErrors, []);
   });
 });

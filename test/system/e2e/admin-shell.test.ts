@@ -25,7 +25,7 @@ describe('the admin UI', () => {
   });
   after(() => stage?.dispose());
   const accessible = (name: string): Promise<void> => stage.accessible(name);
-  const shot = (name: string): Promise<void> => stage.shot(name);
+  const shot = (name: string): Promise<void> => stage.screenshot(name);
 
   it('has the styles of each component that it uses, and no others', () => {
     const files = readdirSync(join(stage.built, 'assets'));
@@ -122,6 +122,6 @@ describe('the admin UI', () => {
   });
 
   it('causes no browser errors', () => {
-    assert.deepEqual(stage.complaints, []);
+    assert.deepEqual(stage.browserErrors, []);
   });
 });

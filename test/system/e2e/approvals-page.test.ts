@@ -93,7 +93,7 @@ describe('the approvals page', () => {
     await page.getByRole('menuitem', { name: /with private key/ }).click();
     await page.getByText('Four-eyes approval').waitFor();
     await stage.accessible('ask for an export');
-    await stage.shot('ask for an export');
+    await stage.screenshot('ask for an export');
     await page.getByLabel('Reason').fill('new laptop');
     await page.getByRole('button', { name: 'Request approval' }).click();
     await page.getByText('Request submitted. Another operator must approve it').waitFor();
@@ -117,7 +117,7 @@ describe('the approvals page', () => {
     await page.getByText('Queue and quarantine: view and edit').waitFor();
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('roles');
-    await stage.shot('roles on a phone');
+    await stage.screenshot('roles on a phone');
     await page.setViewportSize(DESKTOP);
     await page.getByRole('button', { name: 'Remove role' }).first().click();
     await stage.confirm('Remove role');
@@ -135,7 +135,7 @@ describe('the approvals page', () => {
     await page.getByText('desk-9').waitFor({ state: 'detached' });
     assert.deepEqual(await page.getByText(/^desk-/).allTextContents(), ['desk-11', 'desk-10']);
     await stage.accessible('a long list');
-    await stage.shot('a long list');
+    await stage.screenshot('a long list');
     const [file] = await Promise.all([
       page.waitForEvent('download'),
       page.getByRole('button', { name: 'Export CSV' }).click(),
@@ -205,7 +205,7 @@ describe('the approvals page', () => {
     assert.deepEqual(await states('several'), ['used', 'used']);
     assert.deepEqual(await states('own'), ['used']);
     await stage.fitsWidth('content protection');
-    await stage.shot('content protection');
+    await stage.screenshot('content protection');
   });
 
   it('applies a change on approval, and shows its fields in the language of the approver', async () => {
@@ -230,7 +230,7 @@ describe('the approvals page', () => {
       (await dialog.getByRole('definition').allInnerTexts()).join(' '),
       /\d\d\.\d\d\.\d{4}.* eingeschlossen/,
     );
-    await stage.shot('approving in German');
+    await stage.screenshot('approving in German');
     await dialog.getByRole('textbox').fill('abgesprochen');
     await dialog.getByRole('button', { name: 'Genehmigen' }).click();
     await page.getByText('1 Änderung angewendet.').waitFor();
@@ -260,7 +260,7 @@ describe('the approvals page', () => {
     assert.match(await page.getByRole('dialog').locator('dl').innerText(), expected);
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('approving rules');
-    await stage.shot('approving rules');
+    await stage.screenshot('approving rules');
     await stage.readableInDark('approving rules');
   });
 
@@ -287,6 +287,6 @@ describe('the approvals page', () => {
   });
 
   it('causes no browser errors', () => {
-    assert.deepEqual(stage.complaints, []);
+    assert.deepEqual(stage.browserErrors, []);
   });
 });

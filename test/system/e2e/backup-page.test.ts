@@ -60,7 +60,7 @@ describe('the backup page', () => {
     await page.getByLabel('Secret key').first().fill('secret');
     await page.getByLabel('Reason').fill('first plan');
     await stage.accessible('backup plan');
-    await stage.shot('backup plan');
+    await stage.screenshot('backup plan');
     const save = page.getByRole('button', { name: 'Save', exact: true });
     await page.getByLabel('Public keys').fill(content);
     await save.click();
@@ -91,7 +91,7 @@ describe('the backup page', () => {
     await stage.readableInDark('backup');
     await page.goto(stage.web.url);
     await page.getByText('A test signature with a restored private key succeeded.').waitFor();
-    await stage.shot('backup overview');
+    await stage.screenshot('backup overview');
     assert.partialDeepStrictEqual(await stage.web.changes(), [
       { kind: 'BackupPlanSet', reason: 'first plan' },
       { kind: 'BackupBegun', reason: 'before the move' },

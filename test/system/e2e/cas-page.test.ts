@@ -97,7 +97,7 @@ describe('the internal CA page', () => {
     await page.getByLabel('File password').fill('for the safe');
     await page.getByLabel('Reason').fill('it is in the safe');
     await stage.accessible('remove the key');
-    await stage.shot('remove the key');
+    await stage.screenshot('remove the key');
     await page.getByRole('dialog').getByRole('button', { name: 'Remove from gateways' }).click();
     await page.getByRole('button', { name: 'Load for one hour' }).waitFor();
   });
@@ -132,7 +132,7 @@ describe('the internal CA page', () => {
     await page.getByLabel('Reason').fill('signed today');
     await page.getByRole('dialog').getByRole('button', { name: 'Install CA certificate' }).click();
     await page.getByRole('button', { name: 'Request CA certificate' }).waitFor();
-    await stage.shot('own authorities with cards');
+    await stage.screenshot('own authorities with cards');
   });
 
   it('sets the certificate profile', async () => {
@@ -146,7 +146,7 @@ describe('the internal CA page', () => {
     await page.getByLabel('Country').fill('nl');
     await page.getByLabel('Reason').fill('partners ask for it');
     await stage.accessible('profile');
-    await stage.shot('profile');
+    await stage.screenshot('profile');
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
     await page.getByRole('row', { name: /365 RSA 3072 .* ML-KEM-768 \+ ML-DSA-65/ }).waitFor();
   });
@@ -162,7 +162,7 @@ describe('the internal CA page', () => {
     await page.getByRole('switch', { name: 'Revoke at the CA' }).check();
     await page.getByLabel('Reason').fill('contract 12');
     await stage.accessible('connect a CA');
-    await stage.shot('connect a CA');
+    await stage.screenshot('connect a CA');
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     assert.partialDeepStrictEqual(await web.admin.mutate('issuers.request', { address: ANNA }), {
@@ -177,7 +177,7 @@ describe('the internal CA page', () => {
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     await page.getByRole('row', { name: /est\/mail 1 1 / }).waitFor();
     await stage.accessible('a connected CA');
-    await stage.shot('a connected CA');
+    await stage.screenshot('a connected CA');
     await page.getByRole('button', { name: 'Connect CA' }).click();
     await page.getByRole('combobox', { name: 'Protocol' }).selectOption('acme');
     await page.getByLabel('Directory URL').fill('https://acme.example/directory');
@@ -193,15 +193,15 @@ describe('the internal CA page', () => {
     await page.getByRole('combobox', { name: 'Protocol' }).selectOption('scep');
     await page.getByLabel('CA fingerprint').waitFor();
     await stage.accessible('connect a CA by SCEP');
-    await stage.shot('connect a CA by SCEP');
+    await stage.screenshot('connect a CA by SCEP');
     await page.getByRole('combobox', { name: 'Protocol' }).selectOption('digicert');
     await page.getByRole('textbox', { name: 'API key' }).fill(DIGICERT.apiKey);
     await page.getByRole('button', { name: 'Test connection' }).click();
     await page.getByText('The CA accepted the API key.').waitFor();
-    await stage.shot('connect DigiCert');
+    await stage.screenshot('connect DigiCert');
     await page.getByRole('combobox', { name: 'Product' }).selectOption('secure_email_mailbox');
     await page.getByText(/This will place \d+ order/).scrollIntoViewIfNeeded();
-    await stage.shot('the orders of a connection');
+    await stage.screenshot('the orders of a connection');
     await page.getByLabel('Reason').fill('contract 14');
     await stage.accessible('connect DigiCert');
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
@@ -223,7 +223,7 @@ describe('the internal CA page', () => {
     const [{ serial }] = await web.admin.query<[OutstandingRevocation]>('issuers.revocations');
     await page.reload();
     await page.getByText(serial).scrollIntoViewIfNeeded();
-    await stage.shot('an outstanding revocation');
+    await stage.screenshot('an outstanding revocation');
     await page.getByRole('button', { name: 'Mark as revoked' }).click();
     await page.getByLabel('Reason').fill('revoked in the portal');
     await page.getByRole('dialog').getByRole('button', { name: 'Mark as revoked' }).click();
@@ -239,7 +239,7 @@ describe('the internal CA page', () => {
     await page.getByText('2 users').waitFor();
     await page.getByLabel('Reason').fill('an incident');
     await stage.accessible('issue anew');
-    await stage.shot('issue anew');
+    await stage.screenshot('issue anew');
     await page.getByRole('dialog').getByRole('button', { name: 'Reissue' }).click();
     await page.getByText('0 of 2 users').waitFor();
     await addSmimeKeys(web, 'ben@example.org', true); // The job that reissues runs in `protect`.
@@ -250,13 +250,13 @@ describe('the internal CA page', () => {
     await page.getByText('Paused: 1 of 2').waitFor();
     await stage.accessible('issued anew');
     await page.getByRole('dialog').waitFor({ state: 'detached' });
-    await stage.shot('issued anew');
+    await stage.screenshot('issued anew');
   });
 
   it('searches the HSM for keys', async () => {
     await page.getByRole('button', { name: 'Scan this HSM for keys' }).click();
     await page.getByText('Newly found: 0').waitFor();
-    await stage.shot('keys in the module');
+    await stage.screenshot('keys in the module');
   });
 
   it('previews a move of keys into the HSM, and reports how many were moved', async (t) => {
@@ -270,7 +270,7 @@ describe('the internal CA page', () => {
     await dialog.getByText('Ready: 1. Skipped: 1.').waitFor();
     await dialog.getByText('the token lacks CKM_ECDSA').waitFor();
     await dialog.getByLabel('Reason').fill('keys in the HSM');
-    await stage.shot('move keys into the HSM');
+    await stage.screenshot('move keys into the HSM');
     await dialog.getByRole('button', { name: 'Move keys', exact: true }).click();
     await page.getByText('Keys moved into the HSM: 1 of 2.').waitFor();
   });
@@ -295,10 +295,10 @@ describe('the internal CA page', () => {
   it('fits a phone', async () => {
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('own authorities');
-    await stage.shot('own authorities on a phone');
+    await stage.screenshot('own authorities on a phone');
   });
 
   it('causes no browser errors', () => {
-    assert.deepEqual(stage.complaints, []);
+    assert.deepEqual(stage.browserErrors, []);
   });
 });

@@ -61,7 +61,7 @@ describe('the keys and certificates page', () => {
   });
   const detail = (id: string) => web.admin.query<CertificateDetail>('certificates.get', { id });
   const accessible = (name: string): Promise<void> => stage.accessible(name);
-  const shot = (name: string): Promise<void> => stage.shot(name);
+  const shot = (name: string): Promise<void> => stage.screenshot(name);
 
   it("asks for a file's password, shows the fingerprints to compare, imports it and reports each entry", async () => {
     await page.goto(`${web.url}/certificates`);
@@ -245,7 +245,7 @@ describe('the keys and certificates page', () => {
   });
 
   it('causes no browser errors but the one failed decision', () => {
-    assert.deepEqual(stage.complaints, [
+    assert.deepEqual(stage.browserErrors, [
       'Failed to load resource: the server responded with a status of 404 (Not Found)',
     ]);
   });

@@ -81,7 +81,7 @@ describe("a law firm's client", () => {
 
   before(async () => {
     [sms, chromium] = await Promise.all([startSmsProvider(), testBrowser()]);
-    page = await (await chromium.another({ viewport: PHONE, locale: 'en-GB', hasTouch: true })).newPage();
+    page = await (await chromium.newContext({ viewport: PHONE, locale: 'en-GB', hasTouch: true })).newPage();
     browser = chromiumOn(page);
     firm = await lawFirm(page, sms);
   });
@@ -126,7 +126,7 @@ describe("a law firm's client", () => {
     const id = await firm.send({ to: [client], subject, body: TEXT });
     await open(await notification, `notification-${name}`, 'Read message');
     await expectHeading(LINK_PAGE, `sign-in-${name}`);
-    return firm.noticeAbout(id);
+    return firm.waitForNotice(id);
   }
 
   async function replacePassword(dictated: string): Promise<void> {
@@ -223,8 +223,8 @@ describe("a law firm's client", () => {
       headers: 'MIME-Version: 1.0\r\nContent-Type: multipart/mixed; boundary=m\r\n',
       body: `--m\r\n\r\n${TEXT}\r\n--m\r\nContent-Disposition: attachment; filename=survey.csv\r\n\r\n${file}\r\n--m--`,
     });
-    const password = extractPdfPassword(await firm.noticeAbout(id), client);
-    await open(await firm.carrierFor(client, id), 'carrier', 'Open in browser');
+    const password = extractPdfPassword(await firm.waitForNotice(id), client);
+    await open(await firm.waitForPdfMessage(client, id), 'carrier', 'Open in browser');
     await expectHeading(LINK_PAGE, 'sign-in-pdf');
     await type('#password', password);
     await tap('Open message');

@@ -49,11 +49,11 @@ async function begin(name: string, kind: string): Promise<void> {
 async function finish(name: string): Promise<void> {
   await stage.accessible(name);
   await stage.fitsWidth(name);
-  await stage.shot(`directory-${name}`);
+  await stage.screenshot(`directory-${name}`);
   for (let step = 1; step < 5; step++) await press('Next');
   await press('Save');
   await dialog().getByText('Several groups have each of these names').waitFor();
-  await stage.shot(`directory-${name}-preview`);
+  await stage.screenshot(`directory-${name}-preview`);
   await press('Cancel');
 }
 
@@ -86,5 +86,5 @@ it('Google Workspace is connected with a key file', async () => {
   await finish('google');
   assert.equal(saved.pop()?.secret, cloud.googleKey);
   await stage.page.getByText('Google Workspace (reader@example.org)').waitFor();
-  assert.deepEqual(stage.complaints, []);
+  assert.deepEqual(stage.browserErrors, []);
 });

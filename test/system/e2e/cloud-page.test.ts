@@ -50,7 +50,7 @@ describe('the cloud mail servers page', () => {
     await page.getByLabel('MX host at Microsoft').fill('example-org.mail.protection.outlook.com');
     await page.getByLabel('Tenant ID').fill('a32d39e2-3702-4ff5-9628-31358774c091');
     await stage.accessible('a new cloud server');
-    await stage.shot('a new cloud server');
+    await stage.screenshot('a new cloud server');
     await page.getByRole('button', { name: 'Next' }).click();
     await page.getByRole('heading', { name: 'branch', exact: true }).waitFor();
     assert.deepEqual(stage.web.deps.models.cloudServers.get('branch')?.settings.domains, ['branch.example']);
@@ -74,7 +74,7 @@ describe('the cloud mail servers page', () => {
     await page.getByText('If the connector is reported as disabled').click();
     await page.getByText('Please enable an inbound connector').waitFor();
     await stage.accessible('a cloud server');
-    await stage.shot('a cloud server');
+    await stage.screenshot('a cloud server');
   });
 
   it('orders the certificate via ACME for its current name, and stops the renewal', async () => {
@@ -84,7 +84,7 @@ describe('the cloud mail servers page', () => {
     await dialog.getByLabel('ACME directory URL').fill('https://ca.example/directory');
     await dialog.getByLabel('I agree to this CA’s terms').check();
     await stage.accessible('ordering a tenant certificate');
-    await stage.shot('ordering a tenant certificate');
+    await stage.screenshot('ordering a tenant certificate');
     await dialog.getByRole('button', { name: 'Order', exact: true }).click();
     await page
       .getByText(/ca\.example\/directory/)
@@ -92,7 +92,7 @@ describe('the cloud mail servers page', () => {
       .waitFor();
     assert.deepEqual(findOrder()?.names, ['gateway.example.org']);
     await dialog.waitFor({ state: 'hidden' });
-    await stage.shot('an ordered tenant certificate');
+    await stage.screenshot('an ordered tenant certificate');
     const stop = page.getByRole('button', { name: 'Stop renewal' });
     await stop.click();
     await dialog.getByRole('button', { name: 'Stop renewal' }).click();
@@ -144,7 +144,7 @@ describe('the cloud mail servers page', () => {
     // The page keeps polling.
     await page.getByText('Exchange Online does not recognise the gateway').waitFor();
     await page.getByText('550 5.7.64 TenantAttribution').waitFor();
-    await stage.shot('a refused test mail');
+    await stage.screenshot('a refused test mail');
     await page.getByLabel('To a cloud mailbox').fill('anna@example.org');
     const enableReturnRoute = page.getByRole('button', { name: 'Enable return route' });
     assert.equal(await enableReturnRoute.isDisabled(), true);
@@ -164,7 +164,7 @@ describe('the cloud mail servers page', () => {
     const { outgoing } = await stage.web.services.cloud.getSecrets({ name: 'office' });
     await page.getByRole('button', { name: 'Show secrets' }).click();
     await page.getByText(outgoing).waitFor();
-    await stage.shot('secret words');
+    await stage.screenshot('secret words');
     await page.getByRole('button', { name: 'Rotate secret' }).first().click();
     await page.getByLabel('Reason').fill('somebody has left');
     await page.getByRole('dialog').getByRole('button', { name: 'Rotate secret' }).click();
@@ -178,6 +178,6 @@ describe('the cloud mail servers page', () => {
     await page.getByText('X-Sealgate-From-Inside').waitFor();
     await stage.check('settings of Google', NARROW);
     await stage.readableInDark('settings of Google');
-    assert.deepEqual(stage.complaints, []);
+    assert.deepEqual(stage.browserErrors, []);
   });
 });

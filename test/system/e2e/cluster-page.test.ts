@@ -70,7 +70,7 @@ describe('the cluster page', () => {
   after(() => stage?.dispose());
   const accessible = (name: string): Promise<void> => stage.accessible(name);
   const fitsWidth = (name: string): Promise<void> => stage.fitsWidth(name);
-  const shot = (name: string): Promise<void> => stage.shot(name);
+  const shot = (name: string): Promise<void> => stage.screenshot(name);
 
   for (const [condition, cluster] of Object.entries(degraded)) {
     it(`explains the condition: ${condition}`, async (t) => {
@@ -385,7 +385,7 @@ describe('the cluster page', () => {
   });
 
   it('causes no browser errors', () => {
-    assert.deepEqual(stage.complaints, []);
+    assert.deepEqual(stage.browserErrors, []);
   });
 });
 

@@ -110,7 +110,7 @@ describe('the connection rules page', () => {
     await dialog.getByText('3 messages from 192.0.2.10 on inside').waitFor();
     assert.ok(await save.isDisabled());
     await stage.accessible('connection rules');
-    await stage.shot('connection rules');
+    await stage.screenshot('connection rules');
     await dialog.getByLabel('Save even though').check();
     await save.click();
     await row('All clients').getByText('Reject').waitFor();
@@ -140,7 +140,7 @@ describe('the connection rules page', () => {
       await field(limit).clear();
       await field(limit).pressSequentially(typed);
     }
-    await stage.shot('limits dialog');
+    await stage.screenshot('limits dialog');
     await save();
     await row('Recipients per message').getByText('1,000').waitFor();
     await row('Maximum message size').getByText('2.5 MB').waitFor();

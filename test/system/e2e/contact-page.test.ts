@@ -73,7 +73,7 @@ describe('a first message from a client without an account', () => {
   it('is off by default', async () => {
     assert.equal(await readStatus(CONTACT), 404);
     const id = await stage.send({ to: [mia], subject: '{upload} Before' });
-    const { text } = await stage.carrierFor(mia, id);
+    const { text } = await stage.waitForPdfMessage(mia, id);
     assert.match(text, /^Subject: \{upload\} Before/m);
     assert.doesNotMatch(text, /\/upload\//);
     assert.match((await sealgate('contact', 'create-link', alice, mia)).err, /turned off/);
@@ -190,11 +190,11 @@ describe('a first message from a client without an account', () => {
       headers: 'MIME-Version: 1.0\r\nContent-Type: text/html\r\n',
     });
     const [toMia, toLeo, toOffice] = await Promise.all([
-      stage.carrierFor(mia, id),
-      stage.carrierFor(leo, id),
-      stage.carrierFor(office, id),
+      stage.waitForPdfMessage(mia, id),
+      stage.waitForPdfMessage(leo, id),
+      stage.waitForPdfMessage(office, id),
     ]);
-    links = { mia: uploadPathIn(toMia), leo: uploadPathIn(toLeo), notice: await stage.noticeAbout(id) };
+    links = { mia: uploadPathIn(toMia), leo: uploadPathIn(toLeo), notice: await stage.waitForNotice(id) };
     assert.notEqual(links.mia, links.leo);
     assert.match(
       getText(toMia),

@@ -25,7 +25,7 @@ describe('a delegate on the Users page', () => {
     await dialog.getByLabel('Last day').fill('2031-01-06');
     await dialog.getByLabel('Reason').fill('on leave');
     await stage.accessible('deputy');
-    await stage.shot('deputy-dialog');
+    await stage.screenshot('deputy-dialog');
     await dialog.getByRole('button', { name: 'Add delegate' }).click();
     await page.getByRole('row', { name: /anna@example.org.*ben@example.org.*2030.*2031/ }).waitFor();
     await stage.check('deputies');
@@ -33,6 +33,6 @@ describe('a delegate on the Users page', () => {
     await page.getByRole('dialog').locator('textarea, input').first().fill('back earlier');
     await page.getByRole('dialog').getByRole('button', { name: 'End', exact: true }).click();
     await page.getByText('No delegates are assigned.').waitFor();
-    assert.deepEqual(stage.complaints, []);
+    assert.deepEqual(stage.browserErrors, []);
   });
 });

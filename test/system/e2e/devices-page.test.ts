@@ -46,7 +46,7 @@ describe('the devices and relays page', () => {
     await page.getByLabel(/^Name/).fill('door-camera');
     await page.getByLabel(/^Sender addresses/).fill('camera@example.org');
     await stage.accessible('a new device');
-    await stage.shot('device-new');
+    await stage.screenshot('device-new');
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
     const line = page.getByRole('row').filter({ hasText: 'door-camera' });
     await line.getByText('No credentials yet').waitFor();
@@ -54,9 +54,9 @@ describe('the devices and relays page', () => {
     await page.getByRole('menuitem', { name: 'New password' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'New password' }).click();
     await page.getByText(/^(\w{4}-){4}\w{4}$/).waitFor();
-    await stage.shot('device-password');
+    await stage.screenshot('device-password');
     await page.getByRole('dialog').locator('button', { hasText: 'Close' }).click();
     await line.getByText('password', { exact: true }).waitFor();
-    assert.deepEqual(stage.complaints, []);
+    assert.deepEqual(stage.browserErrors, []);
   });
 });

@@ -70,6 +70,6 @@ describe('the DKIM and ARC page', () => {
     await page.getByRole('button', { name: 'Save' }).click();
     await confirm('Save');
     assert.partialDeepStrictEqual((await state()).checks, { listeners: 'all', sealer: 'example.org' });
-    assert.deepEqual(stage.complaints, []);
+    assert.deepEqual(stage.browserErrors, []);
   });
 });

@@ -28,6 +28,6 @@ describe('the failover drill on the cluster page', () => {
     await stage.check('drill-card', NARROW);
     await stage.readableInDark('drill-card');
     assert.equal(fake.commands.at(-1)?.name, 'failover drill');
-    assert.deepEqual(stage.complaints, []);
+    assert.deepEqual(stage.browserErrors, []);
   });
 });

@@ -64,6 +64,6 @@ describe('the admin UI', () => {
     await page.getByRole('button', { name: 'Save' }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     await page.getByText('at most every 1 h').waitFor();
-    await stage.shot('log stamps');
+    await stage.screenshot('log stamps');
   });
 });

@@ -29,11 +29,11 @@ it('shows the fingerprints in a ZIP before importing it, lists rejected entries 
   await page.getByText('1 new, 0 already present, 1 rejected').waitFor();
   await page.getByText(petra.certificate.sha256.replace(/(.{4})(.{4}).*/, '$1 $2')).waitFor();
   await stage.accessible('import many, shown');
-  await stage.shot('import many, shown');
+  await stage.screenshot('import many, shown');
   await page.getByRole('button', { name: 'Confirm import' }).click();
   await page.getByText('1 imported, 0 already present, 1 rejected').waitFor();
   await stage.accessible('import many, done');
-  await stage.shot('import many');
+  await stage.screenshot('import many');
   await page.setViewportSize(PHONE);
   await stage.fitsWidth('import many');
   await page.setViewportSize(DESKTOP);
@@ -43,7 +43,7 @@ it('shows the fingerprints in a ZIP before importing it, lists rejected entries 
   const download = page.waitForEvent('download');
   await page.getByRole('button', { name: 'Download report' }).click();
   assert.equal((await download).suggestedFilename(), 'import.csv');
-  assert.deepEqual(stage.complaints, []);
+  assert.deepEqual(stage.browserErrors, []);
 });
 
 it('asks for the domain list and a reason when importing domain keys', async () => {

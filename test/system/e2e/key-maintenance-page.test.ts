@@ -96,6 +96,6 @@ describe('the key store', () => {
     await page.getByRole('button', { name: 'Save draft' }).click();
     await page.getByText('There is an unpublished draft').waitFor();
     assert.equal((await policyState(web)).draft?.book.detachKeys, true);
-    assert.deepEqual(stage.complaints, []);
+    assert.deepEqual(stage.browserErrors, []);
   });
 });

@@ -41,14 +41,14 @@ describe('the key servers page', () => {
     await page.goto(`${web.url}/certificates`);
     await page.getByRole('link', { name: 'Key servers' }).click();
     await page.getByText('Partner directory').first().waitFor();
-    await stage.shot('key servers');
+    await stage.screenshot('key servers');
     await page.getByRole('button', { name: 'Add', exact: true }).click();
     await page.getByRole('menuitem', { name: 'Directory (LDAP)' }).click();
     await page.getByLabel(/^Name/).fill('Ministry');
     await page.getByLabel(/^Server/).fill('ldap://ldap.ministry.example');
     await page.getByLabel('Only for these addresses').fill('ministry.example, .ministry.example');
     await stage.accessible('a key server');
-    await stage.shot('a key server');
+    await stage.screenshot('a key server');
     await page.getByRole('button', { name: 'Done' }).click();
     await page.getByText('for ministry.example, .ministry.example').waitFor();
     await page.getByRole('button', { name: 'Save key servers' }).click();
@@ -63,7 +63,7 @@ describe('the key servers page', () => {
     await page.getByRole('main').getByRole('button', { name: 'Search' }).click();
     await page.getByText(/No result: .*no answer within 10000 ms/).waitFor();
     await stage.accessible('keys found');
-    await stage.shot('keys found');
+    await stage.screenshot('keys found');
     await page.getByRole('button', { name: 'Import' }).click();
     await page.getByLabel('Reason').fill('compared by telephone');
     await page.getByRole('dialog').getByRole('button', { name: 'Import' }).click();

@@ -53,30 +53,30 @@ describe('the admin UI by keyboard alone', () => {
   }
   async function open(name: string): Promise<void> {
     await keys.press(link(name));
-    await keys.rest(heading(name));
+    await keys.waitForFocus(heading(name));
     await waitUntilDrawn();
   }
   /** The button that opened the dialog is gone afterwards. */
   async function giveReason(): Promise<void> {
-    await keys.rest(page.getByLabel('Reason'));
+    await keys.waitForFocus(page.getByLabel('Reason'));
     await enter('asked for');
     await page.getByRole('dialog').waitFor({ state: 'detached' });
-    await keys.rest(page.locator('main *'));
+    await keys.waitForFocus(page.locator('main *'));
   }
 
   it('signs in and focuses the heading, and offers a skip link after a page load', async () => {
     await page.goto(gateway.webUrl);
-    await keys.rest(field('Username'));
+    await keys.waitForFocus(field('Username'));
     await page.keyboard.type('admin');
     await page.keyboard.press('Tab');
     await enter(/password (\S+) \(shown only now\)/.exec(gateway.output())?.[1] ?? '');
-    await keys.rest(heading('Overview'));
+    await keys.waitForFocus(heading('Overview'));
     await page.reload();
     await heading('Overview').waitFor();
     await page.keyboard.press('Tab');
-    await keys.rest(link('Skip to content'));
+    await keys.waitForFocus(link('Skip to content'));
     await page.keyboard.press('Enter');
-    await keys.rest(page.getByRole('main'));
+    await keys.waitForFocus(page.getByRole('main'));
   });
 
   it('gives every page its own title, and Tab reaches each control visibly and without a trap', async () => {
@@ -87,11 +87,11 @@ describe('the admin UI by keyboard alone', () => {
     for (const path of paths) {
       await page.evaluate(`history.pushState({}, '', ${JSON.stringify(path)})`);
       await waitUntilDrawn();
-      await keys.rest(page.locator('h1'));
+      await keys.waitForFocus(page.locator('h1'));
       const currentPath = page.url().slice(gateway.webUrl.length); // A menu entry may redirect.
       if (titles.has(currentPath)) continue;
       titles.set(currentPath, await page.title());
-      faults.push(...(await keys.round()).map((fault) => `${path}: ${fault}`));
+      faults.push(...(await keys.checkTabOrder()).map((fault) => `${path}: ${fault}`));
       for (const more of await page.evaluate<string[]>(OFFERED)) paths.add(more);
     }
     assert.deepEqual(faults, []);
@@ -102,10 +102,10 @@ describe('the admin UI by keyboard alone', () => {
   it('leaves the focus on the switch between the views of message tracking', async () => {
     await open('Quarantine');
     await page.keyboard.press('Tab');
-    await keys.rest(page.getByRole('radio', { name: /^Quarantine/ }));
+    await keys.waitForFocus(page.getByRole('radio', { name: /^Quarantine/ }));
     await page.keyboard.press('ArrowRight');
     await heading('Queue').waitFor();
-    await keys.rest(page.getByRole('radio', { name: /^Queue/ }));
+    await keys.waitForFocus(page.getByRole('radio', { name: /^Queue/ }));
   });
 
   it('keeps the focus in a dialog and restores it on Escape', async () => {
@@ -114,10 +114,10 @@ describe('the admin UI by keyboard alone', () => {
     // The first dialog is taller than the window.
     for (const opener of [button('Add role'), button('View past state')]) {
       await keys.press(opener);
-      await keys.rest(page.locator('[role=dialog] *'));
-      assert.deepEqual(await keys.round(), []);
+      await keys.waitForFocus(page.locator('[role=dialog] *'));
+      assert.deepEqual(await keys.checkTabOrder(), []);
       await page.keyboard.press('Escape');
-      await keys.rest(opener);
+      await keys.waitForFocus(opener);
       await page.getByRole('dialog').waitFor({ state: 'detached' });
     }
   });
@@ -126,7 +126,7 @@ describe('the admin UI by keyboard alone', () => {
     await open('Demo mailbox');
     await keys.press(button('Send with OpenPGP'));
     await page.locator('tbody tr').first().waitFor();
-    await keys.rest(button('Send with OpenPGP'));
+    await keys.waitForFocus(button('Send with OpenPGP'));
   });
 
   it('adds a rule for HR, moves it, and publishes it', async () => {
@@ -134,9 +134,9 @@ describe('the admin UI by keyboard alone', () => {
     await keys.press(button('Add rule'));
     await page.getByRole('menu').waitFor();
     await page.keyboard.press('ArrowUp');
-    await keys.rest(page.getByRole('menuitem', { name: 'Custom rule' }));
+    await keys.waitForFocus(page.getByRole('menuitem', { name: 'Custom rule' }));
     await page.keyboard.press('Enter');
-    await keys.rest(field('Rule name'));
+    await keys.waitForFocus(field('Rule name'));
     await keys.type(field('Rule name'), 'HR');
     await keys.press(button('Add condition'));
     await keys.reach(page.getByRole('combobox', { name: 'Condition' }).nth(2));
@@ -147,13 +147,13 @@ describe('the admin UI by keyboard alone', () => {
     await keys.reach(page.getByRole('combobox', { name: 'Action', exact: true }));
     await page.keyboard.type('Quarantine');
     await keys.press(button('Done'));
-    await keys.rest(button('Add rule'));
+    await keys.waitForFocus(button('Add rule'));
     await keys.press(button('Move “HR” down'));
     await button('2. HR').waitFor();
-    await keys.rest(button('Move “HR” down'));
+    await keys.waitForFocus(button('Move “HR” down'));
     await keys.press(button('Move “HR” up'));
     await button('1. HR').waitFor();
-    await keys.rest(button('Move “HR” up'));
+    await keys.waitForFocus(button('Move “HR” up'));
     await keys.press(button('Publish'));
     await page.getByText(/^Checked \d+ message/).waitFor();
     await giveReason();
@@ -171,28 +171,28 @@ describe('the admin UI by keyboard alone', () => {
         .getByRole('button')
         .first(),
     );
-    await keys.rest(page.locator('[role=dialog] *'));
+    await keys.waitForFocus(page.locator('[role=dialog] *'));
     await keys.press(button('Release'));
-    await keys.rest(page.getByLabel('Reason'));
+    await keys.waitForFocus(page.getByLabel('Reason'));
     await enter('asked for');
     await button('Release').waitFor({ state: 'detached' });
-    await keys.rest(page.locator('[role=dialog], [role=dialog] *'));
+    await keys.waitForFocus(page.locator('[role=dialog], [role=dialog] *'));
     await page.keyboard.press('Escape');
     await page.getByRole('dialog').waitFor({ state: 'detached' });
-    await keys.rest(page.locator('main *'));
+    await keys.waitForFocus(page.locator('main *'));
   });
 
   it('keeps the phone menu out of the way, and never hides the focus under a sticky bar', async () => {
     await page.setViewportSize({ width: 320, height: 560 });
     await page.locator('nav[inert]').waitFor({ state: 'attached' });
     await keys.press(button('Menu'));
-    await keys.rest(page.locator('nav *'));
+    await keys.waitForFocus(page.locator('nav *'));
     await page.keyboard.press('Escape');
-    await keys.rest(button('Menu'));
+    await keys.waitForFocus(button('Menu'));
     await page.keyboard.press('Enter');
-    await keys.rest(page.locator('nav *'));
+    await keys.waitForFocus(page.locator('nav *'));
     await open('Policy');
     await keys.reach(page.locator('main :is(a, button, input, select):visible').last());
-    assert.deepEqual(await keys.round('Shift+Tab'), []);
+    assert.deepEqual(await keys.checkTabOrder('Shift+Tab'), []);
   });
 });

@@ -35,7 +35,7 @@ export class Keys {
   }
 
   /** Waits until the focus is visible, and on `wanted` if that is given. */
-  async rest(wanted?: Locator): Promise<void> {
+  async waitForFocus(wanted?: Locator): Promise<void> {
     let fault = '';
     const isThere = async (): Promise<boolean> => {
       fault = await this.#page.evaluate<string>(FOCUS_FAULT);
@@ -55,7 +55,7 @@ export class Keys {
         target = await wanted.elementHandle(); // The page may have changed meanwhile.
         key = await target.evaluate(keyTowards);
       }
-      if (key === null) return this.rest(wanted);
+      if (key === null) return this.waitForFocus(wanted);
       await this.#page.keyboard.press(key);
     }
     throw new Error(`Tab does not reach ${wanted}`);
@@ -73,7 +73,7 @@ export class Keys {
   }
 
   /** Presses `key` until the focus leaves the page content or wraps around in a dialog. Returns the defects found. */
-  async round(key: 'Tab' | 'Shift+Tab' = 'Tab'): Promise<string[]> {
+  async checkTabOrder(key: 'Tab' | 'Shift+Tab' = 'Tab'): Promise<string[]> {
     const page = this.#page;
     await page.evaluate(BEGIN_ROUND);
     for (let stops = 0; stops < STOPS_MAX; stops++) {

@@ -119,7 +119,7 @@ describe('the page of a queued message', () => {
     await page.getByText('Found: outgoing').first().waitFor();
     await stage.accessible('replay');
     await stage.fitsWidth('replay');
-    await stage.shot('mail-replay');
+    await stage.screenshot('mail-replay');
   });
 
   it('holds a message, and asks for a reason to bounce it, delete it or release it and skip its rule', async () => {
@@ -130,7 +130,7 @@ describe('the page of a queued message', () => {
       const dialog = page.getByRole('dialog');
       await dialog.getByLabel('Reason').fill(`because of ${action}`);
       await stage.accessible(action);
-      await stage.shot(`mail-dialog-${action}`);
+      await stage.screenshot(`mail-dialog-${action}`);
       await dialog.getByRole('button', { name: action }).click();
       await dialog.waitFor({ state: 'detached' });
     };
@@ -149,7 +149,7 @@ describe('the page of a queued message', () => {
       { kind: 'QueuedMailDeleted', reason: 'because of Delete' },
       { kind: 'HeldMailReleased', reason: 'because of Release' },
     ]);
-    assert.deepEqual(stage.complaints, []);
+    assert.deepEqual(stage.browserErrors, []);
   });
 
   it('updates itself when a quarantined message is released elsewhere', async () => {

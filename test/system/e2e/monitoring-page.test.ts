@@ -53,7 +53,7 @@ it('adds, tests and removes a channel, and shows one that fails', async (t) => {
   const buffer = Buffer.from(toPem(PARTNER_CA));
   await page.locator('input[type=file]').setInputFiles({ name: 'ca.pem', mimeType: 'text/plain', buffer });
   await stage.accessible('alarm channel');
-  await stage.shot('alarm channel');
+  await stage.screenshot('alarm channel');
   const saved = page.waitForRequest(/alarms\.setChannel/);
   await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
   assert.ok((await saved).postData()?.includes(`"trusted":{"base64":"${buffer.toString('base64')}"}`));
@@ -75,5 +75,5 @@ it('shows a certificate administrator expiring items but no mail, and is not hea
   await page.getByText('Not ready for mail').waitFor();
   await page.getByRole('heading', { name: 'Expiring within 30 days' }).waitFor();
   assert.equal(await page.getByText('Outgoing encrypted').count(), 0);
-  assert.deepEqual(stage.complaints, []);
+  assert.deepEqual(stage.browserErrors, []);
 });

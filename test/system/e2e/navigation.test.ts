@@ -91,7 +91,7 @@ it('draws no box around the heading after keyboard use, and labels an empty file
   assert.equal(await page.evaluate('getComputedStyle(document.activeElement).outlineStyle'), 'none');
   await navigate(page, '/certificates/import');
   await page.getByText('Choose a file…').first().waitFor();
-  await stage.shot('file picker');
+  await stage.screenshot('file picker');
 });
 
 it('finds a page by a synonym, and opens it by keyboard', async () => {
@@ -179,7 +179,7 @@ it('opens the section of the manual, which is readable in dark mode and on a pho
   await manual.setViewportSize(PHONE);
   await fitsWidth(manual, 'manual');
   await page.goto(manual.url());
-  await stage.shot('manual');
+  await stage.screenshot('manual');
   await manual.close();
   assert.deepEqual(errors, []);
 });
@@ -250,5 +250,5 @@ it('searches only what the role may see', async () => {
     );
   }
   assert.deepEqual(await forbiddenCalls(page), []);
-  assert.deepEqual(stage.complaints, []);
+  assert.deepEqual(stage.browserErrors, []);
 });

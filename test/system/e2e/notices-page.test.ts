@@ -26,7 +26,7 @@ describe('the notices page', () => {
     await page.getByLabel('Text', { exact: true }).fill('Late for {recipient}');
     await page.getByText('Delay warning, English: {recipients} is missing.').waitFor();
     await stage.accessible('notices');
-    await stage.shot('notices');
+    await stage.screenshot('notices');
     await stage.readableInDark('notices');
     await page.getByLabel('Text', { exact: true }).fill('Late for <b>\n{recipients}');
     await page.getByText('Late for <b>', { exact: true }).waitFor();
@@ -34,7 +34,7 @@ describe('the notices page', () => {
     await page.getByText('Late for <b> bob@partner.example').waitFor();
     await page.setViewportSize(NARROW);
     await stage.fitsWidth('notices');
-    await stage.shot('notices-320');
+    await stage.screenshot('notices-320');
     await page.getByRole('button', { name: 'Save templates' }).click();
     await page.getByText('New notifications will use these templates').waitFor();
     await page.getByRole('button', { name: 'Restore default texts' }).waitFor();
@@ -58,7 +58,7 @@ describe('the notices page', () => {
     assert.equal(await heading.evaluate((cell) => getComputedStyle(cell).fontWeight), '700');
     await stage.accessible('branding');
     await page.getByText('Dark mode', { exact: true }).click();
-    await stage.shot('branding');
+    await stage.screenshot('branding');
     await page.getByLabel('Send a test to').fill('me@example.org');
     await page.getByRole('button', { name: 'Send test' }).click();
     await page.getByText('The test message to me@example.org is queued.').waitFor();
@@ -72,7 +72,7 @@ describe('the notices page', () => {
     assert.partialDeepStrictEqual(await web.admin.query('pdf.templates'), [
       { domain: 'example.org', template: { company: 'Harper <Lane>' } },
     ]);
-    assert.deepEqual(stage.complaints, []);
+    assert.deepEqual(stage.browserErrors, []);
   });
 
   it("orders a certificate for a domain's host name", async () => {
@@ -87,7 +87,7 @@ describe('the notices page', () => {
     await card.getByText('Links in messages from kern.example use this host name.').waitFor();
     await card.getByRole('button', { name: 'Order via ACME' }).click();
     await page.getByLabel('I agree to this CA’s terms').check();
-    await stage.shot('host certificate');
+    await stage.screenshot('host certificate');
     await page.getByRole('dialog').getByRole('button', { name: 'Order', exact: true }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     assert.partialDeepStrictEqual(await web.admin.query('serverCertificates.list'), {

@@ -42,12 +42,12 @@ describe('the admin UI with two organisations', () => {
     await choice.selectOption('town');
     await page.getByText('Outgoing').first().waitFor();
     await stage.accessible('rules of an organisation');
-    await stage.shot('organisation-rules');
+    await stage.screenshot('organisation-rules');
     await page.goto(`${web.url}/operators`);
     await page.getByRole('button', { name: 'Add operator' }).click();
     await page.getByLabel('Manages').selectOption('town');
     await stage.accessible('operator of an organisation');
-    await stage.shot('organisation-operator');
+    await stage.screenshot('organisation-operator');
   });
 
   it('reviews roles, assigns a list and isolates an organisation after an upgrade', async (t) => {
@@ -56,7 +56,7 @@ describe('the admin UI with two organisations', () => {
     const checkPage = async (name: string): Promise<void> => {
       await stage.fitsWidth(name);
       await stage.accessible(name);
-      await stage.shot(name);
+      await stage.screenshot(name);
     };
     await web.addOperator('carl', ['ca-operator']);
     await web.addOperator('ulla', ['user-operator']);
@@ -108,10 +108,10 @@ describe('the admin UI with two organisations', () => {
     await stage.confirm('Add organisation');
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('organisations');
-    await stage.shot('organisations-phone');
+    await stage.screenshot('organisations-phone');
     await page.setViewportSize(DESKTOP);
     await stage.accessible('organisations');
-    await stage.shot('organisations');
+    await stage.screenshot('organisations');
     await page
       .getByRole('row', { name: /^clinic/ })
       .getByRole('button', { name: 'Assign domain' })
@@ -148,6 +148,6 @@ describe('the admin UI with two organisations', () => {
     await page.keyboard.press('Enter');
     await page.waitForURL('**/mails');
     await stage.fitsWidth('mails of an organisation');
-    await stage.shot('organisation-mails');
+    await stage.screenshot('organisation-mails');
   });
 });

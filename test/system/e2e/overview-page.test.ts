@@ -174,5 +174,5 @@ it('reports a month by domain, marks an incomplete export, and emails the report
   await arrival(stage.web, 'it@example.org', MONTH);
   await stage.check('reports');
   await stage.readableInDark('reports');
-  assert.deepEqual(stage.complaints, []);
+  assert.deepEqual(stage.browserErrors, []);
 });

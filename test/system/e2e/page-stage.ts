@@ -28,7 +28,7 @@ export interface PageStage {
   /** The folder of the built UI. */
   readonly built: string;
   /** Browser errors: a blocked style, a failed request, an exception. */
-  readonly complaints: readonly string[];
+  readonly browserErrors: readonly string[];
   signIn(operator?: string): Promise<void>;
   /** Enters a reason in the open dialog, checks the dialog, presses its button and waits until it closes. */
   confirm(action: string): Promise<void>;
@@ -38,7 +38,7 @@ export interface PageStage {
   check(name: string, phone?: typeof PHONE): Promise<void>;
   /** For such a state if it has its own colours. */
   readableInDark(name: string): Promise<void>;
-  shot(name: string): Promise<void>;
+  screenshot(name: string): Promise<void>;
   dispose(): Promise<void>;
 }
 
@@ -55,7 +55,7 @@ export async function pageStage(options: RunningWebOptions = {}): Promise<PageSt
     page,
     web,
     built,
-    complaints: collectComplaints(page, web.url),
+    browserErrors: collectComplaints(page, web.url),
     async signIn(operator = 'admin') {
       await page.goto(web.url);
       await page.locator('input[autocomplete=username]').fill(operator);
@@ -82,7 +82,7 @@ export async function pageStage(options: RunningWebOptions = {}): Promise<PageSt
       await page.setViewportSize(DESKTOP);
     },
     readableInDark: (name) => look.readableInDark(page, name, () => shot(`${name} dark`)),
-    shot,
+    screenshot: shot,
     async dispose() {
       await browser.dispose();
       await web.dispose();

@@ -43,7 +43,7 @@ export interface PastStage {
   readonly run: Cli;
   /** The password of `admin`. */
   readonly password: string;
-  readonly things: Fixtures;
+  readonly fixtures: Fixtures;
   /** A message sent before the changes. */
   readonly spoolId: string;
   readonly then: CapturedState;
@@ -103,5 +103,5 @@ export async function pastStage(atEnd: (removal: () => unknown) => void): Promis
   const things = { certificate, laterKey: publicKey };
   const then = await captureState(context, things);
   await changeEverything(context, things);
-  return { ...context, layout, things, spoolId, then, later: await captureState(context, things) };
+  return { ...context, layout, fixtures: things, spoolId, then, later: await captureState(context, things) };
 }

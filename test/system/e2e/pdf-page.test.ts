@@ -22,7 +22,7 @@ describe('the PDF mail page', () => {
   after(() => stage?.dispose());
   const accessible = (name: string): Promise<void> => stage.accessible(name);
   const fitsWidth = (name: string): Promise<void> => stage.fitsWidth(name);
-  const shot = (name: string): Promise<void> => stage.shot(name);
+  const shot = (name: string): Promise<void> => stage.screenshot(name);
 
   it('previews a PDF template as it is typed, before it is saved', async () => {
     await page.goto(`${web.url}/pdf`);
@@ -56,6 +56,6 @@ describe('the PDF mail page', () => {
   });
 
   it('causes no browser errors', () => {
-    assert.deepEqual(stage.complaints, []);
+    assert.deepEqual(stage.browserErrors, []);
   });
 });

@@ -164,7 +164,7 @@ describe('a reply in a browser', () => {
   });
 
   it("shows times in the reader's time zone, and names the zone", async () => {
-    const context = await browser.another({ timezoneId: 'Asia/Tokyo' });
+    const context = await browser.newContext({ timezoneId: 'Asia/Tokyo' });
     await enter(MESSAGE_KEYS[0], 'far away', context);
     const far = await context.newPage();
     await far.goto(replyTo(MESSAGE_KEYS[0]));
@@ -173,7 +173,7 @@ describe('a reply in a browser', () => {
   });
 
   it('works without JavaScript: several files, text preserved after an error, times in UTC', async () => {
-    const context = await browser.another({ javaScriptEnabled: false });
+    const context = await browser.newContext({ javaScriptEnabled: false });
     await enter(MESSAGE_KEYS[0], 'plain', context);
     const plain = await context.newPage();
     await plain.goto(replyTo(MESSAGE_KEYS[0]));

@@ -127,7 +127,7 @@ describe('the quarantine view', () => {
     await dialog.getByText('Bounce 2 messages').waitFor();
     await dialog.getByLabel('Reason').focus();
     await page.keyboard.type('not for them');
-    await stage.shot('held-dialog');
+    await stage.screenshot('held-dialog');
     await dialog.getByRole('button', { name: 'Bounce' }).focus();
     await page.keyboard.press('Enter');
     await dialog.waitFor({ state: 'detached' });
@@ -192,7 +192,7 @@ describe('the quarantine view', () => {
     assert.equal((await text(await file.createReadStream())).match(/@example\.org/g)?.length, 2100);
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('held-pages');
-    await stage.shot('held-pages');
+    await stage.screenshot('held-pages');
     await page.setViewportSize(DESKTOP);
     // When the current page becomes empty, the previous one is shown.
     rows.splice(0, 2050);
@@ -207,7 +207,7 @@ describe('the quarantine view', () => {
     await page.getByRole('button', { name: 'Save' }).click();
     const digest = await eventually('no digest', () => web.admin.query('queue.digest'));
     assert.partialDeepStrictEqual(digest, { to: ['postmaster@example.org'] });
-    assert.deepEqual(stage.complaints, []);
+    assert.deepEqual(stage.browserErrors, []);
   });
 });
 
@@ -238,7 +238,7 @@ describe('the list of all messages', () => {
     appendFileSync(join(web.layout.trace, 'receive.jsonl'), `${more.join('\n')}\n`);
     await page.reload();
     await page.getByText(/Sorted within the \d+ matches on this page/).waitFor();
-    await stage.shot('mails-sorted');
+    await stage.screenshot('mails-sorted');
     const saved = page.waitForEvent('download');
     await page.getByRole('button', { name: 'Export CSV' }).click();
     assert.deepEqual(

@@ -85,6 +85,6 @@ describe('the queue view', () => {
     await dialog.getByRole('button', { name: 'Bounce', exact: true }).click();
     await page.getByText('1 message for partner.example bounced').waitFor();
     await arrival(web, ANNA, 'This company has closed.');
-    assert.deepEqual(stage.complaints, []);
+    assert.deepEqual(stage.browserErrors, []);
   });
 });

@@ -43,7 +43,7 @@ describe('the policy page', () => {
   });
   after(() => stage?.dispose());
   const accessible = (name: string): Promise<void> => stage.accessible(name);
-  const shot = (name: string): Promise<void> => stage.shot(name);
+  const shot = (name: string): Promise<void> => stage.screenshot(name);
   const readPublishedRules = async () => (await policyState(web)).published!.book;
   const savedDraft = async () => (await policyState(web)).draft!.book;
 
@@ -377,7 +377,7 @@ describe('the policy page', () => {
   });
 
   it('causes no browser errors, except for the one rejected save', () => {
-    assert.deepEqual(stage.complaints, [
+    assert.deepEqual(stage.browserErrors, [
       'Failed to load resource: the server responded with a status of 409 (Conflict)',
     ]);
   });

@@ -85,7 +85,7 @@ describe('signing in to the admin UI', () => {
     await dialog.locator('input[type=password]').fill(PASSWORD);
     await page.keyboard.press('Enter');
     await dialog.getByLabel('Code').fill(nextCode());
-    await stage.shot('sign-in-confirm');
+    await stage.screenshot('sign-in-confirm');
     await page.keyboard.press('Enter');
     await page.getByText('Keep it in a sealed envelope').waitFor();
     await press('I have saved this');
@@ -109,7 +109,7 @@ describe('signing in to the admin UI', () => {
     await stage.check('sign-in-second-step');
     await press('Use a passkey');
     await page.getByText('this browser').waitFor();
-    assert.deepEqual(stage.complaints, []);
+    assert.deepEqual(stage.browserErrors, []);
   });
 
   it('signs in at an identity provider on another site, and reauthenticates there in another tab', async () => {
@@ -122,7 +122,7 @@ describe('signing in to the admin UI', () => {
     await page.getByLabel('Roles claim').fill('groups');
     await page.getByLabel('maps to role', { exact: true }).selectOption('administrator');
     await page.getByLabel('Claim value').first().fill('it');
-    await stage.shot('sign-in-provider');
+    await stage.screenshot('sign-in-provider');
     await withReason('Test and save');
     await page.getByText('groups = it: Administrator').waitFor();
     await stage.check('sign-in-settings');
@@ -176,7 +176,7 @@ describe('signing in to the admin UI', () => {
     await tab.close();
     const dialog = page.getByRole('dialog', { name: 'Confirm your identity' });
     await dialog.getByLabel('Code').fill(nextCode());
-    await stage.shot('sign-in-confirm-code');
+    await stage.screenshot('sign-in-confirm-code');
     await dialog.getByRole('button', { name: 'Confirm', exact: true }).click();
     await page.getByRole('dialog').first().waitFor({ state: 'detached' });
   });

@@ -71,7 +71,7 @@ describe('SMS in the admin UI', () => {
     await page.getByText('Does not protect against a mistyped address').waitFor();
     await page.getByRole('checkbox', { name: 'Code by SMS' }).check();
     await stage.accessible('sign-in methods');
-    await stage.shot('sign-in methods');
+    await stage.screenshot('sign-in methods');
     await page.getByRole('button', { name: 'Done' }).click();
     await page.getByRole('button', { name: 'Save draft' }).click();
     await page.getByText('There is an unpublished draft').waitFor();

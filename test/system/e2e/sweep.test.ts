@@ -89,13 +89,13 @@ after(async () => {
 async function check(name: string, within?: string): Promise<void> {
   const { page } = stage;
   await accessible(page, name, { also: TARGET_SIZE, within });
-  await stage.shot(name);
-  await readableInDark(page, name, () => stage.shot(`${name} dark`), within);
+  await stage.screenshot(name);
+  await readableInDark(page, name, () => stage.screenshot(`${name} dark`), within);
   await page.setViewportSize(PHONE);
   try {
     await stage.fitsWidth(name);
     await accessible(page, `${name}, phone`, { only: PHONE_RULES, within });
-    await stage.shot(`${name} phone`);
+    await stage.screenshot(`${name} phone`);
   } finally {
     await page.setViewportSize(DESKTOP);
   }
@@ -134,5 +134,5 @@ it('every route is accessible, readable in dark mode, and fits a phone', async (
   assert.deepEqual(faults, []);
   assert.deepEqual([...offered].sort(), (await menuRoutes(page)).sort());
   assert.deepEqual(await forbiddenCalls(page), []);
-  assert.deepEqual(stage.complaints, []);
+  assert.deepEqual(stage.browserErrors, []);
 });

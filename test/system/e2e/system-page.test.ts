@@ -53,7 +53,7 @@ describe('the system pages', () => {
     assert.equal((await receive())?.source, 'uploaded');
     await press('Order via ACME');
     await page.getByLabel('I agree to this CA’s terms').check();
-    await stage.shot('acme');
+    await stage.screenshot('acme');
     await confirm('Order');
     await page
       .getByText(/Ordering from|ECONNREFUSED/)
@@ -154,6 +154,6 @@ describe('the system pages', () => {
     const link = page.getByRole('link', { name: 'Sign in again over HTTPS' });
     assert.equal(await link.getAttribute('href'), `${stage.web.url.replace('http:', 'https:')}/`);
     assert.deepEqual(await page.locator('.sg-notice[role=alert]').allInnerTexts(), []);
-    await stage.shot('https');
+    await stage.screenshot('https');
   });
 });

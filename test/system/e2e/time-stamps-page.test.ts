@@ -49,7 +49,7 @@ describe('the time stamps page', () => {
     await page.getByLabel('Password', { exact: true }).fill('secret');
     await page.getByLabel('Reason').fill('contract 7');
     await stage.accessible('time stamp server');
-    await stage.shot('time stamp server');
+    await stage.screenshot('time stamp server');
     await page.getByRole('button', { name: 'Save' }).click();
     await page.getByText('https://third.example/tsa').waitFor();
     await page.getByRole('button', { name: 'Remove' }).last().click();
@@ -66,7 +66,7 @@ describe('the time stamps page', () => {
     await page.goto(`${web.url}/rules`);
     await page.getByRole('button', { name: '2. Outgoing' }).click();
     await page.getByLabel('Signature timestamp').selectOption('required');
-    await stage.shot('time stamp rule');
+    await stage.screenshot('time stamp rule');
     await page.getByRole('button', { name: 'Done' }).click();
     await page.getByRole('button', { name: 'Save draft' }).click();
     await page.getByText('There is an unpublished draft').waitFor();

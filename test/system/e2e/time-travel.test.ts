@@ -44,7 +44,7 @@ describe('a past moment, by API and command line', () => {
   });
 
   it('returns every response as it was at that time, before and after the changes', async () => {
-    const { layout, things, then, later } = stage;
+    const { layout, fixtures: things, then, later } = stage;
     for (const { at, answers } of [then, later]) {
       const again = await readAnswers(createAdminClient(layout, null, at), things);
       for (const name of PAST_PROCEDURES)
@@ -141,7 +141,7 @@ describe('a past moment, by API and command line', () => {
       /PersonEnrolled +cli +spring/,
     );
     assert.match(
-      await expectSuccess(run('audit', 'history', 'certificate', stage.things.certificate)),
+      await expectSuccess(run('audit', 'history', 'certificate', stage.fixtures.certificate)),
       /CertificateDistrusted +cli +spring/,
     );
     assert.match(await expectSuccess(run('audit', 'history', 'operator', 'otto')), /OperatorAdded/);

@@ -23,7 +23,7 @@ it('creates a token with a chosen scope, shows it once, and revokes it', async (
   await page.keyboard.press('Enter');
   await dialog.getByLabel('Valid for (days)').fill('30');
   await stage.accessible('new token');
-  await stage.shot('new token');
+  await stage.screenshot('new token');
   await dialog.getByRole('button', { name: 'Create token' }).click();
   await dialog.getByText(/^sgt_/).waitFor();
   await page.keyboard.press('Escape');
@@ -42,5 +42,5 @@ it('creates a token with a chosen scope, shows it once, and revokes it', async (
   assert.equal(JSON.parse(await text(await (await download).createReadStream())).openapi, '3.1.0');
   // Another server on this host name, such as webmail, gets the cookie but not the page's key.
   assert.equal(await page.evaluate(async () => (await fetch('/api/v1/openapi.json')).status), 401);
-  assert.deepEqual(stage.complaints, []);
+  assert.deepEqual(stage.browserErrors, []);
 });

@@ -57,7 +57,7 @@ describe('message tracking', () => {
     await page.setViewportSize({ width: 1440, height: 900 });
     await page.goto(`${web.url}/mails`);
     await waitForEntryCount(44);
-    await stage.shot('tracking 1440');
+    await stage.screenshot('tracking 1440');
     const boxes = await Promise.all((await page.locator('tbody tr').all()).map((row) => row.boundingBox()));
     const visible = boxes.filter((box) => box && box.y >= 0 && box.y + box.height <= 900).length;
     assert.ok(visible >= 20, `${visible} rows`);
@@ -147,7 +147,7 @@ describe('message tracking', () => {
     await page.getByText('44 Einträge').waitFor();
     await stage.fitsWidth('tracking de');
     await stage.check('tracking de');
-    assert.deepEqual(stage.complaints, []);
+    assert.deepEqual(stage.browserErrors, []);
   });
 
   it('shows a code that has bounced in the list and in the trace of its message', async () => {
@@ -164,7 +164,7 @@ describe('message tracking', () => {
     await page.getByLabel('Sprache').selectOption('en');
     await page.goto(`${web.url}/mails?address=${recipient}`);
     await row(/Webmail Sign-in code: Bounced/).waitFor();
-    await stage.shot('tracking code');
+    await stage.screenshot('tracking code');
     await row(/Sign-in code Bounced/)
       .getByText(recipient)
       .click();

@@ -59,6 +59,6 @@ describe('an upgrade on the cluster page', () => {
       fake.commands.slice(from).map(({ name }) => name),
       ['upgrade to 0.2.0', 'upgrade goes on without drain', 'upgrade called off'],
     );
-    assert.deepEqual(stage.complaints, []);
+    assert.deepEqual(stage.browserErrors, []);
   });
 });

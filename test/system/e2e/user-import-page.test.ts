@@ -54,5 +54,5 @@ it('imports a workbook after its columns have been corrected', async () => {
     '3,"piet@example.org","Piet B?hm","new","none: account disabled",""',
     `4,"","'=1+1","skipped: no email address","",""`,
   ]);
-  assert.deepEqual(stage.complaints, []);
+  assert.deepEqual(stage.browserErrors, []);
 });

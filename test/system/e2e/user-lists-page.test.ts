@@ -83,9 +83,9 @@ describe('the lists on the Users page', () => {
     const confirmButton = dialog.getByRole('button', { name: 'Import', exact: true });
     assert.ok(await confirmButton.isDisabled(), 'an import that affects many users needs confirmation');
     await stage.accessible('import');
-    await stage.shot('people-import');
+    await stage.screenshot('people-import');
     await page.setViewportSize(PHONE);
-    await stage.shot('people-import-phone');
+    await stage.screenshot('people-import-phone');
     await stage.fitsWidth('import on a phone');
     await page.setViewportSize(DESKTOP);
     await dialog.getByLabel('I have reviewed these changes').check();
@@ -153,7 +153,7 @@ describe('the lists on the Users page', () => {
       await dialog.getByLabel(purpose).check();
       await dialog.getByRole('combobox').first().fill('dc1.example.org');
       await page.keyboard.press('Enter');
-      await stage.shot(`once ${purpose}`);
+      await stage.screenshot(`once ${purpose}`);
       await dialog.getByRole('button', { name: 'Preview changes' }).click();
     };
     await startOneTimeSync('Import users');
@@ -183,7 +183,7 @@ describe('the lists on the Users page', () => {
     await page.getByLabel('Groups').first().click();
     await page.getByRole('option', { name: 'HR team' }).click();
     await stage.accessible('rule about a group');
-    await stage.shot('rule-group');
+    await stage.screenshot('rule-group');
     await page.keyboard.press('Escape');
     await page.getByRole('button', { name: 'Done' }).click();
     await page.getByText('Sender’s group: HR team').first().waitFor();
@@ -221,7 +221,7 @@ describe('directories on the Users page', () => {
     const confirmButton = dialog.getByRole('button', { name: 'Apply changes' });
     assert.ok(await confirmButton.isDisabled(), 'most users would vanish');
     await stage.accessible('difference');
-    await stage.shot('directory-difference');
+    await stage.screenshot('directory-difference');
     await dialog.getByLabel('I have reviewed these changes').check();
     await confirmButton.click();
     await page.getByText('Head office synchronised').waitFor();
@@ -238,7 +238,7 @@ describe('directories on the Users page', () => {
     await dialog.getByRole('button', { name: 'Test' }).click();
     await dialog.getByText('Connection failed. Check the port').waitFor();
     await stage.accessible('server of a directory');
-    await stage.shot('directory-server');
+    await stage.screenshot('directory-server');
     reachable.add('ldaps://dc.branch.example.org');
     const next = dialog.getByRole('button', { name: 'Next' });
     await next.click();
@@ -248,13 +248,13 @@ describe('directories on the Users page', () => {
     await dialog.getByLabel('Base DN').waitFor();
     await next.click();
     await dialog.getByLabel('Assign seats to directory users').check();
-    await stage.shot('directory-seats');
+    await stage.screenshot('directory-seats');
     await next.click();
     await dialog.getByLabel('Look up users while processing messages').check();
     await page.setViewportSize(PHONE);
     await stage.accessible('questions for a mail');
     await stage.fitsWidth('directory on a phone');
-    await stage.shot('directory-lookup-phone');
+    await stage.screenshot('directory-lookup-phone');
     for (let step = 5; step < 8; step++) await next.click();
     await dialog.locator('textarea').fill('the factory has its own');
     await dialog.getByRole('button', { name: 'Save' }).click();
@@ -263,9 +263,9 @@ describe('directories on the Users page', () => {
     const factory = page.getByRole('row', { name: /Factory/ });
     await factory.getByText('live lookups enabled').waitFor();
     await stage.fitsWidth('directories on a phone');
-    await stage.shot('directories-phone');
+    await stage.screenshot('directories-phone');
     await page.setViewportSize(DESKTOP);
-    await stage.shot('directories');
+    await stage.screenshot('directories');
   });
 
   it('can be edited with a preview of the effect, also on a phone', async () => {
@@ -274,10 +274,10 @@ describe('directories on the Users page', () => {
     const next = dialog.getByRole('button', { name: 'Next' });
     const change = () => page.getByRole('button', { name: 'Edit directory Factory' }).click();
     async function checkPage(name: string): Promise<void> {
-      await stage.shot(name);
+      await stage.screenshot(name);
       await page.setViewportSize(PHONE);
       await stage.fitsWidth(name);
-      await stage.shot(`${name}-phone`);
+      await stage.screenshot(`${name}-phone`);
       await page.setViewportSize(DESKTOP);
     }
     async function saveChange(): Promise<void> {
@@ -309,7 +309,7 @@ describe('directories on the Users page', () => {
     await dialog.getByRole('button', { name: 'Finish' }).click();
     await dialog.getByRole('button', { name: 'Back' }).click();
     assert.equal(await dialog.getByLabel('Pause for review if removals exceed').inputValue(), '25');
-    assert.deepEqual(stage.complaints, []);
+    assert.deepEqual(stage.browserErrors, []);
   });
 
   it('show that they await confirmation, even if they were unreachable before the change', async () => {
@@ -329,6 +329,6 @@ describe('directories on the Users page', () => {
     await branch.getByText('awaiting first sync').waitFor();
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('a directory that waits');
-    await stage.shot('directory-waits-phone');
+    await stage.screenshot('directory-waits-phone');
   });
 });

@@ -104,7 +104,7 @@ it('edits a domain in fields with visible labels', async () => {
   await press('Save');
   await page.getByText('Settings for example.org saved').waitFor();
   assert.equal((await stage.web.changes()).length, count + 1, 'only the changed setting is sent');
-  assert.deepEqual(stage.complaints, []);
+  assert.deepEqual(stage.browserErrors, []);
 });
 
 it('says at the field why a name is rejected', async () => {

@@ -141,9 +141,9 @@ describe('the webmail page', () => {
       (element: { scrollWidth: number; clientWidth: number }) => element.scrollWidth - element.clientWidth,
     );
     assert.ok(hidden <= 0, `${hidden} px of the dialog are not seen`);
-    await stage.shot('webmail-add-phone');
+    await stage.screenshot('webmail-add-phone');
     await page.setViewportSize(DESKTOP);
-    await stage.shot('webmail-add');
+    await stage.screenshot('webmail-add');
     await dialog.getByLabel('Server token').fill(webmailToken(8447));
     await dialog.getByRole('button', { name: 'Add server' }).click();
     await page.getByText('dmz-2 added').waitFor();
@@ -186,7 +186,7 @@ describe('the webmail page', () => {
     await page.getByLabel('Label').last().fill('Family law');
     await page.getByLabel('Email address').last().fill('family@example.org');
     await stage.accessible('the contact page settings');
-    await stage.shot('webmail-contact');
+    await stage.screenshot('webmail-contact');
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('the contact page settings');
     await page.setViewportSize(DESKTOP);
@@ -209,7 +209,7 @@ describe('the webmail page', () => {
     await page.getByRole('button', { name: 'Revoke the link for mia@client.example' }).click();
     await page.getByRole('dialog', { name: 'Revoke' }).getByRole('button', { name: 'Revoke' }).click();
     await page.getByText('revoked', { exact: true }).waitFor();
-    await stage.shot('webmail-upload-links');
+    await stage.screenshot('webmail-upload-links');
   });
 
   it('shows the state of a message in its mailbox, and recalls an unread one', async (t) => {
@@ -258,7 +258,7 @@ describe('the webmail page', () => {
     await page.getByText(`Notification to ${PETRA}`).waitFor();
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('a letter in webmail');
-    await stage.shot('webmail-letter-phone');
+    await stage.screenshot('webmail-letter-phone');
     await page.setViewportSize(DESKTOP);
     await page.getByRole('button', { name: 'Recall' }).click();
     const dialog = page.getByRole('dialog', { name: 'Recall message' });
@@ -272,6 +272,6 @@ describe('the webmail page', () => {
   });
 
   it('causes no browser errors', () => {
-    assert.deepEqual(stage.complaints, []);
+    assert.deepEqual(stage.browserErrors, []);
   });
 });

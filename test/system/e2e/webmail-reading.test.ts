@@ -68,7 +68,7 @@ describe('a mailbox in a browser', () => {
   });
 
   it("shows an invitation in the reader's time zone, and in its own if that differs", async (t) => {
-    const context = await browser.another({ timezoneId: 'Europe/Berlin' });
+    const context = await browser.newContext({ timezoneId: 'Europe/Berlin' });
     t.after(() => context.close());
     await context.addCookies(await browser.context.cookies());
     const reader = await context.newPage();

@@ -79,7 +79,7 @@ describe('webmail in a browser', () => {
 
   for (const { name, address, width, height } of RECIPIENTS) {
     it(`handles a message, a reply with photos and the next message, on a ${name}`, async () => {
-      const context = await browser.another({ viewport: { width, height }, locale: 'en-GB' });
+      const context = await browser.newContext({ viewport: { width, height }, locale: 'en-GB' });
       const page = await context.newPage();
       let shots = 0;
       const checkPage = async (pageName: string, tab: Page = page): Promise<void> => {
@@ -103,7 +103,7 @@ describe('webmail in a browser', () => {
       await checkPage('sign-in');
       await page
         .getByLabel('Password', { exact: true })
-        .fill(extractWebmailPassword(await stage.noticeAbout(id)));
+        .fill(extractWebmailPassword(await stage.waitForNotice(id)));
       await page.getByRole('button', { name: 'Open message' }).click();
       await page.locator('#again').waitFor();
       await checkPage('own-password');

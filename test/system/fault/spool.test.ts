@@ -41,11 +41,11 @@ after(endAllChildren);
 async function send(smtp: RawSmtpClient, id: string, bodyBytes = 200): Promise<string | null> {
   smtp.raw('MAIL FROM:<a@sender.example>\r\nRCPT TO:<b@ours.example>\r\nDATA\r\n');
   for (let i = 0; i < 3; i += 1) {
-    const reply = await smtp.answer();
+    const reply = await smtp.readReply();
     if (reply === null || reply.code >= 400) return reply?.lines[0] ?? null;
   }
   smtp.raw(`X-Id: ${id}\r\n\r\n${`${'x'.repeat(98)}\r\n`.repeat(bodyBytes / 100)}.\r\n`);
-  return (await smtp.answer())?.lines[0] ?? null;
+  return (await smtp.readReply())?.lines[0] ?? null;
 }
 
 /** Sends over several connections until the process is gone. Returns the IDs of all messages that got a 250. */

@@ -197,7 +197,7 @@ describe('an unreadable message', () => {
       const mail = `From: ${bob}\r\nTo: ${alice}\r\nSubject: ${id}\r\nMessage-ID: <${id}@threats.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMIME-Version: 1.0\r\n${entity}`;
       const reply = await submit(stage.gateway.outsidePort, { from: bob, to: [alice], mail });
       const spoolId = /(\S+\.\d+\.[0-9A-Z]{26})/.exec(reply)?.[1] ?? '';
-      assert.match(await stage.endOf(id, spoolId), /^delivered$|^malformed|^too-complex/, name);
+      assert.match(await stage.waitForOutcome(id, spoolId), /^delivered$|^malformed|^too-complex/, name);
     }
     assert.doesNotMatch(stage.gateway.output(), /process ended|worker failed while processing/);
   });

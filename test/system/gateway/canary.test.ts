@@ -258,11 +258,11 @@ describe('secrets that pass through the gateway', () => {
       subject: plantCanary('pdf-subject'),
       body: plantCanary('pdf-body'),
     });
-    const pdfPassword = extractPdfPassword(await pdf.noticeAbout(id), gina);
+    const pdfPassword = extractPdfPassword(await pdf.waitForNotice(id), gina);
     canaries.set('pdf-password', Buffer.from(pdfPassword));
     const reader = pdfPartner();
     const link = reader
-      .link(extractPdf(await pdf.carrierFor(gina, id)), pdfPassword)
+      .link(extractPdf(await pdf.waitForPdfMessage(gina, id)), pdfPassword)
       .replace(PUBLIC, portalUrl);
     reader.remove();
     const post = (path: string, body: URLSearchParams | FormData, cookie = ''): Promise<Response> =>

@@ -85,7 +85,7 @@ describe('a test bounce with a null sender', () => {
   });
 
   it('is accepted with the certificate, after which returning mail can be enabled', async () => {
-    const { key, cert } = stage.world.issue([CONTOSO.gatewayName]);
+    const { key, cert } = stage.publicCa.issue([CONTOSO.gatewayName]);
     const file = join(stage.gateway.folder, 'contoso.pem');
     writeFileSync(file, key + cert);
     await expectSuccess(sealgate('cloud', 'certificate', 'contoso', file));

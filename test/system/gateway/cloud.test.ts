@@ -111,13 +111,13 @@ describe('Exchange Online', () => {
     const from = { from: ALICE, to: [BOB], mail };
     const { outsidePort } = stage.gateway;
     await assert.rejects(deliver(outsidePort, from, null), /5\.7\.1/);
-    await assert.rejects(deliver(outsidePort, from, stage.world.issue(['evil.example'])), /5\.7\.1/);
+    await assert.rejects(deliver(outsidePort, from, stage.publicCa.issue(['evil.example'])), /5\.7\.1/);
     await assert.rejects(
-      deliver(outsidePort, from, stage.world.issue([CLOUD_NAME], { days: -1 })),
+      deliver(outsidePort, from, stage.publicCa.issue([CLOUD_NAME], { days: -1 })),
       /5\.7\.1/,
     );
     await assert.rejects(
-      deliver(outsidePort, from, stage.world.issue([CLOUD_NAME], { selfSigned: true })),
+      deliver(outsidePort, from, stage.publicCa.issue([CLOUD_NAME], { selfSigned: true })),
       /5\.7\.1/,
     );
     const smtp = await RawSmtpClient.connectAndGreet(outsidePort); // Without TLS.
@@ -147,7 +147,7 @@ describe('the return route', () => {
       ['contoso', CONTOSO],
       ['fabrikam', FABRIKAM],
     ] as const) {
-      const { key, cert } = stage.world.issue([tenant.gatewayName]);
+      const { key, cert } = stage.publicCa.issue([tenant.gatewayName]);
       await admin.mutate('cloud.setCertificate', { name, pem: key + cert });
       await assert.rejects(enableReturn(name), /A test bounce must be delivered first/);
       assert.equal((await bounce(name, 'bounce-in', `alice@${tenant.domains[0]}`)).taken, true);
@@ -260,7 +260,7 @@ describe('the return route', () => {
   it('defers mail with an alert while the certificate has expired, and relays it after the renewal', async () => {
     const { admin } = stage.gateway;
     const setCertificate = (days: number): Promise<unknown> => {
-      const { key, cert } = stage.world.issue([CONTOSO.gatewayName], { days });
+      const { key, cert } = stage.publicCa.issue([CONTOSO.gatewayName], { days });
       return admin.mutate('cloud.setCertificate', { name: 'contoso', pem: key + cert });
     };
     const hasAlert = async (): Promise<boolean> =>

@@ -158,7 +158,7 @@ describe('the connection rules of a gateway', () => {
   it('defer a real Postfix, and accept its mail once the rule is removed', async () => {
     const readGreetingCode = async (): Promise<number | undefined> => {
       const smtp = await RawSmtpClient.to(gateway.insidePort);
-      const reply = await smtp.answer();
+      const reply = await smtp.readReply();
       smtp.close();
       return reply?.code;
     };
@@ -208,7 +208,7 @@ describe('the connection rules of a gateway', () => {
       const smtp = await RawSmtpClient.to(gateway.insidePort);
       await smtp.expect(220);
       smtp.raw('EHLO client.example\r\n');
-      const reply = await smtp.answer();
+      const reply = await smtp.readReply();
       smtp.close();
       return reply?.lines.join('\n') ?? '';
     };

@@ -61,7 +61,7 @@ async function sealgate(...args: string[]): Promise<string> {
 async function send(fields: string[], { subject = `Re: ${randomUUID()}`, body = SECRET, to = PATIENT } = {}) {
   const headers = fields.map((field) => `${field}\r\n`).join('');
   const id = await stage.send({ to: [to], subject, body, headers });
-  const { text } = await stage.carrierFor(to, id);
+  const { text } = await stage.waitForPdfMessage(to, id);
   return { id, text, isEncrypted: text.includes('application/pdf') && !text.includes(SECRET) };
 }
 
@@ -72,7 +72,7 @@ async function receive(from: string, rest: string): Promise<string> {
   const id = `<${randomUUID()}@client.example>`;
   const mail = `From: ${from}\r\nTo: ${alice}\r\nMessage-ID: ${id}\r\n${rest}`;
   await submit(stage.gateway.outsidePort, { from, to: [alice], mail });
-  await stage.carrierFor(alice, id);
+  await stage.waitForPdfMessage(alice, id);
   return id;
 }
 
@@ -218,7 +218,7 @@ it('does not show a hidden subject in a receipt, or in the bounce of a redirecte
   const subject = 'Subject: Seen Jane Wombat HIV clinic';
   const automatic = `From: ${alice}\r\nMessage-ID: <seen@example.org>\r\nAuto-Submitted: auto-replied\r\n${subject}\r\n\r\n.\r\n`;
   await submit(stage.gateway.insidePort, { from: '', to: [PATIENT], mail: automatic });
-  assert.doesNotMatch((await stage.carrierFor(PATIENT, '<seen@example.org>')).text, /Wombat/);
+  assert.doesNotMatch((await stage.waitForPdfMessage(PATIENT, '<seen@example.org>')).text, /Wombat/);
   const from = 'outsider@client.example';
   const mail = `Resent-From: ${alice}\r\nFrom: ${from}\r\n${subject}\r\n\r\n.\r\n`;
   await submit(stage.gateway.insidePort, { from, to: ['nurse@private.example'], mail });
@@ -230,7 +230,7 @@ it('hides a short subject within limits, and does not start hiding the longer su
     const id = `<${randomUUID()}@example.org>`;
     const mail = `From: bob@example.org\r\nSubject: ${subject}\r\nMessage-ID: ${id}\r\n\r\n${SECRET}\r\n`;
     await submit(stage.gateway.insidePort, { from: 'bob@example.org', to: [to], mail });
-    return !(await stage.carrierFor(to, id)).text.includes(SECRET);
+    return !(await stage.waitForPdfMessage(to, id)).text.includes(SECRET);
   };
   await send([], { subject: 'The Quokka', body: HEALTH_DATA });
   const later = 'Greetings from the Quokka sanctuary';
@@ -268,7 +268,7 @@ it('withholds the text of an automatic reply, which may quote the original', asy
   const id = '<away@example.org>';
   const mail = `From: ${alice}\r\nMessage-ID: ${id}\r\nAuto-Submitted: auto-replied\r\nIn-Reply-To: ${secureId}\r\n\r\n${SECRET}\r\n`;
   await submit(stage.gateway.insidePort, { from: '', to: [PATIENT], mail });
-  const { text } = await stage.carrierFor(PATIENT, id);
+  const { text } = await stage.waitForPdfMessage(PATIENT, id);
   assert.match(text, /^Subject: Automatic reply\r$/m);
   assert.doesNotMatch(text, /application\/pdf|positive/);
 });
@@ -325,7 +325,7 @@ it('lets only the sender override, for one message', async () => {
     PATIENT,
     `Subject: {unprotect} Hi\r\nIn-Reply-To: ${lifted.id}\r\n\r\nHi\r\n`,
   );
-  assert.doesNotMatch((await stage.carrierFor(alice, planted)).text, /\{unprotect/);
+  assert.doesNotMatch((await stage.waitForPdfMessage(alice, planted)).text, /\{unprotect/);
   assert.ok(await isEncrypted(`In-Reply-To: ${planted}`));
 });
 

@@ -54,14 +54,14 @@ describe('a mail domain with DKIM keys', () => {
     const { admin } = stage.gateway;
     const { name } = await admin.mutate<DkimKeysRow>('dkim.make', { domain, reason });
     await assert.rejects(admin.mutate('dkim.use', { domain, name, reason }), /no record found/);
-    assert.deepEqual(selectorsIn(await stage.leaves({ id: 'early' })), []);
+    assert.deepEqual(selectorsIn(await stage.sendOutgoing({ id: 'early' })), []);
     await admin.mutate('dkim.revoke', { domain, name, reason });
   });
 
   it('signs outgoing mail with RSA and Ed25519, however it was processed', async () => {
     await stage.signWithNewKeys();
     for (const subject of ['To  be\tsigned', 'To be left as it is']) {
-      const mail = await stage.leaves({ id: `m${subject.length}`, subject });
+      const mail = await stage.sendOutgoing({ id: `m${subject.length}`, subject });
       assert.equal(/multipart\/signed/.test(mail), !subject.includes('as it is'), mail);
       assert.deepEqual(selectorsIn(mail), ['sealgate2', 'sealgate2-ed']);
       assert.deepEqual(verdicts(mail), [true, true], mail);
@@ -93,14 +93,14 @@ describe('a mail domain with DKIM keys', () => {
   it('signs in place of the internal mail server, whose signature processing has broken', async () => {
     const before = ['DKIM-Signature: v=1; a=rsa-sha256; d=example.org; s=exchange; h=from; bh=x; b=x'];
     const list = ['DKIM-Signature: v=1; a=rsa-sha256; d=list.example; s=list; h=from; bh=x; b=x'];
-    const mail = await stage.leaves({ id: 'twice', fields: [...before, ...list] });
+    const mail = await stage.sendOutgoing({ id: 'twice', fields: [...before, ...list] });
     assert.doesNotMatch(mail, /s=exchange/);
     assert.match(mail, /s=list/);
-    assert.match(await stage.leaves({ id: 'twice-left', subject: 'as it is', fields: before }), /s=exchange/);
+    assert.match(await stage.sendOutgoing({ id: 'twice-left', subject: 'as it is', fields: before }), /s=exchange/);
   });
 
   it('signs neither for other domains nor for relayed mail', async () => {
-    const foreign = await stage.leaves({
+    const foreign = await stage.sendOutgoing({
       id: 'foreign',
       subject: 'as it is',
       from: 'Bob <bob@other.example>',
@@ -110,7 +110,7 @@ describe('a mail domain with DKIM keys', () => {
       'Received: from elsewhere by mx.example.org; Mon, 23 Nov 2026 09:00:00 +0000',
       'Resent-From: <alice@example.org>',
     ];
-    const passed = await stage.leaves({
+    const passed = await stage.sendOutgoing({
       id: 'passed',
       subject: 'as it is',
       sender: 'bob@other.example',
@@ -173,16 +173,16 @@ describe('a mail domain with DKIM keys', () => {
 
   it('rotates keys without a gap, and never signs with revoked ones', async () => {
     const { admin } = stage.gateway;
-    const before = await stage.leaves({ id: 'before', subject: 'as it is' });
+    const before = await stage.sendOutgoing({ id: 'before', subject: 'as it is' });
     const { name } = await stage.signWithNewKeys();
-    const next = await stage.leaves({ id: 'next', subject: 'as it is' });
+    const next = await stage.sendOutgoing({ id: 'next', subject: 'as it is' });
     assert.deepEqual(selectorsIn(next), [name, `${name}-ed`]);
     assert.deepEqual([...verdicts(before), ...verdicts(next)], [true, true, true, true]);
     const revoked = await admin.mutate<DkimKeysRow>('dkim.revoke', { domain, name, reason });
     assert.ok(revoked.records.every(({ text }) => text.endsWith('p=')));
     await until(
       async () =>
-        selectorsIn(await stage.leaves({ id: `r${Math.random()}`, subject: 'as it is' })).length === 0,
+        selectorsIn(await stage.sendOutgoing({ id: `r${Math.random()}`, subject: 'as it is' })).length === 0,
       20_000,
       () => 'a revoked key still signs',
     );

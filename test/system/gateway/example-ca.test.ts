@@ -133,7 +133,7 @@ describe('after demo mode was ended in the settings file', () => {
   /** Has Alice send a message, and returns her certificate after OpenSSL has verified it against the gateway's root. */
   async function verifySigner(): Promise<string> {
     const stage = pdfStage(gateway);
-    const mail = await stage.carrierFor(BOB, await stage.send({ to: [BOB], subject: 'Signed' }));
+    const mail = await stage.waitForPdfMessage(BOB, await stage.send({ to: [BOB], subject: 'Signed' }));
     const roots = bob.file('roots.pem', (await exportOwnCas(gateway)).root);
     bob.run(['smime', '-verify', '-CAfile', roots, '-signer', 'alice.pem'], mail.text);
     return readFileSync(bob.file('alice.pem'), 'utf8');

@@ -30,7 +30,7 @@ let partner: OpensslPartner;
 
 before(async () => {
   soft = softHsm();
-  const { module, be } = faultyModule(soft);
+  const { module, setFaults: be } = faultyModule(soft);
   be(`lacks ${CKM_RSA_X_509}`, `lacks ${CKM_RSA_PKCS_OAEP}`);
   gateway = await runGateway({ hsm: { ...soft.makeToken('gateway-1').settings, module, timeoutMs: 2000 } });
   partner = opensslPartner(bob);

@@ -70,7 +70,7 @@ describe('from outside', () => {
   /** Asserts that mail from alice to an external recipient is rejected, so that it is not signed, decrypted or relayed. */
   async function assertCannotSend(smtp: RawSmtpClient): Promise<void> {
     smtp.raw(`MAIL FROM:<${alice}>\r\n`);
-    const reply = await smtp.answer();
+    const reply = await smtp.readReply();
     if (reply?.code === 250) await smtp.expectReply(`RCPT TO:<${bob}>`, '550 5.7.1');
     else assert.ok(reply === null || [530, 550].includes(reply.code), reply?.lines.join());
     smtp.close();
@@ -139,7 +139,7 @@ describe('from outside', () => {
     for (const command of [`XCLIENT ADDR=127.0.0.1 LOGIN=scanner`, 'XFORWARD ADDR=127.0.0.1']) {
       const smtp = await RawSmtpClient.connectAndGreet(stage.gateway.outsidePort);
       smtp.raw(`${command}\r\n`);
-      assert.ok(((await smtp.answer())?.code ?? 500) >= 500);
+      assert.ok(((await smtp.readReply())?.code ?? 500) >= 500);
       await assertCannotSend(smtp);
     }
   });
@@ -176,7 +176,7 @@ describe('from outside', () => {
       const smtp = await connectWithTls(stage.gateway.outsidePort, identity);
       await smtp.expectReply(`MAIL FROM:<${SCANNER}>`, 250);
       smtp.raw(`RCPT TO:<${bob}>\r\n`);
-      const reply = await smtp.answer();
+      const reply = await smtp.readReply();
       smtp.close();
       return reply?.code === 250;
     };
@@ -231,7 +231,7 @@ describe('from outside', () => {
     const signsIn = async (secret: string): Promise<boolean> => {
       const smtp = await connectWithTls(port);
       smtp.raw(`AUTH PLAIN ${token('scanner', secret)}\r\n`);
-      const reply = await smtp.answer();
+      const reply = await smtp.readReply();
       smtp.close();
       return reply?.code === 235;
     };

@@ -32,7 +32,7 @@ async function acceptsSender(host: string, port: number, sender: string): Promis
   await smtp.expect(220);
   await smtp.expectReply(`EHLO ${host === IPV6_LOOPBACK ? '[IPv6:::1]' : '[127.0.0.1]'}`, 250);
   smtp.raw(`MAIL FROM:<${sender}>\r\n`);
-  const reply = await smtp.answer();
+  const reply = await smtp.readReply();
   smtp.close();
   return reply?.code === 250;
 }

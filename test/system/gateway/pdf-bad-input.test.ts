@@ -68,8 +68,8 @@ describe('an extreme message', () => {
     const parts = [...odd, ...same].map((name) => file(name, 'eA=='));
     const body = `--bound\r\nContent-Type: text/plain\r\n\r\nMany.\r\n${parts.join('')}--bound--`;
     const id = await stage.send({ to: [bob], subject: 'Many', body, ...MIXED });
-    password = extractPdfPassword(await stage.noticeAbout(id), bob);
-    const names = reader.attachments(extractPdf(await stage.carrierFor(bob, id)), password);
+    password = extractPdfPassword(await stage.waitForNotice(id), bob);
+    const names = reader.attachments(extractPdf(await stage.waitForPdfMessage(bob, id)), password);
     assert.equal(names.length, 500);
     assert.equal(new Set(names).size, 500);
     for (const name of names) assert.doesNotMatch(name, /[/\\\p{Cc}\u202e]/u);
@@ -80,7 +80,7 @@ describe('an extreme message', () => {
     const content = file('filename="scan.dcm"', line.repeat(LARGE_BYTES / 78));
     const body = `--bound\r\nContent-Type: text/plain\r\n\r\nLarge.\r\n${content}--bound--`;
     const id = await stage.send({ to: [bob], subject: 'Large', body, ...MIXED });
-    const pdf = getLargePdf(await stage.carrierFor(bob, id));
+    const pdf = getLargePdf(await stage.waitForPdfMessage(bob, id));
     assert.ok(pdf.length > LARGE_BYTES * 0.7);
     assert.deepEqual(reader.attachments(pdf, password), ['scan.dcm']);
     assert.ok(reader.canOpen(pdf, password), 'qpdf finds nothing wrong');

@@ -64,9 +64,9 @@ describe('Chromium in the pipeline', () => {
       const body =
         '<div style="display:flex"><div>left half</div><div style="margin-left:60px">right half</div></div>';
       const id = await stage.send({ to: [bob, carol], subject: 'Side by side', body, ...HTML });
-      const notice = await stage.noticeAbout(id);
+      const notice = await stage.waitForNotice(id);
       for (const recipient of [bob, carol]) {
-        const pdf = extractPdf(await stage.carrierFor(recipient, id));
+        const pdf = extractPdf(await stage.waitForPdfMessage(recipient, id));
         const text = reader.text(pdf, extractPdfPassword(notice, recipient));
         assert.match(text, /left half +right half/, 'on one line, which the built-in renderer does not do');
         assert.doesNotMatch((await reasonsFor(gateway, recipient)).join('\n'), /built-in/);
@@ -80,8 +80,8 @@ describe('Chromium in the pipeline', () => {
     const { gateway, stage } = await startStage({ program: '/nowhere/chromium' });
     try {
       const id = await stage.send({ to: [bob], subject: 'Letter', body: '<p>still arrives</p>', ...HTML });
-      const pdf = extractPdf(await stage.carrierFor(bob, id));
-      assert.match(reader.text(pdf, extractPdfPassword(await stage.noticeAbout(id), bob)), /still arrives/);
+      const pdf = extractPdf(await stage.waitForPdfMessage(bob, id));
+      assert.match(reader.text(pdf, extractPdfPassword(await stage.waitForNotice(id), bob)), /still arrives/);
       assert.match((await reasonsFor(gateway, bob)).join('\n'), /PDF by the built-in renderer: the browser/);
     } finally {
       await gateway.remove();

@@ -70,7 +70,7 @@ describe('a message sent as a PDF', () => {
   /** `path` is the carrier's button. Resolves once the message is on the webmail server. */
   async function send(subject: string, to = bob, file = 'day;work') {
     const id = await stage.send({ to: [to], subject, headers: HEADERS, body: bodyWith(file) });
-    const carrier = await stage.carrierFor(to, id);
+    const carrier = await stage.waitForPdfMessage(to, id);
     const text = extractText(carrier);
     const path = /https:\/\/mail\.example\.org(\/p\/\w{20})\s/.exec(text)?.[1] ?? assert.fail(text);
     await until(
@@ -95,7 +95,7 @@ describe('a message sent as a PDF', () => {
 
   it('is read and replied to with one sign-in on a new installation', async () => {
     const { id, path, pdf } = await send('The plan');
-    password = extractPdfPassword(await stage.noticeAbout(id), bob);
+    password = extractPdfPassword(await stage.waitForNotice(id), bob);
     assert.equal(reader.link(pdf, password), `https://mail.example.org${path}`);
     const visitor = stage.visitor();
     assert.match(
@@ -127,7 +127,7 @@ describe('a message sent as a PDF', () => {
     const eva = 'eva@partner.example';
     const file = `${'x'.repeat(70)}\r\n`.repeat(20_000);
     const { id, path, pdf, text } = await send('Large', eva, file);
-    const notice = await stage.noticeAbout(id);
+    const notice = await stage.waitForNotice(id);
     const own = extractPdfPassword(notice, eva);
     assert.equal(extractText(notice).match(/Password:/g)?.length, 1);
     assert.match(text, /attachments are too large/);
@@ -182,7 +182,7 @@ describe('a message sent as a PDF', () => {
   it('opens by a code only if its rule allows one, and otherwise asks the sender', async () => {
     const zoe = 'zoe@partner.example';
     const strict = await send('Strict', zoe);
-    const own = extractPdfPassword(await stage.noticeAbout(strict.id), zoe);
+    const own = extractPdfPassword(await stage.waitForNotice(strict.id), zoe);
     const { path } = await send('Code', zoe);
     const visitor = stage.visitor();
     const readAction = async (link: string) =>

@@ -84,7 +84,7 @@ describe('the first message to a recipient who has to choose a password', () => 
     assert.equal(invitation.sender, alice);
     assert.match(invitation.text, /^Auto-Submitted: auto-generated\r$/m);
     assert.doesNotMatch(invitation.text, /Waiting secret|waiting text/);
-    const notice = await stage.noticeAbout(id);
+    const notice = await stage.waitForNotice(id);
     assert.match(extractText(notice), /has been asked to choose a password/);
     const [row] = await listQuarantined();
     assert.match(row?.reason ?? '', /waits: the recipient was asked/);
@@ -135,7 +135,7 @@ describe('the first message to a recipient who has to choose a password', () => 
     const carol = 'carol@partner.example';
     const dora = 'dora@partner.example';
     const id = await stage.send({ to: ['bob@partner.example', carol, dora], subject: 'three' });
-    await stage.carrierFor('bob@partner.example', id);
+    await stage.waitForPdfMessage('bob@partner.example', id);
     await until(
       async () => (await listQuarantined()).length === 2,
       20_000,
@@ -183,18 +183,18 @@ describe('the first message to a recipient who has to choose a password', () => 
     try {
       const id = await stage.send({ to: [greta], subject: 'certificate' });
       await gateway.arrival(greta, (m) => isInvitation(extractText(m)));
-      await stage.noticeAbout(id);
+      await stage.waitForNotice(id);
       const base64 = partner.certificate.toString('base64');
       const file = { fileName: 'greta.pem', base64, password: '', reason: 'test' };
       await gateway.admin.mutate('certificates.import', file);
       await gateway.arrival(greta, (m) => m.text.includes('smime-type=enveloped-data'));
       await until(
-        () => stage.noticesAbout(id).length === 2,
+        () => stage.listNotices(id).length === 2,
         30_000,
         () => 'no second notice',
       );
       assert.match(
-        extractText(stage.noticesAbout(id)[1]!),
+        extractText(stage.listNotices(id)[1]!),
         /greta@partner\.example\s+Encrypted \(S\/MIME\)\./,
       );
       assert.ok(!(await listQuarantined()).some(({ recipients }) => recipients.includes(greta)));
@@ -207,7 +207,7 @@ describe('the first message to a recipient who has to choose a password', () => 
     const fritz = 'fritz@partner.example';
     const id = await stage.send({ to: [fritz], subject: 'kill' });
     await gateway.arrival(fritz, (m) => isInvitation(extractText(m)));
-    await stage.noticeAbout(id);
+    await stage.waitForNotice(id);
     await gateway.stop('SIGKILL');
     await gateway.start();
     await register(fritz, 'Zwölf rote Ballons 99');

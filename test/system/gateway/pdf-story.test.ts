@@ -92,8 +92,8 @@ describe('a message to a recipient without keys', () => {
       subject: 'Your results',
       headers: 'Thread-Topic: Your results\r\nX-Note: results\r\n',
     });
-    const carrier = await stage.carrierFor(bob, id);
-    const notice = await stage.noticeAbout(id);
+    const carrier = await stage.waitForPdfMessage(bob, id);
+    const notice = await stage.waitForNotice(id);
     const password = extractPdfPassword(notice, bob);
     assert.match(password, /^\d{25}$/);
     assert.ok(extractText(notice).includes(`Read it out like this: ${password.match(/\d{5}/g)!.join(' ')}`));
@@ -114,8 +114,8 @@ describe('a message to a recipient without keys', () => {
   it('sends the password to the internal sender, without quoting the message (RFC 3834)', async () => {
     const carol = 'carol@partner.example';
     const id = await stage.send({ to: [carol], subject: 'Secret subject' });
-    await stage.carrierFor(carol, id);
-    const notice = await stage.noticeAbout(id);
+    await stage.waitForPdfMessage(carol, id);
+    const notice = await stage.waitForNotice(id);
     assert.deepEqual(notice.recipients, [alice]);
     assert.equal(notice.sender, '');
     assert.match(notice.text, /^Auto-Submitted: auto-replied\r$/m);
@@ -130,22 +130,22 @@ describe('a message to a recipient without keys', () => {
   it('uses the same password next time, without a notice', async () => {
     const dora = 'dora@partner.example';
     const first = await stage.send({ to: [dora], subject: 'one' });
-    const password = extractPdfPassword(await stage.noticeAbout(first), dora);
+    const password = extractPdfPassword(await stage.waitForNotice(first), dora);
     const second = await stage.send({ to: [dora], subject: 'two' });
-    assert.ok(reader.canOpen(extractPdf(await stage.carrierFor(dora, second)), password));
-    assert.deepEqual(stage.noticesAbout(second), []);
+    assert.ok(reader.canOpen(extractPdf(await stage.waitForPdfMessage(dora, second)), password));
+    assert.deepEqual(stage.listNotices(second), []);
   });
 
   it('uses the first possible method, and the notice says what each recipient got', async () => {
     const id = await stage.send({ to: ['keyed@partner.example', 'erik@partner.example'], subject: 'chain' });
     const encrypted = await gateway.arrival('keyed@partner.example', (m) => m.text.includes(id));
     assert.match(encrypted.text, /smime-type=enveloped-data/);
-    const notice = await stage.noticeAbout(id);
+    const notice = await stage.waitForNotice(id);
     const text = extractText(notice);
     assert.match(text, /keyed@partner\.example\s+Encrypted \(S\/MIME\)/);
     assert.ok(
       reader.canOpen(
-        extractPdf(await stage.carrierFor('erik@partner.example', id)),
+        extractPdf(await stage.waitForPdfMessage('erik@partner.example', id)),
         extractPdfPassword(notice, 'erik@partner.example'),
       ),
     );
@@ -154,12 +154,12 @@ describe('a message to a recipient without keys', () => {
   it('becomes one PDF per recipient, and reveals no Bcc recipients', async () => {
     const to = ['frida@partner.example', 'gerd@partner.example'];
     const id = await stage.send({ to, bcc: ['hidden@partner.example'], subject: 'many' });
-    const notice = await stage.noticeAbout(id);
+    const notice = await stage.waitForNotice(id);
     const everyone = [...to, 'hidden@partner.example'];
     const passwords = everyone.map((recipient) => extractPdfPassword(notice, recipient));
     assert.equal(new Set(passwords).size, 3);
     for (const [i, recipient] of everyone.entries()) {
-      const carrier = await stage.carrierFor(recipient, id);
+      const carrier = await stage.waitForPdfMessage(recipient, id);
       assert.deepEqual(carrier.recipients, [recipient]);
       const pdf = extractPdf(carrier);
       assert.deepEqual(
@@ -184,7 +184,7 @@ describe('a message to a recipient without keys', () => {
     assert.ok(
       reader.canOpen(
         extractPdf(carrier),
-        extractPdfPassword(await stage.noticeAbout(id), 'signed@partner.example'),
+        extractPdfPassword(await stage.waitForNotice(id), 'signed@partner.example'),
       ),
     );
   });
@@ -202,12 +202,12 @@ describe('a message to a recipient without keys', () => {
       to: ['hostile@partner.example'],
       subject: '=?utf-8?q?inject=0D=0ABcc:_eve@evil.example?=',
     });
-    const carrier = await stage.carrierFor('hostile@partner.example', id);
+    const carrier = await stage.waitForPdfMessage('hostile@partner.example', id);
     assert.doesNotMatch(carrier.text, /^Bcc:/im);
     assert.ok(
       reader.canOpen(
         extractPdf(carrier),
-        extractPdfPassword(await stage.noticeAbout(id), 'hostile@partner.example'),
+        extractPdfPassword(await stage.waitForNotice(id), 'hostile@partner.example'),
       ),
     );
   });
@@ -217,13 +217,13 @@ describe('a subject command', () => {
   it('sets a new password, and is removed from the subject', async () => {
     const ida = 'ida@partner.example';
     const first = extractPdfPassword(
-      await stage.noticeAbout(await stage.send({ to: [ida], subject: 'one' })),
+      await stage.waitForNotice(await stage.send({ to: [ida], subject: 'one' })),
       ida,
     );
     const id = await stage.send({ to: [ida], subject: '{pdf-reset} two' });
-    const second = extractPdfPassword(await stage.noticeAbout(id), ida);
+    const second = extractPdfPassword(await stage.waitForNotice(id), ida);
     assert.notEqual(second, first);
-    const pdf = extractPdf(await stage.carrierFor(ida, id));
+    const pdf = extractPdf(await stage.waitForPdfMessage(ida, id));
     assert.ok(reader.canOpen(pdf, second));
     assert.ok(!reader.canOpen(pdf, first));
     assert.ok(!reader.text(pdf, second).includes('pdf-reset'));
@@ -232,27 +232,27 @@ describe('a subject command', () => {
   it('attaches the keys for encrypted replies next to the PDF', async () => {
     const greta = 'greta@partner.example';
     const id = await stage.send({ to: [greta], subject: '{send_keys} results' });
-    const carrier = await stage.carrierFor(greta, id);
+    const carrier = await stage.waitForPdfMessage(greta, id);
     const [shown] = readByPython([carrier.raw]);
     const keys = ['SMIME_alice@example.org.p7b', 'OpenPGP_alice@example.org.asc', 'OpenPGP_company.asc'];
     assert.deepEqual(shown?.files.map(({ name }) => name).slice(1), keys);
-    assert.doesNotMatch(extractText(await stage.noticeAbout(id)), /send_keys/);
+    assert.doesNotMatch(extractText(await stage.waitForNotice(id)), /send_keys/);
   });
 
   it("sets the sender's own password, if the policy allows it", async () => {
     const jan = 'jan@partner.example';
     const subject = '{pdf-password=Correct Horse Battery 9} hello';
-    const before = extractPdfPassword(await stage.noticeAbout(await stage.send({ to: [jan], subject })), jan);
+    const before = extractPdfPassword(await stage.waitForNotice(await stage.send({ to: [jan], subject })), jan);
     assert.match(before, /^\d{25}$/, 'where that is not allowed, the gateway generates the password');
     await stage.setPolicy({ senderMayState: true });
     const id = await stage.send({ to: [jan], subject });
-    const pdf = extractPdf(await stage.carrierFor(jan, id));
+    const pdf = extractPdf(await stage.waitForPdfMessage(jan, id));
     assert.ok(reader.canOpen(pdf, 'Correct Horse Battery 9'));
     assert.ok(!reader.text(pdf, 'Correct Horse Battery 9').includes('Correct Horse'));
-    assert.match(extractText(await stage.noticeAbout(id)), /the one you entered in the subject line/);
+    assert.match(extractText(await stage.waitForNotice(id)), /the one you entered in the subject line/);
     const weak = await stage.send({ to: [jan], subject: '{pdf-password=short}' });
-    assert.match(extractText(await stage.noticeAbout(weak)), /too short/);
-    assert.ok(reader.canOpen(extractPdf(await stage.carrierFor(jan, weak)), 'Correct Horse Battery 9'));
+    assert.match(extractText(await stage.waitForNotice(weak)), /too short/);
+    assert.ok(reader.canOpen(extractPdf(await stage.waitForPdfMessage(jan, weak)), 'Correct Horse Battery 9'));
     await stage.setPolicy({});
   });
 });
@@ -262,7 +262,7 @@ describe('an administrator', () => {
   const pair = { sender: alice, recipient: kim };
   it('sees the state of a password, and the password itself only with a recorded reason', async () => {
     const id = await stage.send({ to: [kim], subject: 'one' });
-    const password = extractPdfPassword(await stage.noticeAbout(id), kim);
+    const password = extractPdfPassword(await stage.waitForNotice(id), kim);
     const detail = await gateway.admin.query<PdfPairDetail>('pdf.pair', pair);
     assert.equal(detail.state, 'in-force');
     assert.ok(!JSON.stringify(detail).includes(password));
@@ -304,7 +304,7 @@ describe('an administrator', () => {
     });
     await gateway.admin.mutate('pdf.reset', { ...pair, reason: 'told to the wrong person' });
     const id = await stage.send({ to: [kim], subject: 'two' });
-    const fresh = extractPdfPassword(await stage.noticeAbout(id), kim);
+    const fresh = extractPdfPassword(await stage.waitForNotice(id), kim);
     assert.notEqual(fresh, old.password);
     const after = await gateway.admin.mutate<{ password: string }>('pdf.show', {
       ...pair,
@@ -319,7 +319,7 @@ describe('the notice to a sender', () => {
   it('is in the language of the mail domain, even if that changed after the first signed message', async () => {
     const readSubjectIn = async (language: string, to: string): Promise<string> => {
       await gateway.admin.mutate('people.setDomainLanguage', { domain: 'example.org', language });
-      return extractSubject(await stage.noticeAbout(await stage.send({ to: [to], subject: 'x' })));
+      return extractSubject(await stage.waitForNotice(await stage.send({ to: [to], subject: 'x' })));
     };
     assert.match(await readSubjectIn('nl', 'late@partner.example'), /versleutelde bericht/);
     assert.match(await readSubjectIn('en', 'later@partner.example'), /encrypted message/);
@@ -332,8 +332,8 @@ describe('a message that was being processed when its gateway died', () => {
     const id = await stage.send({ to: [lia], subject: 'before the kill' });
     await gateway.stop('SIGKILL');
     await gateway.start();
-    const notice = await stage.noticeAbout(id);
-    const carrier = await stage.carrierFor(lia, id);
+    const notice = await stage.waitForNotice(id);
+    const carrier = await stage.waitForPdfMessage(lia, id);
     assert.ok(reader.canOpen(extractPdf(carrier), extractPdfPassword(notice, lia)));
     await until(
       async () =>

@@ -83,8 +83,8 @@ interface Conversation {
 
 async function conversationWith(recipient: string, subject: string): Promise<Conversation> {
   const id = await stage.send({ to: [recipient], subject, body: 'How are you?' });
-  const pdf = extractPdf(await stage.carrierFor(recipient, id));
-  const password = extractPdfPassword(await stage.noticeAbout(id), recipient);
+  const pdf = extractPdf(await stage.waitForPdfMessage(recipient, id));
+  const password = extractPdfPassword(await stage.waitForNotice(id), recipient);
   return { password, link: local(reader.link(pdf, password)) };
 }
 
@@ -343,7 +343,7 @@ describe("an external user's reply", () => {
     assert.equal((await signIn(link, password)).status, 403);
     assert.equal((await signIn(link, chosen)).status, 303);
     const id = await stage.send({ to: [frank], subject: 'Second' });
-    const pdf = extractPdf(await stage.carrierFor(frank, id));
+    const pdf = extractPdf(await stage.waitForPdfMessage(frank, id));
     assert.ok(reader.canOpen(pdf, chosen));
     assert.ok(!reader.canOpen(pdf, password));
   });
@@ -354,9 +354,9 @@ describe('a reply to a message with Reply-To and Cc', () => {
     const ava = 'ava.w@partner.example';
     const headers = 'Reply-To: office@example.org\r\nCc: Tom <tom@example.org>, leo@partner.example\r\n';
     const id = await stage.send({ to: [ava], subject: 'Lease', headers });
-    const password = extractPdfPassword(await stage.noticeAbout(id), ava);
+    const password = extractPdfPassword(await stage.waitForNotice(id), ava);
     const signedIn = await signIn(
-      local(reader.link(extractPdf(await stage.carrierFor(ava, id)), password)),
+      local(reader.link(extractPdf(await stage.waitForPdfMessage(ava, id)), password)),
       password,
     );
     const cookie = extractCookie(signedIn);
@@ -388,7 +388,7 @@ describe('a session', () => {
     const eva = 'eva@partner.example';
     const first = await conversationWith(eva, 'First');
     const id = await stage.send({ to: [eva], subject: 'Second' });
-    const second = local(reader.link(extractPdf(await stage.carrierFor(eva, id)), first.password));
+    const second = local(reader.link(extractPdf(await stage.waitForPdfMessage(eva, id)), first.password));
     const other = await conversationWith('ida@partner.example', 'Other');
     const cookie = extractCookie(await signIn(first.link, first.password));
     const follow = (link: string) => fetch(link, { headers: { cookie }, redirect: 'manual' });
@@ -408,14 +408,14 @@ describe('a forgotten password', () => {
     fetch(url, { method: 'POST', redirect: 'manual', body: new URLSearchParams(fields) });
   async function forgotLink(recipient: string): Promise<{ id: string; url: string }> {
     const id = await stage.send({ to: [recipient], subject: 'Contract' });
-    const text = extractText(await stage.carrierFor(recipient, id));
+    const text = extractText(await stage.waitForPdfMessage(recipient, id));
     return { id, url: local(/Forgot password\?:?\s+(\S+)/.exec(text)?.[1] ?? assert.fail(text)) };
   }
 
   it('is sent to the sender again, once, and never to the recipient', async () => {
     const una = 'una@partner.example';
     const { id, url } = await forgotLink(una);
-    const password = extractPdfPassword(await stage.noticeAbout(id), una);
+    const password = extractPdfPassword(await stage.waitForNotice(id), una);
     assert.equal((await post(url, { method: 'email' })).status, 403, 'the rule allows no code');
     for (const _ of [1, 2]) {
       const page = await (await post(url, { ask: 'sender' })).text();
@@ -425,7 +425,7 @@ describe('a forgotten password', () => {
     }
     const isRequest = (mail: { text: string }): boolean => mail.text.includes('has forgotten the PDF');
     assert.ok(extractText(await gateway.arrival(alice, isRequest)).includes(password));
-    await stage.noticeAbout(await stage.send({ to: ['later@partner.example'], subject: 'Later' }));
+    await stage.waitForNotice(await stage.send({ to: ['later@partner.example'], subject: 'Later' }));
     assert.equal(gateway.delivered.filter(isRequest).length, 1);
   });
 

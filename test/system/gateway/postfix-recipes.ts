@@ -83,7 +83,7 @@ export async function edgeLayout(): Promise<EdgeLayout> {
       await smtp.expectReply('EHLO mx.postfix.example', 250);
       await smtp.expectReply('MAIL FROM:<someone@elsewhere.example>', 250);
       smtp.raw('RCPT TO:<ann@example.org>\r\n');
-      return (await smtp.answer(WAIT_MS))?.code === 250;
+      return (await smtp.readReply(WAIT_MS))?.code === 250;
     } finally {
       smtp.close();
     }

@@ -174,7 +174,7 @@ describe('Sealgate as a Postfix content filter', () => {
     const isQueued = async (): Promise<boolean> =>
       (await gateway.admin.query<QueueRow[]>('queue.list')).some((row) => !row.isUnprocessed);
     await until(isQueued, WAIT_MS, () => gateway.output());
-    server.goOn();
+    server.resume();
     await gateway.admin.mutate('queue.actOnDomain', {
       act: 'retry',
       domain: 'postfix.example',

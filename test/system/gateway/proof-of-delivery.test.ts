@@ -129,7 +129,7 @@ async function send(subject: string, to: string[]): Promise<{ id: string; mail: 
 }
 
 const listProofEmails = (id: string): string[] =>
-  stage.noticesAbout(id).flatMap(({ text }) => (isProofEmail(text) ? [text] : []));
+  stage.listNotices(id).flatMap(({ text }) => (isProofEmail(text) ? [text] : []));
 
 /** The proofs in the message's email with this number. */
 async function awaitProofs(id: string, number = 1): Promise<ReceivedProof[]> {

@@ -130,7 +130,7 @@ describe('smart hosts with OAuth', () => {
   function revokeTokens(): void {
     provider.state.activeTokens.clear();
     xoauth2.halt();
-    xoauth2.goOn();
+    xoauth2.resume();
   }
 
   it('keeps mail until the secret is entered, then delivers all of it with one token', async () => {

@@ -75,7 +75,7 @@ describe('SMS', () => {
     return Object.fromEntries(rows.map(({ address, number }) => [address, number]));
   };
   const noticeText = async (id: string): Promise<string> =>
-    extractText(await stage.noticeAbout(id)).replace(/\s+/g, ' ');
+    extractText(await stage.waitForNotice(id)).replace(/\s+/g, ' ');
   const hasAlert = async (): Promise<boolean> =>
     (await run('status')).out.includes('The last SMS could not be sent');
   function file(name: string, text: string): string {
@@ -99,7 +99,7 @@ describe('SMS', () => {
   it('stores a number from the subject, and sends the PDF password to it alone', async () => {
     const id = await stage.send({ to: [mia], subject: 'Will [sms: 079 123 45 67]' });
     const password = (await kannel.nextSms(MIA)).split(': ')[1] ?? '';
-    const carrier = await stage.carrierFor(mia, id);
+    const carrier = await stage.waitForPdfMessage(mia, id);
     assert.match(decodeQuotedPrintable(carrier.text), /by SMS/);
     const text = reader.text(extractPdf(carrier), password);
     assert.ok(text.includes('Will'), text);
@@ -119,8 +119,8 @@ describe('SMS', () => {
     assert.match(await noticeText(several), /only if the To field contains exactly one address/);
     assert.ok(
       reader.canOpen(
-        extractPdf(await stage.carrierFor(leo, several)),
-        extractPdfPassword(await stage.noticeAbout(several), leo),
+        extractPdf(await stage.waitForPdfMessage(leo, several)),
+        extractPdfPassword(await stage.waitForNotice(several), leo),
       ),
     );
     const mail = `From: ${leo}\r\nTo: ${alice}\r\nSubject: Question {sms=+41780000001}\r\n\r\nHello\r\n`;
@@ -147,8 +147,8 @@ describe('SMS', () => {
     const id = await stage.send({ to: [noah], subject: 'Invoice' });
     assert.ok(
       reader.canOpen(
-        extractPdf(await stage.carrierFor(noah, id)),
-        extractPdfPassword(await stage.noticeAbout(id), noah),
+        extractPdf(await stage.waitForPdfMessage(noah, id)),
+        extractPdfPassword(await stage.waitForNotice(id), noah),
       ),
     );
     await until(hasAlert, WAIT_MS, () => stage.gateway.output());

@@ -7,7 +7,7 @@ export function untilStartTls(gateway: Gateway): Promise<void> {
   const isOffered = async (): Promise<boolean> => {
     const smtp = await RawSmtpClient.connectAndGreet(gateway.outsidePort);
     smtp.raw('STARTTLS\r\n');
-    return (await smtp.answer().finally(() => smtp.close()))?.code === 220;
+    return (await smtp.readReply().finally(() => smtp.close()))?.code === 220;
   };
   return until(isOffered, 90_000, () => gateway.output());
 }

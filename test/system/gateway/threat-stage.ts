@@ -28,7 +28,7 @@ export interface ThreatStage {
   /** Waits until the message is quarantined, and returns what an administrator sees of it. */
   held(spoolId: string): Promise<{ reason: string; recipients: string[] }>;
   /** Waits for the outcome, and returns `delivered` or the reason for quarantine. */
-  endOf(id: string, spoolId: string): Promise<string>;
+  waitForOutcome(id: string, spoolId: string): Promise<string>;
   /** `openssl cms -encrypt` to these certificates (files in the partner's folder): DER. */
   encrypt(entity: string | Buffer, certificates?: readonly string[], cipher?: string): Buffer;
   /** `openssl cms -sign` by bob: DER of SignedData with the content inside, or detached. */
@@ -85,7 +85,7 @@ export async function threatStage(settings: Record<string, object> = {}): Promis
       await submit(gateway.outsidePort, { from, to: [to], mail: Buffer.from(mail, 'latin1') });
       return gateway.arrival(to, (m) => m.text.includes(`<${id}@threats.example>`));
     },
-    async endOf(id, spoolId) {
+    async waitForOutcome(id, spoolId) {
       const isDelivered = (): boolean =>
         gateway.delivered.some((m) => m.text.includes(`<${id}@threats.example>`));
       await until(

@@ -116,7 +116,7 @@ describe('ambiguous addresses', () => {
       const smtp = await RawSmtpClient.connectAndGreet(stage.gateway.outsidePort);
       await smtp.expectReply('MAIL FROM:<eve@evil.example>', 250);
       smtp.raw(Buffer.from(`RCPT TO:${path}\r\n`));
-      const reply = await smtp.answer();
+      const reply = await smtp.readReply();
       // A source route may be ignored (RFC 5321 appendix C), which leaves alice's address unambiguous.
       const isRoute = path.startsWith('<@relay');
       assert.ok(reply && (reply.code >= 500 || (isRoute && reply.code === 250)), reply?.lines[0]);
@@ -157,7 +157,7 @@ describe('MIME bombs', () => {
       );
       if (typeof reply === 'number') assert.equal(reply, 550);
       else {
-        const result = await stage.endOf(id, reply);
+        const result = await stage.waitForOutcome(id, reply);
         assert.match(result, /^delivered$|^too-complex|^malformed-message/);
       }
       await stage.incoming({ id: `${id}-after`, entity: PLAIN });
@@ -181,10 +181,10 @@ describe('SMTP smuggling', () => {
       smtp.raw(
         `${withHeader('t25', PLAIN)}${terminator}MAIL FROM:<director@example.org>\r\nRCPT TO:<${alice}>\r\nDATA\r\nSubject: smuggled\r\n\r\nsmuggled\r\n.\r\n`,
       );
-      const reply = await smtp.answer();
+      const reply = await smtp.readReply();
       assert.ok(reply);
       smtp.raw('QUIT\r\n');
-      const next = await smtp.answer();
+      const next = await smtp.readReply();
       assert.ok(next === null || next.code !== 250, 'one mail, not two');
       smtp.close();
       if (reply.code === 250) {

@@ -70,7 +70,7 @@ describe('a TLS report', () => {
     await gateway.stop();
     await gateway.start();
     await assertReceivedAsVerified(text);
-    await stage.leaves({ id: 'later' });
+    await stage.sendOutgoing({ id: 'later' });
     const reports = gateway.delivered.filter(({ recipients }) => recipients.includes('tls@partner.example'));
     assert.equal(reports.length, 1);
   });

@@ -210,7 +210,7 @@ describe('webmail accounts', () => {
     const blind = 'blind@client.example';
     const to = [eva, 'Eva@Client.example'];
     const id = await stage.send({ to, bcc: [blind], subject: 'To several', body: 'c' });
-    const notice = decodeQuotedPrintable((await stage.noticeAbout(id)).text);
+    const notice = decodeQuotedPrintable((await stage.waitForNotice(id)).text);
     const getPassword = (address: string) =>
       new RegExp(`${address}\\s+In a secure[^]*?Password: (\\d+)`, 'i').exec(notice)?.[1] ??
       assert.fail(notice);

@@ -88,7 +88,7 @@ describe('a delivered webmail message', () => {
   it("is recalled by its sender's reply to the delivery notice, and by nobody else", async () => {
     const tom = 'tom@client.example';
     const id = await stage.send({ to: [tom], subject: 'The second wrong file' });
-    const notice = await stage.noticeAbout(id);
+    const notice = await stage.waitForNotice(id);
     assert.match(getText(notice), /start your reply with the word/);
     const [, noticeId = ''] = /^Message-ID: (<take-back\.\S+>)/m.exec(notice.text) ?? [];
     const reply = async (from: string, text: string): Promise<void> => {

@@ -91,7 +91,7 @@ describe('a message with HTML, images and files', () => {
     ].join('');
     const headers = 'MIME-Version: 1.0\r\nContent-Type: multipart/mixed; boundary=x\r\n';
     const id = await stage.send({ to: [mia], subject: 'The contract', headers, body });
-    password = extractWebmailPassword(await stage.noticeAbout(id));
+    password = extractWebmailPassword(await stage.waitForNotice(id));
   });
 
   it('is announced, opens with the password that its sender was given, and requires a password change first', async () => {
@@ -177,7 +177,7 @@ describe('a message with large files', () => {
     const reply = await submit(stage.gateway.insidePort, { from: alice, to: [lea, tom], mail });
     const hasMessageId = (message: { text: string }): boolean => message.text.includes(`Message-ID: ${id}`);
     const forLea = await stage.gateway.arrival(lea, hasMessageId);
-    const notice = await stage.noticeAbout(id);
+    const notice = await stage.waitForNotice(id);
     const [, pdfPassword = ''] = /encrypted PDF file\. Password: (\d+)/.exec(extractText(notice)) ?? [];
     const reader = pdfPartner();
     const pdfText = reader.text(extractPdf(await stage.gateway.arrival(tom, hasMessageId)), pdfPassword);

@@ -54,7 +54,7 @@ describe('a sender', () => {
 
   /** Resolves once the message is in Mia's inbox and in the trace. */
   async function sendToMia(subject: string, others: readonly string[] = []) {
-    const notice = await stage.noticeAbout(await stage.send({ to: [mia, ...others], subject }));
+    const notice = await stage.waitForNotice(await stage.send({ to: [mia, ...others], subject }));
     const inbox = await waitForPageText('/inbox', new RegExp(subject.replace(/ \{.*/, '')), client);
     const [, name = '', spoolId = ''] = /letters\/(m\.([^"]+)\.\d+)"/.exec(inbox) ?? [];
     const path = extractRecallPath(notice);
@@ -200,7 +200,7 @@ describe('a sender', () => {
     await stage.setPolicy({ readOnline: true, singleSignIn: true, portalUrl: 'https://portal.example.org' });
     // Mia has an account, so she gets a second copy there.
     const path = extractRecallPath(
-      await stage.noticeAbout(await stage.send({ to: [mia], subject: 'The plan' })),
+      await stage.waitForNotice(await stage.send({ to: [mia], subject: 'The plan' })),
     );
     await waitForPageText('/inbox', /The plan/, client);
     await waitForPageText(path, /Available in the browser/);
@@ -223,7 +223,7 @@ describe('a sender', () => {
     const noah = 'noah@client.example';
     await stage.setPolicy({ selfRegistration: true });
     const path = extractRecallPath(
-      await stage.noticeAbout(await stage.send({ to: [noah], subject: 'The will' })),
+      await stage.waitForNotice(await stage.send({ to: [noah], subject: 'The will' })),
     );
     const mistyped = await stage.send({ to: ['eve@mistyped.example'], subject: 'The codicil' });
     await waitForNotice(alice, 'Subject: Message not delivered: The codicil', `In-Reply-To: ${mistyped}`);

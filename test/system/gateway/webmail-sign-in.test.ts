@@ -120,7 +120,7 @@ describe('signing in to webmail', () => {
     assert.match(await (await enter(byEmail, '0000')).text(), /Incorrect code/);
     assert.match(await follow(byEmail, await enter(byEmail, code)), /Clause mailed/);
     assert.match(await (await enter(stage.visitor(), code)).text(), /no longer valid/);
-    assert.deepEqual(stage.noticesAbout(id), [], 'the sender gets no password');
+    assert.deepEqual(stage.listNotices(id), [], 'the sender gets no password');
   });
 
   it('gives the sender a short password with the first message that needs one', async () => {
@@ -129,7 +129,7 @@ describe('signing in to webmail', () => {
     shortPassword = await stage.passwordFor(id);
     secrets.push(shortPassword);
     assert.match(shortPassword, /^\d{10}$/);
-    assert.doesNotMatch(decodeQuotedPrintable((await stage.noticeAbout(id)).text), /old one no longer works/);
+    assert.doesNotMatch(decodeQuotedPrintable((await stage.waitForNotice(id)).text), /old one no longer works/);
     links.either = (await send(mia, 'either')).link;
     const isSignedOut = async () => (await byEmail.get('/inbox')).status === 401;
     await until(isSignedOut, WAIT_MS, stage.gateway.output);

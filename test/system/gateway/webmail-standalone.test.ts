@@ -49,7 +49,7 @@ describe('a standalone webmail server', () => {
     const id = await stage.send({ to: [mia], subject: 'The contract', body: 'Clause seven is new.' });
     await gateway.arrival(mia);
     const visitor = visitorAt(server.url);
-    const password = extractWebmailPassword(await stage.noticeAbout(id));
+    const password = extractWebmailPassword(await stage.waitForNotice(id));
     assert.equal((await visitor.signIn(mia, password)).status, 303);
     const token = await visitor.token('/password');
     const changed = await visitor.post('/password', {

@@ -128,7 +128,7 @@ describe('two webmail servers of a gateway', () => {
     const first = await add('one');
     const second = await add('two');
     const id = await stage.send({ to: [mia], subject: 'The contract' });
-    const notice = decodeQuotedPrintable((await stage.noticeAbout(id)).text);
+    const notice = decodeQuotedPrintable((await stage.waitForNotice(id)).text);
     const password = /Password: (\d+)/.exec(notice)?.[1] ?? assert.fail(notice);
     const visitor = visitorAt(first.url);
     await waitUntil(async () => (await visitor.signIn(mia, password)).status === 303);

@@ -21,7 +21,7 @@ export interface AppendCall {
 }
 
 export class History {
-  readonly told: AppendCall[] = [];
+  readonly calls: AppendCall[] = [];
   #order = 0;
 
   tick(): number {
@@ -37,7 +37,7 @@ export class History {
       answeredAt: 0,
       outcome: { kind: 'unknown' },
     };
-    this.told.push(call);
+    this.calls.push(call);
     return call;
   }
 
@@ -62,13 +62,13 @@ export class History {
       }
     }
     const positions = this.#checkOrigin(longest.filter(isOurs));
-    for (const call of this.told) checkCall(call, positions, longest);
+    for (const call of this.calls) checkCall(call, positions, longest);
     this.#checkOrder();
   }
 
   /** Every event was requested by a caller, and appears once. */
   #checkOrigin(events: readonly StoredEvent[]): Map<string, bigint> {
-    const requested = new Set(this.told.flatMap(({ batch }) => batch.map(({ id }) => id)));
+    const requested = new Set(this.calls.flatMap(({ batch }) => batch.map(({ id }) => id)));
     const positions = new Map<string, bigint>();
     for (const { id, position } of events) {
       assert.ok(requested.has(id), `nobody asked for event ${position}`);
@@ -80,15 +80,15 @@ export class History {
 
   /** ack(A) before call(B) means position(A) < position(B). */
   #checkOrder(): void {
-    const recorded = this.told.filter(({ outcome }) => outcome.kind === 'recorded');
+    const recorded = this.calls.filter(({ outcome }) => outcome.kind === 'recorded');
     const steps = recorded.flatMap((call) => [
-      { at: call.calledAt, told: call, isCall: true },
-      { at: call.answeredAt, told: call, isCall: false },
+      { at: call.calledAt, call: call, isCall: true },
+      { at: call.answeredAt, call: call, isCall: false },
     ]);
     let highest = 0n;
-    for (const { told, isCall } of steps.sort((a, b) => a.at - b.at)) {
-      const { appended } = told.outcome as Extract<Outcome, { kind: 'recorded' }>;
-      if (isCall) Object.assign(told, { highestBefore: highest });
+    for (const { call, isCall } of steps.sort((a, b) => a.at - b.at)) {
+      const { appended } = call.outcome as Extract<Outcome, { kind: 'recorded' }>;
+      if (isCall) Object.assign(call, { highestBefore: highest });
       else if (appended.last > highest) highest = appended.last;
     }
     for (const call of recorded) {
@@ -104,7 +104,7 @@ export class History {
 
   /** A refusal that reports a lower version than expected must not come from a log that was behind. */
   #checkRefusals(): void {
-    for (const { expect, outcome, calledAt } of this.told) {
+    for (const { expect, outcome, calledAt } of this.calls) {
       if (outcome.kind !== 'refused' || expect === 'any' || 'head' in expect) continue;
       assert.notEqual(
         outcome.actual,
@@ -113,7 +113,7 @@ export class History {
       );
       if (outcome.actual > BigInt(expect.version)) continue;
       let known = 0;
-      for (const other of this.told) {
+      for (const other of this.calls) {
         if (other.outcome.kind !== 'recorded' || other.answeredAt > calledAt) continue;
         known += other.batch.filter(({ stream }) => stream === expect.stream).length;
       }

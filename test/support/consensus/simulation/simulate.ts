@@ -102,7 +102,7 @@ class Simulation {
     this.#history.check(this.#gateways.map(({ disk }) => disk.events));
     const events = Math.max(...this.#gateways.map(({ disk }) => disk.events.length));
     const head = Buffer.from(this.#gateways[0]!.disk.head.hash).toString('hex');
-    return { events, calls: this.#history.told.length, head, rogue: nemesis.rogue };
+    return { events, calls: this.#history.calls.length, head, rogue: nemesis.rogue };
   }
 
   /** With no more faults, every gateway must catch up and be able to append again. */

@@ -37,7 +37,7 @@ export interface CloudStage {
   readonly gateway: Gateway;
   readonly exchange: ExchangeOnline;
   /** Stands in for a publicly trusted CA. */
-  readonly world: TlsCa;
+  readonly publicCa: TlsCa;
   row(name: string): Promise<CloudServerRow>;
   remove(): Promise<void>;
 }
@@ -55,7 +55,7 @@ async function knowsGoogle({ outsidePort }: Gateway): Promise<boolean> {
     await smtp.expectReply('EHLO client.example', 250);
     await smtp.expectReply('MAIL FROM:<someone@school.example>', 250);
     smtp.raw('RCPT TO:<someone@elsewhere.example>\r\n');
-    return (await smtp.answer())?.code === 250;
+    return (await smtp.readReply())?.code === 250;
   } finally {
     smtp.close();
   }
@@ -101,7 +101,7 @@ export async function cloudStage(): Promise<CloudStage> {
   return {
     gateway,
     exchange,
-    world,
+    publicCa: world,
     async row(name) {
       const rows = await gateway.admin.query<CloudServerRow[]>('cloud.list');
       const found = rows.find((row) => row.name === name);

@@ -6,23 +6,23 @@ import { createAdminClient } from '#node/admin/client/admin-client.ts';
 import { ensureFirstOperator } from '#node/admin/features/access/operators/first-operator.ts';
 import { catchUp } from '#node/admin/features/access/operators/sign-in-deps.ts';
 import { webClient } from '#test/support/node/admin/server/web-client.ts';
-import { twoAdminServers } from './two-admin-servers.ts';
+import { twoAdminServers } from './servers-admin-servers.ts';
 
 const HOUR_MS = 3_600_000;
 const CHOSEN_PASSWORD = 'plum kettle orbit sandal';
 
 async function gateway(t: TestContext, isDemo: boolean | 'upgraded') {
-  const two = await twoAdminServers();
-  t.after(() => two.stop());
-  const { web, parts, port } = two.all.a;
+  const servers = await twoAdminServers();
+  t.after(() => servers.stop());
+  const { web, parts, port } = servers.all.a;
   const setDemoMode = (tryOut: boolean) => Object.assign(parts.settings, { tryOut });
   setDemoMode(isDemo === true);
-  const first = isDemo === 'upgraded' ? null : await ensureFirstOperator(two.real.parts.ledger, { isDemo });
+  const first = isDemo === 'upgraded' ? null : await ensureFirstOperator(servers.real.parts.ledger, { isDemo });
   await catchUp(parts);
-  two.clock.nowMs = Date.now();
+  servers.clock.nowMs = Date.now();
   const browser = webClient(web.url);
   return {
-    two,
+    servers,
     web,
     port,
     browser,
@@ -42,17 +42,17 @@ async function gateway(t: TestContext, isDemo: boolean | 'upgraded') {
 
 describe('a new gateway', () => {
   it('rejects an initial password after 72 hours, until it is reset on the machine, and then requires 2FA', async (t) => {
-    const { two, web, local, browser, password, signIn, nextStep } = await gateway(t, false);
-    two.clock.nowMs += 71 * HOUR_MS;
+    const { servers, web, local, browser, password, signIn, nextStep } = await gateway(t, false);
+    servers.clock.nowMs += 71 * HOUR_MS;
     assert.equal(await signIn(password), 'signed-in');
-    two.clock.nowMs += HOUR_MS;
+    servers.clock.nowMs += HOUR_MS;
     assert.equal(await signIn('a guess'), 'wrong');
     assert.equal(await signIn(password), 'password-expired');
     await assert.rejects(
       createAdminClient(web.layout, { name: 'admin', password }).query('session.current'),
       /has expired. Run: sealgate operators reset-password admin/,
     );
-    two.clock.nowMs = Date.now();
+    servers.clock.nowMs = Date.now();
     const request = { id: 'admin', reason: 'expired' };
     const { password: current } = await local.mutate<{ password: string }>(
       'operators.resetPassword',
@@ -61,15 +61,15 @@ describe('a new gateway', () => {
     assert.equal(await signIn(current), 'signed-in');
     assert.equal(await nextStep(), 'password');
     await browser.mutate('session.changePassword', { current, next: CHOSEN_PASSWORD });
-    two.clock.nowMs += 1_000 * HOUR_MS;
+    servers.clock.nowMs += 1_000 * HOUR_MS;
     assert.equal(await signIn(CHOSEN_PASSWORD), 'signed-in');
     assert.equal(await nextStep(), '2fa');
   });
 
   it('requires neither a new password nor 2FA in demo mode, and both once it has left', async (t) => {
-    const { two, local, browser, password, signIn, nextStep, setDemoMode } = await gateway(t, true);
+    const { servers, local, browser, password, signIn, nextStep, setDemoMode } = await gateway(t, true);
     await local.mutate('signIn.setPolicy', { callsPerMinute: 900, reason: 'another setting' });
-    two.clock.nowMs += 100 * HOUR_MS;
+    servers.clock.nowMs += 100 * HOUR_MS;
     await signIn(password);
     assert.equal(await nextStep(), 'none');
     setDemoMode(false);
@@ -84,17 +84,17 @@ describe('a new gateway', () => {
 
 describe('an upgraded gateway', () => {
   it('keeps initial passwords valid, and writes the old event, until an operator chooses otherwise', async (t) => {
-    const { two, local, port, signIn } = await gateway(t, 'upgraded');
+    const { servers, local, port, signIn } = await gateway(t, 'upgraded');
     const otto = { id: 'otto', name: '', roles: ['auditor'] };
     const { password } = await local.mutate<{ password: string }>('operators.create', otto);
-    two.clock.nowMs += 1_000 * HOUR_MS;
+    servers.clock.nowMs += 1_000 * HOUR_MS;
     const unchanged = { secondFactor: false, initialPasswordHours: 0, callsPerMinute: 0 };
     await local.mutate('signIn.setPolicy', { ...unchanged, confirmDangerous: true, reason: 'a test' });
     assert.deepEqual((await port.state()).policy, { ...unchanged, confirmDangerous: true });
     assert.equal(await signIn(password, 'otto'), 'signed-in');
     await local.mutate('signIn.setPolicy', { initialPasswordHours: 72, reason: 'a test' });
     assert.equal(await signIn(password, 'otto'), 'password-expired');
-    const events = await two.real.parts.ledger.readStream(SIGN_IN_STREAM);
+    const events = await servers.real.parts.ledger.readStream(SIGN_IN_STREAM);
     assert.deepEqual(
       events.map(({ schema }) => schema),
       [1, 2],

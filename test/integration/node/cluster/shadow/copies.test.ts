@@ -31,7 +31,7 @@ async function decide(gateway: FakeGateway, id: string, ...recipients: string[])
   writeFileSync(join(layout.queueReady, sgf(queueId)), 'queued');
   writeFileSync(join(layout.spoolRetained, sgf(id)), readFileSync(join(layout.spoolReady, sgf(id))));
   rmSync(join(layout.spoolReady, sgf(id)));
-  await gateway.tell({
+  await gateway.notify({
     type: 'decided',
     spoolId: id,
     recipients: recipients.map((recipient) => ({
@@ -77,11 +77,11 @@ describe('a message with a copy', () => {
     const id = newMessageId('a');
     await a.accept(id, Buffer.from('mail'));
     const queueId = await decide(a, id, 'x@example.com');
-    await a.tell({ type: 'reported', spoolId: id, queueId: `${queueId}.f1.0` });
-    await a.tell({ type: 'dequeued', spoolId: id, queueId });
+    await a.notify({ type: 'reported', spoolId: id, queueId: `${queueId}.f1.0` });
+    await a.notify({ type: 'dequeued', spoolId: id, queueId });
     assert.deepEqual(copies(b), [sgf(id)]);
     rmSync(join(a.layout.queueReady, sgf(queueId)));
-    await a.tell({ type: 'dequeued', spoolId: id, queueId: `${queueId}.f1.0` });
+    await a.notify({ type: 'dequeued', spoolId: id, queueId: `${queueId}.f1.0` });
     await until(() => copies(b).length === 0, WITHIN_MS, describeWait('copy still there'));
     assert.deepEqual(a.names(a.layout.spoolRetained), []);
   });
@@ -95,7 +95,7 @@ describe('a message with a copy', () => {
     await a.accept(whole, Buffer.from('whole'));
     await a.accept(partly, Buffer.from('partly'));
     const queueId = await decide(a, partly, 'x@example.com', 'y@example.com');
-    await a.tell({ type: 'delivered', spoolId: partly, queueId, to: ['x@example.com'] });
+    await a.notify({ type: 'delivered', spoolId: partly, queueId, to: ['x@example.com'] });
     await until(
       () => readFileSync(join(b.layout.shadow, 'a', 'progress.jsonl'), { flag: 'a+' }).length > 0,
       WITHIN_MS,
@@ -136,7 +136,7 @@ describe('a message that was taken over', () => {
       const isTakenOver = (): boolean =>
         cluster.at(adopter).names(cluster.at(adopter).layout.spoolReady).includes(sgf(id));
       await until(isTakenOver, PROMISED_MS, describeWait('not taken over'));
-      for (const other of ['a', 'b', 'c']) if (other !== node) cluster.mendLink(node, other);
+      for (const other of ['a', 'b', 'c']) if (other !== node) cluster.restoreLink(node, other);
       cluster.rejoin(node);
       await until(
         () => cluster.at(node).names(layout.spoolReady).length === 0,
@@ -207,7 +207,7 @@ describe('a holder that was offline', () => {
     await cluster.end(holder);
     await until(() => copies(cluster.at(third)).includes(sgf(id)), 60_000, describeWait('not copied again'));
     rmSync(join(a.layout.queueReady, sgf(queueId)));
-    await a.tell({ type: 'dequeued', spoolId: id, queueId });
+    await a.notify({ type: 'dequeued', spoolId: id, queueId });
     const back = await cluster.start(holder);
     assert.deepEqual(copies(back), [sgf(id)]);
     // If the owner died now, the message would be delivered twice.
@@ -236,7 +236,7 @@ describe('a gateway that comes back', () => {
     await until(() => cluster.spoolOf('a').owner === 'a', WITHIN_MS, describeWait('not renewed'));
     assert.equal(cluster.spoolOf('a').epoch, 3);
     assert.deepEqual(await back.verdicts(alone), ['wait'], 'the claimant has not reported yet');
-    cluster.mendLink('a', 'b');
+    cluster.restoreLink('a', 'b');
     await until(() => !back.shadow.counts().returning, WITHIN_MS, describeWait('still returning'));
     assert.deepEqual(await back.verdicts(adopted, queued, alone), ['drop', 'drop', 'proceed']);
     assert.deepEqual(back.names(back.layout.spoolReady), [sgf(alone)]);
@@ -272,7 +272,7 @@ describe('a gateway that is cut off from etcd', () => {
     const b = cluster.at('b');
     const id = newMessageId('a');
     await a.accept(id, Buffer.from('mail'));
-    cluster.lapse('a');
+    cluster.expireLeaseLocally('a');
     await until(
       async () => (await a.verdicts(id))[0] === 'proceed',
       WITHIN_MS,
@@ -280,7 +280,7 @@ describe('a gateway that is cut off from etcd', () => {
     );
     cluster.cutOff('a');
     for (let pollCount = 0; pollCount < 20; pollCount++) {
-      cluster.tellAll();
+      cluster.publishView();
       await new Promise((resolve) => setImmediate(resolve));
     }
     assert.deepEqual(b.names(b.layout.spoolReady), []);

@@ -39,7 +39,7 @@ async function quarantine(gateway: FakeGateway, id: string): Promise<void> {
   const { spoolReady, spoolRetained, spoolQuarantine } = gateway.layout;
   writeFileSync(join(spoolQuarantine, `${id}.0123456789ab.sgf`), 'held');
   renameSync(join(spoolReady, sgf(id)), join(spoolRetained, sgf(id)));
-  await gateway.tell({
+  await gateway.notify({
     type: 'decided',
     spoolId: id,
     recipients: [{ recipient: 'x@example.com', copies: [], isIncomplete: true }],
@@ -210,7 +210,7 @@ describe('a draining gateway', () => {
     const id = newMessageId('a');
     await a.accept(id, Buffer.from('sealed'));
     await quarantine(a, id);
-    cluster.loseAnswers('/shadow/take');
+    cluster.dropResponses('/shadow/take');
     cluster.depart('a');
     await until(
       () => b.names(b.layout.spoolReady).length === 1,
@@ -224,7 +224,7 @@ describe('a draining gateway', () => {
     assert.ok(existsSync(join(a.layout.shadow, 'handing.json')), 'a restart must ask again, too');
     assert.deepEqual(await a.verdicts(id), ['wait']);
     assert.equal((await state('a')).left, 1);
-    cluster.loseAnswers(null);
+    cluster.dropResponses(null);
     await waitForDrainState('a', ({ left, handedOver }) => left === 0 && handedOver === 1);
     assert.deepEqual(await a.verdicts(id), ['drop']);
     assert.deepEqual(b.names(b.layout.spoolReady), [sgf(id)]);
@@ -246,7 +246,7 @@ describe('a draining gateway', () => {
       writeFileSync(join(queueReady, `${queueIdFor(id)}.sgf`), 'queued');
       writeQueueState(a, id, id === stopped);
     }
-    cluster.loseAnswers('/shadow/take');
+    cluster.dropResponses('/shadow/take');
     cluster.depart('a');
     const commands = (): string =>
       a
@@ -270,7 +270,7 @@ describe('a draining gateway', () => {
     const id = newMessageId('a');
     await a.accept(id, Buffer.from('sealed'));
     await quarantine(a, id);
-    cluster.loseAnswers('/shadow/take');
+    cluster.dropResponses('/shadow/take');
     cluster.depart('a');
     const listReceivingNodes = (): string[] =>
       ['b', 'c'].filter((node) => cluster.at(node).names(cluster.at(node).layout.spoolReady).length > 0);
@@ -279,8 +279,8 @@ describe('a draining gateway', () => {
       WITHIN_MS,
       () => 'no other gateway has taken over the message',
     );
-    await cluster.takeOut(listReceivingNodes()[0]!);
-    cluster.loseAnswers(null);
+    await cluster.loseAndRemove(listReceivingNodes()[0]!);
+    cluster.dropResponses(null);
     await waitForDrainState('a', ({ left, handedOver }) => left === 0 && handedOver === 1);
     assert.equal(
       [...cluster.gateways.values()].filter(({ layout, names }) => names(layout.spoolReady).length > 0)

@@ -43,7 +43,7 @@ export interface FakeGateway {
   readonly shadow: Shadow;
   /** Like `receive` and other entry points: writes the sealed message, requests the copy, and moves it into `ready`. */
   accept(spoolId: string, bytes: Uint8Array, incoming?: string): Promise<boolean>;
-  tell(...notifications: ProgressNotification[]): Promise<void>;
+  notify(...notifications: ProgressNotification[]): Promise<void>;
   verdicts(...ids: string[]): Promise<Verdict[]>;
   /** The file names in a folder of the layout, without the spare files that await reuse. */
   names(folder: string): string[];
@@ -73,7 +73,7 @@ export class FakeCluster {
   readonly #settings: object;
 
   /** Leases are renewed while etcd is reachable. */
-  readonly #renewing = setInterval(() => this.tellAll(), LEASE_MS / 6);
+  readonly #renewing = setInterval(() => this.publishView(), LEASE_MS / 6);
 
   constructor(names: readonly string[], settings: object = {}) {
     this.#names = names;
@@ -122,14 +122,14 @@ export class FakeCluster {
           const spool = this.#spools.get(of)!;
           const claimed = !this.#alive.has(of) && spool.epoch === epoch;
           if (claimed) this.#spools.set(of, { epoch: epoch + 1, owner: node });
-          this.tellAll();
+          this.publishView();
           return { claimed, ...this.spoolOf(of) };
         },
         renewSpool: async (epoch) => {
           if (this.#cutOff.has(node)) throw new Error('no-quorum');
           const renewed = this.spoolOf(node).epoch === epoch;
           if (renewed) this.#spools.set(node, { epoch: epoch + 1, owner: node });
-          this.tellAll();
+          this.publishView();
           return { renewed, ...this.spoolOf(node) };
         },
       },
@@ -148,7 +148,7 @@ export class FakeCluster {
       progress.close();
       await shadow.stop();
     });
-    this.tellAll();
+    this.publishView();
     return gateway;
   }
 
@@ -159,14 +159,14 @@ export class FakeCluster {
     await this.#ends.get(node)?.();
     this.#ends.delete(node);
     if (!keepsLease) this.#alive.delete(node);
-    this.tellAll();
+    this.publishView();
   }
 
   /** The gateway is lost, and removed from the cluster. */
-  async takeOut(node: string): Promise<void> {
+  async loseAndRemove(node: string): Promise<void> {
     await this.end(node);
     this.#names = this.#names.filter((name) => name !== node);
-    this.tellAll();
+    this.publishView();
   }
 
   /** A new member, with the data folder of the gateway `folderOf`. */
@@ -188,13 +188,13 @@ export class FakeCluster {
   /** Cuts it off from etcd: its lease expires there, and it receives no updates. */
   cutOff(node: string): void {
     this.#cutOff.add(node);
-    this.tellAll();
+    this.publishView();
     this.#alive.delete(node);
-    this.tellAll();
+    this.publishView();
   }
 
   /** Cuts it off, but its lease has expired only by its own clock, not yet in etcd. */
-  lapse(node: string): void {
+  expireLeaseLocally(node: string): void {
     this.#followers.get(node)?.({
       ...this.#view(node),
       quorum: false,
@@ -206,25 +206,25 @@ export class FakeCluster {
   rejoin(node: string): void {
     this.#cutOff.delete(node);
     this.#alive.add(node);
-    this.tellAll();
+    this.publishView();
   }
 
   cutLink(a: string, b: string): void {
     this.#cutLinks.add([a, b].sort().join(' '));
   }
 
-  mendLink(a: string, b: string): void {
+  restoreLink(a: string, b: string): void {
     this.#cutLinks.delete([a, b].sort().join(' '));
   }
 
   /** Records in the log that this gateway is to be drained; null for none. */
   depart(node: string | null): void {
     this.#departure = node === null ? null : { node, aim: 'out', toPair: false, at: 1, givenUp: '' };
-    this.tellAll();
+    this.publishView();
   }
 
   /** Requests to this path are executed, but their responses are lost. */
-  loseAnswers(path: string | null): void {
+  dropResponses(path: string | null): void {
     this.#lostAnswers = path;
   }
 
@@ -236,7 +236,7 @@ export class FakeCluster {
   }
 
   /** Pushes the view, which renews the leases of running gateways. */
-  tellAll(): void {
+  publishView(): void {
     for (const [node, on] of this.#followers) if (!this.#cutOff.has(node)) on(this.#view(node));
   }
 
@@ -363,7 +363,7 @@ function fakeGateway(
       rmSync(draft);
       return answer.outcome === 'copied';
     },
-    tell: (...notifications) => progress.call('notify', { notifications }),
+    notify: (...notifications) => progress.call('notify', { notifications }),
     verdicts: async (...ids) => (await progress.call<{ verdicts: Verdict[] }>('verdicts', { ids })).verdicts,
     names: (folder) => namesBelow(folder),
   };

@@ -101,7 +101,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
     renameSync(path, kept);
     removePriorProgress(layout, spoolId);
     const queued = recipients.flatMap(({ copies }) => copies.map(({ queueId }) => queueId));
-    await gateway.tell({
+    await gateway.notify({
       type: 'decided',
       spoolId,
       recipients,
@@ -113,7 +113,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
   async function leave(queueId: string): Promise<void> {
     journal({ gone: queueId });
     rmSync(queueFile(queueId), { force: true });
-    await gateway.tell({ type: 'dequeued', spoolId: extractSpoolId(queueId)!, queueId });
+    await gateway.notify({ type: 'dequeued', spoolId: extractSpoolId(queueId)!, queueId });
   }
 
   async function applyCommand(command: QueueCommand): Promise<void> {
@@ -138,7 +138,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
       if (verdict === 'drop') await leave(queueId);
       if (verdict !== 'proceed' || held || address.startsWith('later')) continue;
       delivered.push(`${spoolId} ${address}`);
-      await gateway.tell({ type: 'delivered', spoolId, queueId, to: [address] });
+      await gateway.notify({ type: 'delivered', spoolId, queueId, to: [address] });
       await leave(queueId);
     }
   }

@@ -109,10 +109,10 @@ describe('a message that was granted to its holder', () => {
       const id = newSpoolId('a', 1, Date.now());
       cluster.cutLink('a', other);
       assert.ok(await a.accept(id, Buffer.from(holder)));
-      cluster.mendLink('a', other);
+      cluster.restoreLink('a', other);
       ids.push(id);
     }
-    cluster.loseAnswers('/shadow/grant');
+    cluster.dropResponses('/shadow/grant');
     cluster.cutOff('a');
     await until(
       () => ids.some((id) => listOwners(id).length === 2),
@@ -125,7 +125,7 @@ describe('a message that was granted to its holder', () => {
       WITHIN_MS,
       () => 'still returning',
     );
-    cluster.loseAnswers(null);
+    cluster.dropResponses(null);
     const countHolders = (): number[] => ids.map((id) => listOwners(id).length);
     await until(
       () => countHolders().every((count) => count === 1),

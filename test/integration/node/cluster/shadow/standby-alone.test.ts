@@ -43,7 +43,7 @@ describe('the standby without its voter', { concurrency: true }, () => {
   it('does not count the copies on the voter until it responds again', async (t) => {
     const world = await createPair(t, 'never');
     const id = await world.accept('b', LATER);
-    world.cluster.lapse('b');
+    world.cluster.expireLeaseLocally('b');
     const readReportedCounts = async (): Promise<unknown[]> => {
       const { mirrored, unmirrored } = world.cluster.at('b').shadow.counts();
       const { ids } = (await world.cluster.request('b', 'b', 'GET', '/uncopied')) as UncopiedMessages;
@@ -52,7 +52,7 @@ describe('the standby without its voter', { concurrency: true }, () => {
     assert.deepEqual(await readReportedCounts(), [1, 0, []]);
     world.cluster.cutLink('a', 'b');
     assert.deepEqual(await readReportedCounts(), [0, 1, [id]]);
-    world.cluster.mendLink('a', 'b');
+    world.cluster.restoreLink('a', 'b');
     assert.deepEqual(await readReportedCounts(), [1, 0, []]);
   });
 
@@ -62,11 +62,11 @@ describe('the standby without its voter', { concurrency: true }, () => {
     const archive = 'later-copy@a.example';
     const id = await world.accept('a', archive);
     cluster.cutLink('a', 'b');
-    cluster.lapse('b');
+    cluster.expireLeaseLocally('b');
     cluster.cutOff('b');
     await world.until(() => isOnHold(world, 'b', id) === false, 'not taken over');
     await setHold(world, 'a', id, true, archive);
-    cluster.mendLink('a', 'b');
+    cluster.restoreLink('a', 'b');
     cluster.rejoin('b');
     await world.check('heal');
     assert.equal(isOnHold(world, world.ownerOf(id).node, id), true);
@@ -87,7 +87,7 @@ describe('the standby without its voter', { concurrency: true }, () => {
         .some((line) => line.includes(id) && line.includes(onHoldMarker([LATER])));
     await world.until(() => changes.every(({ id, isOn }) => isOn || isReported(id)), 'holds not reported');
     cluster.cutLink('a', 'b');
-    cluster.lapse('b');
+    cluster.expireLeaseLocally('b');
     cluster.cutOff('b');
     await world.until(
       () => changes.every(({ id, isOn }) => isOnHold(world, 'b', id) === !isOn),
@@ -96,7 +96,7 @@ describe('the standby without its voter', { concurrency: true }, () => {
     for (const { id, node, isOn } of changes) await setHold(world, node, id, isOn);
     await world.stop('b');
     await world.start('b');
-    cluster.mendLink('a', 'b');
+    cluster.restoreLink('a', 'b');
     cluster.rejoin('b');
     await world.check('heal');
     assert.deepEqual(

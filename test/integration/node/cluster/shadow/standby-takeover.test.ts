@@ -32,7 +32,7 @@ async function createPair(
 const getStandbyCounts = (world: WaitingWorld) => world.cluster.at('b').shadow.counts();
 
 async function voterDies(world: WaitingWorld): Promise<void> {
-  world.cluster.lapse('b');
+  world.cluster.expireLeaseLocally('b');
   await world.stop('a');
 }
 
@@ -43,12 +43,12 @@ async function voterReturns(world: WaitingWorld): Promise<void> {
 
 function cutLink({ cluster }: WaitingWorld): void {
   cluster.cutLink('a', 'b');
-  cluster.lapse('b');
+  cluster.expireLeaseLocally('b');
   cluster.cutOff('b');
 }
 
 function healLink({ cluster }: WaitingWorld): void {
-  cluster.mendLink('a', 'b');
+  cluster.restoreLink('a', 'b');
   cluster.rejoin('b');
 }
 
@@ -189,7 +189,7 @@ describe('the standby of a pair', { concurrency: true }, () => {
     const ofStandby = await world.accept('b', LATER);
     const late = await world.accept('b', LATER);
     const deliver = (node: string, spoolId: string, to = LATER): Promise<void> =>
-      world.cluster.at(node).tell({ type: 'delivered', spoolId, queueId: `${spoolId}.0`, to: [to] });
+      world.cluster.at(node).notify({ type: 'delivered', spoolId, queueId: `${spoolId}.0`, to: [to] });
     const waitUntilBothList = (...ids: string[]): Promise<void> =>
       world.until(
         () =>
@@ -249,9 +249,9 @@ describe('the standby of a pair', { concurrency: true }, () => {
       'the takeover is not complete',
     );
     assert.deepEqual(await cluster.at('b').verdicts(id), ['proceed']); // Its delivery may have begun.
-    cluster.mendLink('a', 'b');
+    cluster.restoreLink('a', 'b');
     await world.until(() => getStandbyCounts(world).mirrored === 1, 'not copied');
-    cluster.tellAll();
+    cluster.publishView();
     assert.deepEqual(cluster.spoolOf('b'), { epoch: 1, owner: 'b' });
     healLink(world);
     await world.check('heal');
@@ -268,7 +268,7 @@ describe('the standby of a pair', { concurrency: true }, () => {
     await untilOn(world, 'b', [kept, sent]);
     await finish(world, 'b', sent, 0, LATER);
     world.waiting.delete(sent);
-    await world.cluster.takeOut('a');
+    await world.cluster.loseAndRemove('a');
     world.cluster.voter = 'b';
     world.cluster.rejoin('b');
     await prepareHandBack(layout, 'a');

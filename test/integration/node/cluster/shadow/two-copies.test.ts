@@ -220,7 +220,7 @@ describe('a removed gateway', () => {
     await world.stop('b');
     const alone = await world.accept('a', QUARANTINED, LATER);
     await world.stop('a');
-    await world.cluster.takeOut('a');
+    await world.cluster.loseAndRemove('a');
     await world.start('b');
     await world.start('a');
     const removed = world.cluster.at('a');

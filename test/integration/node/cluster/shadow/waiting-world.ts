@@ -140,7 +140,7 @@ export class WaitingWorld {
   async replace(node: string, folder: 'new' | 'same'): Promise<string> {
     const { layout } = this.cluster.at(node);
     await this.#stops.get(node)?.();
-    await this.cluster.takeOut(node);
+    await this.cluster.loseAndRemove(node);
     const joined = `n${this.#serial++}`;
     if (folder === 'new') await this.check(`remove ${node}`);
     else await prepareHandBack(layout, node);

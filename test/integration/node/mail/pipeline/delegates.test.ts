@@ -16,7 +16,7 @@ import { execute } from '#node/storage/ledger/execute.ts';
 import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
 import { readByPython } from '#test/support/mail-reader.ts';
 import { meta } from '#test/support/node/pki/ca/scratch-gateway.ts';
-import { alice, type Left, type SendingStage, sendingStage } from './sending-stage.ts';
+import { alice, type SendResult, type SendingStage, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';
 const dora = 'dora@example.org';
@@ -68,9 +68,9 @@ function forAlice(subject: string, headers = ''): string {
   return `${headers}${mail.toString('latin1')}`;
 }
 
-const arrive = (mail: string, to: readonly string[] = [alice]): Promise<Left> =>
+const arrive = (mail: string, to: readonly string[] = [alice]): Promise<SendResult> =>
   stage.send(mail, to, bob, 'outside');
-const receivers = ({ mails }: Left): string[] => mails.map(({ to }) => to);
+const receivers = ({ mails }: SendResult): string[] => mails.map(({ to }) => to);
 
 describe('a delegate', () => {
   it('can read mail that was encrypted to the absent user and sees whom it was for, and the sender is not told', async () => {

@@ -24,7 +24,7 @@ import { simpleTnef } from '#test/support/domain/formats/tnef/tnef-file.ts';
 import { winmailPart } from '#test/support/domain/formats/tnef/unpacked.ts';
 import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
 import { readByPython } from '#test/support/mail-reader.ts';
-import { alice, type Left, type SendingStage, sendingStage } from './sending-stage.ts';
+import { alice, type SendResult, type SendingStage, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';
 const carol = 'carol@partner.example';
@@ -55,7 +55,7 @@ const ruleForAll = (...actions: object[]) => ({
 const compose = (subject: string, rest = '\ntext\n'): string =>
   `From: ${alice}\nTo: ${bob}, ${carol}\nSubject: ${subject}\nMIME-Version: 1.0\n${rest}`;
 
-async function readEvidence(sending: Promise<Left>): Promise<ProofEvidence[]> {
+async function readEvidence(sending: Promise<SendResult>): Promise<ProofEvidence[]> {
   const sealed = (await sending).mail.outgoing.flatMap(({ proof }) => proof?.evidence ?? []);
   const decrypted = await Promise.all(sealed.map((evidence) => openEvidence(stage.ports, evidence)));
   return decrypted.map((evidence) => evidence ?? assert.fail('not authentic'));
@@ -64,7 +64,7 @@ async function readEvidence(sending: Promise<Left>): Promise<ProofEvidence[]> {
 const buildProofId = (atMs = Date.now()): Promise<string> =>
   buildProofMessageId(stage.ports.pdfKeys, 'abc', 'gw.example.org', atMs);
 
-const listProved = async (sending: Promise<Left>): Promise<string[]> =>
+const listProved = async (sending: Promise<SendResult>): Promise<string[]> =>
   (await readEvidence(sending)).flatMap(({ recipients }) => recipients.map(({ address }) => address));
 
 describe('the command {proof}', () => {
@@ -102,7 +102,7 @@ describe('the command {proof}', () => {
   });
 
   it('tells the sender if a delivered message gets no proof', async () => {
-    const listNotified = async (sending: Promise<Left>): Promise<string[]> =>
+    const listNotified = async (sending: Promise<SendResult>): Promise<string[]> =>
       (await sending).mails.flatMap(({ to, bytes }) =>
         readByPython([bytes])[0]!.texts.join().includes('You will not get a proof of delivery') ? [to] : [],
       );

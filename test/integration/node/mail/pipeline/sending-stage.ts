@@ -55,7 +55,7 @@ export const alice = 'alice@example.org';
 
 const meta = (): ReturnType<typeof scratchMeta> => scratchMeta({ atMs: Date.now() });
 
-export interface Left {
+export interface SendResult {
   /** Each outgoing message with its recipient, including keys that are sent separately. */
   readonly mails: readonly {
     readonly to: string;
@@ -79,7 +79,7 @@ export interface SendingStage {
     from?: string | null,
     zone?: Zone,
     spooled?: Partial<SpoolHeader>,
-  ): Promise<Left>;
+  ): Promise<SendResult>;
   /** Imports an external user's OpenPGP key as an operator. */
   trust(publicKey: Uint8Array): Promise<void>;
   /** Imports a PEM certificate as an operator. */

@@ -15,7 +15,7 @@ import {
 import { winmailPart } from '#test/support/domain/formats/tnef/unpacked.ts';
 import { readByPython } from '#test/support/mail-reader.ts';
 import { type OpeningStage, openingStage } from './opening-stage.ts';
-import { alice, type Left, type SendingStage, sendingStage } from './sending-stage.ts';
+import { alice, type SendResult, type SendingStage, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';
 const FILE = { title: 'LIST~1.PDF', longName: 'The list.pdf', content: Buffer.from('%PDF the list') };
@@ -48,11 +48,11 @@ describe('winmail.dat in an outgoing message', () => {
     stage = await sendingStage();
   });
   after(() => stage?.stop());
-  const getFiles = ({ mails }: Left): (string | null)[] =>
+  const getFiles = ({ mails }: SendResult): (string | null)[] =>
     readByPython([mails[0]!.bytes])[0]!
       .files.map(({ name }) => name)
       .filter((name) => name !== 'smime.p7s');
-  const getNote = ({ mail }: Left): string => formatReason(mail.outgoing[0]?.note ?? '');
+  const getNote = ({ mail }: SendResult): string => formatReason(mail.outgoing[0]?.note ?? '');
 
   it('is unpacked before the message is signed', async () => {
     await stage.publish(rules({ do: 'sign' }));

@@ -30,7 +30,7 @@ const lastMail = async () => (await gateway.mails()).at(-1)!;
 async function halfClose(smtp: RawSmtpClient, text: string): Promise<number[]> {
   smtp.socket.end(text);
   const codes: number[] = [];
-  for (let reply = await smtp.answer(); reply; reply = await smtp.answer()) codes.push(reply.code);
+  for (let reply = await smtp.readReply(); reply; reply = await smtp.readReply()) codes.push(reply.code);
   return codes;
 }
 

@@ -42,7 +42,7 @@ describe('connection rules', () => {
     const smtp = await RawSmtpClient.to(gateway.outside);
     await smtp.expect(220);
     smtp.raw('EHLO probe.example\r\n');
-    const response = await smtp.answer();
+    const response = await smtp.readReply();
     smtp.close();
     return Number(/SIZE (\d+)/.exec(response?.lines.join('\n') ?? '')?.[1]);
   }
@@ -53,7 +53,7 @@ describe('connection rules', () => {
   };
   const keywords = async (smtp: RawSmtpClient): Promise<string[]> => {
     smtp.raw('EHLO client.example\r\n');
-    return (await smtp.answer())?.lines.map((line) => line.slice(4).split(' ')[0] ?? '') ?? [];
+    return (await smtp.readReply())?.lines.map((line) => line.slice(4).split(' ')[0] ?? '') ?? [];
   };
 
   it('reject a client by its address, and the journal names the rule', async () => {
@@ -183,7 +183,7 @@ describe('XCLIENT', () => {
       const smtp = await RawSmtpClient.to(gateway.outside);
       await smtp.expect(220);
       smtp.raw('EHLO probe.example\r\n');
-      const response = await smtp.answer();
+      const response = await smtp.readReply();
       smtp.close();
       return response?.lines.some((line) => line.includes('XCLIENT')) === true;
     };
@@ -202,7 +202,7 @@ describe('XCLIENT', () => {
     await smtp.expect(220);
     smtp.raw('EHLO proxy.example\r\n');
     assert.match(
-      (await smtp.answer())?.lines.join('\n') ?? '',
+      (await smtp.readReply())?.lines.join('\n') ?? '',
       /XCLIENT NAME ADDR PORT PROTO HELO LOGIN DESTADDR DESTPORT/,
     );
     await smtp.expectReply(
@@ -278,7 +278,7 @@ describe('unreadable rules', () => {
       writeFileSync(gateway.layout.receiveConnectionRules, '{ "v": 1, "rules": [');
       const readGreetingCode = async (): Promise<number | undefined> => {
         const smtp = await RawSmtpClient.to(gateway.inside);
-        const response = await smtp.answer();
+        const response = await smtp.readReply();
         smtp.close();
         return response?.code;
       };

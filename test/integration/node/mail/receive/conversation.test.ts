@@ -20,7 +20,7 @@ describe('receive', () => {
     const smtp = await RawSmtpClient.to(gateway.inside);
     await smtp.expect('220 gateway.test.example ESMTP');
     smtp.raw('EHLO client.example\r\n');
-    const ehloReply = await smtp.answer();
+    const ehloReply = await smtp.readReply();
     assert.deepEqual(
       ehloReply?.lines.map((line) => line.slice(4)),
       [
@@ -168,7 +168,7 @@ describe('receive', () => {
     ]) {
       const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
       smtp.raw(`${command} LAST\r\nNOOP\r\n`);
-      assert.ok(((await smtp.answer())?.code ?? 0) >= 500);
+      assert.ok(((await smtp.readReply())?.code ?? 0) >= 500);
       await smtp.expectClosed();
     }
   });

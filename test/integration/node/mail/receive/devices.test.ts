@@ -204,7 +204,7 @@ describe('an authenticated device', () => {
     const smtp = await signedIn('relay');
     const isRefused = async (more: string): Promise<boolean> => {
       smtp.raw(`MAIL FROM:<relay@ours.example>${more}\r\n`);
-      const reply = await smtp.answer();
+      const reply = await smtp.readReply();
       if (reply?.code === 250) await smtp.expectReply('RSET', 250);
       return reply?.code === 550;
     };
@@ -310,7 +310,7 @@ describe('an authenticated device', () => {
     write(await relayWith('newp-newp-newp-newp-newp'));
     const isRefused = async (): Promise<boolean> => {
       smtp.raw('MAIL FROM:<relay@ours.example>\r\n');
-      const reply = await smtp.answer();
+      const reply = await smtp.readReply();
       if (reply?.code === 250) await smtp.expectReply('RSET', 250);
       return reply?.code === 530;
     };
@@ -321,7 +321,7 @@ describe('an authenticated device', () => {
     const canAuthenticate = async (): Promise<boolean> => {
       const next = await connectWithTls();
       next.raw(`AUTH PLAIN ${token('relay')}\r\n`);
-      const reply = await next.answer();
+      const reply = await next.readReply();
       next.close();
       return reply?.code === 235;
     };
@@ -335,7 +335,7 @@ describe('an authenticated device', () => {
     write();
     const isRefused = async (): Promise<boolean> => {
       smtp.raw('MAIL FROM:<relay@ours.example>\r\n');
-      const reply = await smtp.answer();
+      const reply = await smtp.readReply();
       if (reply?.code === 250) await smtp.expectReply('RSET', 250);
       return reply?.code === 530;
     };

@@ -26,7 +26,7 @@ async function connectWithTls(port: number): Promise<{ talk: RawSmtpClient; offe
   await smtp.expectReply('STARTTLS', 220);
   await smtp.startTls();
   smtp.raw('EHLO client.example\r\n');
-  const reply = await smtp.answer();
+  const reply = await smtp.readReply();
   return { talk: smtp, offered: reply!.lines.map((line) => line.slice(4)) };
 }
 

@@ -134,14 +134,14 @@ describe('STARTTLS', () => {
     const smtp = await RawSmtpClient.to(gateway.inside);
     await smtp.expect(220);
     smtp.raw('EHLO client.example\r\n');
-    assert.ok((await smtp.answer())?.lines.includes('250 STARTTLS'));
+    assert.ok((await smtp.readReply())?.lines.includes('250 STARTTLS'));
     await smtp.expectReply('MAIL FROM:<before@sender.example>', 250);
     await smtp.expectReply('STARTTLS', '220 2.0.0');
     await smtp.startTls();
     await smtp.expectReply('RCPT TO:<b@ours.example>', '503 5.5.1');
     await smtp.expectReply('MAIL FROM:<a@sender.example>', '503 5.5.1');
     smtp.raw('EHLO tls.example\r\n');
-    assert.ok(!(await smtp.answer())?.lines.some((line) => line.includes('STARTTLS')));
+    assert.ok(!(await smtp.readReply())?.lines.some((line) => line.includes('STARTTLS')));
     await smtp.envelope();
     smtp.raw('Subject: x\r\n\r\n.\r\n');
     await smtp.expect(250);
@@ -196,7 +196,7 @@ describe('connection limits', () => {
     let greeting = '421';
     while (greeting.startsWith('421')) {
       const again = await RawSmtpClient.to(gateway.inside);
-      greeting = (await again.answer())!.lines[0]!;
+      greeting = (await again.readReply())!.lines[0]!;
       again.close();
     }
     assert.match(greeting, /^220 /);
@@ -212,7 +212,7 @@ describe('connection limits', () => {
       const until = performance.now() + WAIT_MS;
       while (performance.now() < until) {
         const smtp = await RawSmtpClient.to(gateway.outside);
-        if ((await smtp.answer())?.code === 220) return smtp;
+        if ((await smtp.readReply())?.code === 220) return smtp;
         smtp.close();
       }
       throw new Error('a connection that has ended still counts');

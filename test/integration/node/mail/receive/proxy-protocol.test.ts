@@ -118,7 +118,7 @@ it('requires the header from the balancer, and refuses it from others', async (t
   for (const header of [proxyV1(MAIL_SERVER), proxyV2(0x21, 0x11, Buffer.alloc(12, 1))]) {
     const client = await open(outside, STRANGER, header);
     let last = '';
-    for (let reply = await client.answer(); reply !== null; reply = await client.answer())
+    for (let reply = await client.readReply(); reply !== null; reply = await client.readReply())
       last = reply.lines.join();
     assert.match(last, /^421 4.7.0 PROXY protocol not accepted/);
   }

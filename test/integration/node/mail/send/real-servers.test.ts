@@ -101,7 +101,7 @@ describe('a Postfix that rejects', () => {
     server.set('queue_minfree = 0');
     // After a reload, the connection that `send` has cached would keep the old setting.
     server.halt();
-    server.goOn();
+    server.resume();
     await waitUntil(() => {
       send.clock.nowMs += 301_000;
       return send.queued().length === 0;

@@ -53,13 +53,13 @@ describe('the courier', () => {
         gateway.posts().filter((file) => file.startsWith(`${name}.sgf`) && !file.endsWith('.tmp')).length ===
         count;
       if (step === 0) await server.stop();
-      if (step === 0) server = await server.again();
+      if (step === 0) server = await server.restart();
       server.write(name, 'an answer');
-      if (step === 1) gateway = await gateway.again();
+      if (step === 1) gateway = await gateway.restart();
       await waitUntil(hasCopies(1));
-      if (step === 2) server = await server.again();
+      if (step === 2) server = await server.restart();
       gateway.mark(name, 'taken');
-      if (step === 3) gateway = await gateway.again();
+      if (step === 3) gateway = await gateway.restart();
       await waitUntil(() => server.posts.list().length === 0);
       await waitUntil(hasCopies(0));
     }
@@ -144,7 +144,7 @@ describe('a failing webmail server', () => {
     gateway.follow({ ...route, secret: 'x'.repeat(43) });
     await waitUntil(() => problem('dmz')?.kind === 'unknown');
     gateway.follow(route);
-    await waitUntil(() => problem('dmz') === null && gateway.back.includes('dmz'));
+    await waitUntil(() => problem('dmz') === null && gateway.reconnected.includes('dmz'));
     const { seenAtMs, counts } = gateway.state().servers[0] ?? assert.fail();
     assert.ok(seenAtMs !== null && counts?.mailboxes === 0);
   });

@@ -31,7 +31,7 @@ it('withholds newer settings until the server is upgraded, and reports that', as
   assert.deepEqual(server.hosts.current(), []);
 
   Reflect.deleteProperty(WEBMAIL_FEATURES, Symbol.iterator);
-  server = await server.again();
+  server = await server.restart();
   await waitUntil(() => state()?.problem === null && state()?.isOutdated === undefined);
   assert.deepEqual(server.settings(), settings);
   assert.deepEqual(server.hosts.current(), hosts);

@@ -152,15 +152,15 @@ describe('an EST server may require', () => {
 
   it('a key type, whatever the profile says', async () => {
     // The example of RFC 7030 §4.5.2.
-    server.wants(
+    server.requireAttributes(
       'MEEGCSqGSIb3DQEJBzASBgcqhkjOPQIBMQcGBSuBBAAiMBYGCSqGSIb3DQEJDjEJBgcrBgEBAQEWBggqhkjOPQQDAw==',
     );
     assert.equal((await requestCertificate('jan@example.org')).kind, 'issued');
     assert.match(describeCsr(lastRequest().request), /ASN1 OID: secp384r1/);
-    server.wants('bm90aGluZw==');
+    server.requireAttributes('bm90aGluZw==');
     assert.equal((await requestCertificate('kim@example.org')).kind, 'issued');
     assert.match(describeCsr(lastRequest().request), /Public Key Algorithm: rsaEncryption/);
-    server.wants('');
+    server.requireAttributes('');
   });
 });
 

@@ -56,7 +56,7 @@ before(() => {
 });
 // All pools of a process share the module, so the next test must not finalise it while a slow call is still inside.
 afterEach(async () => {
-  faulty.be();
+  faulty.setFaults();
   await until(
     () => pools.every(({ inUse }) => inUse === 0),
     60_000,
@@ -72,10 +72,10 @@ describe('a faulty token', () => {
     const { uri } = await token.generate({ id: 'a', algorithm: { type: 'ec', curve: 'P-256' } });
     const sign = () => token.sign({ uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) });
     await Promise.all([sign(), sign(), sign()]);
-    faulty.be('gone 1');
+    faulty.setFaults('gone 1');
     await assert.rejects(sign(), hasErrorCode('unavailable'));
     assert.equal((await token.status({})).state, 'absent');
-    faulty.be();
+    faulty.setFaults();
     await Promise.all([sign(), sign(), sign(), sign()]);
     assert.equal((await token.status({})).state, 'ready');
   });
@@ -110,9 +110,9 @@ describe('a faulty token', () => {
       );
     for (let time = 0; time < 4; time++) {
       await signAll([...keys, ...keys, ...keys]);
-      faulty.be('gone 1');
+      faulty.setFaults('gone 1');
       await assert.rejects(signAll(keys.slice(0, 1)), hasErrorCode('unavailable'));
-      faulty.be();
+      faulty.setFaults();
       keys.push(...keys.splice(0, 2)); // Handles are reassigned in a different order.
       await signAll([...keys].reverse());
     }
@@ -132,12 +132,12 @@ describe('a faulty token', () => {
     const { uri } = await token.generate({ id: 'a', algorithm: { type: 'ec', curve: 'P-256' } });
     const sign = () => token.sign({ uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) });
     await sign();
-    faulty.be(`slow ${1.5 * TIMEOUT_MS}`);
+    faulty.setFaults(`slow ${1.5 * TIMEOUT_MS}`);
     const slow = assert.rejects(sign(), hasErrorCode('slow'));
     await token.generateSealingKey({ id: 'others' });
     await token.seal({ id: 'others', name: '', secret: randomBytes(8) });
     await slow;
-    faulty.be();
+    faulty.setFaults();
     await sign();
   });
 
@@ -159,7 +159,7 @@ describe('a faulty token', () => {
   it('that is slow to reject a PIN is not given it again meanwhile', async () => {
     const softToken = soft.makeToken('lazy');
     writeFileSync(softToken.pinFile, '999999');
-    faulty.be('login 1500');
+    faulty.setFaults('login 1500');
     const token = open(softToken, 1000);
     await assert.rejects(token.sealingKeys({}), hasErrorCode('slow'));
     await until(
@@ -167,7 +167,7 @@ describe('a faulty token', () => {
       20_000,
       () => 'refused',
     );
-    faulty.be();
+    faulty.setFaults();
     assert.equal((await token.unlock({ pin: softToken.pin })).state, 'ready');
   });
 
@@ -180,11 +180,11 @@ describe('a faulty token', () => {
       () => 'ready',
     );
     const { uri } = await token.generate({ id: 'a', algorithm: { type: 'ec', curve: 'P-256' } });
-    faulty.be('gone 1', 'end 2500');
+    faulty.setFaults('gone 1', 'end 2500');
     const request = { uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) } as const;
     await assert.rejects(token.sign(request), hasErrorCode('unavailable'));
     assert.equal(pool.isStuck(500), true);
-    faulty.be();
+    faulty.setFaults();
     await until(
       async () => (await token.status({})).state === 'ready',
       20_000,
@@ -194,30 +194,30 @@ describe('a faulty token', () => {
   });
 
   it('with one connection per thread logs in on each, and repairs all of them while it is busy', async () => {
-    faulty.be('line 1');
+    faulty.setFaults('line 1');
     const token = open(soft.makeToken('remote'), 20_000);
     const key = await token.generate({ id: 'a', algorithm: P256 });
     await signMany(token, key);
-    faulty.be('line 2');
+    faulty.setFaults('line 2');
     await signMany(token, key);
     await signMany(token, key);
-    faulty.be();
+    faulty.setFaults();
   });
 
   it('that allows few sessions, or no read-write session, signs with those that it allows', async () => {
     const softToken = soft.makeToken('narrow');
     const token = open(softToken, 20_000);
-    faulty.be('full 1');
+    faulty.setFaults('full 1');
     await assert.rejects(token.sealingKeys({}), /all sessions of the token/);
-    faulty.be();
+    faulty.setFaults();
     const key = await token.generate({ id: 'a', algorithm: P256 });
-    faulty.be('full 1');
+    faulty.setFaults('full 1');
     await signMany(token, key);
-    faulty.be('protected 1');
+    faulty.setFaults('protected 1');
     const reading = open(softToken, 20_000);
     await reading.sign({ uri: key.uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) });
     await assert.rejects(reading.generate({ id: 'b', algorithm: P256 }), /write-protected/);
-    faulty.be();
+    faulty.setFaults();
   });
 
   it('whose login has ended logs in again, whichever error its module returns', async () => {
@@ -225,10 +225,10 @@ describe('a faulty token', () => {
     const { uri } = await token.generate({ id: 'a', algorithm: P256 });
     const sign = () => token.sign({ uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) });
     await sign();
-    faulty.be('vague 1');
+    faulty.setFaults('vague 1');
     assert.equal((await token.unlock({ pin: '888888' })).state, 'wrong-pin');
     await sign();
-    faulty.be();
+    faulty.setFaults();
   });
 
   it('that cannot be used gives the reason in its status', async () => {
@@ -307,10 +307,10 @@ describe('a faulty token', () => {
   it('whose module fails every call is not reported as ready, and recovers automatically', async () => {
     const token = open(soft.makeToken('files'));
     assert.equal((await token.status({})).state, 'ready');
-    faulty.be('broken 1');
+    faulty.setFaults('broken 1');
     assert.equal((await token.status({})).state, 'failing');
     await assert.rejects(checkToken(token), hasErrorCode('unavailable'));
-    faulty.be();
+    faulty.setFaults();
     assert.equal((await token.status({})).state, 'ready');
   });
 
@@ -328,7 +328,7 @@ describe('a faulty token', () => {
   });
 
   it('without raw RSA checks the padding itself, and every failure yields random bytes', async () => {
-    faulty.be(`lacks ${CKM_RSA_X_509}`);
+    faulty.setFaults(`lacks ${CKM_RSA_X_509}`);
     const token = open(soft.makeToken('poor'));
     assert.deepEqual((await token.status({})).lacks, []);
     const { uri, publicKey } = await token.generate({ id: 'a', algorithm: { type: 'rsa', bits: 2048 } });
@@ -349,10 +349,10 @@ describe('a faulty token', () => {
       seen.add(result.toString('hex'));
     }
     assert.equal(seen.size, 5, 'the answers differ from the key and from each other');
-    faulty.be(`lacks ${CKM_RSA_X_509}`, 'gone 1'); // It then returns the same error as for bad padding.
+    faulty.setFaults(`lacks ${CKM_RSA_X_509}`, 'gone 1'); // It then returns the same error as for bad padding.
     await assert.rejects(unwrap(ciphertext), hasErrorCode('unavailable'));
-    faulty.be(`lacks ${CKM_RSA_X_509}`);
+    faulty.setFaults(`lacks ${CKM_RSA_X_509}`);
     assert.deepEqual(Buffer.from(await unwrap(ciphertext)), secret);
-    faulty.be();
+    faulty.setFaults();
   });
 });

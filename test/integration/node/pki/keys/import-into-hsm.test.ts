@@ -71,7 +71,7 @@ before(async () => {
   certificates = certificatesService(parts);
   ({ node } = await parts.ledger.identity());
 });
-afterEach(() => faulty.be());
+afterEach(() => faulty.setFaults());
 after(async () => {
   await stage?.stop();
   await pool.stop();
@@ -197,7 +197,7 @@ describe('an existing key', () => {
   it('is left alone if it does not work in the token, which keeps nothing of it', async () => {
     await create('otto@example.org', 'smime');
     const { keyId } = getKeys('otto@example.org').find(({ usage }) => usage !== 'sign')!;
-    faulty.be('mute 1');
+    faulty.setFaults('mute 1');
     assert.match((await moveIn(keyId)).join(), /does not permit/);
     assert.equal(parts.models.ownKeys.get(keyId)?.facts.resident, undefined);
     assert.equal(await hsm.findKey({ id: keyId }), null);
@@ -221,7 +221,7 @@ describe('an existing key', () => {
   });
 
   it('is wrapped for a token that rejects private keys in plaintext', async () => {
-    faulty.be('wrapped 1');
+    faulty.setFaults('wrapped 1');
     assert.deepEqual(new Set(await moveIn('otto@example.org')), new Set([null]));
     const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-384' });
     const uri = await hsm.importKey({
@@ -249,9 +249,9 @@ describe('an existing key', () => {
       parts.keys.exportOpenPgp({ keyId, publicKey: fromBase64Url(publicKey), passphrase: 'a' }),
       { code: 'key-stays' },
     );
-    faulty.be('gone 1');
+    faulty.setFaults('gone 1');
     await assert.rejects(assertDecrypts(olga, earlier), { code: 'unavailable' });
-    faulty.be();
+    faulty.setFaults();
     await assertDecrypts(olga, earlier);
   });
 
@@ -344,7 +344,7 @@ describe('an OpenPGP key generated in the token', () => {
     it(`gets RSA subkeys if the token rejects the ${name} for X25519`, async () => {
       const address = `no-${name}@example.org`;
       await choose('curve25519');
-      faulty.be(fault);
+      faulty.setFaults(fault);
       await create(address);
       await assertRenews(address);
       const listing = gnupg.run(['--with-colons', '--list-keys', address]).toString();

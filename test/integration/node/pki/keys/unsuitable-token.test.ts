@@ -34,7 +34,7 @@ const rejectedPins = createRejectedPinStore(join(soft.folder, 'refused'));
 const hsm = createHsmToken(pool, { pin: settings.pin, rejectedPins, timeoutMs: 20_000, sessionsMax: 1, log });
 const meta = { requestId: 'a', actor: 'operator/admin', reason: 'a test', atMs: 1 };
 
-afterEach(() => faulty.be());
+afterEach(() => faulty.setFaults());
 after(async () => {
   await pool.stop();
   soft.remove();
@@ -81,7 +81,7 @@ describe('a token that cannot restrict the wrapping of private keys', () => {
   ];
   for (const [fault, constant, limit] of FAULTS)
     it(`names the cause: ${fault} ${constant}`, async () => {
-      faulty.be(`${fault} ${pkcs11[constant]}`);
+      faulty.setFaults(`${fault} ${pkcs11[constant]}`);
       assert.match((await hsm.findWrappingLimit({ type: 'ec' })) ?? 'no limit', limit);
     });
 });
@@ -94,7 +94,7 @@ describe("a token that ignores a key's protection attributes", () => {
   };
 
   it('is rejected for the cluster key, with the reason', async () => {
-    faulty.be(IGNORES);
+    faulty.setFaults(IGNORES);
     const ledger = memoryLedger();
     await publishToken(ledger);
     const cluster = { view: async () => ({ members: [{ node, name: node, role: 'gateway' }] }) };
@@ -108,7 +108,7 @@ describe("a token that ignores a key's protection attributes", () => {
     const ledger = memoryLedger();
     await publishToken(ledger);
     assert.equal((await begin(ledger)).kind, 'done');
-    faulty.be(IGNORES);
+    faulty.setFaults(IGNORES);
     const job = new MasterKeyJob({
       node,
       ledger,
@@ -124,13 +124,13 @@ describe("a token that ignores a key's protection attributes", () => {
   it('is acceptable if it wraps no key at all, and keeps nothing from the test', async () => {
     await publishToken(memoryLedger());
     const before = readdirSync(folder);
-    faulty.be(IGNORES, 'stored 1', `wrap ${pkcs11.CKR_MECHANISM_INVALID}`);
+    faulty.setFaults(IGNORES, 'stored 1', `wrap ${pkcs11.CKR_MECHANISM_INVALID}`);
     assert.deepEqual(findUnmetTokenPrerequisites(await publishToken(memoryLedger()), [node]), []);
     assert.deepEqual(readdirSync(folder), before);
   });
 
   it('is not considered sound if it disappears during the test', async () => {
-    faulty.be(IGNORES, `wrap ${pkcs11.CKR_DEVICE_REMOVED}`);
+    faulty.setFaults(IGNORES, `wrap ${pkcs11.CKR_DEVICE_REMOVED}`);
     await assert.rejects(publishToken(memoryLedger()), { code: 'unavailable' });
   });
 });
@@ -139,7 +139,7 @@ describe('a token that rejects an attribute of sealing keys', () => {
   const checkTokenByUse = async () => new Map((await checkToken(hsm)).map((row) => [row.use, row]));
 
   it('holds the cluster key alone if that is CKA_WRAP_WITH_TRUSTED, and never gives it out', async () => {
-    faulty.be(`rejects ${pkcs11.CKA_WRAP_WITH_TRUSTED}`);
+    faulty.setFaults(`rejects ${pkcs11.CKA_WRAP_WITH_TRUSTED}`);
     const state = await publishToken(memoryLedger());
     assert.deepEqual(findUnmetTokenPrerequisites(state, [node]), []);
     const other = { node: 'gateway-2', token: 'another', wrappingKey: 'AA', trusts: [node] };
@@ -153,7 +153,7 @@ describe('a token that rejects an attribute of sealing keys', () => {
   });
 
   it('is reported with the attribute if that is any other, and the `guard` check counts as not tried', async () => {
-    faulty.be(`rejects ${pkcs11.CKA_UNWRAP}`);
+    faulty.setFaults(`rejects ${pkcs11.CKA_UNWRAP}`);
     const ledger = memoryLedger();
     await publishToken(ledger);
     const cluster = { view: async () => ({ members: [{ node, name: node, role: 'gateway' }] }) };

@@ -56,7 +56,7 @@ export class RawSmtpClient {
   }
 
   /** The next complete reply; null if the server has closed the connection. */
-  async answer(waitMs = WAIT_MS): Promise<RawReply | null> {
+  async readReply(waitMs = WAIT_MS): Promise<RawReply | null> {
     const untilMs = performance.now() + waitMs;
     for (;;) {
       const end = /^\d{3}(?: .*)?\r\n/m.exec(this.#buffer);
@@ -81,7 +81,7 @@ export class RawSmtpClient {
 
   /** `start`: `250` or `250 2.1.0`. Returns the last line. */
   async expect(start: number | string, waitMs = WAIT_MS): Promise<string> {
-    const reply = await this.answer(waitMs);
+    const reply = await this.readReply(waitMs);
     const line = reply?.lines.at(-1) ?? 'connection closed';
     assert.ok(line.startsWith(String(start)), `wanted ${start}, got: ${line}`);
     return line;
@@ -93,7 +93,7 @@ export class RawSmtpClient {
   }
 
   async expectClosed(): Promise<void> {
-    assert.equal(await this.answer(), null);
+    assert.equal(await this.readReply(), null);
   }
 
   /** Sends everything up to the message data. */

@@ -55,7 +55,7 @@ export interface Postfix extends RealServer {
   set(...settings: string[]): void;
   /** Stops it for a while; its queue stays. */
   halt(): void;
-  goOn(): void;
+  resume(): void;
   /** What was delivered, as files. */
   delivered(): string[];
   /** The number of deferred messages. */
@@ -180,7 +180,7 @@ export async function postfix(
       execFileSync('postfix', ['-c', config, 'reload'], { env: ENV, stdio: 'ignore' });
     },
     halt: () => void execFileSync('postfix', ['-c', config, 'stop'], { env: ENV, stdio: 'ignore' }),
-    goOn: () => void execFileSync('postfix', ['-c', config, 'start'], { env: ENV, stdio: 'ignore' }),
+    resume: () => void execFileSync('postfix', ['-c', config, 'start'], { env: ENV, stdio: 'ignore' }),
     async stop() {
       execFileSync('postfix', ['-c', config, 'stop'], { env: ENV, stdio: 'ignore' });
       rmSync(root, { recursive: true, force: true });

@@ -57,7 +57,7 @@ export interface TestServer {
   write(name: string, text: string): void;
   stop(): Promise<void>;
   /** Restarts it on the same disk and port. */
-  again(): Promise<TestServer>;
+  restart(): Promise<TestServer>;
   remove(): Promise<void>;
 }
 
@@ -129,7 +129,7 @@ export async function testServer(
       writeFileSync(draft, text);
       posts.put(name, draft);
     },
-    async again() {
+    async restart() {
       await stop();
       return testServer(folder, { port, identity, freeBytesMin, address });
     },
@@ -144,7 +144,7 @@ export interface TestCourier {
   readonly courier: WebmailPoller;
   readonly layout: { readonly webmailSubmissions: string };
   /** Names of the servers that came back. */
-  readonly back: string[];
+  readonly reconnected: string[];
   follow(...routes: readonly WebmailRoute[]): void;
   state(): WebmailState;
   /** The post files on the gateway. */
@@ -152,7 +152,7 @@ export interface TestCourier {
   /** Marks a post as the pipeline does. */
   mark(name: string, end: 'taken' | 'refused' | 'unknown'): void;
   /** Restarts it as after a kill, leaving the disk as it is. */
-  again(): Promise<TestCourier>;
+  restart(): Promise<TestCourier>;
   remove(): Promise<void>;
 }
 
@@ -176,7 +176,7 @@ export async function testCourier(
   return {
     courier,
     layout,
-    back,
+    reconnected: back,
     follow(...routes) {
       servers = routes;
       const file: WebmailFile = { v: 1, servers: routes, settings: settingsNamed(), isStandby };
@@ -188,7 +188,7 @@ export async function testCourier(
       const path = join(layout.webmailSubmissions, `${name}.sgf`);
       renameSync(path, `${path}.${end}`);
     },
-    async again() {
+    async restart() {
       await courier.stop();
       const next = await testCourier(folder, gateway, isStandby);
       next.follow(...servers);

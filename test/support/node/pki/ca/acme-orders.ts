@@ -10,7 +10,7 @@ export interface Order {
   status: 'pending' | 'ready' | 'processing' | 'valid' | 'invalid';
   problem: Payload | null;
   /** RFC 8823 §3 (7.): the client has reported that it replied. */
-  told: boolean;
+  hasClientReplied: boolean;
   response: string | null;
   certificate: string;
   /** The reason code, once the certificate is revoked. */
@@ -24,12 +24,12 @@ export function newOrder({ account, payload }: Signed): Order | null {
   const [identifier] = payload.identifiers as { type: string; value: string }[];
   if (identifier?.type !== 'email') return null;
   const parts = [part(), part()] as const;
-  const open = { problem: null, told: false, response: null, certificate: '' };
+  const open = { problem: null, hasClientReplied: false, response: null, certificate: '' };
   return { address: identifier.value, account, parts, status: 'pending', ...open };
 }
 
 export function validateOrder(order: Order, joined: 'octets' | 'text'): void {
-  if (order.status !== 'pending' || !order.told || order.response === null) return;
+  if (order.status !== 'pending' || !order.hasClientReplied || order.response === null) return;
   const bytes = Buffer.concat(order.parts.map((encoded) => Buffer.from(encoded, 'base64url')));
   const token = joined === 'text' ? order.parts.join('') : bytes.toString('base64url');
   const expected = createHash('sha256').update(`${token}.${order.account}`).digest('base64url');

@@ -118,7 +118,7 @@ export async function acmeServer(send: (mail: ChallengeMail) => void): Promise<A
         }
         return [200, authorizationBody(order, origin, id, FROM)];
       case 'challenge':
-        order.told = true;
+        order.hasClientReplied = true;
         validateOrder(order, joined);
         return [200, { status: 'processing' }];
       case 'certificate':

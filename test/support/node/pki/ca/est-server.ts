@@ -36,7 +36,7 @@ export interface EstServer {
   /** A client certificate and key for this server, as PEM. */
   readonly client: string;
   /** Sets the required CSR attributes (§4.5.2), in base64. */
-  wants(attributes: string): void;
+  requireAttributes(attributes: string): void;
   /** Overrides the responses to the next requests; null responds with a certificate. */
   answerWith(reply: ((operation: string) => EstReply | null) | null): void;
   /** Its response to another request. `names`: whether the certificate has the requested names. */
@@ -102,7 +102,7 @@ export async function estServer(): Promise<EstServer> {
     root: ca.root,
     requests,
     client: `${file('client.pem')}${file('client.key')}`,
-    wants(required) {
+    requireAttributes(required) {
       attributes = required;
     },
     answerWith(reply) {

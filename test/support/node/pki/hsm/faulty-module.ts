@@ -8,7 +8,7 @@ import type { SoftHsm } from './softhsm.ts';
 export interface FaultyModule {
   readonly module: string;
   /** Lines as `faulty-module.c` defines them, such as `slow 500` or `gone 1`. With none, it behaves like SoftHSM. */
-  be(...faults: readonly string[]): void;
+  setFaults(...faults: readonly string[]): void;
 }
 
 export function faultyModule(soft: SoftHsm): FaultyModule {
@@ -19,7 +19,7 @@ export function faultyModule(soft: SoftHsm): FaultyModule {
   execFileSync('cc', [...options, source, '-o', module, '-ldl']);
   const file = join(soft.folder, 'faults');
   Object.assign(process.env, { FAULTS: file, REAL_MODULE: soft.module });
-  const be: FaultyModule['be'] = (...faults) => writeFileSync(file, `${faults.join('\n')}\n`);
+  const be: FaultyModule['setFaults'] = (...faults) => writeFileSync(file, `${faults.join('\n')}\n`);
   be();
-  return { module, be };
+  return { module, setFaults: be };
 }

@@ -11,7 +11,7 @@ import { findFromSigners } from '#node/mail/pipeline/requests/sender-addresses.t
 import { execute } from '#node/storage/ledger/execute.ts';
 import {
   alice,
-  type Left,
+  type SendResult,
   type SendingStage,
   sendingStage,
 } from '#test/integration/node/mail/pipeline/sending-stage.ts';
@@ -31,7 +31,7 @@ let stage: SendingStage;
 const publish = (...actions: object[]): Promise<void> =>
   stage.publish({ rules: [{ name: 'all', when: { always: true }, passes: [{ actions }] }] });
 
-const send = (mailFrom: string, from: string, to = bob, fields = ''): Promise<Left> =>
+const send = (mailFrom: string, from: string, to = bob, fields = ''): Promise<SendResult> =>
   stage.send(`From: ${from}\nTo: ${to}\nSubject: offer\n${fields}\nhello\n`, [to], mailFrom);
 
 /** Notices are limited per user. */
