@@ -64,7 +64,10 @@ const ownCertificates = async () =>
 
 async function writeToAll(subject: string): Promise<{ pdf: string; webmail: string }> {
   await stage.waitForPdfMessage(bob, await stage.send({ to: [bob], subject }));
-  const pdf = extractPdfPassword(await stage.waitForNotice(await stage.send({ to: [paula], subject })), paula);
+  const pdf = extractPdfPassword(
+    await stage.waitForNotice(await stage.send({ to: [paula], subject })),
+    paula,
+  );
   const webmail = await stage.passwordFor(await stage.send({ to: [walter], subject }));
   await until(
     () => messages().length === 2,

@@ -16,9 +16,9 @@ const refusal = (responseCode: number, text: string): Error =>
   Object.assign(new Error(text), { responseCode });
 
 /** A bounce starts at the gateway, so it has no first hop. */
-function hasProductionSettings({ zone, bounces: comesBack }: MailKind, text: string, isTls: boolean): boolean {
+function hasProductionSettings({ zone, bounces }: MailKind, text: string, isTls: boolean): boolean {
   const { tlsIn, tlsOut, dkim } = getTransport({ head: text, isTls });
-  return comesBack ? tlsOut : tlsIn && tlsOut && dkim === (zone === 'inside');
+  return bounces ? tlsOut : tlsIn && tlsOut && dkim === (zone === 'inside');
 }
 
 export class MailAccount {

@@ -72,10 +72,10 @@ async function write(
   plan: readonly Step[],
   record: { streams: readonly string[]; told: Acknowledgement[]; refused: Set<string> },
 ): Promise<void> {
-  for (const { stream: index, count, twice, assumedVersion: believes } of plan) {
+  for (const { stream: index, count, twice, assumedVersion } of plan) {
     const stream = record.streams[index]!;
     const batch = Array.from({ length: count }, () => draft(stream));
-    const version = believes ?? (await collect(log.readStream(stream))).length;
+    const version = assumedVersion ?? (await collect(log.readStream(stream))).length;
     const attempt = async (): Promise<void> => {
       try {
         const { first } = await log.append(batch, { expect: { stream, version } });

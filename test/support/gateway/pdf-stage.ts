@@ -51,7 +51,8 @@ export function pdfStage(gateway: Gateway): PdfStage {
       await submit(gateway.insidePort, { from: alice, to: [...to, ...bcc], mail });
       return id;
     },
-    waitForPdfMessage: (recipient, id) => gateway.arrival(recipient, (m) => m.text.includes(`Message-ID: ${id}`)),
+    waitForPdfMessage: (recipient, id) =>
+      gateway.arrival(recipient, (m) => m.text.includes(`Message-ID: ${id}`)),
     waitForNotice: (id) => gateway.arrival(alice, isNoticeAbout(id)),
     listNotices: (id) =>
       gateway.delivered.filter((m) => m.recipients.includes(alice) && isNoticeAbout(id)(m)),

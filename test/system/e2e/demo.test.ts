@@ -33,7 +33,7 @@ describe('the first minutes', () => {
   let page: Page;
   let run: Cli;
   let clicks = 0;
-  const complaints: string[] = [];
+  const browserErrors: string[] = [];
   const foreignRequests: Request[] = [];
 
   before(async () => {
@@ -44,7 +44,7 @@ describe('the first minutes', () => {
     page = await browser.context.newPage();
     await page.setViewportSize(DESKTOP);
     await watchCalls(page);
-    page.on('pageerror', (error) => complaints.push(error.message));
+    page.on('pageerror', (error) => browserErrors.push(error.message));
     page.on('request', (request) => {
       if (!request.url().startsWith(gateway.webUrl) && !request.url().startsWith('data:')) {
         foreignRequests.push(request);
@@ -375,6 +375,6 @@ describe('the first minutes', () => {
 
   it('makes no requests to any other machine', () => {
     const sent = foreignRequests.filter((request) => request.failure()?.errorText !== 'csp');
-    assert.deepEqual([...complaints, ...sent.map((request) => request.url())], []);
+    assert.deepEqual([...browserErrors, ...sent.map((request) => request.url())], []);
   });
 });

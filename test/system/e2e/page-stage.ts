@@ -48,7 +48,7 @@ export async function pageStage(options: RunningWebOptions = {}): Promise<PageSt
   const [web, browser] = await Promise.all([runningWeb({ ...options, uiRoot: built }), testBrowser()]);
   const page = await browser.context.newPage();
   await page.emulateMedia({ reducedMotion: 'reduce' });
-  const shot = async (name: string): Promise<void> => {
+  const screenshot = async (name: string): Promise<void> => {
     if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, `${name}.png`), fullPage: true });
   };
   return {
@@ -67,7 +67,7 @@ export async function pageStage(options: RunningWebOptions = {}): Promise<PageSt
       const dialog = page.getByRole('dialog');
       await dialog.getByLabel('Reason').fill(`because of ${action}`);
       await look.accessible(page, action);
-      await shot(`dialog ${action}`);
+      await screenshot(`dialog ${action}`);
       await dialog.getByRole('button', { name: action, exact: true }).click();
       await dialog.waitFor({ state: 'detached' });
     },
@@ -75,14 +75,14 @@ export async function pageStage(options: RunningWebOptions = {}): Promise<PageSt
     fitsWidth: (name) => look.fitsWidth(page, name),
     async check(name, phone = PHONE) {
       await look.accessible(page, name);
-      await shot(name);
+      await screenshot(name);
       await page.setViewportSize(phone);
       await look.fitsWidth(page, name);
-      await shot(`${name} phone`);
+      await screenshot(`${name} phone`);
       await page.setViewportSize(DESKTOP);
     },
-    readableInDark: (name) => look.readableInDark(page, name, () => shot(`${name} dark`)),
-    screenshot: shot,
+    readableInDark: (name) => look.readableInDark(page, name, () => screenshot(`${name} dark`)),
+    screenshot,
     async dispose() {
       await browser.dispose();
       await web.dispose();
@@ -91,16 +91,16 @@ export async function pageStage(options: RunningWebOptions = {}): Promise<PageSt
 }
 
 function collectComplaints(page: Page, url: string): string[] {
-  const complaints: string[] = [];
+  const browserErrors: string[] = [];
   page.on('console', (message) => {
     const provoked = /Failed to load resource.* (401|412|422|net::ERR_FAILED)/.test(message.text());
-    if (['error', 'warning'].includes(message.type()) && !provoked) complaints.push(message.text());
+    if (['error', 'warning'].includes(message.type()) && !provoked) browserErrors.push(message.text());
   });
-  page.on('pageerror', (error) => complaints.push(error.message));
+  page.on('pageerror', (error) => browserErrors.push(error.message));
   page.on('request', (request) => {
     if (!request.url().startsWith(url) && !request.url().startsWith('data:')) {
-      complaints.push(`asked elsewhere: ${request.url()}`);
+      browserErrors.push(`asked elsewhere: ${request.url()}`);
     }
   });
-  return complaints;
+  return browserErrors;
 }

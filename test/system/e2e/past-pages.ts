@@ -18,7 +18,7 @@ export function pastPages(staged: () => PastStage): void {
   let stage: PastStage;
   let browser: TestBrowser;
   let page: Page;
-  const complaints: string[] = [];
+  const browserErrors: string[] = [];
   const followLink = (name: string) => page.getByRole('link', { name, exact: true }).click();
   const mark = () => page.getByRole('region', { name: 'Past state' });
   /** Checks that the page keeps the selected moment and that none of its calls is refused. */
@@ -43,7 +43,7 @@ export function pastPages(staged: () => PastStage): void {
     browser = await testBrowser();
     page = await browser.context.newPage();
     await page.emulateMedia({ reducedMotion: 'reduce' });
-    page.on('pageerror', (error) => complaints.push(error.message));
+    page.on('pageerror', (error) => browserErrors.push(error.message));
   });
   after(() => browser?.dispose());
 
@@ -160,6 +160,6 @@ export function pastPages(staged: () => PastStage): void {
       lines.join('\n'),
     );
     await checkPage('past-log');
-    assert.deepEqual(complaints, []);
+    assert.deepEqual(browserErrors, []);
   });
 }

@@ -100,8 +100,8 @@ export async function pastStage(atEnd: (removal: () => unknown) => void): Promis
   };
   const { certificate, spoolId } = await prepare(context);
   const { publicKey } = await generateKey({ userIDs: [{ email: PAUL }], format: 'object' });
-  const things = { certificate, laterKey: publicKey };
-  const then = await captureState(context, things);
-  await changeEverything(context, things);
-  return { ...context, layout, fixtures: things, spoolId, then, later: await captureState(context, things) };
+  const fixtures = { certificate, laterKey: publicKey };
+  const then = await captureState(context, fixtures);
+  await changeEverything(context, fixtures);
+  return { ...context, layout, fixtures, spoolId, then, later: await captureState(context, fixtures) };
 }

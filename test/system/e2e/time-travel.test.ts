@@ -44,9 +44,9 @@ describe('a past moment, by API and command line', () => {
   });
 
   it('returns every response as it was at that time, before and after the changes', async () => {
-    const { layout, fixtures: things, then, later } = stage;
+    const { layout, fixtures, then, later } = stage;
     for (const { at, answers } of [then, later]) {
-      const again = await readAnswers(createAdminClient(layout, null, at), things);
+      const again = await readAnswers(createAdminClient(layout, null, at), fixtures);
       for (const name of PAST_PROCEDURES)
         assert.deepEqual({ [name]: again[name] }, { [name]: answers[name] });
     }

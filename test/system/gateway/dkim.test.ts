@@ -96,7 +96,10 @@ describe('a mail domain with DKIM keys', () => {
     const mail = await stage.sendOutgoing({ id: 'twice', fields: [...before, ...list] });
     assert.doesNotMatch(mail, /s=exchange/);
     assert.match(mail, /s=list/);
-    assert.match(await stage.sendOutgoing({ id: 'twice-left', subject: 'as it is', fields: before }), /s=exchange/);
+    assert.match(
+      await stage.sendOutgoing({ id: 'twice-left', subject: 'as it is', fields: before }),
+      /s=exchange/,
+    );
   });
 
   it('signs neither for other domains nor for relayed mail', async () => {

@@ -83,7 +83,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     mail: 'Importance: high\r\n\r\nhello',
     stated: { headers: [{ name: 'Importance', value: 'high' }] },
   },
-  'a mail of low priority, as old programs say it': {
+  'a message with low priority in a legacy header field': {
     rule: 'no hurry',
     mail: 'X-Priority: 5 (Lowest)\r\n\r\nx',
   },
@@ -142,7 +142,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     mail: 'Subject: =?UTF-8?Q?{secure}_gr=C3=BC=C3=9Fe?=\r\n\r\nhello',
     stated: { subject: '{secure} grüße' },
   },
-  'a command of somebody outside': {
+  'a command from an external sender': {
     rule: 'from outside',
     zone: 'outside',
     from: bob,

@@ -30,8 +30,8 @@ let partner: OpensslPartner;
 
 before(async () => {
   soft = softHsm();
-  const { module, setFaults: be } = faultyModule(soft);
-  be(`lacks ${CKM_RSA_X_509}`, `lacks ${CKM_RSA_PKCS_OAEP}`);
+  const { module, setFaults } = faultyModule(soft);
+  setFaults(`lacks ${CKM_RSA_X_509}`, `lacks ${CKM_RSA_PKCS_OAEP}`);
   gateway = await runGateway({ hsm: { ...soft.makeToken('gateway-1').settings, module, timeoutMs: 2000 } });
   partner = opensslPartner(bob);
   const file = { fileName: 'bob.pem', base64: partner.certificate.toString('base64'), password: '', reason };

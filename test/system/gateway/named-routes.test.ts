@@ -52,7 +52,9 @@ it('refuses to publish a route that is unknown, or reserved for an organisation'
 it('sends the external copy through the relay, and that of a colleague as usual', async () => {
   await publish('clinic');
   const id = await stage.send({ to: [bob, 'carol@example.org'], subject: 'Rota' });
-  assert.deepEqual((await stage.waitForPdfMessage('carol@example.org', id)).recipients, ['carol@example.org']);
+  assert.deepEqual((await stage.waitForPdfMessage('carol@example.org', id)).recipients, [
+    'carol@example.org',
+  ]);
   await waitForRelayed(1);
   assert.match(relay.delivered()[0]!, /^Delivered-To: bob@postfix\.example$/m);
   assert.deepEqual(listBypassed(), []);

@@ -170,7 +170,8 @@ before(async () => {
   ];
   await callSuccessfully(harry, 'policy.publish', await draft(harry, rules));
   await callSuccessfully(tina, 'policy.publish', await draft(tina, TOWN_RULES));
-  for (const subject of ['pdf', 'results']) await stage.waitForNotice(await stage.send({ to: [mia], subject }));
+  for (const subject of ['pdf', 'results'])
+    await stage.waitForNotice(await stage.send({ to: [mia], subject }));
   await stage.send({ to: [mia], subject: 'hold' });
   const quarantined = await eventually(
     async () => (await callSuccessfully<{ holdId: string; spoolId: string }[]>(harry, 'queue.held'))[0],

@@ -242,7 +242,10 @@ describe('a subject command', () => {
   it("sets the sender's own password, if the policy allows it", async () => {
     const jan = 'jan@partner.example';
     const subject = '{pdf-password=Correct Horse Battery 9} hello';
-    const before = extractPdfPassword(await stage.waitForNotice(await stage.send({ to: [jan], subject })), jan);
+    const before = extractPdfPassword(
+      await stage.waitForNotice(await stage.send({ to: [jan], subject })),
+      jan,
+    );
     assert.match(before, /^\d{25}$/, 'where that is not allowed, the gateway generates the password');
     await stage.setPolicy({ senderMayState: true });
     const id = await stage.send({ to: [jan], subject });
@@ -252,7 +255,9 @@ describe('a subject command', () => {
     assert.match(extractText(await stage.waitForNotice(id)), /the one you entered in the subject line/);
     const weak = await stage.send({ to: [jan], subject: '{pdf-password=short}' });
     assert.match(extractText(await stage.waitForNotice(weak)), /too short/);
-    assert.ok(reader.canOpen(extractPdf(await stage.waitForPdfMessage(jan, weak)), 'Correct Horse Battery 9'));
+    assert.ok(
+      reader.canOpen(extractPdf(await stage.waitForPdfMessage(jan, weak)), 'Correct Horse Battery 9'),
+    );
     await stage.setPolicy({});
   });
 });

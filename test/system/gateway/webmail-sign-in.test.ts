@@ -129,7 +129,10 @@ describe('signing in to webmail', () => {
     shortPassword = await stage.passwordFor(id);
     secrets.push(shortPassword);
     assert.match(shortPassword, /^\d{10}$/);
-    assert.doesNotMatch(decodeQuotedPrintable((await stage.waitForNotice(id)).text), /old one no longer works/);
+    assert.doesNotMatch(
+      decodeQuotedPrintable((await stage.waitForNotice(id)).text),
+      /old one no longer works/,
+    );
     links.either = (await send(mia, 'either')).link;
     const isSignedOut = async () => (await byEmail.get('/inbox')).status === 401;
     await until(isSignedOut, WAIT_MS, stage.gateway.output);

@@ -19,8 +19,8 @@ describe('comments, test titles and pages', () => {
     'a heading behind a link': '[rules](docs/guides/rules.md#who-sings)',
     'a heading by its name': 'as it is told (docs/guides/rules.md,\n * Who sings)',
     'a row of a list': 'hardened (threat 20)',
-    'a number of an issue': 'mended with issue #7',
-    'a section of no standard': 'as §5.4 wants it',
+    'an issue number': 'mended with issue #7',
+    'a section number without a standard': 'as §5.4 wants it',
     'an id without its title': 'two of them (K9)',
   };
   for (const [what, text] of Object.entries(wrong))

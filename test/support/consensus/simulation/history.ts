@@ -82,8 +82,8 @@ export class History {
   #checkOrder(): void {
     const recorded = this.calls.filter(({ outcome }) => outcome.kind === 'recorded');
     const steps = recorded.flatMap((call) => [
-      { at: call.calledAt, call: call, isCall: true },
-      { at: call.answeredAt, call: call, isCall: false },
+      { at: call.calledAt, call, isCall: true },
+      { at: call.answeredAt, call, isCall: false },
     ]);
     let highest = 0n;
     for (const { call, isCall } of steps.sort((a, b) => a.at - b.at)) {

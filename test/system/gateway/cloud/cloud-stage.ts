@@ -62,11 +62,11 @@ async function knowsGoogle({ outsidePort }: Gateway): Promise<boolean> {
 }
 
 export async function cloudStage(): Promise<CloudStage> {
-  const world = tlsCa('World');
-  const roots = join(world.folder, 'world.pem');
-  writeFileSync(roots, world.root);
+  const publicCa = tlsCa('World');
+  const roots = join(publicCa.folder, 'world.pem');
+  writeFileSync(roots, publicCa.root);
   process.env.NODE_EXTRA_CA_CERTS = roots; // For the gateway's processes, which use Node's trust store.
-  const exchange = await exchangeOnline(world, [CONTOSO, FABRIKAM, STRANGER]);
+  const exchange = await exchangeOnline(publicCa, [CONTOSO, FABRIKAM, STRANGER]);
   const gateway = await runGateway({
     send: { retryAfterMs: [500], mtaSts: false },
     protect: { decryptAddress: DECRYPT },
@@ -101,7 +101,7 @@ export async function cloudStage(): Promise<CloudStage> {
   return {
     gateway,
     exchange,
-    publicCa: world,
+    publicCa,
     async row(name) {
       const rows = await gateway.admin.query<CloudServerRow[]>('cloud.list');
       const found = rows.find((row) => row.name === name);
@@ -111,7 +111,7 @@ export async function cloudStage(): Promise<CloudStage> {
     async remove() {
       await gateway.remove();
       await exchange.close();
-      world.remove();
+      publicCa.remove();
     },
   };
 }

@@ -6,7 +6,7 @@ import { createAdminClient } from '#node/admin/client/admin-client.ts';
 import { ensureFirstOperator } from '#node/admin/features/access/operators/first-operator.ts';
 import { catchUp } from '#node/admin/features/access/operators/sign-in-deps.ts';
 import { webClient } from '#test/support/node/admin/server/web-client.ts';
-import { twoAdminServers } from './servers-admin-servers.ts';
+import { twoAdminServers } from './two-admin-servers.ts';
 
 const HOUR_MS = 3_600_000;
 const CHOSEN_PASSWORD = 'plum kettle orbit sandal';
@@ -17,7 +17,8 @@ async function gateway(t: TestContext, isDemo: boolean | 'upgraded') {
   const { web, parts, port } = servers.all.a;
   const setDemoMode = (tryOut: boolean) => Object.assign(parts.settings, { tryOut });
   setDemoMode(isDemo === true);
-  const first = isDemo === 'upgraded' ? null : await ensureFirstOperator(servers.real.parts.ledger, { isDemo });
+  const first =
+    isDemo === 'upgraded' ? null : await ensureFirstOperator(servers.real.parts.ledger, { isDemo });
   await catchUp(parts);
   servers.clock.nowMs = Date.now();
   const browser = webClient(web.url);

@@ -92,11 +92,15 @@ describe('an unusable extension prevents start-up, and the error gives the line'
 
   it('unless it is valid', () => loadSource(example));
   for (const [what, source, message] of [
-    ['a fault in its text', 'export default {', /sealgate\.yaml:2: extensions\.0: .*mine\.mjs: Unexpected/],
+    [
+      'an error in its source',
+      'export default {',
+      /sealgate\.yaml:2: extensions\.0: .*mine\.mjs: Unexpected/,
+    ],
     ['no description', 'export const version = 1;', /its default export is wrong/],
     ['a file beside it', `import './other.mjs';\n${example}`, /mine\.mjs: .*other\.mjs/],
     [
-      'a wish to read files',
+      'an attempt to read files',
       `import { readFileSync } from 'node:fs'; readFileSync('/etc/passwd');\n${example}`,
       /restricted/,
     ],
@@ -106,7 +110,7 @@ describe('an unusable extension prevents start-up, and the error gives the line'
       /Camellia-256-CBC fails: Invalid key length/,
     ],
     [
-      'a cipher that the gateway has',
+      'a cipher that is already built in',
       example.replace('1.2.392.200011.61.1.1.1.4', '2.16.840.1.101.3.4.1.42'),
       /.* is already built in/,
     ],

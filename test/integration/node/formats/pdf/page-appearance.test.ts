@@ -44,7 +44,7 @@ describe('an empty line in an HTML message', () => {
     ],
     ['between two blocks', '<div>above</div><br><div>below</div>', 2],
     ['at the end of a block', '<div>above<br><br></div><div>below</div>', 2],
-    ['not behind the last line', '<div>above<br></div><div>below</div>', 1],
+    ['not after the last line', '<div>above<br></div><div>below</div>', 1],
   ] as const) {
     it(`is kept: ${name}`, () => {
       assert.ok(

@@ -141,8 +141,8 @@ describe('the built-in renderer takes over', () => {
     ['there is no Chromium', localBrowser({ program: '/nowhere/chromium' }), /browser/],
     ['it takes too long', localBrowser({ timeoutMs: 1 }), /longer than 1 ms/],
     ['it needs too much memory', localBrowser({ memoryMb: 1 }), /more than 1 MB/],
-    ['it ends at once', localBrowser({ program: '/bin/false' }), /browser/],
-    ['the process says no', failWithFullQueue, /too many/],
+    ['it exits immediately', localBrowser({ program: '/bin/false' }), /browser/],
+    ['the render queue is full', failWithFullQueue, /too many/],
   ] as const) {
     it(`when ${name}, and the trace says so`, async () => {
       const result = await printToPdf(MAIL, print);

@@ -79,7 +79,7 @@ const BODIES: Readonly<Record<string, string | null>> = {
   'empty lines only': '\r\n\r\n\r\n',
   'blanks only': '  \t \r\n',
   'blanks at the ends of lines': 'a  \t b \r\n c\t\r\n\r\n\r\n',
-  'no end of its last line': 'a\r\nb ',
+  'no final line break': 'a\r\nb ',
   'lines of the full length': `${'x'.repeat(998)}\r\n`.repeat(3),
   'many lines': 'line of a mail\r\n'.repeat(30_000),
   'a dot': '.\r\n..\r\n',

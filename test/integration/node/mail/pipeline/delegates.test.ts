@@ -16,7 +16,7 @@ import { execute } from '#node/storage/ledger/execute.ts';
 import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
 import { readByPython } from '#test/support/mail-reader.ts';
 import { meta } from '#test/support/node/pki/ca/scratch-gateway.ts';
-import { alice, type SendResult, type SendingStage, sendingStage } from './sending-stage.ts';
+import { alice, type SendingStage, type SendResult, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';
 const dora = 'dora@example.org';

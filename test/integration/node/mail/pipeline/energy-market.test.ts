@@ -16,7 +16,7 @@ import { execute } from '#node/storage/ledger/execute.ts';
 import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
 import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 import { meta } from '#test/support/node/pki/ca/scratch-gateway.ts';
-import { alice, type SendResult, type SendingStage, sendingStage } from './sending-stage.ts';
+import { alice, type SendingStage, type SendResult, sendingStage } from './sending-stage.ts';
 
 const market = 'edi@stadtwerk.example';
 const MAIL = `From: ${alice}\nTo: ${market}\nSubject: MSCONS\nContent-Type: text/plain\n\nUNA:+.? '\n`;

@@ -24,7 +24,7 @@ import { simpleTnef } from '#test/support/domain/formats/tnef/tnef-file.ts';
 import { winmailPart } from '#test/support/domain/formats/tnef/unpacked.ts';
 import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
 import { readByPython } from '#test/support/mail-reader.ts';
-import { alice, type SendResult, type SendingStage, sendingStage } from './sending-stage.ts';
+import { alice, type SendingStage, type SendResult, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';
 const carol = 'carol@partner.example';

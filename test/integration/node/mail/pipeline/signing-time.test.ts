@@ -5,7 +5,7 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 import { Gnupg, mustRun } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
-import { alice, type SendResult, type SendingStage, sendingStage } from './sending-stage.ts';
+import { alice, type SendingStage, type SendResult, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';
 const WRITTEN_AT_MS = Date.now() - 3 * HOUR_MS;
@@ -23,7 +23,10 @@ after(async () => {
 });
 
 /** The message has waited in the spool or the quarantine since it was written. */
-async function sendLate(actions: object[], content = 'Content-Type: text/plain\n\nhello\n'): Promise<SendResult> {
+async function sendLate(
+  actions: object[],
+  content = 'Content-Type: text/plain\n\nhello\n',
+): Promise<SendResult> {
   await stage.publish({ rules: [{ name: 'all', when: { always: true }, passes: [{ actions }] }] });
   const session = { zone: 'inside', listener: 'inside', receivedAtMs: WRITTEN_AT_MS, tls: null };
   const message = `From: ${alice}\nTo: ${bob}\nDate: ${DATE}\nMIME-Version: 1.0\n${content}`;

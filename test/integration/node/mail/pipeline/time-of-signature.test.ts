@@ -177,9 +177,12 @@ describe('a signature whose certificate was revoked', () => {
 
   const others: Readonly<Record<string, [TestCertificate, Stamp?]>> = {
     'without a time stamp': [ceased],
-    'with one of after': [ceased, stampedAt(now - DAY / 2)],
-    'with one of before, by a key that was stolen': [stolen, stampedAt(now - 2 * DAY)],
-    'with one of before, but after the certificate had become invalid': [invalid, stampedAt(now - 2 * DAY)],
+    'with a time stamp from after the revocation': [ceased, stampedAt(now - DAY / 2)],
+    'with an earlier time stamp, if the key was compromised': [stolen, stampedAt(now - 2 * DAY)],
+    'with a time stamp from before the revocation but after the invalidity date': [
+      invalid,
+      stampedAt(now - 2 * DAY),
+    ],
   };
   for (const [how, [signer, stamp]] of Object.entries(others)) {
     it(`is not valid ${how}`, async () => {
@@ -194,9 +197,9 @@ describe('a signature whose certificate was revoked', () => {
 
 describe('an invalid time stamp', () => {
   const wrong: Readonly<Record<string, Stamp>> = {
-    'over something else': () => createTimeStamp(tsa, Buffer.from('another signature'), now - 2 * DAY),
-    'of tomorrow': stampedAt(now + DAY),
-    'that is none': async () => Buffer.from('3003020101', 'hex'),
+    'over other data': () => createTimeStamp(tsa, Buffer.from('another signature'), now - 2 * DAY),
+    'from the future': stampedAt(now + DAY),
+    'that is malformed': async () => Buffer.from('3003020101', 'hex'),
   };
   for (const [how, stamp] of Object.entries(wrong)) {
     it(`is reported, and does not affect a valid signature: ${how}`, async () => {

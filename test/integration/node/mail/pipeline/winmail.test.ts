@@ -15,7 +15,7 @@ import {
 import { winmailPart } from '#test/support/domain/formats/tnef/unpacked.ts';
 import { readByPython } from '#test/support/mail-reader.ts';
 import { type OpeningStage, openingStage } from './opening-stage.ts';
-import { alice, type SendResult, type SendingStage, sendingStage } from './sending-stage.ts';
+import { alice, type SendingStage, type SendResult, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';
 const FILE = { title: 'LIST~1.PDF', longName: 'The list.pdf', content: Buffer.from('%PDF the list') };

@@ -76,7 +76,7 @@ describe('a client certificate', () => {
   it('proves nothing if it is invalid, but the message is still accepted', async () => {
     const names = ['mail.protection.outlook.example'];
     const identities = {
-      'of another authority': unknownCa.issue(names),
+      'from another CA': unknownCa.issue(names),
       'self-signed': publicCa.issue(names, { selfSigned: true }),
       expired: publicCa.issue(names, { days: -1 }),
       'for mail only': publicCa.issue(names, { use: 'emailProtection' }),

@@ -39,7 +39,7 @@ function numberedMessage(id: number | string): string {
 
 describe('bad next hops', () => {
   const bad: [string, HopScript][] = [
-    ['one octet a second', { trickleMs: 1000 }],
+    ['one byte per second', { trickleMs: 1000 }],
     ['silent after DATA', { body: () => 'silent' }],
     ['silent from the greeting on', { greeting: () => 'silent' }],
   ];

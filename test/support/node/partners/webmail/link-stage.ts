@@ -163,20 +163,20 @@ export async function testCourier(
 ): Promise<TestCourier> {
   const layout = { webmailSubmissions: join(folder, 'posts'), webmailState: join(folder, 'webmail.json') };
   mkdirSync(layout.webmailSubmissions, { recursive: true });
-  const back: string[] = [];
+  const reconnected: string[] = [];
   const courier = await startWebmailPoller({
     layout,
     gateway,
     log,
     dial: dialHost,
     now: Date.now,
-    onReachable: (name) => back.push(name),
+    onReachable: (name) => reconnected.push(name),
   });
   let servers: readonly WebmailRoute[] = [];
   return {
     courier,
     layout,
-    reconnected: back,
+    reconnected,
     follow(...routes) {
       servers = routes;
       const file: WebmailFile = { v: 1, servers: routes, settings: settingsNamed(), isStandby };

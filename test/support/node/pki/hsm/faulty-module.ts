@@ -19,7 +19,7 @@ export function faultyModule(soft: SoftHsm): FaultyModule {
   execFileSync('cc', [...options, source, '-o', module, '-ldl']);
   const file = join(soft.folder, 'faults');
   Object.assign(process.env, { FAULTS: file, REAL_MODULE: soft.module });
-  const be: FaultyModule['setFaults'] = (...faults) => writeFileSync(file, `${faults.join('\n')}\n`);
-  be();
-  return { module, setFaults: be };
+  const setFaults: FaultyModule['setFaults'] = (...faults) => writeFileSync(file, `${faults.join('\n')}\n`);
+  setFaults();
+  return { module, setFaults };
 }

@@ -15,9 +15,12 @@ const good = field(`addr=${bob}; prefer-encrypt=mutual; keydata=${keydata}`);
 describe('an incoming Autocrypt field', () => {
   const cases: Readonly<Record<string, readonly [fields: string[], isBelieved: boolean]>> = {
     'with a key': [[good], true],
-    'with a note that is not known': [[field(`addr=${bob}; _note=x; keydata=${keydata}`)], true],
+    'with an unknown non-critical attribute': [[field(`addr=${bob}; _note=x; keydata=${keydata}`)], true],
     'with another case in its address': [[field(`addr=Bob@partner.example; keydata=${keydata}`)], true],
-    'beside one of a later level': [[good, field(`addr=${bob}; level=9; keydata=${keydata}`)], true],
+    'beside one with an unknown critical attribute': [
+      [good, field(`addr=${bob}; level=9; keydata=${keydata}`)],
+      true,
+    ],
     'beside one for another address': [[good, field(`addr=eve@evil.example; keydata=${keydata}`)], true],
     twice: [[good, good], false],
     'for another address': [[field(`addr=eve@evil.example; keydata=${keydata}`)], false],
@@ -26,7 +29,7 @@ describe('an incoming Autocrypt field', () => {
     'whose key is not the last': [[field(`addr=${bob}; keydata=${keydata}; prefer-encrypt=mutual`)], false],
     'without a key': [[field(`addr=${bob}; keydata=`)], false],
     'of more than 10 KiB': [[field(`addr=${bob}; keydata=${'A'.repeat(10_300)}`)], false],
-    'that a third party tells': [[`Autocrypt-Gossip: addr=${bob}; keydata=${keydata}`], false],
+    'that is gossip from a third party': [[`Autocrypt-Gossip: addr=${bob}; keydata=${keydata}`], false],
   };
   for (const [name, [fields, isAccepted]] of Object.entries(cases)) {
     it(`${name} is ${isAccepted ? 'accepted' : 'ignored'}`, () => {

@@ -36,10 +36,10 @@ const alertsWith = (servers: WebmailServerState[], refusedPosts = 0): string[] =
 
 for (const [situation, servers, expected] of [
   ['a server that answers', [healthyServer], []],
-  ['a silence of two minutes', [stateWithProblem('away', 2)], []],
-  ['a silence of three minutes', [stateWithProblem('away', 3)], ['red webmail-away']],
+  ['a server that is silent for two minutes', [stateWithProblem('away', 2)], []],
+  ['a server that is silent for three minutes', [stateWithProblem('away', 3)], ['red webmail-away']],
   [
-    'the silence of one of two',
+    'one of two servers is silent',
     [stateWithProblem('away', 3), { ...healthyServer, name: 'two' }],
     ['amber webmail-away'],
   ],
@@ -52,24 +52,36 @@ for (const [situation, servers, expected] of [
   ],
   ['damaged data', [stateWithProblem('damaged', 0)], ['red webmail-damaged']],
   ['a full disk', [stateWithProblem('full', 0)], ['red webmail-full']],
-  ['little room', [{ ...healthyServer, counts: { ...counts, freeBytes: GB / 2 } }], ['amber webmail-full']],
   [
-    'a page whose certificate ends in a week',
+    'low disk space',
+    [{ ...healthyServer, counts: { ...counts, freeBytes: GB / 2 } }],
+    ['amber webmail-full'],
+  ],
+  [
+    'a certificate that expires in a week',
     [{ ...healthyServer, counts: { ...counts, pageEndsAtMs: NOW + 7 * 1440 * MINUTE } }],
     ['amber webmail-certificate'],
   ],
   [
-    'one whose certificate has ended',
+    'a certificate that has expired',
     [{ ...healthyServer, counts: { ...counts, pageEndsAtMs: NOW - MINUTE } }],
     ['red webmail-certificate'],
   ],
   [
-    'one that is good for a month',
+    'a certificate that is valid for another month',
     [{ ...healthyServer, counts: { ...counts, pageEndsAtMs: NOW + 30 * 1440 * MINUTE } }],
     [],
   ],
-  ['mails that it lacks', [{ ...healthyServer, behindSinceMs: NOW - 5 * MINUTE }], ['amber webmail-behind']],
-  ['mails that it has lacked for a moment', [{ ...healthyServer, behindSinceMs: NOW - MINUTE }], []],
+  [
+    'messages that the server lacks',
+    [{ ...healthyServer, behindSinceMs: NOW - 5 * MINUTE }],
+    ['amber webmail-behind'],
+  ],
+  [
+    'messages that the server has lacked only briefly',
+    [{ ...healthyServer, behindSinceMs: NOW - MINUTE }],
+    [],
+  ],
 ] as const) {
   it(`${situation}: ${expected.join(', ') || 'no alert'}`, () => {
     assert.deepEqual(alertsWith([...servers]), expected);

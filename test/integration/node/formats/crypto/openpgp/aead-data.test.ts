@@ -98,9 +98,9 @@ describe('SEIPDv2 data', () => {
       'without a chunk': Buffer.concat([start, chunk(0), chunk(2), tail]),
       'chunks swapped': Buffer.concat([start, chunk(1), chunk(0), chunk(2), tail]),
       'a chunk twice': Buffer.concat([start, chunk(0), chunk(0), chunk(1), chunk(2), tail]),
-      'octets behind': Buffer.concat([sealed, Buffer.alloc(16)]),
+      'with trailing bytes': Buffer.concat([sealed, Buffer.alloc(16)]),
       nothing: Buffer.alloc(0),
-      'only the head': start,
+      'with only the header': start,
     };
     for (const offset of [0, 1, 2, 3, 4, 35, 36, 1000, sealed.length - 1, sealed.length - 17]) {
       const changed = Buffer.from(sealed);

@@ -30,7 +30,7 @@ describe('a password with umlauts opens a file', () => {
   const console850 = Buffer.from(' Gr\x81\xe1e 2026!', 'latin1');
   const octetsAsCharacters = Buffer.from(Buffer.from(PASSWORD).toString('latin1'));
   const written: readonly (readonly [string, Buffer, string[]])[] = [
-    ['as the standard wants it (Windows, OpenSSL with UTF-8)', Buffer.from(PASSWORD), OLD],
+    ['as the standard requires (Windows, OpenSSL with UTF-8)', Buffer.from(PASSWORD), OLD],
     ['by OpenSSL 3 with UTF-8', Buffer.from(PASSWORD), MODERN],
     ['by OpenSSL 3 in a Latin-1 terminal', Buffer.from(PASSWORD, 'latin1'), MODERN],
     ['by OpenSSL on the command line of Windows', console850, MODERN],

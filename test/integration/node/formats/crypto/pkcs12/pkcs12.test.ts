@@ -97,8 +97,8 @@ describe('a PKCS#12 file made by OpenSSL', () => {
     ['RC4-40', ['-legacy', '-certpbe', 'PBE-SHA1-RC4-40', '-keypbe', 'PBE-SHA1-RC4-40']],
     ['two-key triple DES', ['-certpbe', 'PBE-SHA1-2DES', '-keypbe', 'PBE-SHA1-2DES']],
     ['AES-128, SHA-512', ['-certpbe', 'AES-128-CBC', '-keypbe', 'AES-192-CBC', '-macalg', 'sha512']],
-    ['certificates in clear', ['-certpbe', 'NONE']],
-    ['key in clear', ['-keypbe', 'NONE']],
+    ['unencrypted certificates', ['-certpbe', 'NONE']],
+    ['an unencrypted key', ['-keypbe', 'NONE']],
     ['without a MAC', ['-nomac']],
     ['triple DES under PBES2', ['-certpbe', 'DES-EDE3-CBC', '-keypbe', 'DES-EDE3-CBC']],
   ];

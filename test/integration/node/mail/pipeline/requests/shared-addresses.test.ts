@@ -11,8 +11,8 @@ import { findFromSigners } from '#node/mail/pipeline/requests/sender-addresses.t
 import { execute } from '#node/storage/ledger/execute.ts';
 import {
   alice,
-  type SendResult,
   type SendingStage,
+  type SendResult,
   sendingStage,
 } from '#test/integration/node/mail/pipeline/sending-stage.ts';
 import { mustRun } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';

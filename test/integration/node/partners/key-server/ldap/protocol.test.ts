@@ -111,7 +111,7 @@ describe('the LDAP protocol', () => {
       'no operation': message(1, tlv(0x7f - 1)),
       'a number of its own': message(0, tlv(0x60, integer(3), text(''), tlv(0x80))),
       'a filter in a filter in a filter': search(1, deep),
-      'a filter of no kind': search(1, context(12)),
+      'a filter of an unknown type': search(1, context(12)),
     };
     for (const [what, bytes] of Object.entries(wrong))
       assert.deepEqual(await sendRequests(bytes), ['78 2'], what);
