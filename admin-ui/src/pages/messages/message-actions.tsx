@@ -172,8 +172,8 @@ export const quarantineActions = (parts: NonNullable<WaitingMessages['quarantine
   'delete',
 ];
 
-export const queueActions = (isOnHold: boolean): MessageAction[] =>
-  isOnHold ? ['resume', 'bounce', 'delete'] : ['retry', 'hold', 'bounce', 'delete'];
+export const QUEUED_ACTIONS: readonly MessageAction[] = ['retry', 'hold', 'bounce', 'delete'];
+export const ON_HOLD_ACTIONS: readonly MessageAction[] = ['resume', 'bounce', 'delete'];
 
 interface ActionsProps {
   readonly actions: ReturnType<typeof useMessageActions>;

@@ -40,9 +40,7 @@ export function MessagesPage() {
       />
       {view === 'quarantine' && <QuarantineView />}
       {view === 'queue' && <QueueView />}
-      {(view === 'all' || view === 'rejected') && (
-        <SearchView key={view} isRejectedOnly={view === 'rejected'} />
-      )}
+      {(view === 'all' || view === 'rejected') && <SearchView key={view} view={view} />}
       <SidePanel
         opened={open !== undefined}
         title={t(open && isRejectionId(open) ? 'tracking.rejection' : 'mail.title')}

@@ -13,7 +13,13 @@ import type { Column } from '#ui/components/list-view.ts';
 import { NoResults } from '#ui/components/lists.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { CursorTable, GapNotices, gatewayGaps, useCursorPages } from './cursor-table.tsx';
-import { ActionButtons, queueActions, RowActions, useMessageActions } from './message-actions.tsx';
+import {
+  ActionButtons,
+  ON_HOLD_ACTIONS,
+  QUEUED_ACTIONS,
+  RowActions,
+  useMessageActions,
+} from './message-actions.tsx';
 import { describeRow, messageColumns, renderExactTime, type TrackedMessage } from './message-columns.tsx';
 import { ChoiceFilter, FilterBar, findChoice, useTrackingUrl } from './message-filters.tsx';
 import { fetchSummaries } from './part-summaries.ts';
@@ -35,7 +41,8 @@ function queueStatus(row: QueuedRow, isQuarantined: boolean): Row['status'] {
   return row.attempts > 0 ? 'deferred' : 'queued';
 }
 
-const availableActions = (row: Row): MessageAction[] => queueActions(row.nextAttemptMs === null);
+const availableActions = (row: Row): readonly MessageAction[] =>
+  row.nextAttemptMs === null ? ON_HOLD_ACTIONS : QUEUED_ACTIONS;
 
 const createTargetFinder = (rows: readonly Row[]) => (action: MessageAction) => {
   const queued = rows.filter((row) => availableActions(row).includes(action));

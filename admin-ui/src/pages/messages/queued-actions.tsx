@@ -1,7 +1,7 @@
 /** The actions on a queued copy of a message. */
 import { Group } from '@mantine/core';
 import { useCan } from '#ui/auth/use-session.ts';
-import { ActionButtons, queueActions, useMessageActions } from './message-actions.tsx';
+import { ActionButtons, ON_HOLD_ACTIONS, QUEUED_ACTIONS, useMessageActions } from './message-actions.tsx';
 
 interface QueuedActionsProps {
   readonly queueId: string;
@@ -13,8 +13,8 @@ export function QueuedActions({ queueId, lastOutcome }: QueuedActionsProps) {
   const actions = useMessageActions();
   const isWaiting = ['deferred', 'resumed', 'stopped'].includes(lastOutcome ?? 'resumed');
   if (!useCan()('queue.actOnQueued') || !isWaiting) return null;
-  const available =
-    lastOutcome === undefined ? (['hold', 'delete'] as const) : queueActions(lastOutcome === 'stopped');
+  const waitingActions = lastOutcome === 'stopped' ? ON_HOLD_ACTIONS : QUEUED_ACTIONS;
+  const available = lastOutcome === undefined ? (['hold', 'delete'] as const) : waitingActions;
   return (
     <Group gap="xs" mt="xs">
       <ActionButtons

@@ -13,11 +13,19 @@ import { formatDateTime } from '#ui/components/format.tsx';
 import { EmptyList, Surface } from '#ui/components/layout.tsx';
 import { applyView, type Column } from '#ui/components/list-view.ts';
 import { CursorTable, type Gap, useCursorPages } from './cursor-table.tsx';
-import { ActionButtons, queueActions, RowActions, useMessageActions } from './message-actions.tsx';
+import {
+  ActionButtons,
+  ON_HOLD_ACTIONS,
+  QUEUED_ACTIONS,
+  RowActions,
+  useMessageActions,
+} from './message-actions.tsx';
 import { describeRow, messageColumns, type TrackedMessage, toTrackedMessages } from './message-columns.tsx';
 import { ChoiceFilter, FilterBar, findChoice, parseTime, useTrackingUrl } from './message-filters.tsx';
 import { unreachableTexts } from './message-row.tsx';
 import { findWaitingMessages, type MessageAction } from './waiting-messages.ts';
+
+type View = 'all' | 'rejected';
 
 const PAGE_ROWS = 50;
 const SORTED_PAGE_ROWS = 500; // The server sorts by time only. Other orders sort this many rows locally.
@@ -60,11 +68,7 @@ const LEGACY_VALUES: Readonly<Record<string, string>> = {
 };
 const migrateValue = (value = ''): string => LEGACY_VALUES[value] ?? value;
 
-function buildColumns(
-  isRejectedOnly: boolean,
-  t: TFunction,
-  rows?: readonly TrackedMessage[],
-): Column<TrackedMessage>[] {
+function buildColumns(view: View, t: TFunction, rows?: readonly TrackedMessage[]): Column<TrackedMessage>[] {
   const { time, direction, sender, recipient, protection, status, rule, details, id, gateway } =
     messageColumns(t, rows);
   const reply = { label: t('list.answer'), value: (row: TrackedMessage) => row.rejection?.reply ?? null };
@@ -75,7 +79,7 @@ function buildColumns(
     { ...sender, order: 'sender' },
     { ...recipient, order: 'recipients' },
   ];
-  if (!isRejectedOnly)
+  if (view === 'all')
     return [
       ...envelope,
       { ...protection, order: 'protection' },
@@ -102,21 +106,70 @@ function unreachableGaps({ silent: unreachable }: MessagePage, t: TFunction): Ga
   }));
 }
 
-export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
+export function SearchView({ view }: { view: View }) {
   const { t } = useTranslation();
-  const can = useCan();
-  const { filters, order: urlOrder, isFiltered, change } = useTrackingUrl();
+  const { isFiltered } = useTrackingUrl();
   const actions = useMessageActions();
-  const sortIndex = buildColumns(isRejectedOnly, t).findIndex(
-    (column) => column.order && column.order === urlOrder?.replace(/^-/, ''),
+  const sorting = useSorting(view);
+  const pages = useSearchPages(view, sorting);
+  const rows = pages.query.data?.rows;
+  const columns = buildColumns(view, t, rows);
+  const actionProps = useActionProps(actions, rows);
+  const unfilteredTopic = view === 'all' ? 'mails.none' : 'tracking.noRejections';
+  return (
+    <Surface flush>
+      {view === 'all' ? <MessageFilterBar /> : <RejectionFilterBar />}
+      <CursorTable
+        name={t(view === 'all' ? 'mails.title' : 'nav.page.rejected')}
+        pages={pages}
+        columns={columns}
+        order={sorting.order}
+        rowKey={(row) => row.id}
+        sort={(unsorted) =>
+          applyView(unsorted, columns, { search: '', filters: {}, order: sorting.localOrder })
+        }
+        empty={<EmptyList icon={IconMail} topic={isFiltered ? 'mails.notFound' : unfilteredTopic} />}
+        {...(view === 'all' && actionProps)}
+      />
+      {actions.dialog}
+    </Surface>
   );
-  const order = sortIndex === -1 ? undefined : urlOrder;
-  const isSorted = sortIndex > 0;
+}
+
+interface Sorting {
+  /** The order in the URL, if a column has it. */
+  readonly order: string | undefined;
+  /** The order for `applyView`. Empty if the server sorts, which it does for the first column. */
+  readonly localOrder: string;
+}
+
+function useSorting(view: View): Sorting {
+  const { t } = useTranslation();
+  const { order } = useTrackingUrl();
+  const index = buildColumns(view, t).findIndex(
+    (column) => column.order && column.order === order?.replace(/^-/, ''),
+  );
+  if (index === -1) return { order: undefined, localOrder: '' };
+  const sign = order?.startsWith('-') ? '-' : '';
+  return { order, localOrder: index === 0 ? '' : `${sign}${index}` };
+}
+
+/** The filters in the URL that have a fixed set of values. */
+function useChoices() {
+  const { filters } = useTrackingUrl();
+  return {
+    direction: findChoice(DIRECTIONS, filters.direction),
+    protection: findChoice(PROTECTIONS, migrateValue(filters.left)),
+    status: findChoice(STATUSES, migrateValue(filters.status ?? filters.state)),
+  };
+}
+
+function useSearchPages(view: View, { order, localOrder }: Sorting) {
+  const { t } = useTranslation();
+  const { search, from, to, address, rule, since, until, server } = useTrackingUrl().filters;
+  const { direction, protection, status } = useChoices();
+  const isSortedLocally = localOrder !== '';
   const isOldestFirst = order === 'atMs';
-  const { search, from, to, address, rule } = filters;
-  const direction = findChoice(DIRECTIONS, filters.direction);
-  const encryption = findChoice(PROTECTIONS, migrateValue(filters.left));
-  const status = findChoice(STATUSES, migrateValue(filters.status ?? filters.state));
   const request = {
     search,
     from,
@@ -124,21 +177,21 @@ export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
     address,
     rule,
     direction,
-    sinceMs: parseTime(filters.since),
-    untilMs: parseTime(filters.until),
+    sinceMs: parseTime(since),
+    untilMs: parseTime(until),
     order: isOldestFirst ? ('atMs' as const) : undefined,
-    ...(isRejectedOnly
-      ? { rejected: 'only' as const }
-      : { rejected: 'include' as const, encryption, status, server: filters.server }),
+    ...(view === 'all'
+      ? { rejected: 'include' as const, encryption: protection, status, server }
+      : { rejected: 'only' as const }),
   };
-  const pages = useCursorPages(
-    [...trpc.mails.list.pathKey(), request, isSorted],
+  return useCursorPages(
+    [...trpc.mails.list.pathKey(), request, isSortedLocally],
     async ({ after, limit, isExport }) => {
       const page = await api.mails.list.query({ ...request, before: after, limit, isExport });
       const rows = toTrackedMessages(page, t, isOldestFirst);
       const warnings = unreachableGaps(page, t);
-      if (page.stoppedAtMs !== undefined && (isSorted || rows.length < limit)) {
-        const topic = isSorted ? 'mails.sorted' : 'mails.stopped';
+      if (page.stoppedAtMs !== undefined && (isSortedLocally || rows.length < limit)) {
+        const topic = isSortedLocally ? 'mails.sorted' : 'mails.stopped';
         const values = { count: rows.length, time: formatDateTime(page.stoppedAtMs) };
         warnings.push({
           title: t(`${topic}.title`, values),
@@ -148,130 +201,125 @@ export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
       }
       return { rows, next: page.next, warnings };
     },
-    isSorted ? SORTED_PAGE_ROWS : PAGE_ROWS,
+    isSortedLocally ? SORTED_PAGE_ROWS : PAGE_ROWS,
   );
-  const columns = buildColumns(isRejectedOnly, t, pages.query.data?.rows);
+}
+
+function hasStatus({ status, outcomes = [] }: TrackedMessage, wanted: MessageRow['status']): boolean {
+  return status === wanted || outcomes.some((outcome) => outcome.status === wanted);
+}
+
+/** The table's props for selecting messages and acting on them. Null if no row of the page has an action. */
+function useActionProps(
+  actions: ReturnType<typeof useMessageActions>,
+  pageRows: readonly TrackedMessage[] = [],
+) {
+  const { t } = useTranslation();
+  const can = useCan();
   const canUseQueue = can('queue.actOnQueued');
-  const availableActions = ({ status: overall, outcomes = [] }: TrackedMessage): MessageAction[] => {
-    const hasStatus = (...statuses: string[]): boolean =>
-      [overall, ...outcomes.map((outcome) => outcome.status)].some((candidate) =>
-        statuses.includes(candidate),
-      );
+  const availableActions = (row: TrackedMessage): MessageAction[] => {
     const available = [
-      ...(hasStatus('quarantined') && can('queue.actOnHeld')
+      ...(hasStatus(row, 'quarantined') && can('queue.actOnHeld')
         ? (['release', 'bounce', 'delete'] as const)
         : []),
-      ...(hasStatus('on-hold') && canUseQueue ? queueActions(true) : []),
-      ...(hasStatus('queued', 'deferred') && canUseQueue ? queueActions(false) : []),
+      ...(hasStatus(row, 'on-hold') && canUseQueue ? ON_HOLD_ACTIONS : []),
+      ...((hasStatus(row, 'queued') || hasStatus(row, 'deferred')) && canUseQueue ? QUEUED_ACTIONS : []),
     ];
     return ACTIONS.filter((action) => available.includes(action));
   };
+  const isSelectable = (row: TrackedMessage): boolean => availableActions(row).length > 0;
   const createTargetFinder = (rows: readonly TrackedMessage[]) => async (action: MessageAction) => {
     const ids = rows.filter((row) => availableActions(row).includes(action)).map(({ id }) => id);
     const found = await findWaitingMessages(action, ids, canUseQueue);
     return { ...found, skipped: found.skipped + rows.length - ids.length };
   };
-  const hasActions =
-    !isRejectedOnly && pages.query.data?.rows.some((row) => availableActions(row).length > 0);
-  const isUnencrypted = encryption === 'unencrypted';
-  return (
-    <Surface flush>
-      <FilterBar
-        placeholder={t(isRejectedOnly ? 'tracking.rejectedPlaceholder' : 'mails.placeholder')}
-        fields={[
-          'from',
-          'to',
-          'address',
-          'rule',
-          ...(isRejectedOnly ? [] : (['server'] as const)),
-          'since',
-          'until',
-        ]}
-        {...(!isRejectedOnly && {
-          more: {
-            isSet: encryption !== undefined && !isUnencrypted,
-            controls: (
-              <ChoiceFilter
-                name="left"
-                label={t('tracking.protection')}
-                choices={PROTECTIONS}
-                value={encryption}
-                getLabel={(choice) => t(`tracking.encryption.${choice}`)}
-              />
-            ),
-          },
-        })}
-      >
-        <ChoiceFilter
-          name="direction"
-          label={t('tracking.direction')}
-          choices={isRejectedOnly ? DIRECTIONS.slice(0, 2) : DIRECTIONS}
-          value={direction}
-          getLabel={(choice) => t(`tracking.directions.${choice}`)}
-        />
-        {!isRejectedOnly && (
-          <>
-            <ChoiceFilter
-              name="status"
-              replaces="state"
-              label={t('list.state')}
-              choices={STATUSES}
-              value={status}
-              getLabel={(choice) => t(`messageStatus.${choice}`)}
-            />
-            <RowButton
-              variant={isUnencrypted ? 'filled' : 'default'}
-              aria-pressed={isUnencrypted}
-              leftSection={<IconLockOpen size={15} aria-hidden />}
-              onClick={() => change({ left: isUnencrypted ? undefined : 'unencrypted' })}
-            >
-              {t('tracking.encryption.unencrypted')}
-            </RowButton>
-          </>
-        )}
-      </FilterBar>
-      <CursorTable
-        name={t(isRejectedOnly ? 'nav.page.rejected' : 'mails.title')}
-        pages={pages}
-        columns={columns}
-        order={order}
-        rowKey={(row) => row.id}
-        sort={(rows) =>
-          applyView(rows, columns, {
-            search: '',
-            filters: {},
-            order: isSorted ? `${order?.startsWith('-') ? '-' : ''}${sortIndex}` : '',
-          })
-        }
-        empty={
-          <EmptyList
-            icon={IconMail}
-            topic={isFiltered ? 'mails.notFound' : isRejectedOnly ? 'tracking.noRejections' : 'mails.none'}
-          />
-        }
-        {...(hasActions && {
-          isSelectable: (row: TrackedMessage) => availableActions(row).length > 0,
-          rowActions: (row: TrackedMessage) => (
-            <RowActions
-              isMenuOnly
-              actions={actions}
-              label={describeRow(row, t)}
-              available={availableActions(row)}
-              target={{ id: row.id, findMessages: createTargetFinder([row]) }}
-            />
-          ),
-          bulkActions: (rows: readonly TrackedMessage[], clear: () => void) => (
-            <ActionButtons
-              actions={actions}
-              available={ACTIONS.filter((action) =>
-                rows.some((row) => availableActions(row).includes(action)),
-              )}
-              target={{ id: '', findMessages: createTargetFinder(rows), onDone: clear }}
-            />
-          ),
-        })}
+  if (!pageRows.some(isSelectable)) return null;
+  return {
+    isSelectable,
+    rowActions: (row: TrackedMessage) => (
+      <RowActions
+        isMenuOnly
+        actions={actions}
+        label={describeRow(row, t)}
+        available={availableActions(row)}
+        target={{ id: row.id, findMessages: createTargetFinder([row]) }}
       />
-      {actions.dialog}
-    </Surface>
+    ),
+    bulkActions: (rows: readonly TrackedMessage[], clear: () => void) => (
+      <ActionButtons
+        actions={actions}
+        available={ACTIONS.filter((action) => rows.some((row) => availableActions(row).includes(action)))}
+        target={{ id: '', findMessages: createTargetFinder(rows), onDone: clear }}
+      />
+    ),
+  };
+}
+
+function MessageFilterBar() {
+  const { t } = useTranslation();
+  const { change } = useTrackingUrl();
+  const { protection, status } = useChoices();
+  const isUnencrypted = protection === 'unencrypted';
+  return (
+    <FilterBar
+      placeholder={t('mails.placeholder')}
+      fields={['from', 'to', 'address', 'rule', 'server', 'since', 'until']}
+      more={{
+        isSet: protection !== undefined && !isUnencrypted,
+        controls: (
+          <ChoiceFilter
+            name="left"
+            label={t('tracking.protection')}
+            choices={PROTECTIONS}
+            value={protection}
+            getLabel={(choice) => t(`tracking.encryption.${choice}`)}
+          />
+        ),
+      }}
+    >
+      <DirectionFilter choices={DIRECTIONS} />
+      <ChoiceFilter
+        name="status"
+        replaces="state"
+        label={t('list.state')}
+        choices={STATUSES}
+        value={status}
+        getLabel={(choice) => t(`messageStatus.${choice}`)}
+      />
+      <RowButton
+        variant={isUnencrypted ? 'filled' : 'default'}
+        aria-pressed={isUnencrypted}
+        leftSection={<IconLockOpen size={15} aria-hidden />}
+        onClick={() => change({ left: isUnencrypted ? undefined : 'unencrypted' })}
+      >
+        {t('tracking.encryption.unencrypted')}
+      </RowButton>
+    </FilterBar>
+  );
+}
+
+function RejectionFilterBar() {
+  const { t } = useTranslation();
+  return (
+    <FilterBar
+      placeholder={t('tracking.rejectedPlaceholder')}
+      fields={['from', 'to', 'address', 'rule', 'since', 'until']}
+    >
+      <DirectionFilter choices={DIRECTIONS.slice(0, 2)} />
+    </FilterBar>
+  );
+}
+
+function DirectionFilter({ choices }: { choices: readonly (typeof DIRECTIONS)[number][] }) {
+  const { t } = useTranslation();
+  const { direction } = useChoices();
+  return (
+    <ChoiceFilter
+      name="direction"
+      label={t('tracking.direction')}
+      choices={choices}
+      value={direction}
+      getLabel={(choice) => t(`tracking.directions.${choice}`)}
+    />
   );
 }

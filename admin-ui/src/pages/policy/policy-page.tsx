@@ -109,23 +109,38 @@ function useTab(draft: Draft, hasChanges: boolean) {
   };
 }
 
-function RuleSetView({ state }: { state: PolicyState }) {
-  const { t } = useTranslation();
+/** Chooses between the draft and the published rules. */
+function useShownRules(state: PolicyState, draft: Draft, hasChanges: boolean) {
   const can = useCan();
-  const draft = useDraft(state);
-  const editing = useRuleEditing(draft);
-  const hasChanges = state.draft !== null || draft.isEdited;
-  const { tabs, tab, select } = useTab(draft, hasChanges);
   // Read-only operators, past views and links from a message start on the published rules.
   const [prefersDraft, setPrefersDraft] = useState(
     () => can('policy.saveDraft') && VIEWED_AT === null && !(hasChanges && getLinkedRule()),
   );
+  if (!hasChanges && !prefersDraft && draft.isEditable) setPrefersDraft(true); // So that the next edit is shown.
+  const isDraft = hasChanges && (prefersDraft || draft.source !== undefined);
+  const workingDraft = isDraft || !hasChanges ? draft : null;
+  const saved = (isDraft && state.draft) || state.published;
+  return {
+    isDraft,
+    setPrefersDraft,
+    workingDraft,
+    editableDraft: workingDraft?.isEditable ? workingDraft : null,
+    saved,
+    ruleSet: workingDraft?.ruleSet ?? saved?.book ?? EMPTY_RULE_SET,
+  };
+}
+
+type ShownRules = ReturnType<typeof useShownRules>;
+
+function RuleSetView({ state }: { state: PolicyState }) {
+  const { t } = useTranslation();
+  const draft = useDraft(state);
+  const editing = useRuleEditing(draft);
+  const hasChanges = state.draft !== null || draft.isEdited;
+  const { tabs, tab, select } = useTab(draft, hasChanges);
+  const shown = useShownRules(state, draft, hasChanges);
+  const { workingDraft, editableDraft, saved, ruleSet } = shown;
   const [action, setAction] = useState<DraftAction | null>(null);
-  const isDraftShown = hasChanges && (prefersDraft || draft.source !== undefined);
-  const workingDraft = isDraftShown || !hasChanges ? draft : null;
-  const editableDraft = workingDraft?.isEditable ? workingDraft : null;
-  const saved = (isDraftShown && state.draft) || state.published;
-  const ruleSet = workingDraft?.ruleSet ?? saved?.book ?? EMPTY_RULE_SET;
   const startAction = (name: DraftAction['name']): void => {
     if (name !== 'publish' && name !== 'schedule') setAction({ name, version: state.version });
     else
@@ -137,7 +152,6 @@ function RuleSetView({ state }: { state: PolicyState }) {
         },
       });
   };
-  if (!hasChanges && !prefersDraft && draft.isEditable) setPrefersDraft(true); // So that the next edit is shown.
   return (
     <Tabs
       value={tab}
@@ -160,16 +174,7 @@ function RuleSetView({ state }: { state: PolicyState }) {
               <AddContentTemplate draft={editableDraft} updates={saved?.templateUpdates ?? []} />
             )}
             {!state.draft?.schedule && !draft.isEdited && <UndoButton state={state} />}
-            {hasChanges && (
-              <SegmentedControl
-                ml="auto"
-                aria-label={t('rules.view')}
-                disabled={draft.source !== undefined}
-                value={isDraftShown ? 'draft' : 'published'}
-                onChange={(view) => setPrefersDraft(view === 'draft')}
-                data={['published', 'draft'].map((value) => ({ value, label: t(`rules.${value}`) }))}
-              />
-            )}
+            {hasChanges && <VersionSwitch shown={shown} disabled={draft.source !== undefined} />}
           </Group>
         )}
         {hasChanges && (
@@ -180,16 +185,9 @@ function RuleSetView({ state }: { state: PolicyState }) {
         <DraftErrors draft={draft} />
         <Tabs.Panel value="rules">
           <Stack gap="sm">
-            {state.isCommon && !isDraftShown && <Notice tone="calm" title={t('organisation.usesCommon')} />}
+            {state.isCommon && !shown.isDraft && <Notice tone="calm" title={t('organisation.usesCommon')} />}
             <WeakCiphersNotice ruleSet={ruleSet} />
-            {saved && !workingDraft?.isEdited && <RuleSetNotes ruleSet={saved} />}
-            {saved?.lacksConversationRule && !workingDraft?.isEdited && (
-              <MissingConversationRule draft={editableDraft} />
-            )}
-            {!workingDraft?.isEdited &&
-              saved?.templateUpdates.map((update) => (
-                <TemplateUpdateNotice key={update.template} update={update} draft={editableDraft} />
-              ))}
+            {saved && !workingDraft?.isEdited && <AnalysisNotices saved={saved} draft={editableDraft} />}
             <RuleTable
               state={state}
               rules={ruleSet.rules}
@@ -227,6 +225,33 @@ function RuleSetView({ state }: { state: PolicyState }) {
       <RulePanel draft={draft} editing={editing} onPublish={() => startAction('publish')} />
       {action && <DraftDialog state={state} draft={draft} action={action} onClose={() => setAction(null)} />}
     </Tabs>
+  );
+}
+
+function VersionSwitch({ shown, disabled }: { shown: ShownRules; disabled: boolean }) {
+  const { t } = useTranslation();
+  return (
+    <SegmentedControl
+      ml="auto"
+      aria-label={t('rules.view')}
+      disabled={disabled}
+      value={shown.isDraft ? 'draft' : 'published'}
+      onChange={(version) => shown.setPrefersDraft(version === 'draft')}
+      data={['published', 'draft'].map((value) => ({ value, label: t(`rules.${value}`) }))}
+    />
+  );
+}
+
+/** The gateway's findings about a saved rule set. With a draft, they can be fixed here. */
+function AnalysisNotices({ saved, draft }: { saved: NonNullable<ShownRules['saved']>; draft: Draft | null }) {
+  return (
+    <>
+      <RuleSetNotes ruleSet={saved} />
+      {saved.lacksConversationRule && <MissingConversationRule draft={draft} />}
+      {saved.templateUpdates.map((update) => (
+        <TemplateUpdateNotice key={update.template} update={update} draft={draft} />
+      ))}
+    </>
   );
 }
 

@@ -26,138 +26,33 @@ import { BodyText, Caption } from '#ui/components/text.tsx';
 import { SECOND_MS } from '#ui/components/time-units.ts';
 import { type Form, splitList, useForm } from '#ui/components/use-form.ts';
 
+const toSearchValues = ({ search }: KeySearchState) => ({ ...search, never: search.never.join(', ') });
+
+type SearchValues = ReturnType<typeof toSearchValues>;
+
+interface EditedSource {
+  /** One past the end of the list for a new source. */
+  readonly index: number;
+  readonly source: KeySource;
+}
+
 export function SourcesForm({ state }: { state: KeySearchState }) {
   const { t } = useTranslation();
-  const can = useCan();
-  const form = useForm({ ...state.search, never: state.search.never.join(', ') });
-  const draft = form.values;
-  /** An `index` one past the end of the list adds a new source. */
-  const [editing, setEditing] = useState<{ index: number; source: KeySource } | null>(null);
-  const [saving, setSaving] = useState(false);
-  const canEdit = can('keySearch.set');
-  const edited = { ...draft, never: splitList(draft.never) };
+  const canEdit = useCan()('keySearch.set');
+  const form = useForm(toSearchValues(state));
+  const { sources, never } = form.values;
+  const [editing, setEditing] = useState<EditedSource | null>(null);
+  const [isSaving, setSaving] = useState(false);
+  const edited = { ...form.values, never: splitList(never) };
   const isChanged = JSON.stringify(edited) !== JSON.stringify(state.search);
-  const { sources } = draft;
   const setSources = (changed: readonly KeySource[]): void => form.setValues({ sources: [...changed] });
-  const move = (from: number, to: number): void => {
-    const moved = sources.filter((_, i) => i !== from);
-    moved.splice(to, 0, sources[from] as KeySource);
-    setSources(moved);
-  };
-  const addMenu = (
-    <Menu position="bottom-end">
-      <Menu.Target>
-        <Button variant="default" leftSection={<IconPlus size={16} aria-hidden />}>
-          {t('keyServers.add')}
-        </Button>
-      </Menu.Target>
-      <Menu.Dropdown>
-        {SOURCE_KINDS.map((kind) => (
-          <Menu.Item
-            key={kind}
-            onClick={() =>
-              setEditing({
-                index: sources.length,
-                source: createSource(kind, t(`keyServers.kind.${kind}.name`)),
-              })
-            }
-          >
-            <BodyText>{t(`keyServers.kind.${kind}.name`)}</BodyText>
-            <Caption maw={320}>{t(`keyServers.kind.${kind}.does`)}</Caption>
-          </Menu.Item>
-        ))}
-      </Menu.Dropdown>
-    </Menu>
-  );
   return (
     <>
-      <Surface
-        title={t('keyServers.order')}
-        aside={canEdit && sources.length > 0 ? addMenu : undefined}
-        flush
-      >
-        <DataTable
-          bare
-          ordered
-          name={t('keyServers.title')}
-          rows={[...sources.entries()]}
-          columns={[
-            { label: t('keyServers.column.position'), value: ([index]) => index + 1 },
-            { label: t('list.name'), value: ([, source]) => source.name },
-            {
-              label: t('certificate.technology'),
-              value: ([, source]) => t(`keyServers.kind.${source.kind}.name`),
-              filter: true,
-            },
-            { label: t('list.address'), value: ([, source]) => ('server' in source ? source.server : null) },
-            {
-              label: t('keyServers.column.addresses'),
-              value: ([, { addresses }]) =>
-                addresses.length > 0
-                  ? t('keyServers.for', { addresses: addresses.join(', ') })
-                  : t('keyServers.forAll'),
-            },
-            {
-              label: t('certificate.trust'),
-              value: ([, { vouches }]) => t(vouches ? 'keyServers.believed' : 'keyServers.checked'),
-            },
-          ]}
-          rowKey={([, { name }]) => name}
-          rowActions={([index, source]) =>
-            canEdit && (
-              <>
-                {index > 0 && (
-                  <IconButton
-                    icon={IconArrowUp}
-                    label={t('keyServers.up', { name: source.name })}
-                    onClick={() => move(index, index - 1)}
-                  />
-                )}
-                <IconButton
-                  icon={IconPencil}
-                  label={t('keyServers.edit', { name: source.name })}
-                  onClick={() => setEditing({ index, source })}
-                />
-                <IconButton
-                  icon={IconTrash}
-                  label={t('keyServers.remove', { name: source.name })}
-                  onClick={() => setSources(sources.filter((_, i) => i !== index))}
-                />
-              </>
-            )
-          }
-          empty={
-            <EmptyList
-              icon={IconWorldSearch}
-              topic="keyServers.none"
-              action={canEdit ? addMenu : undefined}
-            />
-          }
-        />
-      </Surface>
+      <SourcesTable sources={sources} onChange={setSources} onEdit={setEditing} />
       {sources.some(({ kind }) => kind === 'dane') && !state.hasResolver && (
         <Notice tone="warn">{t('keyServers.noResolver')}</Notice>
       )}
-      {sources.length > 0 && (
-        <Card title={t('keyServers.limits')}>
-          <TextInput
-            label={t('keyServers.never')}
-            description={t('keyServers.neverHelp')}
-            {...form.field('never')}
-            disabled={!canEdit}
-          />
-          <NumberField
-            label={t('keyServers.wait')}
-            description={t('keyServers.waitHelp')}
-            min={INPUTS.keySearch.set.search.waitMs.min / SECOND_MS}
-            max={INPUTS.keySearch.set.search.waitMs.max / SECOND_MS}
-            maw={280}
-            disabled={!canEdit}
-            value={draft.waitMs / SECOND_MS}
-            onChange={(seconds) => form.setValues({ waitMs: seconds * SECOND_MS })}
-          />
-        </Card>
-      )}
+      {sources.length > 0 && <LimitsCard form={form} disabled={!canEdit} />}
       {canEdit && isChanged && (
         <Group>
           <Button onClick={() => setSaving(true)}>{t('keyServers.save')}</Button>
@@ -176,7 +71,7 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
         />
       )}
       <ReasonDialog
-        opened={saving}
+        opened={isSaving}
         title={t('keyServers.save')}
         explanation={t('keyServers.saveText')}
         onClose={() => setSaving(false)}
@@ -188,7 +83,124 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
   );
 }
 
+interface SourcesTableProps {
+  readonly sources: readonly KeySource[];
+  onChange(sources: readonly KeySource[]): void;
+  onEdit(edited: EditedSource): void;
+}
+
+function SourcesTable({ sources, onChange, onEdit }: SourcesTableProps) {
+  const { t } = useTranslation();
+  const canEdit = useCan()('keySearch.set');
+  const moveUp = (index: number, source: KeySource): void =>
+    onChange([...sources.slice(0, index - 1), source, sources[index - 1]!, ...sources.slice(index + 1)]);
+  const addMenu = <AddSourceMenu onAdd={(source) => onEdit({ index: sources.length, source })} />;
+  return (
+    <Surface title={t('keyServers.order')} aside={canEdit && sources.length > 0 ? addMenu : undefined} flush>
+      <DataTable
+        bare
+        ordered
+        name={t('keyServers.title')}
+        rows={[...sources.entries()]}
+        columns={[
+          { label: t('keyServers.column.position'), value: ([index]) => index + 1 },
+          { label: t('list.name'), value: ([, source]) => source.name },
+          {
+            label: t('certificate.technology'),
+            value: ([, source]) => t(`keyServers.kind.${source.kind}.name`),
+            filter: true,
+          },
+          { label: t('list.address'), value: ([, source]) => ('server' in source ? source.server : null) },
+          {
+            label: t('keyServers.column.addresses'),
+            value: ([, { addresses }]) =>
+              addresses.length > 0
+                ? t('keyServers.for', { addresses: addresses.join(', ') })
+                : t('keyServers.forAll'),
+          },
+          {
+            label: t('certificate.trust'),
+            value: ([, { vouches }]) => t(vouches ? 'keyServers.believed' : 'keyServers.checked'),
+          },
+        ]}
+        rowKey={([, { name }]) => name}
+        rowActions={([index, source]) =>
+          canEdit && (
+            <>
+              {index > 0 && (
+                <IconButton
+                  icon={IconArrowUp}
+                  label={t('keyServers.up', { name: source.name })}
+                  onClick={() => moveUp(index, source)}
+                />
+              )}
+              <IconButton
+                icon={IconPencil}
+                label={t('keyServers.edit', { name: source.name })}
+                onClick={() => onEdit({ index, source })}
+              />
+              <IconButton
+                icon={IconTrash}
+                label={t('keyServers.remove', { name: source.name })}
+                onClick={() => onChange(sources.filter((_, i) => i !== index))}
+              />
+            </>
+          )
+        }
+        empty={
+          <EmptyList icon={IconWorldSearch} topic="keyServers.none" action={canEdit ? addMenu : undefined} />
+        }
+      />
+    </Surface>
+  );
+}
+
+function LimitsCard({ form, disabled }: { form: Form<SearchValues>; disabled: boolean }) {
+  const { t } = useTranslation();
+  return (
+    <Card title={t('keyServers.limits')}>
+      <TextInput
+        label={t('keyServers.never')}
+        description={t('keyServers.neverHelp')}
+        {...form.field('never')}
+        disabled={disabled}
+      />
+      <NumberField
+        label={t('keyServers.wait')}
+        description={t('keyServers.waitHelp')}
+        min={INPUTS.keySearch.set.search.waitMs.min / SECOND_MS}
+        max={INPUTS.keySearch.set.search.waitMs.max / SECOND_MS}
+        maw={280}
+        disabled={disabled}
+        value={form.values.waitMs / SECOND_MS}
+        onChange={(seconds) => form.setValues({ waitMs: seconds * SECOND_MS })}
+      />
+    </Card>
+  );
+}
+
 const SOURCE_KINDS = ['wkd', 'ldap', 'dane', 'vks', 'hkp'] as const;
+
+function AddSourceMenu({ onAdd }: { onAdd(source: KeySource): void }) {
+  const { t } = useTranslation();
+  return (
+    <Menu position="bottom-end">
+      <Menu.Target>
+        <Button variant="default" leftSection={<IconPlus size={16} aria-hidden />}>
+          {t('keyServers.add')}
+        </Button>
+      </Menu.Target>
+      <Menu.Dropdown>
+        {SOURCE_KINDS.map((kind) => (
+          <Menu.Item key={kind} onClick={() => onAdd(createSource(kind, t(`keyServers.kind.${kind}.name`)))}>
+            <BodyText>{t(`keyServers.kind.${kind}.name`)}</BodyText>
+            <Caption maw={320}>{t(`keyServers.kind.${kind}.does`)}</Caption>
+          </Menu.Item>
+        ))}
+      </Menu.Dropdown>
+    </Menu>
+  );
+}
 
 /** `vouches` means that keys from this source are trusted without further validation. */
 function createSource(kind: KeySource['kind'], name: string): KeySource {
