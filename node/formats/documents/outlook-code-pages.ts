@@ -61,8 +61,7 @@ export function readCodePages(storage: Storage, inherited: CodePages): CodePages
 /** Reports text whose code page is unknown or evidently wrong. */
 export function decodeOutlookString(
   bytes: Buffer,
-  codePage: number | undefined,
-  isHtml: boolean,
+  { codePage, isHtml }: { readonly codePage: number | undefined; readonly isHtml: boolean },
   context: ReaderContext,
 ): string {
   const isDeclared = codePage !== undefined && !DEFAULT_CODE_PAGES.includes(codePage);

@@ -15,6 +15,12 @@ const CONTENT_ID = '3712';
 /** Transport headers and message identifiers, whose digits would only cause false positives. */
 const IGNORED_PROPERTIES = new Set(['007d', '1035', '1039', '1042', CONTENT_ID]);
 
+interface Property {
+  readonly id: string;
+  readonly isString: boolean;
+  readonly isUtf16: boolean;
+}
+
 export async function readOutlookItem(
   storage: Storage,
   context: ReaderContext,
@@ -22,42 +28,65 @@ export async function readOutlookItem(
 ): Promise<void> {
   const names = [...storage.streams.keys()].sort();
   const isInline = names.some((name) => name.startsWith(`__substg1.0_${CONTENT_ID}`));
-  const files: Buffer[] = [];
+  const filesInHtml: Buffer[] = [];
   const writeHtml = (html: string): void =>
     writeHtmlText(
       html,
       (text) => context.writeAuxiliary(text),
-      (file) => files.push(file),
+      (file) => filesInHtml.push(file),
     );
+  const readProperty = async (property: Property, value: Buffer): Promise<void> => {
+    switch (property.id) {
+      case CONTENT:
+        return isInline ? context.readEmbedded(value) : context.readFile(value);
+      case RTF: {
+        const { kind, text } = readCompressedBody(value, context);
+        return kind === 'html' ? writeHtml(text) : context.writeAuxiliary(text);
+      }
+      case HTML:
+        return writeHtml(decodeText(property, value, codePages, context));
+      case BODY:
+        return context.write(decodeText(property, value, codePages, context));
+      default:
+        return context.writeAuxiliary(decodeText(property, value, codePages, context));
+    }
+  };
   for (const name of names) {
-    const [, id = '', type = ''] = PROPERTY.exec(name) ?? [];
-    // Types 001e and 001f are 8-bit and UTF-16 strings. 101e and 101f are lists of them, with a numbered stream for each value.
-    const isString =
-      /^[01]01[ef]$/.test(type) && !IGNORED_PROPERTIES.has(id) && (type[0] === '0' || name.includes('-'));
-    if (!isString && ![RTF, HTML, CONTENT].includes(id)) continue;
+    const property = parseStreamName(name);
+    if (property === null) continue;
     const value = readOleStream(storage, name);
     if (value.length === 0) continue;
-    if (id === CONTENT) await (isInline ? context.readEmbedded(value) : context.readFile(value));
-    else if (id === RTF) {
-      context.reserveUnpackedBytes(value.readUInt32LE(4));
-      const rtf = decompressRtf(value, value.readUInt32LE(4), () => context.reportUnreadable('damaged'));
-      const body = readRtfBody(rtf);
-      if (body.hasGuessedText) context.reportUnreadable('unsupported');
-      if (body.kind === 'html') writeHtml(body.text);
-      else context.writeAuxiliary(body.text);
-    } else {
-      const bodyCodePage = id === HTML && !isString ? codePages.html : codePages.body;
-      const codePage = id === HTML || id === BODY ? bodyCodePage : codePages.strings;
-      const text = (
-        type.endsWith('f')
-          ? value.toString('utf16le')
-          : decodeOutlookString(value, codePage, id === HTML, context)
-      ).replaceAll('\0', '');
-      if (id === HTML) writeHtml(text);
-      else if (id === BODY) context.write(text);
-      else context.writeAuxiliary(text);
-    }
+    await readProperty(property, value);
     context.writeAuxiliary('\n');
   }
-  for (const file of files) await context.readEmbedded(file);
+  for (const file of filesInHtml) await context.readEmbedded(file);
+}
+
+/** Null for a stream that has nothing to inspect. */
+function parseStreamName(name: string): Property | null {
+  const [, id = '', type = ''] = PROPERTY.exec(name) ?? [];
+  if (IGNORED_PROPERTIES.has(id)) return null;
+  // Types 001e and 001f are 8-bit and UTF-16 strings. 101e and 101f are lists of them, with a numbered stream for each value.
+  const isString = /^001[ef]$/.test(type) || (/^101[ef]$/.test(type) && name.includes('-'));
+  if (!isString && ![RTF, HTML, CONTENT].includes(id)) return null;
+  return { id, isString, isUtf16: type.endsWith('f') };
+}
+
+function readCompressedBody(value: Buffer, context: ReaderContext): ReturnType<typeof readRtfBody> {
+  const unpackedBytes = value.readUInt32LE(4);
+  context.reserveUnpackedBytes(unpackedBytes);
+  const body = readRtfBody(decompressRtf(value, unpackedBytes, () => context.reportUnreadable('damaged')));
+  if (body.hasGuessedText) context.reportUnreadable('unsupported');
+  return body;
+}
+
+function decodeText(property: Property, value: Buffer, codePages: CodePages, context: ReaderContext): string {
+  const format = { codePage: chooseCodePage(property, codePages), isHtml: property.id === HTML };
+  const text = property.isUtf16 ? value.toString('utf16le') : decodeOutlookString(value, format, context);
+  return text.replaceAll('\0', '');
+}
+
+function chooseCodePage({ id, isString }: Property, codePages: CodePages): number | undefined {
+  if (id === HTML && !isString) return codePages.html;
+  return id === HTML || id === BODY ? codePages.body : codePages.strings;
 }

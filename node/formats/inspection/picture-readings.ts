@@ -30,14 +30,6 @@ const BUSY_MESSAGE = 'pictures are still being read';
 type Reading = Omit<DocumentResponse, 'remainingLimits'>;
 type PictureTask = Extract<DocumentRequest['task'], { kind: 'picture' }>;
 
-/** Reads one picture at a time. */
-interface Lane {
-  readonly lock: Lock;
-  readonly pending: Map<string, Promise<Reading>>;
-  waitingMessages: number;
-}
-
-const createLane = (): Lane => ({ lock: new Lock(), pending: new Map(), waitingMessages: 0 });
 const NOTHING_RECOGNISED = { text: '', doubtfulLetters: 0, hasDoubtfulNumber: false };
 
 /** Adds the task `picture` to `readConfined`, and tells it whether the pictures of a document will go through OCR. */
@@ -52,47 +44,21 @@ export function withPictureReading(
     ttlAutopurge: true,
   });
   // Two lanes, so that a logo never waits for a scan.
-  const lanes = { small: createLane(), large: createLane() };
+  const lanes = { small: new Lane(), large: new Lane() };
 
-  async function read(key: string, request: DocumentRequest, recognise: Recognise | null): Promise<Reading> {
-    const task = { kind: 'examine', wantsSheet: recognise !== null } as const;
-    const { examination, unreadable, cpuTimeMs } = await readConfined({
-      ...request,
-      task,
-      waitMs: WAIT_MS_MAX,
-    });
-    const remember = (reading: Reading): Reading => {
-      cache.set(key, reading);
-      return reading;
-    };
-    if (examination === undefined) return remember({ unreadable, cpuTimeMs });
-    const { sheet, ...features } = examination;
-    if (recognise === null) return remember({ unreadable, cpuTimeMs, picture: features });
-    if (sheet === undefined)
-      return remember({ unreadable, cpuTimeMs, picture: { ...features, recognised: NOTHING_RECOGNISED } });
-    const result = await recogniseSheet(sheet, recognise);
-    const totalMs = cpuTimeMs + result.cpuTimeMs;
-    if (result.recognised === null) {
-      const failure: Reading = { unreadable: ['no-text'], cpuTimeMs: totalMs };
-      return result.hasCrashed ? failure : remember(failure);
-    }
-    const picture = { ...features, recognised: result.recognised };
-    return remember({ unreadable, cpuTimeMs: totalMs, picture });
-  }
-
-  async function readInLane(lane: Lane, request: DocumentRequest, task: PictureTask): Promise<Reading> {
+  async function findOrQueue(lane: Lane, request: DocumentRequest, task: PictureTask): Promise<Reading> {
     const recognise = task.allowsOcr ? await tesseract.find() : null;
     if (task.isPage && recognise === null) return { unreadable: [], cpuTimeMs: 0 };
     const key = `${recognise === null ? 'examined' : 'recognised'} ${hash('sha256', request.bytes)}`;
-    const known = cache.get(key) ?? lane.pending.get(key);
+    const known = cache.get(key) ?? lane.findQueued(key);
     if (known !== undefined) return known;
-    if (lane.pending.size >= (request.isOptional ? 1 : PICTURES_QUEUED_MAX))
+    if (lane.queuedCount >= (request.isOptional ? 1 : PICTURES_QUEUED_MAX))
       throw readerUnavailable(BUSY_MESSAGE);
-    const pending = lane.lock
-      .run(() => read(key, request, recognise))
-      .finally(() => lane.pending.delete(key));
-    lane.pending.set(key, pending);
-    return pending;
+    return lane.enqueue(key, async () => {
+      const { reading, hasCrashed } = await readPicture(request, readConfined, recognise);
+      if (!hasCrashed) cache.set(key, reading);
+      return reading;
+    });
   }
 
   return async (request) => {
@@ -105,25 +71,79 @@ export function withPictureReading(
     }
     if (task.kind !== 'picture') return readConfined(request);
     const lane = task.isPage || isPageSized(readDimensions(asBuffer(bytes))) ? lanes.large : lanes.small;
-    const reading = await waitInLane(lane, readInLane(lane, request, task), waitMs);
+    const reading = await lane.waitFor(findOrQueue(lane, request, task), waitMs);
     return { ...reading, remainingLimits: limits };
   };
 }
 
-/** Every wait for a picture goes through here, whether it is for Tesseract to start, for the confined process or for OCR. */
-async function waitInLane(lane: Lane, reading: Promise<Reading>, waitMs: number): Promise<Reading> {
-  const isFull = (): boolean => lane.waitingMessages >= WAITING_MESSAGES_MAX;
-  if (isFull()) {
-    const result = await withTimeout(reading, BRIEF_WAIT_MS);
-    if (result !== null) return result;
-    if (isFull()) throw readerUnavailable(BUSY_MESSAGE);
+interface Attempt {
+  readonly reading: Reading;
+  /** Tesseract crashed, so another attempt may give a different result. */
+  readonly hasCrashed?: boolean;
+}
+
+/** Without `recognise`, the picture is only examined. */
+async function readPicture(
+  request: DocumentRequest,
+  readConfined: DocumentPort,
+  recognise: Recognise | null,
+): Promise<Attempt> {
+  const task = { kind: 'examine', wantsSheet: recognise !== null } as const;
+  const { examination, unreadable, cpuTimeMs } = await readConfined({
+    ...request,
+    task,
+    waitMs: WAIT_MS_MAX,
+  });
+  if (examination === undefined) return { reading: { unreadable, cpuTimeMs } };
+  const { sheet, ...features } = examination;
+  if (recognise === null) return { reading: { unreadable, cpuTimeMs, picture: features } };
+  if (sheet === undefined)
+    return { reading: { unreadable, cpuTimeMs, picture: { ...features, recognised: NOTHING_RECOGNISED } } };
+  const { recognised, hasCrashed, cpuTimeMs: ocrTimeMs } = await recogniseSheet(sheet, recognise);
+  const totalMs = cpuTimeMs + ocrTimeMs;
+  if (recognised === null) return { reading: { unreadable: ['no-text'], cpuTimeMs: totalMs }, hasCrashed };
+  return { reading: { unreadable, cpuTimeMs: totalMs, picture: { ...features, recognised } } };
+}
+
+/** Reads one picture at a time, and limits the number of messages that wait for it. */
+class Lane {
+  readonly #lock = new Lock();
+  readonly #queued = new Map<string, Promise<Reading>>();
+  #waitingMessages = 0;
+
+  /** Includes the picture that is being read. */
+  get queuedCount(): number {
+    return this.#queued.size;
   }
-  lane.waitingMessages += 1;
-  try {
-    return await withTimeout(reading, waitMs, () => {
-      throw readerUnavailable(BUSY_MESSAGE);
-    });
-  } finally {
-    lane.waitingMessages -= 1;
+
+  findQueued(key: string): Promise<Reading> | undefined {
+    return this.#queued.get(key);
+  }
+
+  enqueue(key: string, read: () => Promise<Reading>): Promise<Reading> {
+    const reading = this.#lock.run(read).finally(() => this.#queued.delete(key));
+    this.#queued.set(key, reading);
+    return reading;
+  }
+
+  /** Every wait for a picture goes through here, whether it is for Tesseract to start, for the confined process or for OCR. */
+  async waitFor(reading: Promise<Reading>, waitMs: number): Promise<Reading> {
+    if (this.#isFull()) {
+      const result = await withTimeout(reading, BRIEF_WAIT_MS);
+      if (result !== null) return result;
+      if (this.#isFull()) throw readerUnavailable(BUSY_MESSAGE);
+    }
+    this.#waitingMessages += 1;
+    try {
+      return await withTimeout(reading, waitMs, () => {
+        throw readerUnavailable(BUSY_MESSAGE);
+      });
+    } finally {
+      this.#waitingMessages -= 1;
+    }
+  }
+
+  #isFull(): boolean {
+    return this.#waitingMessages >= WAITING_MESSAGES_MAX;
   }
 }
