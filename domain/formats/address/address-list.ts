@@ -80,15 +80,11 @@ export function parseAddressList(value: string): AddressListResult {
       continue;
     }
     if (element.separator === ';' && !inGroup) return refuseList('list-syntax');
-    if (element.angle === null && element.bare.replace(/[( \t]/g, '') === '') {
-      // RFC 5322 §4.4 allows empty elements: only white space and comments between commas.
-      if (element.separator === ';') inGroup = false;
-      continue;
-    }
+    if (element.separator === ';') inGroup = false;
+    if (isEmptyElement(element)) continue;
     const mailbox = readMailbox(element);
     if (!('address' in mailbox)) return mailbox;
     mailboxes.push(mailbox);
-    if (element.separator === ';') inGroup = false;
   }
   if (inGroup) return refuseList('list-syntax');
   return { ok: true, mailboxes, hasGroup };
@@ -107,6 +103,9 @@ interface ListElement {
   separator: ',' | ':' | ';' | '';
   end: number;
 }
+
+/** RFC 5322 §4.4 allows empty elements: only white space and comments between commas. */
+const isEmptyElement = ({ angle, bare }: ListElement): boolean => angle === null && !/[^( \t]/.test(bare);
 
 function readElement(value: string, start: number): ListElement | null {
   const element: ListElement = {

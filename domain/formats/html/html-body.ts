@@ -5,7 +5,7 @@ import { endOfTag } from './html-tokens.ts';
 export function findBodyRange(html: string): { readonly start: number; readonly end: number } {
   const { markup, end } = blankHiddenMarkup(html);
   const body = markup.search(/<body[\s>]/i);
-  const start = body === -1 ? findHeadEnd(markup) : endOfTag(markup, body, true) + 1;
+  const start = body === -1 ? findHeadEnd(markup) : endOfTag(markup, body) + 1;
   const closing = Math.max(start, markup.toLowerCase().lastIndexOf('</body'));
   return { start, end: closing === start ? end : closing };
 }

@@ -18,22 +18,10 @@ const SKIPPED_ELEMENTS = new Set(
 export function* tokenizeHtml(html: string): Generator<HtmlToken> {
   let offset = 0;
   let textStart = 0;
-  let quotesAreBalanced = true; // Until a tag with an unterminated quote is found.
-  const lastEnd = html.lastIndexOf('>'); // No tag ends after this position.
+  const findEnd = createMarkupEndFinder(html);
   for (let open = html.indexOf('<'); open !== -1; open = html.indexOf('<', offset)) {
-    const isComment = html.startsWith('<!--', open);
     const start = /^<(\/?)([a-z][a-z0-9:-]{0,40})|^<[!?]/i.exec(html.slice(open, open + 45));
-    let end = -1;
-    if (isComment) {
-      const close = html.indexOf('-->', open + 2);
-      end = close === -1 ? html.length : close + 2;
-    } else if (start !== null && open < lastEnd) {
-      end = endOfTag(html, open, quotesAreBalanced);
-      if (end === -1 && quotesAreBalanced) {
-        quotesAreBalanced = false;
-        end = endOfTag(html, open, false);
-      }
-    }
+    const end = start === null ? -1 : findEnd(open);
     offset = Math.max(open, end) + 1;
     if (start === null || end === -1) continue; // This `<` is text.
     if (open > textStart) yield { kind: 'text', text: html.slice(textStart, open), start: textStart };
@@ -51,9 +39,25 @@ export function* tokenizeHtml(html: string): Generator<HtmlToken> {
   if (textStart < html.length) yield { kind: 'text', text: html.slice(textStart), start: textStart };
 }
 
-/** The position of the `>` that ends a tag, or -1. */
-export function endOfTag(html: string, open: number, respectQuotes: boolean): number {
-  if (!respectQuotes) return html.indexOf('>', open);
+/** Returns a function that finds the `>` of the comment or tag at `open`, or -1. Its state keeps the total time linear. */
+function createMarkupEndFinder(html: string): (open: number) => number {
+  const lastEnd = html.lastIndexOf('>'); // No tag ends after this position.
+  let quotesAreBalanced = true; // Until a tag with an unterminated quote is found.
+  return (open) => {
+    if (html.startsWith('<!--', open)) {
+      const close = html.indexOf('-->', open + 2);
+      return close === -1 ? html.length : close + 2;
+    }
+    if (open >= lastEnd) return -1;
+    const end = quotesAreBalanced ? endOfTag(html, open) : -1;
+    if (end !== -1) return end;
+    quotesAreBalanced = false;
+    return html.indexOf('>', open);
+  };
+}
+
+/** The position of the first `>` outside quotes, or -1. */
+export function endOfTag(html: string, open: number): number {
   for (let offset = open + 1; offset < html.length; offset += 1) {
     const c = html[offset];
     if (c === '>') return offset;

@@ -120,8 +120,8 @@ function planLeaf({ octets, purpose }: Context, entity: MimeEntity): Plan {
   const type = entity.contentType.value;
   const hasStrayBytes = entity.encoding === 'base64' && findings.highOctets > 0;
   // Either mislabelled plain text, or base64 with a footer, whose 8-bit bytes decoders skip (RFC 2045 §6.8).
-  const declared = hasStrayBytes && !startsAsBase64(octets, entity) ? '8bit' : entity.encoding;
-  if (hasStrayBytes && declared === 'base64' && !findings.hasLongLine && !findings.hasNul) {
+  const oldEncoding = hasStrayBytes && !startsAsBase64(octets, entity) ? '8bit' : entity.encoding;
+  if (hasStrayBytes && oldEncoding === 'base64' && !findings.hasLongLine && !findings.hasNul) {
     const step: Step = {
       start: entity.bodyStart,
       end: entity.end,
@@ -131,39 +131,56 @@ function planLeaf({ octets, purpose }: Context, entity: MimeEntity): Plan {
     return { steps: [step], encoding: null, sevenBit: true };
   }
   const sevenBit = isSevenBit(findings);
-  const isText = type.startsWith('text/');
   // Unencoded text with a line that a relay may alter.
   const isAtRisk =
-    isText &&
-    isIdentity(declared) &&
+    type.startsWith('text/') &&
+    isIdentity(oldEncoding) &&
     (findings.hasFromLine || (purpose === 'openpgp' && findings.hasTrailingSpace));
   // DATA adds a line end to a message that lacks one.
   const lacksFinalCrlf =
     entity.end === octets.sizeBytes &&
-    /^(?:8bit|binary)$/.test(declared) &&
+    /^(?:8bit|binary)$/.test(oldEncoding) &&
     findings.sizeBytes > 0 &&
     isFile(entity) &&
     !endsWithCrlf(octets, entity.end);
   if (sevenBit && !isAtRisk && !lacksFinalCrlf) {
-    const encoding = declared === '8bit' || declared === 'binary' ? '7bit' : null;
+    const encoding = oldEncoding === '8bit' || oldEncoding === 'binary' ? '7bit' : null;
     return { steps: null, encoding, sevenBit };
   }
-  const isKnownEncoding = isIdentity(declared) || declared === 'base64' || declared === 'quoted-printable';
+  const isKnownEncoding =
+    isIdentity(oldEncoding) || oldEncoding === 'base64' || oldEncoding === 'quoted-printable';
   // RFC 2046 §5.2: only message/rfc822 and message/global may be other than 7-bit, and no message type may be encoded.
   if (!isKnownEncoding || type.startsWith('message/') || type.startsWith('multipart/')) {
     return { steps: null, encoding: null, sevenBit };
   }
+  return planEncoding(octets, entity, { oldEncoding, findings, lacksFinalCrlf });
+}
+
+interface LeafFacts {
+  /** The declared transfer encoding, unless the body is evidently mislabelled. */
+  readonly oldEncoding: string;
+  readonly findings: TransportFindings;
+  readonly lacksFinalCrlf: boolean;
+}
+
+/** Converts a leaf that cannot be sent as it is. */
+function planEncoding(
+  octets: Octets,
+  entity: MimeEntity,
+  { oldEncoding, findings, lacksFinalCrlf }: LeafFacts,
+): Plan {
+  const isText = entity.contentType.value.startsWith('text/');
   // A file's line endings are part of its content.
   const keepsLineEndings =
-    isFile(entity) && (!isIdentity(declared) || findings.hasBareLineEnd || lacksFinalCrlf);
+    isFile(entity) && (!isIdentity(oldEncoding) || findings.hasBareLineEnd || lacksFinalCrlf);
   const encoding =
-    keepsLineEndings && isIdentity(declared) ? 'base64' : chooseEncoding(declared, findings, isText);
+    keepsLineEndings && isIdentity(oldEncoding) ? 'base64' : chooseEncoding(oldEncoding, findings, isText);
   const transforms: Transform[] = isText && !findings.hasNul && !keepsLineEndings ? ['crlf'] : [];
   if (encoding !== '7bit') transforms.push(encoding === 'base64' ? 'to-base64' : 'to-quoted-printable');
-  const step: Step = { start: entity.bodyStart, end: entity.end, decode: declared, transforms };
+  const step: Step = { start: entity.bodyStart, end: entity.end, decode: oldEncoding, transforms };
   const lacksCharset = /^(?:us-ascii)?$/i.test(entity.contentType.parameters.get('charset') ?? '');
   const charset =
-    isText && lacksCharset && findings.highOctets > 0 && isIdentity(declared)
+    isText && lacksCharset && findings.highOctets > 0 && isIdentity(oldEncoding)
       ? guessTextCharset(octets.chunks(entity.bodyStart, entity.end))
       : null;
   return { steps: [step], encoding, charset, sevenBit: true };
@@ -181,11 +198,11 @@ function* replaceNonAscii(chunks: Iterable<Uint8Array>): Generator<Uint8Array> {
 const isIdentity = (encoding: string): boolean => /^(?:7bit|8bit|binary)$/.test(encoding);
 
 function chooseEncoding(
-  declared: string,
+  oldEncoding: string,
   findings: TransportFindings,
   isText: boolean,
 ): 'quoted-printable' | 'base64' | '7bit' {
-  if (!isIdentity(declared)) return declared === 'base64' ? 'base64' : 'quoted-printable';
+  if (!isIdentity(oldEncoding)) return oldEncoding === 'base64' ? 'base64' : 'quoted-printable';
   if (!isText || findings.hasNul) return 'base64';
   const onlyLineEnds = findings.highOctets === 0 && !findings.hasLongLine && !findings.hasFromLine;
   if (onlyLineEnds && !findings.hasTrailingSpace) return '7bit';

@@ -40,39 +40,57 @@ export function* readMboxMessages(
   bytesMax: number,
 ): Generator<Buffer | null> {
   /** Null until the first line that is not empty. */
-  let lines: Buffer[] | null = null;
-  let groups: Buffer[] = [];
-  let sizeBytes = 0;
+  let message: MessageBuilder | null = null;
   let previous: Buffer | null = null;
-  const buildMessage = (messageLines: Buffer[]): Buffer | null =>
-    sizeBytes > bytesMax
-      ? null
-      : Buffer.concat([
-          ...groups,
-          ...(isEmpty(messageLines.at(-1) ?? null) ? messageLines.slice(0, -1) : messageLines),
-        ]);
   for (const [line, next] of withNext(splitLines(chunks))) {
-    const start =
+    // Only a line that begins with `F` or `>` can be a separator or quoted, so the others are not decoded.
+    const text =
       previous?.at(-1) === LF && (line[0] === 0x46 || line[0] === 0x3e) ? line.toString('latin1') : '';
-    if (lines === null) {
-      const text = line
-        .toString('latin1')
-        .replace(/^\xef\xbb\xbf/, '')
-        .trimStart();
-      if (text !== '') lines = text.startsWith('From ') ? [] : [line];
-    } else if (start.startsWith('From ') && isSeparator(previous, start, next)) {
-      yield buildMessage(lines);
-      lines = [];
-      groups = [];
-      sizeBytes = 0;
-    } else {
-      if (lines.length === GROUP_LINES) groups.push(Buffer.concat(lines.splice(0)));
-      sizeBytes += line.length;
-      if (sizeBytes <= bytesMax) lines.push(QUOTED[quoting].test(start) ? line.subarray(1) : line);
-    }
+    if (message === null) message = beginFirstMessage(line, bytesMax);
+    else if (text.startsWith('From ') && isSeparator(previous, text, next)) {
+      yield message.build();
+      message = new MessageBuilder(bytesMax);
+    } else message.add(line, QUOTED[quoting].test(text) ? line.subarray(1) : line);
     previous = line;
   }
-  if (lines !== null) yield buildMessage(lines);
+  if (message !== null) yield message.build();
+}
+
+/** Null for an empty line. The first message of a file may lack its separator. */
+function beginFirstMessage(line: Buffer, bytesMax: number): MessageBuilder | null {
+  const text = line
+    .toString('latin1')
+    .replace(/^\xef\xbb\xbf/, '')
+    .trimStart();
+  if (text === '') return null;
+  return new MessageBuilder(bytesMax, text.startsWith('From ') ? [] : [line]);
+}
+
+/** Collects the lines of one message, until they exceed `bytesMax`. */
+class MessageBuilder {
+  readonly #bytesMax: number;
+  readonly #groups: Buffer[] = [];
+  readonly #lines: Buffer[];
+  #sizeBytes = 0;
+
+  constructor(bytesMax: number, firstLines: readonly Buffer[] = []) {
+    this.#bytesMax = bytesMax;
+    this.#lines = [...firstLines];
+  }
+
+  /** The limit applies to the line as it is in the file. */
+  add(line: Buffer, unquoted: Buffer): void {
+    if (this.#lines.length === GROUP_LINES) this.#groups.push(Buffer.concat(this.#lines.splice(0)));
+    this.#sizeBytes += line.length;
+    if (this.#sizeBytes <= this.#bytesMax) this.#lines.push(unquoted);
+  }
+
+  /** Null if the message is too large. A final empty line belongs to the next separator. */
+  build(): Buffer | null {
+    if (this.#sizeBytes > this.#bytesMax) return null;
+    const lines = isEmpty(this.#lines.at(-1) ?? null) ? this.#lines.slice(0, -1) : this.#lines;
+    return Buffer.concat([...this.#groups, ...lines]);
+  }
 }
 
 const isSeparator = (previous: Buffer | null, line: string, next: Buffer | null): boolean =>

@@ -19,6 +19,8 @@ export interface RtfStyle {
   readonly colour: number;
 }
 
+type Colour = Readonly<Record<'red' | 'green' | 'blue', number>>;
+
 /** Where the text of a group goes. */
 type Destination = 'text' | 'html' | 'fonts' | 'colours' | 'field' | 'pict' | 'objdata' | 'skipped';
 
@@ -56,6 +58,7 @@ const PLAIN: RtfStyle = {
   size: 0,
   colour: 0,
 };
+const BLACK: Colour = { red: 0, green: 0, blue: 0 };
 /** Word nests a few dozen levels. */
 const DEPTH_MAX = 1_000;
 
@@ -183,6 +186,47 @@ const OUTSIDE_BODY = new Set([
   'ffl',
 ]);
 
+const DESTINATIONS = new Map<string, Destination>([
+  ['htmltag', 'html'],
+  ['fonttbl', 'fonts'],
+  ['colortbl', 'colours'],
+  ['fldinst', 'field'],
+]);
+
+/** The destination that a control word begins, if any. `isStarred` means that `\*` precedes it. */
+function findDestination(word: string, isStarred: boolean): Destination | null {
+  const isSkipped = SKIPPED.has(word) || (isStarred && !KNOWN_STARRED.has(word));
+  return DESTINATIONS.get(word) ?? (isSkipped ? 'skipped' : null);
+}
+
+/** Null if the control word does not set a style. */
+function changeStyle(style: RtfStyle, word: string, parameter: number | null): RtfStyle | null {
+  const isOn = parameter !== 0;
+  switch (word) {
+    case 'plain':
+      return PLAIN;
+    case 'b':
+      return { ...style, bold: isOn };
+    case 'i':
+      return { ...style, italic: isOn };
+    case 'ul':
+      return { ...style, underline: isOn };
+    case 'ulnone':
+      return { ...style, underline: false };
+    case 'strike':
+      return { ...style, strikethrough: isOn };
+    case 'fs':
+      return { ...style, size: parameter ?? 0 };
+    case 'cf':
+      return { ...style, colour: parameter ?? 0 };
+    default:
+      return null;
+  }
+}
+
+const formatColour = ({ red, green, blue }: Colour): string =>
+  `#${[red, green, blue].map((part) => (part & 0xff).toString(16).padStart(2, '0')).join('')}`;
+
 const isData = (word: string): word is 'pict' | 'objdata' => word === 'pict' || word === 'objdata';
 
 export class RtfReader {
@@ -204,8 +248,8 @@ export class RtfReader {
   #isGroupStart = false;
   #isStarred = false;
   #defaultFont = -1;
-  /** The colour table entry being read: red, green, blue, and 1 once any of them has been set. */
-  #rgb = [0, 0, 0, 0];
+  /** The colour table entry being read. Null until one of its components has been set. */
+  #colour: Colour | null = null;
   #field = '';
   #linkDepth = 0;
   #surrogate = '';
@@ -323,15 +367,10 @@ export class RtfReader {
     }
     if (destination === 'skipped') return true;
     if (word === 'pict' || word === 'object') this.hasPictures = true;
-    let next: Destination | null = null;
-    if (word === 'htmltag') next = 'html';
-    else if (word === 'fonttbl') next = 'fonts';
-    else if (word === 'colortbl') next = 'colours';
-    else if (word === 'fldinst') next = 'field';
-    else if (SKIPPED.has(word) || (isStarred && !KNOWN_STARRED.has(word))) next = 'skipped';
     if (word === 'field' && this.#fieldDepths.at(-1) !== this.#groupStack.length)
       this.#fieldDepths.push(this.#groupStack.length);
     if (word === 'fldrslt') this.#beginLink();
+    const next = findDestination(word, isStarred);
     if (next === null) return false;
     if (next === 'field') this.#field = '';
     this.#state.destination = next;
@@ -347,31 +386,27 @@ export class RtfReader {
   }
 
   #handleFormat(word: string, parameter: number | null): void {
+    const style = changeStyle(this.#state.style, word, parameter);
+    if (style !== null) this.#state.style = style;
+    else if (word === 'red' || word === 'green' || word === 'blue')
+      this.#colour = { ...(this.#colour ?? BLACK), [word]: parameter ?? 0 };
+    else if (word === 'htmlrtf') this.#state.forRtfOnly = parameter !== 0;
+    else if (Object.hasOwn(CHARACTERS, word)) this.#write(CHARACTERS[word] as string);
+    else if (STRUCTURE_WORDS.has(word)) this.#handleStructureWord(word, parameter);
+    else this.#handleEncodingWord(word, parameter);
+  }
+
+  /** The words that determine how text is decoded. Any other word is ignored. */
+  #handleEncodingWord(word: string, parameter: number | null): void {
     const state = this.#state;
-    const isOn = parameter !== 0;
-    const { style } = state;
     if (word === 'ansicpg') this.#codePage = parameter || WESTERN_CODE_PAGE;
     else if (Object.hasOwn(DOCUMENT_CODE_PAGES, word)) this.#codePage = DOCUMENT_CODE_PAGES[word]!;
     else if (word === 'cpg' && parameter && state.destination === 'fonts')
       this.#fonts.set(state.font, parameter);
     else if (word === 'uc') state.fallbackLength = Math.max(0, parameter ?? 1);
-    else if (word === 'htmlrtf') state.forRtfOnly = isOn;
     else if (word === 'deff') this.#defaultFont = parameter ?? -1;
     else if (word === 'f') state.font = parameter ?? -1;
     else if (word === 'fcharset') this.#fonts.set(state.font, this.#fontCodePage(parameter ?? 0));
-    else if (word === 'red') this.#rgb = [parameter ?? 0, this.#rgb[1]!, this.#rgb[2]!, 1];
-    else if (word === 'green') this.#rgb = [this.#rgb[0]!, parameter ?? 0, this.#rgb[2]!, 1];
-    else if (word === 'blue') this.#rgb = [this.#rgb[0]!, this.#rgb[1]!, parameter ?? 0, 1];
-    else if (word === 'plain') state.style = PLAIN;
-    else if (word === 'b') state.style = { ...style, bold: isOn };
-    else if (word === 'i') state.style = { ...style, italic: isOn };
-    else if (word === 'ul') state.style = { ...style, underline: isOn };
-    else if (word === 'ulnone') state.style = { ...style, underline: false };
-    else if (word === 'strike') state.style = { ...style, strikethrough: isOn };
-    else if (word === 'fs') state.style = { ...style, size: parameter ?? 0 };
-    else if (word === 'cf') state.style = { ...style, colour: parameter ?? 0 };
-    else if (Object.hasOwn(CHARACTERS, word)) this.#write(CHARACTERS[word] as string);
-    else if (STRUCTURE_WORDS.has(word) && this.#isVisible()) this.#handleStructureWord(word, parameter);
   }
 
   #fontCodePage(charset: number): number {
@@ -381,13 +416,13 @@ export class RtfReader {
   }
 
   #handleStructureWord(word: string, parameter: number | null): void {
+    if (!this.#isVisible()) return;
     if (this.#state.destination !== 'html') this.#writer.mark(word, parameter);
     else if (word === 'par' || word === 'line') this.#write('\r\n');
     else if (word === 'tab') this.#write('\t');
   }
 
   #handleUnicode(parameter: number): void {
-    if (this.#toSkip > 0) this.#toSkip = 0;
     this.#flush();
     const unit = String.fromCharCode(parameter & 0xffff);
     this.#toSkip = this.#state.fallbackLength;
@@ -437,10 +472,8 @@ export class RtfReader {
   #endColours(octets: Buffer): void {
     for (const octet of octets) {
       if (octet !== 0x3b) continue;
-      const [red = 0, green = 0, blue = 0, isSet] = this.#rgb;
-      const hex = [red, green, blue].map((part) => (part & 0xff).toString(16).padStart(2, '0')).join('');
-      this.colours.push(isSet ? `#${hex}` : null);
-      this.#rgb = [0, 0, 0, 0];
+      this.colours.push(this.#colour && formatColour(this.#colour));
+      this.#colour = null;
     }
   }
 }

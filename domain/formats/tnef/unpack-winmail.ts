@@ -38,6 +38,12 @@ export interface UnpackSettings extends PartSettings {
   readonly insideSignatures?: boolean;
 }
 
+/** Features of a message that only Outlook shows. */
+export interface OutlookOnly {
+  readonly votingOptions: readonly string[];
+  readonly votes: readonly string[];
+}
+
 export interface UnpackResult {
   /** The whole message, or null if nothing changed. */
   readonly octets: Octets | null;
@@ -77,7 +83,7 @@ export function containsRichText(octets: Octets, file: MimeEntity): boolean {
 
 /** Includes recurring meetings, which are not converted to iCalendar. */
 export function readMeetingUids(octets: Octets, root: MimeEntity): string[] {
-  const files = findTnefParts(root, true).slice(0, FILES_MAX);
+  const files = findTnefParts(root, { insideSignatures: true }).slice(0, FILES_MAX);
   const budget = createTnefBudget();
   return files.flatMap(({ file }) => {
     try {
@@ -95,7 +101,7 @@ export function unpackWinmail(
   root: MimeEntity,
   settings: UnpackSettings,
 ): UnpackResult | null {
-  const tnefParts = findTnefParts(root, settings.insideSignatures ?? false);
+  const tnefParts = findTnefParts(root, settings);
   if (tnefParts.length === 0) return null;
   const changes: Change[] = [];
   const notes: string[] = [];
@@ -161,7 +167,10 @@ interface TnefPart {
   readonly enclosingMessage: MimeEntity;
 }
 
-function findTnefParts(root: MimeEntity, insideSignatures: boolean): TnefPart[] {
+function findTnefParts(
+  root: MimeEntity,
+  { insideSignatures }: Pick<UnpackSettings, 'insideSignatures'>,
+): TnefPart[] {
   const tnefParts: TnefPart[] = [];
   const collect = (entity: MimeEntity, context: Omit<TnefPart, 'file'>): void => {
     const type = entity.contentType.value;
@@ -222,48 +231,65 @@ function planReplacement(
   const { file, parent, enclosingMessage } = tnefPart;
   const participants = parseParticipants(enclosingMessage.header);
   const parts = toMimeParts(message, participants, settings);
-  const text = parent?.contentType.value === 'multipart/mixed' ? findTextBefore(parent, file) : null;
-  const isBlank = text !== null && isBlankText(octets, text);
+  const text = findAccompanyingText(octets, tnefPart);
   if (parts.smime !== null) {
-    const others = parent?.children.filter((part) => part !== file && !(part === text && isBlank)) ?? [];
+    const others =
+      parent?.children.filter((part) => part !== file && !(part === text?.entity && text.isBlank)) ?? [];
     const isAlone = parent === null || (parent === enclosingMessage && others.length === 0);
     const change = isAlone
       ? replaceContent(enclosingMessage, parts.smime)
       : replacePart(parent, file, [parts.smime], settings);
     return { changes: [change], note: 'winmail.dat contained a signed or encrypted message' };
   }
-  const isSame = text !== null && hasSameText(octets, text, message);
-  const isPlain = text?.contentType.value === 'text/plain';
+  const isSameText = text !== null && hasSameText(octets, text.entity, message);
   const unconverted = new Set([...message.unconverted, ...outlookOnlyFeatures(message, participants)]);
   const staysAttached = unconverted.size > 0;
   const note = staysAttached
     ? `winmail.dat was unpacked, but remains attached because it contains ${[...unconverted].join(', ')}`
     : 'winmail.dat was unpacked';
   const result = { note, ...(staysAttached && { retained: message }) };
-  const changes: Change[] = [];
-  const body: Part[] = [];
-  if (isSame && isPlain && (parts.html ?? parts.calendar) !== null) {
-    const original: Part = () => octets.chunks(text.start, text.end);
-    changes.push({
-      start: text.start,
-      end: text.end,
-      chunks: alternativePart([original, parts.html, parts.calendar], settings)!,
-    });
-  } else {
-    const tnefBody = alternativePart(
-      isSame ? [parts.calendar] : [parts.plain, parts.html, parts.calendar],
-      settings,
-    );
-    if (tnefBody !== null && isBlank) changes.push({ start: text.start, end: text.end, chunks: tnefBody });
-    else if (tnefBody !== null) body.push(tnefBody);
-  }
-  const newParts = [...body, ...parts.files, ...(staysAttached ? [retainedWinmailPart(octets, file)] : [])];
+  const body = planBody(octets, { text, isSameText }, parts, settings);
+  const newParts = [
+    ...body.parts,
+    ...parts.files,
+    ...(staysAttached ? [retainedWinmailPart(octets, file)] : []),
+  ];
   if (parent === null) {
     const content = mixedPart(newParts, settings);
     if (content === null) return leftUnchanged('it is empty');
     return { changes: [replaceContent(enclosingMessage, content)], ...result };
   }
-  return { changes: [...changes, replacePart(parent, file, newParts, settings)], ...result };
+  return { changes: [...body.changes, replacePart(parent, file, newParts, settings)], ...result };
+}
+
+/** The text part that precedes the file. */
+interface AccompanyingText {
+  readonly entity: MimeEntity;
+  readonly isBlank: boolean;
+}
+
+function findAccompanyingText(octets: Octets, { file, parent }: TnefPart): AccompanyingText | null {
+  const entity = parent?.contentType.value === 'multipart/mixed' ? findTextBefore(parent, file) : null;
+  return entity && { entity, isBlank: isBlankText(octets, entity) };
+}
+
+/** The body in the file either changes the accompanying text or becomes a new part. */
+function planBody(
+  octets: Octets,
+  { text, isSameText }: { readonly text: AccompanyingText | null; readonly isSameText: boolean },
+  { plain, html, calendar }: ReturnType<typeof toMimeParts>,
+  settings: PartSettings,
+): { changes: Change[]; parts: Part[] } {
+  if (isSameText && text?.entity.contentType.value === 'text/plain' && (html ?? calendar) !== null) {
+    const { start, end } = text.entity;
+    const original: Part = () => octets.chunks(start, end);
+    const chunks = alternativePart([original, html, calendar], settings)!;
+    return { changes: [{ start, end, chunks }], parts: [] };
+  }
+  const body = alternativePart(isSameText ? [calendar] : [plain, html, calendar], settings);
+  if (body === null) return { changes: [], parts: [] };
+  if (!text?.isBlank) return { changes: [], parts: [body] };
+  return { changes: [{ start: text.entity.start, end: text.entity.end, chunks: body }], parts: [] };
 }
 
 /** Only its content fields, because the file may be the whole message. */
@@ -324,10 +350,4 @@ function parseParticipants(header: Header): MailParticipants {
       return list.ok ? list.mailboxes.map(({ address }) => address.text) : [];
     });
   return { author: addresses('from')[0] ?? '', to: addresses('to'), cc: addresses('cc') };
-}
-
-/** Features of a message that only Outlook shows. */
-export interface OutlookOnly {
-  readonly votingOptions: readonly string[];
-  readonly votes: readonly string[];
 }

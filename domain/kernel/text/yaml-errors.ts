@@ -32,26 +32,36 @@ export function valueProblem(issue: z.core.$ZodIssue, rawValue: unknown): string
   // A custom issue says which other setting needs the missing one.
   if (value === undefined && issue.code !== 'custom') return requiredProblem(setting);
   const choices = listChoices(issue);
-  if (choices?.includes(value as string)) return `write ${value} without quotes`;
-  if (choices && value === null) return `one of ${choices.join(', ')} is expected; ${EMPTY_VALUE}`;
-  if (choices) return `${formatValue(value)} is not one of ${choices.join(', ')}`;
+  if (choices) return choiceProblem(choices, value);
+  if (issue.code === 'invalid_type') return typeProblem(issue.expected, setting, value);
+  return rangeProblem(issue, setting) ?? issue.message;
+}
+
+function choiceProblem(choices: readonly string[], value: unknown): string {
+  if (choices.includes(value as string)) return `write ${value} without quotes`;
+  if (value === null) return `one of ${choices.join(', ')} is expected; ${EMPTY_VALUE}`;
+  return `${formatValue(value)} is not one of ${choices.join(', ')}`;
+}
+
+function typeProblem(type: string, setting: string, value: unknown): string {
+  const quantity = type === 'number' ? expectedQuantity(setting) : null;
+  const expected = quantity ? `${quantity} is expected` : (EXPECTED[type] ?? `${type} is expected`);
+  if (value === null) return `${expected}; ${EMPTY_VALUE}`;
+  if (type === 'string') return `${expected}, but YAML reads this as another type: put it in quotes`;
+  const colon = /^([\w.]+)[: ](?!\/\/)\s*(\S.*)$/.exec(typeof value === 'string' ? value : '');
+  if (colon && type === 'object')
+    return `${expected}, not ${formatValue(value)}: a colon and a space are missing (\`${colon[1]}: ${colon[2]}\`)`;
+  return `${expected}, not ${formatValue(value)}`;
+}
+
+/** Null if the issue is not about an empty value or the range of a number. */
+function rangeProblem(issue: z.core.$ZodIssue, setting: string): string | null {
   if (issue.code === 'too_small' && issue.minimum === 1 && issue.origin !== 'number') return 'is empty';
   if (issue.code === 'too_big' && issue.origin === 'number' && issue.inclusive)
     return `must be at most ${formatQuantity(setting, Number(issue.maximum))}`;
   if (issue.code === 'too_small' && issue.origin === 'number')
     return `must be ${issue.inclusive ? 'at least' : 'greater than'} ${formatQuantity(setting, Number(issue.minimum))}`;
-  if (issue.code !== 'invalid_type') return issue.message;
-  const quantity = issue.expected === 'number' ? expectedQuantity(setting) : null;
-  const expected = quantity
-    ? `${quantity} is expected`
-    : (EXPECTED[issue.expected] ?? `${issue.expected} is expected`);
-  if (value === null) return `${expected}; ${EMPTY_VALUE}`;
-  if (issue.expected === 'string')
-    return `${expected}, but YAML reads this as another type: put it in quotes`;
-  const colon = /^([\w.]+)[: ](?!\/\/)\s*(\S.*)$/.exec(typeof value === 'string' ? value : '');
-  if (colon && issue.expected === 'object')
-    return `${expected}, not ${formatValue(value)}: a colon and a space are missing (\`${colon[1]}: ${colon[2]}\`)`;
-  return `${expected}, not ${formatValue(value)}`;
+  return null;
 }
 
 /** The value at an issue's path, or undefined if it is missing. */

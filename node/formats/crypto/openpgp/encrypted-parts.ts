@@ -64,27 +64,39 @@ function parse(message: Source): ParsedMessage {
   }
 }
 
+/** Measures the body of the data packet, and keeps its chunks as far as the limits allow. */
+class BodyBuffer {
+  readonly chunks: Uint8Array[] = [];
+  sizeBytes = 0;
+
+  add(chunk: Uint8Array): void {
+    if (this.sizeBytes <= IN_MEMORY_BYTES_MAX && this.chunks.length < BUFFERED_CHUNKS_MAX)
+      this.chunks.push(chunk);
+    this.sizeBytes += chunk.length;
+  }
+
+  get isComplete(): boolean {
+    return totalByteLength(this.chunks) === this.sizeBytes;
+  }
+}
+
 /** The chunks of `binary` are retained. */
 function readEncryptedParts(binary: ParsedMessage['binary']): EncryptedParts | null {
   const sessionKeys: Uint8Array[][] = [];
-  const buffered: Uint8Array[] = [];
-  let onlySessionKeys = true;
+  const body = new BodyBuffer();
+  let mayDataFollow = true;
   let dataTag: number | null = null;
-  let sizeBytes = 0;
   for (const { tag, isStart, octets } of splitPackets(binary())) {
     if (isStart) {
       const isData = ENCRYPTED_TAGS.includes(tag);
-      if (dataTag !== null || (isData && !onlySessionKeys))
+      if (dataTag !== null || (isData && !mayDataFollow))
         throw new OpenPgpError('malformed', 'other packets beside the encrypted ones'); // RFC 9580 §10.3
       if (tag === TAG.pkesk) sessionKeys.push([]);
       if (sessionKeys.length > RECIPIENTS_MAX) throw new OpenPgpError('too-large', 'too many recipients');
       if (isData) dataTag = tag;
-      onlySessionKeys &&= TAGS_BEFORE_DATA.includes(tag);
+      mayDataFollow &&= TAGS_BEFORE_DATA.includes(tag);
     } else if (tag === TAG.pkesk) sessionKeys.at(-1)?.push(octets);
-    else if (tag === dataTag) {
-      if (sizeBytes <= IN_MEMORY_BYTES_MAX && buffered.length < BUFFERED_CHUNKS_MAX) buffered.push(octets);
-      sizeBytes += octets.length;
-    }
+    else if (tag === dataTag) body.add(octets);
   }
   if (dataTag === null) return null;
   return {
@@ -92,11 +104,11 @@ function readEncryptedParts(binary: ParsedMessage['binary']): EncryptedParts | n
       ...readRecipient(Buffer.concat(chunks)),
       pkesk: packet(TAG.pkesk, ...chunks),
     })),
-    ...readProtection(dataTag, Buffer.concat(buffered.slice(0, HEAD_BYTES), HEAD_BYTES)),
+    ...readProtection(dataTag, Buffer.concat(body.chunks.slice(0, HEAD_BYTES), HEAD_BYTES)),
     data: {
       tag: dataTag,
-      sizeBytes,
-      body: totalByteLength(buffered) === sizeBytes ? replay(buffered) : reread(binary, dataTag),
+      sizeBytes: body.sizeBytes,
+      body: body.isComplete ? replay(body.chunks) : reread(binary, dataTag),
     },
   };
 }

@@ -24,29 +24,16 @@ export async function mergeKey(
   const parts = splitKeyParts(known);
   const knownAddresses = new Set(parts.filter(({ tag }) => tag === TAG.userId).map(userIdAddressKey));
   const date = validationTime(atMs);
-  let checkedCount = 0;
+  let checksLeft = SIGNATURES_MAX;
   let hasChanged = false;
   for (const part of splitKeyParts(copy)) {
     const existing = parts.find((candidate) => isSamePart(candidate, part));
     const isOtherAddress = part.tag === TAG.userId && !knownAddresses.has(userIdAddressKey(part));
     if (!existing && (part.tag === TAG.publicKey || isOtherAddress)) continue;
-    const accepted: Uint8Array[] = [];
-    let isBound = existing !== undefined;
-    for (const signature of part.signatures) {
-      if (existing?.signatures.some((knownSignature) => isSameSignature(knownSignature, signature))) continue;
-      checkedCount += 1;
-      if (checkedCount > SIGNATURES_MAX) break;
-      const selfSignature = await verifySelfSignature(key, part, signature, date);
-      if (!selfSignature) continue;
-      // Some programs drop a superseded signature, which an old copy must not bring back.
-      if (
-        !selfSignature.isBinding ||
-        selfSignature.createdAtMs > (await latestBindingTime(key, existing, date))
-      )
-        accepted.push(signature);
-      isBound ||= selfSignature.isBinding;
-    }
-    if (accepted.length === 0 || !isBound) continue;
+    const signatures = findNewSignatures(part, existing, checksLeft);
+    checksLeft -= signatures.length;
+    const accepted = await acceptSignatures(key, { ...part, signatures }, existing, date);
+    if (accepted.length === 0) continue;
     hasChanged = true;
     if (existing) existing.signatures.push(...accepted);
     else parts.push({ ...part, signatures: accepted });
@@ -66,17 +53,42 @@ export function withRevocation(
   return mergeKey(known, joinParts(primary.map((part) => ({ ...part, signatures: [signature] }))), atMs);
 }
 
+function findNewSignatures(part: KeyPart, existing: KeyPart | undefined, countMax: number): Uint8Array[] {
+  const found: Uint8Array[] = [];
+  for (const signature of part.signatures) {
+    if (found.length === countMax) break;
+    if (!existing?.signatures.some((known) => isSameSignature(known, signature))) found.push(signature);
+  }
+  return found;
+}
+
+/** The part's valid self-signatures. A part that is not known yet gets none unless one of them binds it to the key. */
+async function acceptSignatures(
+  key: Key,
+  part: KeyPart,
+  existing: KeyPart | undefined,
+  date: Date,
+): Promise<Uint8Array[]> {
+  const accepted: Uint8Array[] = [];
+  let isBound = existing !== undefined;
+  for (const signature of part.signatures) {
+    const selfSignature = await verifySelfSignature(key, part, signature, date);
+    if (!selfSignature) continue;
+    const { isBinding, createdAtMs } = selfSignature;
+    // Some programs drop a superseded signature, which an old copy must not bring back.
+    if (!isBinding || createdAtMs > (await latestBindingTime(key, existing, date))) accepted.push(signature);
+    isBound ||= isBinding;
+  }
+  return isBound ? accepted : [];
+}
+
 /** The creation time of the part's newest known binding signature. */
 async function latestBindingTime(key: Key, part: KeyPart | undefined, date: Date): Promise<number> {
-  const selfSignatures = (part?.signatures ?? []).map((signature) =>
-    verifySelfSignature(key, part as KeyPart, signature, date),
+  if (part === undefined) return 0;
+  const selfSignatures = await Promise.all(
+    part.signatures.map((signature) => verifySelfSignature(key, part, signature, date)),
   );
-  return Math.max(
-    0,
-    ...(await Promise.all(selfSignatures)).map((verified) =>
-      verified?.isBinding ? verified.createdAtMs : 0,
-    ),
-  );
+  return Math.max(0, ...selfSignatures.map((verified) => (verified?.isBinding ? verified.createdAtMs : 0)));
 }
 
 const isSamePart = (a: KeyPart, b: KeyPart): boolean =>

@@ -18,8 +18,6 @@ import { buildHtmlTree, type HtmlElement } from './html-tree.ts';
 import { InlineCollector } from './inline-collector.ts';
 import { type LinkNotes, resolveDirectUrl } from './link-notes.ts';
 
-// List markers (CSS Counter Styles 3 §6).
-
 const BULLETS = new Map(Object.entries({ disc: '•', circle: '◦', square: '▪' }));
 const ROMAN = [
   [1000, 'm'],
@@ -37,7 +35,7 @@ const ROMAN = [
   [1, 'i'],
 ] as const;
 
-/** Empty for `none`. */
+/** CSS Counter Styles 3 §6. Empty for `none`. */
 function listMarker(kind: string, number: number): string {
   if (kind === 'none') return '';
   const bullet = BULLETS.get(kind);
@@ -90,22 +88,20 @@ function imageSize(
   const specifiedWidth =
     declaredWidth &&
     ('points' in declaredWidth ? declaredWidth.points : (declaredWidth.percent / 100) * available.width);
-  const specifiedHeight = attributes.height === undefined ? null : parseCssWidth(attributes.height, em);
-  const height = specifiedHeight !== null && 'points' in specifiedHeight ? specifiedHeight.points : null;
-  if (
-    (specifiedWidth !== null && specifiedWidth < VISIBLE_SIZE_MIN) ||
-    (height !== null && height < VISIBLE_SIZE_MIN)
-  )
+  const declaredHeight = attributes.height === undefined ? null : parseCssWidth(attributes.height, em);
+  const specifiedHeight =
+    declaredHeight !== null && 'points' in declaredHeight ? declaredHeight.points : null;
+  if ([specifiedWidth, specifiedHeight].some((length) => length !== null && length < VISIBLE_SIZE_MIN))
     return null;
-  if (image === null) return { width: specifiedWidth ?? em, height: height ?? em };
+  if (image === null) return { width: specifiedWidth ?? em, height: specifiedHeight ?? em };
   const ratio = image.height / image.width;
   let size: Size;
   if (specifiedWidth !== null)
     size = {
       width: specifiedWidth,
-      height: height !== null && style.width === null ? height : specifiedWidth * ratio,
+      height: specifiedHeight !== null && style.width === null ? specifiedHeight : specifiedWidth * ratio,
     };
-  else if (height !== null) size = { width: height / ratio, height };
+  else if (specifiedHeight !== null) size = { width: specifiedHeight / ratio, height: specifiedHeight };
   else size = { width: image.width * POINTS_PER_PIXEL, height: image.height * POINTS_PER_PIXEL };
   const scale = Math.min(1, available.width / size.width, available.height / size.height);
   const drawn = { width: size.width * scale, height: size.height * scale };
@@ -179,23 +175,22 @@ class HtmlWalker {
     };
     const walk = (parent: HtmlElement, parentStyle: ComputedStyle): void => {
       for (const child of parent.children) {
-        if (typeof child === 'string') {
-          if (!parentStyle.isHidden && !parentStyle.isTiny) line.text(child, parentStyle);
-          continue;
-        }
-        const childStyle = this.resolveStyle(child, parentStyle);
-        if (childStyle.display === 'none') continue;
-        const isBlock =
-          childStyle.display === 'block' || (BLOCK_TAGS.has(child.tag) && childStyle.display !== 'inline');
-        if (isBlock) flush();
-        if (!isBlock || ALWAYS_INLINE.has(child.tag))
-          this.#convertInline(child, inlineStyle(childStyle), line, walk);
-        else {
-          blocks.push(...this.#convertBlock(child, childStyle));
-          if (child.tag === 'a') this.#addLinkNote(child, parentStyle, line);
-        }
-        if (isBlock) flush();
+        if (typeof child !== 'string') convertElement(child, parentStyle);
+        else if (!parentStyle.isHidden && !parentStyle.isTiny) line.text(child, parentStyle);
       }
+    };
+    const convertElement = (child: HtmlElement, parentStyle: ComputedStyle): void => {
+      const childStyle = this.resolveStyle(child, parentStyle);
+      if (childStyle.display === 'none') return;
+      if (!isBlock(child, childStyle)) {
+        this.#convertInline(child, inlineStyle(childStyle), line, walk);
+        return;
+      }
+      flush();
+      if (ALWAYS_INLINE.has(child.tag)) this.#convertInline(child, inlineStyle(childStyle), line, walk);
+      else blocks.push(...this.#convertBlock(child, childStyle));
+      if (child.tag === 'a') this.#addLinkNote(child, parentStyle, line);
+      flush();
     };
     walk(element, style);
     flush();
@@ -358,6 +353,9 @@ class HtmlWalker {
 /** The horizontal padding of a link that is styled as a button. */
 const BUTTON_PADDING = '\u00a0\u00a0';
 const BUTTON_PADDING_MIN = 4;
+
+const isBlock = ({ tag }: HtmlElement, { display }: ComputedStyle): boolean =>
+  display === 'block' || (BLOCK_TAGS.has(tag) && display !== 'inline');
 
 /** Applies an inline element's background to its text only. */
 function inlineStyle(style: ComputedStyle): ComputedStyle {

@@ -23,14 +23,9 @@ export function readGif(octets: Buffer): PdfImage | null {
 }
 
 function readFirstFrame(octets: Buffer): PdfImage | null {
-  const flags = octets.readUInt8(10);
-  let cursor = 13;
-  let colours: Buffer | null = null;
-  if (flags & HAS_COLOUR_TABLE) {
-    const sizeBytes = 3 << ((flags & 7) + 1);
-    colours = octets.subarray(cursor, cursor + sizeBytes);
-    cursor += sizeBytes;
-  }
+  const tableBytes = colourTableBytes(octets.readUInt8(10));
+  const colours = tableBytes > 0 ? octets.subarray(13, 13 + tableBytes) : null;
+  let cursor = 13 + tableBytes;
   let transparentIndex = -1;
   while (true) {
     const block = octets.readUInt8(cursor);
@@ -42,6 +37,8 @@ function readFirstFrame(octets: Buffer): PdfImage | null {
     else return null;
   }
 }
+
+const colourTableBytes = (flags: number): number => (flags & HAS_COLOUR_TABLE ? 3 << ((flags & 7) + 1) : 0);
 
 function skipSubBlocks(octets: Buffer, start: number): number {
   let cursor = start;
@@ -58,13 +55,9 @@ function readFrame(
   const width = octets.readUInt16LE(start + 5);
   const height = octets.readUInt16LE(start + 7);
   const flags = octets.readUInt8(start + 9);
-  let cursor = start + 10;
-  let colours = globalColours;
-  if (flags & HAS_COLOUR_TABLE) {
-    const sizeBytes = 3 << ((flags & 7) + 1);
-    colours = octets.subarray(cursor, cursor + sizeBytes);
-    cursor += sizeBytes;
-  }
+  const tableBytes = colourTableBytes(flags);
+  const cursor = start + 10 + tableBytes;
+  const colours = tableBytes > 0 ? octets.subarray(start + 10, cursor) : globalColours;
   if (colours === null || !isDrawable(width, height) || width * height > PIXELS_MAX) return null;
   const codeBits = octets.readUInt8(cursor);
   const end = skipSubBlocks(octets, cursor + 1);
