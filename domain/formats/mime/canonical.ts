@@ -10,13 +10,8 @@ import { Buffer } from 'node:buffer';
 import { isFile } from './attachment.ts';
 import { decodeBase64, encodeBase64 } from './base64.ts';
 import { isStrippedInTransit } from './field-classes.ts';
-import {
-  endsWithCrlf,
-  inspectForTransport,
-  isSevenBit,
-  lineEndsToCrlf,
-  type TransportFindings,
-} from './findings.ts';
+import { inspectForTransport, isSevenBit, type TransportFindings } from './findings.ts';
+import { endsWithCrlf, lineEndsToCrlf } from './line-ends.ts';
 import { normaliseField } from './normalise-field.ts';
 import type { Octets } from './octets.ts';
 import { decodeQuotedPrintable, encodeQuotedPrintable } from './quoted-printable.ts';

@@ -1,9 +1,5 @@
 /** Finds content that would not pass through every relay unchanged (RFC 5321 §2.3.7 and §4.5.3.1.6, RFC 8551 §3.1.3). */
-import { Buffer } from 'node:buffer';
-import type { Octets } from './octets.ts';
-import { endOfPlainLines, endOfPrintable, LINE_OCTETS_MAX, TOP_BITS, toDataView } from './plain-lines.ts';
-
-const LINE_WITH_CRLF_OCTETS_MAX = 1000;
+import { endOfPlainLines, endOfPrintable, LINE_OCTETS_MAX, toDataView } from './plain-lines.ts';
 
 export interface TransportFindings {
   readonly sizeBytes: number;
@@ -85,78 +81,4 @@ export function inspectForTransport(chunks: Iterable<Uint8Array>): TransportFind
 /** 7bit data as defined by RFC 2045 §2.7: no 8-bit octets or NULs, short lines, and only CRLF line endings. */
 export function isSevenBit(findings: TransportFindings): boolean {
   return findings.highOctets === 0 && !findings.hasNul && !findings.hasBareLineEnd && !findings.hasLongLine;
-}
-
-export function endsWithCrlf(octets: Octets, end: number): boolean {
-  const [first, second] = octets.slice(Math.max(0, end - 2), end);
-  return first === CR && second === LF;
-}
-
-/** The most bytes converted in one step, which allocates twice this size. */
-const CONVERTED_BYTES_MAX = 64 * 1024;
-
-export function* lineEndsToCrlf(chunks: Iterable<Uint8Array>): Generator<Uint8Array> {
-  let afterCr = false;
-  for (const chunk of chunks) {
-    for (let offset = 0; offset < chunk.length; offset += CONVERTED_BYTES_MAX) {
-      const part = chunk.subarray(offset, offset + CONVERTED_BYTES_MAX);
-      yield withCrlf(part, afterCr);
-      afterCr = part[part.length - 1] === CR;
-    }
-  }
-  if (afterCr) yield Uint8Array.of(LF);
-}
-
-/** A CR at the end is left for the next call to complete. */
-function withCrlf(chunk: Uint8Array, followsCr: boolean): Uint8Array {
-  const { length } = chunk;
-  const out = new Uint8Array(length * 2 + 1);
-  const source = toDataView(chunk);
-  const target = toDataView(out);
-  let afterCr = followsCr;
-  let n = 0;
-  for (let offset = 0; offset < length; ) {
-    for (; !afterCr && offset + 4 < length; offset += 4, n += 4) {
-      const word = source.getInt32(offset, true);
-      if (((word - 0x0e0e0e0e) & ~word & TOP_BITS) !== 0) break; // One of the four octets is CR or lower.
-      target.setInt32(n, word, true);
-    }
-    const octet = source.getUint8(offset++);
-    if (afterCr !== (octet === LF)) out[n++] = afterCr ? LF : CR;
-    out[n++] = octet;
-    afterCr = octet === CR;
-  }
-  return out.subarray(0, n);
-}
-
-/** Finds a line that is longer than relays accept (RFC 5322 §2.1.1). On typical mail it reads only one octet in hundreds. */
-export class LongLineFinder {
-  /** How many octets of the current line were in earlier chunks. */
-  #carried = 0;
-  #isFound = false;
-
-  write(chunk: Uint8Array): void {
-    if (this.#isFound) return;
-    const octets = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
-    let start = -this.#carried;
-    while (octets.length - start >= LINE_WITH_CRLF_OCTETS_MAX) {
-      const end = octets.lastIndexOf(LF, start + LINE_WITH_CRLF_OCTETS_MAX - 1);
-      this.#isFound = end < Math.max(start, 0);
-      if (this.#isFound) return;
-      start = end + 1;
-    }
-    const last = octets.lastIndexOf(LF);
-    this.#carried = octets.length - (last < 0 ? start : last + 1);
-  }
-
-  /** Call it after the last chunk. */
-  hasLongLine(): boolean {
-    return this.#isFound || this.#carried > LINE_WITH_CRLF_OCTETS_MAX - 2;
-  }
-}
-
-export function hasLongLine(chunks: Iterable<Uint8Array>): boolean {
-  const finder = new LongLineFinder();
-  for (const chunk of chunks) finder.write(chunk);
-  return finder.hasLongLine();
 }

@@ -6,7 +6,8 @@
  */
 import { isFile } from './attachment.ts';
 import { encodeBase64 } from './base64.ts';
-import { endsWithCrlf, inspectForTransport, lineEndsToCrlf, type TransportFindings } from './findings.ts';
+import { inspectForTransport, type TransportFindings } from './findings.ts';
+import { endsWithCrlf, lineEndsToCrlf } from './line-ends.ts';
 import { terminatedField } from './normalise-field.ts';
 import type { Octets } from './octets.ts';
 import { contentFields, isContentField, messageFields } from './split-header.ts';

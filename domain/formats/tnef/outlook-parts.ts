@@ -2,13 +2,13 @@
 import { Buffer } from 'node:buffer';
 import { encodeBase64 } from '#domain/formats/mime/base64.ts';
 import { multipart } from '#domain/formats/mime/compose.ts';
-import { lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
 import {
   formatHeaderDate,
   namedAddressField,
   structuredField,
   textField,
 } from '#domain/formats/mime/header.ts';
+import { lineEndsToCrlf } from '#domain/formats/mime/line-ends.ts';
 import { formatParameter, formatParameterised, parseParameterised } from '#domain/formats/mime/parameters.ts';
 import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
 import { entityChunks } from '#domain/formats/mime/split-header.ts';

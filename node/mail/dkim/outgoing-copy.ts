@@ -10,8 +10,8 @@
 
 import { isAscii } from 'node:buffer';
 import { parseAddressField } from '#domain/formats/address/address-list.ts';
-import { hasLongLine } from '#domain/formats/mime/findings.ts';
 import { fieldsNamed, type Header, type HeaderField } from '#domain/formats/mime/header.ts';
+import { hasLongLine } from '#domain/formats/mime/long-line.ts';
 import { normaliseField } from '#domain/formats/mime/normalise-field.ts';
 import { joinOctets, toOctets } from '#domain/formats/mime/octets.ts';
 import { toSevenBitForm } from '#domain/formats/mime/seven-bit-form.ts';

@@ -1,6 +1,6 @@
 /** Keeps a body until its signature, which precedes it, is made. The body is examined and hashed on its way into storage. */
 import { isAscii } from 'node:buffer';
-import { LongLineFinder } from '#domain/formats/mime/findings.ts';
+import { LongLineFinder } from '#domain/formats/mime/long-line.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { SealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 import { RelaxedBodyHash } from './body-hash.ts';

@@ -3,8 +3,9 @@
 import { multipart } from '#domain/formats/mime/compose.ts';
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { isTrace } from '#domain/formats/mime/field-classes.ts';
-import { inspectForTransport, lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
+import { inspectForTransport } from '#domain/formats/mime/findings.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
+import { lineEndsToCrlf } from '#domain/formats/mime/line-ends.ts';
 import { type Octets, replayableOctets, sliceOctets, toOctets } from '#domain/formats/mime/octets.ts';
 import { isContentField } from '#domain/formats/mime/split-header.ts';
 import { concatChunks, latin1Text } from '#domain/formats/mime/text.ts';

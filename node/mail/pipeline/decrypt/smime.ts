@@ -5,7 +5,8 @@
  */
 
 import { addressKey, getDomain } from '#domain/formats/address/address.ts';
-import { inspectForTransport, lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
+import { inspectForTransport } from '#domain/formats/mime/findings.ts';
+import { lineEndsToCrlf } from '#domain/formats/mime/line-ends.ts';
 import { sliceOctets } from '#domain/formats/mime/octets.ts';
 import { decodedBody, decodedPrefix } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';

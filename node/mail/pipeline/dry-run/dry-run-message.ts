@@ -3,8 +3,8 @@
  * (node/mail/pipeline/classify/gather-facts.ts).
  */
 
-import { lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
 import { firstValue, type Header, parseHeader } from '#domain/formats/mime/header.ts';
+import { lineEndsToCrlf } from '#domain/formats/mime/line-ends.ts';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import type { Message } from '#domain/kernel/text/message.ts';
 import { getHeaderAddresses } from '#domain/mail/author-claim.ts';

@@ -1,6 +1,6 @@
 /** Turns a message that a program saved to a file back into the form that it had in transit. */
 
-import { lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
+import { lineEndsToCrlf } from '#domain/formats/mime/line-ends.ts';
 import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import { asBuffer, concatChunks, latin1Text } from '#domain/formats/mime/text.ts';
 

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { inspectForTransport, isSevenBit, lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
+import { inspectForTransport, isSevenBit } from '#domain/formats/mime/findings.ts';
+import { lineEndsToCrlf } from '#domain/formats/mime/line-ends.ts';
 import { inChunks, joinBytes } from '#test/support/domain/formats/mime/fixture.ts';
 
 /** A simple reference implementation that works on the whole text. */

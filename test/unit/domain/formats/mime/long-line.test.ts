@@ -1,7 +1,7 @@
 /** Detecting lines that relays would break, however the message is chunked. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { hasLongLine } from '#domain/formats/mime/findings.ts';
+import { hasLongLine } from '#domain/formats/mime/long-line.ts';
 
 const line = (length: number, end = '\r\n'): string => 'x'.repeat(length) + end;
 const MAILS: readonly [string, boolean][] = [
