@@ -210,17 +210,17 @@ function planComposite(context: Context, entity: MimeEntity): Plan {
   let changed = false;
   let sevenBit = true;
   let offset = entity.bodyStart;
-  const addGap = (to: number, isComment: boolean): void => {
-    const part = planGap(context.octets, offset, to, isComment);
+  const addGap = (kind: GapKind, to: number): void => {
+    const part = planGap(context.octets, kind, offset, to);
     changed ||= part.changed;
     sevenBit &&= part.sevenBit;
     steps.push(...part.steps);
     offset = to;
   };
   const isMultipart = entity.contentType.value.startsWith('multipart/');
-  if (isMultipart) addGap(entity.preambleEnd, true);
+  if (isMultipart) addGap('preamble', entity.preambleEnd);
   for (const child of entity.children) {
-    addGap(child.start, false);
+    addGap('delimiter', child.start);
     const plan = planBody(context, child);
     const header = planHeader(context.octets, child, plan, isMultipart);
     steps.push(...header.steps, ...(plan.steps ?? [copyStep(child.bodyStart, child.end)]));
@@ -228,18 +228,20 @@ function planComposite(context: Context, entity: MimeEntity): Plan {
     sevenBit &&= header.sevenBit && plan.sevenBit;
     offset = child.end;
   }
-  addGap(entity.epilogueStart, false);
-  addGap(entity.end, true);
+  addGap('delimiter', entity.epilogueStart);
+  addGap('epilogue', entity.end);
   const hasEncodingLabel = entity.encoding !== '7bit'; // RFC 2045 §6.4: a 7-bit multipart needs no other label.
   return { steps: changed ? steps : null, encoding: hasEncodingLabel && sevenBit ? '7bit' : null, sevenBit };
 }
 
-/** Plans a delimiter, preamble or epilogue. The last two have no transfer encoding, so non-7-bit text is escaped in place. */
-function planGap(octets: Octets, start: number, end: number, isComment: boolean) {
+type GapKind = 'preamble' | 'delimiter' | 'epilogue';
+
+/** A preamble and an epilogue have no transfer encoding, so non-7-bit text is escaped in place. */
+function planGap(octets: Octets, kind: GapKind, start: number, end: number) {
   if (end <= start) return { steps: [], changed: false, sevenBit: true };
   const findings = inspectForTransport(octets.chunks(start, end));
   if (isSevenBit(findings)) return { steps: [copyStep(start, end)], changed: false, sevenBit: true };
-  if (isComment) {
+  if (kind !== 'delimiter') {
     const escaped: Step = { start, end, decode: '', transforms: ['crlf', 'to-quoted-printable'] };
     return { steps: [escaped], changed: true, sevenBit: true };
   }

@@ -26,16 +26,8 @@ interface TransportForm {
 export function toTransportForm(octets: Octets, root: MimeEntity): TransportForm | null {
   const findings = inspectForTransport(octets.chunks());
   if (!isBinary(findings) && endsWithCrlf(octets, root.end)) return null;
-  const changed = new Set<MimeEntity>();
-  const markChanged = (entity: MimeEntity, isSigned: boolean): boolean => {
-    const childChanges = entity.children.map((child) =>
-      markChanged(child, isSigned || child === signedContent(entity)),
-    );
-    if (childChanges.length === 0 ? needsBase64(octets, entity, isSigned) : childChanges.includes(true))
-      changed.add(entity);
-    return changed.has(entity);
-  };
-  if (!markChanged(root, false) && !findings.hasBareLineEnd) return null;
+  const changed = findChangedEntities(octets, root);
+  if (!changed.has(root) && !findings.hasBareLineEnd) return null;
   const unsigned: MimeEntity[] = [];
   for (const entity of walkEntities(root)) {
     const content = signedContent(entity);
@@ -47,7 +39,23 @@ export function toTransportForm(octets: Octets, root: MimeEntity): TransportForm
   const mayChangeStructure = starts.some((start, i) =>
     hasBareCr(octets.chunks(start, encoded[i]?.bodyStart ?? textEnd)),
   );
-  return { chunks: rewriteEntity(octets, changed, root, true), unsigned, mayChangeStructure };
+  return { chunks: rewriteEntity(octets, changed, root, { isMessage: true }), unsigned, mayChangeStructure };
+}
+
+/** The leaves that need base64, in message order, and the entities that contain them. */
+function findChangedEntities(octets: Octets, root: MimeEntity): Set<MimeEntity> {
+  const changed = new Set<MimeEntity>();
+  const visit = (entity: MimeEntity, isSigned = false): void => {
+    const { children } = entity;
+    for (const child of children) visit(child, isSigned || child === signedContent(entity));
+    const isChanged =
+      children.length === 0
+        ? needsBase64(octets, entity, isSigned)
+        : children.some((child) => changed.has(child));
+    if (isChanged) changed.add(entity);
+  };
+  visit(root);
+  return changed;
 }
 
 function hasBareCr(chunks: Iterable<Uint8Array>): boolean {
@@ -90,14 +98,13 @@ function* rewriteEntity(
   octets: Octets,
   changed: ReadonlySet<MimeEntity>,
   entity: MimeEntity,
-  isMessage: boolean,
-  replaced = entity,
+  { isMessage, replaced = entity }: { readonly isMessage: boolean; readonly replaced?: MimeEntity },
 ): Generator<Uint8Array> {
   const readText = (start: number, end: number) => lineEndsToCrlf(octets.chunks(start, end));
   if (!changed.has(entity)) return yield* readText(entity.start, entity.end);
   const content = signedContent(entity);
   if (content && changed.has(content))
-    return yield* rewriteEntity(octets, changed, content, isMessage, replaced);
+    return yield* rewriteEntity(octets, changed, content, { isMessage, replaced });
   const isLeaf = entity.children.length === 0;
   if (isLeaf || replaced !== entity) {
     const otherFields = isMessage
@@ -113,7 +120,9 @@ function* rewriteEntity(
   let offset = entity.bodyStart;
   for (const child of entity.children) {
     yield* readText(offset, child.start);
-    yield* rewriteEntity(octets, changed, child, entity.contentType.value.startsWith('message/'));
+    yield* rewriteEntity(octets, changed, child, {
+      isMessage: entity.contentType.value.startsWith('message/'),
+    });
     offset = child.end;
   }
   yield* readText(offset, entity.end);

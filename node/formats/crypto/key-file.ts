@@ -37,17 +37,17 @@ function findKeyBlocks(octets: Uint8Array): KeyBlock[] {
     .join('\n');
   const blocks: KeyBlock[] = [];
   let currentBlock: { label: string; from: number } | null = null;
-  const add = (label: string, body: string, isComplete: boolean): void => {
+  const add = (label: string, body: string, { isComplete }: Pick<KeyBlock, 'isComplete'>): void => {
     const lines = [`-----BEGIN ${label}-----`, body.replace(/^\n|\n$/g, ''), `-----END ${label}-----`, ''];
     blocks.push({ label, text: lines.join('\n'), isComplete });
   };
   for (const boundary of text.matchAll(BOUNDARY_LINE)) {
     const [match, keyword, label = ''] = boundary;
     const isComplete = keyword === 'END' && label === currentBlock?.label;
-    if (currentBlock) add(currentBlock.label, text.slice(currentBlock.from, boundary.index), isComplete);
+    if (currentBlock) add(currentBlock.label, text.slice(currentBlock.from, boundary.index), { isComplete });
     currentBlock = keyword === 'BEGIN' ? { label, from: boundary.index + match.length } : null;
   }
-  if (currentBlock) add(currentBlock.label, text.slice(currentBlock.from), false);
+  if (currentBlock) add(currentBlock.label, text.slice(currentBlock.from), { isComplete: false });
   return blocks;
 }
 

@@ -50,7 +50,7 @@ export function beginContainer(
     file.addStream(
       { Type: name('EmbeddedFile'), Subtype: name(type), Params: { Size: content.length } },
       content,
-      false,
+      { deflate: false },
     );
   const streams = new Map([[STATEMENT_FILE, embed(STATEMENT_TYPE, signedStatement)]]);
   if (timeStampToken) streams.set(TIME_STAMP_FILE, embed(TIME_STAMP_TYPE, timeStampToken));

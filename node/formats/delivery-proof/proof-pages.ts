@@ -144,7 +144,7 @@ const factTable = (rows: readonly ProofRow[]): Block =>
 
 /** Untrusted text stays in the right column, between two rules, so it cannot pass for another row. */
 function table(rows: readonly { readonly label: string; readonly children: readonly Block[] }[]): Block {
-  const cell = (children: readonly Block[], isHeader: boolean): Cell => ({
+  const cell = (children: readonly Block[], { isHeader = false } = {}): Cell => ({
     children,
     style: {
       ...PLAIN_BOX,
@@ -162,7 +162,7 @@ function table(rows: readonly { readonly label: string; readonly children: reado
     isData: true,
     style: { ...PLAIN_BOX, width: { percent: 100 } },
     rows: rows.map(({ label, children }) => ({
-      cells: [cell([line(label, LABEL)], true), cell(children, false)],
+      cells: [cell([line(label, LABEL)], { isHeader: true }), cell(children)],
       background: null,
     })),
     spacing: 0,

@@ -17,7 +17,7 @@ import {
   setOf,
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { contextTag } from '#node/formats/crypto/asn1/tags.ts';
+import { constructedTag } from '#node/formats/crypto/asn1/tags.ts';
 import { issuerAndSerial } from '#node/formats/crypto/cms/issuer-and-serial.ts';
 import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
@@ -81,7 +81,7 @@ function encodeSignedData(
     integer(1),
     issuerAndSerial(chain[0]!),
     sha256,
-    Buffer.concat([Buffer.of(contextTag(0, true)), signedAttributes.subarray(1)]),
+    Buffer.concat([Buffer.of(constructedTag(0)), signedAttributes.subarray(1)]),
     writeSignatureAlgorithm({ scheme: 'ecdsa', hash: 'sha256' }),
     octetString(toCanonicalSignature(signature)),
   );
@@ -91,7 +91,7 @@ function encodeSignedData(
     sequence(oid(OID.data), ...(content ? [explicit(0, octetString(content))] : [])),
     setOf(
       chain.map(({ der }) => der),
-      contextTag(0, true),
+      constructedTag(0),
     ),
     set(signerInfo),
   );

@@ -50,7 +50,8 @@ export function writeHtmlText(
       separator = '';
     }
   }
-  function handleTag(name: string, isOpen: boolean): void {
+  function handleTag(kind: 'open' | 'close', name: string): void {
+    const isOpen = kind === 'open';
     if (name === 'style') isStyle = isOpen;
     if (name === 'pre' || name === 'textarea') isPreformatted = isOpen;
     if (BLOCK_ELEMENTS.has(name)) separator = '\n';
@@ -61,7 +62,7 @@ export function writeHtmlText(
     else tables.close(name);
   }
   function handleStartTag(): void {
-    handleTag(element, true);
+    handleTag('open', element);
     if (element !== 'input' || NON_TEXT_INPUT.test(attributes.get('type') ?? '')) return;
     const entered = attributes.get('value') ?? '';
     emitText(` ${entered} `);
@@ -87,7 +88,7 @@ export function writeHtmlText(
         element = nameAt(start, end);
         if (attributes.size > 0) attributes.clear();
       },
-      onclosetag: (start, end) => handleTag(nameAt(start, end), false),
+      onclosetag: (start, end) => handleTag('close', nameAt(start, end)),
       onattribname(start, end) {
         attribute = nameAt(start, end);
         value = '';

@@ -68,7 +68,7 @@ export function decodeOutlookString(
   // A few Chinese, Japanese or Korean characters may also be valid as two-byte sequences of UTF-8.
   const isUnicode = isUtf8(bytes) && bytes.some((byte) => byte === 0xc3 || byte >= 0xd0);
   const useCodePage = isDeclared && !isUnicode;
-  const text = useCodePage ? decodeCodePage(codePage, bytes) : decodePlainText(bytes, isHtml);
+  const text = useCodePage ? decodeCodePage(codePage, bytes) : decodePlainText(bytes, { isMarkup: isHtml });
   if (!context.filesOnly && ((useCodePage && isCharsetGuessed(codePage, bytes)) || isMisdecoded(bytes, text)))
     context.reportUnreadable('unsupported');
   return text;

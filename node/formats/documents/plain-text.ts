@@ -31,7 +31,7 @@ export function detectTextEncoding(bytes: Uint8Array): TextEncoding | null {
 }
 
 /** The charset that a file names itself. Empty if there is none, or if its bytes already show which one it is. */
-export function readDeclaredCharset(bytes: Buffer, isMarkup: boolean): string {
+export function readDeclaredCharset(bytes: Buffer, { isMarkup }: { readonly isMarkup: boolean }): string {
   const head = bytes.toString('latin1', 0, HEAD_BYTES);
   if (/^\+\/v[89+/]/.test(head)) return 'utf-7'; // Its byte-order mark.
   const [, xml, html] = (isMarkup && CHARSET_DECLARATION.exec(head)) || [];
@@ -39,13 +39,13 @@ export function readDeclaredCharset(bytes: Buffer, isMarkup: boolean): string {
 }
 
 /** `isMarkup`: XML and HTML may declare their charset. Otherwise a line that is not UTF-8 is read as Windows-1252. */
-export function decodePlainText(bytes: Uint8Array, isMarkup = false): string {
+export function decodePlainText(bytes: Uint8Array, { isMarkup = false } = {}): string {
   const buffer = asBuffer(bytes);
   const encoding = detectTextEncoding(buffer) ?? 'utf-8';
   if (encoding !== 'utf-8') return new TextDecoder(encoding).decode(buffer);
   const xdt = decodeXdt(buffer);
   if (xdt !== null) return xdt;
-  const declared = readDeclaredCharset(buffer, isMarkup);
+  const declared = readDeclaredCharset(buffer, { isMarkup });
   const isSevenBit = /utf-?7|2022/i.test(declared);
   if (!isSevenBit && isUtf8(buffer)) return new TextDecoder().decode(buffer);
   const decoded = declared === '' ? null : decodeCharset(declared, buffer);

@@ -96,7 +96,7 @@ export async function readDocument(
   const context = new FileReaderContext(type, limits, sink, depth);
   try {
     if (depth > limits.depthMax) throw new UnreadableError('too-deep');
-    if (isMarkup(type) && !isDecodable(readDeclaredCharset(asBuffer(bytes), true), bytes))
+    if (isMarkup(type) && !isDecodable(readDeclaredCharset(asBuffer(bytes), { isMarkup: true }), bytes))
       context.reportUnreadable('unsupported');
     const file = asBuffer(bytes);
     const signature = sniffMediaType(bytes);
@@ -146,7 +146,7 @@ async function writeDecoded(text: string, context: ReaderContext): Promise<void>
 
 async function readHtml(bytes: Buffer, context: ReaderContext): Promise<void> {
   const embedded: Buffer[] = [];
-  const html = decodePlainText(bytes, true);
+  const html = decodePlainText(bytes, { isMarkup: true });
   if (!context.filesOnly && isMisdecoded(bytes, html)) context.reportUnreadable('unsupported');
   const chunks: string[] = [];
   writeHtmlText(

@@ -16,7 +16,7 @@ const DRAWING_ROOT = /<svg[\s>]/;
 const SCANNED_TEXT_BYTES_MIN = 150;
 
 export async function readXml(bytes: Buffer, context: ReaderContext): Promise<void> {
-  const xml = decodePlainText(bytes, true);
+  const xml = decodePlainText(bytes, { isMarkup: true });
   if (!context.filesOnly && isMisdecoded(bytes, xml)) context.reportUnreadable('unsupported');
   const head = xml.slice(0, 4_096);
   const files: Buffer[] = [];

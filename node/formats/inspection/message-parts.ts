@@ -111,28 +111,31 @@ const bodyPlaces = (context: PartContext): Places =>
   context.isAttached ? attachmentPlaces(context) : ['body'];
 const possiblePlaces = (context: PartContext): Places =>
   context.isAttached ? attachmentPlaces(context) : BODY_OR_ATTACHMENTS;
-const createContext = (reader: PartReader, depth: number, isAttached: boolean): PartContext => ({
+const createContext = (
+  reader: PartReader,
+  { depth, isAttached }: Pick<PartContext, 'depth' | 'isAttached'>,
+): PartContext => ({
   reader,
   tnef: createTnefBudget(),
   referencedContentIds: new Set(),
   depth,
   isAttached,
 });
-const nestedContext = (context: PartContext, isAttached: boolean): PartContext => ({
-  ...context,
-  depth: context.depth + 1,
-  isAttached: context.isAttached || isAttached,
-});
+const nestedContext = (context: PartContext): PartContext => ({ ...context, depth: context.depth + 1 });
+const attachedContext = (context: PartContext): PartContext => ({ ...context, isAttached: true });
 
 export const readMessageParts = (octets: Octets, entity: MimeEntity, reader: PartReader): Promise<void> =>
-  readMessage(octets, entity, createContext(reader, 0, false));
+  readMessage(octets, entity, createContext(reader, { depth: 0, isAttached: false }));
 
 export const readFileParts = (bytes: Uint8Array, depth: number, reader: PartReader): Promise<void> =>
-  readContent({ bytes: asBuffer(bytes), role: 'attachment' }, createContext(reader, depth, true));
+  readContent(
+    { bytes: asBuffer(bytes), role: 'attachment' },
+    createContext(reader, { depth, isAttached: true }),
+  );
 
 /** For a message that was found in a document at level `depth`. */
 export const readArchivedMessage = (bytes: Uint8Array, depth: number, reader: PartReader): Promise<void> =>
-  readMessageBytes(bytes, createContext(reader, depth + 1, true));
+  readMessageBytes(bytes, createContext(reader, { depth: depth + 1, isAttached: true }));
 
 async function readMessageBytes(bytes: Uint8Array, context: PartContext): Promise<void> {
   const octets = toOctets(bytes);
@@ -213,7 +216,7 @@ async function readEntity(
       type: 'message/rfc822',
       bytes: Buffer.alloc(0),
     });
-    return readMessage(octets, children[0], { ...context, isAttached: true });
+    return readMessage(octets, children[0], attachedContext(context));
   }
   const role = classifyPart(entity, parent, context);
   const partContext = isDecryptedTextName(name) ? { ...context, isDecryptedText: true } : context;
@@ -275,7 +278,7 @@ async function readMultipart(octets: Octets, entity: MimeEntity, context: PartCo
     if (end - start <= 2) continue;
     const bytes = readBounded(octets.chunks(start, end));
     if (bytes === null) context.reader.reportUnreadable('too-large', possiblePlaces(context));
-    else await readText({ bytes, role: 'body' }, false, context);
+    else await readText({ bytes, role: 'body' }, { isHtml: false }, context);
   }
 }
 
@@ -312,7 +315,7 @@ async function readContent(content: Content, context: PartContext): Promise<void
   if (context.depth > reader.limits.depthMax) return reader.reportUnreadable('too-deep', places);
   const type = sniffMediaType(bytes);
   if (role === 'body') {
-    await readText(content, /html/.test(declaredType?.value ?? ''), context);
+    await readText(content, { isHtml: /html/.test(declaredType?.value ?? '') }, context);
     const isShortBinary = type === 'application/octet-stream' && bytes.length <= STRAY_BYTES_MAX;
     if (isShortBinary || /^text\/|xml$|pgp/.test(type)) return;
   }
@@ -334,20 +337,20 @@ async function readByType(
   const isWrapper = cms !== 'opaque' || /pgp|tnef/.test(type);
   const isFile = role !== 'layer' || !isWrapper;
   if (isFile) await reader.file?.({ name, declaredType: declaredType?.value ?? '', type, bytes });
-  if (cms === 'signed' || cms === 'compressed') return readCms(content, cms, nestedContext(context, isFile));
-  if (type === 'application/vnd.ms-tnef') return readWinmail(bytes, nestedContext(context, isFile));
+  const innerContext = nestedContext(isFile ? attachedContext(context) : context);
+  if (cms === 'signed' || cms === 'compressed') return readCms(content, cms, innerContext);
+  if (type === 'application/vnd.ms-tnef') return readWinmail(bytes, innerContext);
   if (cms === 'encrypted' || type === 'application/pgp-encrypted')
     return readCiphertext(content, places, context);
   if (
     type === 'message/rfc822' ||
     (type === 'text/plain' && /^message\/(?:rfc822|global)$/.test(declaredType?.value ?? ''))
   )
-    return readMessageBytes(bytes, nestedContext(context, true));
-  if (type === 'text/plain' || type === 'text/html')
-    return readText(content, type === 'text/html' || /\.html?$/i.test(name), {
-      ...context,
-      isAttached: context.isAttached || role !== 'layer',
-    });
+    return readMessageBytes(bytes, nestedContext(attachedContext(context)));
+  if (type === 'text/plain' || type === 'text/html') {
+    const isHtml = type === 'text/html' || /\.html?$/i.test(name);
+    return readText(content, { isHtml }, role === 'layer' ? context : attachedContext(context));
+  }
   if (isPicture(type)) return reader.picture({ bytes, placement: 'attached' }, places, name);
   if (isMarkup(type) && needsDeclaredCharset(content)) reader.reportUnknownCharset(places);
   // No reader would take it, so it is not copied to another process.
@@ -358,7 +361,8 @@ async function readByType(
 
 /** The document reader does not get the Content-Type, and XML often lacks a declaration of its own. */
 function needsDeclaredCharset({ bytes, declaredType }: Content): boolean {
-  if (!declaredType?.parameters.has('charset') || readDeclaredCharset(bytes, true)) return false;
+  if (!declaredType?.parameters.has('charset') || readDeclaredCharset(bytes, { isMarkup: true }))
+    return false;
   const charset = declaredType.parameters.get('charset') ?? '';
   return /utf-?7|2022/i.test(charset) || !isDecodable(charset, bytes);
 }
@@ -418,12 +422,13 @@ async function readOutlookMessage(message: OutlookMessage, context: PartContext)
   const { subject, text, html, files, messageClass } = message;
   await context.reader.text(subject, context.isAttached ? ATTACHMENTS : ['subject']);
   await readSeparated({ text, files: [] }, 'inline', context);
-  if (html) await readText({ bytes: Buffer.from(html.text), role: 'body' }, true, context);
+  if (html) await readText({ bytes: Buffer.from(html.text), role: 'body' }, { isHtml: true }, context);
   const meeting = toMeeting(message, { author: '', to: [], cc: [] });
-  if (meeting) await readText({ bytes: Buffer.from(meeting.text), role: 'body' }, false, context);
+  if (meeting) await readText({ bytes: Buffer.from(meeting.text), role: 'body' }, { isHtml: false }, context);
   const isSmime = /^IPM\.Note\.SMIME/i.test(messageClass);
   for (const file of files) {
-    if (file.kind === 'message') await readOutlookMessage(file.message, nestedContext(context, true));
+    if (file.kind === 'message')
+      await readOutlookMessage(file.message, nestedContext(attachedContext(context)));
     else if (isSmime && sniffMediaType(file.octets) === 'message/rfc822')
       await readMessageBytes(file.octets, context);
     else {
@@ -438,7 +443,7 @@ const TEXT_BYTES_MAX = 1024 * 1024;
 
 async function readText(
   { bytes, declaredType }: Content,
-  isHtml: boolean,
+  { isHtml }: { readonly isHtml: boolean },
   context: PartContext,
 ): Promise<void> {
   const parameter = (name: string): string => declaredType?.parameters.get(name)?.toLowerCase() ?? '';
@@ -448,7 +453,7 @@ async function readText(
   function decode(encoded: Buffer): string {
     const decoded = useDeclaredCharset
       ? decodeBodyText(encoded, charset, isHtml)
-      : decodePlainText(encoded, isHtml);
+      : decodePlainText(encoded, { isMarkup: isHtml });
     if (isMisdecoded(encoded, decoded)) context.reader.reportUnknownCharset(bodyPlaces(context));
     return decoded;
   }
@@ -461,7 +466,7 @@ async function readText(
       possiblePlaces(context),
     );
   }
-  if (!isDecodable(useDeclaredCharset ? charset : readDeclaredCharset(bytes, isHtml), bytes))
+  if (!isDecodable(useDeclaredCharset ? charset : readDeclaredCharset(bytes, { isMarkup: isHtml }), bytes))
     context.reader.reportUnknownCharset(bodyPlaces(context));
   if (isHtml) return readHtml(decode(bytes), context);
   if (isCalendarOrCard(bytes))
@@ -482,11 +487,11 @@ async function readSeparated(
   if (!context.reader.filesOnly) {
     const { texts, files } = decodeEmbeddedContent(content.text);
     await context.reader.text(texts.join('\n'), bodyPlaces(context));
-    for (const bytes of files) await readContent({ bytes, role: 'inline' }, nestedContext(context, false));
+    for (const bytes of files) await readContent({ bytes, role: 'inline' }, nestedContext(context));
   }
   if (content.unreadable) context.reader.reportUnreadable(content.unreadable, possiblePlaces(context));
   for (const html of content.html ?? []) await readHtml(html, context);
-  for (const file of content.files) await readContent({ ...file, role }, nestedContext(context, false));
+  for (const file of content.files) await readContent({ ...file, role }, nestedContext(context));
 }
 
 async function readHtml(html: string, context: PartContext): Promise<void> {

@@ -85,7 +85,7 @@ export function* writeAttachment(file: PdfFile, attached: AttachedFile): Generat
   if (COMPRESSIBLE_TYPE.test(attached.type) && attached.sizeBytes <= DEFLATED_BYTES_MAX) {
     const data = Buffer.concat([...attached.content()].map((chunk) => Uint8Array.from(chunk)));
     sizeBytes = data.length;
-    file.stream(content, dictionary, data, true);
+    file.stream(content, dictionary, data);
   } else {
     sizeBytes = yield* file.longStream(content, dictionary, attached.content());
   }

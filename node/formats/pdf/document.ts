@@ -143,7 +143,7 @@ export class PdfDocument implements Resources {
     const { ColorSpace } = image.dictionary;
     const space = Array.isArray(ColorSpace) ? this.#file.add(ColorSpace) : ColorSpace;
     const dictionary = { ...common, ...image.dictionary, ColorSpace: space, SMask };
-    return this.#file.addStream(dictionary, image.octets, image.deflate);
+    return this.#file.addStream(dictionary, image.octets, { deflate: image.deflate });
   }
 }
 

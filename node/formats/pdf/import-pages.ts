@@ -99,7 +99,7 @@ function writeObjects({ objects }: ImportedPages, file: PdfFile): ReadonlyMap<nu
     const ref = refs.get(number)!;
     const written = toPdfValue(value, refs);
     if (stream === null) file.put(ref, written);
-    else file.stream(ref, extractInlineStrings(written, file), stream, false);
+    else file.stream(ref, extractInlineStrings(written, file), stream, { deflate: false });
   }
   return refs;
 }

@@ -255,7 +255,7 @@ export function headingTable(rows: readonly (readonly [string, string])[]): Bloc
   // A character is about half as wide as the font size.
   const widestLabel = Math.max(...rows.map(([name]) => name.length)) * 5.2 + 12;
   const value = { ...BODY_STYLE, sizePt: 10.5 };
-  const cell = (text: string, isHeader: boolean): Cell => ({
+  const cell = (text: string, { isHeader = false } = {}): Cell => ({
     // Keep the value next to its label, even if it starts with a right-to-left name.
     children: [{ ...paragraph([textRun(text, isHeader ? label : value)]), direction: 'ltr' }],
     style: {
@@ -274,7 +274,7 @@ export function headingTable(rows: readonly (readonly [string, string])[]): Bloc
     style: { ...PLAIN_BOX, width: { percent: 100 } },
     rows: rows
       .filter(([, text]) => text !== '')
-      .map(([name, text]) => ({ cells: [cell(name, true), cell(text, false)], background: null })),
+      .map(([name, text]) => ({ cells: [cell(name, { isHeader: true }), cell(text)], background: null })),
     spacing: 0,
     direction: 'ltr',
   };

@@ -84,7 +84,7 @@ export async function printOnce(
   request: PrintRequest,
   settings: ChromiumSettings,
   confinement: Confinement,
-  sandbox: boolean,
+  { sandbox }: { readonly sandbox: boolean },
 ): Promise<PrintResult & { readonly isTimeout?: boolean }> {
   const profile = mkdtempSync(join(tmpdir(), 'sealgate-render-'));
   if (confinement.user !== null) chownSync(profile, confinement.user, confinement.user);

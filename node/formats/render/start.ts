@@ -47,7 +47,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const confinement = detectConfinement();
   /** Chromium's sandbox is not available on some systems and containers. */
   const sandboxed = (async () => {
-    const probe = await printOnce(PROBE, render, confinement, true);
+    const probe = await printOnce(PROBE, render, confinement, { sandbox: true });
     if (probe.kind === 'printed') {
       log.info({ network: confinement.network }, 'Chromium prints in its own sandbox');
       return true;
@@ -57,7 +57,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
       log.warn({ why: probe.reason }, 'Chromium could not be tested, and keeps its own sandbox');
       return true;
     }
-    const result = await printOnce(PROBE, render, confinement, false);
+    const result = await printOnce(PROBE, render, confinement, { sandbox: false });
     const logFields = { network: confinement.network, otherUser: confinement.user !== null };
     if (result.kind === 'failed') log.error({ ...logFields, why: result.reason }, 'Chromium does not print');
     else log.warn(logFields, 'Chromium prints without its own sandbox');
@@ -73,7 +73,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
       return { kind: 'failed', reason: 'too many messages waiting for the browser' };
     pending += 1;
     try {
-      return await withBrowser(() => printOnce(request, render!, confinement, sandbox));
+      return await withBrowser(() => printOnce(request, render!, confinement, { sandbox }));
     } finally {
       pending -= 1;
     }

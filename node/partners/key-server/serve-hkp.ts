@@ -38,7 +38,7 @@ export function serveHkp(app: FastifyInstance, { keys, lookUp }: KeySource): voi
     if (found.kind !== 'found') return sendLookupFailure(reply, found);
     reply.header('cache-control', `public, max-age=${KEY_AGE_MAX_S}`);
     if (op !== 'get') return sendText(reply, 200, formatIndex(found.value));
-    const armour = writeArmour('PUBLIC KEY BLOCK', found.value.publicKey, true);
+    const armour = writeArmour('PUBLIC KEY BLOCK', found.value.publicKey);
     return reply.type('application/pgp-keys').send(armour);
   });
 

@@ -45,7 +45,7 @@ const DOWNLOADS: Readonly<Record<string, Download>> = {
   'key.asc': {
     type: 'application/pgp-keys',
     extension: 'asc',
-    extract: ({ openPgp }) => openPgp && writeArmour('PUBLIC KEY BLOCK', openPgp.publicKey, true),
+    extract: ({ openPgp }) => openPgp && writeArmour('PUBLIC KEY BLOCK', openPgp.publicKey),
   },
 };
 

@@ -22,7 +22,7 @@ export function formatKeyDocument({ text, keys }: DomainPublication): string {
   const blocks = keys.map(({ technology, bytes }) => {
     const binary = Buffer.from(fromBase64Url(bytes));
     if (technology === 'openpgp')
-      return writeArmour('PUBLIC KEY BLOCK', binary, true).toString().replaceAll('\r', '');
+      return writeArmour('PUBLIC KEY BLOCK', binary).toString().replaceAll('\r', '');
     const lines = binary.toString('base64').replace(/.{1,64}/g, '$&\n');
     return `-----BEGIN CERTIFICATE-----\n${lines}-----END CERTIFICATE-----\n`;
   });

@@ -154,7 +154,7 @@ export function CursorTable<Row extends TrackedMessage>(props: CursorTableProps<
                 rows={sort(rows)}
                 rowLabel={(row) => describeRow(row, t)}
                 openKey={openRow && table.rowKey(openRow)}
-                onOpen={(row) => change({ open: row.id }, false)}
+                onOpen={(row) => change({ open: row.id }, { replace: false })}
                 order={order ?? ''}
                 onOrderChange={(nextOrder) => change({ order: nextOrder || undefined })}
               />

@@ -21,7 +21,7 @@ type FilterName = Exclude<keyof UrlState, 'view' | 'group' | 'order' | 'open'>;
 export function useTrackingUrl() {
   const { view, group, order, open, ...filters } = useUrlState();
   const navigate = route.useNavigate();
-  const change = (changes: UrlState, replace = true): void =>
+  const change = (changes: UrlState, { replace = true } = {}): void =>
     void navigate({ search: (previous) => ({ ...previous, ...changes }), replace, resetScroll: false });
   const isFiltered = Object.entries(filters).some(([name, value]) => value && name !== 'at');
   const clear = (): void => void navigate({ search: { view, group, order }, replace: true });

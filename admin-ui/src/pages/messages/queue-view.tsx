@@ -127,7 +127,7 @@ export function QueueView() {
             variant={isByDomain ? 'filled' : 'default'}
             aria-pressed={isByDomain}
             leftSection={<IconWorld size={15} aria-hidden />}
-            onClick={() => change({ group: isByDomain ? undefined : 'domain' }, false)}
+            onClick={() => change({ group: isByDomain ? undefined : 'domain' }, { replace: false })}
           >
             {t('queue.domains')}
           </RowButton>
@@ -140,7 +140,7 @@ export function QueueView() {
                 <QueueDomains
                   list={list}
                   empty={empty}
-                  onOpen={(domain) => change({ domain, group: undefined }, false)}
+                  onOpen={(domain) => change({ domain, group: undefined }, { replace: false })}
                 />
               </>
             )}

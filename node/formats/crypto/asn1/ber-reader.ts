@@ -8,7 +8,7 @@
 import { Asn1Error } from './asn1-error.ts';
 import { decodeBitString, decodeInteger, decodeNumber, decodeString, decodeTime } from './ber-values.ts';
 import { decodeOid } from './oid.ts';
-import { CONSTRUCTED, contextTag, TAG } from './tags.ts';
+import { CONSTRUCTED, constructedTag, TAG } from './tags.ts';
 
 /** Certificates and CMS need about 12 levels; constructed strings some more. */
 const DEPTH_MAX = 32;
@@ -61,7 +61,7 @@ export class BerElement {
 
   /** True for [tagNumber] of the context-specific class, primitive or constructed. */
   isContext(tagNumber: number): boolean {
-    return (this.tag | CONSTRUCTED) === contextTag(tagNumber, true);
+    return (this.tag | CONSTRUCTED) === constructedTag(tagNumber);
   }
 
   /** A cursor over the elements inside. */
@@ -168,7 +168,7 @@ export class BerCursor {
   /** The next element if it is [tagNumber] of the context-specific class, else null. */
   optionalContext(tagNumber: number): BerElement | null {
     const found = this.peek;
-    return found !== null && (found | CONSTRUCTED) === contextTag(tagNumber, true) ? this.next() : null;
+    return found !== null && (found | CONSTRUCTED) === constructedTag(tagNumber) ? this.next() : null;
   }
 
   sequence(): BerCursor {

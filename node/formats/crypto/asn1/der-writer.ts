@@ -5,7 +5,7 @@
  * `encodeDerHeader` can write a header before its content, which lets large content be streamed.
  */
 import { encodeOid } from './oid.ts';
-import { CONSTRUCTED, contextTag, TAG } from './tags.ts';
+import { CONSTRUCTED, constructedTag, primitiveTag, TAG } from './tags.ts';
 
 export interface DerNode {
   readonly tag: number;
@@ -46,11 +46,11 @@ export function setOf(elements: readonly Der[], tag: number = TAG.set): DerNode 
   return tlv(tag, ...elements.map(encodeDer).sort(Buffer.compare));
 }
 
-export const explicit = (tagNumber: number, der: Der): DerNode => tlv(contextTag(tagNumber, true), der);
+export const explicit = (tagNumber: number, der: Der): DerNode => tlv(constructedTag(tagNumber), der);
 
 /** Retags a node as [tagNumber] IMPLICIT. A constructed node stays constructed. */
 export function implicit(tagNumber: number, node: DerNode): DerNode {
-  return { ...node, tag: contextTag(tagNumber, (node.tag & CONSTRUCTED) !== 0) };
+  return { ...node, tag: primitiveTag(tagNumber) | (node.tag & CONSTRUCTED) };
 }
 
 /** An object identifier given as dotted text. */

@@ -24,7 +24,10 @@ export const TAG = {
 
 export const CONSTRUCTED = 0x20;
 
-/** Identifier octet of a context-specific tag; numbers above 30 do not occur in what we write. */
-export function contextTag(tagNumber: number, constructed: boolean): number {
-  return 0x80 | (constructed ? CONSTRUCTED : 0) | tagNumber;
-}
+const CONTEXT_SPECIFIC = 0x80;
+
+/** Identifier octet of a primitive context-specific tag; numbers above 30 do not occur in what we write. */
+export const primitiveTag = (tagNumber: number): number => CONTEXT_SPECIFIC | tagNumber;
+
+/** Identifier octet of a constructed context-specific tag. */
+export const constructedTag = (tagNumber: number): number => primitiveTag(tagNumber) | CONSTRUCTED;

@@ -5,7 +5,7 @@ import { readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts
 import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { BerCursor } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
+import { constructedTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { BerStream } from './ber-stream.ts';
 import { enterContentInfo, readContentTypeOid } from './cms-type.ts';
 
@@ -37,14 +37,14 @@ export async function readCompressed(source: CompressedSource): Promise<Compress
   };
   try {
     if (enterContentInfo(stream) !== OID.compressedData) return report('malformed');
-    stream.enter(contextTag(0, true));
+    stream.enter(constructedTag(0));
     stream.enter(TAG.sequence);
     stream.element(SMALL_ELEMENT_BYTES_MAX); // The version is redundant.
     const algorithm = readAlgorithm(new BerCursor(stream.element(SMALL_ELEMENT_BYTES_MAX)));
     if (algorithm.oid !== OID.zlibCompress) return report('unsupported-algorithm');
     stream.enter(TAG.sequence);
     contentType = readContentTypeOid(stream);
-    stream.enter(contextTag(0, true));
+    stream.enter(constructedTag(0));
     for await (const chunk of inflateChunks(stream.octets())) {
       contentBytes += chunk.length;
       if (contentBytes > source.bytesMax) return report('too-large');

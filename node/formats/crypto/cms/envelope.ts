@@ -14,7 +14,7 @@ import {
   sizeOf,
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
+import { constructedTag, primitiveTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
 import type { Content } from './content.ts';
 import {
   AES_BLOCK_BYTES,
@@ -74,7 +74,7 @@ function* encryptContent(
 function envelopePrefix(cipher: SendCipher, recipientInfos: readonly Der[], encryptedBytes: number): Buffer {
   const type = encodeDer(oid(OID.data));
   const identifier = encodeDer(cipher.identifier);
-  const encryptedHeader = encodeDerHeader(contextTag(0, false), encryptedBytes);
+  const encryptedHeader = encodeDerHeader(primitiveTag(0), encryptedBytes);
   const infoBytes = type.length + identifier.length + encryptedHeader.length + encryptedBytes;
   const contentInfo = encodeDerHeader(TAG.sequence, infoBytes);
   const recipients = encodeDer(setOf(recipientInfos));
@@ -82,7 +82,7 @@ function envelopePrefix(cipher: SendCipher, recipientInfos: readonly Der[], encr
   const tailBytes = cipher.authenticated ? 2 + GCM_TAG_BYTES : 0;
   const bodyBytes = version.length + recipients.length + contentInfo.length + infoBytes + tailBytes;
   const body = encodeDerHeader(TAG.sequence, bodyBytes);
-  const bodyExplicit = encodeDerHeader(contextTag(0, true), body.length + bodyBytes);
+  const bodyExplicit = encodeDerHeader(constructedTag(0), body.length + bodyBytes);
   const outerType = encodeDer(oid(cipher.authenticated ? OID.authEnvelopedData : OID.envelopedData));
   const outerBytes = outerType.length + bodyExplicit.length + body.length + bodyBytes;
   const outer = encodeDerHeader(TAG.sequence, outerBytes);

@@ -15,7 +15,7 @@ import {
   tlv,
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
+import { constructedTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
 import type { HashName } from '../key-operations/port.ts';
 import { type CertificateIdentifier, readCertificateIdentifier } from './issuer-and-serial.ts';
 import { WRAP_IV, WRAPS } from './key-agreement.ts';
@@ -63,7 +63,7 @@ export function encodeKemRecipientInfo(
     wrap,
     octetString(encrypted),
   );
-  return tlv(contextTag(4, true), oid(OID.kemRecipient), info);
+  return tlv(constructedTag(4), oid(OID.kemRecipient), info);
 }
 
 export interface KemRecipientInfo {

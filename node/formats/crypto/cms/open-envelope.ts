@@ -12,7 +12,7 @@ import { readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts
 import { Asn1Error, readOrNull } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
+import { constructedTag, primitiveTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { BerStream } from './ber-stream.ts';
 import { enterContentInfo, readContentTypeOid } from './cms-type.ts';
 import {
@@ -56,10 +56,10 @@ function readEnvelopeHeader(
     throw new Asn1Error('malformed', 'not an encrypted message');
   }
   const authenticated = type === OID.authEnvelopedData;
-  stream.enter(contextTag(0, true));
+  stream.enter(constructedTag(0));
   stream.enter(TAG.sequence);
   stream.element(ALGORITHM_BYTES_MAX); // The version is redundant.
-  if (stream.peek === contextTag(0, true)) stream.element(SKIPPED_BYTES_MAX);
+  if (stream.peek === constructedTag(0)) stream.element(SKIPPED_BYTES_MAX);
   const { match, usesDiffieHellman } = readRecipients(stream, keys, recipientCache);
   stream.enter(TAG.sequence);
   const contentType = readContentTypeOid(stream);
@@ -225,7 +225,7 @@ function unsupportedAlgorithmName(header: EnvelopeHeader | null): string | null 
 }
 
 /** [0] IMPLICIT OCTET STRING */
-const ENCRYPTED_CONTENT = contextTag(0, false);
+const ENCRYPTED_CONTENT = primitiveTag(0);
 
 /** Returns null unless `decrypt` returns true. Once the key is in use, a malformed structure must look like any other failure. */
 function decryptToStore(
@@ -251,7 +251,7 @@ function decryptUnauthenticated(
   const decipher = cipher.decipher(key);
   for (const chunk of stream.octets(ENCRYPTED_CONTENT)) store.write(decipher.update(chunk));
   stream.leave();
-  if (stream.peek === contextTag(1, true)) stream.element(SKIPPED_BYTES_MAX);
+  if (stream.peek === constructedTag(1)) stream.element(SKIPPED_BYTES_MAX);
   for (let depth = 0; depth < 3; depth++) stream.leave();
   const last = finalOrNull(decipher);
   if (last !== null) store.write(last);
@@ -308,14 +308,14 @@ function rereadContent<T>(request: EnvelopeDecryptionRequest, read: (stream: Ber
 /** RFC 5083 §2.1: authAttrs [1], mac, unauthAttrs [2]; the attributes are authenticated as SET OF (§2.2). */
 function readAuthTrailer(stream: BerStream, cipher: AuthenticatedCipher): AuthTrailer {
   let additionalData: Uint8Array | null = null;
-  if (stream.peek === contextTag(1, true)) {
+  if (stream.peek === constructedTag(1)) {
     additionalData = stream.element(SKIPPED_BYTES_MAX);
     additionalData[0] = TAG.set;
   }
   const tag = readBer(stream.element(ALGORITHM_BYTES_MAX), TAG.octetString).octets();
   if (tag.length !== cipher.tagBytes)
     throw new Asn1Error('malformed', 'authentication tag of another length');
-  if (stream.peek === contextTag(2, true)) stream.element(SKIPPED_BYTES_MAX);
+  if (stream.peek === constructedTag(2)) stream.element(SKIPPED_BYTES_MAX);
   for (let depth = 0; depth < 3; depth++) stream.leave();
   return { additionalData, tag };
 }

@@ -8,7 +8,7 @@ import { createHash, type Hash } from 'node:crypto';
 import type { SignatureProblem } from '#domain/mail/structure/verdict.ts';
 import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
+import { constructedTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import { BerStream } from './ber-stream.ts';
@@ -99,7 +99,7 @@ function parse(source: SignedSource, parsed: ParsedSignedData): boolean {
   const stream = new BerStream(source.cms);
   try {
     if (enterContentInfo(stream) !== OID.signedData) return false;
-    stream.enter(contextTag(0, true));
+    stream.enter(constructedTag(0));
     stream.enter(TAG.sequence);
     stream.element(SMALL_ELEMENT_BYTES_MAX); // The version is redundant.
     readContent(stream, source, parsed);
@@ -123,7 +123,7 @@ function readContent(stream: BerStream, source: SignedSource, parsed: ParsedSign
   stream.enter(TAG.sequence);
   parsed.contentType = readContentTypeOid(stream);
   if (stream.peek !== null) {
-    stream.enter(contextTag(0, true));
+    stream.enter(constructedTag(0));
     for (const chunk of stream.octets()) {
       parsed.embedded ||= chunk.length > 0;
       if (source.detached === undefined) for (const hash of parsed.digests.values()) hash.update(chunk);
@@ -148,8 +148,8 @@ function readCertificatesAndSigners(stream: BerStream, parsed: ParsedSignedData)
     }
     stream.leave();
   };
-  read(contextTag(0, true), parsed.certificates, CERTIFICATES_MAX);
-  read(contextTag(1, true), parsed.crls, CERTIFICATES_MAX);
+  read(constructedTag(0), parsed.certificates, CERTIFICATES_MAX);
+  read(constructedTag(1), parsed.crls, CERTIFICATES_MAX);
   stream.enter(TAG.set);
   while (stream.peek !== null) {
     if (parsed.signerInfos.length >= SIGNERS_MAX) throw new Asn1Error('too-large', 'too many signers');

@@ -22,7 +22,7 @@ import {
   sequence,
   tlv,
 } from '#node/formats/crypto/asn1/der-writer.ts';
-import { contextTag } from '#node/formats/crypto/asn1/tags.ts';
+import { constructedTag } from '#node/formats/crypto/asn1/tags.ts';
 import { withPadding } from '#node/formats/crypto/rsa-padding.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { issuerAndSerial } from './issuer-and-serial.ts';
@@ -98,9 +98,9 @@ function encodeKeyAgreement(recipient: EnvelopeRecipient, key: KeyObject, conten
   const sharedSecret = diffieHellman({ privateKey: ephemeral, publicKey: key });
   const keyId = subjectKeyIdIfUsed(recipient);
   const recipientId =
-    keyId === null ? issuerAndSerial(recipient.certificate) : tlv(contextTag(0, true), octetString(keyId));
+    keyId === null ? issuerAndSerial(recipient.certificate) : tlv(constructedTag(0), octetString(keyId));
   return tlv(
-    contextTag(1, true),
+    constructedTag(1),
     integer(3),
     explicit(0, originatorKey(ephemeral)),
     agreement.identifier,
@@ -121,5 +121,5 @@ function originatorKey(ephemeral: KeyObject): Der {
   const spki = createPublicKey(ephemeral).export({ format: 'der', type: 'spki' });
   const fields = new BerCursor(spki).sequence();
   const algorithm = fields.next().raw;
-  return tlv(contextTag(1, true), algorithm, bitString(fields.bits().bytes));
+  return tlv(constructedTag(1), algorithm, bitString(fields.bits().bytes));
 }

@@ -23,7 +23,7 @@ import {
   tlv,
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
+import { constructedTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { writeSignatureAlgorithm } from '#node/formats/crypto/x509/signature-algorithm.ts';
 import type { HashName, SignatureScheme, Signer } from '../key-operations/port.ts';
@@ -56,7 +56,7 @@ function signedAttributes(request: SignRequest, contentType: string, messageDige
   if (request.encryptionCertificate !== null) {
     // RFC 8551 §2.5.3: [0] IssuerAndSerialNumber
     const identifier = issuerAndSerial(request.encryptionCertificate);
-    attributes.push(attribute(OID.encryptionKeyPreference, tlv(contextTag(0, true), ...identifier.parts)));
+    attributes.push(attribute(OID.encryptionKeyPreference, tlv(constructedTag(0), ...identifier.parts)));
     // Outlook reads only its own attribute, and would otherwise encrypt replies to the signing certificate.
     attributes.push(attribute(OID.microsoftEncryptionKeyPreference, identifier));
   }
@@ -114,7 +114,7 @@ export async function signOpaque(content: Content, request: SignRequest): Promis
   const contentType = request.contentType ?? OID.data;
   const signerInfos = await signContent(content.chunks(), contentType, request);
   const eContent = encodeDerHeader(TAG.octetString, content.sizeBytes);
-  const eContentExplicit = encodeDerHeader(contextTag(0, true), eContent.length + content.sizeBytes);
+  const eContentExplicit = encodeDerHeader(constructedTag(0), eContent.length + content.sizeBytes);
   const type = encodeDer(oid(contentType));
   const encapBytes = type.length + eContentExplicit.length + eContent.length + content.sizeBytes;
   const encap = encodeDerHeader(TAG.sequence, encapBytes);
@@ -122,7 +122,7 @@ export async function signOpaque(content: Content, request: SignRequest): Promis
   const after = [certificateSet(request), signerInfos];
   const bodyBytes = totalSize(before) + content.sizeBytes + totalSize(after);
   const body = encodeDerHeader(TAG.sequence, bodyBytes);
-  const bodyExplicit = encodeDerHeader(contextTag(0, true), body.length + bodyBytes);
+  const bodyExplicit = encodeDerHeader(constructedTag(0), body.length + bodyBytes);
   const outerType = encodeDer(oid(OID.signedData));
   const outer = encodeDerHeader(
     TAG.sequence,
@@ -161,7 +161,7 @@ function certificateSet({ certificate, otherCertificates }: SignRequest): DerNod
   const unique = certificates.filter(
     (der, index) => certificates.findIndex((other) => Buffer.compare(der, other) === 0) === index,
   );
-  return setOf(unique, contextTag(0, true));
+  return setOf(unique, constructedTag(0));
 }
 
 async function signContent(
@@ -176,7 +176,7 @@ async function signContent(
   const signature = await request.sign(scheme, attributes);
   // RFC 5652 §5.4: signed under the tag of SET OF, sent as [0] IMPLICIT.
   const tagged = Buffer.from(attributes);
-  tagged[0] = contextTag(0, true);
+  tagged[0] = constructedTag(0);
   const signerInfo = sequence(
     integer(1),
     issuerAndSerial(certificate),
@@ -192,7 +192,7 @@ async function signContent(
 /** RFC 5652 §5.3: [1] IMPLICIT, absent when there are none. */
 function unsignedAttributes(timeStamp: Uint8Array | null): DerNode[] {
   if (timeStamp === null) return [];
-  return [tlv(contextTag(1, true), sequence(oid(OID.timeStampToken), set(timeStamp)))];
+  return [tlv(constructedTag(1), sequence(oid(OID.timeStampToken), set(timeStamp)))];
 }
 
 /** RFC 5754 §3.2: every receiver supports `rsaEncryption`. */

@@ -55,7 +55,7 @@ function decodeBody(body: string): Buffer {
 }
 
 /** For keys and signatures, with lines of 64 characters. */
-export function writeArmour(type: ArmourType, binary: Uint8Array, checksum: boolean): Buffer {
+export function writeArmour(type: ArmourType, binary: Uint8Array, { checksum = true } = {}): Buffer {
   const base64 = Buffer.from(binary.buffer, binary.byteOffset, binary.length).toString('base64');
   const lines: string[] = [`-----BEGIN PGP ${type}-----`, ''];
   for (let offset = 0; offset < base64.length; offset += BASE64_LINE_CHARS)
@@ -119,5 +119,5 @@ function crc24(start: number, octets: Uint8Array): number {
 
 /** For export: one armoured block with all the keys. */
 export function armourKeys(publicKeys: readonly Uint8Array[]): Buffer {
-  return writeArmour('PUBLIC KEY BLOCK', Buffer.concat(publicKeys), true);
+  return writeArmour('PUBLIC KEY BLOCK', Buffer.concat(publicKeys));
 }

@@ -90,6 +90,9 @@ async function createCertification(
   const { version } = issuer.packet;
   const data = Buffer.concat([signedKeyOctets(version, primary.body), signedUserIdOctets(part.body)]);
   const kind = certification === 'withdrawn' ? enums.signature.certRevocation : enums.signature.certGeneric;
-  const local = certification === 'local' ? [subpacket(SUBPACKET.exportable, Buffer.from([0]), true)] : [];
+  const local =
+    certification === 'local'
+      ? [subpacket(SUBPACKET.exportable, Buffer.from([0]), { isCritical: true })]
+      : [];
   return (await makeSignature(issuer, kind, data, local)).packet;
 }

@@ -67,7 +67,7 @@ export async function withExtendedExpiry(
     const seconds = encodeSeconds(expiresAtMs - Buffer.from(keyBody).readUInt32BE(1) * 1000);
     const copiedSubpackets = fields
       .filter(({ type }) => !REPLACED_SUBPACKETS.includes(type) && type !== SUBPACKET.keyExpires)
-      .map(({ type, content, isCritical }) => subpacket(type, content, isCritical));
+      .map(({ type, content, isCritical }) => subpacket(type, content, { isCritical }));
     const kind = packetBody(newest.octets)[1] as enums.signature;
     const { packet } = await makeSignature(selfSigner, kind, signedOctets(primary, part, selfSigner), [
       ...copiedSubpackets,

@@ -35,7 +35,7 @@ export async function signDetached(
 ): Promise<DetachedSignature> {
   const chosen = await chooseSigner(signer, atMs);
   const { packet } = await makeSignature(chosen, enums.signature.binary, content);
-  const signature = writeArmour('SIGNATURE', packet, chosen.packet.version < 6);
+  const signature = writeArmour('SIGNATURE', packet, { checksum: chosen.packet.version < 6 });
   return { signature, micalg: `pgp-${chosen.hash}` };
 }
 
@@ -50,7 +50,7 @@ export async function signCleartext(text: string, signer: OpenPgpSigner, atMs: n
     Buffer.from(
       `-----BEGIN PGP SIGNED MESSAGE-----\r\nHash: ${chosen.hash.toUpperCase()}\r\n\r\n${escaped.join('\r\n')}\r\n`,
     ),
-    writeArmour('SIGNATURE', packet, chosen.packet.version < 6),
+    writeArmour('SIGNATURE', packet, { checksum: chosen.packet.version < 6 }),
   ]);
 }
 

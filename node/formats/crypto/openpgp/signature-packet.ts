@@ -84,7 +84,7 @@ export async function makeSignature(
     subpacketArea(
       key.version,
       // Critical only where every program knows the subpacket: GnuPG 1 rejects the whole signature otherwise.
-      subpacket(SUBPACKET.created, encodeSeconds(atMs), true),
+      subpacket(SUBPACKET.created, encodeSeconds(atMs), { isCritical: true }),
       subpacket(SUBPACKET.issuerFingerprint, fingerprint),
       ...fields,
     ),

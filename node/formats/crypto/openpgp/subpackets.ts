@@ -79,7 +79,7 @@ export function readIssuerKeyIds(body: Uint8Array): string[] {
   });
 }
 
-export function subpacket(type: number, content: Uint8Array, isCritical = false): Buffer {
+export function subpacket(type: number, content: Uint8Array, { isCritical = false } = {}): Buffer {
   const length = content.length + 1;
   const head = length < 192 ? Buffer.from([length]) : Buffer.from([0xff, 0, 0, 0, 0]);
   if (length >= 192) head.writeUInt32BE(length, 1);

@@ -8,7 +8,7 @@ import { createHash, createPublicKey, type KeyObject } from 'node:crypto';
 import { readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
-import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
+import { constructedTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { type DistinguishedName, readName } from './distinguished-name.ts';
 import { type Extensions, NO_EXTENSIONS, readExtensions } from './extensions.ts';
 import { readSignatureAlgorithm, type SignatureAlgorithm, verifySignature } from './signature-algorithm.ts';
@@ -88,7 +88,7 @@ export class X509Certificate {
     this.spki = fields.next(TAG.sequence).raw;
     fields.optionalContext(1);
     fields.optionalContext(2);
-    const extensions = fields.optional(contextTag(3, true));
+    const extensions = fields.optional(constructedTag(3));
     fields.finish();
     if (extensions && version !== 3) throw malformed('extensions in an old version');
     this.extensions = extensions ? readExtensions(extensions.children().sequence()) : NO_EXTENSIONS;

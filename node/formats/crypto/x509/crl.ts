@@ -11,7 +11,7 @@ import { readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts
 import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
+import { constructedTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { withX509Errors, type X509Certificate } from './certificate.ts';
 import { type DistinguishedName, readName } from './distinguished-name.ts';
 import { ALL_REASONS, type PointName, readPointName, readReasons } from './distribution-point.ts';
@@ -232,7 +232,7 @@ export class Crl {
     const hasNext = fields.peek === TAG.utcTime || fields.peek === TAG.generalizedTime;
     this.nextUpdateMs = hasNext ? fields.next().time() : null;
     const entries = fields.optional(TAG.sequence);
-    const extensions = fields.optional(contextTag(0, true))?.children().sequence();
+    const extensions = fields.optional(constructedTag(0))?.children().sequence();
     fields.finish();
     const parsed = readCrlExtensions(extensions);
     this.number = parsed.number;

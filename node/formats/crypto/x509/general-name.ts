@@ -1,7 +1,7 @@
 /** GeneralName (RFC 5280 §4.2.1.6) with SmtpUTF8Mailbox (RFC 9598), as used in alternative names and name constraints. */
 import type { BerCursor, BerElement } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { CONSTRUCTED, contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
+import { CONSTRUCTED, constructedTag, primitiveTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { type DistinguishedName, readName } from './distinguished-name.ts';
 import { malformed } from './x509-error.ts';
 
@@ -26,17 +26,17 @@ export function readGeneralNames(cursor: BerCursor): GeneralName[] {
 export function readGeneralName(element: BerElement): GeneralName {
   const text = (): string => element.text(TAG.ia5String);
   switch (element.tag & ~CONSTRUCTED) {
-    case contextTag(0, false):
+    case primitiveTag(0):
       return readOtherName(element.children());
-    case contextTag(1, false):
+    case primitiveTag(1):
       return { kind: 'rfc822', value: text() };
-    case contextTag(2, false):
+    case primitiveTag(2):
       return { kind: 'dns', value: text() };
-    case contextTag(4, false):
+    case primitiveTag(4):
       return { kind: 'directory', name: readName(element.children().next(TAG.sequence)) };
-    case contextTag(6, false):
+    case primitiveTag(6):
       return { kind: 'uri', value: text() };
-    case contextTag(7, false):
+    case primitiveTag(7):
       return { kind: 'ip', octets: element.octets() };
     default:
       return { kind: 'other', value: `[${element.tag & 0x1f}]` };
@@ -46,6 +46,6 @@ export function readGeneralName(element: BerElement): GeneralName {
 function readOtherName(cursor: BerCursor): GeneralName {
   const type = cursor.oid();
   if (type !== OID.smtpUtf8Mailbox) return { kind: 'other', value: type };
-  const value = cursor.next(contextTag(0, true)).children();
+  const value = cursor.next(constructedTag(0)).children();
   return { kind: 'smtp-utf8', value: value.next(TAG.utf8String).text() };
 }

@@ -6,7 +6,7 @@
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
+import { constructedTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
 import type { X509Certificate } from './certificate.ts';
 import { iterateExtensions, type KeyUsageBit } from './extensions.ts';
 import { certificateAddresses } from './mail-usage.ts';
@@ -124,7 +124,7 @@ function readCriticalFlags({ der }: X509Certificate): ReadonlyMap<string, boolea
   const flags = new Map<string, boolean>();
   while (!fields.atEnd) {
     const field = fields.next();
-    if (field.tag !== contextTag(3, true)) continue;
+    if (field.tag !== constructedTag(3)) continue;
     for (const { type, critical } of iterateExtensions(field.children().sequence()))
       flags.set(type, critical);
   }

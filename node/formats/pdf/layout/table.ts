@@ -213,7 +213,7 @@ function layOutRows(
         width,
         strips: context.layOut(cell.children, Math.max(8, width - horizontalInsets(inner)), cellNode),
         inner,
-        style: table.spacing === 0 ? collapseSharedBorders(inner, column, row, isRightToLeft) : inner,
+        style: table.spacing === 0 ? collapseSharedBorders(inner, { column, row, isRightToLeft }) : inner,
         background: cell.style.background ?? table.rows[row]!.background,
       };
     });
@@ -223,9 +223,7 @@ function layOutRows(
 /** Adjacent cells share one border. */
 function collapseSharedBorders(
   style: BoxStyle,
-  column: number,
-  row: number,
-  isRightToLeft: boolean,
+  { column, row, isRightToLeft }: { column: number; row: number; isRightToLeft: boolean },
 ): BoxStyle {
   const { border } = style;
   const top = row > 0 && border.bottom !== null ? null : border.top;
@@ -267,10 +265,10 @@ function groupStrips(
     const height = tops[end]! + heights[end]! - tops[start]!;
     return placeStrips(cell, tops[start]!, height);
   });
-  return splitRanges(cells, total, context).map(([from, to]) => ({
-    height: to - from,
+  return splitRanges(cells, total, context).map((range) => ({
+    height: range.to - range.from,
     paint: (painter, x, top) => {
-      for (const cell of cells) paintPart(painter, cell, from, to, x, top);
+      for (const cell of cells) paintPart(painter, cell, range, { x, y: top });
     },
   }));
 }
@@ -302,13 +300,15 @@ function placeStrips(cell: LaidOutCell, top: number, height: number): PlacedCell
   return { ...cell, top, bottom: top + height, lines };
 }
 
-/** The consecutive [from, to) ranges into which the group is split. */
-function splitRanges(
-  cells: readonly PlacedCell[],
-  total: number,
-  context: LayoutContext,
-): [number, number][] {
-  if (total <= context.pageHeight * UNSPLIT_ROW_RATIO) return [[0, total]];
+/** A vertical section of a group, without `to`. */
+interface Range {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** The consecutive ranges into which the group is split. */
+function splitRanges(cells: readonly PlacedCell[], total: number, context: LayoutContext): Range[] {
+  if (total <= context.pageHeight * UNSPLIT_ROW_RATIO) return [{ from: 0, to: total }];
   const candidates = [...new Set(cells.flatMap(({ lines }) => lines.map(({ y }) => y)))].sort(
     (a, b) => a - b,
   );
@@ -316,18 +316,23 @@ function splitRanges(
     cells.some(({ lines }) =>
       lines.some((line) => line.y < y - 0.01 && line.y + line.strip.height > y + 0.01),
     );
-  const out: [number, number][] = [];
+  const ranges: Range[] = [];
   let from = 0;
   for (const y of candidates) {
     if (y <= from + 0.01 || cutsLine(y)) continue;
-    out.push([from, y]);
+    ranges.push({ from, to: y });
     from = y;
   }
-  if (total > from) out.push([from, total]);
-  return out;
+  if (total > from) ranges.push({ from, to: total });
+  return ranges;
 }
 
-function paintPart(painter: Painter, cell: PlacedCell, from: number, to: number, x: number, y: number): void {
+function paintPart(
+  painter: Painter,
+  cell: PlacedCell,
+  { from, to }: Range,
+  { x, y }: { readonly x: number; readonly y: number },
+): void {
   const top = Math.max(from, cell.top);
   const bottom = Math.min(to, cell.bottom);
   if (bottom > top) {

@@ -157,7 +157,7 @@ class PagesReader {
     const links = asList(this.#file.resolveEntry(node, 'Annots')).flatMap((annotation) =>
       this.#readLink(annotation),
     );
-    const resources = this.#sanitise(attributes.resources, false);
+    const resources = this.#sanitise(attributes.resources);
     this.#pages.push({ width: right, height: top, resources, content, links });
   }
 
@@ -193,11 +193,15 @@ class PagesReader {
   #copyObject(number: number): void {
     if (this.#objects.size >= OBJECTS_MAX) throw new SyntaxError('too many objects');
     const { value, stream } = this.#file.getObject(number);
-    this.#objects.set(number, { number, value: this.#sanitise(value, stream !== null), stream });
+    this.#objects.set(number, {
+      number,
+      value: this.#sanitise(value, { isStream: stream !== null }),
+      stream,
+    });
   }
 
   /** Removes unsafe entries and queues the referenced objects. */
-  #sanitise(value: ImportedValue, isStream: boolean): ImportedValue {
+  #sanitise(value: ImportedValue, { isStream = false } = {}): ImportedValue {
     if (value === null || typeof value !== 'object') return value;
     if ('ref' in value) {
       if (!this.#seen.has(value.ref)) {
@@ -206,11 +210,11 @@ class PagesReader {
       }
       return value;
     }
-    if ('list' in value) return { list: value.list.map((item) => this.#sanitise(item, false)) };
+    if ('list' in value) return { list: value.list.map((item) => this.#sanitise(item)) };
     if (!('entries' in value)) return value;
     const entries = value.entries.filter(
       ([key]) => !DROPPED_KEYS.has(key) && !(isStream && DROPPED_STREAM_KEYS.has(key)),
     );
-    return { entries: entries.map(([key, entry]) => [key, this.#sanitise(entry, false)] as const) };
+    return { entries: entries.map(([key, entry]) => [key, this.#sanitise(entry)] as const) };
   }
 }

@@ -55,9 +55,9 @@ export function shapeText(
     }
     const asEmoji = codePoint > 0xa8 && (text[i] === EMOJI_SELECTOR || EMOJI.test(char));
     const plain = codePoint === 9 || codePoint === 0xa0 ? ' ' : char;
-    let next = typefaces.findFace(plain.codePointAt(0)!, style, asEmoji);
+    let next = typefaces.findFace(plain.codePointAt(0)!, style, { asEmoji });
     const isKnown = next !== null;
-    next ??= typefaces.findFace(REPLACEMENT_CHARACTER, style, false);
+    next ??= typefaces.findFace(REPLACEMENT_CHARACTER, style);
     if (next !== face) flushRun();
     face = next;
     drawn += isKnown ? plain : String.fromCodePoint(REPLACEMENT_CHARACTER);

@@ -220,7 +220,7 @@ export class TypefaceCache {
   readonly #faceByCodePoint = Array.from({ length: 16 }, () => new Map<number, Typeface | null>());
 
   /** Returns null if no typeface has the character. */
-  findFace(codePoint: number, style: FontStyle, asEmoji: boolean): Typeface | null {
+  findFace(codePoint: number, style: FontStyle, { asEmoji = false } = {}): Typeface | null {
     const combination =
       (style.bold ? 1 : 0) + (style.italic ? 2 : 0) + (style.mono ? 4 : 0) + (asEmoji ? 8 : 0);
     return memoised(this.#faceByCodePoint[combination]!, codePoint, () =>

@@ -63,7 +63,7 @@ export class PdfFile {
   }
 
   /** Writes an in-memory stream. The dictionary is not encrypted, so it must contain no strings. */
-  stream(ref: PdfRef, dictionary: PdfDictionary, content: Uint8Array, deflate: boolean): void {
+  stream(ref: PdfRef, dictionary: PdfDictionary, content: Uint8Array, { deflate = true } = {}): void {
     const plain = deflate ? deflateSync(content) : content;
     const encryption = this.#security?.cipher(ref.number);
     const body = encryption
@@ -74,9 +74,9 @@ export class PdfFile {
     this.#writeStreamObject(ref, unencryptedDictionary({ ...dictionary, Filter, Length }), body);
   }
 
-  addStream(dictionary: PdfDictionary, content: Uint8Array, deflate = true): PdfRef {
+  addStream(dictionary: PdfDictionary, content: Uint8Array, { deflate = true } = {}): PdfRef {
     const ref = this.reserve();
-    this.stream(ref, dictionary, content, deflate);
+    this.stream(ref, dictionary, content, { deflate });
     return ref;
   }
 
@@ -195,7 +195,7 @@ export class PdfFile {
       this.#xrefEntries[number] = { stream: ref.number, index };
     });
     const dictionary = { Type: name('ObjStm'), N: objects.length, First: heads.length };
-    this.stream(ref, dictionary, Buffer.from(heads + bodies, 'latin1'), true);
+    this.stream(ref, dictionary, Buffer.from(heads + bodies, 'latin1'));
   }
 
   #beginStream(ref: PdfRef, dictionary: Uint8Array): void {

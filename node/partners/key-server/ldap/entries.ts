@@ -48,7 +48,7 @@ function keyAttributes(key: PublishedKey): Attributes {
   const [primary = '', ...subkeys] = fingerprints.map((fingerprint) => fingerprint.toUpperCase());
   const type = KEY_TYPES[algorithm];
   return [
-    ['pgpKey', [writeArmour('PUBLIC KEY BLOCK', publicKey, true)]],
+    ['pgpKey', [writeArmour('PUBLIC KEY BLOCK', publicKey)]],
     ['pgpCertID', [fingerprintToKeyId(primary)]],
     ['pgpKeyID', [fingerprintToKeyId(primary).slice(-8)]],
     ['gpgFingerprint', [primary]],

@@ -221,7 +221,7 @@ async function exportKeyFiles(
     keyrings.push(await keys.exportOpenPgp({ keyId, publicKey, passphrase: password }));
   }
   if (keyrings.length > 0) {
-    const bytes = writeArmour('PRIVATE KEY BLOCK', Buffer.concat(keyrings), true);
+    const bytes = writeArmour('PRIVATE KEY BLOCK', Buffer.concat(keyrings));
     files.push({ name: `${name}.secret.asc`, bytes });
   }
   return files;

@@ -98,7 +98,7 @@ function findExportableKey({ models, keys }: ServiceDeps, id: string): Exportabl
       owner: owner.address,
       async exportFile(passphrase) {
         const secretKey = await keys.exportOpenPgp({ keyId, publicKey, passphrase });
-        const bytes = writeArmour('PRIVATE KEY BLOCK', secretKey, true);
+        const bytes = writeArmour('PRIVATE KEY BLOCK', secretKey);
         const fileName = `${exportBaseName([owner.address], fingerprint)}.secret.asc`;
         return { fileName, mediaType: 'application/pgp-keys', bytes };
       },

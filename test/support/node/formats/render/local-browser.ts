@@ -10,5 +10,5 @@ const BUDGET = { program: CHROMIUM, timeoutMs: 100_000, memoryMb: 4000 };
 
 export function localBrowser(budget: Partial<typeof BUDGET> = {}): PrintPages {
   const confinement = detectConfinement();
-  return (request) => printOnce(request, { ...BUDGET, ...budget }, confinement, false);
+  return (request) => printOnce(request, { ...BUDGET, ...budget }, confinement, { sandbox: false });
 }

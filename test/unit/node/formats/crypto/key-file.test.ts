@@ -13,7 +13,7 @@ const der = encodeDer(sequence(sequence(integer(Buffer.alloc(140, 0x61)))));
 const p7b = encodeDer(sequence(oid(OID.signedData), explicit(0, sequence(integer(1), set()))));
 const pfx = encodeDer(sequence(integer(3), sequence(oid(OID.data))));
 const key = packet(TAG.publicKey, Buffer.alloc(140, 0x61));
-const armour = writeArmour('PUBLIC KEY BLOCK', key, true).toString('latin1').replaceAll('\r', '');
+const armour = writeArmour('PUBLIC KEY BLOCK', key).toString('latin1').replaceAll('\r', '');
 
 const pem = (bytes: Uint8Array, label = 'CERTIFICATE'): string => {
   const lines = Buffer.from(bytes).toString('base64').replace(/.{64}/g, '$&\n');

@@ -20,7 +20,7 @@ import {
   tlv,
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { contextTag } from '#node/formats/crypto/asn1/tags.ts';
+import { constructedTag, primitiveTag } from '#node/formats/crypto/asn1/tags.ts';
 import { detectCmsType } from '#node/formats/crypto/cms/cms-type.ts';
 import { readCompressed } from '#node/formats/crypto/cms/compressed.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
@@ -79,8 +79,8 @@ describe('altered ciphertext', () => {
       const body = sequence(
         integer(0),
         set(encodeRecipientInfo(recipient, cipher.key)),
-        sequence(oid(OID.data), cipher.identifier, tlv(contextTag(0, false), encrypted)),
-        ...attributes.map((attribute) => tlv(contextTag(1, true), attribute)),
+        sequence(oid(OID.data), cipher.identifier, tlv(primitiveTag(0), encrypted)),
+        ...attributes.map((attribute) => tlv(constructedTag(1), attribute)),
         octetString(encrypting.getAuthTag()),
       );
       let stores = 0;

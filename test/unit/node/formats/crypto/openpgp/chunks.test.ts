@@ -42,7 +42,7 @@ describe('armour in pieces', () => {
       const line = `\r\n=${Buffer.of(crc >> 16, crc >> 8, crc).toString('base64')}\r\n-----END`;
       const written = concatChunks(armourMessage(borrowedChunks(noise(size), 21), true));
       assert.ok(written.includes(line));
-      assert.ok(writeArmour('MESSAGE', noise(size), true).includes(line));
+      assert.ok(writeArmour('MESSAGE', noise(size)).includes(line));
       assert.deepEqual(dearmour(written), noise(size));
     }
   });
@@ -56,7 +56,7 @@ describe('armour in pieces', () => {
     );
     await fc.assert(
       fc.property(forms, pieceSizes, ([size, checksum, lineEnd, field], pieceBytes) => {
-        const text = writeArmour('MESSAGE', noise(size), checksum).toString().replace('\n', `\n${field}`);
+        const text = writeArmour('MESSAGE', noise(size), { checksum }).toString().replace('\n', `\n${field}`);
         const message = Buffer.from(text.replaceAll('\r\n', lineEnd));
         assert.deepEqual(concatChunks(dearmourChunks(borrowedChunks(message, pieceBytes))), noise(size));
       }),
@@ -86,7 +86,7 @@ describe('armour in pieces', () => {
     let accepted = 0;
     await fc.assert(
       fc.property(fc.nat(2), edits, pieceSizes, (extra, list, pieceBytes) => {
-        let text = writeArmour('MESSAGE', noise(6000 + extra), true).toString();
+        let text = writeArmour('MESSAGE', noise(6000 + extra)).toString();
         for (const [offset, removed, token] of list)
           text = text.slice(0, offset) + token + text.slice(offset).slice(removed);
         const message = Buffer.from(text, 'latin1');
