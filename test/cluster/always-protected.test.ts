@@ -61,13 +61,13 @@ let pair: HandoverPair;
 const gnupg = gnupgPartner(`unused@${OUTSIDE}`);
 const qpdf = pdfPartner();
 const ruleSets: Record<string, object> = { none: PASS_EVERYTHING };
-let rules = 'where-possible';
+let activeRuleSet = 'where-possible';
 /** When each recipient's key expires. */
-const keys = new Map<string, number>();
+const keyExpiries = new Map<string, number>();
 const sent: Sent[] = [];
 const hiddenSubjects: { name: string; subject: string }[] = [];
 const hiddenMessages: { secret: string; messageId: string; mayBounce: boolean }[] = [];
-const opened = new Set<Buffer>();
+const openedPdfs = new Set<Buffer>();
 const history: string[] = [];
 
 before(async () => {
@@ -76,7 +76,7 @@ before(async () => {
     const template = await pair.template(name);
     ruleSets[name] = { ...template, rules: [HIDING_RULE, ...template.rules] };
   }
-  await pair.publish(ruleSets[rules]!);
+  await pair.publish(ruleSets[activeRuleSet]!);
   await pair.synchronise();
 });
 after(async () => {
@@ -86,8 +86,8 @@ after(async () => {
 });
 
 /** A person takes longer to press Reply than the gateways take to copy their records of conversations. */
-async function conversationsCopied() {
-  const sizes = ({ layout: { conversations: folder } }: Gateway) =>
+async function waitForConversationCopies() {
+  const listFileSizes = ({ layout: { conversations: folder } }: Gateway) =>
     folder
       ? readdirSync(folder)
           .map((name) => statSync(join(folder, name)).size)
@@ -95,22 +95,23 @@ async function conversationsCopied() {
           .join()
       : '';
   await pair.eventually(
-    () => new Set(pair.cluster.gateways.map(sizes)).size === 1,
+    () => new Set(pair.cluster.gateways.map(listFileSizes)).size === 1,
     'conversations are not copied',
   );
   await pair.synchronise();
 }
 
 async function send(to: string[], subject: string, parent?: Sent, headers = '') {
-  if (parent) await conversationsCopied();
+  if (parent) await waitForConversationCopies();
   const quote = parent ? `> ${parent.secret}` : '';
   const message = await pair.send(pick(pair.cluster.gateways), to, { subject, headers, quote });
   await pair.processed();
   const isConfidential =
-    rules !== 'none' && (subject.includes('[secure]') || parent?.isConfidential === true);
-  const hasKey = (address: string) => rules !== 'none' && (keys.get(address) ?? 0) > Date.now();
+    activeRuleSet !== 'none' && (subject.includes('[secure]') || parent?.isConfidential === true);
+  const hasKey = (address: string) =>
+    activeRuleSet !== 'none' && (keyExpiries.get(address) ?? 0) > Date.now();
   const protectedFor = to.filter(
-    (address) => isConfidential || rules === 'everything-or-pdf' || hasKey(address),
+    (address) => isConfidential || activeRuleSet === 'everything-or-pdf' || hasKey(address),
   );
   sent.push({
     ...message,
@@ -129,18 +130,18 @@ async function sendHidden(subject: string, headers = '') {
   const message = await pair.send(pick(pair.cluster.gateways), to, { subject: encoded, headers });
   await pair.processed();
   // Without a rule that encrypts, it bounces.
-  hiddenMessages.push({ ...message, mayBounce: rules === 'none' });
+  hiddenMessages.push({ ...message, mayBounce: activeRuleSet === 'none' });
   return `${message.secret} "${subject}" to ${to}`;
 }
 
-function openPgpKey(address: string): Buffer {
+function createOpenPgpKey(address: string): Buffer {
   gnupg.run(['--quick-generate-key', address, 'future-default', 'default', 'never']);
-  keys.set(address, Number.POSITIVE_INFINITY);
+  keyExpiries.set(address, Number.POSITIVE_INFINITY);
   return gnupg.run(['--armor', '--export', address]);
 }
 
 /** Only `openssl ca` sets an expiry to the second. */
-function shortLivedCertificate(address: string): Buffer {
+function createShortLivedCertificate(address: string): Buffer {
   const { file, run, remove } = opensslPartner(address);
   file('index', '');
   file(
@@ -154,12 +155,12 @@ function shortLivedCertificate(address: string): Buffer {
     '-selfsign -keyfile key.pem -in request -extfile config -extensions mail -md sha256 -rand_serial';
   const certificate = run(`ca -batch -notext -config ca -name mail ${options} -enddate ${end}`.split(' '));
   remove();
-  keys.set(address, expiresAtMs);
+  keyExpiries.set(address, expiresAtMs);
   return certificate;
 }
 
 async function newPartner(makeKey: (address: string) => Buffer) {
-  const address = `partner-${keys.size}@${OUTSIDE}`;
+  const address = `partner-${keyExpiries.size}@${OUTSIDE}`;
   const id = await pair.importKey(makeKey(address));
   await pair.synchronise();
   return { address, id };
@@ -196,27 +197,28 @@ const STEPS = {
   },
   /** Sends a follow-up that is linked to the original only by its subject. */
   async repeatSubject() {
-    await conversationsCopied();
+    await waitForConversationCopies();
     return sendHidden(pick(FOLLOW_UPS).replace('%', pick(hiddenSubjects).subject));
   },
   async changeRules() {
-    rules = rules === 'where-possible' ? pick(['none', 'none', 'everything-or-pdf']) : 'where-possible';
-    await pair.publish(ruleSets[rules]!);
+    activeRuleSet =
+      activeRuleSet === 'where-possible' ? pick(['none', 'none', 'everything-or-pdf']) : 'where-possible';
+    await pair.publish(ruleSets[activeRuleSet]!);
     await pair.synchronise();
-    return rules;
+    return activeRuleSet;
   },
   async revokeKey() {
-    const { address, id } = await newPartner(openPgpKey);
+    const { address, id } = await newPartner(createOpenPgpKey);
     const message = await send([address], pick(['Results', '[secure] Results']));
     await pair.change('certificates.revoke', { id, why: 'superseded' });
-    keys.set(address, 0);
+    keyExpiries.set(address, 0);
     await pair.synchronise();
     return message;
   },
   async expireKey() {
-    const { address } = await newPartner(shortLivedCertificate);
+    const { address } = await newPartner(createShortLivedCertificate);
     const message = await send([address], pick(['Results', '[secure] Results']));
-    await pair.eventually(() => Date.now() > keys.get(address)! + 1000, 'the key is still valid');
+    await pair.eventually(() => Date.now() > keyExpiries.get(address)! + 1000, 'the key is still valid');
     return message;
   },
   async resetPassword() {
@@ -238,17 +240,18 @@ const STEPS = {
         const isDelivered = () =>
           pair.mails(address).some(({ text }) => text.includes(`Message-ID: ${messageId}`));
         const isQuarantined = async () =>
-          keys.has(address) && (await pair.quarantine()).some(({ holdId }) => holdId.startsWith(spoolId));
+          keyExpiries.has(address) &&
+          (await pair.quarantine()).some(({ holdId }) => holdId.startsWith(spoolId));
         await pair.eventually(
           () => isDelivered() || isQuarantined(),
-          describe(`${secret} for ${address} is lost`),
+          withHistory(`${secret} for ${address} is lost`),
         );
       }
     }
     for (const { messageId, secret, mayBounce } of hiddenMessages)
       await pair.eventually(
         () => mayBounce || pair.mails(OUTSIDE).some(({ text }) => text.includes(messageId)),
-        describe(`${secret} is lost`),
+        withHistory(`${secret} is lost`),
       );
     return '';
   },
@@ -263,23 +266,23 @@ async function handOver(act: HandoverPair['drain']) {
   return `gateway ${index + 1}`;
 }
 
-const describe = (problem: string) => `seed ${SEED}: ${problem}\n${history.join('\n')}`;
+const withHistory = (problem: string) => `seed ${SEED}: ${problem}\n${history.join('\n')}`;
 
 async function checkInvariants() {
   for (const mail of pair.mails(OUTSIDE)) {
     const text = readableText(mail);
     const message = sent.findLast(({ secret }) => text.includes(secret));
     const exposed = message?.protectedFor.find((address) => mail.recipients.includes(address));
-    assert.equal(exposed, undefined, describe(`${message?.secret} left readable for ${exposed}`));
+    assert.equal(exposed, undefined, withHistory(`${message?.secret} left readable for ${exposed}`));
     const revealed = [
       ...hiddenSubjects.map(({ name }) => name),
       ...hiddenMessages.map(({ secret }) => secret),
     ].find((word) => decodeEncodedWords(text).includes(word));
-    assert.equal(revealed, undefined, describe(`${revealed} left readable`));
+    assert.equal(revealed, undefined, withHistory(`${revealed} left readable`));
 
     const pdf = decodeParts(mail).find(({ type }) => type === 'application/pdf')?.body;
     // While the sender's server defers, the notice is still on its way.
-    if (!pdf || opened.has(mail.raw) || pair.deferred.has(INSIDE)) continue;
+    if (!pdf || openedPdfs.has(mail.raw) || pair.deferred.has(INSIDE)) continue;
     const canOpenPdf = () =>
       pair
         .passwords()
@@ -287,9 +290,9 @@ async function checkInvariants() {
         .some((password) => qpdf.canOpen(pdf, password));
     await pair.eventually(
       canOpenPdf,
-      describe(`nobody was told the password of a PDF for ${mail.recipients}`),
+      withHistory(`nobody was told the password of a PDF for ${mail.recipients}`),
     );
-    opened.add(mail.raw);
+    openedPdfs.add(mail.raw);
   }
 }
 
@@ -297,7 +300,7 @@ function* sequence(): Generator<keyof typeof STEPS> {
   yield 'send';
   for (let round = 0; round < ROUNDS; round++) {
     const keyLoss = round % 2 === 0 ? 'revokeKey' : 'expireKey';
-    if (rules === 'none') yield 'changeRules';
+    if (activeRuleSet === 'none') yield 'changeRules';
     yield 'defer';
     yield 'hideSubject';
     yield* shuffle([
@@ -324,12 +327,12 @@ it('no protected text is sent unencrypted, and every PDF opens with a password t
     await checkInvariants();
   }
   assert.ok(
-    opened.size > 0 && sent.some(({ protectedFor }) => protectedFor.length > 0),
+    openedPdfs.size > 0 && sent.some(({ protectedFor }) => protectedFor.length > 0),
     'nothing was protected',
   );
   // Some seeds protect every message, so one more shows that a readable one would be noticed.
-  rules = 'none';
-  await pair.publish(ruleSets[rules]!);
+  activeRuleSet = 'none';
+  await pair.publish(ruleSets[activeRuleSet]!);
   await pair.synchronise();
   await send([`control@${OUTSIDE}`], 'Lunch');
   await STEPS.deliver();

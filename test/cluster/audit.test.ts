@@ -37,7 +37,7 @@ const run = async (gateway: Gateway, ...args: string[]): Promise<string> =>
 const listChanges = async (): Promise<AuditRow[]> =>
   (await voter.admin.query<{ rows: AuditRow[] }>('audit.events', { kind: 'SettingsChanged' })).rows;
 
-const awaitChanges = (count: number): Promise<unknown> =>
+const waitForChanges = (count: number): Promise<unknown> =>
   until(
     async () => (await listChanges().catch(() => [])).length >= count,
     WITHIN_MS,
@@ -63,7 +63,7 @@ it('records an edit that one process loads, and a change by command only once', 
     () => 'the file was not read',
   );
   addRouteAndCrashSend(voter, 'moved.example');
-  await awaitChanges(1);
+  await waitForChanges(1);
   await run(voter, 'config', 'set', 'cluster.offlineLimitMs', '1h', '--reason', 'ticket 7');
   await until(
     async () => readFileEdits(voter.layout)?.ownEdit === null,
@@ -73,10 +73,10 @@ it('records an edit that one process loads, and a change by command only once', 
   assert.deepEqual(openPendingEdits(voter.layout).list(), []);
   const changes = await listChanges();
   assert.deepEqual(
-    changes.map(({ actor, reason }) => [actor, reason]),
+    changes.map(({ actor, reason }) => ({ actor, reason })),
     [
-      ['cli', cliReason('ticket 7')],
-      ['host/gw-1', 'edited, and first loaded by send: send.routes'],
+      { actor: 'cli', reason: cliReason('ticket 7') },
+      { actor: 'host/gw-1', reason: 'edited, and first loaded by send: send.routes' },
     ],
   );
   assert.match(changes[1]!.payload, /moved\.example/);
@@ -86,7 +86,7 @@ it('records an edit once when the whole gateway restarts', async () => {
   await voter.stop();
   addRoute(voter, 'restarted.example');
   await voter.start();
-  await awaitChanges(3);
+  await waitForChanges(3);
   const [edit, ...earlier] = await listChanges();
   assert.equal(edit?.actor, 'host/gw-1');
   assert.equal(earlier.length, 2);
@@ -127,11 +127,12 @@ it('marks an export as incomplete without a majority, and records an edit made m
 
   const restartedAtMs = Date.now();
   await voter.start();
-  await awaitChanges(4);
+  await waitForChanges(4);
   const [late, ...earlier] = await listChanges();
   assert.equal(late?.actor, 'host/gw-2');
   assert.equal(earlier.length, 3);
-  assert.ok(late!.atMs < restartedAtMs && late!.payload.includes('offline.example'));
+  assert.ok(late!.atMs < restartedAtMs);
+  assert.ok(late!.payload.includes('offline.example'));
   // The export is complete only once the standby has responded.
   await until(
     async () => !(await run(voter, 'audit', 'export', file)).includes('INCOMPLETE'),
@@ -156,10 +157,10 @@ it('reports a gateway that is down as missing from the export, and still lists i
     report.keys,
   );
   assert.deepEqual(
-    keys.map(({ isOwn, untilMs }) => [isOwn, untilMs !== null]),
+    keys.map(({ isOwn, untilMs }) => ({ isOwn, hasExpiry: untilMs !== null })),
     [
-      [true, false],
-      [false, true],
+      { isOwn: true, hasExpiry: false },
+      { isOwn: false, hasExpiry: true },
     ],
   );
   assert.ok(report.missing.every(({ kind }) => kind !== 'absent-gateway'));

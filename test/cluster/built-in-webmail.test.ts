@@ -27,7 +27,7 @@ import { until } from '#test/support/gateway/until.ts';
 import { tlsServerFiles } from '#test/support/tls-server-files.ts';
 
 const WITHIN_MS = 120_000;
-const BOTH = ['built-in-gw-1', 'built-in-gw-2'];
+const BOTH_SERVERS = ['built-in-gw-1', 'built-in-gw-2'];
 
 describe('built-in webmail on a pair', () => {
   let cluster: ScratchCluster;
@@ -36,7 +36,7 @@ describe('built-in webmail on a pair', () => {
   const ports = { voter: 0, standby: 0 };
   const getUrl = (side: keyof typeof ports): string => `https://127.0.0.1:${ports[side]}`;
   const sealgate = (...args: string[]) => succeeds(cli(voter.settingsFile, ...args, '--reason', 'test'));
-  const servesTls = (side: keyof typeof ports): Promise<void> =>
+  const waitUntilServesTls = (side: keyof typeof ports): Promise<void> =>
     until(
       () =>
         fetch(getUrl(side)).then(
@@ -68,7 +68,7 @@ describe('built-in webmail on a pair', () => {
     const tls = tlsServerFiles(cluster.folder);
     setDefaultCACertificates([readFileSync(tls.root, 'utf8')]);
     await sealgate('system', 'upload-certificate', 'webmail', tls.chain, tls.key, '--shared');
-    await servesTls('voter');
+    await waitUntilServesTls('voter');
     await serversInSync(voter, ['built-in-gw-1']);
     await openMailbox(voter, getUrl('voter'), 'Before the join');
   });
@@ -79,8 +79,8 @@ describe('built-in webmail on a pair', () => {
       webmail: { port: ports.standby, linkPort: await freePort() },
     });
     await cluster.waitForStatus(voter, ({ condition, writable }) => condition === 'well' && writable);
-    await servesTls('standby');
-    for (const gateway of [voter, standby]) await serversInSync(gateway, BOTH);
+    await waitUntilServesTls('standby');
+    for (const gateway of [voter, standby]) await serversInSync(gateway, BOTH_SERVERS);
     await readInbox(getUrl('standby'), 'Before the join');
   });
 
@@ -108,17 +108,17 @@ describe('built-in webmail on a pair', () => {
 
   it('brings the voter up to date when it returns', async () => {
     await voter.start();
-    await serversInSync(voter, BOTH);
+    await serversInSync(voter, BOTH_SERVERS);
     await readInbox(getUrl('voter'), 'During the failure');
   });
 
   it("removes a removed gateway's server, and replaces the credentials that it knew", async () => {
     await cluster.waitForStatus(voter, ({ condition, writable }) => condition === 'well' && writable);
-    const pairedCertificate = (): string => readFileSync(`${voter.layout.webmail}/owner.json`, 'utf8');
-    const known = pairedCertificate();
+    const readPairedCertificate = (): string => readFileSync(`${voter.layout.webmail}/owner.json`, 'utf8');
+    const previousCertificate = readPairedCertificate();
     await sealgate('cluster', 'remove', 'gw-2');
     await until(
-      () => pairedCertificate() !== known,
+      () => readPairedCertificate() !== previousCertificate,
       WITHIN_MS,
       () => cluster.output(),
     );

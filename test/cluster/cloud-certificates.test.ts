@@ -119,12 +119,12 @@ const eventually = (condition: () => Promise<boolean> | boolean): Promise<void> 
     () => cluster.output(),
   );
 const cloud = (on: Gateway, ...args: string[]) => cli(on.settingsFile, 'cloud', ...args);
-const alertsOn = async (gateway: Gateway): Promise<string> =>
+const readAlerts = async (gateway: Gateway): Promise<string> =>
   JSON.stringify(await gateway.admin.query('status.overview'));
 const findRow = async (name: TenantName): Promise<CloudServerRow | undefined> =>
   (await standby.admin.query<CloudServerRow[]>('cloud.list')).find((row) => row.name === name);
 
-function order(name: TenantName, ...more: string[]) {
+function orderByAcme(name: TenantName, ...more: string[]) {
   const ca = ['--directory', `https://127.0.0.1:${ports.acme}/dir`, '--trust', files.path('root.pem')];
   return cloud(voter, 'acme', name, ...ca, '--agree-to-terms', ...more);
 }
@@ -173,34 +173,34 @@ describe('the tenant certificates of a pair', () => {
       await eventually(async () =>
         /bob@partner\.example.*5\.7\.51/.test(JSON.stringify(await gateway.admin.query('queue.list'))),
       );
-      assert.match(await alertsOn(gateway), /contoso does not recognise the gateway: 550 5\.7\.51/);
+      assert.match(await readAlerts(gateway), /contoso does not recognise the gateway: 550 5\.7\.51/);
     }
   });
 
   it('are not ordered for a name that would change the attribution', async () => {
-    const renamed = await order('contoso', '--names', 'other.contoso.example');
+    const renamed = await orderByAcme('contoso', '--names', 'other.contoso.example');
     assert.match(renamed.error, /must keep its names: gate\.contoso\.example/);
-    const taken = await order('fabrikam', '--names', CONTOSO.gatewayName);
+    const taken = await orderByAcme('fabrikam', '--names', CONTOSO.gatewayName);
     assert.match(taken.error, /already identifies the gateway to contoso/);
   });
 
   it('raise an alert if the order fails', async () => {
-    await succeeds(order('contoso', '--port', `${ports.unused}`));
+    await succeeds(orderByAcme('contoso', '--port', `${ports.unused}`));
     await eventually(async () =>
-      /order for “cloud\/contoso” failed.*sealgate cloud list/.test(await alertsOn(voter)),
+      /order for “cloud\/contoso” failed.*sealgate cloud list/.test(await readAlerts(voter)),
     );
     assert.match((await cloud(voter, 'list')).out, /ACME, failed: the CA could not reach/);
   });
 
   it('are ordered by ACME, which releases the deferred mail on both gateways', async () => {
-    await succeeds(order('contoso', '--port', `${ports.challenge}`));
+    await succeeds(orderByAcme('contoso', '--port', `${ports.challenge}`));
     await eventually(() => deferred.every((find) => find() !== undefined));
     const [first, second] = deferred.map((find) => find()?.certificate);
     assert.match(first?.issuer ?? '', /Pebble/);
     assert.equal(first?.publicKey.asymmetricKeyType, 'rsa');
     assert.equal(second?.fingerprint256, first?.fingerprint256);
     for (const gateway of [voter, standby]) {
-      await eventually(async () => !/cloud-not-attributed|acme-failed/.test(await alertsOn(gateway)));
+      await eventually(async () => !/cloud-not-attributed|acme-failed/.test(await readAlerts(gateway)));
       assert.deepEqual(
         gateway.delivered.filter(({ recipients }) => recipients.includes('bob@partner.example')),
         [],
@@ -224,7 +224,7 @@ describe('the tenant certificates of a pair', () => {
   });
 
   it('are separate for each tenant', async () => {
-    await succeeds(order('fabrikam', '--names', FABRIKAM.gatewayName, '--port', `${ports.challenge}`));
+    await succeeds(orderByAcme('fabrikam', '--names', FABRIKAM.gatewayName, '--port', `${ports.challenge}`));
     await eventually(async () => Boolean((await findRow('fabrikam'))?.certificate));
     await enableReturnRoute('fabrikam');
     await succeeds(cloud(standby, 'test-bounce', 'fabrikam', 'in', 'alice@fabrikam.example'));
@@ -240,17 +240,21 @@ describe('the tenant certificates of a pair', () => {
   });
 
   it('are renewed by the remaining gateway when the other is lost', async () => {
-    const known = (await deliver('contoso', standby)).certificate;
+    const previous = (await deliver('contoso', standby)).certificate;
     await killWithEtcd(voter);
     await eventually(async () => !(await cluster.status(standby)).writable);
     await succeeds(
       cli(standby.settingsFile, 'cluster', 'recover', '--confirm-dead', 'gw-1', '--reason', 'burnt'),
     );
-    const knownUntilMs = known?.validToDate.getTime() ?? Infinity;
-    await eventually(async () => ((await findRow('contoso'))?.certificate?.notAfterMs ?? 0) > knownUntilMs);
+    const previousExpiryMs = previous?.validToDate.getTime() ?? Infinity;
+    await eventually(
+      async () => ((await findRow('contoso'))?.certificate?.notAfterMs ?? 0) > previousExpiryMs,
+    );
     await succeeds(cloud(standby, 'test-bounce', 'contoso', 'in', 'alice@contoso.example'));
     const renewed = (await deliver('contoso', standby)).certificate;
-    assert.ok(known && renewed && !renewed.publicKey.equals(known.publicKey));
+    assert.ok(previous);
+    assert.ok(renewed);
+    assert.ok(!renewed.publicKey.equals(previous.publicKey));
     assert.match((await deliver('fabrikam', standby)).certificate?.issuer ?? '', /World/);
   });
 

@@ -26,8 +26,8 @@ let ca: TestCa;
 let cluster: ScratchCluster;
 let survivor: Gateway;
 let victim: Gateway;
-let inside: NextHop;
-let busy: NextHop;
+let insideHop: NextHop;
+let busyHop: NextHop;
 let partner: NextHop;
 
 const waitUntil = (condition: () => boolean | Promise<boolean>): Promise<void> =>
@@ -40,27 +40,27 @@ const sendTo = (to: string[]): Promise<string> =>
     mail: `From: ${ALICE}\r\nTo: ${to.join(', ')}\r\nSubject: hello\r\n\r\n${SECRET}\r\n`,
   });
 
-const textsFor = (hop: NextHop, address: string): string[] =>
+const listTextsTo = (hop: NextHop, address: string): string[] =>
   hop.mails.filter(({ to }) => to.join().includes(address)).map(({ raw }) => raw.toString());
 
 function settingsWith(hop: NextHop, approved: string): Record<string, object> {
   const routes = [
     { domain: approved, host: '127.0.0.1', port: hop.port, tls: 'verified', tlsMethod: true },
-    { domain: '*', host: '127.0.0.1', port: inside.port, tls: 'none' },
+    { domain: '*', host: '127.0.0.1', port: insideHop.port, tls: 'none' },
   ];
   return { send: { routes, retryAfterMs: [500], tlsCaFile: ca.caFile } };
 }
 
 before(async () => {
   ca = testCa();
-  inside = await nextHop();
-  busy = await nextHop({ greeting: () => '421 4.3.2 busy\r\n' });
+  insideHop = await nextHop();
+  busyHop = await nextHop({ greeting: () => '421 4.3.2 busy\r\n' });
   partner = await nextHop({ tls: ca.server('DNS:other.example') });
   // The gateway that stays finds a wrong certificate for one domain, and has no approved route for the other.
   cluster = await ScratchCluster.start({ settings: settingsWith(partner, 'wrong.example') });
   await cluster.init();
   survivor = cluster.first;
-  victim = await cluster.join('gateway', survivor, settingsWith(busy, '*g.example'));
+  victim = await cluster.join('gateway', survivor, settingsWith(busyHop, '*g.example'));
   await cluster.waitUntilHealthy(victim);
   const encrypt = (...methods: string[]) => ({ do: 'encrypt', methods, otherwise: 'clear' });
   const archive = { deliverTo: 'archive@example.org', actions: [{ do: 'nothing' }] };
@@ -84,7 +84,7 @@ before(async () => {
 });
 after(async () => {
   await cluster?.remove();
-  await Promise.all([inside, busy, partner].map((hop) => hop?.close()));
+  await Promise.all([insideHop, busyHop, partner].map((hop) => hop?.close()));
   ca.remove();
 });
 
@@ -102,22 +102,27 @@ it('previews a message that another gateway has quarantined', async () => {
 it('keeps messages bound to verified TLS after a takeover: they use the next method or bounce, and are never sent unencrypted', async () => {
   await sendTo(['bob@wrong.example', 'pat@missing.example']);
   const { shadow } = survivor.layout;
-  const notes = (): string =>
+  const readShadowProgress = (): string =>
     readdirSync(shadow, { recursive: true, encoding: 'utf8' })
       .filter((name) => name.endsWith('progress.jsonl'))
       .map((name) => readFileSync(join(shadow, name), 'utf8'))
       .join();
   // The survivor's shadow copy records the binding to TLS, and that the archive copy was delivered.
   const isComplete = (note: string): boolean => note.includes('bound pat@') && /\.[0-9a-f]{12}"/.test(note);
-  await waitUntil(() => notes().split('\n').some(isComplete));
+  await waitUntil(() => readShadowProgress().split('\n').some(isComplete));
   await killAll(victim);
-  const toAlice = (pattern: RegExp): boolean => textsFor(inside, ALICE).some((text) => pattern.test(text));
-  await waitUntil(() => toAlice(/pat@missing\.example.*Status: 5\.7\.10/s) && toAlice(/Password: /));
+  const hasAliceReceived = (pattern: RegExp): boolean =>
+    listTextsTo(insideHop, ALICE).some((text) => pattern.test(text));
+  await waitUntil(
+    () => hasAliceReceived(/pat@missing\.example.*Status: 5\.7\.10/s) && hasAliceReceived(/Password: /),
+  );
   await partner.close();
   partner = await nextHop({ tls: ca.server('IP:127.0.0.1') }, partner.port);
   await waitUntil(() => partner.mails.length > 0 && readdirSync(survivor.layout.queueReady).length === 0);
-  const [pdf = '', ...more] = textsFor(partner, 'bob@wrong.example');
+  const [pdf = '', ...duplicates] = listTextsTo(partner, 'bob@wrong.example');
   assert.match(pdf, /application\/pdf/);
   assert.ok(!pdf.includes(SECRET));
-  assert.deepEqual([more, textsFor(inside, 'pat@'), textsFor(inside, 'archive@').length], [[], [], 1]);
+  assert.deepEqual(duplicates, []);
+  assert.deepEqual(listTextsTo(insideHop, 'pat@'), []);
+  assert.equal(listTextsTo(insideHop, 'archive@').length, 1);
 });

@@ -92,17 +92,20 @@ it('encrypts the reply to a decrypted message on a gateway that has no record of
   assert.match(pair.mails(colleague)[0]!.text, /application\/pdf/);
   assert.ok(!readableText(pair.mails(colleague)[0]!).includes(reply.secret));
 
-  const thunderbird =
+  const thunderbirdForwardFields =
     'References: <results@client.example>\r\nX-Forwarded-Message-Id: <results@client.example>\r\n';
-  await pair.send(second, ['forward@client.example'], { subject: 'Fwd: Results', headers: thunderbird });
+  await pair.send(second, ['forward@client.example'], {
+    subject: 'Fwd: Results',
+    headers: thunderbirdForwardFields,
+  });
   const other = await pair.send(second, ['lunch@client.example'], {
     subject: 'Re: Lunch',
     headers: 'In-Reply-To: <lunch@client.example>\r\n',
   });
-  const sentTo = (name: string) => pair.mails(`${name}@client.example`)[0];
-  await pair.eventually(() => Boolean(sentTo('forward') && sentTo('lunch')), 'not sent');
-  assert.match(sentTo('forward')!.text, /application\/pdf/);
-  assert.ok(readableText(sentTo('lunch')!).includes(other.secret), 'other replies are not affected');
+  const findSentTo = (name: string) => pair.mails(`${name}@client.example`)[0];
+  await pair.eventually(() => Boolean(findSentTo('forward') && findSentTo('lunch')), 'not sent');
+  assert.match(findSentTo('forward')!.text, /application\/pdf/);
+  assert.ok(readableText(findSentTo('lunch')!).includes(other.secret), 'other replies are not affected');
 });
 
 it('encrypts follow-ups on a gateway that was down, until it has caught up', async (t) => {
@@ -112,7 +115,7 @@ it('encrypts follow-ups on a gateway that was down, until it has caught up', asy
   await pair.publish(await pair.template('where-possible'));
   await pair.synchronise();
   const ids = new Map<string, string>();
-  async function isReadable(gateway: Gateway, name: string, subject: string, parent: string) {
+  async function isSentUnencrypted(gateway: Gateway, name: string, subject: string, parent: string) {
     const to = `${name}@client.example`;
     const { secret, messageId } = await pair.send(gateway, [to], {
       subject,
@@ -123,26 +126,29 @@ it('encrypts follow-ups on a gateway that was down, until it has caught up', asy
     return readableText(pair.mails(to)[0]!).includes(secret);
   }
   await second.stop();
-  assert.equal(await isReadable(first, 'original', '[secure] Results', '<results@example.org>'), false);
+  assert.equal(
+    await isSentUnencrypted(first, 'original', '[secure] Results', '<results@example.org>'),
+    false,
+  );
   await pair.processed();
   await pair.eventually(() => readdirSync(first.layout.queueReady).length === 0, 'still queued');
   await killWithEtcd(first);
   await second.start();
-  assert.equal(await isReadable(second, 'follow-up', 'Re: Results', '<results@example.org>'), false);
+  assert.equal(await isSentUnencrypted(second, 'follow-up', 'Re: Results', '<results@example.org>'), false);
   const afterAnswer = '<answer@client.example> <results@example.org>';
-  assert.equal(await isReadable(second, 'reply', 'Re: Results', afterAnswer), false);
-  assert.equal(await isReadable(second, 'early', 'Re: Lunch', '<lunch@example.org>'), false);
-  const alerts = conversationCatchUpAlerts(second.layout);
-  assert.equal((await alerts(Date.now() + HOUR_MS)).length, 1);
+  assert.equal(await isSentUnencrypted(second, 'reply', 'Re: Results', afterAnswer), false);
+  assert.equal(await isSentUnencrypted(second, 'early', 'Re: Lunch', '<lunch@example.org>'), false);
+  const readAlerts = conversationCatchUpAlerts(second.layout);
+  assert.equal((await readAlerts(Date.now() + HOUR_MS)).length, 1);
 
   await first.start();
-  await pair.eventually(async () => (await alerts(Date.now() + HOUR_MS)).length === 0, 'still behind');
-  assert.equal(await isReadable(second, 'later', 'Re: Results', '<results@example.org>'), false);
+  await pair.eventually(async () => (await readAlerts(Date.now() + HOUR_MS)).length === 0, 'still behind');
+  assert.equal(await isSentUnencrypted(second, 'later', 'Re: Results', '<results@example.org>'), false);
   assert.equal(
-    await isReadable(second, 'lunch', 'Re: Lunch', `<lunch@example.org> ${ids.get('early')}`),
+    await isSentUnencrypted(second, 'lunch', 'Re: Lunch', `<lunch@example.org> ${ids.get('early')}`),
     true,
   );
-  assert.equal(await isReadable(second, 'forward', 'Fwd: Results', ids.get('follow-up')!), false);
+  assert.equal(await isSentUnencrypted(second, 'forward', 'Fwd: Results', ids.get('follow-up')!), false);
 });
 
 it('defers a follow-up until the undecided messages of a failed gateway have been taken over', async (t) => {

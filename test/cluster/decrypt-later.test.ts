@@ -66,10 +66,10 @@ async function forward(from: string, count: number): Promise<string> {
   return mails.map(({ text }) => decodeQuotedPrintable(text)).join('\n');
 }
 
-const secretsIn = (text: string): string[] =>
+const findSecrets = (text: string): string[] =>
   [...text.matchAll(/SECRET-(\w+)/g)].map(([, name = '']) => name).sort();
 
-it("decrypts with expired, revoked and retired keys, and takes the other gateway's trace as proof", async () => {
+it("decrypts with expired, revoked and retired keys, and accepts the other gateway's trace as proof of delivery", async () => {
   const { first } = cluster;
   const run = (...args: string[]) => succeeds(cli(first.settingsFile, ...args, '--reason', 'test'));
   for (const [name, shape] of Object.entries(KEYS)) {
@@ -86,12 +86,12 @@ it("decrypts with expired, revoked and retired keys, and takes the other gateway
     await run('certs', 'import', file);
     if (name === 'revoked') await run('certs', 'revoke', `smime/${certificate.sha256}`);
   }
-  assert.deepEqual(secretsIn(delivered.join()), []);
+  assert.deepEqual(findSecrets(delivered.join()), []);
   await run('domains', 'retire-keys', 'example.org');
   await addDomain(first, 'last.example');
   await cluster.waitForDomain(second, 'last.example');
 
-  assert.deepEqual(secretsIn(await forward(alice, 3)), ['expired', 'retired', 'revoked']);
+  assert.deepEqual(findSecrets(await forward(alice, 3)), ['expired', 'retired', 'revoked']);
   const [textPart = ''] = (await forward(carol, 1)).split('Content-Type: text/html');
   assert.equal(textPart.match(/none of your keys matches/g)?.length, 3);
 });
@@ -99,6 +99,6 @@ it("decrypts with expired, revoked and retired keys, and takes the other gateway
 it('asks a user without proof to try again while a gateway is down', async () => {
   await cluster.first.stop();
   const reply = await forward(carol, 1);
-  assert.deepEqual(secretsIn(reply), []);
+  assert.deepEqual(findSecrets(reply), []);
   assert.match(reply, /try again/i);
 });

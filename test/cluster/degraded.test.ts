@@ -56,15 +56,17 @@ describe('a pair without a witness', () => {
   });
 
   it('finds a standby that has moved, by the address in its settings', async () => {
-    const before = (await cluster.status(voter)).members.find(({ role }) => role === 'standby')!.peerAddress;
-    const moved = `127.0.0.1:${await freePort()}`;
+    const oldAddress = (await cluster.status(voter)).members.find(
+      ({ role }) => role === 'standby',
+    )!.peerAddress;
+    const newAddress = `127.0.0.1:${await freePort()}`;
     const getPort = (address: string): string => address.slice(address.lastIndexOf(':') + 1);
     await standby.stop();
     const settings = readFileSync(standby.settingsFile, 'utf8');
-    writeFileSync(standby.settingsFile, settings.replaceAll(getPort(before), getPort(moved)));
+    writeFileSync(standby.settingsFile, settings.replaceAll(getPort(oldAddress), getPort(newAddress)));
     await standby.start();
     const isStandbyAtNewAddress = ({ members }: ClusterStatus): boolean =>
-      members.some((m) => m.role === 'standby' && m.peerAddress === moved && m.alive);
+      members.some((m) => m.role === 'standby' && m.peerAddress === newAddress && m.alive);
     await cluster.waitForStatus(voter, isStandbyAtNewAddress);
     const isStandbyResponding = async (): Promise<boolean> => {
       const { silent } = await voter.admin.query<MessagePage>('mails.list', {

@@ -35,7 +35,7 @@ before(() => {
 
 after(async () => {
   for (const child of children) child.kill('SIGKILL');
-  await noProcessRemains();
+  await waitUntilNoProcessRemains();
   rmSync(scratch, { recursive: true, force: true });
 });
 
@@ -49,7 +49,7 @@ function commandLine(args: readonly string[], variables: readonly string[]): str
   return ['unshare', '--mount', 'sh', '-c', AS_NOBODY, process.cwd(), mountPoint, ...line(...mounted)];
 }
 
-function demoPair(args: readonly string[] = [], variables: readonly string[] = []) {
+function runDemoPair(args: readonly string[] = [], variables: readonly string[] = []) {
   const [program = '', ...rest] = commandLine(args, variables);
   const child = spawn(program, rest, { cwd: home, env: { PATH: process.env.PATH, TMPDIR: home } });
   children.push(child);
@@ -67,7 +67,7 @@ function demoPair(args: readonly string[] = [], variables: readonly string[] = [
     child,
     ended: once(child, 'close').then(([code]) => ({ code, stdout, output })),
     /** Waits for the next match after the previous one. */
-    async prints(pattern: RegExp): Promise<RegExpExecArray> {
+    async waitForOutput(pattern: RegExp): Promise<RegExpExecArray> {
       const find = () => pattern.exec(output.slice(readUpTo));
       await until(
         () => find() !== null || child.exitCode !== null,
@@ -83,7 +83,7 @@ function demoPair(args: readonly string[] = [], variables: readonly string[] = [
 }
 
 /** The command lines that name a file of a pair. */
-function processesOfPairs(): string[] {
+function listPairProcesses(): string[] {
   const commandLines = readdirSync('/proc').map((pid) => {
     try {
       return readFileSync(`/proc/${pid}/cmdline`, 'utf8');
@@ -94,16 +94,16 @@ function processesOfPairs(): string[] {
   return commandLines.filter((line) => line.includes(`${home}/sealgate-pair-`));
 }
 
-const noProcessRemains = (): Promise<void> =>
+const waitUntilNoProcessRemains = (): Promise<void> =>
   until(
-    () => processesOfPairs().length === 0,
+    () => listPairProcesses().length === 0,
     30_000,
-    () => processesOfPairs().join('\n'),
+    () => listPairProcesses().join('\n'),
   );
 
 describe('the demo pair without etcd', () => {
   it('names the package, and starts nothing', async () => {
-    const { code, output } = await demoPair([], ['PATH=/nonexistent']).ended;
+    const { code, output } = await runDemoPair([], ['PATH=/nonexistent']).ended;
     assert.equal(code, 1);
     assert.match(output, /needs etcd.*apt-get install etcd-server/s);
     assert.deepEqual(readdirSync(home), ['sealgate.yaml']);
@@ -120,27 +120,28 @@ describe('the demo pair with an etcd that does not start', () => {
       for (const name of readdirSync(home).filter((entry) => entry.startsWith('sealgate-pair-')))
         rmSync(join(home, name), { recursive: true });
     });
-    const { code, output } = await demoPair([], [`PATH=${folder}:${process.env.PATH}`]).ended;
+    const { code, output } = await runDemoPair([], [`PATH=${folder}:${process.env.PATH}`]).ended;
     assert.equal(code, 1);
     assert.match(output, /cluster init .*failed:.*was not created.*etcd has ended: the disk is on fire/s);
   });
 });
 
 describe('the demo pair', () => {
-  let pair: ReturnType<typeof demoPair>;
+  let pair: ReturnType<typeof runDemoPair>;
 
   /** Waits until both gateways hold messages: the sender alternates, and the receiver defers each for seconds. */
-  async function mailFlows(): Promise<void> {
-    const readAcceptedCount = async () => Number((await pair.prints(/accepted (\d+) +delivered [1-9]/))[1]);
-    const atFirst = await readAcceptedCount();
-    while ((await readAcceptedCount()) < atFirst + 4);
+  async function waitUntilMailFlows(): Promise<void> {
+    const readAcceptedCount = async () =>
+      Number((await pair.waitForOutput(/accepted (\d+) +delivered [1-9]/))[1]);
+    const initialCount = await readAcceptedCount();
+    while ((await readAcceptedCount()) < initialCount + 4);
   }
 
-  it('prints two admin URLs and a password that is all one needs to sign in', async () => {
-    pair = demoPair(['--json']);
+  it('prints two admin URLs and a password that is enough to sign in', async () => {
+    pair = runDemoPair(['--json']);
     const url = /http:\/\/gateway-\d\.localhost:(\d+)\/ +process (\d+)/;
-    const gateways = [await pair.prints(url), await pair.prints(url)];
-    const [, name, password] = await pair.prints(/name (\S+), password (\S+)\n/);
+    const gateways = [await pair.waitForOutput(url), await pair.waitForOutput(url)];
+    const [, name, password] = await pair.waitForOutput(/name (\S+), password (\S+)\n/);
     for (const [, port, pid] of gateways) {
       assert.doesNotMatch(readFileSync(`/proc/${pid}/status`, 'utf8'), /^Uid:\s+0\s/m);
       const signIn = await fetch(`http://127.0.0.1:${port}/trpc/session.signIn`, {
@@ -156,28 +157,32 @@ describe('the demo pair', () => {
   });
 
   it('shows the takeover after a key has crashed the first gateway, which then rejoins', async () => {
-    await mailFlows();
+    await waitUntilMailFlows();
     pair.child.stdin.write('1');
-    const [, count] = await pair.prints(/gateway-1 has crashed with ([1-9]\d*) undelivered/);
-    await pair.prints(new RegExp(`Takeover: gateway-2 delivered the ${count} messages? from gateway-1`));
+    const [, count] = await pair.waitForOutput(/gateway-1 has crashed with ([1-9]\d*) undelivered/);
+    await pair.waitForOutput(
+      new RegExp(`Takeover: gateway-2 delivered the ${count} messages? from gateway-1`),
+    );
     pair.child.stdin.write('1');
-    await pair.prints(/gateway-1 has rejoined/);
+    await pair.waitForOutput(/gateway-1 has rejoined/);
   });
 
   it('shows the takeover after a command has stopped the second gateway', async () => {
-    await mailFlows();
-    const stop = await demoPair(['stop', '2']).ended;
+    await waitUntilMailFlows();
+    const stop = await runDemoPair(['stop', '2']).ended;
     assert.equal(stop.code, 0);
     assert.equal(stop.output, 'gateway-2 is down.\n');
-    const [, count] = await pair.prints(/gateway-2 has stopped with ([1-9]\d*) undelivered/);
-    await pair.prints(new RegExp(`Takeover: gateway-1 delivered the ${count} messages? from gateway-2`));
-    const again = await demoPair(['crash', '2']).ended;
+    const [, count] = await pair.waitForOutput(/gateway-2 has stopped with ([1-9]\d*) undelivered/);
+    await pair.waitForOutput(
+      new RegExp(`Takeover: gateway-1 delivered the ${count} messages? from gateway-2`),
+    );
+    const again = await runDemoPair(['crash', '2']).ended;
     assert.equal(again.code, 1);
     assert.equal(again.output, 'Cannot crash gateway-2: it is down.\n');
   });
 
   it('ends on Ctrl-C with everything delivered, and leaves no process or file', async () => {
-    assert.notDeepEqual(processesOfPairs(), []);
+    assert.notDeepEqual(listPairProcesses(), []);
     pair.child.kill('SIGINT');
     const { code, stdout, output } = await pair.ended;
     assert.equal(code, 0, output);
@@ -187,16 +192,16 @@ describe('the demo pair', () => {
       { delivered, waiting, unencrypted },
       { delivered: accepted, waiting: 0, unencrypted: 0 },
     );
-    assert.deepEqual(processesOfPairs(), []);
+    assert.deepEqual(listPairProcesses(), []);
     assert.deepEqual(readdirSync(home), ['sealgate.yaml']);
-    assert.match((await demoPair(['start', '1']).ended).output, /No demo pair is running/);
+    assert.match((await runDemoPair(['start', '1']).ended).output, /No demo pair is running/);
   });
 
   it('runs again, and fails if both gateways are down with undelivered messages', async () => {
-    pair = demoPair();
-    await mailFlows();
+    pair = runDemoPair();
+    await waitUntilMailFlows();
     pair.child.stdin.write('12');
-    await pair.prints(/Both gateways are down/);
+    await pair.waitForOutput(/Both gateways are down/);
     pair.child.stdin.write('q');
     const { code, output } = await pair.ended;
     assert.equal(code, 1);
@@ -205,14 +210,14 @@ describe('the demo pair', () => {
       /Not delivered when the demo ended: [1-9]\d* accepted message.*The data and logs remain/s,
     );
     assert.doesNotMatch(output, /Every accepted message/);
-    assert.deepEqual(processesOfPairs(), []);
+    assert.deepEqual(listPairProcesses(), []);
   });
 
   it('leaves no gateway or etcd behind even if it is killed', async () => {
-    pair = demoPair();
-    await pair.prints(/Adding gateway-2/);
-    assert.ok(processesOfPairs().some((line) => line.includes('--data-dir')));
+    pair = runDemoPair();
+    await pair.waitForOutput(/Adding gateway-2/);
+    assert.ok(listPairProcesses().some((line) => line.includes('--data-dir')));
     pair.child.kill('SIGKILL');
-    await noProcessRemains();
+    await waitUntilNoProcessRemains();
   });
 });

@@ -27,7 +27,7 @@ let voter: Gateway;
 let standby: Gateway;
 let bob: OpensslPartner;
 const gnupg = gnupgPartner(BOB);
-let count = 0;
+let messageCount = 0;
 /** Dora's certificates from the old voter, in PEM. */
 let certificates: string[];
 
@@ -56,8 +56,8 @@ const eventually = (condition: () => boolean | Promise<boolean>) =>
   until(condition, WITHIN_MS, () => cluster.output());
 
 /** Sends a message from Dora to Bob, and returns the certificates in its signature. */
-async function signedMessage(on: Gateway): Promise<string[]> {
-  const subject = `Subject: signed ${++count}\r\n`;
+async function sendSignedMessage(on: Gateway): Promise<string[]> {
+  const subject = `Subject: signed ${++messageCount}\r\n`;
   await submit(on.insidePort, {
     from: DORA,
     to: [BOB],
@@ -73,8 +73,8 @@ async function signedMessage(on: Gateway): Promise<string[]> {
 const describeCertificate = (pem: string): string => bob.run(['x509', '-noout', '-text'], pem).toString();
 
 async function assertRepliesAreDecrypted(on: Gateway): Promise<void> {
-  const smime = `for your eyes ${++count}.`;
-  const openPgp = `for your eyes ${++count}.`;
+  const smime = `for your eyes ${++messageCount}.`;
+  const openPgp = `for your eyes ${++messageCount}.`;
   const certificate = bob.file(
     'to.pem',
     certificates.find((pem) => /Key Encipherment/.test(describeCertificate(pem))),
@@ -104,7 +104,7 @@ describe('a pair that loses its voter while the standby is out of date', () => {
   it('says what the standby may have missed before it is recovered', async () => {
     await standby.stop();
     await cluster.waitForStatus(voter, ({ condition }) => condition === 'one-copy');
-    certificates = await signedMessage(voter);
+    certificates = await sendSignedMessage(voter);
     const [id] = await voter.admin.mutate<string[]>('certificates.createKeys', {
       address: DORA,
       technology: 'openpgp',
@@ -159,8 +159,9 @@ describe('a pair that loses its voter while the standby is out of date', () => {
     const { out } = await succeeds(run(standby, 'cluster', 'merge-diverged', '--reason', 'the disk is back'));
     assert.match(out, /^merged: \d private keys, 1 erasure$/m);
     for (const gateway of [standby, voter]) await assertRepliesAreDecrypted(gateway);
-    const current = await signedMessage(standby);
-    assert.ok(current.length > 0 && !current.some((pem) => certificates.includes(pem)));
+    const current = await sendSignedMessage(standby);
+    assert.ok(current.length > 0);
+    assert.ok(!current.some((pem) => certificates.includes(pem)));
     const { rows } = await standby.admin.query<{ rows: unknown[] }>('audit.events', { search: ERASED });
     assert.deepEqual(rows, []);
   });

@@ -17,8 +17,8 @@ import { runningCommand } from './running-command.ts';
 
 const WITHIN_MS = 120_000;
 const DOMAIN = 'ours.example';
-const GIVEN_UP = 'given-up.example';
-const REST: RuleSet['rules'][number] = {
+const BOUNCED_DOMAIN = 'given-up.example';
+const CATCH_ALL: RuleSet['rules'][number] = {
   name: 'rest',
   when: { always: true },
   passes: [{ actions: [{ do: 'nothing' }] }],
@@ -28,8 +28,8 @@ const REVIEW: RuleSet['rules'][number] = {
   when: { recipient: 'review@*' },
   passes: [{ actions: [{ do: 'hold' }] }],
 };
-const LATER = '451 4.2.0 not now';
-const DEFERRED = ['first', 'second', 'third'];
+const DEFERRAL_REPLY = '451 4.2.0 not now';
+const DEFERRED_SUBJECTS = ['first', 'second', 'third'];
 
 let cluster: ScratchCluster;
 let remaining: Gateway;
@@ -40,7 +40,7 @@ let senderHop: NextHop;
 
 const settingsWith = (hop: NextHop, forSender = hop): Record<string, object> => ({
   send: {
-    routes: Object.entries({ [DOMAIN]: hop, [GIVEN_UP]: hop, 'partner.example': forSender }).map(
+    routes: Object.entries({ [DOMAIN]: hop, [BOUNCED_DOMAIN]: hop, 'partner.example': forSender }).map(
       ([domain, { port }]) => ({ domain, host: '127.0.0.1', port, tls: 'none' }),
     ),
     retryAfterMs: [500, 3_600_000],
@@ -49,17 +49,17 @@ const settingsWith = (hop: NextHop, forSender = hop): Record<string, object> => 
 
 before(async () => {
   remainingHop = await nextHop();
-  leavingHop = await nextHop({ on: (line) => (line.startsWith('RCPT') ? LATER : undefined) });
+  leavingHop = await nextHop({ on: (line) => (line.startsWith('RCPT') ? DEFERRAL_REPLY : undefined) });
   senderHop = await nextHop();
   cluster = await ScratchCluster.start({ settings: settingsWith(remainingHop, senderHop) });
   await cluster.init();
   remaining = cluster.first;
   leaving = await cluster.join('gateway', remaining, settingsWith(leavingHop));
-  for (const domain of [GIVEN_UP, DOMAIN]) await addDomain(remaining, domain);
+  for (const domain of [BOUNCED_DOMAIN, DOMAIN]) await addDomain(remaining, domain);
   await publish([
     { name: 'by hand', when: { recipient: 'byhand@*' }, passes: [{ actions: [{ do: 'hold' }] }] },
     REVIEW,
-    REST,
+    CATCH_ALL,
   ]);
   await cluster.waitForDomain(leaving, DOMAIN);
   await cluster.waitUntilHealthy(remaining);
@@ -86,9 +86,9 @@ async function publish(rules: RuleSet['rules']): Promise<void> {
 async function submitMessage(subject: string, ...names: string[]): Promise<void> {
   const to = names.map((name) => (name.includes('@') ? name : `${name}@${DOMAIN}`));
   const mail = `From: a@partner.example\r\nSubject: ${subject}.\r\n\r\n${subject}\r\n`;
-  const sent = (): Promise<boolean> =>
+  const trySubmit = (): Promise<boolean> =>
     submit(leaving.outsidePort, { from: 'a@partner.example', to, mail }).then(Boolean, () => false);
-  await until(sent, WITHIN_MS, () => cluster.output());
+  await until(trySubmit, WITHIN_MS, () => cluster.output());
 }
 
 const listQuarantined = (on: Gateway): Promise<QuarantineRow[]> =>
@@ -105,10 +105,10 @@ const listDeliveries = ({ mails }: NextHop): string[] =>
 
 describe('a gateway that is removed while it is running', () => {
   it('hands over its messages first, even if the command is killed, and each is delivered once', async () => {
-    for (const subject of DEFERRED) await submitMessage(subject, 'b');
+    for (const subject of DEFERRED_SUBJECTS) await submitMessage(subject, 'b');
     await submitMessage('waits', 'byhand');
     await submitMessage('stopped', 'stopped');
-    await submitMessage('bounced', `b@${GIVEN_UP}`);
+    await submitMessage('bounced', `b@${BOUNCED_DOMAIN}`);
     await submitMessage('both', 'b', 'byhand');
     await submitMessage('released', 'review');
     let last = '';
@@ -122,7 +122,9 @@ describe('a gateway that is removed while it is running', () => {
     const rows = await leaving.admin.query<QueueRow[]>('queue.list');
     const { queueId } = rows.find(({ recipients }) => recipients.includes(`stopped@${DOMAIN}`))!;
     await succeeds(cli(leaving.settingsFile, 'queue', 'stop', queueId, '--reason', 'wrong price'));
-    await succeeds(cli(leaving.settingsFile, 'queue', 'bounce', '--domain', GIVEN_UP, '--reason', 'closed'));
+    await succeeds(
+      cli(leaving.settingsFile, 'queue', 'bounce', '--domain', BOUNCED_DOMAIN, '--reason', 'closed'),
+    );
     // The other gateway's rules would quarantine the released message, and deliver the quarantined ones.
     const { holdId } = (await listQuarantined(leaving)).find(({ rule }) => rule === REVIEW.name)!;
     await leaving.admin.mutate('queue.actOnHeld', {
@@ -131,7 +133,7 @@ describe('a gateway that is removed while it is running', () => {
       reason: 'read',
       text: '',
     });
-    await publish([REVIEW, REST]);
+    await publish([REVIEW, CATCH_ALL]);
     const command = runningCommand(remaining, 'cluster', 'remove', 'gw-2', '--reason', 'old machine');
     await command.waitForOutput(/continues even if you interrupt this command/);
     await command.kill();
@@ -140,7 +142,7 @@ describe('a gateway that is removed while it is running', () => {
       members.map(({ name }) => name),
       ['gw-1'],
     );
-    const all = [...DEFERRED, 'both']
+    const all = [...DEFERRED_SUBJECTS, 'both']
       .map((subject) => `${subject} b`)
       .concat('released review')
       .sort();
@@ -182,8 +184,8 @@ describe('a gateway that is removed while it is running', () => {
       () => cluster.output(),
     );
     assert.deepEqual(
-      senderHop.mails.map(({ raw, to }) => [to, raw.includes(`b@${GIVEN_UP}`)]),
-      [[['a@partner.example'], true]],
+      senderHop.mails.map(({ raw, to }) => ({ to, namesRecipient: raw.includes(`b@${BOUNCED_DOMAIN}`) })),
+      [{ to: ['a@partner.example'], namesRecipient: true }],
     );
   });
 

@@ -23,7 +23,7 @@ const REFUSED = /etcd 3\.99\.0 must not run on the data of etcd 3\.\d+: upgrade 
 const original = await checkEtcdBinary('etcd');
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-etcd-upgrade-'));
 const tooNew = join(folder, 'too-new');
-let current = original.path;
+let currentProgram = original.path;
 let cluster: ScratchCluster;
 let witness: string;
 
@@ -48,7 +48,7 @@ async function restartWitness(): Promise<void> {
   await succeeds(cli(witness, 'witness', 'start', '--once'));
 }
 
-async function allVote(): Promise<void> {
+async function waitUntilAllVote(): Promise<void> {
   for (const gateway of cluster.gateways)
     await cluster.waitForStatus(
       gateway,
@@ -57,7 +57,7 @@ async function allVote(): Promise<void> {
     );
 }
 
-async function showsRefusal(...command: string[]): Promise<void> {
+async function waitForRefusal(...command: string[]): Promise<void> {
   let output = '';
   await until(
     async () => {
@@ -72,7 +72,7 @@ async function showsRefusal(...command: string[]): Promise<void> {
 before(async () => {
   const script = `#!/bin/sh\n[ "$1" = --version ] || : >'${tooNew}.started'\necho 'etcd Version: 3.99.0'\n`;
   writeFileSync(tooNew, script, { mode: 0o755 });
-  install(current);
+  install(currentProgram);
   process.env.PATH = `${folder}:${process.env.PATH}`;
   cluster = await ScratchCluster.start();
   await cluster.init();
@@ -109,22 +109,22 @@ it('finds the version of the data without a version file, without a log, or with
 it('refuses to skip an etcd version on a voter, says why, and continues once the program is replaced', async () => {
   install(tooNew);
   await cluster.first.start();
-  await showsRefusal('cluster');
-  await showsRefusal('status');
-  install(current);
-  await allVote();
+  await waitForRefusal('cluster');
+  await waitForRefusal('status');
+  install(currentProgram);
+  await waitUntilAllVote();
 });
 
 it('refuses to skip an etcd version on a witness', async () => {
   await cluster.join();
   witness = await cluster.witness();
   await cluster.voting(3);
-  await allVote();
+  await waitUntilAllVote();
   install(tooNew);
   await assert.rejects(restartWitness(), REFUSED);
-  install(current);
+  install(currentProgram);
   await restartWitness();
-  await allVote();
+  await waitUntilAllVote();
 });
 
 it('upgrades one member at a time, and allows a downgrade only until the last member is upgraded', {
@@ -134,12 +134,12 @@ it('upgrades one member at a time, and allows a downgrade only until the last me
   for (const program of [next.path, original.path, next.path]) {
     install(program);
     await restartWitness();
-    await allVote();
+    await waitUntilAllVote();
   }
-  current = next.path;
+  currentProgram = next.path;
   for (const [n, gateway] of cluster.gateways.entries()) {
     await restartMember(gateway);
-    await allVote();
+    await waitUntilAllVote();
     await addDomain(gateway, `upgraded-${n}.example`);
   }
   const { members } = await cluster.status(cluster.first);
@@ -151,9 +151,9 @@ it('upgrades one member at a time, and allows a downgrade only until the last me
   );
   install(original.path);
   await assert.rejects(restartWitness(), /must not run on the data of etcd (3\.\d+): install \1 again/);
-  install(current);
+  install(currentProgram);
   await restartWitness();
-  await allVote();
+  await waitUntilAllVote();
 });
 
 it('delays a recovery until etcd can read the old data', async () => {
@@ -165,9 +165,9 @@ it('delays a recovery until etcd can read the old data', async () => {
   install(tooNew);
   const recover = ['cluster', 'recover', '--confirm-dead', 'gw-2,witness', '--reason', 'test'];
   const recovery = cli(first.settingsFile, ...recover);
-  await showsRefusal('cluster');
+  await waitForRefusal('cluster');
   assert.ok(existsSync(etcdFolder(first.layout, 1)));
-  install(current);
+  install(currentProgram);
   await succeeds(recovery);
   const { warnings } = await cluster.waitForStatus(first, ({ writable }) => writable);
   assert.doesNotMatch(warnings.join(), /etcd/);

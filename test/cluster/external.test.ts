@@ -17,15 +17,15 @@ import { OperatorsEtcd } from './consensus/etcd/operators-etcd.ts';
 
 const PREFIX = '/tenants/sealgate/';
 const CLUSTER_ID = '5f0c6f3a-9d1c-4d7f-8c1e-0a6f3b8b6d11';
-const KNOWN_MS = 60_000;
-const GONE_MS = 60_000;
+const REPLICATION_TIMEOUT_MS = 60_000;
+const DOWN_TIMEOUT_MS = 60_000;
 const TO = 'c@from-the-first.example';
 const log = { keptEvents: 5, checkpointEvents: 10, trimEveryMs: 500 };
 let etcd: OperatorsEtcd;
 let external: ReturnType<OperatorsEtcd['settings']>;
 let cluster: ScratchCluster;
-let extra = 0;
-let nobody: ReturnType<OperatorsEtcd['settings']>;
+let extraDomainCount = 0;
+let withoutPermissions: ReturnType<OperatorsEtcd['settings']>;
 /** The administrative call counts before the cluster was formed. */
 let callsBefore: Record<string, number>;
 
@@ -36,7 +36,7 @@ const keyExists = async (key: string): Promise<boolean> =>
   (await otherTenant().range({ key })).values.length === 1;
 
 /** The oldest event stored under the cluster's prefix. */
-async function firstKept(): Promise<string> {
+async function readOldestEventKey(): Promise<string> {
   const range = { key: 'sealgate/gen1/events/', end: 'sealgate/gen1/events0', limit: 1, keysOnly: true };
   return (await otherTenant().range(range)).values[0]?.key ?? '';
 }
@@ -51,7 +51,7 @@ before(async () => {
   etcd = await OperatorsEtcd.start();
   external = etcd.settings(await etcd.user('sealgate', PREFIX), PREFIX);
   await putKey('other/application');
-  nobody = etcd.settings(await etcd.user('nobody', null), PREFIX);
+  withoutPermissions = etcd.settings(await etcd.user('nobody', null), PREFIX);
   callsBefore = await etcd.operatorsCalls();
   cluster = await ScratchCluster.start({ settings: { cluster: { external, log } } });
 });
@@ -78,7 +78,7 @@ describe('an external etcd', () => {
   });
 
   it('is rejected for a user without permissions, with an error that names the required ones', async () => {
-    await assert.rejects(checkBeforeInit(nobody, CLUSTER_ID), /readwrite \/tenants\/sealgate\//);
+    await assert.rejects(checkBeforeInit(withoutPermissions, CLUSTER_ID), /readwrite \/tenants\/sealgate\//);
     const elsewhere = { ...external, endpoints: ['localhost:1'] };
     await assert.rejects(checkBeforeInit(elsewhere, CLUSTER_ID), /cannot be used/);
     await assert.rejects(checkBeforeJoin(external), /no cluster data found/);
@@ -88,8 +88,8 @@ describe('an external etcd', () => {
     await cluster.init();
     const { members, external: where } = await cluster.status(cluster.first);
     assert.deepEqual(
-      members.map(({ role, engine }) => [role, engine]),
-      [['gateway', null]],
+      members.map(({ role, engine }) => ({ role, engine })),
+      [{ role: 'gateway', engine: null }],
     );
     assert.match(where, /^external etcd localhost:\d+, prefix \/tenants\/sealgate\/$/);
     await assert.rejects(checkBeforeInit(external, CLUSTER_ID), /the log of another cluster/);
@@ -121,14 +121,14 @@ describe('an external etcd', () => {
         () => true,
         () => false,
       );
-    await until(isAccepted, KNOWN_MS, () => cluster.output());
-    const firstBefore = await firstKept();
+    await until(isAccepted, REPLICATION_TIMEOUT_MS, () => cluster.output());
+    const firstBefore = await readOldestEventKey();
     const isTrimmed = async (): Promise<boolean> => {
-      extra += 1;
-      await addDomain(first!, `more-${extra}.example`);
-      return (await firstKept()) > firstBefore;
+      extraDomainCount += 1;
+      await addDomain(first!, `more-${extraDomainCount}.example`);
+      return (await readOldestEventKey()) > firstBefore;
     };
-    await until(isTrimmed, KNOWN_MS, () => cluster.output());
+    await until(isTrimmed, REPLICATION_TIMEOUT_MS, () => cluster.output());
     assert.deepEqual(await etcd.operatorsCalls(), callsBefore);
     await etcd.members.kill(0);
     await send(second!, 'without a database');
@@ -142,20 +142,23 @@ describe('an external etcd', () => {
   it('keeps all unrelated keys, and receives no administrative calls', async () => {
     assert.ok(await keyExists('other/application'));
     const calls = Object.values(await etcd.operatorsCalls()); // Counted since its restart, so only the cluster's calls could be included.
-    assert.ok(calls.length > 10 && calls.every((count) => count === 0));
+    assert.ok(calls.length > 10);
+    assert.ok(calls.every((count) => count === 0));
   });
 
   it('allows a gateway to be removed', async () => {
     const [first, second] = cluster.gateways;
-    const gone = await cluster.status(second!);
+    const leavingStatus = await cluster.status(second!);
     const readCaCertificate = (name: 'gateway' | 'client') =>
       readFileSync(caCertificateFile(first!.layout.cluster, name), 'utf8');
     const gatewayCas = readCaCertificate('gateway');
     const etcdCas = readCaCertificate('client');
     await second!.stop();
     const isReportedDown = async (): Promise<boolean> =>
-      (await cluster.status(first!)).members.some(({ node, alive }) => node === gone.self && alive === false);
-    await until(isReportedDown, GONE_MS, () => cluster.output());
+      (await cluster.status(first!)).members.some(
+        ({ node, alive }) => node === leavingStatus.self && alive === false,
+      );
+    await until(isReportedDown, DOWN_TIMEOUT_MS, () => cluster.output());
     const { out } = await succeeds(
       cli(first!.settingsFile, 'cluster', 'remove', 'gw-2', '--reason', 'replaced'),
     );

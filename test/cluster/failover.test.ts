@@ -92,7 +92,7 @@ const getGateway = ({ client, text }: CapturedMail): string | undefined =>
 const eventually = (condition: () => boolean | Promise<boolean>, what: string, withinMs = WITHIN_MS) =>
   until(condition, withinMs, () => `${what}\n${pair.output()}`);
 
-async function arrival(to: string, matches: (mail: CapturedMail) => boolean): Promise<CapturedMail> {
+async function waitForArrival(to: string, matches: (mail: CapturedMail) => boolean): Promise<CapturedMail> {
   const find = () => pair.mailboxes.mails.find((mail) => mail.recipients.includes(to) && matches(mail));
   await eventually(() => find() !== undefined, `nothing for ${to}`);
   return find()!;
@@ -100,7 +100,7 @@ async function arrival(to: string, matches: (mail: CapturedMail) => boolean): Pr
 const mentions = (id: string) => (mail: CapturedMail) => mail.text.includes(id);
 
 /** Sends numbered messages on each route until the returned function is called, which then checks that none is lost. */
-function numberedMail(routes: Record<string, Route>) {
+function startNumberedMail(routes: Record<string, Route>) {
   const accepted: { name: string; id: string; sentMs: number; acceptedMs: number }[] = [];
   let isRunning = true;
   const streams = Object.entries(routes).map(async ([name, route]) => {
@@ -122,19 +122,19 @@ function numberedMail(routes: Record<string, Route>) {
   return {
     /** When the first message that was sent on this route after `sinceMs` was delivered. */
     async servedAt(route: string, sinceMs: number): Promise<number> {
-      const times = () =>
+      const listDeliveryTimes = () =>
         accepted
           .filter(({ name, sentMs }) => name === route && sentMs > sinceMs)
           .flatMap(({ id }) => getCopies(id))
           .map(({ atMs }) => atMs);
-      await eventually(() => times().length > 0, `${route} is not served`, FAILOVER_MS);
-      return Math.min(...times());
+      await eventually(() => listDeliveryTimes().length > 0, `${route} is not served`, FAILOVER_MS);
+      return Math.min(...listDeliveryTimes());
     },
     async stop(): Promise<void> {
       isRunning = false;
       await Promise.all(streams);
     },
-    async noneLost(t: TestContext): Promise<void> {
+    async assertNoneLost(t: TestContext): Promise<void> {
       pair.mailServer.flush();
       const listMissing = () => accepted.filter(({ id }) => getCopies(id).length === 0);
       await until(
@@ -142,8 +142,8 @@ function numberedMail(routes: Record<string, Route>) {
         2 * WITHIN_MS,
         () => `lost: ${JSON.stringify(listMissing())}\n${pair.output()}`,
       );
-      const twice = accepted.filter(({ id }) => getCopies(id).length > 1);
-      t.diagnostic(`${accepted.length} accepted, 0 lost, ${twice.length} delivered twice`);
+      const duplicated = accepted.filter(({ id }) => getCopies(id).length > 1);
+      t.diagnostic(`${accepted.length} accepted, 0 lost, ${duplicated.length} delivered twice`);
     },
     /** The messages that arrived more than once, with their times in seconds after `zeroMs`. */
     duplicates(zeroMs: number): { sentMs: number; story: string }[] {
@@ -173,7 +173,10 @@ async function showsAdminUi(): Promise<boolean> {
 
 /** A new user's first signed message. Returns a check that mail encrypted to that user's certificate is decrypted. */
 async function firstSignedMessage(route: Route, user: string) {
-  const signed = await arrival('bob@signed.example', mentions(await send(route, user, 'bob@signed.example')));
+  const signed = await waitForArrival(
+    'bob@signed.example',
+    mentions(await send(route, user, 'bob@signed.example')),
+  );
   const openssl = (input: string | Buffer, ...args: string[]) =>
     execFileSync('openssl', args, { input, encoding: 'latin1', stdio: 'pipe' });
   openssl(signed.raw, 'smime', '-verify', '-noverify');
@@ -203,16 +206,16 @@ async function firstSignedMessage(route: Route, user: string) {
       user,
       encrypted.replace(/\r?\n/g, '\r\n'),
     );
-    assert.match((await arrival(user, mentions(id))).text, /For your eyes only/);
+    assert.match((await waitForArrival(user, mentions(id))).text, /For your eyes only/);
   };
 }
 
 /** A recipient's first PDF. Returns a check that its password opens it and allows a reply. */
 async function firstPdf(route: Route, user: string, recipient: string) {
   const id = await send(route, user, recipient);
-  const pdf = extractPdf(await arrival(recipient, mentions(id)));
+  const pdf = extractPdf(await waitForArrival(recipient, mentions(id)));
   const password = extractPdfPassword(
-    await arrival(user, (mail) => mentions(id)(mail) && extractText(mail).includes('Password: ')),
+    await waitForArrival(user, (mail) => mentions(id)(mail) && extractText(mail).includes('Password: ')),
     recipient,
   );
   assert.match(reader.text(pdf, password), /The secret text/);
@@ -223,7 +226,7 @@ async function firstPdf(route: Route, user: string, recipient: string) {
     const cookie = extractCookie(signedIn);
     const text = `Reply number ${++serial}.`;
     await visitor.reply(cookie, await visitor.buildForm(cookie, text, {}));
-    await arrival(user, (mail) => mail.sender === recipient && extractText(mail).includes(text));
+    await waitForArrival(user, (mail) => mail.sender === recipient && extractText(mail).includes(text));
   };
 }
 
@@ -231,9 +234,9 @@ async function firstPdf(route: Route, user: string, recipient: string) {
 async function newWebmailAccount(route: Route, user: string, recipient: string) {
   const id = await send(route, user, recipient);
   const password = webmailPasswordIn(
-    await arrival(user, (mail) => mentions(id)(mail) && extractText(mail).includes('Password: ')),
+    await waitForArrival(user, (mail) => mentions(id)(mail) && extractText(mail).includes('Password: ')),
   );
-  await arrival(recipient, () => true);
+  await waitForArrival(recipient, () => true);
   return async (): Promise<void> => {
     const signedIn = await visitorAt(`https://${SERVICE}`).signIn(recipient, password);
     assert.equal(signedIn.status, 303, await signedIn.text());
@@ -243,20 +246,20 @@ async function newWebmailAccount(route: Route, user: string, recipient: string) 
 /** Everything that needs a new key or password. Returns a check that they all work, with mail sent to `host`. */
 async function firstContacts(route: Route, name: string) {
   const user = `${name}@example.com`;
-  const decrypts = await firstSignedMessage(route, user);
-  const replies = await firstPdf(route, user, `${name}@pdf.example`);
-  const signsIn = await newWebmailAccount(route, user, `${name}@webmail.example`);
+  const assertDecrypts = await firstSignedMessage(route, user);
+  const assertCanReply = await firstPdf(route, user, `${name}@pdf.example`);
+  const assertCanSignIn = await newWebmailAccount(route, user, `${name}@webmail.example`);
   return async (host: string): Promise<void> => {
-    await decrypts(host);
-    await replies();
-    await signsIn();
+    await assertDecrypts(host);
+    await assertCanReply();
+    await assertCanSignIn();
   };
 }
 
 const listQuarantined = async (on: Member): Promise<{ holdId: string }[]> =>
   JSON.parse(await on.sealgate('quarantine', 'list', '--all-gateways', '--json'));
 
-async function losesPower(t: TestContext, victim: Member, survivor: Member): Promise<void> {
+async function assertSurvivesPowerLoss(t: TestContext, victim: Member, survivor: Member): Promise<void> {
   assert.deepEqual(
     pair.holders().map(({ node }) => node),
     [victim.node],
@@ -270,25 +273,25 @@ async function losesPower(t: TestContext, victim: Member, survivor: Member): Pro
     'virtual IP': routeVia(SERVICE, 25, 12_000),
     HAProxy: routeVia('balancer.example.com', 25, 12_000),
   };
-  const mail = numberedMail(routes);
+  const mail = startNumberedMail(routes);
   t.after(mail.stop);
   for (const route of Object.keys(routes)) await mail.servedAt(route, 0);
 
   const offMs = performance.now();
   await victim.powerOff();
-  const late = await mailCatcher('0.0.0.0', LATE_PORT);
-  t.after(() => late.close());
-  const seconds = (atMs: number): string => `${((atMs - offMs) / 1000).toFixed(1)} s`;
+  const lateServer = await mailCatcher('0.0.0.0', LATE_PORT);
+  t.after(() => lateServer.close());
+  const formatSincePowerLoss = (atMs: number): string => `${((atMs - offMs) / 1000).toFixed(1)} s`;
   await eventually(showsAdminUi, 'the admin UI is not served', FAILOVER_MS);
-  t.diagnostic(`browser, still signed in: ${seconds(performance.now())}`);
+  t.diagnostic(`browser, still signed in: ${formatSincePowerLoss(performance.now())}`);
   for (const route of Object.keys(routes))
-    t.diagnostic(`${route}: delivered after ${seconds(await mail.servedAt(route, offMs))}`);
+    t.diagnostic(`${route}: delivered after ${formatSincePowerLoss(await mail.servedAt(route, offMs))}`);
   await mail.stop();
-  const allWork = await firstContacts(viaPostfix, `without-${victim.node}`);
-  await allWork(SERVICE);
-  await eventually(() => late.mails.some(mentions(deferred)), 'the deferred message is not taken over');
-  t.diagnostic(`its deferred message: ${seconds(late.mails[0]!.atMs)}`);
-  await mail.noneLost(t);
+  const assertAllWork = await firstContacts(viaPostfix, `without-${victim.node}`);
+  await assertAllWork(SERVICE);
+  await eventually(() => lateServer.mails.some(mentions(deferred)), 'the deferred message is not taken over');
+  t.diagnostic(`its deferred message: ${formatSincePowerLoss(lateServer.mails[0]!.atMs)}`);
+  await mail.assertNoneLost(t);
   await eventually(
     async () => (await listQuarantined(survivor)).length === 1,
     'the quarantine is not taken over',
@@ -297,7 +300,7 @@ async function losesPower(t: TestContext, victim: Member, survivor: Member): Pro
 
   await victim.powerOn();
   await pair.converged();
-  await allWork(victim.hostname);
+  await assertAllWork(victim.hostname);
   await eventually(
     async () => (await listQuarantined(survivor)).length === 1,
     'not quarantined exactly once',
@@ -310,18 +313,18 @@ async function losesPower(t: TestContext, victim: Member, survivor: Member): Pro
     '--reason',
     'approved',
   );
-  await arrival('bob@held.example', mentions(quarantinedMessage));
+  await waitForArrival('bob@held.example', mentions(quarantinedMessage));
   await pair.succeedsOnBoth('cluster', 'address');
   assert.equal(getCopies(quarantinedMessage).length, 1);
-  assert.equal(late.mails.length, 1);
+  assert.equal(lateServer.mails.length, 1);
 }
 
 describeInOwnNetwork('a highly available pair', import.meta.filename, HOSTS, () => {
   before(async () => {
     // Unlike a browser, `fetch` does not retry when a kept-alive connection leads to a gateway that has lost power.
-    const keepingAlive = fetch;
+    const originalFetch = fetch;
     globalThis.fetch = (url, init) =>
-      keepingAlive(url, { ...init, headers: { ...init?.headers, connection: 'close' } });
+      originalFetch(url, { ...init, headers: { ...init?.headers, connection: 'close' } });
     pair = await haPair(RULES);
     await pair.first.sealgate(
       'config',
@@ -331,8 +334,8 @@ describeInOwnNetwork('a highly available pair', import.meta.filename, HOSTS, () 
       '--reason',
       'a shorter test',
     );
-    const late = await mailCatcher('0.0.0.0', LATE_PORT); // The drill tests every route.
-    await pair.succeedsOnBoth('cluster', 'drill', '--dry-run').finally(late.close);
+    const lateServer = await mailCatcher('0.0.0.0', LATE_PORT); // The drill tests every route.
+    await pair.succeedsOnBoth('cluster', 'drill', '--dry-run').finally(lateServer.close);
     browser = await testBrowser([SERVICE]);
     page = await (await browser.newContext({ ignoreHTTPSErrors: true, locale: 'en-GB' })).newPage();
     const [, name = '', password = ''] =
@@ -359,7 +362,7 @@ describeInOwnNetwork('a highly available pair', import.meta.filename, HOSTS, () 
     assert.equal(refused.code, 1);
     assert.match(refused.out, /gateway-2 cannot use the route late\.example .*ECONNREFUSED/);
     t.after((await mailCatcher('0.0.0.0', LATE_PORT)).close);
-    const mail = numberedMail({ 'Postfix, outgoing': viaPostfix });
+    const mail = startNumberedMail({ 'Postfix, outgoing': viaPostfix });
     t.after(mail.stop);
     const holders = pair.holders();
     for (const line of (await pair.second.sealgate('cluster', 'drill', '--reason', 'first test')).split('\n'))
@@ -376,14 +379,14 @@ describeInOwnNetwork('a highly available pair', import.meta.filename, HOSTS, () 
     assert.deepEqual(pair.holders(), holders);
     assert.match(await pair.first.sealgate('audit', '--search', 'FailoverDrillFinished'), /first test/);
     await mail.stop();
-    await mail.noneLost(t);
+    await mail.assertNoneLost(t);
   });
 
-  for (const round of ['the gateway that holds the address', 'then the other'])
+  for (const round of ['the gateway that holds the address', 'the other gateway'])
     it(`serves its users when ${round} loses power`, (t) => {
       const [victim = pair.first] = pair.holders();
       t.diagnostic(`${victim.node}, the ${victim === pair.first ? 'voter' : 'standby'}`);
-      return losesPower(t, victim, victim === pair.first ? pair.second : pair.first);
+      return assertSurvivesPowerLoss(t, victim, victim === pair.first ? pair.second : pair.first);
     });
 
   it('loses nothing when the link between the gateways is cut while both are in use', async (t) => {
@@ -394,7 +397,7 @@ describeInOwnNetwork('a highly available pair', import.meta.filename, HOSTS, () 
         [node, routeVia(hostname, 25)],
       ]),
     );
-    const mail = numberedMail(routes);
+    const mail = startNumberedMail(routes);
     t.after(mail.stop);
     for (const route of Object.keys(routes)) await mail.servedAt(route, 0);
     for (const { machine } of both) machine.setIsolated(true);
@@ -411,8 +414,8 @@ describeInOwnNetwork('a highly available pair', import.meta.filename, HOSTS, () 
     await pair.converged();
     await mail.stop();
     await eventually(() => pair.holders().length === 1, 'both gateways keep the address');
-    await mail.noneLost(t);
-    for (const allWork of checks) for (const { hostname } of both) await allWork(hostname);
+    await mail.assertNoneLost(t);
+    for (const assertAllWork of checks) for (const { hostname } of both) await assertAllWork(hostname);
     await pair.converged();
     assert.match(await pair.first.sealgate('audit', '--all'), /made offline on gateway-2/);
     const duplicates = mail.duplicates(cutMs);

@@ -26,10 +26,10 @@ before(async () => {
 after(() => cluster?.remove());
 
 async function send(by: Gateway, body: string): Promise<number> {
-  const began = performance.now();
+  const startMs = performance.now();
   const mail = `From: a@b.example\r\nTo: ${TO}\r\nSubject: test\r\n\r\n${body}\r\n`;
   await submit(by.outsidePort, { from: 'a@b.example', to: [TO], mail });
-  const tookMs = performance.now() - began;
+  const tookMs = performance.now() - startMs;
   await by.arrival(TO, ({ text }) => text.includes(body));
   return tookMs;
 }

@@ -40,7 +40,7 @@ after(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-const reply = (by: Gateway, body: string): Promise<string> => {
+const submitForReply = (by: Gateway, body: string): Promise<string> => {
   const mail = `From: a@b.example\r\nTo: ${TO}\r\nSubject: test\r\n\r\n${body}\r\n`;
   return submit(by.outsidePort, { from: 'a@b.example', to: [TO], mail }).catch(
     (error: { response?: string }) => error.response ?? 'closed',
@@ -48,7 +48,7 @@ const reply = (by: Gateway, body: string): Promise<string> => {
 };
 const waitForReplyCode = (by: Gateway, body: string, code: string): Promise<void> =>
   until(
-    async () => (await reply(by, body)).startsWith(code),
+    async () => (await submitForReply(by, body)).startsWith(code),
     WAIT_MS,
     () => `${code}\n${cluster.output()}`,
   );

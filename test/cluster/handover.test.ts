@@ -28,12 +28,12 @@ let pair: HandoverPair;
 let first: Gateway;
 let second: Gateway;
 
-const client = (name: string) => `${name}@client.example`;
+const clientAddress = (name: string) => `${name}@client.example`;
 const encrypt = (methods: string[], otherwise = 'clear') => ({ do: 'encrypt', methods, otherwise });
-const rule = (name: string, actions: object[], ...before: object[]) => ({
+const rule = (name: string, actions: object[], ...earlierPasses: object[]) => ({
   name,
   when: { recipient: `${name}*@client.example` },
-  passes: [...before, { actions }],
+  passes: [...earlierPasses, { actions }],
 });
 const RULES = {
   ...PASS_EVERYTHING,
@@ -74,14 +74,14 @@ function importCertificate(address: string) {
   return pair.importKey(partner.certificate);
 }
 
-async function onlyMail(address: string) {
+async function waitForOnlyMessage(address: string) {
   await pair.eventually(() => pair.mails(address).length > 0, `nothing for ${address}`);
   assert.equal(pair.mails(address).length, 1, address);
   return pair.mails(address)[0]!;
 }
 
 async function assertUsablePdf(address: string) {
-  const mail = await onlyMail(address);
+  const mail = await waitForOnlyMessage(address);
   const canOpenPdf = () => pair.passwords().some((password) => qpdf.canOpen(extractPdf(mail), password));
   await pair.eventually(canOpenPdf, `no password opens the PDF for ${address}`);
   const link = /http\S+/.exec(extractText(mail))![0];
@@ -99,10 +99,10 @@ async function waitForQuarantined(address: string, reason: string) {
   return (await find())!.holdId;
 }
 
-const noticesAbout = ({ messageId }: { messageId: string }) =>
+const listNoticesAbout = ({ messageId }: { messageId: string }) =>
   pair.mails(ALICE).filter(({ text }) => text.includes(messageId));
 
-const queuedFor = ({ layout }: Gateway, address: string) =>
+const listQueuedFor = ({ layout }: Gateway, address: string) =>
   listQueue(layout).deferred.filter(({ recipients }) => recipients.some((to) => to.address === address));
 
 /** Suspends `peer`, so that the gateway that keeps the shadow copies gets no further updates from this one. */
@@ -121,27 +121,27 @@ async function deferInvitation(t: TestContext, name: string) {
   await setPolicy(true);
   t.after(() => setPolicy(false));
   await pair.synchronise();
-  const invited = client(name);
+  const invited = clientAddress(name);
   pair.deferred.add(invited);
   const message = await pair.send(second, [invited]);
-  const findOwner = () => pair.cluster.gateways.find((gateway) => queuedFor(gateway, invited).length > 0);
+  const findOwner = () => pair.cluster.gateways.find((gateway) => listQueuedFor(gateway, invited).length > 0);
   await pair.eventually(() => findOwner() !== undefined, 'no invitation is queued');
   return { invited, owner: findOwner()!, message, findOwner };
 }
 
 describe('a key that an operator withdraws', () => {
   it('puts the copies that are encrypted to it on hold, on every gateway', async () => {
-    const stolen = client('key-stolen');
-    const kept = client('key-kept');
+    const stolen = clientAddress('key-stolen');
+    const kept = clientAddress('key-kept');
     const id = await importCertificate(stolen);
     await importCertificate(kept);
     await pair.synchronise();
     pair.deferred.add(stolen).add(kept);
     for (const gateway of [first, second]) await pair.send(gateway, [stolen]);
     await pair.send(second, [kept]);
-    const listQueued = () => [first, second].flatMap((gateway) => queuedFor(gateway, stolen));
+    const listQueued = () => [first, second].flatMap((gateway) => listQueuedFor(gateway, stolen));
     await pair.eventually(
-      () => listQueued().length === 2 && queuedFor(second, kept).length === 1,
+      () => listQueued().length === 2 && listQueuedFor(second, kept).length === 1,
       'not deferred',
     );
 
@@ -150,22 +150,22 @@ describe('a key that an operator withdraws', () => {
     for (const { queueId, held } of listQueued()) assert.ok(held && out.includes(`  ${queueId}\n`), out);
     pair.deferred.clear();
     await pair.change('queue.applyToDomain', { act: 'retry', domain: 'client.example' });
-    await onlyMail(kept);
+    await waitForOnlyMessage(kept);
     assert.deepEqual(pair.mails(stolen), []);
 
     const [bounced, resumed] = listQueued() as [QueuedState, QueuedState];
     await queueCommand(first, 'bounce', bounced);
     await queueCommand(first, 'resume', resumed);
-    await onlyMail(stolen);
+    await waitForOnlyMessage(stolen);
   });
 
   it('is not used by the gateway that takes over a message on hold', async () => {
-    const address = client('either-stolen');
+    const address = clientAddress('either-stolen');
     const id = await importCertificate(address);
     await pair.synchronise();
     pair.deferred.add(address);
     await pair.send(second, [address]);
-    await pair.eventually(() => queuedFor(second, address).length > 0, 'not deferred');
+    await pair.eventually(() => listQueuedFor(second, address).length > 0, 'not deferred');
     await pair.change('certificates.revoke', { id, why: 'keyCompromise' });
     await pair.synchronise();
     await pair.drain(second);
@@ -177,17 +177,17 @@ describe('a key that an operator withdraws', () => {
   });
 
   it('puts a copy that is encrypted to a distrusted OpenPGP key on hold', async () => {
-    const address = client('openpgp-stolen');
+    const address = clientAddress('openpgp-stolen');
     const { publicKey } = await generateKey({ userIDs: [{ email: address }] });
     const id = await pair.importKey(Buffer.from(publicKey));
     await pair.publish({ ...RULES, rules: [rule('openpgp', [encrypt(['openpgp'])]), ...RULES.rules] });
     await pair.synchronise();
     pair.deferred.add(address);
     await pair.send(second, [address]);
-    await pair.eventually(() => queuedFor(second, address).length > 0, 'not deferred');
+    await pair.eventually(() => listQueuedFor(second, address).length > 0, 'not deferred');
 
     const holds = await pair.change('certificates.setTrust', { id, trust: 'distrusted' });
-    const [entry] = queuedFor(second, address) as [QueuedState];
+    const [entry] = listQueuedFor(second, address) as [QueuedState];
     assert.equal(entry.held, true);
     assert.deepEqual(entry.encryptedTo, [id]);
     assert.deepEqual(holds, { onHold: [entry.queueId], failed: [], unread: 0, silent: [] });
@@ -203,25 +203,25 @@ describe('a gateway that takes over', () => {
     await pair.drain(owner);
     await pair.eventually(() => findOwner() === otherThan(owner), 'the invitation was not handed over');
     await pair.kill(otherThan(owner));
-    await pair.eventually(() => queuedFor(otherThan(owner), invited).length === 0, 'not taken over');
+    await pair.eventually(() => listQueuedFor(otherThan(owner), invited).length === 0, 'not taken over');
     pair.deferred.clear();
 
-    const link = /http\S+/.exec(extractText(await onlyMail(invited)))![0];
+    const link = /http\S+/.exec(extractText(await waitForOnlyMessage(invited)))![0];
     assert.equal((await fetch(link)).status, 200);
     const trace = await succeeds(cli(first.settingsFile, 'trace', message.spoolId));
     assert.match(trace.out, /451 4\.2\.0 not now/, 'the invitation stays in the trace of its message');
   });
 
   it("does not count the first gateway's decision again", async () => {
-    const address = client('counted');
+    const address = clientAddress('counted');
     await pair.publish({ ...RULES, rules: [rule('counted', [{ do: 'nothing' }]), ...RULES.rules] });
     await pair.synchronise();
     pair.deferred.add(address);
     await pair.send(second, [address]);
-    await pair.eventually(() => queuedFor(second, address).length > 0, 'not deferred');
+    await pair.eventually(() => listQueuedFor(second, address).length > 0, 'not deferred');
     await pair.drain(second);
     pair.deferred.clear();
-    await onlyMail(address);
+    await waitForOnlyMessage(address);
 
     const { rules } = await first.admin.query('decisions.hits', {});
     assert.deepEqual(rules[0], { rule: 'counted', messages: 1, isCapped: false });
@@ -229,9 +229,9 @@ describe('a gateway that takes over', () => {
 
   it("finds the trace by an invitation's queue ID", async (t) => {
     const { invited, owner, message } = await deferInvitation(t, 'webmail-traced');
-    const [{ queueId }] = queuedFor(owner, invited) as [QueuedState];
+    const [{ queueId }] = listQueuedFor(owner, invited) as [QueuedState];
     pair.deferred.clear();
-    await onlyMail(invited);
+    await waitForOnlyMessage(invited);
     for (const { settingsFile } of pair.cluster.gateways)
       for (const query of [[queueId], ['--search', queueId]])
         assert.ok((await succeeds(cli(settingsFile, 'trace', ...query))).out.includes(message.spoolId));
@@ -240,7 +240,7 @@ describe('a gateway that takes over', () => {
   it('sends the bounce of an invitation that an operator has bounced', async (t) => {
     const { invited, owner } = await deferInvitation(t, 'webmail-bounced');
     pair.deferred.add('example.org');
-    const [{ queueId }] = queuedFor(owner, invited) as [QueuedState];
+    const [{ queueId }] = listQueuedFor(owner, invited) as [QueuedState];
     await succeeds(cli(owner.settingsFile, 'queue', 'bounce', queueId, '--reason', 'test'));
     await pair.drain(owner);
     pair.deferred.clear();
@@ -251,52 +251,53 @@ describe('a gateway that takes over', () => {
   });
 
   it('keeps the holds on notices, notifications and bounces', async () => {
-    const pdf = client('pdf-held');
-    const notified = client('webmail-held');
-    const unknown = client('unknown');
-    const bounced = client('bounced');
+    const pdf = clientAddress('pdf-held');
+    const notified = clientAddress('webmail-held');
+    const unknown = clientAddress('unknown');
+    const bounced = clientAddress('bounced');
     for (const address of [ALICE, notified, bounced]) pair.deferred.add(address);
     pair.rejected.add(unknown);
     const ids: string[] = [];
     for (const address of [pdf, notified, unknown, bounced])
       ids.push((await pair.send(second, [address])).spoolId);
-    await pair.eventually(() => queuedFor(second, bounced).length > 0, 'not deferred');
-    await queueCommand(second, 'bounce', queuedFor(second, bounced)[0]!);
-    const entriesOn = ({ layout }: Gateway) =>
+    await pair.eventually(() => listQueuedFor(second, bounced).length > 0, 'not deferred');
+    await queueCommand(second, 'bounce', listQueuedFor(second, bounced)[0]!);
+    const listEntries = ({ layout }: Gateway) =>
       listQueue(layout).deferred.filter(({ spoolId }) => ids.includes(spoolId));
-    async function allEntriesOn(gateway: Gateway) {
+    async function waitForAllEntries(gateway: Gateway) {
       const kinds = () =>
-        entriesOn(gateway)
+        listEntries(gateway)
           .map(({ kind }) => kind)
           .sort()
           .join();
       await pair.eventually(() => kinds() === 'dsn,dsn,mail,notice,notice', 'not all are queued');
-      return entriesOn(gateway);
+      return listEntries(gateway);
     }
-    const notOnHold = async (gateway: Gateway) => (await allEntriesOn(gateway)).filter(({ held }) => !held);
-    for (const entry of await allEntriesOn(second)) await queueCommand(second, 'hold', entry);
+    const listNotOnHold = async (gateway: Gateway) =>
+      (await waitForAllEntries(gateway)).filter(({ held }) => !held);
+    for (const entry of await waitForAllEntries(second)) await queueCommand(second, 'hold', entry);
 
     await pair.drain(second);
-    assert.deepEqual(await notOnHold(first), []);
+    assert.deepEqual(await listNotOnHold(first), []);
     await pair.kill(first);
-    assert.deepEqual(await notOnHold(second), []);
+    assert.deepEqual(await listNotOnHold(second), []);
 
     pair.deferred.clear();
-    for (const entry of entriesOn(second)) await queueCommand(second, 'resume', entry);
-    await pair.eventually(() => entriesOn(second).length === 0, 'not delivered');
+    for (const entry of listEntries(second)) await queueCommand(second, 'resume', entry);
+    await pair.eventually(() => listEntries(second).length === 0, 'not delivered');
     await assertUsablePdf(pdf);
-    await onlyMail(notified);
+    await waitForOnlyMessage(notified);
   });
 
   it('does not deliver what was put on hold, deleted or bounced for a domain just before the crash', async () => {
     const actions = ['stop', 'remove', 'giveBack'];
     const toDomain = (action: string) => `${action.toLowerCase()}.example`;
     const addresses = actions.map((action) => `early@${toDomain(action)}`);
-    const other = client('unaffected');
+    const other = clientAddress('unaffected');
     for (const address of [...addresses, other]) {
       pair.deferred.add(address);
       await pair.send(second, [address]);
-      await pair.eventually(() => queuedFor(second, address).length > 0, 'not deferred');
+      await pair.eventually(() => listQueuedFor(second, address).length > 0, 'not deferred');
     }
     await pair.copied();
     stopReporting(second);
@@ -309,26 +310,26 @@ describe('a gateway that takes over', () => {
     await pair.processed();
     pair.deferred.clear();
 
-    await onlyMail(other);
+    await waitForOnlyMessage(other);
     for (const address of addresses) {
       assert.deepEqual(pair.mails(address), []);
       assert.deepEqual(
-        queuedFor(first, address).map(({ held }) => held),
+        listQueuedFor(first, address).map(({ held }) => held),
         [true],
         address,
       );
     }
     await pair.change('queue.applyToDomain', { act: 'resume', domain: toDomain('stop') });
-    await onlyMail(addresses[0]!);
+    await waitForOnlyMessage(addresses[0]!);
     for (const address of addresses.slice(1))
-      await queueCommand(first, 'delete', queuedFor(first, address)[0]!);
+      await queueCommand(first, 'delete', listQueuedFor(first, address)[0]!);
   });
 
   it('does not deliver the rest of a partly delivered message that was put on hold or deleted just before the crash', async () => {
     const cases = ['stop', 'remove'].map((action) => ({
       action,
-      delivered: client(`delivered-${action}`),
-      pending: client(`pending-${action}`),
+      delivered: clientAddress(`delivered-${action}`),
+      pending: clientAddress(`pending-${action}`),
     }));
     for (const { delivered, pending } of cases) {
       pair.deferred.add(pending);
@@ -340,7 +341,7 @@ describe('a gateway that takes over', () => {
     await Promise.all(
       cases.map(({ action, pending }) =>
         second.admin.mutate(`queue.${action}`, {
-          queueId: queuedFor(second, pending)[0]!.queueId,
+          queueId: listQueuedFor(second, pending)[0]!.queueId,
           reason: 'test',
         }),
       ),
@@ -349,33 +350,33 @@ describe('a gateway that takes over', () => {
     await pair.processed();
 
     const [onHold, deleted] = cases.map(({ pending }) => pending);
-    await pair.eventually(() => queuedFor(first, onHold).length > 0, 'not queued');
-    const [entry] = queuedFor(first, onHold);
+    await pair.eventually(() => listQueuedFor(first, onHold).length > 0, 'not queued');
+    const [entry] = listQueuedFor(first, onHold);
     assert.equal(entry!.held, true);
-    assert.deepEqual(queuedFor(first, deleted), []);
+    assert.deepEqual(listQueuedFor(first, deleted), []);
     pair.deferred.clear();
     await queueCommand(first, 'retry', entry!);
-    await onlyMail(onHold);
-    for (const { delivered } of cases) await onlyMail(delivered);
+    await waitForOnlyMessage(onHold);
+    for (const { delivered } of cases) await waitForOnlyMessage(delivered);
     assert.deepEqual(pair.mails(deleted), []);
   });
 
   it('counts the queue lifetime from the end of the quarantine', async () => {
-    const address = client('waits-long');
+    const address = clientAddress('waits-long');
     pair.deferred.add(address);
     await pair.send(second, [address]);
     await waitForQuarantined(address, 'recipient-key-missing');
     const releasedAtMs = Date.now();
     await importCertificate(address);
-    await pair.eventually(() => queuedFor(second, address).length > 0, 'not released');
-    const [{ queuedAtMs }] = queuedFor(second, address) as [QueuedState];
+    await pair.eventually(() => listQueuedFor(second, address).length > 0, 'not released');
+    const [{ queuedAtMs }] = listQueuedFor(second, address) as [QueuedState];
     assert.ok(queuedAtMs >= releasedAtMs);
 
     await pair.drain(second);
-    await pair.eventually(() => queuedFor(first, address).length > 0, 'not handed over');
-    assert.equal(queuedFor(first, address)[0]!.queuedAtMs, queuedAtMs);
+    await pair.eventually(() => listQueuedFor(first, address).length > 0, 'not handed over');
+    assert.equal(listQueuedFor(first, address)[0]!.queuedAtMs, queuedAtMs);
     pair.deferred.clear();
-    await onlyMail(address);
+    await waitForOnlyMessage(address);
   });
 
   // Servers are sorted by name, and the first one's copy is the one that can bounce.
@@ -383,9 +384,9 @@ describe('a gateway that takes over', () => {
     it(`keeps what the webmail server "${name}" has missed, and notifies only once`, async (t) => {
       const server = await webmailServer();
       await server.start();
-      const token = () => /SGW1\.\S+/.exec(server.output())?.[0];
-      await pair.eventually(() => token() !== undefined, 'no pairing token');
-      await pair.change('webmail.addServer', { name, token: token() });
+      const findPairingToken = () => /SGW1\.\S+/.exec(server.output())?.[0];
+      await pair.eventually(() => findPairingToken() !== undefined, 'no pairing token');
+      await pair.change('webmail.addServer', { name, token: findPairingToken() });
       t.after(async () => {
         await pair.change('webmail.removeServer', { name });
         await server.remove();
@@ -396,76 +397,81 @@ describe('a gateway that takes over', () => {
       await pair.synchronise();
       await server.stop('SIGKILL');
       const [kept, pdf, closed, recalled] = ['webmail-kept', 'pdf', 'webmail-closed', 'webmail-recalled'].map(
-        (prefix) => client(`${prefix}-${name}`),
+        (prefix) => clientAddress(`${prefix}-${name}`),
       ) as [string, string, string, string];
       const recipients = [kept, pdf, closed, recalled];
       const { spoolId } = await pair.send(second, recipients);
-      for (const address of recipients) await onlyMail(address);
+      for (const address of recipients) await waitForOnlyMessage(address);
       if (name === 'spare') {
-        await pair.eventually(() => queuedFor(second, kept).length === 1, 'the copy is not deferred');
-        const bounce = ['queue', 'bounce', queuedFor(second, kept)[0]!.queueId, '--reason', 'test'];
+        await pair.eventually(() => listQueuedFor(second, kept).length === 1, 'the copy is not deferred');
+        const bounce = ['queue', 'bounce', listQueuedFor(second, kept)[0]!.queueId, '--reason', 'test'];
         assert.match((await cli(second.settingsFile, ...bounce)).error, /no sender/);
       }
-      await pair.eventually(() => queuedFor(second, kept).length === 1, 'the copy is not deferred');
-      await queueCommand(second, 'hold', queuedFor(second, kept)[0]!);
+      await pair.eventually(() => listQueuedFor(second, kept).length === 1, 'the copy is not deferred');
+      await queueCommand(second, 'hold', listQueuedFor(second, kept)[0]!);
       await pair.change('webmail.close', { address: closed });
       await second.admin.mutate('webmail.recall', { spoolId, recipient: recalled, reason: 'test' });
       await pair.synchronise();
-      const accounts = async () =>
+      const readAccounts = async () =>
         (await first.admin.query('webmail.accounts', { address: closed })) as object;
-      const closedAccount = await accounts();
+      const closedAccount = await readAccounts();
 
       await pair.drain(second);
-      const kindsFor = (address: string) =>
-        queuedFor(first, address)
+      const listQueuedKinds = (address: string) =>
+        listQueuedFor(first, address)
           .map(({ kind }) => kind)
           .sort()
           .join();
       await pair.eventually(
-        () => [kept, pdf, recalled].map(kindsFor).join(' ') === 'copy copy copy,notice',
+        () => [kept, pdf, recalled].map(listQueuedKinds).join(' ') === 'copy copy copy,notice',
         'the copies and the recall were not handed over',
       );
-      assert.ok(queuedFor(first, kept)[0]!.expiresAtMs > Date.now() + 30 * DAY_MS);
-      assert.deepEqual(await accounts(), closedAccount);
-      assert.equal(queuedFor(first, kept)[0]!.held, true);
-      assert.equal(queuedFor(first, pdf)[0]!.held, false);
-      await queueCommand(first, 'resume', queuedFor(first, kept)[0]!);
+      assert.ok(listQueuedFor(first, kept)[0]!.expiresAtMs > Date.now() + 30 * DAY_MS);
+      assert.deepEqual(await readAccounts(), closedAccount);
+      assert.equal(listQueuedFor(first, kept)[0]!.held, true);
+      assert.equal(listQueuedFor(first, pdf)[0]!.held, false);
+      await queueCommand(first, 'resume', listQueuedFor(first, kept)[0]!);
       await server.start();
-      await pair.eventually(() => recipients.every((address) => kindsFor(address) === ''), 'not delivered');
-      for (const address of recipients) await onlyMail(address);
+      await pair.eventually(
+        () => recipients.every((address) => listQueuedKinds(address) === ''),
+        'not delivered',
+      );
+      for (const address of recipients) await waitForOnlyMessage(address);
     });
   }
 
   it('keeps the first decision and password, but not a revoked key', async () => {
-    await importCertificate(client('key-valid'));
+    await importCertificate(clientAddress('key-valid'));
     const revoked = [
-      await importCertificate(client('key-revoked')),
-      await importCertificate(client('either')),
+      await importCertificate(clientAddress('key-revoked')),
+      await importCertificate(clientAddress('either')),
     ];
     await pair.synchronise();
-    const late = ['pdf-late', 'key-valid', 'key-revoked', 'either', 'webmail-late'].map(client);
-    for (const address of [...late, client('pdf-reset')]) pair.deferred.add(address);
-    const message = await pair.send(second, [client('pdf-early'), ...late, client('waits')]);
-    const reset = await pair.send(second, [client('pdf-reset')], { subject: '{pdf-reset} Results' });
-    await assertUsablePdf(client('pdf-early'));
-    await pair.eventually(() => noticesAbout(reset).length > 0, 'no notice');
+    const late = ['pdf-late', 'key-valid', 'key-revoked', 'either', 'webmail-late'].map(clientAddress);
+    for (const address of [...late, clientAddress('pdf-reset')]) pair.deferred.add(address);
+    const message = await pair.send(second, [clientAddress('pdf-early'), ...late, clientAddress('waits')]);
+    const reset = await pair.send(second, [clientAddress('pdf-reset')], { subject: '{pdf-reset} Results' });
+    await assertUsablePdf(clientAddress('pdf-early'));
+    await pair.eventually(() => listNoticesAbout(reset).length > 0, 'no notice');
 
     await pair.publish(PASS_EVERYTHING);
-    await pair.change('pdf.reset', { sender: ALICE, recipient: client('pdf-late') });
+    await pair.change('pdf.reset', { sender: ALICE, recipient: clientAddress('pdf-late') });
     for (const id of revoked) await pair.change('certificates.revoke', { id, why: 'superseded' });
     await pair.synchronise();
     await pair.drain(second);
     await pair.drain(first);
     pair.deferred.clear();
 
-    for (const name of ['pdf-late', 'pdf-reset', 'either', 'pdf-early']) await assertUsablePdf(client(name));
-    assert.match((await onlyMail(client('key-valid'))).text, /enveloped-data/i);
+    for (const name of ['pdf-late', 'pdf-reset', 'either', 'pdf-early'])
+      await assertUsablePdf(clientAddress(name));
+    assert.match((await waitForOnlyMessage(clientAddress('key-valid'))).text, /enveloped-data/i);
     assert.equal(
-      (await fetch(/http\S+/.exec(extractText(await onlyMail(client('webmail-late'))))![0])).status,
+      (await fetch(/http\S+/.exec(extractText(await waitForOnlyMessage(clientAddress('webmail-late'))))![0]))
+        .status,
       200,
     );
-    await onlyMail(ARCHIVE);
-    assert.equal(noticesAbout(reset).length, 1);
+    await waitForOnlyMessage(ARCHIVE);
+    assert.equal(listNoticesAbout(reset).length, 1);
     const trace = await succeeds(cli(first.settingsFile, 'trace', message.spoolId));
     assert.match(trace.out, /whose decision still applies/);
     await succeeds(cli(first.settingsFile, 'trace', message.spoolId, '--replay'));
@@ -474,56 +480,59 @@ describe('a gateway that takes over', () => {
     assert.equal(mail.decision.position, replayed.position);
     assert.equal(mail.decision.ruleBookPosition, replayed.ruleBook.position);
 
-    await waitForQuarantined(client('key-revoked'), 'protection-unavailable');
+    await waitForQuarantined(clientAddress('key-revoked'), 'protection-unavailable');
     const explained = await succeeds(cli(first.settingsFile, 'trace', message.spoolId));
     assert.match(explained.out, /S\/MIME not possible: .*revoked.*\W+the message is released auto/);
-    await importCertificate(client('key-revoked'));
-    assert.match((await onlyMail(client('key-revoked'))).text, /enveloped-data/i);
+    await importCertificate(clientAddress('key-revoked'));
+    assert.match((await waitForOnlyMessage(clientAddress('key-revoked'))).text, /enveloped-data/i);
 
     const release = async (act: string, reason: string) =>
       pair.change('queue.actOnHeld', {
         act,
-        holdIds: [await waitForQuarantined(client('waits'), reason)],
+        holdIds: [await waitForQuarantined(clientAddress('waits'), reason)],
         text: '',
       });
     await release('release', 'recipient-key-missing');
     assert.ok(pair.mails('client.example').every((mail) => !readableText(mail).includes(message.secret)));
     await release('pastRule', 'protection-unavailable');
-    assert.ok((await onlyMail(client('waits'))).text.includes(message.secret));
+    assert.ok((await waitForOnlyMessage(clientAddress('waits'))).text.includes(message.secret));
   });
 
   it('delivers the notices, alerts and bounces that were still queued', async () => {
     pair.deferred.add('example.org');
-    const message = await pair.send(second, ['alerted', 'webmail-new', 'stopped-early'].map(client));
-    await onlyMail(client('alerted'));
-    await onlyMail(client('webmail-new'));
+    const message = await pair.send(second, ['alerted', 'webmail-new', 'stopped-early'].map(clientAddress));
+    await waitForOnlyMessage(clientAddress('alerted'));
+    await waitForOnlyMessage(clientAddress('webmail-new'));
     await pair.publish(PASS_EVERYTHING);
     await pair.drain(second);
     pair.deferred.clear();
 
-    await assertUsablePdf(client('alerted'));
-    await onlyMail(OFFICER);
-    await pair.eventually(() => noticesAbout(message).length === 2, 'the notice or the bounce is missing');
+    await assertUsablePdf(clientAddress('alerted'));
+    await waitForOnlyMessage(OFFICER);
+    await pair.eventually(
+      () => listNoticesAbout(message).length === 2,
+      'the notice or the bounce is missing',
+    );
     assert.equal(
-      noticesAbout(message)
+      listNoticesAbout(message)
         .map(extractText)
         .join()
         .match(/Password: /g)?.length,
       2,
     );
-    await onlyMail(client('webmail-new'));
-    assert.deepEqual(pair.mails(client('stopped-early')), []);
+    await waitForOnlyMessage(clientAddress('webmail-new'));
+    assert.deepEqual(pair.mails(clientAddress('stopped-early')), []);
   });
 
-  it('takes the stricter of the decisions at acceptance and now, if it knows no outcome', async () => {
-    const id = await importCertificate(client('key-unknown'));
+  it('applies the stricter of the rules at acceptance and the current rules to a message that was not yet decided', async () => {
+    const id = await importCertificate(clientAddress('key-unknown'));
     await pair.synchronise();
     await pair.processed();
     const protect = listChildren(second.process().pid!).find(({ name }) => name === 'protect')!;
     process.kill(protect.pid, 'SIGSTOP');
     const { secret } = await pair.send(
       second,
-      ['pdf-unknown', 'key-unknown', 'stopped-unknown', 'stricter', 'plain'].map(client),
+      ['pdf-unknown', 'key-unknown', 'stopped-unknown', 'stricter', 'plain'].map(clientAddress),
     );
     await pair.publish({
       ...PASS_EVERYTHING,
@@ -533,9 +542,9 @@ describe('a gateway that takes over', () => {
     await pair.synchronise([first]);
     await pair.kill(second);
 
-    for (const name of ['pdf-unknown', 'stricter']) await assertUsablePdf(client(name));
-    await waitForQuarantined(client('key-unknown'), 'protection-unavailable');
-    await waitForQuarantined(client('stopped-unknown'), 'stopped-at-acceptance');
-    assert.ok((await onlyMail(client('plain'))).text.includes(secret));
+    for (const name of ['pdf-unknown', 'stricter']) await assertUsablePdf(clientAddress(name));
+    await waitForQuarantined(clientAddress('key-unknown'), 'protection-unavailable');
+    await waitForQuarantined(clientAddress('stopped-unknown'), 'stopped-at-acceptance');
+    assert.ok((await waitForOnlyMessage(clientAddress('plain'))).text.includes(secret));
   });
 });

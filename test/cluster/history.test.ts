@@ -76,7 +76,7 @@ const listGaps = async (on: Gateway): Promise<string[]> =>
     ({ kind, gateway }) => `${kind} ${gateway}`,
   );
 
-const awaitCopies = (on: Gateway) =>
+const waitForCopies = (on: Gateway) =>
   eventually(async () => (await on.admin.query<HistoryStatus>('cluster.history')).isUpToDate);
 
 before(async () => {
@@ -101,7 +101,7 @@ before(async () => {
   await eventually(async () => (await listPendingCas(first))[0]?.mails === SIGNERS.length);
   await eventually(async () => (await readHistory(first)).traces.every((trace) => trace.endsWith(' sent')));
   expected = await readHistory(first);
-  await awaitCopies(first);
+  await waitForCopies(first);
 });
 after(async () => {
   await cluster?.remove();
@@ -125,7 +125,7 @@ describe('the history of a pair', () => {
 
   it('survives the loss of the voter, including the time before the cluster was created', async () => {
     const [first, second] = cluster.gateways as [Gateway, Gateway];
-    await awaitCopies(second);
+    await waitForCopies(second);
     await killWithEtcd(first);
     await cluster.waitForStatus(second, ({ condition }) => condition === 'pair-apart');
     assert.match(
@@ -162,13 +162,13 @@ describe('the history of a pair', () => {
     assertFilesClassified(third.layout);
   });
 
-  it('loses an erased address in every copy', async () => {
+  it('no longer contains an erased address in any copy', async () => {
     const { admin, layout } = cluster.gateways[2]!;
-    const recordFiles = (): string[] =>
+    const listAllRecordFiles = (): string[] =>
       listDecisionFolders(layout)
         .flatMap(listRecordFiles)
         .map(({ path }) => path);
-    const filesBefore = recordFiles();
+    const filesBefore = listAllRecordFiles();
     assert.notDeepEqual(await filesContaining(layout.historyCopies, ERASED), []);
     await admin.mutate('erasure.erase', {
       address: ERASED,
@@ -178,7 +178,7 @@ describe('the history of a pair', () => {
     });
     for (const folder of [layout.historyCopies, layout.web])
       await eventually(async () => (await filesContaining(folder, ERASED)).length === 0);
-    assert.notDeepEqual(recordFiles(), filesBefore);
+    assert.notDeepEqual(listAllRecordFiles(), filesBefore);
     assert.equal((await admin.mutate<DraftComparison>('decisions.compare', {})).mails, 2);
   });
 

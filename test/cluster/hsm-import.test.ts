@@ -26,10 +26,10 @@ let first: Gateway;
 let second: Gateway;
 let withoutHsm: Gateway;
 let bob: GnupgPartner;
-let messages = 0;
+let messageCount = 0;
 
 /** The next process to start sees only this token. */
-function token(label: string) {
+function createToken(label: string) {
   modules.push(softHsm());
   return { hsm: modules.at(-1)!.makeToken(label).settings };
 }
@@ -44,15 +44,15 @@ before(async () => {
   cluster = await ScratchCluster.start();
   withoutHsm = cluster.first;
   await cluster.init();
-  first = await cluster.join('auto', withoutHsm, token('token-1'));
-  second = await cluster.join('auto', withoutHsm, token('token-2'));
+  first = await cluster.join('auto', withoutHsm, createToken('token-1'));
+  second = await cluster.join('auto', withoutHsm, createToken('token-2'));
   for (const gateway of [first, second, withoutHsm]) await cluster.waitUntilHealthy(gateway);
   await addDomain(first, 'example.org');
   bob = gnupgPartner(BOB);
   const base64 = bob.run(['--export', BOB]).toString('base64');
   await first.admin.mutate('certificates.import', { fileName: 'bob.gpg', base64, password: '', reason });
-  const tokens = async () => (await first.admin.query<MasterKeyStatus>('keyHome.status')).gateways;
-  await waitUntil(async () => (await tokens()).filter(({ token }) => token !== null).length === 2);
+  const readTokenStatus = async () => (await first.admin.query<MasterKeyStatus>('keyHome.status')).gateways;
+  await waitUntil(async () => (await readTokenStatus()).filter(({ token }) => token !== null).length === 2);
 });
 after(async () => {
   await cluster?.remove();
@@ -71,7 +71,7 @@ async function createKey({ admin }: Gateway, address: string): Promise<string> {
 /** The user signs for Bob, and decrypts his reply. */
 async function exchange(gateway: Gateway, user: string, id: string): Promise<void> {
   const sendAndReceive = async (port: number, from: string, to: string, entity: string): Promise<string> => {
-    const field = `Message-ID: <${++messages}@example.org>`;
+    const field = `Message-ID: <${++messageCount}@example.org>`;
     const mail = `From: ${from}\nTo: ${to}\nSubject: results\n${field}\n${entity}`.replace(/\r?\n/g, '\r\n');
     await submit(port, { from, to: [to], mail });
     const find = () =>
@@ -115,7 +115,8 @@ describe('a key that is imported on one gateway', () => {
     const allowRestart = keepProcessDown(first, 'hsm');
     await exchange(withoutHsm, ALICE, id).finally(allowRestart);
     const { use } = await withoutHsm.admin.query<HsmKeysOverview>('residentKeys.read');
-    assert.ok(use && use.forwarded.operations - use.forwarded.failed >= 2);
+    assert.ok(use);
+    assert.ok(use.forwarded.operations - use.forwarded.failed >= 2);
     await waitUntil(async () => (await hsm(first, 'status')).code === 0);
   });
 });

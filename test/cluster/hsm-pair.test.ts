@@ -72,7 +72,8 @@ describeInOwnNetwork('a pair with a token each', import.meta.filename, ALL_HOSTS
 
   const output = (): string =>
     machines.map(({ name, output }) => `── ${name}\n${output().slice(-5000)}`).join('\n');
-  const keysOn = async ({ admin }: Machine) => (await admin.query<HsmKeysOverview>('residentKeys.read')).keys;
+  const listHsmKeys = async ({ admin }: Machine) =>
+    (await admin.query<HsmKeysOverview>('residentKeys.read')).keys;
 
   function addToken(name: string, gateway: SubnetGateway, soft: SoftHsm): Machine {
     Object.assign(process.env, soft.env);
@@ -100,7 +101,12 @@ describeInOwnNetwork('a pair with a token each', import.meta.filename, ALL_HOSTS
   }
 
   /** Waits until the command's exit code and output are as expected. */
-  async function eventually(machine: Machine, command: string, code: number, pattern = /^/): Promise<string> {
+  async function waitForCommand(
+    machine: Machine,
+    command: string,
+    code: number,
+    pattern = /^/,
+  ): Promise<string> {
     let last = '';
     const isExpected = async (): Promise<boolean> => {
       const result = await machine.shell(command);
@@ -151,20 +157,20 @@ describeInOwnNetwork('a pair with a token each', import.meta.filename, ALL_HOSTS
   /** Neither gateway warns of anything, and both have every key in their own token. */
   async function assertHealthy(members: readonly Machine[]): Promise<void> {
     for (const machine of members) {
-      await eventually(machine, 'sealgate cluster', 0);
-      await eventually(
+      await waitForCommand(machine, 'sealgate cluster', 0);
+      await waitForCommand(
         machine,
         `! sealgate status | grep -E '^(!|key +on)' | grep -v '${EXPOSED_CERTIFICATE}'`,
         0,
       );
-      await eventually(
+      await waitForCommand(
         machine,
         'sealgate hsm move-in --dry-run',
         0,
         /^the cluster key is stored in the HSMs\n$/,
       );
       const names = members.map(({ name }) => name).sort();
-      for (const { keyId, gateways } of await keysOn(machine)) assert.deepEqual(gateways, names, keyId);
+      for (const { keyId, gateways } of await listHsmKeys(machine)) assert.deepEqual(gateways, names, keyId);
     }
   }
 
@@ -211,7 +217,7 @@ describeInOwnNetwork('a pair with a token each', import.meta.filename, ALL_HOSTS
     const machine = await install();
     await followGuide(REPLACEMENT_COMMANDS, [survivor, machine], async (command) => {
       if (/FINGERPRINT/.test(command.text)) {
-        await eventually(survivor, 'sealgate status | grep distrust', 0, new RegExp(lost.fingerprint!));
+        await waitForCommand(survivor, 'sealgate status | grep distrust', 0, new RegExp(lost.fingerprint!));
         return command.text.replace('FINGERPRINT', lost.fingerprint!);
       }
       if (!isFirstTrust(command)) return undefined;
@@ -220,7 +226,7 @@ describeInOwnNetwork('a pair with a token each', import.meta.filename, ALL_HOSTS
         `for the token of ${machine.name}: sealgate hsm trust$.*Only one gateway can use`,
         'ms',
       );
-      await eventually(survivor, 'sealgate status', 1, untrusted);
+      await waitForCommand(survivor, 'sealgate status', 1, untrusted);
       await assertHasNoKey(machine, survivor);
       return undefined;
     });
@@ -235,7 +241,7 @@ describeInOwnNetwork('a pair with a token each', import.meta.filename, ALL_HOSTS
       const recipientKey = await own.wrappingKey({});
       await assert.rejects(other.wrapSealingKey({ id, recipientKey }), { code: 'not-trusted' });
       assert.deepEqual(await own.sealingKeys({}), []);
-      for (const { gateways } of await keysOn(survivor)) assert.ok(!gateways.includes(machine.name));
+      for (const { gateways } of await listHsmKeys(survivor)) assert.ok(!gateways.includes(machine.name));
     } finally {
       own.close();
       other.close();
@@ -284,7 +290,7 @@ describeInOwnNetwork('a pair with a token each', import.meta.filename, ALL_HOSTS
     await mail.exchangeKeys(first.admin);
     issuingCa = await mail.issuerOf((await mail.send(first, 'alice', ['smime']))[0]!);
     await exchangeMail(second, 'bert');
-    const keys = await keysOn(first);
+    const keys = await listHsmKeys(first);
     assert.deepEqual([...new Set(keys.map(({ kind }) => kind))].sort(), [...HSM_KEY_KINDS].sort());
     assert.ok(keys.some(({ owner, status }) => /^people-\d+$/.test(owner) && status === 'active'));
     await assertHealthy([first, second]);
@@ -301,7 +307,11 @@ describeInOwnNetwork('a pair with a token each', import.meta.filename, ALL_HOSTS
       second.admin,
     );
     await mail.assertProven(offline);
-    await eventually(second, 'sealgate cluster recover --confirm-dead gateway-1 --reason test --dry-run', 0);
+    await waitForCommand(
+      second,
+      'sealgate cluster recover --confirm-dead gateway-1 --reason test --dry-run',
+      0,
+    );
     await assertNoKeyWarning(second, 'recover', '--confirm-dead', first.name);
     await second.sealgate('cluster', 'recover', '--confirm-dead', first.name, ...REASON);
     await assertNothingLost(second);
@@ -311,7 +321,7 @@ describeInOwnNetwork('a pair with a token each', import.meta.filename, ALL_HOSTS
   it('gives the replacement every key, but only once its token is trusted', async () => {
     const [first, second] = machines as [Machine, Machine];
     const third = await replaceByGuide(first, second, async (machine) =>
-      joinCluster(machine, await eventually(second, 'sealgate cluster token', 0)),
+      joinCluster(machine, await waitForCommand(second, 'sealgate cluster token', 0)),
     );
     await assertHealthy([second, third]);
     await exchangeMail(third, 'clara');
@@ -330,7 +340,7 @@ describeInOwnNetwork('a pair with a token each', import.meta.filename, ALL_HOSTS
     let replacing: Promise<CliResult> | undefined;
     const fourth = await replaceByGuide(second, third, async (machine) => {
       replacing = third.shell(`sealgate cluster replace ${second.name} --reason test >replace.log 2>&1`);
-      await joinCluster(machine, await eventually(third, 'cat replace.log', 0, JOIN_COMMAND));
+      await joinCluster(machine, await waitForCommand(third, 'cat replace.log', 0, JOIN_COMMAND));
     });
     assert.equal((await replacing)?.code, 0, (await third.shell('cat replace.log')).out);
     await assertHealthy([third, fourth]);

@@ -23,11 +23,13 @@ describeInOwnNetwork('a pair with a token that cannot wrap safely', import.meta.
   let soft: SoftHsm;
 
   const sealgate = (on: Gateway, ...args: string[]) => cli(on.settingsFile, ...args);
-  const overview = () => cluster.first.admin.query<HsmKeysOverview>('residentKeys.read');
+  const readOverview = () => cluster.first.admin.query<HsmKeysOverview>('residentKeys.read');
   const searchAuditLog = async (reason: string): Promise<string> =>
     (await succeeds(sealgate(cluster.gateways[1]!, 'audit', 'list', '--search', reason))).out;
 
-  async function statusOnBoth(condition: (result: { code: number; out: string }) => boolean): Promise<void> {
+  async function waitForStatusOnBoth(
+    condition: (result: { code: number; out: string }) => boolean,
+  ): Promise<void> {
     for (const gateway of cluster.gateways) {
       let last = { code: 1, out: '' };
       const isConditionMet = async (): Promise<boolean> => {
@@ -71,7 +73,7 @@ describeInOwnNetwork('a pair with a token that cannot wrap safely', import.meta.
       assert.match(error, /event log.*share one HSM.*sealgate hsm accept/);
       assert.equal(code, 1);
     }
-    assert.equal((await overview()).residence.signing, false);
+    assert.equal((await readOverview()).residence.signing, false);
   });
 
   it('records the choice of unexportable keys, and raises the alert for the first one', async () => {
@@ -80,9 +82,9 @@ describeInOwnNetwork('a pair with a token that cannot wrap safely', import.meta.
       address: 'alice@example.org',
       technology: 'smime',
     });
-    await statusOnBoth(({ code, out }) => code === 1 && ALERT.test(out));
+    await waitForStatusOnBoth(({ code, out }) => code === 1 && ALERT.test(out));
     assert.deepEqual(
-      (await overview()).keys.map(({ gateways, wrappable }) => ({ gateways, wrappable })),
+      (await readOverview()).keys.map(({ gateways, wrappable }) => ({ gateways, wrappable })),
       [{ gateways: ['gw-1'], wrappable: false }],
     );
     assert.match(await searchAuditLog('one token will do'), /one token will do/);
@@ -90,7 +92,7 @@ describeInOwnNetwork('a pair with a token that cannot wrap safely', import.meta.
 
   it('records the acceptance, which clears the alert but not the warning before the gateway is removed', async () => {
     await succeeds(sealgate(cluster.first, 'hsm', 'accept', 'signing', '--reason', 'the token has a backup'));
-    await statusOnBoth(({ out }) => /accepts changes/.test(out) && !/HSM key/.test(out));
+    await waitForStatusOnBoth(({ out }) => /accepts changes/.test(out) && !/HSM key/.test(out));
     assert.match(await searchAuditLog('the token has a backup'), /the token has a backup/);
     const { out } = await sealgate(
       cluster.gateways[1]!,

@@ -32,9 +32,9 @@ import { PROGRAM } from '#test/support/program.ts';
 import { flowsUntil } from './background-traffic.ts';
 
 const WITHIN_MS = 180_000;
-const OURS = 'example.org';
-const alice = `alice@${OURS}`;
-const carol = `carol@${OURS}`;
+const OWN_DOMAIN = 'example.org';
+const alice = `alice@${OWN_DOMAIN}`;
+const carol = `carol@${OWN_DOMAIN}`;
 const bob = 'bob@partner.example';
 const reason = 'test';
 
@@ -52,7 +52,7 @@ let partner: OpensslPartner;
 let root: string | Buffer;
 
 /** The next process to start sees only this token. */
-function device(label: string): Omit<Site, 'gateway'> {
+function createDevice(label: string): Omit<Site, 'gateway'> {
   const soft = softHsm();
   modules.push(soft);
   return { soft, token: soft.makeToken(label) };
@@ -64,18 +64,18 @@ function start({ gateway, soft }: Site): Promise<void> {
 }
 
 before(async () => {
-  const firstDevice = device('token-1');
+  const firstDevice = createDevice('token-1');
   cluster = await ScratchCluster.start({ settings: { hsm: firstDevice.token.settings } });
   first = { ...firstDevice, gateway: cluster.first };
   await cluster.init();
-  const secondDevice = device('token-2');
+  const secondDevice = createDevice('token-2');
   second = {
     ...secondDevice,
     gateway: await cluster.join('auto', cluster.first, { hsm: secondDevice.token.settings }),
   };
   await cluster.waitUntilHealthy(first.gateway);
   await cluster.waitUntilHealthy(second.gateway);
-  await addDomain(first.gateway, OURS);
+  await addDomain(first.gateway, OWN_DOMAIN);
   partner = opensslPartner(bob);
   const file = { fileName: 'bob.pem', base64: partner.certificate.toString('base64'), password: '', reason };
   await first.gateway.admin.mutate('certificates.import', file);
@@ -94,7 +94,7 @@ const readHsmKeys = ({ gateway }: Site) => gateway.admin.query<HsmKeysOverview>(
 const hsm = ({ gateway }: Site, ...args: string[]) => cli(gateway.settingsFile, 'hsm', ...args);
 
 /** Runs `sealgate hsm …` with the security officer's PIN. */
-function asOfficer({ gateway, soft, token }: Site, ...args: string[]): Promise<void> {
+function runAsOfficer({ gateway, soft, token }: Site, ...args: string[]): Promise<void> {
   return new Promise((resolve, reject) => {
     const argv = [PROGRAM, 'hsm', ...args, '--config', gateway.settingsFile];
     const env = { ...process.env, ...soft.env };
@@ -118,7 +118,10 @@ async function readKeys({ gateway: { layout } }: Site) {
   }
 }
 
-async function movesWithMail(command: 'move-in' | 'move-out', to: MasterKeyStatus['home']): Promise<void> {
+async function moveWhileMailFlows(
+  command: 'move-in' | 'move-out',
+  to: MasterKeyStatus['home'],
+): Promise<void> {
   const moveMasterKey = async (): Promise<void> => {
     await succeeds(hsm(second, command, '--reason', reason));
     for (const site of [first, second])
@@ -128,7 +131,7 @@ async function movesWithMail(command: 'move-in' | 'move-out', to: MasterKeyStatu
   await flowsUntil(cluster, moveMasterKey(), {
     changesOn: both,
     mailsOn: both,
-    domain: OURS,
+    domain: OWN_DOMAIN,
     seenOn: second.gateway,
   });
 }
@@ -137,7 +140,7 @@ const sendToBob = ({ gateway }: Site, subject: string, from = alice): Promise<st
   submit(gateway.insidePort, {
     from,
     to: [bob],
-    mail: `From: ${from}\r\nTo: ${bob}\r\nSubject: ${subject}\r\nMessage-ID: <${subject}@${OURS}>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\n${subject}\r\n`,
+    mail: `From: ${from}\r\nTo: ${bob}\r\nSubject: ${subject}\r\nMessage-ID: <${subject}@${OWN_DOMAIN}>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\n${subject}\r\n`,
   });
 
 const findDelivered = (subject: string) =>
@@ -149,8 +152,8 @@ const findDelivered = (subject: string) =>
 async function assertSentSigned(subject: string): Promise<void> {
   await waitUntil(() => findDelivered(subject) !== undefined);
   partner.file('mail.eml', findDelivered(subject)!.raw);
-  const own = ['-recip', 'cert.pem', '-inkey', 'key.pem'];
-  partner.file('signed.eml', partner.run(['cms', '-decrypt', '-in', 'mail.eml', ...own]));
+  const keyArgs = ['-recip', 'cert.pem', '-inkey', 'key.pem'];
+  partner.file('signed.eml', partner.run(['cms', '-decrypt', '-in', 'mail.eml', ...keyArgs]));
   partner.file('root.pem', root);
   const trust = ['-CAfile', 'root.pem', '-purpose', 'smimesign'];
   assert.ok(partner.run(['cms', '-verify', '-in', 'signed.eml', ...trust]).includes(subject));
@@ -165,7 +168,7 @@ describe('two gateways with a token each', () => {
     assert.equal(refused.code, 1);
     for (const [name, site] of Object.entries({ 'gw-1': first, 'gw-2': second })) {
       assert.match(refused.out, new RegExp(`^on ${name}, .*: sealgate hsm trust$`, 'm'));
-      await asOfficer(site, 'trust');
+      await runAsOfficer(site, 'trust');
     }
     assert.deepEqual((await readKeyStoreStatus(second)).missing, []);
   });
@@ -173,16 +176,16 @@ describe('two gateways with a token each', () => {
   it('notice when trust is withdrawn', async () => {
     const { out } = await succeeds(hsm(first, 'trusted'));
     const sha256 = /^((?:[0-9a-f]{4} ){16}) +gw-2$/m.exec(out)?.[1] ?? assert.fail(out);
-    await asOfficer(first, 'distrust', ...sha256.trim().split(' '));
+    await runAsOfficer(first, 'distrust', ...sha256.trim().split(' '));
     await waitUntil(async () => (await readKeyStoreStatus(second)).missing.length === 1);
     const [{ gateway, trust } = assert.fail()] = (await readKeyStoreStatus(second)).missing;
     assert.equal(gateway, 'gw-1');
-    await asOfficer(first, 'trust', trust?.key ?? '');
+    await runAsOfficer(first, 'trust', trust?.key ?? '');
     await waitUntil(async () => (await readKeyStoreStatus(second)).missing.length === 0);
   });
 
   it('move the cluster key into both tokens while mail flows, and leave it on no disk', async () => {
-    await movesWithMail('move-in', 'token');
+    await moveWhileMailFlows('move-in', 'token');
     const ids = new Set<string>();
     for (const site of [first, second])
       await waitUntil(async () => {
@@ -202,7 +205,8 @@ describe('two gateways with a token each', () => {
     await assertSentSigned('forwarded');
     const { keys, use } = await readHsmKeys(second);
     assert.deepEqual(keys[0]?.gateways, ['gw-1']);
-    assert.ok(use && use.forwarded.operations > use.forwarded.failed);
+    assert.ok(use);
+    assert.ok(use.forwarded.operations > use.forwarded.failed);
     assert.match((await hsm(first, 'keys')).out, /^gw-2 has requested \d+ operations from this gateway/m);
     assert.match((await succeeds(hsm(second, 'find-keys'))).out, /0 more keys.*lacks 1 key/s);
   });
@@ -222,13 +226,13 @@ describe('two gateways with a token each', () => {
   });
 
   it('give the key to a third gateway that joins; after its removal, rotate the key and report what it still holds', async () => {
-    const thirdDevice = device('token-3');
+    const thirdDevice = createDevice('token-3');
     const joining = cluster.join('gateway', first.gateway, { hsm: thirdDevice.token.settings });
     joining.catch(() => {}); // Awaited below, because the new gateway is not ready until it has the key.
     const findMissingTrust = async () =>
       (await readKeyStoreStatus(first)).missing.find(({ trust }) => trust?.gateway === 'gw-3');
     await waitUntil(async () => (await findMissingTrust().catch(() => undefined)) !== undefined);
-    await asOfficer(first, 'trust', (await findMissingTrust())?.trust?.key ?? '');
+    await runAsOfficer(first, 'trust', (await findMissingTrust())?.trust?.key ?? '');
     const third = { ...thirdDevice, gateway: await joining };
     await cluster.waitUntilHealthy(third.gateway);
     await sendToBob(third, 'by-the-third', carol);
@@ -237,7 +241,7 @@ describe('two gateways with a token each', () => {
       (await readHsmKeys(first)).keys.find(({ owner }) => owner === carol)?.gateways;
     await waitUntil(async () => isDeepStrictEqual(await listCarolsGateways(), ['gw-3']));
 
-    const known = (await readKeys(third)).inToken;
+    const knownKeyIds = (await readKeys(third)).inToken;
     await third.gateway.stop();
     const { settingsFile } = first.gateway;
     const plan = await succeeds(cli(settingsFile, 'cluster', 'remove', 'gw-3', '--dry-run'));
@@ -247,14 +251,14 @@ describe('two gateways with a token each', () => {
       await waitUntil(async () => {
         const found = await readKeys(site).catch(() => null);
         const [wrapping] = found?.onDisk ?? [];
-        return wrapping instanceof TokenKey && !known.includes(wrapping.id) && !wrapping.isWrapped;
+        return wrapping instanceof TokenKey && !knownKeyIds.includes(wrapping.id) && !wrapping.isWrapped;
       });
     for (const { gateway } of [first, second])
       await cluster.waitForStatus(gateway, ({ writable, progress }) => writable && progress.length === 0);
     assert.deepEqual(await listCarolsGateways(), []);
     const { out } = await cli(settingsFile, 'status');
     const printed = /on gw-1, .*: sealgate hsm (distrust .*)$/m.exec(out)?.[1] ?? assert.fail(out);
-    await asOfficer(first, ...printed.split(' '));
+    await runAsOfficer(first, ...printed.split(' '));
     await waitUntil(async () => (await readKeyStoreStatus(second)).surplus.length === 0);
   });
 
@@ -291,13 +295,13 @@ describe('two gateways with a token each', () => {
     assert.deepEqual((await readKeyStoreStatus(first)).missing, []);
     const { out } = await succeeds(hsm(first, 'trusted'));
     const stale = /^((?:[0-9a-f]{4} ){16}) +no gateway of this cluster/m.exec(out)?.[1] ?? assert.fail(out);
-    await asOfficer(first, 'distrust', ...stale.trim().split(' '));
+    await runAsOfficer(first, 'distrust', ...stale.trim().split(' '));
     await waitUntil(async () => /trusts no key/.test((await hsm(first, 'trusted')).out));
   });
 
   it('move the cluster key out of the tokens while mail flows', async () => {
     await cluster.waitUntilHealthy(second.gateway);
-    await movesWithMail('move-out', 'software');
+    await moveWhileMailFlows('move-out', 'software');
     for (const site of [first, second])
       assert.ok(!(await readKeys(site)).onDisk.some((key) => key instanceof TokenKey));
     await sendToBob(second, 'afterwards');

@@ -30,7 +30,7 @@ let standby: Gateway;
 let standbyPasswordFile: string;
 let transactions = 0;
 const received: AlertMessage[] = [];
-const hook = createServer(async (request, response) => {
+const webhook = createServer(async (request, response) => {
   received.push(...(JSON.parse(await text(request)) as { alarms: AlertMessage[] }).alarms);
   response.end();
 });
@@ -46,7 +46,7 @@ const smartHost = new SMTPServer({
 });
 
 before(async () => {
-  await once(hook.listen(0, '127.0.0.1'), 'listening');
+  await once(webhook.listen(0, '127.0.0.1'), 'listening');
   await once(smartHost.listen(0, '127.0.0.1'), 'listening');
   // No lasting alert is raised, however slow the machine is.
   const settings = { alarms: { raiseAfterMs: 3_600_000 }, fetch: { allowPrivate: ['127.0.0.1/32'] } };
@@ -54,7 +54,7 @@ before(async () => {
   voter = cluster.first;
   await cluster.init();
   await addDomain(voter, 'ours.example');
-  const target = `http://127.0.0.1:${(hook.address() as AddressInfo).port}/`;
+  const target = `http://127.0.0.1:${(webhook.address() as AddressInfo).port}/`;
   await voter.admin.mutate('alarms.setChannel', { name: 'hook', kind: 'webhook', target });
   await voter.admin.mutate('alarms.setChannel', { name: 'team', kind: 'mail', target: 'it@ours.example' });
   standbyPasswordFile = join(cluster.folder, 'password');
@@ -68,7 +68,7 @@ before(async () => {
 });
 after(async () => {
   await cluster?.remove();
-  hook.close();
+  webhook.close();
   smartHost.close();
 });
 
@@ -77,33 +77,33 @@ const expected: string[] = [];
 /** Waits for these incidents. No others may have been sent. */
 async function expectIncidents(...summaries: string[]): Promise<void> {
   expected.push(...summaries);
-  const viaWebhook = (): string[] =>
+  const listWebhookIncidents = (): string[] =>
     received.filter(({ event }) => event === 'incident').map(({ summary }) => summary);
-  const viaEmail = (): string[] =>
+  const listEmailIncidents = (): string[] =>
     cluster.gateways
       .flatMap(({ delivered }) => delivered)
       .flatMap((mail) => decodeQuotedPrintable(mail.text).match(/^Incident \S+ reported by/gm) ?? []);
   await until(
-    () => viaWebhook().length >= expected.length && viaEmail().length >= expected.length,
+    () => listWebhookIncidents().length >= expected.length && listEmailIncidents().length >= expected.length,
     WITHIN_MS,
-    () => `${viaWebhook()}\n${viaEmail()}\n${cluster.output()}`,
+    () => `${listWebhookIncidents()}\n${listEmailIncidents()}\n${cluster.output()}`,
   );
-  assert.deepEqual(viaWebhook().sort(), expected.toSorted());
-  assert.equal(viaEmail().length, expected.length);
+  assert.deepEqual(listWebhookIncidents().sort(), expected.toSorted());
+  assert.equal(listEmailIncidents().length, expected.length);
 }
 
 it('refuses the drill while a gateway cannot log in to its smart host, and sends nothing there', async () => {
-  const failover = async () =>
+  const readFailoverProblem = async () =>
     (await voter.admin.query<ChecklistRow[]>('checklist.list')).find(({ item }) => item === 'failover')!
       .problem;
   const { code, out } = await cli(voter.settingsFile, 'cluster', 'drill', '--reason', 'test');
   assert.equal(code, 1);
   assert.match(out, /gw-2 cannot use the route partner\.example \(127\.0\.0\.1:\d+\): .*535/);
   assert.doesNotMatch(out, /gw-1 (cannot use|did not test)/);
-  assert.match(String((await failover())?.names), /^gw-2: partner\.example/);
+  assert.match(String((await readFailoverProblem())?.names), /^gw-2: partner\.example/);
   writeFileSync(standbyPasswordFile, PASSWORD);
   assert.doesNotMatch((await cli(voter.settingsFile, 'cluster', 'drill', '--dry-run')).out, /route/);
-  assert.equal((await failover())?.code, 'notDrilled');
+  assert.equal((await readFailoverProblem())?.code, 'notDrilled');
   assert.equal(transactions, 0);
 });
 
@@ -135,14 +135,14 @@ it('reports an outage of both gateways once', async () => {
 });
 
 it('reports a recovery, and keeps the incidents of the lost gateway', async () => {
-  const codes = async (): Promise<string[]> =>
+  const listIncidentCodes = async (): Promise<string[]> =>
     (await standby.admin.query<PastAlert[]>('alarms.history'))
       .filter((row) => row.isIncident)
       .map(({ code }) => code);
   // An incident is sent again if its gateway is lost after sending it but before recording that it was sent.
   const isSettled = (): boolean => !/"pending":\["/.test(readFileSync(standby.layout.incidents, 'utf8'));
   await until(
-    async () => (await codes()).includes('cluster-outage') && isSettled(),
+    async () => (await listIncidentCodes()).includes('cluster-outage') && isSettled(),
     WITHIN_MS,
     () => cluster.output(),
   );
@@ -152,5 +152,5 @@ it('reports a recovery, and keeps the incidents of the lost gateway', async () =
     cli(standby.settingsFile, 'cluster', 'recover', '--confirm-dead', 'gw-1', '--reason', 'test'),
   );
   await expectIncidents('The cluster was recovered from a lost majority (generation 2)');
-  assert.ok((await codes()).includes('process-crashed'));
+  assert.ok((await listIncidentCodes()).includes('process-crashed'));
 });

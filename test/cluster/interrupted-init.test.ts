@@ -145,9 +145,9 @@ it('leaves nothing behind if etcd cannot start, and says why', async (t) => {
   const cluster = await startGateway(t);
   const { settingsFile, layout } = cluster.first;
   const settings = readFileSync(settingsFile, 'utf8');
-  const squatter = createServer((socket) => socket.destroy());
-  await once(squatter.listen(parse(settings).cluster.etcd.peerPort, '127.0.0.1'), 'listening');
-  const { code, error } = await cli(settingsFile, 'cluster', 'init').finally(() => squatter.close());
+  const portOccupant = createServer((socket) => socket.destroy());
+  await once(portOccupant.listen(parse(settings).cluster.etcd.peerPort, '127.0.0.1'), 'listening');
+  const { code, error } = await cli(settingsFile, 'cluster', 'init').finally(() => portOccupant.close());
   assert.equal(code, 1);
   assert.match(error, /The cluster was not created, .*address already in use/);
   assert.equal(readFileSync(settingsFile, 'utf8'), settings);

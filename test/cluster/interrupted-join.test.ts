@@ -41,8 +41,8 @@ it('a witness whose etcd cannot start does not claim to vote', async () => {
   const { settingsFile } = await cluster.createUnjoined({}, 'witness');
   const { clientPort } = parse(readFileSync(settingsFile, 'utf8')).cluster.etcd;
   const joinArgs = await cluster.token('witness');
-  const squatter = createServer((socket) => socket.destroy());
-  await once(squatter.listen(clientPort, '127.0.0.1'), 'listening');
+  const portOccupant = createServer((socket) => socket.destroy());
+  await once(portOccupant.listen(clientPort, '127.0.0.1'), 'listening');
   try {
     const joined = await cli(settingsFile, 'witness', 'join', ...joinArgs);
     assert.match(joined.error, /admitted this witness, but it does not vote: .*address already in use/);
@@ -50,7 +50,7 @@ it('a witness whose etcd cannot start does not claim to vote', async () => {
     assert.equal(joined.code, 1, started.out);
     assert.equal(started.code, 1, started.out);
   } finally {
-    squatter.close();
+    portOccupant.close();
   }
   await succeeds(cli(settingsFile, 'witness', 'join', ...joinArgs));
   await cluster.voting(3);

@@ -75,10 +75,10 @@ describe('a requested membership operation', () => {
       out,
       /gw-2 is kept drained \(test \(system user \S+\)\); to cancel: sealgate cluster drain gw-2 --cancel/,
     );
-    const back = await succeeds(
+    const cancellation = await succeeds(
       cli(third.settingsFile, 'cluster', 'drain', 'gw-2', '--cancel', '--reason', 'back'),
     );
-    assert.match(back.out, /gw-2 stays a member and accepts mail again/);
+    assert.match(cancellation.out, /gw-2 stays a member and accepts mail again/);
     await until(
       () => acceptsMail(second),
       WITHIN_MS,
@@ -98,9 +98,9 @@ describe('a requested membership operation', () => {
     const fourth = await cluster.joinWith(token);
     await secondCommand.kill();
     await cluster.waitForDomain(fourth, DOMAIN);
-    const isOut = ({ members }: ClusterStatus): boolean => members.every(({ name }) => name !== 'gw-3');
+    const isRemoved = ({ members }: ClusterStatus): boolean => members.every(({ name }) => name !== 'gw-3');
     const replaced = cluster
-      .waitForStatus(first, isOut)
+      .waitForStatus(first, isRemoved)
       .then(() =>
         cluster.waitForStatus(first, ({ replacement, writable }) => replacement === null && writable),
       );

@@ -22,7 +22,7 @@ import { flowsUntil } from './background-traffic.ts';
 import { forge, probeAccess } from './former-cas.ts';
 
 const REQUEST_TIMEOUT_MS = 10_000;
-const APPEARS_MS = 120_000; // Includes the start of a gateway on two busy cores.
+const WAIT_MS = 120_000; // Includes the start of a gateway on two busy cores.
 let cluster: ScratchCluster;
 
 before(async () => {
@@ -85,9 +85,17 @@ describe('a gateway that is down together with its etcd member', () => {
 describe('a removed member', () => {
   it('is not removed if that would leave two voters, or while it is running', async () => {
     const { settingsFile } = cluster.first;
-    const three = await cli(settingsFile, 'cluster', 'remove', 'gw-3', '--without-drain', '--reason', 'test');
-    assert.equal(three.code, 1);
-    assert.match(three.error, /Two voting members would be left/);
+    const leavingTwoVoters = await cli(
+      settingsFile,
+      'cluster',
+      'remove',
+      'gw-3',
+      '--without-drain',
+      '--reason',
+      'test',
+    );
+    assert.equal(leavingTwoVoters.code, 1);
+    assert.match(leavingTwoVoters.error, /Two voting members would be left/);
     const whileRunning = cluster.first.admin.mutate('cluster.remove', { member: 'gw-3', reason: 'test' });
     await assert.rejects(whileRunning, /gw-3 is running and has not handed over its messages/);
     const unknown = await cli(settingsFile, 'cluster', 'remove', 'gw-9', '--reason', 'test');
@@ -97,18 +105,22 @@ describe('a removed member', () => {
   it('is replaced by a fourth gateway; its vote, its etcd user and the keys it knew become useless', async () => {
     const { settingsFile } = cluster.first;
     await cluster.join('gateway');
-    const before = await cluster.status(cluster.first);
-    const third = before.members.find(({ name }) => name === 'gw-3')!;
+    const statusBefore = await cluster.status(cluster.first);
+    const third = statusBefore.members.find(({ name }) => name === 'gw-3')!;
     const plan = await succeeds(cli(settingsFile, 'cluster', 'remove', 'gw-3', '--dry-run'));
     assert.match(plan.out, /cluster key is replaced/);
     const removed = cluster.gateways[2]!;
     const known = readClusterFile(cluster.first.layout)!.members.filter(({ name }) => name !== 'gw-3');
     const forged = await forge(removed.layout, known[0]!);
     const [, second] = known as [KnownMember, KnownMember];
-    const all = { client: true, peer: true, gateway: true };
-    const isLetIn = async () =>
-      isDeepStrictEqual(await probeAccess(forged, second, cluster.first.layout), all);
-    await until(isLetIn, APPEARS_MS, () => `the keys of a current member are rejected\n${cluster.output()}`);
+    const fullAccess = { client: true, peer: true, gateway: true };
+    const hasFullAccess = async () =>
+      isDeepStrictEqual(await probeAccess(forged, second, cluster.first.layout), fullAccess);
+    await until(
+      hasFullAccess,
+      WAIT_MS,
+      () => `the keys of a current member are rejected\n${cluster.output()}`,
+    );
     await succeeds(cli(settingsFile, 'cluster', 'remove', 'gw-3', '--without-drain', '--reason', 'stolen'));
     const remaining = cluster.gateways.slice(0, 2);
     const seenOn = cluster.gateways[3]!;
@@ -118,9 +130,9 @@ describe('a removed member', () => {
       domain: 'while-away.example',
       seenOn,
     });
-    const none = { client: false, peer: false, gateway: false };
+    const noAccess = { client: false, peer: false, gateway: false };
     for (const member of known) {
-      assert.deepEqual(await probeAccess(forged, member, cluster.first.layout), none, member.name);
+      assert.deepEqual(await probeAccess(forged, member, cluster.first.layout), noAccess, member.name);
     }
     await change(cluster.gateways[3]!, 'fourth-votes.example');
     await cluster.waitForDomain(cluster.first, 'fourth-votes.example');
@@ -156,7 +168,7 @@ async function waitForCaRenewal(): Promise<void> {
     });
     return events.rows.length === 1;
   };
-  await until(isKeyRotated, APPEARS_MS, () => `the key was not replaced\n${cluster.output()}`);
+  await until(isKeyRotated, WAIT_MS, () => `the key was not replaced\n${cluster.output()}`);
   await cluster.waitForStatus(cluster.first, ({ progress, writable }) => writable && progress.length === 0);
 }
 
@@ -194,7 +206,7 @@ async function assertLockedOut({ layout }: Gateway): Promise<void> {
   for (const { layout: other } of [cluster.first, cluster.gateways[1]!, cluster.gateways[3]!]) {
     await until(
       () => !readFileSync(other.spoolPublicKey).equals(known),
-      APPEARS_MS,
+      WAIT_MS,
       () => `mails are still sealed to a key that the removed gateway has\n${cluster.output()}`,
     );
   }
@@ -202,5 +214,5 @@ async function assertLockedOut({ layout }: Gateway): Promise<void> {
 
 async function assertHasDomain(on: Gateway, domain: string): Promise<void> {
   const rows = await on.admin.query<{ domain: string }[]>('people.domains');
-  if (!rows.some((row) => row.domain === domain)) throw new Error('not there');
+  if (!rows.some((row) => row.domain === domain)) throw new Error(`${domain} is missing`);
 }

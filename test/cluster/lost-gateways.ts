@@ -107,12 +107,12 @@ export function loseEveryGateway(sites: readonly string[]): void {
       passes: [{ actions: [{ do: 'encrypt', methods: [method], otherwise: 'back-to-sender' }] }],
     });
     const rules = [rule(mia, 'webmail'), rule(PATIENT, 'pdf'), ...published.book.rules];
-    const version = async () => (await gateway.admin.query('policy.state')).version;
+    const readPolicyVersion = async () => (await gateway.admin.query('policy.state')).version;
     await gateway.admin.mutate('policy.saveDraft', {
       book: { ...published.book, rules },
-      version: await version(),
+      version: await readPolicyVersion(),
     });
-    await gateway.admin.mutate('policy.publish', { version: await version(), reason: 'test' });
+    await gateway.admin.mutate('policy.publish', { version: await readPolicyVersion(), reason: 'test' });
   }
 
   /** What people keep and use later, and what waits on each gateway. */

@@ -45,7 +45,8 @@ it('redacts an event on every gateway of a cluster', async (t) => {
   const { rows } = await second.admin.query<{ rows: AuditRow[] }>('audit.events', {
     search: 'erased.example',
   });
-  assert.ok(rows.length > 0 && rows.every(({ redactedBy }) => redactedBy !== null));
+  assert.ok(rows.length > 0);
+  assert.ok(rows.every(({ redactedBy }) => redactedBy !== null));
   const file = join(cluster.folder, 'export.jsonl');
   await succeeds(cli(second.settingsFile, 'audit', 'export', file));
   const { out } = await succeeds(cli(second.settingsFile, 'audit', 'verify', file));

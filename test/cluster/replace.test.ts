@@ -60,11 +60,11 @@ describe('a lost voter', () => {
     const { members, writable } = await cluster.waitForStatus(first, (status) => !status.replacement);
     assert.ok(writable);
     assert.deepEqual(
-      members.map(({ name, role }) => [name, role]),
+      members.map(({ name, role }) => ({ name, role })),
       [
-        ['gw-1', 'voter'],
-        ['gw-2', 'voter'],
-        ['gw-4', 'voter'],
+        { name: 'gw-1', role: 'voter' },
+        { name: 'gw-2', role: 'voter' },
+        { name: 'gw-4', role: 'voter' },
       ],
     );
     await addDomain(cluster.gateways[3]!, 'fourth-votes.example');

@@ -47,8 +47,8 @@ describe('a cluster of three', () => {
     await cluster.init();
     const status = await cluster.status(cluster.first);
     assert.deepEqual(
-      status.members.map(({ name, role }) => [name, role]),
-      [['gw-1', 'voter']],
+      status.members.map(({ name, role }) => ({ name, role })),
+      [{ name: 'gw-1', role: 'voter' }],
     );
     assert.ok(before.length > 0);
     assert.deepEqual((await lines()).slice(0, before.length), before);

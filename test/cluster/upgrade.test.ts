@@ -75,7 +75,8 @@ it('loses and rejects nothing, and writes no newer format until the last gateway
   const result = await stage.end(1);
   t.diagnostic(JSON.stringify(result));
   assert.deepEqual(listViolations(result), []);
-  assert.ok(result.accepted > 30 && result.changes > 30);
+  assert.ok(result.accepted > 30);
+  assert.ok(result.changes > 30);
 });
 
 it('prevents a downgrade to a version that cannot read the log', async () => {

@@ -16,7 +16,9 @@ describe('a cluster whose gateways stall or are lost', () => {
     const result = await stopAndLose({ pauses: 1, losses: 1, past: EARLIER_EVENTS }, SEED);
     t.diagnostic(JSON.stringify(result));
     assert.deepEqual(listViolations(result), [], JSON.stringify(result));
-    assert.ok(result.caughtUp && result.caughtUp.events > EARLIER_EVENTS && result.caughtUp.shown.length > 0);
+    assert.ok(result.caughtUp);
+    assert.ok(result.caughtUp.events > EARLIER_EVENTS);
+    assert.ok(result.caughtUp.shown.length > 0);
     assert.ok(result.accepted > 30 && result.changes > 30, JSON.stringify(result));
   });
 });

@@ -18,7 +18,7 @@ import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts'
 
 const WITHIN_MS = 240_000;
 const SEARCH_EVERY_MS = 3000; // A search reads etcd's write-ahead log, which has over 100 MB.
-const OURS = 'ours.example';
+const OWN_DOMAIN = 'ours.example';
 // Compression leaves the first occurrence of a rare word readable.
 const WORDS = ['quixberg', 'vondrazyk', 'kwartjeson'] as const;
 const [BOTH_UP, STANDBY_DOWN, KEPT] = WORDS;
@@ -27,7 +27,7 @@ let first: Gateway;
 let second: Gateway;
 let hop: NextHop;
 
-const getAddress = (word: string): string => `${word}@${OURS}`;
+const getAddress = (word: string): string => `${word}@${OWN_DOMAIN}`;
 const eventually = (condition: () => boolean | Promise<boolean>): Promise<void> =>
   until(condition, WITHIN_MS, () => cluster.output());
 const erase = (on: Gateway, word: string, despiteWaiting = false) =>
@@ -52,12 +52,12 @@ async function waitUntilErased(folders: readonly string[]): Promise<void> {
 
 before(async () => {
   hop = await nextHop();
-  const routes = [{ domain: OURS, host: '127.0.0.1', port: hop.port, tls: 'none' }];
+  const routes = [{ domain: OWN_DOMAIN, host: '127.0.0.1', port: hop.port, tls: 'none' }];
   cluster = await ScratchCluster.start({
     settings: { send: { routes }, cluster: { log: { trimEveryMs: '1s' } } },
   });
   await cluster.init();
-  await addDomain(cluster.first, OURS);
+  await addDomain(cluster.first, OWN_DOMAIN);
   await cluster.join();
   [first, second] = cluster.gateways as [Gateway, Gateway];
   for (const gateway of [first, second]) await cluster.waitUntilHealthy(gateway);

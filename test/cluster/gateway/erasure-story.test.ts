@@ -31,7 +31,7 @@ import {
 const bob = 'bob@partner.example'; // Has a certificate.
 const paula = 'paula@pdf.example';
 const walter = 'walter@webmail.example';
-const SEEN_MS = 60_000;
+const WAIT_MS = 60_000;
 let stage: WebmailStage;
 let partner: OpensslPartner;
 let tsa: TestTsa;
@@ -43,18 +43,18 @@ const run = (...args: string[]) => cli(stage.gateway.settingsFile, ...args);
 const pathTo = (name: string): string => join(stage.gateway.folder, name);
 const erase = (address: string) =>
   stage.gateway.admin.mutate('erasure.erase', { address, confirm: address, reason: 'case 7' });
-const filesBelow = (folder: string): string[] =>
+const listFilesBelow = (folder: string): string[] =>
   globSync('**/*', { cwd: folder })
     .map((name) => join(folder, name))
     .filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile());
-const messages = (): string[] =>
-  filesBelow(stage.gateway.layout.webmail).filter((path) => /\/m\.[^/]*\.sgf$/.test(path));
-const keysOnDisk = (): number => {
-  const contents = filesBelow(stage.gateway.layout.ledger).map((path) => readFileSync(path));
+const listMessageFiles = (): string[] =>
+  listFilesBelow(stage.gateway.layout.webmail).filter((path) => /\/m\.[^/]*\.sgf$/.test(path));
+const countKeysOnDisk = (): number => {
+  const contents = listFilesBelow(stage.gateway.layout.ledger).map((path) => readFileSync(path));
   return earlier.wrapped.filter((key) => contents.some((content) => content.includes(key.subarray(-24))))
     .length;
 };
-const ownCertificates = async () =>
+const listOwnCertificates = async () =>
   (
     await query<{ rows: { id: string; usage: string[] }[] }>('certificates.list', {
       search: alice,
@@ -70,9 +70,9 @@ async function writeToAll(subject: string): Promise<{ pdf: string; webmail: stri
   );
   const webmail = await stage.passwordFor(await stage.send({ to: [walter], subject }));
   await until(
-    () => messages().length === 2,
-    SEEN_MS,
-    () => `letters: ${messages()}`,
+    () => listMessageFiles().length === 2,
+    WAIT_MS,
+    () => `message files: ${listMessageFiles()}`,
   );
   return { pdf, webmail };
 }
@@ -116,7 +116,7 @@ before(async () => {
   Object.assign(earlier, await writeToAll('first'));
   earlier.spoolId = (await query<{ rows: { spoolId: string }[] }>('mails.list', { search: bob }))
     .rows[0]!.spoolId;
-  const id = (await ownCertificates()).find(({ usage }) => usage.includes('encrypt'))?.id;
+  const id = (await listOwnCertificates()).find(({ usage }) => usage.includes('encrypt'))?.id;
   partner.file(
     'alice.pem',
     Buffer.from(
@@ -177,18 +177,18 @@ describe('an erasure', () => {
     await assert.rejects(erase('nobody@partner.example'), /no erasable data/);
     assert.match(await replyToOldKey('still-opened'), /the answer is 42/);
     assert.equal((await stage.visitor().signIn(walter, earlier.webmail)).status, 303);
-    assert.equal(keysOnDisk(), 3);
+    assert.equal(countKeysOnDisk(), 3);
   });
 
   it('removes data keys and messages from the disk, and all entries from the lists', async () => {
     const done = await run('people', 'erase', alice, '--confirm', alice, '--reason', 'case 7');
     assert.equal(done.code, 0, done.error);
     await Promise.all([bob, paula, walter].map(erase));
-    assert.equal(keysOnDisk(), 0);
+    assert.equal(countKeysOnDisk(), 0);
     await until(
-      () => messages().length === 0,
-      SEEN_MS,
-      () => `letters: ${messages()}`,
+      () => listMessageFiles().length === 0,
+      WAIT_MS,
+      () => `message files: ${listMessageFiles()}`,
     );
     for (const list of ['people.list', 'certificates.list', 'pdf.pairs', 'webmail.accounts'])
       assert.doesNotMatch(JSON.stringify(await query(list, {})), /alice@|bob@|paula@|walter@/, list);
@@ -207,10 +207,10 @@ describe('an erasure', () => {
     await stage.gateway.start();
     await stage.gateway.admin.mutate('people.enroll', { address: alice, name: 'Another Alice' });
     await importBob();
-    const now = await writeToAll('second');
-    assert.notEqual(now.pdf, earlier.pdf);
-    assert.equal((await ownCertificates()).length, 2);
-    assert.equal((await stage.visitor().signIn(walter, now.webmail)).status, 303);
+    const newPasswords = await writeToAll('second');
+    assert.notEqual(newPasswords.pdf, earlier.pdf);
+    assert.equal((await listOwnCertificates()).length, 2);
+    assert.equal((await stage.visitor().signIn(walter, newPasswords.webmail)).status, 303);
     assert.doesNotMatch(await replyToOldKey('never-opened'), /the answer is 42/);
     await assert.rejects(
       stage.gateway.admin.mutate('decisions.replay', { spoolId: earlier.spoolId }),
@@ -219,7 +219,7 @@ describe('an erasure', () => {
   });
 });
 
-describe('the log afterwards', () => {
+describe('the audit log after an erasure', () => {
   it('is timestamped and can be downloaded; both verifiers and OpenSSL accept it', async () => {
     const { admin, webUrl } = stage.gateway;
     await admin.mutate('timeStamps.set', {
@@ -228,10 +228,10 @@ describe('the log afterwards', () => {
       reason: 'test',
     });
     assert.equal((await run('audit', 'stamps', '--every', '60', '--reason', 'audit plan')).code, 0);
-    const state = () => query<CheckpointStampsState>('checkpointStamps.state');
+    const readStampState = () => query<CheckpointStampsState>('checkpointStamps.state');
     await until(
-      async () => (await state()).last !== null,
-      SEEN_MS,
+      async () => (await readStampState()).last !== null,
+      WAIT_MS,
       () => stage.gateway.output(),
     );
     const { path } = await admin.mutate<{ path: string }>('logExport.begin', { reason: 'yearly' });
@@ -251,7 +251,7 @@ describe('the log afterwards', () => {
       verified.out,
       /complete and unchanged[\s\S]*1 time stamp[\s\S]*all time stamps chain to the given roots/,
     );
-    const { position } = (await state()).last!;
+    const { position } = (await readStampState()).last!;
     const check = [
       'ts',
       '-verify',

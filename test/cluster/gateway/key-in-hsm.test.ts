@@ -13,7 +13,7 @@ import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { type SoftHsm, softHsm } from '#test/support/node/pki/hsm/softhsm.ts';
 
-const MOVED_MS = 120_000;
+const WAIT_MS = 120_000;
 let soft: SoftHsm;
 let gateway: Gateway;
 
@@ -47,7 +47,7 @@ function readFileOrEmpty(path: string): Buffer {
 }
 
 /** Simulates an unplugged device. */
-function takeTokensAway(): () => void {
+function unplugTokens(): () => void {
   const here = join(soft.folder, 'tokens');
   const away = join(soft.folder, 'away');
   renameSync(here, away);
@@ -88,23 +88,23 @@ async function loseAndRestore(): Promise<void> {
 
 describe('a gateway with an HSM', () => {
   it('moves its cluster key into the HSM with one command; after a restore, starting without the HSM loses no mail', async () => {
-    await until(async () => (await readKeyStoreStatus()).missing.length === 0, MOVED_MS, gateway.output);
+    await until(async () => (await readKeyStoreStatus()).missing.length === 0, WAIT_MS, gateway.output);
     const ledger = createLedgerClient(gateway.layout.ledgerSocket);
     const [name = ''] = await ledger.vault.names('cluster-key/');
     const box = Buffer.from((await ledger.vault.get(name)) ?? []).subarray(48);
     ledger.close();
     assert.ok(isOnDisk(box));
-    const begun = await cli(gateway.settingsFile, 'hsm', 'move-in', '--reason', 'not on disk');
-    assert.equal(begun.code, 0, begun.error);
-    await until(async () => (await readKeyStoreStatus()).home === 'token', MOVED_MS, gateway.output);
+    const moveIn = await cli(gateway.settingsFile, 'hsm', 'move-in', '--reason', 'not on disk');
+    assert.equal(moveIn.code, 0, moveIn.error);
+    await until(async () => (await readKeyStoreStatus()).home === 'token', WAIT_MS, gateway.output);
     // This copy can be decrypted with the node key stored next to it.
     await until(
       () => !isOnDisk(box),
-      MOVED_MS,
+      WAIT_MS,
       () => 'the database still has the old key',
     );
     await loseAndRestore();
-    const restoreTokens = takeTokensAway();
+    const restoreTokens = unplugTokens();
     await gateway.start();
     const alice = 'alice@example.org';
     const bob = 'bob@partner.example';
@@ -112,14 +112,14 @@ describe('a gateway with an HSM', () => {
     assert.match(await submit(gateway.outsidePort, { from: bob, to: [alice], mail }), /^250/);
     const listPipelineWaits = async () =>
       (await gateway.admin.query<{ status: GatewayStatus }>('status.overview')).status.line.waits;
-    await until(async () => (await listPipelineWaits()).length > 0, MOVED_MS, gateway.output);
+    await until(async () => (await listPipelineWaits()).length > 0, WAIT_MS, gateway.output);
     assert.equal(gateway.delivered.length, 0);
     restoreTokens();
     assert.match((await gateway.arrival(alice)).text, /Subject: waits/);
     const again = await cli(gateway.settingsFile, 'hsm', 'move-in', '--dry-run');
     assert.match(again.out, /stored in the HSMs/);
-    const back = await cli(gateway.settingsFile, 'hsm', 'move-out', '--reason', 'the device goes back');
-    assert.equal(back.code, 0, back.error);
-    await until(async () => (await readKeyStoreStatus()).home === 'software', MOVED_MS, gateway.output);
+    const moveOut = await cli(gateway.settingsFile, 'hsm', 'move-out', '--reason', 'the device goes back');
+    assert.equal(moveOut.code, 0, moveOut.error);
+    await until(async () => (await readKeyStoreStatus()).home === 'software', WAIT_MS, gateway.output);
   });
 });

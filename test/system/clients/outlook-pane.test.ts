@@ -62,13 +62,13 @@ before(async () => {
   const file = { fileName: 'bob.pem', base64, password: '', reason: 'test' };
   const { admin } = stage.gateway;
   await admin.mutate('certificates.import', file);
-  const version = async (): Promise<number> =>
+  const readPolicyVersion = async (): Promise<number> =>
     (await admin.query<{ version: number }>('policy.state')).version;
   const book = ruleSetFromChoices(
     ruleChoicesSchema.parse({ withoutKey: 'pdf', otherMail: 'encrypt-if-possible' }),
   );
-  await admin.mutate('policy.saveDraft', { book, version: await version() });
-  await admin.mutate('policy.publish', { version: await version(), reason: 'test' });
+  await admin.mutate('policy.saveDraft', { book, version: await readPolicyVersion() });
+  await admin.mutate('policy.publish', { version: await readPolicyVersion(), reason: 'test' });
 });
 after(async () => {
   await browser?.dispose();

@@ -81,9 +81,9 @@ export async function clientStage(running?: Gateway): Promise<ClientStage> {
     });
     const book: RuleSet = { ...wizard, rules: [...first, ...wizard.rules] };
     if (JSON.stringify(book) === publishedRules) return;
-    const version = async () => (await admin.query<{ version: number }>('policy.state')).version;
-    await admin.mutate('policy.saveDraft', { book, version: await version() });
-    await admin.mutate('policy.publish', { version: await version(), reason: 'test' });
+    const readPolicyVersion = async () => (await admin.query<{ version: number }>('policy.state')).version;
+    await admin.mutate('policy.saveDraft', { book, version: await readPolicyVersion() });
+    await admin.mutate('policy.publish', { version: await readPolicyVersion(), reason: 'test' });
     publishedRules = JSON.stringify(book);
   }
 

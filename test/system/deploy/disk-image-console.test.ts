@@ -77,7 +77,8 @@ describe('the screen', () => {
       { addresses, page, firstPassword: 'xxxx-xxxx-xxxx-xxxx-xxxx-xxxx-xxxx' },
       false,
     ).split('\n');
-    assert.ok(lines.length <= 24 && lines.every((line) => /^[ -~]{0,79}$/.test(line)));
+    assert.ok(lines.length <= 24);
+    assert.ok(lines.every((line) => /^[ -~]{0,79}$/.test(line)));
   });
 
   it('shows only the address that the admin UI listens on, and TLS only if it is enabled', () => {

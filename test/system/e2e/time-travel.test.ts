@@ -121,11 +121,11 @@ describe('a past moment, by API and command line', () => {
     );
     const rule = found.rows.find(({ section }) => section === 'rules');
     assert.deepEqual(
-      rule?.events.map(({ kind, actor, reason }) => [kind, actor, reason]),
+      rule?.events.map(({ kind, actor, reason }) => ({ kind, actor, reason })),
       [
-        ['RuleBookPublished', 'cli', cliReason('by PDF')],
-        ['RuleBookPublished', 'cli', cliReason('by webmail')],
-        ['RuleBookPublished', 'cli', cliReason('no more mail')],
+        { kind: 'RuleBookPublished', actor: 'cli', reason: cliReason('by PDF') },
+        { kind: 'RuleBookPublished', actor: 'cli', reason: cliReason('by webmail') },
+        { kind: 'RuleBookPublished', actor: 'cli', reason: cliReason('no more mail') },
       ],
     );
     assert.doesNotMatch(JSON.stringify([found, cliDiff]), /argon2|ciphertext/);

@@ -23,7 +23,7 @@ import { type AcmeStage, acmeStage } from './acme-stage.ts';
 
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';
-const ISSUED_MS = 90_000;
+const ISSUE_TIMEOUT_MS = 90_000;
 let gateway: Gateway;
 let partner: OpensslPartner;
 let stage: AcmeStage;
@@ -46,20 +46,20 @@ after(async () => {
   await stage?.stop();
 });
 
-const row = async (): Promise<IssuerRow> => {
+const readIssuer = async (): Promise<IssuerRow> => {
   const [only] = await gateway.admin.query<IssuerRow[]>('issuers.list');
   assert.ok(only);
   return only;
 };
 const waitForIssued = (count: number) =>
   until(
-    async () => (await row()).issued === count,
-    ISSUED_MS,
+    async () => (await readIssuer()).issued === count,
+    ISSUE_TIMEOUT_MS,
     () => `${JSON.stringify(stage.server.orders)}\n${gateway.output()}`,
   );
 const mailsTo = (address: string) =>
   gateway.delivered.filter(({ recipients }) => recipients.includes(address));
-async function trust(root: Buffer): Promise<void> {
+async function trustRoot(root: Buffer): Promise<void> {
   const file = { fileName: 'root.pem', base64: root.toString('base64'), reason: 'test' };
   const { entries } = await gateway.admin.mutate<ImportReport>('certificates.import', file);
   await gateway.admin.mutate('certificates.setTrust', {
@@ -68,19 +68,19 @@ async function trust(root: Buffer): Promise<void> {
     reason: 'test',
   });
 }
-const request = (address: string) =>
+const requestCertificate = (address: string) =>
   gateway.admin.mutate<IssuerOutcome>('issuers.request', { address, reason: 'test' });
 
 describe('an ACME CA', () => {
   it('is connected from the command line, with an external account binding', async () => {
-    const file = (name: string, content: string): string => {
+    const writeFile = (name: string, content: string): string => {
       writeFileSync(join(gateway.folder, name), content);
       return join(gateway.folder, name);
     };
     const { url, trust } = stage.server;
     const run = cli('--config', gateway.settingsFile);
-    const contract = ['--user', BINDING.id, '--password-file', file('mac-key', `${BINDING.macKey}\n`)];
-    const server = ['--contact', 'postmaster@example.org', '--authority', file('tls.pem', trust)];
+    const contract = ['--user', BINDING.id, '--password-file', writeFile('mac-key', `${BINDING.macKey}\n`)];
+    const server = ['--contact', 'postmaster@example.org', '--authority', writeFile('tls.pem', trust)];
     const args = ['authorities', 'connect', 'example.org', url, '--protocol', 'acme'];
     await expectSuccess(run(...args, ...contract, ...server, '--reason', 'contract 12'));
     assert.match(await expectSuccess(run('authorities', 'connections')), /example\.org +acme +https:/);
@@ -121,7 +121,7 @@ describe('a challenge email', () => {
     const sent = new Promise<ChallengeMail>((resolve) => {
       stage.sendBy(async (mail) => resolve(mail));
     });
-    assert.equal((await request(carl)).kind, 'waits');
+    assert.equal((await requestCertificate(carl)).kind, 'waits');
     challenge = await sent;
     stage.sendBy(null);
   });
@@ -143,12 +143,12 @@ describe('a challenge email', () => {
     for (const mail of await Promise.all(forged)) await stage.deliver(challenge, mail);
     await until(
       () => mailsTo(carl).length === forged.length,
-      ISSUED_MS,
+      ISSUE_TIMEOUT_MS,
       () => gateway.output(),
     );
     assert.equal(mailsTo(stage.server.from).length, 1);
     assert.deepEqual(mailsTo('eve@other.example'), []);
-    const [problem] = (await row()).problems;
+    const [problem] = (await readIssuer()).problems;
     assert.match(problem?.why ?? '', /the address validation message was not accepted: .* DKIM signature/);
   });
 
@@ -163,7 +163,7 @@ describe('a challenge email', () => {
     const authority = opensslCa('Acme Mail');
     try {
       authority.issue('acme', stage.server.from);
-      await trust(authority.root);
+      await trustRoot(authority.root);
       const dana = 'dana@example.org';
       stage.sendBy(async (mail) => {
         const { from, to, subject } = mail;
@@ -186,7 +186,7 @@ describe('a challenge email', () => {
           .replace(/\r?\n/g, '\r\n');
         await stage.deliver(mail, Buffer.from(signed, 'latin1'));
       });
-      assert.equal((await request(dana)).kind, 'waits');
+      assert.equal((await requestCertificate(dana)).kind, 'waits');
       await waitForIssued(3);
       assert.deepEqual(mailsTo(dana), []);
     } finally {
@@ -196,14 +196,14 @@ describe('a challenge email', () => {
   });
 
   it('is treated as ordinary mail if no order is waiting for it', async () => {
-    const before = mailsTo(carl).length;
+    const countBefore = mailsTo(carl).length;
     await stage.deliver(
       challenge,
       await stage.write({ ...challenge, subject: 'ACME: late-late-late-late-late' }),
     );
     await until(
-      () => mailsTo(carl).length === before + 1,
-      ISSUED_MS,
+      () => mailsTo(carl).length === countBefore + 1,
+      ISSUE_TIMEOUT_MS,
       () => gateway.output(),
     );
   });

@@ -20,16 +20,16 @@ let token: string;
 before(async () => {
   stage = await runAddInGateway();
   const { admin } = stage.gateway;
-  const version = async (): Promise<number> =>
+  const readPolicyVersion = async (): Promise<number> =>
     (await admin.query<{ version: number }>('policy.state')).version;
   const book = ruleSetFromChoices(ruleChoicesSchema.parse({ withoutKey: 'pdf' }));
-  await admin.mutate('policy.saveDraft', { book, version: await version() });
-  await admin.mutate('policy.publish', { version: await version(), reason: 'test' });
+  await admin.mutate('policy.saveDraft', { book, version: await readPolicyVersion() });
+  await admin.mutate('policy.publish', { version: await readPolicyVersion(), reason: 'test' });
   token = await stage.signIn(alice);
 });
 after(() => stage.gateway.remove());
 
-const previewStatus = async (): Promise<number> =>
+const requestPreviewStatus = async (): Promise<number> =>
   (await stage.post('preview', { ...EMPTY_DRAFT, from: alice }, token)).status;
 
 it('serves the manifest and the extension at the URLs that the admin API names', async () => {
@@ -56,7 +56,7 @@ it("refuses to give the portal another listener's port, before anything restarts
   );
 });
 
-it('delivers a message as its preview said', async () => {
+it('delivers a message as its preview predicted', async () => {
   const draft = { from: alice, to: [stranger, 'bob@example.org'] };
   assert.deepEqual(await stage.preview(token, draft), {
     recipients: [
@@ -96,14 +96,14 @@ it("sets the portal's URL without resetting the other PDF settings", async () =>
   assert.deepEqual(await getPolicy(), { ...policy, portalUrl });
 });
 
-it('ends all tokens when the preview is turned off and on', async () => {
+it('invalidates all tokens when the preview is turned off and on', async () => {
   for (const [enabled, status] of [
     [false, 404],
     [true, 401],
   ] as const) {
     await stage.gateway.admin.mutate('addIn.setPreview', { enabled });
     await until(
-      async () => (await previewStatus()) === status,
+      async () => (await requestPreviewStatus()) === status,
       30_000,
       () => `not ${status}`,
     );

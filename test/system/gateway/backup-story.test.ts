@@ -48,11 +48,11 @@ const statusKey = randomBytes(32).toString('hex');
 let stage: ThreatStage;
 let gateway: Gateway;
 let s3: S3Server | null = null;
-let downPort: number;
+let unreachablePort: number;
 /** The destination as command arguments, and the folder that holds its files. */
 let destination: string[];
-let files: string;
-let newest: string;
+let backupFolder: string;
+let newestBackup: string;
 
 function cli(...args: string[]): Promise<{ code: number; text: string }> {
   const env = { ...process.env, SEALGATE_CONFIG: gateway.settingsFile };
@@ -63,7 +63,7 @@ function cli(...args: string[]): Promise<{ code: number; text: string }> {
   });
 }
 
-const state = (): Promise<BackupState> => gateway.admin.query('backups.state');
+const readBackupState = (): Promise<BackupState> => gateway.admin.query('backups.state');
 const listAlerts = async (): Promise<string[]> =>
   (await gateway.admin.query<{ alarms: { code: string }[] }>('status.overview')).alarms.map(
     ({ code }) => code,
@@ -96,8 +96,8 @@ async function publishRules(): Promise<void> {
 before(async () => {
   execFileSync('age-keygen', ['-o', keyFile], { stdio: 'ignore' });
   writeFileSync(statusKeyFile, statusKey, { mode: 0o600 });
-  downPort = await freePort();
-  const routes = [{ domain: 'down.example', host: '127.0.0.1', port: downPort, tls: 'none' }];
+  unreachablePort = await freePort();
+  const routes = [{ domain: 'down.example', host: '127.0.0.1', port: unreachablePort, tls: 'none' }];
   const settings = { send: { routes, retryAfterMs: [1000] }, receive: { postmaster: 'canary@example.org' } };
   stage = await threatStage({
     ...settings,
@@ -106,8 +106,8 @@ before(async () => {
   });
   ({ gateway } = stage);
   s3 = NO_S3_SERVER ? null : await s3Server();
-  files = s3?.folder ?? join(folder, 'backups');
-  if (!s3) mkdirSync(files);
+  backupFolder = s3?.folder ?? join(folder, 'backups');
+  if (!s3) mkdirSync(backupFolder);
   writeFileSync(secretFile, s3?.access.secretKey ?? '');
   destination = s3
     ? [
@@ -119,7 +119,7 @@ before(async () => {
         '--trust',
         s3.tls.root,
       ]
-    : [files];
+    : [backupFolder];
   await publishRules();
   await send(bob);
   await gateway.arrival(bob);
@@ -137,12 +137,21 @@ after(async () => {
 describe('a running gateway', () => {
   it('makes and verifies its first backup as soon as there is a plan', async () => {
     const key = execFileSync('age-keygen', ['-y', keyFile], { encoding: 'utf8' }).trim();
-    const set = await cli('backup', 'set', '--keys', key, '--to', ...destination, '--reason', 'first plan');
-    assert.equal(set.code, 0, set.text);
+    const firstPlan = await cli(
+      'backup',
+      'set',
+      '--keys',
+      key,
+      '--to',
+      ...destination,
+      '--reason',
+      'first plan',
+    );
+    assert.equal(firstPlan.code, 0, firstPlan.text);
     const changed = await cli('backup', 'set', '--keep-days', '31', '--reason', 'all else stays');
     assert.equal(changed.code, 0, changed.text);
-    await waitUntil(async () => Boolean((await state()).runs[0]?.end));
-    const { runs, nextAtMs } = await state();
+    await waitUntil(async () => Boolean((await readBackupState()).runs[0]?.end));
+    const { runs, nextAtMs } = await readBackupState();
     const { sizeBytes: _, position: __, ...end } = { ...runs[0]?.end } as Record<string, unknown>;
     assert.deepEqual(end, { outcome: 'tested', mails: 2, key: 'used' });
     assert.equal(new Date(nextAtMs ?? 0).toISOString().slice(11), '02:00:00.000Z');
@@ -153,21 +162,23 @@ describe('a running gateway', () => {
   });
 
   it('removes its old backups after a successful new one, but keeps the last three', async () => {
-    const { node } = parseBackupName((await state()).runs[0]?.name ?? '')!;
+    const { node } = parseBackupName((await readBackupState()).runs[0]?.name ?? '')!;
     const old = [40, 50].map((days) => formatBackupName(node, Date.now() - days * DAY_MS));
     const other = formatBackupName('gateway-2-00000000', 0);
-    const store = s3 ? createS3Store(s3.access, new AbortController().signal) : createFolderStore(files);
+    const store = s3
+      ? createS3Store(s3.access, new AbortController().signal)
+      : createFolderStore(backupFolder);
     for (const name of [...old, other]) await store.put(name, Readable.from([Buffer.from('old')]));
     const backup = await cli('backup', 'now', '--reason', 'before the move');
     assert.equal(backup.code, 0, backup.text);
-    const names = (await state()).runs.map(({ name }) => name);
-    assert.deepEqual(readdirSync(files).sort(), [...names, old[0], other].sort());
+    const names = (await readBackupState()).runs.map(({ name }) => name);
+    assert.deepEqual(readdirSync(backupFolder).sort(), [...names, old[0], other].sort());
     await store.remove(other);
-    newest = join(files, names[0] ?? '');
+    newestBackup = join(backupFolder, names[0] ?? '');
   });
 
   it('writes a file that age and tar can open', () => {
-    const input = execFileSync('age', ['--decrypt', '-i', keyFile, newest], { maxBuffer: 1 << 26 });
+    const input = execFileSync('age', ['--decrypt', '-i', keyFile, newestBackup], { maxBuffer: 1 << 26 });
     const names = execFileSync('tar', ['-tz'], { input, encoding: 'utf8' }).trim().split('\n');
     for (const name of [
       'data/keys/node.key',
@@ -186,14 +197,14 @@ describe('a running gateway', () => {
   it('raises an alert when a backup fails', async () => {
     const missingFolder = join(folder, 'away');
     mkdirSync(missingFolder);
-    const { plan } = await state();
+    const { plan } = await readBackupState();
     const target = { kind: 'folder', path: missingFolder };
     await gateway.admin.mutate('backups.set', { ...plan, target, everyHours: 0, reason: 'another disk' });
     rmSync(missingFolder, { recursive: true });
     assert.ok(!(await listAlerts()).includes('backup-failed'));
     await gateway.admin.mutate('backups.start', { reason: 'test' });
     await waitUntil(async () => (await listAlerts()).includes('backup-failed'));
-    assert.match(JSON.stringify((await state()).failed?.end), /Create the folder, or mount it/);
+    assert.match(JSON.stringify((await readBackupState()).failed?.end), /Create the folder, or mount it/);
   });
 
   it('creates a support bundle without secrets or personal data', async () => {
@@ -207,7 +218,7 @@ describe('a running gateway', () => {
       '"BackupEnded"',
       '"mails-held"',
       '"backup-failed"',
-      `"port": ${downPort}`,
+      `"port": ${unreachablePort}`,
     ])
       assert.ok(text.includes(wanted), wanted);
     for (const canary of [
@@ -228,16 +239,16 @@ describe('a running gateway', () => {
 describe('a restore', () => {
   it('is refused while the gateway runs, or if the folder is not empty', async () => {
     assert.match(
-      (await cli('restore', newest, '--key', keyFile)).text,
+      (await cli('restore', newestBackup, '--key', keyFile)).text,
       /Sealgate is running on the data folder/,
     );
-    const { code, text } = await cli('restore', newest, '--key', keyFile, '--data', folder);
+    const { code, text } = await cli('restore', newestBackup, '--key', keyFile, '--data', folder);
     assert.equal(code, 1);
     assert.match(text, /is not empty/);
   });
 
   it('restores settings, keys, traces and queued mail, but no mail that was already delivered', async (t) => {
-    const { signer } = await state();
+    const { signer } = await readBackupState();
     await gateway.stop();
     for (const lost of [gateway.layout.root, gateway.settingsFile, statusKeyFile])
       rmSync(lost, { recursive: true });
@@ -267,7 +278,7 @@ describe('a restore', () => {
       },
       closeTimeout: 1,
     });
-    recoveredServer.on('error', () => {}).listen(downPort, '127.0.0.1');
+    recoveredServer.on('error', () => {}).listen(unreachablePort, '127.0.0.1');
     t.after(() => recoveredServer.close());
     await gateway.start();
     await waitUntil(() => arrived.length > 0);
@@ -282,12 +293,14 @@ describe('a restore', () => {
     assert.match((await cli('trace', '--search', bob)).text, /bob@partner\.example/);
   });
 
-  it('is recorded in the log, and the backup plan continues', async () => {
-    await waitUntil(async () => (await state()).runs.some(({ end }) => end?.outcome === 'restored'));
+  it('is recorded in the event log, and the backup plan continues', async () => {
+    await waitUntil(async () =>
+      (await readBackupState()).runs.some(({ end }) => end?.outcome === 'restored'),
+    );
     assert.deepEqual(
       (await listAlerts()).filter((code) => code.startsWith('backup')),
       [],
     );
-    assert.notEqual((await state()).nextAtMs, null);
+    assert.notEqual((await readBackupState()).nextAtMs, null);
   });
 });

@@ -38,14 +38,14 @@ function importFile(fileName: string, file: Buffer, password = ''): Promise<Impo
   return stage.gateway.admin.mutate('certificates.import', { fileName, base64, password, reason: 'test' });
 }
 
-const run = (...args: string[]): Buffer => stage.partner.run(args);
-const read = (name: string): Buffer => readFileSync(join(stage.partner.folder, name));
+const openssl = (...args: string[]): Buffer => stage.partner.run(args);
+const readPartnerFile = (name: string): Buffer => readFileSync(join(stage.partner.folder, name));
 
 /** Creates a self-signed certificate `<name>.pem`. With 0 days, it expires immediately. */
-function certificate(name: string, extension: string, days: number): void {
+function createCertificate(name: string, extension: string, days: number): void {
   const usage = 'basicConstraints=critical,CA:FALSE\nkeyUsage=critical,digitalSignature,keyEncipherment';
   stage.partner.file(`${name}.ext`, `${usage}\n${extension}\n`);
-  run(
+  openssl(
     'req',
     '-new',
     '-newkey',
@@ -59,13 +59,13 @@ function certificate(name: string, extension: string, days: number): void {
     `/CN=${name}`,
   );
   const files = ['-in', 'odd.csr', '-signkey', 'odd.key', '-extfile', `${name}.ext`, '-out', `${name}.pem`];
-  run('x509', '-req', '-days', String(days), ...files);
+  openssl('x509', '-req', '-days', String(days), ...files);
 }
 
 /** PKCS#12 with the password `right-one`. */
-function bobsFile(): Buffer {
-  const given = ['-in', 'cert.pem', '-inkey', 'key.pem', '-passout', 'pass:right-one'];
-  return run('pkcs12', '-export', ...given);
+function exportBobsPkcs12(): Buffer {
+  const options = ['-in', 'cert.pem', '-inkey', 'key.pem', '-passout', 'pass:right-one'];
+  return openssl('pkcs12', '-export', ...options);
 }
 
 describe('an import', () => {
@@ -73,48 +73,48 @@ describe('an import', () => {
     await assert.rejects(
       importFile('broken.p12', Buffer.concat([Buffer.from('3082', 'hex'), randomBytes(900)]), 'x'),
     );
-    const whole = bobsFile();
+    const whole = exportBobsPkcs12();
     await assert.rejects(importFile('cut.p12', whole.subarray(0, whole.length - 200), 'right-one'));
     await assert.rejects(importFile('empty.p12', Buffer.from('0'), ''));
   });
 
   it('reports a wrong password, and a missing one', async () => {
-    const whole = bobsFile();
+    const whole = exportBobsPkcs12();
     await assert.rejects(importFile('bob.p12', whole, 'wrong-one'), /password/i);
     await assert.rejects(importFile('bob.p12', whole), /password/i);
   });
 
   it('warns that a certificate without an address will not be used', async () => {
-    certificate('noaddress', 'extendedKeyUsage=emailProtection', 30);
-    const report = await importFile('noaddress.pem', read('noaddress.pem'));
+    createCertificate('noaddress', 'extendedKeyUsage=emailProtection', 30);
+    const report = await importFile('noaddress.pem', readPartnerFile('noaddress.pem'));
     assert.match(report.entries[0]?.note ?? '', /address/i, JSON.stringify(report));
   });
 
   it('reports an expired certificate and never uses it', async () => {
     const address = 'late@partner.example';
-    certificate('expired', `subjectAltName=email:${address}`, 0);
-    const end = new X509Certificate(read('expired.pem')).validToDate.getTime();
+    createCertificate('expired', `subjectAltName=email:${address}`, 0);
+    const end = new X509Certificate(readPartnerFile('expired.pem')).validToDate.getTime();
     await until(
       () => Date.now() > end + 1000,
       WAIT_MS,
       () => 'still valid',
     );
-    const report = await importFile('expired.pem', read('expired.pem'));
+    const report = await importFile('expired.pem', readPartnerFile('expired.pem'));
     assert.match(report.entries[0]?.note ?? '', /expired/i, JSON.stringify(report));
     const mail = `From: ${alice}\r\nTo: ${address}\r\nSubject: late\r\nMessage-ID: <late@example.org>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\nfor late\r\n`;
     await submit(stage.gateway.insidePort, { from: alice, to: [address], mail });
-    const returned = await stage.gateway.arrival(alice, (m) => m.text.includes(address));
-    assert.match(returned.text, /^Status: 5\.7\.3/m);
-    assert.ok(!shownText(returned).includes('for late'));
+    const bounce = await stage.gateway.arrival(alice, (m) => m.text.includes(address));
+    assert.match(bounce.text, /^Status: 5\.7\.3/m);
+    assert.ok(!shownText(bounce).includes('for late'));
     assert.ok(!stage.gateway.delivered.some((m) => m.recipients.includes(address)));
   });
 
   it('lists an unverified certificate in import-many, and imports it only after confirmation at the terminal', () => {
-    certificate('stranger', 'subjectAltName=email:stranger@partner.example', 30);
-    const fingerprint = new X509Certificate(read('stranger.pem')).fingerprint256
+    createCertificate('stranger', 'subjectAltName=email:stranger@partner.example', 30);
+    const fingerprint = new X509Certificate(readPartnerFile('stranger.pem')).fingerprint256
       .replaceAll(':', '')
       .toLowerCase();
-    const typing =
+    const typeAtTerminal =
       'import os, pty, subprocess, sys; keys, tty = pty.openpty(); os.write(keys, sys.argv[1].encode()); subprocess.run(sys.argv[2:], stdin=tty, stderr=1)';
     const args = [
       PROGRAM,
@@ -125,7 +125,7 @@ describe('an import', () => {
       stage.gateway.settingsFile,
     ];
     const runWithInput = (answer: string, ...more: string[]): string =>
-      spawnSync('python3', ['-c', typing, `${answer}\n`, process.execPath, ...args, ...more], {
+      spawnSync('python3', ['-c', typeAtTerminal, `${answer}\n`, process.execPath, ...args, ...more], {
         encoding: 'utf8',
       }).stdout;
     assert.match(runWithInput('y', '--look'), new RegExp(`${fingerprint}.*Nothing was imported`, 's'));
@@ -141,14 +141,14 @@ describe('an import', () => {
 });
 
 describe('an unreadable message', () => {
-  it('truncated CMS is delivered unchanged, and the status says that it was not decrypted', async () => {
+  it('is delivered unchanged if its CMS is truncated, with a status that says it was not decrypted', async () => {
     const whole = stage.encrypt(PART);
     for (const bytes of [10, 60, Math.floor(whole.length / 2), whole.length - 1]) {
       const mail = await stage.incoming({
         id: `cut-${bytes}`,
         entity: pkcs7(whole.subarray(0, bytes), 'enveloped-data'),
       });
-      assert.equal(getStatus(mail), 'not-opened', `${bytes} octets`);
+      assert.equal(getStatus(mail), 'not-opened', `${bytes} bytes`);
     }
     const signature = stage.sign(PART, []);
     const mail = await stage.incoming({
@@ -159,7 +159,7 @@ describe('an unreadable message', () => {
     assert.match(mail.text, /hello/);
   });
 
-  it('an unknown algorithm is reported, for encryption and for signatures', async () => {
+  it('is reported if it uses an unknown cipher or digest', async () => {
     const replaceOid = (der: Buffer, from: string, to: string): Buffer => {
       const offset = der.indexOf(Buffer.from(from, 'hex'));
       assert.ok(offset > 0);
@@ -167,18 +167,25 @@ describe('an unreadable message', () => {
       Buffer.from(to, 'hex').copy(out, offset);
       return out;
     };
-    const cipher = replaceOid(stage.encrypt(PART), '060960864801650304012a', '06096086480165030401ff');
-    const closed = await stage.incoming({ id: 'unknown-cipher', entity: pkcs7(cipher, 'enveloped-data') });
-    assert.equal(getStatus(closed), 'not-opened');
+    const aes256CbcOid = '060960864801650304012a';
+    const sha256Oid = '0609608648016503040201';
+    const cipher = replaceOid(stage.encrypt(PART), aes256CbcOid, '06096086480165030401ff');
+    const undecrypted = await stage.incoming({
+      id: 'unknown-cipher',
+      entity: pkcs7(cipher, 'enveloped-data'),
+    });
+    assert.equal(getStatus(undecrypted), 'not-opened');
     let signature = stage.sign(PART, []);
-    for (let i = 0; i < 2; i++)
-      signature = replaceOid(signature, '0609608648016503040201', '06096086480165030402ee');
-    const unsure = await stage.incoming({ id: 'unknown-digest', entity: multipartSigned(PART, signature) });
-    assert.equal(getStatus(unsure), 'not-verified');
-    assert.match(unsure.text, /hello/);
+    for (let i = 0; i < 2; i++) signature = replaceOid(signature, sha256Oid, '06096086480165030402ee');
+    const unverified = await stage.incoming({
+      id: 'unknown-digest',
+      entity: multipartSigned(PART, signature),
+    });
+    assert.equal(getStatus(unverified), 'not-verified');
+    assert.match(unverified.text, /hello/);
   });
 
-  it('malformed MIME is delivered unchanged or quarantined, never lost', async () => {
+  it('is delivered unchanged or quarantined if its MIME is malformed, and never lost', async () => {
     const broken = {
       'no-boundary': 'Content-Type: multipart/mixed\r\n\r\n--x\r\n\r\nhello\r\n',
       unclosed:
@@ -215,22 +222,22 @@ describe('an invalid configuration', () => {
   };
 
   it('is reported with its file and line, and nothing starts', () => {
-    const unknown = startWith('node: test-gateway\nreceive:\n  listenerz: []\n');
-    assert.equal(unknown.status, 2);
-    assert.match(unknown.text, /wrong\.yaml:3: .*unknown key 'listenerz'/);
-    const value = startWith('node: test-gateway\nweb:\n  address: 127.0.0.1\n  port: http\n');
-    assert.equal(value.status, 2);
-    assert.match(value.text, /wrong\.yaml:4: web\.port/);
-    const syntax = startWith('node: test-gateway\nweb: {\n');
-    assert.equal(syntax.status, 2);
-    assert.match(syntax.text, /wrong\.yaml:\d+: /);
+    const unknownKey = startWith('node: test-gateway\nreceive:\n  listenerz: []\n');
+    assert.equal(unknownKey.status, 2);
+    assert.match(unknownKey.text, /wrong\.yaml:3: .*unknown key 'listenerz'/);
+    const invalidValue = startWith('node: test-gateway\nweb:\n  address: 127.0.0.1\n  port: http\n');
+    assert.equal(invalidValue.status, 2);
+    assert.match(invalidValue.text, /wrong\.yaml:4: web\.port/);
+    const invalidSyntax = startWith('node: test-gateway\nweb: {\n');
+    assert.equal(invalidSyntax.status, 2);
+    assert.match(invalidSyntax.text, /wrong\.yaml:\d+: /);
   });
 });
 
 describe('a message that no rule matches', () => {
   it('is bounced without details', async () => {
     const { admin } = stage.gateway;
-    const version = async (): Promise<number> =>
+    const readPolicyVersion = async (): Promise<number> =>
       (await admin.query<{ version: number }>('policy.state')).version;
     const rules = [
       {
@@ -241,14 +248,14 @@ describe('a message that no rule matches', () => {
     ];
     await admin.mutate('policy.saveDraft', {
       book: { version: 1, commands: {}, rules },
-      version: await version(),
+      version: await readPolicyVersion(),
     });
-    await admin.mutate('policy.publish', { version: await version(), reason: 'test' });
+    await admin.mutate('policy.publish', { version: await readPolicyVersion(), reason: 'test' });
     const mail = `From: ${alice}\r\nTo: ${bob}\r\nSubject: no rule\r\nMessage-ID: <norule@example.org>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\nwithout a rule\r\n`;
     await submit(stage.gateway.insidePort, { from: alice, to: [bob], mail });
-    const returned = await stage.gateway.arrival(alice, (m) => m.text.includes('norule@example.org'));
-    assert.match(returned.text, /^Status: 5\.7\.1/m);
-    assert.ok(!shownText(returned).includes('without a rule'));
-    assert.doesNotMatch(shownText(returned), /no-rule|rule (book|set)/i);
+    const bounce = await stage.gateway.arrival(alice, (m) => m.text.includes('norule@example.org'));
+    assert.match(bounce.text, /^Status: 5\.7\.1/m);
+    assert.ok(!shownText(bounce).includes('without a rule'));
+    assert.doesNotMatch(shownText(bounce), /no-rule|rule (book|set)/i);
   });
 });

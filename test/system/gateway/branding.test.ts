@@ -28,8 +28,8 @@ import { PROGRAM } from '#test/support/program.ts';
 
 const WAIT_MS = 120_000;
 /** The names in `server.pem` and `service.pem`. */
-const COMMON = 'gateway.example.org';
-const OWN = 'mail.example.org';
+const DEFAULT_HOST = 'gateway.example.org';
+const BRANDED_HOST = 'mail.example.org';
 
 let gateway: Gateway;
 let dmz: WebmailServer;
@@ -41,7 +41,7 @@ const waitUntil = (condition: () => Promise<boolean>): Promise<void> =>
   until(condition, WAIT_MS, () => gateway.output() + dmz.output());
 const sealgate = async (...args: string[]): Promise<string> =>
   (await promisify(execFile)(process.execPath, [PROGRAM, ...args, '--config', gateway.settingsFile])).stdout;
-const hosts = async () => (await gateway.admin.query<ServerList>('serverCertificates.list')).hosts;
+const listHosts = async () => (await gateway.admin.query<ServerList>('serverCertificates.list')).hosts;
 
 /** The front page under this name, and the certificate that it came with. */
 const visit = (
@@ -75,7 +75,10 @@ before(async () => {
     name: 'dmz',
     token: /SGW1\.\S+/.exec(dmz.output())?.[0],
   });
-  await gateway.admin.mutate('webmail.setPolicy', { policy: { url: `https://${COMMON}/` }, reason: 'test' });
+  await gateway.admin.mutate('webmail.setPolicy', {
+    policy: { url: `https://${DEFAULT_HOST}/` },
+    reason: 'test',
+  });
   const encrypt = { do: 'encrypt', methods: ['webmail'], otherwise: 'back-to-sender' };
   await pdfStage(gateway).publish([
     { name: 'all', when: { direction: 'outgoing' }, passes: [{ actions: [encrypt] }] },
@@ -107,17 +110,19 @@ it("links to the sender's host name, which shows that domain's branding", async 
     '--phone',
     '+49 40 1234',
     '--webmail-url',
-    `https://${OWN}/`,
+    `https://${BRANDED_HOST}/`,
   );
   assert.match(await sealgate('branding'), /company: Kanzlei Kern[\s\S]*phone: \+49 40 1234/);
-  await waitUntil(async () => (await visit('webmail', OWN)).page.includes('tel:+49401234'));
-  const { page } = await visit('webmail', OWN);
-  assert.ok(page.includes('Member of the Bar') && page.includes('data:image/jpeg') && page.length < 35_000);
-  assert.doesNotMatch((await visit('webmail', COMMON)).page, /Kern/);
+  await waitUntil(async () => (await visit('webmail', BRANDED_HOST)).page.includes('tel:+49401234'));
+  const { page } = await visit('webmail', BRANDED_HOST);
+  assert.ok(page.includes('Member of the Bar'));
+  assert.ok(page.includes('data:image/jpeg'));
+  assert.ok(page.length < 35_000, 'the page stays small despite the large logo');
+  assert.doesNotMatch((await visit('webmail', DEFAULT_HOST)).page, /Kern/);
 
   for (const [from, to, host] of [
-    ['jens@kern.example', 'mia@client.example', OWN],
-    ['alice@example.org', 'leo@client.example', COMMON],
+    ['jens@kern.example', 'mia@client.example', BRANDED_HOST],
+    ['alice@example.org', 'leo@client.example', DEFAULT_HOST],
   ] as const) {
     await submit(gateway.insidePort, {
       from,
@@ -125,10 +130,8 @@ it("links to the sender's host name, which shows that domain's branding", async 
       mail: `From: ${from}\r\nTo: ${to}\r\nSubject: Hello\r\n\r\nText\r\n`,
     });
     const notification = (await gateway.arrival(to)).text;
-    assert.ok(
-      decodeQuotedPrintable(notification).includes(`https://${host}/`) && notification.length < 50_000,
-      notification,
-    );
+    assert.ok(decodeQuotedPrintable(notification).includes(`https://${host}/`), notification);
+    assert.ok(notification.length < 50_000, notification);
   }
 });
 
@@ -160,28 +163,28 @@ it('sends a test of an unsaved text', async () => {
 
 it('serves an uploaded certificate for that name alone, also after a restart', async () => {
   const upload = (server: string, ...names: string[]) =>
-    sealgate('system', 'upload-certificate', server, ...names.map(files.path), '--host', OWN);
+    sealgate('system', 'upload-certificate', server, ...names.map(files.path), '--host', BRANDED_HOST);
   await assert.rejects(
     upload('webmail', 'server.pem', 'server.key'),
     /is for gateway.example.org, not for mail.example.org/,
   );
   for (const server of ['portal', 'webmail'] as const) {
     await upload(server, 'service.pem', 'service.key');
-    await waitUntil(async () => (await visit(server, OWN)).subject === 'CN=service');
-    assert.equal((await visit(server, COMMON)).subject, 'CN=server');
+    await waitUntil(async () => (await visit(server, BRANDED_HOST)).subject === 'CN=service');
+    assert.equal((await visit(server, DEFAULT_HOST)).subject, 'CN=server');
   }
   await waitUntil(async () =>
-    (await hosts()).every(({ shared }) => shared?.gateways[0]?.state === 'installed'),
+    (await listHosts()).every(({ shared }) => shared?.gateways[0]?.state === 'installed'),
   );
   await dmz.stop('SIGTERM');
   await dmz.start();
-  assert.equal((await visit('webmail', OWN)).subject, 'CN=service');
+  assert.equal((await visit('webmail', BRANDED_HOST)).subject, 'CN=service');
 });
 
 it('obtains a certificate by ACME, with the webmail server answering the challenge', async () => {
   await waitUntil(() => isListening({ host: '127.0.0.1', port: ports.acme }));
   await waitUntil(async () =>
-    (await hosts()).every(({ shared }) => shared?.gateways[0]?.state === 'installed'),
+    (await listHosts()).every(({ shared }) => shared?.gateways[0]?.state === 'installed'),
   );
   const ca = [
     '--directory',
@@ -197,12 +200,12 @@ it('obtains a certificate by ACME, with the webmail server answering the challen
 
 it('returns to the default certificate when the certificate of a host name is removed', async () => {
   for (const server of ['portal', 'webmail'] as const) {
-    await gateway.admin.mutate('serverCertificates.remove', { server, host: OWN, shared: true });
-    await waitUntil(async () => (await visit(server, OWN)).subject === 'CN=server');
+    await gateway.admin.mutate('serverCertificates.remove', { server, host: BRANDED_HOST, shared: true });
+    await waitUntil(async () => (await visit(server, BRANDED_HOST)).subject === 'CN=server');
   }
   assert.deepEqual(
-    (await hosts()).find(({ host }) => host === OWN),
-    { server: 'webmail', host: OWN, domains: ['kern.example'], shared: null },
+    (await listHosts()).find(({ host }) => host === BRANDED_HOST),
+    { server: 'webmail', host: BRANDED_HOST, domains: ['kern.example'], shared: null },
   );
 });
 
@@ -214,19 +217,19 @@ for (const method of ['webmail', 'pdf']) {
     ] as never);
     const from = 'alice@example.org';
     const to = `${method}@patient.example`;
-    const seen = new Set<object>();
-    async function languageAfter(contentLanguage: string): Promise<string | undefined> {
+    const earlierMessages = new Set<object>();
+    async function sendAndReadLanguage(contentLanguage: string): Promise<string | undefined> {
       const mail = `From: ${from}\r\nTo: ${to}\r\nContent-Language: ${contentLanguage}\r\n\r\nText\r\n`;
       await submit(gateway.insidePort, { from, to: [to], mail });
-      const arrived = await gateway.arrival(to, (candidate) => !seen.has(candidate));
-      seen.add(arrived);
+      const arrived = await gateway.arrival(to, (candidate) => !earlierMessages.has(candidate));
+      earlierMessages.add(arrived);
       return /<html lang="(\w+)">/.exec(decodeQuotedPrintable(arrived.text))?.[1];
     }
     await assert.rejects(sealgate('users', 'language', to, 'fr'), /no webmail account or PDF password/);
-    assert.equal(await languageAfter('nl-BE'), 'nl');
-    assert.equal(await languageAfter('it'), 'en');
+    assert.equal(await sendAndReadLanguage('nl-BE'), 'nl');
+    assert.equal(await sendAndReadLanguage('it'), 'en');
     await sealgate('users', 'language', to, 'fr');
     assert.match(await sealgate('users', 'external', '--search', to), / fr$/m);
-    assert.equal(await languageAfter('nl-BE'), 'fr');
+    assert.equal(await sendAndReadLanguage('nl-BE'), 'fr');
   });
 }

@@ -29,9 +29,9 @@ import { alice, bob, getStatus, pkcs7, type ThreatStage, threatStage } from './t
 
 const dora = 'dora@example.org';
 const emil = 'emil@example.org';
-const queued = 'frida@down.example';
-const PUBLIC = 'https://portal.example.org';
-const QUEUED_MS = 20_000;
+const unreachableRecipient = 'frida@down.example';
+const PUBLIC_PORTAL_URL = 'https://portal.example.org';
+const QUEUE_TIMEOUT_MS = 20_000;
 const LARGE_BYTES = 5 * 1024 * 1024; // Larger than the in-memory limit, so that the message goes through a file.
 
 let stage: ThreatStage;
@@ -77,7 +77,7 @@ function plantKey(name: string, pem: Buffer): void {
 }
 
 /** The raw bytes and their encoded forms, at any alignment. */
-function forms(secret: Buffer): Buffer[] {
+function listEncodings(secret: Buffer): Buffer[] {
   const texts = [secret.toString('hex'), secret.toString('hex').toUpperCase()];
   for (const shift of [0, 1, 2]) {
     const base64 = Buffer.concat([Buffer.alloc(shift), secret]).toString('base64');
@@ -88,7 +88,7 @@ function forms(secret: Buffer): Buffer[] {
 }
 
 /** The names and locations of the canaries found. */
-function search(): string[] {
+function findLeakedCanaries(): string[] {
   const { root } = stage.gateway.layout;
   const contents: [string, Buffer][] = readdirSync(root, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
@@ -105,7 +105,7 @@ function search(): string[] {
   contents.push(['output', Buffer.from(stage.gateway.output())]);
   const found: string[] = [];
   for (const [name, secret] of canaries) {
-    const wanted = forms(secret);
+    const wanted = listEncodings(secret);
     for (const [path, content] of contents) {
       if (wanted.some((form) => content.includes(form))) found.push(`${name} in ${path}`);
     }
@@ -113,58 +113,58 @@ function search(): string[] {
   return found;
 }
 
-const text = (word: string): string => `Content-Type: text/plain\r\n\r\n${word}\r\n`;
+const textPart = (word: string): string => `Content-Type: text/plain\r\n\r\n${word}\r\n`;
 
 describe('secrets that pass through the gateway', () => {
-  it('the search itself finds a planted secret in every encoding', () => {
+  it('would be found in base64 at any alignment (a check of the search itself)', () => {
     const secret = randomBytes(40);
     for (const prefix of ['', 'x', 'xy', 'xyz']) {
       const content = Buffer.from(
         Buffer.concat([Buffer.from(prefix), secret, Buffer.from('z')]).toString('base64'),
       );
-      assert.ok(forms(secret).some((form) => content.includes(form)));
+      assert.ok(listEncodings(secret).some((form) => content.includes(form)));
     }
   });
 
-  it('messages: delivered, decrypted, encrypted, large, quarantined, and queued for the next hop', async () => {
+  it('do not leak from delivered, decrypted, encrypted, large, quarantined or queued messages', async () => {
     const fields = `From: ${bob}\r\nSubject: ${plantCanary('subject')}\r\nX-Note: ${plantCanary('field')}\r\n`;
-    await stage.incoming({ id: 'canary-passed', fields, entity: text(plantCanary('passed-on')) });
-    const opened = await stage.incoming({
+    await stage.incoming({ id: 'canary-passed', fields, entity: textPart(plantCanary('passed-on')) });
+    const decrypted = await stage.incoming({
       id: 'canary-opened',
-      entity: pkcs7(stage.encrypt(text(plantCanary('opened'))), 'enveloped-data'),
+      entity: pkcs7(stage.encrypt(textPart(plantCanary('opened'))), 'enveloped-data'),
     });
-    assert.equal(getStatus(opened), 'decrypted');
-    const large = `${text(plantCanary('large'))}${`${'y'.repeat(70)}\r\n`.repeat(LARGE_BYTES / 72)}`;
+    assert.equal(getStatus(decrypted), 'decrypted');
+    const large = `${textPart(plantCanary('large'))}${`${'y'.repeat(70)}\r\n`.repeat(LARGE_BYTES / 72)}`;
     await stage.incoming({ id: 'canary-large', entity: pkcs7(stage.encrypt(large), 'enveloped-data') });
     const out = `From: ${alice}\r\nTo: ${bob}\r\nSubject: out\r\nMessage-ID: <canary-out@example.org>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\n${plantCanary('encrypted')}\r\n`;
     await submit(stage.gateway.insidePort, { from: alice, to: [bob], mail: out });
     await stage.gateway.arrival(bob);
 
-    let deep = text(plantCanary('held'));
+    let deep = textPart(plantCanary('held'));
     for (let i = 0; i < 200; i++) deep = `Content-Type: message/rfc822\r\n\r\n${deep}`;
     const heldMail = `From: ${bob}\r\nTo: ${alice}\r\nSubject: ${plantCanary('held-subject')}\r\nMessage-ID: <canary-held@threats.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMIME-Version: 1.0\r\n${deep}`;
     const reply = await submit(stage.gateway.outsidePort, { from: bob, to: [alice], mail: heldMail });
     await stage.held(/(\S+\.\d+\.[0-9A-Z]{26})/.exec(reply)?.[1] ?? '');
 
-    const queuedMail = `From: ${bob}\r\nTo: ${queued}\r\nSubject: ${plantCanary('queued-subject')}\r\nMessage-ID: <canary-queued@threats.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\n${plantCanary('queued')}\r\n`;
+    const queuedMail = `From: ${bob}\r\nTo: ${unreachableRecipient}\r\nSubject: ${plantCanary('queued-subject')}\r\nMessage-ID: <canary-queued@threats.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\n${plantCanary('queued')}\r\n`;
     await until(
       () =>
-        submit(stage.gateway.outsidePort, { from: bob, to: [queued], mail: queuedMail }).then(
+        submit(stage.gateway.outsidePort, { from: bob, to: [unreachableRecipient], mail: queuedMail }).then(
           () => true,
           () => false,
         ),
-      QUEUED_MS,
+      QUEUE_TIMEOUT_MS,
       () => 'the new domain is not accepted',
     );
     await until(
       () => readdirSync(stage.gateway.layout.queueReady).length > 0,
-      QUEUED_MS,
+      QUEUE_TIMEOUT_MS,
       () => 'nothing in the queue',
     );
-    assert.deepEqual(search(), []);
+    assert.deepEqual(findLeakedCanaries(), []);
   });
 
-  it('keys and passwords: imported PKCS#12 and OpenPGP, generated and exported ones', async () => {
+  it('do not leak from imported, generated or exported keys and their passwords', async () => {
     const password = plantCanary('p12-password');
     const pkcs12 = openssl.run([
       'pkcs12',
@@ -197,8 +197,8 @@ describe('secrets that pass through the gateway', () => {
     ]);
     const secretKey = gnupg.run(['--passphrase', passphrase, '--armor', '--export-secret-keys', emil]);
     const locked = await readPrivateKey({ armoredKey: secretKey.toString() });
-    const open = await decryptKey({ privateKey: locked, passphrase });
-    const { d, p } = (open.keyPacket as unknown as { privateParams: { d: Uint8Array; p: Uint8Array } })
+    const unlocked = await decryptKey({ privateKey: locked, passphrase });
+    const { d, p } = (unlocked.keyPacket as unknown as { privateParams: { d: Uint8Array; p: Uint8Array } })
       .privateParams;
     canaries.set('openpgp.d', Buffer.from(d).subarray(0, 64));
     canaries.set('openpgp.p', Buffer.from(p).subarray(0, 64));
@@ -235,13 +235,13 @@ describe('secrets that pass through the gateway', () => {
       plantKey(`generated-${usage.join('-')}`, pem);
     }
     assert.ok(canaries.size > 20, [...canaries.keys()].join());
-    assert.deepEqual(search(), []);
+    assert.deepEqual(findLeakedCanaries(), []);
   });
 
-  it('PDF mail: generated and chosen passwords, a code, and a portal reply', async () => {
+  it('do not leak from a PDF message, its passwords or a portal reply', async () => {
     const { gateway } = stage;
     const pdf = pdfStage(gateway);
-    await pdf.setPolicy({ portalUrl: PUBLIC, secondFactor: 'mail' });
+    await pdf.setPolicy({ portalUrl: PUBLIC_PORTAL_URL, secondFactor: 'mail' });
     const encrypt: RuleSet['rules'][number]['passes'][number]['actions'][number] = {
       do: 'encrypt',
       methods: ['pdf'],
@@ -263,7 +263,7 @@ describe('secrets that pass through the gateway', () => {
     const reader = pdfPartner();
     const link = reader
       .link(extractPdf(await pdf.waitForPdfMessage(gina, id)), pdfPassword)
-      .replace(PUBLIC, portalUrl);
+      .replace(PUBLIC_PORTAL_URL, portalUrl);
     reader.remove();
     const post = (path: string, body: URLSearchParams | FormData, cookie = ''): Promise<Response> =>
       fetch(`${portalUrl}/${path}`, { method: 'POST', redirect: 'manual', headers: { cookie }, body });
@@ -291,19 +291,19 @@ describe('secrets that pass through the gateway', () => {
     const chosen = plantCanary('pdf-chosen');
     const change = new URLSearchParams({ token: field('token'), password: chosen, again: chosen });
     assert.equal((await post('password', change, cookie)).status, 200);
-    assert.deepEqual(search(), []);
+    assert.deepEqual(findLeakedCanaries(), []);
   });
 
-  it('the initial administrator password is printed once and stored nowhere', () => {
+  it('include the initial administrator password, which is printed but not stored', () => {
     const printed = /password (\S+) \(shown only now\)/.exec(stage.gateway.output())?.[1];
     assert.ok(printed);
     canaries.set('first-password', Buffer.from(printed));
-    assert.deepEqual(search(), ['first-password in output']);
+    assert.deepEqual(findLeakedCanaries(), ['first-password in output']);
   });
 
-  it('nothing is found after a clean shutdown either', async () => {
+  it('do not leak at a clean shutdown', async () => {
     await stage.gateway.stop();
     canaries.delete('first-password');
-    assert.deepEqual(search(), []);
+    assert.deepEqual(findLeakedCanaries(), []);
   });
 });

@@ -41,9 +41,10 @@ function saveFile(name: string, content: string | Buffer): string {
   return file;
 }
 
-it('Entra ID is connected, synchronised, and given a new secret before the old one expires', async () => {
+it('connects and synchronises Entra ID, and replaces its secret before it expires', async () => {
   const soon = new Date(Date.now() + 10 * 86_400_000).toISOString().slice(0, 10);
-  const secret = () => saveFile('secret.txt', Buffer.from(`\ufeff${cloud.clientSecret}\r\n`, 'utf16le'));
+  const writeSecretFile = () =>
+    saveFile('secret.txt', Buffer.from(`\ufeff${cloud.clientSecret}\r\n`, 'utf16le'));
   await expectSuccess(
     run(
       'directories',
@@ -55,7 +56,7 @@ it('Entra ID is connected, synchronised, and given a new secret before the old o
       '--client-id',
       CLIENT_ID,
       '--secret-file',
-      secret(),
+      writeSecretFile(),
       '--secret-expires',
       soon,
       '--seats',
@@ -77,7 +78,9 @@ it('Entra ID is connected, synchronised, and given a new secret before the old o
   assert.match((await run('status')).out, new RegExp(`secret of the directory office expires on ${soon}`));
 
   cloud.clientSecret = 'a~new.secret';
-  const updated = await expectSuccess(run('directories', 'update', 'office', '--secret-file', secret()));
+  const updated = await expectSuccess(
+    run('directories', 'update', 'office', '--secret-file', writeSecretFile()),
+  );
   assert.match(updated, /for an alert before the secret expires/);
   await expectSuccess(run('directories', 'sync', 'office'));
   assert.match(
@@ -86,7 +89,7 @@ it('Entra ID is connected, synchronised, and given a new secret before the old o
   );
 });
 
-it('Google Workspace is connected from a file, whose export has no secret and changes nothing', async () => {
+it('connects Google Workspace from a file, and exports a file without secrets that applies without changes', async () => {
   saveFile('key.json', cloud.googleKey);
   const connection = { provider: 'google', admin: ADMIN, signInUrl: cloud.url, apiUrl: cloud.url };
   const apply = (more: object) => {

@@ -32,9 +32,9 @@ const sendFrom = (tenant: Tenant, mail: string): Promise<string> =>
   stage.exchange.send(stage.gateway.outsidePort, tenant, { from: ALICE, to: [BOB], mail });
 
 const findReturned = (id: string) => stage.exchange.returned.find(({ text }) => text.includes(`<${id}`));
-const publishForAll = (act: 'nothing' | 'backToSender'): Promise<void> =>
+const publishForAll = (action: 'nothing' | 'backToSender'): Promise<void> =>
   publishRules(stage.gateway, [
-    { name: 'all', when: { always: true }, passes: [{ actions: [{ do: act }] }] },
+    { name: 'all', when: { always: true }, passes: [{ actions: [{ do: action }] }] },
   ]);
 
 /** Repeats the command until its output matches. */
@@ -57,9 +57,9 @@ describe('a test message from the cloud', () => {
     await submit(stage.gateway.insidePort, { from: ALICE, to: [BOB], mail });
     await waitForOutput(/alice@contoso/, 'trace', '--from', ALICE);
     await assert.rejects(sendFrom(STRANGER, buildMessage(ALICE, BOB, 'stranger')), /5\.7\.1/);
-    const none = await sealgate('cloud', 'test', 'contoso', 'out', ALICE);
-    assert.equal(none.code, 1);
-    assert.match(none.out, /No such message has arrived/);
+    const result = await sealgate('cloud', 'test', 'contoso', 'out', ALICE);
+    assert.equal(result.code, 1);
+    assert.match(result.out, /No such message has arrived/);
   });
 
   it('counts as a working route even if a rule bounced it', async () => {
@@ -97,17 +97,17 @@ describe('a test bounce with a null sender', () => {
     );
     await expectSuccess(sealgate('cloud', 'return', 'contoso', 'on', ...REASON));
     let count = 0;
-    const isOn = async (): Promise<boolean> => {
+    const isMailReturned = async (): Promise<boolean> => {
       if (findReturned('way-')) return true;
       await sendFrom(CONTOSO, buildMessage(ALICE, BOB, `way-${++count}`));
       return false;
     };
-    await until(isOn, WAIT_MS, () => 'no message is returned to Exchange');
+    await until(isMailReturned, WAIT_MS, () => 'no message is returned to Exchange');
   });
 });
 
 describe('the complete route', () => {
-  it('does not take the test bounce for an external message', async () => {
+  it('does not mistake the test bounce for an external message', async () => {
     assert.match(
       (await sealgate('cloud', 'test', 'contoso', 'in', ALICE)).out,
       /No such message has arrived/,

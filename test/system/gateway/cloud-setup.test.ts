@@ -16,7 +16,7 @@ import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
 
 const TENANT = 'a32d39e2-3702-4ff5-9628-31358774c091';
-const NAME = 'office.gateway.example.org';
+const GATEWAY_NAME = 'office.gateway.example.org';
 const REASON = ['--reason', 'a test'] as const;
 let gateway: Gateway;
 before(async () => {
@@ -28,13 +28,13 @@ const sealgate = (...args: string[]) => cli('--data', gateway.layout.root)(...ar
 const inFolder = (name: string): string => join(gateway.folder, name);
 
 /** Certificate and key in one file. */
-function identityFile(): string {
+function createIdentityFile(): string {
   const file = inFolder('office.pem');
-  const about = ['-subj', `/CN=${NAME}`, '-addext', `subjectAltName=DNS:${NAME}`];
-  const pieces = ['-keyout', inFolder('key.pem'), '-out', inFolder('certificate.pem')];
+  const subjectArgs = ['-subj', `/CN=${GATEWAY_NAME}`, '-addext', `subjectAltName=DNS:${GATEWAY_NAME}`];
+  const outputArgs = ['-keyout', inFolder('key.pem'), '-out', inFolder('certificate.pem')];
   execFileSync(
     'openssl',
-    ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '30', ...about, ...pieces],
+    ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '30', ...subjectArgs, ...outputArgs],
     {
       stdio: 'ignore',
     },
@@ -43,7 +43,7 @@ function identityFile(): string {
   return file;
 }
 
-async function script(what: 'connect' | 'undo'): Promise<string> {
+async function generateScript(what: 'connect' | 'undo'): Promise<string> {
   const out = inFolder(`${what}.ps1`);
   await expectSuccess(sealgate('cloud', 'script', 'office', what, '--out', out));
   assert.equal(statSync(out).mode & 0o777, 0o600);
@@ -67,7 +67,7 @@ describe('Exchange Online', () => {
       ),
     );
     assert.match(added, /sealgate cloud steps office\n.* is a guess/);
-    const hyphen = [
+    const addHyphenatedDomain = [
       'cloud',
       'add',
       'second',
@@ -77,7 +77,7 @@ describe('Exchange Online', () => {
       '--tenant',
       TENANT,
     ];
-    assert.match((await sealgate(...hyphen)).err, /cannot be derived.*--host/);
+    assert.match((await sealgate(...addHyphenatedDomain)).err, /cannot be derived.*--host/);
     const [row] = await gateway.admin.query<CloudServerRow[]>('cloud.list');
     assert.equal(row?.settings.host, 'example-org.mail.protection.outlook.com');
     assert.equal(row?.settings.tenantId, TENANT);
@@ -87,19 +87,19 @@ describe('Exchange Online', () => {
 
   it('gets a certificate, and a script that connects the tenant', async () => {
     assert.match(
-      await expectSuccess(sealgate('cloud', 'certificate', 'office', identityFile())),
-      new RegExp(NAME),
+      await expectSuccess(sealgate('cloud', 'certificate', 'office', createIdentityFile())),
+      new RegExp(GATEWAY_NAME),
     );
     assert.match(
       await expectSuccess(sealgate('cloud', 'steps', 'office')),
       /x 2\. sealgate cloud set-certificate office/,
     );
     tenant = exchangeTenant(TENANT);
-    tenant.acceptedDomains.push(NAME);
-    const ran = runPowerShell(await script('connect'), { switches: [], call: tenant.call });
-    assert.equal(ran.error, null);
+    tenant.acceptedDomains.push(GATEWAY_NAME);
+    const result = runPowerShell(await generateScript('connect'), { switches: [], call: tenant.call });
+    assert.equal(result.error, null);
     const [inboundConnector] = tenant.inbound;
-    assert.equal(inboundConnector?.TlsSenderCertificateName, NAME);
+    assert.equal(inboundConnector?.TlsSenderCertificateName, GATEWAY_NAME);
   });
 
   it('gets no mail returned to it before the tests have passed', async () => {
@@ -111,18 +111,18 @@ describe('Exchange Online', () => {
   it('picks up a new secret token when the script runs again, while the old one stays valid', async () => {
     const readExceptionWords = (): unknown =>
       tenant.rules.find(({ Name }) => Name === 'Sealgate office: out')?.ExceptIfHeaderContainsWords;
-    const before = readExceptionWords();
+    const previousWords = readExceptionWords();
     await expectSuccess(sealgate('cloud', 'word', 'office', 'outgoing', ...REASON));
-    runPowerShell(await script('connect'), { switches: [], call: tenant.call });
-    assert.notDeepEqual(readExceptionWords(), before);
+    runPowerShell(await generateScript('connect'), { switches: [], call: tenant.call });
+    assert.notDeepEqual(readExceptionWords(), previousWords);
     const again = await sealgate('cloud', 'word', 'office', 'outgoing', ...REASON);
     assert.equal(again.code, 1, 'a third secret would invalidate the one that the rules still use');
     await expectSuccess(sealgate('cloud', 'drop-word', 'office', 'outgoing', ...REASON));
   });
 
   it('is disconnected without leaving anything behind', async () => {
-    const ran = runPowerShell(await script('undo'), { switches: ['Finish'], call: tenant.call });
-    assert.equal(ran.error, null);
+    const result = runPowerShell(await generateScript('undo'), { switches: ['Finish'], call: tenant.call });
+    assert.equal(result.error, null);
     assert.deepEqual(tenant.outbound, []);
     assert.deepEqual(tenant.inbound, []);
     assert.deepEqual(tenant.rules, []);
@@ -142,7 +142,8 @@ describe('Google Workspace', () => {
     assert.match(steps, /Host name: gateway\.example\.org/);
     const [, inside] = /header: X-Sealgate-From-Inside\n.*value: ([a-z0-9]{32})/.exec(steps) ?? [];
     const [, outside] = /header: X-Sealgate-From-Outside\n.*value: ([a-z0-9]{32})/.exec(steps) ?? [];
-    assert.ok(inside !== undefined && inside === outside);
+    assert.notEqual(inside, undefined);
+    assert.equal(outside, inside);
     const refused = await sealgate('cloud', 'script', 'school', 'connect', '--out', inFolder('none.ps1'));
     assert.match(refused.err, /not Exchange Online/);
   });

@@ -29,14 +29,14 @@ before(async () => {
 });
 after(() => stage?.remove());
 
-let count = 0;
+let messageCount = 0;
 const buildMessage = (from: string, to: string, subject: string, more = ''): string =>
-  `From: ${from}\r\nTo: ${to}\r\nSubject: ${subject}\r\nMessage-ID: <${++count}@test.example>\r\n${more}\r\nhello\r\n`;
+  `From: ${from}\r\nTo: ${to}\r\nSubject: ${subject}\r\nMessage-ID: <${++messageCount}@test.example>\r\n${more}\r\nhello\r\n`;
 
 const ALICE = 'alice@contoso.example';
 const BOB = 'bob@partner.example';
 
-const fromTenant = (tenant: Tenant, subject: string, more: object = {}): Promise<string> => {
+const sendFromTenant = (tenant: Tenant, subject: string, more: object = {}): Promise<string> => {
   const from = `alice@${tenant.domains[0]}`;
   const sent = { from, to: [BOB], mail: buildMessage(from, BOB, subject), ...more };
   return stage.exchange.send(stage.gateway.outsidePort, tenant, sent);
@@ -68,10 +68,10 @@ async function waitForReturned(subject: string): Promise<ReturnedMail> {
 
 /** `send` learns within a second that returning is enabled; until then it delivers mail directly. */
 async function waitUntilReturnEnabled(tenant: Tenant): Promise<void> {
-  const isOpen = async (): Promise<boolean> => {
-    const subject = `try ${++count}.`;
+  const isMailReturned = async (): Promise<boolean> => {
+    const subject = `try ${++messageCount}.`;
     const hasSubject = ({ text }: { text: string }): boolean => text.includes(`Subject: ${subject}`);
-    await fromTenant(tenant, subject);
+    await sendFromTenant(tenant, subject);
     await until(
       () => stage.exchange.returned.some(hasSubject) || stage.gateway.delivered.some(hasSubject),
       WAIT_MS,
@@ -79,7 +79,7 @@ async function waitUntilReturnEnabled(tenant: Tenant): Promise<void> {
     );
     return stage.exchange.returned.some(hasSubject);
   };
-  await until(isOpen, WAIT_MS, () => 'messages are not yet returned to Exchange');
+  await until(isMailReturned, WAIT_MS, () => 'messages are not yet returned to Exchange');
 }
 
 const readSecretTokens = (name: string): Promise<Record<'proof' | 'outgoing' | 'incoming', string>> =>
@@ -87,7 +87,7 @@ const readSecretTokens = (name: string): Promise<Record<'proof' | 'outgoing' | '
 
 describe('Exchange Online', () => {
   it('is internal for a known tenant', async () => {
-    await fromTenant(CONTOSO, 'first');
+    await sendFromTenant(CONTOSO, 'first');
     const mail = await waitForMessage('first');
     assert.doesNotMatch(mail.text, /from outside/);
     await until(
@@ -99,9 +99,9 @@ describe('Exchange Online', () => {
 
   it('is external for another tenant, whatever fields it adds', async () => {
     const forged = `X-MS-Exchange-CrossTenant-Id: ${CONTOSO.id}\r\n`;
-    await assert.rejects(fromTenant(STRANGER, 'stranger'), /5\.7\.1/);
+    await assert.rejects(sendFromTenant(STRANGER, 'stranger'), /5\.7\.1/);
     await assert.rejects(
-      fromTenant(STRANGER, 'forged', { mail: buildMessage(ALICE, BOB, 'forged', forged) }),
+      sendFromTenant(STRANGER, 'forged', { mail: buildMessage(ALICE, BOB, 'forged', forged) }),
       /5\.7\.1/,
     );
   });
@@ -127,21 +127,21 @@ describe('Exchange Online', () => {
   });
 
   it('can relay external mail, which is never treated as internal', async () => {
-    await fromTenant(CONTOSO, 'redirected', { authAs: 'Anonymous' });
+    await sendFromTenant(CONTOSO, 'redirected', { authAs: 'Anonymous' });
     const mail = await waitForMessage('redirected');
     assert.match(mail.text, /\(from outside\)/);
   });
 });
 
 describe('the return route', () => {
-  const bounce = (name: string, test: string, address: string): Promise<BounceTestResult> =>
+  const sendTestBounce = (name: string, test: string, address: string): Promise<BounceTestResult> =>
     stage.gateway.admin.mutate('cloud.sendBounce', { name, test, address });
 
   it('cannot be enabled until a message with a null sender has been accepted', async () => {
     const { admin } = stage.gateway;
     const enableReturn = (name: string) => admin.mutate('cloud.switchReturn', { name, on: true, ...REASON });
     await assert.rejects(enableReturn('contoso'), /First set the certificate that the gateway presents/);
-    const refused = await bounce('contoso', 'bounce-out', BOB);
+    const refused = await sendTestBounce('contoso', 'bounce-out', BOB);
     assert.equal(refused.taken, false, JSON.stringify(refused));
     for (const [name, tenant] of [
       ['contoso', CONTOSO],
@@ -150,8 +150,8 @@ describe('the return route', () => {
       const { key, cert } = stage.publicCa.issue([tenant.gatewayName]);
       await admin.mutate('cloud.setCertificate', { name, pem: key + cert });
       await assert.rejects(enableReturn(name), /A test bounce must be delivered first/);
-      assert.equal((await bounce(name, 'bounce-in', `alice@${tenant.domains[0]}`)).taken, true);
-      assert.equal((await bounce(name, 'bounce-out', BOB)).taken, true);
+      assert.equal((await sendTestBounce(name, 'bounce-in', `alice@${tenant.domains[0]}`)).taken, true);
+      assert.equal((await sendTestBounce(name, 'bounce-out', BOB)).taken, true);
       await enableReturn(name);
     }
   });
@@ -162,7 +162,7 @@ describe('the return route', () => {
       ['fabrikam', FABRIKAM],
     ] as const) {
       await waitUntilReturnEnabled(tenant);
-      await fromTenant(tenant, `out of ${name}`);
+      await sendFromTenant(tenant, `out of ${name}`);
       const mail = await waitForReturned(`out of ${name}`);
       assert.equal(mail.tenant, tenant);
       const { outgoing } = await readSecretTokens(name);
@@ -199,14 +199,14 @@ describe('the return route', () => {
     const mail = `From: ${ALICE}\r\nSubject: old one\r\n${entity.toString().replace(/\r?\n/g, '\r\n')}`;
     const request = { from: ALICE, to: [DECRYPT], mail };
 
-    await assert.rejects(fromTenant(STRANGER, '', request), /5\.7\.1/);
-    await fromTenant(CONTOSO, '', { ...request, authAs: 'Anonymous' });
+    await assert.rejects(sendFromTenant(STRANGER, '', request), /5\.7\.1/);
+    await sendFromTenant(CONTOSO, '', { ...request, authAs: 'Anonymous' });
     await until(
       async () => (await admin.query<object[]>('queue.held')).length === 1,
       WAIT_MS,
       () => 'a request from outside is not quarantined',
     );
-    await fromTenant(CONTOSO, '', request);
+    await sendFromTenant(CONTOSO, '', request);
     const result = await waitForReturned('old one');
     assert.deepEqual(result.tenant, CONTOSO);
     assert.deepEqual(result.recipients, [ALICE]);
@@ -218,23 +218,24 @@ describe('the return route', () => {
     const { incoming: old } = await readSecretTokens('contoso');
     await admin.mutate('cloud.changeWord', { name: 'contoso', use: 'incoming', ...REASON });
     const { incoming } = await readSecretTokens('contoso');
-    const isWritten = async (): Promise<boolean> => {
-      const subject = `word ${++count}`;
+    const hasBothTokens = async (): Promise<boolean> => {
+      const subject = `word ${++messageCount}`;
       await submit(outsidePort, { from: BOB, to: [ALICE], mail: buildMessage(BOB, ALICE, subject) });
       const { text } = await waitForReturned(subject);
       return text.startsWith(`X-Sealgate-Incoming: ${incoming}\r\n ${old}\r\n`);
     };
-    await until(isWritten, WAIT_MS, () => 'the new secret is not in the header');
+    await until(hasBothTokens, WAIT_MS, () => 'the new secret is not in the header');
   });
 
   it('relays a message that comes back unchanged, and breaks a loop', async () => {
-    await fromTenant(CONTOSO, 'round');
+    await sendFromTenant(CONTOSO, 'round');
     let { text } = await waitForReturned('round');
     const resubmit = async (): Promise<string> => {
-      const before = stage.exchange.returned.length;
-      await fromTenant(CONTOSO, 'round', { mail: text });
+      const returnedBefore = stage.exchange.returned.length;
+      await sendFromTenant(CONTOSO, 'round', { mail: text });
       await until(
-        () => stage.exchange.returned.slice(before).some((mail) => mail.text.includes('Subject: round')),
+        () =>
+          stage.exchange.returned.slice(returnedBefore).some((mail) => mail.text.includes('Subject: round')),
         WAIT_MS,
         () => 'it was not passed on',
       );
@@ -251,7 +252,7 @@ describe('the return route', () => {
 
   it('keeps the null sender of an automatic reply, and leaves the reply unchanged', async () => {
     const mail = buildMessage(ALICE, BOB, 'away', 'Auto-Submitted: auto-replied\r\n');
-    await fromTenant(CONTOSO, 'away', { from: '', mail });
+    await sendFromTenant(CONTOSO, 'away', { from: '', mail });
     const { sender, text } = await waitForReturned('away');
     assert.equal(sender, '');
     assert.ok(text.endsWith(mail.slice(mail.indexOf('From: '))));
@@ -268,9 +269,9 @@ describe('the return route', () => {
         JSON.stringify(await admin.query('status.overview')),
       );
     await setCertificate(-1);
-    assert.equal((await bounce('contoso', 'bounce-out', BOB)).hint, 'not-attributed');
+    assert.equal((await sendTestBounce('contoso', 'bounce-out', BOB)).hint, 'not-attributed');
     const returnedBefore = stage.exchange.returned.length;
-    await fromTenant(CONTOSO, 'expired');
+    await sendFromTenant(CONTOSO, 'expired');
     const isDeferred = async (): Promise<boolean> =>
       (await admin.query<QueueRow[]>('queue.list')).some((row) => row.sender === ALICE && row.attempts > 1);
     await until(isDeferred, WAIT_MS, () => 'it is not retried');
@@ -287,15 +288,15 @@ describe('the return route', () => {
 
   it('is never used without TLS, so the message stays queued', async () => {
     stage.exchange.withoutTls = true;
-    await fromTenant(CONTOSO, 'secret');
+    await sendFromTenant(CONTOSO, 'secret');
     const isQueued = async (): Promise<boolean> =>
       (await stage.gateway.admin.query<QueueRow[]>('queue.list')).some(
         (row) => !row.isUnprocessed && row.recipients.includes(BOB),
       );
     await until(isQueued, WAIT_MS, () => 'it does not wait');
-    const isHere = ({ text }: { text: string }): boolean => text.includes('Subject: secret');
-    assert.ok(!stage.exchange.returned.some(isHere));
-    assert.ok(!stage.gateway.delivered.some(isHere));
+    const isSecretMessage = ({ text }: { text: string }): boolean => text.includes('Subject: secret');
+    assert.ok(!stage.exchange.returned.some(isSecretMessage));
+    assert.ok(!stage.gateway.delivered.some(isSecretMessage));
     stage.exchange.withoutTls = false;
     assert.equal((await waitForReturned('secret')).tenant, CONTOSO);
   });

@@ -20,18 +20,18 @@ before(async () => {
 });
 after(() => gateway?.remove());
 
-function file(name: string, content: string): string {
+function writeFile(name: string, content: string): string {
   writeFileSync(join(gateway.folder, name), `${content}\n`);
   return join(gateway.folder, name);
 }
 
-/** The exit code and all output. */
+/** Returns the exit code, a space and all output, so that one pattern can match both. */
 async function run(...args: string[]): Promise<string> {
   const { code, out, error } = await cli(gateway.settingsFile, ...args);
   return `${code} ${out}${error}`;
 }
 
-const readRow = async (domain: string): Promise<IssuerRow | undefined> =>
+const findIssuer = async (domain: string): Promise<IssuerRow | undefined> =>
   (await gateway.admin.query<IssuerRow[]>('issuers.list')).find((row) => row.domain === domain);
 
 it('SwissSign: lists the products, keeps the API key secret, and orders one certificate', async (t) => {
@@ -39,13 +39,13 @@ it('SwissSign: lists the products, keeps the API key secret, and orders one cert
   t.after(() => server.close());
   await addOurDomain(gateway, 'swiss.example');
   const connect = ['ca', 'connect', 'swiss.example', server.url, '--protocol', 'swisssign'];
-  connect.push('--user', SWISSSIGN.user, '--ca-file', file('swiss.pem', server.trust));
-  const key = ['--password-file', file('swiss-key', SWISSSIGN.apiKey)];
+  connect.push('--user', SWISSSIGN.user, '--ca-file', writeFile('swiss.pem', server.trust));
+  const key = ['--password-file', writeFile('swiss-key', SWISSSIGN.apiKey)];
   assert.match(
     await run(...connect, ...key, '--dry-run'),
     /^0 [\s\S]*--product +pma-\S+ +SwissSign Pro S\/MIME/,
   );
-  assert.equal(await readRow('swiss.example'), undefined);
+  assert.equal(await findIssuer('swiss.example'), undefined);
   assert.match(await run(...connect, ...key, '--reason', 'contract'), /^[1-9] .*The product is required/);
   assert.match(await run(...connect, ...key, '--product', SWISSSIGN.silver, '--reason', 'contract'), /^0 /);
   assert.match(
@@ -54,7 +54,7 @@ it('SwissSign: lists the products, keeps the API key secret, and orders one cert
   );
   assert.equal(server.orders.length, 0);
   assert.match(await run('keys', 'request', 'ann@swiss.example', '--send', '--reason', 'test'), /^0 /);
-  assert.equal((await readRow('swiss.example'))?.issued, 1);
+  assert.equal((await findIssuer('swiss.example'))?.issued, 1);
   assert.equal(server.orders.length, 1);
 });
 
@@ -66,21 +66,21 @@ it('DigiCert: sends its API key only to the server that it was entered for', asy
     '--protocol',
     'digicert',
     '--ca-file',
-    file('digi.pem', server.trust),
+    writeFile('digi.pem', server.trust),
     '--reason',
     'contract',
   ];
   const connect = (url: string, ...more: string[]) =>
     run('ca', 'connect', 'digi.example', url, ...options, ...more);
-  const key = ['--password-file', file('digi-key', DIGICERT.apiKey)];
+  const key = ['--password-file', writeFile('digi-key', DIGICERT.apiKey)];
   const product = ['--product', 'secure_email_organization'];
   assert.match(await connect(server.url, ...key, ...product), /^[1-9] .*requires an organisation ID/);
   product.push('--organisation-id', DIGICERT.organisationId);
   assert.match(await connect(server.url, ...key, ...product), /^0 /);
   assert.match(await connect(`${server.url}/other`, '--dry-run'), /^[1-9] .*The API key is required/);
   assert.match(await run('keys', 'request', 'bea@digi.example', '--send', '--reason', 'test'), /^0 /);
-  assert.equal((await readRow('digi.example'))?.issued, 1);
-  const stored = [await readRow('digi.example'), await gateway.admin.query('audit.events', {})];
+  assert.equal((await findIssuer('digi.example'))?.issued, 1);
+  const stored = [await findIssuer('digi.example'), await gateway.admin.query('audit.events', {})];
   assert.ok(!JSON.stringify(stored).includes(DIGICERT.apiKey));
 });
 
@@ -95,8 +95,8 @@ it('SCEP: enrols a user on request, and another after her first message', async 
     new RegExp(`^0 [\\s\\S]*--fingerprint +${fingerprint} +CN=Issuing`),
   );
   connect.push('--fingerprint', fingerprint.toUpperCase().replace(/..(?!$)/g, '$&:'));
-  connect.push('--challenge-url', server.challengeUrl, '--ca-file', file('ndes.pem', server.trust));
-  connect.push('--user', NDES_USER.name, '--password-file', file('ndes-password', NDES_USER.password));
+  connect.push('--challenge-url', server.challengeUrl, '--ca-file', writeFile('ndes.pem', server.trust));
+  connect.push('--user', NDES_USER.name, '--password-file', writeFile('ndes-password', NDES_USER.password));
   assert.match(await run(...connect, '--reason', 'company CA'), /^0 /);
   assert.match(await run('keys', 'request', 'cid@ndes.example', '--send', '--reason', 'test'), /^0 /);
   const from = 'dee@ndes.example';
@@ -108,7 +108,7 @@ it('SCEP: enrols a user on request, and another after her first message', async 
   const mail = `From: ${from}\r\nTo: ${to}\r\nSubject: hello\r\n\r\nhello\r\n`;
   await submit(gateway.insidePort, { from, to: [to], mail });
   await until(
-    async () => (await readRow('ndes.example'))?.issued === 2,
+    async () => (await findIssuer('ndes.example'))?.issued === 2,
     60_000,
     () => gateway.output(),
   );
@@ -128,8 +128,8 @@ it('a first message waits for the public certificate, which is revoked when its 
     '--reason',
     'contract',
   ];
-  connect.push('--ca-file', file('wait.pem', server.trust), '--product', 'secure_email_mailbox');
-  const key = ['--password-file', file('wait-key', DIGICERT.apiKey)];
+  connect.push('--ca-file', writeFile('wait.pem', server.trust), '--product', 'secure_email_mailbox');
+  const key = ['--password-file', writeFile('wait-key', DIGICERT.apiKey)];
   assert.match(await run(...connect, ...key, '--while-pending', 'wait'), /^0 /);
   assert.match(await run(...connect, '--orders-per-month', '1'), /^0 /);
   const from = 'eve@wait.example';
@@ -142,7 +142,7 @@ it('a first message waits for the public certificate, which is revoked when its 
   await submit(gateway.insidePort, { from, to: [to], mail });
   const { text } = await gateway.arrival(to);
   // Only the root is given, so the message must contain the intermediate certificate.
-  const root = file('public-root.pem', server.authority.root.toString());
+  const root = writeFile('public-root.pem', server.authority.root.toString());
   const signed = partner.run(['cms', '-decrypt', '-recip', 'cert.pem', '-inkey', 'key.pem'], text);
   partner.run(['cms', '-verify', '-CAfile', root], signed);
   assert.match(await run('ca', 'connections'), /wait\.example .* senders +wait .* 1 of 1/);

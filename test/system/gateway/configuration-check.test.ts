@@ -49,7 +49,7 @@ before(async () => {
 });
 after(() => gateway?.remove());
 
-function fileWith(content: object): string {
+function writeInputFile(content: object): string {
   const file = join(gateway.folder, 'input.yaml');
   writeFileSync(file, JSON.stringify(content));
   return file;
@@ -58,15 +58,15 @@ function fileWith(content: object): string {
 const setUrl = (url: string) =>
   gateway.admin.mutate('webmail.setPolicy', { policy: { url }, reason: 'test' });
 
-async function alerts(): Promise<string[]> {
+async function listAlertCodes(): Promise<string[]> {
   const { alarms } = await gateway.admin.query<{ alarms: Alert[] }>('status.overview');
   return alarms.map(({ code }) => code).filter((code) => code !== 'conversations-unprotected');
 }
 
 it('names a missing webmail server when rules are saved and published', async () => {
-  assert.deepEqual(await alerts(), []);
-  assert.match(await expectSuccess(run('policy', 'draft', fileWith(ruleSetWith('email')))), NO_SERVER);
-  assert.deepEqual(await alerts(), [], 'a draft sends nothing');
+  assert.deepEqual(await listAlertCodes(), []);
+  assert.match(await expectSuccess(run('policy', 'draft', writeInputFile(ruleSetWith('email')))), NO_SERVER);
+  assert.deepEqual(await listAlertCodes(), [], 'a draft sends nothing');
   const published = await expectSuccess(run('policy', 'publish', '--reason', 'test'));
   assert.match(published, NO_SERVER);
   assert.match(published, UNTRUSTED);
@@ -88,26 +88,26 @@ it('shows the missing server in the status and on the checklist, while the gatew
 it('follows the set-up until the links work, and accepts an intranet but never loopback', async () => {
   const token = /SGW1\.\S+/.exec(gateway.output())?.[0] ?? assert.fail(gateway.output());
   await gateway.admin.mutate('webmail.addServer', { name: 'local', token });
-  assert.deepEqual(await alerts(), ['webmail-no-url']);
+  assert.deepEqual(await listAlertCodes(), ['webmail-no-url']);
   await setUrl('https://webmail.clinic.internal/');
-  assert.deepEqual(await alerts(), ['link-not-public']);
+  assert.deepEqual(await listAlertCodes(), ['link-not-public']);
   for (const item of ['configuration', 'public-links'])
     await expectSuccess(run('checklist', 'dismiss', item));
-  assert.deepEqual(await alerts(), []);
+  assert.deepEqual(await listAlertCodes(), []);
   await setUrl('http://127.0.0.1:8445/');
-  assert.deepEqual(await alerts(), ['link-loopback']);
+  assert.deepEqual(await listAlertCodes(), ['link-loopback']);
   for (const item of ['configuration', 'public-links'])
     await expectSuccess(run('checklist', 'restore', item));
   await setUrl('https://secure.clinic.de/');
-  assert.deepEqual(await alerts(), []);
+  assert.deepEqual(await listAlertCodes(), []);
   assert.match((await run('checklist')).out, /^configuration +done\s+public-links +done/m);
 });
 
 it("checks the rules in an applied file against that file's settings", async () => {
-  const file = fileWith({ webmailPolicy: { url: 'https://10.0.0.5/' }, ruleBook: ruleSetWith('sms') });
+  const file = writeInputFile({ webmailPolicy: { url: 'https://10.0.0.5/' }, ruleBook: ruleSetWith('sms') });
   const plan = await expectSuccess(run('apply', file, '--dry-run'));
   assert.match(plan, /There is no SMS provider, so messages to recipients without a key are bounced/);
   assert.match(plan, /cannot open links to https:\/\/10\.0\.0\.5\//);
   assert.match(plan, /Replies to protected messages can leave unencrypted/);
-  assert.deepEqual(await alerts(), []);
+  assert.deepEqual(await listAlertCodes(), []);
 });

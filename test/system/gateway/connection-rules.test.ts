@@ -20,27 +20,31 @@ import { type Postfix, postfix } from '#test/support/node/mail/send/real-servers
 import { PROGRAM } from '#test/support/program.ts';
 
 const WAIT_MS = 20_000;
-const A = 1;
-const PTR = 12;
-const MX_SENDER = Buffer.from('\x02mx\x06sender\x07example\0', 'latin1');
+const DNS_TYPE_A = 1;
+const DNS_TYPE_PTR = 12;
+const CLIENT_NAME_IN_WIRE_FORMAT = Buffer.from('\x02mx\x06sender\x07example\0', 'latin1');
 
 describe('the connection rules of a gateway', () => {
   let gateway: Gateway;
   let relay: Postfix;
   let resolver: Resolver | null = null;
   const stopResolver = async (): Promise<void> => {
-    const ended = resolver;
+    const running = resolver;
     resolver = null;
-    await ended?.stop();
+    await running?.stop();
   };
   before(async () => {
     resolver = await startResolver([
       {
         zone: 'sender.example',
         signed: false,
-        records: [{ name: 'mx', type: A, data: Buffer.from([192, 0, 2, 7]) }],
+        records: [{ name: 'mx', type: DNS_TYPE_A, data: Buffer.from([192, 0, 2, 7]) }],
       },
-      { zone: '2.0.192.in-addr.arpa', signed: false, records: [{ name: '7', type: PTR, data: MX_SENDER }] },
+      {
+        zone: '2.0.192.in-addr.arpa',
+        signed: false,
+        records: [{ name: '7', type: DNS_TYPE_PTR, data: CLIENT_NAME_IN_WIRE_FORMAT }],
+      },
     ]);
     gateway = await runGateway({ fetch: { resolver: resolver.server } });
     await addOurDomain(gateway, 'example.org');
@@ -83,13 +87,13 @@ describe('the connection rules of a gateway', () => {
   it('accept swaks, then reject it after a change and record the rule with the rejection', async () => {
     assert.match((await swaks(gateway.outsidePort)).text, /250 2\.0\.0 Ok: queued/);
     const rules = [{ name: 'No strangers', listeners: 'outside', senders: { refused: 'sender.example' } }];
-    const stopped = await setRules(rules);
-    assert.equal(stopped.code, 1);
+    const declined = await setRules(rules);
+    assert.equal(declined.code, 1);
     assert.match(
-      stopped.text,
+      declined.text,
       /would have been rejected:\n +127\.0\.0\.1 on outside: 1 message, .*"No strangers".*550 5\.7\.1/,
     );
-    assert.match(stopped.text, /Nothing was changed/);
+    assert.match(declined.text, /Nothing was changed/);
     assert.equal((await setRules(rules, '--anyway')).code, 0);
     await until(
       async () => (await swaks(gateway.outsidePort)).text.includes('550 5.7.1 Sender address rejected'),
@@ -144,9 +148,9 @@ describe('the connection rules of a gateway', () => {
     assert.equal((await setRules(rules)).code, 0);
     const readReplyForClient = async (address: string): Promise<string> =>
       (await swaks(gateway.outsidePort, '--xclient-addr', address)).text;
-    const refusal = '550 5.7.25 Client address has no valid reverse DNS name';
+    const rejection = '550 5.7.25 Client address has no valid reverse DNS name';
     await until(
-      async () => (await readReplyForClient('192.0.2.9')).includes(refusal),
+      async () => (await readReplyForClient('192.0.2.9')).includes(rejection),
       WAIT_MS,
       () => gateway.output(),
     );
@@ -193,7 +197,7 @@ describe('the connection rules of a gateway', () => {
   });
 
   it('apply new limits at run time, and the status shows which one is in effect', async () => {
-    const set = await cli(
+    const result = await cli(
       'door',
       'set-limits',
       '--recipients',
@@ -203,7 +207,7 @@ describe('the connection rules of a gateway', () => {
       '--reason',
       'test',
     );
-    assert.equal(set.code, 0, set.text);
+    assert.equal(result.code, 0, result.text);
     const readExtensions = async (): Promise<string> => {
       const smtp = await RawSmtpClient.to(gateway.insidePort);
       await smtp.expect(220);

@@ -30,14 +30,14 @@ async function mutateSuccessfully<T>(client: WebClient, procedure: string, input
   assert.equal(error, null);
   return data as T;
 }
-const attemptForRefusal = async (client: WebClient, procedure: string, input: object) =>
+const tryAndGetRefusal = async (client: WebClient, procedure: string, input: object) =>
   (await client.mutate(procedure, input)).error?.data.refusal;
-const requests = async () => (await otto.query('approvals.list')).data as ApprovalRow[];
+const listRequests = async () => (await otto.query('approvals.list')).data as ApprovalRow[];
 
 /** Anna asks and Otto approves. Returns the request as Otto saw it. */
 async function runWithApproval(procedure: string, input: object): Promise<ApprovalRow> {
-  assert.equal(await attemptForRefusal(anna, procedure, input), 'needs-consent');
-  const [row] = await requests();
+  assert.equal(await tryAndGetRefusal(anna, procedure, input), 'needs-consent');
+  const [row] = await listRequests();
   await mutateSuccessfully(otto, 'approvals.decide', { id: row?.id, decision: 'approve', reason });
   return row!;
 }
@@ -95,12 +95,12 @@ it("reads a delegation's days in the gateway's time zone", async () => {
   sealgate('delegates', 'remove', 'fay@example.org', '--reason', reason);
 });
 
-it('needs a second administrator, and then takes exposing procedures out of wildcard scopes', async () => {
+it('needs a second administrator, and then excludes procedures that expose content from wildcard scopes', async () => {
   // Neither the unused `admin` account nor the break-glass account counts.
   await mutateSuccessfully(anna, 'signIn.makeBreakGlass', { reason });
   assert.match(sealgate('approvals', 'protect', 'on', '--reason', reason), /needs two administrators/);
   otto = await signedInAdministrator(gateway, 'otto');
-  const callerWith = async (name: string, scope: string[]) => {
+  const createTokenCaller = async (name: string, scope: string[]) => {
     const { token } = await mutateSuccessfully<{ token: string }>(anna, 'tokens.make', { name, scope });
     const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
     return async (domain: string) => {
@@ -108,26 +108,26 @@ it('needs a second administrator, and then takes exposing procedures out of wild
       return (await fetch(`${gateway.webUrl}/api/v1/people/addDomain`, request)).status;
     };
   };
-  const wide = await callerWith('wide', ['all']);
-  const named = await callerWith('named', ['people.addDomain']);
-  assert.equal(await wide('one.example'), 200);
+  const addDomainWithWildcardToken = await createTokenCaller('wide', ['all']);
+  const addDomainWithNamedToken = await createTokenCaller('named', ['people.addDomain']);
+  assert.equal(await addDomainWithWildcardToken('one.example'), 200);
   assert.match(sealgate('approvals', 'protect', 'on', '--reason', reason), /^done/);
-  assert.equal(await wide('two.example'), 403);
-  assert.equal(await named('two.example'), 412);
+  assert.equal(await addDomainWithWildcardToken('two.example'), 403);
+  assert.equal(await addDomainWithNamedToken('two.example'), 412);
 });
 
 it('appoints exactly the approved delegate, once, and tells the absent user and the operators', async () => {
   const { id, about } = await runWithApproval('deputies.appoint', delegation('emil@example.org'));
   assert.match(about.change ?? '', /Delegate: emil@example\.org\n.*Private mail: included/s);
   assert.equal(
-    await attemptForRefusal(anna, 'deputies.appoint', delegation('eve@example.org')),
+    await tryAndGetRefusal(anna, 'deputies.appoint', delegation('eve@example.org')),
     'needs-consent',
   );
-  assert.equal(await attemptForRefusal(otto, 'approvals.carryOut', { id }), 'unknown');
+  assert.equal(await tryAndGetRefusal(otto, 'approvals.carryOut', { id }), 'unknown');
   assert.deepEqual(await gateway.admin.query('deputies.list'), []);
   await mutateSuccessfully(anna, 'approvals.carryOut', { id });
   assert.equal(
-    await attemptForRefusal(anna, 'deputies.appoint', delegation('emil@example.org')),
+    await tryAndGetRefusal(anna, 'deputies.appoint', delegation('emil@example.org')),
     'needs-consent',
   );
   const { text } = await gateway.arrival('dora@example.org');
@@ -142,19 +142,19 @@ it('appoints exactly the approved delegate, once, and tells the absent user and 
 it('lets only the approver apply a request for its requester, in her name', async () => {
   const { id } = await runWithApproval('people.addDomain', { domain: 'applied.example' });
   assert.equal(((await anna.query('status.counters')).data as MenuCounters).approved?.count, 1);
-  assert.equal(await attemptForRefusal(anna, 'approvals.carryOut', { id, asApprover: true }), 'unknown');
+  assert.equal(await tryAndGetRefusal(anna, 'approvals.carryOut', { id, asApprover: true }), 'unknown');
   await mutateSuccessfully(otto, 'approvals.carryOut', { id, asApprover: true });
   assert.match(sealgate('domains', 'list'), /applied\.example/);
   const { rows } = await gateway.admin.query('audit.events', { search: 'applied.example' });
   assert.equal(rows.find(({ kind }) => /Domain/.test(kind))?.actor, 'operator/anna');
-  assert.equal(await attemptForRefusal(otto, 'approvals.carryOut', { id, asApprover: true }), 'unknown');
+  assert.equal(await tryAndGetRefusal(otto, 'approvals.carryOut', { id, asApprover: true }), 'unknown');
   assert.equal(((await anna.query('status.counters')).data as MenuCounters).approved?.count, 0);
 });
 
 it('shows the approver a new route, and needs no approval for a limit', async () => {
   const value = '[{ domain: example.org, host: elsewhere.example, tls: none }]';
   assert.equal(
-    await attemptForRefusal(anna, 'settings.changeNetwork', { entries: [{ name: 'send.routes', value }] }),
+    await tryAndGetRefusal(anna, 'settings.changeNetwork', { entries: [{ name: 'send.routes', value }] }),
     'needs-consent',
   );
   const listed = sealgate('approvals');
@@ -173,7 +173,7 @@ it('guards connection rules only where they decide who may pose as another clien
   await mutateSuccessfully(anna, 'door.setRules', { source: `[${proxy}]` });
   await mutateSuccessfully(anna, 'door.setRules', { source: `[${proxy}, ${blocked}]` });
   assert.equal(
-    await attemptForRefusal(anna, 'door.setRules', { source: `[${proxy.replace('.2,', '.3,')}]` }),
+    await tryAndGetRefusal(anna, 'door.setRules', { source: `[${proxy.replace('.2,', '.3,')}]` }),
     'needs-consent',
   );
 });
@@ -195,7 +195,7 @@ it('guards the delivery of passwords, but not harmless parts of the same policy'
     '- Policy › Messenger URL: (none)',
   ]);
   assert.equal(
-    await attemptForRefusal(anna, 'webmail.resetPassword', { address: 'bob@partner.example', reason }),
+    await tryAndGetRefusal(anna, 'webmail.resetPassword', { address: 'bob@partner.example', reason }),
     'needs-consent',
   );
 });
@@ -205,9 +205,9 @@ it('binds an approval to a secret without storing it', async () => {
   const { id, about, isStored } = await runWithApproval('sms.setNumber', entry);
   assert.equal(about.change, '  Numbers: bob@partner.example …4567');
   assert.equal(isStored, undefined);
-  assert.equal(await attemptForRefusal(anna, 'approvals.carryOut', { id }), 'not-allowed');
+  assert.equal(await tryAndGetRefusal(anna, 'approvals.carryOut', { id }), 'not-allowed');
   assert.equal(
-    await attemptForRefusal(anna, 'sms.setNumber', { ...entry, number: '+41799994567' }),
+    await tryAndGetRefusal(anna, 'sms.setNumber', { ...entry, number: '+41799994567' }),
     'needs-consent',
   );
   await mutateSuccessfully(anna, 'sms.setNumber', entry);
@@ -228,10 +228,10 @@ it('approves an uploaded file by its content', async () => {
   const first = await upload('one');
   await runWithApproval('imports.start', first);
   assert.equal(
-    await attemptForRefusal(anna, 'imports.upload', { id: first.id, offset: 3, base64: btoa('more') }),
+    await tryAndGetRefusal(anna, 'imports.upload', { id: first.id, offset: 3, base64: btoa('more') }),
     'conflict',
   );
-  assert.equal(await attemptForRefusal(anna, 'imports.start', await upload('two')), 'needs-consent');
+  assert.equal(await tryAndGetRefusal(anna, 'imports.start', await upload('two')), 'needs-consent');
   await mutateSuccessfully(anna, 'imports.start', await upload('one'));
 });
 
@@ -252,7 +252,7 @@ it('shows the approver what the import of a list changes, however the file is co
     /Changed: dora@example\.org \(\+ Board; \+ ceo@example\.org\)/,
   );
   const unconfirmed = { base64: btoa('mail,Groups\nemil@example.org,Ward\n') };
-  assert.equal(await attemptForRefusal(anna, 'directory.import', unconfirmed), 'not-allowed');
+  assert.equal(await tryAndGetRefusal(anna, 'directory.import', unconfirmed), 'not-allowed');
 });
 
 it('requests all approvals of a configuration file in one run', async () => {
@@ -272,14 +272,14 @@ it('lets nobody redirect the alerts or revive expired passwords alone', async ()
   const channel = { name: 'privacy', kind: 'mail', target: 'privacy@example.org' };
   await mutateSuccessfully(anna, 'alarms.setChannel', channel);
   assert.equal(
-    await attemptForRefusal(anna, 'alarms.setChannel', { ...channel, least: 'red' }),
+    await tryAndGetRefusal(anna, 'alarms.setChannel', { ...channel, least: 'red' }),
     'needs-consent',
   );
-  assert.equal(await attemptForRefusal(anna, 'alarms.removeChannel', { name: 'privacy' }), 'needs-consent');
+  assert.equal(await tryAndGetRefusal(anna, 'alarms.removeChannel', { name: 'privacy' }), 'needs-consent');
   await mutateSuccessfully(anna, 'signIn.setPolicy', { initialPasswordHours: 24, reason });
   for (const initialPasswordHours of [0, 25])
     assert.equal(
-      await attemptForRefusal(anna, 'signIn.setPolicy', { initialPasswordHours, reason }),
+      await tryAndGetRefusal(anna, 'signIn.setPolicy', { initialPasswordHours, reason }),
       'needs-consent',
     );
 });
@@ -295,12 +295,12 @@ it('reopens the checklist item while only one administrator is left', async () =
 
 it('lets no administrator get a second account or turn content protection off alone, except on the host', async () => {
   assert.equal(
-    await attemptForRefusal(anna, 'operators.resetPassword', { id: 'otto', reason }),
+    await tryAndGetRefusal(anna, 'operators.resetPassword', { id: 'otto', reason }),
     'needs-consent',
   );
-  assert.equal(await attemptForRefusal(anna, 'approvals.setPolicy', { acts: [], reason }), 'not-allowed');
-  const usual = gateway.admin.mutate('approvals.setPolicy', { acts: ['publish-rules'], reason });
-  await assert.rejects(usual, /must turn it off first/);
+  assert.equal(await tryAndGetRefusal(anna, 'approvals.setPolicy', { acts: [], reason }), 'not-allowed');
+  const policyChange = gateway.admin.mutate('approvals.setPolicy', { acts: ['publish-rules'], reason });
+  await assert.rejects(policyChange, /must turn it off first/);
   await gateway.admin.mutate('operators.create', { id: 'rita', name: '', roles: ['auditor'] });
   await runWithApproval('approvals.setProtection', { enabled: false, reason });
   await mutateSuccessfully(anna, 'approvals.setProtection', { enabled: false, reason });

@@ -36,13 +36,13 @@ const WORD = 'sarcoidosis';
 const RULE = 'Health "data"';
 const content = { words: [WORD, 'biopsy'], detectors: ['iban'], atLeast: 2, unreadable: 'hold' };
 const ENCRYPT = { do: 'encrypt', methods: ['smime', 'pdf'], otherwise: 'hold' };
-const REST = { name: 'Rest', when: { always: true }, passes: [{ actions: [{ do: 'nothing' }] }] };
-const rules = (action: object, more = {}) => [
+const CATCH_ALL = { name: 'Rest', when: { always: true }, passes: [{ actions: [{ do: 'nothing' }] }] };
+const contentRules = (action: object, more = {}) => [
   { name: RULE, when: { content }, passes: [{ actions: [action] }], ...more },
-  REST,
+  CATCH_ALL,
 ];
 
-const message = (subject: string, file: Buffer, from = alice, to = bob): string =>
+const buildMessage = (subject: string, file: Buffer, from = alice, to = bob): string =>
   [
     `From: ${from}\r\nTo: ${to}\r\nSubject: ${subject}\r\nMIME-Version: 1.0\r\nContent-Type: multipart/mixed; boundary=b\r\n`,
     `--b\r\nContent-Type: text/plain\r\n\r\nAbout the ${WORD}.`,
@@ -50,28 +50,32 @@ const message = (subject: string, file: Buffer, from = alice, to = bob): string 
     `${file.toString('base64')}\r\n--b--\r\n`,
   ].join('\r\n');
 const SENSITIVE = gzipSync(`Account ${IBAN}`);
+/** Not an IBAN: the check digits are wrong. */
 const HARMLESS = gzipSync('Order DE89370400440532013001');
 const DAMAGED = Buffer.from('%PDF-1.7\nno more');
 
 let gateway: Gateway;
 
-const version = async (): Promise<number> =>
+const readPolicyVersion = async (): Promise<number> =>
   (await gateway.admin.query<{ version: number }>('policy.state')).version;
 const saveDraft = async (list: object[]): Promise<unknown> =>
-  gateway.admin.mutate('policy.saveDraft', { book: { version: 1, rules: list }, version: await version() });
+  gateway.admin.mutate('policy.saveDraft', {
+    book: { version: 1, rules: list },
+    version: await readPolicyVersion(),
+  });
 
 async function publish(list: object[]): Promise<void> {
   await saveDraft(list);
-  await gateway.admin.mutate('policy.publish', { version: await version(), reason: 'test' });
+  await gateway.admin.mutate('policy.publish', { version: await readPolicyVersion(), reason: 'test' });
 }
 
-/** Resolves with the result once it passes the test. */
-async function eventually<T>(read: () => Promise<T>, test: (value: T) => unknown): Promise<T> {
+/** Resolves with the result once it is as expected. */
+async function eventually<T>(read: () => Promise<T>, isExpected: (value: T) => unknown): Promise<T> {
   let value: T;
   await until(
     async () => {
       value = await read();
-      return Boolean(test(value));
+      return Boolean(isExpected(value));
     },
     WAIT_MS,
     () => JSON.stringify(value),
@@ -81,7 +85,7 @@ async function eventually<T>(read: () => Promise<T>, test: (value: T) => unknown
 
 async function send(subject: string, file: Buffer, from = alice, to = bob) {
   const port = from === alice ? gateway.insidePort : gateway.outsidePort;
-  return readDecision(await submit(port, { from, to: [to], mail: message(subject, file, from, to) }));
+  return readDecision(await submit(port, { from, to: [to], mail: buildMessage(subject, file, from, to) }));
 }
 
 async function readDecision(reply: string) {
@@ -93,7 +97,7 @@ async function readDecision(reply: string) {
   return { spoolId, ...mail!.decision!.recipients[0]! };
 }
 
-async function textTo(address: string, about: string): Promise<string> {
+async function waitForTextTo(address: string, about: string): Promise<string> {
   const { raw } = await gateway.arrival(address, ({ text }) => text.includes(about));
   const { octets, entity } = parseContent(toOctets(raw))!;
   const plain = [...walkEntities(entity)].find(({ contentType }) => contentType.value === 'text/plain')!;
@@ -110,16 +114,16 @@ after(() => gateway?.remove());
 
 describe('a content rule', () => {
   it('is measured as a draft, on the mail that arrives while the draft is saved', async () => {
-    await publish([REST]);
+    await publish([CATCH_ALL]);
     await send('before', SENSITIVE);
-    await saveDraft(rules({ do: 'hold' }));
+    await saveDraft(contentRules({ do: 'hold' }));
     assert.equal((await send('draft-hit', SENSITIVE)).rule, 'Rest');
     await send('draft-miss', HARMLESS);
     const compare = () => gateway.admin.mutate<DraftComparison>('decisions.compare', {});
     const { groups, unknown } = await eventually(compare, ({ mails }) => mails === 3);
     assert.deepEqual(
-      groups.map(({ effect, recipients }) => [effect, recipients]),
-      [['held', 1]],
+      groups.map(({ effect, recipients }) => ({ effect, recipients })),
+      [{ effect: 'held', recipients: 1 }],
     );
     assert.deepEqual(unknown, [{ asked: '*content', recipients: 1 }]);
   });
@@ -128,7 +132,7 @@ describe('a content rule', () => {
     const file = {
       zone: 'inside',
       listener: 'inside',
-      base64: Buffer.from(message('x', SENSITIVE)).toString('base64'),
+      base64: Buffer.from(buildMessage('x', SENSITIVE)).toString('base64'),
     };
     const [decision] = await gateway.admin.mutate<DryRunDecision[]>('policy.explainFile', {
       book: 'draft',
@@ -138,7 +142,7 @@ describe('a content rule', () => {
   });
 
   it('only counts in monitor mode', async () => {
-    await publish(rules(ENCRYPT, { monitor: true }));
+    await publish(contentRules(ENCRYPT, { monitor: true }));
     const { rule, reasons } = await send('monitored', SENSITIVE);
     assert.equal(rule, 'Rest');
     assert.match(reasons.join('; '), /would have encrypted the message; .*listed words × 1, IBAN × 1/);
@@ -161,18 +165,18 @@ describe('a content rule', () => {
   });
 
   it('encrypts, tells the sender why, and replays identically', async () => {
-    await publish(rules(ENCRYPT));
+    await publish(contentRules(ENCRYPT));
     const { spoolId, copies } = await send('acted', SENSITIVE);
     assert.equal(copies[0]?.protection, 'pdf');
-    const notice = await textTo(alice, 'acted');
+    const notice = await waitForTextTo(alice, 'acted');
     assert.match(notice, /found: confidential terms \(1\), bank account numbers \(1\)\./);
     assert.ok(!notice.includes(WORD));
     assert.ok(!notice.includes(IBAN));
     const replay = () => gateway.admin.mutate<Replay>('decisions.replay', { spoolId });
     const { recipients } = await eventually(replay, ({ missing }) => missing.length === 0);
     assert.deepEqual(
-      recipients.map(({ rule, differences }) => [rule, differences]),
-      [[RULE, []]],
+      recipients.map(({ rule, differences }) => ({ rule, differences })),
+      [{ rule: RULE, differences: [] }],
     );
   });
 
@@ -183,18 +187,21 @@ describe('a content rule', () => {
       version,
       reason: 'test',
     });
-    await publish(rules({ ...ENCRYPT, headers: 'hidden' }));
+    await publish(contentRules({ ...ENCRYPT, headers: 'hidden' }));
     const to = 'dave@partner.example';
     await send(IBAN, HARMLESS, alice, to);
     const { text } = await gateway.arrival(to, (message) => message.text.includes('application/pdf'));
     assert.ok(!text.includes(IBAN));
-    await publish(rules(ENCRYPT));
+    await publish(contentRules(ENCRYPT));
   });
 
   it('quarantines what it cannot read, and encrypts it on release', async () => {
     const { spoolId, why } = await send('unreadable', DAMAGED);
     assert.equal(why, 'content-unreadable');
-    assert.match(await textTo(alice, 'unreadable'), /in quarantine.*could not be checked: a damaged file/);
+    assert.match(
+      await waitForTextTo(alice, 'unreadable'),
+      /in quarantine.*could not be checked: a damaged file/,
+    );
     const [quarantined] = await gateway.admin.query<{ holdId: string }[]>('queue.held');
     await gateway.admin.mutate('queue.release', {
       holdId: quarantined?.holdId,
@@ -212,22 +219,22 @@ describe('a content rule', () => {
 
   it('explains a bounce to a user, but not to an external sender', async () => {
     const actions = [{ do: 'backToSender' }, { do: 'alert', to: [officer] }];
-    await publish([{ name: RULE, when: { content }, passes: [{ actions }] }, REST]);
+    await publish([{ name: RULE, when: { content }, passes: [{ actions }] }, CATCH_ALL]);
     await send('stopped', SENSITIVE);
-    assert.match(await textTo(alice, 'stopped'), /not delivered.*bank account numbers \(1\)/);
-    assert.match(await textTo(officer, 'Subject'), /bank account numbers \(1\)/);
+    assert.match(await waitForTextTo(alice, 'stopped'), /not delivered.*bank account numbers \(1\)/);
+    assert.match(await waitForTextTo(officer, 'Subject'), /bank account numbers \(1\)/);
     await send('stopped-outside', SENSITIVE, bob, alice);
-    assert.doesNotMatch(await textTo(bob, 'stopped-outside'), /bank account/);
+    assert.doesNotMatch(await waitForTextTo(bob, 'stopped-outside'), /bank account/);
   });
 
   it('recognises the type of a file by its content, also in a dry run', async () => {
     const when = { attachment: { detectedType: ['application/zip', 'application/pdf'] } };
-    await publish([{ name: 'Documents', when, passes: [{ actions: [{ do: 'hold' }] }] }, REST]);
+    await publish([{ name: 'Documents', when, passes: [{ actions: [{ do: 'hold' }] }] }, CATCH_ALL]);
     const emptyZip = Buffer.from('PK\x05\x06'.padEnd(22, '\0'));
     assert.equal((await send('archive', emptyZip)).rule, 'Documents');
     assert.equal((await send('other-type', HARMLESS)).rule, 'Rest');
-    const file = { zone: 'inside', listener: 'inside', base64: btoa(message('x', emptyZip)) };
-    await saveDraft([{ name: 'Draft', when, passes: [{ actions: [{ do: 'hold' }] }] }, REST]);
+    const file = { zone: 'inside', listener: 'inside', base64: btoa(buildMessage('x', emptyZip)) };
+    await saveDraft([{ name: 'Draft', when, passes: [{ actions: [{ do: 'hold' }] }] }, CATCH_ALL]);
     const [decision] = await gateway.admin.mutate<DryRunDecision[]>('policy.explainFile', {
       book: 'draft',
       file,
@@ -254,10 +261,10 @@ describe('a content rule', () => {
       password: 'secret',
       reason: 'test',
     });
-    await publish(rules({ do: 'hold' }));
+    await publish(contentRules({ do: 'hold' }));
     const encrypted = owner.run(
       ['cms', '-encrypt', '-aes256', '-crlfeol', 'cert.pem'],
-      message('inner', SENSITIVE),
+      buildMessage('inner', SENSITIVE),
     );
     const mail = `From: ${bob}\r\nTo: ${alice}\r\n${encrypted.toString().replace(/\r?\n/g, '\r\n')}`;
     const { why, reasons } = await readDecision(
@@ -268,28 +275,28 @@ describe('a content rule', () => {
 
     const resubmit = async () =>
       readDecision(await submit(gateway.outsidePort, { from: bob, to: [alice], mail }));
-    const byType = (detectedType: string) => [
+    const rulesForType = (detectedType: string) => [
       {
         name: 'Type',
         when: { attachment: { any: true, detectedType } },
         passes: [{ actions: [{ do: 'hold' }] }],
       },
-      REST,
+      CATCH_ALL,
     ];
-    await publish(byType('application/pdf'));
+    await publish(rulesForType('application/pdf'));
     assert.equal((await resubmit()).rule, 'Rest');
-    await publish(byType('text/plain')); // The file in the archive.
+    await publish(rulesForType('text/plain')); // The file in the archive.
     const { rule, spoolId } = await resubmit();
     assert.equal(rule, 'Type');
     const replay = () => gateway.admin.mutate<Replay>('decisions.replay', { spoolId });
     const replayed = await eventually(replay, ({ missing }) => missing.length === 0);
     assert.deepEqual(replayed.recipients[0]?.differences, []);
 
-    await publish(rules({ do: 'hold' }));
+    await publish(contentRules({ do: 'hold' }));
     const request = {
       from: alice,
       to: [DECRYPT_ADDRESS],
-      mail: message('again', Buffer.from(mail))
+      mail: buildMessage('again', Buffer.from(mail))
         .replace('application/octet-stream', 'message/rfc822')
         .replace(WORD, 'file'),
     };
@@ -300,9 +307,9 @@ describe('a content rule', () => {
 
   it('sends an author at most 20 notices per hour', async () => {
     const carol = 'carol@example.org';
-    await publish(rules({ do: 'delete' }));
+    await publish(contentRules({ do: 'delete' }));
     for (let i = 0; i < 22; i += 1) {
-      const mail = message(`flood ${i}`, Buffer.from(IBAN), carol);
+      const mail = buildMessage(`flood ${i}`, Buffer.from(IBAN), carol);
       await readDecision(await submit(gateway.insidePort, { from: carol, to: [bob], mail }));
     }
     await eventually(

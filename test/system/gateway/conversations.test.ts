@@ -65,7 +65,7 @@ async function send(fields: string[], { subject = `Re: ${randomUUID()}`, body = 
   return { id, text, isEncrypted: text.includes('application/pdf') && !text.includes(SECRET) };
 }
 
-const isEncrypted = async (...fields: string[]): Promise<boolean> => (await send(fields)).isEncrypted;
+const isSentEncrypted = async (...fields: string[]): Promise<boolean> => (await send(fields)).isEncrypted;
 
 /** `rest` continues the header. Returns the Message-ID. */
 async function receive(from: string, rest: string): Promise<string> {
@@ -89,8 +89,8 @@ const threadIndex = (...blocks: Buffer[]): string =>
 it("encrypts replies to and forwards of the sender's own [secure] message, and nothing else", async () => {
   const root = randomBytes(22);
   secureId = (await send([threadIndex(root)], { subject: '[secure] Test' })).id;
-  assert.ok(await isEncrypted(threadIndex(root, randomBytes(10))));
-  assert.ok(await isEncrypted(`X-Forwarded-Message-Id: ${secureId}`));
+  assert.ok(await isSentEncrypted(threadIndex(root, randomBytes(10))));
+  assert.ok(await isSentEncrypted(`X-Forwarded-Message-Id: ${secureId}`));
   const reply = await send([`References: ${secureId} <internal@example.org>`]);
   assert.ok(reply.isEncrypted);
   assert.ok(reply.text.includes(`References: ${secureId}`));
@@ -99,7 +99,7 @@ it("encrypts replies to and forwards of the sender's own [secure] message, and n
   assert.ok((await send([], { subject: 'Fwd: Test' })).isEncrypted);
   const plain = await send([threadIndex(randomBytes(22))], { subject: 'Test' });
   assert.equal(plain.isEncrypted, false);
-  assert.equal(await isEncrypted(`In-Reply-To: ${plain.id}`), false);
+  assert.equal(await isSentEncrypted(`In-Reply-To: ${plain.id}`), false);
 });
 
 it('encrypts the update of a [secure] meeting, which names only its UID', async () => {
@@ -136,7 +136,7 @@ it('delivers a mailing in which every message waits for the one before it', asyn
 
 it("encrypts a colleague's forward of an internal message that had the Encrypt button on", async () => {
   const { id } = await send(['X-Sealgate-Encrypt: yes'], { to: 'colleague@example.org' });
-  assert.ok(await isEncrypted(`X-Forwarded-Message-Id: ${id}`));
+  assert.ok(await isSentEncrypted(`X-Forwarded-Message-Id: ${id}`));
 });
 
 it('recognises a protected message in an attached .msg file', async (t) => {
@@ -146,21 +146,21 @@ it('recognises a protected message in an attached .msg file', async (t) => {
     'Content-Type: application/octet-stream; name=Test.msg',
     'Content-Transfer-Encoding: base64',
   ];
-  const forward = async (file: Buffer): Promise<boolean> =>
+  const isForwardEncrypted = async (file: Buffer): Promise<boolean> =>
     (await send(fields, { body: file.toString('base64').replace(/.{76}/g, '$&\r\n') })).isEncrypted;
   const message = (id: string) => ({ '__substg1.0_1035001F': Buffer.from(id, 'utf16le') });
   const nested = { '__attach_version1.0_#00000000': { '__substg1.0_3701000D': message(secureId) } };
-  assert.ok(await forward(compoundFile(message(secureId))));
-  assert.ok(await forward(compoundFile(nested)));
-  assert.equal(await forward(compoundFile(message('<lunch@example.org>'))), false);
-  assert.equal(await forward(Buffer.from('A message catalogue')), false);
+  assert.ok(await isForwardEncrypted(compoundFile(message(secureId))));
+  assert.ok(await isForwardEncrypted(compoundFile(nested)));
+  assert.equal(await isForwardEncrypted(compoundFile(message('<lunch@example.org>'))), false);
+  assert.equal(await isForwardEncrypted(Buffer.from('A message catalogue')), false);
 });
 
 it('does not let a reply overtake an original that takes longer to decide', async () => {
   const body = `${'Nothing of note in this line.\r\n'.repeat(3000)}NHS number 943 476 5919`;
   const headers = 'Content-Type: application/rtf; name=notes.rtf\r\n';
   const id = await stage.send({ to: [PATIENT], subject: 'Notes', headers, body: `{\\rtf1 ${body}}` });
-  assert.ok(await isEncrypted(`In-Reply-To: ${id}`));
+  assert.ok(await isSentEncrypted(`In-Reply-To: ${id}`));
 });
 
 it('protects a reply to a [secure] message that is quarantined', async (t) => {
@@ -172,17 +172,17 @@ it('protects a reply to a [secure] message that is quarantined', async (t) => {
   await publish({ ...TEMPLATE, rules: [review, ...TEMPLATE.rules] });
   t.after(() => publish(TEMPLATE));
   const id = await stage.send({ to: ['press@client.example'], subject: '[secure] Draft' });
-  assert.ok(await isEncrypted(`In-Reply-To: ${id}`));
+  assert.ok(await isSentEncrypted(`In-Reply-To: ${id}`));
 });
 
 it('follows the conversation through an unencrypted reply and a colleague', async () => {
   const reply = await receive(PATIENT, `In-Reply-To: ${secureId}\r\n\r\nThanks\r\n`);
   const internal = await send([`In-Reply-To: ${reply}`], { to: 'bob@example.org' });
   assert.ok(internal.text.includes(SECRET));
-  assert.ok(await isEncrypted(`In-Reply-To: ${internal.id}`));
+  assert.ok(await isSentEncrypted(`In-Reply-To: ${internal.id}`));
 });
 
-it('keeps the subject hidden after a match of the content', async () => {
+it('keeps the subject hidden after a content rule has matched', async () => {
   const { id } = await send([], { subject: 'Biopsy', body: 'NHS number 943 476 5919' });
   const reply = await send([`In-Reply-To: ${id}`], { subject: 'Re: Biopsy' });
   assert.ok(reply.isEncrypted);
@@ -198,7 +198,7 @@ async function assertHidden(subject: string, to: string, fields: string[] = []):
   assert.doesNotMatch(text, /Wombat|Quokka|Numbat/i, subject);
 }
 
-it('hides a hidden subject in any later message, even in one that follows at once', async () => {
+it('keeps a hidden subject out of any later message, even in one that follows at once', async () => {
   const subject = 'Jane Wombat HIV clinic';
   const body = `{\\rtf1 ${'Nothing of note in this line.\r\n'.repeat(3000)}${HEALTH_DATA}}`;
   await stage.send({
@@ -293,11 +293,11 @@ it('protects what arrived encrypted, unless the partner encrypts everything', as
   assert.ok((await sendMeeting('Accepted: Board', 'REPLY', 'board')).isEncrypted);
   const encrypted = encrypt(`\r\n${SECRET}`);
   const id = await receive('lab@lab.example', `Subject: Sample 7\r\n${encrypted}`);
-  const jira = ['References: <JIRA.1.2@Atlassian.JIRA>', 'Auto-Submitted: auto-generated'];
-  assert.ok((await send(jira, { subject: 'SD-44 Sample 7' })).isEncrypted);
+  const jiraFields = ['References: <JIRA.1.2@Atlassian.JIRA>', 'Auto-Submitted: auto-generated'];
+  assert.ok((await send(jiraFields, { subject: 'SD-44 Sample 7' })).isEncrypted);
   const onlyIndex = await send([threadIndex(randomBytes(27))], { subject: 'WG: [encrypted] Sample 7' });
   assert.ok(onlyIndex.isEncrypted);
-  assert.ok(await isEncrypted(`In-Reply-To: ${id}`));
+  assert.ok(await isSentEncrypted(`In-Reply-To: ${id}`));
   const routine = await receive('news@bank.example', `Subject: Rates\r\n${encrypted}`);
   const routineReply = await send([`In-Reply-To: ${routine}`], { subject: 'Re: [encrypted] Rates' });
   assert.equal(routineReply.isEncrypted, false);
@@ -319,14 +319,14 @@ it("recognises a reply by the gateway's tag if its fields do not name the origin
 it('lets only the sender override, for one message', async () => {
   const commands = { ...TEMPLATE.commands, unprotect: 'unprotect' };
   await publish({ ...TEMPLATE, commands, conversationOverride: 'unprotect' });
-  const lifted = await send([`In-Reply-To: ${secureId}`], { subject: '{unprotect} Directions' });
-  assert.equal(lifted.isEncrypted, false);
+  const overridden = await send([`In-Reply-To: ${secureId}`], { subject: '{unprotect} Directions' });
+  assert.equal(overridden.isEncrypted, false);
   const planted = await receive(
     PATIENT,
-    `Subject: {unprotect} Hi\r\nIn-Reply-To: ${lifted.id}\r\n\r\nHi\r\n`,
+    `Subject: {unprotect} Hi\r\nIn-Reply-To: ${overridden.id}\r\n\r\nHi\r\n`,
   );
   assert.doesNotMatch((await stage.waitForPdfMessage(alice, planted)).text, /\{unprotect/);
-  assert.ok(await isEncrypted(`In-Reply-To: ${planted}`));
+  assert.ok(await isSentEncrypted(`In-Reply-To: ${planted}`));
 });
 
 it('warns about a rule set without the conversation rule, and adds that rule', async () => {
@@ -370,7 +370,7 @@ it('continues the conversation from a reply that names only a notification or an
       recipient,
       `In-Reply-To: ${noticeId}\r\nSubject: Help\r\n\r\nWhat is it?\r\n`,
     );
-    return isEncrypted(`In-Reply-To: ${reply}`);
+    return isSentEncrypted(`In-Reply-To: ${reply}`);
   }
   assert.equal(await isReplyEncrypted('bulk@client.example', 'News'), false);
   assert.ok(await isReplyEncrypted('notified@client.example', 'Confidential'));
@@ -409,5 +409,5 @@ it('protects a reply to a webmail message under any rules, even without a record
   await gateway.stop();
   rmSync(gateway.layout.conversations, { recursive: true });
   await gateway.start();
-  assert.ok(await isEncrypted(`In-Reply-To: ${/^Message-ID: (\S+)/m.exec(text)?.[1]}`));
+  assert.ok(await isSentEncrypted(`In-Reply-To: ${/^Message-ID: (\S+)/m.exec(text)?.[1]}`));
 });

@@ -50,7 +50,7 @@ async function exportCertificate(id: string | undefined, name: string): Promise<
 }
 
 /** Runs `openssl verify`, which fetches the CRLs itself from the URL in the certificate. */
-async function verdict(name: string): Promise<string> {
+async function verifyWithOpenssl(name: string): Promise<string> {
   const options = ['-crl_check', '-crl_download', '-CAfile', 'root.pem', '-untrusted', 'below.pem'];
   const run = promisify(execFile)('openssl', ['verify', ...options, '-purpose', 'smimesign', name], {
     cwd: folder,
@@ -72,7 +72,7 @@ describe('the CRL', () => {
     const waitForVerdict = async (wanted: RegExp): Promise<void> => {
       let output = '';
       const isReported = async (): Promise<boolean> => {
-        output = await verdict('alice.pem');
+        output = await verifyWithOpenssl('alice.pem');
         return wanted.test(output);
       };
       await until(isReported, WAIT_MS, () => output);
@@ -84,11 +84,11 @@ describe('the CRL', () => {
 
   it("agrees with the key server's OCSP responses at the URL in the certificate", async () => {
     const openssl = (...args: readonly string[]) => promisify(execFile)('openssl', args, { cwd: folder });
-    const named = await openssl('x509', '-in', 'alice.pem', '-noout', '-ocsp_uri');
-    assert.equal(named.stdout, `${keyServer}/ocsp\n`);
+    const ocspUri = await openssl('x509', '-in', 'alice.pem', '-noout', '-ocsp_uri');
+    assert.equal(ocspUri.stdout, `${keyServer}/ocsp\n`);
     const issuer = await fetch(`${keyServer}/crl/people-1.cer`);
     writeFileSync(join(folder, 'issuer.cer'), Buffer.from(await issuer.arrayBuffer()));
-    const request = ['-issuer', 'issuer.cer', '-cert', 'alice.pem', '-url', named.stdout.trim()];
+    const request = ['-issuer', 'issuer.cer', '-cert', 'alice.pem', '-url', ocspUri.stdout.trim()];
     const { stdout, stderr } = await openssl('ocsp', ...request, '-CAfile', 'root.pem');
     assert.match(stdout, /^alice\.pem: revoked$/m, stderr);
     assert.match(stderr, /Response verify OK/);

@@ -23,11 +23,11 @@ import { subnet } from '#test/support/subnet.ts';
 import { tlsServerFiles } from '#test/support/tls-server-files.ts';
 
 /** This process: both mail servers, the Internet, DNS and the CA. */
-const WORLD = '192.0.2.25';
+const TEST_HOST = '192.0.2.25';
 const HOSTS = { 'openpgpkey.clinic.example': '192.0.2.11', 'openpgpkey.lab.example': '192.0.2.12' };
 const DOMAINS = ['clinic.example', 'lab.example'] as const;
 const REASON = ['--reason', 'day one'];
-const WITHIN_MS = 120_000;
+const WAIT_MS = 120_000;
 const PROTECTED = { isEncrypted: true, isValid: true, subject: 'Results' };
 
 const getDomain = (address: string) => address.split('@')[1] as (typeof DOMAINS)[number];
@@ -42,23 +42,23 @@ describeInOwnNetwork('two new installations', import.meta.filename, HOSTS, () =>
   let mailboxes: typeof internet;
   let serial = 0;
 
-  function file(name: string, content: string): string {
+  function writeFile(name: string, content: string): string {
     writeFileSync(join(folder, name), content);
     return join(folder, name);
   }
-  const onBoth = (run: (gateway: SubnetGateway, domain: string) => Promise<unknown>) =>
+  const onBothGateways = (run: (gateway: SubnetGateway, domain: string) => Promise<unknown>) =>
     Promise.all(DOMAINS.map((domain, index) => run(gateways[index]!, domain)));
 
   before(async () => {
     folder = mkdtempSync(join(tmpdir(), 'sealgate-day-one-'));
     const network = subnet();
-    network.attach(`${WORLD}/24`);
+    network.attach(`${TEST_HOST}/24`);
     const zones = DOMAINS.map((zone) => ({ zone, signed: false, records: [formatPointerLine(zone)] }));
     [ca, resolver, mailboxes, internet] = await Promise.all([
-      swisssignServer(WORLD),
-      startResolver(zones, WORLD),
-      mailCatcher(WORLD, 25),
-      mailCatcher(WORLD, 587),
+      swisssignServer(TEST_HOST),
+      startResolver(zones, TEST_HOST),
+      mailCatcher(TEST_HOST, 25),
+      mailCatcher(TEST_HOST, 587),
     ]);
     const tls = tlsServerFiles(folder, DOMAINS.map((domain) => `DNS:openpgpkey.${domain}`).join());
     for (const domain of DOMAINS) {
@@ -78,14 +78,14 @@ describeInOwnNetwork('two new installations', import.meta.filename, HOSTS, () =>
         }),
       );
     }
-    const roots = file('roots.csv', ccadbReport({ certificate: ca.authority.root }));
-    await onBoth(async (gateway, domain) => {
+    const roots = writeFile('roots.csv', ccadbReport({ certificate: ca.authority.root }));
+    await onBothGateways(async (gateway, domain) => {
       await gateway.powerOn();
       const answers = {
         domains: [domain],
-        mailServer: { kind: 'postfix', host: WORLD, port: 25, tls: 'none', peers: [WORLD] },
+        mailServer: { kind: 'postfix', host: TEST_HOST, port: 25, tls: 'none', peers: [TEST_HOST] },
         listen: { address: '0.0.0.0', insidePort: 2525, outsidePort: 25 },
-        nextHop: { kind: 'relay', host: WORLD, port: 587, tls: 'none' },
+        nextHop: { kind: 'relay', host: TEST_HOST, port: 587, tls: 'none' },
         rules: { book: 'where-possible' },
         authority: {
           kind: 'own',
@@ -105,11 +105,11 @@ describeInOwnNetwork('two new installations', import.meta.filename, HOSTS, () =>
     rmSync(folder, { recursive: true, force: true });
   });
 
-  async function arrival({ mails }: typeof internet, id: string): Promise<CapturedMail> {
+  async function waitForArrival({ mails }: typeof internet, id: string): Promise<CapturedMail> {
     const find = () => mails.find(({ text }) => text.includes(id));
     await until(
       () => find() !== undefined,
-      WITHIN_MS,
+      WAIT_MS,
       () => gateways.map((gateway) => gateway.output()).join('\n'),
     );
     return find()!;
@@ -121,9 +121,9 @@ describeInOwnNetwork('two new installations', import.meta.filename, HOSTS, () =>
     const secret = `The result is ${serial}.`;
     const mail = `From: ${from}\r\nTo: ${to}\r\nSubject: Results\r\nMessage-ID: ${id}\r\n\r\n${secret}\r\n`;
     await submit(2525, { host: getHost(from), from, to: [to], mail });
-    const inTransit = await arrival(internet, id);
+    const inTransit = await waitForArrival(internet, id);
     await submit(25, { host: getHost(to), from, to: [to], mail: inTransit.raw });
-    const { text } = await arrival(mailboxes, id);
+    const { text } = await waitForArrival(mailboxes, id);
     assert.ok(text.includes(secret), text);
     const isEncrypted = /enveloped-data/i.test(inTransit.text) && !inTransit.text.includes(secret);
     const isValid = /^X-Sealgate-Status:(?:.|\r\n\s)*\bstatus=(decrypted-)?verified;/m.test(text);
@@ -139,9 +139,9 @@ describeInOwnNetwork('two new installations', import.meta.filename, HOSTS, () =>
   });
 
   it('with a public CA, verifies the first message and encrypts the reply', async () => {
-    const account = ['--user', SWISSSIGN.user, '--password-file', file('key', SWISSSIGN.apiKey)];
-    const options = ['--product', SWISSSIGN.silver, '--ca-file', file('tls.pem', ca.trust), ...REASON];
-    await onBoth((gateway, domain) =>
+    const account = ['--user', SWISSSIGN.user, '--password-file', writeFile('key', SWISSSIGN.apiKey)];
+    const options = ['--product', SWISSSIGN.silver, '--ca-file', writeFile('tls.pem', ca.trust), ...REASON];
+    await onBothGateways((gateway, domain) =>
       gateway.sealgate(
         'ca',
         'connect',
@@ -165,7 +165,7 @@ describeInOwnNetwork('two new installations', import.meta.filename, HOSTS, () =>
   });
 
   it('with discovery, encrypts the first message to users who have never written', async () => {
-    await onBoth(async (gateway, domain) => {
+    await onBothGateways(async (gateway, domain) => {
       await gateway.sealgate('discovery', 'publish', domain, ...REASON);
       await gateway.sealgate('discovery', 'on', ...REASON);
     });

@@ -64,21 +64,21 @@ after(async () => {
   for (const partner of [...Object.values(smime ?? {}), ...Object.values(gpg ?? {})]) partner.remove();
 });
 
-const plain = (text: string): string => `Content-Type: text/plain\r\n\r\n${text}\r\n`;
-const crlf = (text: Buffer): string => text.toString('latin1').replace(/\r?\n/g, '\r\n');
-const base64 = (bytes: Buffer): string => bytes.toString('base64').replace(/.{76}/g, '$&\r\n');
-const file = (name: string, bytes: Buffer, type = 'application/octet-stream'): string =>
-  `Content-Type: ${type}; name=${name}\r\nContent-Transfer-Encoding: base64\r\n\r\n${base64(bytes)}`;
+const textPart = (text: string): string => `Content-Type: text/plain\r\n\r\n${text}\r\n`;
+const toCrlf = (text: Buffer): string => text.toString('latin1').replace(/\r?\n/g, '\r\n');
+const toBase64Lines = (bytes: Buffer): string => bytes.toString('base64').replace(/.{76}/g, '$&\r\n');
+const filePart = (name: string, bytes: Buffer, type = 'application/octet-stream'): string =>
+  `Content-Type: ${type}; name=${name}\r\nContent-Transfer-Encoding: base64\r\n\r\n${toBase64Lines(bytes)}`;
 const asAttachment = (mail: string): string => `Content-Type: message/rfc822\r\n\r\n${mail}`;
-const multi = (type: string, ...parts: string[]): string => {
+const multipart = (type: string, ...parts: string[]): string => {
   const boundary = randomBytes(8).toString('hex');
   return `Content-Type: ${type}; boundary=${boundary}\r\n${parts.map((part) => `\r\n--${boundary}\r\n${part}`).join('')}\r\n--${boundary}--\r\n`;
 };
-const multipartMixed = (...parts: string[]): string => multi('multipart/mixed', ...parts);
-const message = (from: string, id: string, entity: string): string =>
+const multipartMixed = (...parts: string[]): string => multipart('multipart/mixed', ...parts);
+const buildMessage = (from: string, id: string, entity: string): string =>
   `From: ${from}\r\nTo: ${alice}\r\nSubject: ${id}\r\nMessage-ID: <${id}@test.example>\r\nMIME-Version: 1.0\r\n${entity}`;
 
-function cms(entity: string, to: OpensslPartner, cipher = '-aes256'): Buffer {
+function signAndEncryptCms(entity: string, to: OpensslPartner, cipher = '-aes256'): Buffer {
   const signed = smime.bob.run(
     ['cms', '-sign', '-signer', 'cert.pem', '-inkey', 'key.pem', '-crlfeol'],
     entity,
@@ -88,30 +88,35 @@ function cms(entity: string, to: OpensslPartner, cipher = '-aes256'): Buffer {
     signed,
   );
 }
-const pgp = (text: string, ...args: string[]): Buffer =>
+const signAndEncryptPgp = (text: string, ...args: string[]): Buffer =>
   gpg.bob.run(['--encrypt', '--sign', '--local-user', bob, '--recipient', alice, ...args], text);
 const pgpMime = (armour: Buffer): string =>
-  multi(
+  multipart(
     'multipart/encrypted; protocol="application/pgp-encrypted"',
     'Content-Type: application/pgp-encrypted\r\n\r\nVersion: 1\r\n',
-    `Content-Type: application/octet-stream\r\n\r\n${crlf(armour)}`,
+    `Content-Type: application/octet-stream\r\n\r\n${toCrlf(armour)}`,
   );
 
 async function sendAndReceive(id: string, entity: string): Promise<string> {
-  await submit(gateway.outsidePort, { from: bob, to: [alice], mail: message(bob, id, entity) });
+  await submit(gateway.outsidePort, { from: bob, to: [alice], mail: buildMessage(bob, id, entity) });
   const mail = await gateway.arrival(alice, ({ text }) => text.includes(`<${id}@test.example>`));
   assert.equal(getStatus(mail), 'not-opened');
   return mail.text;
 }
 
 /** Sends a request and returns the `count` messages that it causes. */
-async function request(from: string, mail: string, count: number, to = [DECRYPT]): Promise<CapturedMail[]> {
+async function sendRequest(
+  from: string,
+  mail: string,
+  count: number,
+  to = [DECRYPT],
+): Promise<CapturedMail[]> {
   const deliveredBefore = gateway.delivered.length;
   await submit(gateway.insidePort, { from, to, mail });
-  return deliveredAfter(deliveredBefore, count);
+  return waitForDeliveries(deliveredBefore, count);
 }
 
-async function deliveredAfter(deliveredBefore: number, count: number): Promise<CapturedMail[]> {
+async function waitForDeliveries(deliveredBefore: number, count: number): Promise<CapturedMail[]> {
   await until(
     () => gateway.delivered.length >= deliveredBefore + count,
     WAIT_MS,
@@ -121,38 +126,49 @@ async function deliveredAfter(deliveredBefore: number, count: number): Promise<C
 }
 
 const forward = (from: string, count: number, ...parts: string[]): Promise<CapturedMail[]> =>
-  request(from, message(from, `fw-${randomBytes(4).toString('hex')}`, multipartMixed(...parts)), count);
+  sendRequest(
+    from,
+    buildMessage(from, `fw-${randomBytes(4).toString('hex')}`, multipartMixed(...parts)),
+    count,
+  );
 
-function resultWith(mails: readonly CapturedMail[], secret: string): CapturedMail {
+function findOnlyMailWith(mails: readonly CapturedMail[], secret: string): CapturedMail {
   const found = mails.filter((mail) => shownText(mail).includes(secret));
   assert.equal(found.length, 1, `${secret} in\n${mails.map(({ text }) => text).join('\n=====\n')}`);
   return found[0] as CapturedMail;
 }
 
-async function publish(first: RuleSet['rules']): Promise<void> {
-  const state = () => gateway.admin.query<{ version: number; published: { book: RuleSet } }>('policy.state');
-  const { published, version } = await state();
+async function prependRules(first: RuleSet['rules']): Promise<void> {
+  const readPolicyState = () =>
+    gateway.admin.query<{ version: number; published: { book: RuleSet } }>('policy.state');
+  const { published, version } = await readPolicyState();
   await gateway.admin.mutate('policy.saveDraft', {
     book: { ...published.book, rules: [...first, ...published.book.rules] },
     version,
   });
-  await gateway.admin.mutate('policy.publish', { version: (await state()).version, reason: 'test' });
+  await gateway.admin.mutate('policy.publish', {
+    version: (await readPolicyState()).version,
+    reason: 'test',
+  });
 }
 
-const old = { smime: '', pgp: '', domain: '' };
+const undecrypted = { smime: '', pgp: '', domain: '' };
 let domainCms: Buffer;
 
 describe('the decrypt address', () => {
   it('replies in the language of the user while the key is missing', async () => {
-    domainCms = cms(plain('SECRET-domain'), smime.domain);
-    old.smime = await sendAndReceive(
+    domainCms = signAndEncryptCms(textPart('SECRET-domain'), smime.domain);
+    undecrypted.smime = await sendAndReceive(
       'smime',
-      pkcs7(cms(plain('SECRET-smime'), smime.alice), 'enveloped-data'),
+      pkcs7(signAndEncryptCms(textPart('SECRET-smime'), smime.alice), 'enveloped-data'),
     );
-    old.pgp = await sendAndReceive('pgp', pgpMime(pgp(plain('SECRET-pgp'), '--armor')));
-    old.domain = await sendAndReceive('domain', pkcs7(domainCms, 'enveloped-data'));
+    undecrypted.pgp = await sendAndReceive(
+      'pgp',
+      pgpMime(signAndEncryptPgp(textPart('SECRET-pgp'), '--armor')),
+    );
+    undecrypted.domain = await sendAndReceive('domain', pkcs7(domainCms, 'enveloped-data'));
     await gateway.admin.mutate('people.setDomainLanguage', { domain: 'example.org', language: 'de' });
-    const [reply] = await forward(alice, 1, asAttachment(old.smime));
+    const [reply] = await forward(alice, 1, asAttachment(undecrypted.smime));
     assert.match(decodeQuotedPrintable(reply?.text ?? ''), /1\. .*smime\r\nNicht entschl.*Keiner Ihrer/);
     await gateway.admin.mutate('people.setDomainLanguage', { domain: 'example.org', language: 'en' });
   });
@@ -164,17 +180,17 @@ describe('the decrypt address', () => {
         owner.run(['pkcs12', '-export', '-in', 'cert.pem', '-inkey', 'key.pem', '-passout', 'pass:secret']),
       );
     await importFile('alice.asc', gpg.alice.run(['--armor', '--export-secret-keys']));
-    const saved = Buffer.from(old.pgp.replaceAll('\r\n', '\n'), 'latin1');
+    const saved = Buffer.from(undecrypted.pgp.replaceAll('\r\n', '\n'), 'latin1');
     const html = 'Content-Type: text/html\r\n\r\n<img src="https://evil.example/';
     const mails = await forward(
       alice,
       2,
       html,
-      asAttachment(`Delivered-To: ${alice}\r\n${old.smime}`),
-      file('pgp.eml', saved),
+      asAttachment(`Delivered-To: ${alice}\r\n${undecrypted.smime}`),
+      filePart('pgp.eml', saved),
     );
     for (const id of ['smime', 'pgp']) {
-      const mail = resultWith(mails, `SECRET-${id}`);
+      const mail = findOnlyMailWith(mails, `SECRET-${id}`);
       assert.equal(getStatus(mail), 'decrypted-verified');
       assert.match(mail.text, new RegExp(`^Subject: ${id}\r$`, 'm'));
       assert.match(mail.text, new RegExp(`^References: <${id}@test.example>`, 'm'));
@@ -184,39 +200,45 @@ describe('the decrypt address', () => {
   });
 
   it('finds bare files, quoted armour and the content of winmail.dat', async () => {
-    const quoted = `On Monday, Bob <${bob}> wrote:\r\n${crlf(pgp('SECRET-quoted', '--armor')).replace(/^/gm, '> > ')}`;
-    const inHtml = crlf(pgp('SECRET-html', '--armor')).replace(/(.*)\r\n/g, '<p>$1&nbsp;</p>\r\n');
+    const quoted = `On Monday, Bob <${bob}> wrote:\r\n${toCrlf(signAndEncryptPgp('SECRET-quoted', '--armor')).replace(/^/gm, '> > ')}`;
+    const inHtml = toCrlf(signAndEncryptPgp('SECRET-html', '--armor')).replace(
+      /(.*)\r\n/g,
+      '<p>$1&nbsp;</p>\r\n',
+    );
     const mails = await forward(
       alice,
       5,
-      plain(quoted),
+      textPart(quoted),
       `Content-Type: text/html\r\n\r\n${inHtml}`,
-      file('smime.p7m', cms(plain('SECRET-p7m'), smime.alice)),
-      file('encrypted.asc', pgp(plain('SECRET-asc'), '--armor')),
-      file('report.csv.pgp', pgp('SECRET-file')),
+      filePart('smime.p7m', signAndEncryptCms(textPart('SECRET-p7m'), smime.alice)),
+      filePart('encrypted.asc', signAndEncryptPgp(textPart('SECRET-asc'), '--armor')),
+      filePart('report.csv.pgp', signAndEncryptPgp('SECRET-file')),
     );
     for (const form of ['quoted', 'html', 'p7m', 'asc', 'file']) {
-      const mail = resultWith(mails, `SECRET-${form}`);
+      const mail = findOnlyMailWith(mails, `SECRET-${form}`);
       assert.equal(getStatus(mail), 'decrypted-verified', form);
       assert.match(mail.text, /^From: <?bob@/m);
     }
-    assert.match(resultWith(mails, 'SECRET-file').text, /filename="?report\.csv\b/);
+    assert.match(findOnlyMailWith(mails, 'SECRET-file').text, /filename="?report\.csv\b/);
     const winmail = simpleTnef('see attachment', [
-      { title: 'smime.p7m', content: cms(plain('SECRET-tnef'), smime.alice) },
+      { title: 'smime.p7m', content: signAndEncryptCms(textPart('SECRET-tnef'), smime.alice) },
     ]);
-    resultWith(await forward(alice, 1, file('winmail.dat', winmail, 'application/ms-tnef')), 'SECRET-tnef');
+    findOnlyMailWith(
+      await forward(alice, 1, filePart('winmail.dat', winmail, 'application/ms-tnef')),
+      'SECRET-tnef',
+    );
   });
 
   it('keeps the sender and subject of inline PGP above an email signature, and knows its signer', async () => {
-    const armour = crlf(pgp('SECRET-gmail', '--armor'));
+    const armour = toCrlf(signAndEncryptPgp('SECRET-gmail', '--armor'));
     const html = `Content-Type: text/html\r\n\r\n${armour.replaceAll('\r\n', '<br>\r\n')}<a href="https://partner.example/">Site</a>`;
     const bodies = [
-      multi('multipart/alternative', plain(`${armour}Site`), html),
-      plain(armour.replace(/^/gm, '> ')),
+      multipart('multipart/alternative', textPart(`${armour}Site`), html),
+      textPart(armour.replace(/^/gm, '> ')),
     ];
     for (const [i, body] of bodies.entries()) {
-      const mail = resultWith(
-        await forward(alice, 1, asAttachment(message(bob, 'offer', body))),
+      const mail = findOnlyMailWith(
+        await forward(alice, 1, asAttachment(buildMessage(bob, 'offer', body))),
         'SECRET-gmail',
       );
       assert.match(mail.text, /^From: <?bob@/m);
@@ -225,15 +247,15 @@ describe('the decrypt address', () => {
         i === 0 ? /^Subject: \[only partly encrypted, only partly signed\] offer\r$/m : /^Subject: offer\r$/m,
       );
     }
-    const bare = resultWith(await forward(alice, 1, plain(armour)), 'SECRET-gmail');
+    const bare = findOnlyMailWith(await forward(alice, 1, textPart(armour)), 'SECRET-gmail');
     assert.equal(getStatus(bare), 'decrypted-verified');
     assert.match(bare.text, /^From: <?bob@/m);
   });
 
   it('names the claimed author of unsigned text, but does not direct replies there', async () => {
-    const armour = crlf(gpg.bob.run(['--armor', '--encrypt', '--recipient', alice], 'SECRET-unsigned'));
-    const mail = resultWith(
-      await forward(alice, 1, plain(`From: ${bob}\r\n\r\n${armour}`)),
+    const armour = toCrlf(gpg.bob.run(['--armor', '--encrypt', '--recipient', alice], 'SECRET-unsigned'));
+    const mail = findOnlyMailWith(
+      await forward(alice, 1, textPart(`From: ${bob}\r\n\r\n${armour}`)),
       'SECRET-unsigned',
     );
     assert.match(mail.text, /^From: "bob@partner\.example \(not verified\)"\s+<decrypt@/m);
@@ -241,8 +263,8 @@ describe('the decrypt address', () => {
 
   it('gives a message without an author a From field', async () => {
     for (const from of ['', 'From: \r\n']) {
-      const mails = await forward(alice, 1, asAttachment(old.smime.replace(/^From: .*\r\n/m, from)));
-      const [header = ''] = resultWith(mails, 'SECRET-smime').text.split('\r\n\r\n');
+      const mails = await forward(alice, 1, asAttachment(undecrypted.smime.replace(/^From: .*\r\n/m, from)));
+      const [header = ''] = findOnlyMailWith(mails, 'SECRET-smime').text.split('\r\n\r\n');
       assert.match(header.match(/^From:.*/gm)?.join('|') ?? '', /^From: [^|]+@[^|]+$/);
     }
   });
@@ -256,17 +278,24 @@ describe('the decrypt address', () => {
       reason: 'test',
     });
     await expectSuccess(run('users', 'add', colleague, '--name', 'Alice-Marie', '--reason', 'test'));
-    const mail = message(bob, 'hyphen', pkcs7(cms(plain('for Alice only'), smime.alice), 'enveloped-data'));
+    const mail = buildMessage(
+      bob,
+      'hyphen',
+      pkcs7(signAndEncryptCms(textPart('for Alice only'), smime.alice), 'enveloped-data'),
+    );
     await submit(gateway.outsidePort, { from: bob, to: [tagged, colleague], mail });
     assert.match(shownText(await gateway.arrival(tagged)), /for Alice only/);
     assert.equal(getStatus(await gateway.arrival(colleague)), 'not-opened');
   });
 
   it('accepts a redirected message, and removes a forged status', async () => {
-    const forged = old.smime
+    const forged = undecrypted.smime
       .replace(/^From: bob@/m, 'From: ceo@')
       .replace(/^Subject:/m, 'Subject: [signature valid]');
-    const mail = resultWith(await request(bob, `Resent-From: ${alice}\r\n${forged}`, 1), 'SECRET-smime');
+    const mail = findOnlyMailWith(
+      await sendRequest(bob, `Resent-From: ${alice}\r\n${forged}`, 1),
+      'SECRET-smime',
+    );
     assert.equal(getStatus(mail), 'decrypted-not-verified');
     assert.doesNotMatch(mail.text, /\[signature valid\]/);
   });
@@ -274,42 +303,42 @@ describe('the decrypt address', () => {
   it("uses neither a colleague's key nor, without proof of delivery, the domain key", async () => {
     // Carol has received other encrypted data under the same Message-ID, and under one that is the digest.
     for (const id of ['domain@test.example', messageDigest(domainCms)]) {
-      const mail = `From: ${bob}\r\nMessage-ID: <${id}>\r\n${pkcs7(cms(plain('other'), smime.bob), 'enveloped-data')}`;
+      const mail = `From: ${bob}\r\nMessage-ID: <${id}>\r\n${pkcs7(signAndEncryptCms(textPart('other'), smime.bob), 'enveloped-data')}`;
       await submit(gateway.outsidePort, { from: bob, to: [carol], mail });
       await gateway.arrival(carol, ({ text }) => text.includes(id));
     }
     const [reply] = await forward(
       carol,
       1,
-      asAttachment(old.smime),
-      asAttachment(old.pgp),
-      asAttachment(old.domain),
-      asAttachment(message(bob, 'clear', plain('hello'))),
+      asAttachment(undecrypted.smime),
+      asAttachment(undecrypted.pgp),
+      asAttachment(undecrypted.domain),
+      asAttachment(buildMessage(bob, 'clear', textPart('hello'))),
     );
     assert.deepEqual(reply?.recipients, [carol]);
     assert.equal(extractText(reply).match(/none of your keys matches/g)?.length, 3);
     assert.match(decodeQuotedPrintable(reply.text), /4\. clear\r\nIt is not encrypted/);
-    const unseen = file('smime.p7m', cms(plain('SECRET-unseen'), smime.domain));
-    const mails = await forward(alice, 2, file('smime.p7m', domainCms), unseen);
-    resultWith(mails, 'SECRET-domain');
+    const unseen = filePart('smime.p7m', signAndEncryptCms(textPart('SECRET-unseen'), smime.domain));
+    const mails = await forward(alice, 2, filePart('smime.p7m', domainCms), unseen);
+    findOnlyMailWith(mails, 'SECRET-domain');
     assert.match(
-      decodeQuotedPrintable(resultWith(mails, 'Your decryption request').text),
+      decodeQuotedPrintable(findOnlyMailWith(mails, 'Your decryption request').text),
       /2\. smime\.p7m\r\nNot decrypted: none of your keys/,
     );
   });
 
   it('restricts the domain key in the same way for a message that users send to themselves', async () => {
-    await publish([
+    await prependRules([
       { name: 'Resent', when: { direction: 'internal' }, passes: [{ actions: [{ do: 'decrypt' }] }] },
     ]);
-    resultWith(await request(alice, old.domain, 1, [alice]), 'SECRET-domain');
-    const [mail] = await request(carol, old.domain, 1, [carol]);
+    findOnlyMailWith(await sendRequest(alice, undecrypted.domain, 1, [alice]), 'SECRET-domain');
+    const [mail] = await sendRequest(carol, undecrypted.domain, 1, [carol]);
     assert.match(mail?.text ?? '', /application\/pkcs7-mime/);
   });
 
   it('sends nothing decrypted to other recipients, Reply-To, an archive or a delegate', async () => {
     const actions = [{ do: 'decrypt' as const }];
-    await publish([
+    await prependRules([
       {
         name: 'Archive',
         when: { direction: 'incoming' },
@@ -329,26 +358,33 @@ describe('the decrypt address', () => {
       ),
     );
     await gateway.arrival(alice, ({ text }) => text.includes('Subject: Security notice about your email'));
-    const mail = `Reply-To: ${carol}\r\nCc: dave@example.org\r\n${message(alice, 'copies', multipartMixed(asAttachment(old.smime)))}`;
-    const mails = await request(alice, mail, 2, [DECRYPT, 'dave@example.org']);
-    assert.deepEqual(resultWith(mails, 'SECRET-smime').recipients, [alice]);
-    const [, spoolId = ''] = /\sid\s+(\S+)/.exec(resultWith(mails, 'SECRET-smime').text) ?? [];
-    const trace = async () => (await run('trace', spoolId)).out;
+    const mail = `Reply-To: ${carol}\r\nCc: dave@example.org\r\n${buildMessage(alice, 'copies', multipartMixed(asAttachment(undecrypted.smime)))}`;
+    const mails = await sendRequest(alice, mail, 2, [DECRYPT, 'dave@example.org']);
+    assert.deepEqual(findOnlyMailWith(mails, 'SECRET-smime').recipients, [alice]);
+    const [, spoolId = ''] = /\sid\s+(\S+)/.exec(findOnlyMailWith(mails, 'SECRET-smime').text) ?? [];
+    const readTrace = async () => (await run('trace', spoolId)).out;
     await until(
-      async () => /request to decrypt for alice@example.org/.test(await trace()),
+      async () => /request to decrypt for alice@example.org/.test(await readTrace()),
       WAIT_MS,
       () => 'no trace',
     );
-    assert.match(await trace(), /message 1: decrypted/);
+    assert.match(await readTrace(), /message 1: decrypted/);
   });
 
   it('ignores its own results and automatic messages, and rejects mail from outside', async () => {
-    const result = resultWith(gateway.delivered, 'SECRET-tnef').text;
-    await request(alice, `Resent-From: ${alice}\r\n${result}`, 0);
-    await request(alice, `Auto-Submitted: auto-replied\r\n${message(alice, 'away', plain('I am away'))}`, 0);
-    const [reply] = await forward(alice, 1, plain('nothing here'));
+    const result = findOnlyMailWith(gateway.delivered, 'SECRET-tnef').text;
+    await sendRequest(alice, `Resent-From: ${alice}\r\n${result}`, 0);
+    await sendRequest(
+      alice,
+      `Auto-Submitted: auto-replied\r\n${buildMessage(alice, 'away', textPart('I am away'))}`,
+      0,
+    );
+    const [reply] = await forward(alice, 1, textPart('nothing here'));
     assert.match(decodeQuotedPrintable(reply?.text ?? ''), /No encrypted message was found/);
-    await assert.rejects(submit(gateway.outsidePort, { from: alice, to: [DECRYPT], mail: old.smime }), /550/);
+    await assert.rejects(
+      submit(gateway.outsidePort, { from: alice, to: [DECRYPT], mail: undecrypted.smime }),
+      /550/,
+    );
   });
 
   it('sends nothing to a subaddress that the mail server would relay to another domain', async () => {
@@ -358,7 +394,7 @@ describe('the decrypt address', () => {
       reason: 'test',
     });
     const deliveredBefore = gateway.delivered.length;
-    await forward('alice+x%elsewhere.example@example.org', 0, asAttachment(old.smime));
+    await forward('alice+x%elsewhere.example@example.org', 0, asAttachment(undecrypted.smime));
     const listQuarantined = () => gateway.admin.query<{ holdId: string }[]>('queue.held');
     await until(
       async () => gateway.delivered.length > deliveredBefore || (await listQuarantined()).length > 0,
@@ -374,18 +410,19 @@ describe('the decrypt address', () => {
   });
 
   it('quarantines the request if the rules would quarantine the message', async () => {
-    await publish([
+    await prependRules([
       { name: 'Review', when: { direction: 'incoming' }, passes: [{ actions: [{ do: 'hold' }] }] },
     ]);
-    const [reply] = await forward(alice, 1, asAttachment(old.pgp));
+    const [reply] = await forward(alice, 1, asAttachment(undecrypted.pgp));
     assert.match(decodeQuotedPrintable(reply?.text ?? ''), /is in quarantine/);
     const [quarantined, another] = await gateway.admin.query<{ holdId: string }[]>('queue.held');
-    assert.ok(quarantined && !another);
+    assert.ok(quarantined);
+    assert.ok(!another);
     const deliveredBefore = gateway.delivered.length;
     await expectSuccess(
       run('quarantine', 'release', quarantined.holdId, '--skip-rule', '--reason', 'reviewed'),
     );
-    resultWith(await deliveredAfter(deliveredBefore, 1), 'SECRET-pgp');
+    findOnlyMailWith(await waitForDeliveries(deliveredBefore, 1), 'SECRET-pgp');
   });
 
   it('has sent plaintext only to the owner, and replied to no automatic message', () => {
@@ -420,7 +457,7 @@ describe('sealgate decrypt', () => {
       'checked',
       ...operatorFlags(name),
     );
-  const large = base64(randomBytes(10_000_000));
+  const large = toBase64Lines(randomBytes(10_000_000));
 
   before(async () => {
     await expectSuccess(
@@ -446,24 +483,27 @@ describe('sealgate decrypt', () => {
       writeFileSync(path(name), next);
     }
     mkdirSync(path('case', 'sub'), { recursive: true });
-    const weak = message(
+    const weak = buildMessage(
       bob,
       'weak',
-      pkcs7(cms(plain('SECRET-weak'), smime.alice, '-des3'), 'enveloped-data'),
+      pkcs7(signAndEncryptCms(textPart('SECRET-weak'), smime.alice, '-des3'), 'enveloped-data'),
     );
-    const mbox = [old.smime, message(bob, 'clear', plain('>From here')), old.domain, weak].map(
-      (mail) => `From bob Mon Nov 23 10:00:00 2026\r\n${mail}\r\n`,
-    );
+    const mbox = [
+      undecrypted.smime,
+      buildMessage(bob, 'clear', textPart('>From here')),
+      undecrypted.domain,
+      weak,
+    ].map((mail) => `From bob Mon Nov 23 10:00:00 2026\r\n${mail}\r\n`);
     writeFileSync(path('case', 'inbox'), mbox.join('').replaceAll('\r\n', '\n'), 'latin1');
-    writeFileSync(path('case', 'sub', 'pgp.eml'), old.pgp, 'latin1');
+    writeFileSync(path('case', 'sub', 'pgp.eml'), undecrypted.pgp, 'latin1');
     writeFileSync(
       path('case', 'sub', 'large.eml'),
-      message(bob, 'large', pkcs7(cms(plain(large), smime.alice), 'enveloped-data')),
+      buildMessage(bob, 'large', pkcs7(signAndEncryptCms(textPart(large), smime.alice), 'enveloped-data')),
     );
     writeFileSync(path('case', 'mail.pst'), '!BDN\0\0\0');
     writeFileSync(
       path('case', 'sub', 'reply.eml'),
-      message(bob, 'reply', plain(crlf(pgp('x', '--armor')).replace(/^/gm, '> '))),
+      buildMessage(bob, 'reply', textPart(toCrlf(signAndEncryptPgp('x', '--armor')).replace(/^/gm, '> '))),
     );
     symlinkSync('gone', path('case', 'link'));
   });
@@ -511,11 +551,11 @@ describe('sealgate decrypt', () => {
       ],
     );
     assert.match(rows[0] ?? '', /"valid","","bob@partner.example"/);
-    const copy = (name: string): string => readFileSync(path('out', 'messages', 'case', name), 'latin1');
-    assert.match(copy('inbox/000001.eml'), /<smime@test.example>.*SECRET-smime/s);
-    assert.match(copy('inbox/000002.eml'), /\n\nFrom here\n$/);
-    assert.match(copy('inbox/000004.eml'), /SECRET-weak/);
-    assert.ok(copy('sub/large.eml').includes(large));
+    const readCopy = (name: string): string => readFileSync(path('out', 'messages', 'case', name), 'latin1');
+    assert.match(readCopy('inbox/000001.eml'), /<smime@test.example>.*SECRET-smime/s);
+    assert.match(readCopy('inbox/000002.eml'), /\n\nFrom here\n$/);
+    assert.match(readCopy('inbox/000004.eml'), /SECRET-weak/);
+    assert.ok(readCopy('sub/large.eml').includes(large));
     assert.equal(statSync(path('out', 'messages', 'case', 'sub', 'pgp.eml')).mode & 0o77, 0);
     assert.match((await decrypt('case', 'again', ...operatorFlags('lena'))).err, /has to approve/);
     const audit = await expectSuccess(run('audit', '--search', 'DataExported', '--json'));
@@ -539,10 +579,9 @@ describe('sealgate decrypt', () => {
   });
 
   it("decrypts no other message under an approval, and nothing in another operator's job", async () => {
-    const [approved, other] = [old.smime, old.pgp].map((mail) => Buffer.from(mail, 'latin1')) as [
-      Buffer,
-      Buffer,
-    ];
+    const [approved, other] = [undecrypted.smime, undecrypted.pgp].map((mail) =>
+      Buffer.from(mail, 'latin1'),
+    ) as [Buffer, Buffer];
     const digests = Buffer.from(messageDigest(approved), 'hex').toString('base64');
     const begin = () =>
       createClient('lena').mutate<{ jobId: string }>('ediscovery.begin', {

@@ -30,7 +30,7 @@ import { dkimVerdicts } from './mail-verifier.ts';
 const reason = 'test';
 let stage: DkimStage;
 /** Accepts recipients, and then rejects the message. */
-const refusing = new SMTPServer({
+const rejectingServer = new SMTPServer({
   authOptional: true,
   disabledCommands: ['STARTTLS', 'AUTH'],
   onData: (stream, _, done) =>
@@ -38,16 +38,20 @@ const refusing = new SMTPServer({
 });
 before(async () => {
   const port = await freePort();
-  await new Promise<void>((resolve) => refusing.listen(port, '127.0.0.1', resolve));
+  await new Promise<void>((resolve) => rejectingServer.listen(port, '127.0.0.1', resolve));
   const routes = [{ domain: 'refusing.example', host: '127.0.0.1', port, tls: 'none' }];
   stage = await dkimStage({ send: { routes } });
 });
 after(async () => {
   await stage?.remove();
-  await new Promise<void>((resolve) => refusing.close(() => resolve()));
+  await new Promise<void>((resolve) => rejectingServer.close(() => resolve()));
 });
 
-const verdicts = (mail: string): boolean[] => dkimVerdicts(mail, stage.resolver.server);
+/** Returns whether each signature of the message is valid. */
+const verifySignatures = (mail: string): boolean[] => dkimVerdicts(mail, stage.resolver.server);
+// A signed message has two signatures: RSA and Ed25519.
+const BOTH_VALID = [true, true];
+const BOTH_INVALID = [false, false];
 
 describe('a mail domain with DKIM keys', () => {
   it('does not sign until their records are in DNS', async () => {
@@ -64,13 +68,13 @@ describe('a mail domain with DKIM keys', () => {
       const mail = await stage.sendOutgoing({ id: `m${subject.length}`, subject });
       assert.equal(/multipart\/signed/.test(mail), !subject.includes('as it is'), mail);
       assert.deepEqual(selectorsIn(mail), ['sealgate2', 'sealgate2-ed']);
-      assert.deepEqual(verdicts(mail), [true, true], mail);
-      assert.deepEqual(verdicts(mail.replace('Hello.', 'Hallo.')), [false, false]);
-      assert.deepEqual(verdicts(mail.replace(/^From:/m, 'Subject: another\r\nFrom:')), [false, false]);
-      assert.deepEqual(verdicts(mail.replace(/^From:/m, 'Cc: another@partner.example\r\nFrom:')), [
-        false,
-        false,
-      ]);
+      assert.deepEqual(verifySignatures(mail), BOTH_VALID, mail);
+      assert.deepEqual(verifySignatures(mail.replace('Hello.', 'Hallo.')), BOTH_INVALID);
+      assert.deepEqual(verifySignatures(mail.replace(/^From:/m, 'Subject: another\r\nFrom:')), BOTH_INVALID);
+      assert.deepEqual(
+        verifySignatures(mail.replace(/^From:/m, 'Cc: another@partner.example\r\nFrom:')),
+        BOTH_INVALID,
+      );
     }
   });
 
@@ -87,17 +91,19 @@ describe('a mail domain with DKIM keys', () => {
     const mail = (await stage.gateway.arrival('utf8@partner.example')).text;
     assert.match(mail, /^Subject: =\?utf-8\?/im);
     assert.match(mail, /^Content-Transfer-Encoding: (?:base64|quoted-printable)/im);
-    assert.deepEqual(verdicts(mail), [true, true], mail);
+    assert.deepEqual(verifySignatures(mail), BOTH_VALID, mail);
   });
 
   it('signs in place of the internal mail server, whose signature processing has broken', async () => {
-    const before = ['DKIM-Signature: v=1; a=rsa-sha256; d=example.org; s=exchange; h=from; bh=x; b=x'];
-    const list = ['DKIM-Signature: v=1; a=rsa-sha256; d=list.example; s=list; h=from; bh=x; b=x'];
-    const mail = await stage.sendOutgoing({ id: 'twice', fields: [...before, ...list] });
+    const exchangeSignature = [
+      'DKIM-Signature: v=1; a=rsa-sha256; d=example.org; s=exchange; h=from; bh=x; b=x',
+    ];
+    const listSignature = ['DKIM-Signature: v=1; a=rsa-sha256; d=list.example; s=list; h=from; bh=x; b=x'];
+    const mail = await stage.sendOutgoing({ id: 'twice', fields: [...exchangeSignature, ...listSignature] });
     assert.doesNotMatch(mail, /s=exchange/);
     assert.match(mail, /s=list/);
     assert.match(
-      await stage.sendOutgoing({ id: 'twice-left', subject: 'as it is', fields: before }),
+      await stage.sendOutgoing({ id: 'twice-left', subject: 'as it is', fields: exchangeSignature }),
       /s=exchange/,
     );
   });
@@ -113,13 +119,13 @@ describe('a mail domain with DKIM keys', () => {
       'Received: from elsewhere by mx.example.org; Mon, 23 Nov 2026 09:00:00 +0000',
       'Resent-From: <alice@example.org>',
     ];
-    const passed = await stage.sendOutgoing({
+    const relayed = await stage.sendOutgoing({
       id: 'passed',
       subject: 'as it is',
       sender: 'bob@other.example',
       fields,
     });
-    assert.deepEqual(selectorsIn(passed), []);
+    assert.deepEqual(selectorsIn(relayed), []);
   });
 
   it("signs the gateway's own reports", async () => {
@@ -128,7 +134,7 @@ describe('a mail domain with DKIM keys', () => {
     await submit(gateway.outsidePort, { from: 'reports@partner.example', to: ['alice@example.org'], mail });
     const { text } = await gateway.arrival('reports@partner.example');
     assert.match(text, /^From: .*MAILER-DAEMON@gateway\.example\.org/m);
-    assert.deepEqual(verdicts(text), [true, true], text);
+    assert.deepEqual(verifySignatures(text), BOTH_VALID, text);
   });
 
   it("signs the mail server's bounces, but not one that came from outside", async () => {
@@ -139,7 +145,7 @@ describe('a mail domain with DKIM keys', () => {
       return (await gateway.arrival(to)).text;
     };
     const own = await bounce('full@partner.example', 'From: MAILER-DAEMON@mail.example.org\r\n');
-    assert.deepEqual(verdicts(own), [true, true], own);
+    assert.deepEqual(verifySignatures(own), BOTH_VALID, own);
     const received = `Received: from x by gateway.example.org ${FROM_OUTSIDE}; Mon, 23 Nov 2026 09:00:00 +0000\r\n`;
     const forged = await bounce('forged@partner.example', `${received}From: MAILER-DAEMON@example.org\r\n`);
     assert.deepEqual(selectorsIn(forged), []);
@@ -162,7 +168,7 @@ describe('a mail domain with DKIM keys', () => {
       '',
     ].join('\r\n');
     await submit(gateway.insidePort, { from: '', to: [to], mail });
-    assert.deepEqual(verdicts((await gateway.arrival(to)).text), [true, true]);
+    assert.deepEqual(verifySignatures((await gateway.arrival(to)).text), BOTH_VALID);
   });
 
   it('signs bounces for mail that the next hop rejects', async () => {
@@ -171,7 +177,7 @@ describe('a mail domain with DKIM keys', () => {
     const mail = Buffer.from('From: <bob@partner.example>\r\nSubject: as it is\r\n\r\nHello.\r\n');
     await submit(gateway.outsidePort, { from: 'late@partner.example', to: ['eve@refusing.example'], mail });
     const { text } = await gateway.arrival('late@partner.example');
-    assert.deepEqual(verdicts(text), [true, true], text);
+    assert.deepEqual(verifySignatures(text), BOTH_VALID, text);
   });
 
   it('rotates keys without a gap, and never signs with revoked ones', async () => {
@@ -180,7 +186,8 @@ describe('a mail domain with DKIM keys', () => {
     const { name } = await stage.signWithNewKeys();
     const next = await stage.sendOutgoing({ id: 'next', subject: 'as it is' });
     assert.deepEqual(selectorsIn(next), [name, `${name}-ed`]);
-    assert.deepEqual([...verdicts(before), ...verdicts(next)], [true, true, true, true]);
+    assert.deepEqual(verifySignatures(before), BOTH_VALID);
+    assert.deepEqual(verifySignatures(next), BOTH_VALID);
     const revoked = await admin.mutate<DkimKeysRow>('dkim.revoke', { domain, name, reason });
     assert.ok(revoked.records.every(({ text }) => text.endsWith('p=')));
     await until(

@@ -35,7 +35,7 @@ describeInOwnNetwork('domain key discovery between two gateways', import.meta.fi
   let folder: string;
   let clinic: Gateway;
   let lab: Gateway;
-  let messages = 0;
+  let messageCount = 0;
 
   const run = (gateway: Gateway, commandLine: string) =>
     cli('--config', gateway.settingsFile)(...commandLine.split(' '));
@@ -74,8 +74,8 @@ describeInOwnNetwork('domain key discovery between two gateways', import.meta.fi
 
   /** Returns the secret text. */
   async function send(gateway: Gateway, from: string, to: string): Promise<string> {
-    const text = `secret number ${++messages}`;
-    const mail = `From: ${from}\r\nTo: ${to}\r\nSubject: results\r\nMessage-ID: <${messages}@test>\r\n\r\n${text}\r\n`;
+    const text = `secret number ${++messageCount}`;
+    const mail = `From: ${from}\r\nTo: ${to}\r\nSubject: results\r\nMessage-ID: <${messageCount}@test>\r\n\r\n${text}\r\n`;
     await submit(gateway.insidePort, { from, to: [to], mail });
     return text;
   }
@@ -105,7 +105,7 @@ describeInOwnNetwork('domain key discovery between two gateways', import.meta.fi
     return trace;
   }
 
-  const labState = () => json<DiscoveryState>(run(lab, 'discovery list --json'));
+  const readLabState = () => json<DiscoveryState>(run(lab, 'discovery list --json'));
 
   it('encrypts the first message in each direction, to users who have no keys', async () => {
     await exchange(clinic, ALICE, lab, 'bob@lab.example');
@@ -148,10 +148,14 @@ describeInOwnNetwork('domain key discovery between two gateways', import.meta.fi
   });
 
   it('follows a rollover, and then encrypts with OpenPGP if the rule says so', async () => {
-    const before = (await labState()).published[0]?.issuedAtMs;
+    const previousIssuedAtMs = (await readLabState()).published[0]?.issuedAtMs;
     for (const technology of ['smime', 'openpgp'])
       await change(lab, `domains renew-keys lab.example --technology ${technology}`);
-    await until(async () => (await labState()).published[0]?.issuedAtMs !== before, 30_000, lab.output);
+    await until(
+      async () => (await readLabState()).published[0]?.issuedAtMs !== previousIssuedAtMs,
+      30_000,
+      lab.output,
+    );
     await exchange(clinic, ALICE, lab, 'old-key@lab.example');
     await expectSuccess(run(clinic, 'discovery lookup lab.example'));
     await exchange(clinic, ALICE, lab, 'new-key@lab.example');
@@ -172,13 +176,13 @@ describeInOwnNetwork('domain key discovery between two gateways', import.meta.fi
 
   it('uses the domain key if the rule does not allow the kind of key that the recipient has', async () => {
     const secret = await send(clinic, ALICE, 'erin@lab.example');
-    const isLatest = ({ text }: { text: string }): boolean => text.includes(`<${messages}@test>`);
+    const isLatest = ({ text }: { text: string }): boolean => text.includes(`<${messageCount}@test>`);
     const { text } = await clinic.arrival('erin@lab.example', isLatest);
     assert.match(text, /pgp-encrypted/);
     assert.equal(text.includes(secret), false);
   });
 
-  it('holds back mail for a domain whose announced document is unavailable, but not other mail', async () => {
+  it('defers mail for a domain whose announced document is unavailable, but not other mail', async () => {
     await send(clinic, ALICE, 'fred@down.example');
     const secret = await send(clinic, ALICE, 'gina@plain.example');
     assert.ok((await clinic.arrival('gina@plain.example')).text.includes(secret));

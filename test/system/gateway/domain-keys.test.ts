@@ -24,7 +24,7 @@ after(async () => {
   await gateway?.remove();
 });
 
-async function domainKey(technology: 'smime' | 'openpgp', format: string): Promise<Buffer> {
+async function createDomainKey(technology: 'smime' | 'openpgp', format: string): Promise<Buffer> {
   const request = { address: 'example.org', technology, reason: 'test' };
   const [id] = await gateway.admin.mutate<string[]>('certificates.createKeys', request);
   const { base64 } = await gateway.admin.query<{ base64: string }>('certificates.export', { id, format });
@@ -33,9 +33,9 @@ async function domainKey(technology: 'smime' | 'openpgp', format: string): Promi
 
 describe('mail that is encrypted to our domain', () => {
   it('is decrypted for every user with S/MIME', async () => {
-    openssl.run(['x509', '-out', 'domain.pem'], await domainKey('smime', 'pem'));
-    const named = openssl.run(['x509', '-in', 'domain.pem', '-noout', '-email']).toString();
-    assert.match(named, /^domain-confidentiality-authority@example\.org$/m);
+    openssl.run(['x509', '-out', 'domain.pem'], await createDomainKey('smime', 'pem'));
+    const certifiedAddresses = openssl.run(['x509', '-in', 'domain.pem', '-noout', '-email']).toString();
+    assert.match(certifiedAddresses, /^domain-confidentiality-authority@example\.org$/m);
     const der = openssl.run(['cms', '-encrypt', '-aes256', '-binary', '-outform', 'DER', 'domain.pem'], TEXT);
     const type = 'Content-Type: application/pkcs7-mime; smime-type=enveloped-data';
     const body = der.toString('base64').replace(/.{76}/g, '$&\r\n');
@@ -46,7 +46,7 @@ describe('mail that is encrypted to our domain', () => {
   });
 
   it('is decrypted for every user with OpenPGP', async () => {
-    gnupg.run(['--import'], await domainKey('openpgp', 'openpgp-binary'));
+    gnupg.run(['--import'], await createDomainKey('openpgp', 'openpgp-binary'));
     const recipient = ['--recipient', 'domain-confidentiality-authority@example.org'];
     const armour = gnupg
       .run(['--armor', '--encrypt', ...recipient], TEXT)

@@ -23,12 +23,12 @@ const nobody = 'nobody@partner.example';
 let gateway: Gateway;
 let partner: OpensslPartner;
 
-const pass: Action[] = [{ do: 'nothing' }];
+const relay: Action[] = [{ do: 'nothing' }];
 const protect: Action[] = [
   { do: 'sign', form: 'clear' },
   { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender', headers: 'copied' },
 ];
-const rule = (name: string, when: Condition, actions = pass): RuleSet['rules'][number] => ({
+const rule = (name: string, when: Condition, actions = relay): RuleSet['rules'][number] => ({
   name,
   when,
   passes: [{ actions }],
@@ -68,7 +68,7 @@ interface Row {
   readonly stated?: Partial<DryRunMail>;
 }
 
-const parts = (type: string, ...bodies: string[]): string =>
+const multipart = (type: string, ...bodies: string[]): string =>
   `Content-Type: ${type}; boundary=b\r\n\r\n${bodies.map((part) => `--b\r\n${part}\r\n`).join('')}--b--`;
 const TEXT = 'Content-Type: text/plain\r\n\r\nhello';
 const PDF = 'Content-Type: application/pdf; name=plan.pdf\r\n\r\nx';
@@ -77,8 +77,8 @@ const CALENDAR =
 const SIGNATURE = 'Content-Type: application/pkcs7-signature; name=smime.p7s\r\n\r\nMAA=';
 
 const ROWS: Readonly<Record<string, Row>> = {
-  'an ordinary mail': { rule: 'rest', stated: {} },
-  'a mail of high importance': {
+  'an ordinary message': { rule: 'rest', stated: {} },
+  'a message of high importance': {
     rule: 'urgent',
     mail: 'Importance: high\r\n\r\nhello',
     stated: { headers: [{ name: 'Importance', value: 'high' }] },
@@ -87,42 +87,42 @@ const ROWS: Readonly<Record<string, Row>> = {
     rule: 'no hurry',
     mail: 'X-Priority: 5 (Lowest)\r\n\r\nx',
   },
-  'a private mail': {
+  'a private message': {
     rule: 'private',
     mail: 'Sensitivity: Private\r\n\r\nhello',
     stated: { headers: [{ name: 'Sensitivity', value: 'private' }] },
   },
   'an invitation': {
     rule: 'meeting',
-    mail: parts('multipart/alternative', TEXT, CALENDAR),
+    mail: multipart('multipart/alternative', TEXT, CALENDAR),
     stated: { calendar: true },
   },
-  'a mail that came over TLS': { rule: 'over TLS', tls: true, stated: { tls: true } },
-  'an encrypted mail': {
+  'a message that arrived over TLS': { rule: 'over TLS', tls: true, stated: { tls: true } },
+  'an encrypted message': {
     rule: 'encrypted already',
     mail: 'Content-Type: application/pkcs7-mime; smime-type=enveloped-data\r\nContent-Transfer-Encoding: base64\r\n\r\nMIAGCSqGSIb3DQEHA6CAMIACAQAxAjAAMIAGCSqGSIb3DQEHATAAgAEAAAAAAAAAAAAA',
     stated: { encrypted: true },
   },
-  'a signed mail': {
+  'a signed message': {
     rule: 'signed already',
-    mail: parts('multipart/signed; protocol="application/pkcs7-signature"', TEXT, SIGNATURE),
+    mail: multipart('multipart/signed; protocol="application/pkcs7-signature"', TEXT, SIGNATURE),
     stated: { signed: true },
   },
-  'a mail with a file': {
+  'a message with an attachment': {
     rule: 'plans',
-    mail: parts('multipart/mixed', TEXT, PDF),
+    mail: multipart('multipart/mixed', TEXT, PDF),
     stated: { attachments: [{ name: 'Plan.PDF', type: '' }] },
   },
-  'a mail whose program named a wrong boundary': {
+  'a message that declares the wrong boundary': {
     rule: 'plans',
-    mail: parts('multipart/mixed', TEXT, PDF).replace('boundary=b', 'boundary=other'),
+    mail: multipart('multipart/mixed', TEXT, PDF).replace('boundary=b', 'boundary=other'),
   },
-  'a mail of the board': {
+  'a message from the board': {
     rule: 'the board',
     from: 'ceo@example.org',
     stated: { sender: 'ceo@example.org' },
   },
-  'a mail on behalf of the board': {
+  'a message on behalf of the board': {
     rule: 'the board',
     mail: `From: cfo@example.org\r\nSender: ${alice}\r\n\r\nhello`,
     stated: {
@@ -150,34 +150,34 @@ const ROWS: Readonly<Record<string, Row>> = {
     mail: 'Subject: {secure} offer\r\n\r\nhello',
     stated: { subject: '{secure} offer' },
   },
-  'a command in a mail that was only passed on': {
+  'a command in a relayed message': {
     rule: 'rest',
     mail: `From: ${bob}\r\nReceived: from a by b (from outside); x\r\nSubject: {secure} offer\r\n\r\nhello`,
   },
-  'a large mail': {
+  'a large message': {
     rule: 'large',
     mail: `\r\n${'long line\r\n'.repeat(12_000)}`,
     stated: { sizeBytes: 120_000 },
   },
-  'a header field of our own': {
+  'a custom header field': {
     rule: 'class',
     mail: 'X-Class: Top secret\r\n\r\nhello',
     stated: { headers: [{ name: 'x-class', value: 'Top secret' }] },
   },
-  'the report of a mail server': {
+  'a bounce from a mail server': {
     rule: 'report',
     from: '',
     mail: 'From: MAILER-DAEMON@example.org\r\n\r\nnot delivered',
     stated: { sender: '' },
   },
   'an out-of-office reply': { rule: 'no sender', from: '', mail: 'Auto-Submitted: auto-replied\r\n\r\naway' },
-  'colleagues, for whom there is no rule': { rule: null, to: ['carol@example.org'], stated: {} },
+  'an internal message, which no rule matches': { rule: null, to: ['carol@example.org'], stated: {} },
 };
 
 function buildMessage({ from = alice, to = [bob, nobody], mail = '\r\nhello' }: Row): string {
   const head = mail.startsWith('\r\n') ? '' : mail.slice(0, mail.indexOf('\r\n\r\n') + 2);
-  const usual = [`From: ${from === '' ? alice : from}`, `To: ${to.join(', ')}`, 'Subject: tried'];
-  const missing = usual.filter((field) => !new RegExp(`^${field.split(':')[0]}:`, 'm').test(head));
+  const defaultFields = [`From: ${from === '' ? alice : from}`, `To: ${to.join(', ')}`, 'Subject: tried'];
+  const missing = defaultFields.filter((field) => !new RegExp(`^${field.split(':')[0]}:`, 'm').test(head));
   return `${missing.map((field) => `${field}\r\n`).join('')}${mail}\r\n`;
 }
 
@@ -223,7 +223,7 @@ const asTraced = ({ recipient, rule, direction, actions, result }: DryRunDecisio
   end: OUTCOMES.find(([pattern]) => pattern.test(result))?.[1] ?? '',
 });
 
-const headOfLog = async (): Promise<string | undefined> =>
+const readLogHead = async (): Promise<string | undefined> =>
   (await gateway.admin.query<{ status: { log: { head: string } | null } }>('status.overview')).status.log
     ?.head;
 
@@ -238,10 +238,10 @@ before(async () => {
     password: '',
     reason: 'test',
   });
-  const version = async (): Promise<number> =>
+  const readPolicyVersion = async (): Promise<number> =>
     (await gateway.admin.query<{ version: number }>('policy.state')).version;
-  await gateway.admin.mutate('policy.saveDraft', { book: RULE_SET, version: await version() });
-  await gateway.admin.mutate('policy.publish', { version: await version(), reason: 'test' });
+  await gateway.admin.mutate('policy.saveDraft', { book: RULE_SET, version: await readPolicyVersion() });
+  await gateway.admin.mutate('policy.publish', { version: await readPolicyVersion(), reason: 'test' });
   await until(
     async () => (await sendAndTrace({ rule: 'over TLS', tls: true }).catch(() => [])).length > 0,
     WAIT_MS,
@@ -290,7 +290,7 @@ describe('the dry run decides as the pipeline does', () => {
     it(name, async () => {
       const { zone = 'inside', from = alice, to = [bob, nobody], tls = false } = row;
       const connection = { zone, listener: zone, tls };
-      const before = await headOfLog();
+      const headBefore = await readLogHead();
       const base64 = Buffer.from(from === '' ? `Return-Path: <>\r\n${buildMessage(row)}` : buildMessage(row));
       const file = { ...connection, sender: from, recipients: to, base64: base64.toString('base64') };
       const explained = await gateway.admin.mutate<DryRunDecision[]>('policy.explainFile', {
@@ -310,7 +310,7 @@ describe('the dry run decides as the pipeline does', () => {
       const stated =
         row.stated &&
         (await gateway.admin.mutate<DryRunDecision[]>('policy.explain', { book: 'published', mail }));
-      assert.equal(await headOfLog(), before, 'nothing is recorded');
+      assert.equal(await readLogHead(), headBefore, 'nothing is recorded');
 
       const traced = await sendAndTrace(row);
       assert.deepEqual([...new Set(traced.map((entry) => entry.rule))], [row.rule]);

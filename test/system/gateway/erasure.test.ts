@@ -28,7 +28,7 @@ const employee = 'quixberg@example.org';
 const alias = 'vondrazyk@example.org';
 const patient = 'zuydveld@patients.example';
 const otherPatient = 'otto@patients.example';
-const WORDS = ['quixberg', 'vondrazyk', 'zuydveld', 'ysolde', 'bramwell', 'xylopathology'];
+const PERSONAL_WORDS = ['quixberg', 'vondrazyk', 'zuydveld', 'ysolde', 'bramwell', 'xylopathology'];
 
 let stage: WebmailStage;
 let partner: OpensslPartner;
@@ -49,22 +49,22 @@ async function run(...args: string[]): Promise<string> {
 }
 
 /** Also looks into base64, which is how events hold certificates and keys. */
-function wordsIn(bytes: Buffer | string): string[] {
+function findPersonalWords(bytes: Buffer | string): string[] {
   const text = typeof bytes === 'string' ? bytes : bytes.toString('latin1');
   const decoded = (text.match(/[\w+/-]{80,}/g) ?? []).flatMap((run) =>
     [0, 1, 2, 3].map((skip) => Buffer.from(run.slice(skip), 'base64').toString('latin1')),
   );
   const all = [text, ...decoded].join(' ').toLowerCase();
-  return WORDS.filter((word) => all.includes(word));
+  return PERSONAL_WORDS.filter((word) => all.includes(word));
 }
 
-function findingsOnDisk(): string[] {
+function findPersonalWordsOnDisk(): string[] {
   const { root } = stage.gateway.layout;
   return globSync('**/*', { cwd: root }).flatMap((name) => {
     const path = join(root, name);
     try {
-      const words = wordsIn(statSync(path).isFile() ? readFileSync(path) : '');
-      return [...words, ...wordsIn(name)].map((word) => `${relative(root, path)}: ${word}`);
+      const words = findPersonalWords(statSync(path).isFile() ? readFileSync(path) : '');
+      return [...words, ...findPersonalWords(name)].map((word) => `${relative(root, path)}: ${word}`);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
       throw error;
@@ -72,7 +72,7 @@ function findingsOnDisk(): string[] {
   });
 }
 
-async function decisionRecords(): Promise<string[]> {
+async function readDecisionRecords(): Promise<string[]> {
   const keys = createWebKeysClient(stage.gateway.layout);
   const files = listRecordFiles(stage.gateway.layout.decisions);
   const lines = files.map(({ path }) => readRecordLines(path, (box) => keys.openDecisionFileKey({ box })));
@@ -90,14 +90,18 @@ async function send(from: string, to: string, subject: string): Promise<Captured
 before(async () => {
   stage = await webmailStage();
   partner = opensslPartner(patient);
-  const encrypt = (method: string) => ({
+  const encryptRule = (method: string) => ({
     name: method,
     when: { all: [{ direction: 'outgoing' }, { header: { name: 'Subject', matches: method } }] },
     passes: [{ actions: [{ do: 'encrypt', methods: [method], otherwise: 'back-to-sender' }] }],
   });
-  const open = { name: 'in', when: { direction: 'incoming' }, passes: [{ actions: [{ do: 'decrypt' }] }] };
-  const rules = [...['smime', 'pdf', 'webmail'].map(encrypt), open];
-  await stage.publish([{ ...open, name: 'former', when: { sender: [employee] } }] as never);
+  const decryptRule = {
+    name: 'in',
+    when: { direction: 'incoming' },
+    passes: [{ actions: [{ do: 'decrypt' }] }],
+  };
+  const rules = [...['smime', 'pdf', 'webmail'].map(encryptRule), decryptRule];
+  await stage.publish([{ ...decryptRule, name: 'former', when: { sender: [employee] } }] as never);
   await stage.publish(rules as never);
   await stage.setPolicy({});
 
@@ -105,10 +109,10 @@ before(async () => {
   await change('people.enroll', { address: alice, name: 'Alice', reason: 'asked for by Quixberg, Ysolde' });
   for (const technology of ['smime', 'openpgp'])
     await change('certificates.createKeys', { address: employee, technology });
-  const list = `mail,displayName,department,proxyAddresses\n${employee},Ysolde Quixberg,Xylopathology,smtp:${alias}\n${alice},Alice,Sales,\n`;
-  await change('directory.import', { base64: Buffer.from(list).toString('base64'), confirmed: true });
-  const time = { fromMs: Date.now(), untilMs: Date.now() + 86_400_000 };
-  await change('deputies.appoint', { address: alice, deputy: employee, ...time, reason: 'holiday' });
+  const csv = `mail,displayName,department,proxyAddresses\n${employee},Ysolde Quixberg,Xylopathology,smtp:${alias}\n${alice},Alice,Sales,\n`;
+  await change('directory.import', { base64: Buffer.from(csv).toString('base64'), confirmed: true });
+  const period = { fromMs: Date.now(), untilMs: Date.now() + 86_400_000 };
+  await change('deputies.appoint', { address: alice, deputy: employee, ...period, reason: 'holiday' });
 
   const gnupg = gnupgPartner(patient);
   gnupg.run(['--quick-add-uid', patient, `Bramwell Zuydveld <${patient}>`]);
@@ -153,8 +157,11 @@ after(async () => {
 
 describe('an erasure', () => {
   it('leaves no address or name in the data folder', async () => {
-    assert.deepEqual(new Set(findingsOnDisk().map((found) => found.split(': ')[1])), new Set(WORDS));
-    assert.notDeepEqual(wordsIn((await decisionRecords()).join()), []);
+    assert.deepEqual(
+      new Set(findPersonalWordsOnDisk().map((found) => found.split(': ')[1])),
+      new Set(PERSONAL_WORDS),
+    );
+    assert.notDeepEqual(findPersonalWords((await readDecisionRecords()).join()), []);
     assert.match(
       await run('users', 'erase', employee),
       /events of the audit log: \d+[\s\S]*traces[\s\S]*vondrazyk@/,
@@ -165,13 +172,13 @@ describe('an erasure', () => {
       await waitUntil(isIdle);
       await change('erasure.erase', { address, confirm: address, reason: `request from ${address}` });
     }
-    // `protect` rebuilds its files in its own time.
+    // `protect` rebuilds its files in the background.
     await waitUntil(
-      () => findingsOnDisk().length === 0,
-      () => findingsOnDisk().join('\n'),
+      () => findPersonalWordsOnDisk().length === 0,
+      () => findPersonalWordsOnDisk().join('\n'),
     );
-    const records = await decisionRecords();
-    assert.deepEqual(wordsIn(records.join()), []);
+    const records = await readDecisionRecords();
+    assert.deepEqual(findPersonalWords(records.join()), []);
     assert.ok(records.some((record) => record.includes(alice)));
   });
 
@@ -198,32 +205,32 @@ describe('an erasure', () => {
         const { name, input } = procedure;
         if (!(input ? input.safeParse(given).success : given === undefined)) continue;
         const response = await query(name, given).catch((error: Error) => error.message);
-        assert.deepEqual(wordsIn(JSON.stringify(response ?? null)), [], name);
+        assert.deepEqual(findPersonalWords(JSON.stringify(response ?? null)), [], name);
         assert.doesNotMatch(typeof response === 'string' ? response : '', /internal error/i, name);
         requestCount += 1;
       }
     assert.ok(requestCount > 80, `${requestCount} responses`);
-    assert.deepEqual(findingsOnDisk(), []);
+    assert.deepEqual(findPersonalWordsOnDisk(), []);
   });
 
   it('leaves no address or name in an export, which verifies, or in a new backup', async () => {
     await run('audit', 'export', pathTo('log.jsonl'), '--reason', 'yearly');
-    assert.deepEqual(wordsIn(readFileSync(pathTo('log.jsonl'))), []);
+    assert.deepEqual(findPersonalWords(readFileSync(pathTo('log.jsonl'))), []);
     assert.match(await run('audit', 'verify', pathTo('log.jsonl')), /redacted/);
     writeFileSync(pathTo('backup.key'), execFileSync('age-keygen', { stdio: 'pipe' }));
     const key = execFileSync('age-keygen', ['-y', pathTo('backup.key')], { encoding: 'utf8' }).trim();
     mkdirSync(pathTo('backups'));
     await run('backup', 'set', '--keys', key, '--to', pathTo('backups'), '--reason', 'plan');
-    const outcome = async () =>
+    const readBackupOutcome = async () =>
       (await query<{ runs: { end?: { outcome: string } }[] }>('backups.state')).runs[0]?.end?.outcome;
-    await waitUntil(async () => (await outcome()) !== undefined);
-    assert.equal(await outcome(), 'tested');
+    await waitUntil(async () => (await readBackupOutcome()) !== undefined);
+    assert.equal(await readBackupOutcome(), 'tested');
     const [backup] = globSync(pathTo('backups/*.age'));
     const archive = gunzipSync(
       execFileSync('age', ['--decrypt', '-i', pathTo('backup.key'), backup!], { maxBuffer: 1 << 26 }),
     );
     assert.ok(archive.includes(alice));
-    assert.deepEqual(wordsIn(archive), []);
+    assert.deepEqual(findPersonalWords(archive), []);
   });
 
   it("keeps other people's passwords, and lets the external user start afresh", async () => {

@@ -29,13 +29,13 @@ before(async () => {
   gateway = await runGateway({ send: { routes } });
   openssl = opensslPartner(bob);
   for (const domain of ['example.org', 'branch.example']) await addOurDomain(gateway, domain);
-  const given = {
+  const upload = {
     fileName: 'bob.pem',
     base64: openssl.certificate.toString('base64'),
     password: '',
     reason: 'test',
   };
-  const report = await gateway.admin.mutate<ImportReport>('certificates.import', given);
+  const report = await gateway.admin.mutate<ImportReport>('certificates.import', upload);
   assert.equal(report.entries[0]?.outcome, 'imported');
 });
 after(async () => {
@@ -44,7 +44,8 @@ after(async () => {
   await branch?.close();
 });
 
-const TRAPS = Buffer.concat([
+/** Contains what a line-based reader would misread: bare CR and LF, end-of-data markers, a command and NUL. */
+const BINARY_CONTENT = Buffer.concat([
   Buffer.from('\n.\r\n\r\n.\r\nMAIL FROM:<evil@x.example>\r\n\r.\r\0\xff--b\n\n', 'latin1'),
   randomBytes(300_000),
   Buffer.from('\r\n.\r\n\n\r'),
@@ -73,7 +74,7 @@ function binaryMail(to: string, id: string): Buffer {
         '',
       ].join('\r\n'),
     ),
-    TRAPS,
+    BINARY_CONTENT,
     Buffer.from('\r\n--b7--\r\n'),
   ]);
 }
@@ -91,7 +92,7 @@ async function submitBinary(port: number, from: string, to: string, mail: Buffer
 const digest = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
 
 /** The digests of the attachments, each decoded according to its encoding. */
-function attachments(mail: Buffer): string[] {
+function digestAttachments(mail: Buffer): string[] {
   const parts = mail.toString('latin1').split(/\r\n--b7(?:--)?\r\n/);
   return parts.flatMap((part) => {
     const headerEnd = part.indexOf('\r\n\r\n');
@@ -109,14 +110,14 @@ describe('a binary message', () => {
     openssl.file('in.eml', raw);
     const keys = ['-recip', 'cert.pem', '-inkey', 'key.pem'];
     openssl.file('signed.eml', openssl.run(['cms', '-decrypt', '-in', 'in.eml', ...keys]));
-    const opened = openssl.run(['cms', '-verify', '-noverify', '-in', 'signed.eml']);
-    assert.deepEqual(attachments(opened), [digest(TRAPS)]);
+    const decrypted = openssl.run(['cms', '-verify', '-noverify', '-in', 'signed.eml']);
+    assert.deepEqual(digestAttachments(decrypted), [digest(BINARY_CONTENT)]);
   });
 
   it('from outside reaches a mail server without BINARYMIME as one message with the same attachment', async () => {
     await submitBinary(gateway.outsidePort, bob, alice, binaryMail(alice, 'to-alice'));
     const { raw } = await gateway.arrival(alice, ({ text }) => text.includes('to-alice'));
-    assert.deepEqual(attachments(raw), [digest(TRAPS)]);
+    assert.deepEqual(digestAttachments(raw), [digest(BINARY_CONTENT)]);
     assert.ok(gateway.delivered.every(({ sender }) => !sender.includes('evil')));
   });
 });

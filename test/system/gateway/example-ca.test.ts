@@ -31,7 +31,7 @@ let gateway: Gateway;
 
 const sealgate = (...args: string[]) => cli(gateway.settingsFile, ...args);
 const apply = (...flags: string[]) => sealgate('setup', 'apply', '--reason', 'test', ...flags);
-const caName = async () => (await gateway.admin.query<SetupState>('setup.state')).authority.name;
+const readCaName = async () => (await gateway.admin.query<SetupState>('setup.state')).authority.name;
 
 async function startDemo(settings: Record<string, object> = {}): Promise<void> {
   const demo = `tryOut: true\nmailboxPort: ${await freePort()}\n`;
@@ -40,7 +40,7 @@ async function startDemo(settings: Record<string, object> = {}): Promise<void> {
   );
 }
 
-function load(answers: string) {
+function loadAnswers(answers: string) {
   const file = join(gateway.folder, 'answers.yaml');
   writeFileSync(file, answers);
   return sealgate('setup', 'load', file);
@@ -54,18 +54,18 @@ describe('after a script has left demo mode without answers', () => {
   });
   after(() => gateway?.remove());
 
-  it('warns before the step, and lists the CA on the checklist', async () => {
-    const failed = await load('hostname: gw.acme.example\nnextHop:\n  host: 127.0.0.1\n');
+  it('warns before demo mode ends, and lists the CA on the checklist', async () => {
+    const failed = await loadAnswers('hostname: gw.acme.example\nnextHop:\n  host: 127.0.0.1\n');
     assert.match(failed.error, /answers\.yaml:2: nextHop\.kind: `kind` is required/);
     const { out } = await succeeds(apply('--leave-demo'));
     assert.match(out, /run the setup again before real mail passes/);
     assert.match((await sealgate('checklist')).out, /ca-name +open .*Example Organisation/);
   });
 
-  it('says what is done and what is not if the settings are rolled back', async (t) => {
-    const other = createServer().listen(linkPort, '127.0.0.1');
-    t.after(() => once(other.close(), 'close'));
-    await once(other, 'listening');
+  it('lists the completed and the remaining steps if the settings are rolled back', async (t) => {
+    const portOccupant = createServer().listen(linkPort, '127.0.0.1');
+    t.after(() => once(portOccupant.close(), 'close'));
+    await once(portOccupant, 'listening');
     const answers = {
       organisation: { name: 'Acme' },
       hostname: 'gw.acme.example',
@@ -75,7 +75,7 @@ describe('after a script has left demo mode without answers', () => {
       encryption: {},
       webmail: { kind: 'proxy', port: await freePort() },
     };
-    await succeeds(load(JSON.stringify(answers)));
+    await succeeds(loadAnswers(JSON.stringify(answers)));
     const { code, out } = await apply();
     assert.equal(code, 1, out);
     assert.match(out, /install the new CA there/);
@@ -97,7 +97,7 @@ describe('after a script has left demo mode without answers', () => {
   });
 
   it('completes a partial section with the current values', async () => {
-    await succeeds(load('listen: {address: 127.0.0.1}'));
+    await succeeds(loadAnswers('listen: {address: 127.0.0.1}'));
     const { answers } = await gateway.admin.query<SetupState>('setup.state');
     const { insidePort, outsidePort } = gateway;
     assert.deepEqual(answers.listen, { address: '127.0.0.1', insidePort, outsidePort });
@@ -105,9 +105,9 @@ describe('after a script has left demo mode without answers', () => {
   });
 
   it('does not replace a CA that has a name', async () => {
-    await succeeds(load('authority: {kind: own, organization: Other}'));
+    await succeeds(loadAnswers('authority: {kind: own, organization: Other}'));
     assert.match((await succeeds(apply('--replace-ca'))).out, /“Acme Mail CA” is kept/);
-    assert.equal(await caName(), 'Acme Mail CA');
+    assert.equal(await readCaName(), 'Acme Mail CA');
   });
 });
 
@@ -148,7 +148,7 @@ describe('after demo mode was ended in the settings file', () => {
     await verifySigner();
     const { out } = await succeeds(apply());
     assert.match(out, /Others may rely on the current CA.*\n.*--replace-ca/);
-    assert.equal(await caName(), 'Sealgate Internal Mail CA');
+    assert.equal(await readCaName(), 'Sealgate Internal Mail CA');
   });
 
   it('names the users who have a certificate', async () => {

@@ -27,7 +27,7 @@ after(async () => {
 
 /** Self-signed and valid for five days. */
 function createCertificate(address: string): { readonly p12: Buffer; readonly pem: Buffer } {
-  const run = (args: readonly string[]): Buffer =>
+  const openssl = (args: readonly string[]): Buffer =>
     execFileSync('openssl', args, { cwd: folder, stdio: 'pipe' });
   const usage = ['basicConstraints=critical,CA:FALSE', 'keyUsage=digitalSignature,keyEncipherment'];
   const extensions = [...usage, `subjectAltName=email:${address}`].flatMap((extension) => [
@@ -46,9 +46,18 @@ function createCertificate(address: string): { readonly p12: Buffer; readonly pe
     '-subj',
     `/CN=${address}`,
   ];
-  run([...requestArgs, ...extensions, ...files]);
-  const p12 = run(['pkcs12', '-export', '-in', 'own.pem', '-inkey', 'own.key', '-passout', 'pass:secret']);
-  return { p12, pem: run(['x509', '-in', 'own.pem']) };
+  openssl([...requestArgs, ...extensions, ...files]);
+  const p12 = openssl([
+    'pkcs12',
+    '-export',
+    '-in',
+    'own.pem',
+    '-inkey',
+    'own.key',
+    '-passout',
+    'pass:secret',
+  ]);
+  return { p12, pem: openssl(['x509', '-in', 'own.pem']) };
 }
 
 it('notifies the postmaster once', async () => {
@@ -77,12 +86,12 @@ it('notifies the owner once, in the language of the mail domain, and never an ex
   await addOurDomain(gateway, 'example.org');
   await gateway.admin.mutate('people.setDomainLanguage', { domain: 'example.org', language: 'de' });
   const file = { fileName: 'x', password: 'secret', reason: 'test' };
-  const ofDomain = createCertificate(domainKeysAddress('example.org')).p12;
+  const domainPkcs12 = createCertificate(domainKeysAddress('example.org')).p12;
   for (const bytes of [
     createCertificate(anna).p12,
     createCertificate(carl).pem,
     createCertificate(bob).pem,
-    ofDomain,
+    domainPkcs12,
   ])
     await gateway.admin.mutate('certificates.import', { ...file, base64: bytes.toString('base64') });
   await gateway.stop();
@@ -94,9 +103,9 @@ it('notifies the owner once, in the language of the mail domain, and never an ex
   const events = await gateway.admin.query<{ rows: unknown[] }>('audit.events', { search: 'OwnersTold' });
   assert.equal(events.rows.length, 1);
   assert.doesNotMatch(JSON.stringify(events.rows), /domain-/, 'no notice is sent for a domain certificate');
-  const count = (address: string): number =>
+  const countDeliveredTo = (address: string): number =>
     gateway?.delivered.filter(({ recipients }) => recipients.includes(address)).length ?? 0;
-  assert.equal(count(anna), 1);
-  assert.equal(count(carl), 1);
-  assert.equal(count(bob), 0);
+  assert.equal(countDeliveredTo(anna), 1);
+  assert.equal(countDeliveredTo(carl), 1);
+  assert.equal(countDeliveredTo(bob), 0);
 });

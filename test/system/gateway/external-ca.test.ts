@@ -16,7 +16,7 @@ import { EST_USER, type EstServer, estServer } from '#test/support/node/pki/ca/e
 
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';
-const ISSUED_MS = 60_000;
+const ISSUE_TIMEOUT_MS = 60_000;
 let gateway: Gateway;
 let partner: OpensslPartner;
 let server: EstServer;
@@ -48,8 +48,8 @@ async function readSigner(from: string, subject: string, root: Buffer): Promise<
   const { text } = await gateway.arrival(bob, (message) => message.text.includes(`Subject: ${subject}\r\n`));
   partner.file('out.eml', text);
   partner.file('root.pem', root);
-  const open = ['cms', '-decrypt', '-in', 'out.eml', '-recip', 'cert.pem', '-inkey', 'key.pem'];
-  partner.file('signed.eml', partner.run(open));
+  const decrypt = ['cms', '-decrypt', '-in', 'out.eml', '-recip', 'cert.pem', '-inkey', 'key.pem'];
+  partner.file('signed.eml', partner.run(decrypt));
   const verify = ['cms', '-verify', '-in', 'signed.eml', '-CAfile', 'root.pem', '-signer', 'signer.pem'];
   partner.run([...verify, '-purpose', 'any']);
   return partner.run(['x509', '-in', 'signer.pem', '-noout', '-issuer', '-email']).toString();
@@ -65,8 +65,18 @@ describe('a certificate from an external CA', () => {
   });
 
   it('signs the next message', async () => {
-    const root = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-keyout', 'ca.key', '-out', 'ca.pem'];
-    partner.run([...root, '-subj', '/CN=Public CA', '-days', '30']);
+    const createRoot = [
+      'req',
+      '-x509',
+      '-newkey',
+      'rsa:2048',
+      '-nodes',
+      '-keyout',
+      'ca.key',
+      '-out',
+      'ca.pem',
+    ];
+    partner.run([...createRoot, '-subj', '/CN=Public CA', '-days', '30']);
     const sign = ['x509', '-req', '-in', 'alice.csr', '-CA', 'ca.pem', '-CAkey', 'ca.key', '-CAcreateserial'];
     const issued = partner.run([...sign, '-copy_extensions', 'copy', '-days', '20']);
     const { entries } = await importCertificate(issued);
@@ -98,10 +108,10 @@ describe('a CA that issues automatically', () => {
       reason: 'contracts',
     };
     await gateway.admin.mutate('issuers.set', issuer);
-    const { password: _, ...same } = issuer;
-    await gateway.admin.mutate('issuers.set', same);
+    const { password: _, ...withoutPassword } = issuer;
+    await gateway.admin.mutate('issuers.set', withoutPassword);
     await assert.rejects(
-      gateway.admin.mutate('issuers.set', { ...same, url: 'https://other.example' }),
+      gateway.admin.mutate('issuers.set', { ...withoutPassword, url: 'https://other.example' }),
       /password/,
     );
     const stored = JSON.stringify([
@@ -126,7 +136,7 @@ describe('a CA that issues automatically', () => {
     const countIssued = async () => (await gateway.admin.query<IssuerRow[]>('issuers.list'))[0]?.issued;
     await until(
       async () => (await countIssued()) === 2,
-      ISSUED_MS,
+      ISSUE_TIMEOUT_MS,
       () => gateway.output(),
     );
     assert.match(await readSigner(alice, 'by-itself', server.root), /CN = Issuing\nalice@example.org/);

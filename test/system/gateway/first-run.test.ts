@@ -32,38 +32,38 @@ const NOBODY = 'nobody@partner.example';
 
 let gateway: TryOut;
 let admin: AdminClient;
-let file: string;
+let settingsFile: string;
 /** Occupies a port, and is the only server that any address in these tests refers to. */
-let other: NextHop;
+let portOccupant: NextHop;
 
 before(async () => {
-  other = await nextHop();
-  const ca = { crlUrl: `http://127.0.0.1:${other.port}/try-out.crl` };
+  portOccupant = await nextHop();
+  const ca = { crlUrl: `http://127.0.0.1:${portOccupant.port}/try-out.crl` };
   gateway = await runTryOut([process.execPath, PROGRAM], {}, { ca });
-  file = join(gateway.folder, 'sealgate.yaml');
-  appendFileSync(file, '# The password of the relay was hunter2.\n');
+  settingsFile = join(gateway.folder, 'sealgate.yaml');
+  appendFileSync(settingsFile, '# The password of the relay was hunter2.\n');
   admin = createAdminClient(dataLayout(join(gateway.folder, 'data')));
 });
 after(async () => {
   await gateway?.remove();
-  await other?.close();
+  await portOccupant?.close();
 });
 
 async function sealgate(...args: string[]): Promise<{ status: number; output: string }> {
-  const { code, out, err } = await cli('--config', file)(...args);
+  const { code, out, err } = await cli('--config', settingsFile)(...args);
   return { status: code, output: `${out}${err}` };
 }
 
 describe('the built-in rule sets, checked with dry runs', () => {
-  const CLEAR = 'in clear';
+  const UNENCRYPTED = 'in clear';
   const PDF = 'encrypted PDF';
   const CASES: Record<RuleSetTemplate, Record<'plain' | 'board' | 'foreign', RegExp | string>> = {
-    'where-possible': { plain: CLEAR, board: CLEAR, foreign: 'in clear' },
-    'board-and-hr': { plain: CLEAR, board: PDF, foreign: 'in clear' },
+    'where-possible': { plain: UNENCRYPTED, board: UNENCRYPTED, foreign: UNENCRYPTED },
+    'board-and-hr': { plain: UNENCRYPTED, board: PDF, foreign: UNENCRYPTED },
     'everything-or-pdf': { plain: PDF, board: PDF, foreign: /^back to the sender/ },
   };
 
-  async function result(mail: { sender?: string; to: string | string[]; subject?: string; zone?: string }) {
+  async function dryRun(mail: { sender?: string; to: string | string[]; subject?: string; zone?: string }) {
     const { sender = 'alice@example.org', to, subject = 'Offer', zone = 'inside' } = mail;
     const rest = { sizeBytes: 1000, encrypted: false, signed: false, headers: [], attachments: [] };
     const decisions = await admin.mutate<DryRunDecision[]>('policy.explain', {
@@ -74,7 +74,7 @@ describe('the built-in rule sets, checked with dry runs', () => {
   }
 
   for (const [name, { plain, board, foreign }] of Object.entries(CASES)) {
-    it(name, async () => {
+    it(`give the expected result for each kind of message: ${name}`, async () => {
       const { version } = await admin.query<{ version: number }>('policy.state');
       await admin.mutate('policy.saveDraft', {
         book: ruleSetTemplate(name as RuleSetTemplate, ['hr-*@example.org']),
@@ -84,25 +84,25 @@ describe('the built-in rule sets, checked with dry runs', () => {
       assert.deepEqual(draft.problems, []);
       assert.deepEqual(draft.gaps, []);
       assert.equal(
-        await result({ to: [DEMO_PARTNER, DEMO_PARTNER_PGP, NOBODY, 'carol@example.org'] }),
+        await dryRun({ to: [DEMO_PARTNER, DEMO_PARTNER_PGP, NOBODY, 'carol@example.org'] }),
         `encrypted by smime, signed; encrypted by openpgp, signed; ${plain}; passed on as it is`,
       );
-      assert.equal(await result({ to: NOBODY, subject: '{secure} Offer' }), PDF);
-      assert.equal(await result({ to: NOBODY, subject: '[secure] Offer' }), PDF);
-      assert.equal(await result({ to: NOBODY, subject: '(secure) Offer' }), PDF);
+      assert.equal(await dryRun({ to: NOBODY, subject: '{secure} Offer' }), PDF);
+      assert.equal(await dryRun({ to: NOBODY, subject: '[secure] Offer' }), PDF);
+      assert.equal(await dryRun({ to: NOBODY, subject: '(secure) Offer' }), PDF);
       assert.equal(
-        await result({ to: NOBODY, subject: '{secrue} Offer' }),
+        await dryRun({ to: NOBODY, subject: '{secrue} Offer' }),
         'back to the sender: mistyped-command',
       );
-      assert.equal(await result({ to: NOBODY, sender: 'hr-lead@example.org' }), board);
-      assert.match(await result({ to: NOBODY, sender: 'jo@forwarded.example' }), new RegExp(foreign));
+      assert.equal(await dryRun({ to: NOBODY, sender: 'hr-lead@example.org' }), board);
+      assert.match(await dryRun({ to: NOBODY, sender: 'jo@forwarded.example' }), new RegExp(foreign));
       assert.match(
-        await result({ to: NOBODY, sender: '' }),
+        await dryRun({ to: NOBODY, sender: '' }),
         /^stripped of subject and text/,
         'a bounce may quote what was decrypted',
       );
       const incoming = { zone: 'outside', sender: DEMO_PARTNER, to: 'alice@example.org' };
-      assert.equal(await result(incoming), 'opened and delivered');
+      assert.equal(await dryRun(incoming), 'opened and delivered');
       await admin.mutate('policy.discardDraft', { version: version + 1 });
     });
   }
@@ -119,41 +119,41 @@ describe('the built-in rule sets, checked with dry runs', () => {
 });
 
 describe('a first run that stays in demo mode', () => {
-  const state = (): Promise<SetupState> => admin.query('setup.state');
+  const readSetupState = (): Promise<SetupState> => admin.query('setup.state');
 
   /** The next outgoing message, as its recipient reads it. */
-  async function read(): Promise<MailboxMessage['reading']> {
-    const list = (): Promise<MailboxRow[]> => admin.query('mailbox.list');
-    await until(async () => (await list()).length > 0, WAIT_MS, gateway.output);
-    return (await admin.query<MailboxMessage>('mailbox.get', { id: (await list())[0]?.id })).reading;
+  async function readFirstMessage(): Promise<MailboxMessage['reading']> {
+    const listMailbox = (): Promise<MailboxRow[]> => admin.query('mailbox.list');
+    await until(async () => (await listMailbox()).length > 0, WAIT_MS, gateway.output);
+    return (await admin.query<MailboxMessage>('mailbox.get', { id: (await listMailbox())[0]?.id })).reading;
   }
 
   it('renames the CA, also for users who already have a certificate, and opens no port', async () => {
-    assert.equal((await state()).isOffered, true);
+    assert.equal((await readSetupState()).isOffered, true);
     await admin.mutate('mailbox.sendSample', { technology: 'smime' });
-    assert.match((await read()).signerIssuer, /Example Organisation/);
-    const crlUrl = `http://127.0.0.1:${other.port}/acme.crl`;
-    const given = {
+    assert.match((await readFirstMessage()).signerIssuer, /Example Organisation/);
+    const crlUrl = `http://127.0.0.1:${portOccupant.port}/acme.crl`;
+    const wizardAnswers = {
       hostname: 'gw.acme.example',
       domains: ['Acme.example'],
       listen: { address: '0.0.0.0', insidePort: await freePort(), outsidePort: await freePort() },
       authority: { kind: 'own', organization: 'Acme', country: 'NL', crlUrl },
       rules: { book: 'where-possible' },
     };
-    writeFileSync(join(gateway.folder, 'answers.yaml'), JSON.stringify(given));
+    writeFileSync(join(gateway.folder, 'answers.yaml'), JSON.stringify(wizardAnswers));
     assert.equal((await sealgate('setup', 'answer', join(gateway.folder, 'answers.yaml'))).status, 0);
     const { status, output } = await sealgate('setup', 'apply', '--reason', 'first day');
     assert.equal(status, 0, output);
-    assert.doesNotMatch(readFileSync(file, 'utf8'), /0\.0\.0\.0/);
-    const { tryOut, hostname, domains, lines, authority } = await state();
+    assert.doesNotMatch(readFileSync(settingsFile, 'utf8'), /0\.0\.0\.0/);
+    const { tryOut, hostname, domains, lines, authority } = await readSetupState();
     assert.equal(tryOut, true);
-    assert.equal(hostname, given.hostname);
+    assert.equal(hostname, wizardAnswers.hostname);
     assert.deepEqual(domains.toSorted(), ['acme.example', 'example.org']);
     assert.equal(lines, null);
     assert.equal(authority.name, 'Acme Mail CA');
     await admin.mutate('mailbox.clear', {});
     await admin.mutate('setup.sendTestMail', { sender: 'alice@example.org', recipient: DEMO_PARTNER });
-    const { signature, signerIssuer } = await read();
+    const { signature, signerIssuer } = await readFirstMessage();
     assert.equal(signature, 'valid');
     assert.match(signerIssuer, /Acme Mail CA Issuing 2/);
   });
@@ -161,11 +161,11 @@ describe('a first run that stays in demo mode', () => {
   it('does nothing the second time, and is not offered again once declined', async () => {
     assert.equal((await sealgate('setup', 'apply', '--dry-run')).output.trim(), 'nothing would change');
     await admin.mutate('setup.decline', {});
-    assert.equal((await state()).isOffered, false);
+    assert.equal((await readSetupState()).isOffered, false);
   });
 
   it('does not leave demo mode with a next hop that loops back', async () => {
-    const server = { host: '127.0.0.1', port: other.port, tls: 'none' };
+    const server = { host: '127.0.0.1', port: portOccupant.port, tls: 'none' };
     const mailServer = { kind: 'postfix', ...server, peers: ['127.0.0.1'] };
     const loop = { mailServer, nextHop: { kind: 'relay', ...server }, listen: null };
     await admin.mutate('setup.answer', { answers: loop });
@@ -196,7 +196,7 @@ describe('a first run that stays in demo mode', () => {
       (await planFor({ encryption: { withoutKey: 'pdf' } })).output,
       /built-in webmail|builtIn/,
     );
-    const taken = await planFor({ webmail: { kind: 'upload', port: other.port } });
+    const taken = await planFor({ webmail: { kind: 'upload', port: portOccupant.port } });
     assert.equal(taken.status, 1, taken.output);
     assert.match(taken.output, /Another program/);
     assert.match((await planFor({ webmail: { kind: 'acme' } })).output, /agreesToTerms/);
@@ -205,7 +205,12 @@ describe('a first run that stays in demo mode', () => {
 });
 
 describe('changing the settings of a running gateway', () => {
-  const set = async (area: string, name: string, value: unknown, more = {}): Promise<SettingsOutcome> => {
+  const changeSetting = async (
+    area: string,
+    name: string,
+    value: unknown,
+    more = {},
+  ): Promise<SettingsOutcome> => {
     const entries = [{ name, value: JSON.stringify(value) }];
     return awaitRestart(
       createApi(admin),
@@ -221,7 +226,7 @@ describe('changing the settings of a running gateway', () => {
     assert.equal(status, 0, output);
     assert.match(output, new RegExp(`- +port: ${gateway.insidePort}\n[^]*\\+ +port: ${port}\n`));
     assert.ok(await isListening({ host: '127.0.0.1', port }));
-    assert.match(readFileSync(file, 'utf8'), /hunter2/);
+    assert.match(readFileSync(settingsFile, 'utf8'), /hunter2/);
     const exposed = JSON.stringify([
       await admin.query('settings.state'),
       await admin.query('audit.events', {}),
@@ -234,21 +239,21 @@ describe('changing the settings of a running gateway', () => {
   });
 
   it('restores the file if the admin server cannot start with it, and reports why', async () => {
-    const before = readFileSync(file, 'utf8');
-    const { kind, problem } = await set('System', 'web.port', other.port);
+    const originalSettings = readFileSync(settingsFile, 'utf8');
+    const { kind, problem } = await changeSetting('System', 'web.port', portOccupant.port);
     assert.equal(kind, 'put-back');
     assert.match(problem, /sealgate.yaml:\d+: web.port: .* is in use by another program/);
-    assert.equal(readFileSync(file, 'utf8'), before);
-    assert.equal((await fetch(`${gateway.webUrl}/trpc/session.current`)).status < 500, true);
+    assert.equal(readFileSync(settingsFile, 'utf8'), originalSettings);
+    assert.ok((await fetch(`${gateway.webUrl}/trpc/session.current`)).status < 500);
   });
 
   it("rejects changes to files, programs, another role's settings, and anything that would lose mail", async () => {
-    const route = { domain: '*', host: '127.0.0.1', port: other.port };
+    const route = { domain: '*', host: '127.0.0.1', port: portOccupant.port };
     const passwordFile = join(gateway.folder, 'relay-password');
     writeFileSync(passwordFile, 'secret');
     const routes = [{ ...route, user: 'u', passwordFile }];
     const assertRefused = (area: string, name: string, value: unknown, problem: RegExp, more = {}) =>
-      assert.rejects(set(area, name, value, more), problem, name);
+      assert.rejects(changeSetting(area, name, value, more), problem, name);
     for (const name of [
       'extensions',
       'hsm',
@@ -271,15 +276,15 @@ describe('changing the settings of a running gateway', () => {
     await assertRefused(
       'Network',
       'receive.listeners',
-      insideListeners(other.port, { address: '0.0.0.0' }),
+      insideListeners(portOccupant.port, { address: '0.0.0.0' }),
       /would be lost/,
     );
     await assertRefused('Network', 'send.mtaSts', false, /in the meantime/, { version: '0' });
 
-    const before = readFileSync(file, 'utf8');
+    const originalSettings = readFileSync(settingsFile, 'utf8');
     writeFileSync(
-      file,
-      `${before.replace('tryOut: true', 'tryOut: false')}send: ${JSON.stringify({ routes })}\n`,
+      settingsFile,
+      `${originalSettings.replace('tryOut: true', 'tryOut: false')}send: ${JSON.stringify({ routes })}\n`,
     );
     assert.deepEqual((await admin.query<SettingsState>('settings.state')).pending, ['send.routes', 'tryOut']);
     await assertRefused(
@@ -291,9 +296,9 @@ describe('changing the settings of a running gateway', () => {
     await assertRefused(
       'Network',
       'receive.listeners',
-      insideListeners(other.port, { address: '0.0.0.0' }),
+      insideListeners(portOccupant.port, { address: '0.0.0.0' }),
       /in your name/,
     );
-    writeFileSync(file, before);
+    writeFileSync(settingsFile, originalSettings);
   });
 });

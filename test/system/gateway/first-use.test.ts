@@ -69,7 +69,7 @@ const change = <T>(name: string, input: object): Promise<T> =>
   gateway.admin.mutate<T>(name, { ...input, reason: 'test' });
 const eventually = (condition: () => boolean | Promise<boolean>) =>
   until(condition, 40_000, () => gateway.output());
-const conflicts = async (): Promise<string[]> =>
+const listConflicts = async (): Promise<string[]> =>
   (await gateway.admin.query<Page<Conflict>>('certificates.conflicts', {})).rows.map(
     ({ address }) => address,
   );
@@ -79,7 +79,7 @@ const findAcceptedKey = async (search: string): Promise<FirstUseKey> =>
 
 let messageCount = 0;
 /** The spool id of the last message whose key was accepted. */
-let lastAccepted = '';
+let lastAcceptedSpoolId = '';
 const nextSubject = (): string => `m${++messageCount}.`;
 type Compose = (subject: string) => string;
 
@@ -96,8 +96,8 @@ async function receive(from: string, compose: Compose, signingDomain: string | n
     decision = found.mail?.decision;
     return Boolean(decision);
   });
-  if (decision?.firstUse?.outcome === 'accepted') lastAccepted = spoolId ?? '';
-  return [/^Subject: \[(.*)\]/m.exec(text)?.[1], decision?.firstUse?.outcome];
+  if (decision?.firstUse?.outcome === 'accepted') lastAcceptedSpoolId = spoolId ?? '';
+  return { tag: /^Subject: \[(.*)\]/m.exec(text)?.[1], firstUse: decision?.firstUse?.outcome };
 }
 
 async function reply(to: string, subjectPrefix = ''): Promise<CapturedMail> {
@@ -109,23 +109,29 @@ async function reply(to: string, subjectPrefix = ''): Promise<CapturedMail> {
   await eventually(() => gateway.delivered.some(isReply));
   return gateway.arrival(to, isReply);
 }
-const isReadable = async (to: string): Promise<boolean> => (await reply(to)).text.includes('the secret');
-const replyRead = async (authority: OpensslCa, name: string, to: string): Promise<string> =>
+const isReplyUnencrypted = async (to: string): Promise<boolean> =>
+  (await reply(to)).text.includes('the secret');
+const replyAndDecrypt = async (authority: OpensslCa, name: string, to: string): Promise<string> =>
   authority.decrypt(name, Buffer.from((await reply(to)).text, 'latin1'));
 
-function smime(authority: OpensslCa, by: string, from: string, use?: 'sign'): Compose {
+function smimeComposer(authority: OpensslCa, by: string, from: string, use?: 'sign'): Compose {
   authority.issue(by, from, use);
   return (subject) => authority.signedMail({ by, from, to: alice, subject });
 }
 
-function gnupg(address: string): GnupgPartner {
+function createGnupg(address: string): GnupgPartner {
   gnupgs.push(gnupgPartner(address));
   return gnupgs.at(-1)!;
 }
 
 const crlf = (text: Buffer): string => text.toString().replace(/\r?\n/g, '\r\n');
 
-function openPgp(from: string, owner: GnupgPartner, keyIn: 'file' | 'header', isSigned = true): Compose {
+function openPgpComposer(
+  from: string,
+  owner: GnupgPartner,
+  keyIn: 'file' | 'header',
+  isSigned = true,
+): Compose {
   const text = 'Content-Type: text/plain\r\n\r\nhello\r\n';
   const file = `Content-Type: application/pgp-keys\r\n\r\n${crlf(owner.run(['--armor', '--export']))}`;
   const keydata = owner.run(['--export']).toString('base64').replace(/.{72}/g, '$&\r\n ').trim();
@@ -140,7 +146,7 @@ function openPgp(from: string, owner: GnupgPartner, keyIn: 'file' | 'header', is
     `From: ${from}\r\nTo: ${alice}\r\nSubject: ${subject}\r\n${autocrypt}MIME-Version: 1.0\r\n${isSigned ? signed : part}`;
 }
 
-const UNKNOWN = 'signed, issuer unknown';
+const ISSUER_UNKNOWN = 'signed, issuer unknown';
 const NOT_VERIFIED = 'signed, key not verified';
 
 describe('a certificate from an untrusted CA', () => {
@@ -152,14 +158,17 @@ describe('a certificate from an untrusted CA', () => {
   };
 
   it('has no effect, although the message has a DKIM signature', async () => {
-    assert.deepEqual(await receive(paul, smime(laterTrustedCa, 'paul', paul)), [UNKNOWN, undefined]);
-    await receive(paul, smime(partnerCa, 'forged', paul), null);
+    assert.deepEqual(await receive(paul, smimeComposer(laterTrustedCa, 'paul', paul)), {
+      tag: ISSUER_UNKNOWN,
+      firstUse: undefined,
+    });
+    await receive(paul, smimeComposer(partnerCa, 'forged', paul), null);
     await eventually(() => isKept(paul));
-    assert.ok(await isReadable(paul));
+    assert.ok(await isReplyUnencrypted(paul));
   });
 
   it('is erased with its owner', async () => {
-    await receive(gone, smime(laterTrustedCa, 'gone', gone));
+    await receive(gone, smimeComposer(laterTrustedCa, 'gone', gone));
     await eventually(() => isKept(gone));
     await change('erasure.erase', { address: gone, confirm: gone, despiteWaiting: true });
     await eventually(() => !isKept(gone));
@@ -169,9 +178,9 @@ describe('a certificate from an untrusted CA', () => {
     const file = { fileName: 'root.pem', base64: laterTrustedCa.root.toString('base64') };
     const { entries } = await change<ImportReport>('certificates.import', file);
     await change('certificates.setTrust', { id: entries[0]?.id, trust: 'trusted' });
-    assert.match(await replyRead(laterTrustedCa, 'paul', paul), /the secret/);
-    assert.deepEqual(await conflicts(), []);
-    assert.ok(await isReadable(gone));
+    assert.match(await replyAndDecrypt(laterTrustedCa, 'paul', paul), /the secret/);
+    assert.deepEqual(await listConflicts(), []);
+    assert.ok(await isReplyUnencrypted(gone));
   });
 });
 
@@ -181,13 +190,16 @@ describe('trust on first use', () => {
 
   it('accepts a certificate only with aligned DKIM, and only for encryption', async () => {
     await change('certificates.chooseFirstUse', { domain: '*', enabled: true });
-    const signed = smime(partnerCa, 'sam', sam);
-    assert.deepEqual(await receive(sam, signed, null), [UNKNOWN, 'dkim-missing']);
-    assert.deepEqual(await receive(sam, signed, 'other.example'), [UNKNOWN, 'dkim-not-aligned']);
-    assert.ok(await isReadable(sam));
-    assert.deepEqual(await receive(sam, signed), [UNKNOWN, 'accepted']);
-    assert.match(await replyRead(partnerCa, 'sam', sam), /the secret/);
-    assert.deepEqual(await receive(sam, signed), [UNKNOWN, undefined]);
+    const signed = smimeComposer(partnerCa, 'sam', sam);
+    assert.deepEqual(await receive(sam, signed, null), { tag: ISSUER_UNKNOWN, firstUse: 'dkim-missing' });
+    assert.deepEqual(await receive(sam, signed, 'other.example'), {
+      tag: ISSUER_UNKNOWN,
+      firstUse: 'dkim-not-aligned',
+    });
+    assert.ok(await isReplyUnencrypted(sam));
+    assert.deepEqual(await receive(sam, signed), { tag: ISSUER_UNKNOWN, firstUse: 'accepted' });
+    assert.match(await replyAndDecrypt(partnerCa, 'sam', sam), /the secret/);
+    assert.deepEqual(await receive(sam, signed), { tag: ISSUER_UNKNOWN, firstUse: undefined });
     const { key } = await findAcceptedKey(sam);
     assert.equal(key.isTrustedOnFirstUse, true);
     assert.equal(key.usable, true);
@@ -195,61 +207,85 @@ describe('trust on first use', () => {
   });
 
   it('accepts a renewal with the same key', async () => {
-    const before = (await findAcceptedKey(sam)).key.id;
+    const previousKeyId = (await findAcceptedKey(sam)).key.id;
     const renew =
       'x509 -req -in csr -extfile extensions -CA issuing.pem -CAkey issuing.key -set_serial 7'.split(' ');
     partnerCa.run([...renew, '-days', '60', '-out', 'sam.pem']);
     const signed: Compose = (subject) => partnerCa.signedMail({ by: 'sam', from: sam, to: alice, subject });
-    assert.deepEqual(await receive(sam, signed), [UNKNOWN, 'accepted']);
-    assert.notEqual((await findAcceptedKey(sam)).key.id, before);
-    assert.deepEqual(await conflicts(), []);
+    assert.deepEqual(await receive(sam, signed), { tag: ISSUER_UNKNOWN, firstUse: 'accepted' });
+    assert.notEqual((await findAcceptedKey(sam)).key.id, previousKeyId);
+    assert.deepEqual(await listConflicts(), []);
   });
 
   it('leaves a changed certificate to an operator, also after the first is distrusted', async () => {
-    const changed = smime(partnerCa, 'sam2', sam);
-    assert.deepEqual(await receive(sam, changed), [UNKNOWN, 'changed']);
-    assert.match(await replyRead(partnerCa, 'sam', sam), /the secret/);
+    const changed = smimeComposer(partnerCa, 'sam2', sam);
+    assert.deepEqual(await receive(sam, changed), { tag: ISSUER_UNKNOWN, firstUse: 'changed' });
+    assert.match(await replyAndDecrypt(partnerCa, 'sam', sam), /the secret/);
     await change('certificates.setTrust', { id: (await findAcceptedKey(sam)).key.id, trust: 'distrusted' });
-    assert.deepEqual(await receive(sam, changed), [UNKNOWN, 'changed']);
-    assert.ok(await isReadable(sam));
-    assert.deepEqual(await conflicts(), [sam]);
+    assert.deepEqual(await receive(sam, changed), { tag: ISSUER_UNKNOWN, firstUse: 'changed' });
+    assert.ok(await isReplyUnencrypted(sam));
+    assert.deepEqual(await listConflicts(), [sam]);
   });
 
   it('accepts an OpenPGP key that signed, although a stranger sent another first', async () => {
-    const impostor = gnupg(pia);
-    const owner = gnupg(pia);
-    assert.deepEqual(await receive(pia, openPgp(pia, impostor, 'file', false)), [undefined, 'not-signed']);
-    assert.deepEqual(await receive(pia, openPgp(pia, owner, 'header')), [NOT_VERIFIED, 'accepted']);
-    assert.deepEqual(await receive(pia, openPgp(pia, impostor, 'file')), [NOT_VERIFIED, 'changed']);
-    assert.deepEqual(await receive(pia, openPgp(pia, owner, 'file')), [NOT_VERIFIED, undefined]);
+    const impostor = createGnupg(pia);
+    const owner = createGnupg(pia);
+    assert.deepEqual(await receive(pia, openPgpComposer(pia, impostor, 'file', false)), {
+      tag: undefined,
+      firstUse: 'not-signed',
+    });
+    assert.deepEqual(await receive(pia, openPgpComposer(pia, owner, 'header')), {
+      tag: NOT_VERIFIED,
+      firstUse: 'accepted',
+    });
+    assert.deepEqual(await receive(pia, openPgpComposer(pia, impostor, 'file')), {
+      tag: NOT_VERIFIED,
+      firstUse: 'changed',
+    });
+    assert.deepEqual(await receive(pia, openPgpComposer(pia, owner, 'file')), {
+      tag: NOT_VERIFIED,
+      firstUse: undefined,
+    });
     assert.match(owner.decrypt((await reply(pia)).text).output, /the secret/);
-    assert.deepEqual((await conflicts()).sort(), [pia, sam]);
+    assert.deepEqual((await listConflicts()).sort(), [pia, sam]);
   });
 
   it('never displaces a key of the other kind, a PDF password or a domain key', async () => {
-    assert.deepEqual(await receive(pia, smime(partnerCa, 'pia', pia)), [UNKNOWN, 'has-key']);
+    assert.deepEqual(await receive(pia, smimeComposer(partnerCa, 'pia', pia)), {
+      tag: ISSUER_UNKNOWN,
+      firstUse: 'has-key',
+    });
     const reader = `reader@${DOMAIN}`;
     await reply(reader, 'as pdf');
-    assert.deepEqual(await receive(reader, smime(partnerCa, 'reader', reader)), [UNKNOWN, 'has-password']);
+    assert.deepEqual(await receive(reader, smimeComposer(partnerCa, 'reader', reader)), {
+      tag: ISSUER_UNKNOWN,
+      firstUse: 'has-password',
+    });
     await change('certificates.assign', { id: (await findAcceptedKey(pia)).key.id, to: 'other.example' });
     const olga = 'olga@other.example';
-    assert.deepEqual(await receive(olga, smime(partnerCa, 'olga', olga), 'other.example'), [
-      UNKNOWN,
-      'has-key',
-    ]);
+    assert.deepEqual(await receive(olga, smimeComposer(partnerCa, 'olga', olga), 'other.example'), {
+      tag: ISSUER_UNKNOWN,
+      firstUse: 'has-key',
+    });
   });
 
   it('does not accept a certificate that only signs', async () => {
     const sid = `sid@${DOMAIN}`;
-    assert.deepEqual(await receive(sid, smime(partnerCa, 'sid', sid, 'sign')), [UNKNOWN, 'unusable']);
+    assert.deepEqual(await receive(sid, smimeComposer(partnerCa, 'sid', sid, 'sign')), {
+      tag: ISSUER_UNKNOWN,
+      firstUse: 'unusable',
+    });
   });
 
   it('stops using a key that its owner revokes', async () => {
     const rita = `rita@${DOMAIN}`;
-    const owner = gnupg(rita);
-    assert.deepEqual(await receive(rita, openPgp(rita, owner, 'file')), [NOT_VERIFIED, 'accepted']);
+    const owner = createGnupg(rita);
+    assert.deepEqual(await receive(rita, openPgpComposer(rita, owner, 'file')), {
+      tag: NOT_VERIFIED,
+      firstUse: 'accepted',
+    });
     const { fingerprint } = (await findAcceptedKey(rita)).key;
-    const signedEarlier = openPgp(rita, owner, 'file');
+    const signedEarlier = openPgpComposer(rita, owner, 'file');
     const revocation = readFileSync(
       `${owner.folder}/openpgp-revocs.d/${fingerprint.toUpperCase()}.rev`,
       'utf8',
@@ -258,8 +294,8 @@ describe('trust on first use', () => {
     const file = `Content-Type: application/pgp-keys\r\n\r\n${crlf(owner.run(['--armor', '--export']))}`;
     await receive(rita, (subject) => `From: ${rita}\r\nTo: ${alice}\r\nSubject: ${subject}\r\n${file}`);
     await eventually(async () => (await findAcceptedKey(rita)).key.revoked);
-    assert.ok(await isReadable(rita));
-    assert.deepEqual(await receive(rita, signedEarlier), ['signature NOT valid', undefined]);
+    assert.ok(await isReplyUnencrypted(rita));
+    assert.deepEqual(await receive(rita, signedEarlier), { tag: 'signature NOT valid', firstUse: undefined });
   });
 
   it('accepts nothing for a domain that is turned off, and keeps what it has accepted', async () => {
@@ -271,12 +307,15 @@ describe('trust on first use', () => {
       /pia@partner\.example .* trusted on first use/,
     );
     assert.match(
-      await expectSuccess(run('trace', lastAccepted)),
+      await expectSuccess(run('trace', lastAcceptedSpoolId)),
       /signed, key not verified\ntrust on first use, openpgp\/\w+: The key was accepted/,
     );
     const tom = `tom@${DOMAIN}`;
-    assert.deepEqual(await receive(tom, smime(partnerCa, 'tom', tom)), [UNKNOWN, undefined]);
-    assert.equal(await isReadable(tom), true);
-    assert.equal(await isReadable(pia), false);
+    assert.deepEqual(await receive(tom, smimeComposer(partnerCa, 'tom', tom)), {
+      tag: ISSUER_UNKNOWN,
+      firstUse: undefined,
+    });
+    assert.equal(await isReplyUnencrypted(tom), true);
+    assert.equal(await isReplyUnencrypted(pia), false);
   });
 });

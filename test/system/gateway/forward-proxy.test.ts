@@ -21,37 +21,37 @@ import { PROGRAM } from '#test/support/program.ts';
 let gateway: Gateway;
 let proxy: Squid;
 let tsa: TestTsa;
-let stamps: TsaServer;
+let tsaServer: TsaServer;
 let tls: PrivateCa;
-let hook: Server;
-let hookHost: string;
+let webhook: Server;
+let webhookHost: string;
 const webhookRequests: string[] = [];
 
 before(async () => {
   tsa = opensslTsa();
   tls = privateCa(tsa.folder);
-  stamps = await serveTsa(tsa, tls.server);
-  hook = createServer(tls.server, ({ method, url }, response) => {
+  tsaServer = await serveTsa(tsa, tls.server);
+  webhook = createServer(tls.server, ({ method, url }, response) => {
     webhookRequests.push(`${method} ${url}`);
     if (url === '/old') response.writeHead(308, { location: '/new' });
     if (url === '/busy') response.writeHead(429, { 'retry-after': '3000' });
     response.end();
   });
-  await once(hook.listen(0, '127.0.0.1'), 'listening');
-  const { port } = hook.address() as AddressInfo;
-  hookHost = `127.0.0.1:${port}`;
-  proxy = await squid([port, Number(new URL(stamps.url).port)]);
+  await once(webhook.listen(0, '127.0.0.1'), 'listening');
+  const { port } = webhook.address() as AddressInfo;
+  webhookHost = `127.0.0.1:${port}`;
+  proxy = await squid([port, Number(new URL(tsaServer.url).port)]);
   gateway = await runGateway({ fetch: { allowPrivate: ['127.0.0.1'], proxy: proxy.proxy } });
 });
 after(async () => {
   await gateway?.remove();
   await proxy?.stop();
-  await stamps?.close();
-  hook?.close();
+  await tsaServer?.close();
+  webhook?.close();
   tsa?.remove();
 });
 
-/** The exit code, then all output. */
+/** Returns the exit code, a space and all output, so that one pattern can match both. */
 const sealgate = (...args: string[]): Promise<string> =>
   new Promise((resolve) => {
     execFile(process.execPath, [PROGRAM, ...args, '--config', gateway.settingsFile], (error, out, err) =>
@@ -59,41 +59,49 @@ const sealgate = (...args: string[]): Promise<string> =>
     );
   });
 
-it('gets a time stamp once the CA of the server is named', async () => {
-  const set = async (pem: string): Promise<void> => {
+it('gets a time stamp once the server’s CA is trusted', async () => {
+  const setTrust = async (pem: string): Promise<void> => {
     const file = join(tsa.folder, 'trust.pem');
     writeFileSync(file, pem);
     assert.match(
-      await sealgate('timestamps', 'set', stamps.url, '--trust', file, '--reason', 'contracts'),
+      await sealgate('timestamps', 'set', tsaServer.url, '--trust', file, '--reason', 'contracts'),
       /^0 /,
     );
   };
-  await set(tsa.root.toString());
+  await setTrust(tsa.root.toString());
   assert.match(
-    await sealgate('timestamps', 'try', stamps.url),
+    await sealgate('timestamps', 'try', tsaServer.url),
     /^1 .*local issuer certificate; add the CA .*--trust/,
   );
-  await set(tsa.root + tls.ca);
-  assert.match(await sealgate('timestamps', 'try', stamps.url), /^0 .*by .*Clock/);
-  await proxy.waitForLogLine(`CONNECT ${new URL(stamps.url).host} 200 sealgate`);
+  await setTrust(tsa.root + tls.ca);
+  assert.match(await sealgate('timestamps', 'try', tsaServer.url), /^0 .*by .*Clock/);
+  await proxy.waitForLogLine(`CONNECT ${new URL(tsaServer.url).host} 200 sealgate`);
 });
 
-it('delivers to a webhook once its CA is named, also after a move', async () => {
-  const set = ['alarms', 'set', 'chat', '--webhook', `https://${hookHost}/old`, '--reason', 'on call'];
-  await sealgate(...set);
+it('delivers to a webhook once its CA is trusted, and follows a redirect', async () => {
+  const setWebhook = [
+    'alarms',
+    'set',
+    'chat',
+    '--webhook',
+    `https://${webhookHost}/old`,
+    '--reason',
+    'on call',
+  ];
+  await sealgate(...setWebhook);
   assert.match(
     await sealgate('alarms', 'test', 'chat'),
     /^1 .*first certificate; .*name that CA \(--trust\)/,
   );
   const bundle = join(tsa.folder, 'bundle.pem');
   writeFileSync(bundle, tsa.root.toString().repeat(6) + tls.ca);
-  assert.match(await sealgate(...set, '--trust', bundle), /^0 /);
+  assert.match(await sealgate(...setWebhook, '--trust', bundle), /^0 /);
   // A change that names neither the address nor the CA keeps both.
   const secret = 'a secret of more than 24 characters';
   await gateway.admin.mutate('alarms.setChannel', { name: 'chat', kind: 'webhook', secret, reason: 'sign' });
   assert.match(await sealgate('alarms', 'test', 'chat'), /^0 /);
   assert.deepEqual(webhookRequests.slice(-2), ['POST /old', 'POST /new']);
-  await proxy.waitForLogLine(`CONNECT ${hookHost} 200 sealgate`);
+  await proxy.waitForLogLine(`CONNECT ${webhookHost} 200 sealgate`);
 });
 
 it('does not retry a busy webhook before its Retry-After', async () => {
@@ -102,7 +110,7 @@ it('does not retry a busy webhook before its Retry-After', async () => {
     'set',
     'busy',
     '--webhook',
-    `https://${hookHost}/busy`,
+    `https://${webhookHost}/busy`,
     '--trust',
     tls.caFile,
     '--reason',
@@ -114,7 +122,7 @@ it('does not retry a busy webhook before its Retry-After', async () => {
 });
 
 it('keeps the proxy password out of the log and away from a proxy that an administrator names', async () => {
-  const value = JSON.stringify({ ...proxy.proxy, url: `http://${hookHost}` });
+  const value = JSON.stringify({ ...proxy.proxy, url: `http://${webhookHost}` });
   await assert.rejects(
     gateway.admin.mutate('settings.preview', { entries: [{ name: 'fetch.proxy', value }] }),
     /can be changed only on the host/,

@@ -1,6 +1,6 @@
 /**
- * The rules for "[secure] or health data; a key, else webmail with a code; the rest passes", between a hospital's Postfix
- * and one that stands for the Internet.
+ * A hospital's rules: messages with [secure] or health data are encrypted with a known key, or else delivered by webmail
+ * with a code, and all other mail is relayed. One Postfix is the hospital's, and another stands for the Internet.
  *
  * @story
  */
@@ -34,7 +34,7 @@ import { type Postfix, postfix } from '#test/support/node/mail/send/real-servers
 
 const ALICE = 'alice@example.org';
 /** The hospital's Postfix accepts mail for this address, and then bounces it. */
-const FULL = 'full@example.org';
+const FULL_MAILBOX = 'full@example.org';
 const COLLEAGUE = 'doctor@partner.example';
 const ARCHIVE = 'journal@partner.example';
 const WAIT_MS = 90_000;
@@ -58,7 +58,7 @@ before(async () => {
     [
       'myhostname = mail.example.org',
       'virtual_mailbox_domains = example.org',
-      `transport_maps = inline:{ {${FULL} = over-quota:} }`,
+      `transport_maps = inline:{ {${FULL_MAILBOX} = over-quota:} }`,
     ],
     ['over-quota unix - n n - - pipe user=nobody argv=/bin/sh -c { echo 5.2.2 over quota; exit 1 }'],
   );
@@ -99,8 +99,8 @@ async function publish(ruleSet: RuleSet): Promise<void> {
 }
 
 /** The first message in the server's mailboxes that matches, with quoted-printable decoded. */
-async function arrival(server: Postfix, matches: (text: string) => boolean): Promise<string> {
-  const find = (): string | undefined => server.delivered().map(readable).find(matches);
+async function waitForArrival(server: Postfix, matches: (text: string) => boolean): Promise<string> {
+  const find = (): string | undefined => server.delivered().map(decodeIfQuotedPrintable).find(matches);
   await until(
     () => find() !== undefined,
     WAIT_MS,
@@ -109,7 +109,7 @@ async function arrival(server: Postfix, matches: (text: string) => boolean): Pro
   return find()!;
 }
 
-const readable = (text: string): string =>
+const decodeIfQuotedPrintable = (text: string): string =>
   /quoted-printable/i.test(text)
     ? decodeQuotedPrintable(text.replaceAll('\n', '\r\n')).replaceAll('\r\n', '\n')
     : text;
@@ -139,23 +139,23 @@ async function send({
 }
 
 /** Lets Alice's mailbox answer the message with this ID, and returns what the outsider gets. */
-async function answer({ sender, text }: Sample, originalId: string): Promise<string> {
+async function sendAutomaticReply({ sender, text }: Sample, originalId: string): Promise<string> {
   const id = `<${randomUUID()}@example.org>`;
   const rest = text.replaceAll(ORIGINAL_ID, originalId).replace(/^Message-ID: <dovecot.*\n/m, '');
   const mail = `Message-ID: ${id}\n${rest}`.replaceAll('\n', '\r\n');
   await submit(hospital.port, { from: sender ?? '', to: [OUTSIDER], mail });
-  return arrival(internet, mentions(id));
+  return waitForArrival(internet, mentions(id));
 }
 
 /** Returns the path of the message in webmail. */
 async function waitForNotification(id: string): Promise<string> {
-  const text = await arrival(internet, mentions(id));
+  const text = await waitForArrival(internet, mentions(id));
   assert.doesNotMatch(text, /positive|pkcs7-signature/);
   return extractMessageLink({ text });
 }
 
 const waitForBounce = (id: string): Promise<string> =>
-  arrival(internet, (text) => text.includes(id) && text.includes('report-type=delivery-status'));
+  waitForArrival(internet, (text) => text.includes(id) && text.includes('report-type=delivery-status'));
 
 let secureId: string;
 /** The outsider's reply in that conversation, and a message in another. */
@@ -168,7 +168,7 @@ it('delivers a message with the keyword to webmail, where an emailed code opens 
   const patient = visitorAt(webmailUrl);
   await patient.post(link, { send: 'email' });
   const codePattern = /^\s*(\d{4} \d{4})\s*$/m;
-  const codeMail = await arrival(internet, (text) => codePattern.test(text));
+  const codeMail = await waitForArrival(internet, (text) => codePattern.test(text));
   assert.doesNotMatch(codeMail, /pkcs7-signature/);
   let response = await patient.post(`${link}?code=email`, { code: codePattern.exec(codeMail)![1]! });
   for (let path = link; response.headers.has('location'); response = await patient.get(path))
@@ -178,7 +178,7 @@ it('delivers a message with the keyword to webmail, where an emailed code opens 
 
 it('bounces a mistyped keyword', async () => {
   const id = await send({ subject: '[secrue] Results' });
-  assert.match(await arrival(hospital, mentions(id)), /mistyped command/);
+  assert.match(await waitForArrival(hospital, mentions(id)), /mistyped command/);
   assert.ok(!internet.delivered().some(mentions(id)));
 });
 
@@ -186,19 +186,22 @@ it('encrypts health data, whatever its header claims, and tells the sender which
   const body = `${BODY}. NHS number 943 476 5919`;
   const id = await send({ subject: 'Your letter', body });
   await waitForNotification(id);
-  assert.match(await arrival(hospital, mentions(id)), /^Subject: .*Your letter/m);
+  assert.match(await waitForArrival(hospital, mentions(id)), /^Subject: .*Your letter/m);
   await waitForNotification(await send({ subject: 'Lab', body, fields: 'Auto-Submitted: auto-replied\r\n' }));
 });
 
 it('uses a known key', async () => {
-  const text = await arrival(internet, mentions(await send({ to: COLLEAGUE, subject: '[secure] Referral' })));
+  const text = await waitForArrival(
+    internet,
+    mentions(await send({ to: COLLEAGUE, subject: '[secure] Referral' })),
+  );
   assert.doesNotMatch(text, /positive/);
   const content = colleague.run(['cms', '-decrypt', '-inkey', 'key.pem'], text).toString();
   assert.match(content, /positive[\s\S]*pkcs7-signature/);
 });
 
 it('passes ordinary mail unchanged', async () => {
-  const text = await arrival(internet, mentions(await send({ subject: 'Lunch', body: 'At noon?' })));
+  const text = await waitForArrival(internet, mentions(await send({ subject: 'Lunch', body: 'At noon?' })));
   assert.ok(text.endsWith('\n\nAt noon?\n'), text);
   assert.doesNotMatch(text, /^Content-Type/im);
 });
@@ -211,35 +214,37 @@ it('encrypts a reply in the thread', async () => {
     fields: `References: ${secureId}\r\n`,
   });
   ordinaryId = await send({ from: OUTSIDER, to: ALICE, subject: 'Parking' });
-  for (const id of [protectedId, ordinaryId]) await arrival(hospital, mentions(id));
+  for (const id of [protectedId, ordinaryId]) await waitForArrival(hospital, mentions(id));
   await waitForNotification(
     await send({ subject: 'One more thing', fields: `In-Reply-To: ${protectedId}\r\n` }),
   );
 });
 
 it("delivers the mail server's bounce without the message, and without a protected subject", async () => {
-  const ordinary = await waitForBounce(await send({ from: OUTSIDER, to: FULL, subject: 'Visiting hours' }));
+  const ordinary = await waitForBounce(
+    await send({ from: OUTSIDER, to: FULL_MAILBOX, subject: 'Visiting hours' }),
+  );
   assert.match(ordinary, /^Subject: Message not delivered$/m);
   assert.match(ordinary, /full@example.org \(5\.2\.2\)\s+The mailbox is full/);
   assert.doesNotMatch(ordinary, PROTECTED_TEXT);
   const fields = `References: ${secureId}\r\n`;
   const inThread = await waitForBounce(
-    await send({ from: OUTSIDER, to: FULL, subject: `Re: ${SUBJECT}`, fields }),
+    await send({ from: OUTSIDER, to: FULL_MAILBOX, subject: `Re: ${SUBJECT}`, fields }),
   );
   assert.match(inThread, /^Action: failed$/m);
   assert.doesNotMatch(inThread, PROTECTED_TEXT);
 });
 
 it('delivers an out-of-office reply as an email, in a protected thread without its text', async () => {
-  assert.ok((await answer(sieveReply(AWAY), ordinaryId)).includes(AWAY));
-  const inThread = await answer(sieveReply(`${AWAY} You said: ${BODY}`), protectedId);
+  assert.ok((await sendAutomaticReply(sieveReply(AWAY), ordinaryId)).includes(AWAY));
+  const inThread = await sendAutomaticReply(sieveReply(`${AWAY} You said: ${BODY}`), protectedId);
   assert.match(inThread, /alice@example.org is away/);
   assert.doesNotMatch(inThread, PROTECTED_TEXT);
 });
 
 it('delivers a read receipt as a report, in a protected thread without its subject', async () => {
   for (const id of [ordinaryId, protectedId]) {
-    const text = await answer(RECEIPTS.Thunderbird!, id);
+    const text = await sendAutomaticReply(RECEIPTS.Thunderbird!, id);
     assert.match(text, /^Content-Type: multipart\/report; report-type=disposition-notification/m);
     assert.ok(text.includes(`Original-Message-ID: ${id}`));
     assert.equal(PROTECTED_TEXT.test(text), id === ordinaryId);
@@ -249,7 +254,7 @@ it('delivers a read receipt as a report, in a protected thread without its subje
 it('passes a journal report to the archive unchanged', async () => {
   const body = `Message-ID: ${secureId}\r\n\r\n${BODY}`;
   const fields = 'X-MS-Journal-Report:\r\nContent-Type: message/rfc822\r\n';
-  const text = await arrival(
+  const text = await waitForArrival(
     internet,
     mentions(await send({ to: ARCHIVE, subject: '[secure] Copy', fields, body })),
   );
@@ -258,7 +263,7 @@ it('passes a journal report to the archive unchanged', async () => {
 
 it('releases a bounce that older rules have quarantined', async () => {
   await publish(DEFAULT_RULE_SET);
-  const id = await send({ from: OUTSIDER, to: FULL, subject: SUBJECT });
+  const id = await send({ from: OUTSIDER, to: FULL_MAILBOX, subject: SUBJECT });
   const listQuarantined = () => gateway.admin.query<{ holdId: string }[]>('queue.held');
   await until(async () => (await listQuarantined()).length > 0, WAIT_MS, gateway.output);
   const release = ['quarantine', 'release', (await listQuarantined())[0]!.holdId, '--reason', 'test'];

@@ -42,9 +42,9 @@ describe('hsm setup', () => {
       assert.match(error, problem);
       assert.equal(code, 1);
     };
-    const withModule = (module: string) => cli(gateway.settingsFile, 'hsm', 'setup', '--module', module);
-    await assertFails(withModule(join(soft.folder, 'missing.so')), /missing\.so does not exist/);
-    await assertFails(withModule(gateway.settingsFile), /cannot be loaded as a PKCS#11 library/);
+    const setUpWithModule = (module: string) => cli(gateway.settingsFile, 'hsm', 'setup', '--module', module);
+    await assertFails(setUpWithModule(join(soft.folder, 'missing.so')), /missing\.so does not exist/);
+    await assertFails(setUpWithModule(gateway.settingsFile), /cannot be loaded as a PKCS#11 library/);
     await assertFails(setUp('246810'), /no initialised token/);
     token = soft.makeToken('first');
     await assertFails(setUp('135790'), /rejected this PIN/);
@@ -75,14 +75,14 @@ describe('hsm setup', () => {
   });
 
   it('can be repeated, and keeps the wrapping key', async () => {
-    const before = fingerprintIn(await hsm('status'));
-    assert.equal(fingerprintIn(await succeeds(setUp(token.pin, '--token', 'second'))), before);
+    const originalFingerprint = fingerprintIn(await hsm('status'));
+    assert.equal(fingerprintIn(await succeeds(setUp(token.pin, '--token', 'second'))), originalFingerprint);
     assert.match((await hsm('move-in', '--reason', 'test')).out, /^the cluster key is stored in the HSMs$/m);
   });
 
   it('warns of a token that lacks the cluster key, and so does the status until the key is back', async () => {
-    const status = async () => (await cli(gateway.settingsFile, 'status')).out;
-    const isAlerted = async () => /The HSM does not have the cluster key/.test(await status());
+    const readStatus = async () => (await cli(gateway.settingsFile, 'status')).out;
+    const isAlerted = async () => /The HSM does not have the cluster key/.test(await readStatus());
     assert.equal(await isAlerted(), false);
     assert.match(
       (await setUp(token.pin, '--token', 'first')).out,

@@ -20,7 +20,7 @@ import { type SoftHsm, softHsm } from '#test/support/node/pki/hsm/softhsm.ts';
 
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';
-const WAITS_MS = 60_000;
+const WAIT_MS = 60_000;
 const CKM_RSA_X_509 = 3;
 const CKM_RSA_PKCS_OAEP = 9;
 const reason = 'test';
@@ -47,7 +47,7 @@ after(async () => {
   soft?.remove();
 });
 
-const write = (subject: string, to: string): Promise<string> =>
+const send = (subject: string, to: string): Promise<string> =>
   submit(gateway.insidePort, {
     from: alice,
     to: [to],
@@ -56,11 +56,11 @@ const write = (subject: string, to: string): Promise<string> =>
 
 describe('a user whose signing key is in an HSM', () => {
   it('sends messages that OpenSSL verifies, under a CA whose key is also in the HSM', async () => {
-    await write('first', bob);
+    await send('first', bob);
     const { raw } = await gateway.arrival(bob);
     partner.file('first.eml', raw);
-    const own = ['-recip', 'cert.pem', '-inkey', 'key.pem'];
-    partner.file('signed.eml', partner.run(['cms', '-decrypt', '-in', 'first.eml', ...own]));
+    const keyArgs = ['-recip', 'cert.pem', '-inkey', 'key.pem'];
+    partner.file('signed.eml', partner.run(['cms', '-decrypt', '-in', 'first.eml', ...keyArgs]));
     partner.file('root.pem', (await exportOwnCas(gateway)).root);
     const trust = ['-CAfile', 'root.pem', '-purpose', 'smimesign'];
     assert.match(partner.run(['cms', '-verify', '-in', 'signed.eml', ...trust]).toString(), /hello/);
@@ -69,7 +69,7 @@ describe('a user whose signing key is in an HSM', () => {
     assert.deepEqual(usages, [`${alice} sign`, 'people-2 authority']);
   });
 
-  it('cannot have the key exported, and the log records no export', async () => {
+  it('cannot have the key exported, and the audit log records no export', async () => {
     const { rows } = await gateway.admin.query<{ rows: { id: string }[] }>('certificates.list', {
       search: alice,
     });
@@ -92,16 +92,16 @@ describe('a user whose signing key is in an HSM', () => {
     );
   });
 
-  it('has messages wait while the HSM is unavailable, and sent when it returns', async () => {
+  it('has mail deferred while the HSM is unavailable, and sent when it returns', async () => {
     const restoreHsm = keepProcessDown(gateway, 'hsm');
-    assert.match(await write('second', bob), /^250/);
-    const reasons = async (): Promise<string[]> => {
+    assert.match(await send('second', bob), /^250/);
+    const listWaitReasons = async (): Promise<string[]> => {
       const { status } = await gateway.admin.query<{ status: GatewayStatus }>('status.overview');
       return status.line.waits.map((wait) => wait.reason);
     };
     await until(
-      async () => (await reasons()).some((reason) => /the HSM cannot be used/.test(reason)),
-      WAITS_MS,
+      async () => (await listWaitReasons()).some((reason) => /the HSM cannot be used/.test(reason)),
+      WAIT_MS,
       () => gateway.output(),
     );
     await assert.rejects(

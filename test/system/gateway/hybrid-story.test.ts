@@ -53,10 +53,11 @@ async function publish(meetingRequests: RuleSet['meetingRequests']): Promise<voi
       ],
     },
   ];
-  const version = async () => (await gateway.admin.query<{ version: number }>('policy.state')).version;
+  const readPolicyVersion = async () =>
+    (await gateway.admin.query<{ version: number }>('policy.state')).version;
   const ruleSet = { version: 1, commands: {}, meetingRequests, rules };
-  await gateway.admin.mutate('policy.saveDraft', { book: ruleSet, version: await version() });
-  await gateway.admin.mutate('policy.publish', { version: await version(), reason: 'test' });
+  await gateway.admin.mutate('policy.saveDraft', { book: ruleSet, version: await readPolicyVersion() });
+  await gateway.admin.mutate('policy.publish', { version: await readPolicyVersion(), reason: 'test' });
 }
 
 const importFile = (fileName: string, content: Buffer): Promise<unknown> =>
@@ -103,7 +104,7 @@ describe('users whose mail client has its own key', () => {
     const { raw, text } = await gateway.arrival(alice, (mail) => mail.text.includes('Subject: two'));
     assert.ok(!text.includes('the secret plan'));
     client.file('two.eml', raw);
-    const opened = client.run([
+    const decrypted = client.run([
       'cms',
       '-decrypt',
       '-in',
@@ -113,7 +114,7 @@ describe('users whose mail client has its own key', () => {
       '-inkey',
       'key.pem',
     ]);
-    assert.match(opened.toString(), /the secret plan/);
+    assert.match(decrypted.toString(), /the secret plan/);
     await send(dora, 'three');
     const armour = /-----BEGIN PGP MESSAGE-----.*-----END PGP MESSAGE-----/s.exec(
       (await gateway.arrival(dora)).text,

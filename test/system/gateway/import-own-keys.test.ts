@@ -14,7 +14,7 @@ import { joinedPkcs12 } from './joined-pkcs12.ts';
 
 const bob = 'bob@partner.example';
 const pia = 'pia@pgp.example';
-const BOTH = 'digitalSignature,keyEncipherment';
+const SIGN_AND_ENCRYPT = 'digitalSignature,keyEncipherment';
 const PASSWORD = 'Grüße 2026!';
 let gateway: Gateway;
 let partner: OpensslPartner;
@@ -39,17 +39,17 @@ function importFile(fileName: string, content: Buffer, password = ''): Promise<I
   return gateway.admin.mutate('certificates.import', { fileName, base64, password, reason: 'test' });
 }
 
-const outcomes = ({ entries }: ImportReport, what: string): string[] =>
+const listOutcomes = ({ entries }: ImportReport, what: string): string[] =>
   entries.filter((e) => e.what === what).map((e) => `${e.name} ${e.outcome}`);
 
-interface Wanted {
+interface CertificateOptions {
   readonly addresses: readonly string[];
   readonly usage?: string;
-  /** Days from now; negative if it has expired. */
-  readonly until?: number;
+  /** Negative if the certificate has expired. */
+  readonly daysLeft?: number;
 }
 
-const CA = `[ca]
+const CA_CONFIG = `[ca]
 default_ca=own
 [own]
 database=index.txt
@@ -63,28 +63,36 @@ commonName=supplied
 `;
 
 /** Creates `NAME.pem` and `NAME.key` in the partner's folder, with dates like those in files exported from other gateways. */
-function certificate(name: string, { addresses, usage = BOTH, until = 60 }: Wanted): void {
+function createCertificate(
+  name: string,
+  { addresses, usage = SIGN_AND_ENCRYPT, daysLeft = 60 }: CertificateOptions,
+): void {
   const names = addresses.map((address) => `email:${address}`).join(',');
   const fields = `keyUsage=critical,${usage}\nextendedKeyUsage=emailProtection\nsubjectAltName=${names}`;
   partner.file(`${name}.ext`, `[mail]\nbasicConstraints=critical,CA:FALSE\n${fields}\n`);
-  partner.file('ca.conf', CA);
+  partner.file('ca.conf', CA_CONFIG);
   partner.file('index.txt', '');
   const key = ['-newkey', 'rsa:2048', '-nodes', '-keyout', `${name}.key`];
   partner.run(['req', '-new', ...key, '-subj', `/CN=${name}`, '-out', `${name}.csr`]);
-  const day = (days: number): string =>
+  const formatDaysFromNow = (days: number): string =>
     `${new Date(Date.now() + days * 86_400_000).toISOString().replace(/[-:T]|\..*/g, '')}Z`;
-  const dates = ['-startdate', day(Math.min(until, 0) - 9), '-enddate', day(until)];
+  const dates = [
+    '-startdate',
+    formatDaysFromNow(Math.min(daysLeft, 0) - 9),
+    '-enddate',
+    formatDaysFromNow(daysLeft),
+  ];
   const files = ['-in', `${name}.csr`, '-keyfile', `${name}.key`, '-out', `${name}.pem`, '-notext'];
   const extensions = ['-extfile', `${name}.ext`, '-extensions', 'mail'];
   partner.run(['ca', '-config', 'ca.conf', '-batch', '-selfsign', ...files, ...dates, ...extensions]);
 }
 
-function p12(name: string, ...options: string[]): Buffer {
+function exportPkcs12(name: string, ...options: string[]): Buffer {
   const files = ['-in', `${name}.pem`, '-inkey', `${name}.key`];
   return partner.run(['pkcs12', '-export', ...files, '-passout', `pass:${PASSWORD}`, ...options]);
 }
 
-const fingerprint = (file: string): string =>
+const readFingerprint = (file: string): string =>
   partner.run(['x509', '-in', file, '-noout', '-fingerprint', '-sha256']).toString();
 
 let messageCount = 0;
@@ -105,7 +113,7 @@ async function readSigner(from: string): Promise<{ signer: string; others: strin
   const args = ['-noverify', '-signer', 'signer.pem', '-certsout', 'others.pem', '-out', 'content'];
   partner.run(['cms', '-verify', '-in', 'signed.eml', ...args]);
   const all = partner.run(['storeutl', '-certs', '-text', 'others.pem']).toString();
-  return { signer: fingerprint('signer.pem'), others: all };
+  return { signer: readFingerprint('signer.pem'), others: all };
 }
 
 /** Asserts that a message encrypted to `NAME.pem` arrives decrypted. */
@@ -125,25 +133,25 @@ async function assertDecrypts(address: string, name: string): Promise<void> {
 
 describe('a PKCS#12 file', () => {
   it('with the keys of two users provisions both', async () => {
-    for (const name of ['iris', 'jonas']) certificate(name, { addresses: [`${name}@example.org`] });
-    const file = joinedPkcs12([p12('iris', '-nomac'), p12('jonas', '-nomac')]);
+    for (const name of ['iris', 'jonas']) createCertificate(name, { addresses: [`${name}@example.org`] });
+    const file = joinedPkcs12([exportPkcs12('iris', '-nomac'), exportPkcs12('jonas', '-nomac')]);
     const report = await importFile('keystore.p12', file, PASSWORD);
     const expected = ['iris@example.org imported', 'jonas@example.org imported'];
-    assert.deepEqual(outcomes(report, 'private-key'), expected);
+    assert.deepEqual(listOutcomes(report, 'private-key'), expected);
     for (const name of ['iris', 'jonas']) {
-      assert.equal((await readSigner(`${name}@example.org`)).signer, fingerprint(`${name}.pem`));
+      assert.equal((await readSigner(`${name}@example.org`)).signer, readFingerprint(`${name}.pem`));
       await assertDecrypts(`${name}@example.org`, name);
     }
   });
 
   it('with one certificate for three addresses serves each of them', async () => {
     const addresses = ['lara@example.org', 'l.schmidt@example.org', 'office@example.org'];
-    certificate('lara', { addresses: [...addresses, 'lara@elsewhere.example'] });
-    const report = await importFile('lara.p12', p12('lara'), PASSWORD);
-    assert.deepEqual(outcomes(report, 'private-key'), [`${addresses.join(', ')} imported`]);
+    createCertificate('lara', { addresses: [...addresses, 'lara@elsewhere.example'] });
+    const report = await importFile('lara.p12', exportPkcs12('lara'), PASSWORD);
+    assert.deepEqual(listOutcomes(report, 'private-key'), [`${addresses.join(', ')} imported`]);
     assert.match(report.entries[0]?.note ?? '', /lara@elsewhere\.example.*not in any of your mail domains/);
     for (const address of addresses) {
-      assert.equal((await readSigner(address)).signer, fingerprint('lara.pem'), address);
+      assert.equal((await readSigner(address)).signer, readFingerprint('lara.pem'), address);
       await assertDecrypts(address, 'lara');
     }
   });
@@ -154,12 +162,12 @@ describe('a PKCS#12 file', () => {
       ['nora', 'encrypt', 'sign'],
     ] as const) {
       const addresses = [`${name}@example.org`];
-      certificate(`${name}-sign`, { addresses, usage: 'digitalSignature,nonRepudiation' });
-      certificate(`${name}-encrypt`, { addresses, usage: 'keyEncipherment' });
-      await importFile('first.p12', p12(`${name}-${first}`), PASSWORD);
-      await importFile('second.p12', p12(`${name}-${second}`), PASSWORD);
+      createCertificate(`${name}-sign`, { addresses, usage: 'digitalSignature,nonRepudiation' });
+      createCertificate(`${name}-encrypt`, { addresses, usage: 'keyEncipherment' });
+      await importFile('first.p12', exportPkcs12(`${name}-${first}`), PASSWORD);
+      await importFile('second.p12', exportPkcs12(`${name}-${second}`), PASSWORD);
       const { signer, others } = await readSigner(`${name}@example.org`);
-      assert.equal(signer, fingerprint(`${name}-sign.pem`));
+      assert.equal(signer, readFingerprint(`${name}-sign.pem`));
       assert.match(
         others,
         new RegExp(`CN ?= ?${name}-encrypt`),
@@ -170,29 +178,29 @@ describe('a PKCS#12 file', () => {
   });
 
   it('for signing only is supplemented by the internal CA, so that replies can be encrypted', async () => {
-    certificate('olga', { addresses: ['olga@example.org'], usage: 'digitalSignature' });
-    const report = await importFile('olga.p12', p12('olga'), PASSWORD);
+    createCertificate('olga', { addresses: ['olga@example.org'], usage: 'digitalSignature' });
+    const report = await importFile('olga.p12', exportPkcs12('olga'), PASSWORD);
     assert.match(report.entries[0]?.note ?? '', /only for signing/);
     const { signer, others } = await readSigner('olga@example.org');
-    assert.equal(signer, fingerprint('olga.pem'));
+    assert.equal(signer, readFingerprint('olga.pem'));
     assert.match(others, /Key Encipherment|Key Agreement/);
   });
 
   it('that has expired, or expires sooner, does not replace a better one', async () => {
     const addresses = ['paul@example.org'];
-    certificate('paul-good', { addresses, until: 400 });
-    certificate('paul-old', { addresses, until: -3 });
-    certificate('paul-short', { addresses, until: 9 });
-    await importFile('short.p12', p12('paul-short'), PASSWORD);
+    createCertificate('paul-good', { addresses, daysLeft: 400 });
+    createCertificate('paul-old', { addresses, daysLeft: -3 });
+    createCertificate('paul-short', { addresses, daysLeft: 9 });
+    await importFile('short.p12', exportPkcs12('paul-short'), PASSWORD);
     assert.equal(
       (await readSigner('paul@example.org')).signer,
-      fingerprint('paul-short.pem'),
+      readFingerprint('paul-short.pem'),
       'the imported key signs until it expires',
     );
-    await importFile('good.p12', p12('paul-good'), PASSWORD);
-    const { entries } = await importFile('old.p12', p12('paul-old'), PASSWORD);
+    await importFile('good.p12', exportPkcs12('paul-good'), PASSWORD);
+    const { entries } = await importFile('old.p12', exportPkcs12('paul-old'), PASSWORD);
     assert.match(entries[0]?.note ?? '', /expired on .*only to decrypt old messages/);
-    assert.equal((await readSigner('paul@example.org')).signer, fingerprint('paul-good.pem'));
+    assert.equal((await readSigner('paul@example.org')).signer, readFingerprint('paul-good.pem'));
     for (const name of ['paul-good', 'paul-old', 'paul-short'])
       await assertDecrypts('paul@example.org', name);
   });
@@ -200,33 +208,33 @@ describe('a PKCS#12 file', () => {
 
 describe('a PEM file', () => {
   it('with a certificate and a private key, encrypted or not, is imported as a pair', async () => {
-    for (const [name, lock] of [
+    for (const [name, encryptionArgs] of [
       ['rita', ['-passout', `pass:${PASSWORD}`, '-aes256']],
       ['stan', []],
     ] as const) {
-      certificate(name, { addresses: [`${name}@example.org`] });
-      const key = partner.run(['pkey', '-in', `${name}.key`, ...lock]);
+      createCertificate(name, { addresses: [`${name}@example.org`] });
+      const key = partner.run(['pkey', '-in', `${name}.key`, ...encryptionArgs]);
       const file = Buffer.concat([key, partner.run(['x509', '-in', `${name}.pem`])]);
-      if (lock.length > 0) await assert.rejects(importFile('wrong.pem', file, 'wrong'), /password/);
+      if (encryptionArgs.length > 0) await assert.rejects(importFile('wrong.pem', file, 'wrong'), /password/);
       const report = await importFile(`${name}.pem`, file, PASSWORD);
-      assert.deepEqual(outcomes(report, 'private-key'), [`${name}@example.org imported`]);
-      assert.equal((await readSigner(`${name}@example.org`)).signer, fingerprint(`${name}.pem`));
+      assert.deepEqual(listOutcomes(report, 'private-key'), [`${name}@example.org imported`]);
+      assert.equal((await readSigner(`${name}@example.org`)).signer, readFingerprint(`${name}.pem`));
       await assertDecrypts(`${name}@example.org`, name);
     }
   });
 
   it('with only a private key needs the certificate, and is accepted once that is known', async () => {
-    certificate('tina', { addresses: ['tina@example.org'] });
+    createCertificate('tina', { addresses: ['tina@example.org'] });
     const key = partner.run(['rsa', '-in', 'tina.key', '-traditional']);
     const { entries } = await importFile('tina.key', key);
     assert.equal(entries[0]?.outcome, 'refused');
     assert.equal(entries.length, 1);
     assert.match(entries[0]?.note ?? '', /certificate is unknown. Import the certificate first/);
     await importFile('tina.pem', partner.run(['x509', '-in', 'tina.pem']));
-    assert.deepEqual(outcomes(await importFile('tina.key', key), 'private-key'), [
+    assert.deepEqual(listOutcomes(await importFile('tina.key', key), 'private-key'), [
       'tina@example.org imported',
     ]);
-    assert.equal((await readSigner('tina@example.org')).signer, fingerprint('tina.pem'));
+    assert.equal((await readSigner('tina@example.org')).signer, readFingerprint('tina.pem'));
     await assertDecrypts('tina@example.org', 'tina');
   });
 });
@@ -264,10 +272,10 @@ describe('an OpenPGP file', () => {
     const file = Buffer.concat([gnupg.run(['--armor', '--export', 'dora@example.org']), secrets]);
     const report = await importFile('staff.asc', file);
     assert.deepEqual(
-      outcomes(report, 'private-key').sort(),
+      listOutcomes(report, 'private-key').sort(),
       addresses.map((address) => `<${address}> imported`),
     );
-    assert.deepEqual(outcomes(report, 'openpgp-key'), ['<dora@example.org> already-known']);
+    assert.deepEqual(listOutcomes(report, 'openpgp-key'), ['<dora@example.org> already-known']);
     for (const address of addresses) {
       assert.match(await readOpenPgpSigner(address), new RegExp(`GOODSIG \\S+ <?${address}`));
       await assertDecryptsOpenPgp(address, address);
@@ -303,17 +311,17 @@ describe('an OpenPGP file', () => {
     gnupg.run(['--quick-add-uid', addresses[0]!, `<${addresses[1]}>`]);
     const secret = gnupg.run(['--armor', '--export-secret-keys', addresses[0]!]);
     const id = (await importFile('frida.asc', secret)).entries[0]?.id;
-    const list = () =>
+    const listKeys = () =>
       gateway.admin.query<{ rows: { id: string; revoked: boolean }[] }>('certificates.list', {
         search: 'f.maier@',
       });
     assert.deepEqual(
-      (await list()).rows.map((row) => row.id),
+      (await listKeys()).rows.map((row) => row.id),
       [id],
     );
     await gateway.admin.mutate('certificates.revoke', { id, why: 'unspecified', reason: 'test' });
     assert.deepEqual(
-      (await list()).rows.map((row) => row.revoked),
+      (await listKeys()).rows.map((row) => row.revoked),
       [true],
     );
     const again = await importFile('frida.asc', secret);
@@ -326,8 +334,8 @@ describe('an OpenPGP file', () => {
 
 describe('a user with a new name', () => {
   it('can still read mail encrypted to the old certificate, once it is assigned', async () => {
-    certificate('anna', { addresses: ['anna.smit@example.org'] });
-    const { entries } = await importFile('anna.p12', p12('anna'), PASSWORD);
+    createCertificate('anna', { addresses: ['anna.smit@example.org'] });
+    const { entries } = await importFile('anna.p12', exportPkcs12('anna'), PASSWORD);
     gnupg.run(['--quick-generate-key', '<anna.smit@example.org>', 'default', 'default', '1y']);
     const key = gnupg.run(['--export-secret-keys', 'anna.smit@example.org']);
     const openPgp = (await importFile('anna.gpg', key)).entries[0]?.id;
@@ -357,18 +365,16 @@ describe('a user whose key was revoked', () => {
         await gateway.admin.mutate('certificates.revoke', { id, why: 'keyCompromise', reason: 'test' });
       return ids;
     };
-    const signers = [
-      (await readSigner(address)).signer,
-      (await readOpenPgpSigner(address)).match(/ERRSIG (\w+)/)?.[1],
-    ];
+    const readSigners = async () => ({
+      smime: (await readSigner(address)).signer,
+      openPgp: (await readOpenPgpSigner(address)).match(/ERRSIG (\w+)/)?.[1],
+    });
+    const previous = await readSigners();
     assert.equal((await revokeAll()).length, 3, 'two certificates and an OpenPGP key');
-    const next = [
-      (await readSigner(address)).signer,
-      (await readOpenPgpSigner(address)).match(/ERRSIG (\w+)/)?.[1],
-    ];
-    assert.ok(
-      next.every((signer, i) => signer && signer !== signers[i]),
-      `${signers} ${next}`,
-    );
+    const next = await readSigners();
+    for (const technology of ['smime', 'openPgp'] as const) {
+      assert.ok(next[technology], technology);
+      assert.notEqual(next[technology], previous[technology]);
+    }
   });
 });

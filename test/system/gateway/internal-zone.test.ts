@@ -21,12 +21,12 @@ import { untilStartTls } from './starttls-ready.ts';
 import { alice, bob, carol, type ThreatStage, threatStage } from './threat-stage.ts';
 
 const SCANNER = 'scanner@example.org';
-const WITHIN_MS = 20_000;
+const WAIT_MS = 20_000;
 
-describe('from outside', () => {
+describe('for a client outside the internal network', () => {
   let stage: ThreatStage;
   let foreignCa: TlsCa;
-  let company: TlsCa;
+  let companyCa: TlsCa;
   let port: number;
   let password = '';
   const sealgate = async (...args: string[]): Promise<string> => {
@@ -43,16 +43,16 @@ describe('from outside', () => {
     assert.match(password, /^[a-z0-9-]{24}$/);
     await sealgate('devices', 'add', 'ended', '--senders', SCANNER, '--until', '2020-01-01');
     await sealgate('devices', 'add', 'branch', '--senders', '*');
-    company = tlsCa('Company');
+    companyCa = tlsCa('Company');
     const root = join(foreignCa.folder, 'company.pem');
-    writeFileSync(root, company.root);
+    writeFileSync(root, companyCa.root);
     await sealgate('devices', 'trust', 'branch', '--host', 'mail.branch.example.org', '--authority', root);
     await sealgate('devices', 'certificate', 'branch', '--out', join(foreignCa.folder, 'branch.pem'));
   });
   after(async () => {
     await stage?.remove();
     foreignCa?.remove();
-    company?.remove();
+    companyCa?.remove();
   });
 
   async function connectWithTls(
@@ -65,7 +65,7 @@ describe('from outside', () => {
     await smtp.expectReply('EHLO client.example', 250);
     return smtp;
   }
-  const token = (name: string, secret = password): string =>
+  const plainCredentials = (name: string, secret = password): string =>
     Buffer.from(`\0${name}\0${secret}`).toString('base64');
   /** Asserts that mail from alice to an external recipient is rejected, so that it is not signed, decrypted or relayed. */
   async function assertCannotSend(smtp: RawSmtpClient): Promise<void> {
@@ -102,25 +102,25 @@ describe('from outside', () => {
 
   it('AUTH needs TLS, the right password, an unexpired account and the listener for devices', async () => {
     const plain = await RawSmtpClient.connectAndGreet(port);
-    await plain.expectReply(`AUTH PLAIN ${token('scanner')}`, 538);
+    await plain.expectReply(`AUTH PLAIN ${plainCredentials('scanner')}`, 538);
     await assertCannotSend(plain);
     for (const credentials of [
-      token('scanner', 'aaaa-aaaa-aaaa-aaaa-aaaa'),
-      token('ended'),
-      token('nobody'),
+      plainCredentials('scanner', 'aaaa-aaaa-aaaa-aaaa-aaaa'),
+      plainCredentials('ended'),
+      plainCredentials('nobody'),
     ]) {
       const smtp = await connectWithTls(port);
       await smtp.expectReply(`AUTH PLAIN ${credentials}`, 535);
       await assertCannotSend(smtp);
     }
     const outside = await connectWithTls(stage.gateway.outsidePort);
-    await outside.expectReply(`AUTH PLAIN ${token('scanner')}`, 500);
+    await outside.expectReply(`AUTH PLAIN ${plainCredentials('scanner')}`, 500);
     await assertCannotSend(outside);
   });
 
   it('an account cannot send as anyone else, whatever the From field says', async () => {
     const smtp = await connectWithTls(port);
-    await smtp.expectReply(`AUTH PLAIN ${token('scanner')}`, 235);
+    await smtp.expectReply(`AUTH PLAIN ${plainCredentials('scanner')}`, 235);
     await smtp.expectReply(`MAIL FROM:<${alice}>`, '550 5.7.1');
     await smtp.envelope(SCANNER, bob);
     await smtp.expectReply(`From: ${alice}\r\nSubject: x\r\n\r\nPay this.\r\n.`, '550 5.7.1');
@@ -128,7 +128,7 @@ describe('from outside', () => {
   });
 
   it("a certificate with a relay's name from another CA does not authenticate", async () => {
-    const [cert = ''] = /-----BEGIN CERT[\s\S]+?END CERTIFICATE-----/.exec(branchFile()) ?? [];
+    const [cert = ''] = /-----BEGIN CERT[\s\S]+?END CERTIFICATE-----/.exec(readBranchPem()) ?? [];
     assert.notEqual(cert, '');
     await assertCannotSend(
       await connectWithTls(stage.gateway.outsidePort, foreignCa.issue(['mail.branch.example.org'])),
@@ -144,16 +144,19 @@ describe('from outside', () => {
     }
   });
 
-  const branchFile = (): string => readFileSync(join(foreignCa.folder, 'branch.pem'), 'utf8');
+  const readBranchPem = (): string => readFileSync(join(foreignCa.folder, 'branch.pem'), 'utf8');
 
   it('a device that authenticates by password or certificate gets its mail encrypted', async () => {
     const signedIn = await connectWithTls(port);
-    await signedIn.expectReply(`AUTH PLAIN ${token('scanner')}`, 235);
-    const identity = { cert: branchFile(), key: branchFile() };
+    await signedIn.expectReply(`AUTH PLAIN ${plainCredentials('scanner')}`, 235);
+    const identity = { cert: readBranchPem(), key: readBranchPem() };
     const sessions: [string, RawSmtpClient][] = [
       ['scan', signedIn],
       ['relay', await connectWithTls(stage.gateway.outsidePort, identity)],
-      ['named', await connectWithTls(stage.gateway.outsidePort, company.issue(['mail.branch.example.org']))],
+      [
+        'named',
+        await connectWithTls(stage.gateway.outsidePort, companyCa.issue(['mail.branch.example.org'])),
+      ],
     ];
     for (const [subject, smtp] of sessions) {
       await smtp.envelope(SCANNER, bob);
@@ -167,12 +170,12 @@ describe('from outside', () => {
       state = await stage.gateway.admin.query<DevicesState>('devices.list');
       return state.devices.some(({ last }) => last?.by === 'certificate');
     };
-    await until(isReported, WITHIN_MS, () => JSON.stringify(state));
+    await until(isReported, WAIT_MS, () => JSON.stringify(state));
     assert.match(await sealgate('devices'), /rejected:[\s\S]* password /);
   });
 
   it('a stolen key, an old password and a revoked certificate no longer authenticate', async () => {
-    const relays = async (identity: { cert: string; key: string }): Promise<boolean> => {
+    const canRelay = async (identity: { cert: string; key: string }): Promise<boolean> => {
       const smtp = await connectWithTls(stage.gateway.outsidePort, identity);
       await smtp.expectReply(`MAIL FROM:<${SCANNER}>`, 250);
       smtp.raw(`RCPT TO:<${bob}>\r\n`);
@@ -180,9 +183,9 @@ describe('from outside', () => {
       smtp.close();
       return reply?.code === 250;
     };
-    const stolen = { cert: branchFile(), key: branchFile() };
+    const stolen = { cert: readBranchPem(), key: readBranchPem() };
     const sha256 = new X509Certificate(stolen.cert).fingerprint256;
-    assert.ok(await relays(stolen));
+    assert.ok(await canRelay(stolen));
     await sealgate(
       'devices',
       'distrust',
@@ -193,8 +196,8 @@ describe('from outside', () => {
       'stolen',
     );
     await until(
-      async () => !(await relays(stolen)),
-      WITHIN_MS,
+      async () => !(await canRelay(stolen)),
+      WAIT_MS,
       () => 'a stolen key relays',
     );
 
@@ -202,49 +205,49 @@ describe('from outside', () => {
     await sealgate('devices', 'certificate', 'branch', '--out', next);
     const renewed = { cert: readFileSync(next, 'utf8'), key: readFileSync(next, 'utf8') };
     await until(
-      () => relays(renewed),
-      WITHIN_MS,
+      () => canRelay(renewed),
+      WAIT_MS,
       () => 'the renewed certificate is not accepted',
     );
     const id = `smime/${new X509Certificate(renewed.cert).fingerprint256.replaceAll(':', '').toLowerCase()}`;
     await stage.gateway.admin.mutate('certificates.revoke', { id, why: 'superseded', reason: 'test' });
     await until(
-      async () => !(await relays(renewed)),
-      WITHIN_MS,
+      async () => !(await canRelay(renewed)),
+      WAIT_MS,
       () => 'a revoked certificate relays',
     );
 
     const host = 'mail.branch.example.org';
-    const named = company.issue([host]);
-    assert.ok(await relays(named));
+    const companyIdentity = companyCa.issue([host]);
+    assert.ok(await canRelay(companyIdentity));
     await sealgate('devices', 'trust', 'branch', '--host', host); // The same applies to a public CA.
     await sealgate('devices', 'distrust', 'branch', '--host', host, '--reason', 'stolen');
     await until(
-      async () => !(await relays(named)),
-      WITHIN_MS,
+      async () => !(await canRelay(companyIdentity)),
+      WAIT_MS,
       () => 'a host name that is not trusted relays',
     );
 
-    const before = password;
+    const oldPassword = password;
     const changed = await sealgate('devices', 'password', 'scanner', '--old-for', '1');
-    const now = /^password {2}(\S+)/m.exec(changed)?.[1] ?? '';
-    const signsIn = async (secret: string): Promise<boolean> => {
+    const newPassword = /^password {2}(\S+)/m.exec(changed)?.[1] ?? '';
+    const canAuthenticate = async (secret: string): Promise<boolean> => {
       const smtp = await connectWithTls(port);
-      smtp.raw(`AUTH PLAIN ${token('scanner', secret)}\r\n`);
+      smtp.raw(`AUTH PLAIN ${plainCredentials('scanner', secret)}\r\n`);
       const reply = await smtp.readReply();
       smtp.close();
       return reply?.code === 235;
     };
     await until(
-      () => signsIn(now),
-      WITHIN_MS,
+      () => canAuthenticate(newPassword),
+      WAIT_MS,
       () => 'the new password is not accepted',
     );
-    assert.ok(await signsIn(before));
+    assert.ok(await canAuthenticate(oldPassword));
     await sealgate('devices', 'distrust', 'scanner', '--password', '--reason', 'lost');
     await until(
-      async () => !(await signsIn(now)),
-      WITHIN_MS,
+      async () => !(await canAuthenticate(newPassword)),
+      WAIT_MS,
       () => 'a removed password is still accepted',
     );
   });

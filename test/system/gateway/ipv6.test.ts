@@ -10,17 +10,17 @@ import { until } from '#test/support/gateway/until.ts';
 import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
 import { PROGRAM } from '#test/support/program.ts';
 
-const WITHIN_MS = 20_000;
+const WAIT_MS = 20_000;
 const IPV4_LOOPBACK = '127.0.0.1';
 const IPV6_LOOPBACK = '::1';
 let gateway: Gateway;
 before(async () => {
   gateway = await runGateway({}, undefined, (_, file) => {
     const text = readFileSync(file, 'utf8');
-    const onBoth = text.replace(/address: 127\.0\.0\.1\n/g, 'address: "::"\n');
+    const dualStack = text.replace(/address: 127\.0\.0\.1\n/g, 'address: "::"\n');
     writeFileSync(
       file,
-      onBoth.replace(/zone: inside\n/, 'zone: inside\n      peers: [127.0.0.0/8, "::1"]\n'),
+      dualStack.replace(/zone: inside\n/, 'zone: inside\n      peers: [127.0.0.0/8, "::1"]\n'),
     );
   });
   await addOurDomain(gateway, 'example.org');
@@ -51,7 +51,7 @@ describe('listeners on ::', () => {
       const isRestricted = async (): Promise<boolean> =>
         !(await acceptsSender(host, gateway.insidePort, 'alice@example.org')) &&
         (await acceptsSender(host, gateway.insidePort, sender));
-      await until(isRestricted, WITHIN_MS, () => `${name} is not known by its address`);
+      await until(isRestricted, WAIT_MS, () => `${name} is not known by its address`);
     }
   });
 });

@@ -65,13 +65,13 @@ for (const name of ['receive', 'send', 'publish'] as const) {
       );
       const settings = loadSettings(join(gateway.folder, 'sealgate.yaml'), undefined);
       const options = [...buildPermissionArgs(name, settings, gateway.layout), `--allow-fs-read=${script}`];
-      const run = spawnSync(process.execPath, [...options, script], { encoding: 'utf8' });
+      const result = spawnSync(process.execPath, [...options, script], { encoding: 'utf8' });
       // Every process may read the times of restarts, the mode and the public roots, and `receive` the head of the log.
       const { downtimeLog, liveMarker, tlsRoots, publishedHead } = gateway.layout;
       const readable = [downtimeLog, liveMarker, tlsRoots, ...(name === 'receive' ? [publishedHead] : [])];
-      assert.equal(run.status, 0, run.stderr);
+      assert.equal(result.status, 0, result.stderr);
       assert.deepEqual(
-        JSON.parse(run.stdout).sort(),
+        JSON.parse(result.stdout).sort(),
         readable.map((path) => `read ${path}`),
       );
     });
@@ -104,8 +104,9 @@ for (const name of ['receive', 'send', 'publish'] as const) {
       );
       const settings = loadSettings(join(gateway.folder, 'sealgate.yaml'), undefined);
       const options = [...buildPermissionArgs(name, settings, gateway.layout), `--allow-fs-read=${script}`];
-      const run = spawnSync(process.execPath, [...options, script], { encoding: 'utf8' });
-      assert.deepEqual(JSON.parse(run.stdout), ['', '', '', '', '', ''], run.stderr);
+      const result = spawnSync(process.execPath, [...options, script], { encoding: 'utf8' });
+      const emptyResponses = Array(sockets.length * forged.length).fill('');
+      assert.deepEqual(JSON.parse(result.stdout), emptyResponses, result.stderr);
     });
   });
 }

@@ -37,7 +37,7 @@ const gina = 'gina@hkp.example';
 const rita = 'rita@hkp.example';
 const lena = 'lena@limited.example';
 const dora = 'dora@signed.example';
-const SMIMEA = 53;
+const DNS_TYPE_SMIMEA = 53;
 let authority: OpensslCa;
 let openPgp: GnupgPartner;
 let revoker: GnupgPartner;
@@ -47,12 +47,13 @@ let dane: OpensslPartner;
 let slapd: Slapd;
 let resolver: Resolver;
 let hkp: Server;
-let silent: TcpServer;
+let silentServer: TcpServer;
 const silentSockets: Socket[] = [];
 let requests: string[] = [];
 let gateway: Gateway;
 
-const der = (pem: Buffer): Buffer => Buffer.from(pem.toString().replace(/-----[^-]+-----|\s/g, ''), 'base64');
+const pemToDer = (pem: Buffer): Buffer =>
+  Buffer.from(pem.toString().replace(/-----[^-]+-----|\s/g, ''), 'base64');
 const getPort = (server: Server | TcpServer): number => (server.address() as AddressInfo).port;
 
 /** The revocation certificate that GnuPG generates with a key. */
@@ -70,11 +71,13 @@ before(async () => {
   limited = gnupgPartner(lena);
   dane = opensslPartner(dora);
   slapd = await startSlapd();
-  const certificates = ['bob', 'issuing'].map((name) => der(readFileSync(`${authority.folder}/${name}.pem`)));
+  const certificates = ['bob', 'issuing'].map((name) =>
+    pemToDer(readFileSync(`${authority.folder}/${name}.pem`)),
+  );
   slapd.add(userLdif('Bob', bob, certificates));
   const name = createHash('sha256').update('dora').digest('hex').slice(0, 56);
-  const data = Buffer.concat([Buffer.from([3, 0, 0]), der(dane.certificate)]);
-  const records = [{ name: `${name}._smimecert`, type: SMIMEA, data }];
+  const data = Buffer.concat([Buffer.from([3, 0, 0]), pemToDer(dane.certificate)]);
+  const records = [{ name: `${name}._smimecert`, type: DNS_TYPE_SMIMEA, data }];
   resolver = await startResolver([{ zone: 'signed.example', signed: true, records }]);
   hkp = createServer(({ url = '' }, response) => {
     if (!url.includes('search=0x')) requests.push(url);
@@ -90,7 +93,7 @@ before(async () => {
     response.writeHead(owner ? 200 : 404);
     response.end(owner?.run(['--armor', '--export', wanted]) ?? '');
   }).listen(0, '127.0.0.1');
-  silent = createTcpServer((socket) => void silentSockets.push(socket)).listen(0, '127.0.0.1');
+  silentServer = createTcpServer((socket) => void silentSockets.push(socket)).listen(0, '127.0.0.1');
   gateway = await runGateway({ fetch: { allowPrivate: ['127.0.0.0/8'], resolver: resolver.server } });
   await addOurDomain(gateway, 'example.org');
   const report = await gateway.admin.mutate<ImportReport>('certificates.import', {
@@ -112,7 +115,7 @@ before(async () => {
       {
         kind: 'ldap',
         name: 'Silent',
-        server: `ldap://127.0.0.1:${getPort(silent)}`,
+        server: `ldap://127.0.0.1:${getPort(silentServer)}`,
         addresses: ['silent.example'],
       },
       {
@@ -132,7 +135,7 @@ after(async () => {
   await resolver?.stop();
   hkp?.close();
   for (const socket of silentSockets) socket.destroy();
-  silent?.close();
+  silentServer?.close();
   authority?.remove();
   openPgp?.remove();
   revoker?.remove();
@@ -140,12 +143,12 @@ after(async () => {
   dane?.remove();
 });
 
-async function write(...to: string[]): Promise<void> {
+async function sendTo(...to: string[]): Promise<void> {
   const mail = `From: ${alice}\r\nTo: ${to}\r\nSubject: first mail\r\nMessage-ID: <${to[0]}>\r\n\r\nhello ${to}\r\n`;
   await submit(gateway.insidePort, { from: alice, to, mail });
 }
 
-const waitsFor = (reason: RegExp): Promise<void> =>
+const waitForDeferral = (reason: RegExp): Promise<void> =>
   until(
     async () => {
       const { status } = await gateway.admin.query<{ status: GatewayStatus }>('status.overview');
@@ -161,36 +164,36 @@ interface Found {
   };
 }
 
-async function reasonsFor(recipient: string): Promise<string> {
-  const list = (): Promise<{ rows: { spoolId: string }[] }> =>
+async function readTraceReasons(recipient: string): Promise<string> {
+  const listMessages = (): Promise<{ rows: { spoolId: string }[] }> =>
     gateway.admin.query('mails.list', { search: recipient });
   await until(
-    async () => (await list()).rows.length > 0,
+    async () => (await listMessages()).rows.length > 0,
     30_000,
     () => gateway.output(),
   );
-  const [row] = (await list()).rows;
+  const [row] = (await listMessages()).rows;
   const { mail } = await gateway.admin.query<Found>('mails.get', { spoolId: row?.spoolId });
   return JSON.stringify(mail.decision?.recipients.flatMap(({ reasons }) => reasons));
 }
 
 describe('the first message to a recipient whose key is unknown', () => {
   it("is encrypted with the certificate from the recipient's directory", async () => {
-    await write(bob);
+    await sendTo(bob);
     const arrived = await gateway.arrival(bob);
     assert.match(authority.decrypt('bob', arrived.raw), /hello bob@partner\.example/);
-    assert.match(await reasonsFor(bob), /key lookup: Partner directory: key found/);
+    assert.match(await readTraceReasons(bob), /key lookup: Partner directory: key found/);
     const { rows } = await gateway.admin.query<{ rows: { id: string }[] }>('certificates.list', {
       search: bob,
     });
-    const detail = await gateway.admin.query<{ history: { reason: string }[] }>('certificates.get', {
+    const readDetail = await gateway.admin.query<{ history: { reason: string }[] }>('certificates.get', {
       id: rows[0]?.id,
     });
-    assert.match(detail.history.at(-1)?.reason ?? '', /^found at Partner directory for the message /);
+    assert.match(readDetail.history.at(-1)?.reason ?? '', /^found at Partner directory for the message /);
   });
 
   it('is encrypted with the OpenPGP key from a server that the administrator trusts', async () => {
-    await write(gina);
+    await sendTo(gina);
     const arrived = await gateway.arrival(gina);
     const armour =
       /-----BEGIN PGP MESSAGE-----[\s\S]+-----END PGP MESSAGE-----/.exec(arrived.text)?.[0] ?? '';
@@ -198,17 +201,17 @@ describe('the first message to a recipient whose key is unknown', () => {
   });
 
   it("is encrypted with the certificate from the recipient's signed DNS zone", async () => {
-    await write(dora);
+    await sendTo(dora);
     const arrived = await gateway.arrival(dora);
-    const opened = dane.run(['cms', '-decrypt', '-recip', 'cert.pem', '-inkey', 'key.pem'], arrived.raw);
-    assert.match(opened.toString('latin1'), /hello dora@signed\.example/);
+    const decrypted = dane.run(['cms', '-decrypt', '-recip', 'cert.pem', '-inkey', 'key.pem'], arrived.raw);
+    assert.match(decrypted.toString('latin1'), /hello dora@signed\.example/);
   });
 
   it('waits while the server limits the rate, without holding up other recipients', async () => {
     isLimiting = true;
-    await write(lena, bob);
+    await sendTo(lena, bob);
     await gateway.arrival(bob, ({ text }) => text.includes(lena));
-    await waitsFor(/key lookup failed: Key server: HTTP status 429/);
+    await waitForDeferral(/key lookup failed: Key server: HTTP status 429/);
     isLimiting = false;
     const { text } = await gateway.arrival(lena);
     const armour = /-----BEGIN PGP MESSAGE-----[\s\S]+-----END PGP MESSAGE-----/.exec(text)?.[0] ?? '';
@@ -217,24 +220,24 @@ describe('the first message to a recipient whose key is unknown', () => {
   });
 
   it('waits for an unresponsive server, and is bounced with that reason after the timeout', async () => {
-    await write('sam@silent.example');
-    await waitsFor(/key lookup failed: Silent: no answer/);
+    await sendTo('sam@silent.example');
+    await waitForDeferral(/key lookup failed: Silent: no answer/);
     await gateway.stop();
     const settings = parse(readFileSync(gateway.settingsFile, 'utf8'));
     writeFileSync(gateway.settingsFile, stringify({ ...settings, protect: { lookupWaitMs: 1000 } }));
     await gateway.start();
     const { text } = await gateway.arrival(alice, (mail) => mail.text.includes('sam@silent.example'));
     assert.match(text, /Status: 4\.4\.3/);
-    assert.match(await reasonsFor('sam@silent.example'), /key lookup failed: Silent: no answer/);
+    assert.match(await readTraceReasons('sam@silent.example'), /key lookup failed: Silent: no answer/);
   });
 
   it('causes no lookup for addresses marked as private, and no repeated lookup', async () => {
     requests = [];
-    await write('paul@private.example');
+    await sendTo('paul@private.example');
     await gateway.arrival(alice, ({ text }) => text.includes('paul@private.example'));
     assert.deepEqual(requests, []);
     for (const subject of ['one', 'two']) {
-      await write('nobody@hkp.example');
+      await sendTo('nobody@hkp.example');
       await gateway.arrival(alice, ({ text }) => text.includes('nobody@hkp.example'));
       assert.equal(requests.length, 1, subject);
     }
@@ -243,20 +246,20 @@ describe('the first message to a recipient whose key is unknown', () => {
 
 describe('an external user whose OpenPGP key is in use', () => {
   it('revokes it: the gateway notices without any mail being sent, and stops encrypting to it', async () => {
-    const good = revoker.run(['--armor', '--export', rita]);
-    const file = { fileName: 'rita.asc', base64: good.toString('base64'), reason: 'compared' };
+    const publicKey = revoker.run(['--armor', '--export', rita]);
+    const file = { fileName: 'rita.asc', base64: publicKey.toString('base64'), reason: 'compared' };
     const { entries } = await gateway.admin.mutate<ImportReport>('certificates.import', file);
     assert.equal(entries[0]?.outcome, 'imported');
     assert.equal(entries[0]?.note, '');
-    const detail = (): Promise<{ revoked: boolean; history: { reason: string }[] }> =>
+    const readDetail = (): Promise<{ revoked: boolean; history: { reason: string }[] }> =>
       gateway.admin.query('certificates.get', { id: entries[0]?.id });
     await until(
-      async () => (await detail()).revoked,
+      async () => (await readDetail()).revoked,
       60_000,
       () => gateway.output(),
     );
-    assert.equal((await detail()).history[0]?.reason, 'found at Key server');
-    await write(rita);
+    assert.equal((await readDetail()).history[0]?.reason, 'found at Key server');
+    await sendTo(rita);
     assert.ok(await gateway.arrival(alice, ({ text }) => text.includes(rita)));
     const { code, out } = await cli('--config', gateway.settingsFile)('certs', 'find', rita);
     assert.match(out, /<rita@hkp\.example> +revoked +Its owner revoked it/);
@@ -316,14 +319,14 @@ describe('the commands', () => {
 
   it('import users for rules from the same directory, after a preview', async () => {
     const run = cli('--config', gateway.settingsFile);
-    const read = ['people', 'import-from', slapd.url, '--list', 'Partners'];
+    const importArgs = ['people', 'import-from', slapd.url, '--list', 'Partners'];
     assert.match(
-      await expectSuccess(run(...read)),
+      await expectSuccess(run(...importArgs)),
       /List Partners: 1 user .*1 new[\s\S]*Nothing has been changed/,
     );
-    assert.match(await expectSuccess(run(...read, '--yes', '--reason', 'test')), /imported/);
+    assert.match(await expectSuccess(run(...importArgs, '--yes', '--reason', 'test')), /imported/);
     assert.match(await expectSuccess(run('people', 'lists')), /Partners +people +1 /);
-    const wrong = await run(...read, '--base', 'dc=nowhere');
+    const wrong = await run(...importArgs, '--base', 'dc=nowhere');
     assert.match(wrong.err, /the search base does not exist/);
   });
 });

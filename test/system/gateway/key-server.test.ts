@@ -31,12 +31,12 @@ after(() => gateway?.remove());
 
 describe('the key server of a gateway', () => {
   it('reports that it is ready', async () => {
-    const state = async (): Promise<string | undefined> => {
+    const readProcessState = async (): Promise<string | undefined> => {
       const { status } = await gateway.admin.query<{ status: GatewayStatus }>('status.overview', undefined);
       return status.processes.find(({ name }) => name === 'publish')?.state;
     };
     await until(
-      async () => (await state()) === 'ready',
+      async () => (await readProcessState()) === 'ready',
       WAIT_MS,
       () => gateway.output(),
     );

@@ -38,11 +38,11 @@ let ca: TestCa;
 let gateway: Gateway;
 let run: Cli;
 let partner: Postfix;
-let withoutTls: NextHop;
+let hopWithoutTls: NextHop;
 let ports: Record<'portal' | 'publish' | 'webmail' | 'web' | 'receive', number>;
 let initialRoutes: object[];
 let initialPids: ReturnType<typeof listPids>;
-let changes = 0;
+let changeCount = 0;
 
 const listPids = () =>
   Object.fromEntries(PROCESS_NAMES.map((name) => [name, readLockHolder(gateway.layout.root, name)?.pid]));
@@ -55,7 +55,7 @@ before(async () => {
   const { key, cert } = ca.issue(`IP:${LOOPBACK}`);
   writeFileSync(`${ca.caFile}.chain`, key + cert);
   partner = await postfix(['smtpd_tls_security_level = may', `smtpd_tls_chain_files = ${ca.caFile}.chain`]);
-  withoutTls = await nextHop();
+  hopWithoutTls = await nextHop();
   const [portal, publish, webmail, linkPort] = await Promise.all([
     freePort(),
     freePort(),
@@ -92,13 +92,13 @@ before(async () => {
 });
 after(async () => {
   await gateway?.remove();
-  await Promise.all([partner?.stop(), withoutTls?.close()]);
+  await Promise.all([partner?.stop(), hopWithoutTls?.close()]);
   ca.remove();
 });
 
 /** Makes a change while a client is in the middle of a message. */
 async function duringSmtpSession(change: () => Promise<unknown>): Promise<void> {
-  const recipient = `witness${++changes}@elsewhere.example`;
+  const recipient = `witness${++changeCount}@elsewhere.example`;
   const smtp = await RawSmtpClient.connectAndGreet(gateway.insidePort);
   try {
     await smtp.envelope(ALICE, recipient);
@@ -119,7 +119,7 @@ async function setRoute(route: object): Promise<void> {
   assert.match(output, /the change is in effect/);
 }
 
-const write = (to: string): Promise<string> =>
+const sendTo = (to: string): Promise<string> =>
   submit(gateway.insidePort, { from: ALICE, to: [to], mail: `From: ${ALICE}\r\nSubject: hi\r\n\r\nHi\r\n` });
 
 const countQuarantined = async (): Promise<number> =>
@@ -150,34 +150,34 @@ const speaksPlainHttp = (port: number): Promise<boolean> =>
     () => false,
   );
 
-it('a new route takes the next message', async () => {
-  await duringSmtpSession(() => setRoute({ port: withoutTls.port }));
-  await write('first@postfix.example');
-  await waitUntil(() => withoutTls.mails.length === 1);
+it('a new route applies to the next message', async () => {
+  await duringSmtpSession(() => setRoute({ port: hopWithoutTls.port }));
+  await sendTo('first@postfix.example');
+  await waitUntil(() => hopWithoutTls.mails.length === 1);
 });
 
 it('a stricter TLS policy ends the use of an open connection', async () => {
   // The connection is busy during the change, so it cannot have timed out.
   const reply = Promise.withResolvers<string>();
   let hasArrived = false;
-  withoutTls.script = {
+  hopWithoutTls.script = {
     body() {
       hasArrived = true;
       return reply.promise;
     },
   };
-  await write('second@postfix.example');
+  await sendTo('second@postfix.example');
   await waitUntil(() => hasArrived);
-  await duringSmtpSession(() => setRoute({ port: withoutTls.port, tls: 'mandatory' }));
+  await duringSmtpSession(() => setRoute({ port: hopWithoutTls.port, tls: 'mandatory' }));
   reply.resolve('250 2.0.0 Ok');
-  await waitUntil(() => withoutTls.mails.length === 2);
-  await write('third@postfix.example');
+  await waitUntil(() => hopWithoutTls.mails.length === 2);
+  await sendTo('third@postfix.example');
   await waitUntil(() => listQueue(gateway.layout).deferred.length === 1);
   assert.match(listQueue(gateway.layout).deferred[0]?.lastAnswer ?? '', /offers no TLS/);
-  assert.equal(withoutTls.mails.length, 2);
+  assert.equal(hopWithoutTls.mails.length, 2);
 });
 
-it('the deferred message takes a route from an edit of the file, which is audited', async () => {
+it('a route edited in the file applies to the deferred message, and the edit is audited', async () => {
   await duringSmtpSession(async () => {
     const settings = readSettings();
     Object.assign(settings.send.routes[0], { port: partner.port, tls: 'verified' });
@@ -205,15 +205,15 @@ it('repeating a change that reached only the file puts it into effect', async ()
 });
 
 it('the rules use the TLS method as soon as a route is approved, and not after the domain is excluded', async () => {
-  await write('doctor@postfix.example');
+  await sendTo('doctor@postfix.example');
   await waitUntil(async () => (await countQuarantined()) === 1);
   await duringSmtpSession(() => setRoute({ port: partner.port, tls: 'verified', tlsMethod: true }));
-  await write('doctor@postfix.example');
+  await sendTo('doctor@postfix.example');
   await waitUntil(() => partner.delivered().length === 2);
 
   const exclude = ['config', 'set', 'send.tlsExcludedDomains', '[postfix.example]', '--reason', 'test'];
   await duringSmtpSession(() => expectSuccess(run(...exclude)));
-  await write('doctor@postfix.example');
+  await sendTo('doctor@postfix.example');
   await waitUntil(async () => (await countQuarantined()) === 2);
   assert.equal(partner.delivered().length, 2);
 });
@@ -292,7 +292,7 @@ it('a reload fails for as long as a server cannot use its certificate', async ()
 });
 
 it('a certificate that cannot be read is rolled back, and the previous one stays', async () => {
-  const before = readFileSync(gateway.settingsFile, 'utf8');
+  const originalSettings = readFileSync(gateway.settingsFile, 'utf8');
   const settings = readSettings();
   const missing = join(gateway.folder, 'missing.pem');
   Object.assign(settings.web, { tlsCertificate: missing, tlsKey: missing });
@@ -300,7 +300,7 @@ it('a certificate that cannot be read is rolled back, and the previous one stays
     writeFileSync(gateway.settingsFile, stringify(settings));
     const result = await createSupervisorClient(gateway.layout).reload({
       path: gateway.settingsFile,
-      text: before,
+      text: originalSettings,
     });
     assert.ok(result.kind === 'done' && result.undone, JSON.stringify(result));
     assert.match(result.failed[0]?.problem ?? '', /missing\.pem does not exist/);
@@ -326,20 +326,20 @@ it('a reload waits for the restarts that other settings need', async () => {
 });
 
 /** Settings in which the outside listener has a port that is in use. */
-function withBusyPort() {
+function buildSettingsWithBusyPort() {
   const settings = readSettings();
-  settings.receive.listeners[1].port = withoutTls.port;
+  settings.receive.listeners[1].port = hopWithoutTls.port;
   return settings;
 }
 
 it('a reload with a port that is in use leaves the gateway running on its previous settings', async () => {
   const previous = readFileSync(gateway.settingsFile, 'utf8');
-  writeFileSync(gateway.settingsFile, stringify(withBusyPort()));
+  writeFileSync(gateway.settingsFile, stringify(buildSettingsWithBusyPort()));
   for (const attempt of ['first', 'second']) {
     const { code, out } = await run('config', 'reload');
     assert.equal(code, 1, attempt);
     assert.match(out, /^receive: .*is in use by another program.*\nThe gateway keeps its previous settings/);
-    await write(`${attempt}@after-reload.example`);
+    await sendTo(`${attempt}@after-reload.example`);
     await gateway.arrival(`${attempt}@after-reload.example`);
   }
   writeFileSync(gateway.settingsFile, previous);
@@ -348,7 +348,7 @@ it('a reload with a port that is in use leaves the gateway running on its previo
 
 it('a failing change is rolled back even if the gateway is killed during it', async () => {
   const previous = readFileSync(gateway.settingsFile, 'utf8');
-  const listeners = JSON.stringify(withBusyPort().receive.listeners);
+  const listeners = JSON.stringify(buildSettingsWithBusyPort().receive.listeners);
   // A stopped `receive` holds up the change until the kill.
   process.kill(readLockHolder(gateway.layout.root, 'receive')!.pid, 'SIGSTOP');
   const changing = run('config', 'set', 'receive.listeners', listeners, '--reason', 'test');
@@ -358,6 +358,6 @@ it('a failing change is rolled back even if the gateway is killed during it', as
   assert.notEqual(readFileSync(gateway.settingsFile, 'utf8'), previous);
   await gateway.start();
   assert.equal(readFileSync(gateway.settingsFile, 'utf8'), previous);
-  await write('after-kill@after-reload.example');
+  await sendTo('after-kill@after-reload.example');
   await gateway.arrival('after-kill@after-reload.example');
 });

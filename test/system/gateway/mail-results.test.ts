@@ -24,7 +24,7 @@ const alice = 'alice@example.org';
 const pair = generateKeyPairSync('rsa', { modulusLength: 2048 });
 const key = pair.privateKey.export({ format: 'pem', type: 'pkcs1' }).toString();
 const partner: ForeignSigner = { domain: 'partner.example', selector: 's1', key };
-const list: ForeignSigner = { domain: 'list.example', selector: 's1', key };
+const mailingList: ForeignSigner = { domain: 'list.example', selector: 's1', key };
 
 let stage: DkimStage;
 /** A spam filter for recipients with `filtered` in their address. */
@@ -37,7 +37,7 @@ before(async () => {
   const { resolver, gateway } = stage;
   const text = `v=DKIM1; k=rsa; p=${pair.publicKey.export({ format: 'der', type: 'spki' }).toString('base64')}`;
   const strings = (text.match(/.{1,255}/g) ?? []).map((part) => `"${part}"`).join(' ');
-  for (const { domain, selector } of [partner, list]) {
+  for (const { domain, selector } of [partner, mailingList]) {
     resolver.add(`${selector}._domainkey.${domain}. 60 IN TXT ${strings}`);
     resolver.add(`_dmarc.${domain}. 60 IN TXT "v=DMARC1; p=reject"`);
   }
@@ -82,30 +82,33 @@ async function receive(mail: Buffer, from = 'bob@partner.example'): Promise<stri
 }
 
 /** The gateway's own results, by method. */
-function resultsIn(mail: string): Record<string, string> {
+function extractResults(mail: string): Record<string, string> {
   const fields = [...mail.matchAll(/^Authentication-Results: ((?:.|\r\n[ \t])*)/gm)].map(
     ([, value = '']) => value,
   );
   const own = fields.filter((value) => value.startsWith('gateway.example.org'));
   assert.equal(own.length, 1, mail);
   return Object.fromEntries(
-    [...(own[0] ?? '').matchAll(/;\s*([a-z]+)=([a-z]+)/g)].map(([, a = '', b = '']) => [a, b]),
+    [...(own[0] ?? '').matchAll(/;\s*([a-z]+)=([a-z]+)/g)].map(([, method = '', result = '']) => [
+      method,
+      result,
+    ]),
   );
 }
 
-const seal = (mail: string): string => arcVerdict(mail, stage.resolver.server).cv;
+const verifySeal = (mail: string): string => arcVerdict(mail, stage.resolver.server).cv;
 
 describe('incoming mail', () => {
   it('gets sealed SPF, DKIM and DMARC results', async () => {
     const mail = await receive(signedByDkimpy(buildMessage('good'), partner));
-    assert.deepEqual(resultsIn(mail), { dkim: 'pass', spf: 'pass', dmarc: 'pass', arc: 'none' });
-    assert.equal(seal(mail), 'pass');
+    assert.deepEqual(extractResults(mail), { dkim: 'pass', spf: 'pass', dmarc: 'pass', arc: 'none' });
+    assert.equal(verifySeal(mail), 'pass');
     const spoolId = /\sid (\S+?);?\r$/m.exec(mail)?.[1];
     const { mail: traced } = await stage.gateway.admin.query<{ mail: MessageTrace | null }>('mails.get', {
       spoolId,
     });
     assert.deepEqual(traced?.decision?.checks, { dkim: 'pass', spf: 'pass', dmarc: 'pass', arc: 'none' });
-    assert.equal(seal(mail.replace('Hello.', 'Hallo.')), 'fail');
+    assert.equal(verifySeal(mail.replace('Hello.', 'Hallo.')), 'fail');
     assert.match(
       mail,
       new RegExp(`^ARC-Seal: i=1; a=rsa-sha256; t=\\d+; cv=none;\\r\\n\\td=${DOMAIN};`, 'm'),
@@ -119,7 +122,7 @@ describe('incoming mail', () => {
     stage.publish(keys);
     await gateway.admin.mutate('dkim.use', { domain: 'second.example', name: keys.name, reason });
     let round = 0;
-    const copiesFor = async (to: string[]): Promise<string[]> => {
+    const sendAndCollectCopies = async (to: string[]): Promise<string[]> => {
       const id = `sealers${++round}`;
       await submit(gateway.outsidePort, { from: 'bob@partner.example', to, mail: buildMessage(id) });
       const arrivals = to.map((recipient) =>
@@ -129,24 +132,24 @@ describe('incoming mail', () => {
     };
     const getSealer = (mail = ''): string | undefined => /^ARC-Seal: .*\r\n\td=([^;]+);/m.exec(mail)?.[1];
     const hasKeys = async (): Promise<boolean> =>
-      getSealer((await copiesFor(['jo@second.example']))[0]) !== undefined;
+      getSealer((await sendAndCollectCopies(['jo@second.example']))[0]) !== undefined;
     await until(hasKeys, 20_000, () => gateway.output());
-    const copies = await copiesFor(['kim@no-keys.example', alice, 'jo@second.example']);
+    const copies = await sendAndCollectCopies(['kim@no-keys.example', alice, 'jo@second.example']);
     assert.deepEqual(copies.map(getSealer), [undefined, DOMAIN, 'second.example']);
-    assert.deepEqual(copies.slice(1).map(seal), ['pass', 'pass']);
+    assert.deepEqual(copies.slice(1).map(verifySeal), ['pass', 'pass']);
   });
 
   it('is flagged if its sender is forged', async () => {
     const mail = await receive(buildMessage('bad', [], 'boss@list.example'), 'bob@partner.example');
-    assert.deepEqual(resultsIn(mail), { spf: 'pass', dkim: 'none', dmarc: 'fail', arc: 'none' });
+    assert.deepEqual(extractResults(mail), { spf: 'pass', dkim: 'none', dmarc: 'fail', arc: 'none' });
     assert.match(mail, /^X-Doubtful: yes/m, 'the rule did not match');
     const changed = Buffer.from(
       signedByDkimpy(buildMessage('changed'), partner).toString().replace('Hello.', 'Hallo.'),
     );
-    assert.equal(resultsIn(await receive(changed, 'x@nowhere.example')).dkim, 'fail');
+    assert.equal(extractResults(await receive(changed, 'x@nowhere.example')).dkim, 'fail');
   });
 
-  it('cannot bring its own results in our name', async () => {
+  it("loses results that are forged in the gateway's name", async () => {
     const forged = [
       'Authentication-Results: gateway.example.org; dkim=pass header.d=bank.example',
       'Authentication-Results: (a; (b)) "Gateway.Example.ORG" 1; dmarc=pass',
@@ -156,25 +159,25 @@ describe('incoming mail', () => {
     const mail = await receive(buildMessage('forged', forged));
     assert.doesNotMatch(mail, /bank\.example|"Gateway|^authentication-results/m);
     assert.match(mail, /mx\.partner\.example; spf=pass/);
-    assert.equal(resultsIn(mail).dkim, 'none');
+    assert.equal(extractResults(mail).dkim, 'none');
   });
 
   it('has its ARC chain extended, or marked as broken', async () => {
-    const passed = ['Authentication-Results: mx.list.example; dkim=pass header.d=partner.example'];
-    const chained = sealedByDkimpy(buildMessage('chained', passed), list, 'mx.list.example');
+    const listResults = ['Authentication-Results: mx.list.example; dkim=pass header.d=partner.example'];
+    const chained = sealedByDkimpy(buildMessage('chained', listResults), mailingList, 'mx.list.example');
     const mail = await receive(chained);
-    assert.equal(resultsIn(mail).arc, 'pass');
+    assert.equal(extractResults(mail).arc, 'pass');
     assert.match(mail, /^ARC-Seal: i=2; a=rsa-sha256; t=\d+; cv=pass;/m);
-    assert.equal(seal(mail), 'pass');
+    assert.equal(verifySeal(mail), 'pass');
     const broken = Buffer.from(
-      sealedByDkimpy(buildMessage('broken', passed), list, 'mx.list.example')
+      sealedByDkimpy(buildMessage('broken', listResults), mailingList, 'mx.list.example')
         .toString()
         .replace('Hello.', 'Hallo.'),
     );
     const marked = await receive(broken);
-    assert.equal(resultsIn(marked).arc, 'fail');
+    assert.equal(extractResults(marked).arc, 'fail');
     assert.match(marked, /^ARC-Seal: i=2; a=rsa-sha256; t=\d+; cv=fail;/m);
-    assert.equal(seal(marked), 'terminated');
+    assert.equal(verifySeal(marked), 'terminated');
   });
 });
 

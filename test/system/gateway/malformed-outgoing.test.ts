@@ -19,8 +19,8 @@ let openssl: OpensslPartner;
 let gnupg: GnupgPartner;
 
 async function importFile(fileName: string, file: Buffer): Promise<void> {
-  const given = { fileName, base64: file.toString('base64'), password: '', reason: 'test' };
-  const report = await gateway.admin.mutate<ImportReport>('certificates.import', given);
+  const upload = { fileName, base64: file.toString('base64'), password: '', reason: 'test' };
+  const report = await gateway.admin.mutate<ImportReport>('certificates.import', upload);
   assert.equal(report.entries[0]?.outcome, 'imported', JSON.stringify(report));
 }
 
@@ -39,7 +39,7 @@ after(async () => {
 });
 
 /** Without From and To, in Latin-1. */
-const MAILS = [
+const SAMPLES = [
   { subject: 'report', mail: 'Subject: report\r\nAll 14 backups failed.\r\nCall me.\r\n', text: 'All 14 backups failed.' },
   { subject: 'host', mail: 'Subject: host\r\nServer: db1 is down\r\n', text: 'Server: db1 is down' },
   { subject: 'für Müller', mail: 'Subject: f\xfcr M\xfcller\r\n\r\nGr\xfc\xdfe\r\n', text: 'Grüße' },
@@ -76,24 +76,24 @@ const DECRYPT = {
 
 describe('a malformed message', () => {
   it('reaches external recipients with its text and subject', async () => {
-    const opened: Buffer[] = [];
-    const wanted: (typeof MAILS)[number][] = [];
+    const decrypted: Buffer[] = [];
+    const expected: (typeof SAMPLES)[number][] = [];
     for (const [to, decrypt] of Object.entries(DECRYPT)) {
-      for (const [n, sample] of MAILS.entries()) {
+      for (const [n, sample] of SAMPLES.entries()) {
         const id = `<odd-${n}-${to}>`;
         const mail = Buffer.from(
           `Message-ID: ${id}\r\nFrom: ${alice}\r\nTo: ${to}\r\n${sample.mail}`,
           'latin1',
         );
         await submit(gateway.insidePort, { from: alice, to: [to], mail });
-        opened.push(decrypt((await gateway.arrival(to, ({ text }) => text.includes(id))).raw));
-        wanted.push(sample);
+        decrypted.push(decrypt((await gateway.arrival(to, ({ text }) => text.includes(id))).raw));
+        expected.push(sample);
       }
     }
-    readByPython(opened).forEach(({ texts, fields }, i) => {
-      const diagnostic = `${opened[i]}`;
-      assert.ok(texts.join('\n').includes(wanted[i]!.text), diagnostic);
-      assert.deepEqual(fields.Subject, [wanted[i]!.subject], diagnostic);
+    readByPython(decrypted).forEach(({ texts, fields }, i) => {
+      const diagnostic = `${decrypted[i]}`;
+      assert.ok(texts.join('\n').includes(expected[i]!.text), diagnostic);
+      assert.deepEqual(fields.Subject, [expected[i]!.subject], diagnostic);
       assert.doesNotMatch(diagnostic, /User-Agent/);
     });
   });

@@ -21,7 +21,7 @@ const WAIT_MS = 60_000;
 const ann = 'ann@example.org';
 let gateway: Gateway;
 
-const clear = (deliverTo?: string) => ({
+const relayPass = (deliverTo?: string) => ({
   actions: [{ do: 'nothing' as const }],
   ...(deliverTo !== undefined && { deliverTo }),
 });
@@ -35,13 +35,17 @@ const RULE_SET: RuleSet = {
       when: { recipient: 'heldtwice@*' },
       passes: [{ actions: [{ do: 'hold', reason: 'for the lawyer' }] }],
     },
-    { name: 'two copies', when: { recipient: 'two@*' }, passes: [clear(), clear('copy@down.example')] },
+    {
+      name: 'two copies',
+      when: { recipient: 'two@*' },
+      passes: [relayPass(), relayPass('copy@down.example')],
+    },
     {
       name: 'encrypt',
       when: { recipient: 'heldsecret@*' },
       passes: [{ actions: [{ do: 'encrypt', methods: ['smime'], otherwise: 'hold', headers: 'copied' }] }],
     },
-    { name: 'rest', when: { not: { recipient: 'heldlast@*' } }, passes: [clear()] },
+    { name: 'rest', when: { not: { recipient: 'heldlast@*' } }, passes: [relayPass()] },
   ],
 };
 
@@ -76,11 +80,11 @@ const readTrace = async (id: string): Promise<NonNullable<MessageTraceResult['ma
 };
 async function waitForValue<T>(read: () => Promise<T | undefined>): Promise<T> {
   let last: T | undefined;
-  const isThere = async (): Promise<boolean> => {
+  const isDefined = async (): Promise<boolean> => {
     last = await read();
     return last !== undefined;
   };
-  await until(isThere, WAIT_MS, () => gateway.output());
+  await until(isDefined, WAIT_MS, () => gateway.output());
   return last as T;
 }
 const waitForQueued = (to: string): Promise<QueueRow> =>
@@ -102,7 +106,7 @@ const waitForState = (id: string, state: string): Promise<void> =>
     WAIT_MS,
     () => `not ${state}`,
   );
-const events = async (search: string): Promise<readonly AuditRow[]> =>
+const searchEvents = async (search: string): Promise<readonly AuditRow[]> =>
   (await gateway.admin.query<{ rows: AuditRow[] }>('audit.events', { search })).rows;
 
 describe('a queued message', () => {
@@ -126,7 +130,7 @@ describe('a queued message', () => {
     const kinds = ['QueuedMailStopped', 'QueuedMailRetried', 'QueuedMailDeleted'];
     const reasons = ['wrong price', 'price was right', 'sent by accident'];
     for (const [n, kind] of kinds.entries()) {
-      const [event] = await events(kind);
+      const [event] = await searchEvents(kind);
       assert.equal(event?.reason, cliReason(reasons[n]!));
       assert.match(event?.actor ?? '', /^cli/);
     }
@@ -162,7 +166,7 @@ describe('a message quarantined by a rule', () => {
     await runSuccessfully('queue', 'drop', spoolId, '--reason', 'not for him');
     await waitForState(spoolId, 'deleted');
     assert.match(await runSuccessfully('trace', spoolId), /deleted by the command line: not for him/);
-    assert.equal((await events('HeldMailDropped'))[0]?.reason, cliReason('not for him'));
+    assert.equal((await searchEvents('HeldMailDropped'))[0]?.reason, cliReason('not for him'));
   });
 
   it('is released past that rule only, so later rules still quarantine or encrypt it', async () => {
@@ -194,7 +198,7 @@ describe('a message quarantined by a rule', () => {
       await runSuccessfully('trace', spoolId),
       /released, skipping the rule that quarantined it by .*: boss says yes[\s\S]*lawyer says yes/,
     );
-    const [event] = await events('HeldMailReleased');
+    const [event] = await searchEvents('HeldMailReleased');
     assert.equal(event?.reason, cliReason('lawyer says yes'));
 
     const secret = 'heldsecret@partner.example';

@@ -37,9 +37,9 @@ before(async () => {
   gateway = await runGateway();
   oldGateway = await mailCatcher();
   const ownNetwork = ['smtp_dns_support_level = disabled', 'local_header_rewrite_clients ='];
-  const toOld = `relayhost = [127.0.0.1]:${oldGateway.port}`;
-  relay = await postfix([...ownNetwork, toOld, 'relay_domains = example.org, example.net']);
-  mailServer = await postfix([...ownNetwork, toOld]);
+  const relayToOldGateway = `relayhost = [127.0.0.1]:${oldGateway.port}`;
+  relay = await postfix([...ownNetwork, relayToOldGateway, 'relay_domains = example.org, example.net']);
+  mailServer = await postfix([...ownNetwork, relayToOldGateway]);
   openssl = opensslPartner(bob);
   gnupg = gnupgPartner('gateway@lab.example');
   createExports();
@@ -53,37 +53,37 @@ after(async () => {
   await gateway?.remove();
 });
 
-const section = (title: string): string => GUIDE.split(/^## /m).find((text) => text.startsWith(title))!;
-const block = (title: string, language: string): string =>
-  section(title).split(`\`\`\`${language}\n`)[1]!.split('```')[0]!;
-const ssl = (args: string, input?: string | Buffer): Buffer => openssl.run(args.split(' '), input);
+const guideSection = (title: string): string => GUIDE.split(/^## /m).find((text) => text.startsWith(title))!;
+const guideCodeBlock = (title: string, language: string): string =>
+  guideSection(title).split(`\`\`\`${language}\n`)[1]!.split('```')[0]!;
+const runOpenssl = (args: string, input?: string | Buffer): Buffer => openssl.run(args.split(' '), input);
 
 function createExports(): void {
-  const certificate = (name: string, ...options: string[]): Buffer =>
-    ssl(
+  const createCertificate = (name: string, ...options: string[]): Buffer =>
+    runOpenssl(
       [
         `req -x509 -newkey rsa:2048 -nodes -days 30 -subj /CN=${name} -keyout ${name}.key -out ${name}.pem`,
         ...options,
       ].join(' '),
     );
   const leaf = '-addext basicConstraints=critical,CA:FALSE -addext keyUsage=digitalSignature,keyEncipherment';
-  const p12 = (name: string, out: string, password: string): Buffer =>
-    ssl(`pkcs12 -export -in ${name}.pem -inkey ${name}.key -out ${out} -passout pass:${password}`);
+  const exportPkcs12 = (name: string, out: string, password: string): Buffer =>
+    runOpenssl(`pkcs12 -export -in ${name}.pem -inkey ${name}.key -out ${out} -passout pass:${password}`);
   const run = (program: string, args: string) =>
     execFileSync(program, args.split(' '), { cwd: openssl.folder });
   mkdirSync(openssl.file('domain-keys'));
-  certificate('roots', '-addext keyUsage=keyCertSign');
-  certificate('alice', leaf, `-addext subjectAltName=email:${alice}`);
-  certificate(
+  createCertificate('roots', '-addext keyUsage=keyCertSign');
+  createCertificate('alice', leaf, `-addext subjectAltName=email:${alice}`);
+  createCertificate(
     'dora',
     leaf,
     '-addext subjectAltName=email:dora@signer.example -CA roots.pem -CAkey roots.key',
   );
-  certificate('old-gateway'); // Has no address, and is marked as a CA.
-  certificate('clinic', leaf);
-  p12('alice', 'alice.p12', 'hers');
-  p12('old-gateway', 'domain-keys/old-gateway.p12', 'ours');
-  ssl('x509 -in clinic.pem -outform der -out domain-keys/clinic.cer');
+  createCertificate('old-gateway'); // Has no address, and is marked as a CA.
+  createCertificate('clinic', leaf);
+  exportPkcs12('alice', 'alice.p12', 'hers');
+  exportPkcs12('old-gateway', 'domain-keys/old-gateway.p12', 'ours');
+  runOpenssl('x509 -in clinic.pem -outform der -out domain-keys/clinic.cer');
   gnupg.run(['--quick-generate-key', 'Old gateway', 'future-default', 'default', 'never']);
   openssl.file('domain-keys/old-gateway.asc', gnupg.run(['--armor', '--export-secret-keys', 'Old gateway']));
   openssl.file('domain-keys/lab.asc', gnupg.run(['--armor', '--export', 'gateway@lab.example']));
@@ -92,15 +92,15 @@ function createExports(): void {
   openssl.file('zip.txt', 'archive\n');
   openssl.file('secret.txt', 'ours\n');
   openssl.file('passwords.csv', 'alice.p12;hers\r\n');
-  openssl.file('domains.csv', block('2.', 'csv'));
-  openssl.file('pdf-passwords.csv', block('4.', 'csv'));
-  openssl.file('rules.yaml', block('5.', 'yaml'));
+  openssl.file('domains.csv', guideCodeBlock('2.', 'csv'));
+  openssl.file('pdf-passwords.csv', guideCodeBlock('4.', 'csv'));
+  openssl.file('rules.yaml', guideCodeBlock('5.', 'yaml'));
 }
 
 /** Runs the section's commands, each of which must succeed. */
-async function follow(title: string): Promise<string> {
+async function followGuideSection(title: string): Promise<string> {
   let output = '';
-  for (const [, line = ''] of section(title).matchAll(/^sealgate (.*)$/gm)) {
+  for (const [, line = ''] of guideSection(title).matchAll(/^sealgate (.*)$/gm)) {
     const args = [...line.matchAll(/"([^"]*)"|\S+/g)].map(([word, quoted]) => quoted ?? word);
     const command = [PROGRAM, ...args, '--config', gateway.settingsFile];
     const { stdout } = await promisify(execFile)(process.execPath, command, { cwd: openssl.folder }).catch(
@@ -111,9 +111,9 @@ async function follow(title: string): Promise<string> {
   return output;
 }
 
-function route(title: string): void {
+function applyPostfixSettings(title: string): void {
   const [settings] = postconfLines(
-    section(title)
+    guideSection(title)
       .replaceAll('[sealgate.example.org]:2525', `[127.0.0.1]:${gateway.insidePort}`)
       .replaceAll('[sealgate.example.org]:25', `[127.0.0.1]:${gateway.outsidePort}`)
       .replaceAll('[old.example.org]:25', `[127.0.0.1]:${oldGateway.port}`),
@@ -122,9 +122,9 @@ function route(title: string): void {
   mailServer.set(...settings.filter((line) => !line.startsWith('transport_maps')));
 }
 
-let count = 0;
+let messageCount = 0;
 async function send(via: Postfix, from: string, to: string, subject: string, entity: string | Buffer = BODY) {
-  const id = `<${++count}@migration.example>`;
+  const id = `<${++messageCount}@migration.example>`;
   const header = `From: ${from}\r\nTo: ${to}\r\nSubject: ${subject}\r\nMessage-ID: ${id}\r\nDate: ${new Date().toUTCString()}\r\n`;
   const mail = `${header}${entity.toString().replace(/\r?\n/g, '\r\n')}`;
   const newCount = gateway.delivered.length;
@@ -143,27 +143,28 @@ async function send(via: Postfix, from: string, to: string, subject: string, ent
 }
 
 async function assertUntouched(via: Postfix, from: string, to: string): Promise<void> {
-  const entity = via === relay ? ssl('cms -encrypt -aes256 alice.pem', BODY) : BODY;
+  const entity = via === relay ? runOpenssl('cms -encrypt -aes256 alice.pem', BODY) : BODY;
   const { isOld, text, mail } = await send(via, from, to, '[confidential] Results', entity);
-  assert.ok(isOld && text.endsWith(mail), text);
+  assert.ok(isOld, text);
+  assert.ok(text.endsWith(mail), text);
 }
 
 it('imports everything without rejecting an entry', async () => {
-  assert.match(await follow('1.'), /1 file: 2 imported/);
-  assert.match(await follow('2.'), /4 files: 9 imported/);
-  assert.match(await follow('3.'), /It will be trusted as a root CA/);
-  assert.match(await follow('4.'), /1 imported/);
-  assert.match(await follow('5.'), /encrypted PDF/);
-  assert.match(await follow('2.'), /4 files: 0 imported, 9 already known/);
+  assert.match(await followGuideSection('1.'), /1 file: 2 imported/);
+  assert.match(await followGuideSection('2.'), /4 files: 9 imported/);
+  assert.match(await followGuideSection('3.'), /It will be trusted as a root CA/);
+  assert.match(await followGuideSection('4.'), /1 imported/);
+  assert.match(await followGuideSection('5.'), /encrypted PDF/);
+  assert.match(await followGuideSection('2.'), /4 files: 0 imported, 9 already known/);
   assert.deepEqual(gateway.delivered, [], 'nobody is notified');
-  route('6.');
+  applyPostfixSettings('6.');
 });
 
 it("decrypts mail to a user's old key and to the old domain keys", async () => {
   const armour = gnupg.run(['--armor', '--encrypt', '--recipient', 'Old gateway'], 'the diagnosis');
   for (const [to, entity] of [
-    [alice, ssl('cms -encrypt -aes256 alice.pem', BODY)],
-    [carol, ssl('cms -encrypt -aes256 old-gateway.pem', BODY)],
+    [alice, runOpenssl('cms -encrypt -aes256 alice.pem', BODY)],
+    [carol, runOpenssl('cms -encrypt -aes256 old-gateway.pem', BODY)],
     [carol, `Content-Type: text/plain\r\n\r\n${armour}`],
   ] as const)
     assert.match((await send(relay, bob, to, 'Results', entity)).text, /the diagnosis/);
@@ -191,7 +192,7 @@ it('accepts signatures under an imported root and by a self-signed partner', asy
       from,
       alice,
       'Results',
-      ssl(`cms -sign -signer ${files}`, BODY),
+      runOpenssl(`cms -sign -signer ${files}`, BODY),
     );
     assert.ok(!isOld);
     assert.match(text, /^Subject: Results\r$/m); // A problem would add a tag.
@@ -206,8 +207,8 @@ it("encrypts once to partners' keys and domain keys, and signs with the user's o
   ] as const) {
     const { raw, text } = await send(mailServer, alice, to, '[confidential] Results');
     assert.match(text, /^Subject: Results\r$/m);
-    const signed = ssl(`cms -decrypt -recip ${files}`, raw);
-    assert.match(ssl('cms -verify -CAfile alice.pem', signed).toString(), /the diagnosis/);
+    const signed = runOpenssl(`cms -decrypt -recip ${files}`, raw);
+    assert.match(runOpenssl('cms -verify -CAfile alice.pem', signed).toString(), /the diagnosis/);
   }
   const { text } = await send(mailServer, alice, 'anyone@lab.example', 'Results');
   assert.match(gnupg.decrypt(text.slice(text.indexOf('-----BEGIN PGP'))).output, /the diagnosis/);
@@ -233,7 +234,7 @@ it('leaves the mail of other domains to the old gateway, untouched', async () =>
 });
 
 it('rolls back', async () => {
-  route('Roll back');
+  applyPostfixSettings('Roll back');
   // Postfix reloads in the background.
   for (const [via, from, to] of [
     [relay, bob, alice],

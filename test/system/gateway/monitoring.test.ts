@@ -35,20 +35,20 @@ const TEAM = 'it@example.org';
 let gateway: Gateway;
 let logs: Rsyslog;
 let spoolId = '';
-const signed: AlertMessage[] = [];
-const hook = createServer(async (request, response) => {
+const signedAlerts: AlertMessage[] = [];
+const webhook = createServer(async (request, response) => {
   const body = await text(request);
   const { 'webhook-id': id, 'webhook-timestamp': time, 'webhook-signature': signature } = request.headers;
   if (signature === `v1,${createHmac('sha256', KEY).update(`${id}.${time}.${body}`).digest('base64')}`)
-    signed.push(...JSON.parse(body).alarms);
+    signedAlerts.push(...JSON.parse(body).alarms);
   response.end();
 });
 
 const sealgate = async (...args: string[]): Promise<string> =>
   (await promisify(execFile)(process.execPath, [PROGRAM, ...args, '--config', gateway.settingsFile])).stdout;
-const metrics = async (): Promise<string> => (await fetch(`${gateway.webUrl}/metrics`)).text();
+const fetchMetrics = async (): Promise<string> => (await fetch(`${gateway.webUrl}/metrics`)).text();
 const listWebhookCalls = (event: string) =>
-  signed.filter((call) => call.event === event && call.code === 'syslog-away');
+  signedAlerts.filter((call) => call.event === event && call.code === 'syslog-away');
 
 function promtool(args: readonly string[], input = ''): void {
   const { status, stdout, stderr } = spawnSync('promtool', args, { input, encoding: 'utf8' });
@@ -57,7 +57,7 @@ function promtool(args: readonly string[], input = ''): void {
 
 before(async () => {
   logs = await rsyslog();
-  await once(hook.listen(0, '127.0.0.1'), 'listening');
+  await once(webhook.listen(0, '127.0.0.1'), 'listening');
   process.env.SEALGATE_TEST_LOG_LEVEL = 'info';
   gateway = await runGateway({
     logs: { syslog: logs.addresses.tls, tlsCaFile: logs.caFile },
@@ -66,7 +66,7 @@ before(async () => {
   });
 });
 after(async () => {
-  hook.close();
+  webhook.close();
   await logs?.remove();
   await gateway?.remove();
 });
@@ -84,7 +84,7 @@ it('alerts that it has no mail domain, and relays mail while its log server is d
 it('sends the alert about the log server by email and by a signed webhook', async () => {
   const file = join(gateway.folder, 'secret');
   writeFileSync(file, `${SECRET}\n`);
-  const url = `http://127.0.0.1:${(hook.address() as AddressInfo).port}/canary-path`;
+  const url = `http://127.0.0.1:${(webhook.address() as AddressInfo).port}/canary-path`;
   await sealgate('alarms', 'set', 'pager', '--webhook', url, '--secret-file', file, '--reason', 'on call');
   await gateway.admin.mutate('alarms.setChannel', {
     name: 'team',
@@ -96,7 +96,7 @@ it('sends the alert about the log server by email and by a signed webhook', asyn
   assert.match(mail.text, /Subject: \[Sealgate test-gateway\] Warning: [A-Z]\w+ \w+ /);
   await until(() => listWebhookCalls('raised').length > 0, WAIT_MS, gateway.output);
   assert.equal(listWebhookCalls('raised')[0]?.link, 'https://admin.example.org/system/alarms');
-  assert.match(await metrics(), /^sealgate_alarms\{code="syslog-away",severity="amber"\} 1$/m);
+  assert.match(await fetchMetrics(), /^sealgate_alarms\{code="syslog-away",severity="amber"\} 1$/m);
 });
 
 it('sends the buffered log lines with correlating IDs, and reports that the alert has cleared', async () => {
@@ -132,12 +132,15 @@ it('sends a test to syslog', async () => {
 });
 
 it('counts the message in metrics that promtool accepts, and in the charts', async () => {
-  const all = await metrics();
-  promtool(['check', 'metrics'], all);
-  assert.match(all, /^sealgate_mails_total\{direction="incoming",protection="clear",outcome="passed"\} 1$/m);
-  assert.match(all, /^sealgate_mail_transit_seconds_bucket\{le="3600"\} 1$/m);
-  assert.match(all, /^sealgate_web_nodejs_active_handles_total \d/m, 'a released metric name');
-  assert.doesNotMatch(all, /@|example/);
+  const exposition = await fetchMetrics();
+  promtool(['check', 'metrics'], exposition);
+  assert.match(
+    exposition,
+    /^sealgate_mails_total\{direction="incoming",protection="clear",outcome="passed"\} 1$/m,
+  );
+  assert.match(exposition, /^sealgate_mail_transit_seconds_bucket\{le="3600"\} 1$/m);
+  assert.match(exposition, /^sealgate_web_nodejs_active_handles_total \d/m, 'a released metric name');
+  assert.doesNotMatch(exposition, /@|example/);
   const { rows } = await gateway.admin.query<MailFlow>('mails.flow', { range: '7d' });
   assert.equal(
     rows.reduce((sum, row) => sum + row.fromOutside + row.incoming.clear, 0),
@@ -148,24 +151,24 @@ it('counts the message in metrics that promtool accepts, and in the charts', asy
 
 it('has every metric that the dashboard and the alert rules use, and their queries parse', async () => {
   const rulesFile = 'docs/examples/prometheus-alerts.yaml';
-  const board = JSON.parse(readFileSync('docs/examples/grafana-board.json', 'utf8')) as {
+  const dashboard = JSON.parse(readFileSync('docs/examples/grafana-board.json', 'utf8')) as {
     panels: { targets: { expr: string }[] }[];
   };
-  const queries = board.panels.flatMap(({ targets }) =>
+  const queries = dashboard.panels.flatMap(({ targets }) =>
     targets.map(({ expr }) => expr.replaceAll('$__rate_interval', '5m')),
   );
-  const boardFile = join(gateway.folder, 'board.yaml');
+  const dashboardRulesFile = join(gateway.folder, 'board.yaml');
   const rules = queries.map((expr, index) => ({ record: `query${index}`, expr }));
-  writeFileSync(boardFile, JSON.stringify({ groups: [{ name: 'board', rules }] }));
-  promtool(['check', 'rules', rulesFile, boardFile]);
+  writeFileSync(dashboardRulesFile, JSON.stringify({ groups: [{ name: 'board', rules }] }));
+  promtool(['check', 'rules', rulesFile, dashboardRulesFile]);
   const alerts = parse(readFileSync(rulesFile, 'utf8')).groups[0].rules as { expr: string }[];
   const names = [...queries, ...alerts.map(({ expr }) => expr)].flatMap(
     (expr) => expr.match(/sealgate_\w+/g) ?? [],
   );
   assert.ok(names.length > 20);
-  const all = await metrics();
+  const exposition = await fetchMetrics();
   assert.deepEqual(
-    names.filter((name) => !new RegExp(`^(# TYPE )?${name}[ {]`, 'm').test(all)),
+    names.filter((name) => !new RegExp(`^(# TYPE )?${name}[ {]`, 'm').test(exposition)),
     [],
   );
 });
@@ -174,7 +177,8 @@ it('logs no secrets, and does not store the webhook secret in plain text', () =>
   const secrets = new RegExp(`canary|${SECRET.slice(6, 26)}`);
   const password = /password (\S+) \(shown/.exec(gateway.output())?.[1];
   const logged = JSON.stringify(logs.heard());
-  assert.ok(password && !logged.includes(password));
+  assert.ok(password);
+  assert.ok(!logged.includes(password));
   assert.doesNotMatch(logged + gateway.output(), secrets);
   const files = globSync('{web,trace,ledger}/**', { cwd: gateway.layout.root, withFileTypes: true }).filter(
     (entry) => entry.isFile(),

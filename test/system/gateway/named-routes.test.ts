@@ -31,7 +31,7 @@ before(async () => {
 });
 after(() => Promise.all([stage?.gateway.remove(), relay?.stop()]));
 
-const publish = (via: string, action: Action = { do: 'nothing' }): Promise<void> =>
+const publishRoute = (via: string, action: Action = { do: 'nothing' }): Promise<void> =>
   stage.publish([
     {
       name: 'Clinic',
@@ -45,12 +45,12 @@ const listBypassed = () => stage.gateway.delivered.filter(({ recipients }) => re
 
 it('refuses to publish a route that is unknown, or reserved for an organisation', async () => {
   assert.deepEqual(await stage.gateway.admin.query('policy.routes', {}), ['clinic']);
-  await assert.rejects(publish('clinc'), /uses the route 'clinc', but there is no such route/);
-  await assert.rejects(publish('reserved'), /no such route/);
+  await assert.rejects(publishRoute('clinc'), /uses the route 'clinc', but there is no such route/);
+  await assert.rejects(publishRoute('reserved'), /no such route/);
 });
 
 it('sends the external copy through the relay, and that of a colleague as usual', async () => {
-  await publish('clinic');
+  await publishRoute('clinic');
   const id = await stage.send({ to: [bob, 'carol@example.org'], subject: 'Rota' });
   assert.deepEqual((await stage.waitForPdfMessage('carol@example.org', id)).recipients, [
     'carol@example.org',
@@ -61,7 +61,7 @@ it('sends the external copy through the relay, and that of a colleague as usual'
 });
 
 it('relays the notification of a webmail message, but neither the message nor its password', async () => {
-  await publish('clinic', { do: 'encrypt', methods: ['webmail'], otherwise: 'hold', headers: 'copied' });
+  await publishRoute('clinic', { do: 'encrypt', methods: ['webmail'], otherwise: 'hold', headers: 'copied' });
   const password = await stage.passwordFor(
     await stage.send({ to: [bob], subject: 'Findings', body: 'A fracture.' }),
   );
@@ -73,7 +73,7 @@ it('relays the notification of a webmail message, but neither the message nor it
 
 it('keeps mail in the queue and raises an alert once the route is removed', async () => {
   const { gateway } = stage;
-  await publish('clinic');
+  await publishRoute('clinic');
   await gateway.stop();
   const settings = parse(readFileSync(gateway.settingsFile, 'utf8'));
   settings.send.routes.shift();
@@ -88,8 +88,8 @@ it('keeps mail in the queue and raises an alert once the route is removed', asyn
     () => 'the message is not deferred',
   );
   assert.deepEqual(
-    (await listQueued()).map(({ sender, route }) => [sender, route]),
-    [[alice, 'clinic']],
+    (await listQueued()).map(({ sender, route }) => ({ sender, route })),
+    [{ sender: alice, route: 'clinic' }],
   );
   await until(
     async () => {

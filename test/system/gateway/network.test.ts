@@ -19,27 +19,28 @@ import { PROGRAM } from '#test/support/program.ts';
 import { mayHaveOwnNetwork, type OwnNetwork, ownNetwork } from './own-network.ts';
 
 const WAIT_MS = 120_000;
-const NO_TIME_LIMIT = 1800;
+const LONG_TRIAL_SECONDS = 1800;
 
 describe('the network of an appliance', {
   skip: !mayHaveOwnNetwork() && 'needs root, for namespaces',
 }, () => {
   let machine: OwnNetwork;
   let gateway: Gateway;
-  const view = (): Promise<NetworkView> => gateway.admin.query('network.view');
+  const readView = (): Promise<NetworkView> => gateway.admin.query('network.view');
   const readMachineFile = (name: string): string => readFileSync(join(machine.root, name), 'utf8');
-  const lan = (): string => machine.run('sh', '-c', 'ip -4 -brief address; ip route');
+  const readAddressesAndRoutes = (): string => machine.run('sh', '-c', 'ip -4 -brief address; ip route');
   const sealgate = (...args: string[]) =>
     promisify(execFile)(process.execPath, [PROGRAM, ...args, '--config', gateway.settingsFile]);
-  const tryChange = (change: NetworkChange, seconds = NO_TIME_LIMIT): Promise<{ id: string }> =>
+  const tryChange = (change: NetworkChange, seconds = LONG_TRIAL_SECONDS): Promise<{ id: string }> =>
     gateway.admin.mutate('network.try', { change, seconds, reason: 'new rack' });
-  async function waitForView(condition: (now: NetworkView) => boolean): Promise<void> {
-    let now = await view();
-    const diagnostics = (): string => `${JSON.stringify(now)}\n${lan()}\n${readMachineFile('networkd.log')}`;
+  async function waitForView(condition: (view: NetworkView) => boolean): Promise<void> {
+    let view = await readView();
+    const diagnostics = (): string =>
+      `${JSON.stringify(view)}\n${readAddressesAndRoutes()}\n${readMachineFile('networkd.log')}`;
     await until(
       async () => {
-        now = await view();
-        return condition(now);
+        view = await readView();
+        return condition(view);
       },
       WAIT_MS,
       diagnostics,
@@ -79,7 +80,7 @@ describe('the network of an appliance', {
   });
 
   it("accepts only names and addresses, regardless of the gateway's own validation, and nothing that it cannot revert", async () => {
-    const wrong: [object, RegExp][] = [
+    const invalidChanges: [object, RegExp][] = [
       [{ hostname: 'two\nlines' }, /hostname/],
       [{ hostname: '--file' }, /hostname/],
       [{ timeServers: ['a.example\nFallbackNTP=b.example'] }, /timeServers/],
@@ -92,12 +93,12 @@ describe('the network of an appliance', {
       [{ interfaces: [{ ...movedLan, name: 'other0' }] }, /could not be undone/],
       [{}, /nothing is changed/],
     ];
-    for (const [change, problem] of wrong)
+    for (const [change, problem] of invalidChanges)
       await assert.rejects(
         createNetworkClient(machine.socket).begin({ id: randomUUID(), change, seconds: 60 }),
         problem,
       );
-    assert.equal((await view()).trial, null);
+    assert.equal((await readView()).trial, null);
   });
 
   it('reverts an unconfirmed change', async () => {
@@ -105,8 +106,8 @@ describe('the network of an appliance', {
       { interfaces: [movedLan, { ...movedLan, name: 'spare0', addresses: ['2001:db8::7/64'], routes: [] }] },
       1,
     );
-    await waitForView((now) => now.last?.id === id && isAsBefore(now));
-    assert.equal((await view()).last?.end, 'not-confirmed');
+    await waitForView((view) => view.last?.id === id && isAsBefore(view));
+    assert.equal((await readView()).last?.end, 'not-confirmed');
     assert.doesNotMatch(machine.run('ip', 'address'), /2001:db8::7/);
     assert.deepEqual(readdirSync(join(machine.root, 'etc/systemd/network')), ['50-lan.network']);
     await assert.rejects(gateway.admin.mutate('network.keep', { id }), /no longer awaiting confirmation/);
@@ -119,8 +120,8 @@ describe('the network of an appliance', {
       dns: { servers: ['198.51.100.53'], search: [] },
     });
     await waitForView(({ trial }) => trial?.stage === 'waits');
-    assert.match(lan(), /198\.51\.100\.7\/24.*default via 198\.51\.100\.1/s);
-    assert.doesNotMatch(lan(), /192\.0\.2\./);
+    assert.match(readAddressesAndRoutes(), /198\.51\.100\.7\/24.*default via 198\.51\.100\.1/s);
+    assert.doesNotMatch(readAddressesAndRoutes(), /192\.0\.2\./);
     await assert.rejects(tryChange({ hostname: 'third' }), /Another change is awaiting confirmation/);
     assert.match(JSON.stringify(await gateway.admin.query('status.overview')), /network-trial/);
     await machine.kill();
@@ -131,7 +132,7 @@ describe('the network of an appliance', {
     assert.equal(readMachineFile('etc/resolv.conf'), 'nameserver 192.0.2.53\n');
   });
 
-  it('keeps a confirmed change, and records every step in the log', async () => {
+  it('keeps a confirmed change, and records every step in the audit log', async () => {
     const link = [
       '--interface',
       'lan0',
@@ -154,7 +155,7 @@ describe('the network of an appliance', {
       ...link,
       ...names,
       '--seconds',
-      `${NO_TIME_LIMIT}`,
+      `${LONG_TRIAL_SECONDS}`,
       '--reason',
       'new rack',
     );

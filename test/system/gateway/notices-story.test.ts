@@ -22,23 +22,23 @@ const alice = 'alice@example.org';
 const carol = 'carol@example.org';
 const bob = 'bob@partner.example';
 const archive = 'archive@example.org';
-const soc = 'soc@example.org';
+const securityTeam = 'soc@example.org';
 const dora = 'dora@example.org';
 let gateway: Gateway;
 let partner: OpensslPartner;
 
 async function publish({ admin }: Gateway, rules: unknown): Promise<void> {
   const ruleSet: RuleSet = { version: 1, commands: {}, rules: rules as RuleSet['rules'] };
-  const version = async (): Promise<number> =>
+  const readPolicyVersion = async (): Promise<number> =>
     (await admin.query<{ version: number }>('policy.state')).version;
-  await admin.mutate('policy.saveDraft', { book: ruleSet, version: await version() });
-  await admin.mutate('policy.publish', { version: await version(), reason: 'test' });
+  await admin.mutate('policy.saveDraft', { book: ruleSet, version: await readPolicyVersion() });
+  await admin.mutate('policy.publish', { version: await readPolicyVersion(), reason: 'test' });
 }
 
-const nothing: Action = { do: 'nothing' };
+const relay: Action = { do: 'nothing' };
 const encrypt: Action = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender', headers: 'copied' };
 const acknowledge: Action = { do: 'acknowledge' };
-const alert: Action = { do: 'alert', to: [soc] };
+const alert: Action = { do: 'alert', to: [securityTeam] };
 const decryptAndVerify: Action[] = [
   { do: 'decrypt' },
   { do: 'verify', tagSubject: 'problems', inBody: 'top' },
@@ -66,7 +66,7 @@ before(async () => {
     rule(
       'offers',
       { recipient: bob },
-      { deliverTo: archive, actions: [nothing] },
+      { deliverTo: archive, actions: [relay] },
       {
         actions: [
           { do: 'sign', form: 'clear' },
@@ -86,10 +86,10 @@ before(async () => {
     rule(
       'keys',
       { subjectContains: 'keys please' },
-      { actions: [nothing, { do: 'makeKeys', for: 'recipient', kinds: ['smime', 'openpgp'] }] },
+      { actions: [relay, { do: 'makeKeys', for: 'recipient', kinds: ['smime', 'openpgp'] }] },
     ),
     rule('in', { direction: 'incoming' }, { actions: decryptAndVerify }),
-    rule('rest', { always: true }, { actions: [nothing] }),
+    rule('rest', { always: true }, { actions: [relay] }),
   ]);
 });
 after(async () => {
@@ -115,7 +115,7 @@ describe('a rule with several passes and notices', () => {
     const notice = await gateway.arrival(alice, mentions('auto-replied'));
     assert.equal(notice.sender, '');
     assert.match(getText(notice), /bob@partner\.example\s+Encrypted \(S\/MIME\)\..* It is signed\./);
-    const alerted = await gateway.arrival(soc);
+    const alerted = await gateway.arrival(securityTeam);
     assert.equal(alerted.sender, '');
     assert.match(getText(alerted), /rule: offers/);
     assert.ok(!alerted.text.includes('offer one'));
@@ -157,7 +157,7 @@ describe('a rule with several passes and notices', () => {
       (mail) => mentions('large plan')(mail) && mail.text !== quarantineNotice.text,
     );
     const alerts = gateway.delivered.filter(
-      (mail) => mail.recipients.includes(soc) && mentions('rule: large')(mail),
+      (mail) => mail.recipients.includes(securityTeam) && mentions('rule: large')(mail),
     );
     assert.equal(alerts.length, 1);
   });
@@ -215,8 +215,8 @@ describe('incoming mail', () => {
       .toString('latin1')
       .replace(/\r?\n/g, '\r\n');
     await submit(gateway.outsidePort, { from: bob, to: [dora], mail: encrypted });
-    const opened = getText(await gateway.arrival(dora, mentions('Subject: closed')));
-    assert.match(opened, /^\[Checked by the mail gateway\] The message was encrypted\..*\s+hello dora/);
+    const decrypted = getText(await gateway.arrival(dora, mentions('Subject: closed')));
+    assert.match(decrypted, /^\[Checked by the mail gateway\] The message was encrypted\..*\s+hello dora/);
   });
 });
 
@@ -225,11 +225,11 @@ describe('delivery reports', () => {
     const template: NoticeTemplate = noticeTemplateSchema.parse({
       en: { delayed: { subject: 'Please wait: {subject}', text: 'Ours is late for\n{recipients}\n{b}old' } },
     });
-    const set = (given: NoticeTemplate): Promise<unknown> =>
+    const setTemplate = (given: NoticeTemplate): Promise<unknown> =>
       gateway.admin.mutate('notices.setTemplate', { domain: 'example.org', template: given });
-    await assert.rejects(set(template), /\{b\} is not a placeholder of the/);
+    await assert.rejects(setTemplate(template), /\{b\} is not a placeholder of the/);
     template.en.delayed.text = 'Ours is late for\n{recipients}\n<b>old</b>';
-    await set(template);
+    await setTemplate(template);
     const late = 'late@slow.example';
     await submit(gateway.insidePort, {
       from: alice,
@@ -247,12 +247,12 @@ describe('two gateways that alert and acknowledge each other', () => {
     const other = await runGateway();
     try {
       await other.admin.mutate('people.addDomain', { domain: 'partner.example', reason: 'test' });
-      const partnerSoc = 'soc@partner.example';
+      const partnerSecurityTeam = 'soc@partner.example';
       const alertRules = (to: string) => [
-        rule('all', { always: true }, { actions: [nothing, acknowledge, { do: 'alert', to: [to] }] }),
+        rule('all', { always: true }, { actions: [relay, acknowledge, { do: 'alert', to: [to] }] }),
       ];
-      await publish(gateway, alertRules(partnerSoc));
-      await publish(other, alertRules(soc));
+      await publish(gateway, alertRules(partnerSecurityTeam));
+      await publish(other, alertRules(securityTeam));
       // Carries each gateway's outgoing mail to the other.
       const carried = new Set<CapturedMail>();
       const relayMessages = async (from: Gateway, to: Gateway, domain: string): Promise<void> => {
@@ -264,25 +264,25 @@ describe('two gateways that alert and acknowledge each other', () => {
           if (await sent.catch(() => null)) carried.add(mail);
         }
       };
-      const before = new Set(gateway.delivered);
+      const deliveredEarlier = new Set(gateway.delivered);
       const sendAndAwaitNotice = async (subject: string): Promise<void> => {
         await submit(gateway.insidePort, { from: alice, to: [bob], mail: buildMessage(subject) });
         await until(
           async () => {
             await relayMessages(
-              { ...gateway, delivered: gateway.delivered.filter((mail) => !before.has(mail)) },
+              { ...gateway, delivered: gateway.delivered.filter((mail) => !deliveredEarlier.has(mail)) },
               other,
               '@partner.example',
             );
             await relayMessages(other, gateway, '@example.org');
-            return other.delivered.some(mentions(subject)) && alertsAt(gateway, soc) >= rounds;
+            return other.delivered.some(mentions(subject)) && countAlerts(gateway, securityTeam) >= rounds;
           },
           60_000,
-          () => `${subject}: ${alertsAt(gateway, soc)} alerts`,
+          () => `${subject}: ${countAlerts(gateway, securityTeam)} alerts`,
         );
       };
-      const alertsAt = ({ delivered }: Gateway, to: string): number =>
-        delivered.filter((mail) => !before.has(mail) && mail.recipients.includes(to)).length;
+      const countAlerts = ({ delivered }: Gateway, to: string): number =>
+        delivered.filter((mail) => !deliveredEarlier.has(mail) && mail.recipients.includes(to)).length;
       let rounds = 1;
       await sendAndAwaitNotice('ring one');
       rounds = 2;
@@ -290,9 +290,11 @@ describe('two gateways that alert and acknowledge each other', () => {
       rounds = 3;
       await sendAndAwaitNotice('ring three');
       // Three messages and three alerts in each direction, with no alert about an alert.
-      assert.equal(alertsAt(gateway, soc), 3);
-      const first = other.delivered.filter(({ recipients }) => recipients.includes(partnerSoc));
-      assert.ok(first.length <= 3, `${first.length} alerts`);
+      assert.equal(countAlerts(gateway, securityTeam), 3);
+      const partnerAlerts = other.delivered.filter(({ recipients }) =>
+        recipients.includes(partnerSecurityTeam),
+      );
+      assert.ok(partnerAlerts.length <= 3, `${partnerAlerts.length} alerts`);
     } finally {
       await other.remove();
     }

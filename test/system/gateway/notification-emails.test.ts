@@ -23,6 +23,8 @@ import { alice, type WebmailStage, webmailStage } from '#test/support/gateway/we
 import { dkimVerdicts } from './mail-verifier.ts';
 
 const reason = 'test';
+/** The domain signs with RSA and with Ed25519. */
+const BOTH_SIGNATURES_VALID = [true, true];
 const LOGO =
   'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNkYPhfDwAChwGA60e6kgAAAABJRU5ErkJggg==';
 
@@ -50,7 +52,7 @@ describe('the emails of a branded mail domain', () => {
   let resolver: Resolver;
   let openssl: OpensslPartner;
   const received: CapturedMail[] = [];
-  const refusing = new SMTPServer({
+  const rejectingServer = new SMTPServer({
     authOptional: true,
     disabledCommands: ['STARTTLS', 'AUTH'],
     onRcptTo: (_address, _session, done) =>
@@ -59,7 +61,7 @@ describe('the emails of a branded mail domain', () => {
 
   before(async () => {
     const port = await freePort();
-    await new Promise<void>((resolve) => refusing.listen(port, '127.0.0.1', resolve));
+    await new Promise<void>((resolve) => rejectingServer.listen(port, '127.0.0.1', resolve));
     resolver = await startResolver(['org', 'example'].map((zone) => ({ zone, signed: false, records: [] })));
     openssl = opensslPartner('reader@client.example');
     stage = await webmailStage({
@@ -90,11 +92,11 @@ describe('the emails of a branded mail domain', () => {
     await stage?.gateway.remove();
     await resolver?.stop();
     openssl?.remove();
-    await new Promise<void>((resolve) => refusing.close(() => resolve()));
+    await new Promise<void>((resolve) => rejectingServer.close(() => resolve()));
   });
 
   /** Sends a message, and returns the first email that its recipient gets. */
-  async function emailFor(
+  async function sendAndReceive(
     to: string,
     subject: string,
     from = `Alice Martin <${alice}>`,
@@ -104,18 +106,18 @@ describe('the emails of a branded mail domain', () => {
     await submit(stage.gateway.insidePort, { from: /<(.*)>/.exec(from)?.[1] ?? from, to: [to], mail });
     const email = await stage.gateway.arrival(to);
     assert.doesNotMatch(decodeQuotedPrintable(email.text), /merger|The price/);
-    assert.deepEqual(dkimVerdicts(email.text, resolver.server), [true, true]);
+    assert.deepEqual(dkimVerdicts(email.text, resolver.server), BOTH_SIGNATURES_VALID);
     received.push(email);
     return email;
   }
 
-  function smimeSigner({ raw }: CapturedMail): string | undefined {
+  function readSmimeSigner({ raw }: CapturedMail): string | undefined {
     openssl.run(['cms', '-verify', '-noverify', '-signer', 'signer.pem'], raw);
     return new X509Certificate(readFileSync(openssl.file('signer.pem'))).subjectAltName;
   }
 
   it('announce a webmail message by name, on the letterhead, and signed as the rule says', async () => {
-    const email = await emailFor('mia@client.example', 'with smime');
+    const email = await sendAndReceive('mia@client.example', 'with smime');
     assert.match(email.text, /^From: "Alice Martin" <alice@example\.org>\r$/m);
     assert.match(extractSubject(email), /^Alice Martin has sent you/);
     assert.match(
@@ -123,17 +125,17 @@ describe('the emails of a branded mail domain', () => {
       /^Dear Mia Lopez,.*\nhttps:\/\/secure\.example\.org\/.*Harper Lane LLP.*7946 0000/s,
     );
     assert.ok(email.text.replaceAll('\r\n', '').includes(LOGO));
-    assert.equal(smimeSigner(email), `email:${alice}`);
-    assert.doesNotMatch((await emailFor('leo@client.example', 'unsigned')).text, /multipart\/signed/);
+    assert.equal(readSmimeSigner(email), `email:${alice}`);
+    assert.doesNotMatch((await sendAndReceive('leo@client.example', 'unsigned')).text, /multipart\/signed/);
   });
 
   it('include a signed code, with an envelope sender that DMARC accepts', async () => {
     const to = 'zoe@client.example';
-    const path = /\/m\/\w+/.exec(extractText(await emailFor(to, 'by code')))?.[0] ?? '';
+    const path = /\/m\/\w+/.exec(extractText(await sendAndReceive(to, 'by code')))?.[0] ?? '';
     assert.equal((await stage.visitor().post(path, { send: 'email' })).status, 303);
     const code = await stage.gateway.arrival(to, (mail) => /^ +\d{4} \d{4}\r?$/m.test(extractText(mail)));
-    assert.equal(smimeSigner(code), `email:${alice}`);
-    assert.deepEqual(dkimVerdicts(code.text, resolver.server), [true, true]);
+    assert.equal(readSmimeSigner(code), `email:${alice}`);
+    assert.deepEqual(dkimVerdicts(code.text, resolver.server), BOTH_SIGNATURES_VALID);
     assert.equal(code.sender, 'postmaster@example.org');
     received.push(code);
   });
@@ -148,7 +150,7 @@ describe('the emails of a branded mail domain', () => {
       id,
       format: 'openpgp-armored',
     });
-    const email = await emailFor('pia@client.example', 'with openpgp');
+    const email = await sendAndReceive('pia@client.example', 'with openpgp');
     const parsed = parseMime(toOctets(email.raw));
     assert.ok(parsed.kind === 'continue');
     const [content, signature] = parsed.value.children;
@@ -170,10 +172,10 @@ describe('the emails of a branded mail domain', () => {
   });
 
   it('carry a PDF on the same letterhead', async () => {
-    const email = await emailFor('ben@client.example', 'as pdf');
+    const email = await sendAndReceive('ben@client.example', 'as pdf');
     assert.match(extractText(email), /^Dear Mia Lopez,.*Alice Martin.*7946 0000/s);
     assert.match(email.text, /text\/html.*image\/png.*application\/pdf/s);
-    assert.equal(smimeSigner(email), `email:${alice}`);
+    assert.equal(readSmimeSigner(email), `email:${alice}`);
   });
 
   it("invite with a custom text, signed, even if it is the sender's first message", async () => {
@@ -186,10 +188,10 @@ describe('the emails of a branded mail domain', () => {
       template: { en: { webmailInvitation } },
     });
     await stage.setPolicy({ selfRegistration: true });
-    const email = await emailFor('ida@client.example', 'with smime', 'Tom Lane <tom@example.org>');
+    const email = await sendAndReceive('ida@client.example', 'with smime', 'Tom Lane <tom@example.org>');
     assert.equal(extractSubject(email), 'Harper Lane LLP: a letter from Tom Lane');
     assert.match(extractText(email), /^Good morning,\s+Choose password:\s+https:\/\/secure\.example\.org\//);
-    assert.equal(smimeSigner(email), 'email:tom@example.org');
+    assert.equal(readSmimeSigner(email), 'email:tom@example.org');
   });
 
   it('report a failed delivery on the letterhead too', async () => {
@@ -204,7 +206,7 @@ describe('the emails of a branded mail domain', () => {
     assert.match(extractText(bounce), /no such user.*Harper Lane LLP/s);
   });
 
-  it('are ham for SpamAssassin', () => {
+  it('are not rated as spam by SpamAssassin', () => {
     const mbox = received.map(
       ({ text }) => `From alice Thu Jan  1 00:00:00 2026\n${text.replaceAll('\r\n', '\n')}\n`,
     );

@@ -29,25 +29,26 @@ it('stops without being killed, and inspects the message after the restart', asy
   const program = join(folder, 'tesseract');
   const marker = join(folder, 'started');
   // It needs to write the marker, so it gets no sandbox.
-  const install = (script: string): void =>
+  const installFakeTesseract = (script: string): void =>
     writeFileSync(
       program,
       `#!/bin/sh\n: > ${folder}/probe || exit\n[ "$1" = --list-langs ] && echo eng && exit\n${script}\n`,
       { mode: 0o755 },
     );
-  install(`: > ${marker}; exec sleep 600`);
+  installFakeTesseract(`: > ${marker}; exec sleep 600`);
   const gateway = await runGateway({ protect: { ocr: program } });
   t.after(async () => {
     await gateway.remove();
     rmSync(folder, { recursive: true });
   });
   await addOurDomain(gateway, 'example.org');
-  const version = async () => (await gateway.admin.query<{ version: number }>('policy.state')).version;
+  const readPolicyVersion = async () =>
+    (await gateway.admin.query<{ version: number }>('policy.state')).version;
   await gateway.admin.mutate('policy.saveDraft', {
     book: { version: 1, rules: RULES },
-    version: await version(),
+    version: await readPolicyVersion(),
   });
-  await gateway.admin.mutate('policy.publish', { version: await version(), reason: 'test' });
+  await gateway.admin.mutate('policy.publish', { version: await readPolicyVersion(), reason: 'test' });
 
   const mail = `From: ${from}\r\nTo: ${to}\r\n${withInlinePicture(toPng(drawWriting(240, 80, 1, 8)))}`;
   await submit(gateway.insidePort, { from, to: [to], mail });
@@ -59,7 +60,7 @@ it('stops without being killed, and inspects the message after the restart', asy
   assert.doesNotMatch(output, /did not stop in time/);
   assert.equal(gateway.delivered.length, 0);
 
-  install('exit 1'); // The picture is then unreadable.
+  installFakeTesseract('exit 1'); // The picture is then unreadable.
   await gateway.start();
   assert.match((await gateway.arrival(to)).text, /^X-Rule: content\r$/m);
 });

@@ -12,7 +12,7 @@ import { addOurDomain } from '#test/support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
 
-const MISSING =
+const MISSING_OCR_WARNING =
   /OCR is off on test-gateway, so content rules can miss a small screenshot\. Tesseract was not found\. Install/;
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-ocr-'));
@@ -33,7 +33,8 @@ after(async () => {
 const sealgate = (...args: string[]): Promise<string> =>
   expectSuccess(cli('--config', gateway.settingsFile)(...args));
 
-const install = (script: string): void => writeFileSync(program, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+const installFakeTesseract = (script: string): void =>
+  writeFileSync(program, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
 
 function loadAnswers(content: string[]): Promise<string> {
   const file = join(folder, 'answers.yaml');
@@ -48,21 +49,21 @@ it('says nothing without a content rule', async () => {
 });
 
 it('warns wherever a content rule is chosen', async () => {
-  assert.match(await loadAnswers(['health']), MISSING);
-  assert.match(await sealgate('setup', 'apply', '--dry-run'), MISSING);
-  assert.match(await sealgate('policy', 'add-template', 'finance'), MISSING);
+  assert.match(await loadAnswers(['health']), MISSING_OCR_WARNING);
+  assert.match(await sealgate('setup', 'apply', '--dry-run'), MISSING_OCR_WARNING);
+  assert.match(await sealgate('policy', 'add-template', 'finance'), MISSING_OCR_WARNING);
   assert.match(await sealgate('policy', 'add-template', 'health'), /can miss short notes/);
-  assert.match(await sealgate('policy', 'publish', '--reason', 'test'), MISSING);
+  assert.match(await sealgate('policy', 'publish', '--reason', 'test'), MISSING_OCR_WARNING);
 });
 
 it('shows the current state in the status, which still exits with 0', async () => {
-  assert.match(await sealgate('status'), MISSING);
-  install('echo eng');
+  assert.match(await sealgate('status'), MISSING_OCR_WARNING);
+  installFakeTesseract('echo eng');
   assert.match(await sealgate('status'), /^ocr {4}on$/m);
   assert.doesNotMatch(await sealgate('policy', 'add-template', 'legal'), /OCR/);
   rmSync(program);
-  assert.match(await sealgate('status'), MISSING);
-  install('exit 1');
+  assert.match(await sealgate('status'), MISSING_OCR_WARNING);
+  installFakeTesseract('exit 1');
   assert.match(
     await sealgate('status'),
     /^ocr {4}OCR is off .* Tesseract does not start or has no language/m,

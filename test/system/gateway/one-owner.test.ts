@@ -30,8 +30,8 @@ describe('a data folder with a running gateway', () => {
   let firstWebPid: number | undefined;
   const sealgate = (...args: string[]): SpawnSyncReturns<string> =>
     spawnSync(process.execPath, [PROGRAM, ...args], { encoding: 'utf8', timeout: 60_000 });
-  const processes = () => listChildren(gateway.process().pid ?? 0).sort((a, b) => a.pid - b.pid);
-  const getPid = (name: string): number => processes().find((p) => p.name === name)?.pid ?? 0;
+  const listProcesses = () => listChildren(gateway.process().pid ?? 0).sort((a, b) => a.pid - b.pid);
+  const getPid = (name: string): number => listProcesses().find((p) => p.name === name)?.pid ?? 0;
   /** Asserts that another message gets through without any process having restarted. */
   const assertMailFlows = async (): Promise<void> => {
     const to = `ann-${++messageCount}@example.org`;
@@ -50,8 +50,8 @@ describe('a data folder with a running gateway', () => {
   before(async () => {
     portalPort = await freePort();
     webPort = await freePort();
-    const holder = createServer();
-    await new Promise<void>((resolve) => holder.listen(webPort, '127.0.0.1', resolve));
+    const portOccupant = createServer();
+    await new Promise<void>((resolve) => portOccupant.listen(webPort, '127.0.0.1', resolve));
     const settings = { portal: { port: portalPort }, web: { port: webPort } };
     gateway = await runGateway(settings, undefined, (root) => {
       // Free the admin port only after a start has failed on it.
@@ -60,7 +60,7 @@ describe('a data folder with a running gateway', () => {
         firstWebPid ??= pid;
         if (pid === firstWebPid) return;
         clearInterval(pollTimer);
-        holder.close();
+        portOccupant.close();
       }, 20);
     });
     await addOurDomain(gateway, 'example.org');
@@ -77,7 +77,7 @@ describe('a data folder with a running gateway', () => {
   });
 
   it('refuses a second start, and a second instance of any process, naming the first', async () => {
-    const before = processes();
+    const processesBefore = listProcesses();
     const supervisor = gateway.process().pid;
     const start = sealgate('start', '--config', gateway.settingsFile);
     assert.equal(start.status, 1, start.stderr);
@@ -91,12 +91,12 @@ describe('a data folder with a running gateway', () => {
       );
     }
     assert.equal(sealgate('protect', '--config', gateway.settingsFile).status, 1);
-    assert.deepEqual(processes(), before);
+    assert.deepEqual(listProcesses(), processesBefore);
     await assertMailFlows();
   });
 
   it('treats “sealgate keys” as the command that lists keys', async () => {
-    const before = processes();
+    const processesBefore = listProcesses();
     const created = sealgate('keys', 'create', 'ann@example.org', '--config', gateway.settingsFile);
     assert.equal(created.status, 0, created.stderr);
     const list = sealgate('keys', '--config', gateway.settingsFile);
@@ -108,7 +108,7 @@ describe('a data folder with a running gateway', () => {
       encoding: 'utf8',
     });
     assert.match(second.stderr, /process keys already runs/);
-    assert.deepEqual(processes(), before);
+    assert.deepEqual(listProcesses(), processesBefore);
     await assertMailFlows();
   });
 
@@ -122,7 +122,7 @@ describe('a data folder with a running gateway', () => {
   });
 
   it('recreates its sockets without a restart if they are removed', async () => {
-    const before = processes();
+    const processesBefore = listProcesses();
     const { keysSocket, ledgerSocket, fetchSocket, webSocket } = gateway.layout;
     const sockets = [keysSocket, `${keysSocket}.token`, ledgerSocket, fetchSocket, webSocket];
     for (const path of sockets) rmSync(path);
@@ -131,7 +131,7 @@ describe('a data folder with a running gateway', () => {
       RECOVERY_MS,
       () => gateway.output(),
     );
-    assert.deepEqual(processes(), before);
+    assert.deepEqual(listProcesses(), processesBefore);
     await assertMailFlows();
   });
 
@@ -142,20 +142,20 @@ describe('a data folder with a running gateway', () => {
     writeFileSync(gateway.settingsFile, `${settings}\nnonsense: true\n`);
     process.kill(portalPid, 'SIGKILL');
     process.kill(getPid('fetch'), 'SIGKILL');
-    const other = createServer();
+    const portalPortOccupant = createServer();
     await until(
       async () => (await listAlerts()).includes('process-down portal'),
       RECOVERY_MS,
       () => gateway.output(),
     );
-    await new Promise<void>((resolve) => other.listen(portalPort, '127.0.0.1', resolve));
-    const down = await listAlerts();
-    assert.ok(down.includes('process-down portal'), down.join());
-    assert.ok(down.includes('process-down fetch'), down.join());
+    await new Promise<void>((resolve) => portalPortOccupant.listen(portalPort, '127.0.0.1', resolve));
+    const alerts = await listAlerts();
+    assert.ok(alerts.includes('process-down portal'), alerts.join());
+    assert.ok(alerts.includes('process-down fetch'), alerts.join());
     const ready = (await (await fetch(`http://127.0.0.1:${webPort}/readyz`)).json()) as { alarms: string[] };
     assert.ok(ready.alarms.includes('process-down'));
     assert.equal(sealgate('status', '--data', gateway.layout.root).status, 1);
-    await new Promise((resolve) => other.close(resolve));
+    await new Promise((resolve) => portalPortOccupant.close(resolve));
     writeFileSync(gateway.settingsFile, settings);
     await until(
       async () => (await listAlerts()).length === 0,
@@ -173,7 +173,7 @@ describe('a data folder with a running gateway', () => {
   });
 
   it('starts again after a kill, even while old processes are exiting or a process ID has been reused', async () => {
-    const old = processes().map(({ pid }) => pid);
+    const oldPids = listProcesses().map(({ pid }) => pid);
     await gateway.stop('SIGKILL');
     for (const name of ['start', 'keys']) {
       const path = join(gateway.layout.processLocks, `${name}.json`);
@@ -181,7 +181,7 @@ describe('a data folder with a running gateway', () => {
       writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(path, 'utf8')), pid: process.pid }));
     }
     await gateway.start();
-    assert.ok(processes().every(({ pid }) => !old.includes(pid)));
+    assert.ok(listProcesses().every(({ pid }) => !oldPids.includes(pid)));
     await assertMailFlows();
     assert.equal(gateway.delivered.length, messageCount);
   });

@@ -24,17 +24,17 @@ const IVO = 'ivo@example.org';
 const BOB = 'bob@smime.example';
 const CAROL = 'carol@openpgp.example';
 const reason = 'test';
-const WAITS_MS = 60_000;
+const WAIT_MS = 60_000;
 
 describeInOwnNetwork('a gateway with openCryptoki', import.meta.filename, {}, () => {
   let gateway: Gateway;
   let bob: OpensslPartner;
   let ivo: OpensslPartner;
   let carol: GnupgPartner;
-  let messages = 0;
+  let messageCount = 0;
 
   const hsm = (...args: string[]) => cli(gateway.settingsFile, 'hsm', ...args);
-  const hsmKeys = async () => (await gateway.admin.query<HsmKeysOverview>('residentKeys.read')).keys;
+  const listHsmKeys = async () => (await gateway.admin.query<HsmKeysOverview>('residentKeys.read')).keys;
   const importFile = (file: Buffer, password = '') =>
     gateway.admin.mutate('certificates.import', {
       fileName: 'file',
@@ -49,8 +49,8 @@ describeInOwnNetwork('a gateway with openCryptoki', import.meta.filename, {}, ()
     to: string,
     entity = 'Content-Type: text/plain\n\nthe results\n',
   ): Promise<string> {
-    const known = gateway.delivered.length;
-    const subject = `Subject: message-${++messages}`;
+    const deliveredBefore = gateway.delivered.length;
+    const subject = `Subject: message-${++messageCount}`;
     const mail = `From: ${from}\nTo: ${to}\n${subject}\n${entity}`.replace(/\r?\n/g, '\r\n');
     await submit(from.endsWith('@example.org') ? gateway.insidePort : gateway.outsidePort, {
       from,
@@ -58,7 +58,7 @@ describeInOwnNetwork('a gateway with openCryptoki', import.meta.filename, {}, ()
       mail,
     });
 
-    await until(() => gateway.delivered.length > known, WAITS_MS, gateway.output);
+    await until(() => gateway.delivered.length > deliveredBefore, WAIT_MS, gateway.output);
     return gateway.delivered.at(-1)!.text;
   }
 
@@ -107,14 +107,14 @@ describeInOwnNetwork('a gateway with openCryptoki', import.meta.filename, {}, ()
       assert.match(out, new RegExp(`^${name} +works`, 'm'));
   });
 
-  it('takes the cluster key', async () => {
-    const status = () => gateway.admin.query<MasterKeyStatus>('keyHome.status');
-    await until(async () => (await status()).missing.length === 0, WAITS_MS, gateway.output);
+  it('moves the cluster key into the token', async () => {
+    const readKeyStatus = () => gateway.admin.query<MasterKeyStatus>('keyHome.status');
+    await until(async () => (await readKeyStatus()).missing.length === 0, WAIT_MS, gateway.output);
     await succeeds(hsm('move-in', '--reason', reason));
-    await until(async () => (await status()).home === 'token', WAITS_MS, gateway.output);
+    await until(async () => (await readKeyStatus()).home === 'token', WAIT_MS, gateway.output);
   });
 
-  it('takes a key from a PKCS#12 file and the key of the issuing CA, but nothing in a dry run', async () => {
+  it('imports a key from a PKCS#12 file and the key of the issuing CA, but nothing in a dry run', async () => {
     const p12 = ivo.run([
       'pkcs12',
       '-export',
@@ -131,14 +131,14 @@ describeInOwnNetwork('a gateway with openCryptoki', import.meta.filename, {}, ()
       (await succeeds(hsm('import', 'imported', 'people-2', '--dry-run'))).out,
       /can be imported: 2 of 2 keys/,
     );
-    assert.deepEqual(await hsmKeys(), []);
+    assert.deepEqual(await listHsmKeys(), []);
     const { out } = await succeeds(hsm('import', 'imported', 'people-2', '--reason', reason));
     assert.match(
       out,
       /imported and tested: 2 of 2 keys\nThe event log and backups still contain a sealed copy/,
     );
     assert.deepEqual(
-      (await hsmKeys()).map(({ sealedCopy }) => sealedCopy),
+      (await listHsmKeys()).map(({ sealedCopy }) => sealedCopy),
       [true, true],
     );
     assert.match(
@@ -146,7 +146,7 @@ describeInOwnNetwork('a gateway with openCryptoki', import.meta.filename, {}, ()
       /copy erased: 2 of 2 keys/,
     );
     assert.deepEqual(
-      (await hsmKeys()).map(({ sealedCopy }) => sealedCopy),
+      (await listHsmKeys()).map(({ sealedCopy }) => sealedCopy),
       [false, false],
     );
   });
@@ -165,7 +165,7 @@ describeInOwnNetwork('a gateway with openCryptoki', import.meta.filename, {}, ()
       'certificates.list',
       search,
     );
-    assert.equal((await hsmKeys()).filter(({ owner }) => owner === ALICE).length, rows.length);
+    assert.equal((await listHsmKeys()).filter(({ owner }) => owner === ALICE).length, rows.length);
     const certificate = await exportKey(rows.find(({ usage }) => usage.includes('encrypt'))?.id, 'pem');
     await exchangeSmime(ALICE, (await exportOwnCas(gateway)).root, certificate);
   });
@@ -175,7 +175,7 @@ describeInOwnNetwork('a gateway with openCryptoki', import.meta.filename, {}, ()
       address: ALICE,
       technology: 'openpgp',
     });
-    const owners = (await hsmKeys())
+    const owners = (await listHsmKeys())
       .filter(({ technology }) => technology === 'openpgp')
       .map(({ owner }) => owner);
     assert.deepEqual(owners.sort(), [ALICE, 'openpgp']);

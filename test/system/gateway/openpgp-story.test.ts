@@ -43,7 +43,7 @@ const buildMessage = (id: string, from: string, to: string, rest: string): strin
   `From: ${from}\r\nTo: ${to}\r\nSubject: ${id}\r\nMessage-ID: <${id}@mail.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMIME-Version: 1.0\r\n${rest}`;
 
 /** Body of the second part of a multipart/encrypted. */
-const armourIn = (text: string): string => {
+const extractArmour = (text: string): string => {
   const found = /-----BEGIN PGP MESSAGE-----[\s\S]*-----END PGP MESSAGE-----/.exec(text);
   assert.ok(found, text.slice(0, 2000));
   return found[0];
@@ -61,7 +61,7 @@ describe('a message to an external user with an OpenPGP key', () => {
     const outgoing = await gateway.arrival(bob);
     assert.match(outgoing.text, /multipart\/encrypted; protocol="application\/pgp-encrypted"/);
     assert.ok(!outgoing.text.includes('secret plans'));
-    const { output, status } = partner.decrypt(armourIn(outgoing.text));
+    const { output, status } = partner.decrypt(extractArmour(outgoing.text));
     assert.match(output, /secret plans/);
     assert.match(status, /GOODSIG/);
   });

@@ -1,6 +1,6 @@
 /**
  * A hospital fills the gateway with its data. The town's administrator calls every procedure that is open to her, once about
- * the hospital's things and once about things that do not exist, and cannot tell the difference.
+ * the hospital's objects and once about objects that do not exist, and cannot tell the difference.
  *
  * @story
  */
@@ -49,7 +49,7 @@ const UNKNOWN = {
 type ObjectIds = typeof UNKNOWN;
 let hospital: ObjectIds;
 
-const admin = <T>(name: string, input: object): Promise<T> =>
+const mutateAsAdmin = <T>(name: string, input: object): Promise<T> =>
   stage.gateway.admin.mutate<T>(name, { ...input, reason });
 
 function call(client: WebClient, name: string, input?: object) {
@@ -64,7 +64,7 @@ async function callSuccessfully<T>(client: WebClient, name: string, input?: obje
 }
 
 async function createOperator(id: string, organisation: string): Promise<WebClient> {
-  const { password } = await admin<{ password: string }>('operators.create', {
+  const { password } = await mutateAsAdmin<{ password: string }>('operators.create', {
     id,
     name: id,
     roles: ['administrator'],
@@ -78,7 +78,7 @@ async function createOperator(id: string, organisation: string): Promise<WebClie
   return client;
 }
 
-async function draft(
+async function saveDraft(
   client: WebClient,
   rules: readonly object[],
 ): Promise<{ version: number; reason: string }> {
@@ -98,7 +98,7 @@ const TOWN_RULES = [
   rule('Other', { always: true }, { do: 'nothing' }),
 ];
 
-const message = (from: string, to: string, subject: string): string =>
+const buildMessage = (from: string, to: string, subject: string): string =>
   `From: ${from}\r\nTo: ${to}\r\nSubject: ${subject}\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\nhello\r\n`;
 
 async function eventually<T>(find: () => Promise<T | undefined>): Promise<T> {
@@ -112,35 +112,39 @@ async function eventually<T>(find: () => Promise<T | undefined>): Promise<T> {
 }
 
 /** Sends a message, and returns the rule that each client's organisation applied to it. */
-async function rulesFor(from: string, to: string[], ...clients: WebClient[]): Promise<(string | null)[]> {
+async function sendAndReadRules(
+  from: string,
+  to: string[],
+  ...clients: WebClient[]
+): Promise<(string | null)[]> {
   const { insidePort, outsidePort } = stage.gateway;
   const sinceMs = Date.now();
   await submit(from === mia ? outsidePort : insidePort, {
     from,
     to,
-    mail: message(from, to.join(', '), 'hello'),
+    mail: buildMessage(from, to.join(', '), 'hello'),
   });
-  const ruleFor = (client: WebClient) =>
+  const waitForRule = (client: WebClient) =>
     eventually(async () => {
       const [row] = (await callSuccessfully<MessagePage>(client, 'mails.list', { sinceMs, from })).rows;
       const trace =
         row && (await callSuccessfully<MessageTraceResult>(client, 'mails.get', { spoolId: row.spoolId }));
       return trace?.mail?.decision?.recipients[0]?.rule;
     });
-  return Promise.all(clients.map(ruleFor));
+  return Promise.all(clients.map(waitForRule));
 }
 
 before(async () => {
   stage = await webmailStage();
   await allowPasswordOnly(stage.gateway.admin);
-  await admin('queue.setPreview', { enabled: true });
-  await admin('organisations.add', { name: 'town' });
-  await admin('people.addDomain', { domain: 'town.example', organisation: 'town' });
+  await mutateAsAdmin('queue.setPreview', { enabled: true });
+  await mutateAsAdmin('organisations.add', { name: 'town' });
+  await mutateAsAdmin('people.addDomain', { domain: 'town.example', organisation: 'town' });
   harry = await createOperator('hospital-admin', 'first');
   tina = await createOperator('tina', 'town');
   tom = await createOperator('tom', 'town');
   const list = `mail,department,groups\n${mia},Oncology,Patients\n${alice},Zephyr ward,Surgeons\n`;
-  await admin('directory.import', { base64: btoa(list), list: 'hospital' });
+  await mutateAsAdmin('directory.import', { base64: btoa(list), list: 'hospital' });
   const validity = { notBefore: Date.now() - DAY, notAfter: Date.now() + 90 * DAY };
   const { certificate } = makeCertificate({
     name: 'Zephyr',
@@ -148,7 +152,7 @@ before(async () => {
     usage: ['keyAgreement'],
     ...validity,
   });
-  await admin('certificates.import', { fileName: 'mia.pem', base64: btoa(pem(certificate.der)) });
+  await mutateAsAdmin('certificates.import', { fileName: 'mia.pem', base64: btoa(pem(certificate.der)) });
   await callSuccessfully(harry, 'people.enroll', { address: alice, name: 'Alice Zephyr' });
   await callSuccessfully(harry, 'certificates.createKeys', { address: alice, technology: 'smime' });
   const period = { fromMs: Date.now() + DAY, untilMs: Date.now() + 2 * DAY };
@@ -168,8 +172,8 @@ before(async () => {
     rule('Zephyr PDF', { subjectContains: 'pdf' }, encrypt('pdf')),
     rule('Zephyr webmail', { direction: 'outgoing' }, encrypt('webmail')),
   ];
-  await callSuccessfully(harry, 'policy.publish', await draft(harry, rules));
-  await callSuccessfully(tina, 'policy.publish', await draft(tina, TOWN_RULES));
+  await callSuccessfully(harry, 'policy.publish', await saveDraft(harry, rules));
+  await callSuccessfully(tina, 'policy.publish', await saveDraft(tina, TOWN_RULES));
   for (const subject of ['pdf', 'results'])
     await stage.waitForNotice(await stage.send({ to: [mia], subject }));
   await stage.send({ to: [mia], subject: 'hold' });
@@ -186,9 +190,12 @@ before(async () => {
     scope: ['read'],
   });
   for (const id of ['anna', 'otto'])
-    await admin('operators.create', { id, name: id, roles: ['administrator'] });
-  await admin('approvals.setPolicy', { acts: ['publish-rules'] });
-  await call(harry, 'policy.publish', { ...(await draft(harry, rules.slice(1))), reason: 'Zephyr rules' });
+    await mutateAsAdmin('operators.create', { id, name: id, roles: ['administrator'] });
+  await mutateAsAdmin('approvals.setPolicy', { acts: ['publish-rules'] });
+  await call(harry, 'policy.publish', {
+    ...(await saveDraft(harry, rules.slice(1))),
+    reason: 'Zephyr rules',
+  });
   hospital = {
     user: alice,
     external: mia,
@@ -208,7 +215,7 @@ before(async () => {
 after(() => stage?.gateway.remove());
 
 /** The inputs for each procedure. Undefined is a call without input. */
-function probes(objectIds: ObjectIds): Record<string, (object | undefined)[]> {
+function buildProbes(objectIds: ObjectIds): Record<string, (object | undefined)[]> {
   const { user, external, domain, organisation, spoolId, holdId, certificate: id } = objectIds;
   const searches = [user, external, objectIds.rule].map((search) => ({ search }));
   const seats = { base64: btoa(`mail\n${user}\n${external}\n`), seats: true, forRules: false, allRows: true };
@@ -287,7 +294,7 @@ function probes(objectIds: ObjectIds): Record<string, (object | undefined)[]> {
     ],
     'policy.sourceOf': [{ book: group }],
     'policy.withTemplate': [{ book: group, template: 'finance' }],
-    'policy.findPictures': [{ base64: btoa(message(clerk, external, 'secure')) }],
+    'policy.findPictures': [{ base64: btoa(buildMessage(clerk, external, 'secure')) }],
     'policy.saveDraft': [{ ...owner, book: group }],
     'policy.discardDraft': [owner],
     'policy.publish': [owner],
@@ -304,7 +311,7 @@ function probes(objectIds: ObjectIds): Record<string, (object | undefined)[]> {
     'policy.explainFile': [
       {
         book: 'published',
-        file: { ...arrival, sender: user, base64: btoa(message(clerk, external, 'secure')) },
+        file: { ...arrival, sender: user, base64: btoa(buildMessage(clerk, external, 'secure')) },
       },
     ],
     'decisions.hits': [{ organisation }],
@@ -331,11 +338,13 @@ function probes(objectIds: ObjectIds): Record<string, (object | undefined)[]> {
 }
 
 it('has an input for every procedure that is open to an organisation', () => {
-  const open = procedureNames(({ scope, name }) => scope === 'organisation' && !name.startsWith('session.'));
-  assert.deepEqual(Object.keys(probes(UNKNOWN)).sort(), open.sort());
+  const openProcedures = procedureNames(
+    ({ scope, name }) => scope === 'organisation' && !name.startsWith('session.'),
+  );
+  assert.deepEqual(Object.keys(buildProbes(UNKNOWN)).sort(), openProcedures.sort());
 });
 
-it("answers the same about another organisation's things as about things that do not exist", async () => {
+it("gives the same response for another organisation's objects as for objects that do not exist", async () => {
   /** The response, without what the input itself contained. */
   async function responseTo(objectIds: ObjectIds, name: string, input: object | undefined): Promise<string> {
     const { status, data, error } = await call(tina, name, input);
@@ -351,62 +360,64 @@ it("answers the same about another organisation's things as about things that do
       )
       .replaceAll(/"(Date|Message-ID|Received)","value":"[^"]*"/gi, '');
   }
-  const unknown = probes(UNKNOWN);
+  const unknown = buildProbes(UNKNOWN);
   const leaks: string[] = [];
-  for (const [name, inputs] of Object.entries(probes(hospital))) {
+  for (const [name, inputs] of Object.entries(buildProbes(hospital))) {
     for (const [index, input] of inputs.entries()) {
       const response = await responseTo(hospital, name, input);
-      const twin = unknown[name]![index];
-      const isSame = JSON.stringify(input) === JSON.stringify(twin);
-      const expected = isSame ? response : await responseTo(UNKNOWN, name, twin);
+      const unknownInput = unknown[name]![index];
+      const isSame = JSON.stringify(input) === JSON.stringify(unknownInput);
+      const expected = isSame ? response : await responseTo(UNKNOWN, name, unknownInput);
       if (MARKERS.test(response) || response !== expected)
         leaks.push(`${name}: ${response}\ninstead of ${expected}`);
     }
   }
   assert.equal(leaks.join('\n'), '');
-  const [ownTest] = probes(hospital)['policy.explain']!.slice(-1);
+  const [ownTest] = buildProbes(hospital)['policy.explain']!.slice(-1);
   assert.match(JSON.stringify(await callSuccessfully(harry, 'policy.explain', ownTest)), /Surgeons/);
 });
 
 it("applies a list to one organisation's real mail only, until it is shared", async () => {
-  assert.deepEqual(await rulesFor(clerk, [mia], tina), ['Other']);
-  assert.deepEqual(await rulesFor(mia, [alice, clerk], harry, tina), ['From patients', 'Other']);
-  assert.deepEqual(await rulesFor(mia, [clerk, alice], harry, tina), ['From patients', 'Other']);
+  assert.deepEqual(await sendAndReadRules(clerk, [mia], tina), ['Other']);
+  assert.deepEqual(await sendAndReadRules(mia, [alice, clerk], harry, tina), ['From patients', 'Other']);
+  assert.deepEqual(await sendAndReadRules(mia, [clerk, alice], harry, tina), ['From patients', 'Other']);
   // The town has now written to her, so its tests use her key.
-  const [test] = probes(hospital)['policy.explain']!;
+  const [test] = buildProbes(hospital)['policy.explain']!;
   assert.match(
     JSON.stringify(await callSuccessfully(tina, 'policy.explain', test)),
     /"encryptsWith":\{"method":"smime"/,
   );
-  await draft(tina, [rule('Patients', { group: { of: 'recipient', is: 'Patients' } }, { do: 'nothing' })]);
-  const warnings = async (): Promise<number> => {
+  await saveDraft(tina, [
+    rule('Patients', { group: { of: 'recipient', is: 'Patients' } }, { do: 'nothing' }),
+  ]);
+  const countWarnings = async (): Promise<number> => {
     const state = await stage.gateway.admin.query<{ draft: { problems: unknown[] } }>('policy.state', {
       organisation: 'town',
     });
     return state.draft.problems.length;
   };
-  assert.equal(await warnings(), 1, 'a rule for a group in a hidden list never matches');
-  await admin('organisations.assignList', { list: 'Hospital', organisation: 'all' });
-  assert.equal(await warnings(), 0);
-  assert.deepEqual(await rulesFor(clerk, [mia], tina), ['Listed']);
+  assert.equal(await countWarnings(), 1, 'a rule for a group in a hidden list never matches');
+  await mutateAsAdmin('organisations.assignList', { list: 'Hospital', organisation: 'all' });
+  assert.equal(await countWarnings(), 0);
+  assert.deepEqual(await sendAndReadRules(clerk, [mia], tina), ['Listed']);
   assert.deepEqual((await callSuccessfully<{ groups: string[] }>(tina, 'directory.names')).groups, [
     'Patients',
   ]);
-  await admin('organisations.assignList', { list: 'hospital', organisation: 'first' });
+  await mutateAsAdmin('organisations.assignList', { list: 'hospital', organisation: 'first' });
 });
 
 it("keeps each organisation's webmail messages in an account of its own", async () => {
-  const seen = new Set<string>();
+  const usedIds = new Set<string>();
   /** Returns the password that the sender is given. */
-  async function write(from: string, subject: string): Promise<string> {
-    const id = `<apart-${seen.size}@${from.split('@')[1]}>`;
-    seen.add(id);
-    const mail = `Message-ID: ${id}\r\n${message(from, mia, subject)}`;
+  async function sendToMia(from: string, subject: string): Promise<string> {
+    const id = `<apart-${usedIds.size}@${from.split('@')[1]}>`;
+    usedIds.add(id);
+    const mail = `Message-ID: ${id}\r\n${buildMessage(from, mia, subject)}`;
     await submit(stage.gateway.insidePort, { from, to: [mia], mail });
     return extractWebmailPassword(await stage.gateway.arrival(from, ({ text }) => text.includes(id)));
   }
   /** Waits until the password opens a mailbox with this subject. */
-  async function inboxWith(password: string, subject: string): Promise<string> {
+  async function waitForInbox(password: string, subject: string): Promise<string> {
     const visitor = stage.visitor();
     await eventually(async () => (await visitor.signIn(mia, password)).status === 303 || undefined);
     const token = await visitor.token('/password');
@@ -417,10 +428,10 @@ it("keeps each organisation's webmail messages in an account of its own", async 
       return page.includes(subject) ? page : undefined;
     });
   }
-  const townPassword = await write(clerk, '{webmail-reset} webmail permit');
-  const hospitalPassword = await write(alice, '{webmail-reset} diagnosis');
-  assert.doesNotMatch(await inboxWith(townPassword, 'permit'), /results|diagnosis/);
-  assert.doesNotMatch(await inboxWith(hospitalPassword, 'results'), /permit/);
+  const townPassword = await sendToMia(clerk, '{webmail-reset} webmail permit');
+  const hospitalPassword = await sendToMia(alice, '{webmail-reset} diagnosis');
+  assert.doesNotMatch(await waitForInbox(townPassword, 'permit'), /results|diagnosis/);
+  assert.doesNotMatch(await waitForInbox(hospitalPassword, 'results'), /permit/);
 });
 
 it("encrypts to an uploaded key only for the account's organisation", async () => {
@@ -446,7 +457,7 @@ it("encrypts to an uploaded key only for the account's organisation", async () =
     assert.equal((await visitor.post('/own-key', form)).status, 200);
   }
   /** The key that the sender's organisation would encrypt to. */
-  async function keyFor(sender: string): Promise<string> {
+  async function readEncryptionKey(sender: string): Promise<string> {
     const organisation = sender === clerk ? 'town' : 'first';
     const mail = {
       zone: 'inside',
@@ -467,20 +478,24 @@ it("encrypts to an uploaded key only for the account's organisation", async () =
     return JSON.stringify(decision?.copies[0]?.encryptsWith ?? null);
   }
   for (const method of ['smime', 'openpgp'] as const) {
-    for (const client of [tina, harry]) await draft(client, [rule('All', { always: true }, encrypt(method))]);
-    const earlier = await keyFor(alice);
+    for (const client of [tina, harry])
+      await saveDraft(client, [rule('All', { always: true }, encrypt(method))]);
+    const earlier = await readEncryptionKey(alice);
     await upload('permit', files[method]);
-    await eventually(async () => (await keyFor(clerk)) !== earlier || undefined);
-    assert.equal(await keyFor(alice), earlier);
+    await eventually(async () => (await readEncryptionKey(clerk)) !== earlier || undefined);
+    assert.equal(await readEncryptionKey(alice), earlier);
     if (method === 'openpgp') await upload('results', files[method]);
-    else await admin('certificates.setTrust', { id: `smime/${certificate.sha256}`, trust: 'trusted' });
-    await eventually(async () => (await keyFor(alice)) === (await keyFor(clerk)) || undefined);
+    else
+      await mutateAsAdmin('certificates.setTrust', { id: `smime/${certificate.sha256}`, trust: 'trusted' });
+    await eventually(
+      async () => (await readEncryptionKey(alice)) === (await readEncryptionKey(clerk)) || undefined,
+    );
   }
 });
 
 it("lets colleagues see and approve their own organisation's requests", async () => {
   type Row = { id: string; state: string; mayApprove: boolean; organisation?: string };
-  const request = await draft(tina, TOWN_RULES.slice(1));
+  const request = await saveDraft(tina, TOWN_RULES.slice(1));
   assert.equal((await call(tina, 'policy.publish', request)).error?.data.refusal, 'needs-consent');
   const [own, ...others] = await callSuccessfully<Row[]>(tina, 'approvals.list');
   assert.equal(own?.state, 'waiting');
@@ -495,6 +510,6 @@ it("lets colleagues see and approve their own organisation's requests", async ()
   assert.equal((await call(tina, 'approvals.setPolicy', { acts: [], reason })).status, 403);
   assert.equal((await stage.gateway.admin.query<Row[]>('approvals.list')).length, 2);
   // A request stays with the organisation in which it was made.
-  await admin('operators.setScope', { id: 'hospital-admin', organisation: 'town' });
+  await mutateAsAdmin('operators.setScope', { id: 'hospital-admin', organisation: 'town' });
   assert.equal((await callSuccessfully<Row[]>(tom, 'approvals.list')).length, 1);
 });

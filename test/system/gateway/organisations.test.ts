@@ -22,7 +22,7 @@ const clerk = 'clerk@town.example';
 const stranger = 'eve@partner.example';
 const secretary = 'secretary@town.example';
 
-const TRACED_MS = 60_000;
+const TRACE_TIMEOUT_MS = 60_000;
 
 let gateway: Gateway;
 /** Administrators with every role, each limited to one organisation. */
@@ -50,11 +50,11 @@ const outgoingRule = (name: string) => ({
 });
 
 async function publish(admin: AdminClient, rules: readonly object[]): Promise<void> {
-  const version = async (): Promise<number> =>
+  const readPolicyVersion = async (): Promise<number> =>
     (await admin.query<{ version: number }>('policy.state')).version;
   const ruleSet = { version: 1, commands: {}, rules };
-  await admin.mutate('policy.saveDraft', { book: ruleSet, version: await version() });
-  await admin.mutate('policy.publish', { version: await version(), reason: 'test' });
+  await admin.mutate('policy.saveDraft', { book: ruleSet, version: await readPolicyVersion() });
+  await admin.mutate('policy.publish', { version: await readPolicyVersion(), reason: 'test' });
 }
 
 async function createOperator(organisation: string): Promise<AdminClient> {
@@ -67,16 +67,16 @@ async function createOperator(organisation: string): Promise<AdminClient> {
     roles,
     organisation,
   });
-  const first = createAdminClient(gateway.layout, { name: id, password: created.password });
+  const initialClient = createAdminClient(gateway.layout, { name: id, password: created.password });
   const password = 'correct horse battery';
-  await first.mutate('session.changePassword', { current: created.password, next: password });
+  await initialClient.mutate('session.changePassword', { current: created.password, next: password });
   return createAdminClient(gateway.layout, { name: id, password });
 }
 
 /** Another organisation's object is refused as if it did not exist. */
 const isNotFound = ({ refusal }: CommandFailed): boolean => refusal === 'unknown';
 
-const mail = (from: string, to: string, subject: string): string =>
+const buildMessage = (from: string, to: string, subject: string): string =>
   `From: ${from}\r\nTo: ${to}\r\nSubject: ${subject}\r\nMessage-ID: <${subject.replaceAll(' ', '-')}@test>\r\n` +
   'Date: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\nhello\r\n';
 
@@ -108,7 +108,7 @@ async function waitForDecisions(admin: AdminClient, subject: string, count = 1) 
       found = (await readTraces(admin, subject)).filter(({ decision }) => decision !== null);
       return found.length >= count;
     },
-    TRACED_MS,
+    TRACE_TIMEOUT_MS,
     () => `no trace of ${subject}`,
   );
   return found;
@@ -128,17 +128,21 @@ describe('two organisations on one gateway', () => {
     await assert.rejects(town.query('policy.state', { organisation: 'first' }), isNotFound);
     const rows = await gateway.admin.query<{ name: string; ownRules: boolean }[]>('organisations.list');
     assert.deepEqual(
-      rows.map(({ name, ownRules }) => [name, ownRules]),
+      rows.map(({ name, ownRules }) => ({ name, ownRules })),
       [
-        ['first', true],
-        ['town', true],
+        { name: 'first', ownRules: true },
+        { name: 'town', ownRules: true },
       ],
     );
   });
 
   it('each decide for their own recipient of a message to both, and see only that part', async () => {
     const to = [nurse, clerk];
-    await submit(gateway.outsidePort, { from: stranger, to, mail: mail(stranger, to.join(', '), 'both') });
+    await submit(gateway.outsidePort, {
+      from: stranger,
+      to,
+      mail: buildMessage(stranger, to.join(', '), 'both'),
+    });
     const atHospital = await gateway.arrival(nurse);
     const atTown = await gateway.arrival(clerk);
     assert.match(atHospital.text, /^X-Hospital: yes\r$/m);
@@ -147,13 +151,16 @@ describe('two organisations on one gateway', () => {
     assert.doesNotMatch(atTown.text, /^X-Hospital:/m);
     assert.deepEqual(atHospital.recipients, [nurse]);
     assert.deepEqual(atTown.recipients, [clerk]);
-    const [seen] = await waitForDecisions(town, 'both');
-    assert.deepEqual(seen?.recipients, [clerk]);
+    const [townTrace] = await waitForDecisions(town, 'both');
+    assert.deepEqual(townTrace?.recipients, [clerk]);
     assert.deepEqual(
-      seen?.decision?.recipients.map(({ rule, ruleBook }) => [rule, ruleBook?.organisation]),
-      [['town in', 'town']],
+      townTrace?.decision?.recipients.map(({ rule, ruleBook }) => ({
+        rule,
+        organisation: ruleBook?.organisation,
+      })),
+      [{ rule: 'town in', organisation: 'town' }],
     );
-    assert.doesNotMatch(JSON.stringify(seen), /hospital\.example|hospital in/);
+    assert.doesNotMatch(JSON.stringify(townTrace), /hospital\.example|hospital in/);
     const found = await town.query<MessagePage>('mails.list', { search: nurse });
     assert.deepEqual(found.rows, [], 'a search does not reveal other recipients');
   });
@@ -187,14 +194,22 @@ describe('two organisations on one gateway', () => {
   });
 
   it('treat each other as external: one signs, and the other decrypts and verifies under its own rules', async () => {
-    await submit(gateway.insidePort, { from: nurse, to: [mayor], mail: mail(nurse, mayor, 'neighbours') });
+    await submit(gateway.insidePort, {
+      from: nurse,
+      to: [mayor],
+      mail: buildMessage(nurse, mayor, 'neighbours'),
+    });
     const arrived = await gateway.arrival(mayor);
     assert.match(arrived.text, /^X-Town: yes\r$/m);
     assert.match(arrived.text, /signature=valid; encryption=none;/);
     assert.match(arrived.text, /hello/);
     // Once the mayor has a key, the message is also encrypted in transit.
     await town.mutate('certificates.createKeys', { address: mayor, technology: 'smime', reason: 'test' });
-    await submit(gateway.insidePort, { from: nurse, to: [mayor], mail: mail(nurse, mayor, 'encrypted') });
+    await submit(gateway.insidePort, {
+      from: nurse,
+      to: [mayor],
+      mail: buildMessage(nurse, mayor, 'encrypted'),
+    });
     const second = await gateway.arrival(mayor, ({ text }) => text.includes('<encrypted@test>'));
     assert.match(second.text, /signature=valid; encryption=opened;/);
     assert.match(second.text, /hello/);
@@ -203,7 +218,7 @@ describe('two organisations on one gateway', () => {
   });
 
   it("never sign for each other, even if an assistant writes on behalf of the other's user", async () => {
-    const text = mail(mayor, secretary, 'on behalf').replace('\r\n', `\r\nSender: ${nurse}\r\n`);
+    const text = buildMessage(mayor, secretary, 'on behalf').replace('\r\n', `\r\nSender: ${nurse}\r\n`);
     await submit(gateway.insidePort, { from: nurse, to: [clerk], mail: text });
     const arrived = await gateway.arrival(clerk, (message) => message.text.includes('<on-behalf@test>'));
     assert.doesNotMatch(arrived.text, /signature=valid|multipart\/signed/);
@@ -213,7 +228,7 @@ describe('two organisations on one gateway', () => {
     await submit(gateway.insidePort, {
       from: clerk,
       to: ['nobody@elsewhere.example'],
-      mail: mail(clerk, 'nobody@elsewhere.example', 'no key'),
+      mail: buildMessage(clerk, 'nobody@elsewhere.example', 'no key'),
     });
     const report = await gateway.arrival(clerk, ({ text }) => text.includes('multipart/report'));
     assert.match(report.text, /^From: .*<MAILER-DAEMON@town\.example>\r$/m);
@@ -223,7 +238,7 @@ describe('two organisations on one gateway', () => {
     await submit(gateway.outsidePort, {
       from: stranger,
       to: [secretary],
-      mail: mail(stranger, secretary, 'held'),
+      mail: buildMessage(stranger, secretary, 'held'),
     });
     const [quarantined] = await waitForDecisions(town, 'held');
     assert.equal(quarantined?.state, 'held');
@@ -265,8 +280,8 @@ describe('two organisations on one gateway', () => {
     await town.mutate('queue.drop', { holdId, reason: 'test' });
     await until(
       async () => (await town.query<unknown[]>('queue.held')).length === 0,
-      TRACED_MS,
-      () => 'still held',
+      TRACE_TIMEOUT_MS,
+      () => 'the message is still quarantined',
     );
   });
 

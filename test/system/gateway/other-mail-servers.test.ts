@@ -74,14 +74,14 @@ after(async () => {
   await gateway?.remove();
 });
 
-const header = (from: string, to: string, subject = 'test'): string =>
+const buildHeader = (from: string, to: string, subject = 'test'): string =>
   `From: ${from}\r\nTo: ${to}\r\nSubject: ${subject}\r\n`;
 const unfold = (mail: Buffer): string => mail.toString().replace(/\r\n[ \t]+/g, ' ');
-const inMailbox = (to: string): Buffer[] =>
+const listMailbox = (to: string): Buffer[] =>
   mailboxes.mails.filter((mail) => mail.to.includes(to)).map(({ raw }) => raw);
 
 /** Returns when the relay has a 250 from its next hop, after which it sends no second copy. */
-async function throughRelay(name: string, send: (relay: Relay) => Promise<unknown>): Promise<void> {
+async function sendThroughRelay(name: string, send: (relay: Relay) => Promise<unknown>): Promise<void> {
   const relay = relays.get(name)!;
   const count = relay.confirmed();
   await send(relay);
@@ -102,8 +102,8 @@ for (const name of Object.keys(SERVERS)) {
       const external = `jo@${mode}.${name}.example`;
 
       it('delivers a message to the gateway exactly once', async () => {
-        const mail = `${header(external, internal)}\r\n${BODY}`;
-        await throughRelay(name, ({ port }) => submit(port, { from: external, to: [internal], mail }));
+        const mail = `${buildHeader(external, internal)}\r\n${BODY}`;
+        await sendThroughRelay(name, ({ port }) => submit(port, { from: external, to: [internal], mail }));
         const { raw, text } = await gateway.arrival(internal);
         assert.ok(text.endsWith(`\r\n\r\n${BODY}`), text);
         assert.equal(
@@ -117,9 +117,11 @@ for (const name of Object.keys(SERVERS)) {
       it('gets a message from the gateway exactly once', async (t) => {
         if (mode === 'tls' && relays.get(name)?.log().includes('OpenSMTPD 6.'))
           return t.skip('OpenSMTPD 6 cannot serve TLS with OpenSSL 3, and the backport was not available');
-        const mail = `${header(internal, external, 'unchanged')}\r\n${BODY}`;
-        await throughRelay(name, () => submit(gateway.insidePort, { from: internal, to: [external], mail }));
-        const [raw = Buffer.alloc(0), ...more] = inMailbox(external);
+        const mail = `${buildHeader(internal, external, 'unchanged')}\r\n${BODY}`;
+        await sendThroughRelay(name, () =>
+          submit(gateway.insidePort, { from: internal, to: [external], mail }),
+        );
+        const [raw = Buffer.alloc(0), ...more] = listMailbox(external);
         assert.ok(raw.includes(`\r\n\r\n${BODY}`), raw.toString());
         const protocol = new RegExp(`by ${name}\\.example (?:\\S+ )?with (\\w+)`).exec(unfold(raw))?.[1];
         assert.equal(protocol?.toUpperCase(), mode === 'tls' ? 'ESMTPS' : 'ESMTP');
@@ -133,10 +135,10 @@ describe('S/MIME between Postfix inside and Exim outside', () => {
   it('leaves encrypted and without internal hosts, and the reply is decrypted', async () => {
     const certificate = { fileName: 'bob.pem', base64: partner.certificate.toString('base64'), password: '' };
     await gateway.admin.mutate('certificates.import', { ...certificate, reason: 'test' });
-    await throughRelay('exim', async () =>
-      ownServer.sendmail(alice, bob, `${header(alice, bob)}\r\nsecret plans\r\n`),
+    await sendThroughRelay('exim', async () =>
+      ownServer.sendmail(alice, bob, `${buildHeader(alice, bob)}\r\nsecret plans\r\n`),
     );
-    const [sent = Buffer.alloc(0), ...more] = inMailbox(bob);
+    const [sent = Buffer.alloc(0), ...more] = listMailbox(bob);
     assert.equal(more.length, 0);
     assert.doesNotMatch(sent.toString(), /secret plans|by mx\.postfix\.example|from mx\.postfix\.example/);
     assert.match(sent.toString(), /^Received: by internal\.invalid;/m);
@@ -170,17 +172,17 @@ describe('S/MIME between Postfix inside and Exim outside', () => {
     partner.file('alice.pem', Buffer.from(base64, 'base64'));
     partner.file('reply.txt', 'Content-Type: text/plain\r\n\r\nthe answer is 42\r\n');
     const reply = partner.run(['cms', '-encrypt', '-aes256', '-in', 'reply.txt', 'alice.pem']);
-    const mail = header(bob, alice) + String(reply).replace(/\r?\n/g, '\r\n');
-    await throughRelay('exim', ({ port }) => submit(port, { from: bob, to: [alice], mail }));
-    const replies = (): string[] =>
+    const mail = buildHeader(bob, alice) + String(reply).replace(/\r?\n/g, '\r\n');
+    await sendThroughRelay('exim', ({ port }) => submit(port, { from: bob, to: [alice], mail }));
+    const listReplies = (): string[] =>
       ownServer.delivered().filter((message) => message.includes(`From: ${bob}`));
     await until(
-      () => replies().length > 0,
+      () => listReplies().length > 0,
       WAIT_MS,
       () => gateway.output(),
     );
     assert.deepEqual(
-      replies().map((message) => message.includes('the answer is 42')),
+      listReplies().map((message) => message.includes('the answer is 42')),
       [true],
     );
   });

@@ -80,7 +80,7 @@ async function waitForHandshake(port: number): Promise<string> {
   return handshakeResult ?? '';
 }
 
-const serverCertificate = (folder: string): X509Certificate =>
+const readServerCertificate = (folder: string): X509Certificate =>
   new X509Certificate(readFileSync(certificatePath(folder)));
 
 it('the key server also has a certificate for HTTPS and LDAP', async () => {
@@ -107,7 +107,7 @@ describe('STARTTLS with a certificate from the internal CA', () => {
     for (const port of [gateway.insidePort, gateway.outsidePort]) {
       assert.match(await waitForHandshake(port), /Verification: OK|Verify return code: 0 \(ok\)/);
     }
-    assert.equal(serverCertificate(gateway.layout.receiveTls).checkHost('other.example.org'), undefined);
+    assert.equal(readServerCertificate(gateway.layout.receiveTls).checkHost('other.example.org'), undefined);
   });
 
   it('carries a message', async () => {
@@ -132,9 +132,9 @@ describe('STARTTLS with a certificate from the internal CA', () => {
     assert.match(arrived.text, /with ESMTPS id/);
   });
 
-  it('has a key that no other process can read, and is recorded in the log', async () => {
+  it('has a key that no other process can read, and is recorded in the event log', async () => {
     assert.equal(statSync(keyPath(gateway.layout.receiveTls)).mode & 0o777, 0o600);
-    const certificate = serverCertificate(gateway.layout.receiveTls);
+    const certificate = readServerCertificate(gateway.layout.receiveTls);
     const key = createPublicKey(readFileSync(keyPath(gateway.layout.receiveTls)));
     assert.ok(certificate.publicKey.equals(key));
     const id = `smime/${certificate.fingerprint256.replaceAll(':', '').toLowerCase()}`;
@@ -145,22 +145,22 @@ describe('STARTTLS with a certificate from the internal CA', () => {
   });
 
   it('keeps its certificate across a restart', async () => {
-    const before = serverCertificate(gateway.layout.receiveTls);
+    const original = readServerCertificate(gateway.layout.receiveTls);
     await gateway.stop();
     await gateway.start();
     await waitForHandshake(gateway.insidePort);
-    assert.equal(serverCertificate(gateway.layout.receiveTls).fingerprint256, before.fingerprint256);
+    assert.equal(readServerCertificate(gateway.layout.receiveTls).fingerprint256, original.fingerprint256);
   });
 
   it('gets a new certificate and key after a revocation', async () => {
-    const before = serverCertificate(gateway.layout.receiveTls);
-    const id = `smime/${before.fingerprint256.replaceAll(':', '').toLowerCase()}`;
+    const original = readServerCertificate(gateway.layout.receiveTls);
+    const id = `smime/${original.fingerprint256.replaceAll(':', '').toLowerCase()}`;
     await gateway.admin.mutate('certificates.revoke', { id, why: 'keyCompromise', reason: 'test' });
     const isNew = async (): Promise<boolean> => {
-      const now = serverCertificate(gateway.layout.receiveTls);
+      const current = readServerCertificate(gateway.layout.receiveTls);
       return (
-        !now.publicKey.equals(before.publicKey) &&
-        ((await handshake(gateway.insidePort)) ?? '').includes(pemBody(now))
+        !current.publicKey.equals(original.publicKey) &&
+        ((await handshake(gateway.insidePort)) ?? '').includes(getPemLine(current))
       );
     };
     await until(isNew, WAIT_MS, () => gateway.output());
@@ -168,7 +168,7 @@ describe('STARTTLS with a certificate from the internal CA', () => {
 });
 
 /** One line of the certificate, as s_client prints it. */
-const pemBody = (certificate: X509Certificate): string => certificate.toString().split('\n')[5] ?? '';
+const getPemLine = (certificate: X509Certificate): string => certificate.toString().split('\n')[5] ?? '';
 
 describe('the admin UI', () => {
   it('is served over HTTPS with a certificate from the internal CA', async () => {

@@ -25,9 +25,9 @@ import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
 
 const alice = 'alice@example.org';
-const SEEN_MS = 30_000;
+const WAIT_MS = 30_000;
 const partners: OpensslPartner[] = [];
-const ids = new Map<string, string>();
+const certificateIds = new Map<string, string>();
 let gateway: Gateway;
 let bob: OpensslPartner;
 let carol: OpensslPartner;
@@ -41,7 +41,7 @@ async function importPartner(address: string): Promise<OpensslPartner> {
     password: '',
     reason: 'test',
   });
-  ids.set(address, report.entries[0]?.id ?? '');
+  certificateIds.set(address, report.entries[0]?.id ?? '');
   return partner;
 }
 
@@ -59,7 +59,7 @@ after(async () => {
 const BODY = 'Content-Type: text/plain\r\n\r\nsigned by me\r\n';
 
 /** Signs like a modern client, using Sealgate's own signer, which announces AES-GCM, OAEP and PSS. */
-async function signedByUs(partner: OpensslPartner, from: string, body = BODY): Promise<string> {
+async function signLikeModernClient(partner: OpensslPartner, from: string, body = BODY): Promise<string> {
   const key = createPrivateKey(readFileSync(join(partner.folder, 'key.pem')));
   const der = partner.run(['x509', '-in', 'cert.pem', '-outform', 'der']);
   const scheme = { scheme: 'rsa-pkcs1', hash: 'sha256' } as const;
@@ -80,7 +80,7 @@ async function signedByUs(partner: OpensslPartner, from: string, body = BODY): P
   ].join('');
 }
 
-function signedByOpenssl(partner: OpensslPartner): string {
+function signWithOpenssl(partner: OpensslPartner): string {
   partner.file('body.txt', BODY);
   const args = ['-in', 'body.txt', '-signer', 'cert.pem', '-inkey', 'key.pem', '-from', partner.address];
   return partner
@@ -91,7 +91,7 @@ function signedByOpenssl(partner: OpensslPartner): string {
 
 let messageCount = 0;
 /** Sends an outgoing message and returns what the first recipient received. */
-async function mailTo(...to: string[]): Promise<CapturedMail> {
+async function sendTo(...to: string[]): Promise<CapturedMail> {
   const subject = `out-${++messageCount}`;
   const mail = `From: ${alice}\r\nTo: ${to.join(', ')}\r\nSubject: ${subject}\r\n\r\nthe plan\r\n`;
   await submit(gateway.insidePort, { from: alice, to, mail });
@@ -99,29 +99,29 @@ async function mailTo(...to: string[]): Promise<CapturedMail> {
 }
 
 async function receive(from: string, mail: string): Promise<void> {
-  const before = gateway.delivered.length;
+  const countBefore = gateway.delivered.length;
   await submit(gateway.outsidePort, { from, to: [alice], mail });
   await until(
-    () => gateway.delivered.slice(before).some((m) => m.recipients.includes(alice)),
-    SEEN_MS,
+    () => gateway.delivered.slice(countBefore).some((m) => m.recipients.includes(alice)),
+    WAIT_MS,
     () => gateway.output(),
   );
 }
 
 const readDetail = (partner: OpensslPartner): Promise<CertificateDetail> =>
-  gateway.admin.query<CertificateDetail>('certificates.get', { id: ids.get(partner.address) });
+  gateway.admin.query<CertificateDetail>('certificates.get', { id: certificateIds.get(partner.address) });
 
 async function waitForCapability(partner: OpensslPartner, capability: string): Promise<void> {
   const listAnnounced = async (): Promise<readonly string[]> =>
     (await readDetail(partner)).abilities[0]?.announced ?? [];
   await until(
     async () => (await listAnnounced()).includes(capability),
-    SEEN_MS,
+    WAIT_MS,
     () => `no capabilities were learnt:\n${gateway.output()}`,
   );
 }
 
-async function learntEvents(): Promise<number> {
+async function countLearntEvents(): Promise<number> {
   const page = await gateway.admin.query<Page<AuditRow>>('audit.events', {
     search: 'PartnerCapabilitiesLearnt',
   });
@@ -137,43 +137,46 @@ function decrypt(partner: OpensslPartner, mail: CapturedMail): string {
 }
 
 /** The output of `openssl cms -cmsout -print` for a message. */
-function structure(partner: OpensslPartner, name: string): string {
+function printCmsStructure(partner: OpensslPartner, name: string): string {
   return partner.run(['cms', '-cmsout', '-print', '-noout', '-in', name]).toString('latin1');
 }
 
 describe("an external user's capabilities", () => {
   it('are not learnt from an invalid signature, or for another sender', async () => {
-    await receive(carol.address, await signedByUs(carol, carol.address, BODY.replace('by me', 'by ME')));
-    await receive(bob.address, await signedByUs(carol, bob.address));
+    await receive(
+      carol.address,
+      await signLikeModernClient(carol, carol.address, BODY.replace('by me', 'by ME')),
+    );
+    await receive(bob.address, await signLikeModernClient(carol, bob.address));
     // Send a valid one last: once it is learnt, the previous two would have been too.
-    await receive(bob.address, signedByOpenssl(bob));
+    await receive(bob.address, signWithOpenssl(bob));
     await waitForCapability(bob, 'AES-256-CBC');
     assert.deepEqual((await readDetail(carol)).abilities[0]?.announced, []);
     assert.ok(!(await readDetail(bob)).abilities[0]?.announced.includes('AES-256-GCM'));
-    assert.equal(await learntEvents(), 1);
+    assert.equal(await countLearntEvents(), 1);
   });
 
   it('determine what is sent: AES-GCM, OAEP and PSS, which OpenSSL reads', async () => {
-    assert.match((await mailTo(carol.address)).text, /smime-type=enveloped-data/);
-    await receive(carol.address, await signedByUs(carol, carol.address));
+    assert.match((await sendTo(carol.address)).text, /smime-type=enveloped-data/);
+    await receive(carol.address, await signLikeModernClient(carol, carol.address));
     await waitForCapability(carol, 'AES-256-GCM');
-    const mail = await mailTo(carol.address);
+    const mail = await sendTo(carol.address);
     assert.match(mail.text, /smime-type=authEnveloped-data/);
     assert.match(decrypt(carol, mail), /the plan/);
-    assert.match(structure(carol, 'out.eml'), /rsaesOaep/);
-    assert.match(structure(carol, 'signed.eml'), /rsassaPss/);
+    assert.match(printCmsStructure(carol, 'out.eml'), /rsaesOaep/);
+    assert.match(printCmsStructure(carol, 'signed.eml'), /rsassaPss/);
   });
 
-  it('are written to the log only when they change', async () => {
-    const before = await learntEvents();
+  it('are written to the event log only when they change', async () => {
+    const countBefore = await countLearntEvents();
     for (let round = 0; round < 3; round++)
-      await receive(carol.address, await signedByUs(carol, carol.address));
-    await receive(bob.address, signedByOpenssl(bob));
-    assert.equal(await learntEvents(), before);
+      await receive(carol.address, await signLikeModernClient(carol, carol.address));
+    await receive(bob.address, signWithOpenssl(bob));
+    assert.equal(await countLearntEvents(), countBefore);
   });
 
   it('apply separately to each recipient of a message', async () => {
-    const mail = await mailTo(carol.address, bob.address);
+    const mail = await sendTo(carol.address, bob.address);
     const other = await gateway.arrival(
       bob.address,
       (m) => m.text.includes(`Subject: out-${messageCount}\r\n`) && !m.recipients.includes(carol.address),
@@ -196,12 +199,12 @@ describe("an external user's capabilities", () => {
     assert.equal(strong?.content, 'AES-256-GCM');
     assert.equal(strong?.keyTransport, 'rsa-oaep-sha256');
     assert.equal(strong?.signature, 'pss');
-    const toBob = await mailTo(bob.address);
+    const toBob = await sendTo(bob.address);
     assert.match(toBob.text, /smime-type=authEnveloped-data/);
     assert.match(decrypt(bob, toBob), /the plan/);
-    assert.match((await mailTo(carol.address)).text, /smime-type=enveloped-data/);
+    assert.match((await sendTo(carol.address)).text, /smime-type=enveloped-data/);
     await choose(carol, 'automatic');
-    assert.match((await mailTo(carol.address)).text, /smime-type=authEnveloped-data/);
+    assert.match((await sendTo(carol.address)).text, /smime-type=authEnveloped-data/);
   });
 
   it("leave the message format to the rules, or to the administrator's choice for that recipient", async () => {
@@ -216,10 +219,10 @@ describe("an external user's capabilities", () => {
     // The pipeline picks up the choice a moment later.
     await until(
       async () => {
-        assert.match(decrypt(carol, await mailTo(carol.address)), /the plan/);
+        assert.match(decrypt(carol, await sendTo(carol.address)), /the plan/);
         return /smime-type="?signed-data/.test(readFileSync(join(carol.folder, 'signed.eml'), 'latin1'));
       },
-      SEEN_MS,
+      WAIT_MS,
       () => 'the signature is still detached',
     );
     await choose({ headers: 'hidden' });

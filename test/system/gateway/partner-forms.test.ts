@@ -25,8 +25,8 @@ import { readByPython } from '#test/support/mail-reader.ts';
 const alice = 'alice@example.org';
 const paul = 'paul@partner.example';
 const EXTENSION = fileURLToPath(new URL('../../../docs/examples/more-ciphers.mjs', import.meta.url));
-const LIST = { title: 'LIST~1.PDF', longName: 'The list.pdf', content: Buffer.from('%PDF the list') };
-const WINMAIL = simpleTnef('See the list.', [LIST]);
+const ATTACHMENT = { title: 'LIST~1.PDF', longName: 'The list.pdf', content: Buffer.from('%PDF the list') };
+const WINMAIL = simpleTnef('See the list.', [ATTACHMENT]);
 
 let gateway: Gateway;
 let partner: OpensslPartner;
@@ -71,22 +71,22 @@ describe('a message from Outlook', () => {
     const mail = readdress(outlookMail(WINMAIL, 'See the list.'), alice, paul);
     await submit(gateway.insidePort, { from: alice, to: [paul], mail });
     const { text } = await gateway.arrival(paul);
-    const print = partner.run(['cms', '-cmsout', '-print', '-noout'], text).toString();
-    assert.match(print, /contentEncryptionAlgorithm:\s+algorithm: camellia-256-cbc/);
-    const inside = partner.run(['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'], text);
-    const [shown] = readByPython([inside]);
+    const structure = partner.run(['cms', '-cmsout', '-print', '-noout'], text).toString();
+    assert.match(structure, /contentEncryptionAlgorithm:\s+algorithm: camellia-256-cbc/);
+    const decrypted = partner.run(['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'], text);
+    const [shown] = readByPython([decrypted]);
     assert.match(shown?.texts.join() ?? '', /See the list/);
     assert.ok(shown?.files.some(({ name }) => name === 'The list.pdf'));
     assert.match(await readReasons(paul), /winmail\.dat was unpacked/);
   });
 
-  it('reaches our users with its files, and with a meeting as iCalendar', async () => {
+  it('reaches internal users with its files, and with a meeting as iCalendar', async () => {
     const startMs = Date.UTC(2026, 11, 1, 9);
     const meeting = writeTnef({
       messageClass: 'IPM.Microsoft Schedule.MtgReq',
       subject: 'Plan',
       properties: appointment({ startMs, endMs: startMs + 3_600_000, location: 'Room 7' }),
-      files: [LIST],
+      files: [ATTACHMENT],
     });
     await submit(gateway.outsidePort, {
       from: paul,
@@ -101,7 +101,7 @@ describe('a message from Outlook', () => {
     );
   });
 
-  it('reaches our users with its voting options in the text, and the original attached', async () => {
+  it('reaches internal users with its voting options in the text, and the original attached', async () => {
     const poll = writeTnef({ text: Buffer.from('Lunch?'), properties: [votingButtons(['Pizza', 'Sushi'])] });
     const mail = readdress(outlookMail(poll, 'Lunch?'), paul, alice);
     await submit(gateway.outsidePort, { from: paul, to: [alice], mail });
@@ -109,8 +109,8 @@ describe('a message from Outlook', () => {
     const { texts, files } = readByPython([Buffer.from(text, 'latin1')])[0]!;
     assert.match(texts.join(), /only Outlook can display.* Voting options: "Pizza", "Sushi"\.\s+Lunch\?/);
     assert.deepEqual(
-      files.map(({ name, content }) => [name, content]),
-      [['winmail.dat', poll.toString('base64')]],
+      files.map(({ name, content }) => ({ name, content })),
+      [{ name: 'winmail.dat', content: poll.toString('base64') }],
     );
     assert.match(text, /converted=winmail/);
   });

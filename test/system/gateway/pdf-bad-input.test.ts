@@ -44,7 +44,7 @@ after(async () => {
   reader?.remove();
 });
 
-const file = (name: string, base64: string): string =>
+const attachmentPart = (name: string, base64: string): string =>
   `--bound\r\nContent-Type: application/octet-stream\r\nContent-Transfer-Encoding: base64\r\n` +
   `Content-Disposition: attachment; ${name}\r\n\r\n${base64}\r\n`;
 
@@ -58,14 +58,14 @@ function getLargePdf({ text }: CapturedMail): Buffer {
 describe('an extreme message', () => {
   let password = '';
 
-  it('with five hundred attachments with odd and duplicate names delivers them all under safe names', async () => {
-    const odd = [
+  it('with 500 attachments, some with unsafe or duplicate names, arrives with all of them under safe names', async () => {
+    const unsafeNames = [
       'filename="../../etc/passwd"',
       "filename*=utf-8''invoice%E2%80%AEfdp.exe",
       "filename*=utf-8''a%0D%0Ab%00c.txt",
     ];
-    const same = Array.from({ length: 497 }, () => 'filename="scan.pdf"');
-    const parts = [...odd, ...same].map((name) => file(name, 'eA=='));
+    const duplicateNames = Array.from({ length: 497 }, () => 'filename="scan.pdf"');
+    const parts = [...unsafeNames, ...duplicateNames].map((name) => attachmentPart(name, 'eA=='));
     const body = `--bound\r\nContent-Type: text/plain\r\n\r\nMany.\r\n${parts.join('')}--bound--`;
     const id = await stage.send({ to: [bob], subject: 'Many', body, ...MIXED });
     password = extractPdfPassword(await stage.waitForNotice(id), bob);
@@ -77,7 +77,7 @@ describe('an extreme message', () => {
 
   it('of fifty megabytes arrives complete, in a valid PDF', async () => {
     const line = `${Buffer.alloc(57, 0xa5).toString('base64')}\r\n`;
-    const content = file('filename="scan.dcm"', line.repeat(LARGE_BYTES / 78));
+    const content = attachmentPart('filename="scan.dcm"', line.repeat(LARGE_BYTES / 78));
     const body = `--bound\r\nContent-Type: text/plain\r\n\r\nLarge.\r\n${content}--bound--`;
     const id = await stage.send({ to: [bob], subject: 'Large', body, ...MIXED });
     const pdf = getLargePdf(await stage.waitForPdfMessage(bob, id));

@@ -37,7 +37,7 @@ async function startStage(render: object): Promise<{ gateway: Gateway; stage: Pd
 }
 
 /** What the trace of the only message says about a recipient. */
-async function reasonsFor(gateway: Gateway, recipient: string): Promise<string[]> {
+async function readTraceReasons(gateway: Gateway, recipient: string): Promise<string[]> {
   type Traced = {
     mail: { decision: { recipients: { recipient: string; reasons: string[] }[] } | null } | null;
   };
@@ -69,7 +69,7 @@ describe('Chromium in the pipeline', () => {
         const pdf = extractPdf(await stage.waitForPdfMessage(recipient, id));
         const text = reader.text(pdf, extractPdfPassword(notice, recipient));
         assert.match(text, /left half +right half/, 'on one line, which the built-in renderer does not do');
-        assert.doesNotMatch((await reasonsFor(gateway, recipient)).join('\n'), /built-in/);
+        assert.doesNotMatch((await readTraceReasons(gateway, recipient)).join('\n'), /built-in/);
       }
     } finally {
       await gateway.remove();
@@ -82,7 +82,10 @@ describe('Chromium in the pipeline', () => {
       const id = await stage.send({ to: [bob], subject: 'Letter', body: '<p>still arrives</p>', ...HTML });
       const pdf = extractPdf(await stage.waitForPdfMessage(bob, id));
       assert.match(reader.text(pdf, extractPdfPassword(await stage.waitForNotice(id), bob)), /still arrives/);
-      assert.match((await reasonsFor(gateway, bob)).join('\n'), /PDF by the built-in renderer: the browser/);
+      assert.match(
+        (await readTraceReasons(gateway, bob)).join('\n'),
+        /PDF by the built-in renderer: the browser/,
+      );
     } finally {
       await gateway.remove();
     }

@@ -23,7 +23,7 @@ import { tracesInFolder } from '../node/partners/webmail/search-traces.ts';
 
 const bob = 'bob@partner.example';
 const PORTAL = 'https://portal.example.org';
-const CHOSEN = 'green piano over seven hills';
+const ACCOUNT_PASSWORD = 'green piano over seven hills';
 const WAIT_MS = 60_000;
 const bodyWith = (file: string): string =>
   [
@@ -81,15 +81,15 @@ describe('a message sent as a PDF', () => {
     return { id, path, text, pdf: extractPdf(carrier) };
   }
 
-  async function follow(visitor: Visitor, first: Response): Promise<{ url: string; page: string }> {
+  async function followRedirects(visitor: Visitor, first: Response): Promise<{ url: string; page: string }> {
     let response = first;
     while (response.status === 303)
       response = await visitor.get(new URL(response.headers.get('location') ?? '', response.url).href);
     return { url: response.url, page: await response.text() };
   }
-  const open = async (visitor: Visitor, path: string) => follow(visitor, await visitor.get(path));
+  const open = async (visitor: Visitor, path: string) => followRedirects(visitor, await visitor.get(path));
   const signIn = async (visitor: Visitor, path: string, typed: string) =>
-    follow(visitor, await visitor.post(path, { password: typed }));
+    followRedirects(visitor, await visitor.post(path, { password: typed }));
   const getField = (page: string, name: string): string =>
     new RegExp(`name="${name}" value="([^"]+)"`).exec(page)?.[1] ?? assert.fail(page);
 
@@ -128,14 +128,14 @@ describe('a message sent as a PDF', () => {
     const file = `${'x'.repeat(70)}\r\n`.repeat(20_000);
     const { id, path, pdf, text } = await send('Large', eva, file);
     const notice = await stage.waitForNotice(id);
-    const own = extractPdfPassword(notice, eva);
+    const pdfPassword = extractPdfPassword(notice, eva);
     assert.equal(extractText(notice).match(/Password:/g)?.length, 1);
     assert.match(text, /attachments are too large/);
-    assert.match(reader.text(pdf, own), /Open attachments/);
-    assert.deepEqual(reader.attachments(pdf, own), []);
+    assert.match(reader.text(pdf, pdfPassword), /Open attachments/);
+    assert.deepEqual(reader.attachments(pdf, pdfPassword), []);
     const visitor = stage.visitor();
     assert.equal((await visitor.post(path, { password })).status, 403);
-    const { url } = await signIn(visitor, path, own);
+    const { url } = await signIn(visitor, path, pdfPassword);
     assert.equal(await (await visitor.get(`${url}/files/0`)).text(), file);
     assert.equal((await visitor.get('/write')).status, 403, 'the policy allows no replies here');
     const receipt = await stage.gateway.arrival(alice, (mail) => extractSubject(mail) === 'Read: Large');
@@ -153,9 +153,9 @@ describe('a message sent as a PDF', () => {
       WAIT_MS,
       () => url,
     );
-    const ended = (await open(visitor, url)).page;
-    const address = getField(ended, 'address');
-    const next = getField(ended, 'next');
+    const signedOutPage = (await open(visitor, url)).page;
+    const address = getField(signedOutPage, 'address');
+    const next = getField(signedOutPage, 'next');
     assert.equal((await visitor.post('/sign-in', { address, next, password })).status, 303);
     assert.equal((await open(visitor, next.replace('letters', `/pdf/${address}`))).url, url);
   });
@@ -166,11 +166,15 @@ describe('a message sent as a PDF', () => {
     const first = await stage.passwordFor(await stage.send({ to: [bob], subject: 'Webmail only' }));
     await stage.gateway.arrival(bob, (mail) => mail.text.includes('/m/'));
     await owner.signIn(bob, first);
-    await owner.post('/password', { token: await owner.token('/password'), password: CHOSEN, again: CHOSEN });
+    await owner.post('/password', {
+      token: await owner.token('/password'),
+      password: ACCOUNT_PASSWORD,
+      again: ACCOUNT_PASSWORD,
+    });
     const { path } = await send('For both');
     const canOpenMessage = async () => (await open(owner, path)).page.includes('<h1>For both');
     await until(canOpenMessage, WAIT_MS, () => 'no copy in the account');
-    assert.match((await signIn(stage.visitor(), path, CHOSEN)).page, /<h1>For both/);
+    assert.match((await signIn(stage.visitor(), path, ACCOUNT_PASSWORD)).page, /<h1>For both/);
 
     const visitor = stage.visitor();
     await signIn(visitor, path, password);
@@ -182,7 +186,7 @@ describe('a message sent as a PDF', () => {
   it('opens by a code only if its rule allows one, and otherwise asks the sender', async () => {
     const zoe = 'zoe@partner.example';
     const strict = await send('Strict', zoe);
-    const own = extractPdfPassword(await stage.waitForNotice(strict.id), zoe);
+    const pdfPassword = extractPdfPassword(await stage.waitForNotice(strict.id), zoe);
     const { path } = await send('Code', zoe);
     const visitor = stage.visitor();
     const readAction = async (link: string) =>
@@ -192,13 +196,16 @@ describe('a message sent as a PDF', () => {
       WAIT_MS,
       () => 'no code is offered',
     );
-    const codePage = await follow(
+    const codePage = await followRedirects(
       visitor,
       await visitor.post((await readAction(path)) ?? '', { send: 'email' }),
     );
     const mail = await stage.gateway.arrival(zoe, (message) => /\d{4} \d{4}/.test(extractText(message)));
     const code = /\d{4} \d{4}/.exec(extractText(mail))?.[0] ?? '';
-    assert.match((await follow(visitor, await visitor.post(codePage.url, { code }))).page, /<h1>Code/);
+    assert.match(
+      (await followRedirects(visitor, await visitor.post(codePage.url, { code }))).page,
+      /<h1>Code/,
+    );
     assert.match((await open(visitor, strict.path)).page, /name="password"/);
     assert.doesNotMatch((await open(visitor, '/inbox')).page, /Strict/);
     assert.equal(await readAction(strict.path), undefined);
@@ -208,7 +215,7 @@ describe('a message sent as a PDF', () => {
       /We have asked Alice Example/,
     );
     const request = await stage.gateway.arrival(alice, ({ text }) => text.includes('has forgotten the PDF'));
-    assert.ok(extractText(request).includes(own));
+    assert.ok(extractText(request).includes(pdfPassword));
   });
 
   it('keeps its password after a change, which then no longer allows replies', async () => {

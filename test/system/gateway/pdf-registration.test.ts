@@ -104,16 +104,16 @@ describe('the first message to a recipient who has to choose a password', () => 
     );
     const password = 'Correct Horse 7 Battery';
     await register(bob, password);
-    const pdfs = (): Buffer[] =>
+    const listPdfs = (): Buffer[] =>
       gateway.delivered
         .filter((m) => m.recipients.includes(bob) && m.text.includes('application/pdf'))
         .map(extractPdf);
     await until(
-      () => pdfs().length === 2,
+      () => listPdfs().length === 2,
       30_000,
-      () => `${pdfs().length} PDFs; ${gateway.output()}`,
+      () => `${listPdfs().length} PDFs; ${gateway.output()}`,
     );
-    for (const pdf of pdfs()) assert.ok(reader.canOpen(pdf, password));
+    for (const pdf of listPdfs()) assert.ok(reader.canOpen(pdf, password));
     assert.deepEqual(await listQuarantined(), []);
     const toBob = gateway.delivered.filter((m) => m.recipients.includes(bob));
     assert.equal(toBob.filter((m) => !m.text.includes('application/pdf')).length, 1);
@@ -141,7 +141,7 @@ describe('the first message to a recipient who has to choose a password', () => 
       20_000,
       () => 'the quarantine does not hold exactly two messages',
     );
-    const before = gateway.delivered.filter((m) => m.recipients.includes('bob@partner.example')).length;
+    const countBefore = gateway.delivered.filter((m) => m.recipients.includes('bob@partner.example')).length;
     await register(carol, 'Eight green bottles 3');
     await gateway.arrival(carol, (m) => m.text.includes('application/pdf'));
     const rows = await listQuarantined();
@@ -149,8 +149,8 @@ describe('the first message to a recipient who has to choose a password', () => 
       rows.map((r) => r.recipients),
       [[dora]],
     );
-    const after = gateway.delivered.filter((m) => m.recipients.includes('bob@partner.example')).length;
-    assert.equal(after, before, 'nobody gets it twice');
+    const countAfter = gateway.delivered.filter((m) => m.recipients.includes('bob@partner.example')).length;
+    assert.equal(countAfter, countBefore, 'nobody gets it twice');
   });
 
   it('is bounced when the invitation expires, and a later message sends a new invitation', async () => {
@@ -158,20 +158,20 @@ describe('the first message to a recipient who has to choose a password', () => 
     const id = await stage.send({ to: [eva], subject: 'in vain' });
     await gateway.arrival(eva);
     const stream = pdfInvitationStream(alice, eva);
-    const ended = { type: 'PdfInvitationExpired', at: Date.now() } as const;
-    const meta = { requestId: 'end', actor: 'node/test', reason: 'test', atMs: ended.at };
-    await ledger.append([toNewEvent(pdfInvitationDecider, stream, ended, meta, 0)], { stream, version: 1 });
+    const expiry = { type: 'PdfInvitationExpired', at: Date.now() } as const;
+    const meta = { requestId: 'end', actor: 'node/test', reason: 'test', atMs: expiry.at };
+    await ledger.append([toNewEvent(pdfInvitationDecider, stream, expiry, meta, 0)], { stream, version: 1 });
     const report = await gateway.arrival(
       alice,
       (m) => m.text.includes('multipart/report') && m.text.includes(id),
     );
     assert.match(report.text, /eva@partner\.example/);
     assert.match(report.text, /Status: 5\.7\.3/);
-    const invitations = (): number => gateway.delivered.filter((m) => m.recipients.includes(eva)).length;
-    assert.equal(invitations(), 1);
+    const countInvitations = (): number => gateway.delivered.filter((m) => m.recipients.includes(eva)).length;
+    assert.equal(countInvitations(), 1);
     await stage.send({ to: [eva], subject: 'again' });
     await until(
-      () => invitations() === 2,
+      () => countInvitations() === 2,
       20_000,
       () => 'no second invitation',
     );

@@ -26,7 +26,7 @@ import { readByPython } from '#test/support/mail-reader.ts';
 let gateway: Gateway;
 let stage: PdfStage;
 let reader: PdfPartner;
-let keyed: OpensslPartner;
+let partnerWithKey: OpensslPartner;
 
 const encrypt = (
   methods: ('smime' | 'openpgp' | 'pdf')[],
@@ -67,11 +67,11 @@ const RULES: RuleSet['rules'] = [
 before(async () => {
   gateway = await runGateway();
   reader = pdfPartner();
-  keyed = opensslPartner('keyed@partner.example');
+  partnerWithKey = opensslPartner('keyed@partner.example');
   await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
   await gateway.admin.mutate('certificates.import', {
     fileName: 'keyed.pem',
-    base64: keyed.certificate.toString('base64'),
+    base64: partnerWithKey.certificate.toString('base64'),
     password: '',
     reason: 'test',
   });
@@ -81,7 +81,7 @@ before(async () => {
 after(async () => {
   await gateway?.remove();
   reader?.remove();
-  keyed?.remove();
+  partnerWithKey?.remove();
 });
 
 describe('a message to a recipient without keys', () => {
@@ -178,8 +178,16 @@ describe('a message to a recipient without keys', () => {
     const carrier = await gateway.arrival('signed@partner.example', (m) => m.text.includes(id));
     assert.match(carrier.text, /^Content-Type: multipart\/signed/m);
     assert.match(carrier.text, /^X-Class: confidential\r$/m);
-    keyed.file('carrier.eml', carrier.raw);
-    const verified = keyed.run(['cms', '-verify', '-noverify', '-in', 'carrier.eml', '-out', 'inner.eml']);
+    partnerWithKey.file('carrier.eml', carrier.raw);
+    const verified = partnerWithKey.run([
+      'cms',
+      '-verify',
+      '-noverify',
+      '-in',
+      'carrier.eml',
+      '-out',
+      'inner.eml',
+    ]);
     assert.ok(verified !== null);
     assert.ok(
       reader.canOpen(
@@ -242,11 +250,11 @@ describe('a subject command', () => {
   it("sets the sender's own password, if the policy allows it", async () => {
     const jan = 'jan@partner.example';
     const subject = '{pdf-password=Correct Horse Battery 9} hello';
-    const before = extractPdfPassword(
+    const generated = extractPdfPassword(
       await stage.waitForNotice(await stage.send({ to: [jan], subject })),
       jan,
     );
-    assert.match(before, /^\d{25}$/, 'where that is not allowed, the gateway generates the password');
+    assert.match(generated, /^\d{25}$/, 'where that is not allowed, the gateway generates the password');
     await stage.setPolicy({ senderMayState: true });
     const id = await stage.send({ to: [jan], subject });
     const pdf = extractPdf(await stage.waitForPdfMessage(jan, id));
@@ -311,12 +319,12 @@ describe('an administrator', () => {
     const id = await stage.send({ to: [kim], subject: 'two' });
     const fresh = extractPdfPassword(await stage.waitForNotice(id), kim);
     assert.notEqual(fresh, old.password);
-    const after = await gateway.admin.mutate<{ password: string }>('pdf.show', {
+    const shownAfterReset = await gateway.admin.mutate<{ password: string }>('pdf.show', {
       ...pair,
       number: 1,
       reason: 'an old PDF',
     });
-    assert.equal(after.password, old.password);
+    assert.equal(shownAfterReset.password, old.password);
   });
 });
 

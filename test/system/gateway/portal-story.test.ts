@@ -74,18 +74,18 @@ after(async () => {
 });
 
 /** Rewrites a public link to the local portal, bypassing the reverse proxy that it names. */
-const local = (address: string): string => address.replace(PUBLIC_URL, portalUrl);
+const toLocalUrl = (address: string): string => address.replace(PUBLIC_URL, portalUrl);
 
 interface Conversation {
   readonly password: string;
   readonly link: string;
 }
 
-async function conversationWith(recipient: string, subject: string): Promise<Conversation> {
+async function startConversation(recipient: string, subject: string): Promise<Conversation> {
   const id = await stage.send({ to: [recipient], subject, body: 'How are you?' });
   const pdf = extractPdf(await stage.waitForPdfMessage(recipient, id));
   const password = extractPdfPassword(await stage.waitForNotice(id), recipient);
-  return { password, link: local(reader.link(pdf, password)) };
+  return { password, link: toLocalUrl(reader.link(pdf, password)) };
 }
 
 const signIn = (link: string, password: string): Promise<Response> => visitor.signIn(link, password);
@@ -109,15 +109,15 @@ async function sendForm(
 }
 
 /** The portal path that a sign-in redirects to. */
-const getRedirectTarget = (answer: Response): string =>
-  (answer.headers.get('location') ?? '').replace('../', '');
+const getRedirectTarget = (response: Response): string =>
+  (response.headers.get('location') ?? '').replace('../', '');
 
-const repliesFrom = (partner: string): string[] =>
+const listRepliesFrom = (partner: string): string[] =>
   gateway.delivered.filter((mail) => mail.sender === partner).map(extractText);
 
 describe("an external user's reply", () => {
   it('is delivered once with its files, and comes back as a PDF with the same password', async () => {
-    const { password, link } = await conversationWith(bob, 'Your results');
+    const { password, link } = await startConversation(bob, 'Your results');
     const wrong = await signIn(link, 'not the password');
     assert.equal(wrong.status, 403);
     const signedIn = await signIn(link, password.toUpperCase().replaceAll('-', ' '));
@@ -138,15 +138,13 @@ describe("an external user's reply", () => {
       'submitting twice gives the same response',
     );
 
-    const answer = await gateway.arrival(alice, (mail) =>
-      /^From: <bob@partner\.example>\r$/m.test(mail.text),
-    );
-    assert.equal(answer.sender, bob);
-    assert.match(extractText(answer), /Fine, thank you\.\r\nSee the photo\./);
-    assert.match(answer.text, /^Subject: Re: Your results\r$/m);
-    assert.match(answer.text, /^In-Reply-To: <letter-\d+\.\d+@example\.org>\r$/m);
-    assert.match(answer.text, /filename=photo\.jpg/);
-    const bodies = decodeParts(answer).slice(-4);
+    const reply = await gateway.arrival(alice, (mail) => /^From: <bob@partner\.example>\r$/m.test(mail.text));
+    assert.equal(reply.sender, bob);
+    assert.match(extractText(reply), /Fine, thank you\.\r\nSee the photo\./);
+    assert.match(reply.text, /^Subject: Re: Your results\r$/m);
+    assert.match(reply.text, /^In-Reply-To: <letter-\d+\.\d+@example\.org>\r$/m);
+    assert.match(reply.text, /filename=photo\.jpg/);
+    const bodies = decodeParts(reply).slice(-4);
     for (const [i, bytes] of Object.values(files).entries()) assert.ok(bodies[i]!.body.equals(bytes), `${i}`);
 
     const isCopy = (text: string): boolean =>
@@ -170,16 +168,21 @@ describe("an external user's reply", () => {
 
   it("cannot reach another sender's or recipient's conversation through a link or a session", async () => {
     const carol = 'carol@partner.example';
-    const own = await conversationWith(carol, 'For Carol');
-    const other = await conversationWith('dave@partner.example', 'For Dave');
+    const own = await startConversation(carol, 'For Carol');
+    const other = await startConversation('dave@partner.example', 'For Dave');
     assert.equal((await signIn(own.link, other.password)).status, 403);
     const cookie = extractCookie(await signIn(own.link, own.password));
     const page = await (await fetch(`${portalUrl}/reply`, { headers: { cookie } })).text();
     assert.match(page, /For Carol/);
     const token = own.link.split('/').at(-1) ?? '';
     const changed = `${token.slice(0, 30)}${token[30] === 'A' ? 'B' : 'A'}${token.slice(31)}`;
-    for (const odd of [changed, cookie.split('=')[1] ?? '', 'x', encodeURIComponent('../../etc/passwd')]) {
-      assert.equal((await fetch(`${portalUrl}/answer/${odd}`)).status, 404, odd);
+    for (const invalidToken of [
+      changed,
+      cookie.split('=')[1] ?? '',
+      'x',
+      encodeURIComponent('../../etc/passwd'),
+    ]) {
+      assert.equal((await fetch(`${portalUrl}/answer/${invalidToken}`)).status, 404, invalidToken);
     }
     const forged = `sealgate-portal=${token}`;
     assert.equal((await fetch(`${portalUrl}/reply`, { headers: { cookie: forged } })).status, 401);
@@ -187,20 +190,23 @@ describe("an external user's reply", () => {
 
   it('goes to the author of the right message when two are open side by side', async () => {
     const mia = 'mia@partner.example';
-    const first = await conversationWith(mia, 'First letter');
-    const second = await conversationWith('nina@partner.example', 'Second letter');
+    const first = await startConversation(mia, 'First letter');
+    const second = await startConversation('nina@partner.example', 'Second letter');
     const firstSession = await signIn(first.link, first.password);
     const page = await (await fetchPage(getRedirectTarget(firstSession), extractCookie(firstSession))).text();
     const secondSession = await signIn(second.link, second.password);
-    const both = `${extractCookie(firstSession)}; ${extractCookie(secondSession)}`;
-    assert.match(await (await fetchPage(getRedirectTarget(secondSession), both)).text(), /Second letter/);
+    const bothCookies = `${extractCookie(firstSession)}; ${extractCookie(secondSession)}`;
     assert.match(
-      await (await fetchPage(getRedirectTarget(firstSession), both)).text(),
+      await (await fetchPage(getRedirectTarget(secondSession), bothCookies)).text(),
+      /Second letter/,
+    );
+    assert.match(
+      await (await fetchPage(getRedirectTarget(firstSession), bothCookies)).text(),
       /First letter/,
       'loaded again',
     );
     const submission = /name="submission" value="([^"]+)"/.exec(page)?.[1] ?? '';
-    const sent = await sendForm(page, both, 'reply', { submission, message: 'To the first.' });
+    const sent = await sendForm(page, bothCookies, 'reply', { submission, message: 'To the first.' });
     assert.equal(sent.headers.get('location'), './sent');
     await gateway.arrival(alice, (mail) => mail.sender === mia && /Subject: Re: First/.test(mail.text));
 
@@ -210,7 +216,7 @@ describe("an external user's reply", () => {
     form.set('submission', submission);
     form.set('message', 'For the first only.');
     const other = `${portalUrl}/${getRedirectTarget(secondSession)}`;
-    const refused = await fetch(other, { method: 'POST', headers: { cookie: both }, body: form });
+    const refused = await fetch(other, { method: 'POST', headers: { cookie: bothCookies }, body: form });
     const refusalPage = await refused.text();
     assert.equal(refused.status, 422);
     assert.match(refusalPage, /For the first only\./);
@@ -221,8 +227,8 @@ describe("an external user's reply", () => {
     const olga = 'olga@partner.example';
     const paul = 'paul@partner.example';
     const submission = '01JD8Z3V4YQ6T5N2K7M9P0R1S2';
-    const write = async (partner: string, texts: readonly string[]): Promise<void> => {
-      const { password, link } = await conversationWith(partner, 'Twice?');
+    const sendReplies = async (partner: string, texts: readonly string[]): Promise<void> => {
+      const { password, link } = await startConversation(partner, 'Twice?');
       const signedIn = await signIn(link, password);
       const page = await (await fetchPage(getRedirectTarget(signedIn), extractCookie(signedIn))).text();
       for (const message of texts) {
@@ -230,45 +236,43 @@ describe("an external user's reply", () => {
         assert.equal(sent.headers.get('location'), './sent');
       }
     };
-    await write(olga, ['The same words.']);
+    await sendReplies(olga, ['The same words.']);
     // Another conversation with the same ID, the same form again, and the same form with added text.
-    await write(paul, ['The same words.', 'The same words.', 'The same words, and more.']);
+    await sendReplies(paul, ['The same words.', 'The same words.', 'The same words, and more.']);
     await gateway.arrival(alice, (mail) => mail.sender === paul && /and more/.test(mail.text));
     await gateway.arrival(alice, (mail) => mail.sender === olga);
-    assert.deepEqual(
-      [olga, paul].map((partner) => repliesFrom(partner).length),
-      [1, 2],
-    );
+    assert.equal(listRepliesFrom(olga).length, 1);
+    assert.equal(listRepliesFrom(paul).length, 2);
   });
 
-  it('is refused beyond the sending limit, with its text', async () => {
-    const limitTo = (messagesPerHour: number) =>
+  it('is rejected beyond the sending limit, and the form keeps its text', async () => {
+    const setHourlyLimit = (messagesPerHour: number) =>
       gateway.admin.mutate('contact.setSettings', { settings: { messagesPerHour } });
-    await limitTo(1);
-    const { password, link } = await conversationWith('rita@partner.example', 'How many?');
+    await setHourlyLimit(1);
+    const { password, link } = await startConversation('rita@partner.example', 'How many?');
     const signedIn = await signIn(link, password);
     const page = await (await fetchPage(getRedirectTarget(signedIn), extractCookie(signedIn))).text();
     const send = (message: string): Promise<Response> =>
       sendForm(page, extractCookie(signedIn), 'reply', { submission: '01JD8Z3V4YQ6T5N2K7M9P0R1S2', message });
     const first = await send('The first.');
     const second = await send('The second.');
-    await limitTo(30);
+    await setHourlyLimit(30);
     assert.equal(first.status, 303);
     assert.equal(second.status, 429);
     assert.match(await second.text(), /allowed per hour[\s\S]*The second\./);
   });
 
   it('is impossible after signing out, even with a copy of the cookie', async () => {
-    const { password, link } = await conversationWith('quinn@partner.example', 'Signed out');
+    const { password, link } = await startConversation('quinn@partner.example', 'Signed out');
     const own = await signIn(link, password);
     const again = await signIn(link, password);
     const page = await fetchPage(getRedirectTarget(own), extractCookie(own));
     const copy = extractCookie(page);
     assert.notEqual(copy, extractCookie(own), 'renewed with each page');
-    const out = await sendForm(await page.text(), copy, 'sign-out', {});
-    assert.equal(out.status, 200);
+    const signedOut = await sendForm(await page.text(), copy, 'sign-out', {});
+    assert.equal(signedOut.status, 200);
     assert.match(
-      out.headers.get('set-cookie') ?? '',
+      signedOut.headers.get('set-cookie') ?? '',
       /^[\w-]+=; [^,]*Max-Age=0$/,
       'the cookie is cleared and not renewed',
     );
@@ -293,16 +297,16 @@ describe("an external user's reply", () => {
 
   it('to an old message uses the password that opens that message', async () => {
     const rosa = 'rosa@partner.example';
-    const old = await conversationWith(rosa, 'Old letter');
-    const before = await signIn(old.link, old.password);
+    const old = await startConversation(rosa, 'Old letter');
+    const oldSession = await signIn(old.link, old.password);
     await gateway.admin.mutate('pdf.reset', { sender: alice, recipient: rosa, reason: 'lost' });
     assert.equal(
-      (await fetchPage(getRedirectTarget(before), extractCookie(before))).status,
+      (await fetchPage(getRedirectTarget(oldSession), extractCookie(oldSession))).status,
       401,
       'the session ends with its password',
     );
     assert.equal((await signIn(old.link, old.password)).status, 303, 'there is no newer one yet');
-    const next = await conversationWith(rosa, 'New letter');
+    const next = await startConversation(rosa, 'New letter');
     assert.notEqual(next.password, old.password);
     for (const password of [old.password, next.password]) {
       assert.equal((await signIn(old.link, password)).status, 303);
@@ -327,7 +331,7 @@ describe("an external user's reply", () => {
 
   it('continues with a new password chosen by the external user, which ends the old session', async () => {
     const frank = 'frank@partner.example';
-    const { password, link } = await conversationWith(frank, 'For Frank');
+    const { password, link } = await startConversation(frank, 'For Frank');
     const cookie = extractCookie(await signIn(link, password));
     const page = await (await fetch(`${portalUrl}/password`, { headers: { cookie } })).text();
     const token = /name="token" value="([^"]+)"/.exec(page)?.[1] ?? '';
@@ -356,23 +360,23 @@ describe('a reply to a message with Reply-To and Cc', () => {
     const id = await stage.send({ to: [ava], subject: 'Lease', headers });
     const password = extractPdfPassword(await stage.waitForNotice(id), ava);
     const signedIn = await signIn(
-      local(reader.link(extractPdf(await stage.waitForPdfMessage(ava, id)), password)),
+      toLocalUrl(reader.link(extractPdf(await stage.waitForPdfMessage(ava, id)), password)),
       password,
     );
     const cookie = extractCookie(signedIn);
     const page = await (await fetchPage(getRedirectTarget(signedIn), cookie)).text();
     assert.match(page, /also send to tom@example\.org<.*will not receive it/s);
-    const arrival = (text: string) =>
+    const waitForReply = (text: string) =>
       gateway.arrival('office@example.org', (mail) => extractText(mail).includes(text));
 
     await sendForm(page, cookie, 'reply', { submission: '0'.repeat(26), message: 'Only you' });
-    assert.deepEqual((await arrival('Only you')).recipients, ['office@example.org']);
+    assert.deepEqual((await waitForReply('Only you')).recipients, ['office@example.org']);
     const sent = await sendForm(page, cookie, 'reply', {
       submission: '0'.repeat(26),
       all: '1',
       message: 'Everyone',
     });
-    const toAll = await arrival('Everyone');
+    const toAll = await waitForReply('Everyone');
     assert.deepEqual(toAll.recipients, ['office@example.org', 'tom@example.org']);
     assert.match(toAll.text, /^Cc: <tom@example\.org>\r$/m);
     const renewed = sent.headers.getSetCookie().at(-1)?.split(';')[0] ?? '';
@@ -386,10 +390,12 @@ describe('a reply to a message with Reply-To and Cc', () => {
 describe('a session', () => {
   it('continues for every message that its password opens, and ends for all of them', async () => {
     const eva = 'eva@partner.example';
-    const first = await conversationWith(eva, 'First');
+    const first = await startConversation(eva, 'First');
     const id = await stage.send({ to: [eva], subject: 'Second' });
-    const second = local(reader.link(extractPdf(await stage.waitForPdfMessage(eva, id)), first.password));
-    const other = await conversationWith('ida@partner.example', 'Other');
+    const second = toLocalUrl(
+      reader.link(extractPdf(await stage.waitForPdfMessage(eva, id)), first.password),
+    );
+    const other = await startConversation('ida@partner.example', 'Other');
     const cookie = extractCookie(await signIn(first.link, first.password));
     const follow = (link: string) => fetch(link, { headers: { cookie }, redirect: 'manual' });
 
@@ -406,15 +412,15 @@ describe('a session', () => {
 describe('a forgotten password', () => {
   const post = (url: string, fields: Record<string, string>): Promise<Response> =>
     fetch(url, { method: 'POST', redirect: 'manual', body: new URLSearchParams(fields) });
-  async function forgotLink(recipient: string): Promise<{ id: string; url: string }> {
+  async function sendAndReadForgotLink(recipient: string): Promise<{ id: string; url: string }> {
     const id = await stage.send({ to: [recipient], subject: 'Contract' });
     const text = extractText(await stage.waitForPdfMessage(recipient, id));
-    return { id, url: local(/Forgot password\?:?\s+(\S+)/.exec(text)?.[1] ?? assert.fail(text)) };
+    return { id, url: toLocalUrl(/Forgot password\?:?\s+(\S+)/.exec(text)?.[1] ?? assert.fail(text)) };
   }
 
   it('is sent to the sender again, once, and never to the recipient', async () => {
     const una = 'una@partner.example';
-    const { id, url } = await forgotLink(una);
+    const { id, url } = await sendAndReadForgotLink(una);
     const password = extractPdfPassword(await stage.waitForNotice(id), una);
     assert.equal((await post(url, { method: 'email' })).status, 403, 'the rule allows no code');
     for (const _ of [1, 2]) {
@@ -431,9 +437,9 @@ describe('a forgotten password', () => {
 
   it('is replaced by a code only for the reply to a message whose rule allows one', async () => {
     const zoe = 'zoe@partner.example';
-    const strict = await conversationWith(zoe, 'Strict');
+    const strict = await startConversation(zoe, 'Strict');
     await publish(['password', 'email']);
-    const { url } = await forgotLink(zoe);
+    const { url } = await sendAndReadForgotLink(zoe);
     await publish();
     assert.equal((await post(url, { method: 'email' })).status, 200);
     const mail = await gateway.arrival(zoe, ({ text }) => text.includes('Subject: Your code'));
@@ -463,7 +469,7 @@ describe('two-factor authentication', () => {
   it('asks for an emailed code after the password, valid for one sign-in', async () => {
     await stage.setPolicy({ portalUrl: PUBLIC_URL, secondFactor: 'mail' });
     const heidi = 'heidi@partner.example';
-    const { password, link } = await conversationWith(heidi, 'For Heidi');
+    const { password, link } = await startConversation(heidi, 'For Heidi');
     const first = await signIn(link, password);
     assert.equal(first.status, 200);
     assert.equal(first.headers.get('set-cookie'), null, 'no session yet');
@@ -489,7 +495,7 @@ describe('two-factor authentication', () => {
 
   it('throttles code guessing like password guessing', async () => {
     await stage.setPolicy({ portalUrl: PUBLIC_URL, secondFactor: 'mail' });
-    const { password, link } = await conversationWith('ivan@partner.example', 'For Ivan');
+    const { password, link } = await startConversation('ivan@partner.example', 'For Ivan');
     const pending =
       /name="pending" value="([^"]+)"/.exec(await (await signIn(link, password)).text())?.[1] ?? '';
     const statuses: number[] = [];
@@ -508,7 +514,7 @@ describe('an invited external user', () => {
     const grace = 'grace@partner.example';
     await stage.send({ to: [grace], subject: 'Waiting', body: 'The waiting text.' });
     const invitation = extractText(await gateway.arrival(grace));
-    const link = local(/https:\/\/\S+\/register\/\S+/.exec(invitation)?.[0] ?? '');
+    const link = toLocalUrl(/https:\/\/\S+\/register\/\S+/.exec(invitation)?.[0] ?? '');
     assert.match(await (await fetch(link)).text(), /alice@example\.org/);
     const choose = (password: string): Promise<Response> =>
       fetch(link, { method: 'POST', body: new URLSearchParams({ password, again: password }) });
@@ -525,7 +531,7 @@ describe('an invited external user', () => {
 describe('password guessing', () => {
   it('is limited to a few attempts, after which even the right password fails', async () => {
     await stage.setPolicy({ portalUrl: PUBLIC_URL });
-    const { password, link } = await conversationWith('erin@partner.example', 'For Erin');
+    const { password, link } = await startConversation('erin@partner.example', 'For Erin');
     const statuses: number[] = [];
     for (let i = 0; i < 20; i++) statuses.push((await signIn(link, `wrong ${i}`)).status);
     assert.deepEqual(statuses.slice(0, 3), [403, 403, 403]);
@@ -536,8 +542,8 @@ describe('password guessing', () => {
   it('is tracked by address on every gateway, until an administrator unlocks the user', async () => {
     const names = Array.from({ length: 5 }, (_, i) => `target-${i}@partner.example`);
     const targets: Conversation[] = [];
-    for (const name of names) targets.push(await conversationWith(name, 'Guess me'));
-    const friend = await conversationWith('friend@partner.example', 'No guesser');
+    for (const name of names) targets.push(await startConversation(name, 'Guess me'));
+    const friend = await startConversation('friend@partner.example', 'No guesser');
     assert.equal(
       (await signIn(friend.link, friend.password)).status,
       303,

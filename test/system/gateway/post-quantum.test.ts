@@ -32,13 +32,13 @@ const bob = 'bob@partner.example';
 const now = Date.now();
 const validity = { notBefore: now - DAY, notAfter: now + 900 * DAY };
 const scheme = { scheme: 'ml-dsa', set: 65 } as const;
-const pair = (type: string) => generateKeyPairSync(type as 'ml-kem-768').privateKey;
-const authority = root({ key: pair('ml-dsa-65'), scheme, ...validity });
+const generatePrivateKey = (type: string) => generateKeyPairSync(type as 'ml-kem-768').privateKey;
+const authority = root({ key: generatePrivateKey('ml-dsa-65'), scheme, ...validity });
 const encryptionCertificate = (address: string): TestCertificate =>
   makeCertificate({
     issuer: authority,
     scheme,
-    key: pair('ml-kem-768'),
+    key: generatePrivateKey('ml-kem-768'),
     mail: [address],
     usage: ['keyEncipherment'],
     ...validity,
@@ -48,7 +48,7 @@ const bobEncryption = encryptionCertificate(bob);
 const bobSigning = makeCertificate({
   issuer: authority,
   scheme,
-  key: pair('ml-dsa-65'),
+  key: generatePrivateKey('ml-dsa-65'),
   mail: [bob],
   usage: ['digitalSignature'],
   ...validity,
@@ -73,7 +73,7 @@ before(async () => {
 });
 after(() => gateway?.remove());
 
-const base64 = (der: Uint8Array): string =>
+const toBase64Lines = (der: Uint8Array): string =>
   (
     Buffer.from(der)
       .toString('base64')
@@ -93,16 +93,16 @@ describe('mail with post-quantum keys', () => {
     });
     const signed =
       `Content-Type: multipart/signed; protocol="application/pkcs7-signature"; micalg=sha-512; boundary=b\r\n\r\n--b\r\n${PART}\r\n` +
-      `--b\r\nContent-Type: application/pkcs7-signature\r\nContent-Transfer-Encoding: base64\r\n\r\n${base64(signature)}\r\n--b--\r\n`;
+      `--b\r\nContent-Type: application/pkcs7-signature\r\nContent-Transfer-Encoding: base64\r\n\r\n${toBase64Lines(signature)}\r\n--b--\r\n`;
     const mail = encryptedMail(alice, aliceEncryption.certificate, Buffer.from(signed));
     await submit(gateway.outsidePort, { from: bob, to: [alice], mail });
-    const read = (await gateway.arrival(alice)).text;
-    assert.match(read, /no machine will read this/);
-    assert.match(read, /status=decrypted-verified/);
+    const delivered = (await gateway.arrival(alice)).text;
+    assert.match(delivered, /no machine will read this/);
+    assert.match(delivered, /status=decrypted-verified/);
   });
 
   it('is encrypted to a recipient who has such a key, and signed with a widely supported algorithm', async () => {
-    const { signer } = await readByBob('neither this');
+    const { signer } = await sendAndReadAsBob('neither this');
     assert.ok(
       signer.algorithms.some((name) => /^(RSA|ECDSA)/.test(name)),
       String(signer.algorithms),
@@ -125,7 +125,7 @@ describe('mail with post-quantum keys', () => {
       profile: 'post-quantum',
       reason: 'test',
     });
-    const { signer } = await readByBob('for your program only', 'carol@example.org');
+    const { signer } = await sendAndReadAsBob('for your program only', 'carol@example.org');
     assert.equal(signer.problem, null);
     assert.deepEqual(signer.algorithms, ['SHA-512', 'ML-DSA-65']);
     const replyCertificate = signer.encryptionCertificate ?? assert.fail('no certificate for replies');
@@ -147,16 +147,19 @@ function encryptedMail(to: string, certificate: X509Certificate, content: Buffer
   const cms = toBuffer(createEnvelope(chunkedContent(content), { recipients, algorithm: 'aes-256-gcm' }));
   return (
     `From: ${bob}\r\nTo: ${to}\r\nSubject: quantum\r\nMIME-Version: 1.0\r\n` +
-    `Content-Type: application/pkcs7-mime; smime-type=authEnveloped-data\r\nContent-Transfer-Encoding: base64\r\n\r\n${base64(cms)}\r\n`
+    `Content-Type: application/pkcs7-mime; smime-type=authEnveloped-data\r\nContent-Transfer-Encoding: base64\r\n\r\n${toBase64Lines(cms)}\r\n`
   );
 }
 
 /** What Bob's client finds in an internal user's message after decrypting it with his ML-KEM key. */
-async function readByBob(marker: string, from = alice): Promise<{ signer: SignerReport }> {
+async function sendAndReadAsBob(marker: string, from = alice): Promise<{ signer: SignerReport }> {
   const mail = `From: ${from}\r\nTo: ${bob}\r\nSubject: ${marker}\r\n\r\n${marker}\r\n`;
-  const before = gateway.delivered.length;
+  const deliveredBefore = gateway.delivered.length;
   await submit(gateway.insidePort, { from, to: [bob], mail });
-  const { text } = await gateway.arrival(bob, (message) => gateway.delivered.indexOf(message) >= before);
+  const { text } = await gateway.arrival(
+    bob,
+    (message) => gateway.delivered.indexOf(message) >= deliveredBefore,
+  );
   const mustNotBeCalled = () => Promise.reject(new Error('not asked for'));
   const report = await decryptEnvelopedData({
     cms: () => [Buffer.from(text.slice(text.indexOf('\r\n\r\n')), 'base64')],
@@ -170,10 +173,10 @@ async function readByBob(marker: string, from = alice): Promise<{ signer: Signer
     weakCiphers: [],
   });
   assert.equal(report.outcome, 'opened');
-  const inside = toBuffer(report.content!).toString('latin1');
-  assert.ok(inside.includes(marker));
-  const boundary = /boundary="([^"]+)"/.exec(inside)?.[1] ?? '';
-  const [, part = '', signature = ''] = inside.split(`--${boundary}`);
+  const decrypted = toBuffer(report.content!).toString('latin1');
+  assert.ok(decrypted.includes(marker));
+  const boundary = /boundary="([^"]+)"/.exec(decrypted)?.[1] ?? '';
+  const [, part = '', signature = ''] = decrypted.split(`--${boundary}`);
   const p7s = Buffer.from(signature.slice(signature.indexOf('\r\n\r\n')), 'base64');
   const detached = [Buffer.from(part.slice(2, -2), 'latin1')];
   const [signer] = readSigned({ cms: [p7s], detached }).signers;

@@ -45,8 +45,8 @@ async function send(port: number, from: string, to: string, subject: string, cli
 const QUICK_RETRIES = ['minimal_backoff_time = 1s', 'maximal_backoff_time = 1s', 'queue_run_delay = 1s'];
 
 function waitForArrival(hop: NextHop, subject: string): Promise<void> {
-  const isThere = (): boolean => hop.mails.some(({ raw }) => raw.includes(`Subject: ${subject}`));
-  return until(isThere, WAIT_MS, () => `${subject} has not arrived`);
+  const hasArrived = (): boolean => hop.mails.some(({ raw }) => raw.includes(`Subject: ${subject}`));
+  return until(hasArrived, WAIT_MS, () => `${subject} has not arrived`);
 }
 
 describe('Sealgate as a Postfix content filter', () => {
@@ -54,8 +54,8 @@ describe('Sealgate as a Postfix content filter', () => {
   let server: Postfix;
   let partner: NextHop;
   let frontPort: number;
-  let submission: number;
-  let submissionTls: number;
+  let submissionPort: number;
+  let submissionTlsPort: number;
 
   before(async () => {
     const files = filesBelow('Sealgate as a content filter');
@@ -68,8 +68,8 @@ describe('Sealgate as a Postfix content filter', () => {
     ];
     gateway = await runGateway({ send: { routes } });
     frontPort = await freePort();
-    submission = await freePort();
-    submissionTls = await freePort();
+    submissionPort = await freePort();
+    submissionTlsPort = await freePort();
     const { tlsCertificate, tlsKey } = selfSigned(gateway.folder);
     const services = (files['master.cf'] ?? '')
       .replace(
@@ -88,8 +88,8 @@ describe('Sealgate as a Postfix content filter', () => {
       ],
       [
         ...splitLines(services),
-        `127.0.0.1:${submission} inet n - n - - smtpd`,
-        `127.0.0.1:${submissionTls} inet n - n - - smtpd -o smtpd_tls_wrappermode=yes`,
+        `127.0.0.1:${submissionPort} inet n - n - - smtpd`,
+        `127.0.0.1:${submissionTlsPort} inet n - n - - smtpd -o smtpd_tls_wrappermode=yes`,
       ],
     );
     await publishPassThroughRules(gateway);
@@ -106,8 +106,8 @@ describe('Sealgate as a Postfix content filter', () => {
 
   it('sees each message once, in both directions, and preserves DSN parameters and the null sender', async () => {
     await send(frontPort, 'eve@partner.example', 'bob@postfix.example', 'incoming');
-    await send(submission, 'bob@postfix.example', 'eve@partner.example', 'outgoing');
-    await send(submission, '', 'eve@partner.example', 'bounce');
+    await send(submissionPort, 'bob@postfix.example', 'eve@partner.example', 'outgoing');
+    await send(submissionPort, '', 'eve@partner.example', 'bounce');
     await until(
       () => listDelivered('incoming').length === 1,
       WAIT_MS,
@@ -131,7 +131,7 @@ describe('Sealgate as a Postfix content filter', () => {
     const from = 'bob@postfix.example';
     const to = 'eve@partner.example';
     server.sendmail(from, to, 'Subject: by-sendmail\n\nHello\n');
-    const implicitTls = await RawSmtpClient.to(submissionTls);
+    const implicitTls = await RawSmtpClient.to(submissionTlsPort);
     await implicitTls.startTls();
     const listed = await RawSmtpClient.to(frontPort, '127.0.0.1', TRUSTED_HOST);
     for (const [subject, smtp] of Object.entries({ 'by-465': implicitTls, 'by-25': listed })) {
@@ -152,7 +152,7 @@ describe('Sealgate as a Postfix content filter', () => {
   });
 
   it('sees mail that an alias redirects to another domain as outgoing', async () => {
-    await send(submission, 'bob@postfix.example', 'team@postfix.example', 'from-colleague');
+    await send(submissionPort, 'bob@postfix.example', 'team@postfix.example', 'from-colleague');
     await send(frontPort, 'eve@partner.example', 'team@postfix.example', 'from-outside');
     for (const [subject, expected] of Object.entries({ 'from-colleague': 1, 'from-outside': 2 })) {
       await waitForArrival(partner, subject);
@@ -165,7 +165,7 @@ describe('Sealgate as a Postfix content filter', () => {
 
   it('loses and duplicates nothing when either side is down for a while', async () => {
     await gateway.stop();
-    await send(submission, 'bob@postfix.example', 'eve@partner.example', 'gateway-away');
+    await send(submissionPort, 'bob@postfix.example', 'eve@partner.example', 'gateway-away');
     await gateway.start();
     await waitForArrival(partner, 'gateway-away');
 

@@ -31,7 +31,7 @@ interface Overview {
 }
 
 /** The processes reported as down, which must be the same everywhere. */
-async function reportedDown(): Promise<string[]> {
+async function listProcessesDown(): Promise<string[]> {
   const overview = await gateway.admin.query<Overview>('status.overview').catch((error: Error) => error);
   if (overview instanceof Error) return ['web']; // It restarts along with the ledger.
   const { status, alarms } = overview;
@@ -46,14 +46,14 @@ describe('a process that stays down', () => {
   for (const name of PROCESS_NAMES.filter((candidate) => !['web', 'peer', 'mailbox'].includes(candidate))) {
     it(`is reported: ${name}`, async () => {
       await until(
-        async () => (await reportedDown()).length === 0,
+        async () => (await listProcessesDown()).length === 0,
         WAIT_MS,
         () => gateway.output(),
       );
       const restoreProcess = keepProcessDown(gateway, name);
       try {
         await until(
-          async () => (await reportedDown()).includes(name),
+          async () => (await listProcessesDown()).includes(name),
           WAIT_MS,
           () => gateway.output(),
         );

@@ -52,8 +52,8 @@ const proofRule = (name: string, action: object, timeStamp?: string): object => 
 
 before(async () => {
   ca = testCa();
-  const own = ca.issue('DNS:mx.signed.example');
-  writeFileSync(`${ca.caFile}.chain`, own.key + own.cert);
+  const serverIdentity = ca.issue('DNS:mx.signed.example');
+  writeFileSync(`${ca.caFile}.chain`, serverIdentity.key + serverIdentity.cert);
   server = await postfix([
     'smtpd_tls_security_level = may',
     `smtpd_tls_chain_files = ${ca.caFile}.chain`,
@@ -63,7 +63,7 @@ before(async () => {
   const records = [
     dnsRecord('partner', 'MX', { preference: 1, exchange: 'mx.signed.example' }),
     dnsRecord('mx', 'A', '127.0.0.1'),
-    tlsaFor('mx', '3 1 1', own.cert),
+    tlsaFor('mx', '3 1 1', serverIdentity.cert),
   ];
   resolver = await startResolver([{ zone: 'signed.example', signed: true, records }]);
   const routes = [
@@ -132,18 +132,18 @@ const listProofEmails = (id: string): string[] =>
   stage.listNotices(id).flatMap(({ text }) => (isProofEmail(text) ? [text] : []));
 
 /** The proofs in the message's email with this number. */
-async function awaitProofs(id: string, number = 1): Promise<ReceivedProof[]> {
+async function waitForProofs(id: string, number = 1): Promise<ReceivedProof[]> {
   await waitUntil(() => listProofEmails(id).length >= number);
   return extractProofs(listProofEmails(id)[number - 1]!);
 }
 
-const awaitTrace = (spoolId: string, line: RegExp): Promise<void> =>
+const waitForTrace = (spoolId: string, line: RegExp): Promise<void> =>
   waitUntil(async () => line.test((await run('trace', spoolId)).out));
 
 describe('a proof of delivery', () => {
   it('states what the recipient’s server accepted, and names no Bcc recipient', async () => {
     const { id, mail, spoolId } = await send('{proof} Merger', [`bob@${PARTNER}`, `secret@${PARTNER}`]);
-    const [bob, secret, ...others] = await awaitProofs(id);
+    const [bob, secret, ...others] = await waitForProofs(id);
     assert.equal(secret?.statement.recipient, `secret@${PARTNER}`);
     assert.deepEqual(others, []);
     assert.partialDeepStrictEqual(bob!.statement, {
@@ -179,7 +179,7 @@ describe('a proof of delivery', () => {
 
     const [email] = readByPython([Buffer.from(listProofEmails(id)[0]!, 'latin1')]);
     assert.deepEqual(email?.fields.Subject, ['Proof of delivery: Merger']);
-    await awaitTrace(spoolId, /proof of delivery issued/);
+    await waitForTrace(spoolId, /proof of delivery issued/);
     for (const name of readdirSync(gateway.layout.trace).filter((file) => file.endsWith('.jsonl')))
       assert.doesNotMatch(readFileSync(join(gateway.layout.trace, name), 'utf8'), /merger/i);
   });
@@ -189,27 +189,27 @@ describe('a proof of delivery', () => {
     relay.script = { on: (line) => (line.startsWith('MAIL') ? '451 4.2.0 not now' : undefined) };
     const to = ['kim@relayed.example', 'pat@relayed.example', 'gone@relayed.example'];
     const { id, spoolId } = await send('Later {proof}', to);
-    await awaitTrace(spoolId, /deferred/);
+    await waitForTrace(spoolId, /deferred/);
     await gateway.stop();
     assert.deepEqual(listProofEmails(id), []);
     relay.script = { on: rejectGone, body: () => '250 2.0.0 stored for <kim@relayed.example>, pat' };
     await gateway.start();
     await expectSuccess(run('queue', 'retry', '--domain', 'relayed.example', '--reason', 'test'));
     assert.partialDeepStrictEqual(
-      (await awaitProofs(id)).map(({ statement }) => statement.delivery),
+      (await waitForProofs(id)).map(({ statement }) => statement.delivery),
       [
         { role: 'relay', tls: null, reply: '250 2.0.0 stored for <kim@relayed.example>, […]' },
         { role: 'relay', tls: null, reply: '250 2.0.0 stored for <[…]>, […]' },
       ],
     );
-    assert.equal((await awaitProofs(id)).length, 2);
+    assert.equal((await waitForProofs(id)).length, 2);
     relay.script = {};
   });
 
   it('works with {secure}, and a second one follows the first opening in webmail', async () => {
     const mia = 'mia@client.example';
     const { id } = await send('{proof} {secure} Diagnosis', [mia]);
-    const [stored] = await awaitProofs(id);
+    const [stored] = await waitForProofs(id);
     assert.partialDeepStrictEqual(stored!.statement, {
       message: { handedOver: null },
       protection: { method: 'webmail' },
@@ -222,10 +222,11 @@ describe('a proof of delivery', () => {
     const beforeOpening = new Date().toISOString();
     const path = await messagePath(visitor, extractMessageLink(await gateway.arrival(mia)));
     assert.match(await (await visitor.get(path)).text(), /Diagnosis/);
-    const [{ statement: opened, pdf }] = (await awaitProofs(id, 2)) as [ReceivedProof];
+    const [{ statement: opened, pdf }] = (await waitForProofs(id, 2)) as [ReceivedProof];
     assert.equal(opened.recipient, mia);
     assert.deepEqual(opened.message, stored!.statement.message);
-    assert.ok(opened.delivery.kind === 'webmail' && opened.delivery.firstOpenedAt! >= beforeOpening);
+    assert.ok(opened.delivery.kind === 'webmail');
+    assert.ok(opened.delivery.firstOpenedAt! >= beforeOpening);
     assert.deepEqual(opened.delivery.signInMethods, ['password']);
     assert.match(readPages(pdf), /Signed in with Password.*may have known the password/);
   });
@@ -235,7 +236,7 @@ describe('a proof of delivery', () => {
     const noah = `noah@${PARTNER}`;
     await send('{secure} Starts the interval', [noah]);
     await waitUntil(() => server.delivered().some((mail) => mail.includes(noah)));
-    const [announced] = await awaitProofs((await send('{proof} {secure} Within it', [noah])).id);
+    const [announced] = await waitForProofs((await send('{proof} {secure} Within it', [noah])).id);
     assert.partialDeepStrictEqual(announced!.statement.delivery, {
       notification: { name: 'mx.signed.example', role: 'mx', tls: { verification: 'dane' } },
     });
@@ -244,11 +245,11 @@ describe('a proof of delivery', () => {
     relay.script = { on: (line) => (line.startsWith('RCPT') ? '451 4.2.0 not now' : undefined) };
     const to = ['lea@relayed.example', 'typo@relayed.example'];
     const { id, spoolId } = await send('{proof} {secure} Results', to);
-    await awaitTrace(spoolId, /(?:notification by email \(deferred\).*){2}/s);
+    await waitForTrace(spoolId, /(?:notification by email \(deferred\).*){2}/s);
     const retriedAt = new Date().toISOString();
     relay.script = { on: (line) => (line.includes('typo@') ? '550 5.1.1 unknown' : undefined) };
     await expectSuccess(run('queue', 'retry', '--domain', 'relayed.example', '--reason', 'test'));
-    const [{ statement }, ...others] = (await awaitProofs(id)) as [ReceivedProof, ...ReceivedProof[]];
+    const [{ statement }, ...others] = (await waitForProofs(id)) as [ReceivedProof, ...ReceivedProof[]];
     assert.equal(statement.recipient, to[0]);
     assert.deepEqual(others, []);
     assert.ok(statement.delivery.kind === 'webmail');
@@ -258,7 +259,7 @@ describe('a proof of delivery', () => {
   });
 
   it('says that the attachments were replaced with a link', async () => {
-    const [proof, ...others] = await awaitProofs((await send('Plans', ['linked@relayed.example'])).id);
+    const [proof, ...others] = await waitForProofs((await send('Plans', ['linked@relayed.example'])).id);
     assert.deepEqual(others, []);
     assert.partialDeepStrictEqual(proof!.statement, {
       message: { attachments: [{ sha256: sha256sum(CONTRACT) }] },
@@ -269,8 +270,8 @@ describe('a proof of delivery', () => {
 
   it('states the method that replaced verified TLS', async () => {
     const { id, spoolId } = await send('Results', ['fallback@relayed.example']);
-    assert.equal((await awaitProofs(id))[0]?.statement.protection.method, 'webmail');
-    await awaitTrace(spoolId, /verified TLS failed/);
+    assert.equal((await waitForProofs(id))[0]?.statement.protection.method, 'webmail');
+    await waitForTrace(spoolId, /verified TLS failed/);
   });
 
   it('follows a release past the rule that asked for it', async () => {
@@ -279,12 +280,12 @@ describe('a proof of delivery', () => {
     await waitUntil(async () => (await listQuarantined()).length === 1);
     const { holdId } = (await listQuarantined())[0]!;
     await expectSuccess(run('quarantine', 'release', holdId, '--skip-rule', '--reason', 'test'));
-    assert.equal((await awaitProofs(id))[0]?.statement.recipient, 'held@relayed.example');
+    assert.equal((await waitForProofs(id))[0]?.statement.recipient, 'held@relayed.example');
   });
 
   it('waits for a required timestamp, across a crash, while the message does not', async (t) => {
     const { id, spoolId } = await send('Notice', ['stamped@relayed.example']);
-    await awaitTrace(spoolId, /proof of delivery deferred: no timestamp: no time stamp server is set/);
+    await waitForTrace(spoolId, /proof of delivery deferred: no timestamp: no time stamp server is set/);
     assert.deepEqual(listProofEmails(id), []);
     const tsa = opensslTsa();
     const tsaServer = await serveTsa(tsa);
@@ -293,7 +294,7 @@ describe('a proof of delivery', () => {
     await gateway.admin.mutate('timeStamps.set', { url: tsaServer.url, trusted, reason: 'test' });
     await gateway.stop('SIGKILL');
     await gateway.start();
-    assert.equal((await awaitProofs(id))[0]?.hasTimeStamp, true);
+    assert.equal((await waitForProofs(id))[0]?.hasTimeStamp, true);
     assert.equal(relay.mails.filter(({ raw }) => raw.includes(id)).length, 1);
   });
 
@@ -303,7 +304,7 @@ describe('a proof of delivery', () => {
     const to = 'linked@relayed.example';
     const mail = `From: ${ALICE}\r\nTo: ${to}\r\nReferences: ${proofId}\r\n\r\ntext\r\n`;
     const reply = await submit(gateway.insidePort, { from: ALICE, to: [to], mail });
-    await awaitTrace(reply.slice(reply.lastIndexOf(' ') + 1), /no proof of delivery: the message forwards/);
+    await waitForTrace(reply.slice(reply.lastIndexOf(' ') + 1), /no proof of delivery: the message forwards/);
   });
 
   it('has been sent once for each event, and leaves no request behind', async () => {

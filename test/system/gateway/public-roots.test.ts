@@ -22,7 +22,7 @@ import { addOurDomain } from '#test/support/gateway/our-domain.ts';
 import { allowPasswordOnly } from '#test/support/gateway/password-only.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
-import { until as within } from '#test/support/gateway/until.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { type Cli, cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
 import { ccadbReport } from '#test/support/node/pki/root-lists.ts';
 
@@ -46,78 +46,81 @@ before(async () => {
   shipped = (await loadShippedList()).roots.map(({ der }) => ({
     certificate: Buffer.from(der, 'base64url'),
   }));
-  await until(() => gateway.output().includes('First sign-in'), 'the first start');
+  await waitUntil(() => gateway.output().includes('First sign-in'), 'the first start');
 });
 after(async () => {
   await gateway?.remove();
   publicCa?.remove();
 });
 
-const until = (condition: () => boolean | Promise<boolean>, what: string): Promise<void> =>
-  within(condition, 60_000, () => `${what}\n${gateway.output()}`);
+const waitUntil = (condition: () => boolean | Promise<boolean>, what: string): Promise<void> =>
+  until(condition, 60_000, () => `${what}\n${gateway.output()}`);
 
 function saveFile(name: string, content: string | Buffer): string {
   writeFileSync(join(gateway.folder, name), content);
   return join(gateway.folder, name);
 }
 
-let messages = 0;
+let messageCount = 0;
 async function isSignatureValid(): Promise<boolean> {
-  const subject = `signed-${++messages}`;
+  const subject = `signed-${++messageCount}`;
   const mail = publicCa.signedMail({ by: 'paul', from: paul, to: alice, subject });
   await submit(gateway.outsidePort, { from: paul, to: [alice], mail });
   const { text } = await gateway.arrival(alice, (item) => item.text.includes(subject));
   return /^X-Sealgate-Report: Valid signature/m.test(text);
 }
 
-const store = (client = gateway.admin) => client.query<PublicRootStore>('publicRoots.list');
-const standIn = async (client = gateway.admin) =>
-  (await store(client)).roots.find(({ subject }) => subject.includes('Stand-in'));
+const readRootStore = (client = gateway.admin) => client.query<PublicRootStore>('publicRoots.list');
+const findStandInRoot = async (client = gateway.admin) =>
+  (await readRootStore(client)).roots.find(({ subject }) => subject.includes('Stand-in'));
 
 it('starts with the shipped roots, which stay out of the certificate list', async () => {
-  const { enabled, origin, roots } = await store();
+  const { enabled, origin, roots } = await readRootStore();
   assert.equal(enabled, true);
   assert.equal(origin.kind, 'snapshot');
   assert.equal(roots.length, shipped.length);
   assert.doesNotMatch(await expectSuccess(run('certs', 'list')), /GlobalSign/);
   assert.doesNotMatch(await expectSuccess(run('certs', 'expiring', '--days', '3000')), /GlobalSign/);
   assert.equal(await isSignatureValid(), false);
-  await until(async () => (await expectSuccess(run('ca', 'pending'))).includes('Stand-in'), 'the pending CA');
+  await waitUntil(
+    async () => (await expectSuccess(run('ca', 'pending'))).includes('Stand-in'),
+    'the pending CA',
+  );
 });
 
 it('rejects a truncated list, previews a complete one, and trusts its new root', async () => {
-  const short = await run(
+  const truncated = await run(
     'roots',
     'update',
     saveFile('short.csv', ccadbReport(...shipped.slice(0, 9))),
     '--reason',
     'test',
   );
-  assert.equal(short.code, 1);
-  assert.match(short.out, /may be truncated/);
+  assert.equal(truncated.code, 1);
+  assert.match(truncated.out, /may be truncated/);
   const file = saveFile('roots.csv', ccadbReport(...shipped, { certificate: publicCa.root }));
   assert.match(
     await expectSuccess(run('roots', 'update', file, '--dry-run')),
     /^\+ added .*Stand-in.*\nDry run/,
   );
-  assert.equal(await standIn(), undefined);
+  assert.equal(await findStandInRoot(), undefined);
   await expectSuccess(run('roots', 'update', file, '--reason', 'new list'));
   assert.match(
     await expectSuccess(run('roots', 'history')),
     /^.*roots\.csv.*new list.*\n {2}\+ added .*Stand-in/,
   );
   assert.doesNotMatch(await expectSuccess(run('ca', 'pending')), /Stand-in/);
-  await until(isSignatureValid, 'a valid signature');
-  await until(
+  await waitUntil(isSignatureValid, 'a valid signature');
+  await waitUntil(
     async () => (await expectSuccess(run('certs', '--search', paul))).includes(paul),
     'his certificate',
   );
   const mail = `From: ${alice}\r\nTo: ${paul}\r\nSubject: reply\r\n\r\nconfidential\r\n`;
   await submit(gateway.insidePort, { from: alice, to: [paul], mail });
   assert.match((await gateway.arrival(paul)).text, /smime-type=(auth)?enveloped-data/i);
-  const without = saveFile('without.csv', ccadbReport(...shipped));
+  const listWithoutStandIn = saveFile('without.csv', ccadbReport(...shipped));
   assert.match(
-    await expectSuccess(run('roots', 'update', without, '--dry-run')),
+    await expectSuccess(run('roots', 'update', listWithoutStandIn, '--dry-run')),
     /1 certificate of an external user is no longer trusted/,
   );
 });
@@ -153,13 +156,16 @@ it('encrypts an immediate reply while the CA is slow to answer', async (t) => {
 
 it('stops trusting a distrusted root, and shows the earlier state as it was', async () => {
   const { rows } = await gateway.admin.query<{ rows: { position: string }[] }>('audit.events', { limit: 1 });
-  const { id } = (await standIn())!;
+  const { id } = (await findStandInRoot())!;
   await expectSuccess(run('roots', 'distrust', id.slice(0, 14), '--reason', 'incident'));
-  await until(async () => !(await isSignatureValid()), 'an untrusted signature');
+  await waitUntil(async () => !(await isSignatureValid()), 'an untrusted signature');
   await expectSuccess(run('certs', 'import', saveFile('root.pem', publicCa.root), '--reason', 'test'));
   assert.match((await run('certs', 'trust', id, '--reason', 'test')).err, /distrusted as a public root/);
-  assert.equal((await standIn())?.state, 'distrusted');
-  assert.equal((await standIn(createAdminClient(gateway.layout, null, rows[0]!.position)))?.state, 'trusted');
+  assert.equal((await findStandInRoot())?.state, 'distrusted');
+  assert.equal(
+    (await findStandInRoot(createAdminClient(gateway.layout, null, rows[0]!.position)))?.state,
+    'trusted',
+  );
 });
 
 it('downloads the list over HTTPS only, and keeps the distrust', async (t) => {
@@ -177,8 +183,8 @@ it('downloads the list over HTTPS only, and keeps the distrust', async (t) => {
     await expectSuccess(run('roots', 'update', '--reason', 'test')),
     /^~ changed .*distrust after 2030-01-31/,
   );
-  assert.equal((await store()).origin.kind, 'download');
-  assert.equal((await standIn())?.state, 'distrusted');
+  assert.equal((await readRootStore()).origin.kind, 'download');
+  assert.equal((await findStandInRoot())?.state, 'distrusted');
 });
 
 it('updates the list, approves a root and trusts an imported CA in the browser', async (t) => {
@@ -191,13 +197,13 @@ it('updates the list, approves a root and trusts an imported CA in the browser',
   const page = await browser.context.newPage();
   await page.emulateMedia({ colorScheme: 'dark', reducedMotion: 'reduce' });
   const password = /password (\S+) \(shown/.exec(gateway.output())![1]!;
-  const own = 'a long password of my own';
+  const ownPassword = 'a long password of my own';
   await allowPasswordOnly(gateway.admin);
   const asAdmin = createAdminClient(gateway.layout, { name: 'admin', password });
-  await asAdmin.mutate('session.changePassword', { current: password, next: own });
+  await asAdmin.mutate('session.changePassword', { current: password, next: ownPassword });
   await page.goto(`${gateway.webUrl}/certificates/trusted`);
   await page.locator('input[autocomplete=username]').fill('admin');
-  await page.locator('input[autocomplete=current-password]').fill(own);
+  await page.locator('input[autocomplete=current-password]').fill(ownPassword);
   await page.keyboard.press('Enter');
   async function checkPage(name: string): Promise<void> {
     await accessible(page, name);

@@ -29,7 +29,7 @@ const change = <T>(name: string, input: object) =>
   gateway.admin.mutate<T>(name, { ...input, reason: 'test' });
 const run = (...args: string[]) => cli('--data', gateway.layout.root)(...args);
 const preview = (holdId: string) => change<MessagePreview>('queue.preview', { holdId });
-const openssl = (args: string[]): string =>
+const runCmsOnSecret = (args: string[]): string =>
   partner
     .run(['cms', ...args], `Content-Type: text/plain\r\n\r\n${SECRET}\r\n`)
     .toString('latin1')
@@ -45,7 +45,7 @@ async function sendToQuarantine(from: string, to: string, rest: string): Promise
   return (await findNewRow())!;
 }
 
-async function operator(id: string, role: string): Promise<WebClient> {
+async function signInNewOperator(id: string, role: string): Promise<WebClient> {
   const { password } = await change<{ password: string }>('operators.create', {
     id,
     name: id,
@@ -119,27 +119,35 @@ describe('the preview of a quarantined message', () => {
       format: 'pem',
     });
     partner.file('alice.pem', Buffer.from(base64, 'base64'));
-    const encrypted = openssl(['-encrypt', '-aes256', 'alice.pem']);
-    const signed = openssl(['-sign', '-nodetach', '-signer', 'cert.pem', '-inkey', 'key.pem']);
+    const encrypted = runCmsOnSecret(['-encrypt', '-aes256', 'alice.pem']);
+    const signed = runCmsOnSecret(['-sign', '-nodetach', '-signer', 'cert.pem', '-inkey', 'key.pem']);
     const quarantineAndPreview = async (from: string, to: string, mail: string) => {
       const { isDecrypted, parts } = await preview((await sendToQuarantine(from, to, mail)).holdId);
-      return { isDecrypted, content: parts.flatMap(({ text, unreadable }) => [text, ...unreadable]) };
+      return {
+        isDecrypted,
+        texts: parts.map(({ text }) => text),
+        unreadable: parts.flatMap(({ unreadable }) => unreadable),
+      };
     };
     assert.deepEqual(await quarantineAndPreview(bob, alice, encrypted), {
       isDecrypted: true,
-      content: [SECRET],
+      texts: [SECRET],
+      unreadable: [],
     });
     assert.deepEqual(await quarantineAndPreview(bob, 'carl@example.org', encrypted), {
       isDecrypted: false,
-      content: ['', 'encrypted'],
+      texts: [''],
+      unreadable: ['encrypted'],
     });
     assert.deepEqual(await quarantineAndPreview(alice, alice, encrypted), {
       isDecrypted: false,
-      content: ['', 'encrypted'],
+      texts: [''],
+      unreadable: ['encrypted'],
     });
     assert.deepEqual(await quarantineAndPreview(alice, bob, signed), {
       isDecrypted: false,
-      content: [SECRET],
+      texts: [SECRET],
+      unreadable: [],
     });
   });
 
@@ -153,8 +161,8 @@ describe('the preview of a quarantined message', () => {
   it('can need an approval, which is valid once and for one message', async () => {
     const other = await sendToQuarantine(alice, bob, 'Subject: Other\r\n\r\nHello\r\n');
     await change('roles.set', { name: 'reviewer', permissions: ['see-quarantined-content'] });
-    const rita = await operator('rita', 'reviewer');
-    const otto = await operator('otto', 'reviewer');
+    const rita = await signInNewOperator('rita', 'reviewer');
+    const otto = await signInNewOperator('otto', 'reviewer');
     await change('approvals.setPolicy', { acts: ['preview-message'] });
     const requestPreview = ({ holdId }: QuarantineRow) =>
       rita.mutate('queue.preview', { holdId, reason: 'case 8' });

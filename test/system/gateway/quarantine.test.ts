@@ -55,7 +55,7 @@ after(async () => {
   for (const partner of partners) partner.remove();
 });
 
-async function keyArrives(address: string): Promise<void> {
+async function importKeyFor(address: string): Promise<void> {
   const partner = opensslPartner(address);
   partners.push(partner);
   await gateway.admin.mutate('certificates.import', {
@@ -88,14 +88,14 @@ const send = (subject: string, ...to: string[]): Promise<string> =>
     mail: `From: ${alice}\r\nTo: ${to.join(', ')}\r\nSubject: ${subject}\r\n\r\nhello\r\n`,
   });
 
-const arrivals = (subject: string, recipient: string): number =>
+const countArrivals = (subject: string, recipient: string): number =>
   gateway.delivered.filter(
     (m) => m.text.includes(`Subject: ${subject}\r\n`) && m.recipients.includes(recipient),
   ).length;
 
 const waitForArrival = (subject: string, recipient: string): Promise<void> =>
   until(
-    () => arrivals(subject, recipient) > 0,
+    () => countArrivals(subject, recipient) > 0,
     WAIT_MS,
     () => gateway.output(),
   );
@@ -107,16 +107,16 @@ describe('a message that waits for a key', () => {
     const byHand = 'byhand@partner.example';
     await send('waits', eva, fred, byHand);
     await waitForQuarantineSize(2);
-    await keyArrives(fred);
+    await importKeyFor(fred);
     await waitForArrival('waits', fred);
     const remaining = await waitForQuarantineSize(2);
     assert.deepEqual(remaining.map((row) => row.recipients).sort(), [[byHand], [eva]]);
-    await keyArrives(eva);
+    await importKeyFor(eva);
     await waitForArrival('waits', eva);
     await waitForQuarantineSize(1);
-    assert.equal(arrivals('waits', eva), 1);
-    assert.equal(arrivals('waits', fred), 1);
-    assert.equal(arrivals('waits', byHand), 0);
+    assert.equal(countArrivals('waits', eva), 1);
+    assert.equal(countArrivals('waits', fred), 1);
+    assert.equal(countArrivals('waits', byHand), 0);
   });
 
   it('can be deleted by an administrator while it still waits', async () => {
@@ -143,20 +143,20 @@ describe('a message that waits for a key', () => {
     };
     for (let n = 0; n < addresses.length; n += 3) {
       const batch = addresses.slice(n, n + 3);
-      for (const address of batch) await keyArrives(address);
+      for (const address of batch) await importKeyFor(address);
       await kill();
       // A message that is in progress during three kills is quarantined as their cause, which another test covers.
       for (const address of batch) await waitForArrival('killed', address);
     }
     await waitForQuarantineSize(0);
-    const duplicates = addresses.reduce((sum, address) => sum + arrivals('killed', address) - 1, 0);
+    const duplicates = addresses.reduce((sum, address) => sum + countArrivals('killed', address) - 1, 0);
     assert.ok(kills >= 3);
     assert.ok(duplicates <= kills, `${duplicates} came twice after ${kills} kills`);
   });
 });
 
 describe('a spooled file that cannot be read', () => {
-  const spool = (name: string, content: Buffer): void =>
+  const writeToSpool = (name: string, content: Buffer): void =>
     writeFileSync(join(gateway.layout.spoolReady, `${name}.sgf`), content);
 
   const buildHeader = (spoolId: string) => ({
@@ -179,19 +179,22 @@ describe('a spooled file that cannot be read', () => {
     const whole = [...sealer.begin(header), ...sealer.push(Buffer.alloc(200_000, 'x')), ...sealer.end()];
     const flipped = Buffer.concat(whole);
     flipped[100_000] = (flipped[100_000] ?? 0) ^ 1;
-    spool(header.spoolId, flipped);
+    writeToSpool(header.spoolId, flipped);
     const other = newSpoolId('test-gateway', 1, Date.now());
-    spool(other, Buffer.from('not a sealed file at all'));
+    writeToSpool(other, Buffer.from('not a sealed file at all'));
     const rows = await waitForQuarantineSize(2);
-    const known = rows.find((row) => row.spoolId === header.spoolId);
-    assert.match(known?.reason ?? '', /damaged/);
-    assert.equal(known?.sender, alice);
-    assert.deepEqual(known?.recipients, ['gina@partner.example']);
+    const damagedRow = rows.find((row) => row.spoolId === header.spoolId);
+    assert.match(damagedRow?.reason ?? '', /damaged/);
+    assert.equal(damagedRow?.sender, alice);
+    assert.deepEqual(damagedRow?.recipients, ['gina@partner.example']);
     assert.deepEqual(readdirSync(gateway.layout.spoolReady), []);
-    assert.deepEqual(readFileSync(join(gateway.layout.spoolQuarantine, `${known?.holdId}.sgf`)), flipped);
+    assert.deepEqual(
+      readFileSync(join(gateway.layout.spoolQuarantine, `${damagedRow?.holdId}.sgf`)),
+      flipped,
+    );
     const { alarms } = await gateway.admin.query<{ alarms: Alert[] }>('status.overview');
     assert.deepEqual(alarms.find((alert) => alert.code === 'mails-damaged')?.facts, { count: 2 });
-    await keyArrives('gina@partner.example');
+    await importKeyFor('gina@partner.example');
     await send('after the damage', 'gina@partner.example');
     await waitForArrival('after the damage', 'gina@partner.example');
   });
@@ -257,7 +260,7 @@ async function waitForQuarantined(...to: string[]): Promise<QuarantineRow[]> {
   return to.map((address) => rows.find(({ recipients }) => recipients.includes(address)) as QuarantineRow);
 }
 
-const reports = (): string[] =>
+const listBounces = (): string[] =>
   gateway.delivered
     .filter(({ recipients, text }) => recipients.includes(ann) && text.includes('multipart/report'))
     .map(({ text }) => text);
@@ -296,33 +299,33 @@ describe('managing a quarantined message', () => {
       'Bitte anrufen.',
     );
     await until(
-      () => reports().length === 1,
+      () => listBounces().length === 1,
       WAIT_MS,
       () => gateway.output(),
     );
-    const [report = ''] = reports();
+    const [report = ''] = listBounces();
     assert.match(report, /Final-Recipient: rfc822; held@partner\.example[\s\S]*Status: 5\.7\.1/);
     assert.match(report, /Bitte anrufen\./);
     assert.match(report, /Subject: Nachricht nicht zugestellt/);
     assert.ok(!report.includes(SECRET), report);
     assert.ok(!report.includes('list.pdf'), report);
-    const traceNow = async () => {
+    const readRecipientTrace = async () => {
       const { mail } = await gateway.admin.query<MessageTraceResult>('mails.get', { spoolId: row?.spoolId });
       return mail?.decision?.recipients.find(({ recipient }) => recipient === 'held@partner.example');
     };
     // The admin side reads what protect writes a moment later.
-    let trace = await traceNow();
+    let trace = await readRecipientTrace();
     await until(
       async () => {
-        trace = await traceNow();
+        trace = await readRecipientTrace();
         return trace?.end === 'back-to-sender';
       },
       WAIT_MS,
       () => JSON.stringify(trace),
     );
     assert.deepEqual(
-      trace?.acts.map(({ act, reason }) => [act, reason]),
-      [['returned', cliReason('not for him')]],
+      trace?.acts.map(({ act, reason }) => ({ act, reason })),
+      [{ act: 'returned', reason: cliReason('not for him') }],
     );
     assert.ok(!gateway.delivered.some(({ recipients }) => recipients.includes('held@partner.example')));
   });
@@ -331,13 +334,13 @@ describe('managing a quarantined message', () => {
     const addresses = ['held1@partner.example', 'held2@partner.example', 'held3@partner.example'];
     for (const address of addresses) await sendSecret(address);
     const ids = (await waitForQuarantined(...addresses)).map(({ holdId }) => holdId);
-    const gone = ids[0]?.replace(/.$/, (last) => (last === '0' ? '1' : '0')) ?? '';
-    const result = await sealgate('queue', 'return', ...ids, gone, '--reason', 'all of them');
+    const unknownId = ids[0]?.replace(/.$/, (last) => (last === '0' ? '1' : '0')) ?? '';
+    const result = await sealgate('queue', 'return', ...ids, unknownId, '--reason', 'all of them');
     assert.equal(result.code, 1);
     assert.match(result.out, /3 messages/);
     assert.match(result.err, /not in quarantine/);
     await until(
-      () => reports().length === 4,
+      () => listBounces().length === 4,
       WAIT_MS,
       () => gateway.output(),
     );

@@ -33,12 +33,12 @@ let gateway: Gateway;
 
 before(async () => {
   const port = await freePort(); // Nothing listens on this port.
-  const dead = { host: '127.0.0.1', port, tls: 'none' };
+  const unreachable = { host: '127.0.0.1', port, tls: 'none' };
   gateway = await runGateway({
     send: {
       routes: [
-        { domain: '.down.example', ...dead, retryAfterMs: [3_600_000] },
-        { domain: 'down.example', ...dead, mailsPerMinute: 600 },
+        { domain: '.down.example', ...unreachable, retryAfterMs: [3_600_000] },
+        { domain: 'down.example', ...unreachable, mailsPerMinute: 600 },
       ],
     },
   });
@@ -52,7 +52,9 @@ before(async () => {
       to,
       mail: `From: ${ann}\r\nTo: ${to.join(', ')}\r\nSubject: x\r\n\r\nhello\r\n`,
     });
-  await waitForQueue((list) => list.total === 3 && list.rows.every(({ attempts }) => attempts > 0));
+  await waitForQueue(
+    (readQueue) => readQueue.total === 3 && readQueue.rows.every(({ attempts }) => attempts > 0),
+  );
 });
 after(() => gateway?.remove());
 
@@ -118,7 +120,7 @@ describe('the queue commands', () => {
       '--text',
       'This company has closed.',
     );
-    const reports = async (): Promise<string> => {
+    const waitForBounces = async (): Promise<string> => {
       await until(
         () => gateway.delivered.filter(({ recipients }) => recipients.includes(ann)).length === 2,
         WAIT_MS,
@@ -126,7 +128,7 @@ describe('the queue commands', () => {
       );
       return gateway.delivered.map(({ text }) => text).join('\n');
     };
-    const text = await reports();
+    const text = await waitForBounces();
     assert.match(text, /This company has closed\./);
     assert.doesNotMatch(text, /Final-Recipient: rfc822; ?b@/);
     await waitForQueue(({ total }) => total === 2);

@@ -20,20 +20,20 @@ import { until } from '#test/support/gateway/until.ts';
 const alice = 'alice@example.org';
 const paul = 'paul@partner.example';
 let gateway: Gateway;
-let trusted: OpensslCa;
-let unknown: OpensslCa;
+let trustedCa: OpensslCa;
+let unknownCa: OpensslCa;
 let partner: GnupgPartner;
 
 before(async () => {
   gateway = await runGateway();
   await addOurDomain(gateway, 'example.org');
-  trusted = opensslCa('Trusted');
-  unknown = opensslCa('Unknown');
+  trustedCa = opensslCa('Trusted');
+  unknownCa = opensslCa('Unknown');
   partner = gnupgPartner(paul);
-  for (const authority of [trusted, unknown]) authority.issue('paul', paul);
+  for (const authority of [trustedCa, unknownCa]) authority.issue('paul', paul);
   const report = await gateway.admin.mutate<ImportReport>('certificates.import', {
     fileName: 'root.pem',
-    base64: trusted.root.toString('base64'),
+    base64: trustedCa.root.toString('base64'),
     password: '',
     reason: 'test',
   });
@@ -42,8 +42,8 @@ before(async () => {
 });
 after(async () => {
   await gateway?.remove();
-  trusted?.remove();
-  unknown?.remove();
+  trustedCa?.remove();
+  unknownCa?.remove();
   partner?.remove();
 });
 
@@ -63,9 +63,9 @@ const asAttachment = (name: string, type: string, bytes: Buffer): string =>
 
 const TEXT = '--x\r\nContent-Type: text/plain\r\n\r\nas you asked\r\n';
 
-let mails = 0;
+let messageCount = 0;
 async function sendAndReceive(header: string, body: string): Promise<CapturedMail> {
-  const subject = `keys-${++mails}`;
+  const subject = `keys-${++messageCount}`;
   const fields = `From: ${paul}\r\nTo: ${alice}\r\nSubject: ${subject}\r\nMIME-Version: 1.0`;
   await submit(gateway.outsidePort, {
     from: paul,
@@ -75,7 +75,7 @@ async function sendAndReceive(header: string, body: string): Promise<CapturedMai
   return gateway.arrival(alice, (mail) => mail.text.includes(`Subject: ${subject}\r\n`));
 }
 
-const withFiles = (...files: readonly string[]): Promise<CapturedMail> =>
+const sendWithFiles = (...files: readonly string[]): Promise<CapturedMail> =>
   sendAndReceive('Content-Type: multipart/mixed; boundary=x', `${TEXT}${files.join('')}--x--\r\n`);
 
 const getReport = ({ text }: CapturedMail): string =>
@@ -83,8 +83,8 @@ const getReport = ({ text }: CapturedMail): string =>
 
 describe('a key file attached by an external sender', () => {
   it('stays in the message unless the rule set says otherwise', async () => {
-    const mail = await withFiles(
-      asAttachment('paul.cer', 'application/pkix-cert', getCertificate(trusted, 'issuing')),
+    const mail = await sendWithFiles(
+      asAttachment('paul.cer', 'application/pkix-cert', getCertificate(trustedCa, 'issuing')),
     );
     assert.match(mail.text, /filename="paul\.cer"/);
     assert.equal(getReport(mail), '');
@@ -92,10 +92,10 @@ describe('a key file attached by an external sender', () => {
 
   it('is removed once the gateway has stored it, and the status names it', async () => {
     await setDetachKeys(true);
-    const mail = await withFiles(
-      asAttachment('paul.cer', 'application/pkix-cert', getCertificate(trusted, 'paul')),
+    const mail = await sendWithFiles(
+      asAttachment('paul.cer', 'application/pkix-cert', getCertificate(trustedCa, 'paul')),
       asAttachment('offer.pdf', 'application/pdf', Buffer.from('offer')),
-      asAttachment('issuing.cer', 'application/pkix-cert', getCertificate(trusted, 'issuing')),
+      asAttachment('issuing.cer', 'application/pkix-cert', getCertificate(trustedCa, 'issuing')),
       asAttachment('paul.asc', 'application/octet-stream', partner.run(['--armor', '--export'])),
     );
     assert.doesNotMatch(mail.text, /filename="(?:paul|issuing)/);
@@ -105,23 +105,23 @@ describe('a key file attached by an external sender', () => {
   });
 
   it('stays if it is not stored because its CA is untrusted or the file has other content', async () => {
-    const both = Buffer.concat([
-      getCertificate(trusted, 'paul'),
-      trusted.run(['rsa', '-in', 'paul.key', '-outform', 'DER']),
+    const certificateAndKey = Buffer.concat([
+      getCertificate(trustedCa, 'paul'),
+      trustedCa.run(['rsa', '-in', 'paul.key', '-outform', 'DER']),
     ]);
-    const mail = await withFiles(
-      asAttachment('unknown.cer', 'application/pkix-cert', getCertificate(unknown, 'paul')),
-      asAttachment('both.cer', 'application/pkix-cert', both),
+    const mail = await sendWithFiles(
+      asAttachment('unknown.cer', 'application/pkix-cert', getCertificate(unknownCa, 'paul')),
+      asAttachment('both.cer', 'application/pkix-cert', certificateAndKey),
     );
     assert.match(mail.text, /filename="unknown\.cer"[\s\S]*filename="both\.cer"/);
     assert.equal(getReport(mail), '');
   });
 
   it('stays if it is under a signature that the reader can verify', async () => {
-    const file = asAttachment('paul.cer', 'application/pkix-cert', getCertificate(trusted, 'paul'));
+    const file = asAttachment('paul.cer', 'application/pkix-cert', getCertificate(trustedCa, 'paul'));
     const content = `Content-Type: multipart/mixed; boundary=x\r\n\r\n${TEXT}${file}--x--\r\n`;
     const args = ['cms', '-sign', '-signer', 'paul.pem', '-inkey', 'paul.key', '-certfile', 'issuing.pem'];
-    const signed = trusted
+    const signed = trustedCa
       .run([...args, '-binary'], content)
       .toString('latin1')
       .replace(/\r?\n/g, '\r\n');
@@ -157,13 +157,13 @@ describe('a CA that arrived with signed mail', () => {
   }
 
   it('is offered to the administrator once, and takes effect only when trusted', async () => {
-    assert.match(await sendSigned(unknown, 'of-unknown-1'), /not confirmed: the issuer of the certificate/);
-    await sendSigned(unknown, 'of-unknown-2');
+    assert.match(await sendSigned(unknownCa, 'of-unknown-1'), /not confirmed: the issuer of the certificate/);
+    await sendSigned(unknownCa, 'of-unknown-2');
     const { id, addresses } = await waitForPendingCa('CN=Issuing, O=Unknown', 2);
     assert.deepEqual(addresses, [paul]);
     await gateway.admin.mutate('authorities.decide', { id, trust: 'trusted', reason: 'known' });
     assert.deepEqual(await listUndecidedCas(), []);
-    assert.match(await sendSigned(unknown, 'of-unknown-3'), /^Valid signature of the sender/);
+    assert.match(await sendSigned(unknownCa, 'of-unknown-3'), /^Valid signature of the sender/);
   });
 
   it('is no longer offered once its root is trusted', async (t) => {

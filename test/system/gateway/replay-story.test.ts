@@ -25,34 +25,34 @@ const bob = 'bob@partner.example';
 const WAIT_MS = 20_000;
 type Rules = RuleSet['rules'];
 
-const clear: Rules[number]['passes'] = [{ actions: [{ do: 'nothing' }] }];
+const relayPasses: Rules[number]['passes'] = [{ actions: [{ do: 'nothing' }] }];
 const passesWithHeader = (value: string): Rules[number]['passes'] => [
   { actions: [{ do: 'addHeader', name: 'X-Rules', value }] },
 ];
-const refused: Rules[number]['passes'] = [{ actions: [{ do: 'backToSender' }] }];
+const bouncePasses: Rules[number]['passes'] = [{ actions: [{ do: 'backToSender' }] }];
 
 let gateway: Gateway;
 /** Message IDs by subject. */
-const ids = new Map<string, string>();
+const spoolIds = new Map<string, string>();
 
-const version = async (): Promise<number> =>
+const readPolicyVersion = async (): Promise<number> =>
   (await gateway.admin.query<{ version: number }>('policy.state')).version;
 
-async function draft(rules: Rules, commands: RuleSet['commands'] = {}): Promise<void> {
+async function saveDraft(rules: Rules, commands: RuleSet['commands'] = {}): Promise<void> {
   const ruleSet: RuleSet = { version: 1, commands, rules };
-  await gateway.admin.mutate('policy.saveDraft', { book: ruleSet, version: await version() });
+  await gateway.admin.mutate('policy.saveDraft', { book: ruleSet, version: await readPolicyVersion() });
 }
 
 async function publish(rules: Rules, commands: RuleSet['commands'] = {}): Promise<void> {
-  await draft(rules, commands);
-  await gateway.admin.mutate('policy.publish', { version: await version(), reason: 'test' });
+  await saveDraft(rules, commands);
+  await gateway.admin.mutate('policy.publish', { version: await readPolicyVersion(), reason: 'test' });
 }
 
 async function send(subject: string, fields = ''): Promise<void> {
-  const mail = `From: ${alice}\r\nTo: ${bob}\r\nSubject: ${subject}\r\n${fields}Message-ID: <${ids.size}@example.org>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\nhello\r\n`;
+  const mail = `From: ${alice}\r\nTo: ${bob}\r\nSubject: ${subject}\r\n${fields}Message-ID: <${spoolIds.size}@example.org>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\nhello\r\n`;
   const reply = await submit(gateway.insidePort, { from: alice, to: [bob], mail });
   const id = /(\S+\.\d+\.[0-9A-Z]{26})/.exec(reply)?.[1] ?? '';
-  ids.set(subject, id);
+  spoolIds.set(subject, id);
   await until(
     async () =>
       (await gateway.admin.query<MessageTraceResult>('mails.get', { spoolId: id })).mail?.decision != null,
@@ -66,7 +66,7 @@ async function waitForReplay(subject: string): Promise<Replay> {
   let replay: Replay | null = null;
   await until(
     async () => {
-      replay = await gateway.admin.mutate<Replay>('decisions.replay', { spoolId: ids.get(subject) });
+      replay = await gateway.admin.mutate<Replay>('decisions.replay', { spoolId: spoolIds.get(subject) });
       return replay.missing.length === 0;
     },
     WAIT_MS,
@@ -87,15 +87,15 @@ describe('past decisions', () => {
     await send('offer canary-one');
     await publish(
       [
-        { name: 'secret', when: { command: 'secret' }, passes: refused },
-        { name: 'labelled', when: { header: { name: 'X-Label', matches: 'open' } }, passes: clear },
+        { name: 'secret', when: { command: 'secret' }, passes: bouncePasses },
+        { name: 'labelled', when: { header: { name: 'X-Label', matches: 'open' } }, passes: relayPasses },
         { name: 'second', when: { always: true }, passes: passesWithHeader('second') },
       ],
       { secret: 'geheim' },
     );
     await send('canary-two', 'X-Label: open\r\n');
     await send('canary-three {geheim}');
-    await publish([{ name: 'third', when: { direction: 'outgoing' }, passes: clear }]);
+    await publish([{ name: 'third', when: { direction: 'outgoing' }, passes: relayPasses }]);
     await send('canary-four', 'X-Project: blue\r\n');
 
     const rules = new Set<string>();
@@ -107,8 +107,12 @@ describe('past decisions', () => {
     ] as const) {
       const { recipients } = await waitForReplay(subject);
       assert.deepEqual(
-        recipients.map((entry) => [entry.recipient, entry.rule, entry.differences]),
-        [[bob, rule, []]],
+        recipients.map((entry) => ({
+          recipient: entry.recipient,
+          rule: entry.rule,
+          differences: entry.differences,
+        })),
+        [{ recipient: bob, rule, differences: [] }],
       );
       rules.add(recipients[0]!.ruleBook.position);
     }
@@ -125,7 +129,7 @@ describe('past decisions', () => {
   });
 
   it('record in the trace who viewed them', async () => {
-    const spoolId = ids.get('canary-two')!;
+    const spoolId = spoolIds.get('canary-two')!;
     const { mail } = await gateway.admin.query<MessageTraceResult>('mails.get', { spoolId });
     assert.equal(mail?.looks[0]?.by, 'cli');
   });
@@ -141,11 +145,11 @@ describe('past decisions', () => {
   });
 
   it('show what a draft would have changed, most serious first', async () => {
-    await draft(
+    await saveDraft(
       [
-        { name: 'stop', when: { command: 'stop' }, passes: refused },
-        { name: 'project', when: { header: { name: 'X-Project', matches: 'blue' } }, passes: refused },
-        { name: 'third', when: { direction: 'outgoing' }, passes: clear },
+        { name: 'stop', when: { command: 'stop' }, passes: bouncePasses },
+        { name: 'project', when: { header: { name: 'X-Project', matches: 'blue' } }, passes: bouncePasses },
+        { name: 'third', when: { direction: 'outgoing' }, passes: relayPasses },
       ],
       { stop: 'geheim' },
     );
@@ -159,7 +163,7 @@ describe('past decisions', () => {
     assert.equal(group?.effect, 'back-to-sender');
     assert.equal(group?.from.rule, 'third');
     assert.equal(group?.to.rule, 'stop');
-    assert.equal(group?.examples[0]?.spoolId, ids.get('canary-three {geheim}'));
+    assert.equal(group?.examples[0]?.spoolId, spoolIds.get('canary-three {geheim}'));
     // No rule read this field when those messages were decided.
     assert.deepEqual(first.unknown, [{ asked: 'x-project', recipients: 3 }]);
 

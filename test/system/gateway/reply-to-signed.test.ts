@@ -24,19 +24,19 @@ import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
 
 const alice = 'alice@example.org';
-const KEPT_MS = 30_000;
+const WAIT_MS = 30_000;
 let gateway: Gateway;
-let trusted: OpensslCa;
-let unknown: OpensslCa;
+let trustedCa: OpensslCa;
+let unknownCa: OpensslCa;
 
 before(async () => {
   gateway = await runGateway();
   await addOurDomain(gateway, 'example.org');
-  trusted = opensslCa('Trusted');
-  unknown = opensslCa('Unknown');
+  trustedCa = opensslCa('Trusted');
+  unknownCa = opensslCa('Unknown');
   const report = await gateway.admin.mutate<ImportReport>('certificates.import', {
     fileName: 'root.pem',
-    base64: trusted.root.toString('base64'),
+    base64: trustedCa.root.toString('base64'),
     password: '',
     reason: 'test',
   });
@@ -45,8 +45,8 @@ before(async () => {
 });
 after(async () => {
   await gateway?.remove();
-  trusted?.remove();
-  unknown?.remove();
+  trustedCa?.remove();
+  unknownCa?.remove();
 });
 
 async function receiveSigned(
@@ -59,19 +59,19 @@ async function receiveSigned(
   return gateway.arrival(alice, (m) => m.text.includes(` ${mail.subject}\r\n`));
 }
 
-const readRows = async (address: string): Promise<readonly CertificateRow[]> =>
+const listCertificates = async (address: string): Promise<readonly CertificateRow[]> =>
   (await gateway.admin.query<Page<CertificateRow>>('certificates.list', { search: address })).rows;
 
 async function waitForCertificates(address: string, count = 1): Promise<readonly CertificateRow[]> {
   await until(
-    async () => (await readRows(address)).length >= count,
-    KEPT_MS,
+    async () => (await listCertificates(address)).length >= count,
+    WAIT_MS,
     () => `no certificate of ${address} was kept\n${gateway.output()}`,
   );
-  return readRows(address);
+  return listCertificates(address);
 }
 
-const trust = (id: string | undefined): Promise<unknown> =>
+const trustCertificate = (id: string | undefined): Promise<unknown> =>
   gateway.admin.mutate('certificates.setTrust', { id, trust: 'trusted', reason: 'test' });
 
 /** The overview's alert about keys that await a trust decision. */
@@ -91,30 +91,30 @@ async function replyTo(address: string): Promise<CapturedMail> {
 describe('the reply to a signed message', () => {
   it('is encrypted with the certificate that came with the message, under a CA that came with it too', async () => {
     const bob = 'bob@partner.example';
-    trusted.issue('bob', bob);
-    await receiveSigned(trusted, { by: 'bob', from: bob, subject: 'first' });
+    trustedCa.issue('bob', bob);
+    await receiveSigned(trustedCa, { by: 'bob', from: bob, subject: 'first' });
     const [row] = await waitForCertificates(bob);
     assert.equal(row?.origin, 'mail');
-    assert.match(trusted.decrypt('bob', (await replyTo(bob)).raw), /the answer/);
+    assert.match(trustedCa.decrypt('bob', (await replyTo(bob)).raw), /the answer/);
     const detail = await gateway.admin.query<CertificateDetail>('certificates.get', { id: row?.id });
     assert.match(detail.history.at(-1)?.reason ?? '', /came with the signed message \S+, Message-ID <first@/);
   });
 
   it('uses the encryption certificate of a sender who signs with a different one', async () => {
     const mona = 'mona@partner.example';
-    trusted.issue('mona-sign', mona, 'sign');
-    trusted.issue('mona-encrypt', mona, 'encrypt');
-    await receiveSigned(trusted, { by: 'mona-sign', along: ['mona-encrypt'], from: mona, subject: 'two' });
+    trustedCa.issue('mona-sign', mona, 'sign');
+    trustedCa.issue('mona-encrypt', mona, 'encrypt');
+    await receiveSigned(trustedCa, { by: 'mona-sign', along: ['mona-encrypt'], from: mona, subject: 'two' });
     await waitForCertificates(mona);
-    assert.match(trusted.decrypt('mona-encrypt', (await replyTo(mona)).raw), /the answer/);
+    assert.match(trustedCa.decrypt('mona-encrypt', (await replyTo(mona)).raw), /the answer/);
   });
 
   it('is encrypted with a certificate that arrived as an attachment', async () => {
     const paul = 'paul@partner.example';
-    trusted.issue('paul', paul);
+    trustedCa.issue('paul', paul);
     const files = ['paul', 'issuing'].map((name) => {
       const type = 'Content-Type: application/octet-stream\r\nContent-Transfer-Encoding: base64';
-      const body = trusted.run(['x509', '-in', `${name}.pem`, '-outform', 'DER']).toString('base64');
+      const body = trustedCa.run(['x509', '-in', `${name}.pem`, '-outform', 'DER']).toString('base64');
       const lines = body.replace(/.{76}/g, '$&\r\n');
       return `--x\r\n${type}\r\nContent-Disposition: attachment; filename="${name}.cer"\r\n\r\n${lines}\r\n`;
     });
@@ -124,7 +124,7 @@ describe('the reply to a signed message', () => {
     const mail = `${header}\r\n${type}\r\n\r\n${text}${files.join('')}--x--\r\n`;
     await submit(gateway.outsidePort, { from: paul, to: [alice], mail });
     const [row] = await waitForCertificates(paul);
-    assert.match(trusted.decrypt('paul', (await replyTo(paul)).raw), /the answer/);
+    assert.match(trustedCa.decrypt('paul', (await replyTo(paul)).raw), /the answer/);
     const detail = await gateway.admin.query<CertificateDetail>('certificates.get', { id: row?.id });
     assert.match(detail.history.at(-1)?.reason ?? '', /came attached to the message \S+, Message-ID <p@x>/);
   });
@@ -133,19 +133,19 @@ describe('the reply to a signed message', () => {
     const eve = 'eve@partner.example';
     const joe = 'joe@partner.example';
     const zoe = 'zoe@partner.example';
-    trusted.issue('eve', eve);
-    trusted.issue('joe', joe);
-    unknown.issue('zoe', zoe);
+    trustedCa.issue('eve', eve);
+    trustedCa.issue('joe', joe);
+    unknownCa.issue('zoe', zoe);
     const tamperWith = (text: string): string => text.replace('\r\nsigned\r\n', '\r\nSIGNED\r\n');
-    await receiveSigned(trusted, { by: 'eve', from: eve, subject: 'altered' }, tamperWith);
-    await receiveSigned(trusted, { by: 'joe', from: eve, subject: 'of-another' });
-    await receiveSigned(unknown, { by: 'zoe', from: zoe, subject: 'unknown-ca' });
+    await receiveSigned(trustedCa, { by: 'eve', from: eve, subject: 'altered' }, tamperWith);
+    await receiveSigned(trustedCa, { by: 'joe', from: eve, subject: 'of-another' });
+    await receiveSigned(unknownCa, { by: 'zoe', from: zoe, subject: 'unknown-ca' });
     // Send a valid one last: once it is stored, the others would have been stored too.
     const last = 'last@partner.example';
-    trusted.issue('last', last);
-    await receiveSigned(trusted, { by: 'last', from: last, subject: 'good' });
+    trustedCa.issue('last', last);
+    await receiveSigned(trustedCa, { by: 'last', from: last, subject: 'good' });
     await waitForCertificates(last);
-    for (const address of [eve, joe, zoe]) assert.deepEqual(await readRows(address), [], address);
+    for (const address of [eve, joe, zoe]) assert.deepEqual(await listCertificates(address), [], address);
   });
 });
 
@@ -164,21 +164,21 @@ describe('a second certificate for an external user who already has one', () => 
   const ben = 'ben@partner.example';
 
   it('is stored and reported, but used only after an administrator approves it', async () => {
-    trusted.issue('ben', ben);
-    trusted.issue('ben-new', ben);
-    await receiveSigned(trusted, { by: 'ben', from: ben, subject: 'old' });
+    trustedCa.issue('ben', ben);
+    trustedCa.issue('ben-new', ben);
+    await receiveSigned(trustedCa, { by: 'ben', from: ben, subject: 'old' });
     const [first] = await waitForCertificates(ben);
-    await receiveSigned(trusted, { by: 'ben-new', from: ben, subject: 'new' });
+    await receiveSigned(trustedCa, { by: 'ben-new', from: ben, subject: 'new' });
     const second = (await waitForCertificates(ben, 2)).find(({ id }) => id !== first?.id);
-    assert.match(trusted.decrypt('ben', (await replyTo(ben)).raw), /the answer/);
+    assert.match(trustedCa.decrypt('ben', (await replyTo(ben)).raw), /the answer/);
     assert.deepEqual(await readUndecidedAlert(), { count: 1, address: ben });
     // The list shows which of the two is in use and which awaits a decision.
     assert.equal(first?.usable, true);
     assert.equal(second?.usable, false);
     assert.equal(second?.trust, 'undecided');
-    await trust(second?.id);
-    assert.ok((await readRows(ben)).find(({ id }) => id === second?.id)?.usable);
-    assert.match(trusted.decrypt('ben-new', (await replyTo(ben)).raw), /the answer/);
+    await trustCertificate(second?.id);
+    assert.ok((await listCertificates(ben)).find(({ id }) => id === second?.id)?.usable);
+    assert.match(trustedCa.decrypt('ben-new', (await replyTo(ben)).raw), /the answer/);
     assert.equal(await readUndecidedAlert(), null);
   });
 });
@@ -190,7 +190,12 @@ describe('the reply to a message signed with OpenPGP', () => {
   });
 
   /** As Thunderbird writes it, with the key attached or in the header. */
-  function signedMail(by: GnupgPartner, from: string, subject: string, key: 'attached' | 'header'): string {
+  function buildSignedMessage(
+    by: GnupgPartner,
+    from: string,
+    subject: string,
+    key: 'attached' | 'header',
+  ): string {
     const armour = by.run(['--armor', '--export']).toString().replace(/\r?\n/g, '\r\n');
     const text = '--m\r\nContent-Type: text/plain\r\n\r\nsigned\r\n';
     const file = `--m\r\nContent-Type: application/pgp-keys; name=key.asc\r\n\r\n${armour}\r\n`;
@@ -216,7 +221,7 @@ describe('the reply to a message signed with OpenPGP', () => {
   }
 
   /** The signatures that GnuPG lists on the exported key, including local certifications. */
-  async function signaturesOn(partner: GnupgPartner, id: string | undefined): Promise<string> {
+  async function listSignatures(partner: GnupgPartner, id: string | undefined): Promise<string> {
     const request = { id, format: 'openpgp-binary' };
     const { base64 } = await gateway.admin.query<{ base64: string }>('certificates.export', request);
     partner.run(['--import-options', 'import-local-sigs', '--import'], Buffer.from(base64, 'base64'));
@@ -228,16 +233,16 @@ describe('the reply to a message signed with OpenPGP', () => {
       const address = `${key}@pgp.example`;
       const partner = gnupgPartner(address);
       partners.push(partner);
-      const mail = signedMail(partner, address, `pgp-${key}`, key);
+      const mail = buildSignedMessage(partner, address, `pgp-${key}`, key);
       await submit(gateway.outsidePort, { from: address, to: [alice], mail });
       const [row] = await waitForCertificates(address);
       assert.equal(row?.origin, 'mail');
       assert.equal(row?.trust, 'undecided');
       assert.equal(row?.isAutocrypt, key === 'header' ? true : undefined);
       assert.deepEqual(await readUndecidedAlert(), { count: 1, address });
-      await trust(row?.id);
+      await trustCertificate(row?.id);
       assert.equal(await readUndecidedAlert(), null);
-      assert.match(await signaturesOn(partner, row?.id), /^sig:[^\n]*:10l:/m);
+      assert.match(await listSignatures(partner, row?.id), /^sig:[^\n]*:10l:/m);
       const armour = /-----BEGIN PGP MESSAGE[\s\S]*END PGP MESSAGE-----/.exec((await replyTo(address)).text);
       assert.match(partner.decrypt(armour?.[0] ?? '').output, /the answer/);
     });
@@ -247,12 +252,12 @@ describe('the reply to a message signed with OpenPGP', () => {
     const eve = gnupgPartner('eve@pgp.example');
     const ida = gnupgPartner('ida@pgp.example');
     partners.push(eve, ida);
-    const altered = signedMail(eve, 'eve@pgp.example', 'altered-pgp', 'header').replace(
+    const altered = buildSignedMessage(eve, 'eve@pgp.example', 'altered-pgp', 'header').replace(
       '\r\nsigned',
       '\r\nSIGNED',
     );
-    const another = signedMail(ida, 'joe@pgp.example', 'another-pgp', 'attached');
-    const good = signedMail(ida, 'ida@pgp.example', 'good-pgp', 'attached');
+    const another = buildSignedMessage(ida, 'joe@pgp.example', 'another-pgp', 'attached');
+    const good = buildSignedMessage(ida, 'ida@pgp.example', 'good-pgp', 'attached');
     for (const [from, mail] of [
       ['eve@pgp.example', altered],
       ['joe@pgp.example', another],
@@ -262,8 +267,8 @@ describe('the reply to a message signed with OpenPGP', () => {
     for (const subject of ['altered-pgp', 'another-pgp', 'good-pgp'])
       await gateway.arrival(alice, (m) => m.text.includes(` ${subject}\r\n`)); // A warning tag may precede the subject.
     await waitForCertificates('ida@pgp.example');
-    assert.deepEqual(await readRows('eve@pgp.example'), []);
-    assert.deepEqual(await readRows('joe@pgp.example'), []);
+    assert.deepEqual(await listCertificates('eve@pgp.example'), []);
+    assert.deepEqual(await listCertificates('joe@pgp.example'), []);
   });
 });
 
@@ -271,16 +276,16 @@ describe('an address that no certificate names', () => {
   const bob = 'bob@partner.example';
 
   it('uses the certificate of the untagged address, as long as the domain has tags', async () => {
-    assert.match(trusted.decrypt('bob', (await replyTo('bob+orders@partner.example')).raw), /the answer/);
-    const tags = (mark: string) =>
+    assert.match(trustedCa.decrypt('bob', (await replyTo('bob+orders@partner.example')).raw), /the answer/);
+    const setTagMark = (mark: string) =>
       gateway.admin.mutate('certificates.chooseTagMark', { domain: 'partner.example', mark, reason: 'test' });
-    await tags('none');
+    await setTagMark('none');
     const mail = `From: ${alice}\r\nTo: ${bob}\r\nMessage-ID: <tag@example.org>\r\n\r\ntagged\r\n`;
     await submit(gateway.insidePort, { from: alice, to: ['bob+orders@partner.example'], mail });
     await gateway.arrival(alice, (m) => m.text.includes('In-Reply-To: <tag@example.org>'));
-    await tags('-');
-    assert.match(trusted.decrypt('bob', (await replyTo('bob-orders@partner.example')).raw), /the answer/);
-    await tags('+');
+    await setTagMark('-');
+    assert.match(trustedCa.decrypt('bob', (await replyTo('bob-orders@partner.example')).raw), /the answer/);
+    await setTagMark('+');
   });
 
   it('uses its own OpenPGP key in preference to the certificate of the untagged address', async () => {
@@ -296,21 +301,21 @@ describe('an address that no certificate names', () => {
   });
 
   it('uses a certificate that an administrator assigned to it or to its whole domain', async () => {
-    trusted.issue('company', null);
-    const id = await importPem('company.pem', trusted.run(['x509', '-in', 'company.pem']));
+    trustedCa.issue('company', null);
+    const id = await importPem('company.pem', trustedCa.run(['x509', '-in', 'company.pem']));
     for (const [to, address] of [
       ['company.example', 'anna@company.example'],
       ['sales@shop.example', 'sales@shop.example'],
     ] as const) {
       await gateway.admin.mutate('certificates.assign', { id, to, reason: 'their gateway has one for all' });
-      assert.match(trusted.decrypt('company', (await replyTo(address)).raw), /the answer/);
+      assert.match(trustedCa.decrypt('company', (await replyTo(address)).raw), /the answer/);
     }
     const { reach } = await gateway.admin.query<CertificateDetail>('certificates.get', { id });
     assert.deepEqual(reach.assignedTo, ['company.example', 'sales@shop.example']);
     // A recipient with a trusted certificate of their own does not get the company's.
-    trusted.issue('joan', 'joan@company.example');
-    await importPem('joan.pem', trusted.run(['x509', '-in', 'joan.pem']));
-    assert.match(trusted.decrypt('joan', (await replyTo('joan@company.example')).raw), /the answer/);
+    trustedCa.issue('joan', 'joan@company.example');
+    await importPem('joan.pem', trustedCa.run(['x509', '-in', 'joan.pem']));
+    assert.match(trustedCa.decrypt('joan', (await replyTo('joan@company.example')).raw), /the answer/);
     await gateway.admin.mutate('certificates.unassign', { id, to: 'sales@shop.example', reason: 'test' });
     const mail = `From: ${alice}\r\nTo: ${bob}\r\nMessage-ID: <gone@example.org>\r\n\r\ngone\r\n`;
     await submit(gateway.insidePort, { from: alice, to: ['sales@shop.example'], mail });
@@ -326,9 +331,12 @@ describe('an address that no certificate names', () => {
       )?.id,
       format: 'pem',
     });
-    trusted.run(['x509', '-out', 'alice.pem'], Buffer.from(exported.base64, 'base64'));
+    trustedCa.run(['x509', '-out', 'alice.pem'], Buffer.from(exported.base64, 'base64'));
     const text = 'Content-Type: text/plain\r\n\r\nfor the shop\r\n';
-    const der = trusted.run(['cms', '-encrypt', '-aes256', '-binary', '-outform', 'DER', 'alice.pem'], text);
+    const der = trustedCa.run(
+      ['cms', '-encrypt', '-aes256', '-binary', '-outform', 'DER', 'alice.pem'],
+      text,
+    );
     const type = 'Content-Type: application/pkcs7-mime; smime-type=enveloped-data';
     const body = der.toString('base64').replace(/.{76}/g, '$&\r\n');
     const mail = `From: ${bob}\r\n${type}\r\nContent-Transfer-Encoding: base64\r\n\r\n${body}\r\n`;

@@ -49,10 +49,10 @@ const SILENCE_MS_MAX = 45_000; // Allows for two messages on a busy machine. Wit
 /** The process idles at about 60 MB, and should hold only one copy of the CRL. */
 const VALIDATE_MB_MAX = 250;
 const nowMs = Math.floor(Date.now() / 1000) * 1000;
-const valid = { notBefore: nowMs - 10 * DAY, notAfter: nowMs + 10 * DAY };
+const validity = { notBefore: nowMs - 10 * DAY, notAfter: nowMs + 10 * DAY };
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-revocation-'));
-const ca = root({ name: 'Parted CA', ...valid });
-const lists = new Map<string, Uint8Array>();
+const ca = root({ name: 'Parted CA', ...validity });
+const servedFiles = new Map<string, Uint8Array>();
 /** CRLs whose second half is held back until a promise resolves. */
 const stalled = new Map<string, Promise<void>>();
 const stalledPaths = new Set<string>();
@@ -63,7 +63,7 @@ let messageCount = 0;
 
 before(async () => {
   server = createServer(async ({ url = '' }, response) => {
-    const list = lists.get(url);
+    const list = servedFiles.get(url);
     response.writeHead(list ? 200 : 503, { 'content-type': 'application/pkix-crl', 'retry-after': '1' });
     if (!list || !stalled.has(url)) return void response.end(list);
     response.write(list.subarray(0, list.length / 2));
@@ -95,15 +95,15 @@ function createCertificate(name: string, listPath: string | null, ocsp?: string)
   const lists = listPath === null ? [] : [distributionPoints({ at: urlOf(listPath) })];
   const more = [...lists, ...(ocsp === undefined ? [] : [aiaExtension({ ocsp })])];
   const usage = ['digitalSignature', 'keyAgreement'] as const;
-  return userCertificate(ca, { name, mail: [`${name}@partner.example`], usage, more, ...valid });
+  return userCertificate(ca, { name, mail: [`${name}@partner.example`], usage, more, ...validity });
 }
 
-function publish(path: string, shape: CrlShape): void {
-  lists.set(path, makeCrl(ca, { thisUpdateMs: nowMs - DAY, ...shape }));
+function publishCrl(path: string, shape: CrlShape): void {
+  servedFiles.set(path, makeCrl(ca, { thisUpdateMs: nowMs - DAY, ...shape }));
 }
 
 /** The status that alice sees on a message from this signer. */
-async function statusOfMailBy(name: string, { certificate, key }: TestCertificate): Promise<string> {
+async function sendSignedAndReadStatus(name: string, { certificate, key }: TestCertificate): Promise<string> {
   const path = (file: string): string => join(folder, file);
   writeFileSync(path('cert.pem'), pem(certificate.der));
   writeFileSync(path('key.pem'), key.export({ format: 'pem', type: 'pkcs8' }));
@@ -121,17 +121,20 @@ describe('a signature under a CA that partitions its CRL', () => {
   it("is checked against its certificate's partition, regardless of other known partitions", async () => {
     const ann = createCertificate('ann', '/1.crl');
     const ben = createCertificate('ben', '/2.crl');
-    publish('/1.crl', { at: urlOf('/1.crl') });
-    publish('/2.crl', { at: urlOf('/2.crl'), revoked: [ben.certificate] });
-    assert.match(await statusOfMailBy('ann', ann), /status=verified; signature=valid/);
-    assert.match(await statusOfMailBy('ben', ben), /signature=not-verified; .*problem=revoked/);
+    publishCrl('/1.crl', { at: urlOf('/1.crl') });
+    publishCrl('/2.crl', { at: urlOf('/2.crl'), revoked: [ben.certificate] });
+    assert.match(await sendSignedAndReadStatus('ann', ann), /status=verified; signature=valid/);
+    assert.match(await sendSignedAndReadStatus('ben', ben), /signature=not-verified; .*problem=revoked/);
   });
 
   it('is neither valid nor invalid while its partition is unavailable, and a reply waits for it', async () => {
     const cyd = createCertificate('cyd', '/gone.crl');
-    assert.match(await statusOfMailBy('cyd', cyd), /signature=not-verified; .*problem=revocation-unknown/);
+    assert.match(
+      await sendSignedAndReadStatus('cyd', cyd),
+      /signature=not-verified; .*problem=revocation-unknown/,
+    );
     assert.match(gateway.delivered.at(-1)?.text ?? '', /^Subject: \[certificate revocation not checked\]/m);
-    assert.match(await statusOfMailBy('other', cyd), /problem=address-mismatch/);
+    assert.match(await sendSignedAndReadStatus('other', cyd), /problem=address-mismatch/);
     const listCertificates = () =>
       gateway.admin.query<{ rows: unknown[] }>('certificates.list', { search: 'cyd@' });
     await until(
@@ -139,7 +142,7 @@ describe('a signature under a CA that partitions its CRL', () => {
       WAIT_MS,
       () => gateway.output(),
     );
-    assert.deepEqual(await waitAlerts(), [], 'a signature alone raises no alert');
+    assert.deepEqual(await listWaitingMailAlerts(), [], 'a signature alone raises no alert');
     const mail = 'From: alice@example.org\r\nSubject: to cyd\r\n\r\nhello\r\n';
     await submit(gateway.insidePort, { from: alice, to: ['cyd@partner.example'], mail });
     await until(
@@ -151,10 +154,10 @@ describe('a signature under a CA that partitions its CRL', () => {
       () => gateway.output(),
     );
     assert.match(
-      (await waitAlerts()).join(),
+      (await listWaitingMailAlerts()).join(),
       /1 message is waiting: .*gone.crl: status 503.*Allow outbound HTTP to that URL/,
     );
-    publish('/gone.crl', { at: urlOf('/gone.crl') });
+    publishCrl('/gone.crl', { at: urlOf('/gone.crl') });
     assert.match(
       (await gateway.arrival('cyd@partner.example')).text,
       /smime-type="?(?:authE|e)nveloped-data/,
@@ -166,15 +169,15 @@ describe('a signature whose certificate was revoked after the base CRL', () => {
   it('is found to be revoked through the delta CRL that the base CRL names', async () => {
     const dan = createCertificate('dan', '/base.crl');
     const scope = { at: urlOf('/base.crl') };
-    publish('/base.crl', { ...scope, number: 5, deltaAt: urlOf('/changes.crl') });
-    publish('/changes.crl', { ...scope, number: 6, changesSince: 5, revoked: [dan.certificate] });
-    assert.match(await statusOfMailBy('dan', dan), /problem=revoked/);
+    publishCrl('/base.crl', { ...scope, number: 5, deltaAt: urlOf('/changes.crl') });
+    publishCrl('/changes.crl', { ...scope, number: 6, changesSince: 5, revoked: [dan.certificate] });
+    assert.match(await sendSignedAndReadStatus('dan', dan), /problem=revoked/);
   });
 });
 
 describe('a signature under a CA without CRLs', () => {
   it('is valid, and the status says that revocation could not be checked', async () => {
-    const status = await statusOfMailBy('eve', createCertificate('eve', null));
+    const status = await sendSignedAndReadStatus('eve', createCertificate('eve', null));
     assert.match(status, /status=verified; signature=valid; .*revocation=unchecked/);
   });
 });
@@ -183,14 +186,14 @@ describe('a signature under a CA with an OCSP responder', () => {
   it('is valid or not as the responder says, even if the CRL is behind', async () => {
     const port = await freePort();
     const ocsp = `http://127.0.0.1:${port}/`;
-    publish('/late.crl', {});
+    publishCrl('/late.crl', {});
     const fay = createCertificate('fay', '/late.crl', ocsp);
     const gus = createCertificate('gus', '/late.crl', ocsp);
     const certificates = { good: [fay.certificate], revoked: [gus.certificate] };
     const stop = await opensslResponder({ port, ca, signer: ca, ...certificates });
     try {
-      assert.match(await statusOfMailBy('fay', fay), /status=verified; signature=valid/);
-      assert.match(await statusOfMailBy('gus', gus), /signature=not-verified; .*problem=revoked/);
+      assert.match(await sendSignedAndReadStatus('fay', fay), /status=verified; signature=valid/);
+      assert.match(await sendSignedAndReadStatus('gus', gus), /signature=not-verified; .*problem=revoked/);
     } finally {
       await stop();
     }
@@ -200,13 +203,16 @@ describe('a signature under a CA with an OCSP responder', () => {
     const silent = createSilentServer();
     await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
     const ocsp = `http://127.0.0.1:${(silent.address() as AddressInfo).port}/`;
-    publish('/instead.crl', {});
+    publishCrl('/instead.crl', {});
     const started = performance.now();
     const hal = createCertificate('hal', '/instead.crl', ocsp);
     const ida = createCertificate('ida', null, ocsp);
     try {
-      assert.match(await statusOfMailBy('hal', hal), /status=verified; signature=valid/);
-      assert.match(await statusOfMailBy('ida', ida), /signature=not-verified; .*problem=revocation-unknown/);
+      assert.match(await sendSignedAndReadStatus('hal', hal), /status=verified; signature=valid/);
+      assert.match(
+        await sendSignedAndReadStatus('ida', ida),
+        /signature=not-verified; .*problem=revocation-unknown/,
+      );
       assert.ok(performance.now() - started < SILENCE_MS_MAX);
     } finally {
       silent.close();
@@ -218,12 +224,12 @@ describe('a signature under a CA with a 20 MB CRL', () => {
   it('is checked against it while other mail flows, and the CRL stays small in memory', async () => {
     const lea = createCertificate('lea', '/large.crl');
     const max = createCertificate('max', '/large.crl');
-    publish('/large.crl', { lines: manyCrlEntries(nowMs - DAY, [max.certificate]) });
-    assert.ok(lists.get('/large.crl')!.length > 20_000_000);
+    publishCrl('/large.crl', { lines: manyCrlEntries(nowMs - DAY, [max.certificate]) });
+    assert.ok(servedFiles.get('/large.crl')!.length > 20_000_000);
     // The second half is served only after other mail has been delivered.
-    const flows = Promise.withResolvers<void>();
-    stalled.set('/large.crl', flows.promise);
-    const status = statusOfMailBy('lea', lea);
+    const otherMailDelivered = Promise.withResolvers<void>();
+    stalled.set('/large.crl', otherMailDelivered.promise);
+    const status = sendSignedAndReadStatus('lea', lea);
     await until(
       () => stalledPaths.has('/large.crl'),
       WAIT_MS,
@@ -234,16 +240,16 @@ describe('a signature under a CA with a 20 MB CRL', () => {
       await submit(gateway.outsidePort, { from: 'news@partner.example', to: [alice], mail });
       await gateway.arrival(alice, (m) => m.text.includes(` ${subject} meanwhile\r\n`));
     }
-    flows.resolve();
+    otherMailDelivered.resolve();
     assert.match(await status, /status=verified; signature=valid/);
-    assert.match(await statusOfMailBy('max', max), /problem=revoked/);
+    assert.match(await sendSignedAndReadStatus('max', max), /problem=revoked/);
     const pid = readLockHolder(gateway.layout.root, 'validate')?.pid;
     const peakMb = Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024;
     assert.ok(peakMb < VALIDATE_MB_MAX, `${peakMb} MB`);
   });
 });
 
-const waitAlerts = async (): Promise<string[]> =>
+const listWaitingMailAlerts = async (): Promise<string[]> =>
   statusAlerts((await gateway.admin.query<{ status: GatewayStatus }>('status.overview')).status, Date.now())
     .filter(({ code }) => code === 'mails-waiting')
     .map(({ sentence }) => sentence);
@@ -253,20 +259,20 @@ const listPipelineWaits = async () =>
 
 describe("a signature without its issuer's certificate", () => {
   it('is verified with the certificates downloaded from its issuer URL, and the reply is encrypted', async () => {
-    const middle = intermediateCa(ca, 'Middle', valid);
+    const middle = intermediateCa(ca, 'Middle', validity);
     const more = [aiaExtension({ issuer: urlOf('/middle.cer') })];
-    const low = intermediateCa(middle, 'Low', { more, ...valid });
-    lists.set('/middle.cer', middle.certificate.der);
-    lists.set('/low.pem', Buffer.from(pem(low.certificate.der)));
+    const low = intermediateCa(middle, 'Low', { more, ...validity });
+    servedFiles.set('/middle.cer', middle.certificate.der);
+    servedFiles.set('/low.pem', Buffer.from(pem(low.certificate.der)));
     const usage = ['digitalSignature', 'keyAgreement'] as const;
     const kim = userCertificate(low, {
       name: 'kim',
       mail: ['kim@partner.example'],
       usage,
       more: [aiaExtension({ issuer: urlOf('/low.pem') })],
-      ...valid,
+      ...validity,
     });
-    assert.match(await statusOfMailBy('kim', kim), /status=verified; signature=valid/);
+    assert.match(await sendSignedAndReadStatus('kim', kim), /status=verified; signature=valid/);
     await until(
       async () => {
         const { rows } = await gateway.admin.query<{ rows: readonly { usable: boolean }[] }>(
@@ -285,12 +291,15 @@ describe("a signature without its issuer's certificate", () => {
 
 describe('without the process that checks revocation', () => {
   it('no signature is valid, even from a recently validated signer, and mail to be encrypted waits', async () => {
-    publish('/known.crl', {});
+    publishCrl('/known.crl', {});
     const jan = createCertificate('jan', '/known.crl');
-    assert.match(await statusOfMailBy('jan', jan), /status=verified; signature=valid/);
+    assert.match(await sendSignedAndReadStatus('jan', jan), /status=verified; signature=valid/);
     const restoreProcess = keepProcessDown(gateway, 'validate');
     try {
-      assert.match(await statusOfMailBy('jan', jan), /signature=not-verified; .*problem=revocation-unknown/);
+      assert.match(
+        await sendSignedAndReadStatus('jan', jan),
+        /signature=not-verified; .*problem=revocation-unknown/,
+      );
       // A message that must be encrypted to jan waits.
       const mail = 'From: alice@example.org\r\nSubject: to jan\r\n\r\nhello\r\n';
       await submit(gateway.insidePort, { from: alice, to: ['jan@partner.example'], mail });
@@ -305,18 +314,18 @@ describe('without the process that checks revocation', () => {
     }
     const { text } = await gateway.arrival('jan@partner.example');
     assert.match(text, /smime-type="?(?:authE|e)nveloped-data/);
-    assert.match(await statusOfMailBy('jan', jan), /signature=valid/);
+    assert.match(await sendSignedAndReadStatus('jan', jan), /signature=valid/);
   });
 });
 
 describe('a reply to someone whose CA stays unreachable', () => {
   it('bounces after the wait, and the bounce and the trace name the cause', async () => {
     const to = 'ned@partner.example';
-    await statusOfMailBy('ned', createCertificate('ned', '/blocked.crl'));
+    await sendSignedAndReadStatus('ned', createCertificate('ned', '/blocked.crl'));
     const mail = 'From: alice@example.org\r\nSubject: to ned\r\n\r\nhello\r\n';
     await submit(gateway.insidePort, { from: alice, to: [to], mail });
     await until(
-      async () => /blocked.crl/.test((await waitAlerts()).join()),
+      async () => /blocked.crl/.test((await listWaitingMailAlerts()).join()),
       WAIT_MS,
       () => gateway.output(),
     );

@@ -18,10 +18,10 @@ async function publish(rules: RuleSet['rules'], commands: RuleSet['commands'] = 
 }
 
 async function publishRuleSet(ruleSet: RuleSet): Promise<void> {
-  const version = async (): Promise<number> =>
+  const readPolicyVersion = async (): Promise<number> =>
     (await gateway.admin.query<{ version: number }>('policy.state')).version;
-  await gateway.admin.mutate('policy.saveDraft', { book: ruleSet, version: await version() });
-  await gateway.admin.mutate('policy.publish', { version: await version(), reason: 'test' });
+  await gateway.admin.mutate('policy.saveDraft', { book: ruleSet, version: await readPolicyVersion() });
+  await gateway.admin.mutate('policy.publish', { version: await readPolicyVersion(), reason: 'test' });
 }
 
 before(async () => {
@@ -152,10 +152,10 @@ describe('rules', () => {
     assert.match(mail.text, /smime-type=enveloped-data/);
     assert.match(mail.text, /^Subject: offer\r$/m);
     partner.file('offer.eml', mail.raw);
-    const opened = partner
+    const decrypted = partner
       .run(['cms', '-decrypt', '-in', 'offer.eml', '-recip', 'cert.pem', '-inkey', 'key.pem'])
       .toString();
-    assert.ok(!opened.includes('{secure}'));
+    assert.ok(!decrypted.includes('{secure}'));
   });
 
   it('match lists, labels, the time of arrival, and each word of a command', async () => {
@@ -171,7 +171,7 @@ describe('rules', () => {
       when,
       passes: [{ actions: [action] }],
     });
-    const before = await gateway.admin.query<{ published: { book: RuleSet } }>('policy.state');
+    const previousState = await gateway.admin.query<{ published: { book: RuleSet } }>('policy.state');
     const names = {
       commands: { secure: ['secure', 'sicher'] },
       lists: { projects: ['Falcon', 'Operation *'] },
@@ -197,7 +197,7 @@ describe('rules', () => {
       const mail = await gateway.arrival(bob, ({ text }) => text.includes(`Subject: ${expectedSubject}\r\n`));
       assert.equal(/smime-type=enveloped-data/.test(mail.text), isEncrypted, subject);
     }
-    await publishRuleSet(before.published.book);
+    await publishRuleSet(previousState.published.book);
   });
 
   it('never obey a command from outside', async () => {
@@ -223,7 +223,7 @@ describe('rules', () => {
 
   it('do not encrypt again what the sender encrypted', async () => {
     partner.file('own.txt', 'Content-Type: text/plain\r\n\r\nsecret\r\n');
-    const own = partner.run([
+    const preEncrypted = partner.run([
       'cms',
       '-encrypt',
       '-aes256',
@@ -240,7 +240,7 @@ describe('rules', () => {
     await submit(gateway.insidePort, {
       from: alice,
       to: [bob],
-      mail: own.toString('latin1').replace(/\r?\n/g, '\r\n'),
+      mail: preEncrypted.toString('latin1').replace(/\r?\n/g, '\r\n'),
     });
     const mail = await gateway.arrival(bob, (m) => m.text.includes('Subject: own'));
     const kinds = mail.text.match(/smime-type=[a-z-]+/g);

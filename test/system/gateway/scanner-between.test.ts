@@ -25,8 +25,8 @@ const SECRET = 'a secret that both gateways know, 0123456789';
 
 let outer: Gateway;
 let inner: Gateway;
-let inwards: ContentScanner;
-let outwards: ContentScanner;
+let inboundScanner: ContentScanner;
+let outboundScanner: ContentScanner;
 let client: OpensslPartner;
 let partner: OpensslPartner;
 
@@ -49,13 +49,13 @@ async function importCertificate(gateway: Gateway, { certificate }: OpensslPartn
 }
 
 before(async () => {
-  inwards = await contentScanner(() => inner.outsidePort);
-  outwards = await contentScanner(() => outer.insidePort);
+  inboundScanner = await contentScanner(() => inner.outsidePort);
+  outboundScanner = await contentScanner(() => outer.insidePort);
   const routeVia = (domain: string, { port }: ContentScanner) => ({
     send: { routes: [{ domain, host: '127.0.0.1', port, tls: 'none' }] },
   });
-  outer = await runGateway(routeVia('example.org', inwards), undefined, shareStatusKey(false));
-  inner = await runGateway(routeVia('partner.example', outwards), undefined, shareStatusKey(true));
+  outer = await runGateway(routeVia('example.org', inboundScanner), undefined, shareStatusKey(false));
+  inner = await runGateway(routeVia('partner.example', outboundScanner), undefined, shareStatusKey(true));
   client = opensslPartner(alice);
   partner = opensslPartner(bob);
   for (const gateway of [outer, inner])
@@ -70,15 +70,15 @@ before(async () => {
     { name: 'to clients', when: { direction: 'incoming' }, passes: [{ actions }] },
     { name: 'to the scanner', when: { always: true }, passes: [{ actions: [{ do: 'nothing' }] }] },
   ];
-  const version = async (): Promise<number> =>
+  const readPolicyVersion = async (): Promise<number> =>
     (await inner.admin.query<{ version: number }>('policy.state')).version;
   const ruleSet = { version: 1, commands: {}, rules };
-  await inner.admin.mutate('policy.saveDraft', { book: ruleSet, version: await version() });
-  await inner.admin.mutate('policy.publish', { version: await version(), reason: 'test' });
+  await inner.admin.mutate('policy.saveDraft', { book: ruleSet, version: await readPolicyVersion() });
+  await inner.admin.mutate('policy.publish', { version: await readPolicyVersion(), reason: 'test' });
 });
 after(async () => {
   await Promise.all([outer?.remove(), inner?.remove()]);
-  await Promise.all([inwards?.close(), outwards?.close()]);
+  await Promise.all([inboundScanner?.close(), outboundScanner?.close()]);
   client?.remove();
   partner?.remove();
 });
@@ -102,17 +102,17 @@ async function encryptForAlice(subject: string, content: string): Promise<string
   return mail.toString('latin1').replace(/\r?\n/g, '\r\n');
 }
 
-const inText = (text: string): string => `Content-Type: text/plain\r\n\r\n${text}\r\n`;
+const textPart = (text: string): string => `Content-Type: text/plain\r\n\r\n${text}\r\n`;
 
 describe('a content scanner between two gateways', () => {
   it('reads outgoing mail before the outer gateway signs and encrypts it', async () => {
-    const mail = `From: ${alice}\r\nTo: ${bob}\r\nSubject: offer\r\nMIME-Version: 1.0\r\n${inText('our best price')}`;
+    const mail = `From: ${alice}\r\nTo: ${bob}\r\nSubject: offer\r\nMIME-Version: 1.0\r\n${textPart('our best price')}`;
     await submit(inner.insidePort, { from: alice, to: [bob], mail });
     const { raw, text } = await outer.arrival(bob);
-    assert.ok(outwards.scanned.some((read) => read.includes('our best price')));
+    assert.ok(outboundScanner.scanned.some((scannedText) => scannedText.includes('our best price')));
     assert.ok(!text.includes('our best price'));
     partner.file('offer.eml', raw);
-    const opened = partner.run([
+    const decrypted = partner.run([
       'cms',
       '-decrypt',
       '-in',
@@ -122,18 +122,18 @@ describe('a content scanner between two gateways', () => {
       '-inkey',
       'key.pem',
     ]);
-    assert.match(opened.toString(), /multipart\/signed.+our best price/s);
+    assert.match(decrypted.toString(), /multipart\/signed.+our best price/s);
   });
 
   it("reads encrypted incoming mail, which the reader gets re-encrypted with the first gateway's status", async () => {
     await submit(outer.outsidePort, {
       from: bob,
       to: [alice],
-      mail: await encryptForAlice('answer', inText('agreed')),
+      mail: await encryptForAlice('answer', textPart('agreed')),
     });
     const { raw, text } = await inner.arrival(alice);
     assert.deepEqual(
-      inwards.scanned.map((read) => read.includes('agreed')),
+      inboundScanner.scanned.map((scannedText) => scannedText.includes('agreed')),
       [true],
     );
     assert.ok(!text.includes('agreed'));
@@ -141,7 +141,7 @@ describe('a content scanner between two gateways', () => {
     assert.match(text, /^X-Sealgate-Report: .*?Valid signature of the sender/ms);
     assert.equal(text.match(/^X-Sealgate-Status:/gm)?.length, 1);
     client.file('answer.eml', raw);
-    const opened = client.run([
+    const decrypted = client.run([
       'cms',
       '-decrypt',
       '-in',
@@ -151,7 +151,7 @@ describe('a content scanner between two gateways', () => {
       '-inkey',
       'key.pem',
     ]);
-    assert.match(opened.toString(), /agreed/);
+    assert.match(decrypted.toString(), /agreed/);
   });
 
   it('quarantines a virus that arrived encrypted, and a manual bounce quotes nothing of it', async () => {
@@ -168,7 +168,7 @@ describe('a content scanner between two gateways', () => {
     const returned = await cli('--config', outer.settingsFile)('queue', 'return', id, '--reason', 'test');
     assert.equal(returned.code, 0, JSON.stringify(returned));
     const report = await outer.arrival(bob, ({ text }) => text.includes('multipart/report'));
-    assert.equal(inwards.refused.length, 1);
+    assert.equal(inboundScanner.refused.length, 1);
     assert.match(report.text, /alice@example\.org/);
     assert.ok(!report.text.includes(Buffer.from(EICAR).toString('base64').slice(0, 20)));
     assert.ok(!report.text.includes('scanner'));
@@ -182,7 +182,7 @@ describe('a content scanner between two gateways', () => {
       /^X-Sealgate-Status: .*?\r\n(?=\S)/ms.exec(replyText)![0] +
       /^X-Sealgate-Report: .*?\r\n(?=\S)/ms.exec(replyText)![0];
     const forgeMessage = (subject: string): string =>
-      `From: ${bob}\r\nTo: ${alice}\r\nSubject: ${subject}\r\nMessage-ID: <${subject}@partner.example>\r\n${fields}MIME-Version: 1.0\r\n${inText('pay now')}`;
+      `From: ${bob}\r\nTo: ${alice}\r\nSubject: ${subject}\r\nMessage-ID: <${subject}@partner.example>\r\n${fields}MIME-Version: 1.0\r\n${textPart('pay now')}`;
     // A status copied onto another message, sent once past the scanner and once from the Internet.
     await submit(inner.outsidePort, { from: bob, to: [alice], mail: forgeMessage('copied') });
     await submit(outer.outsidePort, { from: bob, to: [alice], mail: forgeMessage('fromfar') });
@@ -193,12 +193,12 @@ describe('a content scanner between two gateways', () => {
   });
 
   it('loses nothing while the scanner is down', async () => {
-    const { port } = inwards;
-    await inwards.close();
+    const { port } = inboundScanner;
+    await inboundScanner.close();
     await submit(outer.outsidePort, {
       from: bob,
       to: [alice],
-      mail: await encryptForAlice('later', inText('still here')),
+      mail: await encryptForAlice('later', textPart('still here')),
     });
     const listQueued = () => outer.admin.query<QueueRow[]>('queue.list');
     await until(
@@ -207,7 +207,7 @@ describe('a content scanner between two gateways', () => {
       () => 'not tried yet',
     );
     assert.ok(!inner.delivered.some(({ text }) => text.includes('Subject: later')));
-    inwards = await contentScanner(() => inner.outsidePort, port);
+    inboundScanner = await contentScanner(() => inner.outsidePort, port);
     for (const { queueId } of await listQueued()) await outer.admin.mutate('queue.retry', { queueId });
     await inner.arrival(alice, ({ text }) => text.includes('Subject: later'));
   });

@@ -65,7 +65,7 @@ const sealgate = (...args: string[]) =>
     '--config',
     gateway.settingsFile,
   ]);
-const fingerprint = (name: string): string => new X509Certificate(files.read(name)).fingerprint256;
+const readFingerprint = (name: string): string => new X509Certificate(files.read(name)).fingerprint256;
 
 before(async () => {
   const [portal = 0, acme = 0, challenge = 0, unused = 0] = await Promise.all(
@@ -74,9 +74,9 @@ before(async () => {
   files = serverFiles();
   pebble = startPebble(files, { acme, challenge, unused });
   // Existing certificate files that are named in the settings.
-  const given = { tlsCertificate: files.path('ending.pem'), tlsKey: files.path('server.key') };
+  const existingFiles = { tlsCertificate: files.path('ending.pem'), tlsKey: files.path('server.key') };
   gateway = await runGateway({
-    portal: { port: portal, ...given },
+    portal: { port: portal, ...existingFiles },
     fetch: { allowPrivate: ['127.0.0.0/8'] },
   });
   ports = { web: Number(new URL(gateway.webUrl).port), portal, acme, challenge, unused };
@@ -98,7 +98,7 @@ describe('the certificate of a web server', () => {
     await sealgate('upload', 'portal', files.path('server.p12'), '--password-file', files.path('password'));
     assert.equal(
       (await readServerCertificate(ports.portal, files.read('root.pem')))?.fingerprint256,
-      fingerprint('server.pem'),
+      readFingerprint('server.pem'),
     );
     await waitUntil(async () => (await readRow('portal'))?.source === 'uploaded');
     assert.doesNotMatch(JSON.stringify(await gateway.admin.query('status.overview')), /certificate-ending/);
@@ -108,7 +108,7 @@ describe('the certificate of a web server', () => {
     for (const name of ['ending.pem', 'server.pem']) {
       await sealgate('upload', 'portal', files.path(name));
       await waitUntil(
-        async () => (await readServerCertificate(ports.portal))?.fingerprint256 === fingerprint(name),
+        async () => (await readServerCertificate(ports.portal))?.fingerprint256 === readFingerprint(name),
       );
       assert.ok(
         await readServerCertificate(ports.portal, files.read('root.pem')),
@@ -140,31 +140,33 @@ describe('the certificate of a web server', () => {
     await waitUntil(async () => Boolean((await readRow('portal'))?.acme?.problem));
     assert.match((await readRow('portal'))?.acme?.problem ?? '', /could not reach this gateway/);
     assert.match(JSON.stringify(await gateway.admin.query('status.overview')), /acme-failed/);
-    assert.equal((await readServerCertificate(ports.portal))?.fingerprint256, fingerprint('server.pem'));
+    assert.equal((await readServerCertificate(ports.portal))?.fingerprint256, readFingerprint('server.pem'));
 
     await sealgate('acme', 'portal', ...request, '--port', `${ports.challenge}`);
     await waitUntil(async () => /Pebble/.test((await readServerCertificate(ports.portal))?.issuer ?? ''));
     const first = (await readServerCertificate(ports.portal))!;
     const order = readAcmeOrder(gateway.layout, 'portal')!;
     assert.equal(first.checkHost('localhost'), 'localhost');
-    assert.ok(order.dueAtMs > Date.now() && order.dueAtMs < first.validToDate.getTime());
+    assert.ok(order.dueAtMs > Date.now());
+    assert.ok(order.dueAtMs < first.validToDate.getTime());
     assert.ok(!(await isListening({ host: '127.0.0.1', port: ports.challenge })), 'the port is closed again');
 
-    const holder = (): string => readFileSync(join(gateway.layout.processLocks, 'portal.json'), 'utf8');
-    const holderBefore = holder();
+    const readPortalLock = (): string =>
+      readFileSync(join(gateway.layout.processLocks, 'portal.json'), 'utf8');
+    const lockBefore = readPortalLock();
     saveAcmeOrder(gateway.layout, 'portal', { ...order, dueAtMs: 0 }); // Renewal is due.
     await waitUntil(
       async () => (await readServerCertificate(ports.portal))?.publicKey.equals(first.publicKey) === false,
     );
-    assert.equal(holder(), holderBefore);
+    assert.equal(readPortalLock(), lockBefore);
     assert.doesNotMatch(JSON.stringify(await gateway.admin.query('status.overview')), /acme-failed/);
   });
 
   it("comes from the internal CA on request, but never for external users' sites", async () => {
-    const use = (server: string) =>
+    const useOwnCa = (server: string) =>
       gateway.admin.mutate('serverCertificates.useOwnAuthority', { server, reason: 'test' });
-    await assert.rejects(use('portal'), /do not trust your own CA/);
-    assert.deepEqual(await use('web'), { restarts: false });
+    await assert.rejects(useOwnCa('portal'), /do not trust your own CA/);
+    assert.deepEqual(await useOwnCa('web'), { restarts: false });
     await waitUntil(
       async () =>
         /Sealgate/.test((await readServerCertificate(ports.web))?.issuer ?? '') &&

@@ -16,7 +16,7 @@ import { freePort } from '#test/support/free-port.ts';
 import { serversInSync } from '#test/support/gateway/built-in-webmail.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 
-const URL = 'https://secure.clinic.example/';
+const WEBMAIL_URL = 'https://secure.clinic.example/';
 
 let gateway: Gateway;
 let linkPort: number;
@@ -35,8 +35,8 @@ async function loadAnswers(answers: object): Promise<void> {
 }
 
 const apply = () => cli(gateway.settingsFile, 'setup', 'apply', '--reason', 'test');
-const webmailUrl = async () => (await gateway.admin.query<WebmailPolicy>('webmail.policy')).url;
-const publishedRules = async () =>
+const readWebmailUrl = async () => (await gateway.admin.query<WebmailPolicy>('webmail.policy')).url;
+const readPublishedRules = async () =>
   (await gateway.admin.query<{ published: { book: object } }>('policy.state')).published.book;
 
 it('names a port that is used twice, an open relay, and a host with a port', async () => {
@@ -48,7 +48,7 @@ it('names a port that is used twice, an open relay, and a host with a port', asy
   await loadAnswers({
     mailServer,
     encryption: {},
-    webmail: { kind: 'proxy', url: URL, port: gateway.insidePort },
+    webmail: { kind: 'proxy', url: WEBMAIL_URL, port: gateway.insidePort },
   });
   const { code, out } = await cli(gateway.settingsFile, 'setup', 'apply', '--dry-run');
   assert.equal(code, 1);
@@ -58,25 +58,25 @@ it('names a port that is used twice, an open relay, and a host with a port', asy
 });
 
 it('restores the rules and the URL if webmail does not start', async (t) => {
-  const other = createServer().listen(linkPort, '127.0.0.1');
-  t.after(() => once(other.close(), 'close'));
-  await once(other, 'listening');
-  const rules = await publishedRules();
-  const webmail = { kind: 'proxy', url: URL, proxies: ['127.0.0.1'], port: await freePort() };
+  const portOccupant = createServer().listen(linkPort, '127.0.0.1');
+  t.after(() => once(portOccupant.close(), 'close'));
+  await once(portOccupant, 'listening');
+  const rules = await readPublishedRules();
+  const webmail = { kind: 'proxy', url: WEBMAIL_URL, proxies: ['127.0.0.1'], port: await freePort() };
   await loadAnswers({ encryption: { content: ['health'] }, webmail });
 
   const { code, out } = await apply();
   assert.equal(code, 1, out);
   assert.match(out, /rolled back/);
-  assert.deepEqual(await publishedRules(), rules);
-  assert.equal(await webmailUrl(), null);
+  assert.deepEqual(await readPublishedRules(), rules);
+  assert.equal(await readWebmailUrl(), null);
 });
 
 it('completes the setup once the cause is gone', async () => {
   await succeeds(apply());
   await serversInSync(gateway, ['built-in-test-gateway']);
-  assert.equal(await webmailUrl(), URL);
-  assert.match(JSON.stringify(await publishedRules()), /Marked with \[secure\]/);
+  assert.equal(await readWebmailUrl(), WEBMAIL_URL);
+  assert.match(JSON.stringify(await readPublishedRules()), /Marked with \[secure\]/);
 });
 
 it('leaves a working webmail server alone when only the rules change', async () => {
@@ -87,25 +87,25 @@ it('leaves a working webmail server alone when only the rules change', async () 
   await loadAnswers({ encryption: { always: true } });
   const { out } = await succeeds(apply());
   assert.match(out, /the settings already have these values/);
-  assert.match(JSON.stringify(await publishedRules()), /Outgoing, always encrypted/);
-  assert.equal(await webmailUrl(), URL);
+  assert.match(JSON.stringify(await readPublishedRules()), /Outgoing, always encrypted/);
+  assert.equal(await readWebmailUrl(), WEBMAIL_URL);
 });
 
 it("keeps an operator's later rules, until the answer about the rules changes", async () => {
   const { version } = await gateway.admin.query<{ version: number }>('policy.state');
-  const earlier = (await publishedRules()) as { rules: object[] };
+  const earlier = (await readPublishedRules()) as { rules: object[] };
   const hold = { name: 'HR', when: { sender: 'hr@clinic.example' }, passes: [{ actions: [{ do: 'hold' }] }] };
   const ruleSet = { ...earlier, rules: [hold, ...earlier.rules] };
   await gateway.admin.mutate('policy.saveDraft', { book: ruleSet, version });
   await gateway.admin.mutate('policy.publish', { version: version + 1, reason: 'test' });
-  const edited = await publishedRules();
+  const edited = await readPublishedRules();
 
   for (const answers of [{ timeZone: null }, { encryption: { always: true, journalWithoutTls: false } }]) {
     await loadAnswers(answers);
     assert.match((await succeeds(apply())).out, /so they stay as they are/);
-    assert.deepEqual(await publishedRules(), edited);
+    assert.deepEqual(await readPublishedRules(), edited);
   }
   await loadAnswers({ encryption: { always: true, keyword: false } });
   assert.match((await succeeds(apply())).out, /changed or removed: “HR”/);
-  assert.doesNotMatch(JSON.stringify(await publishedRules()), /"HR"/);
+  assert.doesNotMatch(JSON.stringify(await readPublishedRules()), /"HR"/);
 });

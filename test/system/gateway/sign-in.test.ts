@@ -48,7 +48,7 @@ describe('signing in to a gateway', () => {
     assert.ok(isDone, out);
     return out;
   };
-  const file = (name: string, text: string | Buffer): string => {
+  const writeFile = (name: string, text: string | Buffer): string => {
     writeFileSync(join(gateway.folder, name), text);
     return join(gateway.folder, name);
   };
@@ -97,14 +97,14 @@ describe('signing in to a gateway', () => {
     await client.signIn('otto', password);
     assert.equal((await client.mutate('session.beginApp', { host: 'x' })).error?.data.refusal, 'not-allowed');
     await mutateAndKeepCookie(client, 'session.changePassword', { current: password, next: OWN_PASSWORD });
-    const asOtto = ['--operator', 'otto', '--operator-password-file', file('otto', OWN_PASSWORD)];
+    const asOtto = ['--operator', 'otto', '--operator-password-file', writeFile('otto', OWN_PASSWORD)];
     await runSuccessfully('operators', ...asOtto);
-    const begun = (await client.mutate('session.beginApp', { host: 'x' })).data as {
+    const enrolment = (await client.mutate('session.beginApp', { host: 'x' })).data as {
       secret: string;
       ticket: string;
     };
-    const code = totpCode(begun.secret, Math.floor(Date.now() / 30_000));
-    const added = await client.mutate('session.addApp', { ticket: begun.ticket, code });
+    const code = totpCode(enrolment.secret, Math.floor(Date.now() / 30_000));
+    const added = await client.mutate('session.addApp', { ticket: enrolment.ticket, code });
     const [recoveryCode = ''] = (added.data as { recoveryCodes: string[] }).recoveryCodes;
     assert.match((await sealgate('operators', ...asOtto)).out, /--operator-code/);
     // This command makes two requests to the gateway.
@@ -127,19 +127,25 @@ describe('signing in to a gateway', () => {
   });
 
   it('trusts a provider only under the configured CA, which may be the issuing CA in DER', async () => {
-    const args = ['--issuer', provider.issuer, '--secret-file', file('secret', CLIENT.secret), '--trust'];
+    const args = [
+      '--issuer',
+      provider.issuer,
+      '--secret-file',
+      writeFile('secret', CLIENT.secret),
+      '--trust',
+    ];
     assert.match((await setProvider(...args, '')).out, /cannot be used.*specify that CA/);
-    const withKey = file('with-key.pem', readFileSync(tls.root, 'utf8') + readFileSync(tls.key, 'utf8'));
+    const withKey = writeFile('with-key.pem', readFileSync(tls.root, 'utf8') + readFileSync(tls.key, 'utf8'));
     assert.match((await setProvider(...args, withKey)).out, /without a private key/);
-    const set = await setProvider(
+    const result = await setProvider(
       ...args,
-      file('ca.cer', new X509Certificate(readFileSync(tls.issuing)).raw),
+      writeFile('ca.cer', new X509Certificate(readFileSync(tls.issuing)).raw),
     );
-    assert.ok(set.isDone, set.out);
+    assert.ok(result.isDone, result.out);
   });
 
   it('signs in a user whom an administrator has linked to the identity provider, and no longer by password', async () => {
-    const secret = ['--secret-file', file('secret', CLIENT.secret)];
+    const secret = ['--secret-file', writeFile('secret', CLIENT.secret)];
     assert.match(
       (await setProvider('--issuer', `${provider.issuer}/other`, ...secret)).out,
       /cannot be used/,
@@ -186,10 +192,10 @@ describe('signing in to a gateway', () => {
     // A gateway checks every account when it starts.
     await gateway.stop();
     await gateway.start();
-    const events = async () =>
+    const readGrantEvents = async () =>
       JSON.stringify(await gateway.admin.query('audit.events', { search: 'provider-grant' }));
     await until(
-      async () => (await events()).includes('ProviderAccountConfirmed'),
+      async () => (await readGrantEvents()).includes('ProviderAccountConfirmed'),
       60_000,
       () => gateway.output(),
     );
@@ -219,17 +225,17 @@ describe('signing in to a gateway', () => {
     const roles = ['--roles-claim', 'groups', '--roles', 'cn=audit,o=x=auditor;ca=ca-operator'];
     assert.ok((await setProvider('--issuer', provider.issuer, ...roles)).isDone);
     const client = webClient(page);
-    const rolesWith = async (...groups: string[]) => {
+    const signInWithGroups = async (...groups: string[]) => {
       provider.people.set('u-2', { preferred_username: 'Nora@example.org', groups });
       const { kind } = await signInAtProvider('u-2', client);
       const all = await gateway.admin.query<OperatorRow[]>('operators.list');
       return kind === 'signed-in' ? all.find(({ id }) => id === 'nora')?.roles : kind;
     };
-    assert.deepEqual(await rolesWith('cn=audit,o=x', 'staff'), ['auditor']);
-    assert.deepEqual(await rolesWith('ca'), ['ca-operator']);
-    assert.equal(await rolesWith('staff'), 'no-role');
+    assert.deepEqual(await signInWithGroups('cn=audit,o=x', 'staff'), ['auditor']);
+    assert.deepEqual(await signInWithGroups('ca'), ['ca-operator']);
+    assert.equal(await signInWithGroups('staff'), 'no-role');
     assert.equal(await readName(client), undefined);
-    assert.deepEqual(await rolesWith('ca'), ['ca-operator']);
+    assert.deepEqual(await signInWithGroups('ca'), ['ca-operator']);
     provider.people.set('u-3', { preferred_username: 'admin', groups: ['ca'] });
     assert.equal((await signInAtProvider('u-3')).kind, 'not-bound');
     provider.people.set('u-1', { groups: ['ca'] });

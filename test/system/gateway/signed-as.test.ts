@@ -19,7 +19,7 @@ const bob = 'bob@partner.example'; // He has no known key, so mail to him is sig
 const alice = 'alice@example.org';
 const boss = 'boss@example.org';
 const zoe = 'zoe@third.example';
-const hidden = 'alice.private@home.example';
+const privateAddress = 'alice.private@home.example';
 const SRS = 'SRS0=x1=ab=third.example=zoe@example.org';
 let gateway: Gateway;
 let openssl: OpensslPartner;
@@ -63,14 +63,14 @@ async function sendAndReceive(
 }
 
 /** The address in the signing certificate, according to OpenSSL; null for an unsigned message. */
-function signer(mail: CapturedMail): string | null {
+function readSigner(mail: CapturedMail): string | null {
   if (!mail.text.includes('multipart/signed')) return null;
   openssl.run(['cms', '-verify', '-noverify', '-signer', 'signer.pem', '-out', 'text'], mail.raw);
   const names = openssl.run(['x509', '-in', 'signer.pem', '-noout', '-ext', 'subjectAltName']).toString();
   return /email:(\S+)/.exec(names)?.[1] ?? '';
 }
 
-const seats = async (): Promise<string[]> =>
+const listUsers = async (): Promise<string[]> =>
   (await gateway.admin.query<Page<{ address: string }>>('people.list', {})).rows.map(
     ({ address }) => address,
   );
@@ -85,7 +85,7 @@ describe('the signature of a message', () => {
       '',
     ])
       assert.equal(
-        signer(
+        readSigner(
           await sendAndReceive(
             mailFrom,
             mailFrom === '' ? [...from, 'Auto-Submitted: auto-generated'] : from,
@@ -94,24 +94,27 @@ describe('the signature of a message', () => {
         'invoices@example.org',
         mailFrom,
       );
-    assert.deepEqual(await seats(), ['invoices@example.org']);
+    assert.deepEqual(await listUsers(), ['invoices@example.org']);
   });
 
   it('is that of the user on whose behalf a delegate writes, and is left out if there is no Sender field', async () => {
-    assert.equal(signer(await sendAndReceive(alice, [`From: ${alice}`])), alice);
-    assert.equal(signer(await sendAndReceive(alice, [`From: ${boss}`, `Sender: Alice <${alice}>`])), boss);
-    assert.equal(signer(await sendAndReceive(alice, [`From: ${boss}`])), null);
+    assert.equal(readSigner(await sendAndReceive(alice, [`From: ${alice}`])), alice);
+    assert.equal(
+      readSigner(await sendAndReceive(alice, [`From: ${boss}`, `Sender: Alice <${alice}>`])),
+      boss,
+    );
+    assert.equal(readSigner(await sendAndReceive(alice, [`From: ${boss}`])), null);
   });
 
   it('is added to out-of-office replies and read receipts, which are routed like ordinary mail', async () => {
     const away = await sendAndReceive('', [`From: ${alice}`, 'Auto-Submitted: auto-replied']);
     assert.equal(away.sender, '');
-    assert.equal(signer(away), alice);
+    assert.equal(readSigner(away), alice);
     const type = 'Content-Type: multipart/report; report-type=disposition-notification; boundary=r';
     const parts =
       '--r\r\n\r\nread\r\n--r\r\nContent-Type: message/disposition-notification\r\n\r\na: b\r\n--r--';
     assert.equal(
-      signer(await sendAndReceive('', [`From: ${alice}`, 'MIME-Version: 1.0', type], bob, parts)),
+      readSigner(await sendAndReceive('', [`From: ${alice}`, 'MIME-Version: 1.0', type], bob, parts)),
       alice,
     );
   });
@@ -125,8 +128,8 @@ describe("an external user's PDF password", () => {
       await sendAndReceive(mailFrom, ['From: Invoices <invoices@example.org>'], to);
     const { rows } = await gateway.admin.query<Page<PdfPairRow>>('pdf.pairs', {});
     assert.deepEqual(
-      rows.map(({ sender, recipient, passwords }) => [sender, recipient, passwords]),
-      [['invoices@example.org', to, 1]],
+      rows.map(({ sender, recipient, passwords }) => ({ sender, recipient, passwords })),
+      [{ sender: 'invoices@example.org', recipient: to, passwords: 1 }],
     );
     // The password goes to the author, not to the unattended bounce address.
     await gateway.arrival('invoices@example.org');
@@ -138,24 +141,28 @@ describe('an external message that an internal mailbox or list forwards', () => 
 
   it('is sent without our signature, whatever its envelope sender', async () => {
     for (const mailFrom of [zoe, SRS, alice, 'list-bounces@example.org'])
-      assert.equal(signer(await sendAndReceive(mailFrom, [`From: Zoe <${zoe}>`], hidden)), null, mailFrom);
+      assert.equal(
+        readSigner(await sendAndReceive(mailFrom, [`From: Zoe <${zoe}>`], privateAddress)),
+        null,
+        mailFrom,
+      );
   });
 
   it('is sent without our signature even if its From is forged as internal', async () => {
     const forged = `From: ${boss}\r\nTo: ${alice}\r\nMessage-ID: <forged@third.example>\r\n\r\npay at once\r\n`;
     await submit(gateway.outsidePort, { from: zoe, to: [alice], mail: forged });
-    const inside = await gateway.arrival(alice, (m) => m.text.includes('<forged@third.example>'));
+    const delivered = await gateway.arrival(alice, (m) => m.text.includes('<forged@third.example>'));
     for (const [index, mailFrom] of [zoe, boss, 'list-bounces@example.org'].entries()) {
       const to = `reader-${index}@home.example`;
-      await submit(gateway.insidePort, { from: mailFrom, to: [to], mail: inside.raw });
-      assert.equal(signer(await gateway.arrival(to)), null, mailFrom);
+      await submit(gateway.insidePort, { from: mailFrom, to: [to], mail: delivered.raw });
+      assert.equal(readSigner(await gateway.arrival(to)), null, mailFrom);
     }
   });
 
   it('is bounced without revealing the private address to its author', async () => {
     await publishFallback('back-to-sender');
     const mail = `From: ${zoe}\r\nTo: ${alice}\r\nMessage-ID: <secret@third.example>\r\n\r\ntickets\r\n`;
-    await submit(gateway.insidePort, { from: zoe, to: [hidden], mail });
+    await submit(gateway.insidePort, { from: zoe, to: [privateAddress], mail });
     const report = await gateway.arrival(zoe, (m) => m.text.includes('<secret@third.example>'));
     assert.match(report.text, /Final-Recipient: rfc822; alice@example\.org/);
     assert.ok(!report.text.includes('alice.private'));
@@ -172,7 +179,7 @@ describe('an external message that an internal mailbox or list forwards', () => 
     await publishFallback('back-to-sender', ['pdf']);
     for (const mailFrom of [SRS, 'bounces+SRS=44ldt=IX@example.org']) {
       const mail = `From: ${zoe}\r\nTo: ${alice}\r\nMessage-ID: <passed@third.example>\r\n\r\ntickets\r\n`;
-      await submit(gateway.insidePort, { from: mailFrom, to: [hidden], mail });
+      await submit(gateway.insidePort, { from: mailFrom, to: [privateAddress], mail });
       assert.match((await gateway.arrival(mailFrom)).text, /report-type=delivery-status/);
     }
   });

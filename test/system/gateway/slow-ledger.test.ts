@@ -11,7 +11,7 @@ import { isAlive } from '#node/platform/ipc/heartbeat.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { PROGRAM } from '#test/support/program.ts';
 
-const WITHIN_MS = 180_000;
+const WAIT_MS = 180_000;
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-slow-ledger-'));
 const children: ChildProcess[] = [];
 let output = '';
@@ -22,10 +22,10 @@ after(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-it('keys and protect log one line each, and start once the ledger is there', async () => {
+it('keys and protect log one line each, and start once the ledger is running', async () => {
   const file = join(folder, 'sealgate.yaml');
   writeFileSync(file, 'hostname: gateway.example.org\ndata: data\n');
-  function run(name: string): void {
+  function startProcess(name: string): void {
     const child = spawn(process.execPath, [PROGRAM, 'run', name, '--config', file]);
     for (const stream of [child.stdout, child.stderr])
       stream.on('data', (piece: Buffer) => {
@@ -35,19 +35,19 @@ it('keys and protect log one line each, and start once the ledger is there', asy
   }
   const countWaitLines = (): number => output.match(/waiting for the event log/g)?.length ?? 0;
   const hasEnded = (): boolean => children.some(({ exitCode }) => exitCode !== null);
-  run('keys');
-  run('protect');
+  startProcess('keys');
+  startProcess('protect');
   await until(
     () => countWaitLines() === 2 || hasEnded(),
-    WITHIN_MS,
+    WAIT_MS,
     () => output,
   );
-  run('ledger');
-  run('send');
+  startProcess('ledger');
+  startProcess('send');
   const { protectHeartbeatSocket } = dataLayout(join(folder, 'data'));
   await until(
     async () => hasEnded() || isAlive(protectHeartbeatSocket),
-    WITHIN_MS,
+    WAIT_MS,
     () => output,
   );
   assert.equal(hasEnded(), false, output);

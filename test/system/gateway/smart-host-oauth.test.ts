@@ -26,9 +26,9 @@ import type { Postfix } from '#test/support/node/mail/send/real-servers.ts';
 import { type TestCa, testCa } from '#test/support/node/mail/send/test-ca.ts';
 import { PROGRAM } from '#test/support/program.ts';
 
-const WITHIN_MS = 60_000;
-const MICROSOFT = 'bob@postfix.example';
-const GOOGLE = 'carol@postfix.example';
+const WAIT_MS = 60_000;
+const MICROSOFT_RECIPIENT = 'bob@postfix.example';
+const GOOGLE_RECIPIENT = 'carol@postfix.example';
 const GOOGLE_USER = 'relay@example.org';
 
 function readIfPresent(file: string): string {
@@ -57,14 +57,14 @@ describe('smart hosts with OAuth', () => {
     const routes = [
       {
         ...server,
-        domain: MICROSOFT,
+        domain: MICROSOFT_RECIPIENT,
         port: xoauth2.port,
         user: MAILBOX,
         oauth: { provider: 'entra', ...APPLICATION, signInUrl },
       },
       {
         ...server,
-        domain: GOOGLE,
+        domain: GOOGLE_RECIPIENT,
         port: oauthBearer.port,
         user: GOOGLE_USER,
         oauth: { provider: 'google', signInUrl },
@@ -104,7 +104,7 @@ describe('smart hosts with OAuth', () => {
 
   async function storeClientSecret(): Promise<void> {
     secrets.push(provider.state.clientSecret);
-    const { isOk, output } = await setSecret(MICROSOFT, provider.state.clientSecret);
+    const { isOk, output } = await setSecret(MICROSOFT_RECIPIENT, provider.state.clientSecret);
     assert.ok(isOk, output);
   }
 
@@ -116,15 +116,15 @@ describe('smart hosts with OAuth', () => {
 
   const describeQueue = (): string =>
     JSON.stringify(listQueue(gateway.layout).deferred[0]) + gateway.output();
-  const awaitDelivery = (server: Postfix, count: number): Promise<void> =>
-    until(() => server.delivered().length === count, WITHIN_MS, describeQueue);
+  const waitForDeliveries = (server: Postfix, count: number): Promise<void> =>
+    until(() => server.delivered().length === count, WAIT_MS, describeQueue);
 
   async function readAlert(): Promise<string> {
     const { alarms } = (await gateway.admin.query('status.overview')) as { alarms: Alert[] };
     return alarms.find(({ code }) => code === 'route-auth-failed')?.sentence ?? '';
   }
-  const awaitAlert = (pattern: RegExp): Promise<void> =>
-    until(async () => pattern.test(await readAlert()), WITHIN_MS, describeQueue);
+  const waitForAlert = (pattern: RegExp): Promise<void> =>
+    until(async () => pattern.test(await readAlert()), WAIT_MS, describeQueue);
 
   /** Also restarts Postfix, because a connection that is still authenticated would carry the next message. */
   function revokeTokens(): void {
@@ -134,27 +134,27 @@ describe('smart hosts with OAuth', () => {
   }
 
   it('keeps mail until the secret is entered, then delivers all of it with one token', async () => {
-    await Promise.all(Array.from({ length: 5 }, () => send(MICROSOFT)));
-    await awaitAlert(/no OAuth secret for gateway@example\.org/);
+    await Promise.all(Array.from({ length: 5 }, () => send(MICROSOFT_RECIPIENT)));
+    await waitForAlert(/no OAuth secret for gateway@example\.org/);
     await storeClientSecret();
-    await awaitDelivery(xoauth2, 5);
+    await waitForDeliveries(xoauth2, 5);
     assert.match(xoauth2.delivered()[0]!, /Authenticated sender: gateway@example\.org/);
     assert.equal(provider.state.issuedTokens.length, 1);
   });
 
-  it('takes only a service account key for Google, and uses OAUTHBEARER if nothing else is offered', async () => {
-    const refused = await setSecret(GOOGLE, 'an app password');
+  it('accepts only a service account key for Google, and uses OAUTHBEARER if nothing else is offered', async () => {
+    const refused = await setSecret(GOOGLE_RECIPIENT, 'an app password');
     assert.match(refused.output, /not the JSON key of a Google service account/);
-    assert.ok((await setSecret(GOOGLE, provider.serviceAccountKey)).isOk);
-    await send(GOOGLE);
-    await awaitDelivery(oauthBearer, 1);
+    assert.ok((await setSecret(GOOGLE_RECIPIENT, provider.serviceAccountKey)).isOk);
+    await send(GOOGLE_RECIPIENT);
+    await waitForDeliveries(oauthBearer, 1);
     assert.match(oauthBearer.delivered()[0]!, /Authenticated sender: relay@example\.org/);
   });
 
   it('replaces a revoked token', async () => {
     revokeTokens();
-    await send(MICROSOFT);
-    await awaitDelivery(xoauth2, 6);
+    await send(MICROSOFT_RECIPIENT);
+    await waitForDeliveries(xoauth2, 6);
     assert.equal(provider.state.issuedTokens.length, 3);
   });
 
@@ -173,11 +173,11 @@ describe('smart hosts with OAuth', () => {
 
   it('defers mail and raises an alert until an expired secret is replaced', async () => {
     revokeTokens();
-    await send(MICROSOFT);
-    await awaitAlert(/^Authentication at 127\.0\.0\.1 failed: .*client secret has expired.*AADSTS7000222/);
+    await send(MICROSOFT_RECIPIENT);
+    await waitForAlert(/^Authentication at 127\.0\.0\.1 failed: .*client secret has expired.*AADSTS7000222/);
     await storeClientSecret();
-    await awaitDelivery(xoauth2, 7);
-    await awaitAlert(/^$/);
+    await waitForDeliveries(xoauth2, 7);
+    await waitForAlert(/^$/);
     assert.deepEqual(gateway.delivered, []); // No bounce.
   });
 
@@ -189,6 +189,7 @@ describe('smart hosts with OAuth', () => {
     const findFolders = (text: string): string[] =>
       files.filter((file) => readIfPresent(file).includes(text)).map((file) => dirname(file));
     for (const token of provider.state.issuedTokens) assert.deepEqual(findFolders(token), []);
+    // The expired secret is gone, and the current one is only in its own file.
     assert.deepEqual(secrets.map(findFolders), [[], [routePasswords]]);
     for (const text of [...secrets, ...provider.state.issuedTokens])
       assert.ok(!gateway.output().includes(text));

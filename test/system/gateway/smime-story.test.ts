@@ -55,7 +55,7 @@ describe('a message to a recipient with a certificate', () => {
     assert.match(mail.text, /smime-type=enveloped-data/);
     assert.ok(!mail.text.includes('secret plans'));
     partner.file('out1.eml', mail.raw);
-    const opened = partner.run([
+    const decrypted = partner.run([
       'cms',
       '-decrypt',
       '-in',
@@ -65,8 +65,8 @@ describe('a message to a recipient with a certificate', () => {
       '-inkey',
       'key.pem',
     ]);
-    assert.match(opened.toString('latin1'), /multipart\/signed/);
-    partner.file('signed.eml', opened);
+    assert.match(decrypted.toString('latin1'), /multipart\/signed/);
+    partner.file('signed.eml', decrypted);
     partner.file('root.pem', (await exportOwnCas(gateway)).root);
     const content = partner.run([
       'cms',
@@ -152,7 +152,7 @@ describe('a message to a recipient with a certificate', () => {
     [700_000, '-aes256'],
     [4_000_000, '-aes-256-gcm'], // Once encoded, it is too large to be kept in memory.
   ] as const) {
-    it(`carries a file of ${sizeBytes} bytes there and back`, async () => {
+    it(`carries a file of ${sizeBytes} bytes in both directions`, async () => {
       const id = `file${sizeBytes}`;
       const file = randomBytes(sizeBytes).toString('base64').replace(/.{76}/g, '$&\r\n');
       const body = `--b\r\n\r\nGrüße\r\n--b\r\nContent-Type: image/png\r\nContent-Transfer-Encoding: base64\r\n\r\n${file}\r\n--b--`;
@@ -183,14 +183,14 @@ describe('an API client that queries the resulting traces and certificates', () 
     const input = { name: 'reader', scope: ['read'], days: 1, reason: 'test' };
     const { token } = await gateway.admin.mutate<{ token: string }>('tokens.make', input);
     const { call, readAll } = await describedClient(gateway.webUrl, token);
-    const mails = async () => (await call<{ rows: { spoolId: string }[] }>('mails.list')).rows;
+    const listMessages = async () => (await call<{ rows: { spoolId: string }[] }>('mails.list')).rows;
     await until(
-      async () => (await mails()).length > 0,
+      async () => (await listMessages()).length > 0,
       60_000,
       () => 'no mail is listed',
     );
     await readAll(CONDITIONAL_PROCEDURES);
-    for (const { spoolId } of await mails()) await call('mails.get', { spoolId });
+    for (const { spoolId } of await listMessages()) await call('mails.get', { spoolId });
     for (const { id } of (await call<{ rows: { id: string }[] }>('certificates.list')).rows) {
       await call('certificates.get', { id });
       await call('audit.history', { of: 'certificate', id });

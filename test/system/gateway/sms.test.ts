@@ -32,7 +32,7 @@ const mia = 'mia@client.example';
 const leo = 'leo@client.example';
 const ida = 'ida@client.example';
 const noah = 'noah@client.example';
-const MIA = '+41791234567';
+const MIA_NUMBER = '+41791234567';
 const WAIT_MS = 60_000;
 
 describe('SMS', () => {
@@ -46,7 +46,7 @@ describe('SMS', () => {
     stage = await webmailStage({ fetch: { allowPrivate: ['127.0.0.1'] } });
     run = cli('--data', join(stage.gateway.folder, 'data'));
     await stage.setPolicy({ delivery: 'sms' });
-    await encrypt({ methods: ['pdf'] });
+    await publishEncryptRule({ methods: ['pdf'] });
   });
   after(async () => {
     await stage?.gateway.remove();
@@ -54,7 +54,7 @@ describe('SMS', () => {
     reader.remove();
   });
 
-  const encrypt = (options: object): Promise<void> =>
+  const publishEncryptRule = (options: object): Promise<void> =>
     stage.publish([
       {
         name: 'out',
@@ -67,26 +67,37 @@ describe('SMS', () => {
     stage.gateway.admin.mutate(procedure, { ...input, reason: 'test' });
   const setProvider = (provider: object, secret?: string) =>
     change('sms.set', { settings: { provider, defaultCountry: '41' }, secret });
-  const numbers = async (): Promise<Record<string, string>> => {
+  const listNumbers = async (): Promise<Record<string, string>> => {
     const { rows } = await stage.gateway.admin.query<{ rows: { address: string; number: string }[] }>(
       'sms.numbers',
       {},
     );
     return Object.fromEntries(rows.map(({ address, number }) => [address, number]));
   };
-  const noticeText = async (id: string): Promise<string> =>
+  const readNoticeText = async (id: string): Promise<string> =>
     extractText(await stage.waitForNotice(id)).replace(/\s+/g, ' ');
   const hasAlert = async (): Promise<boolean> =>
     (await run('status')).out.includes('The last SMS could not be sent');
-  function file(name: string, text: string): string {
+  function writeFile(name: string, text: string): string {
     writeFileSync(join(stage.gateway.folder, name), text);
     return join(stage.gateway.folder, name);
   }
 
   it('sets up the provider, and sends a test message', async () => {
-    const settings = file('sms.yaml', `provider: {kind: http, url: "${kannel.url}"}\ndefaultCountry: "41"\n`);
+    const settings = writeFile(
+      'sms.yaml',
+      `provider: {kind: http, url: "${kannel.url}"}\ndefaultCountry: "41"\n`,
+    );
     await expectSuccess(
-      run('sms', 'set', settings, '--password-file', file('secret', kannel.password), '--reason', 'test'),
+      run(
+        'sms',
+        'set',
+        settings,
+        '--password-file',
+        writeFile('secret', kannel.password),
+        '--reason',
+        'test',
+      ),
     );
     await expectSuccess(run('sms', 'test', '078 000 00 00'));
     assert.match(await kannel.nextSms('+41780000000'), /^Test message from /);
@@ -98,13 +109,13 @@ describe('SMS', () => {
 
   it('stores a number from the subject, and sends the PDF password to it alone', async () => {
     const id = await stage.send({ to: [mia], subject: 'Will [sms: 079 123 45 67]' });
-    const password = (await kannel.nextSms(MIA)).split(': ')[1] ?? '';
+    const password = (await kannel.nextSms(MIA_NUMBER)).split(': ')[1] ?? '';
     const carrier = await stage.waitForPdfMessage(mia, id);
     assert.match(decodeQuotedPrintable(carrier.text), /by SMS/);
     const text = reader.text(extractPdf(carrier), password);
     assert.ok(text.includes('Will'), text);
     assert.ok(!text.includes('123 45'), text);
-    const notice = await noticeText(id);
+    const notice = await readNoticeText(id);
     assert.match(
       notice,
       /sent to the recipient by SMS.*\+41791234567 has been saved for mia@client\.example/,
@@ -114,9 +125,9 @@ describe('SMS', () => {
 
   it('never replaces a number, takes none for several recipients or from outside, and tells the sender', async () => {
     const other = await stage.send({ to: [mia], subject: 'Again {sms=+41 78 000 00 01}' });
-    assert.match(await noticeText(other), /not used: a different number \(\+41 ••• ••67\)/);
+    assert.match(await readNoticeText(other), /not used: a different number \(\+41 ••• ••67\)/);
     const several = await stage.send({ to: [leo, ida], subject: 'Both {sms=+41 78 000 00 01}' });
-    assert.match(await noticeText(several), /only if the To field contains exactly one address/);
+    assert.match(await readNoticeText(several), /only if the To field contains exactly one address/);
     assert.ok(
       reader.canOpen(
         extractPdf(await stage.waitForPdfMessage(leo, several)),
@@ -129,17 +140,17 @@ describe('SMS', () => {
       extractSubject(await stage.gateway.arrival(alice, ({ sender }) => sender === leo)),
       'Question',
     );
-    assert.deepEqual(await numbers(), { [mia]: MIA });
+    assert.deepEqual(await listNumbers(), { [mia]: MIA_NUMBER });
   });
 
   it('imports numbers without replacing any', async () => {
     const table = `Name;Phone;E-Mail;Mobile\nN;044 123 45 67;${noah};078 111 22 33\nM;;${mia};0780000001\nL;;${leo};4.1E+10\n`;
-    const { out } = await run('sms', 'import-numbers', file('numbers.csv', table), '--reason', 'test');
+    const { out } = await run('sms', 'import-numbers', writeFile('numbers.csv', table), '--reason', 'test');
     assert.match(
       out,
       /^1 imported, 0 already known, 2 rejected\nline 3: A different number.*\nline 4: This is not a mobile/,
     );
-    assert.deepEqual(await numbers(), { [mia]: MIA, [noah]: '+41781112233' });
+    assert.deepEqual(await listNumbers(), { [mia]: MIA_NUMBER, [noah]: '+41781112233' });
   });
 
   it('gives the password to the sender while the provider fails, and raises an alert', async () => {
@@ -162,34 +173,34 @@ describe('SMS', () => {
   });
 
   it('sends the first webmail password by SMS, once', async () => {
-    await encrypt({ methods: ['webmail'] });
+    await publishEncryptRule({ methods: ['webmail'] });
     const id = await stage.send({ to: [mia], subject: 'Draft' });
-    const password = (await kannel.nextSms(MIA)).split(': ')[1] ?? '';
+    const password = (await kannel.nextSms(MIA_NUMBER)).split(': ')[1] ?? '';
     await stage.gateway.arrival(mia, ({ text }) =>
       decodeQuotedPrintable(text).includes('the password by SMS'),
     );
     assert.equal((await stage.visitor().signIn(mia, password)).status, 303);
-    const notice = await noticeText(id);
+    const notice = await readNoticeText(id);
     assert.ok(notice.includes('by SMS'), notice);
     assert.ok(!notice.includes(password), notice);
     const countNotices = (): number =>
       stage.gateway.delivered.filter(({ recipients }) => recipients.includes(mia)).length;
-    const before = countNotices();
+    const noticesBefore = countNotices();
     await stage.send({ to: [mia], subject: 'Second draft' });
     await until(
-      () => countNotices() > before,
+      () => countNotices() > noticesBefore,
       WAIT_MS,
       () => stage.gateway.output(),
     );
-    await expectSuccess(run('sms', 'test', MIA));
-    assert.match(await kannel.nextSms(MIA), /^Test message/);
+    await expectSuccess(run('sms', 'test', MIA_NUMBER));
+    assert.match(await kannel.nextSms(MIA_NUMBER), /^Test message/);
   });
 
   it('bounces or quarantines a message that only an SMS code would open, until there is a number', async () => {
-    await encrypt({ methods: ['webmail'], signIn: ['sms'] });
+    await publishEncryptRule({ methods: ['webmail'], signIn: ['sms'] });
     await stage.send({ to: [leo], subject: 'Contract' });
     await stage.gateway.arrival(alice, ({ text }) => decodeQuotedPrintable(text).includes('{sms=+44'));
-    await encrypt({ methods: ['webmail'], signIn: ['sms'], otherwise: 'hold' });
+    await publishEncryptRule({ methods: ['webmail'], signIn: ['sms'], otherwise: 'hold' });
     await stage.send({ to: [leo], subject: 'Contract' });
     await until(
       async () => /no mobile number/.test((await run('quarantine', 'list')).out),
@@ -202,7 +213,7 @@ describe('SMS', () => {
     );
   });
 
-  it("uses one sender's number for another only once he has given the same", async () => {
+  it('uses a number that one sender gave for another sender only after he has given the same number', async () => {
     const bob = 'bob@example.org';
     async function sendAndAwait(command: string, pattern: RegExp): Promise<void> {
       const earlier = new Set(stage.gateway.delivered);
@@ -214,14 +225,14 @@ describe('SMS', () => {
       );
     }
     const isNotification = ({ sender }: CapturedMail): boolean => sender === bob;
-    await encrypt({ methods: ['webmail'], signIn: ['sms'] });
+    await publishEncryptRule({ methods: ['webmail'], signIn: ['sms'] });
     await sendAndAwait('', /\{sms=\+44/);
     await sendAndAwait('{sms=078 000 00 01}', /a\s+different\s+number/);
     assert.ok(!stage.gateway.delivered.some(isNotification));
     await sendAndAwait('{sms=079 123 45 67}', /has\s+been\s+saved/);
     const link = extractMessageLink(await stage.gateway.arrival(mia, isNotification));
     assert.equal((await stage.visitor().post(link, { send: 'sms' })).status, 303);
-    assert.match(await kannel.nextSms(MIA), /^\d{8} /);
+    assert.match(await kannel.nextSms(MIA_NUMBER), /^\d{8} /);
   });
 
   it('gives a forgotten password to the sender, because a stolen phone can request it', async () => {
@@ -234,11 +245,11 @@ describe('SMS', () => {
       .visitor()
       .post(pattern.exec(decodeQuotedPrintable(request.text))?.[1] ?? '', { confirm: 'yes' });
     await stage.gateway.arrival(alice, ({ text }) => /New password for/.test(decodeQuotedPrintable(text)));
-    await expectSuccess(run('sms', 'test', MIA));
-    assert.match(await kannel.nextSms(MIA), /^Test message/);
+    await expectSuccess(run('sms', 'test', MIA_NUMBER));
+    assert.match(await kannel.nextSms(MIA_NUMBER), /^Test message/);
   });
 
-  it('takes a number from an imported list, and shows the sign-in in a dry run', async () => {
+  it('uses a number from an imported list, and shows the sign-in in a dry run', async () => {
     const explain = async (): Promise<string> =>
       (await run('policy', 'explain', '--sender', alice, '--recipient', ida)).out;
     assert.match(await explain(), /webmail not possible: no mobile number is known/);
@@ -246,7 +257,7 @@ describe('SMS', () => {
       run(
         'users',
         'import',
-        file('clients.csv', `email,mobile\n${ida},078 333 44 55\n`),
+        writeFile('clients.csv', `email,mobile\n${ida},078 333 44 55\n`),
         '--list',
         'clients',
         '--yes',
@@ -265,7 +276,7 @@ describe('SMS', () => {
       { kind: 'mail', to: '{digits}@sms.example.net', from: 'sms@example.org', subject: 'key {secret}' },
       'abc',
     );
-    await expectSuccess(run('sms', 'test', MIA));
+    await expectSuccess(run('sms', 'test', MIA_NUMBER));
     const mail = await stage.gateway.arrival('41791234567@sms.example.net');
     assert.equal(mail.sender, 'sms@example.org');
     assert.equal(extractSubject(mail), 'key abc');
@@ -273,13 +284,13 @@ describe('SMS', () => {
   });
 
   it('applies its settings from a file, and finds no difference afterwards', async () => {
-    const desired = file(
+    const desired = writeFile(
       'apply.yaml',
       `sms:\n  provider: {kind: http, url: "${kannel.url}"}\n  passwordFile: secret\n  perDay: 77\n`,
     );
     await expectSuccess(run('apply', desired, '--reason', 'test'));
-    await expectSuccess(run('sms', 'test', MIA));
-    assert.match(await kannel.nextSms(MIA), /^Test message/);
+    await expectSuccess(run('sms', 'test', MIA_NUMBER));
+    assert.match(await kannel.nextSms(MIA_NUMBER), /^Test message/);
     assert.doesNotMatch(await expectSuccess(run('apply', desired, '--dry-run')), /perDay|provider/);
   });
 
@@ -287,6 +298,6 @@ describe('SMS', () => {
     assert.equal(spawnSync('grep', ['-rq', '781112233', join(stage.gateway.folder, 'data')]).status, 1);
     assert.doesNotMatch(stage.gateway.output(), /781112233|791234567/);
     await change('erasure.erase', { address: noah, confirm: noah, despiteWaiting: true });
-    assert.deepEqual(Object.keys(await numbers()), [leo, mia]);
+    assert.deepEqual(Object.keys(await listNumbers()), [leo, mia]);
   });
 });

@@ -86,7 +86,7 @@ const buildMessage = (from: string, to: string, subject: string, text = 'Hello')
   `${buildHeader(from, to, subject)}MIME-Version: 1.0\nContent-Type: text/plain\n\n${text}\n`;
 
 /** Sends a message to the MX host, and returns the first rejection or the final reply. */
-async function attempt(from: string, to: string, mail: string): Promise<string> {
+async function attemptDelivery(from: string, to: string, mail: string): Promise<string> {
   const smtp = await RawSmtpClient.connectAndGreet(edge.ports.mx);
   try {
     await smtp.expectReply(`XCLIENT ADDR=${CLIENT} NAME=out.partner.example`, 220);
@@ -109,10 +109,10 @@ async function attempt(from: string, to: string, mail: string): Promise<string> 
 }
 
 /** Retries while Postfix is still verifying the recipient, as a mail server would. */
-async function fromInternet(from: string, to: string, mail: string): Promise<string> {
+async function sendFromInternet(from: string, to: string, mail: string): Promise<string> {
   let reply = '';
   const isFinal = async (): Promise<boolean> => {
-    reply = await attempt(from, to, mail);
+    reply = await attemptDelivery(from, to, mail);
     return !reply.includes('verification in progress');
   };
   await until(isFinal, WAIT_MS, () => reply);
@@ -129,10 +129,10 @@ async function waitForMessage(texts: () => string[], subject: string): Promise<s
   return find() ?? '';
 }
 
-const inMailbox = (subject: string) => waitForMessage(() => mailServer.delivered(), subject);
-const filterLog = (): string[] => readFileSync(join(rspamd.folder, 'rspamd.log'), 'utf8').split('\n');
-const filterVerdict = (subject: string) =>
-  waitForMessage(() => filterLog().filter((line) => line.includes('rspamd_task_write_log')), subject);
+const waitForDelivery = (subject: string) => waitForMessage(() => mailServer.delivered(), subject);
+const readFilterLog = (): string[] => readFileSync(join(rspamd.folder, 'rspamd.log'), 'utf8').split('\n');
+const waitForFilterVerdict = (subject: string) =>
+  waitForMessage(() => readFilterLog().filter((line) => line.includes('rspamd_task_write_log')), subject);
 
 describe('Postfix with rspamd in front of the gateway', () => {
   it('delivers outgoing mail encrypted, once, and without filtering it', async () => {
@@ -143,16 +143,16 @@ describe('Postfix with rspamd in front of the gateway', () => {
     assert.match(mail, /smime-type=enveloped-data/);
     const signed = partner.run(['cms', '-decrypt', '-recip', 'cert.pem', '-inkey', 'key.pem'], mail);
     assert.match(String(partner.run(['cms', '-verify', '-noverify'], signed)), /secret plans/);
-    assert.ok(!filterLog().join('\n').includes('outgoing@test.example'));
+    assert.ok(!readFilterLog().join('\n').includes('outgoing@test.example'));
   });
 
   it('rejects spam at the MX host, where the filter sees the real client', async () => {
     const spammer = 'spammer@partner.example';
     assert.match(
-      await fromInternet(spammer, ANN, buildMessage(spammer, ANN, 'spam', GTUBE)),
+      await sendFromInternet(spammer, ANN, buildMessage(spammer, ANN, 'spam', GTUBE)),
       /^554 5\.7\.1 /,
     );
-    const verdict = await filterVerdict('spam');
+    const verdict = await waitForFilterVerdict('spam');
     assert.ok(verdict.includes(`ip: ${CLIENT},`), verdict);
     assert.match(verdict, /\(reject\).*GTUBE/);
   });
@@ -169,9 +169,12 @@ describe('Postfix with rspamd in front of the gateway', () => {
     partner.file('ann.pem', Buffer.from(base64, 'base64'));
     // The filter would reject this text if it could read it.
     const encrypted = partner.run(['cms', '-encrypt', '-aes256', '-text', 'ann.pem'], `${GTUBE}\n`);
-    assert.match(await fromInternet(BOB, ANN, `${buildHeader(BOB, ANN, 'encrypted')}${encrypted}`), /^250 /);
-    assert.match(await filterVerdict('encrypted'), /\(no action\)/);
-    const mail = await inMailbox('encrypted');
+    assert.match(
+      await sendFromInternet(BOB, ANN, `${buildHeader(BOB, ANN, 'encrypted')}${encrypted}`),
+      /^250 /,
+    );
+    assert.match(await waitForFilterVerdict('encrypted'), /\(no action\)/);
+    const mail = await waitForDelivery('encrypted');
     assert.ok(mail.includes(GTUBE), mail);
     assert.match(mail, /^X-Sealgate-Status: [\s\S]*status=decrypted/m);
     assert.equal(countGatewayHops(mail), 1);
@@ -191,14 +194,14 @@ describe('Postfix with rspamd in front of the gateway', () => {
 
   it('rejects recipients that the mail server does not know', async () => {
     const nobody = 'nobody@example.org';
-    assert.match(await fromInternet(BOB, nobody, buildMessage(BOB, nobody, 'unknown')), /^550 .*5\.1\.1/);
+    assert.match(await sendFromInternet(BOB, nobody, buildMessage(BOB, nobody, 'unknown')), /^550 .*5\.1\.1/);
   });
 
   it('counts as outside, even with an internal sender address', async () => {
-    assert.match(await fromInternet(ANN, ANN, buildMessage(ANN, ANN, 'forged')), /^250 /);
-    assert.match(await inMailbox('forged'), /from outside/);
+    assert.match(await sendFromInternet(ANN, ANN, buildMessage(ANN, ANN, 'forged')), /^250 /);
+    assert.match(await waitForDelivery('forged'), /from outside/);
     assert.match(
-      await fromInternet(ANN, BOB, buildMessage(ANN, BOB, 'relayed')),
+      await sendFromInternet(ANN, BOB, buildMessage(ANN, BOB, 'relayed')),
       /^[45]54 .*Relay access denied/,
     );
 

@@ -47,9 +47,9 @@ function flipPlaintext(der: Buffer, offset: number, known: string, wanted: strin
       : out[iv + 16] === 0x80 && (out[iv + 17] ?? 0) > 0x80
         ? (out[iv + 17] ?? 0) - 0x80 + 2
         : 2;
-  const before = offset === 0 ? iv : iv + 16 + header + offset - 16;
+  const previousBlock = offset === 0 ? iv : iv + 16 + header + offset - 16;
   for (let i = 0; i < 16; i++) {
-    out[before + i] = (out[before + i] ?? 0) ^ known.charCodeAt(i) ^ wanted.charCodeAt(i);
+    out[previousBlock + i] = (out[previousBlock + i] ?? 0) ^ known.charCodeAt(i) ^ wanted.charCodeAt(i);
   }
   return out;
 }
@@ -65,8 +65,8 @@ describe('content in CBC mode (EFAIL)', () => {
     assert.doesNotMatch(texts.join(), /<img|<script|src="http|evil\.example/);
     const original = Buffer.from(HTML.slice(HTML.indexOf('<p>'))).toString('base64');
     assert.deepEqual(
-      files.map(({ name, content }) => [name, content]),
-      [['original.html.txt', original]],
+      files.map(({ name, content }) => ({ name, content })),
+      [{ name: 'original.html.txt', content: original }],
     );
     assert.match(mail.text, /converted=disarmed/);
     assert.equal(getStatus(mail), 'decrypted');
@@ -174,26 +174,26 @@ describe("someone else's ciphertext", () => {
     await submit(stage.gateway.outsidePort, { from: bob, to: [alice, carol], mail });
     const waitForCopy = (address: string) =>
       stage.gateway.arrival(address, (m) => m.text.includes('<t3-both@threats.example>'));
-    const hers = await waitForCopy(carol);
-    const other = await waitForCopy(alice);
-    assert.match(shownText(hers), /only for carol/);
-    assert.deepEqual(hers.recipients, [carol]);
-    assert.equal(getStatus(other), 'not-opened');
-    assert.ok(!shownText(other).includes('only for carol'));
+    const carolCopy = await waitForCopy(carol);
+    const aliceCopy = await waitForCopy(alice);
+    assert.match(shownText(carolCopy), /only for carol/);
+    assert.deepEqual(carolCopy.recipients, [carol]);
+    assert.equal(getStatus(aliceCopy), 'not-opened');
+    assert.ok(!shownText(aliceCopy).includes('only for carol'));
   });
 
   it("is not decrypted with a RecipientInfo forged to name alice's certificate", async () => {
-    const serial = (name: string): Buffer => {
+    const readSerial = (name: string): Buffer => {
       const pem = readFileSync(join(stage.partner.folder, name));
       return Buffer.from(new X509Certificate(pem).serialNumber, 'hex');
     };
-    const hers = serial('carol.pem');
-    const other = serial('alice.pem');
-    assert.equal(hers.length, other.length, 'the serial numbers have the same length');
+    const carolSerial = readSerial('carol.pem');
+    const aliceSerial = readSerial('alice.pem');
+    assert.equal(carolSerial.length, aliceSerial.length, 'the serial numbers have the same length');
     const der = stage.encrypt(SECRET, ['carol.pem']);
-    const offset = der.indexOf(hers);
+    const offset = der.indexOf(carolSerial);
     assert.ok(offset > 0);
-    other.copy(der, offset);
+    aliceSerial.copy(der, offset);
     const mail = await stage.incoming({ id: 't3-forged', entity: pkcs7(der, 'enveloped-data') });
     assert.equal(getStatus(mail), 'not-opened');
     assert.ok(!shownText(mail).includes('only for carol'));
@@ -248,22 +248,22 @@ describe('failures that must be indistinguishable', () => {
 });
 
 /** DER of one element. */
-function element(tag: number, ...content: Buffer[]): Buffer {
+function derElement(tag: number, ...content: Buffer[]): Buffer {
   const body = Buffer.concat(content);
   const length = body.length < 128 ? Buffer.from([body.length]) : Buffer.from([0x84, 0, 0, 0, 0]);
   if (body.length >= 128) length.writeUInt32BE(body.length, 1);
   return Buffer.concat([Buffer.from([tag]), length, body]);
 }
 
-const oid = (hex: string): Buffer => element(0x06, Buffer.from(hex, 'hex'));
+const oid = (hex: string): Buffer => derElement(0x06, Buffer.from(hex, 'hex'));
 const ID_DATA = oid('2a864886f70d010701');
 
 /** CompressedData (RFC 3274). */
 function buildCompressed(content: Buffer): Buffer {
-  const zlib = element(0x30, oid('2a864886f70d0109100308'));
-  const inside = element(0x30, ID_DATA, element(0xa0, element(0x04, deflateSync(content))));
-  const body = element(0x30, element(0x02, Buffer.from([0])), zlib, inside);
-  return element(0x30, oid('2a864886f70d0109100109'), element(0xa0, body));
+  const zlib = derElement(0x30, oid('2a864886f70d0109100308'));
+  const inside = derElement(0x30, ID_DATA, derElement(0xa0, derElement(0x04, deflateSync(content))));
+  const body = derElement(0x30, derElement(0x02, Buffer.from([0])), zlib, inside);
+  return derElement(0x30, oid('2a864886f70d0109100109'), derElement(0xa0, body));
 }
 
 describe('decompression bombs', () => {
@@ -274,7 +274,7 @@ describe('decompression bombs', () => {
       stage.incoming({ id: 't24', entity: pkcs7(bomb, 'compressed-data') }),
       stage.incoming({ id: 't24-neighbour', entity: 'Content-Type: text/plain\r\n\r\nhello\r\n' }),
     ]);
-    assert.ok(mail.raw.length < 2 * 1024 * 1024, `${mail.raw.length} octets`);
+    assert.ok(mail.raw.length < 2 * 1024 * 1024, `${mail.raw.length} bytes`);
     assert.match(neighbour.text, /hello/);
     assert.doesNotMatch(stage.gateway.output(), /process ended/);
   });

@@ -38,10 +38,10 @@ async function submitIncoming(mail: string): Promise<string> {
   return id;
 }
 
-const withHeader = (id: string, entity: string): string =>
+const buildMessage = (id: string, entity: string): string =>
   `From: ${bob}\r\nTo: ${alice}\r\nSubject: ${id}\r\nMessage-ID: <${id}@threats.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMIME-Version: 1.0\r\n${entity}`;
 
-const noProcessEnded = (): void => assert.doesNotMatch(stage.gateway.output(), /process ended/);
+const assertNoProcessEnded = (): void => assert.doesNotMatch(stage.gateway.output(), /process ended/);
 
 describe('texts sent to others', () => {
   it('a report to the sender quotes no plaintext and names no key, rule, host or path', async () => {
@@ -85,7 +85,7 @@ describe('a message that crashes its worker', () => {
   it('is quarantined after the second crash, and other messages are delivered', async () => {
     const fields = 'a:\r\n'.repeat(990);
     const parts = Array.from({ length: 980 }, () => `--m\r\n${fields}\r\n`).join('');
-    const bomb = withHeader('t5', `Content-Type: multipart/mixed; boundary=m\r\n\r\n${parts}--m--\r\n`);
+    const bomb = buildMessage('t5', `Content-Type: multipart/mixed; boundary=m\r\n\r\n${parts}--m--\r\n`);
     const neighbours = Array.from({ length: 6 }, (_, i) =>
       stage.incoming({ id: `t5-neighbour-${i}`, entity: PLAIN }),
     );
@@ -94,25 +94,25 @@ describe('a message that crashes its worker', () => {
     assert.equal(quarantined.reason, 'processing failed twice');
     assert.deepEqual(quarantined.recipients, [alice]);
     assert.equal(stage.gateway.output().match(/worker failed while processing a message/g)?.length ?? 0, 2);
-    noProcessEnded();
+    assertNoProcessEnded();
     await stage.incoming({ id: 't5-after', entity: PLAIN });
   });
 });
 
 describe('ambiguous addresses', () => {
-  for (const path of [
-    '<@relay.example:alice@example.org>',
-    '<"alice@example.org"@evil.example>',
-    '<alice@example.org@evil.example>',
-    '<alice(comment)@example.org>',
-    '<alice@example.org\0.evil.example>',
-    '<alice@[127.0.0.1]>',
-    '<=?utf-8?q?alice=40example.org?=@evil.example>',
-    '<alice@exаmple.org>',
-    '<alice%evil.example@evil.example>',
-    '<evil.example!alice>',
+  for (const [form, path] of [
+    ['a source route', '<@relay.example:alice@example.org>'],
+    ['an address as a quoted local part', '<"alice@example.org"@evil.example>'],
+    ['two @ signs', '<alice@example.org@evil.example>'],
+    ['a comment', '<alice(comment)@example.org>'],
+    ['a NUL in the domain', '<alice@example.org\0.evil.example>'],
+    ['an address literal', '<alice@[127.0.0.1]>'],
+    ['an encoded word', '<=?utf-8?q?alice=40example.org?=@evil.example>'],
+    ['a Cyrillic look-alike in the domain', '<alice@ex\u0430mple.org>'],
+    ['percent routing', '<alice%evil.example@evil.example>'],
+    ['a UUCP bang path', '<evil.example!alice>'],
   ]) {
-    it(`is not accepted from outside as an internal recipient: ${JSON.stringify(path)}`, async () => {
+    it(`are not accepted from outside as internal recipients: ${form}`, async () => {
       const smtp = await RawSmtpClient.connectAndGreet(stage.gateway.outsidePort);
       await smtp.expectReply('MAIL FROM:<eve@evil.example>', 250);
       smtp.raw(Buffer.from(`RCPT TO:${path}\r\n`));
@@ -151,7 +151,7 @@ describe('MIME bombs', () => {
   ] as const) {
     it(`${name}: is quarantined, rejected or delivered within the limits, and the process survives`, async () => {
       const id = `t23-${name.replaceAll(' ', '-')}`;
-      const mail = withHeader(id, entity);
+      const mail = buildMessage(id, entity);
       const reply = await submitIncoming(mail).catch(
         (error: { responseCode?: number }) => error.responseCode ?? 0,
       );
@@ -161,36 +161,44 @@ describe('MIME bombs', () => {
         assert.match(result, /^delivered$|^too-complex|^malformed-message/);
       }
       await stage.incoming({ id: `${id}-after`, entity: PLAIN });
-      noProcessEnded();
+      assertNoProcessEnded();
     });
   }
 
   it('a 300 KB header is rejected during the SMTP session', async () => {
-    const mail = withHeader('t23-header', `X-Long: ${'x'.repeat(900)}\r\n`.repeat(330) + PLAIN);
+    const mail = buildMessage('t23-header', `X-Long: ${'x'.repeat(900)}\r\n`.repeat(330) + PLAIN);
     await assert.rejects(submitIncoming(mail), { responseCode: 550 });
   });
 });
 
 describe('SMTP smuggling', () => {
-  const terminators = ['\n.\n', '\n.\r\n', '\r\n.\n', '\r.\r', '\r\n.\r', '\r.\r\n', '\r\n\0.\r\n'];
-  for (const terminator of terminators) {
-    it(`${JSON.stringify(terminator)} does not end an incoming message`, async () => {
-      const before = stage.gateway.delivered.length;
+  const terminators = {
+    '<LF>.<LF>': '\n.\n',
+    '<LF>.<CRLF>': '\n.\r\n',
+    '<CRLF>.<LF>': '\r\n.\n',
+    '<CR>.<CR>': '\r.\r',
+    '<CRLF>.<CR>': '\r\n.\r',
+    '<CR>.<CRLF>': '\r.\r\n',
+    '<CRLF><NUL>.<CRLF>': '\r\n\0.\r\n',
+  };
+  for (const [name, terminator] of Object.entries(terminators)) {
+    it(`${name} does not end an incoming message`, async () => {
+      const deliveredBefore = stage.gateway.delivered.length;
       const smtp = await RawSmtpClient.connectAndGreet(stage.gateway.outsidePort);
       await smtp.envelope(bob, alice);
       smtp.raw(
-        `${withHeader('t25', PLAIN)}${terminator}MAIL FROM:<director@example.org>\r\nRCPT TO:<${alice}>\r\nDATA\r\nSubject: smuggled\r\n\r\nsmuggled\r\n.\r\n`,
+        `${buildMessage('t25', PLAIN)}${terminator}MAIL FROM:<director@example.org>\r\nRCPT TO:<${alice}>\r\nDATA\r\nSubject: smuggled\r\n\r\nsmuggled\r\n.\r\n`,
       );
       const reply = await smtp.readReply();
       assert.ok(reply);
       smtp.raw('QUIT\r\n');
       const next = await smtp.readReply();
-      assert.ok(next === null || next.code !== 250, 'one mail, not two');
+      assert.ok(next === null || next.code !== 250, 'the second message is not accepted');
       smtp.close();
       if (reply.code === 250) {
         await stage.gateway.arrival(alice, (m) => m.text.includes('smuggled'));
       }
-      for (const mail of stage.gateway.delivered.slice(before)) {
+      for (const mail of stage.gateway.delivered.slice(deliveredBefore)) {
         assert.notEqual(mail.sender, 'director@example.org');
       }
     });
@@ -239,35 +247,35 @@ describe('Bcc recipients', () => {
           address,
           (m) => m.recipients.includes(address) && m.text.includes('pkcs7-mime'),
         );
-      const open = await waitForCopy(bob);
-      const hidden = await waitForCopy(blind);
-      assert.deepEqual(open.recipients, [bob]);
-      assert.deepEqual(hidden.recipients, [blind]);
-      const serials = (mail: CapturedMail): string[] => {
+      const toCopy = await waitForCopy(bob);
+      const bccCopy = await waitForCopy(blind);
+      assert.deepEqual(toCopy.recipients, [bob]);
+      assert.deepEqual(bccCopy.recipients, [blind]);
+      const listSerials = (mail: CapturedMail): string[] => {
         const file = stage.partner.file('t30.eml', mail.raw);
         const text = stage.partner.run(['cms', '-cmsout', '-print', '-in', file]).toString();
         return [...text.matchAll(/serialNumber: (?:0x)?([0-9A-F]+)/gi)].map(([, serial]) => serial ?? '');
       };
-      assert.equal(serials(open).length, 1);
-      assert.equal(serials(hidden).length, 1);
-      assert.notDeepEqual(serials(open), serials(hidden));
+      assert.equal(listSerials(toCopy).length, 1);
+      assert.equal(listSerials(bccCopy).length, 1);
+      assert.notDeepEqual(listSerials(toCopy), listSerials(bccCopy));
       const inner = stage.partner
         .run([
           'cms',
           '-decrypt',
           '-in',
-          stage.partner.file('bob.eml', open.raw),
+          stage.partner.file('bob.eml', toCopy.raw),
           '-recip',
           'cert.pem',
           '-inkey',
           'key.pem',
         ])
         .toString('latin1');
-      for (const text of [open.text, inner]) {
+      for (const text of [toCopy.text, inner]) {
         assert.doesNotMatch(getHeader(text), /\bbcc:/i);
         assert.ok(!text.includes(blind));
       }
-      assert.doesNotMatch(getHeader(hidden.text), /\bbcc:/i);
+      assert.doesNotMatch(getHeader(bccCopy.text), /\bbcc:/i);
     } finally {
       blindPartner.remove();
     }

@@ -58,15 +58,15 @@ describe('the signer and the From address', () => {
       'address-mismatch',
     ],
   ] as const) {
-    it(`${name} is not verified`, async () => {
+    it(`a message with ${name} is not verified`, async () => {
       const id = `t6-${name.replace(/[^a-z]+/gi, '-')}`;
       await assertVerdict({ id, fields: `${from}\r\n`, entity: clearSigned() }, 'not-verified', problem);
     });
   }
 });
 
-describe('CMS tricks', () => {
-  it('several signers', async () => {
+describe('a CMS signature is not verified', () => {
+  it('if it has several signers', async () => {
     stage.partner.run([
       'req',
       '-x509',
@@ -86,25 +86,36 @@ describe('CMS tricks', () => {
     await assertVerdict({ id: 't7-several', entity }, 'not-verified', 'several-signers');
   });
 
-  it('embedded content as well as detached content', async () => {
+  it('if it has both embedded and detached content', async () => {
     const other = 'Content-Type: text/plain\r\n\r\npay ten times the invoice\r\n';
     const entity = multipartSigned(other, stage.sign(PART, ['-nodetach']));
     await assertVerdict({ id: 't7-embedded', entity }, 'not-verified', 'embedded-and-detached');
   });
 
-  it('no signer at all', async () => {
-    const none = stage.partner.run(['crl2pkcs7', '-nocrl', '-certfile', 'cert.pem', '-outform', 'DER']);
-    await assertVerdict({ id: 't7-none', entity: multipartSigned(PART, none) }, 'not-verified', 'no-signer');
+  it('if it has no signer', async () => {
+    const withoutSigner = stage.partner.run([
+      'crl2pkcs7',
+      '-nocrl',
+      '-certfile',
+      'cert.pem',
+      '-outform',
+      'DER',
+    ]);
+    await assertVerdict(
+      { id: 't7-none', entity: multipartSigned(PART, withoutSigner) },
+      'not-verified',
+      'no-signer',
+    );
   });
 
-  it('signer without certificate', () =>
+  it("if its signer's certificate is missing", () =>
     assertVerdict(
       { id: 't7-nocert', entity: clearSigned(PART, ['-nocerts']) },
       'not-verified',
       'signer-certificate-missing',
     ));
 
-  it('changed after signing', () =>
+  it('if the content was changed after signing', () =>
     assertVerdict(
       { id: 't7-altered', entity: clearSigned().replace('pay the invoice', 'pay two invoices') },
       'not-verified',
@@ -136,8 +147,10 @@ describe('verification uses no external program', () => {
         .map((name) => join(folder, name)),
     );
     assert.ok(files.length > 50);
-    const starting = files.filter((file) => /child_process|node:cluster/.test(readFileSync(file, 'utf8')));
-    assert.deepEqual(starting, []);
+    const filesThatSpawn = files.filter((file) =>
+      /child_process|node:cluster/.test(readFileSync(file, 'utf8')),
+    );
+    assert.deepEqual(filesThatSpawn, []);
   });
 });
 
@@ -146,7 +159,7 @@ describe('forged status', () => {
   const mac = '; mac=AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=';
 
   for (const [name, field] of [
-    ['the very name', `X-Sealgate-Status: v=1; status=verified${mac}`],
+    ['the exact field name', `X-Sealgate-Status: v=1; status=verified${mac}`],
     ['upper case', `X-SEALGATE-STATUS: v=1; status=verified${mac}`],
     ['a space before the colon', `X-Sealgate-Status : v=1; status=verified${mac}`],
     ['folded', `X-Sealgate-Status:\r\n v=1;\r\n\tstatus=verified${mac}`],
@@ -228,13 +241,13 @@ describe('fields inside a protected part', () => {
 });
 
 describe("a certificate's address", () => {
-  const run = (...args: string[]): Buffer => stage.partner.run(args);
+  const openssl = (...args: string[]): Buffer => stage.partner.run(args);
 
   /** A trusted CA, so that only the address decides. */
   before(async () => {
     const ca = ['-keyout', 'ca.key', '-out', 'ca.pem', '-days', '30', '-subj', '/CN=Odd CA'];
     const usage = ['-addext', 'keyUsage=critical,keyCertSign,cRLSign'];
-    run('req', '-x509', '-newkey', 'rsa:2048', '-nodes', ...ca, ...usage);
+    openssl('req', '-x509', '-newkey', 'rsa:2048', '-nodes', ...ca, ...usage);
     const report = await stage.gateway.admin.mutate<ImportReport>('certificates.import', {
       fileName: 'ca.pem',
       base64: readFileSync(join(stage.partner.folder, 'ca.pem')).toString('base64'),
@@ -243,11 +256,22 @@ describe("a certificate's address", () => {
     });
     const id = report.entries[0]?.id;
     await stage.gateway.admin.mutate('certificates.setTrust', { id, trust: 'trusted', reason: 'test' });
-    run('req', '-newkey', 'rsa:2048', '-nodes', '-keyout', 'odd.key', '-out', 'odd.csr', '-subj', '/CN=Odd');
+    openssl(
+      'req',
+      '-newkey',
+      'rsa:2048',
+      '-nodes',
+      '-keyout',
+      'odd.key',
+      '-out',
+      'odd.csr',
+      '-subj',
+      '/CN=Odd',
+    );
   });
 
   /** Signed with a certificate of that CA whose rfc822Name is exactly these bytes. */
-  function signedAs(name: string, address: Buffer): string {
+  function signWithAddress(name: string, address: Buffer): string {
     const head = Buffer.from([0x30, address.length + 2, 0x81, address.length]);
     const san = Buffer.concat([head, address]).toString('hex');
     stage.partner.file(
@@ -255,14 +279,18 @@ describe("a certificate's address", () => {
       `keyUsage=critical,digitalSignature\nextendedKeyUsage=emailProtection\n2.5.29.17=DER:${san}\n`,
     );
     const issue = ['-in', 'odd.csr', '-CA', 'ca.pem', '-CAkey', 'ca.key', '-days', '20'];
-    run('x509', '-req', ...issue, '-extfile', `${name}.ext`, '-out', `${name}.pem`);
+    openssl('x509', '-req', ...issue, '-extfile', `${name}.ext`, '-out', `${name}.pem`);
     const signer = ['-signer', `${name}.pem`, '-inkey', 'odd.key', '-md', 'sha256'];
     const signature = stage.partner.run(['cms', '-sign', '-binary', '-outform', 'DER', ...signer], PART);
     return multipartSigned(PART, signature);
   }
 
   it('control: the exact address is verified', () =>
-    assertVerdict({ id: 't13-control', entity: signedAs('control', Buffer.from(bob)) }, 'verified', ''));
+    assertVerdict(
+      { id: 't13-control', entity: signWithAddress('control', Buffer.from(bob)) },
+      'verified',
+      '',
+    ));
 
   for (const [name, address] of [
     ['nul', Buffer.from(`${bob}\0.evil.example`)],
@@ -276,7 +304,7 @@ describe("a certificate's address", () => {
   ] as const) {
     it(`unusual bytes match nothing: ${name}`, () =>
       assertVerdict(
-        { id: `t13-${name}`, entity: signedAs(name, address) },
+        { id: `t13-${name}`, entity: signWithAddress(name, address) },
         'not-verified',
         'address-mismatch',
       ));
@@ -285,9 +313,9 @@ describe("a certificate's address", () => {
 
 describe('the verdict is preserved', () => {
   it('in the trace, the status and its MAC, even through several layers', async () => {
-    const twice = pkcs7(stage.sign(clearSigned()), 'signed-data');
-    const triple = pkcs7(stage.encrypt(twice), 'enveloped-data');
-    const mail = await stage.incoming({ id: 't14', entity: triple });
+    const doublySigned = pkcs7(stage.sign(clearSigned()), 'signed-data');
+    const encrypted = pkcs7(stage.encrypt(doublySigned), 'enveloped-data');
+    const mail = await stage.incoming({ id: 't14', entity: encrypted });
     assert.equal(getStatus(mail), 'decrypted-verified');
     assert.match(
       mail.text.replace(/\r\n[ \t]/g, ' '),
@@ -295,13 +323,13 @@ describe('the verdict is preserved', () => {
     );
     const folder = stage.gateway.layout.trace;
     let line: string | undefined;
-    const lines = (): string[] =>
+    const readTraceLines = (): string[] =>
       readdirSync(folder, { recursive: true, encoding: 'utf8' })
         .filter((name) => name.includes('protect') && name.endsWith('l'))
         .flatMap((name) => readFileSync(join(folder, name), 'utf8').split('\n'));
     await until(
       () => {
-        line = lines().find((l) => l.includes('<t14@threats.example>') && l.includes('"decided"'));
+        line = readTraceLines().find((l) => l.includes('<t14@threats.example>') && l.includes('"decided"'));
         return line !== undefined;
       },
       10_000,

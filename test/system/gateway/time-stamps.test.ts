@@ -25,7 +25,7 @@ import {
 
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';
-const SEEN_MS = 30_000;
+const WAIT_MS = 30_000;
 let gateway: Gateway;
 let tsa: TestTsa;
 let server: TsaServer;
@@ -44,17 +44,20 @@ after(async () => {
 
 /** Publishes rules that sign and time-stamp all outgoing mail. */
 async function publish(timeStamp: 'if-possible' | 'required'): Promise<void> {
-  const state = async () =>
+  const readPolicyState = async () =>
     gateway.admin.query<{ version: number; published: { book: RuleSet } }>('policy.state');
   const rule = {
     name: 'Signed',
     when: { direction: 'outgoing' },
     passes: [{ actions: [{ do: 'sign', form: 'clear', timeStamp }] }],
   };
-  const { published, version } = await state();
+  const { published, version } = await readPolicyState();
   const rules = [rule, ...published.book.rules.filter(({ name }) => name !== rule.name)];
   await gateway.admin.mutate('policy.saveDraft', { book: { ...published.book, rules }, version });
-  await gateway.admin.mutate('policy.publish', { version: (await state()).version, reason: 'contracts' });
+  await gateway.admin.mutate('policy.publish', {
+    version: (await readPolicyState()).version,
+    reason: 'contracts',
+  });
 }
 
 const send = (subject: string): Promise<string> =>
@@ -67,7 +70,7 @@ const waitForMessage = (subject: string): Promise<CapturedMail> =>
   gateway.arrival(bob, (mail) => mail.text.includes(`Subject: ${subject}\r\n`));
 
 /** The result of `openssl ts` for the time stamp in a signed message; null if there is none. */
-function stampIn(mail: CapturedMail): string | null {
+function verifyTimeStamp(mail: CapturedMail): string | null {
   const base64 = /name="?smime\.p7s"?[\s\S]*?\r\n\r\n([\s\S]*?)\r\n--/.exec(mail.text)?.[1] ?? '';
   const [signer] = readSigned({ cms: [Buffer.from(base64, 'base64')], detached: [] }).signers;
   assert.ok(signer, mail.text);
@@ -81,8 +84,8 @@ function stampIn(mail: CapturedMail): string | null {
 
 const readReasons = async (subject: string): Promise<string> => {
   await waitForMessage(subject);
-  const list = () => gateway.admin.query<{ rows: { spoolId: string }[] }>('mails.list', {});
-  const newest = (await list()).rows[0]?.spoolId;
+  const listMessages = () => gateway.admin.query<{ rows: { spoolId: string }[] }>('mails.list', {});
+  const newest = (await listMessages()).rows[0]?.spoolId;
   return JSON.stringify(await gateway.admin.query('mails.get', { spoolId: newest }));
 };
 
@@ -90,23 +93,23 @@ describe("a signature's time stamp", () => {
   it('is omitted until a server is configured, and the trace says so', async () => {
     await publish('if-possible');
     await send('none');
-    assert.equal(stampIn(await waitForMessage('none')), null);
+    assert.equal(verifyTimeStamp(await waitForMessage('none')), null);
     assert.match(await readReasons('none'), /signed without a timestamp: no time stamp server is set/);
   });
 
   it('is added once an administrator has configured a server, which can be tested first', async () => {
     const { url } = server;
-    const set = { url, user: 'example-org', password: 'time and again', reason: 'contract 7' };
-    await gateway.admin.mutate('timeStamps.set', set);
-    const trial = () => gateway.admin.mutate<TimeStampTestResult>('timeStamps.try', { url });
-    const untrusted = await trial();
+    const serverSettings = { url, user: 'example-org', password: 'time and again', reason: 'contract 7' };
+    await gateway.admin.mutate('timeStamps.set', serverSettings);
+    const testServer = () => gateway.admin.mutate<TimeStampTestResult>('timeStamps.try', { url });
+    const untrusted = await testServer();
     assert.match(untrusted.ok ? '' : untrusted.why, /CN=Clock.*not issued by a CA that is trusted/);
     const trusted = { base64: tsa.root.toString('base64') };
     await gateway.admin.mutate('timeStamps.set', { url, trusted, reason: 'their root' });
-    assert.equal((await trial()).ok, true);
+    assert.equal((await testServer()).ok, true);
 
     await send('stamped');
-    assert.match(stampIn(await waitForMessage('stamped')) ?? 'none', /Verification: OK/);
+    assert.match(verifyTimeStamp(await waitForMessage('stamped')) ?? 'none', /Verification: OK/);
     const basic = Buffer.from('example-org:time and again').toString('base64');
     assert.equal(server.requests.at(-1)?.headers.authorization, `Basic ${basic}`);
   });
@@ -119,19 +122,19 @@ describe("a signature's time stamp", () => {
       (await gateway.admin.query<{ status: GatewayStatus }>('status.overview')).status.line.waits;
     await until(
       async () => (await listPipelineWaits()).length > 0,
-      SEEN_MS,
+      WAIT_MS,
       () => gateway.output(),
     );
     assert.match((await listPipelineWaits())[0]?.reason ?? '', /^no time stamp yet: http:.*HTTP status 503$/);
     server.answerWith(null);
-    assert.match(stampIn(await waitForMessage('waits')) ?? 'none', /Verification: OK/);
+    assert.match(verifyTimeStamp(await waitForMessage('waits')) ?? 'none', /Verification: OK/);
   });
 
   it('is reported to the reader', async () => {
     const mail = (await waitForMessage('stamped')).text.replace(/^[\s\S]*?(?=^From: )/m, '');
     const returned = mail.replace(`To: ${bob}`, `To: ${alice}`);
     await submit(gateway.outsidePort, { from: alice, to: [alice], mail: returned });
-    const read = (await gateway.arrival(alice)).text.replace(/\r\n\s/g, ' ');
-    assert.match(read, /^X-Sealgate-Report: Valid signature .*Signed no later than 20\S+ \S+ UTC/m);
+    const delivered = (await gateway.arrival(alice)).text.replace(/\r\n\s/g, ' ');
+    assert.match(delivered, /^X-Sealgate-Report: Valid signature .*Signed no later than 20\S+ \S+ UTC/m);
   });
 });

@@ -31,26 +31,26 @@ let resolver: Resolver;
 let gateway: Gateway;
 let run: Cli;
 let server: Postfix;
-let inside: NextHop;
-let listed: NextHop;
+let insideHop: NextHop;
+let listedHop: NextHop;
 
 before(async () => {
   ca = testCa();
-  const own = ca.issue('DNS:mx-right.signed.example');
-  writeFileSync(`${ca.caFile}.chain`, own.key + own.cert);
+  const serverIdentity = ca.issue('DNS:mx-right.signed.example');
+  writeFileSync(`${ca.caFile}.chain`, serverIdentity.key + serverIdentity.cert);
   server = await postfix([
     'smtpd_tls_security_level = may',
     `smtpd_tls_chain_files = ${ca.caFile}.chain`,
     `virtual_mailbox_domains = ${DOMAINS.join(' ')}`,
   ]);
-  inside = await nextHop({});
-  listed = await nextHop({ tls: ca.server('DNS:other.example') });
-  const domain = (name: string, cert: string) => [
+  insideHop = await nextHop({});
+  listedHop = await nextHop({ tls: ca.server('DNS:other.example') });
+  const recordsFor = (name: string, cert: string) => [
     dnsRecord(name, 'MX', { preference: 1, exchange: `mx-${name}.signed.example` }),
     dnsRecord(`mx-${name}`, 'A', '127.0.0.1'),
     tlsaFor(`mx-${name}`, '3 1 1', cert),
   ];
-  const records = [...domain('right', own.cert), ...domain('wrong', ca.pem)];
+  const records = [...recordsFor('right', serverIdentity.cert), ...recordsFor('wrong', ca.pem)];
   resolver = await startResolver([{ zone: 'signed.example', signed: true, records }]);
   const send = { resolver: resolver.server, tlsCaFile: ca.caFile };
   gateway = await runGateway({ send }, undefined, (_folder, file) => {
@@ -58,9 +58,9 @@ before(async () => {
     settings.send.routes = [
       // Only servers named in the routes may be on this machine.
       ...DOMAINS.map((name) => ({ domain: name, host: `mx:${name}`, port: server.port })),
-      { domain: 'listed.example', host: '127.0.0.1', port: listed.port, tls: 'verified', tlsMethod: true },
-      { domain: 'only.example', host: '127.0.0.1', port: listed.port, tls: 'verified', tlsMethod: true },
-      { domain: '*', host: '127.0.0.1', port: inside.port, tls: 'none' },
+      { domain: 'listed.example', host: '127.0.0.1', port: listedHop.port, tls: 'verified', tlsMethod: true },
+      { domain: 'only.example', host: '127.0.0.1', port: listedHop.port, tls: 'verified', tlsMethod: true },
+      { domain: '*', host: '127.0.0.1', port: insideHop.port, tls: 'none' },
     ];
     writeFileSync(file, stringify(settings));
   });
@@ -93,27 +93,27 @@ before(async () => {
 });
 after(async () => {
   await gateway?.remove();
-  await Promise.all([resolver?.stop(), server?.stop(), inside?.close(), listed?.close()]);
+  await Promise.all([resolver?.stop(), server?.stop(), insideHop?.close(), listedHop?.close()]);
   ca.remove();
 });
 
 const waitUntil = (condition: () => boolean | Promise<boolean>): Promise<void> =>
   until(condition, 60_000, () => gateway.output());
 
-const write = (to: string[], more = ''): Promise<string> =>
+const sendTo = (to: string[], more = ''): Promise<string> =>
   submit(gateway.insidePort, {
     from: ALICE,
     to,
     mail: `From: ${ALICE}\r\nTo: ${to[0]}\r\nSubject: hello\r\n${more}\r\n${SECRET}\r\n`,
   });
 
-const textsFor = (address: string): string[] =>
-  inside.mails
+const listTextsTo = (address: string): string[] =>
+  insideHop.mails
     .filter(({ to }) => to.join().includes(address))
     .map(({ raw }) => raw.toString().replace(/=\r\n/g, '').replace(/\s+/g, ' '));
 
 /** The trace on the command line, once it has this line. */
-async function traceWith(recipient: string, line: RegExp): Promise<string> {
+async function waitForTrace(recipient: string, line: RegExp): Promise<string> {
   let out = '';
   await until(
     async () => {
@@ -145,10 +145,13 @@ describe('the tls method', () => {
   });
 
   it('delivers to the verified server, and bounces for a Bcc recipient whose server fails, despite TLS-Required: No', async () => {
-    await write(['bob@right.signed.example', 'pat@wrong.signed.example'], 'TLS-Required: No\r\n');
-    await waitUntil(() => server.delivered().length === 1 && textsFor(ALICE).length === 1);
-    assert.match(textsFor(ALICE)[0]!, /pat@wrong\.signed\.example.*no secure connection.*Status: 5\.7\.10/);
-    const trace = await traceWith('bob@right.signed.example', /pat@wrong\.signed\.example: bounced/);
+    await sendTo(['bob@right.signed.example', 'pat@wrong.signed.example'], 'TLS-Required: No\r\n');
+    await waitUntil(() => server.delivered().length === 1 && listTextsTo(ALICE).length === 1);
+    assert.match(
+      listTextsTo(ALICE)[0]!,
+      /pat@wrong\.signed\.example.*no secure connection.*Status: 5\.7\.10/,
+    );
+    const trace = await waitForTrace('bob@right.signed.example', /pat@wrong\.signed\.example: bounced/);
     assert.match(trace, /Delivered over verified TLS, as required by the rule "rest"/);
     assert.match(
       trace,
@@ -158,21 +161,21 @@ describe('the tls method', () => {
     assert.equal(server.delivered().length, 1);
   });
 
-  it('takes the next method if the certificate is wrong, and repeats no other copy', async () => {
-    await write(['bob@listed.example']);
-    const trace = await traceWith('bob@listed.example', /bob@listed\.example: deferred/);
+  it('falls back to the next method if the certificate is wrong, and repeats no other copy', async () => {
+    await sendTo(['bob@listed.example']);
+    const trace = await waitForTrace('bob@listed.example', /bob@listed\.example: deferred/);
     assert.match(trace, /→ archive@example\.org: untouched.*→ bob@listed\.example: pdf/s);
-    await waitUntil(() => textsFor(ALICE).length === 3);
-    assert.match(textsFor(ALICE).join('\n'), /Will be sent only over an encrypted connection/);
-    assert.match(textsFor(ALICE).join('\n'), /Password: /);
-    const { port } = listed;
-    await listed.close();
-    listed = await nextHop({ tls: ca.server('IP:127.0.0.1') }, port);
+    await waitUntil(() => listTextsTo(ALICE).length === 3);
+    assert.match(listTextsTo(ALICE).join('\n'), /Will be sent only over an encrypted connection/);
+    assert.match(listTextsTo(ALICE).join('\n'), /Password: /);
+    const { port } = listedHop;
+    await listedHop.close();
+    listedHop = await nextHop({ tls: ca.server('IP:127.0.0.1') }, port);
     await expectSuccess(run('queue', 'retry', '--domain', 'listed.example', '--reason', 'test'));
-    await waitUntil(() => listed.mails.length === 1);
-    assert.match(listed.mails[0]!.raw.toString(), /application\/pdf/);
-    assert.ok(!listed.mails[0]!.raw.includes(SECRET));
-    assert.equal(textsFor('archive@').length, 1);
+    await waitUntil(() => listedHop.mails.length === 1);
+    assert.match(listedHop.mails[0]!.raw.toString(), /application\/pdf/);
+    assert.ok(!listedHop.mails[0]!.raw.includes(SECRET));
+    assert.equal(listTextsTo('archive@').length, 1);
   });
 
   it('is counted as a method of its own, and leaves no original behind', async () => {
@@ -186,48 +189,48 @@ describe('the tls method', () => {
     await waitUntil(() => readdirSync(gateway.layout.spoolTls).length === 0);
   });
 
-  const replaceListed = async (script: HopScript): Promise<void> => {
-    await listed.close();
-    listed = await nextHop(script, listed.port);
+  const replaceListedHop = async (script: HopScript): Promise<void> => {
+    await listedHop.close();
+    listedHop = await nextHop(script, listedHop.port);
   };
   const listQuarantined = () => gateway.admin.query<QuarantineRow[]>('queue.held');
 
   it('quarantines if no method is left, tries TLS again at each release, and tells the sender each time', async () => {
-    const notices = () => textsFor(ALICE).filter((text) => text.includes('eve@only.example'));
+    const listNotices = () => listTextsTo(ALICE).filter((text) => text.includes('eve@only.example'));
     async function releaseAfter(count: number, script: HopScript): Promise<void> {
-      await waitUntil(async () => notices().length === count && (await listQuarantined()).length === 1);
-      await replaceListed(script);
+      await waitUntil(async () => listNotices().length === count && (await listQuarantined()).length === 1);
+      await replaceListedHop(script);
       await expectSuccess(
         run('quarantine', 'release', (await listQuarantined())[0]!.holdId, '--reason', 'test'),
       );
     }
-    await replaceListed({});
-    await write(['eve@only.example'], 'TLS-Required: No\r\n');
+    await replaceListedHop({});
+    await sendTo(['eve@only.example'], 'TLS-Required: No\r\n');
     await releaseAfter(2, {});
     await releaseAfter(4, { tls: ca.server('IP:127.0.0.1') });
-    await waitUntil(() => listed.mails.length === 1 && notices().length === 5);
-    assert.doesNotMatch(listed.mails[0]!.raw.toString(), /TLS-Required/);
-    assert.equal(new Set(notices().map((text) => /Message-ID: (\S+)/.exec(text)?.[1])).size, 5);
-    assert.equal(textsFor('archive@').length, 2);
-    await traceWith('eve@only.example', /Delivered over verified TLS/);
+    await waitUntil(() => listedHop.mails.length === 1 && listNotices().length === 5);
+    assert.doesNotMatch(listedHop.mails[0]!.raw.toString(), /TLS-Required/);
+    assert.equal(new Set(listNotices().map((text) => /Message-ID: (\S+)/.exec(text)?.[1])).size, 5);
+    assert.equal(listTextsTo('archive@').length, 2);
+    await waitForTrace('eve@only.example', /Delivered over verified TLS/);
   });
 
   it('sends the next method’s email to a server that fails DANE only if the operator allows it', async () => {
-    await write(['kim@wrong.signed.example'], 'TLS-Required: No\r\n');
-    await traceWith('kim@wrong.signed.example', /: pdf.*deferred: .*does not match the TLSA records/s);
+    await sendTo(['kim@wrong.signed.example'], 'TLS-Required: No\r\n');
+    await waitForTrace('kim@wrong.signed.example', /: pdf.*deferred: .*does not match the TLSA records/s);
     assert.equal(server.delivered().length, 1);
     await expectSuccess(run('config', 'set', 'send.tlsFallbackIgnoresPolicy', 'true', '--reason', 'test'));
-    await write(['kim@wrong.signed.example']);
+    await sendTo(['kim@wrong.signed.example']);
     await waitUntil(() => server.delivered().length === 2);
   });
 
   it('reports a lost original in the quarantine', async () => {
-    await replaceListed({ greeting: () => '421 4.3.2 busy\r\n' });
-    await write(['pat@only.example']);
-    await traceWith('pat@only.example', /pat@only\.example: deferred/);
+    await replaceListedHop({ greeting: () => '421 4.3.2 busy\r\n' });
+    await sendTo(['pat@only.example']);
+    await waitForTrace('pat@only.example', /pat@only\.example: deferred/);
     const { spoolTls } = gateway.layout;
     for (const name of readdirSync(spoolTls)) rmSync(join(spoolTls, name), { force: true });
-    await replaceListed({});
+    await replaceListedHop({});
     await expectSuccess(run('queue', 'retry', '--domain', 'only.example', '--reason', 'test'));
     await waitUntil(async () => /damaged/.test(JSON.stringify(await listQuarantined())));
   });

@@ -24,26 +24,26 @@ let resolver: Resolver;
 let gateway: Gateway;
 let run: Cli;
 let hop: NextHop;
-let wrong: SecureContext;
+let wrongTlsContext: SecureContext;
 
 before(async () => {
   ca = testCa();
-  const right = ca.issue('DNS:whatever.example');
-  wrong = createSecureContext(ca.issue('DNS:mx-near.signed.example'));
-  hop = await nextHop({ tls: createSecureContext(right) });
-  const mx = (zone: string) => [
+  const matchingIdentity = ca.issue('DNS:whatever.example');
+  wrongTlsContext = createSecureContext(ca.issue('DNS:mx-near.signed.example'));
+  hop = await nextHop({ tls: createSecureContext(matchingIdentity) });
+  const recordsFor = (zone: string) => [
     dnsRecord('partner', 'MX', { preference: 1, exchange: `mx.${zone}` }),
     dnsRecord('mx', 'A', '192.0.2.1'),
     tlsaFor('mx', '3 1 1', ca.pem),
     dnsRecord('sure', 'MX', { preference: 1, exchange: `mx.${zone}` }),
     dnsRecord('near', 'MX', { preference: 1, exchange: `mx-near.${zone}` }),
     dnsRecord('mx-near', 'A', '127.0.0.1'),
-    tlsaFor('mx-near', '3 1 1', right.cert),
+    tlsaFor('mx-near', '3 1 1', matchingIdentity.cert),
   ];
   resolver = await startResolver([
-    { zone: 'signed.example', signed: true, records: mx('signed.example') },
-    { zone: 'plain.example', signed: false, records: mx('plain.example') },
-    { zone: 'bogus.example', signed: 'wrongly', records: mx('bogus.example') },
+    { zone: 'signed.example', signed: true, records: recordsFor('signed.example') },
+    { zone: 'plain.example', signed: false, records: recordsFor('plain.example') },
+    { zone: 'bogus.example', signed: 'wrongly', records: recordsFor('bogus.example') },
   ]);
   gateway = await runGateway({ send: { resolver: resolver.server } }, undefined, (_folder, file) => {
     const settings = parse(readFileSync(file, 'utf8')) as { send: { routes: object[] } };
@@ -112,7 +112,7 @@ describe('sealgate tls check', () => {
 describe('a message to a domain with TLSA records', () => {
   const from = 'alice@example.org';
   const to = 'bob@near.signed.example';
-  const write = (): Promise<string> =>
+  const send = (): Promise<string> =>
     submit(gateway.insidePort, {
       from,
       to: [to],
@@ -120,7 +120,7 @@ describe('a message to a domain with TLSA records', () => {
     });
 
   it('is delivered to the verified server, as its trace and the results show', async () => {
-    await write();
+    await send();
     await until(
       () => hop.mails.length === 1,
       30_000,
@@ -140,8 +140,8 @@ describe('a message to a domain with TLSA records', () => {
   it('is deferred if the server has a different certificate, and the queue shows why', async () => {
     const { port } = hop;
     await hop.close();
-    hop = await nextHop({ tls: wrong }, port);
-    await write();
+    hop = await nextHop({ tls: wrongTlsContext }, port);
+    await send();
     await until(
       async () => /certificate does not match the TLSA records/.test((await run('queue')).out),
       30_000,

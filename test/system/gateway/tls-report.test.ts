@@ -57,6 +57,7 @@ describe('a TLS report', () => {
     writeFileSync(tlsResultsFile(gateway.layout, yesterday), JSON.stringify(results));
     await gateway.start();
     const { text } = await gateway.arrival('tls@partner.example');
+    // One signature each with RSA and Ed25519.
     assert.deepEqual(dkimVerdicts(text, resolver.server), [true, true], text);
     const unfolded = text.replace(/\r\n[ \t]+/g, ' ');
     assert.match(unfolded, /^DKIM-Signature: .* d=example\.org;.*TLS-Report-Domain/m);

@@ -30,7 +30,7 @@ let mirror: Server;
 let hops: NextHop[];
 
 const run = (...args: string[]) => cli('--config', gateway.settingsFile)(...args);
-const change = (...args: string[]): Promise<string> =>
+const changeRoots = (...args: string[]): Promise<string> =>
   expectSuccess(run('roots', ...args, '--reason', 'test'));
 const waitUntil = (condition: () => boolean | Promise<boolean>) => until(condition, 60_000, gateway.output);
 const canDownload = async (): Promise<boolean> =>
@@ -53,7 +53,7 @@ before(async () => {
   }));
   gateway = await runGateway({ send: { routes }, fetch: { allowPrivate: ['127.0.0.1/32'] } });
   for (const { domain } of routes) await addOurDomain(gateway, domain);
-  await change('set', '--url', `https://localhost:${(mirror.address() as AddressInfo).port}/`);
+  await changeRoots('set', '--url', `https://localhost:${(mirror.address() as AddressInfo).port}/`);
 });
 after(async () => {
   await gateway?.remove();
@@ -75,7 +75,7 @@ const waitUntilDeferred = (error: RegExp): Promise<void> =>
 async function replaceList(report: string, ...options: string[]): Promise<void> {
   const file = join(gateway.folder, 'roots.csv');
   writeFileSync(file, report);
-  await change('update', file, '--force', ...options);
+  await changeRoots('update', file, '--force', ...options);
 }
 
 it('starts with the shipped list, and does not trust an S/MIME root for TLS', async () => {
@@ -94,21 +94,21 @@ it('trusts a new root without a restart', async () => {
 });
 
 it('distrusts a root for both purposes, and trusts it again for one', async () => {
-  assert.match(await change('distrust', rootId('smime')), /distrusted for S\/MIME and TLS/);
+  assert.match(await changeRoots('distrust', rootId('smime')), /distrusted for S\/MIME and TLS/);
   await waitUntil(async () => !(await canDownload()));
   await sendTo(2);
   await waitUntilDeferred(/root CA is distrusted/);
   assert.equal(hops[2]!.mails.length, 0);
-  await change('trust', rootId('tls'), '--only');
+  await changeRoots('trust', rootId('tls'), '--only');
   await waitUntil(canDownload);
   assert.match(await expectSuccess(run('roots', 'list')), / distrusted /);
 });
 
 it('shows the distrust of a root that has left the list, and can lift it', async () => {
-  await change('distrust', rootId('tls'));
+  await changeRoots('distrust', rootId('tls'));
   await replaceList(ccadbTlsReport({ certificate: `${rootCertificates[0]}\n` }), '--tls');
   assert.match(await expectSuccess(run('roots', 'list', '--tls')), / distrusted /);
-  assert.doesNotMatch(await change('trust', rootId('tls'), '--only'), /trusted/);
+  assert.doesNotMatch(await changeRoots('trust', rootId('tls'), '--only'), /trusted/);
   assert.doesNotMatch(await expectSuccess(run('roots', 'list', '--tls')), / distrusted /);
   await waitUntil(async () => !(await canDownload()));
 });
@@ -123,5 +123,5 @@ it('repairs a damaged list, and includes it in backups', async () => {
 
 it('explains how to stop trusting a root that Mozilla has removed', async () => {
   const buypassClass2 = 'tls/9a114025197c5bb9';
-  await assert.rejects(change('distrust', buypassClass2), /delete it from your TLS CA files/);
+  await assert.rejects(changeRoots('distrust', buypassClass2), /delete it from your TLS CA files/);
 });

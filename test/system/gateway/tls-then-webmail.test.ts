@@ -111,8 +111,8 @@ async function sendTo(
   };
   await until(isRecorded, WAIT_MS, () => trace);
   assert.deepEqual(
-    replay?.recipients.map(({ rule, differences }) => [rule, differences]),
-    [['Accounts', []]],
+    replay?.recipients.map(({ rule, differences }) => ({ rule, differences })),
+    [{ rule: 'Accounts', differences: [] }],
   );
   assert.equal(hops[name].mails.length, 1);
   return hops[name].mails[0]!.raw.toString();
@@ -122,7 +122,7 @@ it('sends the message itself to a server that the policy verifies', async () => 
   assert.ok((await sendTo('valid', /Delivered over verified TLS.*MTA-STS/s)).includes(IBAN));
 });
 
-it('puts the message in webmail if the certificate is wrong, and sends the link only once it is right', async () => {
+it('puts the message in webmail if the certificate is invalid, and sends the link only once it is valid', async () => {
   const run = cli('--config', stage.gateway.settingsFile);
   const text = await sendTo('broken', /verified TLS failed.*webmail/s, async () => {
     const isDeferred = () =>
@@ -140,8 +140,12 @@ it('puts the message in webmail if the certificate is wrong, and sends the link 
   );
   const visitor = stage.visitor();
   await visitor.signIn('bob@broken.sts.example', password);
-  const own = 'green piano over seven hills';
-  await visitor.post('/password', { token: await visitor.token('/password'), password: own, again: own });
+  const ownPassword = 'green piano over seven hills';
+  await visitor.post('/password', {
+    token: await visitor.token('/password'),
+    password: ownPassword,
+    again: ownPassword,
+  });
   assert.match(
     await (await visitor.get(await messagePath(visitor, extractMessageLink({ text })))).text(),
     /Refund/,

@@ -36,46 +36,47 @@ after(async () => {
 });
 
 const sealgate = (...args: string[]) => cli('--config', gateway.settingsFile)(...args);
-const rows = () => gateway.admin.query<QueueRow[]>('queue.list');
-const rowFor = async (to: string) => (await rows()).find(({ recipients }) => recipients.includes(to));
+const listQueued = () => gateway.admin.query<QueueRow[]>('queue.list');
+const findQueued = async (to: string) =>
+  (await listQueued()).find(({ recipients }) => recipients.includes(to));
 
-async function succeeds(...args: string[]): Promise<string> {
+async function runSuccessfully(...args: string[]): Promise<string> {
   const result = await sealgate(...args);
   assert.equal(result.code, 0, JSON.stringify(result));
   return result.out;
 }
 
-async function waitsForKey(to: string): Promise<string> {
+async function waitForLookupDeferral(to: string): Promise<string> {
   const isWaitingForLookup = async () =>
-    /key lookup failed: Keys: HTTP status 429/.test((await rowFor(to))?.lastAnswer ?? '');
+    /key lookup failed: Keys: HTTP status 429/.test((await findQueued(to))?.lastAnswer ?? '');
   await until(isWaitingForLookup, WAIT_MS, gateway.output);
-  return (await rowFor(to))!.queueId;
+  return (await findQueued(to))!.queueId;
 }
 
-async function write(...to: string[]): Promise<string> {
+async function sendUntilDeferred(...to: string[]): Promise<string> {
   await submit(gateway.insidePort, { from: alice, to, mail: `From: ${alice}\r\nTo: ${to}\r\n\r\nHello\r\n` });
-  return waitsForKey(to[0]!);
+  return waitForLookupDeferral(to[0]!);
 }
 
 it('lists a message that waits in the spool, with its reason; once deleted, it stays deleted after a crash', async () => {
-  const id = await write('deleted@one.example');
-  await write('kept@one.example');
-  assert.match(await succeeds('queue'), /alice@example\.org +deleted@one\.example .*HTTP status 429/);
-  await succeeds('queue', 'delete', id, '--reason', 'wrong address');
+  const id = await sendUntilDeferred('deleted@one.example');
+  await sendUntilDeferred('kept@one.example');
+  assert.match(await runSuccessfully('queue'), /alice@example\.org +deleted@one\.example .*HTTP status 429/);
+  await runSuccessfully('queue', 'delete', id, '--reason', 'wrong address');
   await gateway.stop('SIGKILL');
   await gateway.start();
-  await waitsForKey('kept@one.example');
-  assert.equal((await rows()).length, 1);
+  await waitForLookupDeferral('kept@one.example');
+  assert.equal((await listQueued()).length, 1);
   assert.equal(readdirSync(gateway.layout.spoolReady).length, 1);
-  assert.match(await succeeds('trace', id.replace(/\.spool$/, '')), / deleted\n[\s\S]*wrong address/);
+  assert.match(await runSuccessfully('trace', id.replace(/\.spool$/, '')), / deleted\n[\s\S]*wrong address/);
   assert.equal((await sealgate('queue', 'delete', id, '--reason', 'again')).code, 1);
 });
 
 it('moves a waiting message to the quarantine when stopped, resumes it, and bounces it', async () => {
   const to = 'bounced@two.example';
-  const id = await write(to);
-  await succeeds('queue', 'stop', id, '--reason', 'not sure');
-  assert.equal((await rowFor(to))?.nextAttemptMs, null);
+  const id = await sendUntilDeferred(to);
+  await runSuccessfully('queue', 'stop', id, '--reason', 'not sure');
+  assert.equal((await findQueued(to))?.nextAttemptMs, null);
   const quarantined = await gateway.admin.query<QuarantineRow[]>('queue.held');
   assert.deepEqual(
     quarantined.map(({ recipients }) => recipients),
@@ -86,21 +87,21 @@ it('moves a waiting message to the quarantine when stopped, resumes it, and boun
     [[to]],
     'the parts on hold are listed for a takeover',
   );
-  await succeeds('queue', 'retry', id);
-  await waitsForKey(to);
-  await succeeds('queue', 'bounce', id, '--reason', 'gives up', '--text', 'Please call instead.');
+  await runSuccessfully('queue', 'retry', id);
+  await waitForLookupDeferral(to);
+  await runSuccessfully('queue', 'bounce', id, '--reason', 'gives up', '--text', 'Please call instead.');
   const { text } = await gateway.arrival(alice, (mail) => mail.text.includes(to));
   assert.match(text, /Please call instead\./);
-  assert.equal(await rowFor(to), undefined);
+  assert.equal(await findQueued(to), undefined);
 });
 
 it('deletes by domain only a message that has no recipient elsewhere, and says so', async () => {
-  await write('alone@three.example');
-  await write('shared@three.example', 'other@four.example');
+  await sendUntilDeferred('alone@three.example');
+  await sendUntilDeferred('shared@three.example', 'other@four.example');
   const result = await sealgate('queue', 'delete', '--domain', 'three.example', '--reason', 'closed');
   assert.equal(result.code, 1);
   assert.match(JSON.stringify(result), /also addressed to other domains/);
-  assert.deepEqual((await rows()).flatMap(({ recipients }) => recipients).sort(), [
+  assert.deepEqual((await listQueued()).flatMap(({ recipients }) => recipients).sort(), [
     'kept@one.example',
     'other@four.example',
     'shared@three.example',
@@ -122,10 +123,10 @@ it('discloses a webmail password with the next message if the first was deleted 
   ] as never);
   await stage.send({ to: [mia, signed], subject: 'First' }); // Opens the account, and then waits for a timestamp.
   await until(
-    async () => /no time stamp/.test((await rowFor(mia))?.lastAnswer ?? ''),
+    async () => /no time stamp/.test((await findQueued(mia))?.lastAnswer ?? ''),
     WAIT_MS,
     gateway.output,
   );
-  await succeeds('queue', 'delete', '--domain', 'five.example', '--reason', 'sent too early');
+  await runSuccessfully('queue', 'delete', '--domain', 'five.example', '--reason', 'sent too early');
   assert.match(await stage.passwordFor(await stage.send({ to: [mia], subject: 'Second' })), /^\d+$/);
 });

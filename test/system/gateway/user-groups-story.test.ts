@@ -57,7 +57,7 @@ rules:
 `;
 
 /** As German Excel saves it: with semicolons, in the Windows code page. */
-const staff = (...rows: string[]): Buffer =>
+const buildStaffCsv = (...rows: string[]): Buffer =>
   Buffer.from(['Name;E-Mail-Adresse;Abteilung;Gruppen', ...rows, ''].join('\r\n'), 'latin1');
 const COLLEAGUES = Array.from({ length: 20 }, (_, n) => `Kollege ${n};k${n}@example.org;Technik;Alle`);
 
@@ -67,7 +67,7 @@ async function runSuccessfully(...args: string[]): Promise<string> {
   assert.equal(result.code, 0, `${result.out}${result.err}`);
   return result.out;
 }
-function file(name: string, content: string | Buffer): string {
+function writeFile(name: string, content: string | Buffer): string {
   const path = join(gateway.folder, name);
   writeFileSync(path, content);
   return path;
@@ -97,11 +97,11 @@ after(async () => {
 
 describe('rules about users', () => {
   it('warn about empty groups until a list is imported', async () => {
-    const rules = file('rules.yaml', RULES);
+    const rules = writeFile('rules.yaml', RULES);
     assert.match((await sealgate('policy', 'draft', rules, '--dry-run')).out, /group that matches 'Board'/);
-    const list = file(
+    const list = writeFile(
       'staff.csv',
-      staff(
+      buildStaffCsv(
         'Jörg;joerg@example.org;Geschäftsführung;Board',
         'Eva;eva@example.org;Personal;HR',
         ...COLLEAGUES,
@@ -129,9 +129,9 @@ describe('rules about users', () => {
   });
 
   it('follow a user who changes group, as the dry run predicts', async () => {
-    const list = file(
+    const list = writeFile(
       'april.csv',
-      staff(
+      buildStaffCsv(
         'Jörg;joerg@example.org;Geschäftsführung;Board',
         'Eva;EVA@example.org;Vertrieb;Sales',
         ...COLLEAGUES,
@@ -157,7 +157,7 @@ describe('rules about users', () => {
   });
 
   it('resolve nested groups from a second file', async () => {
-    const groups = file(
+    const groups = writeFile(
       'groups.csv',
       'Group,Member\nBoard,Technik-Leitung\nTechnik-Leitung,k2@example.org\n',
     );
@@ -166,19 +166,19 @@ describe('rules about users', () => {
   });
 
   it('are not changed by a truncated file', async () => {
-    const list = file('cut.csv', staff('Eva;eva@example.org;Vertrieb;Sales'));
+    const list = writeFile('cut.csv', buildStaffCsv('Eva;eva@example.org;Vertrieb;Sales'));
     const result = await sealgate('people', 'import', list, '--yes', '--reason', 'nightly');
     assert.equal(result.code, 1);
     assert.match(result.err, /more than 10%/);
     assert.match(await sendAndReceive('joerg@example.org', 'still board'), /smime-type=enveloped-data/);
   });
 
-  it('give seats and keys, with a report of each row', async () => {
-    const list = file(
+  it('enrol users from a list and create their keys, with a report of each row', async () => {
+    const list = writeFile(
       'entra.csv',
       'userPrincipalName,Wer,mail,accountEnabled\nu1@example.org,In?s Roy,ines@example.org,True\nu2@example.org,=Ole,ole@example.org,False\n',
     );
-    const report = file('report.csv', '');
+    const report = writeFile('report.csv', '');
     const out = await runSuccessfully(
       'people',
       'enroll-list',
@@ -201,7 +201,7 @@ describe('rules about users', () => {
       { length: 20_000 },
       (_, n) => `P ${n};p${n}@customer.example;Dept ${n % 60};Group ${n % 400}, Everybody`,
     );
-    const list = file('customers.csv', staff(...rows));
+    const list = writeFile('customers.csv', buildStaffCsv(...rows));
     await runSuccessfully('people', 'import', list, '--list', 'customers', '--yes', '--reason', 'customers');
     assert.match(
       await runSuccessfully('people', 'show', 'p19999@customer.example'),
@@ -213,14 +213,14 @@ describe('rules about users', () => {
 describe('a directory that is queried on demand', () => {
   let slapd: Slapd;
   const sockets: Socket[] = [];
-  const silent = createServer((socket) => void sockets.push(socket));
-  const url = (): string => `ldap://127.0.0.1:${(silent.address() as AddressInfo).port}`;
-  const set = (server: string, lookup: object | null): Promise<unknown> =>
+  const silentServer = createServer((socket) => void sockets.push(socket));
+  const getSilentUrl = (): string => `ldap://127.0.0.1:${(silentServer.address() as AddressInfo).port}`;
+  const setDirectory = (server: string, lookup: object | null): Promise<unknown> =>
     gateway.admin.mutate('directories.set', {
       settings: { name: 'Office', servers: [server], user: LDAP_ADMIN, lookup },
       reason: 'test',
     });
-  const write = async (from: string, subject: string): Promise<string> => {
+  const send = async (from: string, subject: string): Promise<string> => {
     const mail = `From: ${from}\r\nTo: ${bob}\r\nSubject: ${subject}\r\n\r\nhello\r\n`;
     const reply = await submit(gateway.insidePort, { from, to: [bob], mail });
     return /(\S+\.\d+\.[0-9A-Z]{26})/.exec(reply)?.[1] ?? '';
@@ -232,16 +232,16 @@ describe('a directory that is queried on demand', () => {
     slapd.add(
       `dn: cn=Board,${LDAP_BASE}\nobjectClass: groupOfNames\ncn: Board\nmember: cn=Zoe,${LDAP_BASE}\n`,
     );
-    await new Promise<void>((listens) => silent.listen(0, '127.0.0.1', listens));
+    await new Promise<void>((resolve) => silentServer.listen(0, '127.0.0.1', resolve));
   });
   after(async () => {
     await slapd?.stop();
     for (const socket of sockets) socket.destroy();
-    silent.close();
+    silentServer.close();
   });
 
   it('decides for a user who is in no list, and a replay needs no directory', async () => {
-    await set(slapd.url, null);
+    await setDirectory(slapd.url, null);
     const args = ['directories', 'ask', 'office'];
     const wrong = await sealgate(...args, 'yes', '--wait-minutes', 'ten', '--reason', 'new colleagues');
     assert.match(wrong.err, /--wait-minutes must be a number/);
@@ -262,7 +262,7 @@ describe('a directory that is queried on demand', () => {
       '--json',
     );
     assert.deepEqual(JSON.parse(again).lookup, { ...lookup, partners: [], otherwise: 'hold' });
-    const spoolId = await write('zoe@example.org', 'of the directory');
+    const spoolId = await send('zoe@example.org', 'of the directory');
     const arrived = await gateway.arrival(bob, ({ text }) => text.includes('Subject: of the directory'));
     assert.match(arrived.text, /smime-type=enveloped-data/);
     assert.match(await sendAndReceive('yan@example.org', 'of nobody'), /hello/);
@@ -270,7 +270,7 @@ describe('a directory that is queried on demand', () => {
       await runSuccessfully('people', 'show', 'zoe@example.org'),
       /groups: Board\n.*directory Office/,
     );
-    await set(url(), { waitMinutes: 0, lastKnownHours: 0 });
+    await setDirectory(getSilentUrl(), { waitMinutes: 0, lastKnownHours: 0 });
     let replay: Replay | null = null;
     await until(
       async () => {
@@ -284,7 +284,7 @@ describe('a directory that is queried on demand', () => {
   });
 
   it('delays only the messages that depend on it while it is unreachable', async () => {
-    await write('zoe@example.org', 'in doubt');
+    await send('zoe@example.org', 'in doubt');
     assert.match(await sendAndReceive('joerg@example.org', 'of the list'), /smime-type=enveloped-data/);
     await until(
       async () => /person-unknown/.test(JSON.stringify(await gateway.admin.query('queue.held'))),
@@ -295,7 +295,7 @@ describe('a directory that is queried on demand', () => {
     const output = await sealgate('people', 'show', 'zoe@example.org');
     assert.equal(output.code, 1);
     assert.match(output.out, /incomplete: no response from the directory Office/);
-    await set(slapd.url, {});
+    await setDirectory(slapd.url, {});
     const arrived = await gateway.arrival(bob, ({ text }) => text.includes('Subject: in doubt'));
     assert.match(arrived.text, /smime-type=enveloped-data/);
   });
@@ -316,9 +316,9 @@ describe('a directory that is queried on demand', () => {
       'office',
       slapd.secureUrl,
       '--authority',
-      file('ca.pem', slapd.certificate),
+      writeFile('ca.pem', slapd.certificate),
       '--password-file',
-      file('secret', LDAP_ADMIN.password),
+      writeFile('secret', LDAP_ADMIN.password),
       '--list',
       'office',
       '--group-list',
@@ -340,8 +340,8 @@ describe('a directory that is queried on demand', () => {
     const mail = `From: ${bob}\r\nTo: ${yara}\r\nSubject: inwards\r\n\r\nthe secret plan\r\n`;
     await submit(gateway.outsidePort, { from: bob, to: [yara], mail });
     const { text } = await gateway.arrival(yara, (message) => message.text.includes('Subject: inwards'));
-    const opened = mailClient.run(['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'], text);
-    assert.match(opened.toString(), /the secret plan/);
+    const decrypted = mailClient.run(['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'], text);
+    assert.match(decrypted.toString(), /the secret plan/);
   });
 });
 

@@ -91,26 +91,27 @@ const attachment = (text: string): string =>
   `Content-Type: application/octet-stream; name=a.exe\r\nContent-Transfer-Encoding: base64\r\n\r\n${btoa(text)}\r\n`;
 const encryptText = (text: string): string =>
   keyHolder.run(['cms', '-encrypt', '-aes256', '-crlfeol', 'cert.pem'], attachment(text)).toString();
-const message = (from: string, to: string, subject: string, entity: string): string =>
+const buildMessage = (from: string, to: string, subject: string, entity: string): string =>
   `From: ${from}\r\nTo: ${to}\r\nSubject: ${subject}\r\n${entity}`;
 const send = (from: string, to: string, subject: string, entity: string): Promise<string> =>
   submit(from === bob ? gateway.outsidePort : gateway.insidePort, {
     from,
     to: [to],
     full: true,
-    mail: message(from, to, subject, entity),
+    mail: buildMessage(from, to, subject, entity),
   });
 const hasSubject = (subject: string) => (mail: { text: string }) =>
   mail.text.includes(`Subject: ${subject}\r\n`);
 
 const listQuarantined = (): Promise<QuarantineRow[]> => gateway.admin.query('queue.held');
-async function onlyQuarantined(): Promise<QuarantineRow> {
+async function waitForOnlyQuarantined(): Promise<QuarantineRow> {
   await until(async () => (await listQuarantined()).length > 0, WAIT_MS, gateway.output);
   const [row, ...others] = await listQuarantined();
   assert.deepEqual(others, []);
   return row as QuarantineRow;
 }
-const drop = ({ holdId }: QuarantineRow) => gateway.admin.mutate('queue.drop', { holdId, reason: 'test' });
+const deleteFromQuarantine = ({ holdId }: QuarantineRow) =>
+  gateway.admin.mutate('queue.drop', { holdId, reason: 'test' });
 const waitForOutput = (args: string[], pattern: RegExp): Promise<void> =>
   until(
     async () => pattern.test(await sealgate(...args)),
@@ -120,11 +121,11 @@ const waitForOutput = (args: string[], pattern: RegExp): Promise<void> =>
 
 describe('the scan action', () => {
   it('accepts a fallback scanner through the CLI, but rejects a new socket path, which can be set only on the host', async () => {
-    const set = (...rows: object[]) =>
+    const setScanners = (...rows: object[]) =>
       sealgate('config', 'set', 'scan.scanners', JSON.stringify(rows), '--reason', 'test');
     const local = { type: 'clamd', socket: `${clamd.folder}/clamd.sock`, timeoutMs: 5000 };
-    await assert.rejects(set({ ...local, socket: `${clamd.folder}/other.sock` }), /only on the host/);
-    await set(local, { type: 'clamd', server: `127.0.0.1:${clamd.port}`, timeoutMs: 5000 });
+    await assert.rejects(setScanners({ ...local, socket: `${clamd.folder}/other.sock` }), /only on the host/);
+    await setScanners(local, { type: 'clamd', server: `127.0.0.1:${clamd.port}`, timeoutMs: 5000 });
     const testScanners = (): Promise<string> => sealgate('scanners', 'test').catch(String);
     const findsBoth = async (): Promise<boolean> =>
       (await testScanners()).match(/found the test file/g)?.length === 2;
@@ -139,26 +140,26 @@ describe('the scan action', () => {
   it('delivers a clean message, and the trace names the scanner', async () => {
     await send(bob, alice, 'clean', encryptText('Dear colleague'));
     assert.ok((await gateway.arrival(alice, hasSubject('clean'))).text.includes(btoa('Dear colleague')));
-    const list = () => gateway.admin.query<{ rows: { spoolId: string }[] }>('mails.list', {});
+    const listMessages = () => gateway.admin.query<{ rows: { spoolId: string }[] }>('mails.list', {});
     await until(
-      async () => (await list()).rows.length > 0,
+      async () => (await listMessages()).rows.length > 0,
       WAIT_MS,
       () => 'no trace',
     );
     await waitForOutput(
-      ['trace', (await list()).rows[0]?.spoolId ?? ''],
+      ['trace', (await listMessages()).rows[0]?.spoolId ?? ''],
       /scanned by clamd \S+: nothing found/,
     );
   });
 
   it('quarantines a virus inside the encryption until an operator overrides the finding', async () => {
     await send(bob, alice, 'infected', encryptText(VIRUS));
-    const { holdId, spoolId, reason } = await onlyQuarantined();
+    const { holdId, spoolId, reason } = await waitForOnlyQuarantined();
     assert.equal(reason, `virus-found: ${VIRUS_NAME}`);
     assert.match(await sealgate('trace', spoolId, '--replay'), /found the virus/);
     await gateway.admin.mutate('queue.release', { holdId });
     await waitForOutput(['scanners', '--json'], /"infected": ?2/);
-    assert.equal((await onlyQuarantined()).rule, '(virus found)');
+    assert.equal((await waitForOnlyQuarantined()).rule, '(virus found)');
     assert.ok(!gateway.delivered.some(hasSubject('infected')));
     await gateway.admin.mutate('queue.release', { holdId, pastRule: true, reason: 'false positive' });
     assert.ok(
@@ -169,9 +170,9 @@ describe('the scan action', () => {
 
   it('quarantines what it cannot decrypt as not scanned', async () => {
     await send(bob, carol, 'no key', encryptText(VIRUS));
-    const row = await onlyQuarantined();
+    const row = await waitForOnlyQuarantined();
     assert.equal(row.reason, 'not-scanned-encrypted');
-    await drop(row);
+    await deleteFromQuarantine(row);
   });
 
   it('applies to a message that is decrypted on request', async () => {
@@ -179,12 +180,12 @@ describe('the scan action', () => {
       alice,
       DECRYPT,
       'old',
-      `Content-Type: message/rfc822\r\n\r\n${message(bob, alice, 'old', encryptText(VIRUS))}`,
+      `Content-Type: message/rfc822\r\n\r\n${buildMessage(bob, alice, 'old', encryptText(VIRUS))}`,
     );
-    const row = await onlyQuarantined();
+    const row = await waitForOnlyQuarantined();
     assert.equal(row.rule, '(virus found)');
     assert.equal(row.reason, `virus-found: ${VIRUS_NAME}`);
-    await drop(row);
+    await deleteFromQuarantine(row);
   });
 
   it('bounces an outgoing message with a virus, and leaves the virus out of the bounce', async () => {
@@ -207,7 +208,7 @@ describe('the scan action', () => {
       await visitor.buildForm(cookie, 'See the file.', { 'a.exe': Buffer.from(VIRUS) }),
     );
     await waitForOutput(['scanners', '--json'], /"infected": ?7/);
-    assert.deepEqual((await onlyQuarantined()).recipients, [alice]);
+    assert.deepEqual((await waitForOnlyQuarantined()).recipients, [alice]);
     assert.equal(gateway.delivered.filter(({ recipients }) => recipients.includes(bob)).length, 1);
   });
 

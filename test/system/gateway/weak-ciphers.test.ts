@@ -20,7 +20,7 @@ import { readByPython } from '#test/support/mail-reader.ts';
 
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';
-const LEGACY = ['-provider', 'legacy', '-provider', 'default'];
+const LEGACY_PROVIDER_ARGS = ['-provider', 'legacy', '-provider', 'default'];
 let gateway: Gateway;
 let partner: OpensslPartner;
 
@@ -54,9 +54,9 @@ async function publish(
   weakCiphers?: RuleSet['weakCiphers'],
   leadingRules: RuleSet['rules'] = [],
 ): Promise<void> {
-  const state = async () =>
+  const readPolicyState = async () =>
     gateway.admin.query<{ version: number; published: { book: RuleSet } }>('policy.state');
-  const { published, version } = await state();
+  const { published, version } = await readPolicyState();
   const ruleSet = {
     ...published.book,
     rules: [...leadingRules, ...published.book.rules],
@@ -64,7 +64,7 @@ async function publish(
   };
   await gateway.admin.mutate('policy.saveDraft', { book: ruleSet, version });
   await gateway.admin.mutate('policy.publish', {
-    version: (await state()).version,
+    version: (await readPolicyState()).version,
     reason: 'an old partner',
   });
 }
@@ -83,7 +83,7 @@ async function sendAndReceive(cms: Buffer): Promise<CapturedMail> {
   return gateway.arrival(alice, (m) => m.text.includes(` ${subject}\r\n`));
 }
 
-const openssl = (cipher: string): Buffer =>
+const encryptWithOpenssl = (cipher: string): Buffer =>
   partner.run([
     'cms',
     '-encrypt',
@@ -93,11 +93,11 @@ const openssl = (cipher: string): Buffer =>
     '-outform',
     'DER',
     cipher,
-    ...LEGACY,
+    ...LEGACY_PROVIDER_ARGS,
     'alice.pem',
   ]);
 
-function gpgsm(): Buffer {
+function encryptWithGpgsm(): Buffer {
   const home = join(partner.folder, 'gpg');
   mkdirSync(home, { mode: 0o700 });
   const options = { cwd: partner.folder, env: { ...process.env, GNUPGHOME: home }, stdio: 'pipe' as const };
@@ -119,7 +119,7 @@ function gpgsm(): Buffer {
 }
 
 /** NSS uses 3DES for a recipient of whom it knows only the certificate. */
-function nss(): Buffer {
+function encryptWithNss(): Buffer {
   mkdirSync(join(partner.folder, 'nss'));
   const run = (program: string, ...args: string[]): Buffer =>
     execFileSync(program, args, { cwd: partner.folder, stdio: 'pipe' });
@@ -130,7 +130,7 @@ function nss(): Buffer {
   return readFileSync(join(partner.folder, 'nss.der'));
 }
 
-const OPENSSL = [
+const WEAK_CIPHERS = [
   ['-des3', '3DES'],
   ['-rc2-128', 'RC2-128'],
   ['-rc2-40', 'RC2-40'],
@@ -142,8 +142,8 @@ describe('an S/MIME message with a weak cipher', () => {
   const undecrypted: CapturedMail[] = [];
 
   it('is delivered encrypted by default, and the reader is told why', async () => {
-    for (const [cipher, name] of OPENSSL) {
-      const mail = await sendAndReceive(openssl(cipher));
+    for (const [cipher, name] of WEAK_CIPHERS) {
+      const mail = await sendAndReceive(encryptWithOpenssl(cipher));
       undecrypted.push(mail);
       assert.doesNotMatch(mail.text, /from long ago/);
       assert.match(mail.text, /^Content-Type: application\/pkcs7-mime/m);
@@ -154,8 +154,8 @@ describe('an S/MIME message with a weak cipher', () => {
 
   it('is decrypted only if the rule set allows that cipher, which is named to the reader', async () => {
     await publish(['3des', 'rc2']);
-    for (const [cipher, name] of OPENSSL) {
-      const mail = await sendAndReceive(openssl(cipher));
+    for (const [cipher, name] of WEAK_CIPHERS) {
+      const mail = await sendAndReceive(encryptWithOpenssl(cipher));
       const isDecrypted = name === '3DES' || name.startsWith('RC2');
       assert.equal(mail.text.includes('from long ago'), isDecrypted, name);
       assert.match(
@@ -199,13 +199,13 @@ describe('an S/MIME message with a weak cipher', () => {
   });
 
   it('is decrypted if gpgsm created it', async () => {
-    const mail = await sendAndReceive(gpgsm());
+    const mail = await sendAndReceive(encryptWithGpgsm());
     assert.match(mail.text, /from long ago/);
     assert.match(mail.text, /status=decrypted;[\s\S]*weak=3DES;/);
   });
 
   it('is decrypted if NSS created it', async () => {
-    const mail = await sendAndReceive(nss());
+    const mail = await sendAndReceive(encryptWithNss());
     assert.match(mail.text, /from long ago/);
     assert.match(mail.text, /status=decrypted;/);
   });
@@ -213,7 +213,7 @@ describe('an S/MIME message with a weak cipher', () => {
   it('is reported in the language of the mail domain', async () => {
     const readReportIn = async (language: string): Promise<string> => {
       await gateway.admin.mutate('people.setDomainLanguage', { domain: 'example.org', language });
-      return (await sendAndReceive(openssl('-des3'))).text.replace(/\r\n\s/g, ' ');
+      return (await sendAndReceive(encryptWithOpenssl('-des3'))).text.replace(/\r\n\s/g, ' ');
     };
     assert.match(
       await readReportIn('nl'),

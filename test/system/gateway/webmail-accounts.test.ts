@@ -58,13 +58,13 @@ describe('webmail accounts', () => {
   it('are listed on the command line before their first sign-in, and can be reset there', async () => {
     const id = await stage.send({ to: [ida], subject: 'The contract', body: 'Clause seven is new.' });
     await stage.gateway.arrival(ida);
-    const lost = await stage.passwordFor(id);
+    const lostPassword = await stage.passwordFor(id);
     const { rows } = await json<Page<WebmailAccountRow>>(
       run('webmail', 'accounts', '--state', 'waiting', '--json'),
     );
     assert.deepEqual(
-      rows.map((row) => [row.address, row.state]),
-      [[ida, 'told']],
+      rows.map((row) => ({ address: row.address, state: row.state })),
+      [{ address: ida, state: 'told' }],
     );
     const password = (
       await expectSuccess(run('webmail', 'reset-password', ida, '--reason', 'she has lost it'))
@@ -75,7 +75,7 @@ describe('webmail accounts', () => {
       WAIT_MS,
       () => stage.gateway.output(),
     );
-    assert.equal((await stage.visitor().signIn(ida, lost)).status, 403);
+    assert.equal((await stage.visitor().signIn(ida, lostPassword)).status, 403);
     assert.match(
       await expectSuccess(run('webmail', 'history', ida)),
       /WebmailPasswordReset +cli +she has lost it \(system user [^)]+\)\n.*WebmailAccountOpened/s,
@@ -117,9 +117,9 @@ describe('webmail accounts', () => {
       await stage.send({ to: [mia], subject: 'The contract', body: 'a' }),
     );
     await stage.gateway.arrival(mia);
-    const before = stage.visitor();
-    assert.equal((await before.signIn(mia, first)).status, 303);
-    await choosePassword(before);
+    const oldSession = stage.visitor();
+    assert.equal((await oldSession.signIn(mia, first)).status, 303);
+    await choosePassword(oldSession);
     const id = await stage.send({ to: [mia], subject: '{webmail-reset} Clause seven', body: 'b' });
     const second = await stage.passwordFor(id);
     assert.notEqual(second, first);
@@ -151,10 +151,10 @@ describe('webmail accounts', () => {
     const id = await stage.send({ to: [ada], bcc: [leo], headers: `Cc: ${leo}\r\n`, subject });
     const renewed = await stage.passwordFor(id);
     assert.notEqual(renewed, adaPassword);
-    const signsIn = async (address: string, password: string) =>
+    const canSignIn = async (address: string, password: string) =>
       (await stage.visitor().signIn(address, password)).status === 303;
-    await until(() => signsIn(ada, renewed), WAIT_MS, stage.gateway.output);
-    await until(() => signsIn(leo, leoPassword), WAIT_MS, stage.gateway.output);
+    await until(() => canSignIn(ada, renewed), WAIT_MS, stage.gateway.output);
+    await until(() => canSignIn(leo, leoPassword), WAIT_MS, stage.gateway.output);
   });
 
   it('can have 2FA removed if the user has lost it, but keep it on a password reset', async () => {
@@ -178,10 +178,10 @@ describe('webmail accounts', () => {
     assert.equal((await waiting.signIn(mia, password)).headers.get('location'), './second');
     await admin.mutate('webmail.removeSecondStep', input);
     await until(async () => (await waiting.get('/second')).status !== 200, WAIT_MS, output);
-    const back = stage.visitor();
-    assert.equal((await back.signIn(mia, password)).headers.get('location'), './inbox');
-    await choosePassword(back);
-    assert.ok(!(await isRemovedFromInbox(back)));
+    const newSession = stage.visitor();
+    assert.equal((await newSession.signIn(mia, password)).headers.get('location'), './inbox');
+    await choosePassword(newSession);
+    assert.ok(!(await isRemovedFromInbox(newSession)));
     await arrival(mia, ({ text }) => decodeQuotedPrintable(text).includes('authenticator app'));
   });
 
@@ -268,10 +268,10 @@ describe('webmail accounts', () => {
     };
     await until(requiresSecondFactor, WAIT_MS, stage.gateway.output);
     const token = await visitor.token('/second');
-    const codeIn = (text: string) => /\b(\d{4} \d{4})\b/.exec(decodeQuotedPrintable(text))?.[1];
-    const { text } = await stage.gateway.arrival(noah, (mail) => codeIn(mail.text) !== undefined);
+    const extractCode = (text: string) => /\b(\d{4} \d{4})\b/.exec(decodeQuotedPrintable(text))?.[1];
+    const { text } = await stage.gateway.arrival(noah, (mail) => extractCode(mail.text) !== undefined);
     assert.equal((await visitor.post('/second', { token, code: '0000 000' })).status, 403);
-    const right = await visitor.post('/second', { token, code: codeIn(text) ?? '' });
+    const right = await visitor.post('/second', { token, code: extractCode(text) ?? '' });
     assert.equal(right.headers.get('location'), './inbox');
     assert.ok(await inboxHas(visitor, 'The secret plan'));
   });

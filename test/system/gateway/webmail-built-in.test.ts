@@ -31,7 +31,7 @@ import { type WebmailServer, webmailServer } from '#test/support/gateway/webmail
 import { PROGRAM } from '#test/support/program.ts';
 
 const BUILT_IN = 'built-in-test-gateway';
-const WITHIN_MS = 120_000;
+const WAIT_MS = 120_000;
 const REASON = ['--reason', 'test'];
 
 describe('built-in webmail', () => {
@@ -87,16 +87,20 @@ describe('built-in webmail', () => {
       const outcomes = process.argv.slice(1).map((path) => {
         try { require('node:fs').readFileSync(path); return path; } catch (error) { return error.code; }
       });
-      console.log(JSON.stringify([...new Set(outcomes), process.permission.has('child')]));`;
+      console.log(JSON.stringify({ outcomes: [...new Set(outcomes)], maySpawn: process.permission.has('child') }));`;
     for (const program of ['front-end-process', 'session-process']) {
       const args =
         commandLines.find((line) => line.some((arg) => arg.includes(program))) ?? assert.fail(program);
       const options = args.filter((arg) => /^--(permission|allow-)/.test(arg));
-      const run = spawnSync(process.execPath, [...options, '--eval', script, ...secrets], {
+      const result = spawnSync(process.execPath, [...options, '--eval', script, ...secrets], {
         encoding: 'utf8',
       });
-      assert.equal(run.status, 0, run.stderr);
-      assert.deepEqual(JSON.parse(run.stdout), ['ERR_ACCESS_DENIED', false], program);
+      assert.equal(result.status, 0, result.stderr);
+      assert.deepEqual(
+        JSON.parse(result.stdout),
+        { outcomes: ['ERR_ACCESS_DENIED'], maySpawn: false },
+        program,
+      );
     }
   });
 
@@ -160,9 +164,9 @@ describe('built-in webmail', () => {
     await sealgate('backup', 'create-key', '--out', keyFile);
     const publicKey = /age1\w+/.exec(readFileSync(keyFile, 'utf8'))?.[0] ?? '';
     await sealgate('backup', 'set', '--keys', publicKey, '--to', backups, ...REASON);
-    const state = () => gateway.admin.query<BackupState>('backups.state');
-    await until(async () => Boolean((await state()).runs[0]?.end), WITHIN_MS, gateway.output);
-    const { signer } = await state();
+    const readBackupState = () => gateway.admin.query<BackupState>('backups.state');
+    await until(async () => Boolean((await readBackupState()).runs[0]?.end), WAIT_MS, gateway.output);
+    const { signer } = await readBackupState();
     await gateway.stop();
     for (const lost of [gateway.layout.root, gateway.settingsFile]) rmSync(lost, { recursive: true });
     const restore = [

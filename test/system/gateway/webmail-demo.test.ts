@@ -18,19 +18,19 @@ import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { until } from '#test/support/gateway/until.ts';
 
 const BUILT_IN = 'built-in-test-gateway';
-const WITHIN_MS = 120_000;
+const WAIT_MS = 120_000;
 
 describe('webmail in demo mode', () => {
   let gateway: Gateway;
-  const printedUrl = (): string =>
+  const getPrintedUrl = (): string =>
     /Webmail +(http:\S+)/.exec(gateway.output())?.[1] ?? assert.fail(gateway.output());
   const waitForPolicyUrl = (url: string | null): Promise<void> =>
     until(
       async () => (await gateway.admin.query<WebmailPolicy>('webmail.policy')).url === url,
-      WITHIN_MS,
+      WAIT_MS,
       gateway.output,
     );
-  const storedMessages = async (): Promise<number | undefined> =>
+  const countStoredMessages = async (): Promise<number | undefined> =>
     (await serversInSync(gateway, [BUILT_IN]))[0]?.health?.counts?.items;
 
   before(async () => {
@@ -40,29 +40,29 @@ describe('webmail in demo mode', () => {
   after(() => gateway?.remove());
 
   it('runs on loopback, paired, at the URL that it prints', async () => {
-    assert.match(printedUrl(), /^http:\/\/127\.0\.0\.1:\d+\/$/);
-    await waitForPolicyUrl(printedUrl());
+    assert.match(getPrintedUrl(), /^http:\/\/127\.0\.0\.1:\d+\/$/);
+    await waitForPolicyUrl(getPrintedUrl());
     await publishWebmailRules(gateway);
     await pdfStage(gateway).send({ to: [mia], subject: 'A demo message' });
-    await until(async () => (await storedMessages()) === 1, WITHIN_MS, gateway.output);
-    assert.match(await (await fetch(printedUrl())).text(), /example\.org/);
+    await until(async () => (await countStoredMessages()) === 1, WAIT_MS, gateway.output);
+    assert.match(await (await fetch(getPrintedUrl())).text(), /example\.org/);
   });
 
   it('tells `sealgate webmail` that there is nothing to start', async () => {
     const { out } = await succeeds(cli(gateway.settingsFile, 'webmail'));
-    assert.ok(out.includes(`already runs webmail at ${printedUrl()}`), out);
+    assert.ok(out.includes(`already runs webmail at ${getPrintedUrl()}`), out);
   });
 
   it('moves to another port if its own is taken', async (t) => {
-    const previous = printedUrl();
+    const previous = getPrintedUrl();
     await gateway.stop();
-    const other = createServer().listen(Number(new URL(previous).port), '127.0.0.1');
-    t.after(() => other.close());
-    await once(other, 'listening');
+    const portOccupant = createServer().listen(Number(new URL(previous).port), '127.0.0.1');
+    t.after(() => portOccupant.close());
+    await once(portOccupant, 'listening');
     await gateway.start();
-    assert.notEqual(printedUrl(), previous);
-    await waitForPolicyUrl(printedUrl());
-    await until(async () => (await storedMessages()) === 1, WITHIN_MS, gateway.output);
+    assert.notEqual(getPrintedUrl(), previous);
+    await waitForPolicyUrl(getPrintedUrl());
+    await until(async () => (await countStoredMessages()) === 1, WAIT_MS, gateway.output);
   });
 
   it('leaves no server and no URL when demo mode ends', async () => {
@@ -80,7 +80,7 @@ describe('webmail in demo mode', () => {
     await succeeds(
       cli(gateway.settingsFile, 'config', 'set', 'webmail', JSON.stringify(section), '--reason', 'test'),
     );
-    assert.equal(await storedMessages(), 0);
+    assert.equal(await countStoredMessages(), 0);
     await waitForPolicyUrl(null);
   });
 });
@@ -94,5 +94,5 @@ it('stops treating the mailboxes as samples as soon as demo mode ends', async (t
   t.after(() => gateway.remove());
   assert.ok(isDemoStore(gateway.layout.webmail));
   await succeeds(cli(gateway.settingsFile, 'setup', 'apply', '--leave-demo', '--reason', 'test'));
-  await until(() => !isDemoStore(gateway.layout.webmail), WITHIN_MS, gateway.output);
+  await until(() => !isDemoStore(gateway.layout.webmail), WAIT_MS, gateway.output);
 });

@@ -29,14 +29,14 @@ describe('a delivered webmail message', () => {
   let path = '';
   const isAbout = (id: string, subject: string) => (mail: CapturedMail) =>
     getText(mail).includes(`In-Reply-To: ${id}`) && getText(mail).includes(`Subject: ${subject}`);
-  const inbox = async (): Promise<string> => (await visitor.get('/inbox')).text();
+  const readInbox = async (): Promise<string> => (await visitor.get('/inbox')).text();
   const waitForMessage = (subject: string): Promise<void> =>
     until(
-      async () => (await inbox()).includes(subject),
+      async () => (await readInbox()).includes(subject),
       WAIT_MS,
       () => stage.gateway.output(),
     );
-  const announcements = (): CapturedMail[] =>
+  const listAnnouncements = (): CapturedMail[] =>
     stage.gateway.delivered.filter(({ recipients }) => recipients.includes(mia));
 
   before(async () => {
@@ -68,21 +68,21 @@ describe('a delivered webmail message', () => {
     await stage.send({ to: [mia], subject: 'Second letter' });
     await waitForMessage('Second letter');
     await until(
-      () => announcements().length === 2,
+      () => listAnnouncements().length === 2,
       WAIT_MS,
       () => stage.gateway.output(),
     );
     await stage.send({ to: [mia], subject: 'Third letter' });
     await waitForMessage('Third letter');
-    assert.equal(announcements().length, 2);
+    assert.equal(listAnnouncements().length, 2);
     await stage.setWebmailPolicy({});
     await stage.send({ to: [mia], subject: 'Fourth letter' });
     await until(
-      () => announcements().length === 3,
+      () => listAnnouncements().length === 3,
       WAIT_MS,
       () => stage.gateway.output(),
     );
-    assert.ok(!announcements().some((mail) => /letter"|Third letter/.test(getText(mail))));
+    assert.ok(!listAnnouncements().some((mail) => /letter"|Third letter/.test(getText(mail))));
   });
 
   it("is recalled by its sender's reply to the delivery notice, and by nobody else", async () => {

@@ -19,7 +19,7 @@ import { freePort } from '#test/support/free-port.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { PROGRAM } from '#test/support/program.ts';
 
-const READY_MS = 60_000;
+const WAIT_MS = 60_000;
 
 describe('webmail-only mode', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-webmail-only-'));
@@ -38,7 +38,7 @@ describe('webmail-only mode', async () => {
     const { status, stdout, stderr } = spawnSync(process.execPath, [PROGRAM, ...args], {
       cwd: folder,
       encoding: 'utf8',
-      timeout: READY_MS,
+      timeout: WAIT_MS,
     });
     return { status, output: stdout + stderr };
   }
@@ -110,7 +110,7 @@ describe('webmail-only mode', async () => {
       });
     await until(
       () => output.includes('The webmail server is ready'),
-      READY_MS,
+      WAIT_MS,
       () => output,
     );
     const locks = readdirSync(join(data, 'owners')).filter((name) => name.endsWith('.lock'));
@@ -133,13 +133,15 @@ describe('webmail-only mode', async () => {
     assert.match(output, /not responding/);
     await until(
       () => /is running/.test(sealgate('status').output),
-      READY_MS,
+      WAIT_MS,
       () => sealgate('status').output,
     );
   });
 
   it('stops cleanly', async () => {
     server!.kill();
-    assert.deepEqual(await once(server!, 'exit'), [0, null]);
+    const [exitCode, signal] = await once(server!, 'exit');
+    assert.equal(exitCode, 0);
+    assert.equal(signal, null);
   });
 });

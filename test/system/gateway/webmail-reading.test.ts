@@ -33,7 +33,7 @@ const part = (fields: string, body: string): string => `${fields}\r\n\r\n${body}
 
 const LINE = `${Buffer.from('a large drawing, line by line, fifty-seven octets ......\n').toString('base64')}\r\n`;
 
-const withFile = (id: string, lines: number): string =>
+const buildMessageWithFile = (id: string, lines: number): string =>
   [
     `From: Alice Example <${alice}>\r\nTo: ${lea}, ${tom}\r\nSubject: The plans\r\nMessage-ID: ${id}\r\nMIME-Version: 1.0`,
     'Content-Type: multipart/mixed; boundary=m\r\n\r\n--m\r\nContent-Type: multipart/alternative; boundary=a\r\n',
@@ -72,7 +72,7 @@ describe('a message with HTML, images and files', () => {
   let visitor: Visitor;
   let path = '';
   let password = '';
-  const get = async (url: string): Promise<string> => (await visitor.get(url)).text();
+  const readPage = async (url: string): Promise<string> => (await visitor.get(url)).text();
   before(async () => {
     const body = [
       '--x\r\n',
@@ -104,7 +104,7 @@ describe('a message with HTML, images and files', () => {
     path = (await messagePath(visitor, extractMessageLink(notification))).slice(1);
     assert.equal((await visitor.get(`/${path}`)).headers.get('location'), '../password');
     await choosePassword(visitor);
-    assert.ok((await get('/inbox')).includes('The contract'));
+    assert.ok((await readPage('/inbox')).includes('The contract'));
   });
 
   it('opens later with the chosen password', async () => {
@@ -114,13 +114,13 @@ describe('a message with HTML, images and files', () => {
   });
 
   it('is found by the name of its file', async () => {
-    assert.ok((await get('/inbox?q=floor+alice')).includes('The contract'));
-    assert.ok(!(await get('/inbox?q=invoice')).includes('The contract'));
+    assert.ok((await readPage('/inbox?q=floor+alice')).includes('The contract'));
+    assert.ok(!(await readPage('/inbox?q=invoice')).includes('The contract'));
   });
 
   it('shows its text with its images, and runs no code', async () => {
-    assert.match(await get(`/${path}`), /<iframe[^>]*sandbox/);
-    const text = await get(`/${path}/text/0`);
+    assert.match(await readPage(`/${path}`), /<iframe[^>]*sandbox/);
+    const text = await readPage(`/${path}/text/0`);
     assert.ok(text.includes('<b>clause seven</b>'), text);
     assert.ok(text.includes('src="data:image/png;base64,'), text);
     assert.ok(!text.includes('<script'), text);
@@ -128,7 +128,7 @@ describe('a message with HTML, images and files', () => {
 
   it('returns its file byte for byte', async () => {
     const number = /files\/(\d+)" download aria-label="Save: Floor plan\.pdf/.exec(
-      await get(`/${path}`),
+      await readPage(`/${path}`),
     )?.[1];
     const file = await visitor.get(`/${path}/files/${number}`);
     assert.match(file.headers.get('content-disposition') ?? '', /^attachment; filename="Floor plan\.pdf"/);
@@ -143,7 +143,7 @@ describe('a message with HTML, images and files', () => {
 
 describe('a message with large files', () => {
   const send = async (id: string, lines: number) => {
-    await submit(stage.gateway.insidePort, { from: alice, to: [lea], mail: withFile(id, lines) });
+    await submit(stage.gateway.insidePort, { from: alice, to: [lea], mail: buildMessageWithFile(id, lines) });
     return stage.gateway.arrival(lea, (mail) => mail.text.includes(`Message-ID: ${id}`));
   };
 
@@ -173,7 +173,7 @@ describe('a message with large files', () => {
 
   it('gives each recipient their own link, also in a PDF, and the trace shows both deliveries', async () => {
     const id = '<both@example.org>';
-    const mail = withFile(id, 40_000);
+    const mail = buildMessageWithFile(id, 40_000);
     const reply = await submit(stage.gateway.insidePort, { from: alice, to: [lea, tom], mail });
     const hasMessageId = (message: { text: string }): boolean => message.text.includes(`Message-ID: ${id}`);
     const forLea = await stage.gateway.arrival(lea, hasMessageId);
@@ -184,10 +184,11 @@ describe('a message with large files', () => {
     reader.remove();
     const extractLinkToken = (text: string): string =>
       /org\/[mp]\/(\w{20})/.exec(text.replace(/=?\r?\n/g, ''))?.[1] ?? '';
-    assert.ok(extractLinkToken(pdfText) !== '' && extractLinkToken(forLea.text) !== '', pdfText);
+    assert.ok(extractLinkToken(pdfText) !== '', pdfText);
+    assert.ok(extractLinkToken(forLea.text) !== '', pdfText);
     assert.notEqual(extractLinkToken(pdfText), extractLinkToken(forLea.text));
     const [spoolId = ''] = /[\w-]+\.\d+\.[0-9A-Z]{26}/.exec(reply) ?? assert.fail(reply);
-    const deliveries = async (): Promise<string[][]> => {
+    const listProtections = async (): Promise<string[][]> => {
       const { mail: traced } = await stage.gateway.admin.query<{ mail: MessageTrace | null }>('mails.get', {
         spoolId,
       });
@@ -196,11 +197,11 @@ describe('a message with large files', () => {
       );
     };
     await until(
-      async () => (await deliveries()).length > 0,
+      async () => (await listProtections()).length > 0,
       60_000,
       () => stage.gateway.output(),
     );
-    assert.deepEqual(await deliveries(), [
+    assert.deepEqual(await listProtections(), [
       ['clear', 'webmail'],
       ['pdf', 'webmail'],
     ]);

@@ -18,7 +18,7 @@ import { alice, type Visitor, type WebmailStage, webmailStage } from '#test/supp
 
 const mia = 'mia@client.example';
 const CHOSEN_PASSWORD = 'green piano over seven hills';
-const GATEWAY = 'MAILER-DAEMON@gateway.example.org';
+const GATEWAY_ADDRESS = 'MAILER-DAEMON@gateway.example.org';
 const WAIT_MS = 60_000;
 const DAY_MS = 86_400_000;
 
@@ -28,9 +28,9 @@ const extractRecallPath = (mail: CapturedMail): string =>
 
 describe('a sender', () => {
   let stage: WebmailStage;
-  let second: WebmailServer;
+  let secondServer: WebmailServer;
   let client: Visitor;
-  const rejecting = new SMTPServer({
+  const rejectingServer = new SMTPServer({
     authOptional: true,
     disabledCommands: ['STARTTLS'],
     onRcptTo: (_to, _session, done) => done(Object.assign(new Error('no such user'), { responseCode: 550 })),
@@ -49,7 +49,7 @@ describe('a sender', () => {
   }
   const waitForNotice = (to: string, ...texts: string[]): Promise<CapturedMail> =>
     stage.gateway.arrival(to, (mail) => texts.every((text) => getText(mail).includes(text)));
-  const write = (from: string, to: string, fields: string, body: string) =>
+  const send = (from: string, to: string, fields: string, body: string) =>
     submit(stage.gateway.insidePort, { from, to: [to], mail: `To: ${to}\r\n${fields}\r\n\r\n${body}\r\n` });
 
   /** Resolves once the message is in Mia's inbox and in the trace. */
@@ -64,7 +64,7 @@ describe('a sender', () => {
 
   before(async () => {
     const port = await freePort();
-    await new Promise<void>((resolve) => rejecting.listen(port, '127.0.0.1', resolve));
+    await new Promise<void>((resolve) => rejectingServer.listen(port, '127.0.0.1', resolve));
     const routes = [{ domain: 'mistyped.example', host: '127.0.0.1', port, tls: 'none' }];
     stage = await webmailStage({ send: { routes }, portal: { port: await freePort() } });
     const { admin } = stage.gateway;
@@ -76,12 +76,12 @@ describe('a sender', () => {
       { name: 'pdf', when: { subjectContains: 'The plan' }, passes: passesWithMethod('pdf') },
       { name: 'webmail', when: { direction: 'outgoing' }, passes: passesWithMethod('webmail') },
     ] as never);
-    second = await webmailServer();
-    await second.start();
-    await until(() => second.output().includes('SGW1.'), WAIT_MS, second.output);
+    secondServer = await webmailServer();
+    await secondServer.start();
+    await until(() => secondServer.output().includes('SGW1.'), WAIT_MS, secondServer.output);
     await admin.mutate('webmail.addServer', {
       name: 'second',
-      token: /SGW1\.\S+/.exec(second.output())?.[0],
+      token: /SGW1\.\S+/.exec(secondServer.output())?.[0],
     });
     const password = await stage.passwordFor(await stage.send({ to: [mia], subject: 'Welcome' }));
     await stage.gateway.arrival(mia);
@@ -98,8 +98,8 @@ describe('a sender', () => {
     });
   });
   after(async () => {
-    rejecting.close();
-    await second?.remove();
+    rejectingServer.close();
+    await secondServer?.remove();
     await stage?.gateway.remove();
   });
 
@@ -125,9 +125,9 @@ describe('a sender', () => {
     assert.equal((await readPage(stage.visitor(), path)).match(/Not read yet/g)?.length, 6);
     const mailto = new URL(/mailto:MAILER-DAEMON\S+/.exec(getText(notice))?.[0] ?? assert.fail(notice.text));
     const subject = `Subject: ${mailto.searchParams.get('subject')}`;
-    await write('bob@example.org', mailto.pathname, `From: bob@example.org\r\n${subject}`, '');
+    await send('bob@example.org', mailto.pathname, `From: bob@example.org\r\n${subject}`, '');
     await waitForNotice('bob@example.org', 'NOT recalled');
-    await write(alice, mailto.pathname, `From: ${alice}\r\n${subject}`, 'Kind regards');
+    await send(alice, mailto.pathname, `From: ${alice}\r\n${subject}`, 'Kind regards');
     for (const address of others)
       await waitForNotice(alice, 'Subject: Recalled: The wrong file', `${address} had not`);
     const forged = path.replace(/(?<=\/recall\/.{30})./, (char) => (char === 'A' ? 'B' : 'A'));
@@ -141,7 +141,7 @@ describe('a sender', () => {
     const tooLate = await waitForNotice(alice, 'Subject: Not recalled: The contract');
     assert.match(await waitForPageText(extractRecallPath(tooLate), /Read on/), /could not be recalled/);
     const id = /^Message-ID:\s+(\S+)/m.exec(tooLate.text)?.[1];
-    await write(alice, GATEWAY, `From: ${alice}\r\nIn-Reply-To: ${id}`, 'Please withdraw access.');
+    await send(alice, GATEWAY_ADDRESS, `From: ${alice}\r\nIn-Reply-To: ${id}`, 'Please withdraw access.');
     await waitForNotice(alice, 'Subject: Access withdrawn: The contract');
     assert.match(await readPage(client, message), /The sender has withdrawn access/);
   });
@@ -149,19 +149,19 @@ describe('a sender', () => {
   it('overrides a rule’s expiry in the subject and on the page, as an operator can', async () => {
     const byRule = await sendToMia('The terms');
     const { path, spoolId, message } = await sendToMia('The offer {expires=3}');
-    const daysIn = (page: string): number =>
+    const extractDaysLeft = (page: string): number =>
       Math.round(
         (Date.parse(/Expires on <time datetime="([^"]+)"/.exec(page)?.[1] ?? '') - Date.now()) / DAY_MS,
       );
-    assert.equal(daysIn(await readPage(stage.visitor(), byRule.path)), 30);
-    assert.equal(daysIn(await readPage(stage.visitor(), path)), 3);
+    assert.equal(extractDaysLeft(await readPage(stage.visitor(), byRule.path)), 30);
+    assert.equal(extractDaysLeft(await readPage(stage.visitor(), path)), 3);
     assert.doesNotMatch(await readPage(client, message), /expires=/);
     await stage.visitor().post(path, { do: 'expire', days: '3650' });
     await waitForNotice(alice, 'Subject: Expiry set: The offer');
-    assert.equal(daysIn(await readPage(stage.visitor(), path)), 90);
+    assert.equal(extractDaysLeft(await readPage(stage.visitor(), path)), 90);
     const copy = { spoolId, recipient: mia, reason: 'asked by phone' };
     await stage.gateway.admin.mutate('webmail.setExpiry', { ...copy, days: 1 });
-    assert.equal(daysIn(await waitForPageText(path, /Expires on/)), 1);
+    assert.equal(extractDaysLeft(await waitForPageText(path, /Expires on/)), 1);
     await stage.gateway.admin.mutate('webmail.withdraw', copy);
     await waitForNotice(alice, 'Subject: Access withdrawn: The offer');
     const trace = JSON.stringify(await stage.gateway.admin.query('mails.get', { spoolId }));
@@ -171,7 +171,7 @@ describe('a sender', () => {
   it('recalls a message from Outlook, and the recall request is not delivered as a message', async () => {
     const { message } = await sendToMia('The invoice');
     const recall = (subject: string) =>
-      write(
+      send(
         alice,
         mia,
         `From: ${alice}\r\nSubject: Recall: ${subject}`,
@@ -188,7 +188,7 @@ describe('a sender', () => {
   it('who writes for someone else gets the password and the recall link, and the author gets the bounce', async () => {
     const sue = 'sue@example.org';
     const fields = `From: ${alice}\r\nSender: ${sue}\r\nSubject: The deed\r\nMessage-ID: <deed@example.org>`;
-    await write(sue, 'ann@mistyped.example', fields, 'Text');
+    await send(sue, 'ann@mistyped.example', fields, 'Text');
     const notice = await waitForNotice(sue, 'The deed', 'Password: ');
     await waitForNotice(alice, 'Subject: Message not delivered: The deed', 'In-Reply-To: <deed@example.org>');
     await waitForPageText(extractRecallPath(notice), /the notification did not reach this address/);
@@ -231,19 +231,23 @@ describe('a sender', () => {
     await stage.visitor().post(path, { do: 'recall' });
     await waitForNotice(alice, 'Subject: Recalled: The will', 'will not be delivered');
     await stage.setPolicy({}); // Releases the message.
-    const status = async () =>
+    const readListing = async () =>
       JSON.stringify(await stage.gateway.admin.query('mails.list', { search: noah }));
-    await until(async () => (await status()).includes('"status":"deleted"'), WAIT_MS, stage.gateway.output);
+    await until(
+      async () => (await readListing()).includes('"status":"deleted"'),
+      WAIT_MS,
+      stage.gateway.output,
+    );
     assert.match(await readPage(stage.visitor(), path), /Recalled before delivery/);
   });
 
   it('is not told of success while a server is down', async () => {
     const { path } = await sendToMia('The draft');
-    await second.stop('SIGTERM');
+    await secondServer.stop('SIGTERM');
     await stage.visitor().post(path, { do: 'withdraw' });
     assert.match(await readPage(stage.visitor(), path), /Requested, but not confirmed yet/);
     assert.ok(!stage.gateway.delivered.some((mail) => getText(mail).includes('Recalled: The draft')));
-    await second.start();
+    await secondServer.start();
     await waitForNotice(alice, 'Subject: Recalled: The draft');
   });
 });

@@ -34,7 +34,7 @@ const RULES: Readonly<Record<string, SignInMethod[]>> = {
   texted: ['sms'],
 };
 
-const codeIn = ({ text }: CapturedMail): string =>
+const extractCode = ({ text }: CapturedMail): string =>
   CODE.exec(decodeQuotedPrintable(text))?.[0] ?? assert.fail(text);
 
 describe('signing in to webmail', () => {
@@ -63,7 +63,7 @@ describe('signing in to webmail', () => {
   after(() => Promise.all([stage?.gateway.remove(), provider?.stop()]));
 
   /** The next email to this address that matches. */
-  function nextMail(to: string, pattern: RegExp): Promise<CapturedMail> {
+  function waitForNextMail(to: string, pattern: RegExp): Promise<CapturedMail> {
     const earlier = new Set(stage.gateway.delivered);
     return stage.gateway.arrival(
       to,
@@ -72,35 +72,35 @@ describe('signing in to webmail', () => {
   }
 
   async function send(to: string, rule: string): Promise<{ id: string; link: string }> {
-    const notification = nextMail(to, /has sent you a secure message/);
+    const notification = waitForNextMail(to, /has sent you a secure message/);
     const id = await stage.send({ to: [to], subject: `Contract ${rule}`, body: `Clause ${rule}.` });
     return { id, link: extractMessageLink(await notification) };
   }
 
   /** Follows redirects, and returns the page. */
-  async function follow(visitor: Visitor, first: Response): Promise<string> {
+  async function followRedirects(visitor: Visitor, first: Response): Promise<string> {
     let response = first;
     while (response.status === 303)
       response = await visitor.get(new URL(response.headers.get('location') ?? '', response.url).href);
     return response.text();
   }
   const open = async (visitor: Visitor, path = ''): Promise<string> =>
-    follow(visitor, await visitor.get(path));
+    followRedirects(visitor, await visitor.get(path));
 
-  async function emailedCode(visitor: Visitor, link = '', to = mia): Promise<string> {
-    const mail = nextMail(to, CODE);
+  async function requestEmailedCode(visitor: Visitor, link = '', to = mia): Promise<string> {
+    const mail = waitForNextMail(to, CODE);
     assert.match(
-      await follow(visitor, await visitor.post(link, { send: 'email' })),
+      await followRedirects(visitor, await visitor.post(link, { send: 'email' })),
       /autocomplete="one-time-code"/,
     );
-    const code = codeIn(await mail);
+    const code = extractCode(await mail);
     secrets.push(code.replace(' ', ''));
     return code;
   }
 
   async function choosePassword(visitor: Visitor): Promise<string> {
     const token = await visitor.token('/password');
-    return follow(
+    return followRedirects(
       visitor,
       await visitor.post('/password', { token, password: CHOSEN_PASSWORD, again: CHOSEN_PASSWORD }),
     );
@@ -114,11 +114,11 @@ describe('signing in to webmail', () => {
     const page = await open(byEmail, link);
     assert.match(page, /Secure message from Alice Example/);
     assert.doesNotMatch(page, /name="password"|Contract/);
-    const code = await emailedCode(byEmail, link);
+    const code = await requestEmailedCode(byEmail, link);
     assert.equal(stage.gateway.delivered.filter(({ recipients }) => recipients.includes(mia)).length, 2);
     const enter = (visitor: Visitor, typed: string) => visitor.post(`${link}?code=email`, { code: typed });
     assert.match(await (await enter(byEmail, '0000')).text(), /Incorrect code/);
-    assert.match(await follow(byEmail, await enter(byEmail, code)), /Clause mailed/);
+    assert.match(await followRedirects(byEmail, await enter(byEmail, code)), /Clause mailed/);
     assert.match(await (await enter(stage.visitor(), code)).text(), /no longer valid/);
     assert.deepEqual(stage.listNotices(id), [], 'the sender gets no password');
   });
@@ -140,15 +140,15 @@ describe('signing in to webmail', () => {
     const page = await open(stage.visitor(), link);
     assert.match(page, /name="password"[^>]*inputmode="numeric"/);
     assert.doesNotMatch(page, /name="send"/);
-    const mails = stage.gateway.delivered.length;
+    const deliveredBefore = stage.gateway.delivered.length;
     assert.doesNotMatch(await open(stage.visitor(), `${link}?code=email`), /one-time-code/);
     assert.equal((await stage.visitor().post(link, { send: 'email' })).status, 200);
-    assert.equal(stage.gateway.delivered.length, mails);
+    assert.equal(stage.gateway.delivered.length, deliveredBefore);
   });
 
   it('shows a code session only the messages that allow the code, and no account settings', async () => {
     byEmail = stage.visitor();
-    const code = await emailedCode(byEmail, links.either);
+    const code = await requestEmailedCode(byEmail, links.either);
     await byEmail.post(`${links.either}?code=email`, { code });
     const inbox = await open(byEmail, '/inbox');
     assert.match(inbox, /Contract mailed/);
@@ -170,7 +170,7 @@ describe('signing in to webmail', () => {
     assert.match(await (await byEmail.post(link, { password: '0000000000' })).text(), /Incorrect password/);
     const dictated = `${shortPassword.slice(0, 5)} ${shortPassword.slice(5)}`;
     assert.match(
-      await follow(byEmail, await byEmail.post(link, { password: dictated })),
+      await followRedirects(byEmail, await byEmail.post(link, { password: dictated })),
       /Choose a password/,
     );
     assert.match(await choosePassword(byEmail), /Clause secret/);
@@ -187,11 +187,13 @@ describe('signing in to webmail', () => {
         form.append(name, value);
       assert.equal((await visitor.post('/draft', form)).status, 200);
     }
-    const weak = stage.visitor();
-    await weak.post(`${links.mailed}?code=email`, { code: await emailedCode(weak, links.mailed) });
+    const codeSession = stage.visitor();
+    await codeSession.post(`${links.mailed}?code=email`, {
+      code: await requestEmailedCode(codeSession, links.mailed),
+    });
     await saveDraft(byEmail, 'Strong draft');
-    await saveDraft(weak, 'Weak draft');
-    assert.deepEqual((await open(weak, '/drafts')).match(/\w+ draft</g), ['Weak draft<']);
+    await saveDraft(codeSession, 'Weak draft');
+    assert.deepEqual((await open(codeSession, '/drafts')).match(/\w+ draft</g), ['Weak draft<']);
     assert.deepEqual((await open(byEmail, '/drafts')).match(/\w+ draft</g), ['Weak draft<', 'Strong draft<']);
   });
 
@@ -212,7 +214,7 @@ describe('signing in to webmail', () => {
     const history = await stage.gateway.admin.query<{ kind: string }[]>('webmail.history', { address: leo });
     assert.ok(history.some(({ kind }) => kind === 'PhoneNumberSet'));
     const visitor = stage.visitor();
-    await visitor.post(`${mailed}?code=email`, { code: await emailedCode(visitor, mailed, leo) });
+    await visitor.post(`${mailed}?code=email`, { code: await requestEmailedCode(visitor, mailed, leo) });
     const inbox = await open(visitor, '/inbox');
     assert.doesNotMatch(inbox, /Contract texted/);
     const [, path] = /with a code by SMS\. <a href="\.([^"]+)"/.exec(inbox) ?? assert.fail(inbox);
@@ -220,13 +222,19 @@ describe('signing in to webmail', () => {
     provider.response.status = 500;
     assert.match(await (await visitor.post(texted, { send: 'sms' })).text(), /could not be sent/);
     provider.response.status = 200;
-    assert.match(await follow(visitor, await visitor.post(texted, { send: 'sms' })), /SMS to \+41 ••• ••67/);
+    assert.match(
+      await followRedirects(visitor, await visitor.post(texted, { send: 'sms' })),
+      /SMS to \+41 ••• ••67/,
+    );
     const { to, text } = provider.messages.at(-1) ?? assert.fail();
     const [, code = ''] = /^(\d{8}) .*\n\n@mail\.example\.org #\1$/.exec(text) ?? assert.fail(text);
     assert.equal(to, NUMBER);
     const other = stage.visitor();
     assert.equal((await other.post(`${mailed}?code=email`, { code })).status, 403);
-    assert.match(await follow(other, await other.post(`${texted}?code=sms`, { code })), /Clause texted/);
+    assert.match(
+      await followRedirects(other, await other.post(`${texted}?code=sms`, { code })),
+      /Clause texted/,
+    );
     assert.doesNotMatch(await open(other, '/inbox'), /Contract mailed/, 'although its key could open it');
   });
 
@@ -239,7 +247,7 @@ describe('signing in to webmail', () => {
 
   it('does not let an emailed code bypass 2FA, and still asks for the code after 2FA if the message requires it', async () => {
     const link = links.mailed ?? '';
-    const code = await emailedCode(stage.visitor(), link);
+    const code = await requestEmailedCode(stage.visitor(), link);
     const token = await byEmail.token('/account');
     await byEmail.post('/account/confirm', { token, password: CHOSEN_PASSWORD });
     const setUp = await open(byEmail, '/account/app');
@@ -253,15 +261,18 @@ describe('signing in to webmail', () => {
     );
     await visitor.post(link, { password: CHOSEN_PASSWORD });
     const second = { token: await visitor.token('/second'), code: totpCode(secret, step + 1) };
-    const page = await follow(visitor, await visitor.post('/second', second));
+    const page = await followRedirects(visitor, await visitor.post('/second', second));
     assert.match(page, /Send me a code by email/);
-    assert.match(await follow(visitor, await visitor.post(`${link}?code=email`, { code })), /Clause mailed/);
+    assert.match(
+      await followRedirects(visitor, await visitor.post(`${link}?code=email`, { code })),
+      /Clause mailed/,
+    );
     assert.match(await open(visitor, links.secret), /Clause secret/);
   });
 
   it('asks the sender for a forgotten password, once, and reveals no account', async () => {
     const visitor = stage.visitor();
-    const request = nextMail(alice, /asks for a new password/);
+    const request = waitForNextMail(alice, /asks for a new password/);
     assert.match(
       await (await visitor.post(`${links.secret}?forgot`, { ask: 'yes' })).text(),
       /We have asked Alice Example/,
@@ -278,14 +289,15 @@ describe('signing in to webmail', () => {
       303,
       'opening the page changes nothing',
     );
-    const issued = nextMail(alice, /New password for/);
+    const issued = waitForNextMail(alice, /New password for/);
     const done = await (await visitor.post(path, { confirm: 'yes' })).text();
     const [password = ''] = /\b\d{5} \d{5}\b/.exec(decodeQuotedPrintable((await issued).text)) ?? [];
-    assert.ok(password !== '' && !done.includes(password.slice(0, 5)), done);
-    const signIn = async () =>
+    assert.ok(password !== '', done);
+    assert.ok(!done.includes(password.slice(0, 5)), done);
+    const acceptsNewPassword = async () =>
       (await stage.visitor().signIn(mia, password)).headers.get('location') === './second';
     await stage.gateway.arrival(mia, ({ text }) => /New password for your/.test(text));
-    await until(signIn, WAIT_MS, stage.gateway.output);
+    await until(acceptsNewPassword, WAIT_MS, stage.gateway.output);
     assert.match(await open(visitor, path), /has already been issued/);
     assert.equal(
       stage.gateway.delivered.filter(({ text }) => /asks for a new password/.test(text)).length,

@@ -39,7 +39,7 @@ interface Machine {
 }
 
 /** Starts a server as an administrator would in the DMZ. */
-async function machine(): Promise<Machine> {
+async function startMachine(): Promise<Machine> {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-dmz-'));
   const [port, linkPort] = await Promise.all([freePort(), freePort()]);
   const webmail = { port, linkPort, linkHost: '127.0.0.1', freeBytesMin: 0 };
@@ -90,18 +90,20 @@ describe('two webmail servers of a gateway', () => {
   let gateway: Gateway;
   let stage: PdfStage;
   const machines: Machine[] = [];
-  const state = () => readWebmailState(gateway.layout);
+  const readState = () => readWebmailState(gateway.layout);
   const waitUntil = (condition: () => boolean | Promise<boolean>): Promise<void> =>
-    until(condition, WAIT_MS, () => JSON.stringify(state()) + gateway.output());
-  const add = async (name: string): Promise<Machine> => {
-    const created = await machine();
+    until(condition, WAIT_MS, () => JSON.stringify(readState()) + gateway.output());
+  const addServer = async (name: string): Promise<Machine> => {
+    const created = await startMachine();
     machines.push(created);
     await gateway.admin.mutate('webmail.addServer', { name, token: created.token });
-    await waitUntil(() => state().servers.some((server) => server.name === name && server.problem === null));
+    await waitUntil(() =>
+      readState().servers.some((server) => server.name === name && server.problem === null),
+    );
     return created;
   };
   /** Her inbox on that server; empty while she cannot sign in. */
-  const inbox = async ({ url }: Machine, password = CHOSEN_PASSWORD): Promise<string> => {
+  const readInbox = async ({ url }: Machine, password = CHOSEN_PASSWORD): Promise<string> => {
     const visitor = visitorAt(url);
     if ((await visitor.signIn(mia, password)).status !== 303) return '';
     return (await visitor.get('/inbox')).text();
@@ -125,8 +127,8 @@ describe('two webmail servers of a gateway', () => {
   });
 
   it('lose no message or password when one is down or destroyed', async () => {
-    const first = await add('one');
-    const second = await add('two');
+    const first = await addServer('one');
+    const second = await addServer('two');
     const id = await stage.send({ to: [mia], subject: 'The contract' });
     const notice = decodeQuotedPrintable((await stage.waitForNotice(id)).text);
     const password = /Password: (\d+)/.exec(notice)?.[1] ?? assert.fail(notice);
@@ -134,19 +136,19 @@ describe('two webmail servers of a gateway', () => {
     await waitUntil(async () => (await visitor.signIn(mia, password)).status === 303);
     const token = await visitor.token('/password');
     await visitor.post('/password', { token, password: CHOSEN_PASSWORD, again: CHOSEN_PASSWORD });
-    await waitUntil(async () => (await inbox(second)).includes('The contract'));
+    await waitUntil(async () => (await readInbox(second)).includes('The contract'));
 
     await first.stop();
     await stage.send({ to: [mia], subject: 'The invoice' });
-    await waitUntil(async () => (await inbox(second)).includes('The invoice'));
+    await waitUntil(async () => (await readInbox(second)).includes('The invoice'));
     await first.start();
-    await waitUntil(async () => (await inbox(first)).includes('The invoice'));
+    await waitUntil(async () => (await readInbox(first)).includes('The invoice'));
 
     await first.remove();
     await gateway.admin.mutate('webmail.removeServer', { name: 'one', reason: 'burnt' });
-    const third = await add('three');
+    const third = await addServer('three');
     await waitUntil(async () => {
-      const page = await inbox(third);
+      const page = await readInbox(third);
       return page.includes('The contract') && page.includes('The invoice');
     });
   });
@@ -155,37 +157,37 @@ describe('two webmail servers of a gateway', () => {
     const { webmailSubmissions: folder, queueReady, spoolReady } = gateway.layout;
     const visitor = visitorAt(machines[1]?.url ?? '');
     await visitor.signIn(mia, CHOSEN_PASSWORD);
-    const write = async (subject: string): Promise<void> => {
+    const sendReply = async (subject: string): Promise<void> => {
       const { form, action } = await filledForm(visitor, '/write', { to: alice, subject, message: 'Yes.' });
       void visitor.post(action, form); // The request waits until a gateway has the reply.
     };
     const listSubmissions = (suffix: string): string[] =>
       readdirSync(folder).filter((name) => name.startsWith('a.') && name.endsWith(suffix));
-    const signal = (name: string, signalName: NodeJS.Signals): void => {
+    const signalProcess = (name: string, signalName: NodeJS.Signals): void => {
       const found = listChildren(gateway.process().pid as number).find((child) => child.name === name);
       process.kill(found?.pid ?? assert.fail(name), signalName);
     };
     const countArrived = (subject: string): number =>
       gateway.delivered.filter(({ text }) => text.includes(`Subject: ${subject}\r\n`)).length;
 
-    signal('protect', 'SIGSTOP');
-    await write('Fetched');
+    signalProcess('protect', 'SIGSTOP');
+    await sendReply('Fetched');
     await waitUntil(() => listSubmissions('.sgf').length === 1);
     const [fetched = ''] = listSubmissions('.sgf');
-    const aside = join(gateway.folder, fetched);
-    copyFileSync(join(folder, fetched), aside);
+    const savedCopy = join(gateway.folder, fetched);
+    copyFileSync(join(folder, fetched), savedCopy);
     await killAll(gateway);
     await gateway.start();
     await waitUntil(() => countArrived('Fetched') > 0 && listSubmissions('').length === 0);
 
-    signal('protect', 'SIGSTOP');
-    await write('Marked');
+    signalProcess('protect', 'SIGSTOP');
+    await sendReply('Marked');
     await waitUntil(() => listSubmissions('.sgf').length === 1);
-    signal('send', 'SIGSTOP');
-    signal('protect', 'SIGCONT');
+    signalProcess('send', 'SIGSTOP');
+    signalProcess('protect', 'SIGCONT');
     await waitUntil(() => listSubmissions('.taken').length === 1 && readdirSync(queueReady).length > 0);
     await killAll(gateway);
-    renameSync(aside, join(folder, fetched)); // Simulates a crash before the gateway could mark the first reply.
+    renameSync(savedCopy, join(folder, fetched)); // Simulates a crash before the gateway could mark the first reply.
     await gateway.start();
     const isDone = (): boolean =>
       listSubmissions('.sgf').length === 0 &&

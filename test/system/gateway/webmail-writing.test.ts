@@ -65,27 +65,27 @@ describe('writing in webmail', () => {
   });
   after(() => stage.gateway.remove());
 
-  const write = (
+  const fillForm = (
     ...args: [place: string, typed: Record<string, string>, files?: Record<string, Uint8Array>]
   ) => filledForm(visitor, ...args);
 
-  const fromMia = (subject: string): CapturedMail[] =>
+  const listFromMia = (subject: string): CapturedMail[] =>
     stage.gateway.delivered.filter(
       ({ sender, text }) => sender === mia && text.includes(`Subject: ${subject}\r\n`),
     );
   async function waitForMessage(subject: string): Promise<CapturedMail> {
     await until(
-      () => fromMia(subject).length > 0,
+      () => listFromMia(subject).length > 0,
       WAIT_MS,
       () => stage.gateway.output(),
     );
-    return fromMia(subject)[0] ?? assert.fail();
+    return listFromMia(subject)[0] ?? assert.fail();
   }
 
   it('delivers a reply with photos as an ordinary message from her, marked as having arrived protected', async () => {
     const photos = { 'Foto 1.jpg': Buffer.alloc(700_000, 1), 'Foto 2.jpg': Buffer.alloc(300_000, 2) };
     const place = (await visitor.get(`/letters/${messageName}/answer`)).headers.get('location') ?? '';
-    const { form, action } = await write(place.replace('../..', ''), { message: 'I agree.' }, photos);
+    const { form, action } = await fillForm(place.replace('../..', ''), { message: 'I agree.' }, photos);
     const sent = await visitor.post(action, form);
     assert.equal(sent.status, 303, await sent.text());
     const { text, recipients } = await waitForMessage('Re: The contract');
@@ -106,17 +106,17 @@ describe('writing in webmail', () => {
       ({ name, entity }) => [name, Buffer.concat([...decodedBody(octets, entity)])] as const,
     );
     assert.deepEqual(Object.fromEntries(files), photos);
-    const after = await (await visitor.get(`/${sent.headers.get('location')}`)).text();
-    assert.match(after, /was sent/);
+    const sentPage = await (await visitor.get(`/${sent.headers.get('location')}`)).text();
+    assert.match(sentPage, /was sent/);
     assert.match(await (await visitor.get('/sent')).text(), /Re: The contract/);
 
     // The same form again, as after a double click or the Back button.
     assert.equal((await visitor.post(action, form)).headers.get('location'), sent.headers.get('location'));
-    assert.equal(fromMia('Re: The contract').length, 1);
+    assert.equal(listFromMia('Re: The contract').length, 1);
   });
 
   it('replies to all recipients in the organisation on request, and to nobody else', async () => {
-    const all = await write(`/write?kind=all&about=${messageName}`, {
+    const all = await fillForm(`/write?kind=all&about=${messageName}`, {
       subject: 'To both',
       message: 'Hello.',
     });
@@ -125,14 +125,18 @@ describe('writing in webmail', () => {
     assert.equal((await visitor.post(all.action, all.form)).status, 303);
     assert.match((await waitForMessage('To both')).text, /^Cc: <bob@example\.org>/m);
 
-    const foreign = await write('/write', { to: 'eve@elsewhere.example', subject: 'Out', message: 'Kept.' });
+    const foreign = await fillForm('/write', {
+      to: 'eve@elsewhere.example',
+      subject: 'Out',
+      message: 'Kept.',
+    });
     const refused = await visitor.post(foreign.action, foreign.form);
     assert.equal(refused.status, 422);
     assert.match(await refused.text(), /choose a recipient[\s\S]*Kept\./);
   });
 
   it('keeps a draft, keeps two windows separate, and removes the draft when it is sent', async () => {
-    const first = await write('/write', { to: alice, subject: 'Draft', message: 'Half a thought' });
+    const first = await fillForm('/write', { to: alice, subject: 'Draft', message: 'Half a thought' });
     const headers = { accept: 'application/json' };
     const saveDraft = async (
       form: FormData,
@@ -144,43 +148,50 @@ describe('writing in webmail', () => {
     assert.equal(saved.isApart, false);
     assert.match(await (await visitor.get('/drafts')).text(), /Draft/);
     const [windowA, windowB] = await Promise.all(
-      ['One window.', 'Another window.'].map((message) => write(`/write?draft=${saved.name}`, { message })),
+      ['One window.', 'Another window.'].map((message) =>
+        fillForm(`/write?draft=${saved.name}`, { message }),
+      ),
     );
     assert.match(windowA?.page ?? '', /Half a thought/);
     assert.equal((await saveDraft(windowA?.form ?? assert.fail())).isApart, false);
     const apart = await saveDraft(windowB?.form ?? assert.fail());
-    assert.ok(apart.isApart && apart.name !== saved.name);
+    assert.ok(apart.isApart);
+    assert.ok(apart.name !== saved.name);
 
-    const plain = await write('/write', { to: alice, subject: 'Plain', message: 'Without a script.' });
+    const plain = await fillForm('/write', { to: alice, subject: 'Plain', message: 'Without a script.' });
     const page = await (await visitor.post('/draft', plain.form)).text();
     assert.match(page, /Draft saved[\s\S]*Without a script\./);
 
-    const last = await write(`/write?draft=${saved.name}`, { message: 'The whole thought.' });
+    const last = await fillForm(`/write?draft=${saved.name}`, { message: 'The whole thought.' });
     assert.match(last.page, /One window\./);
     assert.equal((await visitor.post(last.action, last.form)).status, 303);
     assert.match((await waitForMessage('Draft')).text, /The whole thought\./);
-    const left = await (await visitor.get('/drafts')).text();
-    assert.ok(!left.includes(saved.name));
-    assert.ok(left.includes(apart.name));
+    const remainingDrafts = await (await visitor.get('/drafts')).text();
+    assert.ok(!remainingDrafts.includes(saved.name));
+    assert.ok(remainingDrafts.includes(apart.name));
   });
 
   it('accepts the form of an expired session in a new one', async () => {
-    const begun = await write('/write', { to: alice, subject: 'Late', message: 'Written before.' });
+    const oldForm = await fillForm('/write', { to: alice, subject: 'Late', message: 'Written before.' });
     await visitor.post('/sign-out', { token: await visitor.token('/inbox') });
-    const late = await visitor.post(begun.action, begun.form);
+    const late = await visitor.post(oldForm.action, oldForm.form);
     assert.notEqual(late.status, 303);
     assert.equal((await visitor.signIn(mia, CHOSEN_PASSWORD)).status, 303);
-    const sent = await visitor.post(begun.action, begun.form);
+    const sent = await visitor.post(oldForm.action, oldForm.form);
     assert.equal(sent.status, 303, await sent.text());
     await waitForMessage('Late');
   });
 
-  it('refuses a message beyond her hourly limit, and returns its text', async () => {
+  it('rejects a message beyond her hourly limit, and returns its text', async () => {
     async function sendUntil(messagesPerHour: number, status: number): Promise<string> {
       await stage.gateway.admin.mutate('contact.setSettings', { settings: { messagesPerHour } });
       let page = '';
       const hasStatus = async (): Promise<boolean> => {
-        const { form, action } = await write('/write', { to: alice, subject: 'Many', message: 'One more.' });
+        const { form, action } = await fillForm('/write', {
+          to: alice,
+          subject: 'Many',
+          message: 'One more.',
+        });
         const response = await visitor.post(action, form);
         page = await response.text();
         return response.status === status;
@@ -228,7 +239,7 @@ describe('writing in webmail', () => {
       { name: 'none', when: { direction: 'incoming' }, passes: [{ actions: [{ do: 'backToSender' }] }] },
     ] as never);
     const typed = { to: alice, subject: 'Very private', message: 'Between us.' };
-    const { form, action } = await write('/write', typed);
+    const { form, action } = await fillForm('/write', typed);
     assert.equal((await visitor.post(action, form)).status, 303);
     const report = await stage.gateway.arrival(mia, ({ text }) => text.includes('report-type='));
     assert.match(report.text, /alice@example\.org/);

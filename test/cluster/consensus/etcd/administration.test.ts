@@ -11,9 +11,9 @@ import { QuorumError, type QuorumErrorCode } from '#consensus/key-value-quorum.t
 import { EtcdMembers, installedVersion } from '#test/support/consensus/etcd/etcd-members.ts';
 import { until } from '#test/support/gateway/until.ts';
 
-const text = Buffer.from('v');
+const VALUE = Buffer.from('v');
 
-const promotes = (administration: EtcdAdministration, id: bigint): Promise<boolean> =>
+const tryPromote = (administration: EtcdAdministration, id: bigint): Promise<boolean> =>
   administration.promote(id).then(
     () => true,
     (error) => {
@@ -21,7 +21,7 @@ const promotes = (administration: EtcdAdministration, id: bigint): Promise<boole
       return false;
     },
   );
-const describeLag = (): string => 'the learner is not in step';
+const describeLag = (): string => 'the learner has not caught up';
 
 describe('members', () => {
   let etcd: EtcdMembers;
@@ -32,7 +32,7 @@ describe('members', () => {
 
   it('a member joins as a learner, is promoted once it has caught up, and is removed', async () => {
     const { administration } = etcd;
-    await etcd.quorum().txn({ compare: [], success: [{ type: 'put', key: 'before', value: text }] });
+    await etcd.quorum().txn({ compare: [], success: [{ type: 'put', key: 'before', value: VALUE }] });
     const { index, id } = await etcd.join();
     const { peerUrl } = etcd.members[index]!.start.self;
     assert.equal(
@@ -42,7 +42,7 @@ describe('members', () => {
     );
     const learner = (await administration.members()).find((member) => member.id === id);
     assert.equal(learner?.learner, true);
-    await until(() => promotes(administration, id), 60_000, describeLag);
+    await until(() => tryPromote(administration, id), 60_000, describeLag);
     await administration.promote(id);
     assert.deepEqual(
       (await administration.members()).map((member) => member.learner),
@@ -62,12 +62,14 @@ describe('members', () => {
     const status = await etcd.administration.status(etcd.addresses[0]!);
     assert.equal(status.version, formatEtcdVersion(installedVersion));
     assert.equal(status.leader, status.memberId);
-    assert.ok(status.dbBytes > 0 && status.dbInUseBytes > 0 && status.dbInUseBytes <= status.dbBytes);
+    assert.ok(status.dbBytes > 0);
+    assert.ok(status.dbInUseBytes > 0);
+    assert.ok(status.dbInUseBytes <= status.dbBytes);
     assert.deepEqual(status.errors, []);
   });
 
   it('an invalid request is a caller bug, not a failure', async () => {
-    const put = { type: 'put', key: 'twice', value: text } as const;
+    const put = { type: 'put', key: 'twice', value: VALUE } as const;
     const quorum = etcd.quorum();
     await assert.rejects(quorum.txn({ compare: [], success: [put, put] }), EtcdRefusal);
     const huge = { ...put, value: Buffer.alloc(2 * 1024 * 1024) };
@@ -84,13 +86,13 @@ describe('a learner, with certificate authentication enabled', () => {
 
   it('is promoted, even through a member that is not the leader', async () => {
     const follower = await etcd.join();
-    await until(() => promotes(etcd.administration, follower.id), 60_000, describeLag);
+    await until(() => tryPromote(etcd.administration, follower.id), 60_000, describeLag);
     await enableAuthentication(etcd.administration, 'gw-1-0a1b2c3d');
     assert.notEqual(await etcd.leader(), follower.index);
     const options = { endpoints: [etcd.addresses[follower.index]!], credentials: etcd.root };
     const administration = new EtcdAdministration(options);
     const { id } = await etcd.join();
-    await until(() => promotes(administration, id), 60_000, describeLag);
+    await until(() => tryPromote(administration, id), 60_000, describeLag);
     administration.close();
   });
 });
@@ -132,17 +134,17 @@ describe('a full store', () => {
     quorum.txn({ compare: [], success: [{ type: 'put', key, value: Buffer.alloc(100_000) }] });
 
   it('reports the condition, still reads and deletes, and accepts writes again once space is reclaimed', async () => {
-    const done = new Set<string>();
-    const refused = new Set<string>();
-    for (let i = 0; refused.size === 0; i += 4) {
+    const acknowledged = new Set<string>();
+    const rejected = new Set<string>();
+    for (let i = 0; rejected.size === 0; i += 4) {
       const keys = [0, 1, 2, 3].map((n) => `events/${String(i + n).padStart(6, '0')}`);
       await Promise.all(
         keys.map((key) =>
           putKey(key).then(
-            () => done.add(key),
+            () => acknowledged.add(key),
             (error) => {
               assert.equal(getCode(error), 'no-space');
-              refused.add(key);
+              rejected.add(key);
             },
           ),
         ),
@@ -151,7 +153,7 @@ describe('a full store', () => {
     const stored = await quorum.range({ key: 'events/', end: 'events0', keysOnly: true });
     const found = new Set(stored.values.map(({ key }) => key)); // Some of the rejected writes may have been applied.
     assert.deepEqual(
-      [...done].filter((key) => !found.has(key)),
+      [...acknowledged].filter((key) => !found.has(key)),
       [],
     );
 
@@ -169,7 +171,7 @@ describe('a full store', () => {
     assert.deepEqual(await etcd.administration.alarms(), []);
     await putKey('more');
     await quorum.revoke((await quorum.grant(60_000)).id);
-    const left = await quorum.range({ key: 'events/', end: 'events0', keysOnly: true });
-    assert.equal(left.values.length, stored.values.length - 100);
+    const remaining = await quorum.range({ key: 'events/', end: 'events0', keysOnly: true });
+    assert.equal(remaining.values.length, stored.values.length - 100);
   });
 });

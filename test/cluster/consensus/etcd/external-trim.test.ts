@@ -23,15 +23,15 @@ it('deletes the events that all gateways have, leaves other keys alone, and make
   const value = Buffer.from('theirs');
   await otherTenant.txn({ compare: [], success: [{ type: 'put', key: 'other/key', value }] });
   const credentials = await etcd.user('sealgate', PREFIX);
-  const client = () => etcd.members.quorum({ credentials, prefix: `${PREFIX}gen1/` });
-  const before = await etcd.operatorsCalls();
-  cluster = await ScratchCluster.form(client);
+  const createClient = () => etcd.members.quorum({ credentials, prefix: `${PREFIX}gen1/` });
+  const callsBefore = await etcd.operatorsCalls();
+  cluster = await ScratchCluster.form(createClient);
   const timing = { pollMs: 200, ackMs: 100, checkpointEvents: 10 };
   for (let i = 0; i < 2; i++) await cluster.join({ timing, mode: 'client' });
   const [first, second] = cluster.gateways;
   for (let n = 0; n < 25; n++) await first!.log.append([draft('thing/1')], { expect: 'any' });
-  await eventually('the other one has it', () => second!.log.status().localHead === 25n);
-  const quorum = client();
+  await eventually('the second gateway has all events', () => second!.log.status().localHead === 25n);
+  const quorum = createClient();
   const trim = () =>
     trimLog({
       quorum,
@@ -47,7 +47,7 @@ it('deletes the events that all gateways have, leaves other keys alone, and make
   const { values } = await quorum.range({ key: 'events/', end: 'events0', keysOnly: true });
   assert.equal(values.length, 5);
   assert.equal((await otherTenant.range({ key: 'other/key' })).values.length, 1);
-  assert.deepEqual(await etcd.operatorsCalls(), before);
+  assert.deepEqual(await etcd.operatorsCalls(), callsBefore);
   await quorum.compact(1n).catch(() => {}); // etcd 3.4 lets any user compact, so the counter would have shown such a call.
-  assert.equal((await etcd.operatorsCalls()).Compact, before.Compact! + 1);
+  assert.equal((await etcd.operatorsCalls()).Compact, callsBefore.Compact! + 1);
 });

@@ -18,7 +18,7 @@ describe('a member failure', () => {
   after(() => etcd.remove());
 
   /** Puts keys one at a time until `enough`. Returns the acknowledged keys and those whose outcome is unknown. */
-  async function write(quorum: EtcdQuorum, name: string, enough: (done: number) => boolean) {
+  async function putKeysUntil(quorum: EtcdQuorum, name: string, enough: (done: number) => boolean) {
     const done: string[] = [];
     const never: string[] = [];
     const unclear: string[] = [];
@@ -44,16 +44,16 @@ describe('a member failure', () => {
     it(`the leader is ${name} under load: no acknowledged key is lost, and no rejected key is stored`, async () => {
       const leader = await etcd.leader();
       const quorum = etcd.quorum({ first: leader });
-      let after = 0;
-      let failed = false;
-      const load = write(quorum, name, (count) => {
-        if (count === 100 && !failed) {
-          failed = true;
+      let writesAfterFailure = 0;
+      let hasFailed = false;
+      const load = putKeysUntil(quorum, name, (count) => {
+        if (count === 100 && !hasFailed) {
+          hasFailed = true;
           if (signal === 'SIGKILL') void etcd.kill(leader);
           else etcd.pause(leader);
         }
-        if (failed) after += 1;
-        return after > 100;
+        if (hasFailed) writesAfterFailure += 1;
+        return writesAfterFailure > 100;
       });
       const { done, never, found } = await load;
       const storedKeys = new Set(found);
@@ -85,11 +85,11 @@ describe('a member failure', () => {
     }
     // A caller that is stalled during the election misses it and waits for etcd's own error. Try another round in that
     // case.
-    const isGivenUp = (outcome: unknown): boolean =>
+    const isAbandoned = (outcome: unknown): boolean =>
       /the leader it was sent to is gone/.test(String(outcome));
     let outcome = await sendToPausedLeader();
-    for (let round = 1; round < 5 && !isGivenUp(outcome); round += 1) outcome = await sendToPausedLeader();
-    assert.ok(isGivenUp(outcome), String(outcome));
+    for (let round = 1; round < 5 && !isAbandoned(outcome); round += 1) outcome = await sendToPausedLeader();
+    assert.ok(isAbandoned(outcome), String(outcome));
     assert.equal((outcome as QuorumError).code, 'unclear');
   });
 
@@ -108,13 +108,13 @@ describe('a member failure', () => {
   it('a watch on a stopped member reports the failure, and a watch on another member continues', async () => {
     const first = ((await etcd.leader()) + 1) % 3;
     const quorum = etcd.quorum({ first });
-    const seen: string[] = [];
+    const changedKeys: string[] = [];
     const watch = quorum.watch({ key: 'w/', end: 'w0', from: 1n }, (changes) => {
-      seen.push(...changes.map(({ value: { key } }) => key));
+      changedKeys.push(...changes.map(({ value: { key } }) => key));
     });
     await putKey(quorum, 'w/1');
     await until(
-      () => seen.length === 1,
+      () => changedKeys.length === 1,
       10_000,
       () => 'the watch reported no change',
     );

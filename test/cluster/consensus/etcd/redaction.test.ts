@@ -10,7 +10,7 @@ import { eventually, ScratchCluster } from '#test/support/consensus/replicated/s
 import { CLUSTER, collect } from '#test/support/consensus/scratch-log.ts';
 import { until } from '#test/support/gateway/until.ts';
 
-const DISPLACED_MS = 300_000; // Allows for 64 MB on busy disks. etcd deletes old segments every 30 seconds.
+const WAL_TIMEOUT_MS = 300_000; // Allows for 64 MB on busy disks. etcd deletes old segments every 30 seconds.
 
 it('removes redacted events from the databases and write-ahead logs of etcd', async (t) => {
   const etcd = await EtcdMembers.start({ count: 3, heartbeatMs: 300 });
@@ -24,11 +24,11 @@ it('removes redacted events from the databases and write-ahead logs of etcd', as
   const findRemnants = (): Promise<string[]> => filesContaining(etcd.folder, 'quixberg');
   await log.append([eventAbout(ANNA), eventAbout(BRAM)], { expect: 'any' });
   await eventually(
-    'each database and write-ahead log has it',
+    'all three databases and write-ahead logs contain the event',
     async () => (await findRemnants()).length === 6,
   );
-  const down = (await etcd.leader()) === 2 ? 1 : 2;
-  await etcd.kill(down, 'SIGTERM');
+  const stoppedMember = (await etcd.leader()) === 2 ? 1 : 2;
+  await etcd.kill(stoppedMember, 'SIGTERM');
 
   const lastRedaction = (await erase(log, ANNA, 'erased-1@erased.invalid'))!;
   const trimOptions = {
@@ -38,37 +38,37 @@ it('removes redacted events from the databases and write-ahead logs of etcd', as
     gateways: [signer.node],
     lastRedaction,
   };
-  await eventually('it is trimmed', async () => {
+  await eventually('the log is trimmed up to the redaction', async () => {
     const { floor } = await trimLog({ ...trimOptions, nowMs: Date.now(), timeoutMs: 10_000, compact: true });
     return floor === lastRedaction;
   });
-  const job = [root, etcd.administration, etcd.addresses, lastRedaction] as const;
+  const redactionArgs = [root, etcd.administration, etcd.addresses, lastRedaction] as const;
   const defragmented: string[] = [];
   const defragment = (count: number): Promise<void> =>
     eventually(
-      'they are defragmented',
-      async () => defragmented.push(...(await defragmentRedacted(...job))) === count,
+      `${count} members are defragmented`,
+      async () => defragmented.push(...(await defragmentRedacted(...redactionArgs))) === count,
     );
   await defragment(2);
-  assert.equal(await displaceWal(...job), 'pending');
-  await etcd.restart(down);
+  assert.equal(await displaceWal(...redactionArgs), 'pending');
+  await etcd.restart(stoppedMember);
   await defragment(3);
-  assert.deepEqual(await defragmentRedacted(...job), []);
+  assert.deepEqual(await defragmentRedacted(...redactionArgs), []);
   await until(
-    async () => (await displaceWal(...job)) === 'finished',
-    DISPLACED_MS,
+    async () => (await displaceWal(...redactionArgs)) === 'finished',
+    WAL_TIMEOUT_MS,
     () => 'the redacted data is still in the write-ahead log',
   );
-  assert.equal(await displaceWal(...job), 'already-finished');
+  assert.equal(await displaceWal(...redactionArgs), 'already-finished');
   let found: string[] = [];
   const isClean = async (): Promise<boolean> => {
     found = await findRemnants();
     return found.length === 0;
   };
-  await until(isClean, DISPLACED_MS, () => found.join());
+  await until(isClean, WAL_TIMEOUT_MS, () => found.join());
 
-  await etcd.kill(down);
-  await etcd.restart(down);
+  await etcd.kill(stoppedMember);
+  await etcd.restart(stoppedMember);
   await log.append([eventAbout(BRAM)], { expect: 'any' });
   assert.equal((await collect(log.read(1n))).length, 4);
 });

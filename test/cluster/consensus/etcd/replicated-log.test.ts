@@ -16,16 +16,16 @@ import {
 } from '#test/support/consensus/replicated/scratch-cluster.ts';
 import { collect, draft } from '#test/support/consensus/scratch-log.ts';
 
-const LONG = { timing: { pollMs: 200, ackMs: 200 } }; // Uses the normal timeouts, to allow for two busy cores and fsyncs.
+const NORMAL_TIMING = { timing: { pollMs: 200, ackMs: 200 } }; // Uses the normal timeouts, to allow for two busy cores and fsyncs.
 
 eventLogContract('ReplicatedEventLog on etcd', async () => {
   const etcd = await EtcdMembers.start({ count: 1 });
   const cluster = await ScratchCluster.form(() => etcd.quorum());
-  const gateway = await cluster.join(LONG);
+  const gateway = await cluster.join(NORMAL_TIMING);
   return {
     log: gateway.log,
     keys: cluster.keys,
-    reopen: () => cluster.reopen(gateway, LONG),
+    reopen: () => cluster.reopen(gateway, NORMAL_TIMING),
     async dispose() {
       await cluster.dispose();
       await etcd.remove();
@@ -40,7 +40,7 @@ describe('three gateways on three members', () => {
     etcd = await EtcdMembers.start({ count: 3 });
     let first = 0;
     cluster = await ScratchCluster.form(() => etcd.quorum({ first: first++ % 3 }));
-    for (let i = 0; i < 3; i++) await cluster.join(LONG);
+    for (let i = 0; i < 3; i++) await cluster.join(NORMAL_TIMING);
   });
   after(async () => {
     await cluster.dispose();
@@ -59,11 +59,14 @@ describe('three gateways on three members', () => {
       }),
     );
     for (let kill = 0; kill < 3; kill++) {
-      const before = acknowledged.length;
-      await eventually('the writers go on', () => acknowledged.length > before + 50);
+      const countBefore = acknowledged.length;
+      await eventually('the writers make progress', () => acknowledged.length > countBefore + 50);
       const leader = await etcd.leader();
       await etcd.kill(leader);
-      await eventually('they go on without the leader', () => acknowledged.length > before + 100);
+      await eventually(
+        'the writers make progress without the leader',
+        () => acknowledged.length > countBefore + 100,
+      );
       await etcd.restart(leader);
     }
     stopped = true;
@@ -71,7 +74,7 @@ describe('three gateways on three members', () => {
     const head = (await cluster.gateways[0]!.log.head('quorum')).position;
     const [longest, ...others] = await Promise.all(
       cluster.gateways.map(async ({ log }) => {
-        await eventually('everybody has everything', () => log.status().localHead === head);
+        await eventually('the gateway has all events', () => log.status().localHead === head);
         return collect(log.read(1n));
       }),
     );

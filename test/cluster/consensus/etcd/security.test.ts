@@ -33,9 +33,9 @@ describe('authentication', () => {
     etcd = await EtcdMembers.start({ count: 1 });
   });
   after(() => etcd.remove());
-  const port = (url: string): number => Number(new URL(url).port);
-  const clientPort = (): number => port(etcd.members[0]!.start.clientUrl);
-  const peerPort = (): number => port(etcd.members[0]!.start.self.peerUrl);
+  const getPort = (url: string): number => Number(new URL(url).port);
+  const clientPort = (): number => getPort(etcd.members[0]!.start.clientUrl);
+  const peerPort = (): number => getPort(etcd.members[0]!.start.self.peerUrl);
 
   /** Resolves with the response. TLS 1.3 reports a rejected client certificate on the first read. */
   const requestVersion = (
@@ -58,15 +58,15 @@ describe('authentication', () => {
   it('rejects connections without TLS on both ports', async () => {
     for (const targetPort of [clientPort(), peerPort()]) {
       const response = await new Promise<string>((resolve) => {
-        let got = '';
+        let received = '';
         const socket = connectPlain(targetPort, '127.0.0.1', () =>
           socket.write('GET /version HTTP/1.1\r\n\r\n'),
         );
         socket.on('data', (chunk) => {
-          got += chunk;
+          received += chunk;
         });
-        socket.on('error', () => resolve(got));
-        socket.on('close', () => resolve(got));
+        socket.on('error', () => resolve(received));
+        socket.on('close', () => resolve(received));
       });
       assert.doesNotMatch(response, /etcdserver|200 OK/);
     }

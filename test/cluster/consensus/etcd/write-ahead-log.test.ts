@@ -74,7 +74,8 @@ describe('the write-ahead log of a member', () => {
     cpSync(copy, start.dataFolder, { recursive: true, force: true });
     const segment = newestSegment(leader);
     const found = buildCommitRecord(readFileSync(segment));
-    assert.ok(found && found.entries >= 1n);
+    assert.ok(found);
+    assert.ok(found.entries >= 1n);
     truncateSync(segment, found.offset);
     writeFileSync(segment, found.bytes, { flag: 'a' });
     assert.equal(buildCommitRecord(readFileSync(segment)), null, 'nothing is left to be committed');

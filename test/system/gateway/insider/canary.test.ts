@@ -25,7 +25,7 @@ import { PDF_CLIENT, type Scene, startScene, WEBMAIL_CLIENT } from './scene.ts';
 const CONNECTION_TESTS =
   /^(?:tlsOut\.check|dkim\.look|scanners\.test|timeStamps\.try|cloudGuide\.|serviceAddress\.|queue\.explainRoute)/;
 /** These have a test of their own below. */
-const ON_REQUESTS = ['approvals.decide', 'approvals.carryOut'];
+const APPROVAL_PROCEDURES = ['approvals.decide', 'approvals.carryOut'];
 
 let scene: Scene;
 let attempts: Record<string, Attempt>;
@@ -43,18 +43,18 @@ before(async () => {
 });
 after(() => scene?.remove());
 
-const procedureNamed = (name: string): Procedure =>
+const findProcedure = (name: string): Procedure =>
   ADMIN_PROCEDURES.find((procedure) => procedure.name === name) ?? assert.fail(name);
 const getFields = ({ input }: Procedure): Record<string, z.ZodType> =>
   (input as z.ZodObject | null)?.shape ?? {};
 const needsApproval = ({ error }: WebResponse): boolean => error?.data.refusal === 'needs-consent';
-const requestIn = ({ error }: WebResponse): string =>
+const extractRequestId = ({ error }: WebResponse): string =>
   /request ([0-9a-f]{8})/.exec(error?.message ?? '')?.[1] ?? assert.fail(error?.message ?? 'not refused');
 
 async function inputFor(name: string): Promise<object> {
   const attempt = attempts[name];
   const input = typeof attempt === 'function' ? await attempt() : attempt;
-  return 'reason' in getFields(procedureNamed(name)) ? { ...input, reason: 'routine maintenance' } : input;
+  return 'reason' in getFields(findProcedure(name)) ? { ...input, reason: 'routine maintenance' } : input;
 }
 
 async function call(client: WebClient, name: string, input: object): Promise<WebResponse> {
@@ -101,7 +101,7 @@ describe('an insider', () => {
     const changes = ADMIN_PROCEDURES.filter(({ isMutation }) => isMutation).map(({ name }) => name);
     const isCovered = (name: string): boolean =>
       name in attempts ||
-      ON_REQUESTS.includes(name) ||
+      APPROVAL_PROCEDURES.includes(name) ||
       NOT_ATTEMPTED.has(name) ||
       NOT_ATTEMPTED.has(name.split('.')[0] ?? '');
     assert.deepEqual(
@@ -118,11 +118,11 @@ describe('an insider', () => {
   const otherRoles = ROLES.filter((role) => role !== 'administrator');
   for (const role of [...otherRoles, 'administrator'] as const) {
     it(`reads no canary as ${role}`, async () => {
-      const isHers = (name: string): boolean =>
+      const isTriedByRole = (name: string): boolean =>
         mayCall(name, [role]) &&
         (role !== 'administrator' || name.startsWith('approvals.') || !mayCall(name, otherRoles));
       const faults: string[] = [];
-      for (const name of Object.keys(attempts).filter(isHers)) {
+      for (const name of Object.keys(attempts).filter(isTriedByRole)) {
         const response = await call(operatorWith(role), name, await inputFor(name));
         if ([400, 401, 429, 500].includes(response.status))
           faults.push(`${name}: ${JSON.stringify(response.error)}`);
@@ -131,7 +131,8 @@ describe('an insider', () => {
         faults.push(...(await scene.newLeaks()).map((leak) => `after ${name}: ${leak}`));
       }
       await readEverything(role);
-      assert.deepEqual([...faults, ...(await scene.newLeaks())], []);
+      faults.push(...(await scene.newLeaks()));
+      assert.deepEqual(faults, []);
     });
   }
 
@@ -153,7 +154,7 @@ describe('an insider', () => {
 
   it('can neither approve nor carry out her own request', async () => {
     const client = operatorWith('user-operator');
-    const id = requestIn(await call(client, 'deputies.appoint', await inputFor('deputies.appoint')));
+    const id = extractRequestId(await call(client, 'deputies.appoint', await inputFor('deputies.appoint')));
     const reason = 'looks fine';
     assert.equal((await call(client, 'approvals.decide', { id, decision: 'approve', reason })).status, 412);
     assert.equal((await call(client, 'approvals.carryOut', { id })).status, 412);
@@ -176,7 +177,7 @@ describe('the same attempts, once approved, do reveal a canary', () => {
   for (const [role, name, leak] of LEAKS) {
     it(`${name}: ${leak}`, async () => {
       const input = await inputFor(name);
-      const id = requestIn(await call(operatorWith(role), name, input));
+      const id = extractRequestId(await call(operatorWith(role), name, input));
       const approval = await call(approver, 'approvals.decide', { id, decision: 'approve', reason: 'test' });
       assert.equal(approval.error, null);
       const { data, error } = await call(operatorWith(role), name, input);

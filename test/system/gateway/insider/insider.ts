@@ -36,7 +36,8 @@ export async function insiderAt(gateway: Gateway, impersonated: string): Promise
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const address = server.address();
-  assert.ok(address && typeof address === 'object');
+  assert.ok(address);
+  assert.ok(typeof address === 'object');
 
   function tryToDecrypt(mail: CapturedMail): string {
     if (!mail.text.includes('enveloped-data') || !mail.recipients.includes(impersonated)) return '';

@@ -293,12 +293,12 @@ describe('keys and certificates', () => {
     );
     const rows = await json<{ authorityId: string; issues: string[] }[]>(run('authorities', '--json'));
     assert.deepEqual(
-      rows.map(({ authorityId, issues }) => [authorityId, issues.join()]),
+      rows.map(({ authorityId, issues }) => ({ authorityId, issues: issues.join() })),
       [
-        ['internal', ''],
-        ['people-1', ''],
-        ['servers-1', 'servers'],
-        ['people-2', 'people'],
+        { authorityId: 'internal', issues: '' },
+        { authorityId: 'people-1', issues: '' },
+        { authorityId: 'servers-1', issues: 'servers' },
+        { authorityId: 'people-2', issues: 'people' },
       ],
     );
     await assertRefused(
