@@ -19,10 +19,11 @@ import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.t
 import { type Postfix, postconfLines, postfix } from '#test/support/node/mail/send/real-servers.ts';
 
 const WITHIN_MS = 60_000;
-const FRONT = '127.0.33.1';
+const FRONTEND = '127.0.33.1';
 const BALANCER = '127.0.33.2';
 const CLIENT = '127.0.33.3';
 const proxyProtocol = [BALANCER];
+const NO_SERVER = /^$/;
 const MAIL = 'From: a@ours.example\r\nSubject: test\r\n\r\ntext\r\n';
 
 let cluster: ScratchCluster;
@@ -73,12 +74,13 @@ after(async () => {
   await cluster?.remove();
 });
 
-const print = async (on: Gateway, ...args: string[]) => succeeds(cli(on.settingsFile, 'cluster', ...args));
-const runLevel = (on: Gateway, level: string) =>
+const runClusterCommand = async (on: Gateway, ...args: string[]) =>
+  succeeds(cli(on.settingsFile, 'cluster', ...args));
+const setRunLevel = (on: Gateway, level: string) =>
   succeeds(cli(on.settingsFile, 'system', 'run-level', level, '--reason', 'test'));
 
 /** Waits until HAProxy's checks have passed for all servers but those that match. */
-async function allUpExcept(down: RegExp): Promise<void> {
+async function waitUntilAllUpExcept(down: RegExp): Promise<void> {
   let servers: [string, string][] = [];
   const matches = async (): Promise<boolean> => {
     servers = Object.entries(await haproxy!.servers());
@@ -89,7 +91,7 @@ async function allUpExcept(down: RegExp): Promise<void> {
 }
 
 async function sendThroughHaproxy(to: string, by: Gateway[]): Promise<void> {
-  const smtp = await RawSmtpClient.to(25, FRONT, CLIENT);
+  const smtp = await RawSmtpClient.to(25, FRONTEND, CLIENT);
   await smtp.expect(220);
   await smtp.expectReply('EHLO client.example', 250);
   await smtp.envelope('a@partner.example', to);
@@ -100,15 +102,15 @@ async function sendThroughHaproxy(to: string, by: Gateway[]): Promise<void> {
 }
 
 it('prints a configuration with which HAProxy reaches every service of both gateways', async () => {
-  const { out, error } = await print(first, 'haproxy', '--bind', FRONT);
+  const { out, error } = await runClusterCommand(first, 'haproxy', '--bind', FRONTEND);
   assert.equal(error, '');
   printed = out;
   // On one machine, the balancer needs a source address of its own.
   haproxy = await runHaproxy(printed.replace('default-server ', `default-server source ${BALANCER} `));
-  await allUpExcept(/^$/);
+  await waitUntilAllUpExcept(NO_SERVER);
   await sendThroughHaproxy('one@ours.example', [first, second]);
-  assert.equal((await fetch(`http://${FRONT}:${webPort}/healthz`)).status, 200);
-  assert.equal((await fetch(`http://${FRONT}:${webPort}/metrics`)).status, 403);
+  assert.equal((await fetch(`http://${FRONTEND}:${webPort}/healthz`)).status, 200);
+  assert.equal((await fetch(`http://${FRONTEND}:${webPort}/metrics`)).status, 403);
   const ldaps = /listen ldaps\n +bind (\S+)/.exec(printed)?.[1];
   const env = { ...process.env, LDAPTLS_REQCERT: 'never' };
   await promisify(execFile)('ldapsearch', ['-x', '-H', `ldaps://${ldaps}`, '-s', 'base', '-b', ''], { env });
@@ -116,16 +118,16 @@ it('prints a configuration with which HAProxy reaches every service of both gate
 });
 
 it('makes HAProxy and Postfix skip a gateway that greets with 421, while its admin UI stays available', async () => {
-  const { out } = await print(second, 'mail-settings', '--for', 'postfix');
+  const { out } = await runClusterCommand(second, 'mail-settings', '--for', 'postfix');
   mailServer = await postfix(...postconfLines(out));
-  await runLevel(first, 'draining');
-  await allUpExcept(/^(smtp|submission).*gw-1$/);
+  await setRunLevel(first, 'draining');
+  await waitUntilAllUpExcept(/^(smtp|submission).*gw-1$/);
   await sendThroughHaproxy('two@ours.example', [second]);
   mailServer.sendmail('a@ours.example', 'three@ours.example', MAIL);
   await second.arrival('three@ours.example');
   assert.equal(mailServer.deferred(), 0);
-  await runLevel(first, 'running');
-  await allUpExcept(/^$/);
+  await setRunLevel(first, 'running');
+  await waitUntilAllUpExcept(NO_SERVER);
 });
 
 it('still names a gateway that is down; the other, which requires a copy, stops greeting with 220', async () => {
@@ -136,9 +138,9 @@ it('still names a gateway that is down; the other, which requires a copy, stops 
     () => file,
   );
   await killWithEtcd(first);
-  await allUpExcept(/gw-1$|^(smtp|submission)/);
-  assert.equal((await fetch(`http://${FRONT}:${webPort}/healthz`)).status, 200);
-  assert.equal((await print(second, 'haproxy', '--bind', FRONT)).out, printed);
-  const { out } = await print(second, 'mail-settings');
+  await waitUntilAllUpExcept(/gw-1$|^(smtp|submission)/);
+  assert.equal((await fetch(`http://${FRONTEND}:${webPort}/healthz`)).status, 200);
+  assert.equal((await runClusterCommand(second, 'haproxy', '--bind', FRONTEND)).out, printed);
+  const { out } = await runClusterCommand(second, 'mail-settings');
   assert.match(out, /ours.example. IN MX 10 gw1.example.org.\n +ours.example. IN MX 10 gw2.example.org./);
 });

@@ -17,7 +17,7 @@ import { until } from '#test/support/gateway/until.ts';
 import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
 
 const WITHIN_MS = 30_000;
-const OURS = 'ours.example';
+const OWN_DOMAIN = 'ours.example';
 const reason = 'test';
 let cluster: ScratchCluster;
 let first: Gateway;
@@ -29,18 +29,18 @@ before(async () => {
   await cluster.join();
   [first, second] = cluster.gateways as [Gateway, Gateway];
   await cluster.waitForStatus(second, ({ members, writable }) => writable && members.every((m) => m.alive));
-  await addDomain(first, OURS);
+  await addDomain(first, OWN_DOMAIN);
   await publishRules(first, [
     { name: 'alone', when: { always: true }, passes: [{ actions: [{ do: 'nothing' }] }] },
   ]);
 });
 after(() => cluster?.remove());
 
-let count = 0;
+let messageCount = 0;
 async function readSelectors(on: Gateway): Promise<string[]> {
-  const to = `m${++count}@partner.example`;
-  const mail = `From: a@${OURS}\r\nSubject: x\r\n\r\nx\r\n`;
-  await submit(on.insidePort, { from: `a@${OURS}`, to: [to], mail });
+  const to = `m${++messageCount}@partner.example`;
+  const mail = `From: a@${OWN_DOMAIN}\r\nSubject: x\r\n\r\nx\r\n`;
+  await submit(on.insidePort, { from: `a@${OWN_DOMAIN}`, to: [to], mail });
   return selectorsIn((await on.arrival(to)).text);
 }
 
@@ -50,12 +50,14 @@ describe('a cluster of two', () => {
   });
 
   it('signs on both gateways with DKIM keys generated on one, and stops on both', async () => {
-    const { name } = await first.admin.mutate<DkimKeysRow>('dkim.make', { domain: OURS, reason });
-    await succeeds(cli(first.settingsFile, 'dkim', 'use', OURS, name, '--unchecked', '--reason', reason));
+    const { name } = await first.admin.mutate<DkimKeysRow>('dkim.make', { domain: OWN_DOMAIN, reason });
+    await succeeds(
+      cli(first.settingsFile, 'dkim', 'use', OWN_DOMAIN, name, '--unchecked', '--reason', reason),
+    );
     const signsWithBothKeys = async (): Promise<boolean> =>
       (await readSelectors(second)).join() === `${name},${name}-ed`;
     await until(signsWithBothKeys, WITHIN_MS, () => `the other gateway does not sign\n${second.output()}`);
-    await succeeds(cli(second.settingsFile, 'dkim', 'revoke', OURS, name, '--reason', 'stolen'));
+    await succeeds(cli(second.settingsFile, 'dkim', 'revoke', OWN_DOMAIN, name, '--reason', 'stolen'));
     const isStopped = async (): Promise<boolean> => (await readSelectors(first)).length === 0;
     await until(isStopped, WITHIN_MS, () => 'a revoked key signs on the other gateway');
   });
@@ -64,22 +66,22 @@ describe('a cluster of two', () => {
     const file = join(cluster.folder, 'door.yaml');
     writeFileSync(file, '- name: Blocked\n  senders: { refused: bad@partner.example }\n');
     await succeeds(cli(second.settingsFile, 'door', 'set', file, '--reason', reason));
-    const isRefused = async (): Promise<boolean> => {
+    const isRejected = async (): Promise<boolean> => {
       const smtp = await RawSmtpClient.connectAndGreet(first.outsidePort);
       smtp.raw('MAIL FROM:<bad@partner.example>\r\n');
       const reply = await smtp.readReply();
       smtp.close();
       return reply?.code === 550;
     };
-    await until(isRefused, WITHIN_MS, () => 'the rule is not in effect on the other gateway');
+    await until(isRejected, WITHIN_MS, () => 'the rule is not in effect on the other gateway');
   });
 
   it('recognises on one gateway a device that was added on the other, and restricts it to its senders', async () => {
-    const args = ['--senders', `scan@${OURS}`, '--by-address', 'yes', '--peers', '127.0.0.1'];
+    const args = ['--senders', `scan@${OWN_DOMAIN}`, '--by-address', 'yes', '--peers', '127.0.0.1'];
     await succeeds(cli(first.settingsFile, 'devices', 'add', 'scanner', ...args));
     const isSenderRejected = async (): Promise<boolean> => {
       const smtp = await RawSmtpClient.connectAndGreet(second.insidePort);
-      smtp.raw(`MAIL FROM:<a@${OURS}>\r\n`);
+      smtp.raw(`MAIL FROM:<a@${OWN_DOMAIN}>\r\n`);
       const reply = await smtp.readReply();
       smtp.close();
       return reply?.code === 550;
@@ -88,18 +90,18 @@ describe('a cluster of two', () => {
   });
 
   it('emails the alerts of a stopped gateway from the other, and reports when both are stopped', async () => {
-    const target = `it@${OURS}`;
+    const target = `it@${OWN_DOMAIN}`;
     await second.admin.mutate('alarms.setChannel', { name: 'team', kind: 'mail', target, reason });
-    const test = async () =>
+    const sendTestAlert = async () =>
       (await second.admin.mutate<{ problem: string | null }>('alarms.test', { name: 'team' })).problem;
     await second.admin.mutate('system.setRunLevel', { level: 'stopped', reason });
     await until(
-      async () => (await test()) === null,
+      async () => (await sendTestAlert()) === null,
       WITHIN_MS,
       () => cluster.output(),
     );
     await first.arrival(target, ({ text }) => text.includes('Alert test on gw-2'));
     await first.admin.mutate('system.setRunLevel', { level: 'stopped', reason });
-    assert.equal(await test(), 'this gateway is stopped, and no other gateway can send the email');
+    assert.equal(await sendTestAlert(), 'this gateway is stopped, and no other gateway can send the email');
   });
 });

@@ -25,22 +25,22 @@ import { until } from '#test/support/gateway/until.ts';
 import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 
 const WITHIN_MS = 120_000;
-const OURS = 'ours.example';
+const OWN_DOMAIN = 'ours.example';
 const CLIENT = 'client@clients.example';
 const REASON = 'phone call';
 let cluster: ScratchCluster;
 let voter: Gateway;
 let standby: Gateway;
 let hop: NextHop;
-let deferred: RegExp | null = /^RCPT.*later/;
+let deferredPattern: RegExp | null = /^RCPT.*later/;
 const wires = new Wires();
-const ids = new Map<string, string>();
+const spoolIds = new Map<string, string>();
 
 before(async () => {
   hop = await nextHop({
-    on: (line) => (deferred?.test(line) ? '451 4.2.0 not now' : undefined),
+    on: (line) => (deferredPattern?.test(line) ? '451 4.2.0 not now' : undefined),
   });
-  const routes = [OURS, 'example.org', 'clients.example', 'partner.example'].map((domain) => ({
+  const routes = [OWN_DOMAIN, 'example.org', 'clients.example', 'partner.example'].map((domain) => ({
     domain,
     host: '127.0.0.1',
     port: hop.port,
@@ -54,7 +54,7 @@ before(async () => {
     },
   });
   await cluster.init();
-  await addDomain(cluster.first, OURS);
+  await addDomain(cluster.first, OWN_DOMAIN);
   await cluster.join();
   [voter, standby] = cluster.gateways as [Gateway, Gateway];
   for (const gateway of [voter, standby]) await cluster.waitUntilHealthy(gateway);
@@ -82,33 +82,38 @@ const eventually = (condition: () => boolean | Promise<boolean>): Promise<void> 
 const onStandby = (...args: string[]) => cli(standby.settingsFile, ...args, '--reason', REASON);
 const listQuarantined = (on: Gateway) => on.admin.query<QuarantineRow[]>('queue.held');
 const listQueued = (on: Gateway) => on.admin.query<QueuedRow[]>('queue.list');
-const countFor = (address: string): number => hop.mails.filter(({ to }) => to.includes(address)).length;
+const countDeliveriesTo = (address: string): number =>
+  hop.mails.filter(({ to }) => to.includes(address)).length;
 
 describe('the help desk while the voter is down', () => {
   it("releases, deletes and bounces the voter's messages", async () => {
     for (const name of ['released', 'deleted', 'bounced'])
-      ids.set(name, await acceptMessage(voter, name, [`held@${OURS}`], `${name}@partner.example`));
-    ids.set('deferred', await acceptMessage(voter, 'deferred', [`later@${OURS}`]));
+      spoolIds.set(name, await acceptMessage(voter, name, [`held@${OWN_DOMAIN}`], `${name}@partner.example`));
+    spoolIds.set('deferred', await acceptMessage(voter, 'deferred', [`later@${OWN_DOMAIN}`]));
     await eventually(async () => (await listQuarantined(voter)).length === 3);
-    await untilTwoCopies([voter, standby], [...ids.values()], WITHIN_MS, () => cluster.output());
+    await untilTwoCopies([voter, standby], [...spoolIds.values()], WITHIN_MS, () => cluster.output());
     await killWithEtcd(voter);
     await eventually(async () => (await listQuarantined(standby)).length === 3);
     await eventually(async () => (await listQueued(standby)).some(({ attempts }) => attempts > 0));
 
     const rows = await listQuarantined(standby);
-    const holdId = (name: string): string => rows.find(({ spoolId }) => spoolId === ids.get(name))!.holdId;
+    const holdId = (name: string): string =>
+      rows.find(({ spoolId }) => spoolId === spoolIds.get(name))!.holdId;
     const [{ queueId }] = (await listQueued(standby)) as [QueuedRow];
     await succeeds(onStandby('queue', 'hold', queueId));
     await succeeds(onStandby('queue', 'delete', queueId));
     await succeeds(onStandby('quarantine', 'release', holdId('released'), '--skip-rule'));
     await succeeds(onStandby('quarantine', 'delete', holdId('deleted')));
     await succeeds(onStandby('quarantine', 'bounce', holdId('bounced')));
-    await eventually(() => countFor(`held@${OURS}`) === 1 && countFor('bounced@partner.example') === 1);
+    await eventually(
+      () =>
+        countDeliveriesTo(`held@${OWN_DOMAIN}`) === 1 && countDeliveriesTo('bounced@partner.example') === 1,
+    );
   });
 
   it('shows and resends a PDF password that was made offline, and unlocks its recipient', async () => {
     await pdfStage(standby).send({ to: [CLIENT], subject: 'Your results' });
-    await eventually(() => countFor(CLIENT) === 1 && countFor(alice) === 1);
+    await eventually(() => countDeliveriesTo(CLIENT) === 1 && countDeliveriesTo(alice) === 1);
     const { history } = await standby.admin.query<PdfPairDetail>('pdf.pair', {
       sender: alice,
       recipient: CLIENT,
@@ -120,17 +125,19 @@ describe('the help desk while the voter is down', () => {
     await succeeds(onStandby('pdf', 'resend-notice', ...pair));
     await succeeds(onStandby('pdf', 'unlock', ...pair));
     const password = out.trim().split('\n')[0]!;
-    await eventually(() => countFor(alice) === 2);
+    await eventually(() => countDeliveriesTo(alice) === 2);
     for (const { raw } of hop.mails.filter(({ to }) => to.includes(alice))) assert.ok(raw.includes(password));
     const unknown = { sender: alice, recipient: 'other@clients.example' };
     await assert.rejects(standby.admin.query('pdf.pair', unknown), /unreachable: gw-1/);
   });
 
   it('finds every action in the audit log when the voter is back, which repeats none', async () => {
-    deferred = null;
+    deferredPattern = null;
     await voter.start();
     await eventually(() => !existsSync(standby.layout.offlineJournal));
-    await eventually(() => [...ids.values()].every((id) => findOwners([voter, standby], id).length === 0));
+    await eventually(() =>
+      [...spoolIds.values()].every((id) => findOwners([voter, standby], id).length === 0),
+    );
     const search = `made offline on gw-2: ${REASON}`;
     const { rows } = await voter.admin.query<Page<AuditRow>>('audit.events', { search });
     assert.deepEqual(rows.map(({ kind }) => kind).reverse(), [
@@ -143,27 +150,27 @@ describe('the help desk while the voter is down', () => {
       'PdfNoticeAsked',
       'PdfAccountUnlocked',
     ]);
-    assert.deepEqual(
-      [`held@${OURS}`, `later@${OURS}`, 'bounced@partner.example', alice].map(countFor),
-      [1, 0, 1, 2],
-    );
+    assert.equal(countDeliveriesTo(`held@${OWN_DOMAIN}`), 1);
+    assert.equal(countDeliveriesTo(`later@${OWN_DOMAIN}`), 0);
+    assert.equal(countDeliveriesTo('bounced@partner.example'), 1);
+    assert.equal(countDeliveriesTo(alice), 2);
   });
 });
 
 describe('the help desk during a network partition', () => {
-  it('has its deletions carried out on the other side, which reports a message that it has delivered', async () => {
+  it('deletes messages on both sides, and an alert reports one that the other side has already delivered', async () => {
     for (const gateway of [voter, standby]) await cluster.waitUntilHealthy(gateway);
-    deferred = /^RCPT.*(?:waiting|gone)/;
-    const waiting = await acceptMessage(standby, 'waiting', [`waiting@${OURS}`]);
-    const gone = await acceptMessage(standby, 'gone', [`gone@${OURS}`]);
+    deferredPattern = /^RCPT.*(?:waiting|gone)/;
+    const waiting = await acceptMessage(standby, 'waiting', [`waiting@${OWN_DOMAIN}`]);
+    const gone = await acceptMessage(standby, 'gone', [`gone@${OWN_DOMAIN}`]);
     await untilTwoCopies([voter, standby], [waiting, gone], WITHIN_MS, () => cluster.output());
     wires.isolate(standby.folder);
     await cluster.waitForStatus(standby, ({ writable }) => !writable);
     await eventually(async () => (await listQueued(voter)).length === 2);
     for (const { queueId } of await listQueued(standby))
       await succeeds(onStandby('queue', 'delete', queueId));
-    deferred = /^RCPT.*waiting/;
-    await eventually(() => countFor(`gone@${OURS}`) === 1);
+    deferredPattern = /^RCPT.*waiting/;
+    await eventually(() => countDeliveriesTo(`gone@${OWN_DOMAIN}`) === 1);
 
     const unknown = { sender: alice, recipient: 'other@clients.example' };
     assert.equal(await voter.admin.query('pdf.pair', unknown), null);
@@ -174,42 +181,42 @@ describe('the help desk during a network partition', () => {
     await eventually(() => findOwners([voter, standby], waiting).length === 0);
     const alert = /delivered 1 message that was deleted, bounced or put on hold on gw-2/;
     await eventually(async () => alert.test(JSON.stringify(await voter.admin.query('status.overview'))));
-    assert.equal(countFor(`waiting@${OURS}`), 0);
+    assert.equal(countDeliveriesTo(`waiting@${OWN_DOMAIN}`), 0);
   });
 
-  it('has its holds and deletions for a domain put the messages on the other side on hold', async () => {
+  it("puts the other side's copies on hold when it holds a message or deletes by domain", async () => {
     for (const gateway of [voter, standby]) await cluster.waitUntilHealthy(gateway);
-    deferred = /^RCPT.*(?:paused|bulk)/;
-    const toPartner = (gateway: Gateway, to: string) =>
+    deferredPattern = /^RCPT.*(?:paused|bulk)/;
+    const sendToPartner = (gateway: Gateway, to: string) =>
       submit(gateway.insidePort, {
         from: alice,
         to: [to],
         mail: `From: ${alice}\r\nSubject: news\r\n\r\nnews\r\n`,
       });
-    const paused = await acceptMessage(standby, 'paused', [`paused@${OURS}`]);
-    const bulk = (await toPartner(standby, 'bulk@partner.example')).split(' ').at(-1)!;
+    const paused = await acceptMessage(standby, 'paused', [`paused@${OWN_DOMAIN}`]);
+    const bulk = (await sendToPartner(standby, 'bulk@partner.example')).split(' ').at(-1)!;
     await untilTwoCopies([voter, standby], [paused, bulk], WITHIN_MS, () => cluster.output());
     wires.isolate(standby.folder);
     await cluster.waitForStatus(standby, ({ writable }) => !writable);
-    const find = async (on: Gateway, id: string) =>
+    const findQueued = async (on: Gateway, id: string) =>
       (await listQueued(on)).find(({ spoolId }) => spoolId === id);
-    await eventually(async () => !!(await find(voter, paused)) && !!(await find(voter, bulk)));
-    await succeeds(onStandby('queue', 'hold', (await find(standby, paused))!.queueId));
+    await eventually(async () => !!(await findQueued(voter, paused)) && !!(await findQueued(voter, bulk)));
+    await succeeds(onStandby('queue', 'hold', (await findQueued(standby, paused))!.queueId));
     await onStandby('queue', 'delete', '--domain', 'partner.example');
-    assert.equal(await find(standby, bulk), undefined);
-    await toPartner(voter, 'bulk-later@partner.example');
+    assert.equal(await findQueued(standby, bulk), undefined);
+    await sendToPartner(voter, 'bulk-later@partner.example');
 
     wires.heal();
     const alert = /2 messages are on hold because of a queue action on gw-2/;
     await eventually(async () => alert.test(JSON.stringify(await voter.admin.query('status.overview'))));
-    deferred = null;
-    await eventually(() => countFor('bulk-later@partner.example') === 1);
-    for (const id of [paused, bulk]) assert.equal((await find(voter, id))?.nextAttemptMs, null);
+    deferredPattern = null;
+    await eventually(() => countDeliveriesTo('bulk-later@partner.example') === 1);
+    for (const id of [paused, bulk]) assert.equal((await findQueued(voter, id))?.nextAttemptMs, null);
     await eventually(async () =>
       /partner\.example: on hold/.test((await cli(voter.settingsFile, 'trace', bulk)).out),
     );
-    await succeeds(onStandby('queue', 'resume', (await find(voter, paused))!.queueId));
-    await eventually(() => countFor(`paused@${OURS}`) === 1);
-    assert.equal(countFor('bulk@partner.example'), 0);
+    await succeeds(onStandby('queue', 'resume', (await findQueued(voter, paused))!.queueId));
+    await eventually(() => countDeliveriesTo(`paused@${OWN_DOMAIN}`) === 1);
+    assert.equal(countDeliveriesTo('bulk@partner.example'), 0);
   });
 });

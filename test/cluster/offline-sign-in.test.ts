@@ -27,9 +27,9 @@ import { softwarePasskey } from '#test/support/node/admin/server/software-passke
 import { type WebClient, webClient } from '#test/support/node/admin/server/web-client.ts';
 
 const PASSWORD = 'quince ladder tempest violin';
-const PAGE = 'https://gateway.example.org';
+const ADMIN_URL = 'https://gateway.example.org';
 const WITHIN_MS = 120_000;
-const passkey = softwarePasskey(PAGE);
+const passkey = softwarePasskey(ADMIN_URL);
 
 let cluster: ScratchCluster;
 let voter: Gateway;
@@ -37,7 +37,7 @@ let standby: Gateway;
 let provider: IdentityProvider;
 let secret: string;
 let usedStep: number;
-let earlier: WebClient;
+let voterSession: WebClient;
 
 // biome-ignore lint/suspicious/noExplicitAny: each step says what it expects.
 async function call(client: WebClient, procedure: string, input: object = {}): Promise<any> {
@@ -57,7 +57,7 @@ const addOperator = (id: string) =>
   });
 
 before(async () => {
-  provider = await identityProvider([PAGE]);
+  provider = await identityProvider([ADMIN_URL]);
   const settings = { cluster: { offlineLimitMs: 3_600_000 }, fetch: { allowPrivate: ['127.0.0.1'] } };
   cluster = await ScratchCluster.start({ settings });
   await cluster.init();
@@ -75,7 +75,7 @@ before(async () => {
     '--secret-file',
     file,
     '--pages',
-    PAGE,
+    ADMIN_URL,
   ];
   await succeeds(
     cli(voter.settingsFile, 'sign-in', 'set-provider', '--name', 'Staff', ...options, '--reason', 'test'),
@@ -85,15 +85,15 @@ before(async () => {
   );
   await allowPasswordOnly(voter.admin);
   const { password } = await addOperator('tina');
-  earlier = webClient(voter.webUrl);
-  await call(earlier, 'session.signIn', { name: 'tina', password });
-  await call(earlier, 'session.changePassword', { current: password, next: PASSWORD });
-  const created = passkey('create', await call(earlier, 'session.challenge'));
-  await call(earlier, 'session.addPasskey', { ...created, name: 'key', page: PAGE });
-  const begun = await call(earlier, 'session.beginApp', { host: 'gateway' });
-  secret = begun.secret;
+  voterSession = webClient(voter.webUrl);
+  await call(voterSession, 'session.signIn', { name: 'tina', password });
+  await call(voterSession, 'session.changePassword', { current: password, next: PASSWORD });
+  const created = passkey('create', await call(voterSession, 'session.challenge'));
+  await call(voterSession, 'session.addPasskey', { ...created, name: 'key', page: ADMIN_URL });
+  const enrolment = await call(voterSession, 'session.beginApp', { host: 'gateway' });
+  secret = enrolment.secret;
   usedStep = currentStep();
-  await call(earlier, 'session.addApp', { ticket: begun.ticket, code: totpCode(secret, usedStep) });
+  await call(voterSession, 'session.addApp', { ticket: enrolment.ticket, code: totpCode(secret, usedStep) });
 });
 after(async () => {
   await cluster?.remove();
@@ -106,14 +106,14 @@ describe('the lone standby', () => {
   it('honours a session that was opened on the voter', async () => {
     await killWithEtcd(voter);
     await cluster.waitForStatus(standby, ({ writable }) => !writable);
-    assert.ok(await isSignedIn(earlier, standby));
+    assert.ok(await isSignedIn(voterSession, standby));
   });
 
   it('accepts a passkey and single sign-on', async () => {
     const client = webClient(standby.webUrl);
     const signed = passkey('get', await call(client, 'session.challenge'));
     assert.equal((await call(client, 'session.signIn', { passkey: signed })).kind, 'signed-in');
-    const returned = await visitProvider(client, PAGE, 'u-1');
+    const returned = await visitProvider(client, ADMIN_URL, 'u-1');
     assert.equal((await call(client, 'session.finishAtProvider', returned)).kind, 'signed-in');
   });
 
@@ -158,7 +158,7 @@ describe('the lone standby', () => {
     );
   });
 
-  it('and the voter accept codes from the time steps assigned to the other once both are up', async () => {
+  it('no longer splits the time steps of authenticator codes with the voter once both are up', async () => {
     await cluster.waitUntilHealthy(standby);
     await wait(TOTP_STEP_MS - (Date.now() % TOTP_STEP_MS));
     const { members, self } = await cluster.status(standby);

@@ -86,12 +86,12 @@ async function signIn(address: string, password: string): Promise<Visitor> {
   return visitor;
 }
 
-async function choose(visitor: Visitor, password: string): Promise<void> {
+async function choosePassword(visitor: Visitor, password: string): Promise<void> {
   const token = await visitor.token('/password');
   assert.equal((await visitor.post('/password', { token, password, again: password })).status, 303);
 }
 
-const subjectsIn = async (visitor: Visitor): Promise<string[]> =>
+const listSubjects = async (visitor: Visitor): Promise<string[]> =>
   [...new Set((await (await visitor.get('/inbox')).text()).match(/Sent \w+ \w+ \w+/g))].sort();
 
 async function reply(visitor: Visitor, subject: string, through: Gateway): Promise<void> {
@@ -100,13 +100,13 @@ async function reply(visitor: Visitor, subject: string, through: Gateway): Promi
   await waitForEmailMatch(through, alice, new RegExp(`Subject: (${subject})`));
 }
 
-const accountsOn = async (gateway: Gateway): Promise<string[]> =>
+const listAccounts = async (gateway: Gateway): Promise<string[]> =>
   (await gateway.admin.query<Page<WebmailAccountRow>>('webmail.accounts', {})).rows
     .map(({ address, state, isSuperseded }) => `${address} ${state}${isSuperseded ? ' superseded' : ''}`)
     .sort();
 
 /** The notices about this message that contain the text, from either gateway. */
-const notices = (id: string, text: string): string[] =>
+const findNotices = (id: string, text: string): string[] =>
   cluster.gateways
     .flatMap((gateway) => pdfStage(gateway).listNotices(id))
     .map((mail) => decodeQuotedPrintable(mail.text))
@@ -115,7 +115,7 @@ const notices = (id: string, text: string): string[] =>
 /** There is no scanner, so the message waits. Resolves with its Message-ID once its sender has been notified. */
 async function sendUnscanned(gateway: Gateway): Promise<string> {
   const id = await pdfStage(gateway).send({ to: [unscanned], subject: 'Waiting' });
-  await waitUntil(() => notices(id, 'Action: delayed').length > 0);
+  await waitUntil(() => findNotices(id, 'Action: delayed').length > 0);
   return id;
 }
 
@@ -143,8 +143,8 @@ describe('webmail on a pair', () => {
       await waitForEmailMatch(gateway, mia, /(\/m\/\w+)/);
       const password = await waitForEmailMatch(gateway, alice, /Password: (\d+)/);
       const visitor = await signIn(mia, password);
-      await choose(visitor, CHOSEN[side]);
-      assert.deepEqual(await subjectsIn(visitor), [`Sent through the ${side}`]);
+      await choosePassword(visitor, CHOSEN[side]);
+      assert.deepEqual(await listSubjects(visitor), [`Sent through the ${side}`]);
       // Either gateway may fetch them first.
       for (const n of [1, 2]) await reply(visitor, `Reply ${n} to the ${side}`, gateway);
     }
@@ -175,21 +175,21 @@ describe('webmail on a pair', () => {
   it('does not notify again about the waiting message, which the voter has taken over', async () => {
     await waitUntil(() => readdirSync(voter.layout.spoolReady).length > 0);
     await sendUnscanned(voter);
-    assert.equal(notices(waitingId, 'Action: delayed').length, 1);
+    assert.equal(findNotices(waitingId, 'Action: delayed').length, 1);
   });
 
   it('keeps both accounts and their passwords after the cut has healed', async () => {
     wires.heal();
     const expected = [`${mia} chosen`, `${mia} chosen superseded`];
     for (const gateway of [voter, standby])
-      await waitUntil(async () => String(await accountsOn(gateway)) === String(expected));
+      await waitUntil(async () => String(await listAccounts(gateway)) === String(expected));
     // The mail pipeline keeps its offline view until the journal is gone, a moment longer than the admin API.
     await waitUntil(() => !existsSync(standby.layout.offlineJournal));
     await pdfStage(standby).send({ to: [mia], subject: 'Sent after the cut' });
     const current = await signIn(mia, CHOSEN.voter);
-    await waitUntil(async () => (await subjectsIn(current)).length === 2);
-    assert.deepEqual(await subjectsIn(current), ['Sent after the cut', 'Sent through the voter']);
-    assert.deepEqual(await subjectsIn(await signIn(mia, CHOSEN.standby)), ['Sent through the standby']);
+    await waitUntil(async () => (await listSubjects(current)).length === 2);
+    assert.deepEqual(await listSubjects(current), ['Sent after the cut', 'Sent through the voter']);
+    assert.deepEqual(await listSubjects(await signIn(mia, CHOSEN.standby)), ['Sent through the standby']);
     const replies = cluster.gateways
       .flatMap(({ delivered }) => delivered)
       .filter(({ text }) => /^Subject: Reply \d/m.test(text));
@@ -229,12 +229,12 @@ describe('webmail on a pair', () => {
     const token = await visitor.token('/second');
     const code = await waitForEmailMatch(standby, noah, /\b(\d{4} \d{4})\b/);
     assert.equal((await visitor.post('/second', { token, code })).status, 303);
-    await choose(visitor, CHOSEN.standby);
-    await waitUntil(async () => String(await subjectsIn(visitor)) === 'Sent without a voter');
+    await choosePassword(visitor, CHOSEN.standby);
+    await waitUntil(async () => String(await listSubjects(visitor)) === 'Sent without a voter');
     await reply(visitor, 'Reply without a voter', standby);
 
     await voter.start();
-    await waitUntil(async () => (await accountsOn(standby)).includes(`${noah} chosen`));
-    assert.equal(notices(waitingId, 'Action: delayed').length, 1);
+    await waitUntil(async () => (await listAccounts(standby)).includes(`${noah} chosen`));
+    assert.equal(findNotices(waitingId, 'Action: delayed').length, 1);
   });
 });

@@ -28,7 +28,7 @@ import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
 
 const WITHIN_MS = 180_000;
-const PUBLIC = 'https://portal.example.org';
+const PUBLIC_PORTAL_URL = 'https://portal.example.org';
 const BOB = 'bob@partner.example';
 const CLIENT = 'client@clients.example';
 
@@ -55,7 +55,7 @@ before(async () => {
   }
   await addOurDomain(voter, 'example.org');
   const stage = pdfStage(voter);
-  await stage.setPolicy({ portalUrl: PUBLIC });
+  await stage.setPolicy({ portalUrl: PUBLIC_PORTAL_URL });
   await stage.publish([
     { name: 'signed', when: { recipient: [BOB] }, passes: [{ actions: [{ do: 'sign', form: 'clear' }] }] },
     {
@@ -80,15 +80,15 @@ async function isolateStandby(): Promise<void> {
   await cluster.waitForStatus(standby, ({ writable }) => !writable);
 }
 
-let count = 0;
+let messageCount = 0;
 
 /** Sends a user's message to Bob, and returns the certificates in its signature. */
-async function firstMessage(on: Gateway, user: string): Promise<string> {
-  const subject = `signed ${++count}`;
+async function sendSignedMessage(on: Gateway, user: string): Promise<string> {
+  const subject = `signed ${++messageCount}`;
   const mail = `From: ${user}\r\nTo: ${BOB}\r\nSubject: ${subject}\r\n\r\nHello\r\n`;
   await submit(on.insidePort, { from: user, to: [BOB], mail });
   const { text } = await on.arrival(BOB, (arrived) => arrived.text.includes(`Subject: ${subject}\r\n`));
-  const file = `certificates-${count}.pem`;
+  const file = `certificates-${messageCount}.pem`;
   bob.run(['cms', '-verify', '-noverify', '-certsout', file], Buffer.from(text, 'latin1'));
   return file;
 }
@@ -100,7 +100,7 @@ async function assertDecrypts(on: Gateway, user: string, file: string): Promise<
     /Key Encipherment/.test(bob.run(['x509', '-noout', '-text'], pem).toString()),
   );
   assert.equal(usable.length, 1);
-  const secret = `for your eyes ${++count}`;
+  const secret = `for your eyes ${++messageCount}`;
   const args = ['cms', '-encrypt', '-aes256', '-from', BOB, '-to', user, '-subject', 'reply'];
   const encrypted = bob.run(
     [...args, bob.file('to.pem', usable[0])],
@@ -114,7 +114,7 @@ async function assertDecrypts(on: Gateway, user: string, file: string): Promise<
   await on.arrival(user, ({ text }) => text.includes(secret));
 }
 
-async function firstPdf(on: Gateway, recipient: string) {
+async function sendFirstPdf(on: Gateway, recipient: string) {
   const stage = pdfStage(on);
   const id = await stage.send({ to: [recipient], subject: 'Your results' });
   const pdf = extractPdf(await stage.waitForPdfMessage(recipient, id));
@@ -123,14 +123,20 @@ async function firstPdf(on: Gateway, recipient: string) {
   const password = extractPdfPassword(await on.arrival(alice, hasPassword), recipient);
   const link = reader.link(pdf, password);
   const signIn = (gateway: Gateway, typed = password) =>
-    portalVisitor(portals.get(gateway)!).signIn(link.replace(PUBLIC, portals.get(gateway)!), typed);
+    portalVisitor(portals.get(gateway)!).signIn(
+      link.replace(PUBLIC_PORTAL_URL, portals.get(gateway)!),
+      typed,
+    );
   return { password, signIn };
 }
 
-async function assertReplies(gateway: Gateway, pdf: Awaited<ReturnType<typeof firstPdf>>): Promise<void> {
+async function assertCanReply(
+  gateway: Gateway,
+  pdf: Awaited<ReturnType<typeof sendFirstPdf>>,
+): Promise<void> {
   const visitor = portalVisitor(portals.get(gateway)!);
   const cookie = extractCookie(await pdf.signIn(gateway));
-  const typed = `Thank you ${++count}.`;
+  const typed = `Thank you ${++messageCount}.`;
   await visitor.reply(cookie, await visitor.buildForm(cookie, typed, {}));
   await gateway.arrival(alice, (mail) => extractText(mail).includes(typed));
 }
@@ -147,16 +153,16 @@ async function waitForMerges(times: number): Promise<void> {
 
 describe('a pair whose network link is cut', () => {
   const certificates: string[] = [];
-  const pdfs: Awaited<ReturnType<typeof firstPdf>>[] = [];
+  const pdfs: Awaited<ReturnType<typeof sendFirstPdf>>[] = [];
 
   it('gives the same user keys, and the same recipient a password, on both sides', async () => {
     await isolateStandby();
     for (const side of [standby, voter]) {
-      certificates.push(await firstMessage(side, 'dora@example.org'));
-      pdfs.push(await firstPdf(side, CLIENT));
+      certificates.push(await sendSignedMessage(side, 'dora@example.org'));
+      pdfs.push(await sendFirstPdf(side, CLIENT));
     }
     await assertDecrypts(standby, 'dora@example.org', certificates[0]!);
-    await assertReplies(standby, pdfs[0]!);
+    await assertCanReply(standby, pdfs[0]!);
   });
 
   it('keeps them across a restart of the standby, which still rejects administrative changes', async () => {
@@ -167,7 +173,7 @@ describe('a pair whose network link is cut', () => {
     assert.doesNotMatch(output, /did not stop in time/);
     await standby.start();
     await assertDecrypts(standby, 'dora@example.org', certificates[0]!);
-    await assertReplies(standby, pdfs[0]!);
+    await assertCanReply(standby, pdfs[0]!);
     await assert.rejects(standby.admin.mutate('people.addDomain', { domain: 'b.example', reason: 'test' }));
   });
 
@@ -176,7 +182,7 @@ describe('a pair whose network link is cut', () => {
     await waitForMerges(1);
     for (const side of [voter, standby]) {
       for (const file of certificates) await assertDecrypts(side, 'dora@example.org', file);
-      for (const pdf of pdfs) await assertReplies(side, pdf);
+      for (const pdf of pdfs) await assertCanReply(side, pdf);
     }
     assert.equal((await pdfs[1]!.signIn(voter, pdfs[0]!.password)).status, 403);
     const reasons = (await searchAuditLog(voter, 'PdfPasswordSet')).map(({ reason }) => reason);
@@ -185,8 +191,8 @@ describe('a pair whose network link is cut', () => {
 
   it('loses nothing if the standby is removed meanwhile and joins again', async () => {
     await isolateStandby();
-    const file = await firstMessage(standby, 'emil@example.org');
-    const pdf = await firstPdf(standby, 'other@clients.example');
+    const file = await sendSignedMessage(standby, 'emil@example.org');
+    const pdf = await sendFirstPdf(standby, 'other@clients.example');
     const pair = { sender: alice, recipient: 'other@clients.example', reason: 'test' };
     await assert.rejects(standby.admin.mutate('pdf.reset', pair), /Changes cannot be saved/);
     await standby.stop();
@@ -202,6 +208,6 @@ describe('a pair whose network link is cut', () => {
     await standby.start();
     await waitForMerges(2);
     await assertDecrypts(voter, 'emil@example.org', file);
-    await assertReplies(voter, pdf);
+    await assertCanReply(voter, pdf);
   });
 });

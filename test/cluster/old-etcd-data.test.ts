@@ -38,9 +38,9 @@ it('is rebuilt from the others when etcd cannot use its data', async () => {
   rmSync(data, { recursive: true });
   cpSync(copy, data, { recursive: true });
   await third.start();
-  const isAside = (): boolean =>
+  const isOldDataMovedAside = (): boolean =>
     existsSync(third.layout.etcd) && readdirSync(third.layout.etcd).some((name) => name.startsWith('left-'));
-  await cluster.waitForStatus(third, ({ writable }) => writable && isAside());
+  await cluster.waitForStatus(third, ({ writable }) => writable && isOldDataMovedAside());
   await cluster.voting(3);
   await addDomain(third, 'votes-again.example');
   await cluster.waitForDomain(cluster.first, 'votes-again.example');

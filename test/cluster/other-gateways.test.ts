@@ -20,8 +20,8 @@ import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts'
 import { type OpenClusterPage, openClusterPage } from './cluster-page.ts';
 
 const WITHIN_MS = 120_000;
-const OURS = 'ours.example';
-const LATER = `later@${OURS}`;
+const OWN_DOMAIN = 'ours.example';
+const DEFERRED_RECIPIENT = `later@${OWN_DOMAIN}`;
 const wires = new Wires();
 let cluster: ScratchCluster;
 let voter: Gateway;
@@ -43,14 +43,14 @@ before(async () => {
   hop = await nextHop({
     on: (line) => (isDeferring && /^RCPT.*later/.test(line) ? '451 4.2.0 not now' : undefined),
   });
-  const routes = [{ domain: OURS, host: '127.0.0.1', port: hop.port, tls: 'none' }];
+  const routes = [{ domain: OWN_DOMAIN, host: '127.0.0.1', port: hop.port, tls: 'none' }];
   cluster = await ScratchCluster.start({
     wires,
     settings: { send: { routes, retryAfterMs: [2000] }, cluster: { takeoverAfterMs: '8s' } },
   });
   await cluster.init();
   voter = cluster.first;
-  await addDomain(voter, OURS);
+  await addDomain(voter, OWN_DOMAIN);
   standby = await cluster.join();
   for (const gateway of [voter, standby]) await cluster.waitUntilHealthy(gateway);
   await quarantineByRule(cluster, [voter, standby]);
@@ -62,8 +62,11 @@ after(async () => {
 });
 
 it('mentions the messages and alerts of the other gateway without changing the listed rows or the exit code', async () => {
-  quarantined = await acceptMessage(voter, 'quarantined', [`held@${OURS}`]);
-  deferred = [await acceptMessage(voter, 'one', [LATER]), await acceptMessage(standby, 'two', [LATER])];
+  quarantined = await acceptMessage(voter, 'quarantined', [`held@${OWN_DOMAIN}`]);
+  deferred = [
+    await acceptMessage(voter, 'one', [DEFERRED_RECIPIENT]),
+    await acceptMessage(standby, 'two', [DEFERRED_RECIPIENT]),
+  ];
   await untilTwoCopies([voter, standby], [quarantined, ...deferred], WITHIN_MS, () => cluster.output());
   await eventually(async () => {
     const { spool, queue } = await readStatus(voter);
@@ -89,7 +92,7 @@ it('gives no warning while both have the change', async () => {
 });
 
 it("shows the other gateway's alerts on the overview", async () => {
-  await acceptMessage(standby, 'on-the-standby', [`held@${OURS}`]);
+  await acceptMessage(standby, 'on-the-standby', [`held@${OWN_DOMAIN}`]);
   browser = await openClusterPage(voter, 'administrator');
   browser.page.setDefaultTimeout(60_000);
   await browser.page.goto(voter.webUrl);

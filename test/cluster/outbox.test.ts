@@ -71,7 +71,7 @@ async function countLearntEvents(gateway: Gateway): Promise<number> {
 }
 
 /** Bob's mail client announces its capabilities. */
-async function bobWrites(subject: string): Promise<void> {
+async function sendSignedFromBob(subject: string): Promise<void> {
   bob.file('body.txt', 'Content-Type: text/plain\r\n\r\nsigned by me\r\n');
   const args = ['-in', 'body.txt', '-signer', 'cert.pem', '-inkey', 'key.pem', '-from', BOB, '-to', ALICE];
   const signed = bob.run(['cms', '-sign', ...args, '-subject', subject]).toString('latin1');
@@ -103,10 +103,10 @@ describe('a gateway without a majority', () => {
       await stopEtcdMembers(other.layout);
     }
     await cluster.waitForStatus(first, ({ condition, writable }) => condition === 'no-majority' && !writable);
-    await bobWrites('first');
+    await sendSignedFromBob('first');
     await waitForStatus(first, ({ line }) => line.facts === 1);
-    await bobWrites('second');
-    assert.equal((await readStatus(first)).line.facts, 1, 'the same announcement once');
+    await sendSignedFromBob('second');
+    assert.equal((await readStatus(first)).line.facts, 1, 'a repeated announcement is buffered only once');
     const protect = listChildren(first.process().pid as number).find(({ name }) => name === 'protect')!;
     process.kill(protect.pid, 'SIGKILL');
     await until(
@@ -117,7 +117,7 @@ describe('a gateway without a majority', () => {
       WITHIN_MS,
       () => cluster.output(),
     );
-    await bobWrites('third');
+    await sendSignedFromBob('third');
     await waitForStatus(first, ({ line }) => line.facts > 0);
     assert.equal(await countLearntEvents(first), 0);
   });

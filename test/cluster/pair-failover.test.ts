@@ -23,10 +23,10 @@ import { until } from '#test/support/gateway/until.ts';
 import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 
 const WITHIN_MS = 120_000;
-const OURS = 'ours.example';
-const QUARANTINED = `held@${OURS}`;
-const LATER = `later@${OURS}`;
-const NOW = `now@${OURS}`;
+const OWN_DOMAIN = 'ours.example';
+const QUARANTINED = `held@${OWN_DOMAIN}`;
+const DEFERRED = `later@${OWN_DOMAIN}`;
+const DELIVERED = `now@${OWN_DOMAIN}`;
 let cluster: ScratchCluster;
 let first: Gateway;
 let second: Gateway;
@@ -37,12 +37,12 @@ before(async () => {
   hop = await nextHop({
     on: (line) => (isDeferring && /^RCPT.*later/.test(line) ? '451 4.2.0 not now' : undefined),
   });
-  const routes = [{ domain: OURS, host: '127.0.0.1', port: hop.port, tls: 'none' }];
+  const routes = [{ domain: OWN_DOMAIN, host: '127.0.0.1', port: hop.port, tls: 'none' }];
   cluster = await ScratchCluster.start({
     settings: { send: { routes, retryAfterMs: [500] }, cluster: { takeoverAfterMs: '8s' } },
   });
   await cluster.init();
-  await addDomain(cluster.first, OURS);
+  await addDomain(cluster.first, OWN_DOMAIN);
   await cluster.join();
   [first, second] = cluster.gateways as [Gateway, Gateway];
   for (const gateway of [first, second]) await cluster.waitUntilHealthy(gateway);
@@ -57,30 +57,30 @@ const eventually = (condition: () => boolean | Promise<boolean>): Promise<void> 
   until(condition, WITHIN_MS, () => cluster.output());
 const getRecipients = (subject: string): string[] =>
   hop.mails.flatMap(({ raw, to }) => (raw.includes(`<${subject}@partner.example>`) ? to : [])).sort();
-const quarantinedIds = async (on: Gateway): Promise<string[]> =>
+const listQuarantinedIds = async (on: Gateway): Promise<string[]> =>
   (await on.admin.query<QuarantineRow[]>('queue.held')).map(({ spoolId }) => spoolId);
 const getCounts = ({ layout }: Gateway) => readCounts(layout.shadowCounts)!;
 
 const switchover = ({ settingsFile }: Gateway, ...args: string[]) =>
   cli(settingsFile, 'cluster', 'switchover', ...args);
-const rolesOn = async (gateway: Gateway): Promise<string[]> =>
+const listRoles = async (gateway: Gateway): Promise<string[]> =>
   (await cluster.status(gateway)).members.map(({ role }) => role);
 
 describe('a pair without a witness', () => {
   it("delivers the dead voter's messages once, and keeps quarantined ones quarantined", async () => {
-    const mixed = await acceptMessage(first, 'mixed', [QUARANTINED, LATER, NOW]);
-    const deferred = await acceptMessage(first, 'deferred', [LATER]);
+    const mixed = await acceptMessage(first, 'mixed', [QUARANTINED, DEFERRED, DELIVERED]);
+    const deferred = await acceptMessage(first, 'deferred', [DEFERRED]);
     await eventually(
-      async () => getRecipients('mixed').length === 1 && (await quarantinedIds(first)).length === 1,
+      async () => getRecipients('mixed').length === 1 && (await listQuarantinedIds(first)).length === 1,
     );
     await untilTwoCopies([first, second], [mixed, deferred], WITHIN_MS, () => cluster.output());
-    await eventually(() => knowsOfDelivery(second, NOW));
+    await eventually(() => knowsOfDelivery(second, DELIVERED));
     await killWithEtcd(first);
     isDeferring = false;
-    await acceptMessage(second, 'meanwhile', [NOW]);
+    await acceptMessage(second, 'meanwhile', [DELIVERED]);
     await eventually(() => getRecipients('mixed').length + getRecipients('deferred').length === 3);
     await eventually(
-      async () => getRecipients('meanwhile').length === 1 && (await quarantinedIds(second)).length === 1,
+      async () => getRecipients('meanwhile').length === 1 && (await listQuarantinedIds(second)).length === 1,
     );
     const { takeover, takenOver, possibleDoubles } = getCounts(second);
     assert.equal(takeover?.outlook, 'done');
@@ -91,9 +91,11 @@ describe('a pair without a witness', () => {
     await first.start();
     await eventually(() => getCounts(second).takenOver === 0 && findOwners([first], deferred).length === 0);
     await untilTwoCopies([first, second], [mixed], WITHIN_MS, () => cluster.output());
-    assert.deepEqual(await quarantinedIds(first), []);
-    assert.deepEqual(await quarantinedIds(second), [mixed]);
-    assert.deepEqual(['mixed', 'deferred', 'meanwhile'].map(getRecipients), [[LATER, NOW], [LATER], [NOW]]);
+    assert.deepEqual(await listQuarantinedIds(first), []);
+    assert.deepEqual(await listQuarantinedIds(second), [mixed]);
+    assert.deepEqual(getRecipients('mixed'), [DEFERRED, DELIVERED]);
+    assert.deepEqual(getRecipients('deferred'), [DEFERRED]);
+    assert.deepEqual(getRecipients('meanwhile'), [DELIVERED]);
   });
 
   for (const order of ['standby', 'voter'] as const)
@@ -102,7 +104,9 @@ describe('a pair without a witness', () => {
       const subjects = [`${order}-early`, `${order}-late`];
       for (const gateway of pair) await cluster.waitUntilHealthy(gateway);
       isDeferring = true;
-      const ids = await Promise.all(pair.map((gateway, n) => acceptMessage(gateway, subjects[n]!, [LATER])));
+      const ids = await Promise.all(
+        pair.map((gateway, n) => acceptMessage(gateway, subjects[n]!, [DEFERRED])),
+      );
       await untilTwoCopies(pair, ids, WITHIN_MS, () => cluster.output());
       await Promise.all(pair.map((gateway) => killWithEtcd(gateway)));
       isDeferring = false;
@@ -112,7 +116,7 @@ describe('a pair without a witness', () => {
       await pair[1]!.start();
       for (const gateway of pair) await cluster.waitUntilHealthy(gateway);
       await eventually(() => ids.every((id) => findOwners(pair, id).length === 0));
-      assert.deepEqual(subjects.map(getRecipients), [[LATER], [LATER]]);
+      for (const subject of subjects) assert.deepEqual(getRecipients(subject), [DEFERRED], subject);
     });
 
   it('hands the voter role over and back while mail and changes continue', async () => {
@@ -121,14 +125,14 @@ describe('a pair without a witness', () => {
       (await switchover(first, '--dry-run')).out,
       /gw-2 becomes the voter, and gw-1 becomes its standby/,
     );
-    assert.deepEqual(await rolesOn(first), ['voter', 'standby']);
+    assert.deepEqual(await listRoles(first), ['voter', 'standby']);
     let isSwitching = true;
     const subjects: string[] = [];
     const load = Promise.all(
       [first, second].map(async (gateway, index) => {
         for (let n = 0; isSwitching; n++) {
           await addDomain(gateway, `during-${index}-${n}.example`);
-          await acceptMessage(gateway, `during-${index}-${n}`, [NOW]);
+          await acceptMessage(gateway, `during-${index}-${n}`, [DELIVERED]);
           subjects.push(`during-${index}-${n}`);
           await wait(300);
         }
@@ -150,20 +154,20 @@ describe('a pair without a witness', () => {
       isSwitching = false;
     }
     await load;
-    assert.deepEqual(await rolesOn(first), ['voter', 'standby']);
+    assert.deepEqual(await listRoles(first), ['voter', 'standby']);
     await eventually(() => subjects.every((subject) => getRecipients(subject).length === 1));
   });
 
   it('undoes a switchover if etcd cannot run on the standby', async () => {
     const { clientPort } = parse(readFileSync(second.settingsFile, 'utf8')).cluster.etcd;
-    const squatter = createServer((socket) => socket.destroy());
-    await once(squatter.listen(clientPort, '127.0.0.1'), 'listening');
+    const portOccupant = createServer((socket) => socket.destroy());
+    await once(portOccupant.listen(clientPort, '127.0.0.1'), 'listening');
     const { code, error } = await switchover(second, '--reason', 'port in use').finally(() =>
-      squatter.close(),
+      portOccupant.close(),
     );
     assert.equal(code, 1);
     assert.match(error, /The switchover was undone, and the roles are unchanged: etcd does not run on gw-2/);
-    assert.deepEqual(await rolesOn(second), ['voter', 'standby']);
+    assert.deepEqual(await listRoles(second), ['voter', 'standby']);
     await addDomain(second, 'after-the-attempt.example');
   });
 
@@ -175,6 +179,6 @@ describe('a pair without a witness', () => {
     await killWithEtcd(first);
     await cluster.waitUntilSoleMember(second);
     await addDomain(second, 'alone.example');
-    assert.equal((await quarantinedIds(second)).length, 1);
+    assert.equal((await listQuarantinedIds(second)).length, 1);
   });
 });

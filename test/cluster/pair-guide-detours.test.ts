@@ -41,7 +41,7 @@ function startAcmeServer(folder: string): string {
   return root;
 }
 
-async function awaitCertificates({ admin }: Member, expected: readonly string[]): Promise<void> {
+async function waitForCertificates({ admin }: Member, expected: readonly string[]): Promise<void> {
   let actual: string[] = [];
   const matches = async (): Promise<boolean> => {
     const { rows } = await admin.query<{ rows: ServerRow[] }>('serverCertificates.list');
@@ -67,7 +67,7 @@ describeInOwnNetwork('detours from the guide to a pair', import.meta.filename, H
     const output = await pair.first.sealgate(...INIT);
     t.diagnostic(output);
     assert.match(output, /no certificate for secure\.example\.com \(webmail\)/);
-    await awaitCertificates(pair.first, ['web: own own-ca, shared none', 'webmail: own none, shared none']);
+    await waitForCertificates(pair.first, ['web: own own-ca, shared none', 'webmail: own none, shared none']);
   });
 
   it("shares webmail's own ACME certificate and its renewal when the command is repeated", async (t) => {
@@ -75,12 +75,12 @@ describeInOwnNetwork('detours from the guide to a pair', import.meta.filename, H
     await first.sealgate('config', 'set', 'fetch.allowPrivate', `[${HOSTS['mail.example.com']}/32]`);
     const trust = startAcmeServer(first.folder);
     await until(() => pair.holders().length === 1, WITHIN_MS, pair.output);
-    const terms = ['--directory', `https://${ACME_SERVER}/dir`, '--names', SERVICE, '--trust', trust];
-    await first.sealgate('system', 'acme', 'webmail', '--local', ...terms, '--agree-to-terms');
-    await awaitCertificates(first, ['web: own own-ca, shared none', 'webmail: own acme, shared none']);
+    const acmeArgs = ['--directory', `https://${ACME_SERVER}/dir`, '--names', SERVICE, '--trust', trust];
+    await first.sealgate('system', 'acme', 'webmail', '--local', ...acmeArgs, '--agree-to-terms');
+    await waitForCertificates(first, ['web: own own-ca, shared none', 'webmail: own acme, shared none']);
     const output = await first.sealgate(...INIT);
     t.diagnostic(output);
-    await awaitCertificates(first, ['web: own own-ca, shared acme', 'webmail: own none, shared acme']);
+    await waitForCertificates(first, ['web: own own-ca, shared acme', 'webmail: own none, shared acme']);
     [joinCommand = ''] = output.match(/^sealgate cluster join .*/m) ?? [];
   });
 
@@ -105,6 +105,6 @@ describeInOwnNetwork('detours from the guide to a pair', import.meta.filename, H
       return result.code === 0;
     };
     await until(hasOneHolder, WITHIN_MS, () => last);
-    await awaitCertificates(second, ['web: own own-ca, shared acme', 'webmail: own none, shared acme']);
+    await waitForCertificates(second, ['web: own own-ca, shared acme', 'webmail: own none, shared acme']);
   });
 });

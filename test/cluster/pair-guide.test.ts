@@ -35,7 +35,11 @@ const compose = (from: string, to: string, subject: string, text: string) => ({
 });
 
 /** Does `action`, and returns the match in the first message for `to` that arrives after it has begun. */
-async function arrivalAfter(action: () => Promise<unknown>, to: string, pattern: RegExp): Promise<string[]> {
+async function waitForMatchAfter(
+  action: () => Promise<unknown>,
+  to: string,
+  pattern: RegExp,
+): Promise<string[]> {
   const { mails } = pair.mailboxes;
   const from = mails.length;
   await action();
@@ -55,9 +59,9 @@ async function arrivalAfter(action: () => Promise<unknown>, to: string, pattern:
 
 async function exchangeMail(text: string): Promise<void> {
   const outgoing = compose(ANN, BOB, 'Lunch', text);
-  await arrivalAfter(() => submit(pair.mailServer().port, outgoing), BOB, new RegExp(text));
+  await waitForMatchAfter(() => submit(pair.mailServer().port, outgoing), BOB, new RegExp(text));
   const incoming = { ...compose(BOB, ANN, 'Lunch', text), host: SERVICE };
-  await arrivalAfter(() => submit(25, incoming), ANN, new RegExp(text));
+  await waitForMatchAfter(() => submit(25, incoming), ANN, new RegExp(text));
 }
 
 async function followRedirects(visitor: Visitor, response: Response): Promise<Response> {
@@ -70,7 +74,7 @@ async function followRedirects(visitor: Visitor, response: Response): Promise<Re
 /** Signs in with an emailed code, reads the message, and replies. */
 async function replyInWebmail(link: string, text: string): Promise<void> {
   const visitor = visitorAt(`https://${SERVICE}`);
-  const [, code = ''] = await arrivalAfter(() => visitor.post(link, { send: 'email' }), MIA, CODE);
+  const [, code = ''] = await waitForMatchAfter(() => visitor.post(link, { send: 'email' }), MIA, CODE);
   const message = await followRedirects(visitor, await visitor.post(`${link}?code=email`, { code }));
   assert.ok((await message.text()).includes(SECRET));
   const editor = await followRedirects(visitor, await visitor.get(`${message.url}/answer`));
@@ -79,7 +83,7 @@ async function replyInWebmail(link: string, text: string): Promise<void> {
     const sent = await visitor.post(action, form);
     assert.equal(sent.status, 303, await sent.text());
   };
-  await arrivalAfter(send, ANN, new RegExp(text));
+  await waitForMatchAfter(send, ANN, new RegExp(text));
 }
 
 /** Either gateway may take the service address when the pair is formed, and the drill leaves it there. */
@@ -157,9 +161,9 @@ describeInOwnNetwork('the guide to a highly available pair', import.meta.filenam
 
   before(async () => {
     // Unlike a browser, `fetch` does not retry when a kept-alive connection leads to a gateway that has lost power.
-    const keepingAlive = fetch;
+    const originalFetch = fetch;
     globalThis.fetch = (url, init) =>
-      keepingAlive(url, { ...init, headers: { ...init?.headers, connection: 'close' } });
+      originalFetch(url, { ...init, headers: { ...init?.headers, connection: 'close' } });
     pair = await guidePair();
   });
   after(() => pair?.remove());
@@ -185,7 +189,7 @@ describeInOwnNetwork('the guide to a highly available pair', import.meta.filenam
   it('carries mail in both directions, and by webmail', async () => {
     await exchangeMail('Before the failure');
     const secure = compose(ANN, MIA, '[secure] Results', SECRET);
-    [, link = ''] = await arrivalAfter(() => submit(pair.mailServer().port, secure), MIA, LINK);
+    [, link = ''] = await waitForMatchAfter(() => submit(pair.mailServer().port, secure), MIA, LINK);
     assert.ok(!pair.mailboxes.mails.some(({ text }) => text.includes(SECRET)));
   });
 

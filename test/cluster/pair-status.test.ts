@@ -26,20 +26,20 @@ import { DAY, pem, root, userCertificate } from '#test/support/node/formats/cryp
 import { shiftedClock } from '#test/support/shifted-clock.ts';
 
 const WITHIN_MS = 120_000;
-const OURS = 'ours.example';
-const TEAM = `team@${OURS}`;
+const OWN_DOMAIN = 'ours.example';
+const TEAM = `team@${OWN_DOMAIN}`;
 const BOB = 'bob@partner.example';
 let cluster: ScratchCluster;
 let voter: Gateway;
 let standby: Gateway;
 const webhookCalls: AlertMessage[] = [];
-const hook = createServer(async (request, response) => {
+const webhook = createServer(async (request, response) => {
   webhookCalls.push(...(JSON.parse(await text(request)) as { alarms: AlertMessage[] }).alarms);
   response.end();
 });
 
 before(async () => {
-  await new Promise<void>((resolve) => hook.listen(0, '127.0.0.1', resolve));
+  await new Promise<void>((resolve) => webhook.listen(0, '127.0.0.1', resolve));
   cluster = await ScratchCluster.start({
     settings: {
       alarms: { raiseAfterMs: 1000 },
@@ -53,11 +53,15 @@ before(async () => {
 });
 after(async () => {
   await cluster?.remove();
-  hook.close();
+  webhook.close();
 });
 
 /** Waits for this output, which must come with exit code 1. */
-async function reports(settingsFile: string, command: string, expected: RegExp): Promise<string> {
+async function waitForProblemReport(
+  settingsFile: string,
+  command: string,
+  expected: RegExp,
+): Promise<string> {
   let last = { code: 0, out: '' };
   const outputMatches = async (): Promise<boolean> => {
     last = await cli(settingsFile, command);
@@ -82,9 +86,9 @@ async function restartStandby(aheadHours: number): Promise<void> {
 
 const send = (by: Gateway, to: string): Promise<string> =>
   submit(by.insidePort, {
-    from: `anna@${OURS}`,
+    from: `anna@${OWN_DOMAIN}`,
     to: [to],
-    mail: `From: anna@${OURS}\r\nTo: ${to}\r\nSubject: test\r\n\r\nhello\r\n`,
+    mail: `From: anna@${OWN_DOMAIN}\r\nTo: ${to}\r\nSubject: test\r\n\r\nhello\r\n`,
   });
 
 const listDelivered = (to: string): string[] =>
@@ -93,20 +97,21 @@ const listDelivered = (to: string): string[] =>
   );
 
 /** The alert has reached each channel exactly once. */
-async function sentOnce(code: string, name = ''): Promise<void> {
-  const counts = (): number[] => [
-    webhookCalls.filter((call) => call.event === 'raised' && call.id.endsWith(`${code} ${name}`.trim()))
-      .length,
-    listDelivered(TEAM).filter((mail) =>
+async function assertAlertSentOnce(code: string, name = ''): Promise<void> {
+  const countAlerts = () => ({
+    byWebhook: webhookCalls.filter(
+      (call) => call.event === 'raised' && call.id.endsWith(`${code} ${name}`.trim()),
+    ).length,
+    byEmail: listDelivered(TEAM).filter((mail) =>
       new RegExp(`\nCritical: .*\r?\nAlert ${code} on`).test(mail.replace(/=\r?\n/g, '')),
     ).length,
-  ];
+  });
   await until(
-    () => counts().every((count) => count > 0),
+    () => Object.values(countAlerts()).every((count) => count > 0),
     WITHIN_MS,
-    () => `${counts()}\n${cluster.output()}`,
+    () => `${JSON.stringify(countAlerts())}\n${cluster.output()}`,
   );
-  assert.deepEqual(counts(), [1, 1]);
+  assert.deepEqual(countAlerts(), { byWebhook: 1, byEmail: 1 });
 }
 
 it('warns before a cluster is created on addresses that no other machine can reach', async () => {
@@ -117,7 +122,7 @@ it('warns before a cluster is created on addresses that no other machine can rea
     /^warning: other machines cannot reach etcd on localhost:\d+, and a member cannot change/m,
   );
   await cluster.init();
-  await addDomain(voter, OURS);
+  await addDomain(voter, OWN_DOMAIN);
   const { version, published } = await voter.admin.query<RuleSetState>('policy.state');
   const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender', headers: 'copied' };
   const rules = [
@@ -130,7 +135,7 @@ it('warns before a cluster is created on addresses that no other machine can rea
   standby = await cluster.join();
   await cluster.waitUntilHealthy(standby);
   await quarantineByRule(cluster, [voter, standby]);
-  const url = `http://127.0.0.1:${(hook.address() as AddressInfo).port}/`;
+  const url = `http://127.0.0.1:${(webhook.address() as AddressInfo).port}/`;
   for (const [kind, target] of Object.entries({ mail: TEAM, webhook: url }))
     await voter.admin.mutate('alarms.setChannel', { name: kind, kind, target, reason: 'test' });
 });
@@ -145,11 +150,11 @@ it('reports a clock that is behind, where a message for a new certificate waits 
   await restartStandby(-4);
   await send(standby, BOB);
   for (const { settingsFile } of [voter, standby])
-    await reports(settingsFile, 'cluster', /^!! The clock of gw-1 is 4 h ahead of gw-2/m);
+    await waitForProblemReport(settingsFile, 'cluster', /^!! The clock of gw-1 is 4 h ahead of gw-2/m);
   const metrics = await (await fetch(`${voter.webUrl}/metrics`)).text();
   assert.match(metrics, /^sealgate_cluster_member_clock_offset_seconds\{member="gw-2"\} -14(39|40)\d$/m);
-  await reports(standby.settingsFile, 'status', /1 message is waiting: .*clock is in doubt/);
-  await sentOnce('clock-drift', 'gw-1');
+  await waitForProblemReport(standby.settingsFile, 'status', /1 message is waiting: .*clock is in doubt/);
+  await assertAlertSentOnce('clock-drift', 'gw-1');
   await restartStandby(0);
   await until(
     () => listDelivered(BOB).length > 0,
@@ -161,32 +166,36 @@ it('reports a clock that is behind, where a message for a new certificate waits 
 
 it('replaces a certificate from a clock that was ahead, and bounces nothing meanwhile', async () => {
   await restartStandby(4);
-  await reports(voter.settingsFile, 'status', /The clock of gw-2 is 4 h ahead of gw-1/);
+  await waitForProblemReport(voter.settingsFile, 'status', /The clock of gw-2 is 4 h ahead of gw-1/);
   await send(standby, 'first@partner.example');
   await standby.arrival('first@partner.example');
   await send(voter, 'second@partner.example');
-  await reports(voter.settingsFile, 'cluster', /1 message is waiting: .*the sender's key depends on it/);
+  await waitForProblemReport(
+    voter.settingsFile,
+    'cluster',
+    /1 message is waiting: .*the sender's key depends on it/,
+  );
   await restartStandby(0);
   assert.match((await voter.arrival('second@partner.example')).text, /application\/pkcs7-signature/);
-  assert.deepEqual(listDelivered(`anna@${OURS}`), []);
+  assert.deepEqual(listDelivered(`anna@${OWN_DOMAIN}`), []);
 });
 
 it("says on the standby how many of the dead voter's messages wait, until when, and what to run", async () => {
   const ids = [];
-  for (const subject of ['one', 'two']) ids.push(await acceptMessage(voter, subject, [`held@${OURS}`]));
+  for (const subject of ['one', 'two']) ids.push(await acceptMessage(voter, subject, [`held@${OWN_DOMAIN}`]));
   await untilTwoCopies([voter, standby], ids, WITHIN_MS, () => cluster.output());
   await killWithEtcd(voter);
   for (const command of ['cluster', 'status']) {
     const waiting =
       /2 messages accepted by gw-1 are waiting\. This gateway delivers its copies at 20\S+ \S+ UTC/;
-    const out = await reports(standby.settingsFile, command, waiting);
+    const out = await waitForProblemReport(standby.settingsFile, command, waiting);
     assert.match(
       out,
       /^ {3}Command on gw-1: sealgate start\n {3}Only if .*: sealgate cluster recover --confirm-dead gw-1 --reason "machine lost"$/m,
     );
     if (command === 'cluster') assert.match(out, /^gw-1 .* down /m);
   }
-  await sentOnce('pair-apart');
+  await assertAlertSentOnce('pair-apart');
   await voter.start();
   await cluster.waitUntilHealthy(voter);
 });
@@ -198,5 +207,5 @@ it('says on a witness whether it votes', async () => {
     assert.match((await succeeds(cli(file, command))).out, /^witness is a witness.*\nit votes/);
   assert.match((await cli(file, 'queue')).error, /This machine is a witness/);
   await stopEtcdMembers(dataLayout(join(dirname(file), 'data')));
-  await reports(file, 'status', /does not vote\. Command: sealgate witness start/);
+  await waitForProblemReport(file, 'status', /does not vote\. Command: sealgate witness start/);
 });

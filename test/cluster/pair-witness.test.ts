@@ -21,7 +21,7 @@ import { assertReportsCondition } from './assert-condition.ts';
 import { type RunningReplacement, startReplacement } from './running-replacement.ts';
 
 const WITHIN_MS = 120_000;
-const OURS = 'ours.example';
+const OWN_DOMAIN = 'ours.example';
 let cluster: ScratchCluster;
 let first: Gateway;
 let second: Gateway;
@@ -31,7 +31,7 @@ let firstHop: NextHop;
 let secondHop: NextHop;
 
 const routedTo = ({ port }: NextHop): Record<string, object> => ({
-  send: { routes: [{ domain: OURS, host: '127.0.0.1', port, tls: 'none' }], retryAfterMs: [500] },
+  send: { routes: [{ domain: OWN_DOMAIN, host: '127.0.0.1', port, tls: 'none' }], retryAfterMs: [500] },
 });
 
 before(async () => {
@@ -39,7 +39,7 @@ before(async () => {
   secondHop = await nextHop();
   cluster = await ScratchCluster.start({ settings: routedTo(firstHop) });
   await cluster.init();
-  await addDomain(cluster.first, OURS);
+  await addDomain(cluster.first, OWN_DOMAIN);
   await cluster.join('auto', cluster.first, routedTo(secondHop));
   [first, second] = cluster.gateways as [Gateway, Gateway];
 });
@@ -52,7 +52,7 @@ after(async () => {
 
 async function send(on: Gateway, name: string): Promise<void> {
   const mail = `From: a@partner.example\r\nSubject: ${name}\r\nMessage-ID: <${name}@partner.example>\r\n\r\n${name}\r\n`;
-  await submit(on.outsidePort, { from: 'a@partner.example', to: [`b@${OURS}`], mail });
+  await submit(on.outsidePort, { from: 'a@partner.example', to: [`b@${OWN_DOMAIN}`], mail });
 }
 
 const hasMessage = ({ mails }: NextHop, name: string): boolean =>
@@ -67,7 +67,7 @@ async function waitForArrival(hop: NextHop, name: string): Promise<void> {
 }
 
 /** Configures the same gateway to require a second copy: it accepts no mail, and reports that. */
-async function demandsCopies(): Promise<void> {
+async function assertRequiringCopyStopsMail(): Promise<void> {
   const settings = readFileSync(first.settingsFile, 'utf8');
   await first.stop();
   writeFileSync(first.settingsFile, `${settings}spool:\n  shadow: require\n`);
@@ -121,7 +121,7 @@ describe('a pair of gateways', () => {
     await send(first, 'alone');
     await waitForArrival(firstHop, 'alone');
     await assertReportsCondition(cluster, first, 'one-copy', /Mail is not replicated/);
-    await demandsCopies();
+    await assertRequiringCopyStopsMail();
     secondHop.script = {};
     await second.start();
     await cluster.waitForDomain(second, 'second-is-gone.example');
@@ -201,13 +201,13 @@ describe('a pair of gateways', () => {
     };
     await second.stop();
     await succeeds(cli(second.settingsFile, 'cluster', 'stop-engine'));
-    const other = createServer().listen(own.etcd.clientPort, '127.0.0.1');
-    await once(other, 'listening');
+    const portOccupant = createServer().listen(own.etcd.clientPort, '127.0.0.1');
+    await once(portOccupant, 'listening');
     try {
       await second.start();
       await cluster.waitForStatus(second, ({ progress }) => /address already in use/.test(progress.join()));
     } finally {
-      other.close();
+      portOccupant.close();
     }
     await cluster.voting(3);
     await cluster.waitForStatus(second, ({ progress, writable }) => progress.length === 0 && writable);

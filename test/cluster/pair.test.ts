@@ -19,7 +19,7 @@ import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts'
 
 const WITHIN_MS = 120_000;
 const CHANGES = 30;
-const OURS = 'ours.example';
+const OWN_DOMAIN = 'ours.example';
 let cluster: ScratchCluster;
 let first: Gateway;
 let second: Gateway;
@@ -27,27 +27,27 @@ let hop: NextHop;
 let isDeferring = true;
 /** Spool IDs by subject. */
 const waiting = { copied: '', bounced: '', alone: '' };
-const RECIPIENTS = ['now', 'held', 'later'].map((name) => `${name}@${OURS}`);
+const RECIPIENTS = ['now', 'held', 'later'].map((name) => `${name}@${OWN_DOMAIN}`);
 
 before(async () => {
   hop = await nextHop({
     on: (line) => (isDeferring && /^RCPT.*later/.test(line) ? '451 4.2.0 not now' : undefined),
   });
-  const route = { domain: OURS, host: '127.0.0.1', port: hop.port, tls: 'none' };
+  const route = { domain: OWN_DOMAIN, host: '127.0.0.1', port: hop.port, tls: 'none' };
   cluster = await ScratchCluster.start({
     settings: { send: { routes: [route, { ...route, domain: 'later.example' }], retryAfterMs: [500] } },
   });
   await cluster.init();
-  await addDomain(cluster.first, OURS);
+  await addDomain(cluster.first, OWN_DOMAIN);
 });
 after(async () => {
   await cluster?.remove();
   await hop.close();
 });
 
-async function mailPasses(on: Gateway, name: string): Promise<void> {
+async function assertMailFlows(on: Gateway, name: string): Promise<void> {
   const mail = `From: a@partner.example\r\nSubject: ${name}\r\nMessage-ID: <${name}@partner.example>\r\n\r\n${name}\r\n`;
-  await submit(on.outsidePort, { from: 'a@partner.example', to: [`b@${OURS}`], mail });
+  await submit(on.outsidePort, { from: 'a@partner.example', to: [`b@${OWN_DOMAIN}`], mail });
   await until(
     () => hop.mails.some(({ raw }) => raw.toString('latin1').includes(`Subject: ${name}`)),
     WITHIN_MS,
@@ -68,7 +68,7 @@ const eventually = (condition: () => boolean | Promise<boolean>): Promise<void> 
     WITHIN_MS,
     () => `${JSON.stringify(Object.keys(waiting).map(getRecipients))}\n${cluster.output()}`,
   );
-const haveTwoCopies = (...spoolIds: string[]): Promise<void> =>
+const waitForTwoCopies = (...spoolIds: string[]): Promise<void> =>
   untilTwoCopies([first, second], spoolIds, WITHIN_MS, () => cluster.output());
 
 /** The recipients of the message with this subject, or of its bounce. */
@@ -114,7 +114,7 @@ describe('a pair without a witness', () => {
       [],
     );
     await assert.rejects(addDomain(second, 'nobody-agrees.example'));
-    await mailPasses(second, 'without-the-voter');
+    await assertMailFlows(second, 'without-the-voter');
     await first.start();
     await cluster.waitForStatus(second, ({ writable }) => writable);
   });
@@ -123,7 +123,7 @@ describe('a pair without a witness', () => {
     for (const gateway of [first, second]) await cluster.waitUntilHealthy(gateway);
     await quarantineByRule(cluster, [first, second]);
     waiting.copied = await acceptMessage(first, 'copied', RECIPIENTS);
-    waiting.bounced = await acceptMessage(first, 'bounced', [`held@${OURS}`], 'a@later.example');
+    waiting.bounced = await acceptMessage(first, 'bounced', [`held@${OWN_DOMAIN}`], 'a@later.example');
     await eventually(
       async () => (await listQuarantined(first)).length === 2 && getRecipients('copied').length === 1,
     );
@@ -134,7 +134,7 @@ describe('a pair without a witness', () => {
       const args = ['cluster', 'drain', name, '--reason', 'maintenance'];
       await succeeds(cli(successor.settingsFile, ...args));
       await eventually(async () => (await listQuarantined(successor)).length === 2);
-      await haveTwoCopies(waiting.copied, waiting.bounced);
+      await waitForTwoCopies(waiting.copied, waiting.bounced);
       await succeeds(cli(successor.settingsFile, ...args, '--cancel'));
     }
     // Its bounce is deferred, so the copy stays.
@@ -151,7 +151,7 @@ describe('a pair without a witness', () => {
       status.warnings.some((warning) => warning.includes('the standby is away')),
     );
     assert.match(warnings.join(), /the standby is away; \d+ events are stored on this gateway only/);
-    await mailPasses(first, 'without-the-standby');
+    await assertMailFlows(first, 'without-the-standby');
     waiting.alone = await acceptMessage(first, 'alone', RECIPIENTS);
     await cluster.waitForStatus(first, ({ uncopied }) => uncopied[0]?.ids.includes(waiting.alone) ?? false);
     const named = new RegExp(`messages are on gw-1 only, without a second copy: .*${waiting.alone}`);
@@ -176,7 +176,7 @@ describe('a pair without a witness', () => {
     await cluster.waitUntilSoleMember(second);
     await addDomain(second, 'goes-on.example');
     await cluster.waitForDomain(second, 'goes-on.example');
-    await mailPasses(second, 'after-the-promotion');
+    await assertMailFlows(second, 'after-the-promotion');
     await eventually(() =>
       [waiting.copied, waiting.bounced].every((id) => findOwners([second], id).length === 1),
     );
@@ -198,7 +198,7 @@ describe('a pair without a witness', () => {
     await assert.rejects(addDomain(first, 'from-the-dead.example'));
     await eventually(async () => (await fetch(`${first.webUrl}/readyz`)).status === 503);
     await first.stop();
-    assert.deepEqual(getRecipients('alone'), [`now@${OURS}`]);
+    assert.deepEqual(getRecipients('alone'), [`now@${OWN_DOMAIN}`]);
     const joined = await succeeds(
       cli(first.settingsFile, 'cluster', 'join', ...(await cluster.token('auto', second))),
     );
@@ -217,7 +217,7 @@ describe('a pair without a witness', () => {
   });
 
   it('recovers the messages that only the old voter had, and delivers each once', async () => {
-    await haveTwoCopies(waiting.copied, waiting.alone);
+    await waitForTwoCopies(waiting.copied, waiting.alone);
     assert.deepEqual(findOwners([first, second], waiting.copied), [second]);
     assert.deepEqual(findOwners([first, second], waiting.alone), [first]);
     for (const gateway of [first, second]) {
@@ -241,6 +241,8 @@ describe('a pair without a witness', () => {
         ['copied', 'alone'].every((subject) => getRecipients(subject).length >= 3),
     );
     const all = RECIPIENTS.toSorted();
-    assert.deepEqual(Object.keys(waiting).map(getRecipients), [all, ['a@later.example'], all]);
+    assert.deepEqual(getRecipients('copied'), all);
+    assert.deepEqual(getRecipients('bounced'), ['a@later.example']);
+    assert.deepEqual(getRecipients('alone'), all);
   });
 });

@@ -24,7 +24,7 @@ import { until } from '#test/support/gateway/until.ts';
 import { readByPdfJs } from '#test/support/node/formats/pdf/pdf-reader.ts';
 import { type PortalFront, portalFront } from './portal-front.ts';
 
-const PUBLIC = 'https://portal.example.org';
+const PUBLIC_PORTAL_URL = 'https://portal.example.org';
 const WITHIN_MS = 180_000;
 const patient = 'patient@partner.example';
 const PHOTO = { name: 'knee.jpg', mimeType: 'image/jpeg', buffer: Buffer.alloc(200_000, 7) };
@@ -67,7 +67,7 @@ async function waitForMessage(to: string, matches: (mail: CapturedMail) => boole
   return findMessage()!;
 }
 
-async function rulesForAll(): Promise<void> {
+async function publishRules(): Promise<void> {
   const stage = pdfStage(victim);
   await victim.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
   await victim.admin.mutate('certificates.createKeys', {
@@ -75,7 +75,7 @@ async function rulesForAll(): Promise<void> {
     technology: 'smime',
     reason: 'test',
   });
-  await stage.setPolicy({ portalUrl: PUBLIC });
+  await stage.setPolicy({ portalUrl: PUBLIC_PORTAL_URL });
   const encrypt = (method: 'pdf' | 'smime') => ({
     actions: [
       { do: 'encrypt' as const, methods: [method], otherwise: 'hold' as const, headers: 'copied' as const },
@@ -92,7 +92,7 @@ const readDraft = (page: Page): Promise<string> => page.getByLabel('Message').in
 
 describe('a patient', () => {
   it('can reply although the gateway dies while she is writing', async () => {
-    await rulesForAll();
+    await publishRules();
     const stage = pdfStage(victim);
     const id = await stage.send({ to: [patient], subject: 'Your knee', body: 'How is the knee today?' });
     const password = extractPdfPassword(await stage.waitForNotice(id), patient);
@@ -101,7 +101,7 @@ describe('a patient', () => {
     assert.equal(pdf.links.length, 1);
 
     const page = await browser.context.newPage();
-    await page.goto(pdf.links[0]!.replace(PUBLIC, front.url));
+    await page.goto(pdf.links[0]!.replace(PUBLIC_PORTAL_URL, front.url));
     await page.getByLabel('Password').fill(password);
     await page.getByRole('button', { name: 'Continue' }).click();
     await page.getByText('Your knee').waitFor();
@@ -144,11 +144,11 @@ describe('a patient', () => {
       patient,
       (mail) => mail.sender === alice && mail.text.includes('application/pdf'),
     );
-    const own = await readByPdfJs(extractPdf(copy), password);
-    assert.match(own.text, /Better\. I send a photo\./);
-    assert.deepEqual(own.attachments, ['knee.jpg']);
+    const copyPdf = await readByPdfJs(extractPdf(copy), password);
+    assert.match(copyPdf.text, /Better\. I send a photo\./);
+    assert.deepEqual(copyPdf.attachments, ['knee.jpg']);
     const replies = survivors.flatMap((g) => g.delivered).filter((mail) => mail.sender === patient);
-    assert.equal(replies.length, 1, 'once');
+    assert.equal(replies.length, 1, 'the reply is delivered once');
   });
 
   it('leaves no unclassified file in a data directory', () => {

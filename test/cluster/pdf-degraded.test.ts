@@ -31,9 +31,9 @@ import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { until } from '#test/support/gateway/until.ts';
 
 const WITHIN_MS = 180_000;
-const PUBLIC = 'https://portal.example.org';
-const KNOWN = 'known@partner.example';
-const FRESH = 'fresh@partner.example';
+const PUBLIC_PORTAL_URL = 'https://portal.example.org';
+const KNOWN_RECIPIENT = 'known@partner.example';
+const NEW_RECIPIENT = 'fresh@partner.example';
 
 interface Conversation {
   readonly password: string;
@@ -69,7 +69,7 @@ before(async () => {
   for (const gateway of [voter, standby]) await cluster.waitUntilHealthy(gateway);
   stage = pdfStage(standby);
   await standby.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
-  await stage.setPolicy({ portalUrl: PUBLIC });
+  await stage.setPolicy({ portalUrl: PUBLIC_PORTAL_URL });
   await stage.publish([
     {
       name: 'outgoing',
@@ -80,7 +80,7 @@ before(async () => {
     },
     { name: 'rest', when: { always: true }, passes: [{ actions: [{ do: 'decrypt' }] }] },
   ]);
-  known = await conversationWith(KNOWN);
+  known = await startConversation(KNOWN_RECIPIENT);
   cookie = extractCookie(await visitor.signIn(known.link(standbyPortal), known.password));
 });
 after(async () => {
@@ -89,12 +89,12 @@ after(async () => {
 });
 
 /** Sends the first message to a recipient, through the standby. */
-async function conversationWith(recipient: string): Promise<Conversation> {
+async function startConversation(recipient: string): Promise<Conversation> {
   const id = await stage.send({ to: [recipient], subject: 'Your results', body: 'How are you?' });
   const pdf = extractPdf(await stage.waitForPdfMessage(recipient, id));
   const password = extractPdfPassword(await stage.waitForNotice(id), recipient);
   const address = reader.link(pdf, password);
-  return { password, link: (portalUrl) => address.replace(PUBLIC, portalUrl) };
+  return { password, link: (portalUrl) => address.replace(PUBLIC_PORTAL_URL, portalUrl) };
 }
 
 /** Waits until the standby's status satisfies the predicate. */
@@ -112,26 +112,26 @@ async function countEvents(on: Gateway, kind: string): Promise<number> {
   return (await on.admin.query<Page<AuditRow>>('audit.events', { search: kind })).rows.length;
 }
 
-const countReplies = (): number => standby.delivered.filter((mail) => mail.sender === KNOWN).length;
+const countReplies = (): number => standby.delivered.filter((mail) => mail.sender === KNOWN_RECIPIENT).length;
 
-describe('a gateway that cannot reach the log', () => {
+describe('a gateway that cannot reach the event log', () => {
   it('keeps using an existing password', async () => {
     await killWithEtcd(voter);
     await cluster.waitForStatus(standby, ({ writable }) => !writable);
-    const id = await stage.send({ to: [KNOWN], subject: 'again' });
-    assert.ok(reader.canOpen(extractPdf(await stage.waitForPdfMessage(KNOWN, id)), known.password));
+    const id = await stage.send({ to: [KNOWN_RECIPIENT], subject: 'again' });
+    assert.ok(reader.canOpen(extractPdf(await stage.waitForPdfMessage(KNOWN_RECIPIENT, id)), known.password));
     assert.deepEqual(stage.listNotices(id), []);
   });
 
   it('defers a message that needs a first password, reports it separately, and does not bounce it', async () => {
-    deferredId = await stage.send({ to: [FRESH], subject: 'needs a password' });
+    deferredId = await stage.send({ to: [NEW_RECIPIENT], subject: 'needs a password' });
     const alerts = await waitForAlerts(({ line }) => line.waits.length > 0);
     const alert = alerts.find(({ code }) => code === 'mails-waiting');
     assert.equal(alert?.facts.count, 1);
     assert.match(String(alert?.facts.reason), /password for a PDF cannot be generated/);
     assert.ok(!alerts.some(({ code }) => code === 'mails-held'), 'no alert about quarantined mail');
     const [row] = await standby.admin.query<QuarantineRow[]>('queue.held');
-    assert.deepEqual(row?.recipients, [FRESH]);
+    assert.deepEqual(row?.recipients, [NEW_RECIPIENT]);
     assert.match(row?.reason ?? '', /waits: no password can be generated while the event log is read-only/);
     const { out } = await succeeds(cli(standby.settingsFile, 'queue'));
     assert.match(
@@ -151,10 +151,10 @@ describe('a gateway that cannot reach the log', () => {
     });
     assert.equal((await visitor.reply(cookie, replyForm)).headers.get('location'), './sent');
     assert.equal((await visitor.reply(cookie, replyForm)).headers.get('location'), './sent', 'pressed twice');
-    const mail = await standby.arrival(alice, ({ sender }) => sender === KNOWN);
+    const mail = await standby.arrival(alice, ({ sender }) => sender === KNOWN_RECIPIENT);
     assert.match(extractText(mail), /Typed on a telephone\./);
     const copy = await standby.arrival(
-      KNOWN,
+      KNOWN_RECIPIENT,
       ({ sender, text }) => sender === alice && !/^Message-ID: <letter-/m.test(text),
     );
     assert.match(reader.text(extractPdf(copy), known.password), /Typed on a telephone\./);
@@ -173,17 +173,17 @@ describe('a gateway that cannot reach the log', () => {
     assert.equal(change.status, 503);
   });
 
-  it('records everything once when the log is back, and sends the deferred message automatically', async () => {
+  it('records everything once when the event log is back, and sends the deferred message automatically', async () => {
     await voter.start();
-    const carrier = await stage.waitForPdfMessage(FRESH, deferredId);
-    const notices = (): string[] => stage.listNotices(deferredId).map(extractText);
+    const carrier = await stage.waitForPdfMessage(NEW_RECIPIENT, deferredId);
+    const listNoticeTexts = (): string[] => stage.listNotices(deferredId).map(extractText);
     await until(
-      () => notices().some((text) => text.includes('Password: ')),
+      () => listNoticeTexts().some((text) => text.includes('Password: ')),
       WITHIN_MS,
-      () => `${notices().join('\n')}\n${cluster.output()}`,
+      () => `${listNoticeTexts().join('\n')}\n${cluster.output()}`,
     );
     const notice = stage.listNotices(deferredId).find((mail) => extractText(mail).includes('Password: '))!;
-    assert.ok(reader.canOpen(extractPdf(carrier), extractPdfPassword(notice, FRESH)));
+    assert.ok(reader.canOpen(extractPdf(carrier), extractPdfPassword(notice, NEW_RECIPIENT)));
     await waitForAlerts(({ line }) => line.facts === 0 && line.waits.length === 0);
     for (const gateway of [standby, voter]) {
       await until(
@@ -204,7 +204,7 @@ describe('an IP address that has tried too many passwords', () => {
   it('is also locked out on the other gateway', async () => {
     await cluster.waitUntilHealthy(standby);
     const targets: Conversation[] = [];
-    for (let i = 0; i < 5; i++) targets.push(await conversationWith(`target-${i}@partner.example`));
+    for (let i = 0; i < 5; i++) targets.push(await startConversation(`target-${i}@partner.example`));
     const guess = async (portalUrl: string, target: Conversation): Promise<number> =>
       (await visitor.signIn(target.link(portalUrl), 'a guess')).status;
     // An address gets ten attempts without a delay, an account three.
@@ -234,9 +234,12 @@ describe('the mail add-in', () => {
     const [first, second] = await Promise.all(
       [onVoter, onStandby].map(async ({ base }) => (await fetch(`${base}outlook.xml`)).text()),
     );
-    assert.ok(first?.includes(`${PUBLIC}/add-in/`));
+    assert.ok(first?.includes(`${PUBLIC_PORTAL_URL}/add-in/`));
     assert.equal(first, second);
-    const { recipients } = await onStandby.preview(await onVoter.signIn(alice), { from: alice, to: [KNOWN] });
-    assert.deepEqual(recipients, [{ address: KNOWN, result: 'pdf' }]);
+    const { recipients } = await onStandby.preview(await onVoter.signIn(alice), {
+      from: alice,
+      to: [KNOWN_RECIPIENT],
+    });
+    assert.deepEqual(recipients, [{ address: KNOWN_RECIPIENT, result: 'pdf' }]);
   });
 });

@@ -95,15 +95,17 @@ it('issues the proof for a finished delivery, and for one that it makes itself',
   );
   const proofs = listEmails()
     .flatMap(extractProofs)
-    .map(({ statement: { recipient, delivery } }) => [
+    .map(({ statement: { recipient, delivery } }) => ({
       recipient,
-      delivery.kind === 'server' && delivery.acceptedAt < killedAt,
-    ]);
-  assert.deepEqual(proofs.sort(), [
-    [ACCEPTED, true],
-    [DEFERRED, false],
+      isDeliveredBeforeKill: delivery.kind === 'server' && delivery.acceptedAt < killedAt,
+    }))
+    .sort((a, b) => a.recipient.localeCompare(b.recipient));
+  assert.deepEqual(proofs, [
+    { recipient: ACCEPTED, isDeliveredBeforeKill: true },
+    { recipient: DEFERRED, isDeliveredBeforeKill: false },
   ]);
   const countDeliveries = (address: string): number =>
     hop.mails.filter(({ to }) => to.join().includes(address)).length;
-  assert.deepEqual([ACCEPTED, DEFERRED].map(countDeliveries), [1, 1]);
+  assert.equal(countDeliveries(ACCEPTED), 1);
+  assert.equal(countDeliveries(DEFERRED), 1);
 });

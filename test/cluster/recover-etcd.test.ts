@@ -42,7 +42,10 @@ function connectToEtcd({ layout }: Gateway): EtcdQuorum {
 }
 
 /** What a gateway's own etcd member knows: the head of the log, and the owner of a gateway's spool. */
-async function knownTo(on: Gateway, node: string): Promise<{ head: bigint; claim: SpoolClaim | null }> {
+async function readMemberState(
+  on: Gateway,
+  node: string,
+): Promise<{ head: bigint; claim: SpoolClaim | null }> {
   const quorum = connectToEtcd(on);
   try {
     const [head] = (await quorum.range({ key: HEAD, serializable: true })).values;
@@ -72,23 +75,26 @@ describe('a survivor whose log was behind its own etcd member', () => {
   });
   after(() => cluster?.remove());
 
-  it('carries what only that member had into the new generation', async () => {
+  it('carries the events and claims that only that member had into the new generation', async () => {
     const { node } = readClusterFile(first.layout)!;
     await killAll(first);
     await addDomain(second, 'only-in-the-engine.example');
     await claimSpool(second, node);
     await until(
-      async () => isDeepStrictEqual(await knownTo(first, node), await knownTo(second, node)),
+      async () => isDeepStrictEqual(await readMemberState(first, node), await readMemberState(second, node)),
       WITHIN_MS,
       () => `etcd on the surviving gateway is behind\n${cluster.output()}`,
     );
-    assert.equal((await knownTo(first, node)).claim?.epoch, EPOCH);
+    assert.equal((await readMemberState(first, node)).claim?.epoch, EPOCH);
     await killWithEtcd(second);
     await killWithEtcd(third);
     await first.start();
     await cluster.waitForStatus(first, ({ writable }) => !writable);
-    const before = await first.admin.query<{ domain: string }[]>('people.domains');
-    assert.ok(!before.some(({ domain }) => domain === 'only-in-the-engine.example'), 'the log is behind');
+    const domainsBefore = await first.admin.query<{ domain: string }[]>('people.domains');
+    assert.ok(
+      !domainsBefore.some(({ domain }) => domain === 'only-in-the-engine.example'),
+      'the log is behind',
+    );
     await succeeds(cli(first.settingsFile, ...recoverArgs('gw-2,gw-3')));
     const { warnings } = await cluster.waitForStatus(
       first,
@@ -106,10 +112,10 @@ describe('a survivor whose log was behind its own etcd member', () => {
       SpoolClaim
     >;
     assert.ok((spools[node]?.epoch ?? 0) >= EPOCH, 'the claim was carried over');
-    const left = readdirSync(first.layout.etcd);
-    assert.ok(!left.includes('scratch'), 'the copy is deleted');
+    const etcdFolders = readdirSync(first.layout.etcd);
+    assert.ok(!etcdFolders.includes('scratch'), 'the copy is deleted');
     assert.ok(
-      left.some((name) => name.startsWith('left-gen1-')),
+      etcdFolders.some((name) => name.startsWith('left-gen1-')),
       'the data are kept',
     );
   });

@@ -27,8 +27,11 @@ describe('a survivor whose log was behind that of another', () => {
     await killWithEtcd(first);
     await second.start();
     await cluster.waitForStatus(second, ({ writable }) => !writable);
-    const before = await second.admin.query<{ domain: string }[]>('people.domains');
-    assert.ok(!before.some(({ domain }) => domain === 'only-with-the-other.example'), 'the log is behind');
+    const domainsBefore = await second.admin.query<{ domain: string }[]>('people.domains');
+    assert.ok(
+      !domainsBefore.some(({ domain }) => domain === 'only-with-the-other.example'),
+      'the log is behind',
+    );
     const args = ['cluster', 'recover', '--confirm-dead', 'gw-1', '--reason', 'burnt'];
     await succeeds(cli(second.settingsFile, ...args));
     await cluster.waitForStatus(second, ({ generation, writable }) => generation === 2 && writable);

@@ -39,8 +39,8 @@ async function assertRecoveryAborts(args: readonly string[]): Promise<void> {
   );
   await first.start();
   await cluster.waitForStatus(first, ({ writable }) => !writable);
-  const none = await cli(first.settingsFile, 'cluster', 'recover', '--cancel', '--reason', 'test');
-  assert.match(none.error, /No recovery is in progress on this gateway/);
+  const withoutRecovery = await cli(first.settingsFile, 'cluster', 'recover', '--cancel', '--reason', 'test');
+  assert.match(withoutRecovery.error, /No recovery is in progress on this gateway/);
   const interrupted = runningCommand(first, ...args);
   await interrupted.waitForOutput(/retrying after an error: A voter needs etcd/);
   await interrupted.kill();

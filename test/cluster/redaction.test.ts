@@ -29,13 +29,13 @@ it('redacts an event on every gateway of a cluster', async (t) => {
   });
   await cluster.init();
   await addDomain(first, 'quixberg.example');
-  const before = String((await ledger.head()).position);
-  const pastDomains = async (): Promise<string> =>
-    (await succeeds(cli(first.settingsFile, 'domains', '--at', before))).out;
-  assert.match(await pastDomains(), /quixberg/);
+  const positionBefore = String((await ledger.head()).position);
+  const listPastDomains = async (): Promise<string> =>
+    (await succeeds(cli(first.settingsFile, 'domains', '--at', positionBefore))).out;
+  assert.match(await listPastDomains(), /quixberg/);
 
   await ledger.redact(pseudonymise(await ledger.read(1n, 10_000), 'quixberg', 'erased'), META);
-  assert.match(await pastDomains(), /erased\.example/);
+  assert.match(await listPastDomains(), /erased\.example/);
   await cluster.waitForDomain(first, 'erased.example');
   await waitUntilErased(first.layout.ledger);
   await waitUntilErased(first.layout.etcd);

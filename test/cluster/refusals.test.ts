@@ -27,7 +27,7 @@ import {
 } from '#test/support/cluster/run-cluster.ts';
 
 const HOUR_MS = 3_600_000;
-const ID = 2; // An index into the parts of a token: SG1, CA, ID, secret.
+const TOKEN_ID_INDEX = 2; // An index into the parts of a token: SG1, CA, ID, secret.
 let cluster: ScratchCluster;
 
 before(async () => {
@@ -36,7 +36,7 @@ before(async () => {
 });
 after(() => cluster?.remove());
 
-async function head(): Promise<string> {
+async function readLogHead(): Promise<string> {
   const ledger = createLedgerClient(cluster.first.layout.ledgerSocket);
   try {
     const { position, hash } = await ledger.head();
@@ -49,22 +49,22 @@ async function head(): Promise<string> {
 /** Asserts that the join fails with this error, and that neither the cluster nor the joining gateway's folder has changed. */
 async function assertJoinRefused(
   joining: (stranger: UnjoinedGateway) => Promise<unknown>,
-  words: RegExp,
+  expectedError: RegExp,
   node?: string,
 ) {
-  const headBefore = await head();
+  const headBefore = await readLogHead();
   const stranger = await cluster.createUnjoined({}, node);
-  await assert.rejects(joining(stranger), words);
-  assert.equal(await head(), headBefore);
+  await assert.rejects(joining(stranger), expectedError);
+  assert.equal(await readLogHead(), headBefore);
   assert.equal(readClusterFile(stranger.layout), null);
 }
 
-const byCommand =
+const joinByCommand =
   (...args: readonly string[]) =>
   ({ settingsFile }: UnjoinedGateway) =>
     succeeds(cli(settingsFile, 'cluster', 'join', ...args));
 
-const joinAt =
+const joinWithClock =
   ([address, token]: readonly [string, string], nowMs: () => number) =>
   ({ settingsFile, layout }: UnjoinedGateway) =>
     joinCluster({ settings: loadSettings(settingsFile, undefined), layout, address, token, nowMs });
@@ -72,33 +72,40 @@ const joinAt =
 describe('a join', () => {
   it('is rejected without a token, with a wrong one, or with one for another cluster', async () => {
     const [address, token] = await cluster.token('gateway');
-    await assertJoinRefused(byCommand(address, 'SG1.nonsense'), /not a token: sealgate cluster token/);
+    await assertJoinRefused(joinByCommand(address, 'SG1.nonsense'), /not a token: sealgate cluster token/);
     const wrong = `${token.slice(0, -1)}${token.endsWith('A') ? 'Q' : 'A'}`;
-    await assertJoinRefused(byCommand(address, wrong), /does not know this token .*copy the whole token/);
+    await assertJoinRefused(joinByCommand(address, wrong), /does not know this token .*copy the whole token/);
     const parts = token.split('.');
     parts[1] = 'ab'.repeat(32);
     await assertJoinRefused(
-      byCommand(address, parts.join('.')),
+      joinByCommand(address, parts.join('.')),
       /belongs to another cluster .* Nothing was sent to it/,
     );
-    await assertJoinRefused(byCommand('localhost:1', token), /No member of a cluster answers on localhost:1/);
+    await assertJoinRefused(
+      joinByCommand('localhost:1', token),
+      /No member of a cluster answers on localhost:1/,
+    );
   });
 
   it('is rejected with a used or expired token', async () => {
     const used = await cluster.token('gateway');
     await cluster.tryJoin(used);
-    await assertJoinRefused(byCommand(...used), /Another gateway has used this token\. Make a new one/);
+    await assertJoinRefused(joinByCommand(...used), /Another gateway has used this token\. Make a new one/);
     const late = await cluster.token('gateway');
     await expire(late[1]);
-    await assertJoinRefused(byCommand(...late), /The token has expired.*Make a new one/);
+    await assertJoinRefused(joinByCommand(...late), /The token has expired.*Make a new one/);
   });
 
   it('is rejected with the name of a member, a wrong clock or an older version', async () => {
-    const words = await cluster.token('gateway');
-    await assertJoinRefused(byCommand(...words), /Another member has this name\. Set another `node`/, 'gw-1');
+    const args = await cluster.token('gateway');
+    await assertJoinRefused(
+      joinByCommand(...args),
+      /Another member has this name\. Set another `node`/,
+      'gw-1',
+    );
     const skewedClock = (): number => Date.now() + 2 * 60_000;
     await assertJoinRefused(
-      joinAt(await cluster.token('gateway'), skewedClock),
+      joinWithClock(await cluster.token('gateway'), skewedClock),
       /clock .* differs by 1\d\d s .* Set it, then join/,
     );
     const [address, token] = await cluster.token('gateway');
@@ -109,10 +116,10 @@ describe('a join', () => {
   });
 
   it('succeeds with the same token once the problem is fixed', async () => {
-    const words = await cluster.token('gateway');
+    const joinArgs = await cluster.token('gateway');
     const stranger = await cluster.createUnjoined({}, 'late-clock');
-    await assert.rejects(joinAt(words, () => Date.now() - HOUR_MS)(stranger), /Set it, then join/);
-    await joinAt(words, Date.now)(stranger);
+    await assert.rejects(joinWithClock(joinArgs, () => Date.now() - HOUR_MS)(stranger), /Set it, then join/);
+    await joinWithClock(joinArgs, Date.now)(stranger);
     await assertIsMember(stranger, 'late-clock');
   });
 });
@@ -126,14 +133,14 @@ describe('an interrupted join', () => {
       // The log of a standalone gateway, which must be moved aside exactly once.
       mkdirSync(stranger.layout.ledger, { recursive: true });
       writeFileSync(join(stranger.layout.ledger, 'old'), name);
-      const words = ['cluster', 'join', ...(await cluster.token('gateway'))];
+      const joinArgs = ['cluster', 'join', ...(await cluster.token('gateway'))];
       const kill = ['strace', '-f', '-qq', '-o', '/dev/null', '-e', 'trace=rename,renameat,renameat2'];
       const injection = `inject=rename,renameat,renameat2:signal=SIGKILL:when=${n}`;
-      const { code } = await cliUnder([...kill, '-e', injection], stranger.settingsFile, ...words);
+      const { code } = await cliUnder([...kill, '-e', injection], stranger.settingsFile, ...joinArgs);
       const wasKilled = code !== 0;
       if (wasKilled) {
         killed += 1;
-        await succeeds(cli(stranger.settingsFile, ...words));
+        await succeeds(cli(stranger.settingsFile, ...joinArgs));
       }
       await assertIsMember(stranger, name);
       const aside = readdirSync(stranger.layout.root).filter((folder) => folder.startsWith('before-join-'));
@@ -141,7 +148,7 @@ describe('an interrupted join', () => {
       assert.equal(readFileSync(join(stranger.layout.root, aside[0]!, 'ledger', 'old'), 'utf8'), name);
       if (!wasKilled) break;
     }
-    assert.ok(killed >= 10, `${killed} places`);
+    assert.ok(killed >= 10, `killed at only ${killed} points`);
   });
 });
 
@@ -166,7 +173,7 @@ async function expire(token: string): Promise<void> {
   const file = readClusterFile(layout)!;
   const root = createQuorumClient(layout, file, etcdEndpoints(file), 'etcd-root');
   try {
-    const key = `token/${token.split('.')[ID]}`;
+    const key = `token/${token.split('.')[TOKEN_ID_INDEX]}`;
     const [found] = (await root.range({ key })).values;
     const record = JSON.parse(Buffer.from(found!.value).toString('utf8')) as { expiresAtMs: number };
     const value = Buffer.from(JSON.stringify({ ...record, expiresAtMs: record.expiresAtMs - 2 * HOUR_MS }));

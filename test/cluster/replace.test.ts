@@ -30,7 +30,7 @@ after(async () => {
 });
 
 describe('a lost voter', () => {
-  it('the replace command prints the steps and the join instructions, and is interrupted', async () => {
+  it('stays marked for replacement after the command that printed the join instructions is interrupted', async () => {
     const [first, , third] = cluster.gateways as [Gateway, Gateway, Gateway];
     await killWithEtcd(third);
     await cluster.waitForStatus(first, ({ members }) => members.some(({ alive }) => !alive));
@@ -46,7 +46,7 @@ describe('a lost voter', () => {
     assert.deepEqual(replacement?.now, { stage: 'token', joins: 'gateway' });
   });
 
-  it("the replacement continues in another gateway's admin UI: the new gateway joins, then the lost one is removed", async () => {
+  it("is replaced from another gateway's admin UI: the new gateway joins, then the lost one is removed", async () => {
     const [first, second] = cluster.gateways as [Gateway, Gateway];
     clusterPage = await openClusterPage(second);
     const { page } = clusterPage;

@@ -55,10 +55,10 @@ async function restore(name: string, { layout, settingsFile }: Gateway): Promise
 
 describe('the backup of a gateway', () => {
   it('restores a follower on an empty machine, which starts and catches up', async () => {
-    const copy = await backup(second);
+    const backupName = await backup(second);
     await second.stop();
     await addDomain(first, 'after-the-backup.example');
-    await restore(copy, second);
+    await restore(backupName, second);
     await second.start();
     await cluster.waitForDomain(second, 'after-the-backup.example');
     await addDomain(second, 'from-the-restored.example');
@@ -72,26 +72,26 @@ describe('the backup of a gateway', () => {
 
   it('loses no newer message when the gateway with its copy was also down', async () => {
     await quarantineByRule(cluster, [first, second]);
-    const copy = await backup(second);
+    const backupName = await backup(second);
     const id = await acceptMessage(second, 'newer', ['held@after-the-backup.example']);
-    const hasTwoCopies = (): Promise<void> =>
+    const waitForTwoCopies = (): Promise<void> =>
       untilTwoCopies([first, second], [id], 60_000, () => cluster.output());
-    await hasTwoCopies();
+    await waitForTwoCopies();
     await first.stop();
     await second.stop();
-    await restore(copy, second);
+    await restore(backupName, second);
     await second.start();
     await first.start();
     for (const gateway of [first, second]) await cluster.waitUntilHealthy(gateway);
-    await hasTwoCopies();
+    await waitForTwoCopies();
   });
 
   it('restores a completely lost cluster in a new generation', async () => {
-    const copy = await backup(first);
+    const backupName = await backup(first);
     await first.stop();
     await second.stop();
     await stopEtcdMembers(first.layout);
-    await restore(copy, first);
+    await restore(backupName, first);
     assert.ok(!existsSync(first.layout.etcd));
     await first.start();
     await cluster.waitForStatus(first, ({ writable }) => !writable);

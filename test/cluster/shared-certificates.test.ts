@@ -76,7 +76,7 @@ const eventually = (condition: () => Promise<boolean>): Promise<void> =>
   );
 const system = async (on: Gateway, ...args: string[]): Promise<string> =>
   (await succeeds(cli(on.settingsFile, 'system', ...args, '--reason', 'test'))).out;
-const alertsOn = async (gateway: Gateway): Promise<string> =>
+const readAlerts = async (gateway: Gateway): Promise<string> =>
   JSON.stringify(await gateway.admin.query('status.overview'));
 const countEvents = async (on: Gateway, search: string): Promise<number> =>
   (await on.admin.query<{ rows: unknown[] }>('audit.events', { search })).rows.length;
@@ -91,10 +91,10 @@ async function handshake(socket: Socket, servername?: string): Promise<X509Certi
   }
 }
 
-const overHttps = (port: number): Promise<X509Certificate> =>
+const readHttpsCertificate = (port: number): Promise<X509Certificate> =>
   handshake(connect(port, '127.0.0.1'), 'localhost');
 
-async function overSmtp({ outsidePort }: Gateway, servername?: string): Promise<X509Certificate> {
+async function readSmtpCertificate({ outsidePort }: Gateway, servername?: string): Promise<X509Certificate> {
   const socket = connect(outsidePort, '127.0.0.1');
   for (const command of ['', 'EHLO client.example\r\n', 'STARTTLS\r\n']) {
     socket.write(command);
@@ -103,10 +103,10 @@ async function overSmtp({ outsidePort }: Gateway, servername?: string): Promise<
   return handshake(socket, servername);
 }
 
-const isService = ({ fingerprint256 }: X509Certificate): boolean =>
+const isServiceCertificate = ({ fingerprint256 }: X509Certificate): boolean =>
   fingerprint256 === new X509Certificate(files.read('service.pem')).fingerprint256;
 
-function order(on: Gateway, ...more: string[]): Promise<string> {
+function orderByAcme(on: Gateway, ...more: string[]): Promise<string> {
   const ca = [
     '--directory',
     `https://127.0.0.1:${ports.acme}/dir`,
@@ -127,9 +127,11 @@ describe('the TLS certificates of a pair', () => {
     });
     for (const gateway of [voter, standby]) {
       await cluster.waitUntilHealthy(gateway);
-      await eventually(async () => isService(await overSmtp(gateway)));
-      assert.ok(isService(await overSmtp(gateway, SERVICE)));
-      await eventually(async () => /Sealgate/.test((await overSmtp(gateway, 'gateway.example.org')).issuer));
+      await eventually(async () => isServiceCertificate(await readSmtpCertificate(gateway)));
+      assert.ok(isServiceCertificate(await readSmtpCertificate(gateway, SERVICE)));
+      await eventually(async () =>
+        /Sealgate/.test((await readSmtpCertificate(gateway, 'gateway.example.org')).issuer),
+      );
     }
   });
 
@@ -150,35 +152,35 @@ describe('the TLS certificates of a pair', () => {
     const path = sharedCertificatePath(standby.layout, 'receive');
     rmSync(path);
     mkdirSync(path);
-    await eventually(async () => /certificate-not-installed/.test(await alertsOn(standby)));
+    await eventually(async () => /certificate-not-installed/.test(await readAlerts(standby)));
     const { code, out } = await cli(voter.settingsFile, 'system', 'certificates');
     assert.equal(code, 1);
     assert.match(out, /receive: gw-2 cannot install the shared certificate/);
     rmSync(path, { recursive: true });
-    await eventually(async () => !/certificate-not-installed/.test(await alertsOn(standby)));
+    await eventually(async () => !/certificate-not-installed/.test(await readAlerts(standby)));
   });
 
   it('are ordered although the challenge reaches the other gateway, and only once', async () => {
     await eventually(() => isListening({ host: '127.0.0.1', port: ports.acme }));
-    assert.match(await order(voter, '--local'), /being ordered/);
-    await eventually(async () => /Pebble/.test((await overHttps(ports.voterPortal)).issuer));
-    const own = await overHttps(ports.voterPortal);
+    assert.match(await orderByAcme(voter, '--local'), /being ordered/);
+    await eventually(async () => /Pebble/.test((await readHttpsCertificate(ports.voterPortal)).issuer));
+    const own = await readHttpsCertificate(ports.voterPortal);
 
     assert.equal(await countEvents(standby, 'SharedCertificateAttemptBegun'), 0);
-    assert.match(await order(standby), /being ordered/);
-    await eventually(async () => /Pebble/.test((await overHttps(ports.standbyPortal)).issuer));
+    assert.match(await orderByAcme(standby), /being ordered/);
+    await eventually(async () => /Pebble/.test((await readHttpsCertificate(ports.standbyPortal)).issuer));
     assert.equal(await countEvents(standby, 'SharedCertificateAttemptBegun'), 1);
     await eventually(async () =>
       /portal: gw-1 uses its own/.test((await cli(standby.settingsFile, 'system', 'certificates')).out),
     );
-    assert.equal((await overHttps(ports.voterPortal)).fingerprint256, own.fingerprint256);
+    assert.equal((await readHttpsCertificate(ports.voterPortal)).fingerprint256, own.fingerprint256);
     for (const host of [VOTER_ADDRESS, STANDBY_ADDRESS])
       assert.ok(!(await isListening({ host, port: ports.challenge })));
 
     await system(voter, 'remove-certificate', 'portal', '--local');
-    const shared = await overHttps(ports.standbyPortal);
+    const shared = await readHttpsCertificate(ports.standbyPortal);
     await eventually(
-      async () => (await overHttps(ports.voterPortal)).fingerprint256 === shared.fingerprint256,
+      async () => (await readHttpsCertificate(ports.voterPortal)).fingerprint256 === shared.fingerprint256,
     );
   });
 
@@ -190,7 +192,7 @@ describe('the TLS certificates of a pair', () => {
     const mail = 'From: a@partner.example\r\nSubject: alone\r\n\r\nText\r\n';
     await submit(standby.outsidePort, { from: 'a@partner.example', to: ['b@example.org'], mail });
     await standby.arrival('b@example.org');
-    await eventually(async () => isService(await overSmtp(standby)));
+    await eventually(async () => isServiceCertificate(await readSmtpCertificate(standby)));
     const [portal] = await once(
       get(`https://127.0.0.1:${ports.standbyPortal}/healthz`, { rejectUnauthorized: false }),
       'response',
@@ -202,22 +204,24 @@ describe('the TLS certificates of a pair', () => {
   });
 
   it('are renewed without a restart, or reported, when a gateway that knows their keys is removed', async () => {
-    const known = await overHttps(ports.standbyPortal);
-    const portalProcess = (): string =>
+    const previous = await readHttpsCertificate(ports.standbyPortal);
+    const readPortalLock = (): string =>
       readFileSync(join(standby.layout.processLocks, 'portal.json'), 'utf8');
-    const running = portalProcess();
+    const lockBefore = readPortalLock();
     await succeeds(
       cli(standby.settingsFile, 'cluster', 'recover', '--confirm-dead', 'gw-1', '--reason', 'burnt'),
     );
-    await eventually(async () => !(await overHttps(ports.standbyPortal)).publicKey.equals(known.publicKey));
-    assert.equal(portalProcess(), running);
+    await eventually(
+      async () => !(await readHttpsCertificate(ports.standbyPortal)).publicKey.equals(previous.publicKey),
+    );
+    assert.equal(readPortalLock(), lockBefore);
     await cluster.waitUntilSoleMember(standby);
     assert.equal(await countEvents(standby, 'SharedCertificateIssued'), 2);
-    await eventually(async () => !/certificate-key-renewing/.test(await alertsOn(standby)));
+    await eventually(async () => !/certificate-key-renewing/.test(await readAlerts(standby)));
 
     // Without a key file, the stored key is used: it still opens after the rotation, and is still exposed.
     await system(standby, 'upload-certificate', 'receive', files.path('service.pem'));
-    assert.match(await alertsOn(standby), /certificate-key-exposed/);
+    assert.match(await readAlerts(standby), /certificate-key-exposed/);
     await system(
       standby,
       'upload-certificate',
@@ -226,15 +230,15 @@ describe('the TLS certificates of a pair', () => {
       files.path('server.key'),
       '--shared',
     );
-    await eventually(async () => !/certificate-key-exposed/.test(await alertsOn(standby)));
+    await eventually(async () => !/certificate-key-exposed/.test(await readAlerts(standby)));
   });
 
   it('switch the admin UI to HTTPS, and back when they are removed', async () => {
     const port = Number(new URL(standby.webUrl).port);
     const upload = ['upload-certificate', 'web', files.path('service.pem'), files.path('service.key')];
     assert.match(await system(standby, ...upload), /saved for all gateways.* within seconds$/m);
-    await eventually(async () => isService(await overHttps(port)));
-    await eventually(async () => /certificate-key-exposed/.test(await alertsOn(standby))); // The key that `receive` had.
+    await eventually(async () => isServiceCertificate(await readHttpsCertificate(port)));
+    await eventually(async () => /certificate-key-exposed/.test(await readAlerts(standby))); // The key that `receive` had.
     await system(standby, 'remove-certificate', 'web', '--shared');
     await eventually(async () => (await fetch(standby.webUrl)).ok);
   });

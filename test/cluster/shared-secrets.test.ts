@@ -53,15 +53,15 @@ let second: Gateway;
 const route = (user: string) =>
   ({ domain: `${user}.example`, host: '127.0.0.1', port, tls: 'verified', user }) as const;
 
-function passwordFile(user: string): string {
+function writePasswordFile(user: string): string {
   writeFileSync(join(folder, user), `${passwords[user]}\n`);
   return join(folder, user);
 }
 
 const setPassword = (user: string, ...args: string[]) =>
-  cli(first.settingsFile, 'routes', 'set-password', ...args, '--password-file', passwordFile(user));
+  cli(first.settingsFile, 'routes', 'set-password', ...args, '--password-file', writePasswordFile(user));
 
-async function untilSame(): Promise<void> {
+async function waitUntilSettingsMatch(): Promise<void> {
   let last: SettingsComparison | null = null;
   await until(
     async () => {
@@ -114,7 +114,7 @@ before(async () => {
   // A bundle that needs several entries in the vault.
   const tlsCaFile = join(folder, 'bundle.pem');
   writeFileSync(tlsCaFile, [...rootCertificates, readFileSync(tls.root, 'utf8')].join('\n'));
-  const routes = [route('stored'), { ...route('file'), passwordFile: passwordFile('file') }];
+  const routes = [route('stored'), { ...route('file'), passwordFile: writePasswordFile('file') }];
   const fetch = { tlsCaFile: providerCa.caFile, allowPrivate: ['127.0.0.1/32'] };
   cluster = await ScratchCluster.start({ settings: { send: { routes, tlsCaFile }, fetch } });
   first = cluster.first;
@@ -135,7 +135,7 @@ after(async () => {
   rmSync(folder, { recursive: true });
 });
 
-it('takes a shared route and its password in either order, and names the one that is missing', async () => {
+it('accepts a shared route and its password in either order, and names the one that is missing', async () => {
   assert.match((await setPassword('before', 'before.example')).error, /add it first .* or give its --host/);
   await succeeds(
     setPassword(
@@ -162,7 +162,7 @@ it('takes a shared route and its password in either order, and names the one tha
   assert.match((await cli(first.settingsFile, 'status')).out, /no password for the route \(after at/);
   assert.match((await setPassword('after', 'after.example', '--port', '25')).error, /either DOMAIN, or/);
   await succeeds(setPassword('after', 'after.example'));
-  await untilSame();
+  await waitUntilSettingsMatch();
 });
 
 it('gives a new gateway all passwords and the CA', async () => {
@@ -171,7 +171,7 @@ it('gives a new gateway all passwords and the CA', async () => {
     writeFileSync(file, stringify({ ...parse(readFileSync(file, 'utf8')), send: undefined }));
   });
   await cluster.waitUntilHealthy(first);
-  await untilSame();
+  await waitUntilSettingsMatch();
   await deliver(second, Object.keys(passwords));
   assert.doesNotMatch((await cli(second.settingsFile, 'status')).out, /no password/);
   const readAudit = async () => (await cli(first.settingsFile, 'audit', '--actor', 'host/gw-2')).out;
@@ -188,7 +188,7 @@ it('gives a gateway the password that was changed while it was down', async () =
   assert.match((await setPassword('after', 'after.example')).out, /stored, but not yet on gw-2/);
   await second.start();
   await cluster.waitUntilHealthy(first);
-  await untilSame();
+  await waitUntilSettingsMatch();
   await deliver(second, ['after']);
 });
 
@@ -198,7 +198,7 @@ it('shares an OAuth route and its secret, so that a gateway gets a token without
   await succeeds(cli(first.settingsFile, 'config', 'set', 'send.routes', routes));
   passwords.oauth = provider.state.clientSecret;
   await succeeds(setPassword('oauth', 'oauth.example'));
-  await untilSame();
+  await waitUntilSettingsMatch();
   await first.stop();
   await deliver(second, ['oauth']);
 });

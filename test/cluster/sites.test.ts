@@ -16,18 +16,18 @@ import { until } from '#test/support/gateway/until.ts';
 import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 
 const WITHIN_MS = 180_000;
-const OURS = 'ours.example';
+const OWN_DOMAIN = 'ours.example';
 const wires = new Wires();
 let cluster: ScratchCluster;
 let hop: NextHop;
 
 before(async () => {
   hop = await nextHop();
-  const routes = [{ domain: OURS, host: '127.0.0.1', port: hop.port, tls: 'none' }];
+  const routes = [{ domain: OWN_DOMAIN, host: '127.0.0.1', port: hop.port, tls: 'none' }];
   const settings = { send: { routes }, spool: { selfFenceGraceMs: 5000 } };
   cluster = await ScratchCluster.start({ wires, settings });
   await cluster.init();
-  await addDomain(cluster.first, OURS);
+  await addDomain(cluster.first, OWN_DOMAIN);
 });
 after(async () => {
   await cluster?.remove();
@@ -37,15 +37,15 @@ after(async () => {
 const eventually = (condition: () => boolean): Promise<void> =>
   until(condition, WITHIN_MS, () => cluster.output());
 const getFolder = ({ settingsFile }: Gateway): string => dirname(settingsFile);
-const arrivals = (subject: string): number =>
+const countArrivals = (subject: string): number =>
   hop.mails.filter(({ raw }) => raw.includes(`<${subject}@partner.example>`)).length;
 
 async function assertDelivers(gateway: Gateway, subject: string): Promise<void> {
-  await acceptMessage(gateway, subject, [`now@${OURS}`]);
-  await eventually(() => arrivals(subject) > 0);
+  await acceptMessage(gateway, subject, [`now@${OWN_DOMAIN}`]);
+  await eventually(() => countArrivals(subject) > 0);
 }
 
-const allUse = (mode: string): Promise<void> =>
+const waitForShadowMode = (mode: string): Promise<void> =>
   eventually(() =>
     cluster.gateways.every(
       ({ layout }) => watchSpoolPolicy(layout.spoolPolicy, () => {}).current()?.shadow === mode,
@@ -70,7 +70,7 @@ describe('a cluster with two sites', () => {
       'accept',
     ]);
     assert.match(joined.out, /spool.shadow: prefer/);
-    await allUse('prefer');
+    await waitForShadowMode('prefer');
     for (const gateway of cluster.gateways)
       await cluster.waitForStatus(
         gateway,
@@ -91,7 +91,8 @@ describe('a cluster with two sites', () => {
     await eventually(() =>
       cluster.gateways.every(({ layout }) => readCounts(layout.shadowCounts)?.returning === false),
     );
-    assert.deepEqual(['apart-0', 'apart-1', 'apart-2', 'alone'].map(arrivals), [1, 1, 1, 1]);
+    for (const subject of ['apart-0', 'apart-1', 'apart-2', 'alone'])
+      assert.equal(countArrivals(subject), 1, subject);
   });
 
   it('changes the choice with a later token', async () => {
@@ -99,6 +100,6 @@ describe('a cluster with two sites', () => {
       cli(cluster.first.settingsFile, 'cluster', 'token', '--when-cut-off', 'defer'),
     );
     assert.match(out, /spool.shadow: require/);
-    await allUse('require');
+    await waitForShadowMode('require');
   });
 });

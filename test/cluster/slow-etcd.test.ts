@@ -12,7 +12,7 @@ import { OperatorsEtcd } from './consensus/etcd/operators-etcd.ts';
 const PREFIX = '/sealgate/slow/';
 const SLOW_MS = 8_000; // One way; longer than the timeout of any single call.
 const TO = 'someone@known.example';
-const KNOWN_MS = 60_000;
+const WAIT_MS = 60_000;
 let etcd: OperatorsEtcd;
 let proxy: DelayingProxy;
 let cluster: ScratchCluster;
@@ -69,12 +69,12 @@ async function send(body: string): Promise<void> {
 
 it('reports the problem, rejects changes, delivers mail, and recovers when etcd is fast again', async () => {
   const { first } = cluster;
-  const isKnown = (): Promise<boolean> =>
+  const isDomainAccepted = (): Promise<boolean> =>
     send('before').then(
       () => true,
       () => false,
     );
-  await until(isKnown, KNOWN_MS, () => cluster.output());
+  await until(isDomainAccepted, WAIT_MS, () => cluster.output());
   proxy.delayMs = SLOW_MS;
   const { condition, reason } = await cluster.waitForStatus(first, ({ writable }) => !writable);
   assert.equal(condition, 'no-majority');
@@ -86,6 +86,6 @@ it('reports the problem, rejects changes, delivers mail, and recovers when etcd 
   await addDomain(first, 'quick-again.example');
   await cluster.waitForDomain(first, 'quick-again.example');
   const domains = await first.admin.query<{ domain: string }[]>('people.domains');
-  const late = domains.filter(({ domain }) => domain === 'while-slow.example').length;
-  assert.ok(late <= 1, 'a change with an unknown outcome is recorded at most once');
+  const recordedCount = domains.filter(({ domain }) => domain === 'while-slow.example').length;
+  assert.ok(recordedCount <= 1, 'a change with an unknown outcome is recorded at most once');
 });

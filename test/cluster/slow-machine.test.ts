@@ -41,13 +41,13 @@ after(async () => {
 });
 
 it('applies the setup, and shows which processes it is waiting for', async () => {
-  const server = async () => ({ host: '127.0.0.1', port: await freePort(), tls: 'none' });
+  const buildServer = async () => ({ host: '127.0.0.1', port: await freePort(), tls: 'none' });
   const answers = {
     hostname: 'gateway.example.org',
     domains: ['clinic.example'],
     listen: { address: '127.0.0.1', insidePort: gateway.insidePort, outsidePort: gateway.outsidePort },
-    mailServer: { kind: 'postfix', ...(await server()), peers: ['127.0.0.1'] },
-    nextHop: { kind: 'relay', ...(await server()) },
+    mailServer: { kind: 'postfix', ...(await buildServer()), peers: ['127.0.0.1'] },
+    nextHop: { kind: 'relay', ...(await buildServer()) },
     authority: { kind: 'own', organization: 'Clinic', country: 'NL', crlUrl: `${gateway.webUrl}/clinic.crl` },
     rules: { book: 'where-possible' },
   };
@@ -77,7 +77,7 @@ it('rolls back a change with which a process hangs, and names the cause', async 
   liftLimit!();
   liftLimit = undefined;
   const file = join(gateway.folder, 'sealgate.yaml');
-  const before = readFileSync(file, 'utf8');
+  const originalSettings = readFileSync(file, 'utf8');
   takeLock(join(gateway.folder, 'data'), 'portal', true); // Like a previous run that never exits.
   const { code, out } = await change('config', 'set', 'portal', `{port: ${await freePort()}}`, '--local');
   assert.equal(code, 1, out);
@@ -85,5 +85,5 @@ it('rolls back a change with which a process hangs, and names the cause', async 
     out,
     /rolled back.\nportal: It has done nothing for 2 minutes \(waiting for its previous run to exit\)/,
   );
-  assert.equal(readFileSync(file, 'utf8'), before);
+  assert.equal(readFileSync(file, 'utf8'), originalSettings);
 });

@@ -19,7 +19,7 @@ import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
 
-const APPEARS_MS = 30_000;
+const REPLICATION_TIMEOUT_MS = 30_000;
 const ALICE = 'alice@from-1.example';
 const BOB = 'bob@partner.example';
 let cluster: ScratchCluster;
@@ -37,21 +37,21 @@ after(async () => {
 describe('a cluster of three', () => {
   it('starts with one gateway, whose log continues unchanged', async () => {
     const file = join(cluster.folder, 'before.jsonl');
-    const lines = async (): Promise<string[]> => {
+    const exportEventLines = async (): Promise<string[]> => {
       await succeeds(cli(cluster.first.settingsFile, 'audit', 'export', file));
       return readFileSync(file, 'utf8')
         .split('\n')
         .filter((line) => line.startsWith('{"event":'));
     };
-    const before = await lines();
+    const linesBefore = await exportEventLines();
     await cluster.init();
     const status = await cluster.status(cluster.first);
     assert.deepEqual(
       status.members.map(({ name, role }) => ({ name, role })),
       [{ name: 'gw-1', role: 'voter' }],
     );
-    assert.ok(before.length > 0);
-    assert.deepEqual((await lines()).slice(0, before.length), before);
+    assert.ok(linesBefore.length > 0);
+    assert.deepEqual((await exportEventLines()).slice(0, linesBefore.length), linesBefore);
   });
 
   it('adds two more with single-use tokens, and then has three voters', async () => {
@@ -75,7 +75,7 @@ describe('a cluster of three', () => {
           const rows = await other.admin.query<{ domain: string }[]>('people.domains');
           return rows.some((row) => row.domain === domain);
         };
-        await until(isDomainListed, APPEARS_MS, () => `${domain} is not on another gateway`);
+        await until(isDomainListed, REPLICATION_TIMEOUT_MS, () => `${domain} is not on another gateway`);
       }
     }
   });
@@ -97,11 +97,15 @@ describe('a cluster of three', () => {
       (await (await fetch(`${webUrl}/trpc/session.current`, { headers: { cookie } })).text()).includes(
         'otto',
       );
-    assert.deepEqual(await Promise.all(cluster.gateways.map(isSignedIn)), [true, true, true]);
+    assert.deepEqual(
+      await Promise.all(cluster.gateways.map(isSignedIn)),
+      Array(3).fill(true),
+      'signed in on all three',
+    );
     await post(third, 'trpc/session.signOut', {}, { cookie });
     const isSignedOut = async (): Promise<boolean> =>
       !(await Promise.all(cluster.gateways.map(isSignedIn))).includes(true);
-    await until(isSignedOut, APPEARS_MS, () => cluster.output());
+    await until(isSignedOut, REPLICATION_TIMEOUT_MS, () => cluster.output());
     const { token } = await first.admin.mutate<{ token: string }>('tokens.make', {
       name: 't',
       scope: ['read'],
@@ -123,7 +127,7 @@ describe('a cluster of three', () => {
         const page = await gateway.admin.query<{ total: number }>('certificates.list', { search: BOB });
         return page.total === 1;
       };
-      await until(hasCertificate, APPEARS_MS, () => 'the certificate is not on another gateway');
+      await until(hasCertificate, REPLICATION_TIMEOUT_MS, () => 'the certificate is not on another gateway');
     }
     await Promise.all(
       cluster.gateways.map((gateway, i) => {
@@ -171,7 +175,7 @@ describe('a cluster of three', () => {
         !(await hasDataKey(gateway)) &&
         !(await hasTraces(gateway)) &&
         (await gateway.admin.query<{ total: number }>('certificates.list', { search: ALICE })).total === 0;
-      await until(isGone, APPEARS_MS, () => cluster.output());
+      await until(isGone, REPLICATION_TIMEOUT_MS, () => cluster.output());
     }
   });
 });

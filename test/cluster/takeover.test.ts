@@ -21,11 +21,11 @@ const LOAD_MAILS = 100; // When the gateway dies, many messages are in flight an
 const SENDERS = 6;
 const DOMAIN = 'ours.example';
 /** Routed to the normal sink, because the scripted next hops inspect every byte. */
-const LARGE = 'large.example';
+const LARGE_DOMAIN = 'large.example';
 /** Holding the messages in memory would more than double what the process otherwise needs. */
 const LARGE_MB_MAX = 420;
-const WAITS = `waits@${DOMAIN}`;
-const LATER = '451 4.2.0 not now';
+const DEFERRED_RECIPIENT = `waits@${DOMAIN}`;
+const DEFERRAL_REPLY = '451 4.2.0 not now';
 
 let cluster: ScratchCluster;
 let survivor: Gateway;
@@ -47,10 +47,10 @@ before(async () => {
   await cluster.init();
   survivor = cluster.first;
   victim = await cluster.join('gateway', cluster.first, settingsWith(victimHop));
-  for (const domain of [DOMAIN, LARGE]) {
+  for (const domain of [DOMAIN, LARGE_DOMAIN]) {
     await survivor.admin.mutate('people.addDomain', { domain, reason: 'test' });
   }
-  await inCluster();
+  await waitUntilClustered();
 });
 after(async () => {
   await cluster?.remove();
@@ -59,7 +59,7 @@ after(async () => {
 });
 
 /** Waits until the gateways know each other and copy messages before accepting them. */
-async function inCluster(): Promise<void> {
+async function waitUntilClustered(): Promise<void> {
   await cluster.waitForStatus(
     survivor,
     ({ members, writable }) => writable && members.every(({ alive }) => alive),
@@ -73,7 +73,7 @@ async function inCluster(): Promise<void> {
   }
   // `receive` knows the domain, and each gateway knows that the other is alive.
   await until(
-    () => Promise.all([send(victim), send(victim, `b@${LARGE}`)]).then(Boolean, () => false),
+    () => Promise.all([send(victim), send(victim, `b@${LARGE_DOMAIN}`)]).then(Boolean, () => false),
     WITHIN_MS,
     () => cluster.output(),
   );
@@ -107,10 +107,11 @@ const readCopies = ({ layout }: Gateway): ReadonlySet<string> =>
   new Set(
     readdirSync(layout.shadow, { recursive: true, encoding: 'utf8' }).map((path) => basename(path, '.sgf')),
   );
-const isIn = (copies: ReadonlySet<string>, name: string): boolean => copies.has(spoolIds.get(name) ?? '');
+const isAmongCopies = (copies: ReadonlySet<string>, name: string): boolean =>
+  copies.has(spoolIds.get(name) ?? '');
 
 /** Sends over several connections until stopped, and collects the messages accepted with 250. */
-function load(gateway: Gateway): { readonly accepted: readonly string[]; stop(): Promise<string[]> } {
+function startLoad(gateway: Gateway): { readonly accepted: readonly string[]; stop(): Promise<string[]> } {
   let isRunning = true;
   const accepted: string[] = [];
   const senders = Array.from({ length: SENDERS }, async () => {
@@ -130,11 +131,11 @@ function load(gateway: Gateway): { readonly accepted: readonly string[]; stop():
   };
 }
 
-const ownSpool = (gateway: Gateway): { epoch: number; returning: unknown } =>
+const readOwnSpool = (gateway: Gateway): { epoch: number; returning: unknown } =>
   JSON.parse(readFileSync(`${gateway.layout.shadow}/own.json`, 'utf8'));
 
 /** The resident memory of one of a gateway's processes, in MB. */
-function residentMb(gateway: Gateway, part: string): number {
+function readResidentMb(gateway: Gateway, part: string): number {
   const found = listChildren(gateway.process().pid as number).find(({ name }) => name === part);
   const pages = found ? readFileSync(`/proc/${found.pid}/statm`, 'latin1').split(' ')[1] : '0';
   return (Number(pages) * 4096) / 1024 / 1024;
@@ -151,13 +152,13 @@ describe('a gateway that dies permanently', () => {
     );
     // All other messages may be delivered by the time it dies. This one guarantees that there is something to take
     // over.
-    victimHop.script = { on: (line) => (line.includes(WAITS) ? LATER : undefined) };
-    const waiting = await send(victim, WAITS);
-    const running = load(victim);
+    victimHop.script = { on: (line) => (line.includes(DEFERRED_RECIPIENT) ? DEFERRAL_REPLY : undefined) };
+    const waiting = await send(victim, DEFERRED_RECIPIENT);
+    const running = startLoad(victim);
     await until(
       () =>
         running.accepted.length >= LOAD_MAILS &&
-        running.accepted.some((name) => !isIn(readCopies(survivor), name)),
+        running.accepted.some((name) => !isAmongCopies(readCopies(survivor), name)),
       WITHIN_MS,
       () => `${running.accepted.length} accepted\n${cluster.output()}`,
     );
@@ -172,14 +173,16 @@ describe('a gateway that dies permanently', () => {
       () =>
         `${listMissing().length} of ${accepted.length} lost: ${listMissing().slice(0, 5)}\n${cluster.output()}`,
     );
-    const twice = accepted.filter((name) => (countDeliveries(survivorHop, victimHop).get(name) ?? 0) > 1);
+    const duplicates = accepted.filter(
+      (name) => (countDeliveries(survivorHop, victimHop).get(name) ?? 0) > 1,
+    );
     console.log(
-      `${accepted.length} accepted, ${countDeliveries(survivorHop).size} taken over, ${twice.length} delivered twice`,
+      `${accepted.length} accepted, ${countDeliveries(survivorHop).size} taken over, ${duplicates.length} delivered twice`,
     );
     // The only duplicates are copies that the owner had not yet been able to discard.
-    const isCopied = (name: string): boolean => isIn(copied, name);
+    const isCopied = (name: string): boolean => isAmongCopies(copied, name);
     assert.deepEqual(
-      twice.filter((name) => !isCopied(name)),
+      duplicates.filter((name) => !isCopied(name)),
       [],
     );
     assert.ok(
@@ -189,11 +192,11 @@ describe('a gateway that dies permanently', () => {
   });
 
   it('returns under a new epoch, and delivers nothing that was taken over', async () => {
-    const before = countDeliveries(victimHop);
+    const deliveriesBefore = countDeliveries(victimHop);
     victimHop.script = {};
     await victim.start();
     await until(
-      () => ownSpool(victim).epoch >= 3 && ownSpool(victim).returning === null,
+      () => readOwnSpool(victim).epoch >= 3 && readOwnSpool(victim).returning === null,
       WITHIN_MS,
       () => cluster.output(),
     );
@@ -204,9 +207,11 @@ describe('a gateway that dies permanently', () => {
       () => cluster.output(),
     );
     // A message that was on its disk but not yet acknowledged may be delivered now, because no other gateway had it.
-    const since = [...countDeliveries(victimHop)].filter(([id, count]) => count > (before.get(id) ?? 0));
+    const newDeliveries = [...countDeliveries(victimHop)].filter(
+      ([id, count]) => count > (deliveriesBefore.get(id) ?? 0),
+    );
     assert.deepEqual(
-      since.filter(([id]) => countDeliveries(survivorHop).has(id)),
+      newDeliveries.filter(([id]) => countDeliveries(survivorHop).has(id)),
       [],
     );
   });
@@ -214,16 +219,16 @@ describe('a gateway that dies permanently', () => {
 
 describe('a paused gateway', () => {
   it('does not deliver the messages that were taken over during the pause', async () => {
-    victimHop.script = { on: (line) => (line.startsWith('RCPT') ? LATER : undefined) };
+    victimHop.script = { on: (line) => (line.startsWith('RCPT') ? DEFERRAL_REPLY : undefined) };
     const names = [await send(victim), await send(victim), await send(victim)];
     const countRcptCommands = (): number => victimHop.lines.filter((line) => line.startsWith('RCPT')).length;
-    const before = countRcptCommands();
+    const rcptCountBefore = countRcptCommands();
     await until(
-      () => countRcptCommands() > before,
+      () => countRcptCommands() > rcptCountBefore,
       WITHIN_MS,
       () => 'nothing was tried',
     );
-    const { epoch } = ownSpool(victim);
+    const { epoch } = readOwnSpool(victim);
     const pids = listPids(victim);
     for (const pid of pids) process.kill(pid, 'SIGSTOP');
     await until(
@@ -234,7 +239,7 @@ describe('a paused gateway', () => {
     victimHop.script = {};
     for (const pid of pids) process.kill(pid, 'SIGCONT');
     await until(
-      () => ownSpool(victim).epoch >= epoch + 2 && ownSpool(victim).returning === null,
+      () => readOwnSpool(victim).epoch >= epoch + 2 && readOwnSpool(victim).returning === null,
       WITHIN_MS,
       () => cluster.output(),
     );
@@ -262,10 +267,10 @@ describe('eight concurrent messages of 50 MB', () => {
     const mail = Buffer.from(`Subject: large\r\n\r\n${line.repeat((50 * 1024 * 1024) / line.length)}`);
     const peakMb = { sends: 0, holds: 0 };
     const sampling = setInterval(() => {
-      peakMb.sends = Math.max(peakMb.sends, residentMb(victim, 'peer'));
-      peakMb.holds = Math.max(peakMb.holds, residentMb(survivor, 'peer'));
+      peakMb.sends = Math.max(peakMb.sends, readResidentMb(victim, 'peer'));
+      peakMb.holds = Math.max(peakMb.holds, readResidentMb(survivor, 'peer'));
     }, 100);
-    const to = [`b@${LARGE}`];
+    const to = [`b@${LARGE_DOMAIN}`];
     const submissions = Array.from({ length: 8 }, () =>
       submit(victim.outsidePort, { from: 'a@partner.example', to, mail }),
     );

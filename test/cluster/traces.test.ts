@@ -26,14 +26,14 @@ const WITHIN_MS = 120_000;
 const DOMAIN = 'ours.example';
 let cluster: ScratchCluster;
 /** Spool IDs, by the name of the accepting gateway. */
-const mails = new Map<string, string>();
+const spoolIds = new Map<string, string>();
 
 before(async () => {
   cluster = await ScratchCluster.voters(3);
   await addDomain(cluster.first, DOMAIN);
   for (const [i, gateway] of cluster.gateways.entries()) {
     await cluster.waitForDomain(gateway, DOMAIN);
-    mails.set(`gw-${i + 1}`, await submitMessage(gateway, `sender-${i + 1}@partner.example`));
+    spoolIds.set(`gw-${i + 1}`, await submitMessage(gateway, `sender-${i + 1}@partner.example`));
     await gateway.arrival(`b@${DOMAIN}`);
   }
 });
@@ -43,11 +43,11 @@ after(() => cluster?.remove());
 async function submitMessage(gateway: Gateway, from: string): Promise<string> {
   const mail = `From: ${from}\r\nSubject: hello\r\n\r\nhello\r\n`;
   let reply = '';
-  const sent = async (): Promise<boolean> => {
+  const isAccepted = async (): Promise<boolean> => {
     reply = await submit(gateway.outsidePort, { from, to: [`b@${DOMAIN}`], mail }).catch(() => '');
     return reply.startsWith('250');
   };
-  await until(sent, WITHIN_MS, () => cluster.output());
+  await until(isAccepted, WITHIN_MS, () => cluster.output());
   return reply.slice(reply.lastIndexOf(' ') + 1);
 }
 
@@ -66,24 +66,27 @@ async function waitForMessageList(
 }
 
 /** `<id> <gateway>` of each row. */
-const origins = ({ rows }: MessagePage): string[] =>
+const listOrigins = ({ rows }: MessagePage): string[] =>
   rows.map(({ spoolId, gateways }) =>
     [spoolId, ...gateways.map(({ name, isCopy }) => (isCopy ? `${name} copy` : name))].join(' '),
   );
 
 describe('the traces of a cluster', () => {
   it('are found on every gateway, each labelled with the gateway that handled it', async () => {
-    const all = [...mails].map(([name, id]) => `${id} ${name}`).reverse();
+    const all = [...spoolIds].map(([name, id]) => `${id} ${name}`).reverse();
     for (const gateway of cluster.gateways) {
       const page = await waitForMessageList(gateway, ({ rows }) =>
         rows.every(({ state }) => state === 'sent'),
       );
-      assert.deepEqual(origins(page), all);
+      assert.deepEqual(listOrigins(page), all);
       assert.deepEqual(page.silent, []);
     }
     const oldestFirst = { search: '@partner.example', order: 'atMs' };
-    assert.deepEqual(origins(await cluster.first.admin.query('mails.list', oldestFirst)), all.toReversed());
-    const { out } = await succeeds(cli(cluster.first.settingsFile, 'trace', mails.get('gw-2')!));
+    assert.deepEqual(
+      listOrigins(await cluster.first.admin.query('mails.list', oldestFirst)),
+      all.toReversed(),
+    );
+    const { out } = await succeeds(cli(cluster.first.settingsFile, 'trace', spoolIds.get('gw-2')!));
     assert.match(out, /^on gw-2$/m);
   });
 
@@ -91,13 +94,15 @@ describe('the traces of a cluster', () => {
     const { rows, silent } = await cluster.first.admin.query<MailFlow>('mails.flow', {});
     assert.equal(
       rows.reduce((sum, { fromOutside }) => sum + fromOutside, 0),
-      mails.size,
+      spoolIds.size,
     );
     assert.deepEqual(silent, []);
   });
 
   it('link to the decision, which any gateway can replay through the one that made it', async () => {
-    const { out } = await succeeds(cli(cluster.first.settingsFile, 'trace', mails.get('gw-2')!, '--replay'));
+    const { out } = await succeeds(
+      cli(cluster.first.settingsFile, 'trace', spoolIds.get('gw-2')!, '--replay'),
+    );
     assert.match(out, /on gw-2, log position \d+.*\n {2}replayed: the same decision/);
   });
 
@@ -138,7 +143,7 @@ describe('the traces of a cluster', () => {
     try {
       const page = await waitForMessageList(first, ({ silent }) => silent.length > 0);
       assert.equal(page.silent[0]?.name, 'gw-2');
-      assert.ok(origins(page).includes(`${mails.get('gw-1')} gw-1`));
+      assert.ok(listOrigins(page).includes(`${spoolIds.get('gw-1')} gw-1`));
     } finally {
       for (const pid of pids) process.kill(pid, 'SIGCONT');
     }
@@ -147,7 +152,7 @@ describe('the traces of a cluster', () => {
 
   it('outlive their gateway: they are read from the replica, and marked accordingly', async () => {
     const [first, second, third] = cluster.gateways as [Gateway, Gateway, Gateway];
-    const spoolId = mails.get('gw-3')!;
+    const spoolId = spoolIds.get('gw-3')!;
     const isHistoryUpToDate = async (): Promise<boolean> =>
       (await first.admin.query<HistoryStatus>('cluster.history')).isUpToDate;
     await until(isHistoryUpToDate, WITHIN_MS, () => cluster.output());
@@ -156,7 +161,7 @@ describe('the traces of a cluster', () => {
     for (const gateway of [first, second]) {
       const page = await waitForMessageList(gateway, ({ silent }) => silent.length > 0);
       assert.deepEqual(page.silent, [{ name: 'gw-3', hasCopy: true }]);
-      assert.ok(origins(page).includes(`${spoolId} gw-3 copy`), origins(page).join('\n'));
+      assert.ok(listOrigins(page).includes(`${spoolId} gw-3 copy`), listOrigins(page).join('\n'));
       const { mail } = await gateway.admin.query<MessageTraceResult>('mails.get', { spoolId });
       assert.equal(mail?.state, 'sent');
     }

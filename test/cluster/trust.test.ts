@@ -40,7 +40,7 @@ const listDiscoveredDomains = async ({ admin }: Gateway): Promise<string[]> =>
   (await admin.query<DiscoveryState>('discovery.state')).discovered.map(({ domain }) => domain);
 
 /** The signed zones of a partner's gateway, which need not keep running. */
-async function publishedZones(): Promise<Parameters<typeof startResolver>[0]> {
+async function createPublishedZones(): Promise<Parameters<typeof startResolver>[0]> {
   const partner = await runGateway();
   try {
     const zones = [];
@@ -58,7 +58,7 @@ async function publishedZones(): Promise<Parameters<typeof startResolver>[0]> {
 before(async () => {
   publicCa = opensslCa('Stand-in');
   const plain = ['partner.example', 'plain.example'].map((zone) => ({ zone, signed: false, records: [] }));
-  resolver = await startResolver([...(await publishedZones()), ...plain]);
+  resolver = await startResolver([...(await createPublishedZones()), ...plain]);
   const settings = { fetch: { resolver: resolver.server }, cluster: { offlineLimitMs: 3_600_000 } };
   cluster = await ScratchCluster.start({ wires, settings });
   await cluster.init();

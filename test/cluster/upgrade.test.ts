@@ -14,12 +14,12 @@ import type { PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
 import { ClusterStage, listViolations } from '#test/support/fault/cluster-stage.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 
-const OLD = '2';
+const OLD_LOG_FORMAT = '2';
 const SEED = 12;
 let stage: ClusterStage;
 
 function simulateVersion(version: 'old' | 'new'): void {
-  if (version === 'old') process.env.SEALGATE_TEST_READS_FORMAT = OLD;
+  if (version === 'old') process.env.SEALGATE_TEST_READS_FORMAT = OLD_LOG_FORMAT;
   else delete process.env.SEALGATE_TEST_READS_FORMAT;
 }
 
@@ -33,7 +33,7 @@ after(async () => {
 });
 
 /** Writes an event that was introduced in format 3. */
-async function writeNew(on: Gateway, chosenCharactersMin: number): Promise<void> {
+async function writeFormat3Event(on: Gateway, chosenCharactersMin: number): Promise<void> {
   const { policy } = await on.admin.query<{ policy: PdfPolicy }>('pdf.policy');
   await on.admin.mutate('pdf.setPolicy', { policy: { ...policy, chosenCharactersMin }, reason: 'test' });
 }
@@ -57,7 +57,7 @@ it('loses and rejects nothing, and writes no newer format until the last gateway
   for (const gateway of [first, second]) {
     await upgrade(gateway);
     await assert.rejects(
-      writeNew(first, 20),
+      writeFormat3Event(first, 20),
       /gw-3 \(.*cannot read this change \(event log format 3\): upgrade all gateways/,
     );
     const { progress } = await stage.cluster.status(gateway);
@@ -71,7 +71,7 @@ it('loses and rejects nothing, and writes no newer format until the last gateway
     first,
     ({ progress }) => !progress.some((step) => step.includes('upgraded')),
   );
-  await writeNew(first, 21);
+  await writeFormat3Event(first, 21);
   const result = await stage.end(1);
   t.diagnostic(JSON.stringify(result));
   assert.deepEqual(listViolations(result), []);

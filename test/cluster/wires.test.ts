@@ -13,9 +13,9 @@ import { Wires } from '#test/support/cluster/wires.ts';
 import { freePort } from '#test/support/free-port.ts';
 import { until } from '#test/support/gateway/until.ts';
 
-const HERE = '/folder/of/the/server';
-const THERE = '/folder/of/the/dialer';
-const ANSWER_MS = 30_000;
+const SERVER_FOLDER = '/folder/of/the/server';
+const DIALER_FOLDER = '/folder/of/the/dialer';
+const WAIT_MS = 30_000;
 const SILENT_MS = 500; // How long to watch a cut link. The same bytes pass before and after the cut.
 
 const wires = new Wires();
@@ -26,26 +26,26 @@ let server: Server;
 const received: { socket: Socket; text: string }[] = [];
 
 interface Dialer {
-  say(text: string): void;
-  heard(): string;
+  send(text: string): void;
+  readOutput(): string;
 }
 
-async function dialer(folder: string): Promise<Dialer> {
+async function startDialer(folder: string): Promise<Dialer> {
   const child = spawn(process.execPath, ['test/cluster/child-dialer.ts', String(port), folder]);
   children.push(child);
-  let received = '';
+  let output = '';
   child.stdout.on('data', (piece: Buffer) => {
-    received += piece.toString('utf8');
+    output += piece.toString('utf8');
   });
-  const isConnected = (): boolean => received.includes('connected');
-  await until(isConnected, ANSWER_MS, () => 'not connected');
-  return { say: (text) => void child.stdin.write(text), heard: () => received };
+  const isConnected = (): boolean => output.includes('connected');
+  await until(isConnected, WAIT_MS, () => 'not connected');
+  return { send: (text) => void child.stdin.write(text), readOutput: () => output };
 }
 
 const waitForText = (text: () => string | undefined, wanted: string): Promise<void> =>
   until(
     () => text()?.endsWith(wanted) ?? false,
-    ANSWER_MS,
+    WAIT_MS,
     () => `${wanted} does not arrive: ${text()}`,
   );
 
@@ -59,8 +59,8 @@ before(async () => {
   });
   port = await freePort();
   await new Promise<void>((resolve) => server.listen(port, '127.0.0.2', resolve));
-  await wires.listen({ folder: HERE, host: '127.0.0.2', port });
-  await wires.listen({ folder: THERE, host: '127.0.0.2', port: await freePort() });
+  await wires.listen({ folder: SERVER_FOLDER, host: '127.0.0.2', port });
+  await wires.listen({ folder: DIALER_FOLDER, host: '127.0.0.2', port: await freePort() });
 });
 after(() => {
   for (const child of children) child.kill('SIGKILL');
@@ -70,13 +70,13 @@ after(() => {
 
 describe('links between gateways', () => {
   it('carry data both ways, and only the other way when cut in one direction', async () => {
-    const { say, heard } = await dialer(THERE);
-    say('one');
+    const { send, readOutput } = await startDialer(DIALER_FOLDER);
+    send('one');
     await waitForText(() => received[0]?.text, 'one');
-    wires.cut(THERE, HERE);
-    say('two');
+    wires.cut(DIALER_FOLDER, SERVER_FOLDER);
+    send('two');
     received[0]!.socket.write('answer');
-    await waitForText(heard, 'answer');
+    await waitForText(readOutput, 'answer');
     await waitOutSilence();
     assert.equal(received[0]!.text, 'one');
     wires.heal();
@@ -84,11 +84,11 @@ describe('links between gateways', () => {
   });
 
   it('allow no new connection while cut, except from a process that belongs to no gateway', async () => {
-    wires.isolate(HERE);
-    const { say } = await dialer(THERE);
-    say('late');
-    const nobody = await dialer('/folder/of/nobody');
-    nobody.say('free');
+    wires.isolate(SERVER_FOLDER);
+    const { send } = await startDialer(DIALER_FOLDER);
+    send('late');
+    const outsider = await startDialer('/folder/of/nobody');
+    outsider.send('free');
     await waitForText(() => received.at(-1)?.text, 'free');
     await waitOutSilence();
     assert.ok(received.every(({ text }) => !text.includes('late')));

@@ -19,8 +19,8 @@ const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
 const OFFICE_JS = 'https://appsforoffice.microsoft.com/lib/1/hosted/office.js';
 const HEADER = 'x-sealgate-encrypt';
 const ALICE = 'alice@example.org';
-const KEYED = 'bob@smime.example';
-const PLAIN = 'dave@no-keys.example';
+const WITH_KEY = 'bob@smime.example';
+const WITHOUT_KEY = 'dave@no-keys.example';
 const SECRET = 'The results are confidential.';
 
 let stage: Awaited<ReturnType<typeof runAddInGateway>>;
@@ -45,7 +45,7 @@ async function open(path: string, outlook: Outlook): Promise<Page> {
 }
 
 const readOutlook = (from = page): Promise<Outlook> => from.evaluate('outlook');
-const row = (address: string, kind: string, on = page) =>
+const recipientRow = (address: string, kind: string, on = page) =>
   on.locator(`#recipients li.${kind}`, { hasText: address });
 
 async function checkPage(pane: Page, name: string): Promise<void> {
@@ -56,7 +56,7 @@ async function checkPage(pane: Page, name: string): Promise<void> {
 
 before(async () => {
   [stage, browser] = await Promise.all([runAddInGateway(), testBrowser()]);
-  const partner = opensslPartner(KEYED);
+  const partner = opensslPartner(WITH_KEY);
   const base64 = partner.certificate.toString('base64');
   partner.remove();
   const file = { fileName: 'bob.pem', base64, password: '', reason: 'test' };
@@ -77,7 +77,7 @@ after(async () => {
 
 describe('Outlook’s task pane', () => {
   it('signs in with a code, and shows each recipient’s result', async () => {
-    const draft = outlookDraft(ALICE, KEYED, PLAIN, 'carol@example.org');
+    const draft = outlookDraft(ALICE, WITH_KEY, WITHOUT_KEY, 'carol@example.org');
     draft.cc = [
       { emailAddress: 'board@example.org', displayName: '<b>Board</b>', recipientType: 'distributionList' },
     ];
@@ -87,29 +87,29 @@ describe('Outlook’s task pane', () => {
     await checkPage(page, 'sign-in');
     await page.fill('#code', code);
     await page.click('#sign-in');
-    await row(KEYED, 'locked').waitFor();
+    await recipientRow(WITH_KEY, 'locked').waitFor();
     assert.deepEqual(await page.locator('#recipients li').allTextContents(), [
-      `${KEYED} Encrypted with S/MIME`,
-      `${PLAIN} Not encrypted`,
+      `${WITH_KEY} Encrypted with S/MIME`,
+      `${WITHOUT_KEY} Not encrypted`,
       'carol@example.org Internal recipient',
       '<b>Board</b> Decided when sent',
     ]);
     const outlook = await readOutlook();
-    assert.equal(outlook.draft.headers[HEADER], `previewed; except=${PLAIN}`);
+    assert.equal(outlook.draft.headers[HEADER], `previewed; except=${WITHOUT_KEY}`);
     assert.deepEqual(Object.keys(outlook.roamingSettings), [`token:${ALICE}`]);
     await checkPage(page, 'preview');
   });
 
   it('passes the sign-in on to an event runtime whose roaming settings are older', async () => {
     const outlook = { ...(await readOutlook()), roamingSettings: {} };
-    outlook.draft.to = [{ emailAddress: KEYED }];
+    outlook.draft.to = [{ emailAddress: WITH_KEY }];
     outlook.draft.cc = [];
     const events = await open('events.html', outlook);
     const result = await events.evaluate('new Promise((completed) => handlers.onSend({ completed }))');
     assert.deepEqual(result, { allowEvent: true });
     const { sessionData, headers } = (await readOutlook(events)).draft;
     assert.equal(headers[HEADER], 'previewed');
-    assert.deepEqual(JSON.parse(sessionData.state!).results, [{ address: KEYED, result: 'smime' }]);
+    assert.deepEqual(JSON.parse(sessionData.state!).results, [{ address: WITH_KEY, result: 'smime' }]);
     await events.close();
   });
 
@@ -129,7 +129,7 @@ describe('Outlook’s task pane', () => {
 
   it('shows no lock if the header cannot be set', async () => {
     const outlook = { ...(await readOutlook()), failing: ['internetHeaders.setAsync'] };
-    const other = await open('pane.html', { ...outlook, draft: outlookDraft(ALICE, KEYED) });
+    const other = await open('pane.html', { ...outlook, draft: outlookDraft(ALICE, WITH_KEY) });
     await other.locator('[data-phase=header-failed]').waitFor();
     await other.click('#encrypt');
     await other.waitForFunction('outlook.draft.sessionData["encryption-requested"] === "true"');
@@ -142,13 +142,13 @@ describe('Outlook’s task pane', () => {
   it('encrypts for everybody with the switch, and the gateway honours the header', async () => {
     await page.click('#encrypt');
     await page.locator('#encrypt:checked').waitFor();
-    await row(PLAIN, 'locked').waitFor();
+    await recipientRow(WITHOUT_KEY, 'locked').waitFor();
     const { headers, bars } = (await readOutlook()).draft;
     assert.match(bars.sealgate?.message ?? '', /^Encryption is on/);
     await checkPage(page, 'encrypt');
-    const mail = `From: ${ALICE}\r\nTo: ${PLAIN}\r\nSubject: Results\r\n${HEADER}: ${headers[HEADER]}\r\n\r\n${SECRET}\r\n`;
-    await submit(stage.gateway.insidePort, { from: ALICE, to: [PLAIN], mail });
-    const { text } = await stage.gateway.arrival(PLAIN);
+    const mail = `From: ${ALICE}\r\nTo: ${WITHOUT_KEY}\r\nSubject: Results\r\n${HEADER}: ${headers[HEADER]}\r\n\r\n${SECRET}\r\n`;
+    await submit(stage.gateway.insidePort, { from: ALICE, to: [WITHOUT_KEY], mail });
+    const { text } = await stage.gateway.arrival(WITHOUT_KEY);
     assert.ok(!text.includes(SECRET));
     assert.ok(!text.toLowerCase().includes(HEADER));
   });
@@ -156,10 +156,10 @@ describe('Outlook’s task pane', () => {
   it('notices the ribbon button and a new recipient', async () => {
     await page.addScriptTag({ url: 'events.js' });
     await page.evaluate('new Promise((completed) => handlers.toggleEncryption({ completed }))');
-    await row(PLAIN, 'unencrypted').waitFor();
+    await recipientRow(WITHOUT_KEY, 'unencrypted').waitFor();
     assert.equal(await page.isChecked('#encrypt'), false);
     await page.evaluate('outlook.draft.to.push({ emailAddress: "erin@no-keys.example" })');
-    await row('erin@no-keys.example', 'unencrypted').waitFor();
+    await recipientRow('erin@no-keys.example', 'unencrypted').waitFor();
   });
 
   it('when pinned, leaves the next message untouched by a response for the previous one', async () => {
@@ -167,17 +167,17 @@ describe('Outlook’s task pane', () => {
     await page.route('**/api/preview', (route) => held.resolve(() => route.continue()), { times: 1 });
     await page.evaluate('outlook.draft.subject = "Changed"');
     const release = await held.promise;
-    await page.evaluate(`outlook.draft = ${JSON.stringify(outlookDraft(ALICE, KEYED))};
+    await page.evaluate(`outlook.draft = ${JSON.stringify(outlookDraft(ALICE, WITH_KEY))};
       var item = Office.context.mailbox.item;
       Office.context.mailbox.item = null;
       handlers.olkItemSelectedChanged();`);
     await page.getByText('Write a message to see').waitFor();
     await Promise.all([page.waitForEvent('requestfinished'), release()]);
     await checkPage(page, 'no-draft');
-    assert.deepEqual((await readOutlook()).draft, outlookDraft(ALICE, KEYED));
+    assert.deepEqual((await readOutlook()).draft, outlookDraft(ALICE, WITH_KEY));
 
     await page.evaluate('Office.context.mailbox.item = item; handlers.olkItemSelectedChanged()');
-    await row(KEYED, 'locked').waitFor();
+    await recipientRow(WITH_KEY, 'locked').waitFor();
     assert.equal(await page.locator('#recipients li').count(), 1);
   });
 

@@ -42,7 +42,7 @@ async function deliver(...gpgOptions: string[]): Promise<string> {
   return Buffer.concat([...withConversionNotice(version, 'en').octets.chunks()]).toString();
 }
 
-async function replyText(): Promise<string> {
+async function replyAndReadText(): Promise<string> {
   await thunderbird.reply({ port: catcher.port, from: 'alice@example.org', text: 'Ten.' });
   return readByPython([Buffer.from(catcher.mails.at(-1)?.text ?? '', 'latin1')])[0]!.texts.join();
 }
@@ -57,12 +57,12 @@ it('offers unsigned plaintext as a file, and does not quote it', async () => {
     String(attachments.find(({ name }) => name === 'decrypted-message.txt')?.content),
     /secret plans/,
   );
-  const reply = await replyText();
+  const reply = await replyAndReadText();
   assert.match(reply, /What time is it/);
   assert.doesNotMatch(reply, /secret plans/);
 
   await thunderbird.show(message.replace('application/x-octet-stream', 'application/octet-stream'));
-  assert.match(await replyText(), /secret plans/, 'the usual type would not be enough');
+  assert.match(await replyAndReadText(), /secret plans/, 'the usual type would not be enough');
 });
 
 it('shows signed plaintext above a separator', async () => {

@@ -163,7 +163,7 @@ describe('the Encrypt button', () => {
 describe('a saved message', () => {
   beforeEach(() => stage.publishRules({ choices: { otherMail: 'unchanged' } }));
 
-  const message = (from: string, to: string, subject: string, ...fields: string[]): string =>
+  const buildMessage = (from: string, to: string, subject: string, ...fields: string[]): string =>
     [`From: ${from}`, `To: ${to}`, `Subject: ${subject}`, ...fields, '', SECRET, ''].join('\r\n');
   const readHeader = async (window: ComposeWindow): Promise<string | undefined> => {
     await window.openPopup();
@@ -177,7 +177,7 @@ describe('a saved message', () => {
 
   for (const as of ['Reply', 'ForwardInline', 'EditAsNew'] as const) {
     it(`keeps Encrypt on in a draft that began as ${as}`, async () => {
-      const original = await addIn.store('Received', message(SAM, ALICE, `Question ${as}`));
+      const original = await addIn.store('Received', buildMessage(SAM, ALICE, `Question ${as}`));
       const window = await addIn.reopen(original, as);
       await window.edit({ from: ALICE, to: SAM });
       await pressEncrypt(window);
@@ -197,44 +197,47 @@ describe('a saved message', () => {
   });
 
   it('keeps Encrypt on in a draft from another computer, also if another draft looks the same', async () => {
-    await addIn.store('Drafts', message(ALICE, SAM, 'Elsewhere'));
-    const uri = await addIn.store('Drafts', message(ALICE, SAM, 'Elsewhere', `${HEADER}: yes`));
-    await addIn.store('Drafts', message(ALICE, SAM, 'Elsewhere'));
+    await addIn.store('Drafts', buildMessage(ALICE, SAM, 'Elsewhere'));
+    const uri = await addIn.store('Drafts', buildMessage(ALICE, SAM, 'Elsewhere', `${HEADER}: yes`));
+    await addIn.store('Drafts', buildMessage(ALICE, SAM, 'Elsewhere'));
     assert.equal(await readHeader(await addIn.reopen(uri, 'Draft')), 'yes');
   });
 
   it('keeps Encrypt on in a draft that is in no Drafts folder', async () => {
-    const uri = await addIn.store('Received', message(ALICE, SAM, 'Moved', `${HEADER}: yes`));
+    const uri = await addIn.store('Received', buildMessage(ALICE, SAM, 'Moved', `${HEADER}: yes`));
     assert.equal(await readHeader(await addIn.reopen(uri, 'Draft')), 'yes');
   });
 
   it('keeps Encrypt on in a draft without To, beside a similar one', async () => {
-    await addIn.store('Drafts', message(ALICE, SAM, 'Copied'));
-    const marked = message(ALICE, SAM, 'Copied', `${HEADER}: yes`).replace('To:', 'Cc:');
+    await addIn.store('Drafts', buildMessage(ALICE, SAM, 'Copied'));
+    const marked = buildMessage(ALICE, SAM, 'Copied', `${HEADER}: yes`).replace('To:', 'Cc:');
     assert.equal(await readHeader(await addIn.reopen(await addIn.store('Drafts', marked), 'Draft')), 'yes');
   });
 
   it('inherits Encrypt from any of the messages that it forwards as attachments', async () => {
-    const plain = await addIn.store('Received', message(SAM, ALICE, 'First'));
-    const marked = await addIn.store('Received', message(SAM, ALICE, 'Second', `${HEADER}: yes`));
+    const plain = await addIn.store('Received', buildMessage(SAM, ALICE, 'First'));
+    const marked = await addIn.store('Received', buildMessage(SAM, ALICE, 'Second', `${HEADER}: yes`));
     assert.equal(await readHeader(await addIn.reopen([plain], 'ForwardAsAttachment')), undefined);
     assert.equal(await readHeader(await addIn.reopen([plain, marked], 'ForwardAsAttachment')), 'yes');
   });
 
   it('inherits Encrypt from a message that was opened from a file, and from no other file', async () => {
     for (const command of ['cmd_forwardInline', 'cmd_reply', 'cmd_editAsNew']) {
-      const marked = message(SAM, ALICE, `Saved for ${command}`, `${HEADER}: yes`);
+      const marked = buildMessage(SAM, ALICE, `Saved for ${command}`, `${HEADER}: yes`);
       assert.equal(await readHeader(await addIn.reopenFile(marked, command)), 'yes', command);
     }
-    const plain = await addIn.reopenFile(message(SAM, ALICE, 'Unmarked'), 'cmd_forwardInline');
+    const plain = await addIn.reopenFile(buildMessage(SAM, ALICE, 'Unmarked'), 'cmd_forwardInline');
     assert.equal(await readHeader(plain), undefined);
   });
 
   it('inherits Encrypt from the message that it replies to, but not from another draft', async () => {
-    await addIn.store('Drafts', message(ALICE, TOM, 'Re: Marked', `${HEADER}: yes`));
-    const marked = await addIn.store('Received', message(SAM, ALICE, 'Other', `${HEADER}: yes`));
+    await addIn.store('Drafts', buildMessage(ALICE, TOM, 'Re: Marked', `${HEADER}: yes`));
+    const marked = await addIn.store('Received', buildMessage(SAM, ALICE, 'Other', `${HEADER}: yes`));
     assert.equal(await readHeader(await addIn.reopen(marked, 'Reply')), 'yes');
-    const original = await addIn.store('Received', message(SAM, ALICE, 'Marked', `${HEADER}: previewed`));
+    const original = await addIn.store(
+      'Received',
+      buildMessage(SAM, ALICE, 'Marked', `${HEADER}: previewed`),
+    );
     const reply = await addIn.reopen(original, 'Reply');
     assert.equal(await readHeader(await addIn.reopen(await reply.save('Draft'), 'Draft')), undefined);
   });

@@ -16,29 +16,29 @@ const KILOBYTES_MAX: Readonly<Record<string, number>> = {
   validate: 500,
   web: 5200,
 };
-const NAMES = Object.keys(KILOBYTES_MAX);
+const BUDGETED_PROCESSES = Object.keys(KILOBYTES_MAX);
 
-const read = (file: string): string => readFileSync(`dist/${file}`, 'utf8');
+const readDistFile = (file: string): string => readFileSync(`dist/${file}`, 'utf8');
 
-const chunk = (pattern: RegExp): string =>
-  `./${readdirSync('dist').find((file) => /^(main|command-line)-/.test(file) && pattern.test(read(file)))}`;
-const MAIN = chunk(/\bPROCESSES = /);
-const COMMAND_LINE = chunk(/\bTOPIC_GROUPS = /);
+const findChunk = (pattern: RegExp): string =>
+  `./${readdirSync('dist').find((file) => /^(main|command-line)-/.test(file) && pattern.test(readDistFile(file)))}`;
+const MAIN = findChunk(/\bPROCESSES = /);
+const COMMAND_LINE = findChunk(/\bTOPIC_GROUPS = /);
 
 /** The chunk that `file` imports on demand, at the first `import()` after `before`. */
-function lazyImport(file: string, before: string): string {
-  return new RegExp(`${before}[^]*?import\\("(.*?)"`).exec(read(file))?.[1] ?? assert.fail(before);
+function findLazyImport(file: string, before: string): string {
+  return new RegExp(`${before}[^]*?import\\("(.*?)"`).exec(readDistFile(file))?.[1] ?? assert.fail(before);
 }
 
-function loadedBy(name: string): string[] {
-  const program = lazyImport(MAIN, `\\b${name}: \\(\\)`);
-  return getImports(MAIN, program, lazyImport(program, '= defineProgram\\('));
+function listLoadedBy(name: string): string[] {
+  const program = findLazyImport(MAIN, `\\b${name}: \\(\\)`);
+  return getImports(MAIN, program, findLazyImport(program, '= defineProgram\\('));
 }
 
 const PROTECT_WORKER = `./${readdirSync('dist').find((file) => file.startsWith('worker-'))}`;
 
 const getChunks = (loaded: string[]): string[] => loaded.filter((name) => name.startsWith('./'));
-const getKilobytes = (loaded: string[]): number => getChunks(loaded).map(read).join('').length / 1024;
+const getKilobytes = (loaded: string[]): number => getChunks(loaded).map(readDistFile).join('').length / 1024;
 
 const IMPORT = /^import (?:.* from )?"(.*)";$|^const .* = \S*process\.getBuiltinModule\(['"](.*)['"]\);$/gm;
 const directImports = new Map<string, string[]>();
@@ -46,7 +46,7 @@ const directImports = new Map<string, string[]>();
 function getDirectImports(file: string): string[] {
   const names =
     directImports.get(file) ??
-    [...read(file).matchAll(IMPORT)].map(([, other, builtIn]) => other ?? builtIn!);
+    [...readDistFile(file).matchAll(IMPORT)].map(([, other, builtIn]) => other ?? builtIn!);
   directImports.set(file, names);
   return names;
 }
@@ -62,12 +62,12 @@ function getImports(...files: string[]): string[] {
 
 /** The bundler writes each module's path above its code. */
 const hasModule = (name: string, path: string): boolean =>
-  getChunks(loadedBy(name)).some((file) => read(file).includes(`// ${path}`));
+  getChunks(listLoadedBy(name)).some((file) => readDistFile(file).includes(`// ${path}`));
 
 describe('a process of the built program', () => {
   it('starts without large libraries that it may never need', () => {
     const large = ['openpgp', 'ldapts', 'harfbuzzjs', 'ical.js', 'smtp-server', 'node:http2'];
-    const starts = [...NAMES.map(loadedBy), getImports(PROTECT_WORKER)];
+    const starts = [...BUDGETED_PROCESSES.map(listLoadedBy), getImports(PROTECT_WORKER)];
     assert.deepEqual(
       starts.flat().filter((name) => large.includes(name)),
       [],
@@ -76,7 +76,7 @@ describe('a process of the built program', () => {
 
   it('starts without the settings schema, unless it changes the settings', () => {
     assert.deepEqual(
-      NAMES.filter((name) => hasModule(name, 'node/platform/config/settings.ts')),
+      BUDGETED_PROCESSES.filter((name) => hasModule(name, 'node/platform/config/settings.ts')),
       ['web'],
     );
   });
@@ -88,12 +88,17 @@ describe('a process of the built program', () => {
 
   it('keeps the names of inner functions for stack traces', () => {
     assert.ok(
-      getChunks(loadedBy('web')).some((file) => /^\t+async function countRecords\(/m.test(read(file))),
+      getChunks(listLoadedBy('web')).some((file) =>
+        /^\t+async function countRecords\(/m.test(readDistFile(file)),
+      ),
     );
   });
 
   it('starts with no more code than its budget', () => {
-    const sizes = NAMES.map((name) => ({ name, kilobytes: Math.round(getKilobytes(loadedBy(name))) }));
+    const sizes = BUDGETED_PROCESSES.map((name) => ({
+      name,
+      kilobytes: Math.round(getKilobytes(listLoadedBy(name))),
+    }));
     assert.deepEqual(
       sizes.filter(({ name, kilobytes }) => kilobytes > KILOBYTES_MAX[name]!),
       [],
@@ -101,8 +106,8 @@ describe('a process of the built program', () => {
   });
 
   it('starts from files that are neither large nor many', () => {
-    for (const name of NAMES) {
-      const files = getChunks(loadedBy(name));
+    for (const name of BUDGETED_PROCESSES) {
+      const files = getChunks(listLoadedBy(name));
       assert.ok(files.length < 60, `${name} loads ${files.length} files`);
       for (const file of files) assert.ok(getKilobytes([file]) < 800, `${name} loads the large file ${file}`);
     }
@@ -110,14 +115,14 @@ describe('a process of the built program', () => {
 
   it('has no import cycle between its files, so they run in the order of the sources', () => {
     const importsItself = (file: string): boolean => getImports(...getDirectImports(file)).includes(file);
-    assert.deepEqual(getChunks(PROCESS_NAMES.flatMap(loadedBy)).filter(importsItself), []);
+    assert.deepEqual(getChunks(PROCESS_NAMES.flatMap(listLoadedBy)).filter(importsItself), []);
   });
 
   it('imports no file that awaits at its top level, which might be waiting for that import', () => {
     const files = readdirSync('dist').flatMap((file) => (file.endsWith('.js') ? `./${file}` : []));
     const imported = new Set(getChunks(files.flatMap(getDirectImports)));
     assert.deepEqual(
-      [...imported].filter((file) => /^(?:const .* = )?await /m.test(read(file))),
+      [...imported].filter((file) => /^(?:const .* = )?await /m.test(readDistFile(file))),
       [],
     );
   });
@@ -132,27 +137,29 @@ describe('a process of the built program', () => {
   });
 
   it('keeps licences that appear only in comments', () => {
-    const files = loadedBy('web').filter((file) => file.startsWith('./'));
-    assert.ok(files.some((file) => read(file).includes('Jon Schlinkert')));
+    const files = listLoadedBy('web').filter((file) => file.startsWith('./'));
+    assert.ok(files.some((file) => readDistFile(file).includes('Jon Schlinkert')));
   });
 
   it('has Latin-1 source text, which V8 stores with one byte per character', () => {
-    const files = [...new Set(NAMES.flatMap(loadedBy))].filter((file) => file.startsWith('./'));
+    const files = [...new Set(BUDGETED_PROCESSES.flatMap(listLoadedBy))].filter((file) =>
+      file.startsWith('./'),
+    );
     assert.deepEqual(
-      files.filter((file) => /[^\0-\xff]/.test(read(file))),
+      files.filter((file) => /[^\0-\xff]/.test(readDistFile(file))),
       [],
     );
   });
 });
 
 describe('a command of the built program', () => {
-  const runner = lazyImport(COMMAND_LINE, '\\{ runCommand: \\w+ \\}');
+  const runner = findLazyImport(COMMAND_LINE, '\\{ runCommand: \\w+ \\}');
   const topics = [...TOPICS.keys()].map((topic) => {
-    const commands = lazyImport(COMMAND_LINE, `\\s"?${topic}"?: \\{\\s+summary:`);
+    const commands = findLazyImport(COMMAND_LINE, `\\s"?${topic}"?: \\{\\s+summary:`);
     return { topic, loaded: getImports(MAIN, COMMAND_LINE, runner, commands) };
   });
-  const topicsThat = (test: (loaded: string[]) => boolean): string[] =>
-    topics.filter(({ loaded }) => test(loaded)).map(({ topic }) => topic);
+  const filterTopics = (predicate: (loaded: string[]) => boolean): string[] =>
+    topics.filter(({ loaded }) => predicate(loaded)).map(({ topic }) => topic);
 
   it('prints the overview without any library', () => {
     assert.ok(getKilobytes(getImports(MAIN, COMMAND_LINE)) < 60);
@@ -161,14 +168,14 @@ describe('a command of the built program', () => {
   it('starts without unbundled packages, the logger, or the network code of the gateway', () => {
     const heavy = /^(?!\.\/|node:)|^\.\/pino-|^node:(?:http2|sqlite)$/;
     assert.deepEqual(
-      topicsThat((loaded) => loaded.some((name) => heavy.test(name))),
+      filterTopics((loaded) => loaded.some((name) => heavy.test(name))),
       ['webmail-only', 'witness'], // Every command of these two reads the process locks.
     );
   });
 
   it('leaves large code that few commands need to an import() in their run function', () => {
     assert.deepEqual(
-      topicsThat((loaded) => getChunks(loaded).length > 100 || getKilobytes(loaded) > 950),
+      filterTopics((loaded) => getChunks(loaded).length > 100 || getKilobytes(loaded) > 950),
       [],
     );
   });

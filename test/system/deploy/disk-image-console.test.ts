@@ -20,7 +20,7 @@ async function runPrompts(answers: string[], cards = [ens3]) {
 }
 
 describe('the network prompts', () => {
-  const right = ['192.0.2.10/24', '192.0.2.1', '192.0.2.53, 2001:db8::53', 'yes'];
+  const validAnswers = ['192.0.2.10/24', '192.0.2.1', '192.0.2.53, 2001:db8::53', 'yes'];
   const change = {
     interfaces: [
       {
@@ -32,7 +32,7 @@ describe('the network prompts', () => {
     ],
     dns: { servers: ['192.0.2.53', '2001:db8::53'], search: [] },
   };
-  const wrong = [
+  const invalidAnswers = [
     [
       '',
       '192.0.2.10',
@@ -49,12 +49,12 @@ describe('the network prompts', () => {
   ];
 
   it('explain each invalid answer and ask again', async () => {
-    const answers = right.flatMap((valid, index) => [...wrong[index]!, valid]);
-    assert.deepEqual(await runPrompts(answers), { change, problems: wrong.flat().length });
+    const answers = validAnswers.flatMap((valid, index) => [...invalidAnswers[index]!, valid]);
+    assert.deepEqual(await runPrompts(answers), { change, problems: invalidAnswers.flat().length });
   });
 
   it('start again if the summary is declined', async () => {
-    assert.deepEqual(await runPrompts(['198.51.100.0/31', '', '', 'no', ...right]), {
+    assert.deepEqual(await runPrompts(['198.51.100.0/31', '', '', 'no', ...validAnswers]), {
       change,
       problems: 0,
     });

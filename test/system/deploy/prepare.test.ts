@@ -71,29 +71,32 @@ function createCheckout() {
     root,
     path,
     lock,
-    calls: (): number => readFileSync(path('calls')).length,
+    countNpmCalls: (): number => readFileSync(path('calls')).length,
     /** `pretend` is JavaScript that runs first. Resolves with the exit code and the standard error. */
-    install({ withTools = false, env = {}, pretend = '' } = {}): Promise<[unknown, string]> {
+    install({ withTools = false, env = {}, pretend = '' } = {}): Promise<{ code: unknown; output: string }> {
       const script = `${pretend}; import('./deploy/prepare.mjs').then((p) => p.ensureInstalled({ withTools: ${withTools} }))`;
       const options = { cwd: root, env: { PATH: `${path('bin')}:${process.env.PATH}`, ...env } };
       return new Promise((resolve) => {
         execFile(process.execPath, ['-e', script], options, (error, _, stderr) =>
-          resolve([error?.code ?? 0, stderr]),
+          resolve({ code: error?.code ?? 0, output: stderr }),
         );
       });
     },
   };
 }
 
-const INSTALLED = [0, 'Installing packages …\n'];
-const UNCHANGED = [0, ''];
+const INSTALLED = { code: 0, output: 'Installing packages …\n' };
+const UNCHANGED = { code: 0, output: '' };
 
 describe('the launcher', () => {
   it('installs once for concurrent starts', async () => {
-    const { install, calls } = createCheckout();
+    const { install, countNpmCalls } = createCheckout();
     const results = await Promise.all([install(), install(), install()]);
-    assert.deepEqual(results.sort(), [UNCHANGED, UNCHANGED, INSTALLED]);
-    assert.equal(calls(), 1);
+    assert.deepEqual(
+      results.toSorted((a, b) => a.output.length - b.output.length),
+      [UNCHANGED, UNCHANGED, INSTALLED],
+    );
+    assert.equal(countNpmCalls(), 1);
   });
 
   it('installs again whenever the packages differ from the lockfile', async () => {
@@ -121,7 +124,7 @@ describe('the launcher', () => {
       [{ FAIL: '1' }, /npm ci failed \(exit code 1\)\n$/],
       [{ SKIP: BINDING }, /npm did not install node_modules\/binding\./],
     ] as const) {
-      const [code, output] = await install({ env });
+      const { code, output } = await install({ env });
       assert.match(output, message);
       assert.equal(code, 1);
     }
@@ -130,7 +133,7 @@ describe('the launcher', () => {
 
   it('adds the tools when they are needed, and keeps them', async () => {
     const { install, path } = createCheckout();
-    const withTools = [0, 'Installing packages and test tools …\n'];
+    const withTools = { code: 0, output: 'Installing packages and test tools …\n' };
     await install();
     assert.deepEqual(await install({ withTools: true }), withTools);
     assert.deepEqual(await install(), UNCHANGED);
@@ -146,20 +149,20 @@ describe('the launcher', () => {
 
   it('says in one sentence what an unsupported system needs, and installs nothing', async () => {
     const { install, path } = createCheckout();
-    const set = (object: string, key: string, value: string): string =>
+    const overrideProperty = (object: string, key: string, value: string): string =>
       `Object.defineProperty(${object}, '${key}', { value: '${value}' });`;
-    const onNode = (version: string): string => set('process.versions', 'node', version);
+    const onNode = (version: string): string => overrideProperty('process.versions', 'node', version);
     const needsNode24 =
       /^(Installing packages …\n)?Sealgate needs Node\.js 24 or later on this system.* glibc 2\.28.*\n$/;
     for (const [system, sentence] of [
-      [{ pretend: set('process', 'platform', 'darwin') }, /^Sealgate needs Linux.*\n$/],
-      [{ pretend: set('process', 'platform', 'win32') }, /^Sealgate needs Linux.*\n$/],
+      [{ pretend: overrideProperty('process', 'platform', 'darwin') }, /^Sealgate needs Linux.*\n$/],
+      [{ pretend: overrideProperty('process', 'platform', 'win32') }, /^Sealgate needs Linux.*\n$/],
       [{ pretend: onNode('16.20.2') }, /^Sealgate needs Node\.js 18 or later.* 16\.20\.2\.\n$/],
-      [{ pretend: onNode('22.0.0') + set('process', 'arch', 's390x') }, needsNode24],
+      [{ pretend: onNode('22.0.0') + overrideProperty('process', 'arch', 's390x') }, needsNode24],
       [{ pretend: onNode('22.0.0') }, needsNode24], // As with another C library, the bundled Node.js does not run.
       [{ env: { PATH: path('bin') } }, /^Sealgate needs the program flock.*\n$/],
     ] as const) {
-      const [code, output] = await install(system);
+      const { code, output } = await install(system);
       assert.match(output, sentence);
       assert.equal(code, 1);
       assert.equal(existsSync(path('node_modules')), false);

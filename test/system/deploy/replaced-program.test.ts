@@ -14,10 +14,10 @@ import { until } from '#test/support/gateway/until.ts';
 import { startResolver } from '#test/support/gateway/validating-resolver.ts';
 
 const PROGRAM_PATHS = ['package.json', 'dist', 'node', 'node_modules', 'admin-ui/dist'];
-const OPENPGP = 'carol@openpgp.example';
-const PDF = 'dave@pdf.example';
-const PLAIN = 'erin@plain.example';
-const EXTERNAL = 'frank@partner.example';
+const OPENPGP_RECIPIENT = 'carol@openpgp.example';
+const PDF_RECIPIENT = 'dave@pdf.example';
+const PLAIN_RECIPIENT = 'erin@plain.example';
+const EXTERNAL_SENDER = 'frank@partner.example';
 const SECRET = 'The results are confidential.';
 
 const encryptIfPossible = (recipient: string, method: string) => ({
@@ -35,7 +35,7 @@ it('a message that needs a missing file waits for the restart, and is neither se
     ['org', 'example'].map((zone) => ({ zone, signed: false, records: [] })),
   );
   cleanup.defer(() => resolver.stop());
-  const gnupg = gnupgPartner(OPENPGP);
+  const gnupg = gnupgPartner(OPENPGP_RECIPIENT);
   cleanup.defer(() => gnupg.remove());
   const settings = { fetch: { resolver: resolver.server } };
   const gateway = await runGateway(settings, undefined, undefined, join(root, 'dist/main.js'));
@@ -44,12 +44,12 @@ it('a message that needs a missing file waits for the restart, and is neither se
   const change = (procedure: string, input: object) =>
     gateway.admin.mutate(procedure, { ...input, reason: 'test' });
   await addOurDomain(gateway, 'example.org');
-  const key = gnupg.run(['--armor', '--export', OPENPGP]);
+  const key = gnupg.run(['--armor', '--export', OPENPGP_RECIPIENT]);
   await change('certificates.import', { fileName: 'key.asc', base64: key.toString('base64'), password: '' });
   await change('dkim.chooseChecks', { listeners: ['outside'], seals: false, sealer: null });
   await pdfStage(gateway).publish([
-    encryptIfPossible(OPENPGP, 'openpgp'),
-    encryptIfPossible(PDF, 'pdf'),
+    encryptIfPossible(OPENPGP_RECIPIENT, 'openpgp'),
+    encryptIfPossible(PDF_RECIPIENT, 'pdf'),
     { name: 'Other mail', when: { always: true }, passes: [{ actions: [{ do: 'nothing' }] }] },
   ]);
 
@@ -57,16 +57,17 @@ it('a message that needs a missing file waits for the restart, and is neither se
     const mail = `From: ${from}\r\nTo: ${to}\r\nSubject: Results\r\n\r\n${SECRET}\r\n`;
     return (await submit(port, { from, to: [to], mail })).split(' ').at(-1)!;
   }
-  await send(gateway.insidePort, alice, PLAIN); // Starts a worker.
-  await gateway.arrival(PLAIN);
+  await send(gateway.insidePort, alice, PLAIN_RECIPIENT); // Starts a worker.
+  await gateway.arrival(PLAIN_RECIPIENT);
 
   renameSync(join(root, 'dist'), join(root, 'removed'));
   const messages = [
-    [gateway.outsidePort, EXTERNAL, alice],
-    [gateway.insidePort, alice, OPENPGP],
-    [gateway.insidePort, alice, PDF],
+    [gateway.outsidePort, EXTERNAL_SENDER, alice],
+    [gateway.insidePort, alice, OPENPGP_RECIPIENT],
+    [gateway.insidePort, alice, PDF_RECIPIENT],
   ] as const;
-  const findDelivered = () => gateway.delivered.filter(({ recipients }) => !recipients.includes(PLAIN));
+  const findDelivered = () =>
+    gateway.delivered.filter(({ recipients }) => !recipients.includes(PLAIN_RECIPIENT));
   for (const [port, from, to] of messages) {
     const spoolId = await send(port, from, to);
     const isDeferred = () =>
@@ -81,8 +82,8 @@ it('a message that needs a missing file waits for the restart, and is neither se
   await gateway.stop();
   renameSync(join(root, 'removed'), join(root, 'dist'));
   await gateway.start();
-  assert.ok(gnupg.decrypt((await gateway.arrival(OPENPGP)).text).output.includes(SECRET));
-  assert.ok(extractPdf(await gateway.arrival(PDF)).includes('/Encrypt'));
-  const incoming = await gateway.arrival(alice, ({ text }) => text.includes(`From: ${EXTERNAL}`));
+  assert.ok(gnupg.decrypt((await gateway.arrival(OPENPGP_RECIPIENT)).text).output.includes(SECRET));
+  assert.ok(extractPdf(await gateway.arrival(PDF_RECIPIENT)).includes('/Encrypt'));
+  const incoming = await gateway.arrival(alice, ({ text }) => text.includes(`From: ${EXTERNAL_SENDER}`));
   assert.match(incoming.text, /\sdkim=none/);
 });

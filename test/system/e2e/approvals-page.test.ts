@@ -46,25 +46,28 @@ describe('the approvals page', () => {
   });
   after(() => stage?.dispose());
 
-  const policy = () => web.admin.query<ApprovalPolicyState>('approvals.policy');
+  const readPolicy = () => web.admin.query<ApprovalPolicyState>('approvals.policy');
   const requireApproval = (...acts: string[]) =>
     web.admin.mutate('approvals.setPolicy', { acts, reason: 'test' });
-  const requests = async (reason: string) =>
+  const listRequests = async (reason: string) =>
     (await web.admin.query<ApprovalRow[]>('approvals.list')).filter((row) => row.reason === reason);
-  const states = async (reason: string) => (await requests(reason)).map(({ state }) => state);
+  const listStates = async (reason: string) => (await listRequests(reason)).map(({ state }) => state);
   async function callAs(operator: string, procedure: string, input: object) {
     const client = webClient(web.url);
     await client.signIn(operator, PASSWORD);
     return client.mutate(procedure, input);
   }
-  async function request(operator: string, procedure: string, input: object): Promise<void> {
+  async function requestApproval(operator: string, procedure: string, input: object): Promise<void> {
     const { error } = await callAs(operator, procedure, input);
     assert.equal(error?.data.refusal, 'needs-consent', error?.message);
   }
 
   it('shows a pending request and approves it with a reason', async () => {
     await requireApproval('export-private-key');
-    await request('carl', 'certificates.exportPrivate', { id: annasKey, reason: 'Anna has a new laptop' });
+    await requestApproval('carl', 'certificates.exportPrivate', {
+      id: annasKey,
+      reason: 'Anna has a new laptop',
+    });
     await page.goto(`${web.url}/approvals`);
     await page.getByText('Anna has a new laptop').waitFor();
     await page.getByRole('button', { name: 'Approve', exact: true }).click();
@@ -76,7 +79,7 @@ describe('the approvals page', () => {
     await page.getByRole('cell', { name: 'Anna has a new laptop' }).click();
     await page.getByText('he showed me the laptop').waitFor();
     await page.keyboard.press('Escape');
-    assert.deepEqual(await states('Anna has a new laptop'), ['approved']);
+    assert.deepEqual(await listStates('Anna has a new laptop'), ['approved']);
   });
 
   it('enables four-eyes approval, after which an export is requested without a password', async () => {
@@ -87,7 +90,7 @@ describe('the approvals page', () => {
     await page.getByLabel('Reason').fill('rule of the house');
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
-    assert.deepEqual((await policy()).demandedFor, ['export-private-key']);
+    assert.deepEqual((await readPolicy()).demandedFor, ['export-private-key']);
     await page.goto(`${web.url}/certificates/${annasKey}`);
     await page.getByRole('button', { name: 'Export' }).click();
     await page.getByRole('menuitem', { name: /with private key/ }).click();
@@ -98,7 +101,7 @@ describe('the approvals page', () => {
     await page.getByRole('button', { name: 'Request approval' }).click();
     await page.getByText('Request submitted. Another operator must approve it').waitFor();
     await page.waitForURL(/approvals$/);
-    assert.deepEqual(await states('new laptop'), ['waiting']);
+    assert.deepEqual(await listStates('new laptop'), ['waiting']);
   });
 
   it('has a neighbouring page for items that expire soon', async () => {
@@ -148,7 +151,7 @@ describe('the approvals page', () => {
 
   it('does not link the messages of an e-discovery request to the quarantine', async () => {
     const digests = hash('sha256', 'a message', 'base64');
-    await request('carl', 'ediscovery.begin', {
+    await requestApproval('carl', 'ediscovery.begin', {
       custodians: [ANNA],
       source: 'archive',
       digests,
@@ -171,19 +174,19 @@ describe('the approvals page', () => {
     await page.getByRole('button', { name: 'Turn on' }).click();
     await stage.confirm('Turn on');
     await page.getByRole('button', { name: 'Turn off' }).waitFor();
-    assert.equal((await policy()).protectsContent, true);
+    assert.equal((await readPolicy()).protectsContent, true);
 
-    await request('admin', 'people.addDomain', { domain: 'own.example', reason: 'own' });
-    const [own] = await requests('own');
+    await requestApproval('admin', 'people.addDomain', { domain: 'own.example', reason: 'own' });
+    const [own] = await listRequests('own');
     await callAs('carl', 'approvals.decide', { id: own!.id, decision: 'approve', reason: 'agreed' });
     const device = { name: 'scanner', settings: { senders: [ANNA], note: '<b>a</b>: $t(cancel)' } };
-    await request('carl', 'devices.add', { ...device, reason: 'several' });
+    await requestApproval('carl', 'devices.add', { ...device, reason: 'several' });
     const route = { domain: 'example.org', host: 'mx.example.net', tls: 'verified' };
     const entries = [{ name: 'send.routes', value: JSON.stringify([route]) }];
-    await request('carl', 'settings.changeNetwork', { entries, reason: 'several' });
+    await requestApproval('carl', 'settings.changeNetwork', { entries, reason: 'several' });
     const login = { host: route.host, tls: route.tls, user: 'relay', password: 'for the smart host' };
-    await request('carl', 'settings.setRoutePassword', { ...login, reason: 'relay' });
-    assert.doesNotMatch(JSON.stringify(await requests('relay')), /for the smart host/);
+    await requestApproval('carl', 'settings.setRoutePassword', { ...login, reason: 'relay' });
+    assert.doesNotMatch(JSON.stringify(await listRequests('relay')), /for the smart host/);
     await page.reload();
     await page.getByLabel('Select all').check();
     await page.getByRole('button', { name: 'Approve selected' }).click();
@@ -202,8 +205,8 @@ describe('the approvals page', () => {
     await stage.confirm('Approve all');
     await page.getByRole('button', { name: 'Apply', exact: true }).click();
     await page.getByText('1 change applied.').waitFor();
-    assert.deepEqual(await states('several'), ['used', 'used']);
-    assert.deepEqual(await states('own'), ['used']);
+    assert.deepEqual(await listStates('several'), ['used', 'used']);
+    assert.deepEqual(await listStates('own'), ['used']);
     await stage.fitsWidth('content protection');
     await stage.screenshot('content protection');
   });
@@ -211,7 +214,7 @@ describe('the approvals page', () => {
   it('applies a change on approval, and shows its fields in the language of the approver', async () => {
     const period = { fromMs: Date.now(), untilMs: Date.now() + 30 * 86_400_000 };
     const delegation = { address: ANNA, deputy: 'ben@example.org', ...period, withPrivate: true };
-    await request('carl', 'deputies.appoint', { ...delegation, reason: 'on leave' });
+    await requestApproval('carl', 'deputies.appoint', { ...delegation, reason: 'on leave' });
     await page.setViewportSize(DESKTOP);
     await page.reload();
     await page.getByLabel('Language').selectOption('de');
@@ -241,12 +244,12 @@ describe('the approvals page', () => {
   });
 
   it('shows a change of rules in the side panel and the dialog, new recipients first', async () => {
-    const after = structuredClone(DEFAULT_RULE_SET);
-    after.rules
+    const changedRuleSet = structuredClone(DEFAULT_RULE_SET);
+    changedRuleSet.rules
       .find(({ name }) => name === 'Incoming')
       ?.passes[0]?.actions.push({ do: 'forward', to: ['eve@example.org'], instead: false });
-    await saveDraft(web, after);
-    await request('carl', 'policy.publish', {
+    await saveDraft(web, changedRuleSet);
+    await requestApproval('carl', 'policy.publish', {
       version: (await policyState(web)).version,
       reason: 'a copy for Eve',
     });
@@ -265,7 +268,7 @@ describe('the approvals page', () => {
   });
 
   it('shows that change in German, and breaks no word of an action', async () => {
-    await request('carl', 'upgrade.begin', { version: '9.1.0', reason: 'new release' });
+    await requestApproval('carl', 'upgrade.begin', { version: '9.1.0', reason: 'new release' });
     await page.setViewportSize(DESKTOP);
     await page.reload();
     await page.getByLabel('Language').selectOption('de');

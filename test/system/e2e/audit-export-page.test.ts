@@ -15,7 +15,7 @@ before(async () => {
 });
 after(() => stage?.dispose());
 
-it('says what the log lacks, also in the name of an exported table', async (t) => {
+it('says that the audit log is incomplete, also in the name of an exported table', async (t) => {
   const { page, web } = stage;
   t.mock.method(web.services.logExport, 'findMissing', async () => [
     { kind: 'no-majority', sinceMs: Date.UTC(2026, 2, 14, 12) },

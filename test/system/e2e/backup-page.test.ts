@@ -37,9 +37,9 @@ describe('the backup page', () => {
     rmSync(folder, { recursive: true });
   });
 
-  const state = () => stage.web.admin.query<BackupState>('backups.state');
+  const readBackupState = () => stage.web.admin.query<BackupState>('backups.state');
 
-  async function savedBy(name: string): Promise<{ name: string; content: string }> {
+  async function clickAndDownload(name: string): Promise<{ name: string; content: string }> {
     const saving = page.waitForEvent('download');
     await page.getByRole('button', { name }).click();
     const file = await saving;
@@ -50,7 +50,7 @@ describe('the backup page', () => {
     await page.getByText('Backups are not configured').waitFor();
     await page.getByRole('link', { name: 'Plan and history' }).click();
     await page.getByRole('button', { name: 'Set up backups' }).click();
-    const { content } = await savedBy('Generate key in browser');
+    const { content } = await clickAndDownload('Generate key in browser');
     const publicKey = execFileSync('age-keygen', ['-y'], { input: content, encoding: 'utf8' }).trim();
     await page.getByText('Your browser has saved the private key').waitFor();
     assert.equal(await page.getByLabel('Public keys').inputValue(), publicKey);
@@ -76,7 +76,7 @@ describe('the backup page', () => {
 
   it('makes a backup with a reason, and shows its verification here and on the overview', async () => {
     await until(
-      async () => (await state()).lastTested !== null && (await state()).running === null,
+      async () => (await readBackupState()).lastTested !== null && (await readBackupState()).running === null,
       WAIT_MS,
       () => 'no first backup',
     );
@@ -86,7 +86,7 @@ describe('the backup page', () => {
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     await page.getByRole('button', { name: 'List backups', exact: true }).click();
     await page.getByText('.tar.gz.age').first().waitFor();
-    assert.match((await savedBy('Download bundle')).name, /^sealgate-support.*\.zip$/);
+    assert.match((await clickAndDownload('Download bundle')).name, /^sealgate-support.*\.zip$/);
     await stage.check('backup');
     await stage.readableInDark('backup');
     await page.goto(stage.web.url);

@@ -61,8 +61,9 @@ describe('the internal CA page', () => {
     const download = page.waitForEvent('download');
     await page.getByRole('button', { name: 'Download public key: S/MIME, example.org' }).first().click();
     await download;
-    const domainKeys = async () => (await web.admin.query<DomainKeyList>('domainKeys.list')).domains[0]!.keys;
-    const [first] = await domainKeys();
+    const listDomainKeys = async () =>
+      (await web.admin.query<DomainKeyList>('domainKeys.list')).domains[0]!.keys;
+    const [first] = await listDomainKeys();
     for (const [button, action, expected] of [
       ['Generate new S/MIME keys', 'Generate keys', ['smime']],
       ['Generate OpenPGP keys', 'Generate keys', ['smime', 'openpgp']],
@@ -74,7 +75,7 @@ describe('the internal CA page', () => {
       await stage.accessible(button);
       await page.getByRole('dialog').getByRole('button', { name: action, exact: true }).click();
       await page.getByRole('dialog').waitFor({ state: 'hidden' });
-      const keys = await domainKeys();
+      const keys = await listDomainKeys();
       assert.deepEqual([...new Set(keys.map(({ technology }) => technology))], expected);
       assert.notEqual(keys[0]?.id, first!.id);
     }

@@ -39,9 +39,9 @@ describe('the keys and certificates page', () => {
   let stage: PageStage;
   let page: Page;
   let web: RunningWeb;
-  let petra: string;
-  let lea: string;
-  let soon: string;
+  let petrasCertificateId: string;
+  let leasKeyId: string;
+  let expiringId: string;
   const files = serverFiles();
   before(async () => {
     stage = await pageStage({
@@ -51,15 +51,15 @@ describe('the keys and certificates page', () => {
     ({ page, web } = stage);
     await addUsers(web);
     await addSmimeKeys(web);
-    petra = await addPetrasCertificate(web);
-    lea = await addLeasKey(web);
+    petrasCertificateId = await addPetrasCertificate(web);
+    leasKeyId = await addLeasKey(web);
     await stage.signIn();
   });
   after(async () => {
     await stage?.dispose();
     files.remove();
   });
-  const detail = (id: string) => web.admin.query<CertificateDetail>('certificates.get', { id });
+  const readDetail = (id: string) => web.admin.query<CertificateDetail>('certificates.get', { id });
   const accessible = (name: string): Promise<void> => stage.accessible(name);
   const shot = (name: string): Promise<void> => stage.screenshot(name);
 
@@ -101,7 +101,7 @@ describe('the keys and certificates page', () => {
   });
 
   it('warns of a certificate that expires in nine days, and sorts on the server', async () => {
-    soon = await importKeyFile(web, toPem(partnerCertificate('soon@partner.example', validFor(9))));
+    expiringId = await importKeyFile(web, toPem(partnerCertificate('soon@partner.example', validFor(9))));
     await page.reload();
     const badge = page.getByRole('row', { name: 'soon@partner.example' }).getByText('expires in 9 days');
     assert.equal(await badge.getAttribute('data-tone'), 'warn');
@@ -122,18 +122,22 @@ describe('the keys and certificates page', () => {
     await selection.getByRole('button', { name: 'Export' }).click();
     assert.equal((await download).suggestedFilename(), 'certificates.pem');
     await selection.getByRole('button', { name: 'Distrust' }).click();
-    await page.getByRole('dialog').getByText(formatShortId(soon)).waitFor();
+    await page.getByRole('dialog').getByText(formatShortId(expiringId)).waitFor();
     const { setTrust } = web.services.certificates;
     t.mock.method(web.services.certificates, 'setTrust', (...[request, by]: Parameters<typeof setTrust>) =>
-      request.id === soon ? Promise.reject(refusal('unknown')) : setTrust(request, by),
+      request.id === expiringId ? Promise.reject(refusal('unknown')) : setTrust(request, by),
     );
     await stage.confirm('Distrust');
     await page.getByText(/^1 of 2 done\. soon@partner\.example/).waitFor();
-    assert.equal((await detail(petra)).trust, 'distrusted');
-    await web.admin.mutate('certificates.setTrust', { id: petra, trust: 'trusted', reason: 'test' });
+    assert.equal((await readDetail(petrasCertificateId)).trust, 'distrusted');
+    await web.admin.mutate('certificates.setTrust', {
+      id: petrasCertificateId,
+      trust: 'trusted',
+      reason: 'test',
+    });
   });
 
-  it('lists what needs an operator first, and folds away what renews itself', async () => {
+  it('lists certificates that need action first, and collapses those that are renewed automatically', async () => {
     const profile = { validityDays: 90, key: 'p-256', certificates: 'two', organization: null };
     await web.admin.mutate('issuance.setProfile', { domain: 'example.org', profile });
     await addSmimeKeys(web, 'ben@example.org');
@@ -151,8 +155,8 @@ describe('the keys and certificates page', () => {
   });
 
   it('changes trust with a reason, and downloads an export', async () => {
-    await web.admin.mutate('certificates.setTrust', { id: lea, trust: 'distrusted', reason: 'test' });
-    await page.goto(`${web.url}/certificates/${lea}`);
+    await web.admin.mutate('certificates.setTrust', { id: leasKeyId, trust: 'distrusted', reason: 'test' });
+    await page.goto(`${web.url}/certificates/${leasKeyId}`);
     await page.getByRole('button', { name: 'Trust', exact: true }).click();
     await page.getByLabel('Reason').fill('fingerprint compared');
     await page.getByRole('dialog').getByRole('button', { name: 'Trust' }).click();
@@ -166,19 +170,19 @@ describe('the keys and certificates page', () => {
   });
 
   it('assigns a key to a whole domain that it does not name', async () => {
-    await page.goto(`${web.url}/certificates/${lea}`);
+    await page.goto(`${web.url}/certificates/${leasKeyId}`);
     await page.getByRole('button', { name: 'Assign to address or domain' }).click();
     await page.getByLabel('Address, or a domain for all its addresses').fill('partner.example');
     await page.getByLabel('Reason').fill('their gateway opens for all');
     await accessible('assign');
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
-    assert.deepEqual((await detail(lea)).reach.assignedTo, ['partner.example']);
+    assert.deepEqual((await readDetail(leasKeyId)).reach.assignedTo, ['partner.example']);
     assert.equal((await web.lastChange())?.reason, 'their gateway opens for all');
   });
 
   it('sets the algorithms and message format for an external user', async () => {
-    await page.goto(`${web.url}/certificates/${petra}`);
+    await page.goto(`${web.url}/certificates/${petrasCertificateId}`);
     await page.getByRole('button', { name: 'Choose algorithms' }).click();
     await page.getByRole('combobox', { name: 'Profile' }).selectOption({ label: 'Strong' });
     await page.getByRole('dialog').getByText('has not announced AES-256-GCM').waitFor();
@@ -190,12 +194,12 @@ describe('the keys and certificates page', () => {
     await shot('algorithms');
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
-    assert.partialDeepStrictEqual((await detail(petra)).abilities, [
+    assert.partialDeepStrictEqual((await readDetail(petrasCertificateId)).abilities, [
       { profile: 'post-quantum', form: { signForm: 'opaque' } },
     ]);
   });
 
-  it('shows a new certificate next to the one in use, and takes the decision there', async (t) => {
+  it('shows a new certificate next to the one in use, and lets the operator decide there', async (t) => {
     const trusted = opensslCa('Partner GmbH');
     const unknown = opensslCa('Stranger Ltd');
     t.after(trusted.remove);
@@ -224,7 +228,7 @@ describe('the keys and certificates page', () => {
     await page.getByLabel('Reason').fill('she read it out to me');
     await page.getByRole('dialog').getByRole('button', { name: 'Trust' }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
-    assert.equal((await detail(came.id)).trust, 'trusted');
+    assert.equal((await readDetail(came.id)).trust, 'trusted');
   });
 
   it('finds the keys of a former user, and exports those that are hers alone', async () => {

@@ -25,7 +25,7 @@ const PHONE = { width: 360, height: 740 };
 const TAPS_MAX = 4;
 const PAGE_BYTES_MAX = 75_000;
 const WAIT_MS = 60_000;
-const CHOSEN = 'green piano over seven hills';
+const CHOSEN_PASSWORD = 'green piano over seven hills';
 /** One client for each sign-in method. */
 const NAMES = ['mia', 'leo', 'ida'];
 const TEXT = 'Please read clause seven.';
@@ -136,8 +136,8 @@ describe("a law firm's client", () => {
     await tap('Open message');
     await expectHeading('Choose a password', 'choose-password');
     assert.equal(await browser.evaluate('document.querySelector("#password").minLength'), 12);
-    await type('#password', CHOSEN);
-    await type('#again', CHOSEN);
+    await type('#password', CHOSEN_PASSWORD);
+    await type('#again', CHOSEN_PASSWORD);
     await tap('Set password');
   }
 
@@ -148,12 +148,12 @@ describe("a law firm's client", () => {
     await tap('Open message');
   }
 
-  const digitsIn = (text: string): string =>
+  const extractDigits = (text: string): string =>
     /\b\d{4,5} \d{4,5}\b(?! \d)/.exec(text)?.[0] ?? assert.fail(text);
 
   const METHODS = {
     async 'a password that she got by phone'(client: string) {
-      await replacePassword(digitsIn(extractText(await receive(client, 'Lease', 'password'))));
+      await replacePassword(extractDigits(extractText(await receive(client, 'Lease', 'password'))));
       await expectMessagePage('Lease');
     },
     async 'a code by SMS'(client: string) {
@@ -166,7 +166,7 @@ describe("a law firm's client", () => {
       await receive(client, 'Appointment', 'email');
       const email = firm.nextEmail(client, /code/);
       await tap('Send me a code by email');
-      await enterCode(async () => digitsIn(extractText(await email)), 'code-email');
+      await enterCode(async () => extractDigits(extractText(await email)), 'code-email');
       await expectMessagePage('Appointment');
     },
   };
@@ -202,7 +202,7 @@ describe("a law firm's client", () => {
     await expectHeading('New password', 'reset');
     const issued = firm.nextEmail(alice, /^New password/);
     await tap('Issue a new password');
-    const password = digitsIn(extractText(await issued));
+    const password = extractDigits(extractText(await issued));
     await until(
       async () => (await (await fetch(link)).text()).includes('inputmode="numeric"'),
       WAIT_MS,

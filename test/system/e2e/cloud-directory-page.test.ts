@@ -40,13 +40,13 @@ after(() => Promise.all([stage?.dispose(), cloud?.close()]));
 const dialog = () => stage.page.getByRole('dialog');
 const press = (name: string) => dialog().getByRole('button', { name, exact: true }).click();
 
-async function begin(name: string, kind: string): Promise<void> {
+async function beginConnecting(name: string, kind: string): Promise<void> {
   await stage.page.getByRole('button', { name: 'Connect directory', exact: true }).click();
   await dialog().getByLabel('Name').fill(name);
   await dialog().getByLabel(kind).check();
 }
 
-async function finish(name: string): Promise<void> {
+async function finishConnecting(name: string): Promise<void> {
   await stage.accessible(name);
   await stage.fitsWidth(name);
   await stage.screenshot(`directory-${name}`);
@@ -58,13 +58,13 @@ async function finish(name: string): Promise<void> {
 }
 
 it('Entra ID is connected with a client secret and its expiry date', async () => {
-  await begin('Tenant', 'Microsoft Entra ID');
+  await beginConnecting('Tenant', 'Microsoft Entra ID');
   await dialog().getByLabel('Directory (tenant) ID').fill('clinic.onmicrosoft.com');
   await dialog().getByLabel('Application (client) ID').fill(CLIENT_ID);
   assert.ok(await dialog().getByRole('button', { name: 'Next' }).isDisabled(), 'the secret is missing');
   await dialog().getByLabel('Expiry date').fill('2099-03-31');
   await dialog().getByLabel('Client secret').first().fill(cloud.clientSecret);
-  await finish('entra');
+  await finishConnecting('entra');
   assert.deepEqual(saved.pop(), {
     provider: 'entra',
     tenant: 'clinic.onmicrosoft.com',
@@ -79,11 +79,11 @@ it('Entra ID is connected with a client secret and its expiry date', async () =>
 });
 
 it('Google Workspace is connected with a key file', async () => {
-  await begin('Workspace', 'Google Workspace');
+  await beginConnecting('Workspace', 'Google Workspace');
   await dialog().getByLabel('Administrator’s email address').fill('reader@example.org');
   const file = { name: 'key.json', mimeType: 'application/json', buffer: Buffer.from(cloud.googleKey) };
   await dialog().locator('input[type=file]').setInputFiles(file);
-  await finish('google');
+  await finishConnecting('google');
   assert.equal(saved.pop()?.secret, cloud.googleKey);
   await stage.page.getByText('Google Workspace (reader@example.org)').waitFor();
   assert.deepEqual(stage.browserErrors, []);

@@ -24,7 +24,7 @@ const WAIT_MS = 60_000;
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
 
 const getText = ({ text }: CapturedMail): string => decodeQuotedPrintable(text).replace(/\r\n[ \t]+/g, ' ');
-const uploadPathIn = (mail: CapturedMail): string =>
+const extractUploadPath = (mail: CapturedMail): string =>
   /\/upload\/[\w-]{22}(?![\w/-])/.exec(getText(mail))?.[0] ?? assert.fail(mail.text);
 
 describe('a first message from a client without an account', () => {
@@ -55,7 +55,7 @@ describe('a first message from a client without an account', () => {
     await stage?.gateway.remove();
   });
 
-  const arrival = (to: string, pattern: RegExp) =>
+  const waitForEmail = (to: string, pattern: RegExp) =>
     stage.gateway.arrival(to, (mail) => pattern.test(getText(mail)));
   const readStatus = async (path: string): Promise<number> => (await stage.visitor().get(path)).status;
 
@@ -96,7 +96,7 @@ describe('a first message from a client without an account', () => {
     assert.doesNotMatch(await page.content(), /front-office|alice@/);
     await checkPage('contact');
     await page.getByRole('button', { name: 'Send code' }).click();
-    const codeMail = getText(await arrival(mia, /^Subject: Your confirmation code/m));
+    const codeMail = getText(await waitForEmail(mia, /^Subject: Your confirmation code/m));
     assert.doesNotMatch(codeMail, /front-office/);
     const code = /^\s*(\d{4} \d{4})\s*$/m.exec(codeMail)?.[1] ?? assert.fail(codeMail);
     await page.getByLabel('Code').fill(code.replace(/^\d/, (digit) => String((Number(digit) + 1) % 10)));
@@ -123,13 +123,13 @@ describe('a first message from a client without an account', () => {
     await page.getByText('Your message is on its way').waitFor();
     await checkPage('contact-pending');
 
-    received = await arrival(office, /^Subject: My inheritance/m);
+    received = await waitForEmail(office, /^Subject: My inheritance/m);
     assert.equal(received.sender, mia);
     assert.match(getText(received), /^From: "?Mia Lopez"? <mia@client.example>/m);
     assert.match(getText(received), /status=from-contact-page;.*writer=mia@client.example/);
     assert.match(getText(received), /entered a code that was emailed to mia@client.example/);
     assert.match(getText(received), /vineyard[\s\S]*filename=testament\.pdf/);
-    const confirmation = getText(await arrival(mia, /^Subject: .*has received your message/m));
+    const confirmation = getText(await waitForEmail(mia, /^Subject: .*has received your message/m));
     assert.match(confirmation, /Reception/);
     assert.doesNotMatch(confirmation, /inheritance|vineyard|front-office/);
     assert.equal((await stage.gateway.admin.query<{ total: number }>('webmail.accounts', {})).total, 0);
@@ -144,20 +144,20 @@ describe('a first message from a client without an account', () => {
     await checkPage('contact-limit');
     await expectSuccess(sealgate('contact', 'set', 'messagesPerHour=30'));
     await page.getByRole('button', { name: 'Try again' }).click();
-    await arrival(office, /One more thing/);
+    await waitForEmail(office, /One more thing/);
   });
 
   it('protects the reply, although the rule would send it unencrypted', async () => {
     const [, id] = /^Message-ID: (\S+)/m.exec(received.text) ?? [];
     const headers = `In-Reply-To: ${id}\r\n`;
     await stage.send({ to: [mia], subject: 'Re: My inheritance', body: '> a vineyard', headers });
-    const notification = getText(await arrival(mia, /https:\/\/mail\.example\.org\/(?:m|letters)\//));
+    const notification = getText(await waitForEmail(mia, /https:\/\/mail\.example\.org\/(?:m|letters)\//));
     assert.doesNotMatch(notification, /inheritance|vineyard/);
   });
 
   it('sends few codes to one mailbox, and none to an address that is not external', async () => {
     const visitor = stage.visitor();
-    const request = async (address: string, mailbox = 'Reception'): Promise<number> =>
+    const requestCode = async (address: string, mailbox = 'Reception'): Promise<number> =>
       (await visitor.post(CONTACT, { address, mailbox })).status;
     for (const address of [
       alice,
@@ -166,10 +166,10 @@ describe('a first message from a client without an account', () => {
       'tom@[192.0.2.1]',
       'tom@client.example\r\nBcc: a@b.example',
     ])
-      assert.equal(await request(address), 422, address);
-    assert.equal(await request('tom@client.example', office), 422);
+      assert.equal(await requestCode(address), 422, address);
+    assert.equal(await requestCode('tom@client.example', office), 422);
     const statuses = [];
-    for (let tag = 0; tag < 6; tag++) statuses.push(await request(`tom+${tag}@client.example`));
+    for (let tag = 0; tag < 6; tag++) statuses.push(await requestCode(`tom+${tag}@client.example`));
     assert.deepEqual(statuses, [303, 303, 303, 303, 303, 429]);
   });
 
@@ -194,7 +194,11 @@ describe('a first message from a client without an account', () => {
       stage.waitForPdfMessage(leo, id),
       stage.waitForPdfMessage(office, id),
     ]);
-    links = { mia: uploadPathIn(toMia), leo: uploadPathIn(toLeo), notice: await stage.waitForNotice(id) };
+    links = {
+      mia: extractUploadPath(toMia),
+      leo: extractUploadPath(toLeo),
+      notice: await stage.waitForNotice(id),
+    };
     assert.notEqual(links.mia, links.leo);
     assert.match(
       getText(toMia),
@@ -218,8 +222,8 @@ describe('a first message from a client without an account', () => {
     for (let click = 0; click < 2; click++) assert.equal((await visitor.post(links.leo, form)).status, 303);
     const next = await filledForm(visitor, links.leo, { message: 'That was all.' });
     await visitor.post(links.leo, next.form);
-    await arrival(alice, /That was all/);
-    const upload = getText(await arrival(alice, /passport\.jpg/));
+    await waitForEmail(alice, /That was all/);
+    const upload = getText(await waitForEmail(alice, /passport\.jpg/));
     assert.match(upload, /status=from-upload-link;.*issued-to=leo@client.example/);
     assert.match(upload, /the sender was not verified/);
     assert.equal(stage.gateway.delivered.filter(({ text }) => text.includes('passport.jpg')).length, 1);
@@ -248,11 +252,11 @@ describe('a first message from a client without an account', () => {
       sealgate('contact', 'create-link', alice, mia, '--json'),
     );
     const path = new URL(link.url).pathname;
-    const waitForStatus = (at: string, status: number) =>
+    const waitForStatus = (target: string, status: number) =>
       until(
-        async () => (await readStatus(at)) === status,
+        async () => (await readStatus(target)) === status,
         WAIT_MS,
-        () => `${at} is not ${status}`,
+        () => `${target} is not ${status}`,
       );
     await waitForStatus(path, 200);
     await expectSuccess(sealgate('contact', 'revoke-link', link.id));

@@ -20,7 +20,7 @@ after(() => rmSync(folder, { recursive: true }));
 const SOURCE = { commit: 'c'.repeat(40), dirty: false, epochSeconds: 0, version: '1.0+2' };
 
 /** Depends on `a`, which has its own `b`. `zod` is in dist/, `react` is in the admin UI, and `tool` is only in the lockfile. */
-function example(b: { license?: string } = { license: 'ISC' }) {
+function createExampleProject(b: { license?: string } = { license: 'ISC' }) {
   const root = mkdtempSync(join(folder, 'example-'));
   const sources = join(root, 'sources');
   const program = join(root, 'program');
@@ -40,12 +40,12 @@ function example(b: { license?: string } = { license: 'ISC' }) {
   writeTreeFile(program, 'node_modules/@x/a/LICENSE.md', 'The text of a.');
   writeTreeFile(program, 'dist/main.js', '// node/main.ts\n// node_modules/zod/v4/core.js\n');
   writeTreeFile(program, 'admin-ui/dist/licenses.md', '## react - 1.0.0 (MIT)\n');
-  return { sources, program, found: () => findComponents(program, sources) };
+  return { sources, program, listComponents: () => findComponents(program, sources) };
 }
 
 describe('the components of a package', () => {
   it('are those shipped or bundled, each with its location and licence text', () => {
-    const { parts } = example().found();
+    const { parts } = createExampleProject().listComponents();
     assert.deepEqual(
       parts.map(({ ref, paths, dependencies }) => [ref, ...paths, ...dependencies].join(' ')),
       [
@@ -61,10 +61,10 @@ describe('the components of a package', () => {
   });
 
   it('include the snapshot of public roots, with its source and licence', () => {
-    const { sources, found } = example();
+    const { sources, listComponents } = createExampleProject();
     const path = 'node/admin/features/pki/public-roots/snapshot.json';
     writeTreeFile(sources, path, readFileSync(path));
-    const { parts } = found();
+    const { parts } = listComponents();
     checkLicences(parts);
     assert.match(
       renderCopyright(parts),
@@ -73,7 +73,7 @@ describe('the components of a package', () => {
   });
 
   it('are only those that the program can reach', () => {
-    const { sources } = example();
+    const { sources } = createExampleProject();
     assert.deepEqual(
       [...findRequiredPackages(readLockfile(sources), sources)],
       ['node_modules/@x/a', 'node_modules/@x/a/node_modules/b'],
@@ -81,7 +81,8 @@ describe('the components of a package', () => {
   });
 
   it('fail the build if a licence is unknown, not allowed or has no text', () => {
-    const check = (license?: string) => () => checkLicences(example({ license }).found().parts);
+    const check = (license?: string) => () =>
+      checkLicences(createExampleProject({ license }).listComponents().parts);
     assert.throws(check(), /b: its licence is not known/);
     for (const licence of ['AGPL-3.0', 'LGPL-3.0+', 'MIT AND GPL-2.0', '(MIT OR ISC) AND SSPL-1.0'])
       assert.throws(check(licence), /is not allowed/);
@@ -99,20 +100,20 @@ describe('the components of a package', () => {
   });
 
   it('fail the build on an unknown binary or package', () => {
-    const first = example();
-    const second = example();
+    const first = createExampleProject();
+    const second = createExampleProject();
     writeTreeFile(first.program, 'node_modules/@x/a/lib/fast.wasm', '');
-    assert.throws(first.found, /fast\.wasm/);
+    assert.throws(first.listComponents, /fast\.wasm/);
     writeTreeFile(second.program, 'node_modules/stranger/package.json', '{}');
-    assert.throws(second.found, /stranger is not in the lockfile/);
+    assert.throws(second.listComponents, /stranger is not in the lockfile/);
   });
 });
 
 describe('the SBOM of an image', () => {
-  const { parts, direct } = example().found();
-  const bill = buildSbom(parts, direct, SOURCE);
+  const { parts, direct } = createExampleProject().listComponents();
+  const sbom = buildSbom(parts, direct, SOURCE);
   const image = { name: 'sealgate', type: 'container', root: join(folder, 'image') } as const;
-  const entry = (name: string, status = 'install ok installed'): string =>
+  const dpkgEntry = (name: string, status = 'install ok installed'): string =>
     `Package: ${name}\nStatus: ${status}\nArchitecture: amd64\nVersion: 1:2+b1\nDescription: x\n Version: 9\n\n`;
   writeTreeFile(
     image.root,
@@ -121,19 +122,22 @@ describe('the SBOM of an image', () => {
   );
 
   it('adds the installed Debian packages and has a different serial number', () => {
-    const whole = withDebianPackages(
-      bill,
-      entry('libc++') + entry('sealgate') + entry('gone', 'deinstall ok config-files'),
+    const imageSbom = withDebianPackages(
+      sbom,
+      dpkgEntry('libc++') + dpkgEntry('sealgate') + dpkgEntry('gone', 'deinstall ok config-files'),
       image,
     );
-    assert.equal(whole.components.length, parts.length + 2);
-    const { purl, licenses } = whole.components.at(-1)!;
+    assert.equal(imageSbom.components.length, parts.length + 2);
+    const { purl, licenses } = imageSbom.components.at(-1)!;
     assert.equal(purl, 'pkg:deb/debian/libc%2B%2B@1%3A2%2Bb1?arch=amd64');
     assert.deepEqual(licenses, [{ license: { name: 'MIT' } }]);
-    assert.notEqual(JSON.parse(formatSbom(whole)).serialNumber, JSON.parse(formatSbom(bill)).serialNumber);
+    assert.notEqual(
+      JSON.parse(formatSbom(imageSbom)).serialNumber,
+      JSON.parse(formatSbom(sbom)).serialNumber,
+    );
   });
 
   it('is refused if a copyright file was removed', () => {
-    assert.throws(() => withDebianPackages(bill, entry('bare'), image), /bare has no known licence/);
+    assert.throws(() => withDebianPackages(sbom, dpkgEntry('bare'), image), /bare has no known licence/);
   });
 });

@@ -38,17 +38,15 @@ describe('completion in bash', () => {
   });
 
   it('offers choices, and leaves other values and arguments to the shell', () => {
-    assert.deepEqual(
-      listCompletions(
-        'sta',
-        'audit history ke',
-        'apply -f ',
-        'domains add x --j',
-        'domains add ',
-        'nonsense ',
-      ),
-      [['start', 'stats', 'status'], ['key'], [], ['--json'], [], []],
-    );
+    const completionsByLine = {
+      sta: ['start', 'stats', 'status'],
+      'audit history ke': ['key'],
+      'apply -f ': [],
+      'domains add x --j': ['--json'],
+      'domains add ': [],
+      'nonsense ': [],
+    };
+    assert.deepEqual(listCompletions(...Object.keys(completionsByLine)), Object.values(completionsByLine));
   });
 });
 
@@ -77,13 +75,13 @@ describe('provenance', () => {
 
   it('records the hash, and keeps SHA256SUMS in step with the files', () => {
     const source = { commit: 'c'.repeat(40), dirty: true, epochSeconds: 0, version: '1' };
-    const make = (name: string, text: string): void => {
+    const writeWithProvenance = (name: string, text: string): void => {
       writeTreeFile(folder, name, text);
       writeProvenance([join(folder, name)], { kind: 'test', source, tools: {} });
     };
-    for (const name of ['gone', 'kept', 'again']) make(name, 'first');
+    for (const name of ['gone', 'kept', 'again']) writeWithProvenance(name, 'first');
     rmSync(join(folder, 'gone'));
-    make('again', 'abc');
+    writeWithProvenance('again', 'abc');
     assert.match(
       execFileSync('sha256sum', ['--check', 'SHA256SUMS'], { cwd: folder, encoding: 'utf8' }),
       /^kept: /m,

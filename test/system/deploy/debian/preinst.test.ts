@@ -13,7 +13,7 @@ describe('an older package', () => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-preinst-'));
   after(() => rmSync(folder, { recursive: true }));
 
-  function pack(version: string, program: string): string {
+  function buildPackage(version: string, program: string): string {
     const tree = join(folder, version);
     const preinst = readFileSync('deploy/debian/preinst', 'utf8')
       .replaceAll('@VERSION@', version)
@@ -32,12 +32,12 @@ describe('an older package', () => {
     execFileSync('dpkg-deb', ['-Znone', '--root-owner-group', '-b', tree, `${tree}.deb`]);
     return `${tree}.deb`;
   }
-  const other = pack('1', 'a');
-  const same = pack('2', 'b');
-  const newest = pack('3', 'b');
+  const olderWithOtherProgram = buildPackage('1', 'a');
+  const olderWithSameProgram = buildPackage('2', 'b');
+  const newest = buildPackage('3', 'b');
 
   /** A machine with the newest package and these files. Its dpkg returns whether it succeeded. */
-  function machine(files: Record<string, string>) {
+  function createMachine(files: Record<string, string>) {
     const root = mkdtempSync(join(folder, 'machine-'));
     writeTreeFile(root, 'var/lib/dpkg/status', '');
     const dpkg = (args: string[], env = {}): boolean => {
@@ -60,16 +60,18 @@ describe('an older package', () => {
   const DATA = { 'var/lib/sealgate/queue/mail': '' };
 
   it('is refused if data exists, even after a removal, unless the administrator forces it', () => {
-    const dpkg = machine(DATA);
-    assert.equal(dpkg(['-i', other]), false);
+    const dpkg = createMachine(DATA);
+    assert.equal(dpkg(['-i', olderWithOtherProgram]), false);
     dpkg(['-r', 'sealgate']);
-    assert.equal(dpkg(['-i', other]), false);
-    assert.equal(dpkg(['-i', other], { SEALGATE_DOWNGRADE: 'yes' }), true);
+    assert.equal(dpkg(['-i', olderWithOtherProgram]), false);
+    assert.equal(dpkg(['-i', olderWithOtherProgram], { SEALGATE_DOWNGRADE: 'yes' }), true);
     assert.equal(dpkg(['-i', newest]), true);
   });
   it('is refused if the data may be stored elsewhere', () => {
-    assert.equal(machine({ [SETTINGS]: 'data: /srv/mail\n' })(['-i', other]), false);
+    assert.equal(createMachine({ [SETTINGS]: 'data: /srv/mail\n' })(['-i', olderWithOtherProgram]), false);
   });
-  it('is accepted if it contains the same program', () => assert.equal(machine(DATA)(['-i', same]), true));
-  it('is accepted if there is no data', () => assert.equal(machine({})(['-i', other]), true));
+  it('is accepted if it contains the same program', () =>
+    assert.equal(createMachine(DATA)(['-i', olderWithSameProgram]), true));
+  it('is accepted if there is no data', () =>
+    assert.equal(createMachine({})(['-i', olderWithOtherProgram]), true));
 });

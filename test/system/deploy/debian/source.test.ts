@@ -21,39 +21,39 @@ describe('the version of a package', () => {
   const git = (...args: string[]) =>
     execFileSync('git', ['-c', 'user.name=a', '-c', 'user.email=a@b.example', ...args], { cwd: root, env });
   const commit = () => git('commit', '-q', '--allow-empty', '-m', 'x');
-  const version = (): string => resolveSource({}, root).version;
+  const resolveVersion = (): string => resolveSource({}, root).version;
   git('init', '-q');
   writeFileSync(join(root, 'package.json'), '{"version":"0.1.0"}');
   git('add', '.');
   for (let count = 0; count < 9; count++) commit();
 
   it('increases with each commit in the same second, with uncommitted changes, and with a release', () => {
-    const versions = ['0.1.0', version()];
+    const versions = ['0.1.0', resolveVersion()];
     writeFileSync(join(root, 'new.txt'), '');
-    versions.push(version());
+    versions.push(resolveVersion());
     git('add', '.');
     commit();
-    versions.push(version(), '0.1.1');
+    versions.push(resolveVersion(), '0.1.1');
     assert.match(versions.join(' '), /\+9\.g\w{8} 0\.1\.0\+9\.g\w{8}\.dirty 0\.1\.0\+10\.g\w{8} /);
     assertAscending(versions);
     assert.equal(resolveSource({ commit: 'HEAD~' }, root).version, versions[1]);
   });
 
   it('sorts a prerelease after earlier releases and before its own', () => {
-    const versions = [version()];
+    const versions = [resolveVersion()];
     for (const release of ['1.0.0-dev', '1.0.0-dev', '1.0.0-rc.1', '1.0.0']) {
       writeFileSync(join(root, 'package.json'), JSON.stringify({ version: release }));
       git('add', '.');
       commit();
-      versions.push(version());
+      versions.push(resolveVersion());
     }
     assert.match(versions[1]!, /^1\.0\.0~dev\+11\.g\w{8}$/);
     assertAscending(versions.toSpliced(-1, 0, '1.0.0'));
   });
 
   it('is rejected if it is not valid for dpkg, a file name or a script', () => {
-    for (const given of ['v1', '1 2', '1/../2', '1"$(x)', ''])
-      assert.throws(() => resolveSource({ version: given }, root), /is not a valid version/);
+    for (const invalid of ['v1', '1 2', '1/../2', '1"$(x)', ''])
+      assert.throws(() => resolveSource({ version: invalid }, root), /is not a valid version/);
   });
 
   it('is not guessed in a shallow clone', () => {

@@ -59,8 +59,9 @@ describe("an etcd member's process", () => {
     await stopEtcd(command.folder, GRACE_MS);
     rmSync(folder, { recursive: true, force: true });
   });
-  const log = (): string => readFileSync(join(command.folder, 'etcd.log'), 'utf8');
-  const waitForLeadership = (): Promise<void> => until(() => log().includes('became leader'), 60_000, log);
+  const readLog = (): string => readFileSync(join(command.folder, 'etcd.log'), 'utf8');
+  const waitForLeadership = (): Promise<void> =>
+    until(() => readLog().includes('became leader'), 60_000, readLog);
 
   it('survives when the gateway that started it is killed, and the next gateway adopts it', async () => {
     const gateway = spawn(
@@ -97,26 +98,26 @@ describe("an etcd member's process", () => {
   });
 
   it('reports the cause when it exits immediately', async () => {
-    const folder2 = join(folder, 'second');
+    const secondFolder = join(folder, 'second');
     const args = command.args.map((word) => (word === join(folder, 'data') ? join(folder, 'data2') : word));
-    await ensureEtcd({ ...command, args, folder: folder2 });
+    await ensureEtcd({ ...command, args, folder: secondFolder });
     await until(
-      () => findEtcdPid(folder2) === null,
+      () => findEtcdPid(secondFolder) === null,
       60_000,
-      () => lastEtcdLogLine(folder2),
+      () => lastEtcdLogLine(secondFolder),
     );
-    assert.match(lastEtcdLogLine(folder2), /address already in use/);
-    assert.ok(!lastEtcdLogLine(folder2).includes('{'));
+    assert.match(lastEtcdLogLine(secondFolder), /address already in use/);
+    assert.ok(!lastEtcdLogLine(secondFolder).includes('{'));
   });
 
   it('stops on request, and can be started again', async () => {
-    const before = findEtcdPid(command.folder);
+    const previousPid = findEtcdPid(command.folder);
     assert.equal(await stopEtcd(command.folder, GRACE_MS), true);
     assert.equal(findEtcdPid(command.folder), null);
     assert.equal(await stopEtcd(command.folder, GRACE_MS), false);
     const { pid, adopted } = await ensureEtcd(command);
     assert.equal(adopted, false);
-    assert.notEqual(pid, before);
+    assert.notEqual(pid, previousPid);
   });
 
   it('is not confused with another process that has reused its PID', async () => {
@@ -130,8 +131,8 @@ describe("an etcd member's process", () => {
   });
 
   it('fails with the reason when the program does not exist', async () => {
-    const none = { ...command, binary: '/nonexistent/etcd', folder: join(folder, 'none') };
-    await assert.rejects(ensureEtcd(none), { code: 'ENOENT' });
-    assert.equal(findEtcdPid(none.folder), null);
+    const missingProgram = { ...command, binary: '/nonexistent/etcd', folder: join(folder, 'none') };
+    await assert.rejects(ensureEtcd(missingProgram), { code: 'ENOENT' });
+    assert.equal(findEtcdPid(missingProgram.folder), null);
   });
 });
