@@ -31,69 +31,178 @@ import { listUncollectedNames, readVerifiedForm, type Session } from './session.
 const UPLOADS_MAX = 10; // Concurrent uploads per session, each using a few MB of memory.
 
 export function serveCompose(root: FastifyInstance, session: Session): void {
-  const { config, parent } = session;
-  const { shared } = config;
   const composeView = createComposeView(session);
-  /** A function, because the address is known only after signing in. */
-  const getPartner = () => ({ address: config.address, domains: shared.domains });
-  let activeUploads = 0;
+  const receiver = new FormReceiver(session, composeView);
+  root.register(async (app) => {
+    app.addContentTypeParser('multipart/form-data', (_request, _body, done) => done(null));
+    serveForm(app, session, composeView);
+    app.post('/write', (request, reply) => receiver.receive(request, reply));
+    serveConfirmation(app, session);
+    serveDrafts(app, session, composeView);
+  });
+}
+
+/** The address is known only after signing in. */
+const getPartner = ({ config }: Session) => ({ address: config.address, domains: config.shared.domains });
+
+function serveForm(app: FastifyInstance, session: Session, composeView: ComposeView): void {
+  // The links on a message's page.
+  app.get<{ Params: { name: string }; Querystring: { all?: string } }>(
+    '/letters/:name/answer',
+    async ({ params, query }, reply) =>
+      reply.redirect(`../../write?kind=${query.all ? 'all' : 'answer'}&about=${params.name}`, 303),
+  );
+  app.get<{ Params: { name: string } }>('/letters/:name/forward', async ({ params }, reply) =>
+    reply.redirect(`../../write?kind=forward&about=${params.name}`, 303),
+  );
+
+  app.get('/write', async (request, reply) => {
+    const query = new URL(request.url, 'http://webmail').searchParams;
+    const draft = query.get('draft');
+    const savedDraft = draft === null ? null : await getComposer(session).drafts.read(draft);
+    if (draft !== null && !savedDraft) return reply.redirect('./drafts', 303); // The draft was sent or deleted.
+    const form = savedDraft?.form ?? readForm(query) ?? EMPTY_FORM;
+    const original = await composeView.openOriginal(request, form);
+    try {
+      const needsNoOriginal = savedDraft !== null || form.kind === 'new';
+      if (!original && !needsNoOriginal) return sendNotFound(session, request, reply);
+      const initialValues =
+        original && !savedDraft && form.kind !== 'new'
+          ? createInitialForm(form.kind, form.about, original.header, getPartner(session), original.replyTo)
+          : form;
+      const state = { form: initialValues, draft: savedDraft?.ref ?? NO_DRAFT, original };
+      return await composeView.show(request, reply, 200, state);
+    } finally {
+      original?.close();
+    }
+  });
+}
+
+/** Receives the posted compose form, and submits its message. */
+class FormReceiver {
+  readonly #session: Session;
+  readonly #view: ComposeView;
+  #activeUploads = 0;
+
+  constructor(session: Session, view: ComposeView) {
+    this.#session = session;
+    this.#view = view;
+  }
+
+  async receive(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
+    const sizeBytes = Number(request.headers['content-length'] ?? 0);
+    const canAccept = this.#activeUploads < UPLOADS_MAX && (await this.#isReady(sizeBytes));
+    if (!canAccept) return this.#showUnavailable(request, reply);
+    this.#activeUploads += 1;
+    try {
+      return await this.#receiveWithOriginal(request, reply);
+    } finally {
+      this.#activeUploads -= 1;
+    }
+  }
 
   /** Checked before reading the upload, so that the text can be returned if it cannot be accepted. */
-  async function isReady(sizeBytes: number): Promise<boolean> {
+  async #isReady(sizeBytes: number): Promise<boolean> {
     try {
-      await getComposer(session).getUploads();
-      return await parent.hasDiskSpace({ sizeBytes });
+      await getComposer(this.#session).getUploads();
+      return await this.#session.parent.hasDiskSpace({ sizeBytes });
     } catch {
       return false;
     }
   }
 
-  async function handleSubmission(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
+  async #showUnavailable(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
+    const fields = await readFields(request.raw, request.headers);
+    const error = this.#view.describeProblem(request, 'unavailableText');
+    const form = readForm(fields) ?? EMPTY_FORM;
+    return this.#view.show(request, reply, 503, { form, draft: readDraftRef(fields), original: null, error });
+  }
+
+  async #showOriginalGone(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
+    const fields = await readFields(request.raw, request.headers);
+    const form = { ...(readForm(fields) ?? EMPTY_FORM), kind: 'new' as const, about: '' };
+    const error = webmailTexts(requestLanguage(request))('compose.originalGone');
+    return this.#view.show(request, reply, 422, { form, draft: readDraftRef(fields), original: null, error });
+  }
+
+  async #receiveWithOriginal(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
     const query = readForm(new URL(request.url, 'http://webmail').searchParams) ?? EMPTY_FORM;
-    const original = await composeView.openOriginal(request, query);
+    const original = await this.#view.openOriginal(request, query);
+    if (query.kind === 'forward' && original === null) return this.#showOriginalGone(request, reply);
     try {
-      if (query.kind === 'forward' && original === null) {
-        const fields = await readFields(request.raw, request.headers);
-        const form = { ...(readForm(fields) ?? EMPTY_FORM), kind: 'new' as const, about: '' };
-        const error = webmailTexts(requestLanguage(request))('compose.originalGone');
-        return composeView.show(request, reply, 422, {
-          form,
-          draft: readDraftRef(fields),
-          original: null,
-          error,
-        });
-      }
-      return await receiveMessage(request, reply, query, original);
+      return await this.#submit(request, reply, query, original);
     } finally {
       original?.close();
     }
   }
 
-  async function receiveMessage(
+  async #submit(
     request: FastifyRequest,
     reply: FastifyReply,
-    { kind, about: name }: ComposeForm,
+    query: ComposeForm,
     original: OriginalMessage | null,
   ): Promise<FastifyReply> {
-    const originalAddresses = original
-      ? [original.header.writer, ...original.replyTo, ...internalCoRecipients(original.header, getPartner())]
-      : [];
-    const contacts = (await composeView.listContacts()).map((contact) => contact.address);
-    const allowedRecipients = [
-      ...contacts,
-      ...originalAddresses.filter((recipient) => isInDomains(recipient, shared.domains)),
-    ].map(addressKey);
+    const { config, parent } = this.#session;
+    const { uploadId, uploaded, submittedForm, signIn } = await this.#sealUpload(request, query, original);
+    const { fields, message } = uploaded;
+    const draft = readDraftRef(fields);
+    const showError = (
+      status: number,
+      problem: FormProblem | LimitReached,
+      submission?: string,
+    ): Promise<FastifyReply> =>
+      this.#view.show(request, reply, status, {
+        form: { ...(readForm(fields) ?? EMPTY_FORM), message },
+        draft,
+        original,
+        error: this.#view.describeProblem(request, problem),
+        ...(submission !== undefined && { submission }),
+      });
+    if (uploaded.kind === 'refused') {
+      const { problem } = uploaded;
+      if (problem !== 'otherLetter') return showError(problem === 'unavailableText' ? 503 : 422, problem);
+      return sendPage(reply, 422, otherAccountPage(this.#session.buildPageContext(request, null), message));
+    }
+    const { submission, content } = uploaded;
+    const { message: _, ...envelope } = submittedForm;
+    const id = deriveId(
+      submission,
+      JSON.stringify([config.address.toLowerCase(), submission, content, envelope]),
+    );
+    try {
+      const exceeded = await parent.send({ id, upload: uploadId, signIn });
+      if (exceeded) return await showError(429, exceeded, submission);
+    } catch {
+      return showError(503, 'unavailableText', submission);
+    }
+    // The message has been submitted, so a failed cleanup is not an error.
+    if (query.kind === 'answer' || query.kind === 'all')
+      await parent.setFlag({ name: query.about, flag: 'answered' }).catch(() => {});
+    await getComposer(this.#session)
+      .drafts.remove(draft.name)
+      .catch(() => {});
+    return reply.redirect(`./written/${id}/sent`, 303);
+  }
+
+  /** Streams the request's body into a sealed file. */
+  async #sealUpload(
+    request: FastifyRequest,
+    { kind, about: originalName }: ComposeForm,
+    original: OriginalMessage | null,
+  ) {
+    const view = this.#view;
+    const { config } = this.#session;
+    const allowedRecipients = await this.#listAllowedRecipients(original);
     const isAllowed = (recipient: string): boolean => allowedRecipients.includes(addressKey(recipient));
-    const { address } = config;
-    const author = await composeView.getAuthor(original);
-    const leftOut = composeView.formatUnreachableRecipients(kind, original);
+    const author = await view.getAuthor(original);
+    const leftOut = view.formatUnreachableRecipients(kind, original);
     let submittedForm = EMPTY_FORM;
-    const upload = newUploadId();
-    const { getUploads, drafts, getSealingOptions } = getComposer(session);
-    const { signIn, publicKey } = await getSealingOptions(name);
+    const uploadId = newUploadId();
+    const { getUploads, getSealingOptions } = getComposer(this.#session);
+    const { signIn, publicKey } = await getSealingOptions(originalName);
     const uploaded = await receiveUpload(request.raw, request.headers, {
       file: (await getUploads()).createMessage(
-        upload,
+        uploadId,
         () => ({
           v: 1,
           recipients: [...submittedForm.to, ...submittedForm.cc],
@@ -112,8 +221,8 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
         }),
         publicKey,
       ),
-      limits: composeView.limits,
-      formToken: composeView.getFormToken(),
+      limits: view.limits,
+      formToken: view.getFormToken(),
       fieldsFirst: true,
       forwarded: original?.forwarded ?? [],
       mayBeEmpty: kind === 'forward',
@@ -134,118 +243,38 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
         };
       },
     });
-    const { fields, message } = uploaded;
-    const draft = readDraftRef(fields);
-    const showFormWithError = (
-      problem: FormProblem | LimitReached,
-      status: number,
-      submission?: string,
-    ): Promise<FastifyReply> => {
-      const form = { ...(readForm(fields) ?? EMPTY_FORM), message };
-      const error = composeView.describeProblem(request, problem);
-      return composeView.show(request, reply, status, {
-        form,
-        draft,
-        original,
-        error,
-        ...(submission !== undefined && { submission }),
-      });
-    };
-    if (uploaded.kind === 'refused') {
-      const { problem } = uploaded;
-      if (problem !== 'otherLetter')
-        return showFormWithError(problem, problem === 'unavailableText' ? 503 : 422);
-      const page = otherAccountPage(session.buildPageContext(request, null), message);
-      return sendPage(reply, 422, page);
-    }
-    const { submission, content } = uploaded;
-    const { message: _, ...envelope } = submittedForm;
-    const id = deriveId(submission, JSON.stringify([address.toLowerCase(), submission, content, envelope]));
-    try {
-      const exceeded = await parent.send({ id, upload, signIn });
-      if (exceeded) return await showFormWithError(exceeded, 429, submission);
-    } catch {
-      return showFormWithError('unavailableText', 503, submission);
-    }
-    // The message has been submitted, so a failed cleanup is not an error.
-    if (kind === 'answer' || kind === 'all') await parent.setFlag({ name, flag: 'answered' }).catch(() => {});
-    await drafts.remove(draft.name).catch(() => {});
-    return reply.redirect(`./written/${id}/sent`, 303);
+    return { uploadId, uploaded, submittedForm, signIn };
   }
 
-  root.register(async (app) => {
-    app.addContentTypeParser('multipart/form-data', (_request, _body, done) => done(null));
+  /** Returns address keys. */
+  async #listAllowedRecipients(original: OriginalMessage | null): Promise<string[]> {
+    const partner = getPartner(this.#session);
+    const originalAddresses = original
+      ? [original.header.writer, ...original.replyTo, ...internalCoRecipients(original.header, partner)]
+      : [];
+    const contacts = (await this.#view.listContacts()).map((contact) => contact.address);
+    return [
+      ...contacts,
+      ...originalAddresses.filter((recipient) => isInDomains(recipient, partner.domains)),
+    ].map(addressKey);
+  }
+}
 
-    // The links on a message's page.
-    app.get<{ Params: { name: string }; Querystring: { all?: string } }>(
-      '/letters/:name/answer',
-      async ({ params, query }, reply) =>
-        reply.redirect(`../../write?kind=${query.all ? 'all' : 'answer'}&about=${params.name}`, 303),
+function serveConfirmation(app: FastifyInstance, session: Session): void {
+  app.get<{ Params: { id: string } }>('/written/:id/sent', async (request, reply) => {
+    const { id } = request.params;
+    const message = await session.getMailbox().openMessage(`s.${id}`);
+    message?.close();
+    const isCollected = !(await listUncollectedNames(session.parent)).includes(`s.${id}`);
+    const { to, cc } = message?.header ?? { to: '', cc: '' };
+    const leftOut = message?.header.leftOut ?? '';
+    const recipients = [to, cc].filter((field) => field !== '').join(', ');
+    const page = sentPage(
+      session.buildPageContext(request, null),
+      { recipients, isCollected, leftOut },
+      session.formToken,
     );
-    app.get<{ Params: { name: string } }>('/letters/:name/forward', async ({ params }, reply) =>
-      reply.redirect(`../../write?kind=forward&about=${params.name}`, 303),
-    );
-
-    app.get('/write', async (request, reply) => {
-      const query = new URL(request.url, 'http://webmail').searchParams;
-      const draft = query.get('draft');
-      const savedDraft = draft === null ? null : await getComposer(session).drafts.read(draft);
-      if (draft !== null && !savedDraft) return reply.redirect('./drafts', 303); // The draft was sent or deleted.
-      const form = savedDraft?.form ?? readForm(query) ?? EMPTY_FORM;
-      const original = await composeView.openOriginal(request, form);
-      try {
-        const needsNoOriginal = savedDraft !== null || form.kind === 'new';
-        if (!original && !needsNoOriginal) return sendNotFound(session, request, reply);
-        const initialValues =
-          original && !savedDraft && form.kind !== 'new'
-            ? createInitialForm(form.kind, form.about, original.header, getPartner(), original.replyTo)
-            : form;
-        const state = { form: initialValues, draft: savedDraft?.ref ?? NO_DRAFT, original };
-        return await composeView.show(request, reply, 200, state);
-      } finally {
-        original?.close();
-      }
-    });
-
-    app.post('/write', async (request, reply) => {
-      const sizeBytes = Number(request.headers['content-length'] ?? 0);
-      const canAccept = activeUploads < UPLOADS_MAX && (await isReady(sizeBytes));
-      if (!canAccept) {
-        const fields = await readFields(request.raw, request.headers);
-        const error = composeView.describeProblem(request, 'unavailableText');
-        const form = readForm(fields) ?? EMPTY_FORM;
-        return composeView.show(request, reply, 503, {
-          form,
-          draft: readDraftRef(fields),
-          original: null,
-          error,
-        });
-      }
-      activeUploads += 1;
-      try {
-        return await handleSubmission(request, reply);
-      } finally {
-        activeUploads -= 1;
-      }
-    });
-
-    app.get<{ Params: { id: string } }>('/written/:id/sent', async (request, reply) => {
-      const { id } = request.params;
-      const message = await session.getMailbox().openMessage(`s.${id}`);
-      message?.close();
-      const isCollected = !(await listUncollectedNames(parent)).includes(`s.${id}`);
-      const { to, cc } = message?.header ?? { to: '', cc: '' };
-      const leftOut = message?.header.leftOut ?? '';
-      const recipients = [to, cc].filter((field) => field !== '').join(', ');
-      const page = sentPage(
-        session.buildPageContext(request, null),
-        { recipients, isCollected, leftOut },
-        session.formToken,
-      );
-      return sendPage(reply, 200, page);
-    });
-
-    serveDrafts(app, session, composeView);
+    return sendPage(reply, 200, page);
   });
 }
 
