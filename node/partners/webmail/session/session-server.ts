@@ -1,180 +1,95 @@
 /**
  * Serves one mailbox's pages behind the front end. Nothing is served until a code, or the password and any second factor,
- * have been verified. After a gateway-issued password, only the page that replaces it is served. A `lock` is the mailbox's
- * private key, encrypted with the password.
+ * have been verified. After a gateway-issued password, only the page that replaces it is served.
  */
 
-import { randomBytes } from 'node:crypto';
 import fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
-import type { Language } from '#domain/kernel/language.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
-import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
-import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
-import { decryptWithPassword, encryptWithPassword } from '#node/formats/crypto/password-lock.ts';
-import { html } from '#node/partners/page-kit/html.ts';
 import { acceptForms, relativeRoot, requestPath, sendError, sendPage } from '#node/partners/page-kit/http.ts';
-import { Keyring } from '#node/partners/webmail/mailbox/keyring.ts';
-import { type OpenMailbox, openMailbox } from '#node/partners/webmail/mailbox/open-mailbox.ts';
-import {
-  hasSecondFactor,
-  NO_SECOND_FACTOR,
-  openSecondFactor,
-  type SecondFactor,
-  sealSecondFactor,
-} from '#node/partners/webmail/mailbox/second-factor.ts';
 import { deadLinkPage } from '#node/partners/webmail/pages/link-pages.ts';
 import { damagedPage } from '#node/partners/webmail/pages/message-pages.ts';
-import { mailboxNav } from '#node/partners/webmail/pages/navigation.ts';
-import { MAILBOX_NAME } from '#node/partners/webmail/protocol/delivery.ts';
-import {
-  type CodeMethod,
-  type EnteredCode,
-  VERIFY_CODE,
-} from '#node/partners/webmail/protocol/sign-in-requests.ts';
-import { findOwnDomain, selectBranding } from '#node/partners/webmail/protocol/site-branding.ts';
+import { VERIFY_CODE } from '#node/partners/webmail/protocol/sign-in-requests.ts';
 import { NO_ROUTE_SCHEMAS } from '#node/platform/http/no-route-schemas.ts';
 import type { Method, Request, Result } from '#node/platform/ipc/port.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
+import { MailboxSession } from './mailbox-session.ts';
 import { serveAccount, serveOwnKey, servePassword } from './serve-account.ts';
 import { serveCompose } from './serve-compose.ts';
 import { serveFirstMessage } from './serve-first-message.ts';
 import { serveFolders } from './serve-folders.ts';
 import { serveLockedMessages, withPasswordOnly } from './serve-locked.ts';
-import { findReplyableMessage, servePdfReplies } from './serve-pdf-replies.ts';
+import { servePdfReplies } from './serve-pdf-replies.ts';
 import { serveSecondFactor, serveTwoFactorPrompt } from './serve-two-factor.ts';
-import {
-  KEY_HEADER,
-  LANGUAGE_HEADER,
-  readVerifiedForm,
-  type Session,
-  type SignInForm,
-  type SignInPort,
-  type SignInRefusal,
-} from './session.ts';
+import { KEY_HEADER, readVerifiedForm, type Session, type SignInPort } from './session.ts';
 import { EXIT_UNCHECKED, SESSION_MS_MAX, type SessionConfig, type SessionParent } from './session-calls.ts';
-import { sealSignIn } from './sign-in-details.ts';
-import { unlockWithAddressCode, unlockWithCode, unlockWithPassword } from './unlock.ts';
 
 const IDLE_MS = 30 * MINUTE_MS;
 /** The timeout for providing the second factor. */
 const SECOND_FACTOR_TIMEOUT_MS = 15 * MINUTE_MS;
-/** After this many wrong passwords the session ends, so further guesses must go through the rate-limited sign-in. */
-const GUESSES_MAX = 6;
-const EXIT_DELAY_MS = 500;
 const FORM_BYTES_MAX = 1024 * 1024;
 
 /** A handler returns this to reject its request with status 403. */
 const MALFORMED = Symbol('malformed');
 
-export async function serveSession(
-  initialConfig: SessionConfig,
-  parent: SessionParent,
-  log: Log,
-): Promise<void> {
+export async function serveSession(config: SessionConfig, parent: SessionParent, log: Log): Promise<void> {
   const app: FastifyInstance = fastify({ bodyLimit: FORM_BYTES_MAX, schemaController: NO_ROUTE_SCHEMAS });
-  const config = { ...initialConfig, address: '', peer: '', pdfProof: '' };
-  let signIn: Omit<SignInForm, 'password' | 'code' | 'addressCode'> | null = null;
-  let privateKey: Buffer | null = null;
-  const keyring = new Keyring();
-  let mailbox: OpenMailbox | null = null;
-  let lock: PasswordLock | null = config.lock;
-  let secondFactor: SecondFactor = NO_SECOND_FACTOR;
-  let guesses = 0;
-  let pdfMessage: MessageHeader | undefined;
-  /** Pages about no particular message, such as a reply's confirmation, keep the branding of the last one. */
-  let brandingDomain: string | undefined;
-  const requireOpen = <T>(value: T | null): T => {
-    if (value === null) throw new Error('the mailbox is closed');
-    return value;
-  };
-  const session: Session = {
-    config,
-    parent,
-    getMailbox: () => requireOpen(mailbox),
-    formToken: randomBytes(16).toString('base64url'),
-    mustChangePassword: config.mustChangePassword,
-    isInvited: false,
-    nextPath: '/inbox',
-    getPrivateKey: () => requireOpen(privateKey),
-    keyring,
-    async verifyPassword(password) {
-      guesses += 1; // Count the attempt before checking it, so that concurrent attempts gain nothing.
-      if (guesses > GUESSES_MAX || lock === null) return false;
-      const isCorrect = (await decryptWithPassword(password, lock)) !== null;
-      if (isCorrect) guesses = 0;
-      else if (guesses >= GUESSES_MAX) setTimeout(() => process.exit(0), EXIT_DELAY_MS);
-      return isCorrect;
-    },
-    async setPassword(password) {
-      const next = await encryptWithPassword(password, requireOpen(privateKey), false);
-      await parent.setPassword({ lock: next });
-      lock = next;
-      guesses = 0;
-      session.mustChangePassword = false;
-    },
-    getSecondFactor: () => secondFactor,
-    async setSecondFactor(factor) {
-      await parent.saveSecondFactor({ sealed: sealSecondFactor(factor, config.publicKey) });
-      secondFactor = factor;
-    },
-    buildPageContext(request, returnPath, domain) {
-      const language = request.headers[LANGUAGE_HEADER] as Language;
-      const root = relativeRoot(request);
-      brandingDomain = findOwnDomain(config.shared, domain) ?? brandingDomain;
-      const branding = selectBranding(config.shared, {
-        language,
-        host: request.host,
-        domain: brandingDomain,
-      });
-      const pageContext = { language, branding, root, returnPath };
-      if (session.mustChangePassword || mailbox === null) return pageContext;
-      const nav = config.isPdfMailbox && config.pdfProof === '' ? html`` : mailboxNav(pageContext);
-      const hasAccount = !config.isPdfMailbox && keyring.has('password');
-      return {
-        ...pageContext,
-        extras: { nav, hasAccount, styleSheets: ['mailbox.css'], scripts: ['mailbox.js'] },
-      };
-    },
-    exitAfterResponse(reply) {
-      reply.raw.once('close', () => process.exit(0));
-    },
-  };
-
-  /** Called when both factors have been verified. */
-  async function completeSignIn(): Promise<void> {
-    const { browser, peer } = requireOpen(signIn);
-    const about = sealSignIn({ browser, peer }, config.publicKey);
-    await parent.recordSignIn({ about, methods: keyring.methods });
-    mailbox = openMailbox(config.folder, keyring, parent);
-    if (config.isPdfMailbox) await identifyPdfUser().catch(() => {}); // A damaged message must not prevent the sign-in.
+  const session = new MailboxSession(config, parent);
+  const resetIdleTimer = startSessionTimers();
+  acceptForms(app);
+  guardRoutes(app, session, resetIdleTimer);
+  serveErrorPages(app, session, log);
+  serveSignIn(app, session, log);
+  app.post('/sign-out', async (request, reply) => {
+    if (!readVerifiedForm(request, session)) return reply.code(403).send();
+    session.exitAfterResponse(reply);
+    return reply.redirect('./signed-out', 303);
+  });
+  serveLockedMessages(app, session);
+  serveFolders(app, session);
+  if (config.isPdfMailbox) servePdfReplies(app, session, () => session.identifyPdfUser());
+  else {
+    serveCompose(app, session);
+    serveFirstMessage(app, session);
+    withPasswordOnly(app, session, (account) => {
+      for (const serve of [serveOwnKey, servePassword, serveSecondFactor, serveAccount])
+        serve(account, session);
+    });
   }
+  await app.listen({ path: config.socket });
+}
 
-  async function identifyPdfUser(): Promise<MessageHeader | undefined> {
-    pdfMessage ??= await findReplyableMessage(requireOpen(mailbox));
-    const { replyAs } = pdfMessage ?? {};
-    if (replyAs) Object.assign(config, { address: replyAs.address, pdfProof: replyAs.proof });
-    return pdfMessage;
-  }
-
+/** Ends the process when the session is idle or too old. Returns a function that restarts the idle timeout. */
+function startSessionTimers(): () => void {
   let idleTimer = setTimeout(() => process.exit(0), SECOND_FACTOR_TIMEOUT_MS);
   setTimeout(() => process.exit(0), SESSION_MS_MAX).unref();
-  acceptForms(app);
-  app.addHook('onRequest', async (request, reply) => {
-    if (request.headers[KEY_HEADER] !== config.key) return reply.code(403).send();
-    const { url: route } = request.routeOptions; // Use the matched route, however the path was encoded.
-    if (route === '/open') return signIn === null ? undefined : reply.code(403).send();
-    if (privateKey === null) return reply.code(403).send();
-    if (route === '/sign-out') return;
-    const root = relativeRoot(request);
-    if (mailbox === null) return route === '/second' ? undefined : reply.redirect(`${root}second`, 303);
+  return () => {
     clearTimeout(idleTimer);
     idleTimer = setTimeout(() => process.exit(0), IDLE_MS);
+  };
+}
+
+/** Admits only the front end, and only to the routes that the stage of the sign-in allows. */
+function guardRoutes(app: FastifyInstance, session: MailboxSession, onActivity: () => void): void {
+  app.addHook('onRequest', async (request, reply) => {
+    if (request.headers[KEY_HEADER] !== session.config.key) return reply.code(403).send();
+    const { url: route } = request.routeOptions; // Use the matched route, however the path was encoded.
+    const { stage } = session;
+    if (route === '/open') return stage === 'new' ? undefined : reply.code(403).send();
+    if (stage === 'new' || stage === 'verifying') return reply.code(403).send();
+    if (route === '/sign-out') return;
+    const root = relativeRoot(request);
+    if (stage === 'secondFactor')
+      return route === '/second' ? undefined : reply.redirect(`${root}second`, 303);
+    onActivity();
     if (!session.mustChangePassword || ['/password', '/address', '/add-method'].includes(route ?? '')) return;
     const path = requestPath(request);
     if (/^\/letters\/[\w.-]+$/.test(path)) session.nextPath = path;
     return reply.redirect(`${root}password`, 303);
   });
+}
+
+function serveErrorPages(app: FastifyInstance, session: Session, log: Log): void {
   app.setNotFoundHandler((request, reply) =>
     sendPage(reply, 404, deadLinkPage(session.buildPageContext(request, null), null)),
   );
@@ -187,88 +102,31 @@ export async function serveSession(
     if (isDamaged) return sendPage(reply, status, damagedPage(session.buildPageContext(request, null)));
     return sendError(reply, status);
   });
+}
 
-  async function openByPassword(password: string): Promise<'complete' | 'secondFactor' | SignInRefusal> {
-    const unlocked = await unlockWithPassword(parent, config, password);
-    if (typeof unlocked === 'string') return unlocked;
-    ({ key: privateKey, lock } = unlocked);
-    keyring.add('password', privateKey, config.verifiedMethods);
-    secondFactor = openSecondFactor(config.sealedSecondFactor, keyring.getKey('password'));
-    const needsEmailedCode = config.shared.secondFactor === 'mail' && !keyring.has('email');
-    return config.isPdfMailbox || !(hasSecondFactor(secondFactor) || needsEmailedCode)
-      ? 'complete'
-      : 'secondFactor';
-  }
-
-  function addKey(method: CodeMethod, key: Buffer | SignInRefusal): 'complete' | SignInRefusal {
-    if (typeof key === 'string') return key;
-    privateKey ??= key;
-    keyring.add(method, key);
-    return 'complete';
-  }
-
-  const addCode = async (code: EnteredCode) =>
-    addKey(code.method, await unlockWithCode(parent, config, code));
-
-  async function open({ address, password, code, addressCode, isInvited = false }: SignInForm) {
-    session.isInvited = isInvited;
-    if (addressCode !== undefined) {
-      session.mustChangePassword = false;
-      return addKey('email', await unlockWithAddressCode(parent, config, address, addressCode));
-    }
-    if (code) {
-      session.mustChangePassword = false;
-      return config.sealedSecondFactor === null ? addCode(code) : 'hasTwoFactor';
-    }
-    const result = await openByPassword(password);
-    // A PDF's mailbox is opened by the name in its link, and an account by its address.
-    return MAILBOX_NAME.test(address) === config.isPdfMailbox || result === 'unavailable' ? result : 'wrong';
-  }
-
+function serveSignIn(app: FastifyInstance, session: MailboxSession, log: Log): void {
+  const { config } = session;
   serveSignInCall(app, 'open', async (form, reply) => {
-    const { address, next, language, browser, peer } = form;
-    signIn = { address, next, language, browser, peer };
-    Object.assign(config, { address, peer });
-    const result = await open(form).catch((error: Error) => {
+    session.beginSignIn(form);
+    const result = await session.unlock(form).catch((error: Error) => {
       log.error({ fault: error.name }, 'cannot check a sign-in');
       return 'unavailable' as const;
     });
-    if (result === 'complete') await completeSignIn();
+    if (result === 'complete') await session.completeSignIn();
     else if (result === 'unavailable') reply.raw.once('close', () => process.exit(EXIT_UNCHECKED));
     else if (result !== 'secondFactor') session.exitAfterResponse(reply);
     return result;
   });
   serveSignInCall(app, 'add-method', async (input) => {
     const code = VERIFY_CODE.params.safeParse(input);
-    if (!code.success) return MALFORMED;
-    const result = await addCode(code.data);
-    await parent.setVerifiedMethods({ methods: keyring.methods });
-    if (result === 'complete') mailbox = openMailbox(config.folder, keyring, parent); // It has more messages now.
-    return result;
+    return code.success ? session.addMethod(code.data) : MALFORMED;
   });
   serveSignInCall(app, 'address', async () => (config.isPdfMailbox ? null : config.address));
   serveTwoFactorPrompt(app, session, {
-    onVerified: completeSignIn,
-    getNextPath: () => requireOpen(signIn).next,
-    getLanguage: () => requireOpen(signIn).language,
+    onVerified: () => session.completeSignIn(),
+    getNextPath: () => session.getSignIn().next,
+    getLanguage: () => session.getSignIn().language,
   });
-  app.post('/sign-out', async (request, reply) => {
-    if (!readVerifiedForm(request, session)) return reply.code(403).send();
-    session.exitAfterResponse(reply);
-    return reply.redirect('./signed-out', 303);
-  });
-  serveLockedMessages(app, session);
-  serveFolders(app, session);
-  if (config.isPdfMailbox) servePdfReplies(app, session, identifyPdfUser);
-  else {
-    serveCompose(app, session);
-    serveFirstMessage(app, session);
-    withPasswordOnly(app, session, (account) => {
-      for (const serve of [serveOwnKey, servePassword, serveSecondFactor, serveAccount])
-        serve(account, session);
-    });
-  }
-  await app.listen({ path: config.socket });
 }
 
 /**

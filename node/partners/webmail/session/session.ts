@@ -50,7 +50,7 @@ export interface Session {
     readonly pdfProof: string;
   };
   readonly parent: SessionParent;
-  readonly getMailbox: () => OpenMailbox;
+  getMailbox(): OpenMailbox;
   /** The CSRF token of every form. */
   readonly formToken: string;
   /** The gateway-issued password is still in use. */
@@ -60,12 +60,12 @@ export interface Session {
   /** Where to go after the password change: the message that the link pointed to. */
   nextPath: string;
   /** The key that opened the session, in PKCS#8. */
-  readonly getPrivateKey: () => Buffer;
+  getPrivateKey(): Buffer;
   readonly keyring: Keyring;
   /** Confirms the password before an irreversible action. */
   verifyPassword(password: string): Promise<boolean>;
   setPassword(password: string): Promise<void>;
-  readonly getSecondFactor: () => SecondFactor;
+  getSecondFactor(): SecondFactor;
   setSecondFactor(factor: SecondFactor): Promise<void>;
   /** The language, branding and navigation of the requested page. `domain` is the sender's domain, address or From field. */
   buildPageContext(request: FastifyRequest, returnPath: string | null, domain?: string): PageContext;
