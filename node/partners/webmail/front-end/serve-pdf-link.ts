@@ -27,7 +27,7 @@ import {
   REQUEST_PDF_PASSWORD,
 } from '#node/partners/webmail/protocol/pdf-link.ts';
 import type { LinkTarget } from './front-end-calls.ts';
-import { attemptSignIn, PASSWORD_CHARS_MAX } from './sign-in.ts';
+import { attemptSignIn, PASSWORD_CHARS_MAX, type SignInFailure } from './sign-in.ts';
 import { getSharedSettings, type Site } from './site.ts';
 
 type PdfLinkRequest = FastifyRequest<{ Params: { token: string }; Querystring: { forgot?: unknown } }>;
@@ -73,19 +73,39 @@ async function respond(site: Site, request: PdfLinkRequest, reply: FastifyReply)
       : sendPage(reply, 200, pdfLinkPage(view, null));
   }
   const fields = request.body as URLSearchParams;
-  if (fields.has('ask')) {
-    const shared = await getSharedSettings(site);
-    const params = { proof: card.proof, acceptsUnknown: true };
-    const result = shared && (await callGateway(site.parent, shared, REQUEST_PDF_PASSWORD, params));
-    return result === true
-      ? sendPage(
-          reply,
-          200,
-          senderAskedPage(pageContext, pdfSenderLabel(card), `${PDF_LINK_PATH}/${view.token}`),
-        )
-      : sendPage(reply, 503, pdfForgotPage(view, true));
-  }
+  if (fields.has('ask')) return askSender(site, reply, view);
   const password = (fields.get('password') ?? '').slice(0, PASSWORD_CHARS_MAX);
+  const outcome = await signInWithPassword(site, request, reply, { password, card, target, account });
+  return typeof outcome === 'string'
+    ? reply.redirect(`../${outcome}`, 303)
+    : sendPage(reply, outcome.status, pdfLinkPage(view, outcome.problem));
+}
+
+async function askSender(site: Site, reply: FastifyReply, view: PdfLinkView): Promise<FastifyReply> {
+  const { pageContext, token, card } = view;
+  const shared = await getSharedSettings(site);
+  const params = { proof: card.proof, acceptsUnknown: true };
+  const result = shared && (await callGateway(site.parent, shared, REQUEST_PDF_PASSWORD, params));
+  return result === true
+    ? sendPage(reply, 200, senderAskedPage(pageContext, pdfSenderLabel(card), `${PDF_LINK_PATH}/${token}`))
+    : sendPage(reply, 503, pdfForgotPage(view, true));
+}
+
+interface PasswordAttempt {
+  readonly password: string;
+  readonly card: PdfLinkView['card'];
+  /** The copy in the PDF's own mailbox. */
+  readonly target: LinkTarget;
+  readonly account: Awaited<ReturnType<typeof findAccountCopy>>;
+}
+
+/** Tries the password on the PDF's mailbox and on the account. Returns the path to continue with. */
+async function signInWithPassword(
+  site: Site,
+  request: PdfLinkRequest,
+  reply: FastifyReply,
+  { password, card, target, account }: PasswordAttempt,
+): Promise<string | SignInFailure> {
   const attempt = (address: string, { item }: LinkTarget) =>
     attemptSignIn(site, request, reply, { address, password, next: `letters/${item}` });
   const signInToPdf = () => attempt(card.mailbox, target);
@@ -95,9 +115,7 @@ async function respond(site: Site, request: PdfLinkRequest, reply: FastifyReply)
   const [firstAttempt, fallbackAttempt] =
     signInToAccount && !looksGenerated ? [signInToAccount, null] : [signInToPdf, signInToAccount];
   const outcome = await firstAttempt();
-  const finalOutcome = typeof outcome === 'string' || !fallbackAttempt ? outcome : await fallbackAttempt();
-  if (typeof finalOutcome === 'string') return reply.redirect(`../${finalOutcome}`, 303);
-  const { status, problem } =
-    typeof outcome !== 'string' && finalOutcome.problem.kind === 'wrong' ? outcome : finalOutcome;
-  return sendPage(reply, status, pdfLinkPage(view, problem));
+  if (typeof outcome === 'string' || !fallbackAttempt) return outcome;
+  const fallback = await fallbackAttempt();
+  return typeof fallback !== 'string' && fallback.problem.kind === 'wrong' ? outcome : fallback;
 }

@@ -3,7 +3,6 @@
  * supplies everything that the page shows. Only a POST changes anything, so link scanners have no effect.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import type { PageContext } from '#node/partners/page-kit/frame.ts';
 import { sendError, sendPage } from '#node/partners/page-kit/http.ts';
 import { recallPage, recallProblemPage } from '#node/partners/webmail/pages/recall-page.ts';
 import { callGateway } from '#node/partners/webmail/protocol/gateway-request.ts';
@@ -12,52 +11,53 @@ import {
   RECALL_TOKEN,
   type RecallPageParams,
 } from '#node/partners/webmail/protocol/recall-page.ts';
-import type { FrontEndParent } from './front-end-calls.ts';
+import { getSharedSettings, type Site } from './site.ts';
 
 /** The paths that the language form may return to. */
 export const RECALL_PATH = /^recall\/[\w-]{40,1500}$/;
 
 type Route = { Params: { '*': string }; Querystring: { page?: string } };
-type PageContextBuilder = (
-  request: FastifyRequest,
-  returnPath: string | null,
-  domain?: string,
-) => Promise<PageContext>;
 
 /** `forms` must parse URL-encoded bodies. */
-export function serveRecall(
-  forms: FastifyInstance,
-  parent: FrontEndParent,
-  buildPageContext: PageContextBuilder,
-): void {
-  async function serve(request: FastifyRequest<Route>, reply: FastifyReply): Promise<FastifyReply> {
-    const token = request.params['*'];
-    const page = Number(/^\d{1,3}$/.exec(String(request.query.page))?.[0] ?? 0);
-    if (!RECALL_TOKEN.test(token))
-      return sendPage(reply, 404, recallProblemPage(await buildPageContext(request, null), 'invalid', null));
-    const isChange = request.method === 'POST';
-    const fields = isChange ? parseChange(request.body as URLSearchParams) : {};
-    const params = RECALL_PAGE.params.safeParse({ token, page, ...fields });
-    if (!params.success) return sendError(reply, 400);
-    const shared = await parent.getSharedSettings({});
-    const result = shared && (await callGateway(parent, shared, RECALL_PAGE, params.data));
-    const path = `recall/${token}`;
-    if (result?.kind !== 'message') {
-      const problem = result?.kind ?? (isChange ? 'unconfirmed' : 'unavailable');
-      const retryPath = problem === 'invalid' ? null : path;
-      return sendPage(
-        reply,
-        result ? 404 : 503,
-        recallProblemPage(await buildPageContext(request, path), problem, retryPath),
-      );
-    }
-    if (isChange && !result.hasFailed)
-      return reply.redirect(`./${token}${page > 0 ? `?page=${page}` : ''}`, 303);
-    const pageContext = await buildPageContext(request, path, result.domain);
-    return sendPage(reply, result.hasFailed ? 503 : 200, recallPage(pageContext, result, path, page));
-  }
+export function serveRecall(forms: FastifyInstance, site: Site): void {
+  const handler = (request: FastifyRequest<Route>, reply: FastifyReply) => respond(site, request, reply);
   // A token can be longer than the router allows a named parameter to be.
-  forms.route<Route>({ method: ['GET', 'POST'], url: '/recall/*', handler: serve });
+  forms.route<Route>({ method: ['GET', 'POST'], url: '/recall/*', handler });
+}
+
+async function respond(
+  site: Site,
+  request: FastifyRequest<Route>,
+  reply: FastifyReply,
+): Promise<FastifyReply> {
+  const token = request.params['*'];
+  const page = Number(/^\d{1,3}$/.exec(String(request.query.page))?.[0] ?? 0);
+  if (!RECALL_TOKEN.test(token))
+    return sendPage(
+      reply,
+      404,
+      recallProblemPage(await site.buildPageContext(request, null), 'invalid', null),
+    );
+  const isChange = request.method === 'POST';
+  const fields = isChange ? parseChange(request.body as URLSearchParams) : {};
+  const params = RECALL_PAGE.params.safeParse({ token, page, ...fields });
+  if (!params.success) return sendError(reply, 400);
+  const shared = await getSharedSettings(site);
+  const result = shared && (await callGateway(site.parent, shared, RECALL_PAGE, params.data));
+  const path = `recall/${token}`;
+  if (result?.kind !== 'message') {
+    const problem = result?.kind ?? (isChange ? 'unconfirmed' : 'unavailable');
+    const retryPath = problem === 'invalid' ? null : path;
+    return sendPage(
+      reply,
+      result ? 404 : 503,
+      recallProblemPage(await site.buildPageContext(request, path), problem, retryPath),
+    );
+  }
+  if (isChange && !result.hasFailed)
+    return reply.redirect(`./${token}${page > 0 ? `?page=${page}` : ''}`, 303);
+  const pageContext = await site.buildPageContext(request, path, result.domain);
+  return sendPage(reply, result.hasFailed ? 503 : 200, recallPage(pageContext, result, path, page));
 }
 
 /** Each button's value is an action, followed by the row if it applies to only one. */

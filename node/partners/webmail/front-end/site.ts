@@ -1,6 +1,7 @@
 /** What the routes of the front end share. */
 import type { FastifyRequest } from 'fastify';
-import type { PageContext } from '#node/partners/page-kit/frame.ts';
+import { DEFAULT_BRANDING, type PageContext } from '#node/partners/page-kit/frame.ts';
+import { relativeRoot } from '#node/partners/page-kit/http.ts';
 import type { CountedRequest, FrontEndParent, SessionHandle } from './front-end-calls.ts';
 import { deriveMailboxName, networkDigest, type Visitors } from './visitor.ts';
 
@@ -10,6 +11,22 @@ export interface Site {
   getSession(request: FastifyRequest): Promise<SessionHandle | null>;
   /** `domain` is the mail domain or address whose branding the page has. */
   buildPageContext(request: FastifyRequest, returnPath: string | null, domain?: string): Promise<PageContext>;
+}
+
+export function createSite(parent: FrontEndParent, visitors: Visitors): Site {
+  return {
+    parent,
+    visitors,
+    async getSession(request) {
+      const cookieDigest = visitors.getBrowserDigest(request);
+      return cookieDigest === '' ? null : parent.session({ cookieDigest });
+    },
+    async buildPageContext(request, returnPath, domain) {
+      const language = visitors.getLanguage(request);
+      const branding = await parent.branding({ language, host: request.host, domain });
+      return { language, branding: branding ?? DEFAULT_BRANDING, root: relativeRoot(request), returnPath };
+    },
+  };
 }
 
 /** Returns null if no gateway has connected yet. */
