@@ -10,11 +10,13 @@ import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
 import { loadListenerCertificate } from '#node/pki/tls/listener-certificate.ts';
 import { createRetentionClock } from '#node/platform/clock/retention-clock.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { createSubmissionReceiver } from './compose/submissions.ts';
+import type { FrontEndCalls, FrontEndConfig } from './front-end/front-end-calls.ts';
 import { superviseFrontEnd } from './front-end-supervisor.ts';
 import { AwaitedRows } from './link/awaited-rows.ts';
 import { openHostStore } from './link/host-store.ts';
@@ -34,7 +36,7 @@ import { startSessions } from './sessions.ts';
 import { discardDemoMailboxes } from './store/demo-mailboxes.ts';
 import { openFailedSignIns } from './store/failed-sign-ins.ts';
 import { MailboxStore } from './store/mailbox-store.ts';
-import { openOutbox } from './store/outbox.ts';
+import { type Outbox, openOutbox } from './store/outbox.ts';
 import { RowsDamagedError } from './store/row-store.ts';
 import { startSweep } from './store/sweep.ts';
 import { createVisitorInbox } from './visitors/visitor-inbox.ts';
@@ -62,17 +64,12 @@ export const start: StartProcess = async (processContext) => {
   const offer = { fingerprint: identity.fingerprint, port: webmail.port, linkPort: webmail.linkPort };
   const storedPairing = openPairing(folder, Date.now);
   const pairing = webmail.builtIn ? offerPairing(layout, storedPairing, offer) : storedPairing;
-  const sharedPath = join(folder, 'all-settings.json');
-  const basicPath = join(folder, 'settings.json'); // The first releases can read this one after a downgrade.
-  const savedSettings = readTextIfExists(sharedPath) ?? readTextIfExists(basicPath);
-  let shared: SharedSettings | null = savedSettings
-    ? sharedSettingsSchema.parse(JSON.parse(savedSettings))
-    : null;
+  const shared = openSharedSettings(folder);
   const scratch = join(folder, 'incoming');
-  const writeNote = createNoteWriter(scratch, outbox, () => shared);
+  const writeNote = createNoteWriter(scratch, outbox, shared.get);
   store.onUnreadable = (mailbox, message) => writeNote(expiredUnreadNote(mailbox, message, Date.now()));
   const time = createGatewayTime();
-  const retentionMs = (): number => (shared?.keepDays ?? KEEP_DAYS) * DAY_MS;
+  const retentionMs = (): number => (shared.get()?.keepDays ?? KEEP_DAYS) * DAY_MS;
   const clock = createRetentionClock(join(folder, 'retention-clock.json'));
   const expiryTime = (): number | null => {
     const nowMs = time.now();
@@ -82,14 +79,9 @@ export const start: StartProcess = async (processContext) => {
   const certificate = await loadListenerCertificate(context, 'webmail');
   let currentCertificate: ServerCertificate | null = certificate.initial;
   const failedSignIns = openFailedSignIns(join(folder, 'failed-sign-ins.json'));
-  let lastPollAtMs = Number.NEGATIVE_INFINITY;
-  const list: typeof outbox.list = () => {
-    lastPollAtMs = performance.now(); // Called on every poll by a gateway.
-    return outbox.list();
-  };
-  const isGatewayConnected = (): boolean => performance.now() - lastPollAtMs < GATEWAY_TIMEOUT_MS;
+  const { polledOutbox, isGatewayConnected } = watchPolls(outbox);
   // Gateways that do not send this setting do not respond to requests either.
-  const requests = createRequestRelay(() => isGatewayConnected() && shared?.hasShortPasswords === true);
+  const requests = createRequestRelay(() => isGatewayConnected() && shared.get()?.hasShortPasswords === true);
   const { relay } = requests;
   const awaitedRows = new AwaitedRows();
   const hosts = openHostStore(folder);
@@ -101,7 +93,7 @@ export const start: StartProcess = async (processContext) => {
     pairing,
     store,
     failedSignIns,
-    outbox: { ...outbox, list },
+    outbox: polledOutbox,
     requests,
     awaitedRows,
     sweep,
@@ -111,11 +103,7 @@ export const start: StartProcess = async (processContext) => {
     changeAccess: createAccessChanger(store, writeNote),
     address: webmail.linkAddress,
     port: webmail.linkPort,
-    onSettings(received) {
-      writeDurable(sharedPath, JSON.stringify(received));
-      writeDurable(basicPath, JSON.stringify(pickBasicSettings(received)));
-      shared = received;
-    },
+    onSettings: shared.save,
   });
   const stopTimers = startMessageTimers(store, writeNote, expiryTime, log);
   const createComposeCalls = createSubmissionReceiver({
@@ -124,7 +112,7 @@ export const start: StartProcess = async (processContext) => {
     scratch,
     freeBytesMin: webmail.freeBytesMin,
     log,
-    limits: () => shared?.limits,
+    limits: () => shared.get()?.limits,
   });
   const sessions = startSessions({
     context,
@@ -135,30 +123,14 @@ export const start: StartProcess = async (processContext) => {
     awaitedRows,
     isGatewayConnected,
     relay,
-    getSharedSettings: () => shared,
+    getSharedSettings: shared.get,
     clockLagMs: () => (time.now() ?? Date.now()) - Date.now(),
   });
   const frontEnd = await superviseFrontEnd(
     context,
     {
-      start: () => ({
-        address: webmail.address,
-        port: webmail.port,
-        certificate: currentCertificate && {
-          cert: currentCertificate.cert.toString(),
-          key: currentCertificate.key.toString(),
-        },
-        hosts: hosts.current(),
-        behindTls: webmail.behindTls,
-        trustedProxies: webmail.trustedProxies,
-        proxyProtocol: webmail.proxyProtocol,
-      }),
-      getSharedSettings() {
-        if (shared === null) return null;
-        const { looks: _, sites: __, ...rest } = shared;
-        return rest;
-      },
-      branding: (request) => shared && selectBranding(shared, request),
+      start: () => toFrontEndConfig(webmail, currentCertificate, hosts.current()),
+      ...createSettingsCalls(shared.get),
       relay,
       ...createVisitorInbox(layout, outbox, webmail.freeBytesMin),
       beginSession: sessions.beginSession,
@@ -184,18 +156,9 @@ export const start: StartProcess = async (processContext) => {
   const needsToken = !pairing.hasOwner || (wasBuiltIn && processContext.settings.webmail !== undefined);
   if (needsToken && !webmail.builtIn) {
     const endpoint = { host: webmail.linkHost ?? settings.hostname, port: webmail.linkPort };
-    const token = issuePairingToken(
-      folder,
-      { ...endpoint, fingerprint: identity.fingerprint },
-      { nowMs: Date.now() },
+    printPairingToken(
+      issuePairingToken(folder, { ...endpoint, fingerprint: identity.fingerprint }, { nowMs: Date.now() }),
     );
-    console.log(
-      `This webmail server is not paired with a gateway yet. Its pairing token is valid for one day:\n\n${token}\n`,
-    );
-    console.log(
-      'Paste it into the admin UI under Webmail > Servers, or run: sealgate webmail add NAME TOKEN',
-    );
-    console.log('To get a new token, run on this machine: sealgate webmail token');
   }
   return {
     reload: certificate.reload,
@@ -205,9 +168,7 @@ export const start: StartProcess = async (processContext) => {
       sessions.stop();
       failedSignIns.close();
       // It may be stopping for good, so its gateway gets the chance to collect the last replies.
-      const deadlineMs = performance.now() + COLLECT_TIMEOUT_MS;
-      while (webmail.builtIn && outbox.list().length > 0 && performance.now() < deadlineMs)
-        await sleep(COLLECT_POLL_MS);
+      if (webmail.builtIn) await waitUntilCollected(outbox);
       await link.stop();
       await stopTimers();
       await sweep.stop();
@@ -226,4 +187,87 @@ async function openStore(folder: string, freeBytesMin: number): Promise<MailboxS
         'their files, and passwords from the other webmail server. If there is no other server, reset the passwords of all accounts.',
     );
   }
+}
+
+interface StoredSettings {
+  /** Null until a gateway has sent them. */
+  readonly get: () => SharedSettings | null;
+  readonly save: (received: SharedSettings) => void;
+}
+
+function openSharedSettings(folder: string): StoredSettings {
+  const sharedPath = join(folder, 'all-settings.json');
+  const basicPath = join(folder, 'settings.json'); // The first releases can read this one after a downgrade.
+  const saved = readTextIfExists(sharedPath) ?? readTextIfExists(basicPath);
+  let shared: SharedSettings | null = saved ? sharedSettingsSchema.parse(JSON.parse(saved)) : null;
+  return {
+    get: () => shared,
+    save(received) {
+      writeDurable(sharedPath, JSON.stringify(received));
+      writeDurable(basicPath, JSON.stringify(pickBasicSettings(received)));
+      shared = received;
+    },
+  };
+}
+
+/** A gateway lists the outbox on every poll, which shows that it is connected. */
+function watchPolls(outbox: Outbox): { polledOutbox: Outbox; isGatewayConnected: () => boolean } {
+  let lastPollAtMs = Number.NEGATIVE_INFINITY;
+  return {
+    polledOutbox: {
+      ...outbox,
+      list() {
+        lastPollAtMs = performance.now();
+        return outbox.list();
+      },
+    },
+    isGatewayConnected: () => performance.now() - lastPollAtMs < GATEWAY_TIMEOUT_MS,
+  };
+}
+
+async function waitUntilCollected(outbox: Outbox): Promise<void> {
+  const deadlineMs = performance.now() + COLLECT_TIMEOUT_MS;
+  while (outbox.list().length > 0 && performance.now() < deadlineMs) await sleep(COLLECT_POLL_MS);
+}
+
+function toFrontEndConfig(
+  { address, port, behindTls, trustedProxies, proxyProtocol }: NonNullable<Settings['webmail']>,
+  certificate: ServerCertificate | null,
+  hosts: FrontEndConfig['hosts'],
+): FrontEndConfig {
+  return {
+    address,
+    port,
+    certificate: certificate && { cert: certificate.cert.toString(), key: certificate.key.toString() },
+    hosts,
+    behindTls,
+    trustedProxies,
+    proxyProtocol,
+  };
+}
+
+/** The front end gets the branding for one page at a time, and the settings without it. */
+function createSettingsCalls(
+  getShared: StoredSettings['get'],
+): Pick<FrontEndCalls, 'getSharedSettings' | 'branding'> {
+  return {
+    getSharedSettings() {
+      const shared = getShared();
+      if (shared === null) return null;
+      const { looks: _, sites: __, ...rest } = shared;
+      return rest;
+    },
+    branding(request) {
+      const shared = getShared();
+      return shared && selectBranding(shared, request);
+    },
+  };
+}
+
+function printPairingToken(token: string): void {
+  console.log(
+    `This webmail server is not paired with a gateway yet. Its pairing token is valid for one day:\n\n${token}\n`,
+  );
+  console.log('Paste it into the admin UI under Webmail > Servers, or run: sealgate webmail add NAME TOKEN');
+  console.log('To get a new token, run on this machine: sealgate webmail token');
 }
