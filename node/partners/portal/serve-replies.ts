@@ -33,168 +33,200 @@ interface Authenticated {
   readonly pageContext: PageContext;
 }
 
+interface ReplyForm {
+  readonly message: string;
+  readonly problem: FormProblem | LimitReached | null;
+  readonly isReplyAll: boolean;
+  /** Defaults to a new id. */
+  readonly submission?: string;
+}
+
 export function serveReplies(app: FastifyInstance, portal: Portal): void {
-  const { backend, cookies, settings } = portal;
   let activeUploads = 0;
 
-  /** Returns the session, or sends an error page, which shows any submitted text, and returns null. */
-  async function authenticate(
-    request: MessageRequest,
-    reply: FastifyReply,
-    returnPath: string,
-    {
-      renewsCookie = true,
-      readSubmittedText = async () => '',
-    }: { renewsCookie?: boolean; readSubmittedText?: () => Promise<string> } = {},
-  ): Promise<Authenticated | null> {
-    const { letter: messageKey = null } = request.params;
-    const session = cookies.getSession(request, messageKey);
-    const view = session === null ? ({ kind: 'ended' } as const) : await backend.view({ session });
-    if (view.kind === 'valid') {
-      if (renewsCookie) cookies.setSession(reply, view.messageKey, view.session);
-      const language = cookies.getLanguage(request) ?? view.language;
-      const root = messageKey === null ? './' : '../../';
-      const currentPath = `letter/${view.messageKey}/${returnPath}`;
-      return { view, pageContext: { language, branding: view.branding, root, returnPath: currentPath } };
+  async function postReply(request: MessageRequest, reply: FastifyReply): Promise<FastifyReply> {
+    if (activeUploads >= UPLOADS_MAX) {
+      const message = await readMessage(request);
+      const pageContext = unbrandedPageContext(portal, request);
+      return sendPage(reply, 503, outcomePage(pageContext, 'unavailable', message));
     }
-    const pageContext = unbrandedPageContext(portal, request);
-    const message = await readSubmittedText();
-    if (view.kind === 'unavailable') sendPage(reply, 503, outcomePage(pageContext, 'unavailable', message));
-    else {
-      if (messageKey !== null) cookies.setSession(reply, messageKey, null);
-      sendPage(reply, 401, outcomePage(pageContext, 'ended', message));
+    activeUploads += 1;
+    try {
+      await receiveReply(portal, request, reply);
+    } finally {
+      activeUploads -= 1;
     }
-    return null;
+    return reply;
   }
 
-  const renderReplyForm = (
-    { view, pageContext }: Authenticated,
-    message: string,
-    problem: FormProblem | LimitReached | null,
-    isReplyAll = false,
-    // The last part of a spool id: sortable by time, and the same for one reply on every gateway.
-    submission = newSpoolId('portal', 1, Date.now()).split('.')[2]!,
-  ): string =>
-    replyPage(pageContext, view, toComposeLimits(settings), { submission, message, problem, isReplyAll });
-
-  async function receiveReply(request: MessageRequest, reply: FastifyReply): Promise<void> {
-    const readSubmittedText = (): Promise<string> => readMessage(request);
-    const auth = await authenticate(request, reply, 'reply', { readSubmittedText });
-    if (!auth) return;
-    const { view, pageContext } = auth;
-    const upload = newSpoolId('portal', 1, Date.now());
-    let isReplyAll = false;
-    const uploaded = await receiveUpload(request.raw, request.headers, {
-      file: createUploadFile(portal.spool, upload, (sizeBytes) =>
-        uploadHeader(upload, view, request, sizeBytes),
-      ),
-      limits: toComposeLimits(settings),
-      formToken: view.formToken,
-      buildHeader: (fields) => {
-        // Decided once, so that the header and the envelope agree.
-        isReplyAll = fields.has('all');
-        return {
-          from: view.recipient,
-          ...(view.recipientName !== '' && { fromName: view.recipientName }),
-          to: view.to,
-          cc: isReplyAll ? view.cc : [],
-          subject: replySubject(view.subject),
-          inReplyTo: view.messageId,
-          references: '',
-          quoted: '',
-          atMs: Date.now(),
-        };
-      },
-    });
-    if (uploaded.kind === 'refused') {
-      const { problem, message } = uploaded;
-      // The text was written for another recipient, so never show it in this one's form.
-      if (problem === 'otherLetter')
-        sendPage(reply, 422, outcomePage(unbrandedPageContext(portal, request), problem, message));
-      else sendPage(reply, 422, renderReplyForm(auth, message, problem, uploaded.fields.has('all')));
-      return;
-    }
-    const { submission, content, startOffset, files, message } = uploaded;
-    const result = { submission, content, upload, startOffset, attachments: files, isReplyAll };
-    const outcome = await backend.submit({ session: view.session, ...result });
-    const { kind } = outcome;
-    if (kind === 'sent' && isReplyAll !== view.repliedToAll) {
-      const renewed = await backend.view({ session: view.session, repliedToAll: isReplyAll });
-      if (renewed.kind === 'valid') cookies.setSession(reply, view.messageKey, renewed.session);
-    }
-    if (kind === 'sent') reply.redirect('./sent', 303);
-    else if (kind === 'limited')
-      sendPage(reply, 429, renderReplyForm(auth, message, outcome, isReplyAll, submission));
-    else if (kind === 'ended')
-      sendPage(reply, 401, outcomePage({ ...pageContext, returnPath: null }, 'ended', message));
-    // Keep the submission id, so that a retry is deduplicated even if this attempt succeeded.
-    else sendPage(reply, 503, renderReplyForm(auth, message, 'unavailableText', isReplyAll, submission));
-  }
-
-  function registerRoutes(prefix: string): void {
-    const servePage = (path: string, render: (auth: Authenticated) => string | Promise<string>): void => {
-      app.get(`${prefix}/${path}`, async (request: MessageRequest, reply) => {
-        const auth = await authenticate(request, reply, path);
-        return auth ? sendPage(reply, 200, await render(auth)) : reply;
-      });
-    };
-
-    servePage('reply', (auth) => renderReplyForm(auth, '', null));
-    servePage('sent', ({ pageContext, view }) => sentPage(pageContext, view));
-    servePage('earlier', async ({ pageContext, view }) =>
-      earlierRepliesPage(pageContext, view, await backend.listReplies({ session: view.session })),
+  for (const prefix of ['', `/letter/:letter(${MESSAGE_KEY.source})`]) {
+    servePages(app, portal, prefix);
+    app.post(`${prefix}/reply`, postReply);
+    app.post(`${prefix}/password`, (request: MessageRequest, reply) =>
+      changePassword(portal, request, reply),
     );
-    servePage('password', (auth) => passwordChangePage(auth, null));
-
-    app.post(`${prefix}/reply`, async (request: MessageRequest, reply) => {
-      if (activeUploads >= UPLOADS_MAX) {
-        const message = await readMessage(request);
-        const pageContext = unbrandedPageContext(portal, request);
-        return sendPage(reply, 503, outcomePage(pageContext, 'unavailable', message));
-      }
-      activeUploads += 1;
-      try {
-        await receiveReply(request, reply);
-      } finally {
-        activeUploads -= 1;
-      }
-      return reply;
-    });
-
-    app.post(`${prefix}/password`, async (request: MessageRequest, reply) => {
-      const auth = await authenticate(request, reply, 'password', { renewsCookie: false });
-      if (!auth) return reply;
-      const fields = formFields(request);
-      if (fields.get('token') !== auth.view.formToken)
-        return sendPage(reply, 403, passwordChangePage(auth, null));
-      const password = fields.get('password') ?? '';
-      if (password !== fields.get('again')) return sendPage(reply, 422, passwordChangePage(auth, 'differ'));
-      const result = await backend.changePassword({ session: auth.view.session, password });
-      if (result.kind === 'refused') return sendPage(reply, 422, passwordChangePage(auth, result.problem));
-      const pageContext = { ...auth.pageContext, returnPath: null };
-      if (result.kind === 'elsewhere') return sendPage(reply, 403, outcomePage(pageContext, 'elsewhere'));
-      if (result.kind !== 'registered') return sendPage(reply, 503, outcomePage(pageContext, 'unavailable'));
-      cookies.setSession(reply, auth.view.messageKey, null); // The session belonged to the old password.
-      return sendPage(reply, 200, outcomePage(pageContext, 'changed'));
-    });
-
-    app.post(`${prefix}/sign-out`, async (request: MessageRequest, reply) => {
-      const auth = await authenticate(request, reply, 'reply', { renewsCookie: false });
-      if (!auth) return reply;
-      const { view, pageContext } = auth;
-      if (formFields(request).get('token') !== view.formToken) {
-        return reply.redirect('./reply', 303);
-      }
-      const { kind } = await backend.signOut({ session: view.session });
-      // This browser is signed out regardless; a copied cookie then expires after two hours.
-      if (kind === 'unavailable') portal.log.warn('back end unavailable; session ended only in the browser');
-      cookies.setSession(reply, view.messageKey, null);
-      return sendPage(reply, 200, outcomePage({ ...pageContext, returnPath: null }, 'signedOut'));
-    });
+    app.post(`${prefix}/sign-out`, (request: MessageRequest, reply) => signOut(portal, request, reply));
   }
+}
 
-  registerRoutes('');
-  registerRoutes(`/letter/:letter(${MESSAGE_KEY.source})`);
+function servePages(app: FastifyInstance, portal: Portal, prefix: string): void {
+  const servePage = (path: string, render: (auth: Authenticated) => string | Promise<string>): void => {
+    app.get(`${prefix}/${path}`, async (request: MessageRequest, reply) => {
+      const auth = await authenticate(portal, request, reply, path);
+      return auth ? sendPage(reply, 200, await render(auth)) : reply;
+    });
+  };
+
+  servePage('reply', (auth) =>
+    renderReplyForm(portal, auth, { message: '', problem: null, isReplyAll: false }),
+  );
+  servePage('sent', ({ pageContext, view }) => sentPage(pageContext, view));
+  servePage('earlier', async ({ pageContext, view }) =>
+    earlierRepliesPage(pageContext, view, await portal.backend.listReplies({ session: view.session })),
+  );
+  servePage('password', (auth) => passwordChangePage(auth, null));
+}
+
+/** Returns the session, or sends an error page, which shows any submitted text, and returns null. */
+async function authenticate(
+  portal: Portal,
+  request: MessageRequest,
+  reply: FastifyReply,
+  returnPath: string,
+  {
+    renewsCookie = true,
+    readSubmittedText = async () => '',
+  }: { renewsCookie?: boolean; readSubmittedText?: () => Promise<string> } = {},
+): Promise<Authenticated | null> {
+  const { backend, cookies } = portal;
+  const { letter: messageKey = null } = request.params;
+  const session = cookies.getSession(request, messageKey);
+  const view = session === null ? ({ kind: 'ended' } as const) : await backend.view({ session });
+  if (view.kind === 'valid') {
+    if (renewsCookie) cookies.setSession(reply, view.messageKey, view.session);
+    const language = cookies.getLanguage(request) ?? view.language;
+    const root = messageKey === null ? './' : '../../';
+    const currentPath = `letter/${view.messageKey}/${returnPath}`;
+    return { view, pageContext: { language, branding: view.branding, root, returnPath: currentPath } };
+  }
+  const pageContext = unbrandedPageContext(portal, request);
+  const message = await readSubmittedText();
+  if (view.kind === 'unavailable') sendPage(reply, 503, outcomePage(pageContext, 'unavailable', message));
+  else {
+    if (messageKey !== null) cookies.setSession(reply, messageKey, null);
+    sendPage(reply, 401, outcomePage(pageContext, 'ended', message));
+  }
+  return null;
+}
+
+async function receiveReply(portal: Portal, request: MessageRequest, reply: FastifyReply): Promise<void> {
+  const { backend, cookies, settings } = portal;
+  const readSubmittedText = (): Promise<string> => readMessage(request);
+  const auth = await authenticate(portal, request, reply, 'reply', { readSubmittedText });
+  if (!auth) return;
+  const { view, pageContext } = auth;
+  const upload = newSpoolId('portal', 1, Date.now());
+  let isReplyAll = false;
+  const uploaded = await receiveUpload(request.raw, request.headers, {
+    file: createUploadFile(portal.spool, upload, (sizeBytes) =>
+      uploadHeader(upload, view, request, sizeBytes),
+    ),
+    limits: toComposeLimits(settings),
+    formToken: view.formToken,
+    buildHeader: (fields) => {
+      // Decided once, so that the header and the envelope agree.
+      isReplyAll = fields.has('all');
+      return {
+        from: view.recipient,
+        ...(view.recipientName !== '' && { fromName: view.recipientName }),
+        to: view.to,
+        cc: isReplyAll ? view.cc : [],
+        subject: replySubject(view.subject),
+        inReplyTo: view.messageId,
+        references: '',
+        quoted: '',
+        atMs: Date.now(),
+      };
+    },
+  });
+  if (uploaded.kind === 'refused') {
+    const { problem, message } = uploaded;
+    // The text was written for another recipient, so never show it in this one's form.
+    if (problem === 'otherLetter')
+      sendPage(reply, 422, outcomePage(unbrandedPageContext(portal, request), problem, message));
+    else
+      sendPage(
+        reply,
+        422,
+        renderReplyForm(portal, auth, { message, problem, isReplyAll: uploaded.fields.has('all') }),
+      );
+    return;
+  }
+  const { submission, content, startOffset, files, message } = uploaded;
+  const result = { submission, content, upload, startOffset, attachments: files, isReplyAll };
+  const outcome = await backend.submit({ session: view.session, ...result });
+  const { kind } = outcome;
+  if (kind === 'sent' && isReplyAll !== view.repliedToAll) {
+    const renewed = await backend.view({ session: view.session, repliedToAll: isReplyAll });
+    if (renewed.kind === 'valid') cookies.setSession(reply, view.messageKey, renewed.session);
+  }
+  // Keep the submission id, so that a retry is deduplicated even if this attempt succeeded.
+  const renderAgain = (problem: ReplyForm['problem']): string =>
+    renderReplyForm(portal, auth, { message, problem, isReplyAll, submission });
+  if (kind === 'sent') reply.redirect('./sent', 303);
+  else if (kind === 'limited') sendPage(reply, 429, renderAgain(outcome));
+  else if (kind === 'ended')
+    sendPage(reply, 401, outcomePage({ ...pageContext, returnPath: null }, 'ended', message));
+  else sendPage(reply, 503, renderAgain('unavailableText'));
+}
+
+async function changePassword(
+  portal: Portal,
+  request: MessageRequest,
+  reply: FastifyReply,
+): Promise<FastifyReply> {
+  const { backend, cookies } = portal;
+  const auth = await authenticate(portal, request, reply, 'password', { renewsCookie: false });
+  if (!auth) return reply;
+  const fields = formFields(request);
+  if (fields.get('token') !== auth.view.formToken)
+    return sendPage(reply, 403, passwordChangePage(auth, null));
+  const password = fields.get('password') ?? '';
+  if (password !== fields.get('again')) return sendPage(reply, 422, passwordChangePage(auth, 'differ'));
+  const result = await backend.changePassword({ session: auth.view.session, password });
+  if (result.kind === 'refused') return sendPage(reply, 422, passwordChangePage(auth, result.problem));
+  const pageContext = { ...auth.pageContext, returnPath: null };
+  if (result.kind === 'elsewhere') return sendPage(reply, 403, outcomePage(pageContext, 'elsewhere'));
+  if (result.kind !== 'registered') return sendPage(reply, 503, outcomePage(pageContext, 'unavailable'));
+  cookies.setSession(reply, auth.view.messageKey, null); // The session belonged to the old password.
+  return sendPage(reply, 200, outcomePage(pageContext, 'changed'));
+}
+
+async function signOut(portal: Portal, request: MessageRequest, reply: FastifyReply): Promise<FastifyReply> {
+  const { backend, cookies } = portal;
+  const auth = await authenticate(portal, request, reply, 'reply', { renewsCookie: false });
+  if (!auth) return reply;
+  const { view, pageContext } = auth;
+  if (formFields(request).get('token') !== view.formToken) {
+    return reply.redirect('./reply', 303);
+  }
+  const { kind } = await backend.signOut({ session: view.session });
+  // This browser is signed out regardless; a copied cookie then expires after two hours.
+  if (kind === 'unavailable') portal.log.warn('back end unavailable; session ended only in the browser');
+  cookies.setSession(reply, view.messageKey, null);
+  return sendPage(reply, 200, outcomePage({ ...pageContext, returnPath: null }, 'signedOut'));
+}
+
+/** The last part of a spool id: sortable by time, and the same for one reply on every gateway. */
+const newSubmissionId = (): string => newSpoolId('portal', 1, Date.now()).split('.')[2]!;
+
+function renderReplyForm(
+  { settings }: Portal,
+  { view, pageContext }: Authenticated,
+  form: ReplyForm,
+): string {
+  const { submission = newSubmissionId() } = form;
+  return replyPage(pageContext, view, toComposeLimits(settings), { ...form, submission });
 }
 
 const readMessage = async (request: FastifyRequest): Promise<string> =>
