@@ -77,141 +77,101 @@ const FENCED_METHODS: ReadonlySet<string> = new Set<Method<ShadowPort>>([
 ]);
 
 export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
+  const handlers = createHandlers(ports);
+  return [
+    { method: 'PUT', prefix: 'shadow', handle: (request) => putCopy(ports, request) },
+    { method: 'POST', prefix: 'shadow', handle: (request) => dispatchCall(ports, handlers, request) },
+  ];
+}
+
+async function dispatchCall(
+  ports: CopyRoutesPorts,
+  handlers: ShadowHandlers,
+  request: PeerRequest,
+): Promise<PeerReply> {
+  const [method = ''] = request.path;
+  if (method === 'copies') return putBatch(ports, request);
+  const schema = findHandler<z.ZodType<{ epoch: number }>>(SHADOW_REQUESTS, method);
+  const handle = findHandler<(query: unknown, request: PeerRequest) => Promise<unknown>>(handlers, method);
+  if (!schema || !handle) return { status: 404 };
+  const bytes = await readWholeBody(request.body, BODY_BYTES_MAX);
+  if (bytes === null) return { status: 413 };
+  const query = schema.safeParse(parseJsonOrNull(bytes.toString('utf8')));
+  if (!query.success) return { status: 400 };
+  const rejection = FENCED_METHODS.has(method) ? checkEpoch(ports, request.from, query.data.epoch) : null;
+  if (rejection !== null) return rejection;
+  const result = await handle(query.data, request);
+  if (result === UNAVAILABLE) return { status: 503 };
+  return result === undefined ? { status: 204 } : jsonReply(result);
+}
+
+function checkEpoch({ standby, takeover }: CopyRoutesPorts, owner: string, epoch: number): PeerReply | null {
+  standby.recordContact(owner);
+  const state = takeover.findNewerClaim(owner, epoch);
+  return state === null ? null : jsonReply(state, 409);
+}
+
+async function putCopy(ports: CopyRoutesPorts, request: PeerRequest): Promise<PeerReply> {
+  const [id = ''] = request.path;
+  const epoch = parseNumberHeader(request, EPOCH_HEADER);
+  const sizeBytes = parseNumberHeader(request, SIZE_HEADER);
+  if (!isSpoolId(id) || epoch === null || sizeBytes === null) return { status: 400 };
+  const rejection = checkEpoch(ports, request.from, epoch);
+  if (rejection !== null) return rejection;
+  const journal = ports.getOwnerJournal(request.from);
+  if (request.headers[OWNED_HEADER] === '1' && !ports.isInLocalSpool(id) && !journal.unclaimed.has(id))
+    await journal.recordReturned(id);
+  return {
+    status: await storeCopy(ports, { owner: request.from, epoch, id, body: request.body, sizeBytes }),
+  };
+}
+
+async function putBatch(ports: CopyRoutesPorts, request: PeerRequest): Promise<PeerReply> {
+  const epoch = parseNumberHeader(request, EPOCH_HEADER);
+  const copies = parseCopiesHeader(request);
+  if (epoch === null || copies === null) return { status: 400 };
+  const rejection = checkEpoch(ports, request.from, epoch);
+  if (rejection !== null) return rejection;
+  const totalBytes = copies.at(-1)!.end;
+  const bodyPromise = readWholeBody(request.body, totalBytes).catch(() => null);
+  const statuses = copies.map(({ id, start, end }) => {
+    const bytes = bodyPromise.then((body) =>
+      body?.length === totalBytes ? body.subarray(start, end) : null,
+    );
+    return storeCopy(ports, { owner: request.from, epoch, id, body: bytes, sizeBytes: end - start });
+  });
+  return { status: 204, headers: { [STATUSES_HEADER]: (await Promise.all(statuses)).join(',') } };
+}
+
+interface IncomingCopy {
+  readonly owner: string;
+  readonly epoch: number;
+  readonly id: string;
+  readonly body: CopyBody;
+  readonly sizeBytes: number;
+}
+
+/** Stores one copy and returns its HTTP status. */
+async function storeCopy(
+  ports: CopyRoutesPorts,
+  { owner, epoch, id, body, sizeBytes }: IncomingCopy,
+): Promise<number> {
+  if (ports.isInLocalSpool(id) || ports.getOwnerJournal(owner).getAdopter(id) === ports.self())
+    return STATUS_IN_LOCAL_SPOOL;
+  if (!ports.takeover.admitCopy(owner)) return 503;
+  try {
+    await ports.store.put(owner, epoch, id, body, sizeBytes);
+  } catch (error) {
+    if (!(error instanceof CopyError)) throw error;
+    return error.code === 'full' ? 507 : 400;
+  }
+  return 204;
+}
+
+function createHandlers(ports: CopyRoutesPorts): ShadowHandlers {
   const { store, getOwnerJournal, takeover, promises, adoption } = ports;
-
-  function checkEpoch(owner: string, epoch: number): PeerReply | null {
-    ports.standby.recordContact(owner);
-    const state = takeover.findNewerClaim(owner, epoch);
-    return state === null ? null : jsonReply(state, 409);
-  }
-
-  async function putCopy(request: PeerRequest): Promise<PeerReply> {
-    const [id = ''] = request.path;
-    const epoch = parseNumberHeader(request, EPOCH_HEADER);
-    const sizeBytes = parseNumberHeader(request, SIZE_HEADER);
-    if (!isSpoolId(id) || epoch === null || sizeBytes === null) return { status: 400 };
-    const rejection = checkEpoch(request.from, epoch);
-    if (rejection !== null) return rejection;
-    const journal = getOwnerJournal(request.from);
-    if (request.headers[OWNED_HEADER] === '1' && !ports.isInLocalSpool(id) && !journal.unclaimed.has(id))
-      await journal.recordReturned(id);
-    return { status: await storeCopy(request.from, epoch, id, request.body, sizeBytes) };
-  }
-
-  async function putBatch(request: PeerRequest): Promise<PeerReply> {
-    const epoch = parseNumberHeader(request, EPOCH_HEADER);
-    const copies = parseCopiesHeader(request);
-    if (epoch === null || copies === null) return { status: 400 };
-    const rejection = checkEpoch(request.from, epoch);
-    if (rejection !== null) return rejection;
-    const totalBytes = copies.at(-1)!.end;
-    const bodyPromise = readWholeBody(request.body, totalBytes).catch(() => null);
-    const statuses = copies.map(({ id, start, end }) => {
-      const bytes = bodyPromise.then((body) =>
-        body?.length === totalBytes ? body.subarray(start, end) : null,
-      );
-      return storeCopy(request.from, epoch, id, bytes, end - start);
-    });
-    return { status: 204, headers: { [STATUSES_HEADER]: (await Promise.all(statuses)).join(',') } };
-  }
-
-  /** Stores one copy and returns its HTTP status. */
-  async function storeCopy(
-    owner: string,
-    epoch: number,
-    id: string,
-    body: CopyBody,
-    size: number,
-  ): Promise<number> {
-    if (ports.isInLocalSpool(id) || getOwnerJournal(owner).getAdopter(id) === ports.self())
-      return STATUS_IN_LOCAL_SPOOL;
-    if (!takeover.admitCopy(owner)) return 503;
-    try {
-      await store.put(owner, epoch, id, body, size);
-    } catch (error) {
-      if (!(error instanceof CopyError)) throw error;
-      return error.code === 'full' ? 507 : 400;
-    }
-    return 204;
-  }
-
-  /** Owners that have returned and asked what was adopted, with their epoch at that time. No more of their messages are granted. */
-  const returnEpochs = new Map<string, number>();
-
-  /**
-   * Handles a returning owner's query. Every copy here from before its new epoch counts as adopted, even if it has not
-   * been moved yet. That is recorded before responding, because the owner drops those messages.
-   */
-  async function handleAdoptedQuery(
-    owner: string,
-    { since, epoch, ids }: Request<ShadowPort['adopted']>,
-  ): Promise<AdoptedResponse> {
-    const journal = getOwnerJournal(owner);
-    returnEpochs.set(owner, epoch);
-    const storedIds = new Set<string>();
-    for (const stored of store.listEpochs(owner)) {
-      if (stored.epoch >= epoch) continue;
-      for (const id of stored.ids) storedIds.add(id);
-    }
-    const presentIds = ids.filter((id) => storedIds.has(id));
-    await journal.recordAdopted(presentIds, epoch, ports.self());
-    const adopted = journal.adoptedSince(since, ids);
-    const byNode = Map.groupBy(adopted, (id) => journal.getAdopter(id) ?? '');
-    byNode.delete(ports.self());
-    const granted = [...byNode].map(([node, nodeIds]) => ({ node, ids: nodeIds }));
-    return { ids: adopted, claimants: journal.claimantsSince(since), granted };
-  }
-
-  /** Responds with 503 unless this gateway currently decides about these messages. */
-  async function handleGrant(
-    holder: string,
-    { of: owner, epoch, ids }: Request<ShadowPort['grant']>,
-    copyEpoch: number,
-  ): Promise<Response<'grant'>> {
-    const state = takeover.getSpoolState(owner);
-    const isClaimant = state !== null && state.owner === ports.self() && state.epoch === epoch;
-    if (!isClaimant || (returnEpochs.get(owner) ?? 0) > epoch) return UNAVAILABLE;
-    const journal = getOwnerJournal(owner);
-    const storedIds = new Set<string>();
-    for (const stored of store.listEpochs(owner)) for (const id of stored.ids) storedIds.add(id);
-    const granted = ids.filter(
-      (id) => !storedIds.has(id) && (journal.getAdopter(id, copyEpoch) ?? holder) === holder,
-    );
-    await journal.recordAdopted(granted, epoch, holder, copyEpoch);
-    const grantedIds = new Set(granted);
-    return { granted, taken: ids.filter((id) => !grantedIds.has(id)) };
-  }
-
-  /** Responds with 503 until the takeover has processed all local copies of these messages. */
-  async function handleTakenOverQuery({
-    of: owner,
-    since,
-    ids,
-  }: Request<ShadowPort['taken-over']>): Promise<Response<'taken-over'>> {
-    const isStored = (id: string): boolean => store.listEpochs(owner).some((stored) => stored.ids.has(id));
-    if (ids.some(isStored)) return UNAVAILABLE;
-    // The gateway that first took a message over may since have been removed, along with its journal.
-    const journal = getOwnerJournal(owner);
-    const taken = ids.filter(
-      (id) => journal.getAdopter(id, since) !== null || journal.unclaimed.has(id) || ports.owns(id),
-    );
-    return { taken };
-  }
-
-  /**
-   * Discards earlier copies once the owner has settled under this epoch. Any message not reported to it as adopted is
-   * its own or done.
-   */
-  async function discardObsoleteCopies(owner: string, epoch: number): Promise<void> {
-    const journal = getOwnerJournal(owner);
-    for (const stored of store.listEpochs(owner)) {
-      if (stored.epoch >= epoch) continue;
-      const unadopted = [...stored.ids].filter((id) => journal.getAdopter(id) === null);
-      await store.discard(owner, unadopted);
-    }
-  }
-
-  const handlers: ShadowHandlers = {
+  const queries = new AdoptionQueries(ports);
+  return {
     async discard({ ids }, { from }) {
       const journal = getOwnerJournal(from);
       // A discard issued before a takeover may arrive after it. Messages adopted here no longer belong to the owner.
@@ -228,7 +188,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
         ports.onRestored();
         return { ids: store.listEpochs(from).flatMap(({ ids }) => [...ids]) };
       }
-      await discardObsoleteCopies(from, epoch);
+      await discardObsoleteCopies(ports, from, epoch);
       const current = store.listEpochs(from).find((copies) => copies.epoch === epoch);
       return { ids: [...(current?.ids ?? [])] };
     },
@@ -237,34 +197,103 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
       promises.grant(from, forMs);
       return { promised: true };
     },
-    adopted: (query, { from }) => handleAdoptedQuery(from, query),
-    grant: (query, { from, path }) => handleGrant(from, query, Number(path[1]) || -1),
-    'taken-over': handleTakenOverQuery,
+    adopted: (query, { from }) => queries.listAdopted(from, query),
+    grant: (query, { from, path }) => queries.grant(from, query, Number(path[1]) || -1),
+    'taken-over': (query) => queries.listTakenOver(query),
     take: async ({ ids }, { from }) => ({ taken: await adoption.adoptByIds(from, ids) }),
     unclaimed: (query, { from }) => ports.standby.respond(from, query),
   };
+}
 
-  async function dispatchCall(request: PeerRequest): Promise<PeerReply> {
-    const [method = ''] = request.path;
-    if (method === 'copies') return putBatch(request);
-    const schema = findHandler<z.ZodType<{ epoch: number }>>(SHADOW_REQUESTS, method);
-    const handle = findHandler<(query: unknown, request: PeerRequest) => Promise<unknown>>(handlers, method);
-    if (!schema || !handle) return { status: 404 };
-    const bytes = await readWholeBody(request.body, BODY_BYTES_MAX);
-    if (bytes === null) return { status: 413 };
-    const query = schema.safeParse(parseJsonOrNull(bytes.toString('utf8')));
-    if (!query.success) return { status: 400 };
-    const rejection = FENCED_METHODS.has(method) ? checkEpoch(request.from, query.data.epoch) : null;
-    if (rejection !== null) return rejection;
-    const result = await handle(query.data, request);
-    if (result === UNAVAILABLE) return { status: 503 };
-    return result === undefined ? { status: 204 } : jsonReply(result);
+/**
+ * Discards earlier copies once the owner has settled under this epoch. Any message not reported to it as adopted is
+ * its own or done.
+ */
+async function discardObsoleteCopies(
+  { store, getOwnerJournal }: CopyRoutesPorts,
+  owner: string,
+  epoch: number,
+): Promise<void> {
+  const journal = getOwnerJournal(owner);
+  for (const stored of store.listEpochs(owner)) {
+    if (stored.epoch >= epoch) continue;
+    const unadopted = [...stored.ids].filter((id) => journal.getAdopter(id) === null);
+    await store.discard(owner, unadopted);
+  }
+}
+
+/** Responds to the queries about which gateway has adopted a message. */
+class AdoptionQueries {
+  readonly #ports: CopyRoutesPorts;
+  /** Owners that have returned and asked what was adopted, with their epoch at that time. No more of their messages are granted. */
+  readonly #returnEpochs = new Map<string, number>();
+
+  constructor(ports: CopyRoutesPorts) {
+    this.#ports = ports;
   }
 
-  return [
-    { method: 'PUT', prefix: 'shadow', handle: putCopy },
-    { method: 'POST', prefix: 'shadow', handle: dispatchCall },
-  ];
+  /**
+   * Handles a returning owner's query. Every copy here from before its new epoch counts as adopted, even if it has not
+   * been moved yet. That is recorded before responding, because the owner drops those messages.
+   */
+  async listAdopted(
+    owner: string,
+    { since, epoch, ids }: Request<ShadowPort['adopted']>,
+  ): Promise<AdoptedResponse> {
+    const { store, getOwnerJournal, self } = this.#ports;
+    const journal = getOwnerJournal(owner);
+    this.#returnEpochs.set(owner, epoch);
+    const storedIds = new Set<string>();
+    for (const stored of store.listEpochs(owner)) {
+      if (stored.epoch >= epoch) continue;
+      for (const id of stored.ids) storedIds.add(id);
+    }
+    const presentIds = ids.filter((id) => storedIds.has(id));
+    await journal.recordAdopted(presentIds, epoch, self());
+    const adopted = journal.adoptedSince(since, ids);
+    const byNode = Map.groupBy(adopted, (id) => journal.getAdopter(id) ?? '');
+    byNode.delete(self());
+    const granted = [...byNode].map(([node, nodeIds]) => ({ node, ids: nodeIds }));
+    return { ids: adopted, claimants: journal.claimantsSince(since), granted };
+  }
+
+  /** Responds with 503 unless this gateway currently decides about these messages. */
+  async grant(
+    holder: string,
+    { of: owner, epoch, ids }: Request<ShadowPort['grant']>,
+    copyEpoch: number,
+  ): Promise<Response<'grant'>> {
+    const { store, getOwnerJournal, takeover, self } = this.#ports;
+    const state = takeover.getSpoolState(owner);
+    const isClaimant = state !== null && state.owner === self() && state.epoch === epoch;
+    if (!isClaimant || (this.#returnEpochs.get(owner) ?? 0) > epoch) return UNAVAILABLE;
+    const journal = getOwnerJournal(owner);
+    const storedIds = new Set<string>();
+    for (const stored of store.listEpochs(owner)) for (const id of stored.ids) storedIds.add(id);
+    const granted = ids.filter(
+      (id) => !storedIds.has(id) && (journal.getAdopter(id, copyEpoch) ?? holder) === holder,
+    );
+    await journal.recordAdopted(granted, epoch, holder, copyEpoch);
+    const grantedIds = new Set(granted);
+    return { granted, taken: ids.filter((id) => !grantedIds.has(id)) };
+  }
+
+  /** Responds with 503 until the takeover has processed all local copies of these messages. */
+  async listTakenOver({
+    of: owner,
+    since,
+    ids,
+  }: Request<ShadowPort['taken-over']>): Promise<Response<'taken-over'>> {
+    const { store, getOwnerJournal, owns } = this.#ports;
+    const isStored = (id: string): boolean => store.listEpochs(owner).some((stored) => stored.ids.has(id));
+    if (ids.some(isStored)) return UNAVAILABLE;
+    // The gateway that first took a message over may since have been removed, along with its journal.
+    const journal = getOwnerJournal(owner);
+    const taken = ids.filter(
+      (id) => journal.getAdopter(id, since) !== null || journal.unclaimed.has(id) || owns(id),
+    );
+    return { taken };
+  }
 }
 
 function parseNumberHeader({ headers }: PeerRequest, name: string): number | null {
