@@ -10,6 +10,7 @@ import { mkdirSync } from 'node:fs';
 import type { PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
+import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { type ClusterView, listOtherGateways } from '#node/storage/ledger/cluster-port.ts';
 import { isSpoolId, isSystemMailId } from '#node/storage/spool/spool-id.ts';
 import { DeliveryList } from './duplicates/delivery-list.ts';
@@ -19,7 +20,7 @@ import { createHolderSide, type HolderSide } from './holder/holder-side.ts';
 import { DrainTrigger } from './owner/drain-trigger.ts';
 import { createHolderReachability, createLostHolderDetector } from './owner/holder-availability.ts';
 import { findOriginalFile } from './owner/local-messages.ts';
-import { createOwnerSide } from './owner/owner-side.ts';
+import { OwnerSide } from './owner/owner-side.ts';
 import { type DeliveredNotification, serveProgress } from './owner/progress-server.ts';
 import { type ShadowCounts, writeCounts } from './protocol/counts-file.ts';
 import { drainRoute } from './protocol/drain-protocol.ts';
@@ -43,161 +44,15 @@ export interface Shadow {
 export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
   const { layout, log, cluster } = ports;
   mkdirSync(layout.shadow, { recursive: true, mode: FOLDER_MODE });
-  let view: ClusterView | null = null;
-  let adopted = 0;
-  const sharedPorts: SidePorts = {
-    ...ports,
-    view: () => view,
-    nowNs: () => process.hrtime.bigint(),
-    bootId: readBootId(),
-  };
-  const isInSpool = (id: string): boolean =>
-    registry.get(id) !== undefined || findOriginalFile(layout, id) !== null;
-  const holder: HolderSide = createHolderSide(sharedPorts, {
-    admit: (ids) => admit(ids),
-    onAdopting(messages) {
-      adopted += messages.length;
-      for (const progress of messages) {
-        registry.register(progress.spoolId, null);
-        registry.addProgress(progress);
-      }
-    },
-    isInLocalSpool: (id) =>
-      drain.isHandingOver(id) || ownSpool.mayBeDroppedAgain(id) || (!ownSpool.isDropped(id) && isInSpool(id)),
-    owns: (id) => !ownSpool.isInDoubt(id) && isInSpool(id),
-    getMessageStates: (ids) => owner.getMessageStates(ids),
-    settledEpoch: () => (ownSpool.isReturning ? null : ownSpool.epoch()),
-    relinquish: (ids) => ownSpool.relinquish(ids),
-    onRestored: () => reconciler.scheduleReconcile(),
-  });
-  const deliveryList = new DeliveryList(layout.shadowDeliveries);
-  const duplicates = new DuplicateFinder({
-    list: deliveryList,
-    client: ports.client,
-    otherGateways: () => (view ? listOtherGateways(view).map(({ node }) => node) : []),
-    isOutOfContact: (node) =>
-      !view?.quorum ||
-      ownSpool.isReturning ||
-      ports.isUnresponsive(node) ||
-      !view.members.some((member) => member.node === node && member.alive),
-    nowMs: Date.now,
-  });
-  const owner = createOwnerSide(sharedPorts, {
-    takeOver: (node) => holder.takeover.takeOver(node),
-    async retainMessages(node, ids) {
-      const state = holder.takeover.getSpoolState(node);
-      if (state !== null && state.owner === view?.self)
-        await holder.getOwnerJournal(node).recordAdopted(ids, state.epoch, state.owner, state.epoch - 1);
-    },
-    onPossibleDuplicates: (ids, formerMember) => duplicates.addSuspects(ids, formerMember),
-    isAlone: () => holder.standby.isAlone,
-    isUnclaimed: (id) => holder.standby.isUnclaimed(id),
-  });
-  const { registry, ownSpool, reconciler, drain, restored } = owner;
-  const admit = createAdoptionCleanup(layout, ownSpool);
-  const isSuperseded = (): boolean => view?.superseded === true;
-  const drainTrigger = new DrainTrigger(drain, () => performance.now());
-  const reachability = createHolderReachability({
-    ...sharedPorts,
-    isRequired: () => owner.mode() === 'require',
-  });
-  const checkHolders = createLostHolderDetector(
-    sharedPorts.nowNs,
-    (node) => reconciler.onHolderLost(node),
-    () => reconciler.scheduleReconcile(),
-  );
-  function onDelivered({ spoolId: id, queueId, to }: DeliveredNotification): void {
-    ownSpool.onDelivered(id);
-    const message = registry.get(id);
-    if (message?.neverCopied || message?.reportQueueIds.has(queueId)) return;
-    if (!isSpoolId(id) || owner.mode() === 'off' || view?.members.length === 1) return;
-    // The gateway that accepted an adopted message may have delivered it without being able to say so.
-    const isAdopted = !id.startsWith(`${view?.self}.`);
-    duplicates.onDelivered({ id, to, holder: isAdopted ? null : (message?.holder ?? null) });
-  }
-  const servers = await serveProgress({
-    ...owner,
-    onDelivered,
-    layout,
-    log,
-    isRequired: () => owner.mode() === 'require',
-    accepting: () => (view === null ? null : owner.accepting()),
-    lacksReplicaTarget: () => view === null || reachability.noneReachable,
-    isSuperseded,
-  });
-  const subscription = cluster.follow((latest) => {
-    view = latest;
-    drainTrigger.update(latest);
-    ownSpool.onView(latest);
-    owner.publishPolicy();
-    void holder.takeover.poll(latest);
-  });
-  /** Without a quorum the leases are stale, so a holder that has failed stays registered. */
-  const isLost = (node: string): boolean => view?.quorum === false && ports.isUnresponsive(node);
-  const uncopied = (): string[] => {
-    const ids = new Set(reconciler.uncopied());
-    for (const [id, message] of registry.entries())
-      if (message.holder !== null && isLost(message.holder)) ids.add(id);
-    return [...ids];
-  };
-  const counts = (): ShadowCounts => ({
-    ...registry.counts(isLost),
-    held: holder.store.count,
-    heldFor: holder.store.countsByOwner(),
-    ...holder.standby.status(),
-    adopted,
-    ...duplicates.counts(),
-    returning: ownSpool.isReturning || ownSpool.isHandingBack,
-    leaving: drain.isDraining,
-    refusing: isSuperseded() || (owner.mode() === 'require' && reachability.noneReachable),
-  });
-  function hasUndecidedCopy(node: string): boolean {
-    const isUndecided = (id: string): boolean =>
-      extractOutcomes(holder.getOwnerJournal(node).getProgress(id)?.left ?? []).length === 0 &&
-      !isSystemMailId(id);
-    return holder.store.listEpochs(node).some(({ ids }) => [...ids].some(isUndecided));
-  }
-  function isTakeoverPending(): boolean {
-    const others = view ? listOtherGateways(view) : [];
-    // A third gateway may hold copies too. It takes them over when the owner's lease expires.
-    const hasOtherHolders = others.length > 1 && view?.quorum === true;
-    return others.some(
-      ({ node, alive }) =>
-        ports.isUnresponsive(node) && ((hasOtherHolders && alive) || hasUndecidedCopy(node)),
-    );
-  }
-  let lastCounts = '';
-  const publishCounts = (): void => {
-    const text = JSON.stringify(counts());
-    if (text === lastCounts) return;
-    writeCounts(layout.shadowCounts, counts());
-    lastCounts = text;
-  };
-  const tick = async (): Promise<void> => {
-    await ownSpool.tick();
-    if (view !== null) drainTrigger.update(view);
-    await drain.tick().catch((error: Error) => {
-      log.error({ error: error.message }, 'messages were not handed over');
-    });
-    checkHolders(view);
-    reachability.poll();
-    restored.poll();
-    void holder.takeover.poll(null);
-    if (view !== null && !ownSpool.isReturning) void reconciler.compareWhenDue();
-    void reconciler.repairCopies();
-  };
-  /** Separate from `tick`, which can wait for seconds for a gateway that is down. */
-  const tickPair = async (): Promise<void> => {
-    owner.standbyCheck.tick();
-    holder.standby.tick();
-    ownSpool.publish();
-    publishCounts();
-  };
+  const spool = new ReplicatedSpool(ports);
+  const { owner, holder, duplicates, deliveryList } = spool;
+  const servers = await spool.serveLocalCalls();
+  const subscription = cluster.follow((view) => spool.onView(view));
   const onError = (error: Error): void =>
     log.error({ error: error.message }, 'maintenance of message copies failed');
   const tickers = [
-    poll(TICK_MS, tick, onError),
-    poll(TICK_MS, tickPair, onError),
+    poll(TICK_MS, () => spool.tick(), onError),
+    poll(TICK_MS, () => spool.tickPair(), onError),
     poll(DUPLICATES_TICK_MS, () => duplicates.save(), onError),
     poll(DUPLICATES_TICK_MS, () => duplicates.compareWhenDue(), onError),
     poll(SWEEP_INTERVAL_MS, holder.sweepNotes, onError),
@@ -207,24 +62,248 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     routes: [
       ...holder.routes,
       deliveryList.route,
-      drainRoute(drain),
-      uncopiedRoute({ uncopied, lacksOriginal: (id) => reconciler.lacksOriginal(id) }),
+      drainRoute(owner.drain),
+      uncopiedRoute({
+        uncopied: () => spool.listUncopied(),
+        lacksOriginal: (id) => owner.reconciler.lacksOriginal(id),
+      }),
     ],
-    counts,
-    isTakeoverPending,
+    counts: () => spool.counts(),
+    isTakeoverPending: () => spool.isTakeoverPending(),
     async stop() {
       subscription.stop();
-      reconciler.stop();
+      owner.reconciler.stop();
       for (const stopTicker of tickers) await stopTicker();
       await owner.standbyCheck.close();
-      ownSpool.close();
+      owner.ownSpool.close();
       owner.notifier.stop();
       await servers.stop();
-      reconciler.saveProgress();
+      owner.reconciler.saveProgress();
       await duplicates.save().catch(onError);
       await deliveryList.close();
       await owner.originals.stop();
       await holder.stop();
     },
   };
+}
+
+/** Connects the owner side and the holder side, and keeps the view of the cluster that they share. */
+class ReplicatedSpool {
+  readonly holder: HolderSide;
+  readonly deliveryList: DeliveryList;
+  readonly duplicates: DuplicateFinder;
+  readonly owner: OwnerSide;
+  readonly #ports: SidePorts;
+  readonly #admit: ReturnType<typeof createAdoptionCleanup>;
+  readonly #drainTrigger: DrainTrigger;
+  readonly #reachability: ReturnType<typeof createHolderReachability>;
+  readonly #checkHolders: (view: ClusterView | null) => void;
+  #view: ClusterView | null = null;
+  #adoptedCount = 0;
+  #lastCounts = '';
+
+  constructor(ports: ShadowPorts) {
+    this.#ports = {
+      ...ports,
+      view: () => this.#view,
+      nowNs: () => process.hrtime.bigint(),
+      bootId: readBootId(),
+    };
+    this.holder = this.#createHolderSide();
+    this.deliveryList = new DeliveryList(ports.layout.shadowDeliveries);
+    this.duplicates = this.#createDuplicateFinder();
+    this.owner = this.#createOwnerSide();
+    const { ownSpool, drain, reconciler } = this.owner;
+    this.#admit = createAdoptionCleanup(ports.layout, ownSpool);
+    this.#drainTrigger = new DrainTrigger(drain, () => performance.now());
+    this.#reachability = createHolderReachability({
+      ...this.#ports,
+      isRequired: () => this.#isCopyRequired(),
+    });
+    this.#checkHolders = createLostHolderDetector(
+      this.#ports.nowNs,
+      (node) => reconciler.onHolderLost(node),
+      () => reconciler.scheduleReconcile(),
+    );
+  }
+
+  serveLocalCalls(): Promise<RunningProcess> {
+    const { registry, copier, ownSpool, fence, reconciler, drain } = this.owner;
+    const { layout, log } = this.#ports;
+    return serveProgress({
+      registry,
+      copier,
+      ownSpool,
+      fence,
+      reconciler,
+      drain,
+      layout,
+      log,
+      onDelivered: (notification) => this.#onDelivered(notification),
+      isRequired: () => this.#isCopyRequired(),
+      accepting: () => (this.#view === null ? null : this.owner.isAccepting()),
+      lacksReplicaTarget: () => this.#view === null || this.#reachability.noneReachable,
+      isSuperseded: () => this.#isSuperseded(),
+    });
+  }
+
+  onView(view: ClusterView): void {
+    this.#view = view;
+    this.#drainTrigger.update(view);
+    this.owner.ownSpool.onView(view);
+    this.owner.publishPolicy();
+    void this.holder.takeover.poll(view);
+  }
+
+  async tick(): Promise<void> {
+    const { ownSpool, drain, restored, reconciler } = this.owner;
+    await ownSpool.tick();
+    if (this.#view !== null) this.#drainTrigger.update(this.#view);
+    await drain.tick().catch((error: Error) => {
+      this.#ports.log.error({ error: error.message }, 'messages were not handed over');
+    });
+    this.#checkHolders(this.#view);
+    this.#reachability.poll();
+    restored.poll();
+    void this.holder.takeover.poll(null);
+    if (this.#view !== null && !ownSpool.isReturning) void reconciler.compareWhenDue();
+    void reconciler.repairCopies();
+  }
+
+  /** Separate from `tick`, which can wait for seconds for a gateway that is down. */
+  async tickPair(): Promise<void> {
+    this.owner.standbyCheck.tick();
+    this.holder.standby.tick();
+    this.owner.ownSpool.publish();
+    this.#publishCounts();
+  }
+
+  listUncopied(): string[] {
+    const ids = new Set(this.owner.reconciler.uncopied());
+    for (const [id, message] of this.owner.registry.entries())
+      if (message.holder !== null && this.#isLost(message.holder)) ids.add(id);
+    return [...ids];
+  }
+
+  counts(): ShadowCounts {
+    const { registry, ownSpool, drain } = this.owner;
+    const { store, standby } = this.holder;
+    return {
+      ...registry.counts((node) => this.#isLost(node)),
+      held: store.count,
+      heldFor: store.countsByOwner(),
+      ...standby.status(),
+      adopted: this.#adoptedCount,
+      ...this.duplicates.counts(),
+      returning: ownSpool.isReturning || ownSpool.isHandingBack,
+      leaving: drain.isDraining,
+      refusing: this.#isSuperseded() || (this.#isCopyRequired() && this.#reachability.noneReachable),
+    };
+  }
+
+  isTakeoverPending(): boolean {
+    const others = this.#view ? listOtherGateways(this.#view) : [];
+    // A third gateway may hold copies too. It takes them over when the owner's lease expires.
+    const hasOtherHolders = others.length > 1 && this.#view?.quorum === true;
+    return others.some(
+      ({ node, alive }) =>
+        this.#ports.isUnresponsive(node) && ((hasOtherHolders && alive) || this.#hasUndecidedCopy(node)),
+    );
+  }
+
+  #createHolderSide(): HolderSide {
+    return createHolderSide(this.#ports, {
+      admit: (ids) => this.#admit(ids),
+      onAdopting: (messages) => {
+        this.#adoptedCount += messages.length;
+        for (const progress of messages) {
+          this.owner.registry.register(progress.spoolId, null);
+          this.owner.registry.addProgress(progress);
+        }
+      },
+      isInLocalSpool: (id) => {
+        const { drain, ownSpool } = this.owner;
+        return (
+          drain.isHandingOver(id) ||
+          ownSpool.mayBeDroppedAgain(id) ||
+          (!ownSpool.isDropped(id) && this.#isInSpool(id))
+        );
+      },
+      owns: (id) => !this.owner.ownSpool.isInDoubt(id) && this.#isInSpool(id),
+      getMessageStates: (ids) => this.owner.getMessageStates(ids),
+      settledEpoch: () => (this.owner.ownSpool.isReturning ? null : this.owner.ownSpool.epoch()),
+      relinquish: (ids) => this.owner.ownSpool.relinquish(ids),
+      onRestored: () => this.owner.reconciler.scheduleReconcile(),
+    });
+  }
+
+  #createDuplicateFinder(): DuplicateFinder {
+    return new DuplicateFinder({
+      list: this.deliveryList,
+      client: this.#ports.client,
+      otherGateways: () => (this.#view ? listOtherGateways(this.#view).map(({ node }) => node) : []),
+      isOutOfContact: (node) =>
+        !this.#view?.quorum ||
+        this.owner.ownSpool.isReturning ||
+        this.#ports.isUnresponsive(node) ||
+        !this.#view.members.some((member) => member.node === node && member.alive),
+      nowMs: Date.now,
+    });
+  }
+
+  #createOwnerSide(): OwnerSide {
+    const { holder, duplicates } = this;
+    return new OwnerSide(this.#ports, {
+      takeOver: (node) => holder.takeover.takeOver(node),
+      retainMessages: async (node, ids) => {
+        const state = holder.takeover.getSpoolState(node);
+        if (state !== null && state.owner === this.#view?.self)
+          await holder.getOwnerJournal(node).recordAdopted(ids, state.epoch, state.owner, state.epoch - 1);
+      },
+      onPossibleDuplicates: (ids, formerMember) => duplicates.addSuspects(ids, formerMember),
+      isAlone: () => holder.standby.isAlone,
+      isUnclaimed: (id) => holder.standby.isUnclaimed(id),
+    });
+  }
+
+  #onDelivered({ spoolId: id, queueId, to }: DeliveredNotification): void {
+    this.owner.ownSpool.onDelivered(id);
+    const message = this.owner.registry.get(id);
+    if (message?.neverCopied || message?.reportQueueIds.has(queueId)) return;
+    if (!isSpoolId(id) || this.owner.mode() === 'off' || this.#view?.members.length === 1) return;
+    // The gateway that accepted an adopted message may have delivered it without being able to say so.
+    const isAdopted = !id.startsWith(`${this.#view?.self}.`);
+    this.duplicates.onDelivered({ id, to, holder: isAdopted ? null : (message?.holder ?? null) });
+  }
+
+  #publishCounts(): void {
+    const text = JSON.stringify(this.counts());
+    if (text === this.#lastCounts) return;
+    writeCounts(this.#ports.layout.shadowCounts, this.counts());
+    this.#lastCounts = text;
+  }
+
+  #isCopyRequired(): boolean {
+    return this.owner.mode() === 'require';
+  }
+
+  #isSuperseded(): boolean {
+    return this.#view?.superseded === true;
+  }
+
+  #isInSpool(id: string): boolean {
+    return this.owner.registry.get(id) !== undefined || findOriginalFile(this.#ports.layout, id) !== null;
+  }
+
+  /** Without a quorum the leases are stale, so a holder that has failed stays registered. */
+  #isLost(node: string): boolean {
+    return this.#view?.quorum === false && this.#ports.isUnresponsive(node);
+  }
+
+  #hasUndecidedCopy(node: string): boolean {
+    const isUndecided = (id: string): boolean =>
+      extractOutcomes(this.holder.getOwnerJournal(node).getProgress(id)?.left ?? []).length === 0 &&
+      !isSystemMailId(id);
+    return this.holder.store.listEpochs(node).some(({ ids }) => [...ids].some(isUndecided));
+  }
 }

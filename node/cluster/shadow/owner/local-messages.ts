@@ -1,14 +1,17 @@
 /**
- * Lists the messages that still have files on this gateway, using file names only.
+ * Lists and removes the messages that still have files on this gateway, using file names only.
  *
  * A message moves from `incoming` to `ready`, then to the queue or the quarantine, and from there to `ready`. The
  * directories are read in that order, so a message that moves meanwhile is seen in one or the other. To be sure that a
  * message is done, list twice.
  */
-import { existsSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { opendir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { listProofRequests, removeProofRequest } from '#node/storage/queue/proof-requests.ts';
+import { submitQueueCommand } from '#node/storage/queue/queue-command.ts';
+import { parseQueueFileName } from '#node/storage/queue/queue-header.ts';
 import { extractSpoolId, SPOOL_FILE_SUFFIX } from '#node/storage/spool/spool-id.ts';
 
 /** Shorter than the minute for which a drain waits without progress. */
@@ -110,4 +113,24 @@ export function findOriginalFile(layout: Layout, spoolId: string): string | null
     join(folder, name),
   );
   return paths.find((path) => existsSync(path)) ?? null;
+}
+
+/**
+ * Removes the local originals, quarantined parts, proof requests and queue entries of messages that other gateways took over.
+ *
+ * Queue entries are removed by a command to `send`, because only it knows which are being delivered.
+ */
+export function dropMessages(layout: Layout, ids: ReadonlySet<string>, actor: string, nowMs: number): void {
+  for (const folder of [layout.spoolReady, layout.spoolRetained, layout.spoolQuarantine, layout.spoolDone]) {
+    for (const name of listFileNames(folder)) {
+      if (ids.has(extractSpoolId(name) ?? '')) rmSync(join(folder, name), { force: true });
+    }
+  }
+  for (const id of listProofRequests(layout))
+    if (ids.has(extractSpoolId(id) ?? '')) removeProofRequest(layout, id);
+  for (const name of listFileNames(layout.queueReady)) {
+    const queueId = parseQueueFileName(name);
+    if (queueId === null || !ids.has(extractSpoolId(name) ?? '')) continue;
+    submitQueueCommand(layout, { command: 'delete', queueId, by: actor }, nowMs);
+  }
 }
