@@ -8,10 +8,9 @@
  * interface through which commands read and append to the event log.
  */
 
-import { randomUUID } from 'node:crypto';
 import { initialiseLog } from '#consensus/replicated/initialise-log.ts';
 import { ReplicatedEventLog } from '#consensus/replicated/replicated-event-log.ts';
-import { CLUSTER_STREAM, type ClusterMemberState, clusterDecider } from '#domain/cluster/cluster.ts';
+import type { ClusterMemberState } from '#domain/cluster/cluster.ts';
 import { isSwitchingOver } from '#domain/cluster/switchover.ts';
 import { LOG_FORMAT_STREAM } from '#domain/kernel/log-format.ts';
 import type { OpenedLedger } from '#node/cluster/administration/port.ts';
@@ -30,20 +29,10 @@ import {
   whileEtcdWorks,
 } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { saveSpoolClaims } from '#node/cluster/membership/generation/known-spools.ts';
-import { findNewerGeneration } from '#node/cluster/membership/generation/newer-generation.ts';
-import {
-  listDivergedLogs,
-  preserveDivergence,
-} from '#node/cluster/membership/generation/preserve-divergence.ts';
-import { recordDivergence } from '#node/cluster/membership/generation/record-divergence.ts';
-import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { requestDrain } from '#node/cluster/shadow/protocol/drain-protocol.ts';
 import { createKeysClient } from '#node/pki/keys/client.ts';
-import type { Settings } from '#node/platform/config/settings.ts';
-import { pause } from '#node/platform/runtime/pause.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
-import { execute } from '#node/storage/ledger/execute.ts';
 import {
   createGatedAppend,
   currentLogFormat,
@@ -52,19 +41,23 @@ import {
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
 import { logAsLedger } from '#node/storage/ledger/log/log-as-ledger.ts';
-import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 import { ExternalEtcdJobs } from './external-etcd-jobs.ts';
 import { requestHistoryHandover } from './history-handover.ts';
 import { createMemberAdministration } from './member-administration.ts';
 import { MemberCluster } from './member-cluster.ts';
 import { assertAdmittedKey, createPeerLog, openLocalLog, waitForPosition } from './member-log.ts';
+import {
+  checkForNewerGeneration,
+  checkOlderLogs,
+  type RunningMember,
+  recordGeneration,
+} from './member-upkeep.ts';
 import { MembershipJobs } from './membership-jobs.ts';
 import { toObservedCluster } from './observed-cluster.ts';
 import { Reconciler } from './reconciler.ts';
 
 const POLL_MS = 5000; // Bounds how long a machine that was cut off takes to find the others, and a moved one to be found.
-const QUORUM_POLL_MS = 200;
 
 export interface RunMemberOptions {
   readonly context: ProcessContext;
@@ -133,59 +126,13 @@ export async function runMember(options: RunMemberOptions): Promise<OpenedLedger
     if (file.removed !== '' || replicationParams(file, ring).key !== params.key) reopen();
   };
   const keys = createKeysClient(layout);
-  const ports = {
-    settings,
-    layout,
-    log: logger,
-    keys,
-    ledger,
-    quorum,
-    gateways: ring.gateways,
-    keyRing: ring.lookUpKey,
-    file: () => file,
-    isLeader: (job: string) => cluster.isLeader(job),
-    lastRedaction: () => log.lastRedaction(),
-    revokeLease: (gateway: string) => cluster.revokeLease(gateway),
-  };
-  const reconciler = new Reconciler({
-    ...ports,
-    reloadCredentials() {
-      if (file.engine === 'own') quorum.updateCredentials(loadEtcdCredentials(layout, 'etcd-client'));
-      client.reconnect();
-    },
-  });
-  const jobs =
-    file.engine === 'external'
-      ? new ExternalEtcdJobs({ ...ports, clusterId: file.clusterId, keys: ring.lookUpKey })
-      : null;
-  const administration = createMemberAdministration({
-    ...ports,
-    log,
-    reconciler,
-    cluster,
-    client,
-    save,
-    reopen,
-  });
-  const membership = new MembershipJobs({
-    ...ports,
-    node: file.node,
-    administration: () => reconciler.administration(),
-    etcdFault: () =>
-      checkEtcdBinary(settings.cluster.etcd.binary).then(
-        () => reconciler.etcdFault,
-        (error: Error) => error.message,
-      ),
-    getDrainState: () => requestDrain(client, file.node),
-    getHistoryHandover: (sinceMs) => requestHistoryHandover(client, file.node, sinceMs),
-    observeCluster: async () =>
-      toObservedCluster(await cluster.view(), log.status(), await administration.details()),
-  });
+  const member = { ...options, log, ledger, cluster, signal: stop.signal, file: () => file, save };
+  const { reconciler, externalEtcdJobs, administration, membership } = createJobs(member, quorum, keys);
   const startup = completeStartup().catch((error: Error) => {
     logger.error({ error: error.message }, 'could not record the pending events of the new generation');
     if (!stop.signal.aborted) reopen();
   });
-  const pollTimer = setInterval(() => void checkForNewerGeneration(), POLL_MS);
+  const pollTimer = setInterval(() => void checkForNewerGeneration(member), POLL_MS);
   return {
     log,
     append,
@@ -198,7 +145,7 @@ export async function runMember(options: RunMemberOptions): Promise<OpenedLedger
       clearInterval(pollTimer);
       // `keys` needs the ledger to answer, so waiting for a pending call would block both until it timed out.
       keys.close();
-      await jobs?.close();
+      await externalEtcdJobs?.close();
       // Without a majority, pending calls get no response and would delay the shutdown.
       if (!log.status().writable) quorum.close();
       await Promise.all([reconciler.close(), membership.close()]);
@@ -212,74 +159,74 @@ export async function runMember(options: RunMemberOptions): Promise<OpenedLedger
 
   /** Records a pending generation first, and only then starts reconciling etcd with the log. */
   async function completeStartup(): Promise<void> {
-    if (file.pending) await recordGeneration();
+    if (file.pending) await recordGeneration(member);
     onMembersChanged();
     reconciler.start();
     membership.start();
-    await checkOlderLogs();
-  }
-
-  /** Looks for events that only an older log of this machine has. */
-  async function checkOlderLogs(): Promise<void> {
-    if (!file.aside && (await listDivergedLogs(ledger, layout)).length === 0) return;
-    // Events that have yet to arrive would otherwise count as missing from this log.
-    while (!log.status().writable && !stop.signal.aborted) await pause(QUORUM_POLL_MS, stop.signal);
-    if (stop.signal.aborted) return;
-    await waitForPosition(log, (await log.head('quorum')).position, logger, stop.signal);
-    if (stop.signal.aborted) return;
-    const openOld = (folder: string) => openLocalLog(folder, identity);
-    const divergencePorts = { ledger, log, openOld, nowMs: Date.now };
-    if (file.aside) {
-      const events = await recordDivergence(divergencePorts, file.aside);
-      if (events > 0)
-        logger.warn({ events, folder: file.aside.folder }, 'events of an older generation were set aside');
-      save({ ...file, aside: null });
-    }
-    for (const diverged of await listDivergedLogs(ledger, layout))
-      await preserveDivergence(divergencePorts, layout, diverged).catch((error: Error) =>
-        logger.error({ ...diverged, error: error.message }, 'cannot read the events of an older generation'),
-      );
-  }
-
-  async function recordGeneration(): Promise<void> {
-    const { pending, recovering, generation, node: survivor } = file;
-    if (!pending || !recovering) return;
-    const { from, authorities, atMs: at } = pending;
-    const { dead, actor, reason } = recovering;
-    await waitForPosition(log, BigInt(from), logger, stop.signal);
-    const command = { type: 'StartGeneration', generation, from, survivor, dead, authorities, at } as const;
-    const meta = { requestId: `generation|${generation}`, actor, reason, atMs: at };
-    const result = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
-    if (result.kind === 'refused') throw new Error(result.refusal);
-    save({ ...file, pending: null, recovering: null });
+    await checkOlderLogs(member);
   }
 
   async function reopenIfNewer(): Promise<void> {
     if ((await currentLogFormat(log)) > maxReadableFormat()) reopen();
   }
+}
 
-  async function checkForNewerGeneration(): Promise<void> {
-    if (log.status().writable) {
-      await publishAddress();
-      // The voter of a pair is a majority by itself, even after the standby has started a new generation without it.
-      const { members } = await cluster.view();
-      if (file.pending || members.every(({ alive, role }) => alive || role === 'witness')) return;
-    }
-    if ((await findNewerGeneration(client, file)) && !stop.signal.aborted) reopen();
-  }
-
-  async function publishAddress(): Promise<void> {
-    const recorded = ring.gateways.members.find(({ node }) => node === file.node);
-    try {
-      if (await publishOwnAddress(ledger, settings, recorded, Date.now()))
-        logger.info({}, 'published a new address');
-    } catch (error) {
-      logger.warn(
-        { error: (error as Error).message },
-        'could not publish the new address of this gateway yet',
-      );
-    }
-  }
+/** Creates the member's background jobs, and the administration that they share with the admin API. */
+function createJobs(
+  { context, ring, client, log, ledger, cluster, file, save, reopen }: RunningMember,
+  quorum: ReturnType<typeof createMemberQuorum>,
+  keys: ReturnType<typeof createKeysClient>,
+) {
+  const { settings, layout, log: logger } = context;
+  const ports = {
+    settings,
+    layout,
+    log: logger,
+    keys,
+    ledger,
+    quorum,
+    gateways: ring.gateways,
+    keyRing: ring.lookUpKey,
+    file,
+    isLeader: (job: string) => cluster.isLeader(job),
+    lastRedaction: () => log.lastRedaction(),
+    revokeLease: (gateway: string) => cluster.revokeLease(gateway),
+  };
+  const reconciler = new Reconciler({
+    ...ports,
+    reloadCredentials() {
+      if (file().engine === 'own') quorum.updateCredentials(loadEtcdCredentials(layout, 'etcd-client'));
+      client.reconnect();
+    },
+  });
+  const externalEtcdJobs =
+    file().engine === 'external'
+      ? new ExternalEtcdJobs({ ...ports, clusterId: file().clusterId, keys: ring.lookUpKey })
+      : null;
+  const administration = createMemberAdministration({
+    ...ports,
+    log,
+    reconciler,
+    cluster,
+    client,
+    save,
+    reopen,
+  });
+  const membership = new MembershipJobs({
+    ...ports,
+    node: file().node,
+    administration: () => reconciler.administration(),
+    etcdFault: () =>
+      checkEtcdBinary(settings.cluster.etcd.binary).then(
+        () => reconciler.etcdFault,
+        (error: Error) => error.message,
+      ),
+    getDrainState: () => requestDrain(client, file().node),
+    getHistoryHandover: (sinceMs) => requestHistoryHandover(client, file().node, sinceMs),
+    observeCluster: async () =>
+      toObservedCluster(await cluster.view(), log.status(), await administration.details()),
+  });
+  return { reconciler, externalEtcdJobs, administration, membership };
 }
 
 /** The parameters that the replicated log is opened with. A change of `key` requires reopening it. */
@@ -352,28 +299,4 @@ async function initialiseQuorum(
   }
   logger.info({ generation, head: String(head.position) }, 'initialised etcd from this log');
   return { ...file, forming: false };
-}
-
-/**
- * Publishes this gateway's peer address and site when its settings differ from the log. The etcd addresses stay
- * unchanged, because etcd's certificates and member list contain them (docs/operations/clustering.md, Move a gateway).
- *
- * `recorded` is the member as recorded in the log. Returns true if a change was recorded. Rejects with the log's
- * errors.
- */
-async function publishOwnAddress(
-  ledger: Pick<LedgerPort, 'readStream' | 'append'>,
-  settings: Settings,
-  recorded: ClusterMemberState | undefined,
-  nowMs: number,
-): Promise<boolean> {
-  const { site, peerAddress } = ownAddresses(settings);
-  if (!recorded || (recorded.site === site && recorded.peerAddress === peerAddress)) return false;
-  const { node, etcdClient, etcdPeer } = recorded;
-  const reason = 'its settings name another address';
-  const meta = { requestId: randomUUID(), actor: `node/${node}`, reason, atMs: nowMs };
-  const addresses = { site, peerAddress, etcdClient, etcdPeer };
-  const command = { type: 'ChangeAddresses', node, ...addresses, at: nowMs } as const;
-  const result = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
-  return result.kind === 'done' && result.events.length > 0;
 }
