@@ -30,11 +30,7 @@ export function applyPermissions(layout: Layout, users: SystemUsers): void {
     (a, b) => a.path.length - b.path.length,
   );
   for (const { path } of rows) if (path !== layout.root) ensureFolder(path);
-  // Leftovers of a backup verification that was interrupted by a power failure.
-  for (const name of readdirSync(layout.unpackedBackup))
-    rmSync(join(layout.unpackedBackup, name), { recursive: true });
-  for (const entry of readdirSync(layout.processLocks, { withFileTypes: true }))
-    if (!entry.isFile()) rmSync(join(layout.processLocks, entry.name), { recursive: true });
+  removeLeftovers(layout);
   linkSockets(layout);
   const folderAcls = rows.map((row) => folderAcl(row, users)).join('');
   setfacl(['--restore=-'], folderAcls);
@@ -48,25 +44,49 @@ export function applyPermissions(layout: Layout, users: SystemUsers): void {
   const skippedPaths = new Set([stampFile, join(layout.root, 'lost+found'), ...rows.map(({ path }) => path)]);
   const blocks: string[] = [];
   for (const row of rows) {
-    const creators = new Set(
-      [...row.write, ...(row.creators ?? []), ...(row.useFiles ?? [])].map(
-        (principal) => users[principal].uid,
-      ),
-    );
-    for (const { path, isFolder, uid, mode } of walkFolder(row.path, skippedPaths)) {
-      const owner = resolveOwner(row, path, users);
-      const isWorldReadable = !isFolder && row.worldReadable?.test(basename(path)) === true;
-      const groupMode = isFolder ? 0o050 : 0o040;
-      const requiredMode = isWorldReadable ? 0o044 : groupMode; // The group bits are the ACL mask.
-      const hasRightOwner = row.write.length > 0 ? creators.has(uid) : uid === owner.uid;
-      if (isUnchanged && hasRightOwner && (mode & requiredMode) === requiredMode) continue;
-      const effectiveRow = withLegacyCertificateReader(row, path, layout);
-      blocks.push(contentAcl(effectiveRow, users, { path, owner, isFolder, isWorldReadable }));
+    for (const block of listContentAcls(row, { layout, users, skippedPaths, isUnchanged })) {
+      blocks.push(block);
       if (blocks.length === BATCH_SIZE) setfacl(['--restore=-'], blocks.splice(0).join(''));
     }
   }
   if (blocks.length > 0) setfacl(['--restore=-'], blocks.join(''));
   if (!isUnchanged) writeFileSync(stampFile, fingerprint, { flush: true });
+}
+
+function removeLeftovers(layout: Layout): void {
+  // Leftovers of a backup verification that was interrupted by a power failure.
+  for (const name of readdirSync(layout.unpackedBackup))
+    rmSync(join(layout.unpackedBackup, name), { recursive: true });
+  for (const entry of readdirSync(layout.processLocks, { withFileTypes: true }))
+    if (!entry.isFile()) rmSync(join(layout.processLocks, entry.name), { recursive: true });
+}
+
+interface ContentScan {
+  readonly layout: Layout;
+  readonly users: SystemUsers;
+  readonly skippedPaths: ReadonlySet<string>;
+  /** The table, the users and the folder are those of the last run. */
+  readonly isUnchanged: boolean;
+}
+
+/** Yields the ACL of each file and subfolder whose permissions must be set. */
+function* listContentAcls(
+  row: FolderPermissions,
+  { layout, users, skippedPaths, isUnchanged }: ContentScan,
+): Generator<string> {
+  const creators = new Set(
+    [...row.write, ...(row.creators ?? []), ...(row.useFiles ?? [])].map((principal) => users[principal].uid),
+  );
+  for (const { path, isFolder, uid, mode } of walkFolder(row.path, skippedPaths)) {
+    const owner = resolveOwner(row, path, users);
+    const isWorldReadable = !isFolder && row.worldReadable?.test(basename(path)) === true;
+    const groupMode = isFolder ? 0o050 : 0o040;
+    const requiredMode = isWorldReadable ? 0o044 : groupMode; // The group bits are the ACL mask.
+    const hasRightOwner = row.write.length > 0 ? creators.has(uid) : uid === owner.uid;
+    if (isUnchanged && hasRightOwner && (mode & requiredMode) === requiredMode) continue;
+    const effectiveRow = withLegacyCertificateReader(row, path, layout);
+    yield contentAcl(effectiveRow, users, { path, owner, isFolder, isWorldReadable });
+  }
 }
 
 /** The log from before a join, which `ledger` searches for events that the cluster lacks, and the node key that opens their secrets. */
