@@ -38,12 +38,13 @@ export function createDirectorySearch({ keys, lookUp }: KeySource, hasTls: () =>
       return user && toUserEntry(user, parent);
     });
 
-  return async ({ base, scope, sizeLimit, typesOnly, filter, attributes }, client) => {
+  return async (request, client) => {
+    const { base, scope, filter } = request;
     const rdn = parseFirstRdn(base);
     const baseQuery = rdn && parseQuery(rdn.type, rdn.value); // The base is the entry of a user or key.
     if (scope === 'base' && !baseQuery) {
       const entry = rdn === null ? rootEntry(hasTls()) : serverEntry(base, rdn);
-      return succeeded(matchesFilter(entry, filter) ? [selectAttributes(entry, attributes, typesOnly)] : []);
+      return selectEntries([entry], request);
     }
     // An entry has no children.
     const queries = baseQuery ? [baseQuery] : extractQueries(filter);
@@ -59,20 +60,25 @@ export function createDirectorySearch({ keys, lookUp }: KeySource, hasTls: () =>
     if (results.some(({ kind }) => kind === 'rate-limited'))
       return failed(RESULT.busy, 'too many requests from your address; try again later');
     const found = results.flatMap((result) => (result.kind === 'found' ? [result.value] : []));
-    const matching = found.filter((entry) => matchesFilter(entry, filter));
-    const limit = sizeLimit > 0 && matching.length > sizeLimit ? sizeLimit : matching.length;
-    const entries = matching.slice(0, limit).map((entry) => selectAttributes(entry, attributes, typesOnly));
-    return limit < matching.length
-      ? { ...succeeded(entries), code: RESULT.sizeLimitExceeded }
-      : succeeded(entries);
+    return selectEntries(found, request);
   };
 }
 
-const succeeded = (entries: readonly Entry[]): SearchResult => ({
-  code: RESULT.success,
-  detail: '',
-  entries,
-});
+/** Applies the request's filter, size limit and attribute selection. */
+function selectEntries(
+  found: readonly Entry[],
+  { filter, sizeLimit, attributes, typesOnly }: SearchRequest,
+): SearchResult {
+  const matching = found.filter((entry) => matchesFilter(entry, filter));
+  const isTruncated = sizeLimit > 0 && matching.length > sizeLimit;
+  const returned = isTruncated ? matching.slice(0, sizeLimit) : matching;
+  return {
+    code: isTruncated ? RESULT.sizeLimitExceeded : RESULT.success,
+    detail: '',
+    entries: returned.map((entry) => selectAttributes(entry, attributes, typesOnly)),
+  };
+}
+
 const failed = (code: ResultCode, detail: string): SearchResult => ({ code, detail, entries: [] });
 
 type Query = { readonly address: string } | { readonly id: string };
