@@ -36,6 +36,32 @@ interface InheritedStyle {
   readonly preservesWhitespace: boolean;
 }
 
+interface ElementStyle extends InheritedStyle {
+  /** The element has no margins. */
+  readonly isTight: boolean;
+  readonly isStruck: boolean;
+  readonly isSuperscript: boolean;
+}
+
+/** Returns null for a hidden element. */
+function computeStyle(sheet: StyleSheet, element: HtmlElement, outer: InheritedStyle): ElementStyle | null {
+  const { tag, attributes } = element;
+  const declarations = sheet.matchDeclarations(element);
+  const style = (name: string): string | undefined =>
+    declarations.findLast((block) => block.has(name))?.get(name);
+  if (style('display') === 'none' || 'hidden' in attributes) return null;
+  const family = style('font-family') ?? attributes.face;
+  return {
+    font: family === undefined ? outer.font : detectSymbolFont(family),
+    preservesWhitespace:
+      outer.preservesWhitespace || tag === 'pre' || /^pre/.test(style('white-space') ?? ''),
+    // Outlook writes each line as a paragraph without margins.
+    isTight: /^mso/i.test(attributes.class ?? '') || /^0[a-z]*$/.test(style('margin') ?? ''),
+    isStruck: /^(?:s|strike|del)$/.test(tag) || /line-through/.test(style('text-decoration') ?? ''),
+    isSuperscript: tag === 'sup' || style('vertical-align') === 'super',
+  };
+}
+
 class TextWriter {
   readonly images: { type: string; base64: string }[] = [];
   readonly #sheet: StyleSheet;
@@ -55,51 +81,50 @@ class TextWriter {
   }
 
   writeElement(element: HtmlElement, outer: InheritedStyle, fillsCell = false): void {
-    const { tag, attributes } = element;
-    const declarations = this.#sheet.matchDeclarations(element);
-    const style = (name: string): string | undefined =>
-      declarations.findLast((block) => block.has(name))?.get(name);
-    if (style('display') === 'none' || 'hidden' in attributes) return;
-    const family = style('font-family') ?? attributes.face;
-    const inherited = {
-      font: family === undefined ? outer.font : detectSymbolFont(family),
-      preservesWhitespace:
-        outer.preservesWhitespace || tag === 'pre' || /^pre/.test(style('white-space') ?? ''),
-    };
-    // Outlook writes each line as a paragraph without margins.
-    const isTight = /^mso/i.test(attributes.class ?? '') || /^0[a-z]*$/.test(style('margin') ?? '');
-    const isStruck = /^(?:s|strike|del)$/.test(tag) || /line-through/.test(style('text-decoration') ?? '');
-    const breakBlock = (): void => {
-      // Outlook wraps the text of each cell in a paragraph, which must not break the row.
-      if (fillsCell && (tag === 'p' || tag === 'div')) return;
-      if (PARAGRAPH.test(tag) || BLOCK.test(tag)) this.#endLine(PARAGRAPH.test(tag) && !isTight);
-    };
-    breakBlock();
+    const style = computeStyle(this.#sheet, element, outer);
+    if (style === null) return;
+    const { tag } = element;
+    // Outlook wraps the text of each cell in a paragraph, which must not break the row.
+    const isCellText = fillsCell && (tag === 'p' || tag === 'div');
+    const isBlock = !isCellText && (PARAGRAPH.test(tag) || BLOCK.test(tag));
+    const isParagraph = PARAGRAPH.test(tag) && !style.isTight;
+    if (isBlock) this.#endLine({ withBlankLine: isParagraph });
+    this.#openElement(element);
+    // Without a caret, ten to the ninth would read as 109.
+    if (style.isSuperscript && /^[-−–+]?\d/.test(textContent(element))) this.#writeWord('^');
+    if (style.isStruck) this.#marker += '~~';
+    this.#writeChildren(element, style);
+    if (style.isStruck) this.#endStrikethrough();
+    this.#closeElement(element);
+    if (isBlock) this.#endLine({ withBlankLine: isParagraph });
+  }
+
+  end(): string {
+    this.#endLine();
+    return this.#lines.join('\n');
+  }
+
+  #openElement({ tag, attributes }: HtmlElement): void {
     if (tag === 'blockquote') this.#quoteDepth += 1;
-    else if (tag === 'br') this.#endLine(this.#line === '');
+    else if (tag === 'br') this.#breakLine();
     else if (tag === 'hr') this.#writeWord('________________________________');
     // An empty cell keeps its column.
     else if (isCell(tag)) this.#gap = this.#gap.includes('|') ? `${this.#gap}| ` : ' | ';
     else if (tag === 'img') this.#writeImage(attributes);
     else if (tag === 'a') this.#linkText = '';
-    // Without a caret, ten to the ninth would read as 109.
-    const isSuperscript = tag === 'sup' || style('vertical-align') === 'super';
-    if (isSuperscript && /^[-−–+]?\d/.test(textContent(element))) this.#writeWord('^');
-    if (isStruck) this.#marker += '~~';
-    this.#writeChildren(element, inherited);
-    if (isStruck && this.#marker.endsWith('~~')) this.#marker = this.#marker.slice(0, -2);
-    else if (isStruck && this.#line !== '') this.#line += '~~';
-    if (tag === 'a') this.#writeLink(attributes.href ?? '');
-    if (tag === 'blockquote') {
-      this.#endLine(false);
-      this.#quoteDepth -= 1;
-    }
-    breakBlock();
   }
 
-  end(): string {
-    this.#endLine(false);
-    return this.#lines.join('\n');
+  #closeElement({ tag, attributes }: HtmlElement): void {
+    if (tag === 'a') this.#writeLink(attributes.href ?? '');
+    if (tag === 'blockquote') {
+      this.#endLine();
+      this.#quoteDepth -= 1;
+    }
+  }
+
+  #endStrikethrough(): void {
+    if (this.#marker.endsWith('~~')) this.#marker = this.#marker.slice(0, -2);
+    else if (this.#line !== '') this.#line += '~~';
   }
 
   #writeChildren(element: HtmlElement, inherited: InheritedStyle): void {
@@ -121,7 +146,7 @@ class TextWriter {
     for (const [token] of text.matchAll(
       preservesWhitespace ? /\r?\n|[^\r\n]+/g : /[ \t\r\n]+|[^ \t\r\n]+/g,
     )) {
-      if (preservesWhitespace && token.endsWith('\n')) this.#endLine(this.#line === '');
+      if (preservesWhitespace && token.endsWith('\n')) this.#breakLine();
       else if (!preservesWhitespace && /^[ \t\r\n]/.test(token)) this.#gap ||= ' ';
       else this.#writeWord(token.replaceAll('\u00a0', ' '));
     }
@@ -153,7 +178,12 @@ class TextWriter {
     this.#gap = gap;
   }
 
-  #endLine(wantsEmptyLine: boolean): void {
+  /** An explicit line break, which leaves a blank line if the line is empty. */
+  #breakLine(): void {
+    this.#endLine({ withBlankLine: this.#line === '' });
+  }
+
+  #endLine({ withBlankLine = false } = {}): void {
     const line = this.#line.trimEnd();
     const withQuotePrefix = (depth: number, text: string): string =>
       depth === 0 ? text : `${'>'.repeat(Math.min(depth, QUOTE_DEPTH_MAX))} ${text}`.trimEnd();
@@ -164,7 +194,7 @@ class TextWriter {
       this.#pendingBlankLineDepth = null;
     }
     // A line of nothing but no-break spaces is how Outlook writes an empty line.
-    if (wantsEmptyLine || (line === '' && this.#line !== ''))
+    if (withBlankLine || (line === '' && this.#line !== ''))
       this.#pendingBlankLineDepth = Math.min(
         this.#pendingBlankLineDepth ?? this.#quoteDepth,
         this.#quoteDepth,
