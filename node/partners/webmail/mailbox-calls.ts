@@ -21,48 +21,26 @@ export function createMailboxCalls(
   sessions: ReadonlyMap<string, Session>,
   submittingSession: Parameters<SessionDeps['createComposeCalls']>[0],
 ): SessionCalls {
-  const { store, failedSignIns, awaitedRows, writeNote, createComposeCalls, isGatewayConnected, relay } =
-    deps;
-  const { id: sessionId, mailbox, account, mailboxCounterKey, network } = session;
-
-  async function updateOwner(change: Partial<OwnerRow>): Promise<void> {
-    const row = await store.getMailbox(mailbox);
-    if (!row) return;
-    const owner = mergeOwnerRows(row.owner, { ...EMPTY_OWNER_ROW, ...change });
-    await store.mergeMailbox({ ...row, owner });
-  }
-
-  /** A change of credentials is confirmed only once it would survive the loss of this server. */
-  async function waitForCopy(): Promise<void> {
-    const row = await store.getMailbox(mailbox);
-    if (row && isGatewayConnected()) await awaitedRows.waitForCopy({ key: mailboxKey(mailbox), row });
-  }
-
-  async function endSession({ id }: { readonly id: string }): Promise<void> {
-    const signInRow = (await store.getMailbox(mailbox))?.owner?.signIns.find((signIn) => signIn.id === id);
-    if (signInRow) await updateOwner({ signIns: [{ ...signInRow, endedAtMs: Date.now() }] });
-    const local = sessions.get(id);
-    if (local?.mailbox === mailbox && id !== sessionId) local.process.kill();
-  }
-
-  const notifyPasswordChosen = (passwordVersion: number, atMs: number): void =>
-    writeNote({ note: 'password-chosen', mailbox, atMs, series: passwordVersion });
-
-  const endOtherSessions = (): void => {
-    for (const other of sessions.values())
-      if (other.mailbox === mailbox && other.id !== sessionId) other.process.kill();
-  };
-
-  /** The session process offers these actions only after a password, and this is the second line of defence. */
-  function requirePassword(): void {
-    if (!session.methods.includes('password')) throw new Error('this call needs a sign-in by password');
-  }
-
-  const composeCalls = createComposeCalls(submittingSession);
-
+  const composeCalls = deps.createComposeCalls(submittingSession);
   return {
-    endSession,
-    relay,
+    relay: deps.relay,
+    ...createItemCalls(deps, session),
+    ...createSignInCalls(deps, session, sessions),
+    ...createAccountCalls(deps, session, sessions),
+    ...composeCalls,
+    sendKey(params) {
+      requirePassword(session);
+      return composeCalls.sendKey(params);
+    },
+  };
+}
+
+function createItemCalls(
+  { store, writeNote }: SessionDeps,
+  session: Session,
+): Pick<SessionCalls, 'listItems' | 'listLocked' | 'setFlag' | 'getRemovalReason' | 'setUnread'> {
+  const { mailbox } = session;
+  return {
     // The session cannot use the metadata sealed to the gateways, which is half of each row.
     listItems: async () =>
       (await store.listItems(mailbox))
@@ -76,14 +54,6 @@ export function createMailboxCalls(
         .filter((row) => name === undefined || row.name === name)
         .sort((a, b) => b.atMs - a.atMs)
         .map((row) => ({ name: row.name, signIn: row.signIn ?? DEFAULT_SIGN_IN, token: row.link?.token }));
-    },
-    setVerifiedMethods({ methods }) {
-      session.methods = methods;
-    },
-    ...composeCalls,
-    sendKey(params) {
-      requirePassword();
-      return composeCalls.sendKey(params);
     },
     async setFlag({ name, flag }) {
       const atMs = Date.now();
@@ -120,16 +90,28 @@ export function createMailboxCalls(
       const newAgain = { is: isUnread, atMs: timestampAfter(item.newAgain?.atMs) };
       await store.mergeItem(mailbox, { ...item, newAgain });
     },
-    async setPassword({ lock }) {
-      requirePassword();
-      const atMs = timestampAfter((await store.getMailbox(mailbox))?.chosen?.atMs);
-      session.chosenAtMs = atMs;
-      await store.setChosenPassword(mailbox, lock, atMs);
-      const passwordVersion = (await store.getMailbox(mailbox))?.record.series;
-      endOtherSessions();
-      // Before the note, which makes the gateways withdraw the issued password from every server.
-      await waitForCopy();
-      if (passwordVersion !== undefined) notifyPasswordChosen(passwordVersion, atMs);
+  };
+}
+
+function createSignInCalls(
+  { store, failedSignIns, writeNote, isGatewayConnected }: SessionDeps,
+  session: Session,
+  sessions: ReadonlyMap<string, Session>,
+): Pick<
+  SessionCalls,
+  'endSession' | 'setVerifiedMethods' | 'recordSignIn' | 'recordWrongCode' | 'emailCode' | 'listSignIns'
+> {
+  const { id: sessionId, mailbox, account, mailboxCounterKey, network } = session;
+  return {
+    async endSession({ id }) {
+      const signInRow = (await store.getMailbox(mailbox))?.owner?.signIns.find((signIn) => signIn.id === id);
+      if (signInRow)
+        await updateOwner(store, mailbox, { signIns: [{ ...signInRow, endedAtMs: Date.now() }] });
+      const local = sessions.get(id);
+      if (local?.mailbox === mailbox && id !== sessionId) local.process.kill();
+    },
+    setVerifiedMethods({ methods }) {
+      session.methods = methods;
     },
     async recordSignIn({ about, methods }) {
       const atMs = Date.now();
@@ -137,10 +119,12 @@ export function createMailboxCalls(
       session.state = 'open';
       failedSignIns.recordSuccess(account, atMs);
       if (mailboxCounterKey) failedSignIns.recordSuccess(mailboxCounterKey, atMs);
-      await updateOwner({ signIns: [{ id: sessionId, server: store.id, atMs, about, endedAtMs: null }] });
+      await updateOwner(store, mailbox, {
+        signIns: [{ id: sessionId, server: store.id, atMs, about, endedAtMs: null }],
+      });
       const row = await store.getMailbox(mailbox);
       // Repeat the note: if a crash had lost it, the gateways would expire the invitation and close the account.
-      if (row?.chosen) notifyPasswordChosen(row.record.series, row.chosen.atMs);
+      if (row?.chosen) writeNote(passwordChosenNote(mailbox, row.record.series, row.chosen.atMs));
     },
     recordWrongCode() {
       failedSignIns.recordFailure(account, network, Date.now());
@@ -150,31 +134,64 @@ export function createMailboxCalls(
       writeNote({ note: 'code', mailbox, code, language, atMs: Date.now() });
       return isGatewayConnected();
     },
-    async saveSecondFactor({ sealed }) {
-      // A second factor is used up before the session opens.
-      if (session.state === 'open') requirePassword();
-      const { record, owner } = (await store.getMailbox(mailbox)) ?? {};
-      const atMs = timestampAfter(owner?.second?.atMs);
-      const { twoFactorRemovalVersion } = session;
-      await updateOwner({
-        second: { sealed, publicKey: record?.publicKey ?? '', atMs, afterRemoval: twoFactorRemovalVersion },
-      });
-      await waitForCopy(); // Also for a used code, which would otherwise work again.
-    },
     async listSignIns() {
       const rows = (await store.getMailbox(mailbox))?.owner?.signIns ?? [];
       const isOpen = ({ id, server, endedAtMs, atMs }: (typeof rows)[number]): boolean =>
         endedAtMs === null && (server === store.id ? sessions.has(id) : Date.now() - atMs < SESSION_MS_MAX);
       return rows.map((row): ListedSignIn => ({ ...row, isOpen: isOpen(row) }));
     },
+  };
+}
+
+function createAccountCalls(
+  { store, awaitedRows, writeNote, isGatewayConnected }: SessionDeps,
+  session: Session,
+  sessions: ReadonlyMap<string, Session>,
+): Pick<SessionCalls, 'setPassword' | 'saveSecondFactor' | 'closeAccount'> {
+  const { id: sessionId, mailbox } = session;
+
+  /** A change of credentials is confirmed only once it would survive the loss of this server. */
+  async function waitForCopy(): Promise<void> {
+    const row = await store.getMailbox(mailbox);
+    if (row && isGatewayConnected()) await awaitedRows.waitForCopy({ key: mailboxKey(mailbox), row });
+  }
+
+  const endOtherSessions = (): void => {
+    for (const other of sessions.values())
+      if (other.mailbox === mailbox && other.id !== sessionId) other.process.kill();
+  };
+
+  return {
+    async setPassword({ lock }) {
+      requirePassword(session);
+      const atMs = timestampAfter((await store.getMailbox(mailbox))?.chosen?.atMs);
+      session.chosenAtMs = atMs;
+      await store.setChosenPassword(mailbox, lock, atMs);
+      const passwordVersion = (await store.getMailbox(mailbox))?.record.series;
+      endOtherSessions();
+      // Before the note, which makes the gateways withdraw the issued password from every server.
+      await waitForCopy();
+      if (passwordVersion !== undefined) writeNote(passwordChosenNote(mailbox, passwordVersion, atMs));
+    },
+    async saveSecondFactor({ sealed }) {
+      // A second factor is used up before the session opens.
+      if (session.state === 'open') requirePassword(session);
+      const { record, owner } = (await store.getMailbox(mailbox)) ?? {};
+      const atMs = timestampAfter(owner?.second?.atMs);
+      const { twoFactorRemovalVersion } = session;
+      await updateOwner(store, mailbox, {
+        second: { sealed, publicKey: record?.publicKey ?? '', atMs, afterRemoval: twoFactorRemovalVersion },
+      });
+      await waitForCopy(); // Also for a used code, which would otherwise work again.
+    },
     async closeAccount() {
-      requirePassword();
+      requirePassword(session);
       const row = await store.getMailbox(mailbox);
       if (!row) return;
       const atMs = Date.now();
       // Write the note first, since it could not be repeated once the account is closed.
       writeNote({ note: 'closed', mailbox, atMs });
-      await updateOwner({ closedSeries: row.record.series, signIns: [] });
+      await updateOwner(store, mailbox, { closedSeries: row.record.series, signIns: [] });
       for (const item of await store.listItems(mailbox)) {
         if (isUnread(item)) writeNote(expiredUnreadNote(mailbox, item, atMs));
         await store.mergeItem(mailbox, { ...item, goneAtMs: atMs });
@@ -183,3 +200,22 @@ export function createMailboxCalls(
     },
   };
 }
+
+/** The session process offers these actions only after a password, and this is the second line of defence. */
+function requirePassword({ methods }: Session): void {
+  if (!methods.includes('password')) throw new Error('this call needs a sign-in by password');
+}
+
+async function updateOwner(
+  store: SessionDeps['store'],
+  mailbox: string,
+  change: Partial<OwnerRow>,
+): Promise<void> {
+  const row = await store.getMailbox(mailbox);
+  if (!row) return;
+  const owner = mergeOwnerRows(row.owner, { ...EMPTY_OWNER_ROW, ...change });
+  await store.mergeMailbox({ ...row, owner });
+}
+
+const passwordChosenNote = (mailbox: string, passwordVersion: number, atMs: number) =>
+  ({ note: 'password-chosen', mailbox, atMs, series: passwordVersion }) as const;
