@@ -11,7 +11,14 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
+import {
+  accept,
+  type Decider,
+  type Decision,
+  type Instant,
+  refuse,
+  type Timed,
+} from '#domain/kernel/decider.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import type { RecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
@@ -150,17 +157,8 @@ export const pdfPairDecider: Decider<PdfPairCommand, PdfPairEvent, PdfPair, PdfP
   },
 
   decide(command, pair) {
-    if (command.type === 'EnsurePdfPassword' || command.type === 'SetPdfPassword') {
-      const { sender, recipient, origin, secret, expiresAt, spoolId, number, at } = command;
-      // Callers have already parsed the address strictly; this check only keeps unparsed input out of the event log.
-      if (!/^[^\s@]+@[^\s@]+$|^".*"@[^\s@]+$/.test(recipient)) return refuse('malformed-address');
-      if (pair.version > 0 && (pair.sender !== sender || pair.recipient !== recipient))
-        return refuse('another-pair');
-      if (expiresAt !== null && expiresAt <= at) return refuse('expired');
-      if (command.type === 'EnsurePdfPassword' && currentPassword(pair, at)) return accept();
-      const details = { sender, recipient, origin, secret, expiresAt, spoolId, ...(number && { number }) };
-      return accept({ type: PDF_PASSWORD_EVENT, ...details, at });
-    }
+    if (command.type === 'EnsurePdfPassword' || command.type === 'SetPdfPassword')
+      return decideNewPassword(command, pair);
     if (pair.version === 0) return refuse('unknown');
     const { at } = command;
     switch (command.type) {
@@ -172,19 +170,10 @@ export const pdfPairDecider: Decider<PdfPairCommand, PdfPairEvent, PdfPair, PdfP
       case 'ShowPdfPassword':
         if (!pair.passwords.some(({ version }) => version === command.password)) return refuse('no-password');
         return accept({ type: 'PdfPasswordShown', password: command.password, at });
-      case 'RecordPdfHandOver': {
-        const password = pair.passwords.find((candidate) => candidate.version === command.password);
-        if (!password) return refuse('no-password');
-        return password.handedOver
-          ? accept()
-          : accept({ type: 'PdfPasswordHandedOver', password: command.password, at });
-      }
+      case 'RecordPdfHandOver':
+        return decideHandOver(pair, command.password, at);
       case 'RequestPdfNotice':
-        if (!currentPassword(pair, at)) return refuse('no-password');
-        // A password shared by all senders has no sender to notify, and one that the recipient chose must not be disclosed.
-        if (isAnySender(pair.sender) || pair.passwords.at(-1)?.origin === 'chosen')
-          return refuse('another-pair');
-        return pair.pendingNoticeVersion === null ? accept({ type: 'PdfNoticeAsked', at }) : accept();
+        return decideNoticeRequest(pair, at);
       case 'RecordPdfNotice':
         return pair.pendingNoticeVersion === command.requestVersion
           ? accept({ type: 'PdfNoticeSent', asked: command.requestVersion, at })
@@ -247,6 +236,36 @@ export const pdfPairDecider: Decider<PdfPairCommand, PdfPairEvent, PdfPair, PdfP
     }
   },
 };
+
+type PairDecision = Decision<PdfPairEvent, PdfPairRefusal>;
+
+function decideNewPassword(
+  command: Extract<PdfPairCommand, PdfPasswordDetails>,
+  pair: PdfPair,
+): PairDecision {
+  const { sender, recipient, origin, secret, expiresAt, spoolId, number, at } = command;
+  // Callers have already parsed the address strictly; this check only keeps unparsed input out of the event log.
+  if (!/^[^\s@]+@[^\s@]+$|^".*"@[^\s@]+$/.test(recipient)) return refuse('malformed-address');
+  if (pair.version > 0 && (pair.sender !== sender || pair.recipient !== recipient))
+    return refuse('another-pair');
+  if (expiresAt !== null && expiresAt <= at) return refuse('expired');
+  if (command.type === 'EnsurePdfPassword' && currentPassword(pair, at)) return accept();
+  const details = { sender, recipient, origin, secret, expiresAt, spoolId, ...(number && { number }) };
+  return accept({ type: PDF_PASSWORD_EVENT, ...details, at });
+}
+
+function decideHandOver(pair: PdfPair, version: number, at: Instant): PairDecision {
+  const password = pair.passwords.find((candidate) => candidate.version === version);
+  if (!password) return refuse('no-password');
+  return password.handedOver ? accept() : accept({ type: 'PdfPasswordHandedOver', password: version, at });
+}
+
+function decideNoticeRequest(pair: PdfPair, at: Instant): PairDecision {
+  if (!currentPassword(pair, at)) return refuse('no-password');
+  // A password shared by all senders has no sender to notify, and one that the recipient chose must not be disclosed.
+  if (isAnySender(pair.sender) || pair.passwords.at(-1)?.origin === 'chosen') return refuse('another-pair');
+  return pair.pendingNoticeVersion === null ? accept({ type: 'PdfNoticeAsked', at }) : accept();
+}
 
 function retirePasswords(passwords: readonly PdfPassword[], at: Instant): PdfPassword[] {
   return passwords.map((password) => (password.until === null ? { ...password, until: at } : password));

@@ -11,7 +11,14 @@
  */
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
-import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
+import {
+  accept,
+  type Decider,
+  type Decision,
+  type Instant,
+  refuse,
+  type Timed,
+} from '#domain/kernel/decider.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import type { RecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import type { PasswordLock } from './password-lock.ts';
@@ -219,20 +226,8 @@ export const webmailAccountDecider: Decider<
   decide(command, account) {
     const { at } = command;
     switch (command.type) {
-      case 'OpenWebmailAccount': {
-        if (account.status === 'open') return accept();
-        const { address, publicKey, key, password, lock, spoolId, sender, invitedUntil } = command;
-        if (!/^[^\s@]+@[^\s@]+$|^".*"@[^\s@]+$/.test(address)) return refuse('malformed-address');
-        const created = {
-          password,
-          lock,
-          spoolId,
-          sender,
-          invitedUntil,
-          ...(command.isCodeOnly && { isCodeOnly: true as const }),
-        };
-        return accept({ type: ACCOUNT_OPENED, ...pickNames(command), publicKey, key, ...created, at });
-      }
+      case 'OpenWebmailAccount':
+        return account.status === 'open' ? accept() : decideOpening(command);
       case 'ReopenWebmailAccount':
         if (account.status === 'open') return refuse('already-open');
         if (account.opened === 0) return refuse('unknown');
@@ -251,37 +246,7 @@ export const webmailAccountDecider: Decider<
         if (account.unpublishedVersion !== command.change) return accept();
         return accept({ type: 'WebmailChangeTold', change: command.change, at });
     }
-    if (account.status !== 'open') return refuse('unknown');
-    switch (command.type) {
-      case 'ResetWebmailPassword':
-        return accept(toResetEvent(command));
-      case 'NoteWebmailPassword':
-        if (account.password !== command.password) return accept();
-        return accept({ type: 'WebmailPasswordChosen', at });
-      case 'RecordWebmailHandOver':
-        if (account.handedOver || account.password !== command.password) return accept();
-        return accept({ type: 'WebmailPasswordHandedOver', password: command.password, at });
-      case 'RemindWebmailPartner':
-        // The number deduplicates concurrent reminders from two gateways.
-        if (account.invitedUntil === null || command.number !== account.reminders + 1) return accept();
-        return accept({ type: 'WebmailPartnerReminded', number: command.number, at });
-      case 'SetWebmailLanguage':
-        if (account.language === command.language) return accept();
-        return accept({ type: 'WebmailLanguageSet', language: command.language, at });
-      case 'RemoveWebmailSecondStep':
-        // A partner who has never signed in has no second factor.
-        if (account.invitedUntil !== null) return accept();
-        return accept({ type: 'WebmailSecondStepRemoved', at });
-      case 'CloseWebmailAccount':
-        return accept({ type: 'WebmailAccountClosed', by: command.by, at });
-      case 'SupersedeWebmailAccount':
-        if (account.invitedUntil !== null) return accept({ type: 'WebmailAccountClosed', by: 'gateway', at });
-        return account.isSuperseded ? accept() : accept({ type: 'WebmailAccountSuperseded', at });
-      case 'ExpireWebmailInvitation':
-        if (account.invitedUntil === null) return accept();
-        if (at < account.invitedUntil) return refuse('not-yet');
-        return accept({ type: 'WebmailAccountClosed', by: 'gateway', at });
-    }
+    return account.status === 'open' ? decideForOpenAccount(command, account) : refuse('unknown');
   },
 
   evolve(state, event) {
@@ -383,6 +348,69 @@ export const webmailAccountDecider: Decider<
     }
   },
 };
+
+type AccountDecision = Decision<WebmailAccountEvent, WebmailAccountRefusal>;
+
+function decideOpening(command: OpenedAccount & { readonly at: Instant }): AccountDecision {
+  const { address, publicKey, key, password, lock, spoolId, sender, invitedUntil, at } = command;
+  if (!/^[^\s@]+@[^\s@]+$|^".*"@[^\s@]+$/.test(address)) return refuse('malformed-address');
+  const created = {
+    password,
+    lock,
+    spoolId,
+    sender,
+    invitedUntil,
+    ...(command.isCodeOnly && { isCodeOnly: true as const }),
+  };
+  return accept({ type: ACCOUNT_OPENED, ...pickNames(command), publicKey, key, ...created, at });
+}
+
+/** The commands that apply to an account in any status. */
+type LifecycleCommand = {
+  readonly type:
+    | 'OpenWebmailAccount'
+    | 'ReopenWebmailAccount'
+    | 'EraseWebmailAccount'
+    | 'DiscardWebmailAccount'
+    | 'RecordWebmailChangeTold';
+};
+
+function decideForOpenAccount(
+  command: Exclude<WebmailAccountCommand, LifecycleCommand>,
+  account: WebmailAccount,
+): AccountDecision {
+  const { at } = command;
+  switch (command.type) {
+    case 'ResetWebmailPassword':
+      return accept(toResetEvent(command));
+    case 'NoteWebmailPassword':
+      if (account.password !== command.password) return accept();
+      return accept({ type: 'WebmailPasswordChosen', at });
+    case 'RecordWebmailHandOver':
+      if (account.handedOver || account.password !== command.password) return accept();
+      return accept({ type: 'WebmailPasswordHandedOver', password: command.password, at });
+    case 'RemindWebmailPartner':
+      // The number deduplicates concurrent reminders from two gateways.
+      if (account.invitedUntil === null || command.number !== account.reminders + 1) return accept();
+      return accept({ type: 'WebmailPartnerReminded', number: command.number, at });
+    case 'SetWebmailLanguage':
+      if (account.language === command.language) return accept();
+      return accept({ type: 'WebmailLanguageSet', language: command.language, at });
+    case 'RemoveWebmailSecondStep':
+      // A partner who has never signed in has no second factor.
+      if (account.invitedUntil !== null) return accept();
+      return accept({ type: 'WebmailSecondStepRemoved', at });
+    case 'CloseWebmailAccount':
+      return accept({ type: 'WebmailAccountClosed', by: command.by, at });
+    case 'SupersedeWebmailAccount':
+      if (account.invitedUntil !== null) return accept({ type: 'WebmailAccountClosed', by: 'gateway', at });
+      return account.isSuperseded ? accept() : accept({ type: 'WebmailAccountSuperseded', at });
+    case 'ExpireWebmailInvitation':
+      if (account.invitedUntil === null) return accept();
+      if (at < account.invitedUntil) return refuse('not-yet');
+      return accept({ type: 'WebmailAccountClosed', by: 'gateway', at });
+  }
+}
 
 const pickNames = ({ address, name, suffix }: AccountNames): AccountNames => ({
   address,
