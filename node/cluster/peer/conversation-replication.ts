@@ -71,94 +71,13 @@ interface Target {
   isFailing: boolean;
 }
 
-export function replicateConversations({
-  folder,
-  client,
-  gateways,
-  isTakeoverPending,
-  log,
-}: ReplicationPorts): Replication {
+export function replicateConversations(ports: ReplicationPorts): Replication {
+  const { folder, isTakeoverPending, log } = ports;
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
-  const targets = new Map<string, Target>();
+  const sender = new MarkSender(ports);
+  const catchUp = new CatchUp(ports);
   const received = new Set<string>();
-  /** The listing to catch up with, by gateway. Under load its latest one would always be ahead. */
-  const awaitedListings = new Map<string, Listing>();
   let takeoverFlagUntilMs = -Infinity;
-  let isBehind = true;
-  writeFileSync(catchingUpFlagPath(folder), '', { mode: FILE_MODE });
-
-  function enqueue(names: readonly string[]): void {
-    for (const node of gateways() ?? []) {
-      const target: Target = targets.get(node) ?? {
-        node,
-        pending: new Set(),
-        sizes: null,
-        isSending: false,
-        isFailing: false,
-      };
-      targets.set(node, target);
-      for (const name of names) target.pending.add(name);
-      if (!target.isSending) void sendPending(target);
-    }
-  }
-
-  async function sendPending(target: Target): Promise<void> {
-    const { node, pending } = target;
-    target.isSending = true;
-    try {
-      for (const name of pending) {
-        pending.delete(name);
-        if (await sendFile(target, name)) await sleep(BATCH_DELAY_MS);
-      }
-      target.isFailing = false;
-    } catch (error) {
-      if (!target.isFailing)
-        log.warn(
-          { node, error: (error as Error).message },
-          'cannot copy protected conversations; will retry',
-        );
-      target.isFailing = true;
-      target.sizes = null;
-      await sleep(BATCH_DELAY_MS);
-    }
-    target.isSending = false;
-  }
-
-  /** Returns whether there was anything to send. */
-  async function sendFile(target: Target, name: string): Promise<boolean> {
-    const { node } = target;
-    target.sizes ??= (await fetchListing(node)).sizes;
-    const { sizes } = target;
-    if (sizes === UNSUPPORTED_LISTING.sizes) return false;
-    const path = join(folder, name);
-    let offset = sizes[name] ?? 0;
-    const size = fileSize(path);
-    if (size <= offset) return false;
-    for await (const chunk of createReadStream(path, {
-      start: offset,
-      end: size - 1,
-      highWaterMark: CHUNK_BYTES,
-    })) {
-      const { status } = await client.request(node, {
-        method: 'PUT',
-        path: `/conversations/${name}?at=${offset}`,
-        timeoutMs: TIMEOUT_MS,
-        body: chunk,
-      });
-      if (status >= 300) throw new Error(`status ${status}`);
-      offset += chunk.length;
-    }
-    sizes[name] = offset;
-    return true;
-  }
-
-  async function fetchListing(node: string): Promise<Listing> {
-    const request = { method: 'GET', path: '/conversations', timeoutMs: TIMEOUT_MS } as const;
-    const { status, body } = await client.request(node, request);
-    if (status === 404) return UNSUPPORTED_LISTING;
-    if (status >= 300) throw new Error(`status ${status}`);
-    return listingSchema.parse(JSON.parse(body.toString('utf8')));
-  }
 
   /** Several gateways may send the same bytes, so they are written at their offset instead of being appended. */
   async function receive({ path: [name = ''], query, body }: PeerRequest): Promise<PeerReply> {
@@ -178,34 +97,6 @@ export function replicateConversations({
     return { status: 204 };
   }
 
-  function compareAll(): void {
-    for (const target of targets.values()) target.sizes = null;
-    enqueue([...fileSizes(folder).keys()].filter((name) => !isExpired(name, Date.now())));
-  }
-
-  /** Returns the gateway's listing once everything in it has arrived here, and otherwise null. */
-  async function getListingIfComplete(node: string): Promise<Listing | null> {
-    const listing = awaitedListings.get(node) ?? (await fetchListing(node).catch(() => null));
-    if (!listing) return null;
-    const ownSizes = fileSizes(folder);
-    const hasAll = Object.entries(listing.sizes).every(
-      ([name, size]) => isExpired(name, Date.now()) || size <= (ownSizes.get(name) ?? 0),
-    );
-    if (hasAll && listing.isBehind) awaitedListings.delete(node);
-    else awaitedListings.set(node, listing);
-    return hasAll ? listing : null;
-  }
-
-  /** One gateway that is up to date is enough. Otherwise any of them may have marks that the rest lack. */
-  async function checkCaughtUp(): Promise<void> {
-    const nodes = isBehind ? gateways() : null;
-    if (nodes === null) return;
-    const listings = await Promise.all(nodes.map(getListingIfComplete));
-    if (listings.includes(null) && !listings.some((listing) => listing?.isBehind === false)) return;
-    rmSync(catchingUpFlagPath(folder), { force: true });
-    isBehind = false;
-  }
-
   function flagTakeover(): void {
     const path = takeoverFlagPath(folder);
     if (isTakeoverPending()) takeoverFlagUntilMs = performance.now() + ADOPTION_GRACE_MS;
@@ -214,11 +105,11 @@ export function replicateConversations({
   }
 
   const watcher = watch(folder, (_event, name) => {
-    if (name && isMarkFile(name) && !received.has(name)) enqueue([name]);
+    if (name && isMarkFile(name) && !received.has(name)) sender.enqueue([name]);
   });
   watcher.on('error', ({ message }) => log.warn({ error: message }, 'cannot watch protected conversations'));
   const listFiles = async (): Promise<PeerReply> =>
-    jsonReply({ sizes: Object.fromEntries(fileSizes(folder)), isBehind } satisfies Listing);
+    jsonReply({ sizes: Object.fromEntries(fileSizes(folder)), isBehind: catchUp.isBehind } satisfies Listing);
   return {
     routes: [
       { method: 'GET', prefix: 'conversations', handle: listFiles },
@@ -226,14 +117,147 @@ export function replicateConversations({
     ],
     jobs: [
       { name: 'flag a pending takeover', intervalMs: CATCH_UP_POLL_MS, run: flagTakeover },
-      { name: 'copy protected conversations', intervalMs: COMPARE_INTERVAL_MS, run: compareAll },
+      {
+        name: 'copy protected conversations',
+        intervalMs: COMPARE_INTERVAL_MS,
+        run: () => sender.compareAll(),
+      },
       {
         name: 'catch up on protected conversations',
         intervalMs: CATCH_UP_POLL_MS,
-        run: checkCaughtUp,
+        run: () => catchUp.check(),
         detached: true,
       },
     ],
     close: () => watcher.close(),
   };
+}
+
+/** Extends the other gateways' files to the size of the local ones. */
+class MarkSender {
+  readonly #ports: ReplicationPorts;
+  readonly #targets = new Map<string, Target>();
+
+  constructor(ports: ReplicationPorts) {
+    this.#ports = ports;
+  }
+
+  enqueue(names: readonly string[]): void {
+    for (const node of this.#ports.gateways() ?? []) {
+      const target: Target = this.#targets.get(node) ?? {
+        node,
+        pending: new Set(),
+        sizes: null,
+        isSending: false,
+        isFailing: false,
+      };
+      this.#targets.set(node, target);
+      for (const name of names) target.pending.add(name);
+      if (!target.isSending) void this.#sendPending(target);
+    }
+  }
+
+  compareAll(): void {
+    for (const target of this.#targets.values()) target.sizes = null;
+    this.enqueue([...fileSizes(this.#ports.folder).keys()].filter((name) => !isExpired(name, Date.now())));
+  }
+
+  async #sendPending(target: Target): Promise<void> {
+    const { node, pending } = target;
+    target.isSending = true;
+    try {
+      for (const name of pending) {
+        pending.delete(name);
+        if (await this.#sendFile(target, name)) await sleep(BATCH_DELAY_MS);
+      }
+      target.isFailing = false;
+    } catch (error) {
+      if (!target.isFailing)
+        this.#ports.log.warn(
+          { node, error: (error as Error).message },
+          'cannot copy protected conversations; will retry',
+        );
+      target.isFailing = true;
+      target.sizes = null;
+      await sleep(BATCH_DELAY_MS);
+    }
+    target.isSending = false;
+  }
+
+  /** Returns whether there was anything to send. */
+  async #sendFile(target: Target, name: string): Promise<boolean> {
+    const { node } = target;
+    target.sizes ??= (await fetchListing(this.#ports.client, node)).sizes;
+    const { sizes } = target;
+    if (sizes === UNSUPPORTED_LISTING.sizes) return false;
+    const path = join(this.#ports.folder, name);
+    let offset = sizes[name] ?? 0;
+    const size = fileSize(path);
+    if (size <= offset) return false;
+    for await (const chunk of createReadStream(path, {
+      start: offset,
+      end: size - 1,
+      highWaterMark: CHUNK_BYTES,
+    })) {
+      const { status } = await this.#ports.client.request(node, {
+        method: 'PUT',
+        path: `/conversations/${name}?at=${offset}`,
+        timeoutMs: TIMEOUT_MS,
+        body: chunk,
+      });
+      if (status >= 300) throw new Error(`status ${status}`);
+      offset += chunk.length;
+    }
+    sizes[name] = offset;
+    return true;
+  }
+}
+
+/** Keeps the flag file from the start until this gateway has the marks of the others. */
+class CatchUp {
+  readonly #ports: ReplicationPorts;
+  /** The listing to catch up with, by gateway. Under load its latest one would always be ahead. */
+  readonly #awaitedListings = new Map<string, Listing>();
+  #isBehind = true;
+
+  constructor(ports: ReplicationPorts) {
+    this.#ports = ports;
+    writeFileSync(catchingUpFlagPath(ports.folder), '', { mode: FILE_MODE });
+  }
+
+  get isBehind(): boolean {
+    return this.#isBehind;
+  }
+
+  /** One gateway that is up to date is enough. Otherwise any of them may have marks that the rest lack. */
+  async check(): Promise<void> {
+    const nodes = this.#isBehind ? this.#ports.gateways() : null;
+    if (nodes === null) return;
+    const listings = await Promise.all(nodes.map((node) => this.#getListingIfComplete(node)));
+    if (listings.includes(null) && !listings.some((listing) => listing?.isBehind === false)) return;
+    rmSync(catchingUpFlagPath(this.#ports.folder), { force: true });
+    this.#isBehind = false;
+  }
+
+  /** Returns the gateway's listing once everything in it has arrived here, and otherwise null. */
+  async #getListingIfComplete(node: string): Promise<Listing | null> {
+    const listing =
+      this.#awaitedListings.get(node) ?? (await fetchListing(this.#ports.client, node).catch(() => null));
+    if (!listing) return null;
+    const ownSizes = fileSizes(this.#ports.folder);
+    const hasAll = Object.entries(listing.sizes).every(
+      ([name, size]) => isExpired(name, Date.now()) || size <= (ownSizes.get(name) ?? 0),
+    );
+    if (hasAll && listing.isBehind) this.#awaitedListings.delete(node);
+    else this.#awaitedListings.set(node, listing);
+    return hasAll ? listing : null;
+  }
+}
+
+async function fetchListing(client: ReplicationPorts['client'], node: string): Promise<Listing> {
+  const request = { method: 'GET', path: '/conversations', timeoutMs: TIMEOUT_MS } as const;
+  const { status, body } = await client.request(node, request);
+  if (status === 404) return UNSUPPORTED_LISTING;
+  if (status >= 300) throw new Error(`status ${status}`);
+  return listingSchema.parse(JSON.parse(body.toString('utf8')));
 }
