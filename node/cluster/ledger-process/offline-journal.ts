@@ -70,51 +70,19 @@ export interface OpenJournal extends OfflinePort {
   close(): Promise<void>;
 }
 
-export function openOfflineJournal({ layout, limitMs, log, isSupported, nowMs }: JournalDeps): OpenJournal {
-  const file = new SyncedLines(layout.offlineJournal);
+export function openOfflineJournal(deps: JournalDeps): OpenJournal {
+  const { log } = deps;
+  const file = new JournalFile(deps.layout.offlineJournal);
   const lock = new Lock();
-  let journal = emptyJournal();
-  let archived: readonly Journal[] = [];
-  const allJournals = (): Journal[] => [...archived, journal];
-  for (const line of file.read()) applyLine(line);
-  let savedContactMs = Number(readTextIfExists(layout.majorityContact)) || null;
-  let contactMs = savedContactMs;
-  let outageSinceMs: number | null = null;
+  const contact = new MajorityContact(deps);
 
-  function applyLine(line: unknown): void {
-    const entry = lineSchema.parse(line);
-    journal.lines.push(line);
-    if ('setAside' in entry) {
-      archived = [...archived, journal];
-      journal = emptyJournal();
-      return;
-    }
-    if (journal.base === null || entry.base < journal.base) journal.base = entry.base;
-    journal.generation = Math.min(journal.generation, entry.generation);
-    journal.bytes += JSON.stringify(line).length;
-    if ('events' in entry) {
-      journal.changes.set(entry.events[0]!.id, entry.events);
-      for (const event of entry.events)
-        journal.streams.set(event.stream, [...(journal.streams.get(event.stream) ?? []), event]);
-    } else journal.dataKeys.set(entry.owner, entry);
-  }
-
-  /** Uses the absolute time difference, so that setting the clock back does not extend the limit for long. */
   const isWithinLimits = (): boolean =>
-    limitMs !== 'off' &&
-    contactMs !== null &&
-    Math.abs(nowMs() - contactMs) < limitMs &&
-    allJournals().reduce((sum, { bytes }) => sum + bytes, 0) < JOURNAL_BYTES_MAX;
+    contact.isRecent() && file.all.reduce((sum, { bytes }) => sum + bytes, 0) < JOURNAL_BYTES_MAX;
 
   function status(): OfflineStatus {
-    const isCutOff =
-      log.status().writeBlocker === 'no-quorum' &&
-      outageSinceMs !== null &&
-      Math.abs(nowMs() - outageSinceMs) >= OUTAGE_MIN_MS;
-    const untilMs = limitMs === 'off' || contactMs === null ? null : contactMs + limitMs;
-    const changes = allJournals().reduce((sum, entry) => sum + entry.changes.size, 0);
-    const upToDateAtMs = contactMs === null ? null : contactMs - OUTAGE_DETECTION_MS;
-    return { active: isCutOff && isWithinLimits(), untilMs, changes, upToDateAtMs };
+    const { untilMs, upToDateAtMs } = contact;
+    const changes = file.all.reduce((sum, journal) => sum + journal.changes.size, 0);
+    return { active: contact.isCutOff() && isWithinLimits(), untilMs, changes, upToDateAtMs };
   }
 
   /** Also accepts lines while there is a majority, because the gateway works offline until its merge is complete. */
@@ -123,34 +91,22 @@ export function openOfflineJournal({ layout, limitMs, log, isSupported, nowMs }:
     if (!isWithinLimits() || (writeBlocker !== null && writeBlocker !== 'no-quorum'))
       throw new LogError('no-quorum', reason || 'changes made offline are being merged');
     await file.append(line);
-    applyLine(line);
   }
 
   return {
     status: async () => status(),
-    async poll() {
-      const { writable, writeBlocker, mode, localHead, quorumHead } = log.status();
-      outageSinceMs = writeBlocker === 'no-quorum' ? (outageSinceMs ?? nowMs()) : null;
-      if (!writable || mode === 'single' || localHead < (quorumHead ?? 0n)) return;
-      const now = nowMs();
-      if (savedContactMs === null || Math.abs(now - savedContactMs) >= SAVE_CONTACT_INTERVAL_MS) {
-        if (!(await isSupported())) return;
-        writeDurable(layout.majorityContact, String(now));
-        savedContactMs = now;
-      }
-      contactMs = now;
-    },
-    read: () => lock.run(async () => toOfflineJournals(journal)[0] ?? null),
-    readArchived: () => lock.run(async () => archived.flatMap(toOfflineJournals)),
+    poll: () => contact.poll(),
+    read: () => lock.run(async () => toOfflineJournals(file.current)[0] ?? null),
+    readArchived: () => lock.run(async () => file.archived.flatMap(toOfflineJournals)),
     addChange: (batch, base) =>
       lock.run(async () => {
-        if (journal.changes.has(batch[0]?.id ?? '')) return;
+        if (file.current.changes.has(batch[0]?.id ?? '')) return;
         const events = batch.map((event) => ({ ...event, payload: Buffer.from(event.payload).toString() }));
         await add({ base: String(base), generation: log.status().generation, events });
       }),
     addDataKey: (key) =>
       lock.run(async () => {
-        const existing = journal.dataKeys.get(key.owner);
+        const existing = file.current.dataKeys.get(key.owner);
         if (existing) return existing;
         const wrapped = Buffer.from(key.wrapped).toString('base64url');
         const { localHead, generation } = log.status();
@@ -158,12 +114,11 @@ export function openOfflineJournal({ layout, limitMs, log, isSupported, nowMs }:
         return key;
       }),
     dataKey: async (subject) =>
-      allJournals()
-        .flatMap(({ dataKeys }) => [...dataKeys.values()])
-        .find((key) => key.subject === subject)?.wrapped ?? null,
+      file.all.flatMap(({ dataKeys }) => [...dataKeys.values()]).find((key) => key.subject === subject)
+        ?.wrapped ?? null,
     async readStream(stream) {
       // Read first: a merge empties the journal after appending to the log.
-      const pending = allJournals().flatMap(({ streams }) => streams.get(stream) ?? []);
+      const pending = file.all.flatMap(({ streams }) => streams.get(stream) ?? []);
       const recorded = await log.readStream(stream);
       const missing = pending.filter(({ id }) => !recorded.some((event) => event.id === id));
       return [...recorded, ...missing.map((event, i) => asStoredEvent(event, 0n, recorded.length + i + 1))];
@@ -171,7 +126,7 @@ export function openOfflineJournal({ layout, limitMs, log, isSupported, nowMs }:
     async readUnmerged(prefixes) {
       const { localHead } = log.status();
       const unmerged: NewEvent[] = [];
-      for (const { base, streams } of allJournals()) {
+      for (const { base, streams } of file.all) {
         for (const [stream, events] of [...streams]) {
           if (!prefixes.some((prefix) => stream.startsWith(prefix))) continue;
           const recorded = base === localHead ? [] : await log.readStream(stream);
@@ -183,28 +138,135 @@ export function openOfflineJournal({ layout, limitMs, log, isSupported, nowMs }:
     },
     clear: (entries) =>
       lock.run(async () => {
-        if (entries !== journal.changes.size + journal.dataKeys.size) return false;
-        await file.rewrite(archived.flatMap(({ lines }) => lines));
-        journal = emptyJournal();
+        if (entries !== file.current.changes.size + file.current.dataKeys.size) return false;
+        await file.clearCurrent();
         return true;
       }),
     archive: () =>
       lock.run(async () => {
-        if (journal.base === null) return;
-        const line: Line = { setAside: true };
-        await file.append(line);
-        applyLine(line);
+        if (file.current.base !== null) await file.append({ setAside: true });
       }),
-    deleteArchived: (id) =>
-      lock.run(async () => {
-        const remaining = archived.filter((candidate) =>
-          toOfflineJournals(candidate).some((contents) => journalId(contents) !== id),
-        );
-        await file.rewrite([...remaining, journal].flatMap(({ lines }) => lines));
-        archived = remaining;
-      }),
+    deleteArchived: (id) => lock.run(() => file.deleteArchived(id)),
     close: () => lock.run(() => file.close()),
   };
+}
+
+/** Tracks the last contact with a majority, and the current outage. */
+class MajorityContact {
+  readonly #deps: JournalDeps;
+  #savedContactMs: number | null;
+  #contactMs: number | null;
+  #outageSinceMs: number | null = null;
+
+  constructor(deps: JournalDeps) {
+    this.#deps = deps;
+    this.#savedContactMs = Number(readTextIfExists(deps.layout.majorityContact)) || null;
+    this.#contactMs = this.#savedContactMs;
+  }
+
+  /** When offline changes stop being allowed. */
+  get untilMs(): number | null {
+    const { limitMs } = this.#deps;
+    return limitMs === 'off' || this.#contactMs === null ? null : this.#contactMs + limitMs;
+  }
+
+  get upToDateAtMs(): number | null {
+    return this.#contactMs === null ? null : this.#contactMs - OUTAGE_DETECTION_MS;
+  }
+
+  /** Uses the absolute time difference, so that setting the clock back does not extend the limit for long. */
+  isRecent(): boolean {
+    const { limitMs, nowMs } = this.#deps;
+    return limitMs !== 'off' && this.#contactMs !== null && Math.abs(nowMs() - this.#contactMs) < limitMs;
+  }
+
+  isCutOff(): boolean {
+    const { log, nowMs } = this.#deps;
+    return (
+      log.status().writeBlocker === 'no-quorum' &&
+      this.#outageSinceMs !== null &&
+      Math.abs(nowMs() - this.#outageSinceMs) >= OUTAGE_MIN_MS
+    );
+  }
+
+  async poll(): Promise<void> {
+    const { layout, log, isSupported, nowMs } = this.#deps;
+    const { writable, writeBlocker, mode, localHead, quorumHead } = log.status();
+    this.#outageSinceMs = writeBlocker === 'no-quorum' ? (this.#outageSinceMs ?? nowMs()) : null;
+    if (!writable || mode === 'single' || localHead < (quorumHead ?? 0n)) return;
+    const now = nowMs();
+    if (this.#savedContactMs === null || Math.abs(now - this.#savedContactMs) >= SAVE_CONTACT_INTERVAL_MS) {
+      if (!(await isSupported())) return;
+      writeDurable(layout.majorityContact, String(now));
+      this.#savedContactMs = now;
+    }
+    this.#contactMs = now;
+  }
+}
+
+/** The file, and the journals that its lines add up to. The caller runs one change at a time. */
+class JournalFile {
+  readonly #lines: SyncedLines;
+  #current = emptyJournal();
+  #archived: readonly Journal[] = [];
+
+  constructor(path: string) {
+    this.#lines = new SyncedLines(path);
+    for (const line of this.#lines.read()) this.#apply(line);
+  }
+
+  get current(): Readonly<Journal> {
+    return this.#current;
+  }
+
+  get archived(): readonly Journal[] {
+    return this.#archived;
+  }
+
+  get all(): readonly Journal[] {
+    return [...this.#archived, this.#current];
+  }
+
+  async append(line: Line): Promise<void> {
+    await this.#lines.append(line);
+    this.#apply(line);
+  }
+
+  async clearCurrent(): Promise<void> {
+    await this.#lines.rewrite(this.#archived.flatMap(({ lines }) => lines));
+    this.#current = emptyJournal();
+  }
+
+  async deleteArchived(id: string): Promise<void> {
+    const remaining = this.#archived.filter((candidate) =>
+      toOfflineJournals(candidate).some((contents) => journalId(contents) !== id),
+    );
+    await this.#lines.rewrite([...remaining, this.#current].flatMap(({ lines }) => lines));
+    this.#archived = remaining;
+  }
+
+  close(): Promise<void> {
+    return this.#lines.close();
+  }
+
+  #apply(line: unknown): void {
+    const entry = lineSchema.parse(line);
+    const journal = this.#current;
+    journal.lines.push(line);
+    if ('setAside' in entry) {
+      this.#archived = [...this.#archived, journal];
+      this.#current = emptyJournal();
+      return;
+    }
+    if (journal.base === null || entry.base < journal.base) journal.base = entry.base;
+    journal.generation = Math.min(journal.generation, entry.generation);
+    journal.bytes += JSON.stringify(line).length;
+    if ('events' in entry) {
+      journal.changes.set(entry.events[0]!.id, entry.events);
+      for (const event of entry.events)
+        journal.streams.set(event.stream, [...(journal.streams.get(event.stream) ?? []), event]);
+    } else journal.dataKeys.set(entry.owner, entry);
+  }
 }
 
 interface Journal {
