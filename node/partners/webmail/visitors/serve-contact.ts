@@ -12,7 +12,15 @@ import { visitorTexts } from './texts.ts';
 import { codePage, problemPage, sentPage, startPage } from './visitor-pages.ts';
 import type { VisitorSite } from './visitor-site.ts';
 
+/** What the visitor entered to get the latest code. */
+interface PendingEntry {
+  readonly address: string;
+  readonly label: string;
+}
+
 interface ContactRequest {
+  readonly site: VisitorSite;
+  readonly cookies: ReturnType<typeof createContactCookies>;
   readonly request: FastifyRequest;
   readonly reply: FastifyReply;
   readonly context: PageContext;
@@ -26,9 +34,7 @@ const readField = ({ body }: FastifyRequest, name: string, charsMax: number): st
   body instanceof URLSearchParams ? (body.get(name) ?? '').trim().slice(0, charsMax) : '';
 
 export function serveContact(app: FastifyInstance, site: VisitorSite, serveForm: ServeForm): void {
-  const { hostPrefix, setForSession, remove } = createCookieWriter(site.isTls);
-  const pendingCookie = `${hostPrefix}sealgate-contact-code`;
-  const ticketCookie = `${hostPrefix}sealgate-contact`;
+  const cookies = createContactCookies(site.isTls);
   const listPages = async () => (await site.settings())?.contact?.pages ?? [];
   const sendNotFound = async (request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> =>
     sendPage(reply, 404, problemPage(await site.loadPageContext(request, null), 'noPage'));
@@ -48,65 +54,9 @@ export function serveContact(app: FastifyInstance, site: VisitorSite, serveForm:
         if (!contactPage) return sendNotFound(request, reply);
         const path = `contact/${contactPage.domain}`;
         const context = await site.loadPageContext(request, `${path}${step}`, contactPage.domain);
-        return serve({ request, reply, context, path, ...contactPage });
+        return serve({ site, cookies, request, reply, context, path, ...contactPage });
       },
     });
-  }
-
-  /** What the visitor entered to get the latest code. */
-  function readPendingEntry(request: FastifyRequest): { address: string; label: string } | null {
-    const parts = getCookie(request, pendingCookie)?.split('.') ?? [];
-    const [address, label] = parts.map((text) => Buffer.from(text, 'base64url').toString());
-    return address && label ? { address, label } : null;
-  }
-
-  async function sendCode({
-    request,
-    reply,
-    context,
-    domain,
-    path,
-    labels,
-  }: ContactRequest): Promise<FastifyReply> {
-    const { language } = context;
-    const t = visitorTexts(language);
-    const entered = { address: readField(request, 'address', 320), label: readField(request, 'mailbox', 80) };
-    const result = await site.call(request, SEND_CONTACT_CODE, {
-      ...entered,
-      domain,
-      language,
-      peer: request.ip,
-    });
-    const showFormError = (status: number, error: string): FastifyReply =>
-      sendPage(reply, status, startPage(context, { path, labels, ...entered }, error));
-    if (result === null) return showFormError(503, t('problems.unavailable.text'));
-    if (result.kind === 'tooManyCodes') {
-      const error = t('contact.tooManyCodes', { time: formatWait(language, result.waitMs) });
-      if (readPendingEntry(request)?.address !== entered.address) return showFormError(429, error);
-      // The last code may still arrive.
-      const codeContext = { ...context, returnPath: `${path}/code` };
-      return sendPage(reply, 429, codePage(codeContext, { path, ...entered }, error));
-    }
-    if (result.kind !== 'sent') return showFormError(422, t(`contact.${result.kind}`));
-    const encoded = [entered.address, entered.label].map((text) => Buffer.from(text).toString('base64url'));
-    setForSession(reply, pendingCookie, encoded.join('.'));
-    return reply.redirect(`${context.root}${path}/code`, 303);
-  }
-
-  async function serveCode({ request, reply, context, domain, path }: ContactRequest): Promise<FastifyReply> {
-    const pending = readPendingEntry(request);
-    if (pending === null) return reply.redirect(`${context.root}${path}`, 303);
-    const show = (status: number, error: string | null): FastifyReply =>
-      sendPage(reply, status, codePage(context, { path, ...pending }, error));
-    if (request.method !== 'POST') return show(200, null);
-    const t = visitorTexts(context.language);
-    const params = { ...pending, domain, code: readField(request, 'code', 40) };
-    const result = await site.call(request, CHECK_CONTACT_CODE, params);
-    if (result === null) return show(503, t('problems.unavailable.text'));
-    if (result.kind !== 'correct') return show(403, t(`contact.${result.kind}`));
-    remove(reply, pendingCookie);
-    setForSession(reply, ticketCookie, result.ticket);
-    return reply.redirect(`${context.root}${path}/write`, 303);
   }
 
   /** The short URL, for a host name that serves only one contact page. */
@@ -132,7 +82,7 @@ export function serveContact(app: FastifyInstance, site: VisitorSite, serveForm:
     sendPage(reply, 200, sentPage(context, { path: `${path}/write`, startPath: path }, isPending(request))),
   );
   route('POST', '/sign-out', ({ reply, context, path }) => {
-    remove(reply, ticketCookie);
+    cookies.removeTicket(reply);
     return reply.redirect(`${context.root}${path}`, 303);
   });
   // Also served when the page has been removed, so that the text of an open form is returned.
@@ -141,7 +91,7 @@ export function serveContact(app: FastifyInstance, site: VisitorSite, serveForm:
     url: '/contact/:domain(^[a-z0-9.-]+$)/write',
     handler(request, reply) {
       const domain = encodeURIComponent(request.params.domain);
-      const ticket = getCookie(request, ticketCookie);
+      const ticket = cookies.getTicket(request);
       const startPath = `contact/${domain}`;
       return serveForm(request, reply, {
         pass: ticket === null ? null : { ticket },
@@ -152,4 +102,68 @@ export function serveContact(app: FastifyInstance, site: VisitorSite, serveForm:
       });
     },
   });
+}
+
+async function sendCode(contactRequest: ContactRequest): Promise<FastifyReply> {
+  const { site, cookies, request, reply, context, domain, path, labels } = contactRequest;
+  const { language } = context;
+  const t = visitorTexts(language);
+  const entered = { address: readField(request, 'address', 320), label: readField(request, 'mailbox', 80) };
+  const result = await site.call(request, SEND_CONTACT_CODE, {
+    ...entered,
+    domain,
+    language,
+    peer: request.ip,
+  });
+  const showFormError = (status: number, error: string): FastifyReply =>
+    sendPage(reply, status, startPage(context, { path, labels, ...entered }, error));
+  if (result === null) return showFormError(503, t('problems.unavailable.text'));
+  if (result.kind === 'tooManyCodes') {
+    const error = t('contact.tooManyCodes', { time: formatWait(language, result.waitMs) });
+    if (cookies.getPendingEntry(request)?.address !== entered.address) return showFormError(429, error);
+    // The last code may still arrive.
+    const codeContext = { ...context, returnPath: `${path}/code` };
+    return sendPage(reply, 429, codePage(codeContext, { path, ...entered }, error));
+  }
+  if (result.kind !== 'sent') return showFormError(422, t(`contact.${result.kind}`));
+  cookies.setPendingEntry(reply, entered);
+  return reply.redirect(`${context.root}${path}/code`, 303);
+}
+
+async function serveCode(contactRequest: ContactRequest): Promise<FastifyReply> {
+  const { site, cookies, request, reply, context, domain, path } = contactRequest;
+  const pending = cookies.getPendingEntry(request);
+  if (pending === null) return reply.redirect(`${context.root}${path}`, 303);
+  const show = (status: number, error: string | null): FastifyReply =>
+    sendPage(reply, status, codePage(context, { path, ...pending }, error));
+  if (request.method !== 'POST') return show(200, null);
+  const t = visitorTexts(context.language);
+  const params = { ...pending, domain, code: readField(request, 'code', 40) };
+  const result = await site.call(request, CHECK_CONTACT_CODE, params);
+  if (result === null) return show(503, t('problems.unavailable.text'));
+  if (result.kind !== 'correct') return show(403, t(`contact.${result.kind}`));
+  cookies.removePendingEntry(reply);
+  cookies.setTicket(reply, result.ticket);
+  return reply.redirect(`${context.root}${path}/write`, 303);
+}
+
+function createContactCookies(isTls: boolean) {
+  const { hostPrefix, setForSession, remove } = createCookieWriter(isTls);
+  const pendingCookie = `${hostPrefix}sealgate-contact-code`;
+  const ticketCookie = `${hostPrefix}sealgate-contact`;
+  return {
+    getPendingEntry(request: FastifyRequest): PendingEntry | null {
+      const parts = getCookie(request, pendingCookie)?.split('.') ?? [];
+      const [address, label] = parts.map((text) => Buffer.from(text, 'base64url').toString());
+      return address && label ? { address, label } : null;
+    },
+    setPendingEntry(reply: FastifyReply, { address, label }: PendingEntry): void {
+      const encoded = [address, label].map((text) => Buffer.from(text).toString('base64url'));
+      setForSession(reply, pendingCookie, encoded.join('.'));
+    },
+    removePendingEntry: (reply: FastifyReply) => remove(reply, pendingCookie),
+    getTicket: (request: FastifyRequest) => getCookie(request, ticketCookie),
+    setTicket: (reply: FastifyReply, ticket: string) => setForSession(reply, ticketCookie, ticket),
+    removeTicket: (reply: FastifyReply) => remove(reply, ticketCookie),
+  };
 }
