@@ -55,7 +55,7 @@ export class Checkpoints {
     closed: AbortSignal,
   ): Promise<Checkpoints> {
     const checkpoints = new Checkpoints(store, context, closed);
-    const [last] = await store.db.entries(sideRange('checkpoints'), 1, true);
+    const last = await store.db.lastEntry(sideRange('checkpoints'));
     if (last) checkpoints.#lastPosition = last[0].readBigUInt64BE(1);
     void checkpoints.#follow();
     return checkpoints;

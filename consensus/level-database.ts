@@ -56,7 +56,7 @@ export class LevelDatabase {
   }
 
   /** Up to `limit` entries of a range, in order. Returns fewer if they are large. */
-  entries(range: KeyRange, limit: number, reverse = false): Promise<[Buffer, Buffer][]> {
+  entries(range: KeyRange, limit: number, { reverse = false } = {}): Promise<[Buffer, Buffer][]> {
     return this.#read(async (db) => {
       const iterator = db.iterator({ ...range, reverse, limit, highWaterMarkBytes: READ_BYTES });
       try {
@@ -65,6 +65,10 @@ export class LevelDatabase {
         await iterator.close();
       }
     });
+  }
+
+  async lastEntry(range: KeyRange): Promise<[Buffer, Buffer] | undefined> {
+    return (await this.entries(range, 1, { reverse: true }))[0];
   }
 
   /** Like `entries`, without the keys. */

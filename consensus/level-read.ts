@@ -64,7 +64,7 @@ export function createLookups(store: LevelStore): LogLookups {
 
 /** The number of events in a stream; 0 if it does not exist. */
 async function streamVersion(store: LevelStore, stream: string): Promise<number> {
-  const [last] = await store.db.entries(streamRange(stream), 1, true);
+  const last = await store.db.lastEntry(streamRange(stream));
   if (!last) return 0;
   const version = parseStreamKeyVersion(last[0]);
   return (await readIndexedEvent(store, last, stream, version)) ? version : streamVersion(store, stream);

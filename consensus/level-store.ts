@@ -256,7 +256,7 @@ export class LevelStore {
   }
 
   async #readRedactionState(): Promise<void> {
-    const [last] = await this.db.entries(streamRange(REDACTION_STREAM), 1, true);
+    const last = await this.db.lastEntry(streamRange(REDACTION_STREAM));
     this.#lastRedaction = (last && readPosition(last[1])) ?? 0n;
     this.#needsPurge = (await this.db.get(PURGE_KEY)) !== undefined;
   }

@@ -99,7 +99,7 @@ function compareWithHeadFile(
 }
 
 async function lastPosition(db: LevelDatabase): Promise<Position> {
-  const [last] = await db.entries({ gte: eventKey(0n), lte: eventKey(2n ** 64n - 1n) }, 1, true);
+  const last = await db.lastEntry({ gte: eventKey(0n), lte: eventKey(2n ** 64n - 1n) });
   return last ? parseEventKey(last[0]) : 0n;
 }
 
@@ -132,7 +132,9 @@ async function checkRecentEvents(db: LevelDatabase, state: LogState): Promise<Da
   while (expected > 0n && bytes < UNFLUSHED_BYTES) {
     let entries: [Buffer, Buffer][];
     try {
-      entries = await db.entries({ gte: eventKey(1n), lte: eventKey(expected) }, CHECK_EVENTS, true);
+      entries = await db.entries({ gte: eventKey(1n), lte: eventKey(expected) }, CHECK_EVENTS, {
+        reverse: true,
+      });
     } catch (error) {
       if (damage) return damage; // A log that is known to be damaged still opens.
       throw error;

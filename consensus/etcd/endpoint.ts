@@ -107,7 +107,7 @@ export class Endpoint {
         (bytes) => bytes,
         (bytes) => method.decode(bytes),
         payload,
-        createMetadata(options.leaderless ?? false),
+        createMetadata(options),
         { deadline: Date.now() + Math.max(1, deadlineMs - performance.now()) },
         (error, response) => {
           signal?.removeEventListener('abort', abort);
@@ -143,7 +143,7 @@ export class Endpoint {
       path,
       toBuffer,
       (bytes) => bytes,
-      createMetadata(false),
+      createMetadata({ leaderless: false }),
       deadline,
     );
   }
@@ -200,7 +200,7 @@ export class Endpoint {
 }
 
 /** With `hasleader`, a member without a leader rejects the call immediately instead of letting it time out. */
-function createMetadata(leaderless: boolean): Metadata {
+function createMetadata({ leaderless }: { readonly leaderless?: boolean }): Metadata {
   const fields = new Metadata();
   if (!leaderless) fields.set('hasleader', 'true');
   return fields;

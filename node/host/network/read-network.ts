@@ -78,9 +78,9 @@ function toLinkState(root: string, link: IpLink, allRoutes: readonly IpRoute[]):
   const addresses = link.addr_info.filter(
     ({ scope, local }) => scope === 'global' && !virtual.some(({ cidr }) => isSameHost(cidr, local)),
   );
-  const listCidrs = (isDynamic: boolean): string[] =>
+  const listCidrs = (kind: 'static' | 'dynamic'): string[] =>
     addresses
-      .filter(({ dynamic = false }) => dynamic === isDynamic)
+      .filter(({ dynamic }) => (dynamic ? 'dynamic' : 'static') === kind)
       .map(({ local, prefixlen }) => `${local}/${prefixlen}`);
   const linkRoutes = allRoutes.filter(({ dev }) => dev === link.ifname);
   const isStatic = ({ protocol = 'boot' }: IpRoute): boolean => protocol === 'static' || protocol === 'boot';
@@ -103,12 +103,12 @@ function toLinkState(root: string, link: IpLink, allRoutes: readonly IpRoute[]):
     dhcp:
       /^\s*DHCP\s*=\s*(?:yes|true|ipv4)/m.test(text) ||
       addresses.some(({ family, dynamic }) => family === 'inet' && dynamic),
-    addresses: listCidrs(false),
+    addresses: listCidrs('static'),
     routes: linkRoutes.flatMap((route) =>
       isStatic(route) && route.gateway ? [{ to: toRange(route.dst), via: route.gateway }] : [],
     ),
     given: [
-      ...listCidrs(true),
+      ...listCidrs('dynamic'),
       ...linkRoutes.flatMap((route) =>
         !isStatic(route) && route.gateway ? [`${route.dst} via ${route.gateway}`] : [],
       ),

@@ -36,8 +36,7 @@ type ListenerTls = Pick<ListenerCertificate, 'initial' | 'SNICallback'>;
 /** Creates a listener with the common limits, headers and error responses. */
 function createHttpApp(
   { settings, drill, log }: ServerDeps,
-  isBehindTls: boolean,
-  tls?: ListenerTls,
+  { isBehindTls, tls }: { readonly isBehindTls: boolean; readonly tls?: ListenerTls },
 ): SwitchableApp {
   const app = createPublicApp({
     drill,
@@ -84,11 +83,11 @@ export async function startServer(deps: ServerDeps, tls?: ListenerTls): Promise<
   const loadCas = createCaCache(deps.keys);
   const publications: PublicationFinder = async (path) => findPublication(await loadCas(), path);
 
-  const app = createHttpApp(deps, behindTls, tls);
+  const app = createHttpApp(deps, { isBehindTls: behindTls, tls });
   serveWkd(app, deps);
   serveDomainKey(app, deps);
   servePage(app, deps, loadCas);
-  const plain = httpPort === undefined ? null : createHttpApp(deps, false);
+  const plain = httpPort === undefined ? null : createHttpApp(deps, { isBehindTls: false });
   if (plain) serveChallenges(plain, deps.findChallenge);
   for (const listener of plain === null ? [app] : [app, plain]) {
     serveHkp(listener, deps);

@@ -156,7 +156,7 @@ async function draftSettingsEvents(
 ): Promise<NewEvent[]> {
   let state = await loadState(ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM);
   const drafts: NewEvent[] = [];
-  const change = (values: readonly SharedValue[], setAsDefault: boolean): void => {
+  const change = (values: readonly SharedValue[], { setAsDefault }: { setAsDefault: boolean }): void => {
     const { revision } = state;
     const fields = { gateway: settings.node, revision, values, setAsDefault, at: meta.atMs };
     const decision = sharedSettingsDecider.decide({ type: 'ChangeSharedSettings', ...fields }, state);
@@ -166,10 +166,10 @@ async function draftSettingsEvents(
       state = sharedSettingsDecider.evolve(state, event);
     }
   };
-  if (moved !== null) change(moved, true);
+  if (moved !== null) change(moved, { setAsDefault: true });
   const isUnset = ({ scope, name }: SharedValue): boolean =>
     !state.values.some((value) => value.scope === scope && value.name === name);
-  change(defaults.filter(isUnset), false);
+  change(defaults.filter(isUnset), { setAsDefault: false });
   return drafts;
 }
 

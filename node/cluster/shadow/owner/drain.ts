@@ -278,13 +278,13 @@ function findIdleMessages(
   const { deferred, fresh } = listQueue(layout);
   const toSpoolIds = (queueIds: readonly string[]): Set<string> =>
     new Set(queueIds.flatMap((queueId) => extractSpoolId(queueId) ?? []));
-  const deferredIds = (isOnHold: boolean): string[] =>
-    deferred.flatMap((entry) => (Boolean(entry.held) === isOnHold ? [entry.queueId] : []));
-  return toSpoolIds(deferredIds(true))
+  const onHold = deferred.filter(({ held }) => held).map(({ queueId }) => queueId);
+  const awaitingRetry = deferred.filter(({ held }) => !held).map(({ queueId }) => queueId);
+  return toSpoolIds(onHold)
     .intersection(queued)
     .union(quarantined)
     .difference(inPipeline)
-    .difference(toSpoolIds([...fresh, ...deferredIds(false)]));
+    .difference(toSpoolIds([...fresh, ...awaitingRetry]));
 }
 
 function writeHandover(path: string, handover: Handover): void {

@@ -153,7 +153,7 @@ export class OwnSpool {
     } else if (self.spoolOwner !== view.self) this.onDeposed(self.spoolEpoch, self.spoolOwner);
     else if (self.spoolEpoch > this.#state.epoch && !this.#isResuming) {
       // We renewed it in an earlier run that ended before saving the new epoch.
-      this.#markReturning([], true);
+      this.#markReturning([], { renewed: true });
       this.#save({ ...this.#state, epoch: self.spoolEpoch });
     }
     this.#leaseUntilNs = view.leaseUntilNs ?? 0n;
@@ -167,11 +167,11 @@ export class OwnSpool {
       if (this.#state.returning.claimants.includes(owner)) return;
     }
     this.#ports.log.warn({ epoch, owner }, 'the spool of this gateway was taken over');
-    this.#markReturning([owner], false);
+    this.#markReturning([owner], { renewed: false });
     this.publish();
   }
 
-  #markReturning(claimants: readonly string[], renewed: boolean): void {
+  #markReturning(claimants: readonly string[], { renewed }: { readonly renewed: boolean }): void {
     if (this.#state === null) return;
     const known = this.#state.returning?.claimants ?? [];
     const self = this.#view?.self;
@@ -415,6 +415,6 @@ export class OwnSpool {
   #addClaimants(claimants: readonly string[]): void {
     const returning = this.#state?.returning;
     if (!this.#state || !returning || claimants.every((node) => returning.claimants.includes(node))) return;
-    this.#markReturning(claimants, returning.renewed);
+    this.#markReturning(claimants, { renewed: returning.renewed });
   }
 }

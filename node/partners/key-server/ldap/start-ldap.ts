@@ -29,11 +29,11 @@ export async function startLdap(
 ): Promise<RunningLdap> {
   const connections = new OpenConnections(CONNECTION_LIMITS);
 
-  async function listen(port: number | undefined, encrypted: boolean): Promise<Server | null> {
+  async function listen(port: number | undefined, { isTls }: { isTls: boolean }): Promise<Server | null> {
     if (port === undefined) return null;
     const server = createServer((socket) => {
       if (!connections.admit(socket)) return;
-      serveConnection(socket, deps, encrypted).catch((error: Error) => {
+      serveConnection(socket, deps, isTls).catch((error: Error) => {
         log.error({ fault: error.name, at: error.stack?.split('\n')[1]?.trim() }, 'LDAP connection failed');
         socket.destroy();
       });
@@ -46,8 +46,8 @@ export async function startLdap(
     return server;
   }
 
-  const plain = await listen(options.port, false);
-  const encrypted = await listen(options.tlsPort, true);
+  const plain = await listen(options.port, { isTls: false });
+  const encrypted = await listen(options.tlsPort, { isTls: true });
   const boundPort = (server: Server | null): number | null =>
     (server?.address() as AddressInfo | null)?.port ?? null;
   return {

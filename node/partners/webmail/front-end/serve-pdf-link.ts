@@ -66,7 +66,7 @@ async function respond(site: Site, request: PdfLinkRequest, reply: FastifyReply)
   const account = await findAccountCopy(site, request, card.accountLink);
   const view: PdfLinkView = { pageContext, token, card, account };
   if (request.method !== 'POST') {
-    if (request.query.forgot !== undefined) return sendPage(reply, 200, pdfForgotPage(view, false));
+    if (request.query.forgot !== undefined) return sendPage(reply, 200, pdfForgotPage(view));
     const opened = [target, account?.target].find((candidate) => candidate?.session === 'authorized');
     return opened
       ? reply.redirect(`../letters/${opened.item}`, 303)
@@ -88,7 +88,7 @@ async function askSender(site: Site, reply: FastifyReply, view: PdfLinkView): Pr
   const result = shared && (await callGateway(site.parent, shared, REQUEST_PDF_PASSWORD, params));
   return result === true
     ? sendPage(reply, 200, senderAskedPage(pageContext, pdfSenderLabel(card), `${PDF_LINK_PATH}/${token}`))
-    : sendPage(reply, 503, pdfForgotPage(view, true));
+    : sendPage(reply, 503, pdfForgotPage(view, { hasFailed: true }));
 }
 
 interface PasswordAttempt {

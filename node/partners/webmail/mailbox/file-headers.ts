@@ -26,7 +26,7 @@ export const isViewable = (file: NamedFile): boolean => {
   return IMAGE_TYPE.test(type) || type === PDF;
 };
 
-export function fileHeaders(file: NamedFile, wantsInline: boolean): Record<string, string> {
+export function fileHeaders(file: NamedFile, { wantsInline = false } = {}): Record<string, string> {
   const type = effectiveType(file);
   const isInline = wantsInline && isViewable(file);
   return {

@@ -57,7 +57,7 @@ export function* encodeDocument(octets: Octets, document: MessageDocument): Gene
  * `allow-same-origin` lets our own page measure the content's height. The message cannot exploit it, since its scripts
  * never run. `showsRemoteImages` is set if the reader asked for them.
  */
-export const documentHeaders = (showsRemoteImages: boolean): Readonly<Record<string, string>> => ({
+export const documentHeaders = ({ showsRemoteImages = false } = {}): Readonly<Record<string, string>> => ({
   'content-type': 'text/html; charset=utf-8',
   'content-security-policy': [
     "default-src 'none'",

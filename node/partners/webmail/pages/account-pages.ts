@@ -61,10 +61,10 @@ ${
 }</li>`;
 }
 
-export function deletePage(
+export function deleteAccountPage(
   pageContext: PageContext,
   formToken: string,
-  isPasswordIncorrect: boolean,
+  { isPasswordIncorrect = false } = {},
 ): string {
   const t = webmailTexts(pageContext.language);
   return page(

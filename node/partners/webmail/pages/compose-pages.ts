@@ -130,16 +130,17 @@ function recipientPicker({
     ...unlisted.map((address) => ({ address, name: findDisplayName(addressLists, address) })),
   ];
   const unselected = contacts.filter((contact) => !isSelected(contact));
-  const row = (isChecked: boolean) => (contact: Contact) =>
+  const row = (contact: Contact, { isChecked = false } = {}) =>
     html`<label class="person"><input type="checkbox" name="${name}" value="${contact.address}"${isChecked ? html` checked` : null}> <span><bdi>${contact.name || contact.address}</bdi>${contact.name === '' ? null : html` <span class="hint">${contact.address}</span>`}</span></label>`;
-  const rows = unselected.map(row(false));
+  const checkedRows = selected.map((contact) => row(contact, { isChecked: true }));
+  const rows = unselected.map((contact) => row(contact));
   if (selected.length === 0 && unselected.length === 0) return html``;
   if (selected.length === 0 && name === 'cc')
     return html`<details class="people"><summary>${legend}</summary><div role="group" aria-label="${legend}">${rows}</div></details>`;
   const isShort = selected.length === 0 && unselected.length <= EXPANDED_CONTACTS_MAX;
   const rest =
     rows.length === 0 || isShort ? rows : html`<details><summary>${moreLabel}</summary>${rows}</details>`;
-  return html`<fieldset class="people"><legend>${legend}</legend>${selected.map(row(true))}${rest}</fieldset>`;
+  return html`<fieldset class="people"><legend>${legend}</legend>${checkedRows}${rest}</fieldset>`;
 }
 
 function originalHtml(

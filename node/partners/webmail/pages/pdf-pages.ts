@@ -62,7 +62,7 @@ ${codeButtons(view)}`,
   );
 }
 
-export function pdfForgotPage(view: PdfLinkView, hasFailed: boolean): string {
+export function pdfForgotPage(view: PdfLinkView, { hasFailed = false } = {}): string {
   const { pageContext, token, card, account } = view;
   const t = webmailTexts(pageContext.language);
   return page(

@@ -10,8 +10,8 @@ import { checkOwnKey } from '#node/partners/webmail/compose/own-key.ts';
 import {
   type AccountPasswordForm,
   accountPage,
+  deleteAccountPage,
   deletedPage,
-  deletePage,
   ownKeyPage,
   ownKeySentPage,
   passwordPage,
@@ -47,14 +47,14 @@ export function serveAccount(app: FastifyInstance, session: Session): void {
   });
 
   app.get('/account/delete', async (request, reply) =>
-    sendPage(reply, 200, deletePage(session.buildPageContext(request, 'account/delete'), formToken, false)),
+    sendPage(reply, 200, deleteAccountPage(session.buildPageContext(request, 'account/delete'), formToken)),
   );
 
   app.post('/account/delete', async (request, reply) => {
     const form = readVerifiedForm(request, session);
     const pageContext = session.buildPageContext(request, 'account/delete');
     if (!form || !(await session.verifyPassword(form.get('password') ?? '')))
-      return sendPage(reply, 403, deletePage(pageContext, formToken, true));
+      return sendPage(reply, 403, deleteAccountPage(pageContext, formToken, { isPasswordIncorrect: true }));
     await parent.closeAccount({});
     session.exitAfterResponse(reply);
     return sendPage(reply, 200, deletedPage(pageContext));
@@ -84,7 +84,7 @@ export function servePassword(app: FastifyInstance, session: Session): void {
     request: FastifyRequest,
     reply: FastifyReply,
     problem: AccountPasswordForm['problem'],
-    isWrong = false,
+    { isWrong = false } = {},
   ): FastifyReply {
     const { mustChangePassword: isFirstSignIn, config } = session;
     const form = { charactersMin, formToken, problem, isFirstSignIn, isWrong, address: config.address };
@@ -102,7 +102,7 @@ export function servePassword(app: FastifyInstance, session: Session): void {
     // The form for a first password has no such field. If it is submitted again, that password is the current one.
     const current = fields.get('current') ?? password;
     const isOwner = session.mustChangePassword || (await session.verifyPassword(current));
-    if (!isOwner) return show(request, reply, null, true);
+    if (!isOwner) return show(request, reply, null, { isWrong: true });
     const problem = await checkNewPassword(password, fields.get('again') ?? '');
     if (problem) return show(request, reply, problem);
     const isAwaitingMail =

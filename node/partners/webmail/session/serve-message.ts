@@ -100,7 +100,7 @@ export function serveMessage(app: FastifyInstance, session: Session): void {
       const { pieces, hasColours } = part.sanitised;
       const document = { title: '', language, pieces, supportsDarkMode: !hasColours };
       return reply
-        .headers(documentHeaders(showsRemoteImages))
+        .headers(documentHeaders({ showsRemoteImages }))
         .send(stream(encodeDocument(parsed.octets, document)));
     }),
   );
@@ -125,7 +125,7 @@ export function serveMessage(app: FastifyInstance, session: Session): void {
       ])}<hr>`;
       const pieces = [heading.text, ...renderPartsForPrinting(text.parts, language)];
       const document = { title: title.text, language, pieces, supportsDarkMode: false };
-      return reply.headers(documentHeaders(false)).send(stream(encodeDocument(parsed.octets, document)));
+      return reply.headers(documentHeaders()).send(stream(encodeDocument(parsed.octets, document)));
     }),
   );
 }
@@ -145,7 +145,9 @@ export function serveFiles(app: FastifyInstance, session: Session): void {
       const parsed = parseMessage(message.octets);
       const file = parsed && (await listFiles(parsed, language))[Number(request.params.number)];
       if (!file) return sendNotFound(session, request, reply);
-      return reply.headers(fileHeaders(file, request.query.look === '1')).send(stream(file.content()));
+      return reply
+        .headers(fileHeaders(file, { wantsInline: request.query.look === '1' }))
+        .send(stream(file.content()));
     }),
   );
 
@@ -157,7 +159,7 @@ export function serveFiles(app: FastifyInstance, session: Session): void {
       const name = `${webmailTexts(language)('mailbox.zipName')}.zip`;
       const files = await listFiles(parsed, language);
       return reply
-        .headers(fileHeaders({ name, type: 'application/zip' }, false))
+        .headers(fileHeaders({ name, type: 'application/zip' }))
         .send(stream(zipStream(files, message.header.atMs)));
     }),
   );
@@ -166,9 +168,7 @@ export function serveFiles(app: FastifyInstance, session: Session): void {
     withMessage(session, request, reply, async ({ header, octets }, stream) => {
       const t = webmailTexts(session.buildPageContext(request, null).language);
       const name = sanitizeAttachmentName(`${header.subject || t('mailbox.noSubject')}.eml`, 'message.eml');
-      return reply
-        .headers(fileHeaders({ name, type: 'message/rfc822' }, false))
-        .send(stream(octets.chunks()));
+      return reply.headers(fileHeaders({ name, type: 'message/rfc822' })).send(stream(octets.chunks()));
     }),
   );
 }
@@ -224,7 +224,7 @@ export function servePdf(app: FastifyInstance, session: Session): void {
       if ('refused' in pdf) return sendPage(reply, 422, renderForm(pageContext, 'odd-character'));
       const subject = header.subject || webmailTexts(language)('mailbox.noSubject');
       const name = sanitizeAttachmentName(`${subject}.pdf`, 'message.pdf');
-      return reply.headers(fileHeaders({ name, type: 'application/pdf' }, false)).send(stream(pdf.chunks));
+      return reply.headers(fileHeaders({ name, type: 'application/pdf' })).send(stream(pdf.chunks));
     }),
   );
 }

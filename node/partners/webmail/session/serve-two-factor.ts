@@ -58,7 +58,11 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, hoo
     return emailedCode;
   }
 
-  async function show(request: FastifyRequest, reply: FastifyReply, isWrong: boolean): Promise<FastifyReply> {
+  async function show(
+    request: FastifyRequest,
+    reply: FastifyReply,
+    { isWrong = false } = {},
+  ): Promise<FastifyReply> {
     const factor = session.getSecondFactor();
     let code: TwoFactorPrompt['code'] = factor.app ? 'app' : 'recovery';
     if (!hasSecondFactor(factor)) code = (await sendEmailCode()).isDelayed ? 'mailDelayed' : 'mail';
@@ -119,9 +123,7 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, hoo
     return reply.redirect(`./${hooks.getNextPath()}`, 303);
   }
 
-  app.get('/second', (request, reply) =>
-    signingIn ? redirectWhenSignedIn(reply) : show(request, reply, false),
-  );
+  app.get('/second', (request, reply) => (signingIn ? redirectWhenSignedIn(reply) : show(request, reply)));
 
   app.post('/second', async (request, reply) => {
     const form = readVerifiedForm(request, session);
@@ -136,7 +138,7 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, hoo
       return redirectWhenSignedIn(reply);
     }
     await parent.recordWrongCode({});
-    if (attempts < ATTEMPTS_MAX) return show(request, reply, true);
+    if (attempts < ATTEMPTS_MAX) return show(request, reply, { isWrong: true });
     session.exitAfterResponse(reply);
     return reply.redirect('./too-many-codes', 303);
   });
@@ -152,7 +154,7 @@ export function serveSecondFactor(root: FastifyInstance, session: Session): void
     request: FastifyRequest,
     reply: FastifyReply,
     status: number,
-    isWrong: boolean,
+    { isWrong = false } = {},
   ): FastifyReply => {
     const page = confirmPasswordPage(
       session.buildPageContext(request, 'account/second'),
@@ -165,14 +167,14 @@ export function serveSecondFactor(root: FastifyInstance, session: Session): void
   root.post('/account/confirm', async (request, reply) => {
     const form = readVerifiedForm(request, session);
     if (!form || !(await session.verifyPassword(form.get('password') ?? '')))
-      return askForPassword(request, reply, 403, true);
+      return askForPassword(request, reply, 403, { isWrong: true });
     confirmedUntilMs = performance.now() + PASSWORD_CONFIRMATION_MS;
     return reply.redirect('./second', 303);
   });
   root.register(async (app) => {
     app.addHook('onRequest', async (request, reply) => {
       if (performance.now() < confirmedUntilMs) return;
-      return askForPassword(request, reply, request.method === 'POST' ? 403 : 200, false);
+      return askForPassword(request, reply, request.method === 'POST' ? 403 : 200);
     });
     serveFactorChanges(app, session);
   });
@@ -187,7 +189,7 @@ function serveFactorChanges(app: FastifyInstance, session: Session): void {
   /** The codes last issued in this session, for a browser that has missed the response and submits the form again. */
   let recoveryCodes: readonly string[] | null = null;
 
-  function show(request: FastifyRequest, reply: FastifyReply, hasFailed: boolean): FastifyReply {
+  function show(request: FastifyRequest, reply: FastifyReply, { hasFailed = false } = {}): FastifyReply {
     const factor = session.getSecondFactor();
     const passkeyChallenge = {
       operation: 'make' as const,
@@ -226,7 +228,7 @@ function serveFactorChanges(app: FastifyInstance, session: Session): void {
   async function showApp(
     request: FastifyRequest,
     reply: FastifyReply,
-    isWrong: boolean,
+    { isWrong = false } = {},
   ): Promise<FastifyReply> {
     const pageContext = session.buildPageContext(request, 'account/app');
     const issuer = pageContext.branding.organisation || relyingParty(request).rpId;
@@ -236,8 +238,8 @@ function serveFactorChanges(app: FastifyInstance, session: Session): void {
     return sendPage(reply, isWrong ? 422 : 200, page);
   }
 
-  app.get('/account/second', async (request, reply) => show(request, reply, false));
-  app.get('/account/app', (request, reply) => showApp(request, reply, false));
+  app.get('/account/second', async (request, reply) => show(request, reply));
+  app.get('/account/app', (request, reply) => showApp(request, reply));
 
   app.post('/account/app', async (request, reply) => {
     const form = readVerifiedForm(request, session);
@@ -247,7 +249,7 @@ function serveFactorChanges(app: FastifyInstance, session: Session): void {
       return recoveryCodes ? showCodes(request, reply, recoveryCodes) : reply.redirect('./second', 303);
     const atMs = Date.now() + config.clockLagMs;
     const usedStep = findTotpStep(secret, form.get('code') ?? '', 0, atMs);
-    if (usedStep === null) return showApp(request, reply, true);
+    if (usedStep === null) return showApp(request, reply, { isWrong: true });
     return saveFactor(request, reply, { ...factor, app: { secret, atMs, usedStep } });
   });
 
@@ -266,7 +268,7 @@ function serveFactorChanges(app: FastifyInstance, session: Session): void {
       created &&
       factor.passkeys.length < PASSKEYS_MAX &&
       !factor.passkeys.some(({ id }) => id === created.id);
-    if (!isNew) return show(request, reply, true);
+    if (!isNew) return show(request, reply, { hasFailed: true });
     const url = siteUrlForHost(config.shared, request.host);
     return saveFactor(request, reply, { ...factor, passkeys: [...factor.passkeys, { ...created, url }] });
   });

@@ -27,13 +27,13 @@ export function serveMailboxFiles(
     });
     routes.get<{ Params: { id: string } }>('/demo-mailbox/:id/body', async ({ params }, reply) => {
       const document = await mailbox.getBodyHtml(params.id);
-      return reply.headers(documentHeaders(false)).send(Buffer.from(document));
+      return reply.headers(documentHeaders()).send(Buffer.from(document));
     });
     routes.get<{ Params: { id: string; index: string } }>(
       '/demo-mailbox/:id/attachments/:index',
       async ({ params }, reply) => {
         const file = await mailbox.getFile(params.id, Number(params.index));
-        return reply.headers(fileHeaders(file, true)).send(Buffer.from(file.content));
+        return reply.headers(fileHeaders(file, { wantsInline: true })).send(Buffer.from(file.content));
       },
     );
   });

@@ -33,7 +33,8 @@ describe('a search', () => {
 });
 
 describe('an attachment', () => {
-  const headersFor = (name: string, type: string, isInline = false) => fileHeaders({ name, type }, isInline);
+  const headersFor = (name: string, type: string, isInline = false) =>
+    fileHeaders({ name, type }, { wantsInline: isInline });
   it('has its name for old and new browsers (RFC 6266)', () => {
     assert.equal(
       headersFor('Übersicht "1".pdf', 'application/pdf')['content-disposition'],
